@@ -10,17 +10,17 @@
 #include "db/db_impl.h"
 #include "db/open/destroy.h"
 #include "db/open/options_io.h"
-#include "db/read_only_db.h"
+#include "db/read_only/read_only_db.h"
 #include "db/repair/repair.h"
 #include "db/transaction/transaction_impl.h"
 #include "lissom/repair.h"
 #include "lissom/transaction.h"
 #include "lissom/update_iterator.h"
 #include "util/error.h"
-#include "util/fork.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 namespace {

@@ -8,22 +8,22 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "table/block_dictionary.h"
-#include "table/bloom_filter.h"
-#include "table/cache_filler.h"
-#include "table/data_block_builder.h"
-#include "table/entry_counts.h"
-#include "table/format.h"
-#include "table/index_block.h"
+#include "table/block/block_dictionary.h"
+#include "table/block/bloom_filter.h"
+#include "table/block/cache_filler.h"
+#include "table/block/data_block_builder.h"
+#include "table/block/index_block.h"
+#include "table/block/lone_entry.h"
+#include "table/format/entry_counts.h"
+#include "table/format/format.h"
+#include "table/format/table_ends.h"
 #include "table/key_prefix.h"
-#include "table/lone_entry.h"
 #include "table/properties.h"
-#include "table/table_ends.h"
 #include "table/table_range_deletes.h"
 #include "util/coding.h"
-#include "util/compression.h"
 #include "util/error.h"
-#include "util/page_buffer.h"
+#include "util/memory/compression.h"
+#include "util/memory/page_buffer.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -536,7 +536,7 @@ BlockHandle TableBuilderImpl::WriteBlock(std::string_view raw,
   if (raw_.empty()) range_deletes_.EncodeTo(&raw_);
   if (raw_.size() > kMaxRangeDeletesSize) {
     // Jobs begin another table long before (db/output), and a replay flushes
-    // its memtables early enough (db/recovery).
+    // its memtables early enough (db/open).
     return Fail(absl::InternalError(absl::StrCat(
         path_, ": range deletes of ", raw_.size(), " bytes are too large")));
   }

@@ -5,17 +5,17 @@
 #include "db/backup/backup_file.h"
 #include "db/backup/backup_writer.h"
 #include "db/backup/checked_copy.h"
+#include "db/backup/checkpoint.h"
+#include "db/backup/frozen_db.h"
 #include "db/backup/stored_file_index.h"
-#include "db/checkpoint/checkpoint.h"
-#include "db/checkpoint/frozen_db.h"
-#include "db/db_core.h"
+#include "db/family/db_core.h"
 #include "db/open/paths.h"
 #include "lissom/backup.h"
 #include "util/error.h"
-#include "util/fork.h"
 #include "util/guarded.h"
 #include "util/random.h"
 #include "util/status_macros.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 namespace {

@@ -15,47 +15,31 @@
 #include <cstdint>
 
 #include "db/control/memtable_sealer.h"
-#include "db/family/family_registry.h"
-#include "db/files/disk_space.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct IdleWatchDeps {  // Everything that it may touch.
-  Executor& executor;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  DiskSpace& space;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  MemtableSealer& sealer;
-};
-
 class IdleWatch {
  public:
-  explicit IdleWatch(const IdleWatchDeps& deps)
-      : deps_(deps), mu_(deps.state.mu()) {}
+  explicit IdleWatch(const DbDeps& deps) : deps_(deps) {}
 
   // Sets the timer if it is needed. The executor may throw an exception.
-  // Requires: the database's mutex is held.
-  void Watch();
+  void Watch() LISSOM_DB_LOCKED;
 
  private:
   void Look();
-  bool FlushMayFreeMuch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool FlushMayFreeMuch() LISSOM_DB_LOCKED;
   absl::Status FlushAsLeader();
 
-  const IdleWatchDeps deps_;
-  Mutex& mu_;
-  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+  const DbDeps deps_;
+  bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
   // The visible sequence at the last look, and how many looks have found it
   // unchanged.
-  SequenceNumber sequence_ ABSL_GUARDED_BY(mu_) = 0;
-  uint64_t idle_looks_ ABSL_GUARDED_BY(mu_) = 0;
+  SequenceNumber sequence_ ABSL_GUARDED_BY(db_mutex) = 0;
+  uint64_t idle_looks_ ABSL_GUARDED_BY(db_mutex) = 0;
 };
 
 }  // namespace lissom

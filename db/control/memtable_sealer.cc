@@ -8,7 +8,7 @@
 #include "db/jobs/manifest_wait.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -44,11 +44,11 @@ bool HasFamily(const Keyspaces& keyspaces, uint32_t family) {
 
 }  // namespace
 
-MemtableSealer::MemtableSealer(MemtableSealerDeps deps)
-    : deps_(std::move(deps)),
-      mu_(deps_.state.mu()),
+MemtableSealer::MemtableSealer(const DbDeps& deps)
+    : deps_(deps),
       log_job_(
-          deps_.executor, Executor::Priority::kHigh, 1, mu_, deps_.state.cv(),
+          deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
+          deps_.state.cv(),
           [this] {
             return deps_.logs.next_is_wanted() && deps_.writes.latched().ok();
           },
@@ -145,23 +145,24 @@ void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
 
 bool MemtableSealer::HasUnlogged() {
   const auto& others = deps_.writes.family_memtables();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   return deps_.writes.memtable_has_unlogged() ||
          std::any_of(others.begin(), others.end(),
                      [](const auto& active) { return active.has_unlogged; }) ||
-         deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
-           const auto& sealed = keyspace.sealed();
-           return std::any_of(sealed.begin(), sealed.end(),
-                              [](const Keyspace::Sealed& memtable) {
-                                return memtable.has_unlogged;
-                              });
-         });
+         deps_.families.AnyKeyspace(
+             [](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+               const auto& sealed = keyspace.sealed();
+               return std::any_of(sealed.begin(), sealed.end(),
+                                  [](const Keyspace::Sealed& memtable) {
+                                    return memtable.has_unlogged;
+                                  });
+             });
 }
 
 absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
-                                           const Patience& patience) {
+                                           const WaitLimit& wait_limit) {
   try {
-    return TrySealMemtables(sealing, more, patience);
+    return TrySealMemtables(sealing, more, wait_limit);
   } catch (...) {
     // The log and the memtables may not match any more, so no write may follow.
     absl::Status status = StatusOfException();
@@ -170,27 +171,27 @@ absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
   }
 }
 
-absl::Status MemtableSealer::SealToFreeSpace(const Patience& patience) {
+absl::Status MemtableSealer::SealToFreeSpace(const WaitLimit& wait_limit) {
   const Keyspaces changed = ChangedKeyspaces();
   if (changed.empty() && deps_.writes.wal_bytes() < kMinLogBytesToFree) {
     return absl::OkStatus();
   }
-  return SealMemtables(changed, /*more=*/false, patience);
+  return SealMemtables(changed, /*more=*/false, wait_limit);
 }
 
 absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
-                                              const Patience& patience) {
+                                              const WaitLimit& wait_limit) {
   // NextLog waits, too. But then a sequence may have been used up, and the log
   // job does not create the log any more.
   if (!deps_.logs.has_next()) {
     LISSOM_RETURN_IF_ERROR(
-        WaitForManifest(deps_.state, deps_.writes, patience));
+        WaitForManifest(deps_.state, deps_.writes, wait_limit));
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   }
   FlushQueue& queue = deps_.flushes.queue();
   uint64_t oldest_allowed = 0;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     oldest_allowed = queue.OldestLogAllowed();
   }
   // Each seal begins a log, however short the last one is. So a limit for the
@@ -204,7 +205,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   last_seal_ = deps_.writes.last_sequence();
   LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
   const SequenceNumber last = deps_.writes.last_sequence();
-  absl::StatusOr<std::unique_ptr<LogWriter>> log = NextLog(patience);
+  absl::StatusOr<std::unique_ptr<LogWriter>> log = NextLog(wait_limit);
   LISSOM_RETURN_IF_ERROR(log.status());
   const uint64_t number = (*log)->header().number;
   const bool seals_default = HasFamily(sealing, 0);
@@ -213,7 +214,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
                             : deps_.writes.memtable();
   LISSOM_SYNC_POINT("MemtableSealer:BeforeSeal");
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     // First, so that the queue has every sealed memtable after an exception.
     queue.NoteSeal(sealing, {.number = number, .after = last});
     if (seals_default) {
@@ -229,11 +230,14 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
     }
     queue.NoteLog({.number = number, .after = last});
     deps_.writes.SetLastMemtable(!deps_.families.default_keyspace().MaySeal());
-    deps_.on_sealed();
+    deps_.owner.OnSealed();
     if (more) deps_.logs.WantNext(last);
     // The log job comes first: it is short, and the flush is not. If it cannot
     // start, the next writer that needs the log creates it.
-    Quietly([this] { log_job_.Poke(); });
+    Quietly([this] {
+      deps_.mu.AssertHeld();
+      log_job_.Poke();
+    });
     deps_.flushes.job().Poke();
   }
   // The last one first: then few of the others have to move.
@@ -244,30 +248,33 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   return absl::OkStatus();
 }
 
-absl::Status MemtableSealer::WaitForLogJob(const Patience& patience) {
-  const auto has_ended = [this] { return log_job_.running() == 0; };
+absl::Status MemtableSealer::WaitForLogJob(const WaitLimit& wait_limit) {
+  const auto has_ended = [this]() LISSOM_DB_LOCKED {
+    return log_job_.running() == 0;
+  };
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (has_ended() || deps_.logs.has_next()) return absl::OkStatus();
   }
-  return deps_.writes.Stall(StallCause::kMemtables, patience, [&] {
-    MutexLock lock(mu_);
-    return deps_.state.AwaitUntil(patience.deadline, has_ended);
+  return deps_.writes.Stall(StallCause::kMemtables, wait_limit, [&] {
+    MutexLock lock(deps_.mu);
+    return deps_.state.AwaitUntil(wait_limit.deadline, has_ended);
   });
 }
 
 absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog(
-    const Patience& patience) {
+    const WaitLimit& wait_limit) {
   // If the job has not begun, it leaves the log to us.
   deps_.logs.CancelNext();
-  LISSOM_RETURN_IF_ERROR(WaitForLogJob(patience));
+  LISSOM_RETURN_IF_ERROR(WaitForLogJob(wait_limit));
   absl::StatusOr<std::unique_ptr<LogWriter>> log = deps_.logs.TakeNext();
   if (*log != nullptr) return log;
   LISSOM_SYNC_POINT("MemtableSealer:BeforeOwnLog");
-  LISSOM_RETURN_IF_ERROR(WithManifest(deps_.state, deps_.writes, patience, [&] {
-    log = deps_.logs.CreateRegistered(deps_.writes.last_sequence());
-    return absl::OkStatus();
-  }));
+  LISSOM_RETURN_IF_ERROR(
+      WithManifest(deps_.state, deps_.writes, wait_limit, [&] {
+        log = deps_.logs.CreateRegistered(deps_.writes.last_sequence());
+        return absl::OkStatus();
+      }));
   if (!log.ok()) deps_.writes.Latch(log.status());
   return log;
 }
@@ -292,7 +299,7 @@ FamilyMemtable MemtableSealer::BeginMemtable(uint32_t family) {
       deps_.writes.memtable()->memory(), keyspace->options().memtable_rep,
       keyspace->write_buffer_size(), Arena::Start::kSmall);
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.flushes.queue().NoteMemtable(family);
     keyspace->Begin(memtable);
   }

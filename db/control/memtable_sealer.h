@@ -13,35 +13,20 @@
 #define LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family/family_registry.h"
-#include "db/files/log_set.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct MemtableSealerDeps {  // Everything that it may touch.
-  Executor& executor;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  LogSet& logs;
-  FlushManager& flushes;
-  // Called with the mutex held after a seal, before its flush begins.
-  std::function<void()> on_sealed;
-};
-
 class MemtableSealer {
  public:
-  explicit MemtableSealer(MemtableSealerDeps deps);
+  explicit MemtableSealer(const DbDeps& deps);
 
   // Those with changes in their active memtables.
   Keyspaces ChangedKeyspaces();
@@ -56,18 +41,17 @@ class MemtableSealer {
 
   // Seals these, and others as the invariants demand. After an error writes are
   // refused. `more`: more memtables will probably be sealed soon, so the next
-  // log is created in the background. If `patience` ends while jobs keep the
+  // log is created in the background. If `wait_limit` ends while jobs keep the
   // seal from getting its log, nothing is sealed, and writes are not refused.
   absl::Status SealMemtables(const Keyspaces& sealing, bool more,
-                             const Patience& patience = {});
+                             const WaitLimit& wait_limit = {});
   // The same for all memtables that have changes. Without any, it still frees
   // logs from this size on, which dropped column families have left.
   static constexpr uint64_t kMinLogBytesToFree = uint64_t{64} << 10;
-  absl::Status SealToFreeSpace(const Patience& patience);
+  absl::Status SealToFreeSpace(const WaitLimit& wait_limit);
   // As WritePathDeps::begin_memtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 
-  // Requires: the mutex is held.
   BackgroundJob& log_job() { return log_job_; }
 
  private:
@@ -75,14 +59,14 @@ class MemtableSealer {
   void AddKeepersOfLogsBelow(uint64_t number, Keyspaces* sealing);
   void AddUnlogged(Keyspaces* sealing);
   absl::Status TrySealMemtables(Keyspaces sealing, bool more,
-                                const Patience& patience);
+                                const WaitLimit& wait_limit);
   // A registered log for the next memtable. Latches a failure to create it.
-  absl::StatusOr<std::unique_ptr<LogWriter>> NextLog(const Patience& patience);
-  absl::Status WaitForLogJob(const Patience& patience);
+  absl::StatusOr<std::unique_ptr<LogWriter>> NextLog(
+      const WaitLimit& wait_limit);
+  absl::Status WaitForLogJob(const WaitLimit& wait_limit);
   void RunLogJob();
 
-  const MemtableSealerDeps deps_;
-  Mutex& mu_;
+  const DbDeps deps_;
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;
   BackgroundJob log_job_;

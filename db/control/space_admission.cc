@@ -50,7 +50,7 @@ absl::Status Level0Error(const absl::Status& cause) {
 }  // namespace
 
 absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                                      const Patience& patience,
+                                      const WaitLimit& wait_limit,
                                       bool level0_is_full,
                                       DiskAllowance::Claim* claim) {
   // Deletes also need a reserve, because they make the logs longer.
@@ -59,17 +59,17 @@ absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
   if (!level0_is_full && has_room && !IsOverLimit(bytes))
     return absl::OkStatus();
   if (!HoldsPut(batch)) {
-    if (!has_room) AdmitDeletes(bytes, patience);
+    if (!has_room) AdmitDeletes(bytes, wait_limit);
     return absl::OkStatus();
   }
   if (!has_room)
     LISSOM_RETURN_IF_ERROR(
-        AdmitToDisk({.bytes = bytes, .claim = claim}, patience));
-  LISSOM_RETURN_IF_ERROR(WaitUnderLimit(bytes, patience));
-  return level0_is_full ? WaitForLevel0(batch, patience) : absl::OkStatus();
+        AdmitToDisk({.bytes = bytes, .claim = claim}, wait_limit));
+  LISSOM_RETURN_IF_ERROR(WaitUnderLimit(bytes, wait_limit));
+  return level0_is_full ? WaitForLevel0(batch, wait_limit) : absl::OkStatus();
 }
 
-void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
+void SpaceAdmission::AdmitDeletes(uint64_t bytes, WaitLimit wait_limit) {
   // The compactions may take long, and this delete may be the cure.
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
   if (!deps_.space.disk_is_tight() && deps_.reserve.Hold(ReserveWith(bytes)))
@@ -77,9 +77,10 @@ void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
   if (allowance_.TakeForDeletes(bytes)) return;
   // The rest of its time is for the queue.
   const absl::Duration now = deps_.options.clock->Monotonic();
-  patience.deadline = now + std::min((patience.deadline - now) / 2, kMaxWait);
+  wait_limit.deadline =
+      now + std::min((wait_limit.deadline - now) / 2, kMaxWait);
   const absl::Status status =
-      AdmitToDisk({.bytes = bytes, .has_put = false}, patience);
+      AdmitToDisk({.bytes = bytes, .has_put = false}, wait_limit);
   if (absl::IsResourceExhausted(status)) {
     allowance_.AllowDeletes();
   } else if (!status.ok()) {
@@ -88,7 +89,7 @@ void SpaceAdmission::AdmitDeletes(uint64_t bytes, Patience patience) {
 }
 
 // Small writes may still fit, and keep background work going without an end.
-Patience SpaceAdmission::IngestPatience() const {
+WaitLimit SpaceAdmission::IngestWaitLimit() const {
   return {.deadline = deps_.options.clock->Monotonic() + absl::Seconds(30)};
 }
 
@@ -97,7 +98,7 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
   LISSOM_RETURN_IF_ERROR(AdmitToDisk({}, {}));
   if (IsOverLimit(bytes)) {
     if (bytes > deps_.space.limit()) return SpaceLimitError(bytes);
-    const absl::Status status = WaitUnderLimit(bytes, IngestPatience());
+    const absl::Status status = WaitUnderLimit(bytes, IngestWaitLimit());
     LISSOM_RETURN_IF_ERROR(absl::IsDeadlineExceeded(status) ? CheckLimit(bytes)
                                                             : status);
   }
@@ -118,13 +119,13 @@ absl::Status SpaceAdmission::AdmitCopies(
     deps_.space.MeasureFree();
     return copy([&](uint64_t written) {
       loan.NoteWritten(written);
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       written = std::min(written, left);
       left -= written;
       deps_.compactions.NoteCopied(written);
     });
   });
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.compactions.EndCopy(left);
   return status;
 }
@@ -132,15 +133,15 @@ absl::Status SpaceAdmission::AdmitCopies(
 // A plan that was picked a moment ago has borrowed nothing yet, so a look at
 // the disk does not show it.
 absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
-  const Patience patience = IngestPatience();
-  const auto may_begin = [&] {
+  const WaitLimit wait_limit = IngestWaitLimit();
+  const auto may_begin = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || deps_.compactions.LeavesRoomForCopy(bytes);
   };
   while (true) {
-    absl::Status room = WaitForTables(bytes, patience);
-    MutexLock lock(mu_);
+    absl::Status room = WaitForTables(bytes, wait_limit);
+    MutexLock lock(deps_.mu);
     if (room.ok() && !may_begin()) {
-      if (deps_.state.AwaitUntil(patience.deadline, may_begin)) continue;
+      if (deps_.state.AwaitUntil(wait_limit.deadline, may_begin)) continue;
       room = WithDetail(absl::ResourceExhaustedError(absl::StrCat(
                             deps_.path,
                             ": compactions or other ingestions need the free "
@@ -154,7 +155,7 @@ absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
 }
 
 absl::Status SpaceAdmission::WaitForTables(uint64_t bytes,
-                                           const Patience& patience) {
+                                           const WaitLimit& wait_limit) {
   const DiskAllowance::Write write = {.table_bytes = bytes,
                                       .is_ingestion = true};
   // Puts give way to a larger write, so it must not wait without hope.
@@ -162,32 +163,32 @@ absl::Status SpaceAdmission::WaitForTables(uint64_t bytes,
   if (lacking == 0) return absl::OkStatus();
   if (lacking > deps_.space.UsedBytes(deps_.writes.wal_bytes()))
     return FullDiskError(write, lacking);
-  absl::Status status = AdmitToDisk(write, patience);
+  absl::Status status = AdmitToDisk(write, wait_limit);
   if (!absl::IsDeadlineExceeded(status)) return status;
   lacking = allowance_.Measure(write).lacking;
   return lacking == 0 ? absl::OkStatus() : FullDiskError(write, lacking);
 }
 
 absl::Status SpaceAdmission::WaitUnderLimit(uint64_t bytes,
-                                            const Patience& patience) {
+                                            const WaitLimit& wait_limit) {
   if (!IsOverLimit(bytes)) return absl::OkStatus();
-  return CountAsWaiting([&] { return WaitForSpace(bytes, patience); });
+  return CountAsWaiting([&] { return WaitForSpace(bytes, wait_limit); });
 }
 
 absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
-                                         const Patience& patience) {
+                                         const WaitLimit& wait_limit) {
   if (puts_waiting_.load(std::memory_order_relaxed) == 0 &&
       allowance_.Measure(write).lacking == 0) {
     return absl::OkStatus();
   }
   Waiters::iterator place;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     place = waiters_.emplace(write.size(), false);
   }
   absl::Status status =
-      CountAsWaiting([&] { return WaitForDisk(write, place, patience); });
-  MutexLock lock(mu_);
+      CountAsWaiting([&] { return WaitForDisk(write, place, wait_limit); });
+  MutexLock lock(deps_.mu);
   waiters_.erase(place);
   if (!status.ok() || !write.has_put) return status;
   for (auto& [bytes, was_overtaken] : waiters_) {
@@ -202,7 +203,7 @@ absl::Status SpaceAdmission::CountAsWaiting(
   puts_waiting_.fetch_add(1, std::memory_order_relaxed);
   absl::Status status = Guarded(wait);
   if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     gave_up_at_ = deps_.cleaner.deletions();
   }
   puts_waiting_.fetch_sub(1, std::memory_order_relaxed);
@@ -217,24 +218,27 @@ bool SpaceAdmission::MayFreeSpace() {
 
 bool SpaceAdmission::FlushMayFreeSpace() {
   return deps_.writes.wal_bytes() >= MemtableSealer::kMinLogBytesToFree ||
-         deps_.families.AnyKeyspace([](const Keyspace& keyspace) {
-           return !keyspace.active_is_empty();
-         });
+         deps_.families.AnyKeyspace(
+             [](const Keyspace& keyspace)
+                 LISSOM_DB_LOCKED { return !keyspace.active_is_empty(); });
 }
 
 absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
-                                          const Patience& patience) {
+                                          const WaitLimit& wait_limit) {
   bool includes_expired = false;
   while (IsOverLimit(bytes)) {
     bool may_flush;
     {
-      MutexLock lock(mu_);
-      const auto over = [&] { return !IsOverLimit(bytes) || !MayFreeSpace(); };
+      MutexLock lock(deps_.mu);
+      const auto over = [&]() LISSOM_DB_LOCKED {
+        return !IsOverLimit(bytes) || !MayFreeSpace();
+      };
       if (!over()) {
         deps_.flushes.PokeWithCompactions();
-        if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
+        if (wait_limit.no_slowdown)
+          return StalledError(StallCause::kSpaceLimit);
         const absl::Duration start = deps_.options.clock->Monotonic();
-        const bool in_time = deps_.state.AwaitUntil(patience.deadline, over);
+        const bool in_time = deps_.state.AwaitUntil(wait_limit.deadline, over);
         deps_.metrics.AddStall(StallCause::kSpaceLimit,
                                deps_.options.clock->Monotonic() - start);
         if (!in_time) return StallTimeoutError(StallCause::kSpaceLimit);
@@ -246,10 +250,10 @@ absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
       may_flush = FlushMayFreeSpace();
     }
     if (may_flush) {
-      LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
+      LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(wait_limit));
     } else if (!RetryRemovals()) {
       if (std::exchange(includes_expired, true)) break;
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       deps_.compactions.IncludeExpiredValues();
     }
   }
@@ -298,8 +302,8 @@ std::string SpaceAdmission::WhatHoldsSpace() {
   uint64_t for_snapshots = 0;
   uint64_t largest = 0;
   bool is_paused = false;
-  MutexLock lock(mu_);
-  deps_.families.ForEach([&](const std::shared_ptr<Family>& family) {
+  MutexLock lock(deps_.mu);
+  deps_.families.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
     is_paused |= family->keyspace().current_options().disable_auto_compactions;
     const std::shared_ptr<const Version> version = family->keyspace().version();
     for (int n = 0; n < Version::kLevels; ++n) {
@@ -337,7 +341,7 @@ std::string SpaceAdmission::WhatHoldsSpace() {
 // nothing more.
 absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
                                          Waiters::iterator place,
-                                         const Patience& patience) {
+                                         const WaitLimit& wait_limit) {
   // Other writes may take the room that an attempt has made.
   constexpr int kMaxAttempts = 4;
   for (int attempts = 0;;) {
@@ -349,7 +353,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
     bool found_disk_full;
     bool gives_way;  // Small puts would take all room from a large one.
     {
-      MutexLock lock(mu_);
+      MutexLock lock(deps_.mu);
       // In both cases the write queue returns the error.
       if (deps_.state.closing() || !deps_.writes.latched().ok())
         return absl::OkStatus();
@@ -368,8 +372,8 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
                                          ? DiskAllowance::Room{.lacking = 1}
                                          : allowance_.Measure(write);
     if (room.lacking == 0) return absl::OkStatus();
-    if (is_busy || (patience.no_slowdown && deps_.writes.stopped())) {
-      LISSOM_RETURN_IF_ERROR(WaitForDeletion(deletions, patience));
+    if (is_busy || (wait_limit.no_slowdown && deps_.writes.stopped())) {
+      LISSOM_RETURN_IF_ERROR(WaitForDeletion(deletions, wait_limit));
       continue;
     }
     const bool may_compact = found_disk_full && room.step_fits;
@@ -377,38 +381,39 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
         attempts++ >= (may_flush || may_compact ? kMaxAttempts : 1))
       return FullDiskError(write, room.lacking);
     RetryRemovals();
-    LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(patience));
-    MutexLock lock(mu_);
+    LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(wait_limit));
+    MutexLock lock(deps_.mu);
     if (attempts == 1) deps_.compactions.IncludeExpiredValues();
     if (may_compact) deps_.compactions.NoteSpace();
   }
 }
 
 absl::Status SpaceAdmission::WaitForDeletion(uint64_t deletions,
-                                             const Patience& patience) {
+                                             const WaitLimit& wait_limit) {
   // Look again after this time: other programs may have freed space.
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
   const absl::Duration start = deps_.options.clock->Monotonic();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.flushes.PokeWithCompactions();
-  if (patience.no_slowdown) return StalledError(StallCause::kSpaceLimit);
-  if (start >= patience.deadline)
+  if (wait_limit.no_slowdown) return StalledError(StallCause::kSpaceLimit);
+  if (start >= wait_limit.deadline)
     return StallTimeoutError(StallCause::kSpaceLimit);
-  deps_.state.AwaitUntil(std::min(patience.deadline, start + kMaxWait), [&] {
-    return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
-  });
+  deps_.state.AwaitUntil(
+      std::min(wait_limit.deadline, start + kMaxWait), [&]() LISSOM_DB_LOCKED {
+        return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
+      });
   deps_.metrics.AddStall(StallCause::kSpaceLimit,
                          deps_.options.clock->Monotonic() - start);
   return absl::OkStatus();
 }
 
 absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
-                                           const Patience& patience) {
+                                           const WaitLimit& wait_limit) {
   FamilySet::Families full;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.compactions.VisitStrained(
-        Strain::kStopsWrites, [&full](const std::shared_ptr<Family>& family) {
+        Strain::kStopsWrites, [&full](const auto& family) LISSOM_DB_LOCKED {
           const Keyspace& keyspace = family->keyspace();
           if (keyspace.Level0IsFull(*keyspace.version())) {
             full.push_back(family);
@@ -418,7 +423,7 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
   }
   for (const std::shared_ptr<Family>& family : full) {
     if (!HoldsPut(batch, family->id)) continue;
-    LISSOM_RETURN_IF_ERROR(WaitForLevel0(family->keyspace(), patience));
+    LISSOM_RETURN_IF_ERROR(WaitForLevel0(family->keyspace(), wait_limit));
   }
   return absl::OkStatus();
 }
@@ -426,19 +431,19 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
 // Waits for level 0 only after a compaction has failed. As long as compactions
 // succeed, the leader of the write queue waits for it.
 absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
-                                           const Patience& patience) {
+                                           const WaitLimit& wait_limit) {
   // A put waits only if the next attempt is due within this time.
   constexpr absl::Duration kMaxWait = absl::Seconds(2);
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   const CompactionScheduler& compactions = keyspace.compactions();
   const uint64_t failures = compactions.failures();
   const auto has_failed = [&] { return compactions.failures() != failures; };
-  const auto over = [&] {
+  const auto over = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || !deps_.writes.latched().ok() ||
            compactions.error().ok() ||
            !keyspace.Level0IsFull(*keyspace.version());
   };
-  const auto is_compacting = [&] {
+  const auto is_compacting = [&]() LISSOM_DB_LOCKED {
     return deps_.compactions.Compacting(keyspace, deps_.compactions.Moment());
   };
   while (!over()) {
@@ -456,14 +461,15 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
                                          until > now + kMaxWait))) {
       return Level0Error(cause);
     }
-    if (patience.no_slowdown) return StalledError(StallCause::kLevel0Files);
-    if (now >= patience.deadline) {
+    if (wait_limit.no_slowdown) return StalledError(StallCause::kLevel0Files);
+    if (now >= wait_limit.deadline) {
       return StallTimeoutError(StallCause::kLevel0Files);
     }
     deps_.compactions.job().Poke();  // Without timers nothing else starts it.
-    deps_.state.AwaitUntil(std::min(patience.deadline, until), [&] {
-      return over() || has_failed() || (compacting && !is_compacting());
-    });
+    deps_.state.AwaitUntil(
+        std::min(wait_limit.deadline, until), [&]() LISSOM_DB_LOCKED {
+          return over() || has_failed() || (compacting && !is_compacting());
+        });
     deps_.metrics.AddStall(StallCause::kLevel0Files,
                            deps_.options.clock->Monotonic() - now);
   }
@@ -474,9 +480,9 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
 // table than in the log, and deletes free space when they are compacted. While
 // puts are refused, no memtable becomes full, so no write would start the
 // flush. Returns an error if the put cannot wait until it is the leader.
-absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
+absl::Status SpaceAdmission::FlushToMakeRoom(const WaitLimit& wait_limit) {
   const auto flushing = [this] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     return deps_.state.closing() || !deps_.flushes.queue().empty();
   };
   if (flushing()) return absl::OkStatus();
@@ -484,9 +490,9 @@ absl::Status SpaceAdmission::FlushToMakeRoom(const Patience& patience) {
       [&]() -> absl::Status {
         LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
         return flushing() ? absl::OkStatus()
-                          : deps_.sealer.SealToFreeSpace(patience);
+                          : deps_.sealer.SealToFreeSpace(wait_limit);
       },
-      patience);
+      wait_limit);
   // If sealing has failed, the write queue returns the error.
   return absl::IsFailedPrecondition(deps_.writes.latched()) ? absl::OkStatus()
                                                             : status;
@@ -503,7 +509,7 @@ bool SpaceAdmission::RetryRemovals() {
   const uint64_t before = deps_.cleaner.remover().unremoved_bytes();
   if (before == 0) {
     // Another thread may have removed them, and not counted the space yet.
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.cleaner.CountSpace();
     return false;
   }

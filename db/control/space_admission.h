@@ -20,49 +20,25 @@
 #include "absl/status/status.h"
 #include "db/control/disk_allowance.h"
 #include "db/control/memtable_sealer.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/jobs/flush_manager.h"
-#include "db/write/write_path.h"
 #include "lissom/write_batch.h"
 
 namespace lissom {
 
-struct SpaceAdmissionDeps {  // Everything that it may touch.
-  const Options& options;
-  const std::string& path;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  DiskReserve& reserve;
-  DiskSpace& space;
-  FileCleaner& cleaner;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  MemtableSealer& sealer;
-};
-
 class SpaceAdmission {
  public:
-  explicit SpaceAdmission(const SpaceAdmissionDeps& deps)
-      : deps_(deps),
-        mu_(deps.state.mu()),
-        allowance_({.mu = mu_,
-                    .writes = deps.writes,
-                    .families = deps.families,
-                    .reserve = deps.reserve,
-                    .space = deps.space,
-                    .compactions = deps.compactions}) {}
+  explicit SpaceAdmission(const DbDeps& deps) : deps_(deps), allowance_(deps) {}
 
   // `bytes`: the size of the whole write. `level0_is_full`: that of some column
   // family may be. kResourceExhausted: waiting does not help. If the database
   // closes or refuses writes, this returns OK and leaves the error to the
   // queue. Requires: no lock is held.
   absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                        const Patience& patience, bool level0_is_full,
+                        const WaitLimit& wait_limit, bool level0_is_full,
                         DiskAllowance::Claim* claim);
   // The same for tables of `bytes` that these families are about to ingest.
   absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
@@ -75,14 +51,13 @@ class SpaceAdmission {
                            absl::FunctionRef<absl::Status(OnWritten)> copy);
   // Waits until the disk has room for the next step beside the copied or linked
   // files of an ingestion. kResourceExhausted: it has not.
-  absl::Status AdmitStaged() { return WaitForTables(0, IngestPatience()); }
+  absl::Status AdmitStaged() { return WaitForTables(0, IngestWaitLimit()); }
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
-  // wait. Requires: the database's mutex is not held.
-  absl::Status CheckLimit(uint64_t bytes);
+  // wait.
+  absl::Status CheckLimit(uint64_t bytes) LISSOM_DB_UNLOCKED;
   // Does a write wait for space? One that could not wait counts until the next
-  // job has ended, so that a later one finds room. Requires: the mutex is held.
-  bool puts_wait() const {
-    mu_.AssertHeld();
+  // job has ended, so that a later one finds room.
+  bool puts_wait() const LISSOM_DB_LOCKED {
     return puts_waiting_.load(std::memory_order_relaxed) > 0 ||
            gave_up_at_ == deps_.cleaner.deletions();
   }
@@ -91,26 +66,27 @@ class SpaceAdmission {
   // The value: a put that is as large was admitted, so there is hope.
   using Waiters = std::multimap<uint64_t, bool>;
 
-  void AdmitDeletes(uint64_t bytes, Patience patience);
-  Patience IngestPatience() const;
-  absl::Status WaitForTables(uint64_t bytes, const Patience& patience);
+  void AdmitDeletes(uint64_t bytes, WaitLimit wait_limit);
+  WaitLimit IngestWaitLimit() const;
+  absl::Status WaitForTables(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status BeginCopies(uint64_t bytes, bool frees_space);
-  absl::Status WaitUnderLimit(uint64_t bytes, const Patience& patience);
-  absl::Status WaitForSpace(uint64_t bytes, const Patience& patience);
+  absl::Status WaitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
+  absl::Status WaitForSpace(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status AdmitToDisk(const DiskAllowance::Write& write,
-                           const Patience& patience);
+                           const WaitLimit& wait_limit);
   absl::Status WaitForDisk(const DiskAllowance::Write& write,
-                           Waiters::iterator place, const Patience& patience);
-  absl::Status WaitForDeletion(uint64_t deletions, const Patience& patience);
+                           Waiters::iterator place,
+                           const WaitLimit& wait_limit);
+  absl::Status WaitForDeletion(uint64_t deletions, const WaitLimit& wait_limit);
   absl::Status CountAsWaiting(absl::FunctionRef<absl::Status()> wait);
-  absl::Status WaitForLevel0(const WriteBatch& batch, const Patience& patience);
-  absl::Status WaitForLevel0(Keyspace& keyspace, const Patience& patience);
-  // May background work that runs, or is due, free space? Requires: the mutex
-  // is held.
-  bool MayFreeSpace();
+  absl::Status WaitForLevel0(const WriteBatch& batch,
+                             const WaitLimit& wait_limit);
+  absl::Status WaitForLevel0(Keyspace& keyspace, const WaitLimit& wait_limit);
+  // May background work that runs, or is due, free space?
+  bool MayFreeSpace() LISSOM_DB_LOCKED;
   // The same for a flush.
-  bool FlushMayFreeSpace();
-  absl::Status FlushToMakeRoom(const Patience& patience);
+  bool FlushMayFreeSpace() LISSOM_DB_LOCKED;
+  absl::Status FlushToMakeRoom(const WaitLimit& wait_limit);
   bool RetryRemovals();
   absl::Status SpaceLimitError(uint64_t bytes);
   absl::Status FullDiskError(const DiskAllowance::Write& write,
@@ -126,14 +102,13 @@ class SpaceAdmission {
     return deps_.space.WantedReserve(deps_.writes.wal_bytes() + bytes);
   }
 
-  const SpaceAdmissionDeps deps_;
-  Mutex& mu_;
+  const DbDeps deps_;
   DiskAllowance allowance_;
   std::atomic<int> puts_waiting_{0};  // Relaxed: it is only a number.
   // The writes that wait for the disk, by size.
-  Waiters waiters_ ABSL_GUARDED_BY(mu_);
+  Waiters waiters_ ABSL_GUARDED_BY(db_mutex);
   // FileCleaner::deletions when a write last gave up waiting.
-  uint64_t gave_up_at_ ABSL_GUARDED_BY(mu_) = UINT64_MAX;
+  uint64_t gave_up_at_ ABSL_GUARDED_BY(db_mutex) = UINT64_MAX;
 };
 
 }  // namespace lissom

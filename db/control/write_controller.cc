@@ -11,64 +11,41 @@
 
 namespace lissom {
 
-WriteController::WriteController(const WriteControllerDeps& deps)
-    : deps_(deps),
-      mu_(deps.state.mu()),
-      budget_({.options = deps.options,
-               .mu = mu_,
-               .writes = deps.writes,
-               .families = deps.families,
-               .queue = deps.flushes.queue(),
-               .memory = deps.memory,
-               .member = deps.member}),
-      admission_({.options = deps.options,
-                  .path = deps.path,
-                  .state = deps.state,
-                  .writes = deps.writes,
-                  .families = deps.families,
-                  .metrics = deps.metrics,
-                  .reserve = deps.reserve,
-                  .space = deps.space,
-                  .cleaner = deps.cleaner,
-                  .compactions = deps.compactions,
-                  .flushes = deps.flushes,
-                  .sealer = deps.sealer}) {}
-
-absl::Status WriteController::MakeRoom(bool seal, const Patience& patience) {
+absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit) {
   Keyspaces full = deps_.sealer.FullKeyspaces(seal, budget_.TakeSealLargest());
   // A large batch would have to wait until these are flushed.
-  if (full.empty() && patience.large_bytes == 0) full = RequestedKeyspaces();
-  LISSOM_RETURN_IF_ERROR(WaitForRoom(full, patience));
+  if (full.empty() && wait_limit.large_bytes == 0) full = RequestedKeyspaces();
+  LISSOM_RETURN_IF_ERROR(WaitForRoom(full, wait_limit));
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (full.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(
-      deps_.sealer.SealMemtables(full, /*more=*/true, patience));
+      deps_.sealer.SealMemtables(full, /*more=*/true, wait_limit));
   // The memtable that was just sealed may be large, too.
-  return patience.large_bytes == 0 ? absl::OkStatus()
-                                   : WaitForRoom(/*sealing=*/{}, patience);
+  return wait_limit.large_bytes == 0 ? absl::OkStatus()
+                                     : WaitForRoom(/*sealing=*/{}, wait_limit);
 }
 
 absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
-                                          const Patience& patience) {
+                                          const WaitLimit& wait_limit) {
   std::optional<Stall> stall;
   {
-    MutexLock lock(mu_);
-    stall = Obstacle(sealing, patience.large_bytes);
+    MutexLock lock(deps_.mu);
+    stall = Obstacle(sealing, wait_limit.large_bytes);
     if (deps_.state.closing()) return ClosedError();
   }
   if (!stall.has_value()) return absl::OkStatus();
   const StallCause cause = stall->cause;
-  if (patience.no_slowdown) return StalledError(cause);
+  if (wait_limit.no_slowdown) return StalledError(cause);
   deps_.writes.NoteStall(cause);
   const absl::Duration start = deps_.options.clock->Monotonic();
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   deps_.flushes.PokeWithCompactions();
   NoteStallCondition(StallCondition::kStopped, *stall);
-  const auto over = [&] {
-    return !Obstacle(sealing, patience.large_bytes).has_value() ||
+  const auto over = [&]() LISSOM_DB_LOCKED {
+    return !Obstacle(sealing, wait_limit.large_bytes).has_value() ||
            deps_.state.closing() || !deps_.writes.latched().ok();
   };
-  const bool in_time = deps_.state.AwaitUntil(patience.deadline, over);
+  const bool in_time = deps_.state.AwaitUntil(wait_limit.deadline, over);
   NoteStallCondition(StallCondition::kNormal, *stall);
   deps_.metrics.AddStall(cause, deps_.options.clock->Monotonic() - start);
   if (deps_.state.closing()) return ClosedError();
@@ -84,7 +61,7 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
   }
   std::optional<Stall> stall;
   std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
-  const auto stops = [&](const std::shared_ptr<Family>& family) {
+  const auto stops = [&](const auto& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family->keyspace();
     const std::optional<StallCause> limit =
         keyspace.LimitReached(*keyspace.version());
@@ -99,10 +76,9 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
 }
 
 void WriteController::UpdateStalls() {
-  mu_.AssertHeld();
   bool is_full = false;
   deps_.compactions.VisitStrained(
-      Strain::kStopsWrites, [&](const std::shared_ptr<Family>& family) {
+      Strain::kStopsWrites, [&](const auto& family) LISSOM_DB_LOCKED {
         const Keyspace& keyspace = family->keyspace();
         is_full = is_full || keyspace.Level0IsFull(*keyspace.version());
         return is_full;
@@ -111,7 +87,8 @@ void WriteController::UpdateStalls() {
   UpdateThrottle();
   // A put during a flush may have found no room for a requested one. Without
   // timers only the next put can begin it.
-  if (Obstacle(/*sealing=*/{}).has_value() || !queue().Requested().empty()) {
+  if (Obstacle(/*sealing=*/{}).has_value() ||
+      !deps_.flushes.queue().Requested().empty()) {
     deps_.writes.NeedRoom();
   }
 }
@@ -127,7 +104,7 @@ void WriteController::UpdateThrottle() {
     const Keyspace* keyspace = nullptr;
   };
   std::array<Highest, kStallCauses> highest;  // By cause.
-  const auto slows = [&](const std::shared_ptr<Family>& family) {
+  const auto slows = [&](const auto& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family->keyspace();
     const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
     if (its.level0 <= 0 && its.pending <= 0) return false;
@@ -159,7 +136,7 @@ void WriteController::NoteStallCondition(StallCondition now,
   if (now == stall_condition_) return;
   const StallCondition before = std::exchange(stall_condition_, now);
   Quietly([&] {  // There may be no memory for the name.
-    mu_.AssertHeld();
+    deps_.mu.AssertHeld();
     if (now > before) {
       stall_cause_ = stall.cause;
       stalling_family_ = stall.keyspace == nullptr
@@ -177,22 +154,22 @@ void WriteController::NoteStallCondition(StallCondition now,
 // Waits until one more memtable may be sealed, as a write does. It does not
 // wait for level 0, because the caller wants a table there.
 absl::Status WriteController::WaitForMemtables(const Keyspaces& sealing) {
-  const auto over = [&] {
+  const auto over = [&]() LISSOM_DB_LOCKED {
     return budget_.MaySeal(sealing) || deps_.state.closing() ||
            !deps_.writes.latched().ok();
   };
   {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     if (over())
       return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
   }
   LISSOM_RETURN_IF_ERROR(deps_.writes.Stall(StallCause::kMemtables, {}, [&] {
-    MutexLock lock(mu_);
+    MutexLock lock(deps_.mu);
     deps_.flushes.PokeWithCompactions();
     deps_.state.Await(over);
     return true;
   }));
-  MutexLock lock(mu_);
+  MutexLock lock(deps_.mu);
   return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
 }
 
@@ -212,9 +189,9 @@ absl::Status WriteController::Seal(const Keyspaces& changed) {
 }
 
 Keyspaces WriteController::RequestedKeyspaces() {
-  MutexLock lock(mu_);
-  Keyspaces requested = queue().Requested();
-  std::erase_if(requested, [this](Keyspace* keyspace) {
+  MutexLock lock(deps_.mu);
+  Keyspaces requested = deps_.flushes.queue().Requested();
+  std::erase_if(requested, [this](Keyspace* keyspace) LISSOM_DB_LOCKED {
     return !budget_.MaySeal({keyspace});
   });
   return requested;
@@ -222,15 +199,15 @@ Keyspaces WriteController::RequestedKeyspaces() {
 
 absl::Status WriteController::SealRequested() {
   {
-    MutexLock lock(mu_);
-    if (queue().Requested().empty()) return absl::OkStatus();
+    MutexLock lock(deps_.mu);
+    if (deps_.flushes.queue().Requested().empty()) return absl::OkStatus();
   }
   return deps_.writes.RunExclusive([this]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     Keyspaces requested;
     {
-      MutexLock lock(mu_);
-      requested = queue().Requested();
+      MutexLock lock(deps_.mu);
+      requested = deps_.flushes.queue().Requested();
     }
     if (requested.empty()) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(WaitForMemtables(requested));

@@ -26,39 +26,20 @@
 #include "db/control/memtable_budget.h"
 #include "db/control/memtable_sealer.h"
 #include "db/control/space_admission.h"
-#include "db/family/family_registry.h"
+#include "db/family/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"
-#include "db/write/write_path.h"
 
 namespace lissom {
 
-struct WriteControllerDeps {  // Everything that it and its parts may touch.
-  const Options& options;
-  const std::string& path;
-  DbState& state;
-  WritePath& writes;
-  FamilyRegistry& families;
-  MetricsRecorder& metrics;
-  EventQueue& events;
-  DiskReserve& reserve;
-  DiskSpace& space;
-  MemtableMemory& memory;
-  MemtableMemory::Member& member;  // The database in `memory`.
-  FileCleaner& cleaner;
-  CompactionManager& compactions;
-  FlushManager& flushes;
-  MemtableSealer& sealer;
-};
-
 class WriteController {
  public:
-  explicit WriteController(const WriteControllerDeps& deps);
+  explicit WriteController(const DbDeps& deps)
+      : deps_(deps), budget_(deps), admission_(deps) {}
 
   MemtableBudget& budget() { return budget_; }
   SpaceAdmission& admission() { return admission_; }
-  FlushQueue& queue() { return deps_.flushes.queue(); }
 
   // Has level 0 of a column family reached level0_stop_writes_trigger? Relaxed:
   // SpaceAdmission checks it again.
@@ -67,14 +48,15 @@ class WriteController {
   }
   // As in SpaceAdmission.
   absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
-                        const Patience& patience,
+                        const WaitLimit& wait_limit,
                         DiskAllowance::Claim* claim = nullptr) {
-    return admission_.AdmitPut(batch, bytes, patience, level0_is_full(), claim);
+    return admission_.AdmitPut(batch, bytes, wait_limit, level0_is_full(),
+                               claim);
   }
-  bool puts_wait() const { return admission_.puts_wait(); }
+  bool puts_wait() const LISSOM_DB_LOCKED { return admission_.puts_wait(); }
 
   // As RoomMaker::MakeRoom. This and the next one are for the leader.
-  absl::Status MakeRoom(bool seal, const Patience& patience);
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit);
   // Seals the memtables that have changes: all, or that of one family. Waits
   // until there is room for them.
   absl::Status SealChanged(const Family* only);
@@ -86,12 +68,10 @@ class WriteController {
   Keyspaces RequestedKeyspaces();
 
   // The tables or the compactions have changed: sets how much writes are slowed
-  // down, and whether the next leader must wait. Requires, like the next one:
-  // the mutex is held.
-  void UpdateStalls();
+  // down, and whether the next leader must wait.
+  void UpdateStalls() LISSOM_DB_LOCKED;
   // Does the leader wait in MakeRoom?
-  bool writes_stopped() const {
-    mu_.AssertHeld();
+  bool writes_stopped() const LISSOM_DB_LOCKED {
     return stall_condition_ == StallCondition::kStopped;
   }
 
@@ -103,27 +83,26 @@ class WriteController {
     const Keyspace* keyspace = nullptr;
   };
 
-  // What writes must wait for; nullopt: nothing. `large_bytes` as in Patience.
-  // Requires: the mutex is held.
+  // What writes must wait for; nullopt: nothing. `large_bytes` as in WaitLimit.
   std::optional<Stall> Obstacle(const Keyspaces& sealing,
-                                size_t large_bytes = 0);
-  absl::Status WaitForRoom(const Keyspaces& sealing, const Patience& patience);
+                                size_t large_bytes = 0) LISSOM_DB_LOCKED;
+  absl::Status WaitForRoom(const Keyspaces& sealing,
+                           const WaitLimit& wait_limit);
   absl::Status WaitForMemtables(const Keyspaces& sealing);
-  void UpdateThrottle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void UpdateThrottle() LISSOM_DB_LOCKED;
   // Tells the listeners if the condition has changed.
-  void NoteStallCondition(StallCondition now, const Stall& stall)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NoteStallCondition(StallCondition now,
+                          const Stall& stall) LISSOM_DB_LOCKED;
 
-  const WriteControllerDeps deps_;
-  Mutex& mu_;
+  const DbDeps deps_;
   MemtableBudget budget_;
   SpaceAdmission admission_;
   std::atomic<bool> level0_is_full_{false};
-  StallCondition stall_condition_ ABSL_GUARDED_BY(mu_) =
+  StallCondition stall_condition_ ABSL_GUARDED_BY(db_mutex) =
       StallCondition::kNormal;
   // Of the last event that the condition has become worse.
-  StallCause stall_cause_ ABSL_GUARDED_BY(mu_) = StallCause::kMemtables;
-  std::string stalling_family_ ABSL_GUARDED_BY(mu_);
+  StallCause stall_cause_ ABSL_GUARDED_BY(db_mutex) = StallCause::kMemtables;
+  std::string stalling_family_ ABSL_GUARDED_BY(db_mutex);
 };
 
 }  // namespace lissom

@@ -17,11 +17,11 @@
 #include <utility>
 
 #include "db/batch/batch_format.h"
-#include "db/keyspace/keyspace.h"
+#include "db/family/keyspace.h"
 #include "db/read/reader.h"
 #include "lissom/column_family.h"
 #include "lissom/options.h"
-#include "util/fork.h"
+#include "util/threads/fork.h"
 
 namespace lissom {
 

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "db/metrics/metric_fields.h"
 #include "db/metrics/stats_text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -22,24 +25,16 @@ constexpr std::array<std::string_view, 3> kPrefixes = {kOurPrefix, "rocksdb.",
 // database or one level.
 struct Property {
   using NumberFn = uint64_t (*)(const PropertySource&);
-  using LevelNumberFn = uint64_t (*)(const LevelMetrics&);
   using TextFn = std::string (*)(const PropertySource&);
   using LevelTextFn = std::string (*)(const PropertySource&, int level);
 
-  constexpr Property(std::string_view n, NumberFn f) : name(n), number(f) {}
-  constexpr Property(std::string_view n, uint64_t Metrics::*m)
-      : name(n), member(m) {}
-  constexpr Property(std::string_view n, LevelNumberFn f)
-      : name(n), level_number(f) {}
-  constexpr Property(std::string_view n, TextFn f) : name(n), text(f) {}
-  constexpr Property(std::string_view n, LevelTextFn f)
-      : name(n), level_text(f) {}
-
   bool per_level() const {
-    return level_number != nullptr || level_text != nullptr;
+    return std::holds_alternative<uint64_t LevelMetrics::*>(value) ||
+           std::holds_alternative<LevelTextFn>(value);
   }
   bool is_number() const {
-    return number != nullptr || member != nullptr || level_number != nullptr;
+    return !std::holds_alternative<TextFn>(value) &&
+           !std::holds_alternative<LevelTextFn>(value);
   }
   // The name as it is shown to users: "num-files-at-level<N>".
   std::string Shown() const {
@@ -47,17 +42,47 @@ struct Property {
   }
 
   std::string_view name;
-  // One of these is set.
-  NumberFn number = nullptr;
-  uint64_t Metrics::*member = nullptr;
-  LevelNumberFn level_number = nullptr;
-  TextFn text = nullptr;
-  LevelTextFn level_text = nullptr;
+  std::variant<uint64_t Metrics::*, bool Metrics::*, uint64_t LevelMetrics::*,
+               NumberFn, TextFn, LevelTextFn>
+      value;
 };
 
 std::string Stats(const PropertySource& s) { return StatsText(s.metrics); }
 std::string Stalls(const PropertySource& s) { return StallsText(s.metrics); }
 std::string ListProperties(const PropertySource&);
+
+template <typename Struct, size_t kCount>
+void AddMetricLines(const std::string& prefix, const Struct& values,
+                    const MetricField<Struct> (&fields)[kCount],
+                    std::string& text) {
+  for (const MetricField<Struct>& field : fields) {
+    const auto add = [&](auto member) {
+      absl::StrAppend(&text, prefix, field.name, " ",
+                      std::invoke(member, values), "\n");
+    };
+    std::visit(add, field.member);
+  }
+}
+
+// A line for each metric, with its name and its value, for programs.
+std::string AllMetrics(const PropertySource& s) {
+  std::string text;
+  AddMetricLines("", s.metrics, kMetricFields, text);
+  for (size_t i = 0; i < Metrics::kLevels; ++i) {
+    AddMetricLines(absl::StrCat("levels.", i, "."), s.metrics.levels[i],
+                   kLevelFields, text);
+  }
+  for (size_t i = 0; i < kStallCauses; ++i) {
+    const std::string_view cause = StallCauseName(static_cast<StallCause>(i));
+    AddMetricLines(absl::StrCat("stalls.", ToAbsl(cause), "."),
+                   s.metrics.stalls[i], kStallFields, text);
+  }
+  for (const TimedOperation& operation : kTimedOperations) {
+    AddMetricLines(absl::StrCat(operation.name, "."),
+                   s.metrics.*operation.member, kLatencyFields, text);
+  }
+  return text;
+}
 
 // As in RocksDB, -1 means that the level has no tables.
 std::string RatioOfLevel(const PropertySource& s, int level) {
@@ -82,21 +107,10 @@ uint64_t MemoryUsage(const PropertySource& s) {
 uint64_t AllTableBytes(const PropertySource& s) {
   return s.metrics.table_bytes + s.metrics.obsolete_bytes;
 }
-uint64_t FlushPending(const PropertySource& s) {
-  return s.metrics.flush_pending;
-}
-uint64_t CompactionPending(const PropertySource& s) {
-  return s.metrics.compaction_pending;
-}
-uint64_t WritesStopped(const PropertySource& s) {
-  return s.metrics.writes_stopped;
-}
-uint64_t TablesOfLevel(const LevelMetrics& level) { return level.tables; }
-uint64_t BytesOfLevel(const LevelMetrics& level) { return level.bytes; }
 
-const std::vector<Property>& Properties() {
-  // Never destroyed. The texts come first, then the numbers.
-  static const auto* properties = new std::vector<Property>{
+// The texts come first, then the numbers.
+std::vector<Property> MakeProperties() {
+  std::vector<Property> properties = {
       {"stats", Stats},
       {"cfstats", Stats},
       {"cfstats-no-file-histogram", Stats},
@@ -116,45 +130,32 @@ const std::vector<Property>& Properties() {
        }},
       {"compression-ratio-at-level", RatioOfLevel},
       {"properties", ListProperties},
+      {"metrics", AllMetrics},
 
-      {"num-files-at-level", TablesOfLevel},
-      {"size-at-level", BytesOfLevel},
-      {"base-level", &Metrics::base_level},
-      {"estimate-num-keys", &Metrics::estimated_keys},
-      {"estimate-live-data-size", &Metrics::estimated_live_bytes},
-      {"live-sst-files-size", &Metrics::table_bytes},
-      {"obsolete-sst-files-size", &Metrics::obsolete_bytes},
       {"total-sst-files-size", AllTableBytes},
-      {"num-blob-files", &Metrics::blob_files},
-      {"live-blob-file-size", &Metrics::blob_file_bytes},
-      {"live-blob-file-garbage-size", &Metrics::dead_blob_bytes},
-      {"num-live-versions", &Metrics::live_versions},
-      {"num-open-tables", &Metrics::open_tables},
-      {"estimate-table-readers-mem", &Metrics::table_memory_bytes},
-      {"block-cache-capacity", &Metrics::block_cache_capacity},
-      {"block-cache-usage", &Metrics::block_cache_usage},
       {"approximate-memory-usage", MemoryUsage},
-      {"cur-size-active-mem-table", &Metrics::active_memtable_bytes},
-      {"cur-size-all-mem-tables", &Metrics::memtable_bytes},
       {"size-all-mem-tables", &Metrics::memtable_bytes},
       {"num-immutable-mem-table", SealedMemtables},
-      {"num-entries-active-mem-table", &Metrics::active_memtable_entries},
       {"num-entries-imm-mem-tables", SealedEntries},
-      {"mem-table-flush-pending", FlushPending},
-      {"num-running-flushes", &Metrics::running_flushes},
-      {"compaction-pending", CompactionPending},
-      {"num-running-compactions", &Metrics::running_compactions},
-      {"estimate-pending-compaction-bytes", &Metrics::pending_compaction_bytes},
-      {"background-errors", &Metrics::background_errors},
-      {"is-write-stopped", WritesStopped},
-      {"actual-delayed-write-rate", &Metrics::delayed_write_rate},
-      {"min-log-number-to-keep", &Metrics::min_log_number},
-      {"num-wal-files", &Metrics::wal_files},
-      {"wal-files-size", &Metrics::wal_file_bytes},
-      {"num-open-iterators", &Metrics::open_iterators},
-      {"num-snapshots", &Metrics::snapshots},
-      {"oldest-snapshot-sequence", &Metrics::oldest_snapshot_sequence},
   };
+  for (const MetricField<LevelMetrics>& field : kLevelFields) {
+    if (field.property == nullptr) continue;
+    properties.push_back({field.property, std::get<0>(field.member)});
+  }
+  for (const MetricField<Metrics>& field : kMetricFields) {
+    if (field.property == nullptr) continue;
+    if (const auto* flag = std::get_if<bool Metrics::*>(&field.member)) {
+      properties.push_back({field.property, *flag});
+    } else {
+      properties.push_back({field.property, std::get<0>(field.member)});
+    }
+  }
+  return properties;
+}
+
+const std::vector<Property>& Properties() {
+  // Never destroyed.
+  static const auto* properties = new std::vector<Property>(MakeProperties());
   return *properties;
 }
 
@@ -230,11 +231,17 @@ absl::StatusOr<Found> Find(std::string_view name) {
 
 // Requires: the property is a number.
 uint64_t NumberOf(const Found& found, const PropertySource& source) {
-  const Property& property = *found.property;
-  if (property.member != nullptr) return source.metrics.*property.member;
-  if (property.number != nullptr) return property.number(source);
-  return property.level_number(
-      source.metrics.levels[static_cast<size_t>(found.level)]);
+  const auto& value = found.property->value;
+  if (const auto* member = std::get_if<uint64_t Metrics::*>(&value)) {
+    return source.metrics.**member;
+  }
+  if (const auto* flag = std::get_if<bool Metrics::*>(&value)) {
+    return source.metrics.**flag;
+  }
+  if (const auto* member = std::get_if<uint64_t LevelMetrics::*>(&value)) {
+    return source.metrics.levels[static_cast<size_t>(found.level)].**member;
+  }
+  return std::get<Property::NumberFn>(value)(source);
 }
 
 }  // namespace
@@ -244,8 +251,10 @@ absl::StatusOr<std::string> PropertyText(std::string_view name,
   LISSOM_ASSIGN_OR_RETURN(const Found found, Find(name));
   const Property& property = *found.property;
   if (property.is_number()) return absl::StrCat(NumberOf(found, source));
-  if (property.text != nullptr) return property.text(source);
-  return property.level_text(source, found.level);
+  if (const auto* text = std::get_if<Property::TextFn>(&property.value)) {
+    return (*text)(source);
+  }
+  return std::get<Property::LevelTextFn>(property.value)(source, found.level);
 }
 
 absl::StatusOr<uint64_t> PropertyInt(std::string_view name,

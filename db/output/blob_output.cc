@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "db/blob/blob_format.h"
+#include "db/data_files/blob_format.h"
 #include "db/history/visibility.h"
 #include "lissom/write_batch.h"
 #include "util/coding.h"
-#include "util/page_buffer.h"
+#include "util/memory/page_buffer.h"
 #include "util/status_macros.h"
 
 namespace lissom {

@@ -19,9 +19,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/blob/blob_format.h"
+#include "db/data_files/blob_format.h"
 #include "db/repair/repair_job.h"
-#include "util/page_buffer.h"
+#include "util/memory/page_buffer.h"
 
 namespace lissom {
 

@@ -1,5 +1,5 @@
 // RepairJob is what the steps of one repair share: the state that the database
-// will have, the places of old and new tables, and the ranges that were hurt.
+// will have, the places of old and new tables, and the damaged key ranges.
 // Threads: thread-compatible.
 #ifndef LISSOM_DB_REPAIR_REPAIR_JOB_H_
 #define LISSOM_DB_REPAIR_REPAIR_JOB_H_
@@ -13,8 +13,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/data_files/table_file.h"
 #include "db/output/table_output.h"
-#include "db/tables/table_file.h"
 #include "db/version/manifest.h"
 #include "db/version/version_builder.h"
 #include "lissom/options.h"

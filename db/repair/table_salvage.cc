@@ -9,12 +9,12 @@
 #include <string_view>
 #include <utility>
 
-#include "db/blob/blob_set.h"
+#include "db/data_files/blob_set.h"
 #include "db/filename.h"
-#include "db/flush/flush_job.h"
+#include "db/output/flush_job.h"
+#include "table/block/data_block_cursor.h"
 #include "table/block_fetcher.h"
-#include "table/data_block_cursor.h"
-#include "table/range_delete_stream.h"
+#include "table/range_delete/range_delete_stream.h"
 #include "table/table_iterator.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
@@ -250,7 +250,7 @@ class TableSalvager {
     return absl::OkStatus();
   }
 
-  // The versions of a key can be in two blocks, so both ends count as hurt.
+  // The versions of a key can be in two blocks, so both ends are in doubt.
   void ReportLoss(std::string_view up_to) {
     loss_.Update(absl::DataLossError(
         TableFileName(source_.directory, table_.number) + ": lacks entries"));

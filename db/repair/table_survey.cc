@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/table_check.h"
 #include "db/filename.h"
-#include "db/tables/table_check.h"
-#include "table/table_ends.h"
+#include "table/format/table_ends.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 

@@ -14,7 +14,7 @@
 #include "db/filename.h"
 #include "db/version/synced_edit.h"
 #include "db/wal/log_reader.h"
-#include "table/table_ends.h"
+#include "table/format/table_ends.h"
 #include "util/error.h"
 #include "util/hash.h"
 #include "util/status_macros.h"
@@ -679,8 +679,8 @@ absl::Status RefuseOtherEngines(FileSystem& file_system,
   if (absl::IsDataLoss(body.status())) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(body.status());
   if (!body->starts_with(kOthersCurrentPrefix)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      directory, ": is not a lissom database (CURRENT is not lissom's)"));
+  return PathError(ErrorKind::kForeignFiles, directory,
+                   "is not a lissom database (CURRENT is not lissom's)");
 }
 
 }  // namespace lissom

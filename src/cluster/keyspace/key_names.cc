@@ -8,7 +8,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "src/cluster/calls/eventual_command.h"
+#include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/calls/listing.h"
 #include "src/cluster/store/stored_keys.h"
 #include "util/status_macros.h"
@@ -61,7 +61,7 @@ std::optional<ListedKey> JudgeVersions(NamesOfKey names, uint64_t now_ms) {
   for (const NameOfOwner& name : names) {
     if (name.versions != nullptr) Merge(&merged, *name.versions);
   }
-  Command read;
+  Call read;
   read.time_ms = now_ms;
   const bool exists =
       now_ms != 0 ? ReplyToGet(read, merged, /*hash_seed=*/0).value.has_value()

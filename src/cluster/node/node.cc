@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/plan.h"
-#include "util/background_thread.h"
 #include "util/guarded.h"
 #include "util/random.h"
 #include "util/status_macros.h"
+#include "util/threads/background_thread.h"
 
 namespace lissom::cluster {
 namespace {
@@ -346,9 +346,9 @@ absl::Status Node::AwaitReady(absl::Duration timeout) {
   }
 }
 
-void Node::Call(Command command, absl::Duration timeout, Done done) {
+void Node::Submit(Call call, absl::Duration timeout, Done done) {
   if (!ready()) return done(controller_.NotReadyError());
-  workers_.Call(std::move(command), timeout, std::move(done));
+  workers_.Submit(std::move(call), timeout, std::move(done));
 }
 
 void Node::Change(MapChange change, absl::Duration timeout,

@@ -1,7 +1,7 @@
 // Node is one server of a cluster, without its network: workers over a
 // database, the map of the cluster, and heartbeats.
 //
-//   clients --Call--> worker --Transport--> other nodes
+//   clients --Submit--> worker --Transport--> other nodes
 //                      |
 //                   database
 //
@@ -41,22 +41,22 @@
 #include "lissom/clock.h"
 #include "lissom/db.h"
 #include "lissom/logger.h"
+#include "src/cluster/controller/controller.h"
+#include "src/cluster/controller/node_options.h"
+#include "src/cluster/controller/range_compactor.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
-#include "src/cluster/node/bypass.h"
-#include "src/cluster/node/controller.h"
-#include "src/cluster/node/key_access.h"
 #include "src/cluster/node/leader_board.h"
 #include "src/cluster/node/node_keys.h"
-#include "src/cluster/node/node_options.h"
-#include "src/cluster/node/operator_requests.h"
-#include "src/cluster/node/range_compactor.h"
-#include "src/cluster/node/transport.h"
-#include "src/cluster/node/watchdog.h"
-#include "src/cluster/node/worker_threads.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/sweep/sweep_ledger.h"
-#include "util/mutex.h"
+#include "src/cluster/threads/bypass.h"
+#include "src/cluster/threads/key_access.h"
+#include "src/cluster/threads/operator_requests.h"
+#include "src/cluster/threads/transport.h"
+#include "src/cluster/threads/watchdog.h"
+#include "src/cluster/threads/worker_threads.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 
@@ -90,9 +90,9 @@ class Node final : public Receiver, private Controller::Workers {
 
   // Calls `done` once, in this thread or another. It must not block or throw.
   // kUnavailable: nothing was written, try again. kUnknown: it may have been
-  // written. kInvalidArgument, kFailedPrecondition: of the command.
+  // written. kInvalidArgument, kFailedPrecondition: of the call.
   // kCancelled: stopped before the call began. Or it is failure().
-  void Call(Command command, absl::Duration timeout, Done done);
+  void Submit(Call call, absl::Duration timeout, Done done);
 
   KeyAccess& keys() { return keys_; }  // For many calls at once.
 
@@ -105,7 +105,8 @@ class Node final : public Receiver, private Controller::Workers {
   // now, or it was so already. kNotFound, kInvalidArgument,
   // kFailedPrecondition: those of Apply, or the server that is to be replaced
   // is up. kUnavailable: the voters have not agreed in time, or this server is
-  // not ready; the change may still come. kCancelled, or failure(): as in Call.
+  // not ready; the change may still come. kCancelled, or failure(): as in
+  // Submit.
   void Change(MapChange change, absl::Duration timeout,
               std::function<void(absl::Status)> done);
 

@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <functional>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
 #include "absl/status/status.h"
-#include "src/cluster/calls/command.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/cluster/keyspace/lone_flush.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/worker/message_check.h"
@@ -45,9 +44,8 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed,
       client_calls_(
           quorum_calls_, turn_,
           [this](PartitionNumber partition) { return RouteCall(partition); },
-          [this](PartitionNumber partition, const Command& command,
-                 int refusals) {
-            return version_calls_.FindCoordinator(partition, command, refusals);
+          [this](PartitionNumber partition, const Call& call, int refusals) {
+            return version_calls_.FindCoordinator(partition, call, refusals);
           }),
       anti_entropy_(
           store, turn_,
@@ -130,12 +128,11 @@ void Worker::TakeMessages(Time now, std::span<const Event> messages,
   turn_.output = nullptr;
 }
 
-Leader* Worker::LoneLeaderOf(PartitionNumber partition,
-                             const Command& command) {
+Leader* Worker::LoneLeaderOf(PartitionNumber partition, const Call& call) {
   const auto leader = leaders_.find(partition);
   if (leader == leaders_.end() || next_map_ != nullptr ||
-      !turn_.IsAlone(partition) || !IsStrong(command.database) ||
-      command.kind >= Command::Kind::kFetch || HasToken(command)) {
+      !turn_.IsAlone(partition) || !IsStrong(call.database) ||
+      call.kind >= Call::Kind::kFetch || HasToken(call)) {
     return nullptr;
   }
   return leader->second.get();
@@ -143,22 +140,22 @@ Leader* Worker::LoneLeaderOf(PartitionNumber partition,
 
 std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
                                                       PartitionNumber partition,
-                                                      const Command& command) {
-  Leader* const leader = LoneLeaderOf(partition, command);
+                                                      const Call& call) {
+  Leader* const leader = LoneLeaderOf(partition, call);
   if (leader == nullptr) return std::nullopt;
   turn_.now = now;
-  absl::Status status = CheckCommand(command, *turn_.map);
+  absl::Status status = CheckCall(call, *turn_.map);
   if (!status.ok()) return absl::StatusOr<Reply>(std::move(status));
-  return leader->RunAlone(command);
+  return leader->RunAlone(call);
 }
 
 std::vector<std::string> Worker::RunAlone(
     Time now, PartitionNumber partition,
-    std::span<const Command* const> requests) {
+    std::span<const Call* const> requests) {
   requests = {requests.begin(),
               std::find_if(requests.begin(), requests.end(),
-                           [this](const Command* request) {
-                             return !CheckCommand(*request, *turn_.map).ok();
+                           [this](const Call* request) {
+                             return !CheckCall(*request, *turn_.map).ok();
                            })};
   std::vector<std::string> replies;
   if (requests.empty() || turn_.options.run_request == nullptr) return replies;
@@ -357,76 +354,73 @@ void Worker::Take(const Event& event) {
       !IsPossible(message, *turn_.map, Highest(message.partition).round)) {
     return;
   }
-  std::visit(
-      [&](const auto& body) {
-        using Type = std::decay_t<decltype(body)>;
-        if constexpr (std::is_same_v<Type, ClientCall>) {
-          if (body.timeout <= absl::ZeroDuration()) {
-            turn_.Answer(event.from, message.partition, message.call,
-                         ClientAnswer{absl::UnavailableError(
-                             "nothing was written: the server had no time for "
-                             "the call")});
-          } else if (event.from == 0) {
-            TakeClientCall(message, body);
-          } else {
-            TakeForwardedCall(event, body);
-          }
-        } else if constexpr (std::is_same_v<Type, Done>) {
-          quorum_calls_.Take(event.from, message.call, StrongRecord());
-        } else if constexpr (std::is_same_v<Type, Found>) {
-          Learn(message.partition, body.promised);
-          quorum_calls_.Take(event.from, message.call, body.record);
-          client_calls_.TakeFound(message.call, body.record);
-        } else if constexpr (std::is_same_v<Type, MergeRequest>) {
-          std::optional<Merged> merged =
-              version_replica_.Take(message.partition, body);
-          if (!merged.has_value()) return anti_entropy_.Want(message.partition);
-          turn_.AnswerAtOnce(event, *std::move(merged));
-        } else if constexpr (std::is_same_v<Type, Merged>) {
-          copy_calls_.Take(event.from, message.call, body.other);
-          anti_entropy_.Take(message.partition, message.call, body);
-        } else if constexpr (std::is_same_v<Type, Refused>) {
-          Learn(message.partition, body.promised);
-          routes_.ForgetRelay(client_calls_.RelayedTo(message.call));
-          client_calls_.TakeRefusal(message.call);
-          transfer_.Take(message.partition, message.call, body);
-          relay_.PassBack(message.call, message.body);
-          anti_entropy_.Take(message.partition, message.call, body);
-          replica_check_.Take(message.call, body);
-        } else if constexpr (std::is_same_v<Type, Finished>) {
-          if (turn_.partition(message.partition).HasCopy(turn_.options.self)) {
-            LeaderOf(message.partition).LastHasFinished(body.ballot);
-          }
-        } else if constexpr (std::is_same_v<Type, ClientAnswer>) {
-          client_calls_.TakeAnswer(message.call, body);
-          relay_.PassBack(message.call, message.body);
-        } else if constexpr (std::is_same_v<Type, Probe>) {
-          TakeProbe(event, body);
-        } else if constexpr (std::is_same_v<Type, Probed>) {
-          TakeProbed(event, body);
-        } else if constexpr (std::is_same_v<Type, Listed>) {
-          key_pages_.Take(event.from, message.call, body);
-          anti_entropy_.Take(message.partition, message.call, body);
-          transfer_.Take(message.partition, message.call, body);
-          replica_check_.Take(message.call, body);
-        } else if constexpr (std::is_same_v<Type, List>) {
-          TakeList(event, body);
-        } else if constexpr (std::is_same_v<Type, SweepQuestion>) {
-          sweeper_.Take(event, body);
-        } else if constexpr (std::is_same_v<Type, SweepAnswer>) {
-          sweeper_.Take(event, body);
-          transfer_.TakeSweepTime(message.partition, event.from);
-        } else if constexpr (!std::is_same_v<Type, Heartbeats> &&
-                             !std::is_same_v<Type, HealthCheck> &&
-                             !std::is_same_v<Type, SweepPoll> &&
-                             !std::is_same_v<Type, SweepReport> &&
-                             !std::is_same_v<Type, BackupMessage> &&
-                             !std::is_same_v<Type, MapMessage> &&
-                             !std::is_same_v<Type, CaughtUp>) {
-          ServeOwner(event, body);
-        }
-      },
-      message.body);
+  std::visit([&](const auto& body) { Handle(event, body); }, message.body);
+}
+
+void Worker::Handle(const Event& event, const ClientCall& request) {
+  const Message& message = event.message;
+  if (request.timeout <= absl::ZeroDuration()) {
+    turn_.Answer(
+        event.from, message.partition, message.call,
+        ClientAnswer{absl::UnavailableError(
+            "nothing was written: the server had no time for the call")});
+  } else if (event.from == 0) {
+    TakeClientCall(message, request);
+  } else {
+    TakeForwardedCall(event, request);
+  }
+}
+
+void Worker::Handle(const Event& event, const ClientAnswer& answer) {
+  client_calls_.TakeAnswer(event.message.call, answer);
+  relay_.PassBack(event.message.call, event.message.body);
+}
+
+void Worker::Handle(const Event& event, const Done&) {
+  quorum_calls_.Take(event.from, event.message.call, StrongRecord());
+}
+
+void Worker::Handle(const Event& event, const Found& found) {
+  Learn(event.message.partition, found.promised);
+  quorum_calls_.Take(event.from, event.message.call, found.record);
+  client_calls_.TakeFound(event.message.call, found.record);
+}
+
+void Worker::Handle(const Event& event, const MergeRequest& request) {
+  const PartitionNumber partition = event.message.partition;
+  std::optional<Merged> merged = version_replica_.Take(partition, request);
+  if (!merged.has_value()) return anti_entropy_.Want(partition);
+  turn_.AnswerAtOnce(event, *std::move(merged));
+}
+
+void Worker::Handle(const Event& event, const Merged& merged) {
+  copy_calls_.Take(event.from, event.message.call, merged.other);
+  anti_entropy_.Take(event.message.partition, event.message.call, merged);
+}
+
+void Worker::Handle(const Event& event, const Refused& refused) {
+  const Message& message = event.message;
+  Learn(message.partition, refused.promised);
+  routes_.ForgetRelay(client_calls_.RelayedTo(message.call));
+  client_calls_.TakeRefusal(message.call);
+  transfer_.Take(message.partition, message.call, refused);
+  relay_.PassBack(message.call, message.body);
+  anti_entropy_.Take(message.partition, message.call, refused);
+  replica_check_.Take(message.call, refused);
+}
+
+void Worker::Handle(const Event& event, const Finished& finished) {
+  if (turn_.partition(event.message.partition).HasCopy(turn_.options.self)) {
+    LeaderOf(event.message.partition).LastHasFinished(finished.ballot);
+  }
+}
+
+void Worker::Handle(const Event& event, const Listed& listed) {
+  const Message& message = event.message;
+  key_pages_.Take(event.from, message.call, listed);
+  anti_entropy_.Take(message.partition, message.call, listed);
+  transfer_.Take(message.partition, message.call, listed);
+  replica_check_.Take(message.call, listed);
 }
 
 Message Worker::RefusalWithoutWorker(const Message& call) {
@@ -505,7 +499,7 @@ void Worker::ServeOwner(const Event& event, const Request& request) {
 // which the leader runs. If only the link between the sender and the leader is
 // broken, the sender must not replace the leader for this: the clients of other
 // servers would notice it.
-void Worker::TakeList(const Event& event, const List& list) {
+void Worker::Handle(const Event& event, const List& list) {
   if (list.level == List::Level::kNames) return key_pages_.Serve(event, list);
   const PartitionNumber partition = event.message.partition;
   if (sweeper_.IsSweeping(partition) &&
@@ -560,10 +554,10 @@ bool Worker::IsNewCall(const Event& event) {
 
 void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
   if (!IsAboutToLeave()) {
-    if (request.command.kind == Command::Kind::kList) {
-      if (request.command.page.deletes && !IsBusy(message.partition) &&
+    if (request.call.kind == Call::Kind::kList) {
+      if (request.call.page.deletes && !IsBusy(message.partition) &&
           !sweeper_.IsSweeping(message.partition) &&
-          FlushAlone(store_, tombstones_, turn_, message, request.command)) {
+          FlushAlone(store_, tombstones_, turn_, message, request.call)) {
         return;
       }
       return key_pages_.Begin(message.partition, message.call, request);
@@ -576,7 +570,7 @@ void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
                    "use another one")});
 }
 
-void Worker::TakeProbe(const Event& event, const Probe& probe) {
+void Worker::Handle(const Event& event, const Probe& probe) {
   const PartitionNumber partition = event.message.partition;
   turn_.peers.SetRetires(event.from, partition, probe.retires);
   succession_.PassOn(partition);
@@ -587,7 +581,7 @@ void Worker::TakeProbe(const Event& event, const Probe& probe) {
                             .retires = turn_.retires});
 }
 
-void Worker::TakeProbed(const Event& event, const Probed& probed) {
+void Worker::Handle(const Event& event, const Probed& probed) {
   const PartitionNumber partition = event.message.partition;
   turn_.peers.SetRetires(event.from, partition, probed.retires);
   Learn(partition, probed.highest);
@@ -616,30 +610,30 @@ void Worker::ReadRepair(PartitionNumber partition, Database database,
 
 void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
   const PartitionNumber partition = event.message.partition;
-  const CallId call = event.message.call;
+  const CallId id = event.message.call;
   if (!IsNewCall(event)) return;
   // A Forwarder's call has no epoch, so it does not wait for the next level.
-  if (!CheckLevel(request.command, turn_.map->level).ok()) {
-    return turn_.Answer(event.from, partition, call, Refused());
+  if (!CheckLevel(request.call, turn_.map->level).ok()) {
+    return turn_.Answer(event.from, partition, id, Refused());
   }
-  const bool is_eventual = !IsStrong(request.command.database);
+  const bool is_eventual = !IsStrong(request.call.database);
   if ((is_eventual || request.relay_to != 0) &&
       event.from != turn_.options.self && (turn_.retires || IsAboutToLeave())) {
-    return turn_.Answer(event.from, partition, call, Refused());
+    return turn_.Answer(event.from, partition, id, Refused());
   }
   if (request.relay_to != 0) {
-    return relay_.Forward(event.from, call, partition, request);
+    return relay_.Forward(event.from, id, partition, request);
   }
   if (is_eventual) {
-    return version_calls_.Submit(event.from, call, partition, request);
+    return version_calls_.Submit(event.from, id, partition, request);
   }
   // The request may name a ballot of this server that was lost in a crash.
   Learn(partition, request.highest);
   succession_.PassOn(partition);
   if (ShouldLead(event.from, partition, request)) {
-    LeaderOf(partition).Submit(event.from, call, request);
+    LeaderOf(partition).Submit(event.from, id, request);
   } else {
-    turn_.Answer(event.from, partition, call, Refused{Highest(partition)});
+    turn_.Answer(event.from, partition, id, Refused{Highest(partition)});
   }
 }
 

@@ -31,6 +31,7 @@
 #define LISSOM_SRC_CLUSTER_WORKER_WORKER_H_
 
 #include <algorithm>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -74,6 +75,9 @@
 
 namespace lissom::cluster {
 
+template <typename Type, typename... Types>
+concept OneOf = (std::same_as<Type, Types> || ...);
+
 class Worker {
  public:
   // `seed` is for waits of random length. `store` outlives the worker. `ledger`
@@ -106,20 +110,20 @@ class Worker {
   // These servers are too slow to lead, for the following steps.
   void SetSlowServers(ServerSet slow) { turn_.slow = std::move(slow); }
 
-  // The short path of a server that is alone: runs a strong command at once,
+  // The short path of a server that is alone: runs a strong call at once,
   // with one read of the store and without a message. It is called outside
   // Step, and the reply may leave after Store::Commit. Returns nullopt and does
-  // nothing if the command needs a usual call: the server is not alone or has a
-  // new map, the command is a kFetch or kList or has a token, the partition has
+  // nothing if the call needs the usual path: the server is not alone or has a
+  // new map, the call is a kFetch or kList or has a token, the partition has
   // no ballot yet, the key has calls or is reserved, or its record is
   // unreadable.
   std::optional<absl::StatusOr<Reply>> RunAlone(Time now,
                                                 PartitionNumber partition,
-                                                const Command& command);
+                                                const Call& call);
   // The same for plain requests on one key, with one read and one write for all
   // that it runs. Returns their Reply::value, or nothing.
   std::vector<std::string> RunAlone(Time now, PartitionNumber partition,
-                                    std::span<const Command* const> requests);
+                                    std::span<const Call* const> requests);
   // The size of the records that were stored since the last commit.
   size_t uncommitted_bytes() const { return store_.uncommitted_bytes(); }
 
@@ -162,8 +166,8 @@ class Worker {
   // any moment.
   bool IsAboutToLeave() const;
   bool HasCalls() const;
-  // Returns null if the command cannot take the short path.
-  Leader* LoneLeaderOf(PartitionNumber partition, const Command& command);
+  // Returns null if the call cannot take the short path.
+  Leader* LoneLeaderOf(PartitionNumber partition, const Call& call);
   void TakeMap();
   void TellSweeperOpenWrites();
   void Take(const Event& event);
@@ -180,15 +184,41 @@ class Worker {
   template <typename Request>
   void ServeOwner(const Event& event, const Request& request);
   void WantAsLeader(PartitionNumber partition);
-  void TakeList(const Event& event, const List& list);
   bool IsNewCall(const Event& event);
   void RefuseEarlyCalls(const Event& last);
   void TakeForwardedCall(const Event& event, const ClientCall& request);
   void TakeClientCall(const Message& message, const ClientCall& request);
-  void TakeProbe(const Event& event, const Probe& probe);
-  void TakeProbed(const Event& event, const Probed& probed);
   void ReadRepair(PartitionNumber partition, Database database,
                   const std::string& key);
+
+  // Take calls these with the body of `event`. Each kind of body needs one.
+  void Handle(const Event& event, const ClientCall& request);
+  void Handle(const Event& event, const ClientAnswer& answer);
+  void Handle(const Event& event, const Done&);
+  void Handle(const Event& event, const Found& found);
+  void Handle(const Event& event, const MergeRequest& request);
+  void Handle(const Event& event, const Merged& merged);
+  void Handle(const Event& event, const Refused& refused);
+  void Handle(const Event& event, const Finished& finished);
+  void Handle(const Event& event, const Listed& listed);
+  void Handle(const Event& event, const List& list);
+  void Handle(const Event& event, const Probe& probe);
+  void Handle(const Event& event, const Probed& probed);
+  void Handle(const Event& event,
+              const OneOf<Promise, Write, Read, Copy> auto& request) {
+    ServeOwner(event, request);
+  }
+  void Handle(const Event& event, const SweepQuestion& question) {
+    sweeper_.Take(event, question);
+  }
+  void Handle(const Event& event, const SweepAnswer& answer) {
+    sweeper_.Take(event, answer);
+    transfer_.TakeSweepTime(event.message.partition, event.from);
+  }
+  // These are for other parts of the server.
+  void Handle(const Event&,
+              const OneOf<Heartbeats, HealthCheck, SweepPoll, SweepReport,
+                          BackupMessage, MapMessage, CaughtUp> auto&) {}
 
   // Returns the owner that leads the partition, or that substitutes for a
   // silent leader.

@@ -22,17 +22,17 @@
 
 #include "absl/status/status.h"
 #include "lissom/db.h"
-#include "src/tools/cli/command.h"
-#include "src/tools/cli/load_run.h"
-#include "src/tools/cli/record.h"
 #include "src/tools/cli/replacements.h"
+#include "src/tools/cli/verb.h"
+#include "src/tools/formats/record.h"
+#include "src/tools/load_run.h"
 
 namespace lissom::tools {
 
 class LoadTarget {
  public:
   // With `create`, the database and the families are created if need be.
-  // Without `may_ingest`, or with values that expire or are stored apart, each
+  // Without `may_ingest`, or with values that expire or go to blob files, each
   // batch is written at once.
   LoadTarget(Cli& cli, bool create, bool may_ingest, size_t memory_budget)
       : cli_(cli),

@@ -3,14 +3,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/recovery/read_only_state.h"
+#include "db/open/read_only_state.h"
 #include "src/tools/cli/read_meter.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/inspect/beside_writer.h"
 #include "src/tools/terminal.h"
-#include "util/mutex.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::tools {
 namespace {

@@ -41,9 +41,9 @@ class ChangedDirectoryScenario : public testing::TestWithParam<bool> {
   void WriteAndStopAll() {
     Wait();
     for (int key = 0; key < kKeys; ++key) {
-      const Command set = {.kind = Command::Kind::kSet,
-                           .key = absl::StrCat(key),
-                           .value = ValueOf(key)};
+      const Call set = {.kind = Call::Kind::kSet,
+                        .key = absl::StrCat(key),
+                        .value = ValueOf(key)};
       ASSERT_TRUE(cluster_.CallAndWait(1, set).ok());
     }
     cluster_.Kill(1, /*power_cut=*/false);

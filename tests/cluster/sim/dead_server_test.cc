@@ -192,7 +192,7 @@ TEST(DeadServer, ThatReturnsAfterAllOthersHaveLeftSaysWhatItWaitsFor) {
   scene.RunFor(absl::Seconds(20));
   EXPECT_THAT(Scene::AlarmsOf(scene.cluster().control_of(3)->controller()),
               testing::IsSupersetOf({"server_down", "no_majority"}));
-  const Command set = {.kind = Command::Kind::kSet, .key = "k", .value = "v"};
+  const Call set = {.kind = Call::Kind::kSet, .key = "k", .value = "v"};
   EXPECT_TRUE(
       absl::IsUnavailable(scene.cluster().CallAndWait(3, set).status()));
   EXPECT_TRUE(scene.cluster().CallAndWait(4, set).ok());

@@ -18,7 +18,7 @@
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/shape.h"
 #include "util/error.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::compaction_filter_test {
 namespace {
@@ -312,6 +312,30 @@ TEST_F(FilteredDb, ARemovalIsNoConflictAndHidesNone) {
   EXPECT_TRUE(absl::IsAborted(before->Commit({})));
   Ok(after->Put("k", "2"));
   Ok(after->Commit({}));
+}
+
+TEST_F(FilteredDb, GetsIdleValuesOfTheLastLevelOnceInEachTtl) {
+  Ok(db_->SetOptions({{"ttl", "100s"}}));
+  Put("a", "1");
+  Put("b", "2");
+  Compact();
+  EXPECT_EQ(Asked(), "a=1 b=2 ");
+  IdleUntil(90);
+  EXPECT_EQ(Asked(), "");
+  rules_->removes = "1";
+  IdleUntil(110);
+  EXPECT_EQ(Asked(), "a=1 b=2 ");
+  EXPECT_EQ(Scan(), "b=2 ");
+  IdleUntil(200);
+  EXPECT_EQ(Asked(), "");
+  IdleUntil(1000);
+  EXPECT_EQ(Asked(), "b=2 ");
+  time_->SetNow(At(0));  // A clock that goes back starts no endless rewrite.
+  Put("c", "3");
+  Compact();
+  EXPECT_NE(Asked(), "");
+  IdleUntil(50);
+  EXPECT_EQ(Asked(), "");
 }
 
 TEST_F(FilteredDb, OneThatThrowsChangesNothingAndStopsNoWrites) {

@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
 #include "tests/support/simulated_executor.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::slowed_writes_test {
 namespace {
@@ -51,7 +51,7 @@ TEST_F(SlowedWritesTest, TheNextLeaderPays) {
 TEST_F(SlowedWritesTest, ACloseIsNotHeldUp) {
   path_->throttle().Set(StallCause::kLevel0Files, 0.5);
   ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
-  path_->EndThrottling();
+  path_->queue().EndThrottling();
   ASSERT_TRUE(Write(Puts({"b"})).ok());
   EXPECT_EQ(now(), absl::ZeroDuration());
 }

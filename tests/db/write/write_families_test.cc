@@ -14,7 +14,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/batch/family_handle.h"
 #include "tests/db/write/write_path_world.h"
-#include "util/sync_point.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::write_families_test {
 namespace {
@@ -39,7 +39,7 @@ class WriteFamiliesTest : public WritePathTest {
   // As DbImpl does it, which checks the families before.
   WriteRequest Checked(const WriteBatch& batch) const {
     WriteRequest request = RequestOf(batch);
-    request.drops = path_->drops();
+    request.drops = path_->queue().drops();
     return request;
   }
   absl::Status WriteChecked(const WriteBatch& batch) {
@@ -160,10 +160,11 @@ TEST_F(WriteFamiliesTest, KnowsWhatTheMemtablesUseTogether) {
 TEST_F(WriteFamiliesTest, ADropEndsBatchesThatWereCheckedBeforeIt) {
   const WriteBatch batch = PutIn(3, "a");
   const WriteRequest request = Checked(batch);
-  path_->NoteDrop();
+  path_->queue().NoteDrop();
   const absl::Status status = Write(request);
   EXPECT_TRUE(absl::IsAborted(status)) << status;
   EXPECT_EQ(status.message(), "");
+  EXPECT_EQ(sent_back_.load(), 1);
   EXPECT_EQ(appends(), 0u);
   EXPECT_EQ(visible(), 0u);
   EXPECT_TRUE(Write(Puts({"a"})).ok()) << "the default family is not dropped";
@@ -176,7 +177,7 @@ TEST_F(WriteFamiliesTest, ButNotThoseThatAreInTheQueue) {
   SequenceNumber seen = 0;
   const auto statuses = Queued({[&] { return Write(request); },
                                 [&] {
-                                  path_->NoteDrop();
+                                  path_->queue().NoteDrop();
                                   return path_->RunExclusive([&] {
                                     seen = visible();
                                     return absl::OkStatus();
@@ -244,7 +245,7 @@ TEST_F(WriteFamiliesTest, ASyncedWriteThatWaitsForAFlushIsKnownToBeInTheQueue) {
   std::atomic<bool> waiting = false;
   bool in_queue = false;
   WatchedExecutor watched([&] {
-    in_queue = path_->HasThisThread();
+    in_queue = path_->queue().HasThisThread();
     waiting = true;
     waiting.notify_all();
   });
@@ -269,7 +270,7 @@ TEST_F(WriteFamiliesTest, ASyncedWriteThatWaitsForAFlushIsKnownToBeInTheQueue) {
   EXPECT_TRUE(flushed.ok()) << flushed;
   EXPECT_TRUE(written.ok()) << written;
   EXPECT_TRUE(in_queue);
-  EXPECT_FALSE(path_->HasThisThread());
+  EXPECT_FALSE(path_->queue().HasThisThread());
 }
 #endif
 

@@ -9,11 +9,11 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/member/alarm_log.h"
-#include "src/member/member_metrics.h"
-#include "src/member/status_page.h"
+#include "src/member/status/member_metrics.h"
+#include "src/member/status/status_page.h"
 #include "tests/src/member/test_member.h"
 #include "tests/src/net/tls/test_certificates.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::certificate_alarms_test {
 namespace {

@@ -2,9 +2,9 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/node/membership.h"
+#include "src/cluster/controller/membership.h"
 #include "tests/src/net/links/recording_receiver.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::link_watch_test {
 namespace {

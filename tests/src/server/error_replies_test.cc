@@ -4,9 +4,9 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/calls/eventual_command.h"
-#include "src/server/command_stats.h"
-#include "src/server/key_calls.h"
+#include "src/cluster/calls/eventual_rules.h"
+#include "src/server/context/command_stats.h"
+#include "src/server/context/key_calls.h"
 #include "tests/src/server/fake_cluster.h"
 
 namespace lissom::server::error_replies_test {
@@ -78,8 +78,8 @@ TEST(ErrorAdvice, NamesTheFlagThatCures) {
     EXPECT_THAT(client.AskLine(line), HasSubstr("--eventual-db")) << line;
   }
   // The cluster itself refuses the fetch of a script.
-  cluster::Command fetch;
-  fetch.kind = cluster::Command::Kind::kFetch;
+  cluster::Call fetch;
+  fetch.kind = cluster::Call::Kind::kFetch;
   fetch.database = cluster::Database::kEventual;
   EXPECT_THAT(CallErrorText(cluster::CheckEventual(fetch, 3)),
               HasSubstr("--eventual-db"));

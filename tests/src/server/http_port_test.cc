@@ -1,6 +1,6 @@
 // HttpPort with AnswerHttp and HttpRoutes. tests/cluster/tasks/start.sh tests
 // them with TLS.
-#include "src/server/http_port.h"
+#include "src/net/http/http_port.h"
 
 #include <deque>
 #include <memory>
@@ -16,7 +16,7 @@
 #include "tests/src/server/test_client.h"
 #include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
-#include "util/manual_clock.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::server::http_port_test {
 namespace {
