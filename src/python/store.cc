@@ -33,7 +33,7 @@ Store::~Store() {
   db_.reset();
 }
 
-// Not in Python's atexit: a shelf still writes when it is destroyed after that.
+// Python's atexit is too early: a shelve.Shelf still writes after that.
 void Store::CloseAll() {
   for (Store* const store : AllStores()) {
     if (store->closed_) continue;
