@@ -1,5 +1,7 @@
 #include "db/memtable/entry_list.h"
 
+#include <array>
+
 #include "util/check.h"
 #include "util/memory/prefetch.h"
 #include "util/search.h"
@@ -28,17 +30,17 @@ inline const SlotNode* EntryList::EdgeLeaf(bool last) const {
   return tree_.has_value() ? tree_->EdgeLeaf(last) : towers_->EdgeLeaf(last);
 }
 
-const StoredEntry* EntryList::FindVersion(const InternalKeyView& target) const {
-  const SlotNode* leaf = FindLeaf(target);
-  const Slots slots = leaf->ReadSlots();
-  const uint32_t index = nodes_.Search<false>(*leaf, slots, 0, target);
+[[gnu::always_inline]] inline const StoredEntry* EntryList::VersionIn(
+    const SlotNode& leaf, const Slots& slots, NodeStore::Range range,
+    const InternalKeyView& target) const {
+  const uint32_t index = nodes_.SearchKeys<false>(leaf, slots, range, target);
   Arena::Ref ref;
   if (index < slots.count) {
-    ref = leaf->RefOf(slots.at[index]);
+    ref = leaf.RefOf(slots.at[index]);
   } else {
     // The next entry is the upper fence itself, so the next leaf is not needed.
     LISSOM_SYNC_POINT("EntryList:BeforeUpper");
-    ref = leaf->Upper();
+    ref = leaf.Upper();
     if (ref == Arena::kNull) return nullptr;
   }
   const StoredEntry* entry = nodes_.EntryAt(ref);
@@ -48,6 +50,42 @@ const StoredEntry* EntryList::FindVersion(const InternalKeyView& target) const {
                  entry->user_key() == target.user_key
              ? entry
              : nullptr;
+}
+
+[[gnu::flatten]] const StoredEntry* EntryList::FindVersion(
+    const InternalKeyView& target) const {
+  const SlotNode& leaf = *FindLeaf(target);
+  const Slots slots = leaf.ReadSlots();
+  const NodeStore::Range range = nodes_.SearchHeads(leaf, slots, 0, target);
+  if (range.high - range.low > 1) {
+    nodes_.PrefetchKeys(leaf, slots, range, target.user_key.size());
+  }
+  return VersionIn(leaf, slots, range, target);
+}
+
+// Each loop prefetches what the next one reads.
+[[gnu::flatten]] void EntryList::FindVersions(
+    std::span<const InternalKeyView> targets, const StoredEntry** found) const {
+  LISSOM_DCHECK(targets.size() <= kMaxTargets);
+  std::array<const SlotNode*, kMaxTargets> leaves;
+  if (tree_.has_value()) {
+    tree_->FindLeaves(targets, leaves.data());
+  } else {
+    for (size_t i = 0; i < targets.size(); ++i) {
+      leaves[i] = towers_->FindLeaf(targets[i]);
+    }
+  }
+  std::array<Slots, kMaxTargets> slots;
+  std::array<NodeStore::Range, kMaxTargets> ranges;
+  for (size_t i = 0; i < targets.size(); ++i) {
+    leaves[i]->ReadSlots(&slots[i]);
+    ranges[i] = nodes_.SearchHeads(*leaves[i], slots[i], 0, targets[i]);
+    nodes_.PrefetchKeys(*leaves[i], slots[i], ranges[i],
+                        targets[i].user_key.size());
+  }
+  for (size_t i = 0; i < targets.size(); ++i) {
+    found[i] = VersionIn(*leaves[i], slots[i], ranges[i], targets[i]);
+  }
 }
 
 // ---- Insert

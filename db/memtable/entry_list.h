@@ -29,8 +29,10 @@
 #define LISSOM_DB_MEMTABLE_ENTRY_LIST_H_
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "db/memtable/entry.h"
 #include "db/memtable/entry_towers.h"
@@ -68,6 +70,10 @@ class EntryList {
   // Returns the first entry that is not before `target` if it has the same user
   // key, else nullptr. Cost: O(log n), even if all keys have the same head.
   const StoredEntry* FindVersion(const InternalKeyView& target) const;
+  // Sets found[i] to FindVersion(targets[i]). Their waits for memory overlap.
+  static constexpr size_t kMaxTargets = 32;
+  void FindVersions(std::span<const InternalKeyView> targets,
+                    const StoredEntry** found) const;
 
   // A position in the list. Cheap to make and to copy.
   class Cursor {
@@ -106,6 +112,9 @@ class EntryList {
 
   const SlotNode* FindLeaf(const InternalKeyView& key) const;
   const SlotNode* EdgeLeaf(bool last) const;
+  const StoredEntry* VersionIn(const SlotNode& leaf, const Slots& slots,
+                               NodeStore::Range range,
+                               const InternalKeyView& target) const;
 
   void SetTail(SlotNode* tail);
   bool Append(Arena::Ref entry, bool shared);

@@ -1,5 +1,6 @@
 #include "db/memtable/entry_tree.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include "util/check.h"
@@ -35,17 +36,36 @@ inline Arena::Ref EntryTree::ChildAt(const SlotNode& node, const Slots& slots,
   return now == slots.version ? ref : Arena::kNull;
 }
 
+// Returns the child that has the place of `key`, and prefetches it.
+inline const SlotNode* EntryTree::ChildFor(const SlotNode& node,
+                                           const InternalKeyView& key) const {
+  Arena::Ref ref;
+  do {
+    const Slots slots = node.ReadSlots();
+    ref = ChildAt(node, slots, IndexFor(node, slots, key));
+  } while (ref == Arena::kNull);  // The order has changed: try again.
+  const SlotNode* const child = nodes_.NodeAt(ref);
+  child->Prefetch();
+  return child;
+}
+
 [[gnu::flatten]] const SlotNode* EntryTree::FindLeaf(
     const InternalKeyView& key) const {
   const SlotNode* node = nodes_.NodeAt(root_.load(std::memory_order_acquire));
-  while (node->level > 0) {
-    const Slots slots = node->ReadSlots();
-    const Arena::Ref child = ChildAt(*node, slots, IndexFor(*node, slots, key));
-    if (child == Arena::kNull) continue;  // The order has changed: try again.
-    node = nodes_.NodeAt(child);
-    node->Prefetch();
-  }
+  while (node->level > 0) node = ChildFor(*node, key);
   return node;
+}
+
+[[gnu::flatten]] void EntryTree::FindLeaves(
+    std::span<const InternalKeyView> keys, const SlotNode** leaves) const {
+  const SlotNode* const root =
+      nodes_.NodeAt(root_.load(std::memory_order_acquire));
+  std::fill_n(leaves, keys.size(), root);
+  for (uint32_t level = root->level; level > 0; --level) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      leaves[i] = ChildFor(*leaves[i], keys[i]);
+    }
+  }
 }
 
 const SlotNode* EntryTree::EdgeLeaf(bool last) const {

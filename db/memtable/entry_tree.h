@@ -25,6 +25,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "db/memtable/node_store.h"
@@ -52,6 +53,9 @@ class EntryTree {
   // Finds the leaf that contains `key`, or would contain it.
   void FindPath(const InternalKeyView& key, Path* path) const;
   const SlotNode* FindLeaf(const InternalKeyView& key) const;
+  // Sets leaves[i] to FindLeaf(keys[i]). Their waits for memory overlap.
+  void FindLeaves(std::span<const InternalKeyView> keys,
+                  const SlotNode** leaves) const;
   const SlotNode* EdgeLeaf(bool last) const;
 
   // A faster FindPath for a thread that is the only writer. Returns the leaf.
@@ -73,6 +77,8 @@ class EntryTree {
  private:
   uint32_t IndexFor(const SlotNode& node, const Slots& slots,
                     const InternalKeyView& key) const;
+  const SlotNode* ChildFor(const SlotNode& node,
+                           const InternalKeyView& key) const;
   uint32_t SearchChild(const SlotNode& node, const StoredEntry& stored) const;
   Arena::Ref ChildAt(const SlotNode& node, const Slots& slots,
                      uint32_t index) const;

@@ -1,6 +1,7 @@
 #include "db/memtable/memtable.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <memory>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "util/check.h"
 #include "util/hash.h"
 #include "util/memory/arena.h"
+#include "util/memory/prefetch.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
@@ -78,6 +80,21 @@ namespace {
     return false;
   }
   *entry = {.kind = EntryKind::kDelete, .sequence = newest, .value = {}};
+  return true;
+}
+
+// Returns the result of a Get, for which the list has `found`.
+[[gnu::always_inline]] inline bool TakeNewest(
+    const RangeDeleteTree& range_deletes, const LookupKey& key,
+    const StoredEntry* found, Memtable::Entry* entry) {
+  if (!range_deletes.empty() &&
+      FindRangeDelete(range_deletes, key, found, entry)) {
+    return true;
+  }
+  if (found == nullptr) return false;
+  entry->kind = TrailerKind(found->trailer);
+  entry->sequence = TrailerSequence(found->trailer);
+  entry->value = found->value();
   return true;
 }
 
@@ -235,15 +252,36 @@ bool Memtable::Get(const LookupKey& key, Entry* entry) const {
   const StoredEntry* found = rep_->filter.MayContain(key.hash)
                                  ? rep_->list.FindVersion(key.seek_key())
                                  : nullptr;
-  if (!rep_->range_deletes.empty() &&
-      FindRangeDelete(rep_->range_deletes, key, found, entry)) {
-    return true;
+  return TakeNewest(rep_->range_deletes, key, found, entry);
+}
+
+uint32_t Memtable::MultiGet(std::span<const LookupKey* const> keys,
+                            Entry* entries) const {
+  static_assert(kMaxKeys <= EntryList::kMaxTargets);
+  LISSOM_DCHECK(keys.size() <= kMaxKeys);
+  if (!used_.load(std::memory_order_relaxed)) return 0;
+  std::array<InternalKeyView, kMaxKeys> targets;
+  size_t count = 0;
+  uint32_t searched = 0;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const bool passes = rep_->filter.MayContain(keys[i]->hash);
+    targets[count] = keys[i]->seek_key();
+    count += passes ? 1 : 0;
+    searched |= (passes ? 1u : 0u) << i;
   }
-  if (found == nullptr) return false;
-  entry->kind = TrailerKind(found->trailer);
-  entry->sequence = TrailerSequence(found->trailer);
-  entry->value = found->value();
-  return true;
+  if (count == 0 && rep_->range_deletes.empty()) return 0;
+  std::array<const StoredEntry*, kMaxKeys> versions = {};
+  rep_->list.FindVersions(std::span(targets).first(count), versions.data());
+  uint32_t answered = 0;
+  for (size_t i = 0, next = 0; i < keys.size(); ++i) {
+    const StoredEntry* const found =
+        (searched >> i & 1) != 0 ? versions[next++] : nullptr;
+    if (!TakeNewest(rep_->range_deletes, *keys[i], found, &entries[i]))
+      continue;
+    answered |= 1u << i;
+    PrefetchLine(entries[i].value.data(), kCacheLine);
+  }
+  return answered;
 }
 
 std::optional<std::string_view> Memtable::FindFalseEqual(

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "lissom/options.h"
@@ -104,6 +105,11 @@ class Memtable final : public RefCounted {
   // a newer range delete covers the key, sets *entry to a tombstone. False:
   // there is neither. Allocates no memory.
   bool Get(const LookupKey& key, Entry* entry) const;
+  // Does the same for each key, and entries[i]. Their waits for memory overlap.
+  // Returns a set: bit i says that Get would return true for keys[i].
+  static constexpr size_t kMaxKeys = 32;
+  uint32_t MultiGet(std::span<const LookupKey* const> keys,
+                    Entry* entries) const;
 
   // Returns a key that the comparator calls equal to `user_key` although its
   // bytes differ. No comparator may do that, because such entries would hide

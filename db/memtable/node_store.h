@@ -22,6 +22,7 @@
 #include "util/check.h"
 #include "util/coding.h"
 #include "util/memory/arena.h"
+#include "util/memory/prefetch.h"
 
 namespace lissom {
 
@@ -41,6 +42,11 @@ class NodeStore {
     Slots slots;
     Arena::Ref ref;  // Of `node`.
     uint32_t index;  // Leaf: where to insert. Inner node: the child.
+  };
+  // The indexes from `low` to before `high`.
+  struct Range {
+    uint32_t low;
+    uint32_t high;
   };
   // The nodes that replace a full one.
   struct Split {
@@ -123,7 +129,29 @@ class NodeStore {
   // prefix.
   template <bool kAfterEqual>
   uint32_t Search(const SlotNode& node, const Slots& slots, uint32_t from,
-                  const InternalKeyView& target) const;
+                  const InternalKeyView& target) const {
+    return SearchKeys<kAfterEqual>(
+        node, slots, SearchHeads(node, slots, from, target), target);
+  }
+  // The two steps of Search. The first reads only the node, and returns the
+  // indexes that its heads leave undecided.
+  Range SearchHeads(const SlotNode& node, const Slots& slots, uint32_t from,
+                    const InternalKeyView& target) const;
+  template <bool kAfterEqual>
+  uint32_t SearchKeys(const SlotNode& node, const Slots& slots, Range range,
+                      const InternalKeyView& target) const;
+  // Prefetches what SearchKeys may read in a leaf, so that its steps do not
+  // wait for memory one after the other. If the heads have decided nothing, the
+  // order has none or the leaf has one hot key, and most would be wasted.
+  void PrefetchKeys(const SlotNode& leaf, const Slots& slots, Range range,
+                    size_t key_size) const {
+    if (range.high - range.low == slots.count) return;
+    for (uint32_t i = range.low; i < range.high; ++i) {
+      const StoredEntry* const entry = EntryAt(leaf.RefOf(slots.at[i]));
+      PrefetchLine(entry);
+      PrefetchLine(entry, sizeof(StoredEntry) + key_size - 1);
+    }
+  }
 
   // Returns an empty leaf without neighbours. Throws std::bad_alloc.
   Arena::Ref NewNode();
@@ -173,33 +201,40 @@ inline uint32_t SharedPrefix(std::string_view a, std::string_view b) {
   return static_cast<uint32_t>(i);
 }
 
-template <bool kAfterEqual>
-inline uint32_t NodeStore::Search(const SlotNode& node, const Slots& slots,
-                                  uint32_t from,
-                                  const InternalKeyView& target) const {
+inline NodeStore::Range NodeStore::SearchHeads(
+    const SlotNode& node, const Slots& slots, uint32_t from,
+    const InternalKeyView& target) const {
   uint32_t low = from;
   uint32_t high = slots.count;
-  if (low >= high) return low;
-  if (order_.has_heads()) {
-    LISSOM_DCHECK(target.user_key.size() >= node.prefix_size);
-    std::string_view suffix = target.user_key;
-    suffix.remove_prefix(node.prefix_size);
-    const uint64_t head = order_.Head(suffix);
-    // Count the smaller heads, in any order. In a binary search, the processor
-    // would guess every second step wrong, or wait for two loads at each step.
-    // (The head of a first child is never larger than that of the target.)
-    uint32_t smaller = 0;
+  if (low >= high) return {low, low};
+  if (!order_.has_heads()) return {low, high};
+  LISSOM_DCHECK(target.user_key.size() >= node.prefix_size);
+  std::string_view suffix = target.user_key;
+  suffix.remove_prefix(node.prefix_size);
+  const uint64_t head = order_.Head(suffix);
+  // Count the smaller heads, in any order. In a binary search, the processor
+  // would guess every second step wrong, or wait for two loads at each step.
+  // (The head of a first child is never larger than that of the target.)
+  uint32_t smaller = 0;
 #pragma GCC unroll 8
-    for (uint32_t i = 0; i < high; ++i) smaller += node.heads[i] < head;
-    low = std::max(low, smaller);
-    if (low == high || node.heads[slots.at[low]] != head) return low;
-    // Near the root, the keys often have the same head up to the last slot. So
-    // look there before counting the equal heads.
-    if (node.heads[slots.at[high - 1]] != head) {
-      high = low + 1;
-      while (node.heads[slots.at[high]] == head) ++high;
-    }
+  for (uint32_t i = 0; i < high; ++i) smaller += node.heads[i] < head;
+  low = std::max(low, smaller);
+  if (low == high || node.heads[slots.at[low]] != head) return {low, low};
+  // Near the root, the keys often have the same head up to the last slot. So
+  // look there before counting the equal heads.
+  if (node.heads[slots.at[high - 1]] != head) {
+    high = low + 1;
+    while (node.heads[slots.at[high]] == head) ++high;
   }
+  return {low, high};
+}
+
+template <bool kAfterEqual>
+inline uint32_t NodeStore::SearchKeys(const SlotNode& node, const Slots& slots,
+                                      Range range,
+                                      const InternalKeyView& target) const {
+  auto [low, high] = range;
+  if (low == high) return low;
   // On the right edge, keys often come in sorted order and have equal heads. So
   // the last slot is compared first there.
   uint32_t middle = node.Upper() == Arena::kNull ? high - 1 : (low + high) / 2;

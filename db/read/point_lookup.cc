@@ -58,27 +58,21 @@ void CountMiss(const PointResult& entry, LookupResult* result) {
   ++(entry.ruled_out ? result->ruled_out : result->in_vain);
 }
 
-// If `memtable` has an entry for the key, returns true and sets *status to the
-// result of the lookup.
-[[gnu::always_inline]] inline bool LookupInMemtable(const Memtable& memtable,
-                                                    const LookupKey& key,
-                                                    LookupResult* result,
-                                                    absl::Status* status) {
-  Memtable::Entry entry;
-  if (!memtable.Get(key, &entry)) return false;
+// The same as Take, for the entry of a memtable.
+[[gnu::always_inline]] inline absl::Status TakeFrom(
+    const Memtable& memtable, const Memtable::Entry& entry,
+    LookupResult* result) {
   result->found_in = LookupResult::kMemtables;
-  if (ShowsValue(entry.kind)) {
-    result->value = entry.value;
-    result->owner = &memtable;
-    *status = absl::OkStatus();
-  } else {
-    *status = TakeOther({.kind = entry.kind,
-                         .sequence = entry.sequence,
-                         .value = entry.value,
-                         .owner = &memtable},
-                        result);
+  if (!ShowsValue(entry.kind)) {
+    return TakeOther({.kind = entry.kind,
+                      .sequence = entry.sequence,
+                      .value = entry.value,
+                      .owner = &memtable},
+                     result);
   }
-  return true;
+  result->value = entry.value;
+  result->owner = &memtable;
+  return absl::OkStatus();
 }
 
 // The tables that may contain a key, newest first. Open tables are searched
@@ -186,6 +180,28 @@ void ForEach(Requests set, Visit visit) {
   for (; set != 0; set &= set - 1) {
     visit(static_cast<size_t>(__builtin_ctz(set)));
   }
+}
+
+// Returns those of the `open` requests that `memtable` has answered.
+Requests AskMemtable(const Memtable& memtable,
+                     std::span<LookupRequest> requests, Requests open) {
+  static_assert(TableReader::kMaxRequests <= Memtable::kMaxKeys);
+  std::array<const LookupKey*, Memtable::kMaxKeys> keys;
+  std::array<uint8_t, Memtable::kMaxKeys> asked;
+  size_t count = 0;
+  ForEach(open, [&](size_t i) {
+    asked[count] = static_cast<uint8_t>(i);
+    keys[count++] = &requests[i].key;
+  });
+  std::array<Memtable::Entry, Memtable::kMaxKeys> entries;
+  Requests answered = 0;
+  ForEach(memtable.MultiGet(std::span(keys).first(count), entries.data()),
+          [&](size_t n) {
+            LookupRequest& request = requests[asked[n]];
+            request.status = TakeFrom(memtable, entries[n], &request.result);
+            answered |= Requests{1} << asked[n];
+          });
+  return answered;
 }
 
 // Searches of tables that are done together, at most one for each request.
@@ -348,9 +364,9 @@ absl::Status PointLookup(ReadView& read_view, const LookupKey& key,
                          const TableReadOptions& options,
                          LookupResult* result) {
   const View& view = *read_view;
-  absl::Status status;
   for (const Ref<const Memtable>& memtable : view.memtables()) {
-    if (LookupInMemtable(*memtable, key, result, &status)) return status;
+    Memtable::Entry entry;
+    if (memtable->Get(key, &entry)) return TakeFrom(*memtable, entry, result);
   }
   if (view.version().has_range_deletes()) [[unlikely]] {
     return LookupWithRangeDeletes(read_view, key, options, result);
@@ -391,14 +407,7 @@ void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
   // Requests that have no answer yet.
   auto open = static_cast<Requests>((uint64_t{1} << requests.size()) - 1);
   for (const Ref<const Memtable>& memtable : view.memtables()) {
-    if (memtable->empty()) continue;
-    ForEach(open, [&](size_t i) {
-      LookupRequest& request = requests[i];
-      if (LookupInMemtable(*memtable, request.key, &request.result,
-                           &request.status)) {
-        open &= ~(Requests{1} << i);
-      }
-    });
+    if (!memtable->empty()) open &= ~AskMemtable(*memtable, requests, open);
   }
   const Version& version = view.version();
   std::array<Version::Target, TableReader::kMaxRequests> targets;

@@ -1,6 +1,7 @@
 #include "db/memtable/memtable.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <map>
 #include <memory>
@@ -246,6 +247,76 @@ TEST(Memtable, ARangeDeleteIsATombstoneOfOlderEntries) {
   EXPECT_EQ(entry.kind, EntryKind::kDelete);
   EXPECT_FALSE(memtable->Get(LookupKey("a", 19), &entry));
   EXPECT_FALSE(memtable->Get(LookupKey("c", 30), &entry));
+}
+
+std::shared_ptr<MemtableMemory> NewMemory() {
+  return std::make_shared<MemtableMemory>(MemtableMemory::Sizes(), nullptr);
+}
+
+void ExpectMultiGetIsGet(const Memtable& memtable,
+                         const std::vector<std::string>& names,
+                         SequenceNumber sequence) {
+  std::vector<LookupKey> keys;
+  std::vector<const LookupKey*> pointers;
+  keys.reserve(names.size());
+  pointers.reserve(names.size());
+  for (const std::string& name : names) {
+    pointers.push_back(&keys.emplace_back(name, sequence));
+  }
+  std::array<Memtable::Entry, Memtable::kMaxKeys> entries;
+  const uint64_t found = memtable.MultiGet(pointers, entries.data());
+  ASSERT_EQ(found >> keys.size(), 0u);
+  for (size_t i = 0; i < keys.size(); ++i) {
+    Memtable::Entry entry;
+    ASSERT_EQ((found >> i & 1) != 0, memtable.Get(keys[i], &entry)) << i;
+    ASSERT_EQ(entries[i].kind, entry.kind);
+    ASSERT_EQ(entries[i].sequence, entry.sequence);
+    ASSERT_EQ(entries[i].value, entry.value);
+  }
+}
+
+TEST(Memtable, MultiGetFindsWhatGetFinds) {
+  constexpr uint64_t kEntries = 3000;
+  constexpr size_t kFullBytes = size_t{1} << 20;  // So it gets a filter.
+  Random random(TestSeed());
+  for (const MemtableRep rep : {MemtableRep::kTree, MemtableRep::kSkipList}) {
+    for (const KeyShape& shape : KeyShapes()) {
+      SCOPED_TRACE(shape.name);
+      const Ref<Memtable> memtable = Memtable::Create(
+          KeyOrder(BytewiseComparator()), 1, NewMemory(), rep, kFullBytes);
+      std::vector<std::string> added;
+      for (uint64_t i = 1; i <= kEntries; ++i) {
+        const std::string& key = added.emplace_back(shape.key(random, i));
+        if (i % 50 == 1) {
+          std::vector<std::string> names(
+              random.Uniform(Memtable::kMaxKeys + 1));
+          for (std::string& name : names) {
+            name = added[random.Uniform(i)] + (random.OneIn(3) ? "?" : "");
+          }
+          ASSERT_NO_FATAL_FAILURE(
+              ExpectMultiGetIsGet(*memtable, names, i - random.Uniform(i) / 4));
+        }
+        if (i > kEntries / 2 && random.OneIn(20)) {
+          memtable->AddRangeDelete({.keys = {key, key + "z"}, .sequence = i});
+        } else {
+          memtable->Add(i,
+                        random.OneIn(5) ? EntryKind::kDelete : EntryKind::kPut,
+                        key, std::to_string(i));
+        }
+      }
+    }
+  }
+}
+
+TEST(Memtable, MultiGetFindsARangeDeleteThoughTheFilterLacksTheKey) {
+  const Ref<Memtable> memtable =
+      Memtable::Create(KeyOrder(BytewiseComparator()), 1, NewMemory(),
+                       MemtableRep::kTree, /*full_bytes=*/size_t{1} << 20);
+  for (uint64_t i = 1; i <= 1000; ++i) {
+    memtable->Add(i, EntryKind::kPut, std::to_string(i), std::string(100, 'v'));
+  }
+  memtable->AddRangeDelete({.keys = {"a", "c"}, .sequence = 1001});
+  ExpectMultiGetIsGet(*memtable, {"a", "b", "c"}, 1001);
 }
 
 TEST(Memtable, ARangeDeleteIsNoEntry) {
