@@ -177,7 +177,9 @@ inline void WritePath::AddToLog(const WriteRequest& request) {
 }
 
 WriteOutcome WritePath::Write(const WriteRequest& request) {
-  if (!queue_.TryTakeGate(request)) return queue_.Write(request);
+  if (!queue_.TryTakeGate(request) && !queue_.AwaitGate(request)) {
+    return queue_.Write(request);
+  }
   LISSOM_SYNC_POINT("WritePath:Joined");
   // A drop that is noted after this check waits for this write.
   if (queue_.IsOutOfDate(request) || MustWait(request)) [[unlikely]] {

@@ -57,6 +57,28 @@ WriteQueue::WriteQueue(const WriteQueueDeps& deps, uint64_t log_number)
 
 WriteQueue::~WriteQueue() = default;
 
+// Two writers form no groups, and in the queue they would take turns for each
+// write. That costs more than a small write itself, because the memtable and
+// the log move between the caches of their processors. So one of them looks at
+// the gate only now and then, while the other makes several writes.
+bool WriteQueue::AwaitGate(const WriteRequest& request) {
+  constexpr size_t kMaxBytes = 1024;
+  constexpr int kLooks = 4;
+  if (request.sync || request.bytes() > kMaxBytes || SpinTries() == 0 ||
+      !opens_soon_.load(std::memory_order_relaxed) ||
+      is_gate_watched_.exchange(true, std::memory_order_relaxed)) {
+    return false;
+  }
+  LISSOM_SYNC_POINT("WriteQueue:WatchesGate");
+  bool has_gate = false;
+  for (int look = 0; look < kLooks && !has_gate; ++look) {
+    SpinUntil([] { return false; });
+    has_gate = TryTakeGate(request);
+  }
+  is_gate_watched_.store(false, std::memory_order_relaxed);
+  return has_gate;
+}
+
 WriteOutcome WriteQueue::Write(const WriteRequest& request) {
   Writer writer(request);
   MutexLock lock(mu_);
@@ -157,6 +179,9 @@ void WriteQueue::RemoveStandIn() {
 
 bool WriteQueue::Join(Writer& writer) {
   CloseGate();
+  opens_soon_.store(front_ == back_ && !writer.request.sync &&
+                        !is_restricted_ && refusal_.ok(),
+                    std::memory_order_relaxed);
   if (back_ == nullptr) {
     front_ = &writer;
   } else {

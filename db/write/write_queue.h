@@ -7,7 +7,8 @@
 //   queued --front--> leading --commit--> done (and all writers of its group)
 //
 // A write without sync that finds no other writer may skip the queue and its
-// mutex: it takes the gate, and leads a group of one. Work that must not run at
+// mutex: it takes the gate, and leads a group of one. A second writer watches
+// the gate for a moment before it joins the queue. Work that must not run at
 // the same time as a write (sealing a memtable, syncing, closing, resuming)
 // becomes the leader itself: RunExclusive.
 //
@@ -82,6 +83,9 @@ class WriteQueue {
                                          std::memory_order_acquire,
                                          std::memory_order_relaxed);
   }
+  // The same for a write that has found the gate busy. It may watch the gate
+  // for some microseconds.
+  bool AwaitGate(const WriteRequest& request);
   void ReleaseGate() ABSL_LOCKS_EXCLUDED(mu_) {
     Gate taken = Gate::kTaken;
     if (gate_.compare_exchange_strong(taken, Gate::kOpen,
@@ -232,6 +236,10 @@ class WriteQueue {
   // opens, acquire when it is taken or closed: the members of the leader.
   enum class Gate : uint8_t { kOpen, kTaken, kClosed };
   std::atomic<Gate> gate_{Gate::kOpen};
+  // Relaxed hints for AwaitGate. As of the last Join, the queue will soon be
+  // empty and the gate open; a writer watches the gate.
+  std::atomic<bool> opens_soon_{true};
+  std::atomic<bool> is_gate_watched_{false};
   const WriteRequest no_request_;
   const std::unique_ptr<Writer> stand_in_;
   Writer* front_ ABSL_GUARDED_BY(mu_) = nullptr;

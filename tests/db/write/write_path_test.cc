@@ -28,6 +28,8 @@
 #include "tests/db/wal/log_test_util.h"
 #include "tests/db/write/write_path_world.h"
 #include "tests/support/test_env.h"
+#include "util/threads/spin.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::write_path_test {
 namespace {
@@ -90,6 +92,48 @@ TEST_F(WritePathTest, NothingIsVisibleBeforeAllOfItIsInTheMemtable) {
   EXPECT_GT(compared, 0u);
   EXPECT_EQ(visible(), 4u);
 }
+
+#ifdef LISSOM_CHECKS
+TEST_F(WritePathTest, ASecondWriterTakesTheGateThatOpensWhileItWatches) {
+  if (SpinTries() == 0) GTEST_SKIP() << "nobody spins on one processor";
+  WriteQueue& queue = path_->queue();
+  const WriteBatch batch = Puts({"a"});
+  const WriteRequest request = RequestOf(batch);
+  ASSERT_TRUE(queue.TryTakeGate(request));
+  EXPECT_FALSE(queue.AwaitGate(request)) << "it gives up";
+  SyncPoints::Set("WriteQueue:WatchesGate", [&] {
+    EXPECT_FALSE(queue.AwaitGate(request)) << "only one watches";
+    queue.ReleaseGate();
+  });
+  EXPECT_TRUE(Write(request).ok());
+  SyncPoints::ClearAll();
+  EXPECT_EQ(visible(), 1u);
+  EXPECT_EQ(executor_.waits(), 0);
+}
+
+TEST_F(WritePathTest, NobodyWatchesAGateThatStaysClosed) {
+  const WriteBatch batch = Puts({"a"});
+  WriteRequest request = RequestOf(batch);
+  request.honours_locks = true;
+  path_->queue().RequireLocks();
+  ASSERT_TRUE(Write(request).ok());
+  SyncPoints::Set("WriteQueue:WatchesGate", [] { ADD_FAILURE(); });
+  EXPECT_TRUE(Write(request).ok());
+  SyncPoints::ClearAll();
+}
+
+TEST_F(WritePathTest, OnlySmallWritesOutsideGroupsWatchTheGate) {
+  if (SpinTries() == 0) GTEST_SKIP() << "nobody spins on one processor";
+  std::atomic<int> watches = 0;
+  SyncPoints::Set("WriteQueue:WatchesGate", [&] { ++watches; });
+  Queued({Writing(PutOf("a", 2 * kKiB))});
+  Queued({Writing(Puts({"a"}), true), Writing(Puts({"b"}))});
+  EXPECT_EQ(watches, 0);
+  Queued(std::vector<Call>(5, Writing(Puts({"a"}))));
+  EXPECT_EQ(watches, 2) << "then two are in the queue with the leader";
+  SyncPoints::ClearAll();
+}
+#endif
 
 // --- Groups -----------------------------------------------------------------
 
