@@ -5,6 +5,7 @@ add_subdirectory(scripts)
 lissom_library(server
   SRCS clients/call_order.cc clients/client_port.cc clients/client_stream.cc
     clients/command_meter.cc clients/conversation.cc clients/large_calls.cc
+    clients/pipelined_reads.cc
     commands/access.cc commands/command_table.cc commands/commands.cc commands/key_commands.cc
     commands/script_call.cc commands/transaction_commands.cc commands/transaction_plan.cc
     context/command_stats.cc context/key_calls.cc

@@ -1,10 +1,12 @@
 #include "src/cluster/node/node_keys.h"
 
 #include <algorithm>
+#include <array>
+#include <string>
 #include <utility>
 
-#include "absl/status/status.h"
 #include "src/cluster/store/stored_keys.h"
+#include "util/check.h"
 
 namespace lissom::cluster {
 
@@ -59,22 +61,59 @@ bool NodeKeys::ReadAtOnce(Database database, std::string_view key,
   PinnedValue bytes;
   const absl::Status status =
       db_.Get(options, RecordKey(key, database), &bytes);
-  absl::StatusOr<StrongRecordView> record = StrongRecordView();
-  if (status.ok()) {
-    // A command on a large value would hold up all clients of this thread.
-    if (bytes.view().size() >= LargeKeys::kMinBytes) {
-      large_keys_.Note(database, key, bytes.view().size());
-      return false;
-    }
-    record = ViewStrongRecord(bytes.view());
-  } else if (!absl::IsNotFound(status)) {
-    return false;
-  }
-  if (!record.ok() || alone_in_.load() != version) return false;
-  KeyState state(*record, context);
-  if (state.changed()) return false;  // It has expired.
-  read(state);
+  std::optional<KeyState> state =
+      StateOf(database, key, status, bytes.view(), context);
+  if (!state.has_value() || alone_in_.load() != version) return false;
+  read(*state);
   return true;
+}
+
+void NodeKeys::ReadEachAtOnce(Database database,
+                              std::span<const std::string_view> keys,
+                              const KeyState::Context& context,
+                              absl::FunctionRef<bool(KeyState&)> read) {
+  LISSOM_DCHECK(keys.size() <= kMaxKeysAtOnce);
+  const uint64_t version = alone_in_.load();
+  if (version == 0 || !controller_.ready()) return;
+  std::array<std::string, kMaxKeysAtOnce> stored_keys;
+  std::array<std::string_view, kMaxKeysAtOnce> views;
+  size_t count = 0;
+  for (; count < keys.size() && keys[count].size() <= kMaxKeyBytes; ++count) {
+    stored_keys[count] = RecordKey(keys[count], database);
+    views[count] = stored_keys[count];
+  }
+  ReadOptions options;
+  options.read_tier = ReadTier::kCacheOnly;
+  std::array<PinnedValue, kMaxKeysAtOnce> bytes;
+  std::array<absl::Status, kMaxKeysAtOnce> statuses;
+  db_.MultiGet(options, std::span(views).first(count),
+               std::span(bytes).first(count), std::span(statuses).first(count));
+  if (alone_in_.load() != version) return;
+  for (size_t i = 0; i < count; ++i) {
+    std::optional<KeyState> state =
+        StateOf(database, keys[i], statuses[i], bytes[i].view(),
+                {.now_ms = context.now_ms, .seed = context.seed + (i << 32)});
+    if (!state.has_value() || !read(*state)) return;
+  }
+}
+
+std::optional<KeyState> NodeKeys::StateOf(Database database,
+                                          std::string_view key,
+                                          const absl::Status& status,
+                                          std::string_view bytes,
+                                          const KeyState::Context& context) {
+  if (absl::IsNotFound(status)) return KeyState({}, context);
+  if (!status.ok()) return std::nullopt;
+  // A command on a large value would hold up all clients of this thread.
+  if (bytes.size() >= LargeKeys::kMinBytes) {
+    large_keys_.Note(database, key, bytes.size());
+    return std::nullopt;
+  }
+  const absl::StatusOr<StrongRecordView> record = ViewStrongRecord(bytes);
+  if (!record.ok()) return std::nullopt;
+  KeyState state(*record, context);
+  if (state.changed()) return std::nullopt;  // It has expired.
+  return state;
 }
 
 }  // namespace lissom::cluster

@@ -12,9 +12,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "lissom/db.h"
 #include "src/cluster/controller/controller.h"
 #include "src/cluster/map/map.h"
@@ -45,9 +48,19 @@ class NodeKeys final : public KeyAccess {
   bool ReadAtOnce(Database database, std::string_view key,
                   const KeyState::Context& context,
                   absl::FunctionRef<void(KeyState&)> read) override;
+  void ReadEachAtOnce(Database database, std::span<const std::string_view> keys,
+                      const KeyState::Context& context,
+                      absl::FunctionRef<bool(KeyState&)> read) override;
   const LargeKeys* large_keys() const override { return &large_keys_; }
 
  private:
+  // Returns the value of a key for which the database has returned `status`
+  // and `bytes`. nullopt: it needs a call.
+  std::optional<KeyState> StateOf(Database database, std::string_view key,
+                                  const absl::Status& status,
+                                  std::string_view bytes,
+                                  const KeyState::Context& context);
+
   DB& db_;
   const Controller& controller_;
   WorkerThreads& workers_;

@@ -11,8 +11,10 @@
 #ifndef LISSOM_SRC_CLUSTER_THREADS_KEY_ACCESS_H_
 #define LISSOM_SRC_CLUSTER_THREADS_KEY_ACCESS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -86,6 +88,14 @@ class KeyAccess {
   virtual bool ReadAtOnce(Database database, std::string_view key,
                           const KeyState::Context& context,
                           absl::FunctionRef<void(KeyState&)> read) = 0;
+  // Does the same for each key in turn, but may read them all at the start.
+  // `read` returns whether to go on. It also stops where ReadAtOnce would
+  // return false. The values get different seeds.
+  static constexpr size_t kMaxKeysAtOnce = 32;
+  virtual void ReadEachAtOnce(Database database,
+                              std::span<const std::string_view> keys,
+                              const KeyState::Context& context,
+                              absl::FunctionRef<bool(KeyState&)> read) = 0;
 
   // It lives as long as this object. Null: no sizes are known.
   virtual const LargeKeys* large_keys() const { return nullptr; }

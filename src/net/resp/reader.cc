@@ -47,8 +47,10 @@ std::optional<size_t> TakePlainHeader(char type, std::string_view* rest) {
 std::optional<Request> Reader::Read(std::string_view* input) {
   if (has_finished_) ForgetLastRequest();
   while (!input->empty()) {
-    if (arguments_left_ == 0 && line_.empty() && TakeWholeArray(input)) {
-      return Request{.arguments = arguments_};
+    if (arguments_left_ == 0 && line_.empty()) {
+      has_finished_ = TakeWholeArray(input, &arguments_);
+      if (has_finished_) return Request{.arguments = arguments_};
+      ClearReaderBuffer(&arguments_);
     }
     std::optional<Request> request;
     if (bytes_left_ > 0) {
@@ -65,25 +67,23 @@ std::optional<Request> Reader::Read(std::string_view* input) {
   return std::nullopt;
 }
 
-bool Reader::TakeWholeArray(std::string_view* input) {
+bool Reader::TakeWholeArray(std::string_view* input,
+                            std::vector<std::string_view>* arguments) {
   std::string_view rest = *input;
   const size_t count = TakePlainHeader('*', &rest).value_or(0);
   if (count == 0) return false;
-  arguments_.clear();
-  for (size_t total = 0; arguments_.size() < count;) {
+  for (size_t total = 0, taken = 0; taken < count; ++taken) {
     const std::optional<size_t> size = TakePlainHeader('$', &rest);
     total += size.value_or(0) + sizeof(std::string);
     if (!size.has_value() || rest.size() < *size + kLineEndBytes ||
         rest[*size] != '\r' || rest[*size + 1] != '\n' ||
         total > kMaxRequestBytes) {
-      ClearReaderBuffer(&arguments_);
       return false;
     }
-    arguments_.emplace_back(rest.data(), *size);
+    arguments->emplace_back(rest.data(), *size);
     rest.remove_prefix(*size + kLineEndBytes);
   }
   *input = rest;
-  has_finished_ = true;
   return true;
 }
 

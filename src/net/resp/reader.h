@@ -52,11 +52,13 @@ class Reader {
   // Requires: the last result was not a kProtocolError.
   std::optional<Request> Read(std::string_view* input);
 
- private:
-  // Takes an array that is complete and well-formed, without a copy. False: the
-  // input is left to the functions below.
-  bool TakeWholeArray(std::string_view* input);
+  // If `input` begins with an array that is complete and well-formed, takes it,
+  // and appends views of its strings to `arguments`. Otherwise returns false,
+  // and leaves the input to Read; it may have appended some.
+  static bool TakeWholeArray(std::string_view* input,
+                             std::vector<std::string_view>* arguments);
 
+ private:
   // Each consumes bytes from `input`, and returns a request if they complete
   // it.
   std::optional<Request> ReadLine(std::string_view* input);

@@ -80,6 +80,8 @@ void Conversation::Read(std::string_view* input) {
     const std::optional<resp::Request> request = ReadRequest(input);
     if (!request.has_value()) break;
     Run(*request);
+    while (!input->empty() && RunPipelinedReads(input, enough)) {
+    }
   }
   is_paused_ = !order_.empty() && IsBehind();
   if (!is_paused_) {
@@ -140,18 +142,12 @@ void Conversation::Run(const resp::Request& request) {
 void Conversation::RunOnOneKey(const CommandInfo& command,
                                commands::Arguments args, std::string_view key) {
   const commands::Command& row = *command.on_keys;
-  if (row.only_reads() && entries_.empty() && mode_.alone) {
-    const int64_t began = meter_.now_micros();
-    std::string& output = replies_.end();
-    const size_t start = output.size();
-    resp::Writer out(&output, session_.protocol);
-    if (ReadAtOnce(session_.database, key, [&](cluster::KeyState& value) {
-          commands::Run(row, value, args, out);
-        })) {
-      replies_.Count(output.size() - start);
-      return meter_.Count(command, std::string_view(output).substr(start),
-                          began, args);
-    }
+  if (row.only_reads() && entries_.empty() && mode_.alone &&
+      deps_.keys.ReadAtOnce(session_.database, key, NextContext(),
+                            [&](cluster::KeyState& value) {
+                              AnswerRead(command, args, value);
+                            })) {
+    return;
   }
   Entry& entry = AddEntry(args);
   entry.command = &command;
@@ -164,14 +160,53 @@ void Conversation::RunOnOneKey(const CommandInfo& command,
              /*may_merge=*/true);
 }
 
+// All these commands have arrived, and all earlier ones are done. So each may
+// see the values of this moment.
+bool Conversation::RunPipelinedReads(std::string_view* input, size_t enough) {
+  const auto has_room = [&] {
+    return wants_input() && replies_.bytes() < enough;
+  };
+  if (!entries_.empty() || !mode_.alone || !mode_.has_second_level) {
+    return false;
+  }
+  replies_.set_restricted(NeedsPassword(server_, session_));
+  if (!has_room()) return false;
+  PipelinedReads& reads = deps_.reads;
+  reads.Find(*input, deps_.commands, session_);
+  if (reads.keys().size() < 2) return false;
+  size_t done = 0;
+  deps_.keys.ReadEachAtOnce(session_.database, reads.keys(), NextContext(),
+                            [&](cluster::KeyState& value) {
+                              const PipelinedReads::Read read = reads[done++];
+                              input->remove_prefix(read.bytes);
+                              AnswerRead(read.command, read.args, value);
+                              return has_room();
+                            });
+  return done == reads.keys().size();
+}
+
+void Conversation::AnswerRead(const CommandInfo& command,
+                              commands::Arguments args,
+                              cluster::KeyState& value) {
+  const int64_t began = meter_.now_micros();
+  std::string& output = replies_.end();
+  const size_t start = output.size();
+  resp::Writer out(&output, session_.protocol);
+  commands::Run(*command.on_keys, value, args, out);
+  meter_.TimeHasPassed();
+  replies_.Count(output.size() - start);
+  meter_.Count(command, std::string_view(output).substr(start), began, args);
+}
+
+cluster::KeyState::Context Conversation::NextContext() {
+  seed_ += 0x9e3779b97f4a7c15;
+  return {.now_ms = meter_.wall_ms(), .seed = seed_};
+}
+
 bool Conversation::ReadAtOnce(
     cluster::Database database, std::string_view key,
     absl::FunctionRef<void(cluster::KeyState&)> read) {
-  seed_ += 0x9e3779b97f4a7c15;
-  if (!deps_.keys.ReadAtOnce(
-          database, key, {.now_ms = meter_.wall_ms(), .seed = seed_}, read)) {
-    return false;
-  }
+  if (!deps_.keys.ReadAtOnce(database, key, NextContext(), read)) return false;
   meter_.TimeHasPassed();
   return true;
 }

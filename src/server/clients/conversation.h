@@ -7,7 +7,8 @@
 //   bytes <--TakeOutput-- answers <--------Finish---------+
 //
 // Answers leave in the order of the commands, in whatever order the results
-// arrive. While nothing is under way, a read is first tried in this thread.
+// arrive. While nothing is under way, a read is first tried in this thread,
+// together with those that follow it in a pipeline.
 //
 // A late reply begins when all earlier commands are done, and the next command
 // waits for it, because each may ask about what the other changes.
@@ -42,6 +43,7 @@
 #include "src/net/resp/reader.h"
 #include "src/server/clients/call_order.h"
 #include "src/server/clients/command_meter.h"
+#include "src/server/clients/pipelined_reads.h"
 #include "src/server/clients/reply_buffer.h"
 #include "src/server/clients/reply_slots.h"
 #include "src/server/clients/ring.h"
@@ -65,7 +67,8 @@ class Conversation {
     std::shared_ptr<cluster::ResultSink> sink = nullptr;
     // The owner makes these calls. Their streams are the ids of the sessions.
     std::vector<cluster::TaggedCall> calls = {};
-    size_t reply_bytes = 0;  // Of all ReplyBuffers.
+    PipelinedReads reads = {};  // Of the conversation that runs.
+    size_t reply_bytes = 0;     // Of all ReplyBuffers.
     size_t commands_under_way = 0;
     ReplySlots read_slots =
         ReplySlots::ForReads(commands.facts().client_buffer);
@@ -130,6 +133,12 @@ class Conversation {
   void Run(const resp::Request& request);
   void RunOnOneKey(const CommandInfo& command, commands::Arguments args,
                    std::string_view key);
+  // Returns whether more such reads may follow. It stops when the replies have
+  // `enough` bytes.
+  bool RunPipelinedReads(std::string_view* input, size_t enough);
+  void AnswerRead(const CommandInfo& command, commands::Arguments args,
+                  cluster::KeyState& value);
+  cluster::KeyState::Context NextContext();
   bool ReadAtOnce(cluster::Database database, std::string_view key,
                   absl::FunctionRef<void(cluster::KeyState&)> read);
   Entry& AddEntry(commands::Arguments args);

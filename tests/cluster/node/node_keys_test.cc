@@ -5,18 +5,23 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/node/memory_network.h"
 #include "tests/cluster/node/test_server.h"
 
 namespace lissom::cluster::node_keys_test {
 namespace {
+
+using testing::ElementsAre;
 
 class Results final : public ResultSink {
  public:
@@ -72,6 +77,20 @@ class NodeKeysTest : public testing::Test {
                       });
     return value;
   }
+  // The values until one needs a call, or "stop" was read.
+  std::vector<std::string> ReadEach(const std::vector<std::string_view>& names,
+                                    uint64_t now_ms = 0) {
+    std::vector<std::string> values;
+    std::set<uint64_t> seeds;
+    keys().ReadEachAtOnce(
+        Database::kStrong, names, {.now_ms = now_ms}, [&](KeyState& state) {
+          seeds.insert({state.NextSeed(), state.NextSeed()});
+          values.emplace_back(state.exists() ? state.bytes() : "absent");
+          return values.back() != "stop";
+        });
+    EXPECT_EQ(seeds.size(), 2 * values.size());
+    return values;
+  }
   // Begins increments of one counter between writes of many partitions and of
   // the eventual database, and checks their order.
   void ExpectOrder(const std::string& counter) {
@@ -116,6 +135,25 @@ TEST_F(NodeKeysTest, OnlyTheWorkerMayAnswerThatAKeyHasExpired) {
   EXPECT_EQ(ReadAtOnce("k", kExpiry + 1), std::nullopt);
 }
 
+TEST_F(NodeKeysTest, ReadsKeysTogetherUntilOneNeedsACall) {
+  constexpr uint64_t kExpiry = uint64_t{1} << 60;
+  Call expiring = CallOf(Call::Kind::kSet, "e", "2");
+  expiring.expiry_ms = kExpiry;
+  for (const Call& call : {CallOf(Call::Kind::kSet, "a", "1"), expiring,
+                           CallOf(Call::Kind::kSet, "s", "stop"),
+                           CallOf(Call::Kind::kSet, "l",
+                                  std::string(LargeKeys::kMinBytes, 'v'))}) {
+    ASSERT_TRUE(first_.Submit(call).ok());
+  }
+  EXPECT_THAT(ReadEach({"a", "b", "e", "a"}),
+              ElementsAre("1", "absent", "2", "1"));
+  EXPECT_THAT(ReadEach({"a", "e", "a"}, kExpiry + 1), ElementsAre("1"));
+  EXPECT_THAT(ReadEach({"a", "l", "a"}), ElementsAre("1"));
+  EXPECT_THAT(ReadEach({"a", "s", "a"}), ElementsAre("1", "stop"));
+  const std::string too_long(kMaxKeyBytes + 1, 'k');
+  EXPECT_THAT(ReadEach({"a", too_long, "a"}), ElementsAre("1"));
+}
+
 TEST_F(NodeKeysTest, AStreamKeepsItsOrderAfterOthersHaveJoined) {
   TestServer second(2, std::nullopt, network_);
   TestServer third(3, std::nullopt, network_);
@@ -127,6 +165,7 @@ TEST_F(NodeKeysTest, AStreamKeepsItsOrderAfterOthersHaveJoined) {
   EXPECT_FALSE(keys().mode().alone);
   EXPECT_FALSE(keys().mode().is_only_server);
   EXPECT_EQ(ReadAtOnce("counter"), std::nullopt);
+  EXPECT_THAT(ReadEach({"counter", "other"}), testing::IsEmpty());
   ExpectOrder("counter");
 }
 

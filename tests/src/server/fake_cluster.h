@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -74,6 +75,24 @@ class FakeCluster final : public cluster::KeyAccess {
     if (!mode_.alone || state.changed()) return false;
     read(state);
     return true;
+  }
+
+  void ReadEachAtOnce(
+      cluster::Database database, std::span<const std::string_view> keys,
+      const cluster::KeyState::Context& context,
+      absl::FunctionRef<bool(cluster::KeyState&)> read) override {
+    MutexLock lock(mu_);
+    read_together_.push_back(keys.size());
+    for (const std::string_view key : keys) {
+      cluster::KeyState state(ViewOf(records_[{database, std::string(key)}]),
+                              context);
+      if (!mode_.alone || state.changed() || !read(state)) return;
+    }
+  }
+  // How many keys each ReadEachAtOnce has had since the last call.
+  std::vector<size_t> TakeReadTogether() {
+    MutexLock lock(mu_);
+    return std::exchange(read_together_, {});
   }
 
   // As cluster::Node::Submit. Answers at once, in this thread, unless calls
@@ -240,6 +259,7 @@ class FakeCluster final : public cluster::KeyAccess {
   int last_version_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<WaitingCall> waiting_ ABSL_GUARDED_BY(mu_);
   size_t calls_ ABSL_GUARDED_BY(mu_) = 0;
+  std::vector<size_t> read_together_ ABSL_GUARDED_BY(mu_);
   bool holds_ ABSL_GUARDED_BY(mu_) = false;
 };
 

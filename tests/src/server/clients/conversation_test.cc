@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/calls/call_rules.h"
@@ -32,6 +33,18 @@ using testing::SizeIs;
 
 constexpr cluster::KeyAccess::Mode kAlone = {
     .has_second_level = true, .is_only_server = true, .alone = true};
+
+// The commands as a client library sends them.
+std::string Pipeline(const std::vector<std::string>& lines) {
+  std::string bytes;
+  resp::Writer writer(&bytes);
+  for (const std::string& line : lines) {
+    const std::vector<std::string> words = absl::StrSplit(line, ' ');
+    writer.Array(words.size());
+    for (const std::string& word : words) writer.String(word);
+  }
+  return bytes;
+}
 
 class ConversationTest : public testing::Test {
  protected:
@@ -167,6 +180,73 @@ TEST_F(ConversationTest, AServerThatIsAloneGetsAllAtOnce) {
   Say("INCR a\r\n");
   EXPECT_THAT(calls(), SizeIs(1));
   EXPECT_EQ(Ask(""), ":1\r\n:2\r\n$1\r\n2\r\n:3\r\n:4\r\n");
+}
+
+TEST_F(ConversationTest, ReadsTheKeysOfAPipelineTogether) {
+  cluster().set_mode(kAlone);
+  Ask("SET a 1\r\nHSET h f 2");
+  Say(Pipeline({"GET a", "HGET h f", "GET h", "GET b", "SET a 3", "GET a",
+                "GET a", "GET a"}));
+  EXPECT_THAT(cluster().TakeReadTogether(), ElementsAre(3));
+  EXPECT_THAT(Hear(),
+              testing::MatchesRegex(
+                  "\\$1\r\n1\r\n\\$1\r\n2\r\n-WRONGTYPE.*\r\n\\$-1\r\n"));
+  EXPECT_EQ(Ask(""), "+OK\r\n$1\r\n3\r\n$1\r\n3\r\n$1\r\n3\r\n");
+  Say(Pipeline(std::vector<std::string>(70, "GET a")));
+  EXPECT_THAT(cluster().TakeReadTogether(), ElementsAre(32, 32, 5));
+  EXPECT_EQ(Hear().size(), 70 * 7U);
+}
+
+TEST_F(ConversationTest, ReadsOfAPipelineStopWhenTheBufferIsFull) {
+  ServerFacts facts;
+  facts.client_buffer = 100'000;
+  Start(facts);
+  cluster().set_mode(kAlone);
+  Ask("SET a " + std::string(10'000, 'v'));
+  const size_t left = Say(Pipeline(std::vector<std::string>(25, "GET a")));
+  EXPECT_EQ(left, 15 * Pipeline({"GET a"}).size());
+  EXPECT_EQ(Hear().size(), 25 * 10'010U);
+}
+
+TEST_F(ConversationTest, ReadsOfAPipelineEndWithQuit) {
+  cluster().set_mode(kAlone);
+  const std::string reads = Pipeline({"GET a", "GET a"});
+  EXPECT_EQ(Say(Pipeline({"QUIT"}) + reads), reads.size());
+  EXPECT_EQ(Hear(), "+OK\r\n");
+}
+
+TEST_F(ConversationTest, APipelineGetsTheSameAnswersInAnyPieces) {
+  Random random(TestSeed());
+  const auto key = [&] { return absl::StrCat(" k", random.Uniform(4)); };
+  TestConnection one_by_one;
+  TestConnection client;
+  client.cluster().set_mode(kAlone);
+  std::string input;
+  std::string expected;
+  for (uint64_t i = 0; i < Scaled(5000); ++i) {
+    const std::string reads[] = {"GET" + key(), "STRLEN" + key(),
+                                 "GETRANGE" + key() + " 1 2", "LLEN" + key()};
+    const std::string others[] = {absl::StrCat("SET", key(), " ", i),
+                                  "DEL" + key(),
+                                  "MGET" + key() + key(),
+                                  "GET",
+                                  random.OneIn(2) ? "SELECT 0" : "SELECT 2",
+                                  random.OneIn(5) ? "MULTI" : "EXEC"};
+    const std::string& line = random.OneIn(5)
+                                  ? others[random.Uniform(std::size(others))]
+                                  : reads[random.Uniform(std::size(reads))];
+    expected += one_by_one.AskLine(line);
+    input += random.OneIn(20) ? line + "\r\n" : Pipeline({line});
+  }
+  std::string heard;
+  for (std::string_view rest = input; !rest.empty();) {
+    const std::string_view piece = rest.substr(0, 1 + random.Uniform(300));
+    rest.remove_prefix(piece.size());
+    client.Say(piece);
+    heard += client.Hear();
+  }
+  EXPECT_TRUE(heard == expected);
+  EXPECT_THAT(client.cluster().TakeReadTogether(), testing::Not(IsEmpty()));
 }
 
 // Otherwise "LISSOM LEAVE 2", "LISSOM WAIT" could find that nothing moves,

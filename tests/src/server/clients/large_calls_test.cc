@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,6 +39,9 @@ class LargeCallsTest : public testing::Test,
                   absl::FunctionRef<void(cluster::KeyState&)>) override {
     return false;
   }
+  void ReadEachAtOnce(cluster::Database, std::span<const std::string_view>,
+                      const cluster::KeyState::Context&,
+                      absl::FunctionRef<bool(cluster::KeyState&)>) override {}
   const LargeKeys* large_keys() const override { return &sizes_; }
   void Log(LogLevel, std::string_view line) override {
     lines_.emplace_back(line);

@@ -63,6 +63,18 @@ TEST_F(AccessTest, AStrangerCanOnlyAuthenticateOrLeave) {
   EXPECT_EQ(Ask("PING"), "+PONG\r\n");
 }
 
+TEST_F(AccessTest, ReadsOfAPipelineHaveTheRightsAndTheRoomOfTheirUser) {
+  client_.cluster().set_mode(
+      {.has_second_level = true, .is_only_server = true, .alone = true});
+  const std::string get = "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n";
+  client_.Say(get + get + get);
+  EXPECT_THAT(client_.Hear(), testing::Not(HasSubstr("$-1")));
+  std::string input = "AUTH read read\r\n";
+  for (size_t i = 0; i < ReplyBuffer::kOwnBytes / 4; ++i) input += get;
+  EXPECT_EQ(client_.Say(input), 0U);
+  EXPECT_EQ(client_.Hear().size(), 5 * (1 + ReplyBuffer::kOwnBytes / 4));
+}
+
 // A new command that touches keys or changes the cluster cannot be forgotten.
 TEST_F(AccessTest, EachCommandNeedsItsRight) {
   std::map<std::string_view, std::string> rights;
