@@ -1,28 +1,42 @@
 #include "src/cluster/map/hash_slot.h"
 
 #include <array>
+#include <cstddef>
 
 namespace lissom::cluster {
 namespace {
 
-constexpr std::array<uint16_t, 256> MakeTable() {
-  std::array<uint16_t, 256> table{};
+// [n][byte] is the CRC of that byte and n zeros behind it.
+using CrcTables = std::array<std::array<uint16_t, 256>, 4>;
+
+constexpr CrcTables MakeTables() {
+  CrcTables tables{};
   for (uint32_t byte = 0; byte < 256; ++byte) {
     uint32_t crc = byte << 8;
-    for (int bit = 0; bit < 8; ++bit) {
-      crc = (crc & 0x8000) != 0 ? (crc << 1) ^ 0x1021 : crc << 1;
+    for (std::array<uint16_t, 256>& table : tables) {
+      for (int bit = 0; bit < 8; ++bit) {
+        crc = (crc & 0x8000) != 0 ? (crc << 1) ^ 0x1021 : crc << 1;
+      }
+      table[byte] = static_cast<uint16_t>(crc);
     }
-    table[byte] = static_cast<uint16_t>(crc);
   }
-  return table;
+  return tables;
 }
 
-constexpr std::array<uint16_t, 256> kTable = MakeTable();
+constexpr CrcTables kTables = MakeTables();
 
+// It takes four bytes at a time, whose loads do not wait for each other.
 uint32_t Crc16(std::string_view bytes) {
+  const auto at = [&](size_t i) { return static_cast<uint8_t>(bytes[i]); };
   uint32_t crc = 0;
-  for (const char c : bytes) {
-    crc = ((crc << 8) ^ kTable[(crc >> 8) ^ static_cast<uint8_t>(c)]) & 0xffff;
+  size_t i = 0;
+  for (; i + 4 <= bytes.size(); i += 4) {
+    crc = uint32_t{kTables[3][(crc >> 8) ^ at(i)]} ^
+          kTables[2][(crc & 0xff) ^ at(i + 1)] ^ kTables[1][at(i + 2)] ^
+          kTables[0][at(i + 3)];
+  }
+  for (; i < bytes.size(); ++i) {
+    crc = ((crc << 8) ^ kTables[0][(crc >> 8) ^ at(i)]) & 0xffff;
   }
   return crc;
 }

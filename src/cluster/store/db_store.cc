@@ -1,5 +1,7 @@
 #include "src/cluster/store/db_store.h"
 
+#include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -23,6 +25,30 @@ absl::StatusOr<std::optional<std::string>> DbStore::Read(
   if (absl::IsNotFound(status)) return std::nullopt;
   if (!status.ok()) return status;
   return std::optional<std::string>(std::move(value));
+}
+
+void DbStore::ReadCached(std::span<const std::string> keys, Taker take) {
+  constexpr size_t kMaxBytesAhead = size_t{16} << 10;  // Of each record.
+  const size_t count = std::min(keys.size(), kMaxReadAhead);
+  std::array<std::string_view, kMaxReadAhead> views;
+  std::copy_n(keys.begin(), count, views.begin());
+  std::array<PinnedValue, kMaxReadAhead> values;
+  std::array<absl::Status, kMaxReadAhead> statuses;
+  ReadOptions options;
+  options.read_tier = ReadTier::kCacheOnly;
+  db_.MultiGet(options, std::span(views).first(count),
+               std::span(values).first(count),
+               std::span(statuses).first(count));
+  for (size_t i = 0; i < count; ++i) {
+    const bool is_found = statuses[i].ok();
+    const std::string_view value = values[i].view();
+    if (is_found ? value.size() >= kMaxBytesAhead
+                 : !absl::IsNotFound(statuses[i])) {
+      continue;
+    }
+    NoteSize(keys[i], value.size());
+    take(i, is_found ? std::optional(value) : std::nullopt);
+  }
 }
 
 absl::Status DbStore::Scan(std::string_view begin, std::string_view end,

@@ -4,6 +4,7 @@
 #define LISSOM_SRC_CLUSTER_STORE_DB_STORE_H_
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -27,6 +28,7 @@ class DbStore : public Store {
  protected:
   absl::StatusOr<std::optional<std::string>> Read(
       const std::string& key) override;
+  void ReadCached(std::span<const std::string> keys, Taker take) override;
   absl::Status Scan(std::string_view begin, std::string_view end,
                     SlotHashes::Visitor visitor) override;
   absl::Status Write(const Ranges& deleted, const Changes& changes) override;

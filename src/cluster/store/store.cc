@@ -40,7 +40,20 @@ const std::optional<std::string>* Store::Changed(const std::string& key) const {
 absl::StatusOr<std::optional<std::string>> Store::Find(const std::string& key) {
   const std::optional<std::string>* const changed = Changed(key);
   if (changed != nullptr) return *changed;
+  for (size_t i = next_ahead_; i < ahead_.size(); ++i) {
+    if (ahead_[i].first != key) continue;
+    next_ahead_ = i + 1;
+    return std::move(ahead_[i].second);
+  }
   return Read(key);
+}
+
+void Store::ReadAhead(std::span<std::string> stored_keys) {
+  ahead_.clear();
+  next_ahead_ = 0;
+  ReadCached(stored_keys, [&](size_t i, std::optional<std::string_view> bytes) {
+    ahead_.emplace_back(std::move(stored_keys[i]), bytes);
+  });
 }
 
 absl::StatusOr<StrongRecord> Store::Get(std::string_view key,
@@ -380,6 +393,7 @@ void Store::NoteSweptBefore(PartitionNumber partition, uint64_t time_ms) {
 }
 
 absl::Status Store::Commit() {
+  ahead_.clear();
   if (std::exchange(must_sync_, false)) LISSOM_RETURN_IF_ERROR(Sync());
   if (changes_.empty() && deleted_.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(Write(deleted_, changes_));

@@ -20,6 +20,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,7 @@
 #include "src/cluster/record/versions.h"
 #include "src/cluster/store/expiry_schedule.h"
 #include "src/cluster/store/slot_hashes.h"
+#include "util/coding.h"
 
 namespace lissom::cluster {
 
@@ -44,8 +46,17 @@ std::optional<uint64_t> IndexedExpiry(std::string_view stored_key,
 
 class Store {
  public:
+  // The order of bytes. The first eight, with the hash slot, mostly decide.
+  struct KeyLess {
+    bool operator()(const std::string& a, const std::string& b) const {
+      if (a.size() < 8 || b.size() < 8) return a < b;
+      const uint64_t head_a = __builtin_bswap64(DecodeFixed64(a.data()));
+      const uint64_t head_b = __builtin_bswap64(DecodeFixed64(b.data()));
+      return head_a != head_b ? head_a < head_b : a < b;
+    }
+  };
   // By stored key. nullopt: the key is deleted.
-  using Changes = std::map<std::string, std::optional<std::string>>;
+  using Changes = std::map<std::string, std::optional<std::string>, KeyLess>;
   // Ranges [begin, end) of stored keys, as a map from begin to end.
   using Ranges = std::map<std::string, std::string>;
 
@@ -85,6 +96,11 @@ class Store {
   // so at most one of them follows each Load.
   void Overwrite(Loaded* loaded, const StrongRecord& record);
   void Erase(Loaded* loaded);
+
+  // Says which records are about to be read, in this order. Reading them
+  // together is faster, if they are in memory. It changes no result.
+  static constexpr size_t kMaxReadAhead = 32;
+  void ReadAhead(std::span<std::string> stored_keys);
 
   // Get and Put for the eventual database, but PutVersions always replaces the
   // stored copy. GetVersions returns StoredVersions() if there is no copy.
@@ -215,6 +231,12 @@ class Store {
   // nullopt: there is no such key.
   virtual absl::StatusOr<std::optional<std::string>> Read(
       const std::string& key) = 0;
+  // Calls `take` in order for those of `keys` that are small and cheap to read,
+  // with the index and the result of Read.
+  using Taker =
+      absl::FunctionRef<void(size_t, std::optional<std::string_view>)>;
+  virtual void ReadCached(std::span<const std::string> /*keys*/,
+                          Taker /*take*/) {}
   // Calls `visitor` for the committed entries in [begin, end), in order.
   // Entries after `end` must cost nothing. Otherwise, once a server has deleted
   // many partitions, a search for the next record would read the tombstones of
@@ -261,6 +283,10 @@ class Store {
   absl::Status ReplaceRecord(const std::string& stored_key,
                              std::optional<std::string> record);
 
+  // Committed records from ReadAhead, until the next Commit. Those before
+  // next_ahead_ are used up.
+  std::vector<std::pair<std::string, std::optional<std::string>>> ahead_;
+  size_t next_ahead_ = 0;
   // The writes since the last Commit. changes_ is applied after deleted_.
   Ranges deleted_;
   Changes changes_;

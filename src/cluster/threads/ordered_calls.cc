@@ -1,6 +1,7 @@
 #include "src/cluster/threads/ordered_calls.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,9 +9,11 @@
 
 #include "src/cluster/calls/call_rules.h"
 #include "src/cluster/map/hash_slot.h"
+#include "src/cluster/store/stored_keys.h"
 #include "src/cluster/threads/copy_of.h"
 #include "src/cluster/wire/body_size.h"
 #include "util/guarded.h"
+#include "util/memory/prefetch.h"
 
 namespace lissom::cluster {
 namespace {
@@ -27,7 +30,7 @@ void OrderedCalls::Add(std::vector<Batch> batches) {
   for (Batch& batch : batches) queue_.push_back({.batch = std::move(batch)});
 }
 
-void OrderedCalls::Run(Worker& worker, Time now, Output* output) {
+void OrderedCalls::Run(Worker& worker, Store& store, Time now, Output* output) {
   constexpr size_t kMaxChangedBytes = size_t{4} << 20;
   constexpr absl::Duration kLongestTurn = absl::Milliseconds(5);
   constexpr size_t kCallsPerLook = 8;
@@ -49,12 +52,44 @@ void OrderedCalls::Run(Worker& worker, Time now, Output* output) {
       GiveBack(call.tag.stream);
       continue;
     }
+    if (rest.next >= rest.read_ahead && blocked_.empty()) {
+      ReadAhead(store, rest);
+    }
     if (RunTogether(worker, now, rest)) continue;
     RunCall(worker, now, rest.batch, call, output);
     ++rest.next;
     // This may put calls in front of `rest`.
     if (!blocked_.empty()) TakeAnswers(now, output);
   }
+}
+
+// The thread of the clients has made the calls, so they are in the cache of
+// another processor.
+void OrderedCalls::ReadAhead(Store& store, Rest& rest) {
+  const size_t count =
+      std::min(Store::kMaxReadAhead, rest.batch.calls.size() - rest.next);
+  rest.read_ahead = rest.next + count;
+  if (count < 2) return;
+  const std::span<const TaggedCall> calls =
+      std::span(rest.batch.calls).subspan(rest.next, count);
+  for (const TaggedCall& tagged : calls) {
+    for (size_t at = 0; at < sizeof tagged; at += kCacheLine) {
+      PrefetchLine(&tagged, at);
+    }
+    PrefetchLine(tagged.call.key.data());
+    PrefetchLine(tagged.call.value.data());
+    PrefetchLine(tagged.call.value.data(), kCacheLine);
+  }
+  std::array<std::string, Store::kMaxReadAhead> keys;
+  size_t used = 0;
+  const Call* last = nullptr;
+  for (const TaggedCall& tagged : calls) {
+    const Call& call = tagged.call;
+    if (last != nullptr && last->key == call.key) continue;
+    last = &call;
+    keys[used++] = RecordKey(call.key, call.database);
+  }
+  if (used > 1) store.ReadAhead(std::span(keys).first(used));
 }
 
 bool OrderedCalls::HasEnoughReplies(const TaggedCall& call) {

@@ -22,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "lissom/clock.h"
+#include "src/cluster/store/store.h"
 #include "src/cluster/threads/key_access.h"
 #include "src/cluster/threads/result_groups.h"
 #include "src/cluster/worker/worker.h"
@@ -45,8 +46,8 @@ class OrderedCalls {
 
   // Call it after each Worker::Step, with its time and its output. Takes the
   // answers to its own calls from `output`, and runs further calls for a few
-  // milliseconds.
-  void Run(Worker& worker, Time now, Output* output);
+  // milliseconds. `store` is the worker's.
+  void Run(Worker& worker, Store& store, Time now, Output* output);
   // The partition of each call that ran in this turn.
   std::span<const PartitionNumber> partitions() const { return partitions_; }
   // How many of them Worker::RunAlone has run.
@@ -62,6 +63,7 @@ class OrderedCalls {
   struct Rest {
     Batch batch;
     size_t next = 0;
+    size_t read_ahead = 0;  // The end of the calls that ReadAhead has seen.
   };
   // A stream with a call that the worker has not answered yet.
   struct Blocked {
@@ -73,6 +75,7 @@ class OrderedCalls {
     std::vector<Batch> later = {};
   };
 
+  static void ReadAhead(Store& store, Rest& rest);
   void RunCall(Worker& worker, Time now, const Batch& batch, TaggedCall& call,
                Output* output);
   // Runs the next requests of `rest` together. False: it has done nothing.

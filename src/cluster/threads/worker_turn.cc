@@ -42,7 +42,7 @@ void RunUntilCommit(const TurnParts& parts, const TurnWork& work,
                     Output* output) {
   const size_t taken = AnswerBeforeSync(parts, work, output);
   parts.worker.Step(work.now, work.events.subspan(taken), work.links, output);
-  parts.ordered.Run(parts.worker, work.now, output);
+  parts.ordered.Run(parts.worker, parts.store, work.now, output);
 }
 
 }  // namespace lissom::cluster

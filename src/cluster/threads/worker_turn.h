@@ -27,7 +27,7 @@ namespace lissom::cluster {
 
 struct TurnParts {
   Worker& worker;
-  const Store& store;  // The worker's.
+  Store& store;  // The worker's.
   OrderedCalls& ordered;
   bool sync;  // Whether a commit waits for the disk.
   // Sends the answers that need not wait for the commit.

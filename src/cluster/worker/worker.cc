@@ -129,13 +129,17 @@ void Worker::TakeMessages(Time now, std::span<const Event> messages,
 }
 
 Leader* Worker::LoneLeaderOf(PartitionNumber partition, const Call& call) {
-  const auto leader = leaders_.find(partition);
-  if (leader == leaders_.end() || next_map_ != nullptr ||
-      !turn_.IsAlone(partition) || !IsStrong(call.database) ||
+  if (next_map_ != nullptr || !IsStrong(call.database) ||
       call.kind >= Call::Kind::kFetch || HasToken(call)) {
     return nullptr;
   }
-  return leader->second.get();
+  if (partition < lone_leaders_.size() && lone_leaders_[partition] != nullptr) {
+    return lone_leaders_[partition];
+  }
+  const auto leader = leaders_.find(partition);
+  if (leader == leaders_.end() || !turn_.IsAlone(partition)) return nullptr;
+  lone_leaders_.resize(turn_.map->partitions.size());
+  return lone_leaders_[partition] = leader->second.get();
 }
 
 std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
@@ -205,6 +209,7 @@ bool Worker::IsEmpty() const {
 // again and finds its new leader at once.
 void Worker::TakeMap() {
   if (next_map_ == nullptr) return;
+  lone_leaders_.clear();
   const std::shared_ptr<const Map> before =
       std::exchange(turn_.map, std::exchange(next_map_, nullptr));
   AwaitLinks(before.get());

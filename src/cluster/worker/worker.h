@@ -254,6 +254,8 @@ class Worker {
   LoneTombstones tombstones_{turn_};
   // The map is ordered, so that the simulator's runs are repeatable.
   absl::btree_map<PartitionNumber, std::unique_ptr<Leader>> leaders_;
+  // By partition: what LoneLeaderOf has found under the present map.
+  std::vector<Leader*> lone_leaders_;
   absl::flat_hash_map<PartitionNumber, Ballot> highest_;
   AntiEntropy anti_entropy_;
   Transfer transfer_;

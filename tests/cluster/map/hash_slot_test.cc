@@ -1,6 +1,11 @@
 #include "src/cluster/map/hash_slot.h"
 
+#include <cstdint>
+#include <string>
+
 #include "gtest/gtest.h"
+#include "tests/support/test_env.h"
+#include "util/random.h"
 
 namespace lissom::cluster::hash_slot_test {
 namespace {
@@ -12,6 +17,22 @@ TEST(HashSlot, IsThatOfRedis) {
   EXPECT_EQ(HashSlotOf("foo"), 12182);
   EXPECT_EQ(HashSlotOf("bar"), 5061);
   EXPECT_EQ(HashSlotOf("hello"), 866);
+}
+
+TEST(HashSlot, IsTheCrcOfKeysOfEachLength) {
+  Random random(TestSeed());
+  std::string key;
+  uint32_t crc = 0;
+  while (key.size() < 5000) {
+    const auto byte = static_cast<uint8_t>(random.Uniform(256));
+    if (byte == '{') continue;
+    key.push_back(static_cast<char>(byte));
+    crc ^= uint32_t{byte} << 8;
+    for (int bit = 0; bit < 8; ++bit) {
+      crc = (crc & 0x8000) != 0 ? (crc << 1) ^ 0x11021 : crc << 1;
+    }
+    ASSERT_EQ(HashSlotOf(key), crc % kHashSlotCount) << key.size();
+  }
 }
 
 TEST(HashSlot, KeysWithOneTagLieTogether) {

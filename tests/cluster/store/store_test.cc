@@ -347,6 +347,50 @@ TEST(SlotHashes, DoNotDependOnTheLocalByte) {
   EXPECT_EQ(HashOf(store, HashSlotOf("otter")), hash);
 }
 
+TEST(DbStore, ReadingAheadChangesNoResult) {
+  Random random(TestSeed());
+  const std::unique_ptr<DB> db = Open(std::make_shared<MemoryFileSystem>());
+  DbStore store(*db);
+  std::map<std::string, StrongRecord> model;
+  const auto any_key = [&] { return absl::StrCat("k", random.Uniform(12)); };
+  for (uint64_t count = 1; count <= 5000; ++count) {
+    if (random.OneIn(5)) {
+      std::vector<std::string> keys(random.Uniform(Store::kMaxReadAhead + 1));
+      for (std::string& key : keys)
+        key = RecordKey(any_key(), Database::kStrong);
+      store.ReadAhead(keys);
+    }
+    const std::string key = any_key();
+    ASSERT_EQ(*store.Get(key), model[key]) << count;
+    if (random.OneIn(2)) {
+      const size_t bytes = random.OneIn(20) ? 20'000 : random.Uniform(50);
+      model[key] = {.stamp = {kRecord.stamp.ballot, count},
+                    .value = std::string(bytes, 'v')};
+      ASSERT_TRUE(store.Put(key, model[key]).ok());
+    }
+    if (random.OneIn(5)) {
+      ASSERT_TRUE(store.Commit().ok());
+    }
+    if (random.OneIn(500)) {
+      ASSERT_TRUE(db->Flush().ok());
+    }
+  }
+}
+
+TEST(DbStore, WhatItHasReadAheadNeedsNoDatabase) {
+  const std::unique_ptr<DB> db = Open(std::make_shared<MemoryFileSystem>());
+  DbStore store(*db);
+  ASSERT_TRUE(store.Put("otter", kRecord).ok());
+  ASSERT_TRUE(store.Commit().ok());
+  std::vector<std::string> keys = {RecordKey("otter", Database::kStrong),
+                                   RecordKey("seal", Database::kStrong)};
+  store.ReadAhead(keys);
+  ASSERT_TRUE(db->Close().ok());
+  EXPECT_EQ(store.Get("otter").value_or(StrongRecord()), kRecord);
+  EXPECT_EQ(store.Get("seal").value_or(kRecord), StrongRecord());
+  EXPECT_FALSE(store.Get("walrus").ok());
+}
+
 TEST(DbStore, HashesWhatItHas) {
   const std::unique_ptr<DB> db = Open(std::make_shared<MemoryFileSystem>());
   MapStore::Disk disk;
