@@ -238,6 +238,26 @@ TEST_F(FullPartsTest, WithoutRoomForItBeyondMemoryIsLeftOutAndNoted) {
   EXPECT_TRUE(result_.cells.empty());
 }
 
+TEST_F(FullPartsTest, TheSameNumberOfKeysIsWrittenInBatchesAndByTwoThreads) {
+  plan_.engines = {"lissom"};
+  plan_.rounds = 1;
+  plan_.write_keys = 1000;
+  Reply reply;
+  reply.operations = 1;
+  reply.seconds = 1;
+  Bench bench(plan_, StandIn(reply), directory_);
+  const absl::Status status = CompareWrites(bench, voice_, &result_);
+  ASSERT_TRUE(status.ok()) << status;
+  using Fill = std::vector<uint64_t>;  // Threads, batch size, puts of a thread.
+  std::vector<Fill> fills;
+  for (const Request& request : RequestsToStandIn()) {
+    if (request.workload != "fillrandom") continue;
+    fills.push_back({request.threads, request.batch_size, request.operations});
+  }
+  EXPECT_EQ(fills,
+            (std::vector<Fill>{{1, 1, 1000}, {1, 100, 1000}, {2, 1, 500}}));
+}
+
 TEST_F(FullPartsTest, AnEngineThatFailsIsNamedAndNothingStaysBehind) {
   plan_.engines = {"lissom", "wiredtiger"};
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
