@@ -52,12 +52,17 @@ class Chaos:
         self.objects: list[object] = [None] * 12
         self.local = threading.local()
         self.has_ended = False
+        self.may_have_replaced_family = False
         self.successes = 0
         self.failures: list[BaseException] = []
 
     def open(self) -> None:
         choose = self.random.choice
         db = lissom.open("db", create=True, memory_budget=4 << 20)
+        # A family that was dropped and created anew has no merge operator.
+        if self.may_have_replaced_family and "f" in db.families():
+            db.drop_family("f")
+        self.may_have_replaced_family = False
         self.objects[:] = [
             db, db, db.family("f", create=True, merge="add"), db.batch(),
             lissom.open("db", read_only=True), db.items(), db.snapshot(),
@@ -86,6 +91,8 @@ class Chaos:
         arguments = [self.argument() for _ in range(count)]
         keywords = {choose(["sync", "expire_after", "reverse"]):
                     self.argument()} if self.random.random() < 0.05 else {}
+        if name == "_create_family":
+            self.may_have_replaced_family = True
         result = getattr(target, name)(*arguments, **keywords)
         self.successes += 1
         if isinstance(result, (lissom._core.View, lissom._core.Scan)):
