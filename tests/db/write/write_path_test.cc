@@ -95,7 +95,7 @@ TEST_F(WritePathTest, NothingIsVisibleBeforeAllOfItIsInTheMemtable) {
 
 #ifdef LISSOM_CHECKS
 TEST_F(WritePathTest, ASecondWriterTakesTheGateThatOpensWhileItWatches) {
-  if (SpinTries() == 0) GTEST_SKIP() << "nobody spins on one processor";
+  if (SpinTries() == 0) GTEST_SKIP() << "it needs two processors";
   WriteQueue& queue = path_->queue();
   const WriteBatch batch = Puts({"a"});
   const WriteRequest request = RequestOf(batch);
@@ -111,7 +111,7 @@ TEST_F(WritePathTest, ASecondWriterTakesTheGateThatOpensWhileItWatches) {
   EXPECT_EQ(executor_.waits(), 0);
 }
 
-TEST_F(WritePathTest, NobodyWatchesAGateThatStaysClosed) {
+TEST_F(WritePathTest, NoWriterWatchesAGateThatStaysClosed) {
   const WriteBatch batch = Puts({"a"});
   WriteRequest request = RequestOf(batch);
   request.honours_locks = true;
@@ -123,7 +123,7 @@ TEST_F(WritePathTest, NobodyWatchesAGateThatStaysClosed) {
 }
 
 TEST_F(WritePathTest, OnlySmallWritesOutsideGroupsWatchTheGate) {
-  if (SpinTries() == 0) GTEST_SKIP() << "nobody spins on one processor";
+  if (SpinTries() == 0) GTEST_SKIP() << "it needs two processors";
   std::atomic<int> watches = 0;
   SyncPoints::Set("WriteQueue:WatchesGate", [&] { ++watches; });
   Queued({Writing(PutOf("a", 2 * kKiB))});
