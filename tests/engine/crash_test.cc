@@ -147,7 +147,8 @@ class Script {
         random_(seed),
         files_(std::make_shared<MemoryFileSystem>()) {}
 
-  void Run(size_t writes) {
+  // Goes on until the files have seen `least_operations`, too.
+  void Run(size_t writes, size_t least_operations) {
     Open();
     const size_t copy_every = writes / kCopyWays;
     for (size_t i = 0; i < copy_every * kCopyWays; ++i) {
@@ -159,6 +160,9 @@ class Script {
       }
       Step();
       if (testing::Test::HasFatalFailure()) return;
+    }
+    while (files_->operation_count() < least_operations) {
+      ASSERT_NO_FATAL_FAILURE(Step());
     }
     snapshot_.reset();
     ASSERT_TRUE(db_->Close().ok());
@@ -639,9 +643,10 @@ TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
   const uint64_t writes = Scaled(600, 200);
   std::printf("a script of %llu writes\n",
               static_cast<unsigned long long>(writes));
-  script_->Run(writes);
+  const bool is_full = Scaled(100) >= 100;
+  script_->Run(writes, /*least_operations=*/is_full ? 3000 : 0);
   ASSERT_FALSE(HasFatalFailure());
-  if (Scaled(100) >= 100) {
+  if (is_full) {
     EXPECT_GE(script_->files().operation_count(), 3000u);
     EXPECT_EQ(counts.Missing(), "");
   }
