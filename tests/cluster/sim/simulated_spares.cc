@@ -150,18 +150,22 @@ std::string SimulatedSpares::Finish() {
                         cluster_.FindOpenMove());
   };
   if (!Await(is_released)) return not_released();
-  const uint64_t taken_in = Count().taken_in;
-  if (CountSpares(cluster_.map(), &Server::IsIdleSpare) == 0) {
-    cluster_.Join(/*weight=*/0).IgnoreError();
+  // A cluster with fewer servers than replicas keeps its first spares.
+  for (const uint64_t before = Count().released; Count().released == before;) {
+    const uint64_t taken_in = Count().taken_in;
+    if (CountSpares(cluster_.map(), &Server::IsIdleSpare) == 0) {
+      cluster_.Join(/*weight=*/0).IgnoreError();
+    }
+    SetDemand(/*is_busy=*/true, 0);
+    if (!Await([&] { return Count().taken_in > taken_in; })) {
+      return "under a high load, no spare is taken in";
+    }
+    SetDemand(/*is_busy=*/false, 0);
+    // The reports show the high load for a few more seconds.
+    cluster_.RunUntil(cluster_.world().now() + absl::Seconds(5));
+    if (!Await(is_released)) return not_released();
   }
-  SetDemand(/*is_busy=*/true, 0);
-  if (!Await([&] { return Count().taken_in > taken_in; })) {
-    return "under a high load, no spare is taken in";
-  }
-  SetDemand(/*is_busy=*/false, 0);
-  // The reports show the high load for a few more seconds.
-  cluster_.RunUntil(cluster_.world().now() + absl::Seconds(5));
-  return Await(is_released) ? "" : not_released();
+  return "";
 }
 
 SimulatedSpares::Counts SimulatedSpares::Count() const {
