@@ -11,8 +11,10 @@ namespace {
 
 // zstd at level -1 copies literals, and is slow for each match. So it
 // decompresses faster than frames if a match has more literals than this. Then
-// frames must save a fifth of its bytes.
-constexpr uint64_t kManyLiterals = 24;
+// frames must save a quarter of its bytes. Rows and texts have 2 to 6 literals
+// a match. db_bench's values have 25: frames would save a fifth of their bytes,
+// and make scans a third slower.
+constexpr uint64_t kManyLiterals = 16;
 
 bool MayStore(std::string_view raw, std::string_view compressed) {
   return IsWorthStoring(raw.size(), compressed.size()) &&
@@ -88,7 +90,7 @@ Codec BlockCompressor::Compress(std::string_view raw, std::string* out) {
   }
   const bool zstd_is_quick =
       encoder->literals() > kManyLiterals * encoder->steps();
-  if (with >= (zstd_is_quick ? without - without / 5 : without)) return;
+  if (with >= (zstd_is_quick ? without - without / 4 : without)) return;
   usual_share_ = 1.25 * static_cast<double>(with) / static_cast<double>(raw);
   dictionary_ = dictionary.Encode();
   encoder_ = std::move(encoder);

@@ -22,6 +22,15 @@ std::string Noise(Random& random, size_t size, uint64_t alphabet) {
   return bytes;
 }
 
+// As in db_bench: the number's 8 bytes, highest first, and 8 zeros as text.
+std::string KeyOf(uint64_t number) {
+  std::string key(16, '0');
+  for (size_t i = 0; i < 8; ++i) {
+    key[7 - i] = static_cast<char>(number >> (8 * i));
+  }
+  return key;
+}
+
 class AutoCompressionTest : public testing::Test {
  protected:
   using Values = std::function<std::string()>;
@@ -29,7 +38,7 @@ class AutoCompressionTest : public testing::Test {
   std::string BlockOf(const Values& values) {
     DataBlockBuilder builder;
     while (builder.size() < 4000) {
-      const std::string key = std::to_string(next_key_++);
+      const std::string key = KeyOf(next_key_++);
       builder.Add({key, 1}, KeyHash(key), values());
     }
     std::string raw;
@@ -52,14 +61,15 @@ class AutoCompressionTest : public testing::Test {
   Random random_{5};
   const Values rows_ = [this] { return RandomRow(random_); };
   const Values noise_ = [this] { return Noise(random_, 100, 256); };
-  // The values of db_bench.
+  // The values of db_bench, which has about 10,000 different ones.
   const Values halves_ = [this] {
-    const std::string half = Noise(random_, 50, 95);
+    Random of_value(random_.Uniform(10'000));
+    const std::string half = Noise(of_value, 50, 95);
     return half + half;
   };
   BlockCompressor compressor_{Compression::Auto()};
   std::string stored_;
-  int next_key_ = 1'000'000;
+  uint64_t next_key_ = 1'000'000;
 };
 
 TEST_F(AutoCompressionTest, GivesRowsFramesThatAreSmallerThanZstd) {
@@ -81,6 +91,12 @@ TEST_F(AutoCompressionTest, GivesASmallTableNoDictionary) {
 TEST_F(AutoCompressionTest, KeepsZstdWhereItIsQuickerAndLittleLarger) {
   Train(halves_);
   EXPECT_EQ(CodecFor(halves_), Codec::kZstd);
+}
+
+TEST_F(AutoCompressionTest, TakesFramesWhereZstdIsQuickerButMuchLarger) {
+  const Values digits = [this] { return Noise(random_, 100, 16); };
+  Train(digits);
+  EXPECT_EQ(CodecFor(digits), Codec::kFrames);
 }
 
 TEST_F(AutoCompressionTest, LeavesNoiseAlone) {
