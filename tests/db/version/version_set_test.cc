@@ -250,7 +250,7 @@ TEST(VersionSet, RefusesAStateThatCannotBe) {
 }
 
 TEST(VersionSet, ABadEditIsNotWrittenAndLatches) {
-  const VersionEdit bad_edits[] = {
+  const std::vector<VersionEdit> bad_edits = {
       Removing(1, 99),       // Not there.
       Adding(1, "12[c-e]"),  // Overlaps 7.
       Adding(0, "7[x-z]"),   // The number is taken.
