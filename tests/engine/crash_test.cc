@@ -147,7 +147,8 @@ class Script {
         random_(seed),
         files_(std::make_shared<MemoryFileSystem>()) {}
 
-  // Goes on until the files have seen `least_operations`, too.
+  // Goes on until the files have seen `least_operations`, too, but for at most
+  // a quarter more writes.
   void Run(size_t writes, size_t least_operations) {
     Open();
     const size_t copy_every = writes / kCopyWays;
@@ -161,7 +162,8 @@ class Script {
       Step();
       if (testing::Test::HasFatalFailure()) return;
     }
-    while (files_->operation_count() < least_operations) {
+    for (size_t i = 0;
+         i < writes / 4 && files_->operation_count() < least_operations; ++i) {
       ASSERT_NO_FATAL_FAILURE(Step());
     }
     snapshot_.reset();

@@ -57,16 +57,20 @@ class AutoCompressionTest : public testing::Test {
   Codec CodecFor(const Values& values) {
     return compressor_.Compress(BlockOf(values), &stored_);
   }
+  // Values as in db_bench, which has about 10,000 different ones. Frames save
+  // a little less than a quarter, and a match has about `size` / 4 literals.
+  Values EqualHalves(size_t size) {
+    return [this, size] {
+      Random of_value(random_.Uniform(10'000));
+      const std::string half = Noise(of_value, size / 2, 95);
+      return half + half;
+    };
+  }
 
   Random random_{5};
   const Values rows_ = [this] { return RandomRow(random_); };
   const Values noise_ = [this] { return Noise(random_, 100, 256); };
-  // The values of db_bench, which has about 10,000 different ones.
-  const Values halves_ = [this] {
-    Random of_value(random_.Uniform(10'000));
-    const std::string half = Noise(of_value, 50, 95);
-    return half + half;
-  };
+  const Values halves_ = EqualHalves(100);
   BlockCompressor compressor_{Compression::Auto()};
   std::string stored_;
   uint64_t next_key_ = 1'000'000;
@@ -91,6 +95,16 @@ TEST_F(AutoCompressionTest, GivesASmallTableNoDictionary) {
 TEST_F(AutoCompressionTest, KeepsZstdWhereItIsQuickerAndLittleLarger) {
   Train(halves_);
   EXPECT_EQ(CodecFor(halves_), Codec::kZstd);
+}
+
+TEST_F(AutoCompressionTest, KeepsZstdForEighteenLiteralsAMatch) {
+  Train(EqualHalves(72));
+  EXPECT_FALSE(compressor_.has_frames());
+}
+
+TEST_F(AutoCompressionTest, TakesFramesForFourteenLiteralsAMatch) {
+  Train(EqualHalves(56));
+  EXPECT_TRUE(compressor_.has_frames());
 }
 
 TEST_F(AutoCompressionTest, TakesFramesWhereZstdIsQuickerButMuchLarger) {

@@ -151,7 +151,10 @@ std::string SimulatedSpares::Finish() {
   };
   if (!Await(is_released)) return not_released();
   // A cluster with fewer servers than replicas keeps its first spares.
-  for (const uint64_t before = Count().released; Count().released == before;) {
+  constexpr int kMaxRounds = 10;
+  const uint64_t released = Count().released;
+  for (int round = 0; Count().released == released; ++round) {
+    if (round == kMaxRounds) return "spares are taken in, but never released";
     const uint64_t taken_in = Count().taken_in;
     if (CountSpares(cluster_.map(), &Server::IsIdleSpare) == 0) {
       cluster_.Join(/*weight=*/0).IgnoreError();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "src/cluster/map/change.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/worker/worker.h"
 #include "tests/cluster/store/map_store.h"
@@ -87,6 +88,21 @@ TEST_F(RunAloneTest, LeavesTheRestToUsualCalls) {
   store_.FailReads(false);
   EXPECT_NE(RunAlone(Of(Kind::kSet)), std::nullopt);
   worker_.Adopt(map_);
+  EXPECT_EQ(RunAlone(Of(Kind::kSet)), std::nullopt);
+}
+
+// The new server has no weight, so the partition keeps its leader.
+TEST_F(RunAloneTest, EndsWhenAnotherServerHasJoined) {
+  map_->cluster = 7;
+  map_->servers[0].directory = 1;
+  Submit(Of(Kind::kSet));
+  ASSERT_NE(RunAlone(Of(Kind::kSet)), std::nullopt);
+  const absl::StatusOr<Map> joined =
+      Apply(*map_, {.joining = {.address = "b", .directory = 2, .weight = 0}});
+  ASSERT_TRUE(joined.ok()) << joined.status();
+  worker_.Adopt(std::make_shared<Map>(*joined));
+  Output output;
+  worker_.Step(now_, {}, {}, &output);
   EXPECT_EQ(RunAlone(Of(Kind::kSet)), std::nullopt);
 }
 

@@ -1,4 +1,5 @@
 lissom_test(worker_thread_test DEPS lissom::cluster_node ALONE THREADS)
+lissom_test(ordered_calls_test DEPS lissom::cluster_node)
 lissom_test(vitals_test DEPS lissom::cluster_node)
 lissom_test(cluster_clock_test DEPS lissom::cluster_node THREADS)
 lissom_test(health_checks_test DEPS lissom::cluster_node)
