@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # On the disk of one server every write hangs, also those of its log. It still answers its clients,
-# even if another server restarts meanwhile, and it recovers. The disk is a frozen ext4 image, so
-# this needs root and a mount namespace:
+# even if another server restarts meanwhile, and it recovers. So does a single server. The disk is a
+# frozen ext4 image, so this needs root and a mount namespace:
 #
 #   unshare -m tests/cluster/tasks/frozen_disk.sh LISSOMD
 # shellcheck source=tests/cluster/tasks/lib.sh
@@ -68,8 +68,8 @@ all_write before
 await prints ' 200 ' http 3 /ready
 
 fsfreeze -f disk
-# These begin before the server notices the fault.
-timeout 15 redis-cli -h "$host" -p 7103 LISSOM WEIGHT 3 1 >weight.txt &
+# These begin before the server notices the fault. The weight must be a new one to need the disk.
+timeout 15 redis-cli -h "$host" -p 7103 LISSOM WEIGHT 3 2 >weight.txt &
 weight=$!
 answers 3 SET first new
 wait "$weight" || fail "no reply to a change of the cluster"
@@ -96,3 +96,19 @@ stop 1
 for key in key{1..20}; do await prints restarted2 ask 3 GET "$key"; done
 stop 3
 ! grep -E 'Sanitizer|runtime error:' server3.log || fail "a sanitizer has found a fault"
+
+# A write hangs even without a sync, so the thread of the clients must never make one.
+mkdir disk/server4
+ln -s disk/server4 server4
+start 4 --sync second
+await_ready 4
+expect OK ask 4 SET key before
+fsfreeze -f disk
+expect UNKNOWN timeout 15 redis-cli -h "$host" -p 7104 SET other frozen
+expect PONG ask 4 PING
+expect before ask 4 GET key
+expect TRYAGAIN ask 4 SET key refused
+fsfreeze -u disk
+await prints OK ask 4 SET other after
+expect before ask 4 GET key
+stop 4
