@@ -192,6 +192,12 @@ absl::Status MapConsensus::Propose(const Map& next, Time now, Output* output) {
   return absl::OkStatus();
 }
 
+void MapConsensus::Confirm(Time now, Output* output) {
+  LISSOM_DCHECK(!proposing());
+  proposal_ = {.map = "", .wait = kFirstWait};
+  BeginRound(now, output);
+}
+
 // `to_self_` contains only this server's own proposals and its votes on them,
 // so it can be cleared.
 void MapConsensus::Withdraw() {
@@ -230,6 +236,9 @@ void MapConsensus::TakeAnswer(ServerNumber from, const MapMessage& answer,
   round.answered.Insert(from);
   if (round.answered.size() <= map_->voters.size() / 2) return;
   if (round.is_accepting) return Decide(output);
+  // Each majority has a voter that has accepted the next map, if it is decided.
+  if (round.highest == Ballot()) ++confirmations_;
+  if (round.map.empty()) return proposal_.reset();
   round.is_accepting = true;
   round.answered = {};
   SetRetry(now);

@@ -67,6 +67,13 @@ class MapConsensus {
   // then map() changes. Requires: proposing() is false.
   // kInvalidArgument: CheckStep does not allow it, so no voter would accept it.
   absl::Status Propose(const Map& next, Time now, Output* output);
+  // Asks the voters whether map() is the newest map. It is a proposal without a
+  // map, which ends when confirmations() or map() changes. Requires:
+  // proposing() is false.
+  void Confirm(Time now, Output* output);
+  // How many rounds of this server have found that no map after map() had been
+  // decided when they began.
+  uint64_t confirmations() const { return confirmations_; }
   // Stops proposing. The map may still be decided: if a voter has accepted it,
   // the next proposer adopts it.
   void Withdraw();
@@ -107,7 +114,7 @@ class MapConsensus {
     ServerSet answered = {};
   };
   struct Proposal {
-    std::string map;  // The map that the caller wants.
+    std::string map;  // The map that the caller wants. Empty: see Confirm.
     absl::Duration wait;
     Time retry = absl::ZeroDuration();
     Round round = {};
@@ -138,6 +145,7 @@ class MapConsensus {
   const uint64_t start_;
   std::shared_ptr<const Map> map_;
   Random random_;
+  uint64_t confirmations_ = 0;
 
   // These are about the version after map_'s.
   Vote vote_;

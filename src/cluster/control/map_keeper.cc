@@ -28,6 +28,14 @@ bool IsFilling(const PartitionMap& partition, ServerNumber server) {
                      });
 }
 
+// Whether a later map could make this final answer to an operator untrue. A
+// server that leaves or is gone never comes back. Other refusals only say what
+// is impossible now, and their advice is needed most when there is no majority.
+bool NeedsNewestMap(const MapChange& change, const absl::Status& result) {
+  return absl::IsNotFound(result) ||
+         (result.ok() && change.kind == MapChange::Kind::kSetWeight);
+}
+
 }  // namespace
 
 MapKeeper::MapKeeper(const Options& options, std::shared_ptr<const Map> map)
@@ -37,7 +45,9 @@ MapKeeper::MapKeeper(const Options& options, std::shared_ptr<const Map> map)
 void MapKeeper::Take(ServerNumber from, const Body& message, Time now,
                      Output* output) {
   if (const auto* about_map = std::get_if<MapMessage>(&message)) {
+    const bool was_proposing = consensus_.proposing();
     consensus_.Take(from, *about_map, now, output);
+    if (was_proposing && !consensus_.proposing()) has_news_ = true;
   } else if (const auto* caught_up = std::get_if<CaughtUp>(&message)) {
     NoteCaughtUp(from, *caught_up);
   }
@@ -124,14 +134,22 @@ void MapKeeper::Withdraw(uint64_t request) {
 // Proposes the change of the first request until the map contains it.
 void MapKeeper::ServeRequests(Time now, Output* output) {
   while (!requests_.empty() && !consensus_.proposing()) {
-    const absl::StatusOr<Map> next = Apply(*map(), requests_.front().change);
+    Waiting& request = requests_.front();
+    if (!request.confirmations.has_value()) {
+      request.confirmations = consensus_.confirmations();
+    }
+    const absl::StatusOr<Map> next = Apply(*map(), request.change);
     absl::Status result = next.status();
     if (next.ok() && next->version != map()->version) {
       result = consensus_.Propose(*next, now, output);
       if (result.ok()) break;
+    } else if (NeedsNewestMap(request.change, result) &&
+               request.confirmations == consensus_.confirmations()) {
+      consensus_.Confirm(now, output);
+      break;
     }
     output->answers.push_back(
-        {.request = requests_.front().number, .result = std::move(result)});
+        {.request = request.number, .result = std::move(result)});
     requests_.pop_front();
   }
 }

@@ -24,6 +24,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -105,6 +106,8 @@ class MapKeeper {
   struct Waiting {
     uint64_t number = 0;
     MapChange change;
+    // Those of consensus_ when its turn came.
+    std::optional<uint64_t> confirmations = std::nullopt;
   };
 
   void NoteCaughtUp(ServerNumber server, const CaughtUp& caught_up);

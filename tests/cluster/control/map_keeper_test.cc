@@ -118,6 +118,18 @@ TEST_F(ThreeMapKeepersTest, AWithdrawnRequestIsNotProposedAgain) {
   EXPECT_THAT(proposals_, Not(IsEmpty()));
 }
 
+TEST_F(ThreeMapKeepersTest, AnswersAsSoonAsItsMapIsConfirmed) {
+  keeper_.Request(Weighing(2, Server::kUsualWeight));
+  ASSERT_THAT(Settle(), IsEmpty());
+  ASSERT_THAT(proposals_, Not(IsEmpty()));
+  MapMessage promise = proposals_.back();
+  promise.kind = MapMessage::Kind::kPrepared;
+  MapKeeper::Output output;
+  keeper_.Take(2, promise, now_, &output);
+  EXPECT_THAT(output.messages, IsEmpty());
+  EXPECT_THAT(Settle(), SizeIs(1));
+}
+
 // Server 1 gets a copy of partition 5, and of no other.
 TEST_F(ThreeMapKeepersTest, ReportsFinishedCopiesUntilTheMapHasChanged) {
   Map map = *keeper_.map();
@@ -148,6 +160,113 @@ TEST_F(ThreeMapKeepersTest, ReportsFinishedCopiesUntilTheMapHasChanged) {
   now_ += absl::Seconds(1);
   Settle();
   EXPECT_THAT(reports_, SizeIs(4));
+}
+
+// --- A server that has missed a map ------------------------------------------
+
+class MissedMapTest : public testing::Test {
+ protected:
+  MissedMapTest() {
+    const auto map = std::make_shared<const Map>(CreatedMap(3));
+    for (ServerNumber self = 1; self <= 3; ++self) {
+      keepers_.try_emplace(
+          self, MapKeeper::Options{.self = self, .start = 1, .seed = self},
+          map);
+    }
+  }
+
+  const Map& MapAt(ServerNumber server) { return *keepers_.at(server).map(); }
+  std::vector<absl::StatusCode> Ask(ServerNumber server, MapChange change) {
+    keepers_.at(server).Request(std::move(change));
+    return RunFor(absl::ZeroDuration());
+  }
+  // Messages take no time. Returns the answers to requests.
+  std::vector<absl::StatusCode> RunFor(absl::Duration time) {
+    const Time end = now_ + time;
+    while (true) {
+      auto& [self, keeper] = *std::min_element(
+          keepers_.begin(), keepers_.end(), [](const auto& a, const auto& b) {
+            return a.second.NextTimer() < b.second.NextTimer();
+          });
+      if (keeper.NextTimer() > end) return std::exchange(answers_, {});
+      now_ = std::max(now_, keeper.NextTimer());
+      MapKeeper::Output output;
+      keeper.Tick(now_, /*down=*/{}, &output);
+      Deliver(self, output);
+    }
+  }
+
+  ServerNumber cut_off_ = 3;
+  bool loses_decisions_ = false;
+
+ private:
+  void Deliver(ServerNumber from, const MapKeeper::Output& output) {
+    for (const MapKeeper::Answer& answer : output.answers) {
+      answers_.push_back(answer.result.code());
+    }
+    for (const Outgoing& outgoing : output.messages) {
+      const Body& body = outgoing.message.body;
+      const bool is_decision =
+          std::get<MapMessage>(body).kind == MapMessage::Kind::kMap;
+      if (from == cut_off_ || outgoing.to == cut_off_ ||
+          !keepers_.contains(outgoing.to) ||
+          (is_decision && loses_decisions_)) {
+        continue;
+      }
+      MapKeeper::Output next;
+      keepers_.at(outgoing.to).Take(from, body, now_, &next);
+      Deliver(outgoing.to, next);
+    }
+  }
+
+  Time now_ = kNow;
+  std::map<ServerNumber, MapKeeper> keepers_;
+  std::vector<absl::StatusCode> answers_;
+};
+
+constexpr absl::StatusCode kOk = absl::StatusCode::kOk;
+constexpr absl::Duration kManyRounds = absl::Seconds(20);
+
+TEST_F(MissedMapTest, AWeightIsSetEvenIfAnOldMapHasIt) {
+  const MapChange usual = Weighing(2, Server::kUsualWeight);
+  cut_off_ = 0;
+  ASSERT_THAT(Ask(3, usual), ElementsAre(kOk));
+  cut_off_ = 3;
+  ASSERT_THAT(Ask(1, Weighing(2, 500)), ElementsAre(kOk));
+  EXPECT_THAT(Ask(3, usual), IsEmpty());
+  EXPECT_THAT(RunFor(kManyRounds), IsEmpty());
+  cut_off_ = 0;
+  EXPECT_THAT(RunFor(kManyRounds), ElementsAre(kOk));
+  EXPECT_EQ(MapAt(1).servers[1].weight, Server::kUsualWeight);
+}
+
+TEST_F(MissedMapTest, AWeightIsSetIfOnlyAVoteShowsTheNewestMap) {
+  loses_decisions_ = true;
+  ASSERT_THAT(Ask(1, Weighing(2, 500)), ElementsAre(kOk));
+  loses_decisions_ = false;
+  cut_off_ = 1;
+  EXPECT_THAT(Ask(3, Weighing(2, Server::kUsualWeight)), ElementsAre(kOk));
+  EXPECT_GT(MapAt(2).version, MapAt(1).version);
+  EXPECT_EQ(MapAt(2).servers[1].weight, Server::kUsualWeight);
+}
+
+TEST_F(MissedMapTest, AServerThatHasJoinedMeanwhileIsFound) {
+  ASSERT_THAT(Ask(1, Joining(MapAt(1))), ElementsAre(kOk));
+  cut_off_ = 0;
+  EXPECT_THAT(Ask(3, Leaving(4)), ElementsAre(kOk));
+  EXPECT_EQ(MapAt(1).servers[3].state, Server::State::kLeaving);
+}
+
+TEST_F(MissedMapTest, AMajorityConfirmsAnAnswerWithoutANewMap) {
+  const uint64_t version = MapAt(2).version;
+  EXPECT_THAT(Ask(2, Weighing(2, Server::kUsualWeight)), ElementsAre(kOk));
+  EXPECT_THAT(Ask(2, Leaving(4)), ElementsAre(absl::StatusCode::kNotFound));
+  EXPECT_EQ(MapAt(2).version, version);
+}
+
+TEST_F(MissedMapTest, AServerThatIsCutOffStillGivesAdvice) {
+  EXPECT_THAT(Ask(3, Leaving(2)),
+              ElementsAre(absl::StatusCode::kFailedPrecondition));
 }
 
 // --- At random ---------------------------------------------------------------

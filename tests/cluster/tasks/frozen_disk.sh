@@ -68,7 +68,7 @@ all_write before
 await prints ' 200 ' http 3 /ready
 
 fsfreeze -f disk
-# These begin before the server notices the fault. The weight must be a new one to need the disk.
+# These begin before the server notices the fault.
 timeout 15 redis-cli -h "$host" -p 7103 LISSOM WEIGHT 3 2 >weight.txt &
 weight=$!
 answers 3 SET first new
