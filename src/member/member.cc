@@ -69,6 +69,11 @@ absl::Status CheckIsAlone(DB& db, const std::string& address) {
                    address, ": name a port other than 0"));
 }
 
+bool RemovesServer(const cluster::MapChange& change) {
+  return change.kind == cluster::MapChange::Kind::kLeave ||
+         change.kind == cluster::MapChange::Kind::kReplace;
+}
+
 }  // namespace
 
 Member::Member(MemberOptions options)
@@ -202,6 +207,12 @@ size_t Member::CountServers() const {
 
 void Member::Change(cluster::MapChange change, absl::Duration timeout,
                     std::function<void(absl::Status)> done) {
+  // A server that only a newer map has would escape the checks below.
+  if (const std::shared_ptr<const cluster::Map> now = map();
+      now != nullptr && RemovesServer(change) &&
+      change.server > now->servers.size()) {
+    change.only_after = now->version;
+  }
   absl::Status refusal = CheckChange(change);
   if (!refusal.ok()) return done(std::move(refusal));
   node_->Change(std::move(change), timeout, std::move(done));
@@ -210,9 +221,8 @@ void Member::Change(cluster::MapChange change, absl::Duration timeout,
 absl::Status Member::CheckChange(const cluster::MapChange& change) const {
   using Kind = cluster::MapChange::Kind;
   const std::shared_ptr<const cluster::Map> now = map();
-  const bool removes =
-      change.kind == Kind::kLeave || change.kind == Kind::kReplace;
-  if (!removes || now == nullptr || now->Find(change.server) == nullptr) {
+  if (!RemovesServer(change) || now == nullptr ||
+      now->Find(change.server) == nullptr) {
     return absl::OkStatus();
   }
   if (CountServers() == 1) {

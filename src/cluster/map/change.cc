@@ -371,7 +371,8 @@ absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
     if (server.weight != 0) server.never_had_data = false;
   }
   if (change.only_after != 0 && change.only_after != map.version) {
-    return absl::FailedPreconditionError("the map has changed meanwhile");
+    return absl::FailedPreconditionError(
+        "the map has changed meanwhile: try again");
   }
   ++next.version;
   LISSOM_RETURN_IF_ERROR(CheckStep(map, next));

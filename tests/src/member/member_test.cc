@@ -2,6 +2,7 @@
 #include "src/member/member.h"
 
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <utility>
@@ -155,6 +156,31 @@ TEST_F(ThreeMembers, CanBeCutFromEachOther) {
   member(1).SetFault(2, {});
   member(1).SetFault(3, {});
   EXPECT_EQ(Submit(member(1), Get("k"))->value, "v");
+}
+
+// Server 3 could not check whether the new server is down.
+TEST_F(ThreeMembers, DoNotReplaceAServerWhoseJoinTheyHadMissed) {
+  StartAll();
+  for (const auto& each : members_) {
+    ASSERT_TRUE(each->AwaitSettled(kDeadline).ok());
+  }
+  member(1).SetFault(3, {.drop = true});
+  member(2).SetFault(3, {.drop = true});
+  const ReservedPort port("127.0.0.4");
+  const cluster::Server fourth = {
+      .address = port.address(), .directory = 4, .weight = 0};
+  ASSERT_TRUE(Change(member(1), {.joining = fourth}).ok());
+  ASSERT_EQ(member(3).map()->Find(4), nullptr);
+
+  const auto answer = std::make_shared<std::promise<absl::Status>>();
+  member(3).Change(
+      {.kind = cluster::MapChange::Kind::kReplace, .server = 4}, kDeadline,
+      [answer](absl::Status status) { answer->set_value(std::move(status)); });
+  member(1).SetFault(3, {});
+  member(2).SetFault(3, {});
+  EXPECT_THAT(answer->get_future().get().ToString(),
+              HasSubstr("the map has changed"));
+  EXPECT_NE(member(3).map()->Find(4), nullptr);
 }
 
 TEST_F(ThreeMembers, TakeACorrectedListUntilTheClusterExists) {
