@@ -177,9 +177,9 @@ void MapConsensus::AnswerProposer(ServerNumber from, const MapMessage& request,
 }
 
 void MapConsensus::SetVote(Vote vote, Output* output) {
-  if (vote == vote_) return;  // The request came twice.
+  if (vote == vote_) return;    // The request came twice.
+  output->vote = Encode(vote);  // First, because it may throw.
   vote_ = std::move(vote);
-  output->vote = Encode(vote_);
 }
 
 // --- The proposer ------------------------------------------------------------
@@ -255,8 +255,8 @@ bool MapConsensus::NoteAccepted(const MapMessage& answer) {
   if (!IsPossible(answer.accepted) || !IsNextMap(answer.map)) return false;
   Round& round = proposal_->round;
   if (answer.accepted > round.highest) {
+    round.map = answer.map;  // First, because it may throw.
     round.highest = answer.accepted;
-    round.map = answer.map;
   }
   return true;
 }

@@ -14,7 +14,9 @@
 #include "src/cluster/map/map_bytes.h"
 #include "tests/cluster/control/map_world.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/allocation_counter.h"
 #include "tests/support/test_env.h"
+#include "util/guarded.h"
 
 namespace lissom::cluster::map_consensus_test {
 namespace {
@@ -99,6 +101,19 @@ TEST_F(VoterTest, StoresNothingWhenARequestComesTwice) {
   stored_.clear();
   EXPECT_EQ(Ask(Accept(4, next_)), answers);
   EXPECT_THAT(stored_, IsEmpty());
+}
+
+TEST_F(VoterTest, StoresItsVoteIfARequestComesAgainAfterALackOfMemory) {
+  const MapMessage accept = Accept(4, next_);
+  bool has_failed = true;
+  for (long n = 0; has_failed; ++n) {
+    MapConsensus voter(2, /*start=*/50, map_, /*seed=*/1);
+    MapConsensus::Output output;
+    has_failed = WithFailingAllocation(
+        n, [&] { Quietly([&] { voter.Take(1, accept, kNow, &output); }); });
+    voter.Take(1, accept, kNow, &output);
+    ASSERT_TRUE(output.vote.has_value()) << "allocation " << n;
+  }
 }
 
 TEST_F(VoterTest, IgnoresWhatCannotBeTrue) {
@@ -187,6 +202,31 @@ TEST(Proposer, CountsItsOwnVotesWhenTheyAreDurable) {
   }
   EXPECT_EQ(votes.size(), 2u) << "a promise, and the map";
   EXPECT_EQ(*output.map, NextMapOf(*map));
+}
+
+// The decided map is the longer one, so that its copy needs memory.
+TEST(Proposer, AdoptsADecidedMapDespiteALackOfMemory) {
+  const std::shared_ptr<const Map> map = Share(CreatedMap(3));
+  const std::string decided = EncodeMap(*Apply(*map, Joining(*map)));
+  bool has_failed = true;
+  for (long n = 0; has_failed; ++n) {
+    MapConsensus proposer(3, /*start=*/50, map, /*seed=*/1);
+    MapConsensus::Output output;
+    ASSERT_TRUE(proposer.Propose(NextMapOf(*map), kNow, &output).ok());
+    MapMessage promise = std::get<MapMessage>(output.messages[0].message.body);
+    promise.kind = Kind::kPrepared;
+    promise.accepted = {.epoch = 2, .round = 1, .server = 1, .start = 9};
+    promise.map = decided;
+    has_failed = WithFailingAllocation(
+        n, [&] { Quietly([&] { proposer.Take(1, promise, kNow, &output); }); });
+    proposer.Take(2, promise, kNow, &output);
+    proposer.Tick(kNow, &output);  // It promises, too,
+    proposer.Tick(kNow, &output);  // and counts that.
+    const auto& sent =
+        std::get<MapMessage>(output.messages.back().message.body);
+    ASSERT_EQ(sent.kind, Kind::kAccept) << "allocation " << n;
+    ASSERT_TRUE(sent.map == decided) << "allocation " << n;
+  }
 }
 
 TEST(Proposer, DoesNotBeginWithWhatNobodyWouldAccept) {
