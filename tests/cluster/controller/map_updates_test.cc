@@ -82,7 +82,7 @@ TEST(MapUpdates, APowerCutDoesNotTakeWhatWasReported) {
 }
 
 // Each allocation fails in turn. The server leaves, so it has messages for the
-// voters in the same step in which it has an answer.
+// voters in the same step in which it has an answer: no other server can leave.
 TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
   constexpr absl::Duration kTimeout = absl::Seconds(2);
   const std::vector<ServerNumber> nobody;
@@ -104,7 +104,7 @@ TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
     results.reserve(2);
     has_failed = WithFailingAllocation(n, [&] {
       Quietly([&] { updates.NoteOwnCaughtUp({.is_empty = true}); });
-      updates.Change(Leaving(9), kTimeout, [&](absl::Status result) {
+      updates.Change(Leaving(1), kTimeout, [&](absl::Status result) {
         results.push_back(std::move(result));
       });
       Quietly([&] { updates.Run(nobody).IgnoreError(); });
@@ -115,7 +115,7 @@ TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
     updates.EndOverdue();
     ASSERT_EQ(results.size(), 1u) << n;
   }
-  EXPECT_TRUE(absl::IsNotFound(results[0])) << results[0];
+  EXPECT_TRUE(absl::IsFailedPrecondition(results[0])) << results[0];
 }
 
 }  // namespace
