@@ -12,14 +12,25 @@ namespace {
 
 using IsDown = std::function<bool(ServerNumber)>;
 
+bool OwnsAPartition(const Map& map, ServerNumber server) {
+  return std::ranges::any_of(map.partitions, [&](const PartitionMap& each) {
+    return each.IsOwner(server);
+  });
+}
+
 // Servers of release 0.2.0 would plan more voters away again, so the first
 // level keeps their number.
 size_t CountWantedVoters(const Map& map) {
   size_t members = 0;
   size_t spares = 0;
+  size_t leaving_owners = 0;  // They stay until others can take their copies.
   for (const Server& server : map.servers) {
     if (server.state == Server::State::kMember) ++members;
     if (server.IsIdleSpare()) ++spares;
+    if (server.state == Server::State::kLeaving &&
+        OwnsAPartition(map, server.number)) {
+      ++leaving_owners;
+    }
   }
   if (map.level == kFirstLevel || members == 0) return VoterCount(members);
   const auto odd_up_to = [](size_t max) {
@@ -31,7 +42,7 @@ size_t CountWantedVoters(const Map& map) {
     copies = std::max(copies, partition.replicas().size() | 1);
   }
   return std::max(VoterCount(members - spares),
-                  std::min(copies, odd_up_to(members)));
+                  std::min(copies, odd_up_to(members + leaving_owners)));
 }
 
 // Chooses the voters one by one. It prefers a server that stays in the cluster,
@@ -96,11 +107,8 @@ std::vector<ServerNumber> NextVoters(const Map& map, const IsDown& is_down) {
 Map StartAtLevel(Map first, FeatureLevel level) {
   first.level = level;
   for (Server& server : first.servers) {
-    server.never_had_data =
-        level >= kThirdLevel && server.weight == 0 &&
-        std::ranges::none_of(first.partitions, [&](const PartitionMap& each) {
-          return each.IsOwner(server.number);
-        });
+    server.never_had_data = level >= kThirdLevel && server.weight == 0 &&
+                            !OwnsAPartition(first, server.number);
   }
   first.voters.resize(CountWantedVoters(first));
   std::iota(first.voters.begin(), first.voters.end(), ServerNumber{1});

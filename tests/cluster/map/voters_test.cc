@@ -66,6 +66,16 @@ TEST(Voters, AreAsManyAsTheCopiesFromTheSecondLevelOn) {
   EXPECT_EQ(StartAtLevel(CreatedMap(1, 5), kSecondLevel).voters.size(), 1u);
 }
 
+// With one voter, a loss that the data survive would end all changes.
+TEST(Voters, ALeavingServerVotesWhileNoOtherCanTakeItsCopies) {
+  Map map = WithPartitions(StartAtLevel(CreatedMap(4), kSecondLevel), "1 2 3");
+  map.voters = {1, 4, 3};
+  map = *Apply(*Apply(map, Leaving(1)), Replacing(4));
+  EXPECT_EQ(map.voters, Voters({1, 2, 3}));
+  EXPECT_EQ(Next(map), map.voters);
+  EXPECT_EQ(Next(*Apply(map, Joining(map))), Voters({5, 2, 3}));
+}
+
 TEST(Voters, SparesVoteOnlyIfThereAreTooFewOthers) {
   Map map = StartAtLevel(CreatedMap(3), kSecondLevel);
   for (ServerNumber spare = 4; spare <= 7; ++spare) {
