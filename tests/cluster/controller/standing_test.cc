@@ -115,6 +115,8 @@ TEST_F(StandingTest, AServerIsReplacedOnlyIfItIsDown) {
   const absl::Duration later = kNow + 2 * HeartbeatTable::kSilence;
   EXPECT_THAT(server.Down(later), ElementsAre(2, 3));
   EXPECT_TRUE(server.CheckChange(Replacing(2), later).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      server.CheckChange(Replacing(server.self()), later)));
 }
 
 }  // namespace
