@@ -223,7 +223,7 @@ absl::Status CompactionManager::LastError() {
   agenda_.ForEachBusy([&error](const auto& family) LISSOM_DB_LOCKED {
     if (error.ok()) error = family->keyspace().compactions().error();
   });
-  return error;
+  return CopyForThread(error);
 }
 
 bool CompactionManager::Compacting() {
@@ -401,7 +401,8 @@ void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
       if (compactions.failures() == before) return false;
       failures.push_back(
           {.family = deps_.families.FindShared(next.id),
-           .error = was_known ? absl::OkStatus() : compactions.error(),
+           .error = was_known ? absl::OkStatus()
+                              : CopyForThread(compactions.error()),
            .retry_at = compactions.RetryAt().value_or(moment.now)});
       return false;
     });
@@ -629,7 +630,8 @@ void CompactionManager::FinishCompaction(Family& family,
     });
     Quietly([&] {
       deps_.mu.AssertHeld();
-      keyspace.compactions().Finished(plan, status, keyspace.version(), moment);
+      keyspace.compactions().Finished(plan, CopyForThread(status),
+                                      keyspace.version(), moment);
     });
     NotePlanEnded();
     // Its tables are the same, but may now be due or wait for a snapshot.
@@ -723,7 +725,7 @@ absl::Status CompactionManager::CompactRange(
   const bool is_latched = absl::IsCancelled(request->status()) &&
                           !options.stop.stop_requested() &&
                           !deps_.writes.latched().ok();
-  if (request->done() && !is_latched) return request->status();
+  if (request->done() && !is_latched) return CopyForThread(request->status());
   return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
 }
 
