@@ -555,8 +555,9 @@ class LISSOM_EXPORT Cluster final {
   //   version      of the map, which says who keeps what; changes add one
   //   server       the number of this server; 0: it has not joined yet
   //   ready        whether it can answer calls; if not, `problem` says why
-  //   settled      whether WaitUntilSettled would return OK; if not, `to_do`
-  //                says what is left, unless there is a `problem`
+  //   settled      whether WaitUntilSettled would return OK, as far as this
+  //                server knows; if not, `to_do` says what is left, unless
+  //                there is a `problem`
   //   copies       ClusterOptions::copies
   //   partitions   ClusterOptions::partitions
   //   open_moves   how many copies of partitions are not where they belong
@@ -597,7 +598,9 @@ class LISSOM_EXPORT Cluster final {
 
   // Waits until all data are where they belong, no server is leaving, and all
   // work and have the writes that they missed. Then one more server may fail or
-  // be stopped, if there are enough.
+  // be stopped, if there are enough. It covers earlier changes at any server,
+  // because it asks the voters before it returns OK. They get 2 seconds to
+  // answer, even if `timeout` is shorter.
   // kUnavailable: not settled yet. The message says what is left, which servers
   // are down, and what to do about them. Try again.
   // kDataLoss, kCancelled: waiting will not help; see the calls on keys.
@@ -629,10 +632,11 @@ class LISSOM_EXPORT Cluster final {
   absl::Status Leave(int server);
 
   // Removes a server that is lost with its data. Others make new copies from
-  // those that are left. It is refused while the server is up, or if it may
-  // have the only copy of some data. If some partitions have no majority
-  // without it, it is replaced only in the others, and DescribeJson shows it as
-  // "leaving"; it is refused if there are no others, or at feature level 1.
+  // those that are left. It is refused while the server is up, if it is the
+  // only voter, or if it may have the only copy of some data. If some
+  // partitions have no majority without it, it is replaced only in the others,
+  // and DescribeJson shows it as "leaving"; it is refused if there are no
+  // others, or at feature level 1.
   // If the server is only cut off, programs that still reach it may read old
   // values there, if they call with an r below a quorum. The errors are those
   // of Cluster::Leave.

@@ -110,7 +110,7 @@ Json Describe(const ClusterStatus& status, const Server& server,
 }
 
 std::string WhatIsLeft(Member& member) {
-  return std::string(member.AwaitSettled(absl::ZeroDuration()).message());
+  return std::string(member.CheckSettled().message());
 }
 
 // All but `to_do`.

@@ -1,6 +1,7 @@
 #include "src/member/member.h"
 
 #include <algorithm>
+#include <future>
 #include <optional>
 #include <string>
 
@@ -18,7 +19,6 @@
 #include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
 #include "src/member/rejoin.h"
-#include "src/member/settling.h"
 #include "src/member/table_format.h"
 #include "src/net/sockets/numeric_address.h"
 #include "src/types/request.h"
@@ -72,6 +72,16 @@ absl::Status CheckIsAlone(DB& db, const std::string& address) {
 bool RemovesServer(const cluster::MapChange& change) {
   return change.kind == cluster::MapChange::Kind::kLeave ||
          change.kind == cluster::MapChange::Kind::kReplace;
+}
+
+absl::Status ConfirmMap(cluster::Node& node) {
+  constexpr absl::Duration kTimeout = absl::Seconds(2);
+  const auto answer = std::make_shared<std::promise<absl::Status>>();
+  std::future<absl::Status> result = answer->get_future();
+  node.Change(
+      {.kind = cluster::MapChange::Kind::kConfirm}, kTimeout,
+      [answer](absl::Status status) { answer->set_value(std::move(status)); });
+  return result.get();
 }
 
 }  // namespace
@@ -268,15 +278,23 @@ std::string Member::DescribeAbsent() const {
   return text;
 }
 
+SettlingParts Member::LocalSettling() {
+  return {.clock = *options_.clock,
+          .map = [this] { return map(); },
+          .is_ready = [this] { return ready(); },
+          .await_moves =
+              [this](absl::Duration time) { return node_->AwaitSettled(time); },
+          .describe_absent = [this] { return DescribeAbsent(); }};
+}
+
 absl::Status Member::AwaitSettled(absl::Duration timeout) {
-  return AwaitSettling(
-      {.clock = *options_.clock,
-       .map = [this] { return map(); },
-       .is_ready = [this] { return ready(); },
-       .await_moves =
-           [this](absl::Duration time) { return node_->AwaitSettled(time); },
-       .describe_absent = [this] { return DescribeAbsent(); }},
-      timeout);
+  SettlingParts parts = LocalSettling();
+  parts.confirm_map = [this] { return ConfirmMap(*node_); };
+  return AwaitSettling(parts, timeout);
+}
+
+absl::Status Member::CheckSettled() {
+  return AwaitSettling(LocalSettling(), absl::ZeroDuration());
 }
 
 absl::Status Member::ReloadCertificates() {

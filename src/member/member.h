@@ -33,6 +33,7 @@
 #include "src/cluster/wire/message.h"
 #include "src/member/link_watch.h"
 #include "src/member/member_options.h"
+#include "src/member/settling.h"
 #include "src/net/links/link_fault.h"
 #include "src/net/links/tcp_transport.h"
 #include "src/net/tls/tls_context.h"
@@ -93,8 +94,12 @@ class Member final {
   }
   // Waits until it is safe to lose or stop one more server: Node::AwaitSettled
   // succeeds, and all servers work and have the writes that they missed.
+  // Before it returns OK it asks the voters for a newer map, and gives them 2
+  // seconds even if `timeout` is shorter.
   // kUnavailable: not yet; the message says what is left and why.
   absl::Status AwaitSettled(absl::Duration timeout);
+  // The same by what this server knows now. It neither waits nor asks.
+  absl::Status CheckSettled();
 
   // The present map, with the addresses of all servers. Null: this server joins
   // a cluster, and has none yet. Its own number is 0 then.
@@ -185,6 +190,7 @@ class Member final {
   absl::Status OpenAll();
   absl::Status OpenNode(std::optional<cluster::JoinOptions> rejoins);
   absl::Status CheckChange(const cluster::MapChange& change) const;
+  SettlingParts LocalSettling();
   // DescribeUnhealthy.
   std::string DescribeAbsent() const;
 

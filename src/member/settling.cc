@@ -3,10 +3,14 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "util/status_macros.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {
+
+// Poll, because there is no notification when a server is heard again.
+constexpr absl::Duration kLook = absl::Milliseconds(100);
 
 void PauseFor(absl::Duration time) {
   Mutex mu;
@@ -15,12 +19,8 @@ void PauseFor(absl::Duration time) {
   unused.WaitFor(mu, time);
 }
 
-}  // namespace
-
-absl::Status AwaitSettling(const SettlingParts& parts, absl::Duration timeout) {
-  // Poll, because there is no notification when a server is heard again.
-  constexpr absl::Duration kLook = absl::Milliseconds(100);
-  const absl::Duration end = parts.clock.Monotonic() + timeout;
+// Goes by what this server knows.
+absl::Status AwaitLocally(const SettlingParts& parts, absl::Duration end) {
   while (true) {
     const std::shared_ptr<const cluster::Map> before = parts.map();
     absl::Status moved = parts.await_moves(end - parts.clock.Monotonic());
@@ -38,6 +38,28 @@ absl::Status AwaitSettling(const SettlingParts& parts, absl::Duration timeout) {
     }
     PauseFor(std::min(left, kLook));
   }
+}
+
+}  // namespace
+
+absl::Status AwaitSettling(const SettlingParts& parts, absl::Duration timeout) {
+  const absl::Duration end = parts.clock.Monotonic() + timeout;
+  LISSOM_RETURN_IF_ERROR(AwaitLocally(parts, end));
+  // A server that has left has nobody to ask, and goes by its last map.
+  while (parts.confirm_map != nullptr && parts.is_ready()) {
+    absl::Status confirmed = parts.confirm_map();
+    LISSOM_RETURN_IF_ERROR(AwaitLocally(parts, end));
+    if (confirmed.ok() || !parts.is_ready()) break;
+    if (!absl::IsUnavailable(confirmed)) return confirmed;
+    const absl::Duration left = end - parts.clock.Monotonic();
+    if (left <= absl::ZeroDuration()) {
+      return absl::UnavailableError(
+          "this server could not check in time with the voters that its map is "
+          "the newest: try again");
+    }
+    PauseFor(std::min(left, kLook));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace lissom

@@ -22,6 +22,9 @@ struct SettlingParts {
   std::function<absl::Status(absl::Duration)>
       await_moves;                               // Node::AwaitSettled.
   std::function<std::string()> describe_absent;  // Empty: all are healthy.
+  // Returns OK when `map` is at least as new as all maps that were decided
+  // before the call. Null: the map is taken as it is.
+  std::function<absl::Status()> confirm_map = nullptr;
 };
 
 // See Member::AwaitSettled.

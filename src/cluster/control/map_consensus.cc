@@ -28,6 +28,9 @@ constexpr absl::Duration kMaxWait = absl::Milliseconds(1600);
 // round would block all further proposals.
 constexpr uint64_t kMaxNewRounds = uint64_t{1} << 32;
 
+// See MapConsensus::Confirm.
+bool IsReadOnly(const Ballot& ballot) { return ballot.round == 0; }
+
 }  // namespace
 
 MapConsensus::MapConsensus(ServerNumber self, uint64_t start,
@@ -154,17 +157,21 @@ void MapConsensus::AnswerProposer(ServerNumber from, const MapMessage& request,
                                   Output* output) {
   if (!Contains(map_->voters, self_) || request.ballot.server != from) return;
   MapMessage answer = {.version = request.version, .ballot = request.ballot};
-  if (request.ballot < vote_.promised) {
+  const bool only_reads =
+      request.kind == Kind::kPrepare && IsReadOnly(request.ballot);
+  if (!only_reads && request.ballot < vote_.promised) {
     answer.kind = Kind::kRefused;
     answer.ballot = vote_.promised;
   } else if (request.kind == Kind::kPrepare) {
     answer.kind = Kind::kPrepared;
     answer.accepted = vote_.accepted;
     answer.map = vote_.map;
-    SetVote({.promised = request.ballot,
-             .accepted = vote_.accepted,
-             .map = vote_.map},
-            output);
+    if (!only_reads) {
+      SetVote({.promised = request.ballot,
+               .accepted = vote_.accepted,
+               .map = vote_.map},
+              output);
+    }
   } else {
     if (!IsNextMap(request.map)) return;
     answer.kind = Kind::kAccepted;
@@ -194,7 +201,15 @@ absl::Status MapConsensus::Propose(const Map& next, Time now, Output* output) {
 
 void MapConsensus::Confirm(Time now, Output* output) {
   LISSOM_DCHECK(!proposing());
-  proposal_ = {.map = "", .wait = kFirstWait};
+  // The random number tells its answers from late ones to an earlier call.
+  const Ballot ballot = {.epoch = map_->version + 1,
+                         .round = 0,
+                         .server = self_,
+                         .start = random_.Next()};
+  proposal_ = {.map = "",
+               .wait = kFirstWait,
+               .round = {.ballot = ballot, .map = ""},
+               .needs_promises = false};
   BeginRound(now, output);
 }
 
@@ -206,11 +221,14 @@ void MapConsensus::Withdraw() {
 }
 
 void MapConsensus::BeginRound(Time now, Output* output) {
-  const Ballot ballot = {.epoch = map_->version + 1,
+  if (proposal_->needs_promises) {
+    const Ballot next = {.epoch = map_->version + 1,
                          .round = ++highest_round_,
                          .server = self_,
                          .start = start_};
-  proposal_->round = {.ballot = ballot, .map = proposal_->map};
+    proposal_->round = {.ballot = next, .map = proposal_->map};
+  }
+  const Ballot& ballot = proposal_->round.ballot;
   SetRetry(now);
   SendToVoters(
       {.kind = Kind::kPrepare, .version = ballot.epoch, .ballot = ballot},
@@ -223,10 +241,13 @@ void MapConsensus::SetRetry(Time now) {
   proposal_->retry = now + wait + absl::Microseconds(random_.Uniform(micros));
 }
 
-// Refusals and answers to earlier rounds are ignored. If no majority answers,
+// Refusals and answers to earlier rounds do not count. If no majority answers,
 // another round begins.
 void MapConsensus::TakeAnswer(ServerNumber from, const MapMessage& answer,
                               Time now, Output* output) {
+  if (answer.kind == Kind::kRefused || answer.accepted != Ballot()) {
+    proposal_->needs_promises = true;
+  }
   Round& round = proposal_->round;
   const Kind awaited = round.is_accepting ? Kind::kAccepted : Kind::kPrepared;
   if (answer.kind != awaited || answer.ballot != round.ballot ||
@@ -239,6 +260,7 @@ void MapConsensus::TakeAnswer(ServerNumber from, const MapMessage& answer,
   // Each majority has a voter that has accepted the next map, if it is decided.
   if (round.highest == Ballot()) ++confirmations_;
   if (round.map.empty()) return proposal_.reset();
+  if (IsReadOnly(round.ballot)) return;
   round.is_accepting = true;
   round.answered = {};
   SetRetry(now);

@@ -70,6 +70,11 @@ class MapConsensus {
   // Asks the voters whether map() is the newest map. It is a proposal without a
   // map, which ends when confirmations() or map() changes. Requires:
   // proposing() is false.
+  //
+  // It uses round 0, in which voters answer without a promise. So it costs no
+  // sync, and a client that polls cannot starve proposers. A real round follows
+  // only if a voter has accepted a map that nobody has decided, or refuses, as
+  // those of releases up to 0.3.0 may.
   void Confirm(Time now, Output* output);
   // How many rounds of this server have found that no map after map() had been
   // decided when they began.
@@ -118,6 +123,7 @@ class MapConsensus {
     absl::Duration wait;
     Time retry = absl::ZeroDuration();
     Round round = {};
+    bool needs_promises = true;  // In its next round.
   };
 
   static std::string Encode(const Vote& vote);

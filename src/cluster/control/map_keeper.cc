@@ -32,7 +32,7 @@ bool IsFilling(const PartitionMap& partition, ServerNumber server) {
 // server that leaves or is gone never comes back. Other refusals only say what
 // is impossible now, and their advice is needed most when there is no majority.
 bool NeedsNewestMap(const MapChange& change, const absl::Status& result) {
-  return absl::IsNotFound(result) ||
+  return change.kind == MapChange::Kind::kConfirm || absl::IsNotFound(result) ||
          (result.ok() && change.kind == MapChange::Kind::kSetWeight);
 }
 

@@ -255,6 +255,15 @@ absl::StatusOr<Map> Replace(const Map& map, ServerNumber number,
     if (only_whole) return TooFewCopies(map, number, needed);
     return ReplacePartly(map, number, needed);
   }
+  // If it is lost, no map can be decided. If it is not, it could learn that it
+  // is gone, and stop, before any other server has that map.
+  if (map.voters == std::vector{number}) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "server ", number,
+        " cannot be replaced: it is the only voter. Start it again with its "
+        "directory, or make a new cluster from the other directories with "
+        "lissomd --restore"));
+  }
   if (Contains(map.voters, number)) {
     // It is not known here which servers are down. If a new voter is down, the
     // next plan exchanges it.
@@ -313,6 +322,8 @@ absl::StatusOr<Map> RaiseLevel(const Map& map, const MapChange& change) {
 
 absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
   switch (change.kind) {
+    case MapChange::Kind::kConfirm:
+      return map;
     case MapChange::Kind::kRaiseLevel:
       return RaiseLevel(map, change);
     case MapChange::Kind::kJoin:
@@ -361,6 +372,7 @@ absl::Status CheckKnowsLevel(const Map& map, const std::string& who,
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change) {
   if (change.kind != MapChange::Kind::kJoin && change.backup_id == 0 &&
       change.kind != MapChange::Kind::kSweep &&
+      change.kind != MapChange::Kind::kConfirm &&
       (change.server == 0 || change.server > map.servers.size())) {
     return absl::NotFoundError(
         absl::StrCat("the cluster has never had a server ", change.server));

@@ -53,6 +53,9 @@ struct MapChange {
     // The map gets `level`, and all partitions a new epoch. The servers up to
     // `server` have accepted that level.
     kRaiseLevel,
+    // Changes nothing. It succeeds when the server that is asked has all maps
+    // that were decided before the request.
+    kConfirm,
   };
 
   Kind kind = Kind::kJoin;
@@ -86,7 +89,8 @@ struct MapChange {
 // - the directory of the joining server belonged to a server that is gone,
 // - too few servers would be left for the current number of copies (a lost
 //   server can be replaced even then: its copies wait for the next server that
-//   joins, which may have the same address), or
+//   joins, which may have the same address),
+// - the only voter would be gone, or
 // - a partition would lose so many copies that no majority is left.
 // kUnavailable: a server wants to join while a backup is being made.
 absl::StatusOr<Map> Apply(const Map& map, const MapChange& change);

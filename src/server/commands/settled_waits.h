@@ -22,19 +22,20 @@ namespace lissom::server {
 
 class SettledWaits {
  public:
-  // The contract of cluster::Node::AwaitSettled. It blocks.
+  // The contract of Member::AwaitSettled. It blocks.
   using Await = std::function<absl::Status(absl::Duration timeout)>;
   using Done = std::function<void(absl::Status)>;
 
   SettledWaits(Await await, std::shared_ptr<Clock> clock)
       : await_(std::move(await)), clock_(std::move(clock)) {}
-  // Pending waits get no answer. May take as long as kLook.
+  // Pending waits get no answer. Waits for the running call of `await`.
   ~SettledWaits();
   SettledWaits(const SettledWaits&) = delete;
   SettledWaits& operator=(const SettledWaits&) = delete;
 
   // Calls `done` once, in another thread, with the result of AwaitSettled for
-  // `timeout`. The call may be up to kLook late. `done` must not block.
+  // `timeout`. The call may be late by two calls of `await`, each of which is
+  // given kLook. `done` must not block.
   void Add(absl::Duration timeout, Done done);
 
  private:

@@ -130,6 +130,42 @@ TEST_F(ThreeMapKeepersTest, AnswersAsSoonAsItsMapIsConfirmed) {
   EXPECT_THAT(Settle(), SizeIs(1));
 }
 
+MapChange Confirming() { return {.kind = MapChange::Kind::kConfirm}; }
+
+TEST_F(ThreeMapKeepersTest, ALateAnswerConfirmsOnlyItsOwnRequest) {
+  keeper_.Request(Confirming());
+  keeper_.Request(Confirming());
+  ASSERT_THAT(Settle(), IsEmpty());
+  ASSERT_THAT(proposals_, Not(IsEmpty()));
+  MapMessage late = proposals_.back();
+  late.kind = MapMessage::Kind::kPrepared;
+  now_ += absl::Seconds(1);  // The question is repeated.
+  ASSERT_THAT(Settle(), IsEmpty());
+  MapKeeper::Output output;
+  keeper_.Take(2, late, now_, &output);
+  EXPECT_THAT(Settle(), SizeIs(1));
+  keeper_.Take(3, late, now_, &output);
+  EXPECT_THAT(Settle(), IsEmpty());
+}
+
+TEST_F(ThreeMapKeepersTest, ConfirmsWithPromisesIfAnEarlierReleaseRefuses) {
+  keeper_.Request(Confirming());
+  ASSERT_THAT(Settle(), IsEmpty());
+  ASSERT_THAT(proposals_, Not(IsEmpty()));
+  MapMessage answer = proposals_.back();
+  answer.kind = MapMessage::Kind::kRefused;
+  answer.ballot.round = 7;
+  MapKeeper::Output output;
+  keeper_.Take(2, answer, now_, &output);
+  now_ += absl::Seconds(1);
+  ASSERT_THAT(Settle(), IsEmpty());
+  answer = proposals_.back();
+  EXPECT_EQ(answer.ballot.round, 8u);
+  answer.kind = MapMessage::Kind::kPrepared;
+  keeper_.Take(2, answer, now_, &output);
+  EXPECT_THAT(Settle(), SizeIs(1));
+}
+
 // Server 1 gets a copy of partition 5, and of no other.
 TEST_F(ThreeMapKeepersTest, ReportsFinishedCopiesUntilTheMapHasChanged) {
   Map map = *keeper_.map();
@@ -198,9 +234,11 @@ class MissedMapTest : public testing::Test {
 
   ServerNumber cut_off_ = 3;
   bool loses_decisions_ = false;
+  int stored_votes_ = 0;
 
  private:
   void Deliver(ServerNumber from, const MapKeeper::Output& output) {
+    if (output.vote.has_value()) ++stored_votes_;
     for (const MapKeeper::Answer& answer : output.answers) {
       answers_.push_back(answer.result.code());
     }
@@ -245,7 +283,8 @@ TEST_F(MissedMapTest, AWeightIsSetIfOnlyAVoteShowsTheNewestMap) {
   ASSERT_THAT(Ask(1, Weighing(2, 500)), ElementsAre(kOk));
   loses_decisions_ = false;
   cut_off_ = 1;
-  EXPECT_THAT(Ask(3, Weighing(2, Server::kUsualWeight)), ElementsAre(kOk));
+  EXPECT_THAT(Ask(3, Weighing(2, Server::kUsualWeight)), IsEmpty());
+  EXPECT_THAT(RunFor(absl::Milliseconds(200)), ElementsAre(kOk));
   EXPECT_GT(MapAt(2).version, MapAt(1).version);
   EXPECT_EQ(MapAt(2).servers[1].weight, Server::kUsualWeight);
 }
@@ -262,6 +301,17 @@ TEST_F(MissedMapTest, AMajorityConfirmsAnAnswerWithoutANewMap) {
   EXPECT_THAT(Ask(2, Weighing(2, Server::kUsualWeight)), ElementsAre(kOk));
   EXPECT_THAT(Ask(2, Leaving(4)), ElementsAre(absl::StatusCode::kNotFound));
   EXPECT_EQ(MapAt(2).version, version);
+}
+
+TEST_F(MissedMapTest, AConfirmationBringsTheNewestMapAndStoresNoVote) {
+  ASSERT_THAT(Ask(1, Weighing(2, 500)), ElementsAre(kOk));
+  stored_votes_ = 0;
+  EXPECT_THAT(Ask(3, Confirming()), IsEmpty());
+  EXPECT_THAT(RunFor(kManyRounds), IsEmpty());
+  cut_off_ = 0;
+  EXPECT_THAT(RunFor(kManyRounds), ElementsAre(kOk));
+  EXPECT_EQ(MapAt(3), MapAt(1));
+  EXPECT_EQ(stored_votes_, 0);
 }
 
 TEST_F(MissedMapTest, AServerThatIsCutOffStillGivesAdvice) {

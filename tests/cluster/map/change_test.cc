@@ -96,6 +96,14 @@ TEST(Change, ALostServerIsGoneAtOnce) {
   EXPECT_EQ(after("1 2 4"), "1 2 4");
 }
 
+TEST(Change, TheOnlyVoterCannotBeReplaced) {
+  Map map = CreatedMap(1);
+  map = *Apply(map, Joining(map));
+  ASSERT_TRUE(Apply(map, Replacing(2)).ok());  // It has no data.
+  map.voters = {2};
+  EXPECT_THAT(Refusal(map, Replacing(2)), HasSubstr("the only voter"));
+}
+
 TEST(Change, AMajorityOfTheCopiesMustBeLeft) {
   const Map map = CreatedMap(5);
   EXPECT_THAT(Refusal(WithPartitions(map, "3"), Replacing(3)),

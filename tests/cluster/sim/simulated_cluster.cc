@@ -147,19 +147,13 @@ void SimulatedCluster::StartControl(ServerNumber number) {
 }
 
 // Asks the next server that works, from a random one on. It leaves out
-// CheckChange, so that working servers are replaced, too. But the only voter
-// must not replace itself: it could stop before any other server has that map.
+// CheckChange, so that working servers are replaced, too.
 absl::Status SimulatedCluster::Request(const MapChange& change) {
   constexpr absl::Duration kTimeout = absl::Seconds(5);
   const uint64_t first = world_.random.Uniform(size());
   for (size_t i = 0; i < controls_.size(); ++i) {
     SimulatedControl* control = controls_[(first + i) % size()].get();
     if (control == nullptr || !control->is_ready()) continue;
-    if (change.kind == MapChange::Kind::kReplace &&
-        change.server == control->controller().self() &&
-        map_->voters == std::vector{change.server}) {
-      continue;
-    }
     control->controller().Change(change, kTimeout, [](const absl::Status&) {});
     return absl::OkStatus();
   }

@@ -183,6 +183,20 @@ TEST_F(ThreeMembers, DoNotReplaceAServerWhoseJoinTheyHadMissed) {
   EXPECT_NE(member(3).map()->Find(4), nullptr);
 }
 
+TEST_F(ThreeMembers, AreNotSettledAfterAChangeThatTheyHaveMissed) {
+  StartAll();
+  for (const auto& each : members_) {
+    ASSERT_TRUE(each->AwaitSettled(kDeadline).ok());
+  }
+  member(1).SetFault(3, {.drop = true});
+  member(2).SetFault(3, {.drop = true});
+  const ReservedPort port("127.0.0.4");
+  const cluster::Server fourth = {.address = port.address(), .directory = 4};
+  ASSERT_TRUE(Change(member(1), {.joining = fourth}).ok());
+  EXPECT_EQ(member(3).AwaitSettled(absl::ZeroDuration()).code(),
+            absl::StatusCode::kUnavailable);
+}
+
 TEST_F(ThreeMembers, TakeACorrectedListUntilTheClusterExists) {
   MemberOptions& options = directories_[0].options;
   const MemberOptions right = options;
