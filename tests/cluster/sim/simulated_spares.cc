@@ -8,9 +8,11 @@
 namespace lissom::cluster {
 namespace {
 
-int64_t CountSpares(const Map& map, bool (Server::*is_such)() const) {
-  return std::count_if(map.servers.begin(), map.servers.end(),
-                       std::mem_fn(is_such));
+// A server that has joined counts before the map calls it a spare.
+bool HasIdleSpare(const Map& map) {
+  return std::ranges::any_of(map.servers, [](const Server& server) {
+    return server.state == Server::State::kMember && server.weight == 0;
+  });
 }
 
 // The spare that is to be released next. 0: none has data, or the replicas
@@ -149,6 +151,12 @@ std::string SimulatedSpares::Finish() {
                         FindNeedlessSpare(cluster_.map()), " is not released; ",
                         cluster_.FindOpenMove());
   };
+  // A join that timed out earlier may be decided in place of this one.
+  const auto joins_spare = [this] {
+    if (HasIdleSpare(cluster_.map())) return true;
+    cluster_.Join(/*weight=*/0).IgnoreError();
+    return false;
+  };
   if (!Await(is_released)) return not_released();
   // A cluster with fewer servers than replicas keeps its first spares.
   constexpr int kMaxRounds = 10;
@@ -156,9 +164,7 @@ std::string SimulatedSpares::Finish() {
   for (int round = 0; Count().released == released; ++round) {
     if (round == kMaxRounds) return "spares are taken in, but never released";
     const uint64_t taken_in = Count().taken_in;
-    if (CountSpares(cluster_.map(), &Server::IsIdleSpare) == 0) {
-      cluster_.Join(/*weight=*/0).IgnoreError();
-    }
+    if (!Await(joins_spare)) return "no spare can join";
     SetDemand(/*is_busy=*/true, 0);
     if (!Await([&] { return Count().taken_in > taken_in; })) {
       return "under a high load, no spare is taken in";
