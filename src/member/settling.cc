@@ -19,7 +19,7 @@ void PauseFor(absl::Duration time) {
   unused.WaitFor(mu, time);
 }
 
-// Goes by what this server knows.
+// Uses only what this server knows.
 absl::Status AwaitLocally(const SettlingParts& parts, absl::Duration end) {
   while (true) {
     const std::shared_ptr<const cluster::Map> before = parts.map();
@@ -45,7 +45,7 @@ absl::Status AwaitLocally(const SettlingParts& parts, absl::Duration end) {
 absl::Status AwaitSettling(const SettlingParts& parts, absl::Duration timeout) {
   const absl::Duration end = parts.clock.Monotonic() + timeout;
   LISSOM_RETURN_IF_ERROR(AwaitLocally(parts, end));
-  // A server that has left has nobody to ask, and goes by its last map.
+  // A server that has left cannot ask the voters, and uses its last map.
   while (parts.confirm_map != nullptr && parts.is_ready()) {
     absl::Status confirmed = parts.confirm_map();
     LISSOM_RETURN_IF_ERROR(AwaitLocally(parts, end));
