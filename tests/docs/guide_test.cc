@@ -223,7 +223,8 @@ TEST_F(Guide, CreatesAColumnFamilyAndFindsItAgain) {
   const auto code = [&]() -> absl::Status {
 #include "guide/families.inc"
     it->SeekToFirst();
-    EXPECT_TRUE(it->Valid() && it->key() == "London/ada");
+    ASSERT_TRUE(it->Valid());
+    EXPECT_EQ(it->key(), "London/ada");
     return it->status();
   };
   ExpectOk(code);

@@ -174,7 +174,8 @@ class DividedRangeDeletes : public RangeDeleteTest {
     for (size_t n = 0; n < upper - lower && it->status().ok(); ++n) {
       const size_t i = forward ? lower + n : upper - 1 - n;
       if (!state[i].has_value()) continue;
-      ASSERT_TRUE(it->Valid() && it->key() == keys_[i]) << i;
+      ASSERT_TRUE(it->Valid()) << i;
+      ASSERT_EQ(it->key(), keys_[i]) << i;
       ASSERT_EQ(it->value(), *state[i]) << i;
       forward ? it->Next() : it->Prev();
     }

@@ -436,8 +436,12 @@ void ExpectNoUnusedOutput(bool compacts) {
     const std::unique_ptr<DB> db = DB::Open(options, path).value();
     // The ends of a table with such a key need memory of their own.
     const std::string key(40, 'k');
-    EXPECT_TRUE(db->Put({}, key, "1").ok() && db->Flush().ok() &&
-                db->Put({}, key, "2").ok() && (!compacts || db->Flush().ok()));
+    EXPECT_TRUE(db->Put({}, key, "1").ok());
+    EXPECT_TRUE(db->Flush().ok());
+    EXPECT_TRUE(db->Put({}, key, "2").ok());
+    if (compacts) {
+      EXPECT_TRUE(db->Flush().ok());
+    }
     failed = WithFailingAllocation(n, [&] {
       (compacts ? db->CompactRange({}, std::nullopt, std::nullopt)
                 : db->Flush())
@@ -490,8 +494,9 @@ TEST(Exception, NoKeyComesBackIfThereIsNoMemoryForRangeDeletes) {
     SCOPED_TRACE(testing::Message() << "allocation " << n);
     options.executor = std::make_shared<SimulatedExecutor>(1);
     const std::unique_ptr<DB> db = DB::Open(options, path).value();
-    EXPECT_TRUE(db->Write({}, puts).ok() && db->Flush().ok() &&
-                db->Write({}, deletes).ok());
+    EXPECT_TRUE(db->Write({}, puts).ok());
+    EXPECT_TRUE(db->Flush().ok());
+    EXPECT_TRUE(db->Write({}, deletes).ok());
     std::string value;
     failed = WithFailingAllocation(n, [&] {
       db->Flush().IgnoreError();

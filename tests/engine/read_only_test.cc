@@ -260,7 +260,8 @@ TEST_P(ReadOnlyTest, SeveralReadersAndTheWriterCloseInAnyOrder) {
   ASSERT_NO_FATAL_FAILURE(WriteSome(300));
   const auto first = TryOpen();
   const auto second = TryOpen();
-  ASSERT_TRUE(first.ok() && second.ok());
+  ASSERT_TRUE(first.ok());
+  ASSERT_TRUE(second.ok());
   EXPECT_TRUE((*first)->Close().ok());
   EXPECT_TRUE((*first)->Close().ok());
   ASSERT_TRUE(writer_->Close().ok());

@@ -71,7 +71,8 @@ TEST_F(CompactionMemoryTest, SmallRequestsDoNotPassALargeOne) {
   Job second(memory_, 4, b_);
   Job large(memory_, 50, c_);
   Job small(memory_, 1, a_);
-  EXPECT_TRUE(first.Runs() && second.Runs());
+  EXPECT_TRUE(first.Runs());
+  EXPECT_TRUE(second.Runs());
   EXPECT_TRUE(Job(memory_, 0, d_).Runs()) << "a move needs no memory";
   first.End();
   EXPECT_FALSE(large.Runs() || small.Runs());

@@ -46,16 +46,19 @@ TEST(TableProperties, PrefixesAndReplacedTablesAreOptional) {
   for (const uint64_t expected : {32u, 34u, 36u}) {
     uint64_t tag = 0;
     std::string_view field;
-    EXPECT_TRUE(added.ReadVarint64(&tag) && added.ReadLengthPrefixed(&field) &&
-                tag == expected);
+    EXPECT_TRUE(added.ReadVarint64(&tag));
+    EXPECT_TRUE(added.ReadLengthPrefixed(&field));
+    EXPECT_EQ(tag, expected);
   }
   TableProperties read;
-  EXPECT_TRUE(!read.Decode(bytes) && read.prefix_length == 300 &&
-              read.replaces == properties.replaces && read.external);
+  EXPECT_FALSE(read.Decode(bytes));
+  EXPECT_EQ(read.prefix_length, 300);
+  EXPECT_EQ(read.replaces, properties.replaces);
+  EXPECT_TRUE(read.external);
 
   TableProperties newer;  // With an extractor of the kind 2.
-  EXPECT_TRUE(!newer.Decode(plain + "\x20\x02\x02\x08") &&
-              newer.prefix_length == 0);
+  EXPECT_FALSE(newer.Decode(plain + "\x20\x02\x02\x08"));
+  EXPECT_EQ(newer.prefix_length, 0);
 }
 
 }  // namespace

@@ -146,7 +146,8 @@ TEST_F(TableIoTest, AGetThatMissesReadsAFewKilobytes) {
   const int kGets = 500;
   for (int i = 0; i < kGets; ++i) {
     const auto found = Get(*reader, Key(i * 37 % kEntries), {});
-    ASSERT_TRUE(found.ok() && *found);
+    ASSERT_TRUE(found.ok());
+    ASSERT_TRUE(*found);
   }
   EXPECT_THAT(asked_.reads, SizeIs(2 * kGets));
   EXPECT_LT(asked_.bytes() / kGets, 10'000u);
@@ -543,7 +544,8 @@ TEST_F(TableIoTest, FromTheCacheOnlyMultiGetAnswersWhatItCan) {
   const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {.cache_only = true});
   EXPECT_TRUE(absl::IsUnavailable(requests[0].status)) << requests[0].status;
-  EXPECT_TRUE(requests[1].status.ok() && requests[1].found);
+  EXPECT_TRUE(requests[1].status.ok());
+  EXPECT_TRUE(requests[1].found);
   EXPECT_TRUE(absl::IsUnavailable(requests[2].status)) << requests[2].status;
   EXPECT_THAT(asked_.reads, IsEmpty());
 }

@@ -103,9 +103,13 @@ TEST(Decoder, ReadsInTurn) {
   uint32_t v32;
   uint64_t v64;
   std::string_view key, empty = "x", two;
-  ASSERT_TRUE(in.ReadByte(&b) && in.ReadFixed16(&v16) && in.ReadFixed32(&v32) &&
-              in.ReadFixed64(&v64) && in.ReadLengthPrefixed(&key) &&
-              in.ReadLengthPrefixed(&empty) && in.ReadBytes(2, &two));
+  ASSERT_TRUE(in.ReadByte(&b));
+  ASSERT_TRUE(in.ReadFixed16(&v16));
+  ASSERT_TRUE(in.ReadFixed32(&v32));
+  ASSERT_TRUE(in.ReadFixed64(&v64));
+  ASSERT_TRUE(in.ReadLengthPrefixed(&key));
+  ASSERT_TRUE(in.ReadLengthPrefixed(&empty));
+  ASSERT_TRUE(in.ReadBytes(2, &two));
   EXPECT_EQ(b, 7);
   EXPECT_EQ(v16, 1);
   EXPECT_EQ(v32, 2u);

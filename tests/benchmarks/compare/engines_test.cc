@@ -124,7 +124,8 @@ class EngineTest : public testing::TestWithParam<std::string> {
     // In two walks: the second goes on where the first ended.
     const auto first = (*cursor)->Walk(direction, 100);
     const auto rest = (*cursor)->Walk(direction, 1'000'000);
-    ASSERT_TRUE(first.ok() && rest.ok());
+    ASSERT_TRUE(first.ok());
+    ASSERT_TRUE(rest.ok());
     EXPECT_EQ(first->entries, 100u);
     EXPECT_EQ(first->entries + rest->entries, model_.size());
     EXPECT_EQ(first->bytes + rest->bytes, bytes);

@@ -123,7 +123,8 @@ TEST(NodePlace, TheFirstMapFollowsTheFoundersShares) {
   const Map map = PlaceOnFounders(list).value();
   EXPECT_EQ(CountOpenMoves(map), 0u);
   for (const PartitionMap& partition : map.partitions) {
-    EXPECT_TRUE(!partition.IsOwner(1) && partition.IsOwner(2));
+    EXPECT_FALSE(partition.IsOwner(1));
+    EXPECT_TRUE(partition.IsOwner(2));
   }
 }
 

@@ -114,7 +114,8 @@ TEST_F(SweepsTest, ACompactionWaitsForTheBackupAndForRoom) {
 }
 
 TEST_F(SweepsTest, AFailedCompactionIsRepeated) {
-  ASSERT_TRUE(db_->Put({}, RecordKey("key"), "old").ok() && db_->Flush().ok());
+  ASSERT_TRUE(db_->Put({}, RecordKey("key"), "old").ok());
+  ASSERT_TRUE(db_->Flush().ok());
   const uint64_t fault = files_->Arm({.op = FileOp::kCreate,
                                       .kind = IoContext::Kind::kTable,
                                       .skip = 1,  // The flush.

@@ -136,7 +136,8 @@ TEST_F(RestoreTest, ServersTakeTheirSharesAndAgreeOnlyIfAllIsEqual) {
   }
   for (const std::vector<StrongRecord>& of_key : copies) {
     ASSERT_EQ(of_key.size(), 3u);
-    EXPECT_TRUE(of_key[0] == of_key[1] && of_key[1] == of_key[2]);
+    EXPECT_EQ(of_key[0], of_key[1]);
+    EXPECT_EQ(of_key[1], of_key[2]);
   }
 
   target.self = 1;
@@ -179,7 +180,8 @@ TEST_F(RestoreTest, TypesAndExpiriesStayAndAreIndexed) {
   ASSERT_TRUE(Run(Target("/new")).ok());
   const std::unique_ptr<DB> db = Open("/new");
   const StrongRecord record = *DbStore(*db).Get("a", Database{9});
-  EXPECT_TRUE(record.expiry_ms == 77u && record.type == ValueType::kSet);
+  EXPECT_EQ(record.expiry_ms, 77u);
+  EXPECT_EQ(record.type, ValueType::kSet);
   EXPECT_TRUE(db->Get(ExpiryKey(key, 77)).ok());
 }
 

@@ -58,7 +58,8 @@ class SourceDamageTest : public testing::Test {
       for (size_t key = 0; key < kKeys; ++key) {
         batch.Put(RecordKey(absl::StrCat(key)), Strong(1, ValueOf(key)));
       }
-      EXPECT_TRUE(db->Write({}, batch).ok() && db->Flush().ok());
+      EXPECT_TRUE(db->Write({}, batch).ok());
+      EXPECT_TRUE(db->Flush().ok());
       const std::string label = EncodeLabel({.name = map.backup,
                                              .id = map.backup_id,
                                              .cluster = map.cluster,
@@ -71,7 +72,8 @@ class SourceDamageTest : public testing::Test {
   // Makes a new table.
   void Write(const std::string& path, const WriteBatch& batch) {
     const std::unique_ptr<DB> db = *DB::Open(options_, path);
-    EXPECT_TRUE(db->Write({}, batch).ok() && db->Flush().ok());
+    EXPECT_TRUE(db->Write({}, batch).ok());
+    EXPECT_TRUE(db->Flush().ok());
   }
   void Put(const std::string& path, const std::string& key,
            const std::string& record) {
@@ -244,7 +246,8 @@ TEST_F(SourceDamageTest, APartThatWasRepairedNeedsConsent) {
 TEST_F(SourceDamageTest, ACheckpointThatDoesNotOpenStaysInDoubt) {
   {
     const std::unique_ptr<DB> db = *DB::Open(options_, "/part1");
-    ASSERT_TRUE(StoreDatabaseId(*db).ok() && db->Flush().ok());
+    ASSERT_TRUE(StoreDatabaseId(*db).ok());
+    ASSERT_TRUE(db->Flush().ok());
     ASSERT_TRUE(db->CreateCheckpoint({}, "/part-copy").ok());
   }
   Put("/part-copy", RecordKey("1"), Strong(2, "in a table that is gone"));

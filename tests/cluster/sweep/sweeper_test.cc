@@ -518,7 +518,8 @@ Version NewestAfterWrite(Scene* scene, ServerNumber writer, bool has_context,
   if (has_context) call.context = EncodeContext({}, ScopeOf(call, 0));
   scene->Submit(writer, call);
   scene->Run(6000);
-  EXPECT_TRUE(scene->replies.size() == 1 && scene->replies[0].ok());
+  ASSERT_EQ(scene->replies.size(), 1);
+  EXPECT_TRUE(scene->replies[0].ok());
   VersionedRecord all = scene->Of(3);
   Merge(&all, scene->Of(writer));
   return *NewestFirst(all, 4000).at(0);

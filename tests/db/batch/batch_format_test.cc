@@ -180,9 +180,11 @@ TEST(BatchFormat, AssignPutMakesTheBytesOfPutInAnyBatch) {
       expected.Put(key, value);
       assigned.Merge("a", "b");
       BatchAccess::AssignPut(assigned, key, value);
-      EXPECT_TRUE(assigned.data() == expected.data() &&
-                  BatchAccess::IsPlain(assigned) &&
-                  RefusedOrWhole(assigned.data()))
+      EXPECT_EQ(assigned.data(), expected.data())
+          << key_size << " " << value_size;
+      EXPECT_TRUE(BatchAccess::IsPlain(assigned))
+          << key_size << " " << value_size;
+      EXPECT_TRUE(RefusedOrWhole(assigned.data()))
           << key_size << " " << value_size;
     }
   }
@@ -459,7 +461,8 @@ TEST(BatchFormat, TheMarkerOfAnIngestionOnlyTakesSequences) {
   EXPECT_TRUE(absl::IsUnimplemented(WriteBatch::FromData(marker).status()));
   const Ref<Memtable> memtable =
       Memtable::Create(KeyOrder(BytewiseComparator()), 1);
-  EXPECT_TRUE(InsertBatch(marker, 1, *memtable).ok() && memtable->empty());
+  EXPECT_TRUE(InsertBatch(marker, 1, *memtable).ok());
+  EXPECT_TRUE(memtable->empty());
 }
 
 }  // namespace

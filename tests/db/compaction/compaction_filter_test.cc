@@ -89,8 +89,9 @@ TEST_F(FilteredDb, GetsEachValueThatAReaderSeesOnce) {
   EXPECT_EQ(Scan(), "b=LARGE c= ");
   EXPECT_EQ(db_->GetExpiry({}, "b").value_or(At(0)), At(20));
   const CompactionFilter::Context& context = rules_->last;
-  EXPECT_TRUE(context.family == "default" && context.output_level == 6 &&
-              context.bottommost);
+  EXPECT_EQ(context.family, "default");
+  EXPECT_EQ(context.output_level, 6);
+  EXPECT_TRUE(context.bottommost);
 }
 
 TEST_F(FilteredDb, NeitherAMoveNorTheLastLevelEscapesCompactRange) {
@@ -226,7 +227,8 @@ TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
       scheduler.Finished(plan, absl::OkStatus(), versions[i + 1], moment);
     }
     EXPECT_EQ(plans, "rewrite 1 L5; rewrite 2 L6; ") << expiry;
-    EXPECT_TRUE(request->done() && request->status().ok()) << expiry;
+    ASSERT_TRUE(request->done()) << expiry;
+    EXPECT_TRUE(request->status().ok()) << expiry;
   }
 }
 

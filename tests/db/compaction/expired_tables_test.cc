@@ -175,7 +175,8 @@ TEST_F(ExpiredTables, SeeksDoNotSkipTheSameExpiredKeysAgainAndAgain) {
     for (; Entries() > 1 && slow_seeks < 1000; ++slow_seeks) {
       const std::unique_ptr<Iterator> it = db_->NewIterator({});
       it->SeekToFirst();
-      ASSERT_TRUE(it->Valid() && it->key() == "last");
+      ASSERT_TRUE(it->Valid());
+      ASSERT_EQ(it->key(), "last");
       RunTasks();
     }
     EXPECT_GT(slow_seeks, 0);

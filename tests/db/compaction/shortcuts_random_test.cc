@@ -209,11 +209,13 @@ class RandomShortcuts : public ExpiryWorld {
         db_->NewIterator({.snapshot = snapshot});
     it->SeekToFirst();
     for (const auto& [key, value] : model) {
-      ASSERT_TRUE(it->Valid() && it->key() == key && it->value() == value)
-          << "a scan is wrong at " << key;
+      ASSERT_TRUE(it->Valid()) << "a scan is wrong at " << key;
+      ASSERT_EQ(it->key(), key) << "a scan is wrong at " << key;
+      ASSERT_EQ(it->value(), value) << "a scan is wrong at " << key;
       it->Next();
     }
-    ASSERT_TRUE(!it->Valid() && it->status().ok()) << it->status();
+    ASSERT_FALSE(it->Valid());
+    ASSERT_TRUE(it->status().ok());
     for (auto n = static_cast<int>(random_.Uniform(4)); n < kKeys; n += 4) {
       const auto found = model.find(Key(n));
       ASSERT_EQ(Get(Key(n), snapshot),

@@ -314,7 +314,8 @@ TEST_F(ShortcutDb, SurvivesAPowerCutAfterEachOperation) {
   for (size_t n = first, last = disk_->operation_count(); n <= last; ++n) {
     replayer.AdvanceTo(n);
     Open(replayer.Image(CrashPolicy::Torn(n)));
-    ASSERT_TRUE(db_ != nullptr && IsRight()) << n;
+    ASSERT_NE(db_, nullptr) << n;
+    ASSERT_TRUE(IsRight()) << n;
     Settle();
     ASSERT_TRUE(IsRight()) << n;
   }

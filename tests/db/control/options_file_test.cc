@@ -64,8 +64,8 @@ TEST_F(OptionsFileTest, OpenReplacesADamagedOne) {
   for (const std::string& bad :
        {std::string(), std::string(good.size(), '\0'), good + "ttl = 1h"}) {
     db_.reset();
-    ASSERT_TRUE(memory_->SetBytes(kFile, bad).ok() &&
-                memory_->SetBytes(kTemp, bad).ok());
+    ASSERT_TRUE(memory_->SetBytes(kFile, bad).ok());
+    ASSERT_TRUE(memory_->SetBytes(kTemp, bad).ok());
     Open();
     EXPECT_EQ(db_->GetOptions()->ttl, absl::ZeroDuration());
     EXPECT_EQ(*memory_->GetBytes(kFile), good);
@@ -124,17 +124,17 @@ TEST_F(OptionsFileTest, APowerCutLeavesACompleteOneOrNone) {
 
 // Destroy of version 0.2 does not know the file.
 TEST_F(OptionsFileTest, ADirectoryWithOnlyThisFileIsNoDatabaseButMayGetOne) {
-  ASSERT_TRUE(memory_->CreateDirectory("/db").ok() &&
-              memory_->SetBytes(kFile, "# The options with").ok());
+  ASSERT_TRUE(memory_->CreateDirectory("/db").ok());
+  ASSERT_TRUE(memory_->SetBytes(kFile, "# The options with").ok());
   EXPECT_FALSE(DB::Destroy(options_, "/db").ok());
   Open();
   EXPECT_EQ(Saved().ToText(), options_.ToText());
 
   // What Repair has put aside may be the only copy.
   db_.reset();
-  ASSERT_TRUE(memory_->CreateDirectory("/db/lost").ok() &&
-              memory_->SetBytes("/db/lost/000007.sst", "data").ok() &&
-              DB::Destroy(options_, "/db").ok());
+  ASSERT_TRUE(memory_->CreateDirectory("/db/lost").ok());
+  ASSERT_TRUE(memory_->SetBytes("/db/lost/000007.sst", "data").ok());
+  ASSERT_TRUE(DB::Destroy(options_, "/db").ok());
   EXPECT_THAT(memory_->Files(), ElementsAre("/db/lost/000007.sst"));
   Open();
 }

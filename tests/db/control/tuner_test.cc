@@ -83,8 +83,10 @@ TEST_F(TunerTest, ACallIsAllOrNothing) {
        {"level0_file_num_compaction_trigger", "9"},
        {"level0_stop_writes_trigger", "10"}});
   const Options now = *db_->GetOptions();
-  EXPECT_TRUE(now.write_buffer_size == 2u << 20 && now.file_system == files_ &&
-              now.executor == executor_ && now.Validate().ok());
+  EXPECT_EQ(now.write_buffer_size, 2u << 20);
+  EXPECT_EQ(now.file_system, files_);
+  EXPECT_EQ(now.executor, executor_);
+  EXPECT_TRUE(now.Validate().ok());
 }
 
 TEST_F(TunerTest, EachFamilyHasItsOwnOptions) {
@@ -115,8 +117,9 @@ TEST_F(TunerTest, APauseStopsCompactionsButNeitherWritesNorCompactRange) {
   ASSERT_TRUE(db_->WaitForIdle().ok());
   Open();  // Close does not compact either.
   const Metrics paused = db_->GetMetrics();
-  EXPECT_TRUE(paused.levels[0].tables == 6 && paused.delayed_write_rate == 0 &&
-              paused.pending_compaction_bytes > 0);
+  EXPECT_EQ(paused.levels[0].tables, 6);
+  EXPECT_EQ(paused.delayed_write_rate, 0);
+  EXPECT_GT(paused.pending_compaction_bytes, 0);
   ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
   EXPECT_EQ(Level0(), 0u);
   AddTables(6);
@@ -177,7 +180,8 @@ TEST_F(TunerTest, NewTablesHaveTheNewOptions) {
   Set({{kPause, "true"}});
   for (const char* const compression : {"none", "zstd:1"}) {
     Set({{"compression", compression}});
-    ASSERT_TRUE(Fill(4).ok() && db_->Flush().ok());
+    ASSERT_TRUE(Fill(4).ok());
+    ASSERT_TRUE(db_->Flush().ok());
   }
   const std::vector<LiveTable> tables = *db_->GetLiveTables();
   ASSERT_EQ(tables.size(), 2u);
@@ -202,9 +206,11 @@ TEST_F(TunerTest, LiveTablesAreTheFilesOfAllFamilies) {
   Open();
   EXPECT_TRUE(db_->GetLiveTables()->empty());
   AddTables(2, *db_->CreateColumnFamily(options_, "other"));
-  ASSERT_TRUE(db_->Put({}, "b", "").ok() && db_->Delete({}, "a").ok() &&
-              db_->DeleteRange({}, "c", "d").ok() && db_->Flush().ok() &&
-              db_->WaitForIdle().ok());
+  ASSERT_TRUE(db_->Put({}, "b", "").ok());
+  ASSERT_TRUE(db_->Delete({}, "a").ok());
+  ASSERT_TRUE(db_->DeleteRange({}, "c", "d").ok());
+  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_TRUE(db_->WaitForIdle().ok());
   const std::unique_ptr<DB> reader = *DB::OpenReadOnly(options_, "/db");
   for (const DB* const db : {db_.get(), reader.get()}) {
     std::vector<std::string> lines;
@@ -278,7 +284,8 @@ TEST_F(TunerTest, OptionsChangeWhileJobsRun) {
     rounds.notify_all();
   }
   tuner.join();
-  ASSERT_TRUE(db_->WaitForIdle().ok() && db_->VerifyChecksums().ok());
+  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_TRUE(db_->VerifyChecksums().ok());
   EXPECT_EQ(db_->Get("49")->substr(5000), "199");
 }
 

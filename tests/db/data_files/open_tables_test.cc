@@ -134,7 +134,8 @@ TEST_F(OpenTablesTest, WhatIsPinnedBeyondTheLimitIsClosedWithItsPin) {
   }
   EXPECT_EQ(open_tables().count(), 2u);
   EXPECT_EQ(files_->open(), 2);
-  EXPECT_TRUE(IsOpen(0) && IsOpen(1));
+  EXPECT_TRUE(IsOpen(0));
+  EXPECT_TRUE(IsOpen(1));
 }
 
 // Nobody should open tables inside a guard; who does is safe.

@@ -41,8 +41,8 @@ std::string ForgedWithBlobFile() {
       options, "part", std::make_unique<StringWritableFile>(&bytes));
   const BlobUse use = {.file = {.number = 7, .size = 200}, .bytes = 100};
   builder->SetBlobFiles({&use, 1});
-  EXPECT_TRUE(builder->Add(Put("a", 2, "v").key.view(), "v").ok() &&
-              builder->Finish().ok());
+  EXPECT_TRUE(builder->Add(Put("a", 2, "v").key.view(), "v").ok());
+  EXPECT_TRUE(builder->Finish().ok());
   return bytes;
 }
 
@@ -118,10 +118,10 @@ TEST(CheckTableFile, SaysWhatTheBuilderSaid) {
     const TableIdentity identity = *ReadTableIdentity(files, "/table");
     const TableMetadata found =
         *CheckTableFile(files, "/table", options.order, identity, GoOn);
-    EXPECT_TRUE(identity.properties.replaces == options.replaces &&
-                found == TableMetadataOf(0, options.id, table.summary) &&
-                found.first_expiry == ExpiryOf(entries[2].value) &&
-                found.last_expiry == kNeverExpires);
+    EXPECT_EQ(identity.properties.replaces, options.replaces);
+    EXPECT_EQ(found, TableMetadataOf(0, options.id, table.summary));
+    EXPECT_EQ(found.first_expiry, ExpiryOf(entries[2].value));
+    EXPECT_EQ(found.last_expiry, kNeverExpires);
   }
 }
 
@@ -146,9 +146,9 @@ TEST(ExternalFile, HasOtherSequencesEachTimeItIsIngested) {
     options.resources = *ResourceManager::Create(64 << 20);
     const std::string paths[] = {"/part"};
     const auto writer = *SstFileWriter::Create(options, paths[0]);
-    ASSERT_TRUE(writer->DeleteRange("c", "e").ok() &&
-                writer->Put("b", "file").ok() &&
-                writer->DeleteRange("a", "d").ok());
+    ASSERT_TRUE(writer->DeleteRange("c", "e").ok());
+    ASSERT_TRUE(writer->Put("b", "file").ok());
+    ASSERT_TRUE(writer->DeleteRange("a", "d").ok());
     for (int i = 0; i < more_ranges; ++i) {
       const std::string key = absl::StrCat("f", 10'000 + i);
       ASSERT_TRUE(writer->DeleteRange(key, key + "!").ok());
@@ -159,7 +159,8 @@ TEST(ExternalFile, HasOtherSequencesEachTimeItIsIngested) {
     ASSERT_TRUE(one->IngestExternalFiles({}, paths).ok());
     WriteBatch batch;
     for (const char* key : {"a", "b", "d", "e"}) batch.Put(key, "put");
-    ASSERT_TRUE(one->Write({}, batch).ok() && two->Write({}, batch).ok());
+    ASSERT_TRUE(one->Write({}, batch).ok());
+    ASSERT_TRUE(two->Write({}, batch).ok());
     const auto before = one->GetSnapshot();
     EXPECT_EQ(Scan(*one), "a=put b=put d=put e=put OK");
 

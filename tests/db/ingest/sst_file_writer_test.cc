@@ -59,12 +59,16 @@ TEST_F(SstFileWriterTest, GoesOnAfterBadInput) {
   }
   EXPECT_TRUE(
       absl::IsAlreadyExists(SstFileWriter::Create(options_, "/part").status()));
-  ASSERT_TRUE(writer->Delete("n").ok() && writer->Finish().ok());
+  ASSERT_TRUE(writer->Delete("n").ok());
+  ASSERT_TRUE(writer->Finish().ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(writer->Put("z", "")));
   const absl::StatusOr<TableMetadata> table = Check(*memory_);
-  EXPECT_TRUE(table.ok() && table->entries == 2 && table->tombstones == 1 &&
-              table->range_deletes == 0 && table->size == writer->FileSize() &&
-              memory_->Files().size() == 1);
+  ASSERT_TRUE(table.ok());
+  EXPECT_EQ(table->entries, 2);
+  EXPECT_EQ(table->tombstones, 1);
+  EXPECT_EQ(table->range_deletes, 0);
+  EXPECT_EQ(table->size, writer->FileSize());
+  EXPECT_EQ(memory_->Files().size(), 1);
 }
 
 TEST_F(SstFileWriterTest, LeavesNoFileAfterAnErrorAtAnyStep) {
@@ -72,11 +76,12 @@ TEST_F(SstFileWriterTest, LeavesNoFileAfterAnErrorAtAnyStep) {
     const uint64_t fault = faulty_->Arm({.skip = skip, .error_number = ENOSPC});
     const absl::Status status = WriteFile();
     if (faulty_->hits(fault) == 0) {
-      EXPECT_TRUE(status.ok() && skip >= 6) << status << " at " << skip;
+      EXPECT_TRUE(status.ok()) << status << " at " << skip;
+      EXPECT_GE(skip, 6) << status << " at " << skip;
       break;
     }
-    ASSERT_TRUE(absl::IsResourceExhausted(status) && memory_->Files().empty())
-        << status << " at " << skip;
+    ASSERT_TRUE(absl::IsResourceExhausted(status)) << status << " at " << skip;
+    ASSERT_TRUE(memory_->Files().empty()) << status << " at " << skip;
   }
 }
 
@@ -91,9 +96,10 @@ TEST_F(SstFileWriterTest, LeavesNoFileWithoutFinishOrAfterAnException) {
   options_.comparator = std::make_shared<Throwing>();
   EXPECT_TRUE((*SstFileWriter::Create(options_, "/part"))->Put("a", "").ok());
   const auto writer = *SstFileWriter::Create(options_, "/part");
-  EXPECT_TRUE(writer->Put("a", "").ok() &&
-              absl::IsInternal(writer->Put("throw", "")) &&
-              absl::IsInternal(writer->Finish()) && memory_->Files().empty());
+  EXPECT_TRUE(writer->Put("a", "").ok());
+  EXPECT_TRUE(absl::IsInternal(writer->Put("throw", "")));
+  EXPECT_TRUE(absl::IsInternal(writer->Finish()));
+  EXPECT_TRUE(memory_->Files().empty());
 }
 
 TEST_F(SstFileWriterTest, AForkedChildLeavesTheFileAlone) {
@@ -127,12 +133,14 @@ TEST_F(SstFileWriterTest, FilesHaveTheirOwnIdsAndWholeEnds) {
   FileId last;
   for (int i = 0; i < 2; ++i) {
     const auto writer = *SstFileWriter::Create(options_, "/part");
-    ASSERT_TRUE(writer->Put(key + "2", "").ok() &&
-                writer->DeleteRange(key + "1", key + "3").ok() &&
-                writer->Finish().ok());
+    ASSERT_TRUE(writer->Put(key + "2", "").ok());
+    ASSERT_TRUE(writer->DeleteRange(key + "1", key + "3").ok());
+    ASSERT_TRUE(writer->Finish().ok());
     const TableMetadata table = *Check(*memory_);
-    EXPECT_TRUE(table.id != last && table.smallest.user_key == key + "1" &&
-                table.largest.user_key == key + "3" && table.largest_exclusive);
+    EXPECT_NE(table.id, last);
+    EXPECT_EQ(table.smallest.user_key, key + "1");
+    EXPECT_EQ(table.largest.user_key, key + "3");
+    EXPECT_TRUE(table.largest_exclusive);
     last = table.id;
     ASSERT_TRUE(memory_->RemoveFile("/part", {}).ok());
   }

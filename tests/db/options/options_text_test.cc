@@ -122,8 +122,8 @@ TEST(OptionsText, ReadsTextAsPeopleSaveIt) {
         "block_size = 1K\nttl = 1.5m\nblock_size = 8.192 KB"}) {
     const absl::StatusOr<Options> read = Options::FromText(text);
     ASSERT_TRUE(read.ok()) << text << read.status();
-    EXPECT_TRUE(read->block_size == 8192 && read->ttl == absl::Seconds(90))
-        << text;
+    EXPECT_EQ(read->block_size, 8192) << text;
+    EXPECT_EQ(read->ttl, absl::Seconds(90)) << text;
   }
   EXPECT_EQ(Options::FromText("")->ToText(), Options().ToText());
   const auto read = Options::FromText(

@@ -149,7 +149,8 @@ TEST_F(BlobReads, DamageIsAnErrorOfItsKeyAlone) {
     EXPECT_EQ(bytes, kSize + 1) << way;
     EXPECT_TRUE(absl::IsDataLoss(it->PrepareValue())) << way;
     it->Seek("e");
-    EXPECT_TRUE(it->Valid() && it->value() == Large('e')) << way;
+    ASSERT_TRUE(it->Valid()) << way;
+    EXPECT_EQ(it->value(), Large('e')) << way;
   }
 }
 

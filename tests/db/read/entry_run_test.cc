@@ -49,7 +49,8 @@ void RunFrom(const World& world, const DataBlock& block, size_t start,
   if (!(forward ? run.BeginForward(lent, world.sequence)
                 : run.BeginBackward(lent, world.sequence))) {
     // Without heads the limit may end a run before it begins.
-    ASSERT_TRUE(world.limit.has_value() && !world.order.is_stock());
+    ASSERT_TRUE(world.limit.has_value());
+    ASSERT_FALSE(world.order.is_stock());
     return;
   }
   InternalEntry entry;

@@ -131,7 +131,8 @@ TEST(PrefixReads, ShowWhatAMapHasInBothOrders) {
         ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
       }
       for (int i = 0; i < 40; ++i) CheckPrefixRead(random, *db, *order, live);
-      ASSERT_TRUE(db->Flush({}).ok() && db->VerifyChecksums().ok());
+      ASSERT_TRUE(db->Flush({}).ok());
+      ASSERT_TRUE(db->VerifyChecksums().ok());
     }
   }
 }
@@ -141,12 +142,15 @@ TEST(PrefixReads, ARangeDeleteOfATableThatIsRuledOutStillHides) {
   WriteBatch newer;
   newer.DeleteRange("a", "m:2");
   newer.Put("z:1", "v");
-  ASSERT_TRUE(db->Put({}, "m:1", "v").ok() && db->Put({}, "m:2", "v").ok() &&
-              db->Flush({}).ok() && db->Write({}, newer).ok() &&
-              db->Flush({}).ok());
+  ASSERT_TRUE(db->Put({}, "m:1", "v").ok());
+  ASSERT_TRUE(db->Put({}, "m:2", "v").ok());
+  ASSERT_TRUE(db->Flush({}).ok());
+  ASSERT_TRUE(db->Write({}, newer).ok());
+  ASSERT_TRUE(db->Flush({}).ok());
   const std::unique_ptr<Iterator> it = db->NewIterator({.prefix = "m:"});
   it->SeekToFirst();
-  EXPECT_TRUE(it->Valid() && it->key() == "m:2");
+  ASSERT_TRUE(it->Valid());
+  EXPECT_EQ(it->key(), "m:2");
   EXPECT_EQ(db->GetMetrics().prefix_filter_useful, 1u);
 }
 
@@ -163,15 +167,18 @@ TEST(PrefixReads, ReadOneBlockHoweverManyTablesOverlap) {
       batch.Put("a", "v");
       batch.Put(absl::StrCat("m", 10 + i, ":key"), "v");
       batch.Put("z", "v");
-      ASSERT_TRUE(db->Write({}, batch).ok() && db->Flush({}).ok());
+      ASSERT_TRUE(db->Write({}, batch).ok());
+      ASSERT_TRUE(db->Flush({}).ok());
     }
     // The first iterator opens the tables.
     const ReadOptions read = {.fill_cache = false, .prefix = "m11:"};
-    ASSERT_TRUE(db->WaitForIdle().ok() && db->NewIterator(read)->status().ok());
+    ASSERT_TRUE(db->WaitForIdle().ok());
+    ASSERT_TRUE(db->NewIterator(read)->status().ok());
     files->ResetCounters();
     const std::unique_ptr<Iterator> it = db->NewIterator(read);
     it->SeekToFirst();
-    EXPECT_TRUE(it->Valid() && it->key() == "m11:key");
+    ASSERT_TRUE(it->Valid());
+    EXPECT_EQ(it->key(), "m11:key");
     EXPECT_LE(files->count(FileOp::kRead, IoContext::Kind::kTable), 1u);
     EXPECT_EQ(db->GetMetrics().prefix_filter_useful,
               static_cast<uint64_t>(2 * (tables - 1)));
@@ -191,7 +198,8 @@ TEST(PrefixReads, AreRefusedInAnOrderOfTheUser) {
   ASSERT_TRUE(db->Put({}, "a1", "v").ok());
   const std::unique_ptr<Iterator> it = db->NewIterator({.prefix = "a"});
   it->SeekToFirst();
-  EXPECT_TRUE(!it->Valid() && absl::IsInvalidArgument(it->status()));
+  EXPECT_FALSE(it->Valid());
+  EXPECT_TRUE(absl::IsInvalidArgument(it->status()));
 }
 
 }  // namespace

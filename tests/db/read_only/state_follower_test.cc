@@ -123,9 +123,12 @@ TEST_F(FollowerTest, ASnapshotKeepsAFamilyThatIsDropped) {
     const ReadOptions options = {.snapshot = snapshot};
     const auto expect = [&](const absl::Status& status,
                             std::string_view value) {
-      EXPECT_TRUE(snapshot == before.get() ? status.ok() && value == "1+2"
-                                           : absl::IsFailedPrecondition(status))
-          << status;
+      if (snapshot == before.get()) {
+        EXPECT_TRUE(status.ok());
+        EXPECT_EQ(value, "1+2");
+      } else {
+        EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
+      }
     };
     const std::string_view key = "a";
     PinnedValue value;

@@ -349,7 +349,9 @@ class KeptLogsFeed : public FeedTest {
     for (Update update; more.ok(); next = update.next_sequence) {
       more = (*feed)->Next(&update);
       if (!more.value_or(false)) break;
-      EXPECT_TRUE(update.first_sequence == next && Agrees(update))
+      EXPECT_EQ(update.first_sequence, next)
+          << "at " << next << ": kind " << static_cast<int>(update.kind);
+      EXPECT_TRUE(Agrees(update))
           << "at " << next << ": kind " << static_cast<int>(update.kind);
     }
     EXPECT_TRUE(more.ok() ? next == writer_->LatestSequence() + 1

@@ -131,8 +131,9 @@ class EveryRecordTest : public testing::TestWithParam<int> {
         if (absl::IsNotFound(value.status())) continue;
         content[key] = Must(value);
         if (absl::IsDataLoss(it->status())) continue;
-        EXPECT_TRUE(it->Valid() && it->key() == key.second &&
-                    it->value() == *value);
+        ASSERT_TRUE(it->Valid());
+        EXPECT_EQ(it->key(), key.second);
+        EXPECT_EQ(it->value(), *value);
         if (it->Valid()) it->Next();
       }
       EXPECT_FALSE(it->Valid());
@@ -158,7 +159,8 @@ class EveryRecordTest : public testing::TestWithParam<int> {
     SCOPED_TRACE("Open has changed " +
                  testing::PrintToString(Differences(content, right())));
     EXPECT_NE(log->text.find(path), std::string::npos) << "without a warning";
-    EXPECT_TRUE(path.ends_with(".log") && IsLikeACrash(content, damage));
+    EXPECT_TRUE(path.ends_with(".log"));
+    EXPECT_TRUE(IsLikeACrash(content, damage));
   }
 
   // One damaged record may only cost the writes that nothing proves durable. If

@@ -167,7 +167,8 @@ std::set<std::string> KeysOf(Iterator& it) {
   std::set<std::string> backward;
   for (it.SeekToFirst(); it.Valid(); it.Next()) forward.emplace(it.key());
   for (it.SeekToLast(); it.Valid(); it.Prev()) backward.emplace(it.key());
-  EXPECT_TRUE(it.status().ok() && forward == backward);
+  EXPECT_TRUE(it.status().ok());
+  EXPECT_EQ(forward, backward);
   return forward;
 }
 
@@ -217,7 +218,8 @@ TEST(BatchIndex, FreesWhatIsRolledBackAndLongListsOfOperands) {
   ASSERT_EQ(reads.End(true), "list");
   const uint64_t bytes = db->GetMetrics().indexed_batch_bytes;
   EXPECT_LT(bytes, 100000u * 300);
-  EXPECT_TRUE(reads.Rollback() && reads.batch.NewIterator(*db.db) != nullptr);
+  EXPECT_TRUE(reads.Rollback());
+  EXPECT_NE(reads.batch.NewIterator(*db.db), nullptr);
   EXPECT_LT(db->GetMetrics().indexed_batch_bytes, bytes / 4);
   EXPECT_EQ(reads.it->value().size(), 100000u * 41 - 1);
 }

@@ -86,7 +86,8 @@ TEST(ChangeSet, UndoGivesEachEarlierStateAndCopiesKeepTheirs) {
   EXPECT_EQ(changes.history.step_bytes, 0u);
   EXPECT_EQ(Drawn(copy), "--3--.");
   const ChangeSet::Span& united = *copy.DeletedAround("c");
-  EXPECT_TRUE(united.begin() == "b" && united.end() == "f");
+  EXPECT_EQ(united.begin(), "b");
+  EXPECT_EQ(united.end(), "f");
 }
 
 TEST(ChangeSet, SeeksPassDeletedKeysInBothDirections) {

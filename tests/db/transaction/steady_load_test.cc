@@ -108,8 +108,9 @@ class SteadyLoad : public testing::Test {
   absl::Status Ingest(const std::string& begin, const std::string& end,
                       const std::string& path) {
     const auto file = SstFileWriter::Create(db_.options, path).value();
-    EXPECT_TRUE(file->Put(begin, "").ok() && file->Put(end, "").ok() &&
-                file->Finish().ok());
+    EXPECT_TRUE(file->Put(begin, "").ok());
+    EXPECT_TRUE(file->Put(end, "").ok());
+    EXPECT_TRUE(file->Finish().ok());
     std::vector<std::pair<ColumnFamily, std::string>> files = {
         {AnyFamily(), path}};
     if (random_.OneIn(2)) files.emplace_back(AnyFamily(), path);

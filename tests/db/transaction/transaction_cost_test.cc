@@ -79,7 +79,8 @@ uint64_t WorkForEachStep(TransactionOptions kind, int steps) {
     ok = ok && it->Valid() && it->key() == key(i) &&
          (i % 10 != 0 || t->RollbackToSavePoint().ok());
   }
-  EXPECT_TRUE(ok && t->Commit().ok());
+  EXPECT_TRUE(ok);
+  EXPECT_TRUE(t->Commit().ok());
   return order->comparisons / static_cast<uint64_t>(steps);
 }
 
@@ -155,12 +156,15 @@ TEST(TransactionCost, ChecksExactlyTheKeysOfOverlappingRanges) {
 
 TEST(TransactionCost, ACheckReadsNoTableThatIsOlderThanTheSnapshot) {
   SmallDb db;
-  ASSERT_TRUE(db->Put({}, "k", "").ok() && db->Flush().ok());
+  ASSERT_TRUE(db->Put({}, "k", "").ok());
+  ASSERT_TRUE(db->Flush().ok());
   const auto t = db->BeginTransaction(kOptimistically);
   int tables = 0;
   SyncPoints::Set("ChangeFinder:Table", [&] { ++tables; });
-  EXPECT_TRUE(t->Put("k", "").ok() && t->DeleteRange("a", "l").ok() &&
-              db->Put({}, "z", "").ok() && t->Commit().ok());
+  EXPECT_TRUE(t->Put("k", "").ok());
+  EXPECT_TRUE(t->DeleteRange("a", "l").ok());
+  EXPECT_TRUE(db->Put({}, "z", "").ok());
+  EXPECT_TRUE(t->Commit().ok());
   EXPECT_EQ(tables, 0);
 }
 
@@ -188,7 +192,7 @@ bool Increment(DB& db, const TransactionOptions& kind, bool scans) {
     const auto after = t->NewIterator();
     after->Seek("a");
     if (!after->status().ok()) return false;
-    EXPECT_TRUE(after->Valid() && after->value() == "3");
+    EXPECT_EQ(after->Valid() ? after->value() : "no entry", "3");
   }
   return t->Commit().ok();
 }

@@ -295,7 +295,9 @@ std::string WithTableField(const std::string& more) {
   Decoder in(bytes);
   uint8_t tag = 0;
   std::string_view table;
-  EXPECT_TRUE(in.ReadByte(&tag) && in.ReadLengthPrefixed(&table) && in.empty());
+  EXPECT_TRUE(in.ReadByte(&tag));
+  EXPECT_TRUE(in.ReadLengthPrefixed(&table));
+  EXPECT_TRUE(in.empty());
   return Field(tag, std::string(table) + more);
 }
 

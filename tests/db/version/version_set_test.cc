@@ -74,22 +74,28 @@ TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
     const ManifestState state = *ReadManifest(*file_system, kDirectory);
     return state.expired_time == time && state.features == features;
   };
-  EXPECT_TRUE(set->Apply({}).ok() && says(0, 0));
+  EXPECT_TRUE(set->Apply({}).ok());
+  EXPECT_TRUE(says(0, 0));
   now = 50;
   EXPECT_EQ(SnapshotOf(set->PinState().state).needs, kExpiry);
-  EXPECT_TRUE(set->Apply({}).ok() && says(50, kExpiry));
+  EXPECT_TRUE(set->Apply({}).ok());
+  EXPECT_TRUE(says(50, kExpiry));
   now = 40;
   for (const uint64_t old = set->manifest_number();
        set->manifest_number() == old;) {
-    ASSERT_TRUE(set->Apply({}).ok() && says(50, kExpiry));
+    ASSERT_TRUE(set->Apply({}).ok());
+    ASSERT_TRUE(says(50, kExpiry));
   }
   now = 60;
-  EXPECT_TRUE(set->Resume({}).ok() && says(60, kExpiry));
+  EXPECT_TRUE(set->Resume({}).ok());
+  EXPECT_TRUE(says(60, kExpiry));
   now = 70;
-  EXPECT_TRUE(set->Close().ok() && says(70, kExpiry));
+  EXPECT_TRUE(set->Close().ok());
+  EXPECT_TRUE(says(70, kExpiry));
   set = *VersionSet::Create(DepsOn(file_system),
                             *ReadManifest(*file_system, kDirectory), {});
-  EXPECT_TRUE(set->expired_time() == 70 && says(70, kExpiry));
+  EXPECT_EQ(set->expired_time(), 70);
+  EXPECT_TRUE(says(70, kExpiry));
 }
 
 TEST(VersionSet, AnIngestedTableNamesItsFeatures) {

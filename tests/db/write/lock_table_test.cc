@@ -99,7 +99,8 @@ TEST_F(LockTableTest, RefusesTheWaitThatClosesACycle) {
 TEST_F(LockTableTest, AnIngestionGivesWayInADeadlock) {
   LockTable::Owner early(table_, Kind::kTransaction);
   LockTable::Owner late(table_, Kind::kTransaction);
-  ASSERT_TRUE(early.Lock(Key("b"), {}).ok() && late.Lock(Key("c"), {}).ok());
+  ASSERT_TRUE(early.Lock(Key("b"), {}).ok());
+  ASSERT_TRUE(late.Lock(Key("c"), {}).ok());
   std::thread ingestion([&] {
     const std::array<LockedKeys, 3> all = {Key("a"), Key("b"), Key("c")};
     EXPECT_TRUE(
@@ -133,7 +134,8 @@ TEST_F(LockTableTest, WakesEachWaiterOnceAndInOrder) {
         // A write in the queue has its turn like the others.
         const bool ok = i == 2 ? pass.Await(batch.data(), kLong).ok()
                                : owner.Lock(Key("k"), kLong).ok();
-        EXPECT_TRUE(ok && turn++ == i) << i;
+        EXPECT_TRUE(ok) << i;
+        EXPECT_EQ(turn++, i) << i;
       });
       AwaitWaiters(i + 1);
     }
@@ -241,7 +243,8 @@ TEST_P(ReservationTest, KeepsOnlyNewOwnersFromOnlyItsKeys) {
   auto later = LockAndRelease(newest_, "d");
   AwaitWaiters(2);
   younger_.Release();
-  EXPECT_TRUE(request_.get().ok() && later.get().ok());
+  EXPECT_TRUE(request_.get().ok());
+  EXPECT_TRUE(later.get().ok());
 }
 
 TEST_P(ReservationTest, AdmitsAnOwnerThatTheRequestWaitsFor) {
@@ -249,7 +252,8 @@ TEST_P(ReservationTest, AdmitsAnOwnerThatTheRequestWaitsFor) {
   auto first = LockAndRelease(younger_, "a");
   AwaitWaiters(2);
   EXPECT_TRUE(LockAndRelease(newest_, "d").get().ok());
-  EXPECT_TRUE(first.get().ok() && request_.get().ok());
+  EXPECT_TRUE(first.get().ok());
+  EXPECT_TRUE(request_.get().ok());
 }
 
 TEST_P(ReservationTest, WakesAnOwnerThatTheRequestComesToWaitFor) {
@@ -257,7 +261,8 @@ TEST_P(ReservationTest, WakesAnOwnerThatTheRequestComesToWaitFor) {
   auto first = LockAndRelease(newest_, "d");
   AwaitWaiters(2);
   EXPECT_TRUE(LockAndRelease(younger_, "a").get().ok());
-  EXPECT_TRUE(first.get().ok() && request_.get().ok());
+  EXPECT_TRUE(first.get().ok());
+  EXPECT_TRUE(request_.get().ok());
 }
 
 TEST_P(ReservationTest, EndsWithClose) {

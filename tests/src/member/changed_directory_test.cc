@@ -130,7 +130,8 @@ TEST_F(LoneServerTest, TheOperatorAcceptsTheLossOfARepairWithARestore) {
   ASSERT_EQ(RestoreMember(server_.options, restore).status(), absl::OkStatus());
   server_.options.address = "127.0.0.1:0";
   const int count = CountKeys(*server_.Open());
-  EXPECT_TRUE(count > kKeys / 2 && count < kKeys) << count;
+  EXPECT_GT(count, kKeys / 2);
+  EXPECT_LT(count, kKeys);
 }
 
 TEST_F(LoneServerTest, CheckpointsAndBackupsOfTheEngineDoNotStart) {
@@ -169,7 +170,8 @@ TEST(ChangedDirectory, ARepairIsPastOnceAnEarlierReleaseHasServed) {
   const auto serve_as_earlier_release = [&] {
     EXPECT_TRUE(Submit(*server.Open(), Set("otter", "urchins")).ok());
     const std::unique_ptr<DB> db = *DB::Open(server.options.db, path);
-    EXPECT_TRUE(db->Delete({}, "sdatabase").ok() && db->Flush().ok());
+    EXPECT_TRUE(db->Delete({}, "sdatabase").ok());
+    EXPECT_TRUE(db->Flush().ok());
   };
   serve_as_earlier_release();
   for (const auto& file : std::filesystem::directory_iterator(path)) {
@@ -194,7 +196,8 @@ TEST_F(LoneServerTest, WhatChangesNoKeyIsNoChange) {
   ASSERT_TRUE(server_.OpenDb()->Flush().ok());
   ASSERT_TRUE(server_.files().RemoveFile("/db/CURRENT", {}).ok());
   const RepairReport report = *DB::Repair(server_.options.db, "/db");
-  ASSERT_TRUE(report.repaired && report.hurt.empty());
+  ASSERT_TRUE(report.repaired);
+  ASSERT_TRUE(report.hurt.empty());
   server_.options.db.file_system = server_.files().Clone();
   EXPECT_EQ(CountKeys(*server_.Open()), kKeys);
 }

@@ -81,7 +81,8 @@ TEST_F(RejoinTest, ANewServerTakesThePlaceOfTheOldOne) {
   StoreServer();
   options_.rack = "r9";
   const auto rejoin = PutAside();
-  ASSERT_TRUE(rejoin.ok() && rejoin->has_value()) << rejoin.status();
+  ASSERT_TRUE(rejoin.ok());
+  ASSERT_TRUE(rejoin->has_value());
   const cluster::JoinOptions& join = (*rejoin)->join;
   EXPECT_EQ(join.server.number, 2u);
   EXPECT_EQ(join.server.weight, 300u);
@@ -99,7 +100,8 @@ TEST_F(RejoinTest, ANewServerTakesThePlaceOfTheOldOne) {
   for (const bool has_begun : {false, true}) {
     if (has_begun) Store({.directory = 99});
     const auto again = PutAside();
-    ASSERT_TRUE(again.ok() && again->has_value()) << again.status();
+    ASSERT_TRUE(again.ok());
+    ASSERT_TRUE(again->has_value());
     EXPECT_EQ((*again)->join.server, join.server);
     EXPECT_EQ((*again)->old_directory, "/data/db.old-1");
     EXPECT_FALSE(Exists("/data/db.old-2"));
@@ -117,7 +119,8 @@ TEST_F(RejoinTest, TheNumberDecidesAndNotWhatWasPutAsideBefore) {
   options_.rejoin = 3;
   ASSERT_TRUE(files_->CreateDirectory("/data/db.old-4").ok());
   const auto restored = PutAside();
-  ASSERT_TRUE(restored.ok() && restored->has_value()) << restored.status();
+  ASSERT_TRUE(restored.ok());
+  ASSERT_TRUE(restored->has_value());
   EXPECT_EQ((*restored)->old_directory, "/data/db.old-5");
   EXPECT_FALSE(Exists("/data/db"));
 }
@@ -150,7 +153,8 @@ TEST_F(RejoinTest, SomebodyMustBeThereToTakeItBack) {
   EXPECT_TRUE(Exists("/data/db"));
   options_.join = "127.0.0.9:7";
   const auto rejoin = PutAside();
-  ASSERT_TRUE(rejoin.ok() && rejoin->has_value()) << rejoin.status();
+  ASSERT_TRUE(rejoin.ok());
+  ASSERT_TRUE(rejoin->has_value());
   EXPECT_THAT((*rejoin)->join.through, ElementsAre("127.0.0.9:7"));
 }
 
@@ -194,7 +198,8 @@ TEST_F(RejoinTest, ASymbolicLinkStays) {
   for (const bool after_a_crash : {false, true}) {
     SCOPED_TRACE(after_a_crash);
     const auto rejoin = PutAside();
-    ASSERT_TRUE(rejoin.ok() && rejoin->has_value()) << rejoin.status();
+    ASSERT_TRUE(rejoin.ok());
+    ASSERT_TRUE(rejoin->has_value());
     EXPECT_EQ((*rejoin)->directory, (folder / "disk" / "db").string());
     EXPECT_TRUE(Exists((folder / "disk" / "db.old-1").string()));
   }

@@ -80,7 +80,8 @@ TEST(TableFormat, AServerThatJoinsKeepsTheOldOneUntilTheLevelRises) {
   Server second;
   second.options.join = first.options.address;
   const std::unique_ptr<Member> joiner = second.Open();
-  ASSERT_TRUE(keeper != nullptr && joiner != nullptr);
+  ASSERT_NE(keeper, nullptr);
+  ASSERT_NE(joiner, nullptr);
   ASSERT_TRUE(joiner->AwaitReady(kDeadline).ok());
   ASSERT_TRUE(joiner->AwaitSettled(kDeadline).ok());
   EXPECT_EQ(first.Saved(), kOld);

@@ -69,8 +69,9 @@ TEST(LissomdOptions, OptionsForClientsHaveTheirEffects) {
           .options;
   EXPECT_EQ(options.client_buffer, size_t{8} << 20);
   EXPECT_EQ(options.eventual_db, 15);
-  EXPECT_TRUE(options.order_by_connection && options.split_transactions &&
-              options.redirect);
+  EXPECT_TRUE(options.order_by_connection);
+  EXPECT_TRUE(options.split_transactions);
+  EXPECT_TRUE(options.redirect);
   for (const std::string wrong : {"--client-buffer=1", "--order=all",
                                   "--eventual-db=0", "--eventual-db=16"}) {
     EXPECT_THAT(

@@ -132,7 +132,8 @@ TEST_F(RedisTest, GivesTheSameAnswers) {
   if (redis == nullptr) return ExpectTheSame(false);
   const std::vector<std::string> parts = absl::StrSplit(redis, ':');
   int port = 0;
-  ASSERT_TRUE(parts.size() == 2 && absl::SimpleAtoi(parts[1], &port)) << redis;
+  ASSERT_EQ(parts.size(), 2) << redis;
+  ASSERT_TRUE(absl::SimpleAtoi(parts[1], &port)) << redis;
   size_t requests = 0;
   const std::string text = Replay(
       ReadFile(), {parts[0], static_cast<uint16_t>(port)}, false, &requests);

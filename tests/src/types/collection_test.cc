@@ -146,7 +146,9 @@ TEST(Collection, HugeCountsAndOtherKeysGetErrors) {
   };
   for (const auto& [words, error] : cases) {
     const std::string reply = keys.Ask(words);
-    EXPECT_TRUE(reply.starts_with("-ERR") && reply.find(error) != reply.npos)
+    EXPECT_TRUE(reply.starts_with("-ERR"))
+        << words[0] << ": " << reply.substr(0, 100);
+    EXPECT_NE(reply.find(error), reply.npos)
         << words[0] << ": " << reply.substr(0, 100);
   }
 }
@@ -198,7 +200,8 @@ size_t StepsOf(const CostCase& test, size_t n) {
   SyncPoints::Set("Collection:Step", [&steps] { ++steps; });
   const std::string reply = keys.Ask(words);
   SyncPoints::ClearAll();
-  EXPECT_TRUE(!reply.empty() && reply[0] != '-') << test.start;
+  ASSERT_FALSE(reply.empty()) << test.start;
+  EXPECT_NE(reply[0], '-') << test.start;
   return steps;
 }
 

@@ -50,8 +50,8 @@ std::string Story(const std::string& answers, const Function& function,
                         .time_ms = 50});
     }
     if (call.kind == Call::Kind::kSet) {
-      EXPECT_TRUE(call.type == cluster::ValueType::kList &&
-                  call.expiry_ms == 70U);
+      EXPECT_EQ(call.type, cluster::ValueType::kList);
+      EXPECT_EQ(call.expiry_ms, 70U);
     }
     story += call.kind == Call::Kind::kSet      ? "set:" + call.value
              : call.kind == Call::Kind::kDelete ? "delete"

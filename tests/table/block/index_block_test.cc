@@ -129,7 +129,8 @@ void CheckRoundTrip(Random& random, const KeyOrder& order, bool trailers) {
     const float share =
         block->ShareBefore(block->BeginFind(target.view(), order), found)
             .value_or(0);
-    ASSERT_TRUE(share >= 0 && share <= 1) << share;
+    ASSERT_GE(share, 0);
+    ASSERT_LE(share, 1);
   }
 }
 

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -171,10 +172,10 @@ void ExpectAnswers(const Set& set, const Model& model, std::string_view key,
       << "around " << key << " in (" << window.above << ", " << window.up_to
       << "] of" << model.ToString();
   if (!found.has_value()) return;
-  ASSERT_TRUE(found->begin == expected->begin && found->end == expected->end)
+  ASSERT_EQ(std::tie(found->begin, found->end),
+            std::tie(expected->begin, expected->end))
       << "around " << key << " in (" << window.above << ", " << window.up_to
-      << "] of" << model.ToString() << ": found [" << found->begin << ","
-      << found->end << ")";
+      << "] of" << model.ToString();
 }
 
 inline std::string NumberKey(uint64_t number) {

@@ -35,7 +35,8 @@ class TlsSessionTest : public testing::Test {
     ASSERT_EQ(one_.TakeFrom(two_), absl::OkStatus());
     EXPECT_FALSE(two_.session->open());
     ASSERT_EQ(two_.TakeFrom(one_), absl::OkStatus());
-    ASSERT_TRUE(one_.session->open() && two_.session->open());
+    ASSERT_TRUE(one_.session->open());
+    ASSERT_TRUE(two_.session->open());
   }
 
   TestCertificates files_;

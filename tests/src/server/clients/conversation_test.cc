@@ -492,7 +492,8 @@ TEST_F(ConversationTest, TakesTheLargestKeyAndValue) {
   Say(absl::StrCat("*3\r\n$3\r\nSET\r\n$", key.size(), "\r\n", key, "\r\n$",
                    value.size(), "\r\n", value, "\r\n"));
   ASSERT_THAT(calls(), SizeIs(1));
-  EXPECT_TRUE(calls()[0].key == key && calls()[0].value.ends_with(value));
+  EXPECT_EQ(calls()[0].key, key);
+  EXPECT_TRUE(calls()[0].value.ends_with(value));
   EXPECT_TRUE(cluster::CheckSize(calls()[0]).ok());
 }
 

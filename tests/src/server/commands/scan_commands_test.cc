@@ -167,7 +167,8 @@ TEST_F(AllKeys, AScanReturnsEachKeyOnce) {
   } while (++commands < 100 && cursor != "0");
   EXPECT_EQ(found.size(), 200u);
   EXPECT_EQ(std::set<std::string>(found.begin(), found.end()).size(), 200u);
-  EXPECT_TRUE(commands > 5 && commands < 40) << commands;
+  EXPECT_GT(commands, 5);
+  EXPECT_LT(commands, 40);
   // An unknown handle begins its hash slot again, and a tag needs one page.
   const uint64_t before = calls_;
   const uint64_t unknown = (77 << 14) + cluster::HashSlotOf("t");

@@ -34,7 +34,8 @@ TEST_F(UsersTest, AcceptsOnlyTheRightPassword) {
     EXPECT_EQ(users->Authenticate("App", "secret"), nullptr);
     const auto user = users->Authenticate("app", "secret");
     ASSERT_NE(user, nullptr);
-    EXPECT_TRUE(user->Has(Right::kRead) && user->Has(Right::kWrite));
+    EXPECT_TRUE(user->Has(Right::kRead));
+    EXPECT_TRUE(user->Has(Right::kWrite));
     EXPECT_FALSE(user->Has(Right::kScript) || user->Has(Right::kAdmin));
   }
 }
@@ -61,7 +62,8 @@ TEST_F(UsersTest, AReloadRevokesThoseWhoseLineHasChanged) {
   files_.Write("users", stays + *MakeUserLine("changes:read", "new"));
   ASSERT_TRUE(users->Reload().ok());
   EXPECT_FALSE(staying->is_revoked());
-  EXPECT_TRUE(changing->is_revoked() && going->is_revoked());
+  EXPECT_TRUE(changing->is_revoked());
+  EXPECT_TRUE(going->is_revoked());
   EXPECT_EQ(users->Authenticate("changes", "b"), nullptr);
   EXPECT_NE(users->Authenticate("changes", "new"), nullptr);
 }

@@ -297,7 +297,8 @@ TEST(Sizes, ALineThatCannotBeARecordIsNotReadWhole) {
     EXPECT_EQ(lines.number(), 1u);
     // The next call begins behind the line.
     const absl::StatusOr<bool> more = reader->Next(&record);
-    EXPECT_TRUE(more.ok() && !*more) << more.status();
+    ASSERT_TRUE(more.ok());
+    EXPECT_FALSE(*more);
     std::fclose(file);
   }
 }

@@ -576,11 +576,13 @@ TEST(Dumps, ShowExpiryIngestionsAndPrefixes) {
   const auto writer = *SstFileWriter::Create(options, paths[0]);
   WriteBatch batch;
   batch.PutWithExpiry("apple", "red", absl::FromUnixSeconds(8'000'000'000));
-  ASSERT_TRUE(writer->Put("pear", "green").ok() && writer->Finish().ok() &&
-              db->IngestExternalFiles({}, paths).ok() &&
-              db->Write({}, batch).ok());
+  ASSERT_TRUE(writer->Put("pear", "green").ok());
+  ASSERT_TRUE(writer->Finish().ok());
+  ASSERT_TRUE(db->IngestExternalFiles({}, paths).ok());
+  ASSERT_TRUE(db->Write({}, batch).ok());
   std::string text = All(RunWal(*files, "/db", {.values = true}));
-  ASSERT_TRUE(db->Flush({}).ok() && db->Close().ok());
+  ASSERT_TRUE(db->Flush({}).ok());
+  ASSERT_TRUE(db->Close().ok());
   text += All(RunManifest(*files, "/db"));
   for (const std::string& path : files->Files()) {
     if (path.ends_with(".sst")) {
