@@ -6,6 +6,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
@@ -25,9 +26,8 @@ class AllocationTest : public testing::Test {
     options.info_log = std::make_shared<NullLogger>();
     db_ = *DB::Open(options, "/db");
     for (int i = 0; i < 2000; i += 2) {
-      EXPECT_TRUE(
-          db_->Put({}, Key(i), std::string(i % 20 == 0 ? 2000 : 100, 'v'))
-              .ok());
+      EXPECT_OK(
+          db_->Put({}, Key(i), std::string(i % 20 == 0 ? 2000 : 100, 'v')));
     }
   }
 
@@ -52,16 +52,16 @@ TEST_F(AllocationTest, AGetFromTheMemtableAllocatesNothing) {
 }
 
 TEST_F(AllocationTest, AGetFromCachedBlocksAllocatesNothing) {
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
   EXPECT_EQ(CountGets(), 0u);
 }
 
 TEST_F(AllocationTest, AGetThroughSeveralTablesAllocatesNothing) {
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->Put({}, Key(0), "newer").ok());
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->Put({}, Key(2), "newest").ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->Put({}, Key(0), "newer"));
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->Put({}, Key(2), "newest"));
   EXPECT_EQ(CountGets(), 0u);
 }
 

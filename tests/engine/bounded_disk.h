@@ -20,6 +20,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/sst_file.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
@@ -68,7 +69,7 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
   }
   ~BoundedDisk() override {
     db_.reset();
-    EXPECT_TRUE(DB::Destroy(options_, path_).ok());
+    EXPECT_OK(DB::Destroy(options_, path_));
   }
 
   void Open(bool has_threads) {

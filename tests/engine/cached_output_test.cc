@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -43,13 +44,13 @@ class CachedOutputTest : public testing::Test {
   }
   void PutAndFlush(int keys, char fill) {
     for (int i = 0; i < keys; ++i) {
-      ASSERT_TRUE(db_->Put({}, Key(i), Value(i, fill)).ok());
+      ASSERT_OK(db_->Put({}, Key(i), Value(i, fill)));
     }
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
   }
   void Compact() {
-    ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
-    ASSERT_TRUE(db_->WaitForIdle().ok());
+    ASSERT_OK(db_->CompactRange({}, {}, {}));
+    ASSERT_OK(db_->WaitForIdle());
   }
   // Gets the first `keys` keys, and returns how many blocks were not cached.
   uint64_t Read(int keys, char fill) {
@@ -69,7 +70,7 @@ class CachedOutputTest : public testing::Test {
     EXPECT_EQ(Read(kKeys, 'b'), 0u) << "after a flush";
     Compact();
     EXPECT_EQ(Read(kKeys, 'b'), 0u) << "after a compaction";
-    EXPECT_TRUE(db_->VerifyChecksums().ok());
+    EXPECT_OK(db_->VerifyChecksums());
   }
 
   Options options_;
@@ -125,8 +126,8 @@ TEST_F(CachedOutputTest, HotBlocksNeedNoRoomForASecondCopy) {
     Read(hot, 'a');
     // Each of these keys moves the ends of all blocks.
     for (const char* key : {"a", "b", "c"}) {
-      ASSERT_TRUE(db_->Put({}, key + std::to_string(hot), Value(0, 'a')).ok());
-      ASSERT_TRUE(db_->Put({}, "z", "").ok());
+      ASSERT_OK(db_->Put({}, key + std::to_string(hot), Value(0, 'a')));
+      ASSERT_OK(db_->Put({}, "z", ""));
       Compact();
     }
     EXPECT_LT(Read(hot, 'a'), 6u) << hot;
@@ -136,12 +137,12 @@ TEST_F(CachedOutputTest, HotBlocksNeedNoRoomForASecondCopy) {
 TEST_F(CachedOutputTest, BlocksThatAreNotReadAgainDoNotMultiply) {
   Fill();
   for (int i = 0; i < 2 * kKeys; i += 200) {
-    ASSERT_TRUE(db_->Get(Key(i % kKeys)).ok());
+    ASSERT_OK(db_->Get(Key(i % kKeys)));
   }
   const uint64_t after_reads = usage();
   for (const char* key : {"a", "b", "c", "d", "e"}) {
-    ASSERT_TRUE(db_->Put({}, key, Value(0, 'a')).ok());
-    ASSERT_TRUE(db_->Put({}, "z", "").ok());
+    ASSERT_OK(db_->Put({}, key, Value(0, 'a')));
+    ASSERT_OK(db_->Put({}, "z", ""));
     Compact();
     EXPECT_LT(usage(), 2 * after_reads);
   }
@@ -178,9 +179,9 @@ TEST_F(CachedOutputTest, BlocksLeaveWithATableThatWasNeverOpened) {
   Fill();
   Read(kKeys, 'a');
   PutAndFlush(kKeys, 'b');
-  ASSERT_TRUE(db_->DeleteRange({}, "a", "z").ok());
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->DeleteRange({}, "a", "z"));
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
   ASSERT_EQ(db_->GetMetrics().hidden_tables_removed, 2u);
   EXPECT_LT(usage(), 4096u) << "only the table of the range delete";
 }

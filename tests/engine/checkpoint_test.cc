@@ -22,6 +22,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/counting_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
@@ -40,8 +41,8 @@ enum class Left { kNothing, kUnfinished, kWhole };
 class CheckpointTest : public testing::Test {
  protected:
   CheckpointTest() {
-    EXPECT_TRUE(memory_->CreateDirectory(kParent).ok());
-    EXPECT_TRUE(memory_->SyncDirectory("/").ok());
+    EXPECT_OK(memory_->CreateDirectory(kParent));
+    EXPECT_OK(memory_->SyncDirectory("/"));
   }
 
   // With `threads` the database has its own; otherwise all runs in this one.
@@ -59,7 +60,7 @@ class CheckpointTest : public testing::Test {
   static std::unique_ptr<DB> Open(const Options& options,
                                   const std::string& path = "/db") {
     auto db = DB::Open(options, path);
-    EXPECT_TRUE(db.ok()) << path << ": " << db.status();
+    EXPECT_OK(db) << path;
     return db.ok() ? *std::move(db) : nullptr;
   }
 
@@ -67,31 +68,30 @@ class CheckpointTest : public testing::Test {
   static void Fill(DB& db, const std::string& value = "value") {
     for (int i = 0; i < 300; ++i) {
       const std::string key = "key" + std::to_string(i);
-      ASSERT_TRUE(
-          db.Put({}, key, value + std::string(500, 'v') + std::to_string(i))
-              .ok());
+      ASSERT_OK(
+          db.Put({}, key, value + std::string(500, 'v') + std::to_string(i)));
     }
-    ASSERT_TRUE(db.Flush().ok());
-    ASSERT_TRUE(db.WaitForIdle().ok());
-    ASSERT_TRUE(db.Put({}, "logged", value).ok());
-    ASSERT_TRUE(db.Put({.disable_wal = true}, "unlogged", value).ok());
+    ASSERT_OK(db.Flush());
+    ASSERT_OK(db.WaitForIdle());
+    ASSERT_OK(db.Put({}, "logged", value));
+    ASSERT_OK(db.Put({.disable_wal = true}, "unlogged", value));
   }
   static uint64_t HashOf(DB& db) {
     const absl::StatusOr<uint64_t> hash = History::HashOf(db);
-    EXPECT_TRUE(hash.ok()) << hash.status();
+    EXPECT_OK(hash);
     return hash.value_or(0);
   }
 
   static std::unique_ptr<DB> OpenReader(const Options& options) {
     auto db = DB::OpenReadOnly(options, "/db");
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     return db.ok() ? *std::move(db) : nullptr;
   }
   // Replaces all tables and logs of a database that was filled.
   static void Replace(DB& db) {
     ASSERT_NO_FATAL_FAILURE(Fill(db, "later"));
-    ASSERT_TRUE(db.CompactRange({}, std::nullopt, std::nullopt).ok());
-    ASSERT_TRUE(db.WaitForIdle().ok());
+    ASSERT_OK(db.CompactRange({}, std::nullopt, std::nullopt));
+    ASSERT_OK(db.WaitForIdle());
   }
 
   // Opens what an attempt has left. A whole checkpoint must have `hash`.
@@ -126,9 +126,9 @@ TEST_F(CheckpointTest, HasAllThatCameBeforeAndNothingThatCameLater) {
   ASSERT_NO_FATAL_FAILURE(Fill(*db));
   const uint64_t hash = HashOf(*db);
   const auto sequence = db->CreateCheckpoint({}, std::string(kCopy) + "/");
-  ASSERT_TRUE(sequence.ok()) << sequence.status();
+  ASSERT_OK(sequence);
   EXPECT_EQ(*sequence, db->LatestSequence());
-  ASSERT_TRUE(db->Put({}, "logged", "later").ok());
+  ASSERT_OK(db->Put({}, "logged", "later"));
   const auto copy = Open(OptionsOn(memory_), kCopy);
   EXPECT_EQ(copy->LatestSequence(), *sequence);
   EXPECT_EQ(HashOf(*copy), hash);
@@ -139,7 +139,7 @@ TEST_F(CheckpointTest, HasAllThatCameBeforeAndNothingThatCameLater) {
 
 TEST_F(CheckpointTest, OfAnEmptyDatabaseIsOne) {
   const auto db = Open(OptionsOn(memory_));
-  EXPECT_TRUE(db->CreateCheckpoint({}, kCopy).ok());
+  EXPECT_OK(db->CreateCheckpoint({}, kCopy));
   Options options = OptionsOn(memory_);
   options.create_if_missing = false;
   EXPECT_EQ(HashOf(*Open(options, kCopy)), 0u);
@@ -149,11 +149,11 @@ TEST_F(CheckpointTest, WithoutTheDefaultFamilyItNeedsNoMergeOperator) {
   Options options = OptionsOn(memory_);
   options.merge_operator = MergeOperator::StringAppend(',');
   const auto db = Open(options);
-  ASSERT_TRUE(db->Merge({}, "a", "1").ok());
+  ASSERT_OK(db->Merge({}, "a", "1"));
   const auto two = db->CreateColumnFamily({}, "two");
-  ASSERT_TRUE(two.ok()) << two.status();
-  ASSERT_TRUE(db->Put({}, *two, "a", "2").ok());
-  ASSERT_TRUE(db->CreateCheckpoint({.families = {*two}}, kCopy).ok());
+  ASSERT_OK(two);
+  ASSERT_OK(db->Put({}, *two, "a", "2"));
+  ASSERT_OK(db->CreateCheckpoint({.families = {*two}}, kCopy));
   const auto copy = Open(OptionsOn(memory_), kCopy);
   ASSERT_NE(copy, nullptr);
   EXPECT_TRUE(IsNotFound(copy->Get("a").status()));
@@ -167,8 +167,8 @@ TEST_F(CheckpointTest, NeitherDatabaseChangesTheOther) {
   ASSERT_NO_FATAL_FAILURE(Fill(*db));
   const uint64_t hash = HashOf(*db);
   const std::string kept = std::string(kParent) + "/kept";
-  ASSERT_TRUE(db->CreateCheckpoint({}, kCopy).ok());
-  ASSERT_TRUE(db->CreateCheckpoint({}, kept).ok());
+  ASSERT_OK(db->CreateCheckpoint({}, kCopy));
+  ASSERT_OK(db->CreateCheckpoint({}, kept));
   const auto bytes = [&] {
     std::map<std::string, std::string> files;
     for (const std::string& path : memory_->Files()) {
@@ -183,8 +183,8 @@ TEST_F(CheckpointTest, NeitherDatabaseChangesTheOther) {
   EXPECT_EQ(HashOf(*db), hash);
   ASSERT_NO_FATAL_FAILURE(Fill(*db, "source"));
   for (DB* each : {db.get(), copy.get()}) {
-    ASSERT_TRUE(each->CompactRange({}, std::nullopt, std::nullopt).ok());
-    EXPECT_TRUE(each->VerifyChecksums().ok());
+    ASSERT_OK(each->CompactRange({}, std::nullopt, std::nullopt));
+    EXPECT_OK(each->VerifyChecksums());
   }
   EXPECT_EQ(copy->Get("logged").value_or("?"), "copy");
   EXPECT_EQ(db->Get("logged").value_or("?"), "source");
@@ -199,7 +199,7 @@ TEST_F(CheckpointTest, APowerCutAtEachOperationLeavesNothingHalfMade) {
   ASSERT_NO_FATAL_FAILURE(Fill(*db));
   const uint64_t hash = HashOf(*db);
   const size_t begin = memory_->operation_count();
-  ASSERT_TRUE(db->CreateCheckpoint({}, kCopy).ok());
+  ASSERT_OK(db->CreateCheckpoint({}, kCopy));
   const size_t end = memory_->operation_count();
   std::map<Left, int> images;
   CrashReplayer replayer(*memory_);
@@ -220,12 +220,12 @@ TEST_F(CheckpointTest, APowerCutAtEachOperationLeavesNothingHalfMade) {
       const auto source = Open(OptionsOn(image));
       const absl::Status next = source->CreateCheckpoint({}, kCopy).status();
       if (left == Left::kNothing) {
-        EXPECT_TRUE(next.ok()) << next;
+        EXPECT_OK(next);
       } else {
         EXPECT_TRUE(absl::IsAlreadyExists(next)) << next;
         EXPECT_EQ(SaysUnfinished(next), left == Left::kUnfinished) << next;
       }
-      EXPECT_TRUE(DB::Destroy(OptionsOn(image), kCopy).ok());
+      EXPECT_OK(DB::Destroy(OptionsOn(image), kCopy));
       EXPECT_EQ(TypeOf(*image, kCopy), FileInfo::Type::kAbsent);
     }
   }
@@ -242,14 +242,14 @@ TEST_F(CheckpointTest, WhatAPowerCutLeavesCanBeDestroyed) {
   auto db = Open(OptionsOn(memory_));
   ASSERT_NO_FATAL_FAILURE(Fill(*db));
   const size_t begin = memory_->operation_count();
-  ASSERT_TRUE(db->CreateCheckpoint({}, kCopy).ok());
+  ASSERT_OK(db->CreateCheckpoint({}, kCopy));
   CrashReplayer replayer(*memory_);
   for (size_t n = begin; n <= memory_->operation_count(); ++n) {
     replayer.AdvanceTo(n);
     for (uint64_t i = 0; i < 10; ++i) {
       const auto image = replayer.Image(CrashPolicy::Torn(seed + n * 10 + i));
       const absl::Status status = DB::Destroy(OptionsOn(image), kCopy);
-      ASSERT_TRUE(status.ok()) << "after operation " << n << ": " << status;
+      ASSERT_OK(status) << "after operation " << n;
       ASSERT_EQ(TypeOf(*image, kCopy), FileInfo::Type::kAbsent);
     }
   }
@@ -269,8 +269,8 @@ TEST_F(CheckpointTest, AFailureOfAnyOperationHarmsNothing) {
   const auto db = Open(OptionsOn(files));
   ASSERT_NO_FATAL_FAILURE(Fill(*db));
   const uint64_t hash = HashOf(*db);
-  ASSERT_TRUE(db->Flush().ok());  // So that each attempt does the same.
-  ASSERT_TRUE(db->WaitForIdle().ok());
+  ASSERT_OK(db->Flush());  // So that each attempt does the same.
+  ASSERT_OK(db->WaitForIdle());
   constexpr Fault::Effect kDone = Fault::Effect::kDone;
   const Failure failures[] = {
       {},
@@ -313,27 +313,27 @@ TEST_F(CheckpointTest, AFailureOfAnyOperationHarmsNothing) {
           EXPECT_EQ(TypeOf(*files, kCopy), FileInfo::Type::kAbsent);
         }
       }
-      EXPECT_TRUE(DB::Destroy(OptionsOn(files), kCopy).ok());
+      EXPECT_OK(DB::Destroy(OptionsOn(files), kCopy));
       // The source has not noticed anything.
-      EXPECT_TRUE(db->SyncWal().ok());
+      EXPECT_OK(db->SyncWal());
       EXPECT_EQ(HashOf(*db), hash);
       if (HasFailure()) return;
       if (hit) continue;
-      EXPECT_TRUE(status.ok()) << status;
+      EXPECT_OK(status);
       EXPECT_GT(n, 0u);
       break;
     }
   }
   EXPECT_EQ(files->uses_after_failed_sync(), 0u);
-  EXPECT_TRUE(db->Put({.sync = true}, "more", "").ok());
+  EXPECT_OK(db->Put({.sync = true}, "more", ""));
 }
 
 TEST_F(CheckpointTest, TakesNoSpaceForTablesAndLeavesNothingOnAFullDisk) {
   const auto disk = std::make_shared<SmallDisk>(uint64_t{64} << 20);
   const auto db = Open(OptionsOn(disk));
   ASSERT_NO_FATAL_FAILURE(Fill(*db));
-  ASSERT_TRUE(db->Flush().ok());
-  ASSERT_TRUE(db->WaitForIdle().ok());
+  ASSERT_OK(db->Flush());
+  ASSERT_OK(db->WaitForIdle());
   constexpr uint64_t kLittle = uint64_t{16} << 10;
   ASSERT_GT(db->GetMetrics().table_bytes, 4 * kLittle);
   const uint64_t used = disk->used();
@@ -344,17 +344,16 @@ TEST_F(CheckpointTest, TakesNoSpaceForTablesAndLeavesNothingOnAFullDisk) {
   EXPECT_LE(disk->used(), used);
   disk->set_capacity(used + kLittle);
   const absl::Status status = db->CreateCheckpoint({}, "/copy").status();
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_OK(status);
 }
 
 // Whenever CURRENT is opened, another table has been linked.
 TEST_F(CheckpointTest, ReadersAreToldThatItIsNotFinished) {
   const auto files = std::make_shared<FaultInjectionFileSystem>(memory_);
   const std::string directory = std::string(kCopy) + "/";
-  ASSERT_TRUE(memory_->CreateDirectory(kCopy).ok());
-  ASSERT_TRUE(
-      memory_->SetBytes(directory + "CURRENT", "lissom unfinished checkpoint\n")
-          .ok());
+  ASSERT_OK(memory_->CreateDirectory(kCopy));
+  ASSERT_OK(memory_->SetBytes(directory + "CURRENT",
+                              "lissom unfinished checkpoint\n"));
   int table = 100000;
   files->Arm({.op = FileOp::kOpen,
               .path_contains = "CURRENT",
@@ -362,7 +361,7 @@ TEST_F(CheckpointTest, ReadersAreToldThatItIsNotFinished) {
               .effect = Fault::Effect::kShortRead,  // The call goes well.
               .on_hit = [&](const std::string&) {
                 const std::string name = std::to_string(++table) + ".sst";
-                EXPECT_TRUE(memory_->SetBytes(directory + name, "table").ok());
+                EXPECT_OK(memory_->SetBytes(directory + name, "table"));
               }});
   const absl::Status status =
       DB::OpenReadOnly(OptionsOn(files), kCopy).status();
@@ -379,8 +378,8 @@ TEST_F(CheckpointTest, IsRefusedWhileWritesAre) {
   const absl::Status status = db->CreateCheckpoint({}, kCopy).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
   EXPECT_EQ(TypeOf(*memory_, kCopy), FileInfo::Type::kAbsent);
-  ASSERT_TRUE(db->Resume().ok());
-  EXPECT_TRUE(db->CreateCheckpoint({}, kCopy).ok());
+  ASSERT_OK(db->Resume());
+  EXPECT_OK(db->CreateCheckpoint({}, kCopy));
   EXPECT_EQ(HashOf(*Open(OptionsOn(memory_), kCopy)), HashOf(*db));
 }
 
@@ -391,30 +390,30 @@ TEST_F(CheckpointTest, OfAReaderHasTheLogsAndTheChosenFamilies) {
   options.merge_operator = MergeOperator::StringAppend(',');
   const auto db = Open(options);
   const auto two = db->CreateColumnFamily(options, "two");
-  ASSERT_TRUE(db->CreateColumnFamily({}, "three").ok());
-  ASSERT_TRUE(db->Merge({}, *two, "list", "1").ok());
+  ASSERT_OK(db->CreateColumnFamily({}, "three"));
+  ASSERT_OK(db->Merge({}, *two, "list", "1"));
   ASSERT_NO_FATAL_FAILURE(Fill(*db));
-  ASSERT_TRUE(db->Merge({}, *two, "list", "2").ok());
-  ASSERT_TRUE(db->Flush({}, *two).ok());  // The logs keep this operand.
-  ASSERT_TRUE(db->Flush({}, db->DefaultColumnFamily()).ok());
-  ASSERT_TRUE(db->DeleteRange({}, "key1", "key2").ok());
-  ASSERT_TRUE(db->Merge({}, *two, "list", "3").ok());
-  ASSERT_TRUE(db->Merge({}, *two, "list", "4").ok());
+  ASSERT_OK(db->Merge({}, *two, "list", "2"));
+  ASSERT_OK(db->Flush({}, *two));  // The logs keep this operand.
+  ASSERT_OK(db->Flush({}, db->DefaultColumnFamily()));
+  ASSERT_OK(db->DeleteRange({}, "key1", "key2"));
+  ASSERT_OK(db->Merge({}, *two, "list", "3"));
+  ASSERT_OK(db->Merge({}, *two, "list", "4"));
   // The reader needs no merge operator for this.
   const auto reader = OpenReader(OptionsOn(memory_));
   const auto sequence = reader->CreateCheckpoint({}, kCopy);
-  ASSERT_TRUE(sequence.ok()) << sequence.status();
+  ASSERT_OK(sequence);
   EXPECT_EQ(*sequence, db->LatestSequence());
   const auto copy = Open(options, kCopy);
   EXPECT_EQ(copy->LatestSequence(), *sequence);
   EXPECT_EQ(HashOf(*copy), HashOf(*db));
-  EXPECT_TRUE(copy->VerifyChecksums().ok());
+  EXPECT_OK(copy->VerifyChecksums());
   EXPECT_TRUE(IsAlreadyExists(reader->CreateCheckpoint({}, kCopy).status()));
 
   EXPECT_TRUE(IsInvalidArgument(
       reader->CreateCheckpoint({.families = {*two}}, "/part").status()));
   const ColumnFamily own = *reader->GetColumnFamily("two");
-  ASSERT_TRUE(reader->CreateCheckpoint({.families = {own, own}}, "/part").ok());
+  ASSERT_OK(reader->CreateCheckpoint({.families = {own, own}}, "/part"));
   const auto part = Open(options, "/part");
   EXPECT_EQ(part->ColumnFamilyNames(),
             (std::vector<std::string>{"default", "two"}));
@@ -428,15 +427,15 @@ TEST_F(CheckpointTest, OfAReaderCopiesTablesThatAreGoneOrAreOtherFiles) {
   const uint64_t hash = HashOf(*reader);
   const std::vector<std::string> before = memory_->Files();
   ASSERT_NO_FATAL_FAILURE(Replace(*db));
-  ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
+  ASSERT_OK(reader->CreateCheckpoint({}, kCopy));
   EXPECT_EQ(WhatIsLeft(memory_, hash), Left::kWhole);
-  ASSERT_TRUE(DB::Destroy(OptionsOn(memory_), kCopy).ok());
+  ASSERT_OK(DB::Destroy(OptionsOn(memory_), kCopy));
   for (const std::string& path : before) {
     if (!path.ends_with(".sst")) continue;
     ASSERT_EQ(TypeOf(*memory_, path), FileInfo::Type::kAbsent);
-    ASSERT_TRUE(memory_->SetBytes(path, "of another database").ok());
+    ASSERT_OK(memory_->SetBytes(path, "of another database"));
   }
-  ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
+  ASSERT_OK(reader->CreateCheckpoint({}, kCopy));
   EXPECT_EQ(WhatIsLeft(memory_, hash), Left::kWhole);
 }
 
@@ -444,9 +443,9 @@ TEST_F(CheckpointTest, OfAReaderLeavesNothingHalfMade) {
   const uint64_t seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed);
   const auto db = Open(OptionsOn(memory_));
-  ASSERT_TRUE(db->Put({}, "flushed", "1").ok());
-  ASSERT_TRUE(db->Flush().ok());
-  ASSERT_TRUE(db->Put({}, "logged", "2").ok());
+  ASSERT_OK(db->Put({}, "flushed", "1"));
+  ASSERT_OK(db->Flush());
+  ASSERT_OK(db->Put({}, "logged", "2"));
   const auto files = std::make_shared<FaultInjectionFileSystem>(memory_);
   const auto reader = OpenReader(OptionsOn(files));
   const uint64_t hash = HashOf(*db);
@@ -462,7 +461,7 @@ TEST_F(CheckpointTest, OfAReaderLeavesNothingHalfMade) {
     ASSERT_EQ(WhatIsLeft(memory_, hash),
               status.ok() ? Left::kWhole : Left::kNothing)
         << n;
-    ASSERT_TRUE(DB::Destroy(OptionsOn(memory_), kCopy).ok());
+    ASSERT_OK(DB::Destroy(OptionsOn(memory_), kCopy));
   }
   CrashReplayer replayer(*memory_);
   for (size_t n = begin; n <= memory_->operation_count(); ++n) {
@@ -482,12 +481,12 @@ TEST_F(CheckpointTest, CostsALinkForEachTableHoweverManyWereMadeBefore) {
   const auto db = Open(options);
   std::optional<uint64_t> first_syncs;
   for (uint64_t tables = 1; tables <= 100; ++tables) {
-    ASSERT_TRUE(db->Put({}, "key", "flushed").ok());
-    ASSERT_TRUE(db->Flush().ok());
-    ASSERT_TRUE(db->WaitForIdle().ok());
+    ASSERT_OK(db->Put({}, "key", "flushed"));
+    ASSERT_OK(db->Flush());
+    ASSERT_OK(db->WaitForIdle());
     if (tables % 10 != 0) continue;
     files->ResetCounters();
-    ASSERT_TRUE(db->CreateCheckpoint({}, kCopy + std::to_string(tables)).ok());
+    ASSERT_OK(db->CreateCheckpoint({}, kCopy + std::to_string(tables)));
     EXPECT_EQ(files->count(FileOp::kLink), tables);
     EXPECT_EQ(files->count(FileOp::kRead, IoContext::Kind::kTable), 0u);
     EXPECT_EQ(files->count(FileOp::kCreate, IoContext::Kind::kTable), 0u);
@@ -510,28 +509,28 @@ TEST_F(CheckpointTest, OfAReaderCostsALinkForEachTable) {
   std::unique_ptr<DB> reader;
   for (const uint64_t tables : {10u, 100u}) {
     while (db->GetMetrics().tables < tables) {
-      ASSERT_TRUE(db->Put({}, "key", "flushed").ok());
-      ASSERT_TRUE(db->Flush().ok());
+      ASSERT_OK(db->Put({}, "key", "flushed"));
+      ASSERT_OK(db->Flush());
     }
-    ASSERT_TRUE(db->Put({}, "logged", "").ok());
+    ASSERT_OK(db->Put({}, "logged", ""));
     reader = OpenReader(options);
     files->ResetCounters();
     counted->ResetMost();
-    ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
+    ASSERT_OK(reader->CreateCheckpoint({}, kCopy));
     EXPECT_EQ(files->count(FileOp::kLink), tables);
     EXPECT_EQ(files->count(FileOp::kOpen), tables + 1);  // And OPTIONS.
     EXPECT_EQ(files->count(FileOp::kCreate, IoContext::Kind::kTable), 1u);
     EXPECT_EQ(counted->most_open(), counted->open() + 1);
     EXPECT_EQ(WhatIsLeft(memory_, HashOf(*db)), Left::kWhole);
-    ASSERT_TRUE(DB::Destroy(OptionsOn(memory_), kCopy).ok());
+    ASSERT_OK(DB::Destroy(OptionsOn(memory_), kCopy));
   }
   files->Arm({.op = FileOp::kLink, .sticky = true, .error_number = EXDEV});
-  ASSERT_TRUE(reader->CreateCheckpoint({}, kCopy).ok());
+  ASSERT_OK(reader->CreateCheckpoint({}, kCopy));
   EXPECT_EQ(WhatIsLeft(memory_, HashOf(*db)), Left::kWhole);
-  ASSERT_TRUE(DB::Destroy(OptionsOn(memory_), kCopy).ok());
+  ASSERT_OK(DB::Destroy(OptionsOn(memory_), kCopy));
   files->DisarmAll();
-  ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
-  ASSERT_TRUE(db->WaitForIdle().ok());
+  ASSERT_OK(db->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_OK(db->WaitForIdle());
   const absl::Status status = reader->CreateCheckpoint({}, kCopy).status();
   EXPECT_TRUE(IsUnavailable(status)) << status;
   EXPECT_EQ(TypeOf(*memory_, kCopy), FileInfo::Type::kAbsent);
@@ -546,7 +545,7 @@ TEST_F(CheckpointTest, BesideWritersItIsAPrefixOfTheHistory) {
       MemoryFileSystem::Options{.record_operations = false});
   const auto db = Open(OptionsOn(files, /*threads=*/true));
   const auto other = db->CreateColumnFamily({}, "other");
-  ASSERT_TRUE(other.ok()) << other.status();
+  ASSERT_OK(other);
   const uint64_t first = db->LatestSequence();
   std::atomic<uint64_t> acknowledged[kWriters] = {};
   std::atomic<bool> done{false};
@@ -572,7 +571,7 @@ TEST_F(CheckpointTest, BesideWritersItIsAPrefixOfTheHistory) {
     uint64_t least[kWriters];
     for (size_t w = 0; w < kWriters; ++w) least[w] = acknowledged[w].load();
     const auto sequence = db->CreateCheckpoint({}, "/copy");
-    EXPECT_TRUE(sequence.ok()) << sequence.status();
+    EXPECT_OK(sequence);
     const auto copy = Open(OptionsOn(files, /*threads=*/true), "/copy");
     if (copy == nullptr) break;
     const auto others = copy->GetColumnFamily("other");
@@ -590,8 +589,8 @@ TEST_F(CheckpointTest, BesideWritersItIsAPrefixOfTheHistory) {
       batches += n;
     }
     EXPECT_EQ(first + 2 * batches, sequence.value_or(0));
-    EXPECT_TRUE(copy->Close().ok());
-    EXPECT_TRUE(DB::Destroy(OptionsOn(files), "/copy").ok());
+    EXPECT_OK(copy->Close());
+    EXPECT_OK(DB::Destroy(OptionsOn(files), "/copy"));
   }
   done.store(true);
   for (std::thread& writer : writers) writer.join();
@@ -604,12 +603,12 @@ TEST_F(CheckpointTest, TablesStayUntilItHasThemAndThenGo) {
   const uint64_t hash = HashOf(*db);
   SyncPoints::Set("Checkpoint:BeforeTables", [&] {
     ASSERT_NO_FATAL_FAILURE(Fill(*db, "new"));
-    ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
-    ASSERT_TRUE(db->WaitForIdle().ok());
+    ASSERT_OK(db->CompactRange({}, std::nullopt, std::nullopt));
+    ASSERT_OK(db->WaitForIdle());
   });
   const absl::Status status = db->CreateCheckpoint({}, kCopy).status();
   SyncPoints::ClearAll();
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   size_t tables = 0;
   for (const std::string& path : memory_->Files()) {
     if (path.starts_with("/db/") && path.ends_with(".sst")) ++tables;
@@ -624,7 +623,7 @@ TEST_F(CheckpointTest, TwoAtTheSameTimeHaveWhatCameBeforeEach) {
   static thread_local bool is_second = false;
   const std::string other = std::string(kParent) + "/other";
   const auto db = Open(OptionsOn(memory_, /*threads=*/true));
-  ASSERT_TRUE(db->Put({}, "first", "1").ok());
+  ASSERT_OK(db->Put({}, "first", "1"));
   std::thread second;
   std::atomic<int> waiting{0};  // Checkpoints that wait for a flush.
   SyncPoints::Set("Checkpointer:AwaitsPin", [&] { ++waiting; });
@@ -635,14 +634,14 @@ TEST_F(CheckpointTest, TwoAtTheSameTimeHaveWhatCameBeforeEach) {
     if (second.joinable()) return;
     second = std::thread([&] {
       is_second = true;
-      EXPECT_TRUE(db->Put({}, "second", "2").ok());
-      EXPECT_TRUE(db->CreateCheckpoint({}, other).ok());
+      EXPECT_OK(db->Put({}, "second", "2"));
+      EXPECT_OK(db->CreateCheckpoint({}, other));
     });
     while (waiting < 2) std::this_thread::yield();
   });
   // The tables that the second one would find here are not yet its own.
   SyncPoints::Set("Checkpointer:StatePinned", [] { EXPECT_FALSE(is_second); });
-  EXPECT_TRUE(db->CreateCheckpoint({}, kCopy).ok());
+  EXPECT_OK(db->CreateCheckpoint({}, kCopy));
   if (second.joinable()) second.join();
   SyncPoints::ClearAll();
   const auto copy = Open(OptionsOn(memory_), kCopy);
@@ -667,7 +666,7 @@ TEST_F(CheckpointTest, CloseEndsItAndWaitsUntilItHasCleanedUp) {
   ASSERT_TRUE(closer.joinable());
   closer.join();
   EXPECT_TRUE(absl::IsCancelled(status)) << status;
-  EXPECT_TRUE(closed.ok()) << closed;
+  EXPECT_OK(closed);
   EXPECT_EQ(TypeOf(*memory_, kCopy), FileInfo::Type::kAbsent);
 }
 #endif  // LISSOM_CHECKS

@@ -16,6 +16,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/column_families_world.h"
 #include "tests/support/allocated_bytes.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -38,11 +39,11 @@ TEST_F(ColumnFamiliesTest, AFlushOfOneFamilyKeepsNoHalfBatch) {
     WriteBatch batch;
     batch.Put(users, "a", value);
     batch.Put(posts, "a", value);
-    ASSERT_TRUE(db_->Write({}, batch).ok());
-    ASSERT_TRUE(db_->Flush({}, users).ok());
+    ASSERT_OK(db_->Write({}, batch));
+    ASSERT_OK(db_->Flush({}, users));
   }
   const size_t flushed = memory_->operation_count();
-  ASSERT_TRUE(db_->Put({}, "later", "1").ok());
+  ASSERT_OK(db_->Put({}, "later", "1"));
   ForEachCrash(begin, [](DB& db) {
     EXPECT_EQ(GetByName(db, "users", "a"), GetByName(db, "posts", "a"));
   });
@@ -59,9 +60,9 @@ TEST_F(ColumnFamiliesTest, NorDoesItWithoutTheLog) {
   WriteBatch batch;
   batch.Put(users, "a", "1");
   batch.Put(posts, "a", "1");
-  ASSERT_TRUE(db_->Write({.disable_wal = true}, batch).ok());
+  ASSERT_OK(db_->Write({.disable_wal = true}, batch));
   Put(posts, "b", "1");
-  ASSERT_TRUE(db_->Flush({}, users).ok());
+  ASSERT_OK(db_->Flush({}, users));
   const size_t flushed = memory_->operation_count();
   ForEachCrash(begin, [](DB& db) {
     EXPECT_EQ(GetByName(db, "users", "a"), GetByName(db, "posts", "a"));
@@ -73,10 +74,10 @@ TEST_F(ColumnFamiliesTest, NorDoesItWithoutTheLog) {
 // If a family was created or dropped, everything before that is there, too.
 TEST_F(ColumnFamiliesTest, CreatingAndDroppingArePartOfTheHistory) {
   const size_t begin = memory_->operation_count();
-  ASSERT_TRUE(db_->Put({}, "before create", "1").ok());
+  ASSERT_OK(db_->Put({}, "before create", "1"));
   const ColumnFamily users = Create("users");
-  ASSERT_TRUE(db_->Put({}, "before drop", "1").ok());
-  ASSERT_TRUE(db_->DropColumnFamily(users).ok());
+  ASSERT_OK(db_->Put({}, "before drop", "1"));
+  ASSERT_OK(db_->DropColumnFamily(users));
   const size_t dropped = memory_->operation_count();
   ForEachCrash(begin, [](DB& db) {
     if (!db.GetColumnFamily("users").ok()) return;
@@ -93,16 +94,16 @@ TEST_F(ColumnFamiliesTest, AReplayLeavesOutWhatTablesHave) {
   const ColumnFamily posts = Create("posts");
   Put(posts, "a", "1");  // It keeps the log.
   Put(users, "a", "1");
-  ASSERT_TRUE(db_->Flush({}, users).ok());
+  ASSERT_OK(db_->Flush({}, users));
   const auto copy = memory_->CrashImageNow(CrashPolicy::Everything());
   const auto db = DB::Open(MakeOptions(copy), "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   for (const char* name : {"users", "posts"}) {
     const ColumnFamily family = *(*db)->GetColumnFamily(name);
     EXPECT_EQ((*db)->GetMetrics(family)->levels[0].tables, 1u) << name;
     EXPECT_EQ(Get(**db, family, "a"), "1") << name;
   }
-  EXPECT_TRUE((*db)->Close().ok());
+  EXPECT_OK((*db)->Close());
 }
 
 // --- What they cost ----------------------------------------------------------
@@ -115,10 +116,8 @@ TEST_F(ColumnFamiliesTest, AFlushDoesNotGiveUpTheLogOfAnotherThatHasJustBegun) {
   Put(two, "b", "2");
   Put(one, "a", "1");
   const size_t begin = memory_->operation_count();
-  files_->on_create = [&] {
-    EXPECT_TRUE(db_->Flush({.wait = false}, two).ok());
-  };
-  ASSERT_TRUE(db_->Flush({}, one).ok());
+  files_->on_create = [&] { EXPECT_OK(db_->Flush({.wait = false}, two)); };
+  ASSERT_OK(db_->Flush({}, one));
   EXPECT_EQ(files_->on_create, nullptr) << "the second one came too late";
   ForEachCrash(begin, [](DB& db) {
     if (GetByName(db, "one", "a") == "1") {
@@ -134,14 +133,14 @@ TEST_F(ColumnFamiliesTest, AFamilyWithoutChangesNeedsAlmostNoMemory) {
       DB::Open(MakeOptions(std::make_shared<MemoryFileSystem>(
                    MemoryFileSystem::Options{.record_operations = false})),
                "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   constexpr size_t kFamilies = 200;
   std::vector<ColumnFamily> families;
   families.reserve(kFamilies);
   const size_t before = AllocatedBytes();
   for (size_t i = 0; i < kFamilies; ++i) {
     auto family = (*db)->CreateColumnFamily({}, "family" + std::to_string(i));
-    ASSERT_TRUE(family.ok()) << family.status();
+    ASSERT_OK(family);
     families.push_back(*std::move(family));
   }
   EXPECT_LT((AllocatedBytes() - before) / kFamilies, 4096u);
@@ -154,20 +153,20 @@ TEST_F(ColumnFamiliesTest, AnIdleFamilyKeepsNoLogForever) {
     Options options = MakeOptions(std::make_shared<MemoryFileSystem>());
     options.max_write_buffer_number = buffers;
     const auto db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     std::vector<ColumnFamily> idle;
     for (int i = 0; i < 10; ++i) {
       const auto family =
           (*db)->CreateColumnFamily({}, "idle" + std::to_string(i));
-      ASSERT_TRUE(family.ok()) << family.status();
+      ASSERT_OK(family);
       idle.push_back(*family);
-      ASSERT_TRUE((*db)->Put({}, idle.back(), "a", "1").ok());
+      ASSERT_OK((*db)->Put({}, idle.back(), "a", "1"));
     }
     const size_t share = static_cast<size_t>(buffers) * (size_t{64} << 10);
     const std::string value(1000, 'v');
     uint64_t most = 0;
     for (int i = 0; i < 4000; ++i) {
-      ASSERT_TRUE((*db)->Put({}, std::to_string(i), value).ok());
+      ASSERT_OK((*db)->Put({}, std::to_string(i), value));
       most = std::max(most, (*db)->GetMetrics().wal_file_bytes);
     }
     EXPECT_LT(most, 4 * share) << "the limit is twice the share";
@@ -175,7 +174,7 @@ TEST_F(ColumnFamiliesTest, AnIdleFamilyKeepsNoLogForever) {
       EXPECT_EQ(Get(**db, family, "a"), "1");
       EXPECT_EQ((*db)->GetMetrics(family)->tables, 1u);
     }
-    EXPECT_TRUE((*db)->Close().ok());
+    EXPECT_OK((*db)->Close());
   }
 }
 
@@ -222,10 +221,10 @@ struct CountedDb {
 
 TEST_F(ColumnFamiliesTest, TheLogsThatAnIdleFamilyKeepsAreFewAndNotOpen) {
   CountedDb it(MakeOptions(nullptr), 1);
-  ASSERT_TRUE(it.db->Put({}, it.families[0], "idle", "1").ok());
+  ASSERT_OK(it.db->Put({}, it.families[0], "idle", "1"));
   for (int flushes = 1; flushes <= 200; ++flushes) {
-    ASSERT_TRUE(it.db->Put({}, "busy", std::to_string(flushes)).ok());
-    ASSERT_TRUE(it.db->Flush({}, it.db->DefaultColumnFamily()).ok());
+    ASSERT_OK(it.db->Put({}, "busy", std::to_string(flushes)));
+    ASSERT_OK(it.db->Flush({}, it.db->DefaultColumnFamily()));
     ASSERT_LE(it.db->GetMetrics().wal_files, 66u) << flushes;
     if (flushes != 6 && flushes != 60) continue;
     EXPECT_EQ(it.db->GetMetrics(it.families[0])->tables, 0u);
@@ -240,11 +239,11 @@ TEST_F(ColumnFamiliesTest, LogsThatWereClosedEarlyAreReplayed) {
   const ColumnFamily busy = Create("busy");
   for (const char* key : {"a", "b"}) {
     Put(idle, key, "1");
-    ASSERT_TRUE(db_->Put({.sync = *key == 'a'}, busy, key, "1").ok());
-    ASSERT_TRUE(db_->Flush({}, busy).ok());
+    ASSERT_OK(db_->Put({.sync = *key == 'a'}, busy, key, "1"));
+    ASSERT_OK(db_->Flush({}, busy));
   }
   const size_t begin = memory_->operation_count();
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   ForEachCrash(begin, [](DB& db) {
     EXPECT_EQ(GetByName(db, "idle", "a") + GetByName(db, "idle", "b"), "11");
   });
@@ -255,8 +254,8 @@ TEST_F(ColumnFamiliesTest, FlushesThatAreNotWaitedForKeepFewLogs) {
   options.write_buffer_size = size_t{1} << 20;
   CountedDb it(options, 100);
   for (const ColumnFamily& family : it.families) {
-    ASSERT_TRUE(it.db->Put({}, family, "a", "1").ok());
-    ASSERT_TRUE(it.db->Flush({.wait = false}, family).ok());
+    ASSERT_OK(it.db->Put({}, family, "a", "1"));
+    ASSERT_OK(it.db->Flush({.wait = false}, family));
     ASSERT_LE(it.db->GetMetrics().wal_files, 67u) << family.name();
   }
 }
@@ -274,14 +273,13 @@ TEST_F(ColumnFamiliesTest, TenTimesTheFamiliesNeedAboutAsManyLogsAndSyncs) {
     EXPECT_LE(syncs, count + 8);  // One for each family, and those of Open.
     const std::string value(1000, 'v');
     for (size_t i = 0; i < kPuts; ++i) {
-      ASSERT_TRUE(
-          it.db->Put({}, it.families[i % count], std::to_string(i), value)
-              .ok());
+      ASSERT_OK(
+          it.db->Put({}, it.families[i % count], std::to_string(i), value));
       if (i % 100 == 0) {
         ASSERT_LE(it.db->GetMetrics().memtable_bytes, kShare * 9 / 8);
       }
     }
-    ASSERT_TRUE(it.db->WaitForIdle().ok());
+    ASSERT_OK(it.db->WaitForIdle());
     const Metrics metrics = it.db->GetMetrics();
     // On average a memtable can have this much of the share.
     const size_t part = kShare / 4 * 3 / count;
@@ -299,27 +297,27 @@ TEST_F(ColumnFamiliesTest, ARecoveryMakesOneTableForEachSmallFamily) {
   Options options = MakeOptions(files);
   options.max_write_buffer_number = 8;
   auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   std::vector<ColumnFamily> families;
   for (int i = 0; i < 20; ++i) {
     const auto family =
         (*db)->CreateColumnFamily({}, "family" + std::to_string(i));
-    ASSERT_TRUE(family.ok()) << family.status();
+    ASSERT_OK(family);
     families.push_back(*family);
   }
   for (int round = 0; round < 40; ++round) {
     for (const ColumnFamily& family : families) {
-      ASSERT_TRUE((*db)->Put({}, family, std::to_string(round), "v").ok());
+      ASSERT_OK((*db)->Put({}, family, std::to_string(round), "v"));
     }
   }
   EXPECT_EQ((*db)->GetMetrics().tables, 0u);
-  ASSERT_TRUE((*db)->Close().ok());
+  ASSERT_OK((*db)->Close());
   db->reset();
   db = DB::Open(MakeOptions(files), "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   EXPECT_EQ((*db)->GetMetrics().tables, 20u);
   EXPECT_EQ(GetByName(**db, "family7", "39"), "v");
-  EXPECT_TRUE((*db)->Close().ok());
+  EXPECT_OK((*db)->Close());
 }
 
 TEST_F(ColumnFamiliesTest, WritesSlowDownBeforeTheMemtablesOfAFamilyStopThem) {
@@ -337,7 +335,7 @@ TEST_F(ColumnFamiliesTest, WritesSlowDownBeforeTheMemtablesOfAFamilyStopThem) {
     const Metrics metrics = *db_->GetMetrics(family);
     EXPECT_EQ(metrics.memtables, 3u);
     EXPECT_LT(metrics.active_memtable_bytes, (size_t{64} << 10) / 4 * 3);
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
   }
 }
 
@@ -353,19 +351,19 @@ TEST_F(ColumnFamiliesTest, AllOfThemStayWithinTheMemoryBudget) {
   options.info_log = std::make_shared<NullLogger>();
   options.memory_budget = kBudget;
   const auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   std::vector<ColumnFamily> families;
   for (int i = 0; i < 10; ++i) {
     const auto family =
         (*db)->CreateColumnFamily({}, "family" + std::to_string(i));
-    ASSERT_TRUE(family.ok()) << family.status();
+    ASSERT_OK(family);
     families.push_back(*family);
   }
   const std::string value(2000, 'v');
   uint64_t most_cached = 0;
   for (size_t i = 0; i < 10'000; ++i) {
     const ColumnFamily& family = families[i % families.size()];
-    ASSERT_TRUE((*db)->Put({}, family, std::to_string(i), value).ok());
+    ASSERT_OK((*db)->Put({}, family, std::to_string(i), value));
     // An older key, so that the cache is full, too.
     const size_t older = i / 2;
     EXPECT_EQ(
@@ -376,7 +374,7 @@ TEST_F(ColumnFamiliesTest, AllOfThemStayWithinTheMemoryBudget) {
     most_cached = std::max(most_cached, metrics.block_cache_usage);
   }
   EXPECT_GT(most_cached, kBudget / 8);
-  EXPECT_TRUE((*db)->Close().ok());
+  EXPECT_OK((*db)->Close());
 }
 
 #ifdef LISSOM_CHECKS
@@ -388,12 +386,12 @@ TEST_F(ColumnFamiliesTest, AFamilyMayBeDroppedWhileItIsFlushed) {
   bool dropped = false;
   SyncPoints::Set("FlushManager:BeforeFlushInstall", [&] {
     if (std::exchange(dropped, true)) return;
-    EXPECT_TRUE(db_->DropColumnFamily(users).ok());
+    EXPECT_OK(db_->DropColumnFamily(users));
   });
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   SyncPoints::ClearAll();
   EXPECT_TRUE(dropped);
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->WaitForIdle());
   EXPECT_EQ(Get(posts, "a"), "1");
   EXPECT_EQ(db_->GetMetrics().tables, 1u);
   Reopen();

@@ -18,6 +18,7 @@
 #include "lissom/event_listener.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/column_families_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 
 namespace lissom::column_families_test {
@@ -39,23 +40,23 @@ TEST_F(ColumnFamiliesTest, EachHasItsOwnKeys) {
   Put(users, "a", "1");
   Put(posts, "a", "2");
   Put(posts, "b", "3");
-  ASSERT_TRUE(db_->Put({}, "a", "4").ok());
-  ASSERT_TRUE(db_->Delete({}, posts, "b").ok());
+  ASSERT_OK(db_->Put({}, "a", "4"));
+  ASSERT_OK(db_->Delete({}, posts, "b"));
   for (const bool reopened : {false, true}) {
     SCOPED_TRACE(reopened);
     if (reopened) Reopen();
     const auto again = db_->GetColumnFamily("users");
-    ASSERT_TRUE(again.ok()) << again.status();
+    ASSERT_OK(again);
     EXPECT_EQ(Get(*again, "a"), "1");
     EXPECT_EQ(GetByName(*db_, "posts", "a"), "2");
     EXPECT_EQ(GetByName(*db_, "posts", "b"), "none");
     EXPECT_EQ(Get(db_->DefaultColumnFamily(), "a"), "4");
     EXPECT_EQ(db_->Get("a").value_or("error"), "4");
     EXPECT_THAT(Keys(*again), ElementsAre("a"));
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
   }
   const auto names = DB::ListColumnFamilies(MakeOptions(files_), "/db");
-  ASSERT_TRUE(names.ok()) << names.status();
+  ASSERT_OK(names);
   EXPECT_THAT(*names, ElementsAre("default", "users", "posts"));
 }
 
@@ -64,11 +65,11 @@ TEST_F(ColumnFamiliesTest, EveryReadKnowsTheFamily) {
   const std::string large(300 << 10, 'x');  // It is not copied into a batch.
   Put(users, "a", "1");
   Put(users, "b", large);
-  ASSERT_TRUE(db_->Put({}, "a", "default").ok());
+  ASSERT_OK(db_->Put({}, "a", "default"));
   EXPECT_EQ(Get(users, "b"), large);
   EXPECT_EQ(db_->Get(users, "a").value_or("error"), "1");
   PinnedValue pinned;
-  ASSERT_TRUE(db_->Get({}, users, "b", &pinned).ok());
+  ASSERT_OK(db_->Get({}, users, "b", &pinned));
   EXPECT_EQ(pinned.view(), large);
 
   const std::vector<std::string_view> keys = {"a", "b", "c"};
@@ -91,9 +92,9 @@ TEST_F(ColumnFamiliesTest, EveryReadKnowsTheFamily) {
   for (const absl::Status& status : statuses) {
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
   }
-  ASSERT_TRUE(db_->Delete({}, "b").ok());
+  ASSERT_OK(db_->Delete({}, "b"));
 
-  ASSERT_TRUE(db_->Flush({}, users).ok());
+  ASSERT_OK(db_->Flush({}, users));
   const KeyRange all = {.begin = "", .end = "z"};
   EXPECT_GT(db_->ApproximateSizes(users, {&all, 1})->front(),
             large.size() / 100);
@@ -105,9 +106,9 @@ TEST_F(ColumnFamiliesTest, EveryReadKnowsTheFamily) {
       db_->GetIntProperty(users, "lissom.num-files-at-level0").value_or(9), 1u);
   EXPECT_THAT(db_->GetProperty(users, "lissom.sstables").value_or(""),
               HasSubstr("a"));
-  ASSERT_TRUE(db_->CompactRange({}, users, {}, {}).ok());
+  ASSERT_OK(db_->CompactRange({}, users, {}, {}));
   EXPECT_EQ(Get(users, "b"), large);
-  EXPECT_TRUE(db_->VerifyChecksums().ok());
+  EXPECT_OK(db_->VerifyChecksums());
 }
 
 TEST_F(ColumnFamiliesTest, WrongCallsChangeNothing) {
@@ -137,10 +138,10 @@ TEST_F(ColumnFamiliesTest, WrongCallsChangeNothing) {
   // Handles of no database, of another one, and of an earlier open.
   const auto other =
       DB::Open(MakeOptions(std::make_shared<MemoryFileSystem>()), "/db");
-  ASSERT_TRUE(other.ok()) << other.status();
+  ASSERT_OK(other);
   const absl::StatusOr<ColumnFamily> foreign =
       (*other)->CreateColumnFamily({}, "users");
-  ASSERT_TRUE(foreign.ok()) << foreign.status();
+  ASSERT_OK(foreign);
   Reopen();
   std::string value;
   for (const ColumnFamily& handle :
@@ -160,7 +161,7 @@ TEST_F(ColumnFamiliesTest, WrongCallsChangeNothing) {
     }
   }
   EXPECT_TRUE(IsNotFound(db_->Get("a").status()));
-  EXPECT_TRUE((*other)->Close().ok());
+  EXPECT_OK((*other)->Close());
 }
 
 TEST_F(ColumnFamiliesTest, ADroppedFamilyIsGoneAndItsNameMayReturn) {
@@ -170,7 +171,7 @@ TEST_F(ColumnFamiliesTest, ADroppedFamilyIsGoneAndItsNameMayReturn) {
   batch.Put("b", "1");
   batch.Put(old, "b", "1");
   const std::string bytes(batch.data());
-  ASSERT_TRUE(db_->DropColumnFamily(old).ok());
+  ASSERT_OK(db_->DropColumnFamily(old));
   const ColumnFamily users = Create("users");
   EXPECT_NE(users.id(), old.id());
   EXPECT_EQ(Get(users, "a"), "none");
@@ -189,7 +190,7 @@ TEST_F(ColumnFamiliesTest, ADroppedFamilyIsGoneAndItsNameMayReturn) {
   EXPECT_TRUE(IsNotFound(db_->Get("b").status())) << "a batch is refused whole";
 
   // The id is not used again after a reopen either.
-  ASSERT_TRUE(db_->DropColumnFamily(users).ok());
+  ASSERT_OK(db_->DropColumnFamily(users));
   const uint32_t last = users.id();
   Reopen();
   EXPECT_THAT(db_->ColumnFamilyNames(), ElementsAre("default"));
@@ -200,10 +201,10 @@ TEST_F(ColumnFamiliesTest, EachHasItsOwnOrder) {
   ColumnFamilyOptions reverse;
   reverse.comparator = ReverseBytewiseComparator();
   const auto users = db_->CreateColumnFamily(reverse, "users");
-  ASSERT_TRUE(users.ok()) << users.status();
+  ASSERT_OK(users);
   for (const char* key : {"a", "b", "c"}) Put(*users, key, "1");
   EXPECT_THAT(Keys(*users), ElementsAre("c", "b", "a"));
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
 
   const absl::Status refused = DB::Open(MakeOptions(files_), "/db").status();
   EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
@@ -241,9 +242,9 @@ TEST_F(ColumnFamiliesTest, AWrongComparatorIsNoticedInEachFamily) {
   ColumnFamilyOptions same_order;
   same_order.comparator = options.comparator;
   const auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   const auto users = (*db)->CreateColumnFamily(same_order, "users");
-  ASSERT_TRUE(users.ok()) << users.status();
+  ASSERT_OK(users);
   for (const ColumnFamily& family : {*users, (*db)->DefaultColumnFamily()}) {
     SCOPED_TRACE(family.name());
     int refused = 0;
@@ -261,7 +262,7 @@ TEST_F(ColumnFamiliesTest, EachHasItsOwnMergeOperator) {
   ColumnFamilyOptions appending;
   appending.merge_operator = MergeOperator::StringAppend(',');
   const auto lists = db_->CreateColumnFamily(appending, "lists");
-  ASSERT_TRUE(lists.ok()) << lists.status();
+  ASSERT_OK(lists);
   const ColumnFamily plain = Create("plain");
   WriteBatch batch;
   batch.Merge(*lists, "a", "1");
@@ -271,11 +272,11 @@ TEST_F(ColumnFamiliesTest, EachHasItsOwnMergeOperator) {
   EXPECT_EQ(Get(*lists, "a"), "none");
 
   Put(plain, "a", "needs the first log");
-  ASSERT_TRUE(db_->Merge({}, *lists, "a", "1").ok());
-  ASSERT_TRUE(db_->Flush({}, *lists).ok());
-  ASSERT_TRUE(db_->Merge({}, *lists, "a", "2").ok());
+  ASSERT_OK(db_->Merge({}, *lists, "a", "1"));
+  ASSERT_OK(db_->Flush({}, *lists));
+  ASSERT_OK(db_->Merge({}, *lists, "a", "2"));
   EXPECT_EQ(Get(*lists, "a"), "1,2");
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   db_.reset();
   const absl::Status without = DB::Open(MakeOptions(files_), "/db").status();
   EXPECT_TRUE(absl::IsInvalidArgument(without)) << without;
@@ -289,15 +290,15 @@ TEST_F(ColumnFamiliesTest, AMergeThatIsRefusedNamesNoOperator) {
   ColumnFamilyOptions appending;
   appending.merge_operator = MergeOperator::StringAppend(',');
   const auto refused = db_->CreateColumnFamily(appending, "refused");
-  ASSERT_TRUE(refused.ok()) << refused.status();
+  ASSERT_OK(refused);
   const auto merged = db_->CreateColumnFamily(appending, "merged");
-  ASSERT_TRUE(merged.ok()) << merged.status();
+  ASSERT_OK(merged);
   WriteBatch batch;
   batch.Merge(*refused, "a", "1");
   batch.Merge("a", "1");  // The default family has no operator.
   const absl::Status status = db_->Write({}, batch);
   EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
-  ASSERT_TRUE(db_->Merge({}, *merged, "a", "1").ok());
+  ASSERT_OK(db_->Merge({}, *merged, "a", "1"));
   saved_options_["merged"] = appending;
   Reopen();  // Without an operator for the other family.
   ASSERT_NE(db_, nullptr);
@@ -309,23 +310,23 @@ TEST_F(ColumnFamiliesTest, ARangeDeleteIsOfOneFamilyAndInItsOrder) {
   reverse.comparator = ReverseBytewiseComparator();
   saved_options_ = {{"users", reverse}};
   const auto users = db_->CreateColumnFamily(reverse, "users");
-  ASSERT_TRUE(users.ok()) << users.status();
+  ASSERT_OK(users);
   const ColumnFamily posts = Create("posts");
   for (const ColumnFamily& family :
        {db_->DefaultColumnFamily(), *users, posts}) {
     for (const char* key : {"a", "b", "c"}) Put(family, key, "1");
   }
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
 
   WriteBatch wrong;
   wrong.Put(posts, "d", "1");
   wrong.DeleteRange(*users, "a", "c");
   EXPECT_TRUE(absl::IsInvalidArgument(db_->Write({}, wrong)));
-  ASSERT_TRUE(db_->DeleteRange({}, *users, "c", "a").ok());
+  ASSERT_OK(db_->DeleteRange({}, *users, "c", "a"));
   WriteBatch batch;
   batch.DeleteRange(posts, "a", "c");
   batch.Put(posts, "b", "2");
-  ASSERT_TRUE(db_->Write({}, batch).ok());
+  ASSERT_OK(db_->Write({}, batch));
   const auto check = [this] {
     EXPECT_THAT(Keys(*db_->GetColumnFamily("users")), ElementsAre("a"));
     EXPECT_THAT(Keys(*db_->GetColumnFamily("posts")), ElementsAre("b", "c"));
@@ -336,10 +337,10 @@ TEST_F(ColumnFamiliesTest, ARangeDeleteIsOfOneFamilyAndInItsOrder) {
   check();
   for (const std::string& name : db_->ColumnFamilyNames()) {
     const ColumnFamily family = *db_->GetColumnFamily(name);
-    ASSERT_TRUE(db_->CompactRange({}, family, {}, {}).ok());
+    ASSERT_OK(db_->CompactRange({}, family, {}, {}));
   }
   check();
-  EXPECT_TRUE(db_->VerifyChecksums().ok());
+  EXPECT_OK(db_->VerifyChecksums());
 }
 
 TEST_F(ColumnFamiliesTest, ARangeDeleteFreesTheTablesOfItsFamily) {
@@ -348,16 +349,16 @@ TEST_F(ColumnFamiliesTest, ARangeDeleteFreesTheTablesOfItsFamily) {
   options.executor = executor;
   options.compression = {Compression::None()};
   const auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   const auto users = (*db)->CreateColumnFamily(options, "users");
-  ASSERT_TRUE(users.ok()) << users.status();
+  ASSERT_OK(users);
   const ColumnFamily others = (*db)->DefaultColumnFamily();
   const std::string value(1000, 'v');
   for (const ColumnFamily& family : {*users, others}) {
     for (int i = 0; i < 300; ++i) {
-      ASSERT_TRUE((*db)->Put({}, family, std::to_string(i), value).ok());
+      ASSERT_OK((*db)->Put({}, family, std::to_string(i), value));
     }
-    ASSERT_TRUE((*db)->CompactRange({}, family, {}, {}).ok());
+    ASSERT_OK((*db)->CompactRange({}, family, {}, {}));
   }
   const auto run_tasks = [&executor] {
     while (executor->RunOne()) {
@@ -365,11 +366,11 @@ TEST_F(ColumnFamiliesTest, ARangeDeleteFreesTheTablesOfItsFamily) {
   };
   run_tasks();
   ASSERT_GT((*db)->GetMetrics(*users)->table_bytes, 300'000u);
-  ASSERT_TRUE((*db)->DeleteRange({}, *users, "0", "a").ok());
+  ASSERT_OK((*db)->DeleteRange({}, *users, "0", "a"));
   run_tasks();
   EXPECT_LT((*db)->GetMetrics(*users)->table_bytes, 10'000u);
   EXPECT_GT((*db)->GetMetrics(others)->table_bytes, 300'000u);
-  EXPECT_TRUE((*db)->Close().ok());
+  EXPECT_OK((*db)->Close());
 }
 
 // Notes which families events are about.
@@ -392,14 +393,14 @@ TEST_F(ColumnFamiliesTest, EventsNameTheirFamily) {
   Options options = MakeOptions(std::make_shared<MemoryFileSystem>());
   options.listeners = {events};
   const auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   const auto users = (*db)->CreateColumnFamily({}, "users");
-  ASSERT_TRUE(users.ok()) << users.status();
-  ASSERT_TRUE((*db)->Put({}, "a", "1").ok());
-  ASSERT_TRUE((*db)->Put({}, *users, "a", "1").ok());
-  ASSERT_TRUE((*db)->Flush().ok());
-  ASSERT_TRUE((*db)->CompactRange({}, *users, {}, {}).ok());
-  ASSERT_TRUE((*db)->Close().ok());  // Now all were delivered.
+  ASSERT_OK(users);
+  ASSERT_OK((*db)->Put({}, "a", "1"));
+  ASSERT_OK((*db)->Put({}, *users, "a", "1"));
+  ASSERT_OK((*db)->Flush());
+  ASSERT_OK((*db)->CompactRange({}, *users, {}, {}));
+  ASSERT_OK((*db)->Close());  // Now all were delivered.
   EXPECT_THAT(events->seen,
               ElementsAre("compaction users", "flush default", "flush users",
                           "table default", "table users"));
@@ -414,8 +415,8 @@ TEST_F(ColumnFamiliesTest, ASnapshotIsOfAllFamilies) {
   Put(users, "a", "2");
   const ColumnFamily posts = Create("posts");
   Put(posts, "a", "2");
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->CompactRange({}, users, {}, {}).ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->CompactRange({}, users, {}, {}));
   EXPECT_EQ(Get(*db_, users, "a", snapshot.get()), "1");
   EXPECT_EQ(Get(*db_, posts, "a", snapshot.get()), "none")
       << "the family did not exist";
@@ -424,17 +425,17 @@ TEST_F(ColumnFamiliesTest, ASnapshotIsOfAllFamilies) {
 TEST_F(ColumnFamiliesTest, IteratorsOverSeveralFamiliesShowOneMoment) {
   Put(Create("users"), "a", "1");
   Put(Create("posts"), "a", "1");
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   Reopen();  // So that the first iterator opens a table.
   const std::vector<ColumnFamily> families = {*db_->GetColumnFamily("users"),
                                               *db_->GetColumnFamily("posts")};
   files_->on_open = [&] {
     WriteBatch batch;
     for (const ColumnFamily& family : families) batch.Put(family, "a", "2");
-    EXPECT_TRUE(db_->Write({}, batch).ok());
+    EXPECT_OK(db_->Write({}, batch));
   };
   auto iterators = db_->NewIterators({}, families);
-  ASSERT_TRUE(iterators.ok()) << iterators.status();
+  ASSERT_OK(iterators);
   ASSERT_EQ(files_->on_open, nullptr) << "the batch came in between";
   for (const std::unique_ptr<Iterator>& it : *iterators) {
     it->SeekToFirst();
@@ -447,10 +448,10 @@ TEST_F(ColumnFamiliesTest, IteratorsOverSeveralFamiliesShowOneMoment) {
 TEST_F(ColumnFamiliesTest, AnIteratorOutlivesItsFamily) {
   const ColumnFamily users = Create("users");
   Put(users, "a", "1");
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   Put(users, "b", "2");
   std::unique_ptr<Iterator> it = db_->NewIterator({}, users);
-  ASSERT_TRUE(db_->DropColumnFamily(users).ok());
+  ASSERT_OK(db_->DropColumnFamily(users));
   it->SeekToFirst();
   ASSERT_TRUE(it->Valid()) << it->status();
   it->Next();
@@ -459,15 +460,15 @@ TEST_F(ColumnFamiliesTest, AnIteratorOutlivesItsFamily) {
   EXPECT_GT(db_->GetMetrics().obsolete_bytes, 0u);
   EXPECT_TRUE(absl::IsFailedPrecondition(it->Refresh()));
   it.reset();
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->WaitForIdle());
   EXPECT_EQ(db_->GetMetrics().obsolete_bytes, 0u);
 
   // After Close it ends, as all iterators do.
   const ColumnFamily posts = Create("posts");
   Put(posts, "a", "1");
   it = db_->NewIterator({}, posts);
-  ASSERT_TRUE(db_->DropColumnFamily(posts).ok());
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->DropColumnFamily(posts));
+  ASSERT_OK(db_->Close());
   it->SeekToFirst();
   EXPECT_TRUE(absl::IsCancelled(it->status())) << it->status();
 }
@@ -475,7 +476,7 @@ TEST_F(ColumnFamiliesTest, AnIteratorOutlivesItsFamily) {
 TEST_F(ColumnFamiliesTest, AHandleOutlivesItsDatabase) {
   const ColumnFamily users = Create("users");
   const ColumnFamily posts = Create("posts");
-  ASSERT_TRUE(db_->DropColumnFamily(posts).ok());
+  ASSERT_OK(db_->DropColumnFamily(posts));
   db_.reset();
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it is tested.
   const ColumnFamily copy = users;
@@ -493,29 +494,29 @@ TEST_F(ColumnFamiliesTest, ACheckpointHasAllOrSomeOfThem) {
   batch.Put("key", "0");
   batch.Put(one, "key", "1");
   batch.Put(two, "key", "2");
-  ASSERT_TRUE(db_->Write({}, batch).ok());
-  ASSERT_TRUE(db_->Flush({}, one).ok());  // Its tables are ahead of the others.
+  ASSERT_OK(db_->Write({}, batch));
+  ASSERT_OK(db_->Flush({}, one));  // Its tables are ahead of the others.
   Put(one, "later", "3");
   const auto sequence = db_->CreateCheckpoint({}, "/all");
-  ASSERT_TRUE(sequence.ok()) << sequence.status();
+  ASSERT_OK(sequence);
   EXPECT_EQ(*sequence, db_->LatestSequence());
-  ASSERT_TRUE(db_->CreateCheckpoint({.families = {two}}, "/some").ok());
+  ASSERT_OK(db_->CreateCheckpoint({.families = {two}}, "/some"));
   const auto all = DB::Open(MakeOptions(files_), "/all");
-  ASSERT_TRUE(all.ok()) << all.status();
+  ASSERT_OK(all);
   EXPECT_EQ((*all)->Get("key").value_or("none"), "0");
   EXPECT_EQ(GetByName(**all, "one", "key"), "1");
   EXPECT_EQ(GetByName(**all, "one", "later"), "3");
   EXPECT_EQ(GetByName(**all, "two", "key"), "2");
   const auto some = DB::Open(MakeOptions(files_), "/some");
-  ASSERT_TRUE(some.ok()) << some.status();
+  ASSERT_OK(some);
   EXPECT_THAT((*some)->ColumnFamilyNames(), ElementsAre("default", "two"));
   EXPECT_TRUE(IsNotFound((*some)->Get("key").status()));
   EXPECT_EQ(GetByName(**some, "two", "key"), "2");
   // The id of a family that it does not have is not given to a new one.
   const auto next = (*some)->CreateColumnFamily({}, "three");
-  ASSERT_TRUE(next.ok()) << next.status();
+  ASSERT_OK(next);
   EXPECT_GT(next->id(), two.id());
-  ASSERT_TRUE(db_->DropColumnFamily(one).ok());
+  ASSERT_OK(db_->DropColumnFamily(one));
   const absl::Status dropped =
       db_->CreateCheckpoint({.families = {one}}, "/none").status();
   EXPECT_TRUE(absl::IsFailedPrecondition(dropped)) << dropped;
@@ -524,12 +525,12 @@ TEST_F(ColumnFamiliesTest, ACheckpointHasAllOrSomeOfThem) {
 TEST_F(ColumnFamiliesTest, AReadOnlyDatabaseHasThem) {
   const ColumnFamily users = Create("users");
   Put(users, "a", "1");
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   Put(users, "b", "2");
   const auto reader = DB::OpenReadOnly(MakeOptions(files_), "/db");
-  ASSERT_TRUE(reader.ok()) << reader.status();
+  ASSERT_OK(reader);
   const auto family = (*reader)->GetColumnFamily("users");
-  ASSERT_TRUE(family.ok()) << family.status();
+  ASSERT_OK(family);
   EXPECT_EQ(Get(**reader, *family, "a"), "1");
   EXPECT_EQ(Get(**reader, *family, "b"), "2");
   EXPECT_EQ((*reader)->GetMetrics(*family)->tables, 1u);
@@ -540,7 +541,7 @@ TEST_F(ColumnFamiliesTest, AReadOnlyDatabaseHasThem) {
         (*reader)->Put({}, *family, "a", "2")}) {
     EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
   }
-  EXPECT_TRUE((*reader)->VerifyChecksums().ok());
+  EXPECT_OK((*reader)->VerifyChecksums());
 }
 
 }  // namespace

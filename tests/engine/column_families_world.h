@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -68,19 +69,19 @@ class ColumnFamiliesTest : public ::testing::Test {
     ASSERT_NE(db_, nullptr);
   }
   void Reopen() {
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Close());
     db_.reset();
     Open();
   }
   ColumnFamily Create(std::string_view name) {
     absl::StatusOr<ColumnFamily> family = db_->CreateColumnFamily({}, name);
-    EXPECT_TRUE(family.ok()) << family.status();
+    EXPECT_OK(family);
     return family.value_or(ColumnFamily());
   }
   void Put(const ColumnFamily& family, std::string_view key,
            std::string_view value) {
     const absl::Status status = db_->Put({}, family, key, value);
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
   }
 
   // What a Get returns; "none" if there is no such key.
@@ -92,7 +93,7 @@ class ColumnFamiliesTest : public ::testing::Test {
     options.snapshot = snapshot;
     const absl::Status status = db.Get(options, family, key, &value);
     if (IsNotFound(status)) return "none";
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
     return value;
   }
   std::string Get(const ColumnFamily& family, std::string_view key) {
@@ -110,7 +111,7 @@ class ColumnFamiliesTest : public ::testing::Test {
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
       keys.emplace_back(it->key());
     }
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
     return keys;
   }
 
@@ -126,9 +127,9 @@ class ColumnFamiliesTest : public ::testing::Test {
         SCOPED_TRACE(::testing::Message()
                      << "after operation " << n << ", " << ToString(policy));
         const auto db = DB::Open(MakeOptions(replayer.Image(policy)), "/db");
-        ASSERT_TRUE(db.ok()) << db.status();
+        ASSERT_OK(db);
         check(**db);
-        EXPECT_TRUE((*db)->Close().ok());
+        EXPECT_OK((*db)->Close());
         if (HasFailure()) return;
       }
     }

@@ -10,6 +10,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -76,7 +77,7 @@ class ConcurrencyTest : public testing::Test {
         db_->Get({.snapshot = snapshot.get()}, KeyOf(writer, index, 'b'), &b);
     EXPECT_EQ(status.code(), status_b.code());
     if (known > 0) {
-      EXPECT_TRUE(status.ok()) << status;
+      EXPECT_OK(status);
       EXPECT_GE(std::strtoull(a.c_str(), nullptr, 10), known) << "an old value";
     }
     if (status.ok()) {
@@ -91,7 +92,7 @@ class ConcurrencyTest : public testing::Test {
     PinnedValue value;
     const absl::Status status = db_->Get({}, KeyOf(writer, index, 'b'), &value);
     if (known == 0) return;
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
     EXPECT_GE(std::strtoull(value.ToString().c_str(), nullptr, 10), known);
   }
 
@@ -103,7 +104,7 @@ class ConcurrencyTest : public testing::Test {
          backwards ? it->Prev() : it->Next()) {
       entries.emplace_back(it->key(), it->value());
     }
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
     EXPECT_EQ(entries.size() % 2, 0u);
     for (size_t i = 0; i + 1 < entries.size(); i += 2) {
       EXPECT_EQ(entries[i].second, entries[i + 1].second) << entries[i].first;
@@ -137,10 +138,10 @@ TEST_F(ConcurrencyTest, EveryReadIsRightUnderEverythingAtOnce) {
             Scan(true);
             break;
           case 2:
-            EXPECT_TRUE(db_->Flush({.wait = random.OneIn(2)}).ok());
+            EXPECT_OK(db_->Flush({.wait = random.OneIn(2)}));
             break;
           case 3:
-            EXPECT_TRUE(db_->SyncWal().ok());
+            EXPECT_OK(db_->SyncWal());
             break;
           default:
             random.OneIn(2) ? ReadPair(random) : ReadLatest(random);
@@ -158,9 +159,9 @@ TEST_F(ConcurrencyTest, EveryReadIsRightUnderEverythingAtOnce) {
   for (std::thread& writer : writers) writer.join();
   done.store(true);
   for (std::thread& reader : readers) reader.join();
-  EXPECT_TRUE(db_->WaitForIdle().ok());
+  EXPECT_OK(db_->WaitForIdle());
   Scan(false);
-  EXPECT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Close());
   std::printf("%" PRIu64 " writes, %" PRIu64 " reads\n", rounds * kWriters,
               reads.load());
 }
@@ -184,7 +185,7 @@ TEST_F(ConcurrencyTest, CloseRacesWithEverything) {
           return;
         }
         if (i == 2000 && t == 0) {
-          EXPECT_TRUE(db_->Close().ok());
+          EXPECT_OK(db_->Close());
         }
       }
     });

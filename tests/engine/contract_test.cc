@@ -13,6 +13,7 @@
 #include "lissom/db.h"
 #include "lissom/event_listener.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -36,7 +37,7 @@ class Contract : public testing::Test {
   std::unique_ptr<DB> Open(const Options& options,
                            const std::string& path = "/db") {
     auto db = DB::Open(options, path);
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     return db.ok() ? *std::move(db) : nullptr;
   }
 
@@ -69,22 +70,22 @@ TEST_F(Contract, AComparatorThatTakesTwoKeysForOneIsFoundOut) {
   }
   EXPECT_EQ(status.code(), StatusCode::kInvalidArgument) << status;
   EXPECT_NE(status.message().find("test.CaseBlind"), std::string::npos);
-  EXPECT_TRUE(db->Put({}, "another", "goes on").ok());
+  EXPECT_OK(db->Put({}, "another", "goes on"));
 }
 
 // --- iterator.h, snapshot.h -------------------------------------------------
 
 TEST_F(Contract, AnIteratorAtASnapshotStaysThereWhenItIsRefreshed) {
   const auto db = Open(Common());
-  ASSERT_TRUE(db->Put({}, "a", "old").ok());
+  ASSERT_OK(db->Put({}, "a", "old"));
   auto snapshot = db->GetSnapshot();
   ReadOptions options;
   options.snapshot = snapshot.get();
   const auto it = db->NewIterator(options);
   snapshot.reset();
-  ASSERT_TRUE(db->Put({}, "a", "new").ok());
-  ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
-  EXPECT_TRUE(it->Refresh().ok());
+  ASSERT_OK(db->Put({}, "a", "new"));
+  ASSERT_OK(db->CompactRange({}, std::nullopt, std::nullopt));
+  EXPECT_OK(it->Refresh());
   EXPECT_FALSE(it->Valid());
   it->SeekToFirst();
   ASSERT_TRUE(it->Valid());
@@ -114,7 +115,7 @@ TEST_F(Contract, AnUnreadErrorOfNewIteratorIsReported) {
 
 TEST_F(Contract, WhatAVisitorThrowsIsAnError) {
   const auto db = Open(Common());
-  ASSERT_TRUE(db->Put({}, "a", "1").ok());
+  ASSERT_OK(db->Put({}, "a", "1"));
   const absl::Status status =
       ForEach(*db, {}, [](std::string_view, std::string_view) -> bool {
         throw std::runtime_error("boom");
@@ -126,12 +127,12 @@ TEST_F(Contract, AKeyMayBeAViewIntoTheValueThatTheAnswerReplaces) {
   const auto db = Open(Common());
   const auto key = [](char c) { return std::string(300, c); };
   for (char c = 'a'; c < 'z'; ++c) {
-    ASSERT_TRUE(db->Put({}, key(c), key(static_cast<char>(c + 1))).ok());
+    ASSERT_OK(db->Put({}, key(c), key(static_cast<char>(c + 1))));
   }
   PinnedValue value;
-  ASSERT_TRUE(db->Get({}, key('a'), &value).ok());
+  ASSERT_OK(db->Get({}, key('a'), &value));
   for (char c = 'b'; c < 'z'; ++c) {
-    ASSERT_TRUE(db->Get({}, value.view(), &value).ok()) << c;
+    ASSERT_OK(db->Get({}, value.view(), &value)) << c;
     ASSERT_EQ(value.view(), key(static_cast<char>(c + 1)));
   }
   EXPECT_TRUE(IsNotFound(db->Get({}, value.view(), &value)));
@@ -143,8 +144,8 @@ TEST_F(Contract, FlushesWithoutWaitingKeepToTheLimitOfMemtables) {
   options.executor = std::make_shared<SimulatedExecutor>(TestSeed());
   const auto db = Open(options);
   for (int i = 0; i < 20; ++i) {
-    ASSERT_TRUE(db->Put({}, absl::StrCat(i), "value").ok());
-    ASSERT_TRUE(db->Flush({.wait = false}).ok());
+    ASSERT_OK(db->Put({}, absl::StrCat(i), "value"));
+    ASSERT_OK(db->Flush({.wait = false}));
     EXPECT_LE(db->GetMetrics().memtables, 4u);
   }
 }
@@ -154,7 +155,7 @@ TEST_F(Contract, ReadOnlyLooksAtNoOptionOfCreation) {
   Options options = Common();
   options.create_if_missing = false;
   options.error_if_exists = true;
-  EXPECT_TRUE(DB::OpenReadOnly(options, "/db").ok());
+  EXPECT_OK(DB::OpenReadOnly(options, "/db"));
 }
 
 // --- event_listener.h -------------------------------------------------------
@@ -164,7 +165,7 @@ class WritesElsewhere final : public EventListener {
  public:
   void OnFlushBegin(const FlushEvent&) override {
     if (to != nullptr) {
-      EXPECT_TRUE(to->Put({}, "from the listener", "something else").ok());
+      EXPECT_OK(to->Put({}, "from the listener", "something else"));
     }
   }
   DB* to = nullptr;
@@ -182,19 +183,17 @@ TEST_F(Contract, AWriteWithinAWriteKeepsBoth) {
   const auto db = Open(options);
   listener->to = other.get();
   for (int i = 0; i < 2000; ++i) {
-    ASSERT_TRUE(
-        db->Put({}, absl::StrCat("key", i), std::string(200, 'v')).ok());
+    ASSERT_OK(db->Put({}, absl::StrCat("key", i), std::string(200, 'v')));
   }
-  EXPECT_TRUE(other->Get("from the listener").ok());
+  EXPECT_OK(other->Get("from the listener"));
   listener->to = nullptr;
   int count = 0;
-  EXPECT_TRUE(
-      ForEach(*db, {}, [&](std::string_view key, std::string_view value) {
-        EXPECT_TRUE(key.starts_with("key")) << key;
-        EXPECT_EQ(value, std::string(200, 'v'));
-        ++count;
-        return true;
-      }).ok());
+  EXPECT_OK(ForEach(*db, {}, [&](std::string_view key, std::string_view value) {
+    EXPECT_TRUE(key.starts_with("key")) << key;
+    EXPECT_EQ(value, std::string(200, 'v'));
+    ++count;
+    return true;
+  }));
   EXPECT_EQ(count, 2000);
 }
 
@@ -241,27 +240,27 @@ class TasksInAWait : public Contract {
 // it forever.
 TEST_F(TasksInAWait, AListenerMayWrite) {
   for (int i = 0; i < 3; ++i) {  // As many memtables as may wait for a flush.
-    ASSERT_TRUE(db_->Put({}, "a", absl::StrCat(i)).ok());
-    ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+    ASSERT_OK(db_->Put({}, "a", absl::StrCat(i)));
+    ASSERT_OK(db_->Flush({.wait = false}));
   }
-  ASSERT_TRUE(db_->Put({}, "a", "last").ok());
+  ASSERT_OK(db_->Put({}, "a", "last"));
   listener_->call = [this] { status_ = db_->Put({}, "b", "written"); };
   RunAllInTheNextWait();
-  EXPECT_TRUE(db_->Flush({.wait = false}).ok());
-  EXPECT_TRUE(status_.ok()) << status_;
+  EXPECT_OK(db_->Flush({.wait = false}));
+  EXPECT_OK(status_);
   EXPECT_EQ(db_->Get("b").value_or("?"), "written");
 }
 
 // The thread waits in Close for a job. Another Close would wait for that one.
 TEST_F(TasksInAWait, AListenerMayClose) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  ASSERT_TRUE(db_->Flush().ok());  // Its events are queued now.
-  ASSERT_TRUE(db_->Put({}, "a", "2").ok());
-  ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
+  ASSERT_OK(db_->Flush());  // Its events are queued now.
+  ASSERT_OK(db_->Put({}, "a", "2"));
+  ASSERT_OK(db_->Flush({.wait = false}));
   listener_->call = [this] { status_ = db_->Close(); };
   RunAllInTheNextWait();
-  EXPECT_TRUE(db_->Close().ok());
-  EXPECT_TRUE(status_.ok()) << status_;
+  EXPECT_OK(db_->Close());
+  EXPECT_OK(status_);
 }
 
 }  // namespace

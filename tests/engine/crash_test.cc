@@ -29,6 +29,7 @@
 #include "lissom/repair.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/option_sets.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/operations/copy_ways.h"
 #include "tests/support/operations/feed_read.h"
@@ -167,7 +168,7 @@ class Script {
       ASSERT_NO_FATAL_FAILURE(Step());
     }
     snapshot_.reset();
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Close());
     NoteFlushed();
     db_.reset();
   }
@@ -226,11 +227,11 @@ class Script {
   void Open() {
     options_ = SmallOptions(files_, seed_ += 2);
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     db_ = *std::move(db);
     for (const char* name : {"one", "two"}) {
       if (db_->GetColumnFamily(name).ok()) continue;
-      ASSERT_TRUE(db_->CreateColumnFamily(FamilyOptions(name), name).ok());
+      ASSERT_OK(db_->CreateColumnFamily(FamilyOptions(name), name));
     }
   }
 
@@ -269,23 +270,23 @@ class Script {
   void Step() {
     const uint64_t kind = random_.Uniform(1000);
     if (kind < 4) {
-      ASSERT_TRUE(db_->Flush().ok());
+      ASSERT_OK(db_->Flush());
       NoteFlushed();
     } else if (kind < 10) {
-      ASSERT_TRUE(db_->SyncWal().ok());
+      ASSERT_OK(db_->SyncWal());
       NoteDurable();
     } else if (kind < 16) {
       // What is in the other families may still be lost.
-      ASSERT_TRUE(db_->Flush({}, FamilyOf(Key())).ok());
+      ASSERT_OK(db_->Flush({}, FamilyOf(Key())));
     } else if (kind < 20) {
       TempStep();
     } else if (kind < 22) {
-      ASSERT_TRUE(db_->WaitForIdle().ok());
+      ASSERT_OK(db_->WaitForIdle());
     } else if (kind < 25) {
       // Reopened: closed cleanly, or left to the destructor, which closes too.
       snapshot_.reset();
       if (random_.OneIn(2)) {
-        ASSERT_TRUE(db_->Close().ok());
+        ASSERT_OK(db_->Close());
       }
       db_.reset();
       NoteFlushed();
@@ -349,7 +350,7 @@ class Script {
     ASSERT_EQ(follower_->CatchUp(), absl::OkStatus());
     counts.Add(Operation::kCatchUp);
     const absl::StatusOr<Hashes> hashes = HashesOf(*follower_);
-    ASSERT_TRUE(hashes.ok()) << hashes.status();
+    ASSERT_OK(hashes);
     EXPECT_TRUE(
         history_.Find(hashes->logged, history_.batches(), history_.batches()));
     EXPECT_TRUE(unlogged_.Find(hashes->unlogged, LeastUnlogged(SIZE_MAX),
@@ -360,7 +361,7 @@ class Script {
   void ExpectState(DB& db, const Snapshot* snapshot, size_t logged,
                    size_t unlogged) {
     const absl::StatusOr<Hashes> hashes = HashesOf(db, snapshot);
-    ASSERT_TRUE(hashes.ok()) << hashes.status();
+    ASSERT_OK(hashes);
     EXPECT_TRUE(history_.Find(hashes->logged, logged, logged).has_value());
     EXPECT_TRUE(
         unlogged_.Find(hashes->unlogged, unlogged, unlogged).has_value());
@@ -384,13 +385,13 @@ class Script {
     const absl::Status status = CopyBy(way, target(), kCopy, [&] {
       made.damaged = files_->operation_count();
     });
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
     made.whole = files_->operation_count();
     copies_.push_back(made);
     NoteFlushed();
     const Options options = SmallOptions(files_, seed_ += 2);
     const auto copy = DB::OpenReadOnly(options, kCopy);
-    ASSERT_TRUE(copy.ok()) << copy.status();
+    ASSERT_OK(copy);
     ExpectState(**copy, nullptr, history_.batches(), unlogged_.batches());
     ASSERT_EQ(RemoveCopy(way, options, kCopy), absl::OkStatus());
   }
@@ -415,7 +416,7 @@ class Script {
         temp.ok()
             ? db_->DropColumnFamily(*temp)
             : db_->CreateColumnFamily(FamilyOptions("temp"), "temp").status();
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
     Note(acknowledged_);
     NoteDurable();
   }
@@ -501,10 +502,10 @@ class CrashTest : public testing::Test {
                                uint64_t seed, const Bounds& bounds) {
     absl::StatusOr<std::unique_ptr<DB>> db =
         DB::Open(OptionsForImage(image, seed), "/db");
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     if (!db.ok()) return std::nullopt;
     const absl::StatusOr<Hashes> hashes = HashesOf(**db);
-    EXPECT_TRUE(hashes.ok()) << hashes.status();
+    EXPECT_OK(hashes);
     if (!hashes.ok()) return std::nullopt;
     const std::optional<size_t> logged =
         script_->history().Find(hashes->logged, bounds.least, bounds.most);
@@ -522,10 +523,10 @@ class CrashTest : public testing::Test {
     }
     // It goes on working.
     if (found.has_value() && seed % 16 == 0) {
-      EXPECT_TRUE((*db)->Put({.sync = true}, "after the crash", "x").ok());
+      EXPECT_OK((*db)->Put({.sync = true}, "after the crash", "x"));
       EXPECT_EQ((*db)->Get("after the crash").value_or("gone"), "x");
     }
-    EXPECT_TRUE((*db)->Close().ok());
+    EXPECT_OK((*db)->Close());
     return found;
   }
 
@@ -572,7 +573,7 @@ class CrashTest : public testing::Test {
     ASSERT_TRUE(copy.ok() || !must_open) << copy.status();
     if (!copy.ok()) return;
     const absl::StatusOr<Hashes> hashes = HashesOf(**copy);
-    ASSERT_TRUE(hashes.ok()) << hashes.status();
+    ASSERT_OK(hashes);
     EXPECT_TRUE(
         script_->history().Find(hashes->logged, made->batches, made->batches))
         << "the copy has another state";
@@ -588,7 +589,7 @@ class CrashTest : public testing::Test {
     {
       absl::StatusOr<std::unique_ptr<DB>> db =
           DB::Open(SmallOptions(image, seed), "/db");
-      ASSERT_TRUE(db.ok()) << db.status();
+      ASSERT_OK(db);
     }
     CrashReplayer nested(*image);
     for (size_t n = 0; n <= image->operation_count(); ++n) {

@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -55,18 +56,18 @@ class Victim {
       Write(*db, false);
       if (i == 600) old_ = files->Clone();
       if (i % 400 == 399) {
-        EXPECT_TRUE(db->WaitForIdle().ok());
+        EXPECT_OK(db->WaitForIdle());
       }
     }
-    EXPECT_TRUE(db->Flush().ok());
-    EXPECT_TRUE(db->WaitForIdle().ok());
+    EXPECT_OK(db->Flush());
+    EXPECT_OK(db->WaitForIdle());
     Write(*db, true);
     flushed_ = history_.batches() - 1;
     for (int i = 0; i < 20; ++i) Write(*db, true);
     marked_ = history_.batches();
     for (int i = 0; i < 20; ++i) Write(*db, false);
     if (clean) {
-      EXPECT_TRUE(db->Close().ok());
+      EXPECT_OK(db->Close());
     }
     image_ = clean ? files->Clone()
                    : files->CrashImageNow(CrashPolicy::Everything());
@@ -89,10 +90,10 @@ class Victim {
     const std::string value = std::to_string(history_.batches()) +
                               std::string(random_.Uniform(300), 'v');
     if (random_.OneIn(6)) {
-      EXPECT_TRUE(db.Delete({.sync = sync}, key).ok());
+      EXPECT_OK(db.Delete({.sync = sync}, key));
       history_.Delete(key);
     } else {
-      EXPECT_TRUE(db.Put({.sync = sync}, key, value).ok());
+      EXPECT_OK(db.Put({.sync = sync}, key, value));
       history_.Put(key, value);
     }
     history_.EndBatch();
@@ -141,7 +142,7 @@ class DamageTest : public testing::TestWithParam<bool> {
     std::string what = Change(files, path, of_kind, &bytes);
     if (what == "deleted") return what + " " + path;
     if (bytes == before) return "";
-    EXPECT_TRUE(files.SetBytes(path, bytes).ok());
+    EXPECT_OK(files.SetBytes(path, bytes));
     return what + " " + path;
   }
 
@@ -152,7 +153,7 @@ class DamageTest : public testing::TestWithParam<bool> {
     const size_t at = size == 0 ? 0 : random_.Uniform(size);
     switch (random_.Uniform(8)) {
       case 0:
-        EXPECT_TRUE(files.RemoveFile(path, {}).ok());
+        EXPECT_OK(files.RemoveFile(path, {}));
         return "deleted";
       case 1:
         bytes->resize(at);

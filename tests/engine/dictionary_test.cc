@@ -7,6 +7,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -45,10 +46,10 @@ class DictionaryTest : public testing::Test {
     db_ = *DB::Open(options, "/db");
     Random random(7);
     for (uint64_t i = 0; i < 2 * kKeys; ++i) {
-      ASSERT_TRUE(db_->Put({}, Key(i * 7 % kKeys), Value(random)).ok());
+      ASSERT_OK(db_->Put({}, Key(i * 7 % kKeys), Value(random)));
     }
-    ASSERT_TRUE(db_->Flush().ok());
-    ASSERT_TRUE(db_->WaitForIdle().ok());
+    ASSERT_OK(db_->Flush());
+    ASSERT_OK(db_->WaitForIdle());
   }
 
   std::string Contents(bool forward) {
@@ -58,7 +59,7 @@ class DictionaryTest : public testing::Test {
     for (; it->Valid(); forward ? it->Next() : it->Prev()) {
       all.append(it->key()).append("=").append(it->value()).append("\n");
     }
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
     return all;
   }
 
@@ -77,7 +78,7 @@ TEST_F(DictionaryTest, MakesADatabaseSmallerThatReadsTheSame) {
   EXPECT_GT(small.CompressionRatio(), plain.CompressionRatio() * 1.05);
   EXPECT_LT(small.compaction_written_bytes, plain.compaction_written_bytes);
   for (uint64_t i = 0; i < kKeys; i += 3) {
-    EXPECT_TRUE(db_->Get(Key(i)).ok());
+    EXPECT_OK(db_->Get(Key(i)));
   }
   EXPECT_EQ(db_->VerifyChecksums(), absl::OkStatus());
 }

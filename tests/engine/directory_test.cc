@@ -18,6 +18,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/forwarding_file_system.h"
 
 namespace lissom::directory_test {
@@ -45,7 +46,7 @@ class DirectoryTest : public ::testing::TestWithParam<bool> {
 
   std::unique_ptr<DB> Open(const std::string& path) {
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, path);
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     return db.ok() ? *std::move(db) : nullptr;
   }
 
@@ -74,8 +75,8 @@ class DirectoryTest : public ::testing::TestWithParam<bool> {
   // A closed database in `path`, filled with `value`.
   void Make(const std::string& path, const std::string& value) {
     const std::unique_ptr<DB> db = Open(path);
-    ASSERT_TRUE(Fill(*db, value).ok());
-    ASSERT_TRUE(db->Close().ok());
+    ASSERT_OK(Fill(*db, value));
+    ASSERT_OK(db->Close());
   }
   void ExpectValue(const std::string& path, const std::string& value) {
     const std::unique_ptr<DB> db = Open(path);
@@ -113,8 +114,8 @@ TEST_P(DirectoryTest, ABackupInItsPlaceIsLeftAlone) {
     EXPECT_EQ(filled.code(), absl::StatusCode::kFailedPrecondition) << filled;
     EXPECT_FALSE(closed.ok());
   } else {
-    EXPECT_TRUE(filled.ok()) << filled;
-    EXPECT_TRUE(closed.ok()) << closed;
+    EXPECT_OK(filled);
+    EXPECT_OK(closed);
     ExpectValue(root_ + "/away", "later");
   }
 }
@@ -124,7 +125,7 @@ TEST_P(DirectoryTest, FilesPutIntoTheDirectoryAreLeftAlone) {
   Make(path, "saved");
   fs::copy(path, root_ + "/backup", fs::copy_options::recursive);
   std::unique_ptr<DB> old = Open(path);
-  ASSERT_TRUE(old->Put({}, "0", "before").ok());
+  ASSERT_OK(old->Put({}, "0", "before"));
   for (const auto& entry : fs::directory_iterator(path)) fs::remove(entry);
   for (const auto& entry : fs::directory_iterator(root_ + "/backup")) {
     fs::rename(entry, path / entry.path().filename());
@@ -147,8 +148,8 @@ TEST_P(DirectoryTest, ARefusedCompactionEndsWrites) {
   const std::string path = root_ + "/db";
   const std::unique_ptr<DB> db = Open(path);
   for (int table = 0; table < 2; ++table) {
-    ASSERT_TRUE(db->Put({}, "0", "before").ok());
-    ASSERT_TRUE(db->Flush().ok());
+    ASSERT_OK(db->Put({}, "0", "before"));
+    ASSERT_OK(db->Flush());
   }
   fs::remove(path + "/LOCK");
   EXPECT_FALSE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
@@ -160,7 +161,7 @@ TEST_P(DirectoryTest, ARefusedCompactionEndsWrites) {
 TEST_P(DirectoryTest, ADirectoryThatWasMadeAnewIsLeftAlone) {
   const std::string path = root_ + "/db";
   std::unique_ptr<DB> old = Open(path);
-  ASSERT_TRUE(old->Put({}, "0", "lost").ok());
+  ASSERT_OK(old->Put({}, "0", "lost"));
   fs::remove_all(path);
   Make(path, "new");
   const auto before = Files(path);
@@ -174,7 +175,7 @@ TEST_P(DirectoryTest, ADirectoryThatWasMadeAnewIsLeftAlone) {
 TEST_P(DirectoryTest, NoWriteIsSyncedToFilesThatAreGone) {
   const std::string path = root_ + "/db";
   const std::unique_ptr<DB> db = Open(path);
-  ASSERT_TRUE(db->Put({.sync = true}, "0", "kept").ok());
+  ASSERT_OK(db->Put({.sync = true}, "0", "kept"));
   fs::remove_all(path);
   EXPECT_EQ(db->Put({.sync = true}, "0", "lost").code(),
             absl::StatusCode::kFailedPrecondition);
@@ -196,13 +197,13 @@ TEST_P(DirectoryTest, FilesCopiedOverItsOwnAreLeftAlone) {
 TEST_P(DirectoryTest, ATouchOfTheLockEndsNoWrites) {
   const std::unique_ptr<DB> db = Open(root_ + "/db");
   ASSERT_EQ(::utimes((root_ + "/db/LOCK").c_str(), nullptr), 0);
-  EXPECT_TRUE(db->Put({.sync = true}, "0", "kept").ok());
-  EXPECT_TRUE(db->Close().ok());
+  EXPECT_OK(db->Put({.sync = true}, "0", "kept"));
+  EXPECT_OK(db->Close());
 }
 
 TEST_P(DirectoryTest, CloseSaysThatTheFilesAreGone) {
   const std::unique_ptr<DB> db = Open(root_ + "/db");
-  ASSERT_TRUE(db->Put({}, "0", "lost").ok());
+  ASSERT_OK(db->Put({}, "0", "lost"));
   fs::remove_all(root_ + "/db");
   EXPECT_EQ(db->Close().code(), absl::StatusCode::kFailedPrecondition);
 }
@@ -224,8 +225,8 @@ TEST_P(DirectoryTest, AnotherDatabaseOfItsNameIsLeftAlone) {
     EXPECT_EQ(filled.code(), absl::StatusCode::kFailedPrecondition) << filled;
     EXPECT_FALSE(closed.ok());
   } else {
-    EXPECT_TRUE(filled.ok()) << filled;
-    EXPECT_TRUE(closed.ok()) << closed;
+    EXPECT_OK(filled);
+    EXPECT_OK(closed);
     ExpectValue(root_ + "/home/db", "mine");
   }
   ExpectValue(root_ + "/other/db", "twin");
@@ -256,7 +257,7 @@ TEST_P(DirectoryTest, DestroyEmptiesADirectoryThatHasToStay) {
   const std::string path = root_ + "/db";
   ASSERT_NE(Open(path), nullptr);
   fs::create_directory_symlink(path, root_ + "/link");
-  EXPECT_TRUE(DB::Destroy(options_, root_ + "/link").ok());
+  EXPECT_OK(DB::Destroy(options_, root_ + "/link"));
   EXPECT_TRUE(fs::is_empty(path));
   auto faulty = std::make_shared<FaultInjectionFileSystem>(FileSystem::Posix());
   options_.file_system = faulty;
@@ -272,8 +273,8 @@ TEST_P(DirectoryTest, ACheckpointThatFailsRemovesNothingThatTakesItsPlace) {
       OnlyPaths() ? options_.file_system : FileSystem::Posix());
   options_.file_system = hooked;
   const std::unique_ptr<DB> db = Open(root_ + "/db");
-  ASSERT_TRUE(Fill(*db, "saved").ok());
-  ASSERT_TRUE(db->CreateCheckpoint({}, root_ + "/other").ok());
+  ASSERT_OK(Fill(*db, "saved"));
+  ASSERT_OK(db->CreateCheckpoint({}, root_ + "/other"));
   const auto before = Files(root_ + "/other");
   hooked->Arm({.op = FileOp::kLink,
                .effect = Fault::Effect::kShortRead,  // The call goes well.
@@ -300,8 +301,8 @@ TEST(DirectoryFaults, AreThoseOfTheFileSystemThatOpenedIt) {
   std::unique_ptr<DB> db = *DB::Open(options, root + "/db");
   fs::rename(root + "/db", root + "/moved");
   faulty->ResetCounters();
-  ASSERT_TRUE(db->Put({.sync = true}, "k", "v").ok());
-  ASSERT_TRUE(db->Flush().ok());
+  ASSERT_OK(db->Put({.sync = true}, "k", "v"));
+  ASSERT_OK(db->Flush());
   EXPECT_GT(faulty->count(FileOp::kCreate, IoContext::Kind::kTable), 0u);
   db.reset();
   fs::remove_all(root);
@@ -323,8 +324,8 @@ TEST(DirectoryAbove, NeedNotBeReadable) {
   const absl::Status opened = DB::Open(options, path).status();
   const absl::Status destroyed = DB::Destroy(options, path);
   ASSERT_EQ(::seteuid(0), 0);
-  EXPECT_TRUE(opened.ok()) << opened;
-  EXPECT_TRUE(destroyed.ok()) << destroyed;
+  EXPECT_OK(opened);
+  EXPECT_OK(destroyed);
   EXPECT_TRUE(fs::is_empty(path));
   fs::remove_all(root);
 }

@@ -17,6 +17,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/engine/range_delete_fixture.h"
 #include "tests/support/by_length.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -50,8 +51,8 @@ class DividedRangeDeletes : public RangeDeleteTest {
       Round();
     }
     pinned_.clear();
-    EXPECT_TRUE(db_->VerifyChecksums().ok());
-    ASSERT_TRUE(db_->CreateCheckpoint({}, "/copy").ok());
+    EXPECT_OK(db_->VerifyChecksums());
+    ASSERT_OK(db_->CreateCheckpoint({}, "/copy"));
     Check(*DB::Open(options_, "/copy").value(), nullptr, state_, Never);
   }
 
@@ -67,7 +68,7 @@ class DividedRangeDeletes : public RangeDeleteTest {
       pinned_.erase(pinned_.begin() +
                     static_cast<ptrdiff_t>(random_.Uniform(pinned_.size())));
     }
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
     const uint64_t fault = ArmFault();
     const auto was_hit = [&] { return faulty_->hits(fault) > 0; };
     if (random_.OneIn(2)) {
@@ -125,7 +126,7 @@ class DividedRangeDeletes : public RangeDeleteTest {
         state_[i] = value;
       }
     }
-    ASSERT_TRUE(db_->Write({}, batch).ok());
+    ASSERT_OK(db_->Write({}, batch));
   }
 
   void Check(DB& db, const Snapshot* snapshot, const State& state,

@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -29,22 +30,22 @@ class DueLater : public testing::Test {
     options.executor = executor_;
     options.ttl = ttl;
     auto opened = DB::Open(options, "/db");
-    ASSERT_TRUE(opened.ok()) << opened.status();
+    ASSERT_OK(opened);
     db_ = *std::move(opened);
   }
 
   static std::string Key(int i) { return absl::StrFormat("key%06d", i); }
   void PutAll() {
     for (int i = 0; i < kKeys; ++i) {
-      ASSERT_TRUE(db_->Put({}, Key(i), "value").ok());
+      ASSERT_OK(db_->Put({}, Key(i), "value"));
     }
   }
   void DeleteAll() {
-    for (int i = 0; i < kKeys; ++i) ASSERT_TRUE(db_->Delete({}, Key(i)).ok());
+    for (int i = 0; i < kKeys; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
   }
   void CompactAll() {
-    ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
-    ASSERT_TRUE(db_->WaitForIdle().ok());
+    ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+    ASSERT_OK(db_->WaitForIdle());
   }
   // What has come due by itself, and nothing else.
   void RunDue() {
@@ -89,15 +90,15 @@ TEST_F(DueLater, TombstonesThatASnapshotKeptGoWithIt) {
 TEST_F(DueLater, ATableGoesDownWhenItComesOfAge) {
   Open(absl::Hours(1));
   PutAll();
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
   EXPECT_EQ(TablesAt(0), 1u);
   EXPECT_EQ(executor_->timers(), 1u);
   // A younger table needs no timer of its own yet.
   clock_->Advance(absl::Minutes(40));
-  ASSERT_TRUE(db_->Put({}, "other", "value").ok());
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->Put({}, "other", "value"));
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
   EXPECT_EQ(TablesAt(0), 2u);
   EXPECT_EQ(executor_->timers(), 1u);
 
@@ -123,7 +124,7 @@ class SkippedTombstones : public DueLater {
       const std::unique_ptr<Iterator> it = db_->NewIterator();
       it->SeekToFirst();
       ASSERT_FALSE(it->Valid());
-      ASSERT_TRUE(it->status().ok()) << it->status();
+      ASSERT_OK(it->status());
     }
   }
   uint64_t Tables() {
@@ -158,7 +159,7 @@ TEST_F(SkippedTombstones, StayWhileASnapshotNeedsThem) {
   StepOver(1'000'000);
   RunDue();
   EXPECT_EQ(TablesAt(0), 0u);  // A flush would not help.
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   StepOver(1'000'000);
   RunDue();
   EXPECT_EQ(TablesAt(0), 1u);
@@ -172,8 +173,8 @@ TEST_F(SkippedTombstones, StayWhileASnapshotNeedsThem) {
 TEST_F(DueLater, ATimerThatComesTooEarlyIsSetAgain) {
   Open(absl::Hours(1));
   PutAll();
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
   const absl::Time made = clock_->Now();
   clock_->SetNow(made - absl::Minutes(30));
   clock_->Advance(absl::Minutes(61));
@@ -193,10 +194,10 @@ TEST_F(DueLater, SnapshotsAndTimersMayOutliveTheDatabase) {
   std::unique_ptr<const Snapshot> gone = db_->GetSnapshot();
   DeleteAll();
   CompactAll();
-  ASSERT_TRUE(db_->Put({}, "other", "value").ok());
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Put({}, "other", "value"));
+  ASSERT_OK(db_->Flush());
   EXPECT_EQ(executor_->timers(), 1u);
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   closed.reset();
   RunDue();
   db_.reset();

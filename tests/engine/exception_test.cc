@@ -23,6 +23,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/forwarding_file_system.h"
@@ -184,14 +185,14 @@ class ScriptedRun {
     if (real_directory_.empty()) wrapped_ = nullptr;
     executor_ = std::make_shared<SimulatedExecutor>(1);
     auto db = DB::Open(MakeOptions(), path());
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     db_ = *std::move(db);
     read_failed_ = false;
     CheckReads();
     EXPECT_FALSE(read_failed_);
-    EXPECT_TRUE(db_->Put({}, "more", "1").ok());
-    EXPECT_TRUE(db_->Close().ok());
-    EXPECT_TRUE(DB::Destroy(MakeOptions(), path()).ok());
+    EXPECT_OK(db_->Put({}, "more", "1"));
+    EXPECT_OK(db_->Close());
+    EXPECT_OK(DB::Destroy(MakeOptions(), path()));
   }
 
  private:
@@ -436,11 +437,11 @@ void ExpectNoUnusedOutput(bool compacts) {
     const std::unique_ptr<DB> db = DB::Open(options, path).value();
     // The ends of a table with such a key need memory of their own.
     const std::string key(40, 'k');
-    EXPECT_TRUE(db->Put({}, key, "1").ok());
-    EXPECT_TRUE(db->Flush().ok());
-    EXPECT_TRUE(db->Put({}, key, "2").ok());
+    EXPECT_OK(db->Put({}, key, "1"));
+    EXPECT_OK(db->Flush());
+    EXPECT_OK(db->Put({}, key, "2"));
     if (compacts) {
-      EXPECT_TRUE(db->Flush().ok());
+      EXPECT_OK(db->Flush());
     }
     failed = WithFailingAllocation(n, [&] {
       (compacts ? db->CompactRange({}, std::nullopt, std::nullopt)
@@ -494,9 +495,9 @@ TEST(Exception, NoKeyComesBackIfThereIsNoMemoryForRangeDeletes) {
     SCOPED_TRACE(testing::Message() << "allocation " << n);
     options.executor = std::make_shared<SimulatedExecutor>(1);
     const std::unique_ptr<DB> db = DB::Open(options, path).value();
-    EXPECT_TRUE(db->Write({}, puts).ok());
-    EXPECT_TRUE(db->Flush().ok());
-    EXPECT_TRUE(db->Write({}, deletes).ok());
+    EXPECT_OK(db->Write({}, puts));
+    EXPECT_OK(db->Flush());
+    EXPECT_OK(db->Write({}, deletes));
     std::string value;
     failed = WithFailingAllocation(n, [&] {
       db->Flush().IgnoreError();

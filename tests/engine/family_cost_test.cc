@@ -12,6 +12,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -53,7 +54,7 @@ class Tenants {
   }
   void PutIntoAll() {
     for (const ColumnFamily& family : all_) {
-      ASSERT_TRUE(db_->Put({}, family, "key", "value").ok());
+      ASSERT_OK(db_->Put({}, family, "key", "value"));
     }
   }
   void RunTasks() {
@@ -101,7 +102,7 @@ std::map<std::string, double> CostsBeside(int count) {
   Tenants tenants(count);
   DB& db = tenants.db();
   tenants.PutIntoAll();
-  EXPECT_TRUE(db.Flush().ok());
+  EXPECT_OK(db.Flush());
   tenants.RunTasks();
   std::map<std::string, double> costs;
   const auto measure = [&](const char* name,
@@ -113,24 +114,24 @@ std::map<std::string, double> CostsBeside(int count) {
   };
   ColumnFamily family;
   const auto add_table = [&] {
-    EXPECT_TRUE(db.Put({}, family, "key", "value").ok());
-    EXPECT_TRUE(db.Flush({}, family).ok());
+    EXPECT_OK(db.Put({}, family, "key", "value"));
+    EXPECT_OK(db.Flush({}, family));
   };
   measure("create", [&] { family = tenants.Create("new"); });
-  measure("find", [&] { EXPECT_TRUE(db.GetColumnFamily("new").ok()); });
+  measure("find", [&] { EXPECT_OK(db.GetColumnFamily("new")); });
   measure("flush", add_table);
   measure("flush and compaction", add_table);
   measure("metrics",
           [&] { EXPECT_EQ(db.GetMetrics(family)->levels[0].tables, 0u); });
-  measure("drop", [&] { EXPECT_TRUE(db.DropColumnFamily(family).ok()); });
+  measure("drop", [&] { EXPECT_OK(db.DropColumnFamily(family)); });
   EXPECT_EQ(db.GetMetrics().obsolete_bytes, 0u);
   // Here every family is due at once, and slows writes down.
   tenants.PutIntoAll();
-  measure("compaction of each", [&] { EXPECT_TRUE(db.Flush().ok()); });
+  measure("compaction of each", [&] { EXPECT_OK(db.Flush()); });
   EXPECT_EQ(db.GetMetrics().levels[0].tables, 0u);
   tenants.PutIntoAll();
   measure("checkpoint of each",
-          [&] { EXPECT_TRUE(db.CreateCheckpoint({}, "/copy").ok()); });
+          [&] { EXPECT_OK(db.CreateCheckpoint({}, "/copy")); });
   tenants.PutIntoAll();
   measure("close and open of each", [&] { tenants.Reopen(); });
   costs["checkpoint of each"] /= count;
@@ -154,7 +155,7 @@ TEST(FamilyCost, AReplayWritesOneTableForEachFamilyAndSeldomSyncsTheDirectory) {
     const std::string value(100'000 / static_cast<size_t>(4 * count), 'v');
     for (const char* const key : {"a", "b", "c", "d"}) {
       for (const ColumnFamily& family : tenants.all()) {
-        ASSERT_TRUE(tenants.db().Put({}, family, key, value).ok());
+        ASSERT_OK(tenants.db().Put({}, family, key, value));
       }
     }
     tenants.options().write_buffer_size = size_t{64} << 10;
@@ -179,7 +180,7 @@ TEST(FamilyCost, AReplayKeepsTheOrderOfFewChangesAndOfMany) {
     batch.Put(family, "b", "");
     if (family.name() == "1") batch.Put(family, "e", std::string(70'000, 'v'));
     batch.Put(family, "d", "new");
-    ASSERT_TRUE(tenants.db().Write({}, batch).ok());
+    ASSERT_OK(tenants.db().Write({}, batch));
   }
   tenants.Reopen();
   for (const ColumnFamily& family : tenants.all()) {
@@ -197,9 +198,9 @@ TEST(FamilyCost, AnIdleFamilyIsCompactedWhenItsTablesAreOld) {
   Tenants tenants(kFew);
   tenants.options().ttl = absl::Hours(1);
   const ColumnFamily family = tenants.Create("aging");
-  ASSERT_TRUE(tenants.db().Put({}, family, "key", "value").ok());
+  ASSERT_OK(tenants.db().Put({}, family, "key", "value"));
   tenants.Advance(absl::Hours(1));
-  ASSERT_TRUE(tenants.db().Flush().ok());
+  ASSERT_OK(tenants.db().Flush());
   tenants.RunTasks();
   ASSERT_EQ(tenants.db().GetMetrics(family)->levels[0].tables, 1u);
   tenants.Advance(absl::Hours(2));
@@ -212,7 +213,7 @@ TEST(FamilyCost, FamiliesAreFoundAfterOthersWereDropped) {
   DB& db = tenants.db();
   for (const ColumnFamily& family : tenants.all()) {
     if (family.id() % 3 == 0) continue;
-    ASSERT_TRUE(db.DropColumnFamily(family).ok());
+    ASSERT_OK(db.DropColumnFamily(family));
   }
   for (const ColumnFamily& family : tenants.all()) {
     const bool exists = family.id() % 3 == 0;

@@ -26,6 +26,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/option_sets.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/operations/copy_ways.h"
 #include "tests/support/operations/feed_read.h"
@@ -252,9 +253,9 @@ class FaultyRun {
     }
     durable_ = history_.batches();
     const auto copy = DB::OpenReadOnly(options, path);
-    ASSERT_TRUE(copy.ok()) << copy.status();
+    ASSERT_OK(copy);
     const absl::StatusOr<uint64_t> hash = History::HashOf(**copy);
-    ASSERT_TRUE(hash.ok()) << hash.status();
+    ASSERT_OK(hash);
     EXPECT_TRUE(history_.Find(*hash, durable_, durable_)) << "in " << path;
   }
 
@@ -315,7 +316,7 @@ class FaultyRun {
     db_.reset();
     faulty_->DisarmAll();
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(MakeOptions(), "/db");
-    ASSERT_TRUE(db.ok()) << db.status() << " after a close with " << closed;
+    ASSERT_OK(db) << db.status() << " after a close with " << closed;
     db_ = *std::move(db);
     FindOther();
     Reconcile();
@@ -324,10 +325,10 @@ class FaultyRun {
   // Takes over what the reopened database holds, if it is legal.
   void Reconcile() {
     const absl::StatusOr<uint64_t> hash = History::HashOf(*db_);
-    ASSERT_TRUE(hash.ok()) << hash.status();
+    ASSERT_OK(hash);
     EXPECT_TRUE(IsLegal(*hash, durable_));
     absl::StatusOr<History> found = History::Of(*db_);
-    ASSERT_TRUE(found.ok()) << found.status();
+    ASSERT_OK(found);
     history_ = *std::move(found);
     durable_ = history_.batches();  // Recovery made it durable.
     pending_.reset();
@@ -351,12 +352,12 @@ class FaultyRun {
     options.file_system = image;
     if (random_.OneIn(3)) SetSizes(OptionSet::kDrawn, random_, &options);
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     const absl::StatusOr<uint64_t> hash = History::HashOf(**db);
-    ASSERT_TRUE(hash.ok()) << hash.status();
+    ASSERT_OK(hash);
     EXPECT_TRUE(IsLegal(*hash, least)) << "least durable: " << least;
-    EXPECT_TRUE((*db)->Put({.sync = true}, "it goes on", "").ok());
-    EXPECT_TRUE((*db)->Close().ok());
+    EXPECT_OK((*db)->Put({.sync = true}, "it goes on", ""));
+    EXPECT_OK((*db)->Close());
   }
 
   static void ExpectDoneOrPlausible(const absl::Status& status) {
@@ -491,12 +492,12 @@ TEST(BackgroundFault, AFailedCompactionIsAJobThatIsDoneAgain) {
   options.level0_file_num_compaction_trigger = 2;
   options.block_cache_size = 0;
   auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   const uint64_t fault = files->Arm(
       {.op = FileOp::kRead, .kind = IoContext::Kind::kTable, .sticky = true});
   for (int i = 0; i < 2; ++i) {
-    ASSERT_TRUE((*db)->Put({}, "key", std::to_string(i)).ok());
-    ASSERT_TRUE((*db)->Flush().ok());
+    ASSERT_OK((*db)->Put({}, "key", std::to_string(i)));
+    ASSERT_OK((*db)->Flush());
   }
   const absl::Status failed = (*db)->WaitForIdle();
   EXPECT_TRUE(absl::IsInternal(failed)) << failed;
@@ -506,8 +507,8 @@ TEST(BackgroundFault, AFailedCompactionIsAJobThatIsDoneAgain) {
   files->DisarmAll();
   EXPECT_FALSE((*db)->WaitForIdle().ok()) << "its wait is not over";
   clock->Advance(absl::Seconds(2));
-  EXPECT_TRUE((*db)->WaitForIdle().ok());
-  EXPECT_TRUE((*db)->Put({}, "key", "2").ok());
+  EXPECT_OK((*db)->WaitForIdle());
+  EXPECT_OK((*db)->Put({}, "key", "2"));
 }
 
 class WithoutTimers final : public Executor {
@@ -541,18 +542,18 @@ TEST(BackgroundFault, AWriterBeginsTheCompactionThatItWaitsFor) {
   options.level0_stop_writes_trigger = 3;
   options.block_cache_size = 0;
   auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   files->Arm(
       {.op = FileOp::kRead, .kind = IoContext::Kind::kTable, .sticky = true});
   for (int i = 0; i < 3; ++i) {
-    ASSERT_TRUE((*db)->Put({}, "key", std::to_string(i)).ok());
-    ASSERT_TRUE((*db)->Flush().ok());
+    ASSERT_OK((*db)->Put({}, "key", std::to_string(i)));
+    ASSERT_OK((*db)->Flush());
   }
   EXPECT_FALSE((*db)->WaitForIdle().ok());
   files->DisarmAll();
   clock->Advance(absl::Seconds(20));
   for (int i = 0; i < 200; ++i) {
-    ASSERT_TRUE((*db)->Put({}, std::to_string(i), std::string(1000, 'v')).ok());
+    ASSERT_OK((*db)->Put({}, std::to_string(i), std::string(1000, 'v')));
   }
   EXPECT_LT((*db)->GetMetrics().levels[0].tables, 3u);
 }

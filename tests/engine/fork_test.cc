@@ -15,6 +15,7 @@
 #include "absl/strings/match.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
 #include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
@@ -29,8 +30,8 @@ class ForkTest : public ::testing::Test {
     root_ = ::mkdtemp(name.data());
     options_.create_if_missing = true;
     db_ = Open(root_ + "/db");
-    for (const char* key : {"a", "b"}) EXPECT_TRUE(db_->Put({}, key, "1").ok());
-    EXPECT_TRUE(db_->Flush().ok());
+    for (const char* key : {"a", "b"}) EXPECT_OK(db_->Put({}, key, "1"));
+    EXPECT_OK(db_->Flush());
   }
   ~ForkTest() override {
     db_.reset();
@@ -39,7 +40,7 @@ class ForkTest : public ::testing::Test {
 
   std::unique_ptr<DB> Open(const std::string& path) {
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, path);
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     return db.ok() ? *std::move(db) : nullptr;
   }
 
@@ -100,8 +101,8 @@ TEST_F(ForkTest, AChildCannotUseTheDatabaseOfItsParent) {
             }),
             0);
   EXPECT_TRUE(it->Valid());
-  EXPECT_TRUE(db_->Put({}, "a", "3").ok());
-  ASSERT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Put({}, "a", "3"));
+  ASSERT_OK(db_->Close());
   EXPECT_EQ(Open(root_ + "/db")->Get("a").value_or("none"), "3");
 }
 
@@ -116,9 +117,9 @@ TEST_F(ForkTest, AnIteratorRemovesNoFilesInAChild) {
     return count;
   };
   std::unique_ptr<Iterator> it = db_->NewIterator();
-  ASSERT_TRUE(db_->Put({}, "a", "2").ok());
-  ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->Put({}, "a", "2"));
+  ASSERT_OK(db_->CompactRange({}, {}, {}));
+  ASSERT_OK(db_->WaitForIdle());
   const int before = tables();
   EXPECT_EQ(InChild([&] {
               it.reset();
@@ -138,10 +139,10 @@ TEST_F(ForkTest, AChildMayDestroyWhatItHasInherited) {
   std::unique_ptr<Iterator> failed = db_->NewIterator({.snapshot = nullptr});
   std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
   PinnedValue pinned;
-  ASSERT_TRUE(db_->Get({}, "a", &pinned).ok());
+  ASSERT_OK(db_->Get({}, "a", &pinned));
   std::vector<std::unique_ptr<DB>> closed;
   closed.push_back(Open(root_ + "/closed"));
-  ASSERT_TRUE(closed.back()->Close().ok());
+  ASSERT_OK(closed.back()->Close());
 
   int result = -2;
   SyncPoints::Set("WritePath:Joined", [&] {  // Holding the queue's lock.
@@ -156,7 +157,7 @@ TEST_F(ForkTest, AChildMayDestroyWhatItHasInherited) {
       return 0;
     });
   });
-  EXPECT_TRUE(db_->Put({.sync = true}, "c", "1").ok());  // It uses the queue.
+  EXPECT_OK(db_->Put({.sync = true}, "c", "1"));  // It uses the queue.
   SyncPoints::ClearAll();
   EXPECT_EQ(result, 0);
   it->Next();
@@ -168,13 +169,13 @@ TEST_F(ForkTest, AChildMayDestroyWhatItHasInherited) {
 // As a daemon does, and a server that starts other programs from its workers.
 TEST_F(ForkTest, AChildMayForkToo) {
   EXPECT_EQ(InChild([] { return InChild([] { return 7; }); }), 7);
-  EXPECT_TRUE(db_->Put({}, "a", "4").ok());
+  EXPECT_OK(db_->Put({}, "a", "4"));
 }
 
 // As the workers of a server do that opens the database before it forks them.
 TEST_F(ForkTest, ChildrenMayReadWhatIsOnlyRead) {
   auto read_only = DB::OpenReadOnly(options_, root_ + "/db");
-  ASSERT_TRUE(read_only.ok()) << read_only.status();
+  ASSERT_OK(read_only);
   DB& db = **read_only;
   EXPECT_EQ(db.Get("a").value_or("none"), "1");
   EXPECT_EQ(InChild([&] {

@@ -16,6 +16,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/resume_options.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
@@ -87,21 +88,21 @@ class FullDisk : public testing::TestWithParam<bool> {
   void PutAfterOpenAndDeletes() {
     for (uint64_t i = 0; i < 500; ++i) {
       held_[Key(i)] = Value();
-      ASSERT_TRUE(db_->Put({}, Key(i), held_[Key(i)]).ok());
+      ASSERT_OK(db_->Put({}, Key(i), held_[Key(i)]));
       count_ = i + 1;
     }
-    ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+    ASSERT_OK(db_->Close());
     db_.reset();
     compaction_trigger_ = 4;
     db_ = *Open();
     disk_->set_capacity(disk_->used());
     for (uint64_t i = 0; i < count_; i += 2) {
-      ASSERT_TRUE(db_->Delete({}, Key(i)).ok());
+      ASSERT_OK(db_->Delete({}, Key(i)));
       held_.erase(Key(i));
     }
     const absl::Status status = db_->Put({}, "after", Value());
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
     CheckContents();
   }
   void CheckContents() {
@@ -140,13 +141,13 @@ TEST_P(FullDisk, DeletesGiveSpaceBackByThemselves) {
   for (int i = 0; i < 20; ++i) Pass(absl::Seconds(30));
   for (uint64_t i = 0; i < count_; i += 2) {
     const absl::Status status = db_->Delete({}, Key(i));
-    ASSERT_TRUE(status.ok()) << i << " of " << count_ << ": " << status;
+    ASSERT_OK(status) << i << " of " << count_;
     held_.erase(Key(i));
     NoteLevel0();
   }
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   for (int i = 0; i < 20; ++i) Pass(absl::Seconds(10));
-  EXPECT_TRUE(db_->WaitForIdle().ok()) << db_->WaitForIdle();
+  EXPECT_OK(db_->WaitForIdle());
   EXPECT_LE(longest_level0_, kStopTrigger + 2u);
   CheckContents();
   const uint64_t before = count_;
@@ -158,25 +159,25 @@ TEST_P(FullDisk, DeletesGiveSpaceBackByThemselves) {
 TEST_P(FullDisk, OpensForWritingAndDeletesGiveSpaceBack) {
   for (uint64_t i = 0; i < 1000; ++i) {
     held_[Key(i)] = Value();
-    ASSERT_TRUE(db_->Put({}, Key(i), held_[Key(i)]).ok());
+    ASSERT_OK(db_->Put({}, Key(i), held_[Key(i)]));
     count_ = i + 1;
   }
   disk_->set_capacity(disk_->used());
   Fill();
   // Where the free space is not known, a flush may have failed.
   for (int i = 0; i < 20; ++i) Pass(absl::Seconds(30));
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   db_.reset();
   disk_->set_capacity(disk_->used());
 
   absl::StatusOr<std::unique_ptr<DB>> opened = Open();
-  ASSERT_TRUE(opened.ok()) << opened.status();
+  ASSERT_OK(opened);
   db_ = *std::move(opened);
   CheckContents();
   const uint64_t before = disk_->used();
   for (uint64_t i = 0; i < count_; ++i) {
     const absl::Status status = db_->Delete({}, Key(i));
-    ASSERT_TRUE(status.ok()) << i << " of " << count_ << ": " << status;
+    ASSERT_OK(status) << i << " of " << count_;
     held_.erase(Key(i));
   }
   CheckContents();
@@ -184,9 +185,9 @@ TEST_P(FullDisk, OpensForWritingAndDeletesGiveSpaceBack) {
   if (!GetParam()) disk_->set_capacity(before * 11 / 10);
   const absl::Status compacted =
       db_->CompactRange({}, std::nullopt, std::nullopt);
-  EXPECT_TRUE(compacted.ok()) << compacted;
+  EXPECT_OK(compacted);
   EXPECT_LT(disk_->used(), before / 3) << "the reserve stays";
-  EXPECT_TRUE(db_->Put({}, "after", Value()).ok());
+  EXPECT_OK(db_->Put({}, "after", Value()));
 }
 
 TEST_P(FullDisk, APutFindsTheSpaceOfDeletesAfterOpen) {
@@ -214,8 +215,7 @@ TEST(FullDiskAtOpen, LosesNothingWhateverFailsInTheSecondTry) {
   const Options options = SmallOptions(files, 1);
   bool failed = true;
   for (uint64_t skip = 0; failed; ++skip) {
-    ASSERT_TRUE(
-        (*DB::Open(options, "/db"))->Put({}, std::to_string(skip), "v").ok());
+    ASSERT_OK((*DB::Open(options, "/db"))->Put({}, std::to_string(skip), "v"));
     files->Arm({.op = FileOp::kCreate,
                 .kind = IoContext::Kind::kWal,
                 .error_number = ENOSPC,
@@ -225,7 +225,7 @@ TEST(FullDiskAtOpen, LosesNothingWhateverFailsInTheSecondTry) {
     failed = !DB::Open(options, "/db").ok();
     files->DisarmAll();
     const absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << skip << ": " << db.status();
+    ASSERT_OK(db) << skip;
     for (uint64_t i = 0; i <= skip; ++i) {
       EXPECT_EQ((*db)->Get(std::to_string(i)).value_or("?"), "v") << skip;
     }
@@ -258,12 +258,12 @@ TEST(FullLevel0, PutsAreRefusedWithTheCauseUntilCompactionsGoOn) {
   EXPECT_THAT(std::string(status.message()),
               testing::HasSubstr("level0_stop_writes_trigger"));
   EXPECT_THAT(std::string(status.message()), testing::HasSubstr("read"));
-  EXPECT_TRUE(db->Delete({}, "1").ok());
+  EXPECT_OK(db->Delete({}, "1"));
   EXPECT_GT(files->hits(fault), 1u);
   files->DisarmAll();
   clock->Advance(absl::Seconds(300));
-  EXPECT_TRUE(db->Put({}, "1", "again").ok());
-  EXPECT_TRUE(db->WaitForIdle().ok());
+  EXPECT_OK(db->Put({}, "1", "again"));
+  EXPECT_OK(db->WaitForIdle());
   EXPECT_LT(db->GetMetrics().levels[0].tables, kStopTrigger + 0u);
 }
 
@@ -275,10 +275,10 @@ TEST(DiskReserve, ShrinksAfterACompactionByHand) {
   const auto reserved = [&] {
     return disk->GetFileInfo("/db/CURRENT.000000.tmp").value().size;
   };
-  ASSERT_TRUE(db->Put({}, "k", std::string(2 * kMiB, 'v')).ok());
-  ASSERT_TRUE(db->Delete({}, "k").ok());
+  ASSERT_OK(db->Put({}, "k", std::string(2 * kMiB, 'v')));
+  ASSERT_OK(db->Delete({}, "k"));
   EXPECT_GT(reserved(), 3 * kMiB);
-  ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_LT(reserved(), kMiB);
 }
 

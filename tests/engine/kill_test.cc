@@ -23,6 +23,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/operations/copy_ways.h"
 #include "tests/support/operations/feed_read.h"
 #include "tests/support/operations/junk_filter.h"
@@ -219,7 +220,7 @@ class KillTest : public testing::Test {
   void Verify() {
     absl::StatusOr<std::unique_ptr<DB>> db =
         DB::Open(KillOptions(), root_ + "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     for (int t = 0; t < kThreads; ++t) {
       const uint64_t last = acknowledged_[static_cast<size_t>(t)];
       for (uint64_t n = last >= 63 ? last - 63 : 1; n <= last; ++n) {
@@ -236,7 +237,7 @@ class KillTest : public testing::Test {
         CheckFeed({**db, options, "", Counts()},
                   last - std::min<uint64_t>(last - 1, 200), last);
     EXPECT_TRUE(fed.ok() || absl::IsUnavailable(fed)) << fed;
-    ASSERT_TRUE((*db)->Close().ok());
+    ASSERT_OK((*db)->Close());
   }
 
   // What is left of a copy has whole batches, or refuses to open.

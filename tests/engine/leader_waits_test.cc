@@ -15,6 +15,7 @@
 #include "lissom/executor.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::leader_waits_test {
@@ -57,9 +58,9 @@ class LeaderWaits : public testing::Test {
   // Starts a flush, which stays in the sync of a file of this kind until
   // Release.
   void HoldFlush(IoContext::Kind kind) {
-    ASSERT_TRUE(db_->Put({}, "early", "").ok());
+    ASSERT_OK(db_->Put({}, "early", ""));
     Hold(kind);
-    ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+    ASSERT_OK(db_->Flush({.wait = false}));
     held_.wait();
   }
   void Hold(IoContext::Kind kind) {
@@ -82,7 +83,7 @@ class LeaderWaits : public testing::Test {
     calls_.emplace_back([this, call = std::move(call)] {
       has_waited = &waits_;
       const absl::Status status = call();
-      EXPECT_TRUE(status.ok()) << status;
+      EXPECT_OK(status);
     });
     while (!waits_.load()) std::this_thread::yield();
   }
@@ -117,15 +118,14 @@ class LeaderWaits : public testing::Test {
 
 TEST_F(LeaderWaits, FamiliesWaitForACheckpointWhileWritesGoOn) {
   const ColumnFamily old = *db_->CreateColumnFamily({}, "old");
-  ASSERT_TRUE(db_->Put({}, old, "key", "kept").ok());
+  ASSERT_OK(db_->Put({}, old, "key", "kept"));
   Hold(IoContext::Kind::kTable);
-  calls_.emplace_back(
-      [&] { EXPECT_TRUE(db_->CreateCheckpoint({}, "/copy").ok()); });
+  calls_.emplace_back([&] { EXPECT_OK(db_->CreateCheckpoint({}, "/copy")); });
   held_.wait();
-  ASSERT_TRUE(db_->Put({}, "later", "").ok());  // The checkpoint has led.
+  ASSERT_OK(db_->Put({}, "later", ""));  // The checkpoint has led.
   Begin([&] { return db_->CreateColumnFamily({}, "new").status(); });
   Begin([&] { return db_->DropColumnFamily(old); });
-  EXPECT_TRUE(db_->Put(kHasty, "later", "").ok());
+  EXPECT_OK(db_->Put(kHasty, "later", ""));
   Release();
   EXPECT_EQ(Stalls(), 0u);
   Options options;
@@ -141,23 +141,23 @@ TEST_F(LeaderWaits, FamiliesWaitForACheckpointWhileWritesGoOn) {
 TEST_F(LeaderWaits, AFamilyWaitsForTheManifestWhileWritesGoOn) {
   HoldFlush(IoContext::Kind::kManifest);
   Begin([&] { return db_->CreateColumnFamily({}, "new").status(); });
-  EXPECT_TRUE(db_->Put(kHasty, "key", "").ok());
+  EXPECT_OK(db_->Put(kHasty, "key", ""));
 }
 
 TEST_F(LeaderWaits, AFlushThatWaitsForRoomStalls) {
   HoldFlush(IoContext::Kind::kTable);
   for (int sealed = 1; sealed < 3; ++sealed) {
-    ASSERT_TRUE(db_->Put({}, "key", "").ok());
-    ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+    ASSERT_OK(db_->Put({}, "key", ""));
+    ASSERT_OK(db_->Flush({.wait = false}));
   }
-  ASSERT_TRUE(db_->Put({}, "key", "").ok());
+  ASSERT_OK(db_->Put({}, "key", ""));
   Begin([&] { return db_->Flush(); });
   ExpectStall();
 }
 
 TEST_F(LeaderWaits, ASealThatWaitsForTheManifestStalls) {
   HoldFlush(IoContext::Kind::kManifest);
-  ASSERT_TRUE(db_->Put({}, "full", std::string(70 << 10, 'v')).ok());
+  ASSERT_OK(db_->Put({}, "full", std::string(70 << 10, 'v')));
   // These lead, and would seal the memtable.
   EXPECT_TRUE(IsUnavailable(db_->Put(kHasty, "refused", "")));
   EXPECT_TRUE(IsDeadlineExceeded(db_->Put(kBrief, "refused", "")));
@@ -177,9 +177,9 @@ TEST_F(LeaderWaits, ANewFeatureThatWaitsForTheManifestStalls) {
 // there. So it must get the manifest first.
 TEST_F(LeaderWaits, OthersWaitForTheManifestWhileASealCreatesItsLog) {
   for (const bool is_held : {false, true}) {  // Open may have prepared a log.
-    ASSERT_TRUE(db_->Put({}, "key", "").ok());
+    ASSERT_OK(db_->Put({}, "key", ""));
     if (is_held) Hold(IoContext::Kind::kWal);
-    calls_.emplace_back([&] { EXPECT_TRUE(db_->Flush().ok()); });
+    calls_.emplace_back([&] { EXPECT_OK(db_->Flush()); });
     if (!is_held) calls_.clear();
   }
   held_.wait();
@@ -192,7 +192,7 @@ TEST_F(LeaderWaits, AResumeStalls) {
   ASSERT_FALSE(db_->Put({}, "lost", "").ok());
   Begin([&] { return db_->Resume(); });
   ExpectStall();
-  EXPECT_TRUE(db_->Put(kHasty, "key", "").ok());
+  EXPECT_OK(db_->Put(kHasty, "key", ""));
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/threads/sync_point.h"
@@ -62,7 +63,7 @@ TEST_F(LimitsTest, KeysAndValuesOfAnyBytesAndSizeRoundTrip) {
                                            std::string(5'000'000, 'y'),
                                            "short"};
   for (size_t i = 0; i < keys.size(); ++i) {
-    ASSERT_TRUE(db_->Put({}, keys[i], values[i]).ok());
+    ASSERT_OK(db_->Put({}, keys[i], values[i]));
   }
   const auto check = [&] {
     for (size_t i = 0; i < keys.size(); ++i) {
@@ -77,8 +78,8 @@ TEST_F(LimitsTest, KeysAndValuesOfAnyBytesAndSizeRoundTrip) {
   check();
   Reopen();
   check();
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
   check();
 }
 
@@ -99,7 +100,7 @@ TEST_F(LimitsTest, AKeyOrValueOverItsLimitHasNoEffect) {
   EXPECT_EQ(db_->Write({}, batch).code(), absl::StatusCode::kInvalidArgument);
   EXPECT_TRUE(IsNotFound(db_->Get("a").status()));
   EXPECT_EQ(db_->LatestSequence(), 0u);
-  EXPECT_TRUE(db_->Put({}, "a", "fine").ok());
+  EXPECT_OK(db_->Put({}, "a", "fine"));
 }
 
 TEST_F(LimitsTest, AValueOfOneGibibyteRoundTrips) {
@@ -112,21 +113,21 @@ TEST_F(LimitsTest, AValueOfOneGibibyteRoundTrips) {
     std::string value(WriteBatch::kMaxValueBytes, 'x');
     value[12345] = 'y';
     value.back() = 'z';
-    ASSERT_TRUE(db->Put({}, "large", value).ok());
+    ASSERT_OK(db->Put({}, "large", value));
     value.push_back('!');
     EXPECT_EQ(db->Put({}, "too large", value).code(),
               absl::StatusCode::kInvalidArgument);
     value.pop_back();
     PinnedValue pinned;
-    ASSERT_TRUE(db->Get({}, "large", &pinned).ok());
+    ASSERT_OK(db->Get({}, "large", &pinned));
     EXPECT_TRUE(pinned.view() == value);
     pinned.Reset();
     db.reset();
     db = *DB::Open(options, root + "/db");  // Through the log into a table.
-    ASSERT_TRUE(db->Get({}, "large", &pinned).ok());
+    ASSERT_OK(db->Get({}, "large", &pinned));
     EXPECT_TRUE(pinned.view() == value);
   }
-  EXPECT_TRUE(DB::Destroy(options, root + "/db").ok());
+  EXPECT_OK(DB::Destroy(options, root + "/db"));
 }
 
 // A key of the maximum length.
@@ -147,8 +148,8 @@ TEST_F(LimitsTest, ABatchWithTooManyLongRangeDeletesHasNoEffect) {
   const absl::Status status = db_->Write({}, batch);
   EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
   EXPECT_NE(status.message().find("256 MiB"), std::string::npos) << status;
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
+  ASSERT_OK(db_->Flush());
   Reopen();
   EXPECT_EQ(db_->Get("a").value_or("?"), "1");
   EXPECT_TRUE(IsNotFound(db_->Get("b").status()));
@@ -163,32 +164,31 @@ TEST_F(LimitsTest, RangeDeletesWithMoreThanAGibibyteOfKeysAreFlushed) {
   options.write_buffer_size = size_t{2} << 30;
   {
     std::unique_ptr<DB> db = *DB::Open(options, root + "/db");
-    ASSERT_TRUE(db->Put({}, LongKey(6), "deleted").ok());
-    ASSERT_TRUE(db->Put({}, LongKey(7), "left").ok());
-    ASSERT_TRUE(db->Flush().ok());
+    ASSERT_OK(db->Put({}, LongKey(6), "deleted"));
+    ASSERT_OK(db->Put({}, LongKey(7), "left"));
+    ASSERT_OK(db->Flush());
     for (int i = 0; i < 544; ++i) {
       // Without the log, to write only half as much to the disk.
-      ASSERT_TRUE(db->DeleteRange({.disable_wal = true}, LongKey(2 * i),
-                                  LongKey(2 * i + 1))
-                      .ok());
+      ASSERT_OK(db->DeleteRange({.disable_wal = true}, LongKey(2 * i),
+                                LongKey(2 * i + 1)));
     }
-    ASSERT_TRUE(db->Flush().ok());
+    ASSERT_OK(db->Flush());
     db.reset();
     db = *DB::Open(options, root + "/db");
     EXPECT_TRUE(IsNotFound(db->Get(LongKey(6)).status()));
     EXPECT_EQ(db->Get(LongKey(7)).value_or("?"), "left");
   }
-  EXPECT_TRUE(DB::Destroy(options, root + "/db").ok());
+  EXPECT_OK(DB::Destroy(options, root + "/db"));
 }
 
 TEST_F(LimitsTest, AnEmptyBatchAndABatchOfNotesAreFine) {
   Reopen();
-  EXPECT_TRUE(db_->Write({.sync = true}, WriteBatch()).ok());
+  EXPECT_OK(db_->Write({.sync = true}, WriteBatch()));
   WriteBatch notes;
   notes.PutLogData("only a note");
-  EXPECT_TRUE(db_->Write({}, notes).ok());
-  EXPECT_TRUE(db_->Put({}, "k", "v").ok());
-  EXPECT_TRUE(db_->Write({}, notes).ok());
+  EXPECT_OK(db_->Write({}, notes));
+  EXPECT_OK(db_->Put({}, "k", "v"));
+  EXPECT_OK(db_->Write({}, notes));
   Reopen();
   EXPECT_EQ(*db_->Get("k"), "v");
 }
@@ -200,14 +200,14 @@ TEST_F(LimitsTest, ASyncWithoutTheWalIsRefused) {
   EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
   EXPECT_TRUE(IsNotFound(db_->Get("k").status()));
   EXPECT_EQ(db_->LatestSequence(), 0u);
-  EXPECT_TRUE(db_->Put({.disable_wal = true}, "k", "v").ok());
+  EXPECT_OK(db_->Put({.disable_wal = true}, "k", "v"));
 }
 
 TEST_F(LimitsTest, CloseKeepsWhatTheWalWasNotGiven) {
   Reopen();
-  ASSERT_TRUE(db_->Put({.disable_wal = true}, "a", "1").ok());
-  ASSERT_TRUE(db_->Put({}, "b", "2").ok());
-  ASSERT_TRUE(db_->Put({.disable_wal = true}, "c", "3").ok());
+  ASSERT_OK(db_->Put({.disable_wal = true}, "a", "1"));
+  ASSERT_OK(db_->Put({}, "b", "2"));
+  ASSERT_OK(db_->Put({.disable_wal = true}, "c", "3"));
   const uint64_t sequence = db_->LatestSequence();
   Reopen();
   EXPECT_EQ(db_->Get("a").value_or("?"), "1");
@@ -220,13 +220,13 @@ TEST_F(LimitsTest, AHugeBatchIsAtomicAndComplete) {
   Reopen();
   WriteBatch batch;
   for (int i = 0; i < 300'000; ++i) batch.Put(std::to_string(i), "value");
-  ASSERT_TRUE(db_->Write({}, batch).ok());
+  ASSERT_OK(db_->Write({}, batch));
   Reopen();
   size_t count = 0;
-  ASSERT_TRUE(ForEach(*db_, {}, [&](std::string_view, std::string_view) {
-                ++count;
-                return true;
-              }).ok());
+  ASSERT_OK(ForEach(*db_, {}, [&](std::string_view, std::string_view) {
+    ++count;
+    return true;
+  }));
   EXPECT_EQ(count, 300'000u);
 }
 
@@ -266,8 +266,7 @@ TEST_F(LimitsTest, EightWritersShareSyncs) {
     writers.emplace_back([&, w] {
       for (uint64_t i = 0; i < kWrites; ++i) {
         // Every tenth without sync: it rides along.
-        EXPECT_TRUE(
-            db_->Put({.sync = i % 10 != 9}, std::to_string(w), "v").ok());
+        EXPECT_OK(db_->Put({.sync = i % 10 != 9}, std::to_string(w), "v"));
       }
       active.fetch_sub(1);
     });

@@ -18,6 +18,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -73,11 +74,11 @@ TEST(LongKeys, KeepTheProcessWithinItsBudget) {
     options.create_if_missing = true;
     options.memory_budget = kBudget;
     auto db = DB::Open(options, root + "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     for (uint64_t i = 0; i < kKeys; ++i) {
-      ASSERT_TRUE((*db)->Put({}, Noise(i, kKeyBytes), "row").ok());
+      ASSERT_OK((*db)->Put({}, Noise(i, kKeyBytes), "row"));
     }
-    ASSERT_TRUE((*db)->CompactRange({}, std::nullopt, std::nullopt).ok());
+    ASSERT_OK((*db)->CompactRange({}, std::nullopt, std::nullopt));
     for (uint64_t i = 0; i < kKeys; ++i) {
       EXPECT_EQ(*(*db)->Get(Noise(i, kKeyBytes)), "row");
     }
@@ -102,7 +103,7 @@ class LongKeysModel : public testing::TestWithParam<bool> {
     options.max_bytes_for_level_base = size_t{256} << 10;
     options.max_subcompactions = 2;
     auto opened = DB::Open(options, "/db");
-    ASSERT_TRUE(opened.ok()) << opened.status();
+    ASSERT_OK(opened);
     db_ = *std::move(opened);
   }
 
@@ -128,7 +129,7 @@ class LongKeysModel : public testing::TestWithParam<bool> {
       std::for_each(model_.begin(), model_.end(), step);
     }
     EXPECT_FALSE(it->Valid());
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
   }
 
   const std::shared_ptr<MemoryFileSystem> file_system_ =
@@ -146,11 +147,11 @@ TEST_P(LongKeysModel, ReadsWhatWasWritten) {
   for (uint64_t i = 1; i <= steps && !HasFatalFailure(); ++i) {
     const std::string key = Key(random.Uniform(kKeys));
     if (random.OneIn(3)) {
-      ASSERT_TRUE(db_->Delete({}, key).ok());
+      ASSERT_OK(db_->Delete({}, key));
       model_.erase(key);
     } else {
       model_[key] = std::to_string(i);
-      ASSERT_TRUE(db_->Put({}, key, model_[key]).ok());
+      ASSERT_OK(db_->Put({}, key, model_[key]));
     }
     const std::string other = Key(random.Uniform(kKeys));
     const auto found = db_->Get(other);
@@ -160,14 +161,14 @@ TEST_P(LongKeysModel, ReadsWhatWasWritten) {
     }
     if (i % 1500 == 0) Check();
     if (i % 2000 == 0) {
-      ASSERT_TRUE(db_->VerifyChecksums().ok());
+      ASSERT_OK(db_->VerifyChecksums());
       Open();
     }
   }
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   Check();
   const absl::Status verified = db_->VerifyChecksums();
-  EXPECT_TRUE(verified.ok()) << verified;
+  EXPECT_OK(verified);
 }
 
 // Its keys begin with a number of eight bytes, which it relies on.
@@ -202,11 +203,11 @@ TEST(LongKeys, AreWholeForAComparatorOfTheUser) {
   const std::unique_ptr<DB> db = *DB::Open(options, "/db");
   for (int i = 0; i < 10; ++i) {
     const std::string key = "number 1" + std::string(500, 'p') + char('0' + i);
-    ASSERT_TRUE(db->Put({}, key, "v").ok());
+    ASSERT_OK(db->Put({}, key, "v"));
   }
   const absl::Status flushed = db->Flush();
-  ASSERT_TRUE(flushed.ok()) << flushed;
-  EXPECT_TRUE(db->Get("number 1" + std::string(500, 'p') + "9").ok());
+  ASSERT_OK(flushed);
+  EXPECT_OK(db->Get("number 1" + std::string(500, 'p') + "9"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Orders, LongKeysModel, testing::Bool(),

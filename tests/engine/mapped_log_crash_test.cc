@@ -25,6 +25,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/temporary_directory.h"
@@ -122,7 +123,7 @@ class MappedLogCrash : public ::testing::Test {
   // other files than the logs are synced.
   std::shared_ptr<MemoryFileSystem> Image(bool loses_pages) {
     auto image = std::make_shared<MemoryFileSystem>();
-    EXPECT_TRUE(image->CreateDirectory("/db").ok());
+    EXPECT_OK(image->CreateDirectory("/db"));
     std::vector<std::string> names =
         FileSystem::Posix()->ListDirectory(path_).value();
     std::sort(names.begin(), names.end());
@@ -134,7 +135,7 @@ class MappedLogCrash : public ::testing::Test {
         states.push_back(std::move(bytes));
         bytes = AfterPowerCut(states, random_);
       }
-      EXPECT_TRUE(image->SetBytes("/db/" + name, bytes).ok());
+      EXPECT_OK(image->SetBytes("/db/" + name, bytes));
     }
     return image;
   }

@@ -15,6 +15,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
@@ -74,9 +75,9 @@ class MergeChainTest : public testing::Test {
     options_.merge_operator = merge_operator ? merge_operator : digest_;
     Reopen();
     for (const char* key : {"a", "k", "z"}) {
-      ASSERT_TRUE(db_->Put({}, key, Bytes(7)).ok());
+      ASSERT_OK(db_->Put({}, key, Bytes(7)));
     }
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
     value_ = 7;
     digest_->operands = 0;
     digest_->max_bytes = 0;
@@ -86,13 +87,12 @@ class MergeChainTest : public testing::Test {
     db_ = DB::Open(options_, "/db").value();
   }
   void Merge(size_t bytes) {
-    ASSERT_TRUE(db_->Merge({}, "k", std::string(bytes, 'x')).ok());
+    ASSERT_OK(db_->Merge({}, "k", std::string(bytes, 'x')));
     value_ = After(value_, bytes);
   }
   void Compact() {
-    ASSERT_TRUE(db_->CompactRange({.rewrite_last_level = true}, std::nullopt,
-                                  std::nullopt)
-                    .ok());
+    ASSERT_OK(db_->CompactRange({.rewrite_last_level = true}, std::nullopt,
+                                std::nullopt));
   }
 
   std::string ValueBy(Read read, const Snapshot* snapshot = nullptr) {
@@ -135,7 +135,7 @@ TEST_F(MergeChainTest, MergesWithReadsBetweenThemTakeLinearWork) {
       for (uint64_t i = 1; i <= n; ++i) {
         Merge(i % 5);
         if (i == n / 2) {
-          ASSERT_TRUE(db_->Flush().ok());
+          ASSERT_OK(db_->Flush());
         }
         if (i % 10 != 0) continue;
         ASSERT_EQ(ValueBy(read), Bytes(value_));
@@ -169,7 +169,7 @@ TEST_F(MergeChainTest, AValueThatGrowsIsCachedOnlyTwice) {
     const uint64_t before = db_->GetMetrics().block_cache_usage;
     for (size_t i = 1; i <= n; ++i) {
       const std::string operand = absl::StrCat(i);
-      ASSERT_TRUE(db_->Merge({}, "k", operand).ok());
+      ASSERT_OK(db_->Merge({}, "k", operand));
       value += "," + operand;
       if (i % 20 != 0) continue;
       ASSERT_EQ(ValueBy(Read::kGet), value);
@@ -211,16 +211,15 @@ TEST_F(MergeChainTest, ACachedValueIsNeverAWrongOne) {
     const uint64_t kind = random.Uniform(50);
     if (kind == 0) {
       value_ = i;
-      ASSERT_TRUE(db_->Put({}, "k", Bytes(value_)).ok());
+      ASSERT_OK(db_->Put({}, "k", Bytes(value_)));
     } else if (kind <= 2) {
       value_ = 0;
-      ASSERT_TRUE(
-          (kind == 1 ? db_->Delete({}, "k") : db_->DeleteRange({}, "b", "y"))
-              .ok());
+      ASSERT_OK(
+          (kind == 1 ? db_->Delete({}, "k") : db_->DeleteRange({}, "b", "y")));
     } else if (kind == 3) {
       Compact();
     } else if (kind <= 5) {
-      ASSERT_TRUE(db_->Flush().ok());
+      ASSERT_OK(db_->Flush());
     } else if (kind <= 10) {
       snapshots.emplace_back(db_->GetSnapshot(), value_);
       if (snapshots.size() > 6) snapshots.pop_front();
@@ -248,7 +247,7 @@ TEST_F(MergeChainTest, ThreadsThatMergeAndReadSeeTheirOwnMerges) {
     // Each thread counts in 16 bits of its own.
     threads.emplace_back([this, shift = 16 * (t + 1)] {
       for (uint64_t i = 1; i <= kMerges; ++i) {
-        ASSERT_TRUE(db_->Merge({}, "k", Bytes(uint64_t{1} << shift)).ok());
+        ASSERT_OK(db_->Merge({}, "k", Bytes(uint64_t{1} << shift)));
         const std::string value = ValueBy(kReads[i % 4]);
         ASSERT_EQ(value.size(), 8u);
         ASSERT_EQ(DecodeFixed64(value.data()) >> shift & 0xffff, i);

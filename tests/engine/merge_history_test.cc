@@ -20,6 +20,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
@@ -276,7 +277,7 @@ class MergeHistoryTest : public testing::Test {
   // Afterwards the two databases give the same sequences to different changes.
   void Copy(Store& from, Store& to) {
     to.path += "+";
-    ASSERT_TRUE(from.db->CreateCheckpoint({}, to.path).ok());
+    ASSERT_OK(from.db->CreateCheckpoint({}, to.path));
     to.now = from.now;
     Open(to, /*read_only=*/true);
     for (int i = 0; i < 4; ++i) EXPECT_EQ(Read(to), absl::OkStatus());
@@ -307,7 +308,7 @@ class MergeHistoryTest : public testing::Test {
       Store& copy = stores_[1];
       copy.path += "+";
       copy.now = store.now;
-      ASSERT_TRUE(store.db->CreateCheckpoint({}, copy.path).ok());
+      ASSERT_OK(store.db->CreateCheckpoint({}, copy.path));
       Open(copy);
       const uint64_t before = operator_->failures;
       uint64_t fault = 0;

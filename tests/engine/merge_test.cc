@@ -21,6 +21,7 @@
 #include "lissom/event_listener.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
@@ -85,7 +86,7 @@ class MergeTest : public testing::Test {
   void Open(const Options& options) {
     db_.reset();
     auto db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     db_ = *std::move(db);
   }
   absl::Status Merge(std::string_view key, std::string_view operand) {
@@ -101,7 +102,7 @@ class MergeTest : public testing::Test {
   }
   ManifestState Manifest() {
     auto state = ReadManifest(*files_, "/db");
-    EXPECT_TRUE(state.ok()) << state.status();
+    EXPECT_OK(state);
     return state.value_or(ManifestState());
   }
 
@@ -119,26 +120,26 @@ TEST_F(MergeTest, CountsWithoutReading) {
   options.merge_operator = MergeOperator::UInt64Add();
   Open(options);
   for (int i = 1; i <= 100; ++i) {
-    ASSERT_TRUE(Merge("hits", Number(static_cast<uint64_t>(i))).ok());
+    ASSERT_OK(Merge("hits", Number(static_cast<uint64_t>(i))));
     if (i % 30 == 0) {
-      ASSERT_TRUE(db_->Flush().ok());
+      ASSERT_OK(db_->Flush());
     }
     if (i % 40 == 0) Open(options);
   }
   EXPECT_EQ(Get("hits"), Number(5050));
-  ASSERT_TRUE(db_->Put({}, "hits", Number(7)).ok());
-  ASSERT_TRUE(Merge("hits", Number(1)).ok());
+  ASSERT_OK(db_->Put({}, "hits", Number(7)));
+  ASSERT_OK(Merge("hits", Number(1)));
   EXPECT_EQ(Get("hits"), Number(8));
-  ASSERT_TRUE(db_->Delete({}, "hits").ok());
-  ASSERT_TRUE(Merge("hits", Number(1)).ok());
+  ASSERT_OK(db_->Delete({}, "hits"));
+  ASSERT_OK(Merge("hits", Number(1)));
   EXPECT_EQ(Get("hits"), Number(1));
 }
 
 TEST_F(MergeTest, AnIteratorMayTurnAroundOnAMergedKey) {
   Open();
   for (const char* key : {"a", "b", "c"}) {
-    ASSERT_TRUE(Merge(key, "1").ok());
-    ASSERT_TRUE(Merge(key, "2").ok());
+    ASSERT_OK(Merge(key, "1"));
+    ASSERT_OK(Merge(key, "2"));
   }
   const auto it = db_->NewIterator();
   const auto shown = [&] {
@@ -161,17 +162,17 @@ TEST_F(MergeTest, AnIteratorMayTurnAroundOnAMergedKey) {
   EXPECT_EQ(shown(), "b=1,2");
   it->Next();
   EXPECT_EQ(shown(), "c=1,2");
-  EXPECT_TRUE(it->status().ok());
+  EXPECT_OK(it->status());
 }
 
 // A value that reads return without a copy lives longer than the database.
 TEST_F(MergeTest, APinnedValueOutlivesTheDatabase) {
   Open();
   const std::string large(1000, 'v');
-  ASSERT_TRUE(db_->Put({}, "k", large).ok());
-  ASSERT_TRUE(Merge("k", "end").ok());
+  ASSERT_OK(db_->Put({}, "k", large));
+  ASSERT_OK(Merge("k", "end"));
   PinnedValue value;
-  ASSERT_TRUE(db_->Get({}, "k", &value).ok());
+  ASSERT_OK(db_->Get({}, "k", &value));
   db_.reset();
   EXPECT_EQ(value.view(), large + ",end");
 }
@@ -181,16 +182,16 @@ TEST_F(MergeTest, APinnedValueOutlivesTheDatabase) {
 TEST_F(MergeTest, ACompactionLeavesPlainValues) {
   Open();
   for (int i = 0; i < 10; ++i) {
-    ASSERT_TRUE(Merge("k", absl::StrCat(i)).ok());
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(Merge("k", absl::StrCat(i)));
+    ASSERT_OK(db_->Flush());
   }
-  ASSERT_TRUE(CompactAll().ok());
+  ASSERT_OK(CompactAll());
   EXPECT_EQ(db_->GetMetrics().estimated_keys, 1u);
   db_.reset();
   Options options = Common();
   options.merge_operator = nullptr;
   auto reader = DB::OpenReadOnly(options, "/db");
-  ASSERT_TRUE(reader.ok()) << reader.status();
+  ASSERT_OK(reader);
   EXPECT_EQ((*reader)->Get("k").value_or("?"), "0,1,2,3,4,5,6,7,8,9");
 }
 
@@ -198,7 +199,7 @@ TEST_F(MergeTest, ACompactionLeavesPlainValues) {
 
 TEST_F(MergeTest, AnOperatorThatIsNotUsedMarksNothing) {
   Open();
-  ASSERT_TRUE(db_->Put({}, "k", "1").ok());
+  ASSERT_OK(db_->Put({}, "k", "1"));
   Open();
   EXPECT_EQ(Manifest().features, 0u);
   EXPECT_EQ(MergeOperatorOf(Manifest()), "");
@@ -210,18 +211,18 @@ TEST_F(MergeTest, AnOperatorThatIsNotUsedMarksNothing) {
 
 TEST_F(MergeTest, TheManifestNamesTheOperatorBeforeTheFirstMerge) {
   Open();
-  ASSERT_TRUE(Merge("k", "1").ok());
+  ASSERT_OK(Merge("k", "1"));
   // The merge itself was not synced.
   const auto image = files_->CrashImageNow(CrashPolicy::SyncedOnly());
   const auto state = ReadManifest(*image, "/db");
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(state->features, kMergeOperators);
   EXPECT_EQ(MergeOperatorOf(*state), "test.Append");
 }
 
 TEST_F(MergeTest, OpenNeedsTheSameOperatorOrACompatibleOne) {
   Open();
-  ASSERT_TRUE(Merge("k", "1").ok());
+  ASSERT_OK(Merge("k", "1"));
   db_.reset();
   Options options = Common();
   options.merge_operator = nullptr;
@@ -248,15 +249,15 @@ TEST_F(MergeTest, OpenNeedsTheSameOperatorOrACompatibleOne) {
 
 TEST_F(MergeTest, ACheckpointHasTheSameOperator) {
   Open();
-  ASSERT_TRUE(Merge("k", "1").ok());
-  ASSERT_TRUE(Merge("k", "2").ok());
-  ASSERT_TRUE(db_->CreateCheckpoint({}, "/copy").ok());
+  ASSERT_OK(Merge("k", "1"));
+  ASSERT_OK(Merge("k", "2"));
+  ASSERT_OK(db_->CreateCheckpoint({}, "/copy"));
   Options options = Common();
   options.merge_operator = nullptr;
   EXPECT_EQ(DB::Open(options, "/copy").status().code(),
             StatusCode::kInvalidArgument);
   const auto copy = DB::Open(Common(), "/copy");
-  ASSERT_TRUE(copy.ok()) << copy.status();
+  ASSERT_OK(copy);
   EXPECT_EQ((*copy)->Get("k").value_or("?"), "1,2");
 }
 
@@ -277,7 +278,7 @@ TEST_F(MergeTest, WithoutAnOperatorTheWholeBatchIsRefused) {
             StatusCode::kInvalidArgument);
   EXPECT_TRUE(IsNotFound(db_->Get("a").status()));
   EXPECT_EQ(db_->LatestSequence(), 0u);
-  EXPECT_TRUE(db_->Put({}, "a", "1").ok()) << "writes go on";
+  EXPECT_OK(db_->Put({}, "a", "1")) << "writes go on";
 }
 
 TEST_F(MergeTest, KeysAndOperandsHaveTheLimitsOfPut) {
@@ -289,22 +290,22 @@ TEST_F(MergeTest, KeysAndOperandsHaveTheLimitsOfPut) {
   EXPECT_EQ(Merge("", operand).code(), StatusCode::kInvalidArgument);
   EXPECT_EQ(db_->Merge({.sync = true, .disable_wal = true}, "", "").code(),
             StatusCode::kInvalidArgument);
-  EXPECT_TRUE(Merge("", "").ok());
+  EXPECT_OK(Merge("", ""));
   EXPECT_EQ(Get(""), "");
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   EXPECT_EQ(Merge("k", "1").code(), StatusCode::kCancelled);
 }
 
 TEST_F(MergeTest, ReadOnlyWithoutTheOperatorOnlyMergedKeysFail) {
   Open();
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  ASSERT_TRUE(Merge("b", "2").ok());
-  ASSERT_TRUE(db_->Put({}, "c", "3").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
+  ASSERT_OK(Merge("b", "2"));
+  ASSERT_OK(db_->Put({}, "c", "3"));
   for (const bool other : {false, true}) {
     Options options = Common();
     options.merge_operator = other ? MergeOperator::Max() : nullptr;
     auto reader = DB::OpenReadOnly(options, "/db");
-    ASSERT_TRUE(reader.ok()) << reader.status();
+    ASSERT_OK(reader);
     DB& db = **reader;
     EXPECT_EQ(db.Get("a").value_or("?"), "1");
     const absl::Status status = db.Get("b").status();
@@ -334,13 +335,13 @@ TEST_F(MergeTest, AFirstMergeWhileAReaderOpensNamesTheOperatorToo) {
   Open();
   SyncPoints::Set("ReadOnly:ManifestRead", [this] {
     SyncPoints::ClearAll();
-    EXPECT_TRUE(Merge("k", "1").ok());
+    EXPECT_OK(Merge("k", "1"));
   });
   Options options = Common();
   options.merge_operator = MergeOperator::Max();
   const auto reader = DB::OpenReadOnly(options, "/db");
   SyncPoints::ClearAll();
-  ASSERT_TRUE(reader.ok()) << reader.status();
+  ASSERT_OK(reader);
   EXPECT_EQ((*reader)->Get("k").status().code(), StatusCode::kInvalidArgument)
       << "lissom.Max is not the operator of this database";
 }
@@ -361,7 +362,7 @@ TEST_F(MergeTest, AFailingOperatorConcernsOnlyItsKey) {
     SCOPED_TRACE(throws ? "throws" : "returns false");
     ASSERT_TRUE(db_ == nullptr || db_->Close().ok());
     db_.reset();
-    ASSERT_TRUE(DB::Destroy(Common(), "/db").ok());
+    ASSERT_OK(DB::Destroy(Common(), "/db"));
     bool is_bad = true;
     merge_operator_->is_partial = false;
     merge_operator_->hook = [&](const MergeOperator::Input& input) {
@@ -374,9 +375,9 @@ TEST_F(MergeTest, AFailingOperatorConcernsOnlyItsKey) {
     options.listeners = {errors};
     Open(options);
     for (const char* key : {"a", "bad", "c"}) {
-      ASSERT_TRUE(db_->Put({}, key, "1").ok());
-      ASSERT_TRUE(Merge(key, "2").ok());
-      ASSERT_TRUE(Merge(key, "3").ok());
+      ASSERT_OK(db_->Put({}, key, "1"));
+      ASSERT_OK(Merge(key, "2"));
+      ASSERT_OK(Merge(key, "3"));
     }
     for (int round = 0; round < 3; ++round) {
       EXPECT_EQ(Get("a"), "1,2,3");
@@ -390,17 +391,17 @@ TEST_F(MergeTest, AFailingOperatorConcernsOnlyItsKey) {
       it->Prev();
       EXPECT_EQ(it->status().code(), StatusCode::kInternal);
       // Flushes and compactions go on, and writes, too.
-      ASSERT_TRUE(db_->Put({}, "d", absl::StrCat(round)).ok());
+      ASSERT_OK(db_->Put({}, "d", absl::StrCat(round)));
       ASSERT_TRUE(round == 0 ? db_->Flush().ok() : CompactAll().ok());
     }
-    EXPECT_TRUE(db_->WaitForIdle().ok());
+    EXPECT_OK(db_->WaitForIdle());
     EXPECT_GT(db_->GetMetrics().merge_failures, 0u);
     // Nothing was lost.
     is_bad = false;
     EXPECT_EQ(Get("bad"), "1,2,3");
-    ASSERT_TRUE(CompactAll().ok());
+    ASSERT_OK(CompactAll());
     EXPECT_EQ(Get("bad"), "1,2,3");
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Close());
     EXPECT_THAT(errors->operations, ElementsAre("merge")) << "once is enough";
     merge_operator_->hook = nullptr;
   }
@@ -413,9 +414,9 @@ TEST_F(MergeTest, AScanCanGoOnBehindAKeyThatCannotBeMerged) {
     return input.key != bad;
   };
   Open();
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  ASSERT_TRUE(Merge(bad, "1").ok());
-  ASSERT_TRUE(db_->Put({}, "c", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
+  ASSERT_OK(Merge(bad, "1"));
+  ASSERT_OK(db_->Put({}, "c", "1"));
   const auto it = db_->NewIterator();
   it->Seek("b");
   EXPECT_FALSE(it->Valid());
@@ -434,14 +435,14 @@ TEST_F(MergeTest, ResumeAppliesEachMergeOnce) {
   Options options = Common();
   options.file_system = faults;
   Open(options);
-  ASSERT_TRUE(Merge("k", "1").ok());
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(Merge("k", "2").ok());
+  ASSERT_OK(Merge("k", "1"));
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(Merge("k", "2"));
   faults->Arm({.op = FileOp::kAppend, .path_contains = ".log"});
   EXPECT_FALSE(Merge("k", "failed").ok());
   faults->DisarmAll();
-  ASSERT_TRUE(db_->Resume().ok());
-  ASSERT_TRUE(Merge("k", "3").ok());
+  ASSERT_OK(db_->Resume());
+  ASSERT_OK(Merge("k", "3"));
   EXPECT_EQ(Get("k"), "1,2,3");
   Open(options);
   EXPECT_EQ(Get("k"), "1,2,3");
@@ -460,8 +461,8 @@ TEST_F(MergeTest, ReadsDuringResumeApplyEachMergeOnce) {
   options.executor = executor;
   Open(options);
   for (const char* operand : {"1", "2"}) {
-    ASSERT_TRUE(Merge("k", operand).ok());
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(Merge("k", operand));
+    ASSERT_OK(db_->Flush());
   }
   // There is no memory to show the result of this compaction. So the job that
   // removes the old tables does it a second later.
@@ -470,9 +471,9 @@ TEST_F(MergeTest, ReadsDuringResumeApplyEachMergeOnce) {
   const absl::Status compacted =
       db_->CompactRange({}, std::nullopt, std::nullopt);
   SyncPoints::ClearAll();
-  ASSERT_TRUE(compacted.ok()) << compacted;
+  ASSERT_OK(compacted);
   ASSERT_GT(db_->GetMetrics().obsolete_bytes, 0u);
-  ASSERT_TRUE(Merge("k", "3").ok());
+  ASSERT_OK(Merge("k", "3"));
   faults->Arm({.op = FileOp::kAppend, .path_contains = ".log"});
   EXPECT_FALSE(Merge("k", "failed").ok());
   faults->DisarmAll();
@@ -485,7 +486,7 @@ TEST_F(MergeTest, ReadsDuringResumeApplyEachMergeOnce) {
     it->SeekToFirst();
     if (it->Valid()) value = it->value();
   });
-  EXPECT_TRUE(db_->Resume().ok());
+  EXPECT_OK(db_->Resume());
   SyncPoints::ClearAll();
   EXPECT_EQ(value, "1,2,3");
   EXPECT_EQ(Get("k"), "1,2,3");
@@ -498,14 +499,14 @@ TEST_F(MergeTest, IfTheOperatorCannotBeNamedNothingIsMerged) {
   Options options = Common();
   options.file_system = faults;
   Open(options);
-  ASSERT_TRUE(db_->Put({}, "k", "1").ok());
+  ASSERT_OK(db_->Put({}, "k", "1"));
   faults->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
   EXPECT_FALSE(Merge("k", "2").ok());
   EXPECT_EQ(db_->Put({}, "k", "3").code(), StatusCode::kFailedPrecondition);
   faults->DisarmAll();
-  ASSERT_TRUE(db_->Resume().ok());
+  ASSERT_OK(db_->Resume());
   EXPECT_EQ(Get("k"), "1");
-  ASSERT_TRUE(Merge("k", "4").ok());
+  ASSERT_OK(Merge("k", "4"));
   EXPECT_EQ(Get("k"), "1,4");
   EXPECT_EQ(MergeOperatorOf(Manifest()), "test.Append");
 }
@@ -534,7 +535,7 @@ class MergeModelTest : public MergeTest {
         if (!is_new) it->second += "," + bytes;
       }
     }
-    ASSERT_TRUE(db_->Write({.disable_wal = random_.OneIn(10)}, batch).ok());
+    ASSERT_OK(db_->Write({.disable_wal = random_.OneIn(10)}, batch));
   }
 
   std::string Key() { return absl::StrCat("key", random_.Uniform(20)); }
@@ -554,7 +555,7 @@ class MergeModelTest : public MergeTest {
       ASSERT_EQ(status, statuses[i]);
       ASSERT_EQ(IsNotFound(status), it == expected.end()) << status;
       if (it == expected.end()) continue;
-      ASSERT_TRUE(status.ok()) << status;
+      ASSERT_OK(status);
       ASSERT_EQ(value, it->second) << keys[i];
       ASSERT_EQ(values[i].view(), it->second) << keys[i];
     }
@@ -575,7 +576,7 @@ class MergeModelTest : public MergeTest {
       it->Prev();
     }
     ASSERT_FALSE(it->Valid());
-    ASSERT_TRUE(it->status().ok()) << it->status();
+    ASSERT_OK(it->status());
   }
 
   void Step() {
@@ -583,9 +584,9 @@ class MergeModelTest : public MergeTest {
     if (kind < 80) {
       Change();
     } else if (kind < 84) {
-      ASSERT_TRUE(db_->Flush().ok());
+      ASSERT_OK(db_->Flush());
     } else if (kind < 86) {
-      ASSERT_TRUE(CompactAll().ok());
+      ASSERT_OK(CompactAll());
     } else if (kind < 88) {
       snapshots_.clear();
       merge_operator_->is_partial = random_.OneIn(2);

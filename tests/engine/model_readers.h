@@ -20,6 +20,7 @@
 #include "tests/engine/model_cursor.h"
 #include "tests/engine/model_draws.h"
 #include "tests/engine/modelled_db.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/operations/batch_changes.h"
 #include "tests/support/operations/feed_read.h"
 #include "tests/support/operations/write_ways.h"
@@ -37,7 +38,7 @@ class ReaderSteps {
     const bool is_flushed = random_.OneIn(2);
     if (is_flushed) db_.Flush();
     const auto reader = DB::OpenReadOnly(db_.MakeOptions(), "/db");
-    ASSERT_TRUE(reader.ok()) << reader.status();
+    ASSERT_OK(reader);
     Compare(**reader, is_flushed, kReadOnly);
   }
 

@@ -37,6 +37,7 @@
 #include "tests/engine/model_vanishing.h"
 #include "tests/engine/modelled_db.h"
 #include "tests/engine/option_sets.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/operations/copy_ways.h"
 #include "tests/support/operations/new_options.h"
 #include "tests/support/operations/operation_counts.h"
@@ -130,7 +131,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     std::unique_ptr<Iterator> it;
     if (!options.prefix.has_value() && random_.OneIn(3)) {
       auto iterators = db_->NewIterators(options, db_.families());
-      ASSERT_TRUE(iterators.ok()) << iterators.status();
+      ASSERT_OK(iterators);
       it = std::move((*iterators)[f]);
       reader |= kOverFamilies;
     } else {
@@ -216,7 +217,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     Facts reader = kCopies[static_cast<size_t>(kWay)];
     if (kWay == CopyWay::kCheckpoint) {
       const auto sequence = db_->CreateCheckpoint({}, "/copy");
-      ASSERT_TRUE(sequence.ok()) << sequence.status();
+      ASSERT_OK(sequence);
       ASSERT_EQ(*sequence, db_->LatestSequence());
       counts_.Add(Operation::kCheckpoint);
     } else {
@@ -229,7 +230,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     const Options options = db_.MakeOptions();
     const auto copy = read_only ? DB::OpenReadOnly(options, "/copy")
                                 : DB::Open(options, "/copy");
-    ASSERT_TRUE(copy.ok()) << copy.status();
+    ASSERT_OK(copy);
     if (read_only) reader |= kReadOnly;
     if (!pinned_.empty()) reader |= kBesideSnapshot;
     db_.CompareAll(**copy, moment, random_.OneIn(2), reader);

@@ -25,6 +25,7 @@
 #include "tests/engine/model.h"
 #include "tests/engine/model_cursor.h"
 #include "tests/engine/option_sets.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/operations/batch_changes.h"
 #include "tests/support/operations/operation_counts.h"
@@ -150,7 +151,7 @@ class ModelledDb {
     is_paused_ = 0;
     executor_ = static_cast<SimulatedExecutor*>(options_.executor.get());
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     db_ = *std::move(db);
     model_.NoteOpen();
     for (size_t f = 0; f < kFamilies.size(); ++f) {
@@ -171,7 +172,7 @@ class ModelledDb {
     options_.column_families[name] = MakeOptions().column_families[name];
     const absl::StatusOr<ColumnFamily> family =
         db_->CreateColumnFamily(options_.column_families[name], name);
-    ASSERT_TRUE(family.ok()) << family.status();
+    ASSERT_OK(family);
     families_[f] = *family;
   }
 
@@ -230,7 +231,7 @@ class ModelledDb {
           way, target(),
           {.sync = options.sync, .disable_wal = options.disable_wal}, batch);
     }
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
     const bool is_ingested = way == WriteWay::kIngestion;
     const bool is_committed =
         way == WriteWay::kOptimistic || way == WriteWay::kLocks;
@@ -283,7 +284,7 @@ class ModelledDb {
   void Compare(const absl::Status& status, std::string_view value,
                const Answer& expected, Facts reader) {
     if (expected.value.has_value()) {
-      ASSERT_TRUE(status.ok()) << status;
+      ASSERT_OK(status);
       ASSERT_EQ(value, *expected.value);
       answers_ = Hash64(value, answers_);
     } else {
@@ -294,7 +295,7 @@ class ModelledDb {
   }
 
   void Compare(Iterator& it, const Cursor& expected, Facts reader) {
-    ASSERT_TRUE(it.status().ok()) << it.status();
+    ASSERT_OK(it.status());
     ASSERT_EQ(it.Valid(), expected.Valid());
     if (it.Valid()) {
       ASSERT_TRUE(it.key() == expected.key())
@@ -326,7 +327,7 @@ class ModelledDb {
   void CompareAll(DB& other, uint64_t moment, bool forward, Facts reader) {
     for (size_t f = 0; f < kFamilies.size(); ++f) {
       const auto family = other.GetColumnFamily(kFamilies[f].name);
-      ASSERT_TRUE(family.ok()) << family.status();
+      ASSERT_OK(family);
       const std::unique_ptr<Iterator> it = other.NewIterator({}, *family);
       CompareAll(*it, Cursor(model_, f, moment), forward, reader);
     }
@@ -361,7 +362,7 @@ class ModelledDb {
             LogOf(it->key()) == Log::kOn ? states.logged : states.unlogged;
         state[f] += History::EntryHash(it->key(), it->value());
       }
-      EXPECT_TRUE(it->status().ok()) << it->status();
+      EXPECT_OK(it->status());
     }
     return states;
   }
@@ -440,7 +441,7 @@ class ModelledDb {
       if (is_there) it->Next();
       wanted.Next();
     }
-    ASSERT_TRUE(it->status().ok()) << it->status();
+    ASSERT_OK(it->status());
   }
 
   const OptionSet set_;

@@ -8,6 +8,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -73,17 +74,17 @@ TEST_F(MultiGetTest, AnswersAsGetDoes) {
       for (int i = 0; i < 60; ++i) {
         const std::string key = "key" + std::to_string(random.Uniform(3000));
         if (random.OneIn(5)) {
-          ASSERT_TRUE(db_->Delete({}, key).ok());
+          ASSERT_OK(db_->Delete({}, key));
         } else {
           // Some values are copied out, some pinned.
           const std::string value(random.Uniform(random.OneIn(9) ? 3000 : 90),
                                   static_cast<char>('a' + i % 26));
-          ASSERT_TRUE(db_->Put({}, key, value).ok());
+          ASSERT_OK(db_->Put({}, key, value));
         }
       }
       if (random.OneIn(10)) snapshot = db_->GetSnapshot();
       if (random.OneIn(15)) {
-        ASSERT_TRUE(db_->WaitForIdle().ok());
+        ASSERT_OK(db_->WaitForIdle());
       }
       std::vector<std::string> keys(random.Uniform(100));
       for (std::string& key : keys) {
@@ -97,13 +98,13 @@ TEST_F(MultiGetTest, AnswersAsGetDoes) {
 }
 
 TEST_F(MultiGetTest, TakesNoKeysAndTheSameKeyTwice) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   Check({}, {});
   Check({}, {"a", "a", "b", "b", "", "a"});
 }
 
 TEST_F(MultiGetTest, SpansOfDifferentLengthsAreRefused) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   const std::string_view keys[] = {"a", "b"};
   PinnedValue values[1];
   absl::Status statuses[3];
@@ -114,36 +115,35 @@ TEST_F(MultiGetTest, SpansOfDifferentLengthsAreRefused) {
 }
 
 TEST_F(MultiGetTest, AKeyThatIsTooLongConcernsNoOther) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  ASSERT_TRUE(db_->Put({}, std::string(1 << 20, 'k'), "long").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
+  ASSERT_OK(db_->Put({}, std::string(1 << 20, 'k'), "long"));
   Check({}, {std::string((1 << 20) + 1, 'k'), "a", std::string(1 << 20, 'k')});
 }
 
 TEST_F(MultiGetTest, ADamagedTableConcernsOnlyItsKeys) {
   for (int i = 0; i < 2000; ++i) {
-    ASSERT_TRUE(
-        db_->Put({}, "key" + std::to_string(10000 + i), std::string(100, 'v'))
-            .ok());
+    ASSERT_OK(
+        db_->Put({}, "key" + std::to_string(10000 + i), std::string(100, 'v')));
   }
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
   Open(0);
   std::string value;
-  ASSERT_TRUE(db_->Get({}, "key10000", &value).ok());  // Opens a table.
-  ASSERT_TRUE(db_->Put({}, "new", "1").ok());
+  ASSERT_OK(db_->Get({}, "key10000", &value));  // Opens a table.
+  ASSERT_OK(db_->Put({}, "new", "1"));
   files_->Arm({.op = FileOp::kRead, .sticky = true});
   const std::string_view keys[] = {"key10000", "new", "key11999"};
   PinnedValue values[3];
   absl::Status statuses[3];
   db_->MultiGet({}, keys, values, statuses);
   EXPECT_TRUE(absl::IsInternal(statuses[0])) << statuses[0];
-  EXPECT_TRUE(statuses[1].ok()) << statuses[1];
+  EXPECT_OK(statuses[1]);
   EXPECT_TRUE(absl::IsInternal(statuses[2])) << statuses[2];
   files_->DisarmAll();
 }
 
 TEST_F(MultiGetTest, AfterCloseEveryStatusIsCancelled) {
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   const std::string_view keys[] = {"a", "b"};
   PinnedValue values[2];
   absl::Status statuses[2];
@@ -166,18 +166,18 @@ TEST_F(MultiGetTest, AForeignSnapshotIsRefused) {
 // may go from the cache.
 TEST_F(MultiGetTest, AnswersStayGoodWhileTablesAreOpened) {
   const auto key = [](int i) { return "c" + std::to_string(1000 + i); };
-  ASSERT_TRUE(db_->Put({}, "b", std::string(1000, 'b')).ok());
+  ASSERT_OK(db_->Put({}, "b", std::string(1000, 'b')));
   for (int i = 0; i < 1000; ++i) {
-    ASSERT_TRUE(db_->Put({}, key(i), std::string(1000, 'c')).ok());
+    ASSERT_OK(db_->Put({}, key(i), std::string(1000, 'c')));
   }
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   // A block of the same size as the others: its memory is used again.
   for (const char* near : {"a1000", "a1001", "a1002", "d1003"}) {
-    ASSERT_TRUE(db_->Put({}, near, std::string(1000, 'a')).ok());
+    ASSERT_OK(db_->Put({}, near, std::string(1000, 'a')));
   }
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
+  ASSERT_OK(db_->Close());
   Open(size_t{64} << 10);
   ASSERT_EQ(db_->Get("a1000").value(), std::string(1000, 'a'));
   const uint64_t fault = files_->Arm({.op = FileOp::kOpen,
@@ -193,7 +193,7 @@ TEST_F(MultiGetTest, AnswersStayGoodWhileTablesAreOpened) {
   std::vector<absl::Status> statuses(2);
   db_->MultiGet({}, keys, values, statuses);
   EXPECT_EQ(files_->hits(fault), 1u);
-  ASSERT_TRUE(statuses[0].ok()) << statuses[0];
+  ASSERT_OK(statuses[0]);
   EXPECT_EQ(values[0].view(), std::string(1000, 'a'));
   EXPECT_FALSE(statuses[1].ok());
   EXPECT_EQ(db_->Get("b").value(), std::string(1000, 'b'));

@@ -12,6 +12,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -42,7 +43,7 @@ class NextLog : public testing::Test {
     options.level0_slowdown_writes_trigger = 200;
     options.level0_stop_writes_trigger = 300;
     auto opened = DB::Open(options, "/db");
-    ASSERT_TRUE(opened.ok()) << opened.status();
+    ASSERT_OK(opened);
     db_ = *std::move(opened);
   }
 
@@ -52,7 +53,7 @@ class NextLog : public testing::Test {
       return *db_->GetIntProperty("lissom.num-immutable-mem-table");
     };
     for (const uint64_t before = sealed(); sealed() == before; ++written_) {
-      ASSERT_TRUE(db_->Put({}, Key(written_), std::string(100, 'v')).ok());
+      ASSERT_OK(db_->Put({}, Key(written_), std::string(100, 'v')));
     }
   }
   void RunBackground() {
@@ -61,7 +62,7 @@ class NextLog : public testing::Test {
   }
   void ExpectAllThere() {
     for (uint64_t i = 0; i < written_; ++i) {
-      ASSERT_TRUE(db_->Get(Key(i)).ok()) << i;
+      ASSERT_OK(db_->Get(Key(i))) << i;
     }
   }
   uint64_t Syncs() const {
@@ -138,7 +139,7 @@ TEST_F(NextLog, AFailureOfTheDiskIsLatchedAsAWritersWouldBe) {
     EXPECT_EQ(files_->hits(fault), 1u);
     EXPECT_EQ(db_->Put({}, "refused", "value").code(),
               absl::StatusCode::kFailedPrecondition);
-    ASSERT_TRUE(db_->Resume().ok());
+    ASSERT_OK(db_->Resume());
   }
   ExpectAllThere();
   Open(WalRecoveryMode::kAbsolute);
@@ -184,7 +185,7 @@ TEST_F(NextLog, AWriterThatWaitsForItMayRunTheTaskThatResumes) {
 
   clock->Advance(absl::Minutes(1));
   run_all();
-  EXPECT_TRUE(db_->Put({}, Key(written_++), "resumed").ok());
+  EXPECT_OK(db_->Put({}, Key(written_++), "resumed"));
   ExpectAllThere();
   db_.reset();  // Before what it uses.
 }
@@ -211,8 +212,8 @@ TEST_F(NextLog, WithoutRoomTheWriterTriesAgain) {
 TEST_F(NextLog, OneThatWasNeverUsedIsClosedAndReadBackLikeTheOthers) {
   WriteUntilSealed();
   RunBackground();
-  ASSERT_TRUE(db_->Put({}, Key(written_++), "the last").ok());
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Put({}, Key(written_++), "the last"));
+  ASSERT_OK(db_->Close());
   Open(WalRecoveryMode::kAbsolute);
   ExpectAllThere();
 }
@@ -221,16 +222,16 @@ TEST_F(NextLog, OneThatWasNeverUsedIsClosedAndReadBackLikeTheOthers) {
 // not given is no gap.
 TEST_F(NextLog, OneThatWasNeverUsedFollowsUnloggedWrites) {
   WriteUntilSealed();
-  ASSERT_TRUE(db_->Put({.disable_wal = true}, "unlogged", "value").ok());
+  ASSERT_OK(db_->Put({.disable_wal = true}, "unlogged", "value"));
   RunBackground();
   const auto killed = memory_->CrashImageNow(CrashPolicy::Everything());
   Options options;
   options.file_system = killed;
   options.wal_recovery_mode = WalRecoveryMode::kAbsolute;
   const auto opened = DB::Open(options, "/db");
-  ASSERT_TRUE(opened.ok()) << opened.status();
+  ASSERT_OK(opened);
   for (uint64_t i = 0; i < written_; ++i) {
-    ASSERT_TRUE((*opened)->Get(Key(i)).ok()) << i;
+    ASSERT_OK((*opened)->Get(Key(i))) << i;
   }
 }
 
@@ -240,7 +241,7 @@ TEST_F(NextLog, AResumeMakesItNeedless) {
   WriteUntilSealed();
   files_->Arm({.op = FileOp::kAppend, .kind = kWal});
   EXPECT_FALSE(db_->Put({}, "lost", "value").ok());
-  ASSERT_TRUE(db_->Resume().ok());
+  ASSERT_OK(db_->Resume());
   files_->ResetCounters();
   RunBackground();
   EXPECT_EQ(files_->count(FileOp::kCreate, kWal), 0u);
@@ -252,7 +253,7 @@ TEST_F(NextLog, AResumeForgetsIt) {
   RunBackground();
   files_->Arm({.op = FileOp::kAppend, .kind = kWal});
   EXPECT_FALSE(db_->Put({}, "lost", "value").ok());
-  ASSERT_TRUE(db_->Resume().ok());
+  ASSERT_OK(db_->Resume());
   for (int round = 0; round < 3; ++round) {
     WriteUntilSealed();
     RunBackground();

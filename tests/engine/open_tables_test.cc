@@ -18,6 +18,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/counting_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -54,12 +55,11 @@ class ManyTables {
     options.write_buffer_size = 2 * kValueBytes * generations_.size() + kMiB;
     db_ = *DB::Open(options, path_);
     for (size_t i = 0; i < generations_.size(); ++i) Put(i);
-    ASSERT_TRUE(db_->Flush().ok());
-    ASSERT_TRUE(db_->CompactRange({.rewrite_last_level = true}, std::nullopt,
-                                  std::nullopt)
-                    .ok());
+    ASSERT_OK(db_->Flush());
+    ASSERT_OK(db_->CompactRange({.rewrite_last_level = true}, std::nullopt,
+                                std::nullopt));
     ASSERT_GE(db_->GetMetrics().tables, generations_.size() / kKeysPerTable);
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Close());
     db_.reset();
   }
 
@@ -69,7 +69,7 @@ class ManyTables {
     options.memory_budget = budget;
     options.max_open_files = kMaxOpenFiles;
     auto opened = DB::Open(options, path_);
-    ASSERT_TRUE(opened.ok()) << opened.status();
+    ASSERT_OK(opened);
     db_ = *std::move(opened);
     files_->ResetMost();
     CheckBounds();
@@ -78,13 +78,13 @@ class ManyTables {
   // A new value.
   void Put(size_t i) {
     ++generations_[i];
-    ASSERT_TRUE(db_->Put({}, Key(i), Expected(i)).ok());
+    ASSERT_OK(db_->Put({}, Key(i), Expected(i)));
   }
 
   void CheckGet(size_t i) {
     std::string value;
     const absl::Status status = db_->Get({}, Key(i), &value);
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
     ASSERT_EQ(value, Expected(i));
   }
 
@@ -101,7 +101,7 @@ class ManyTables {
     std::vector<absl::Status> statuses(count);
     db_->MultiGet({}, views, values, statuses);
     for (size_t n = 0; n < count; ++n) {
-      ASSERT_TRUE(statuses[n].ok()) << statuses[n];
+      ASSERT_OK(statuses[n]);
       ASSERT_EQ(values[n].view(), Expected(chosen[n]));
     }
   }
@@ -117,7 +117,7 @@ class ManyTables {
       ASSERT_EQ(it->value(), Expected(i));
       if (++seen % 1000 == 0) CheckBounds();
     }
-    ASSERT_TRUE(it->status().ok()) << it->status();
+    ASSERT_OK(it->status());
     ASSERT_EQ(seen, generations_.size());
   }
 
@@ -178,14 +178,14 @@ void CheckEverything(ManyTables& tables, Random& random, size_t budget) {
   for (size_t i = 0; i < tables.keys(); i += 40) {
     ASSERT_NO_FATAL_FAILURE(tables.Put(i));
   }
-  ASSERT_TRUE(tables.db().Flush().ok());
+  ASSERT_OK(tables.db().Flush());
   ASSERT_NO_FATAL_FAILURE(tables.CheckBounds());
-  ASSERT_TRUE(tables.db().CompactRange({}, std::nullopt, std::nullopt).ok());
-  ASSERT_TRUE(tables.db().WaitForIdle().ok());
+  ASSERT_OK(tables.db().CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_OK(tables.db().WaitForIdle());
   ASSERT_NO_FATAL_FAILURE(tables.CheckBounds());
   ASSERT_NO_FATAL_FAILURE(tables.CheckScan(/*forward=*/true));
   EXPECT_GT(tables.db().GetMetrics().table_opens, 2 * kMaxOpenTables);
-  ASSERT_TRUE(tables.db().Close().ok());
+  ASSERT_OK(tables.db().Close());
 }
 
 TEST(OpenTables, TenThousandTablesAreReadWithinTheBounds) {

@@ -15,6 +15,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
@@ -36,7 +37,7 @@ class OpenTest : public testing::Test {
   std::unique_ptr<DB> Open(const Options& options,
                            const std::string& path = "/db") {
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, path);
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     return db.ok() ? *std::move(db) : nullptr;
   }
   static StatusCode CodeOf(const absl::StatusOr<std::unique_ptr<DB>>& db) {
@@ -67,8 +68,8 @@ TEST_F(OpenTest, AnAbsentDirectoryIsAnErrorOrIsCreated) {
 }
 
 TEST_F(OpenTest, AnEmptyDirectoryBecomesADatabaseOnlyIfAsked) {
-  ASSERT_TRUE(files_->CreateDirectory("/db").ok());
-  ASSERT_TRUE(files_->CreateDirectory("/db/lost+found").ok());
+  ASSERT_OK(files_->CreateDirectory("/db"));
+  ASSERT_OK(files_->CreateDirectory("/db/lost+found"));
   Options options = MemoryOptions();
   options.create_if_missing = false;
   EXPECT_EQ(CodeOf(DB::Open(options, "/db")), StatusCode::kInvalidArgument);
@@ -82,8 +83,8 @@ TEST_F(OpenTest, AMissingParentIsRefused) {
 }
 
 TEST_F(OpenTest, AForeignDirectoryIsRefusedUntouched) {
-  ASSERT_TRUE(files_->CreateDirectory("/db").ok());
-  ASSERT_TRUE(files_->SetBytes("/db/letter.txt", "dear").ok());
+  ASSERT_OK(files_->CreateDirectory("/db"));
+  ASSERT_OK(files_->SetBytes("/db/letter.txt", "dear"));
   EXPECT_EQ(KindOf(DB::Open(MemoryOptions(), "/db")), ErrorKind::kForeignFiles);
   EXPECT_EQ(files_->Files(), std::vector<std::string>{"/db/letter.txt"});
   EXPECT_EQ(DB::Destroy(MemoryOptions(), "/db").code(),
@@ -91,7 +92,7 @@ TEST_F(OpenTest, AForeignDirectoryIsRefusedUntouched) {
 }
 
 TEST_F(OpenTest, AFileInPlaceOfTheDirectoryIsRefused) {
-  ASSERT_TRUE(files_->SetBytes("/db", "a file").ok());
+  ASSERT_OK(files_->SetBytes("/db", "a file"));
   EXPECT_EQ(KindOf(DB::Open(MemoryOptions(), "/db")), ErrorKind::kForeignFiles);
 }
 
@@ -129,7 +130,7 @@ TEST_F(OpenTest, ASecondOpenerInTheProcessIsRefused) {
             StatusCode::kFailedPrecondition);
   EXPECT_EQ(DB::Destroy(MemoryOptions(), "/db").code(),
             StatusCode::kFailedPrecondition);
-  ASSERT_TRUE(db->Close().ok());
+  ASSERT_OK(db->Close());
   EXPECT_NE(Open(MemoryOptions()), nullptr);
 }
 
@@ -168,13 +169,13 @@ class PosixOpenTest : public OpenTest {
 
 TEST_F(PosixOpenTest, AnotherProcessIsRefusedAndMayEnterAfterClose) {
   std::unique_ptr<DB> db = Open(PosixOptions(), path());
-  ASSERT_TRUE(db->Put({.sync = true}, "k", "v").ok());
+  ASSERT_OK(db->Put({.sync = true}, "k", "v"));
   EXPECT_EQ(OpenInChild(), static_cast<int>(StatusCode::kFailedPrecondition));
   // Refusing did not drop the lock (POSIX record locks would have gone).
   EXPECT_EQ(CodeOf(DB::Open(PosixOptions(), path())),
             StatusCode::kFailedPrecondition);
   EXPECT_EQ(OpenInChild(), static_cast<int>(StatusCode::kFailedPrecondition));
-  ASSERT_TRUE(db->Close().ok());
+  ASSERT_OK(db->Close());
   db.reset();
   EXPECT_EQ(OpenInChild(), static_cast<int>(StatusCode::kOk));
 }
@@ -200,7 +201,7 @@ TEST_F(PosixOpenTest, StrangePathsWork) {
     const std::string path = root_ + "/" + name;
     std::unique_ptr<DB> db = Open(PosixOptions(), path);
     ASSERT_NE(db, nullptr) << name;
-    EXPECT_TRUE(db->Put({}, "k", "v").ok());
+    EXPECT_OK(db->Put({}, "k", "v"));
     db.reset();
     EXPECT_EQ(Open(PosixOptions(), path)->Get("k").value_or("gone"), "v");
   }
@@ -228,8 +229,8 @@ TEST_F(PosixOpenTest, NothingLeaks) {
   };
   const auto use = [this] {
     std::unique_ptr<DB> db = Open(PosixOptions(), path());
-    EXPECT_TRUE(db->Put({}, "k", "v").ok());
-    EXPECT_TRUE(db->Flush().ok());
+    EXPECT_OK(db->Put({}, "k", "v"));
+    EXPECT_OK(db->Flush());
     EXPECT_FALSE(DB::Open(PosixOptions(), path()).ok());
   };
   use();  // Whatever the first use sets up; a sanitizer has a thread of its
@@ -316,17 +317,17 @@ TEST_F(OpenTest, EveryBadOptionIsNamed) {
 TEST_F(OpenTest, AfterCloseEverythingIsCancelledAndHandlesStaySafe) {
   std::unique_ptr<DB> db = Open(MemoryOptions());
   const std::string large(1000, 'x');
-  ASSERT_TRUE(db->Put({}, "a", large).ok());
-  ASSERT_TRUE(db->Put({}, "b", "2").ok());
+  ASSERT_OK(db->Put({}, "a", large));
+  ASSERT_OK(db->Put({}, "b", "2"));
   std::unique_ptr<Iterator> it = db->NewIterator();
   it->SeekToFirst();
   ASSERT_TRUE(it->Valid());
   std::unique_ptr<const Snapshot> snapshot = db->GetSnapshot();
   PinnedValue pinned;
-  ASSERT_TRUE(db->Get({}, "a", &pinned).ok());
+  ASSERT_OK(db->Get({}, "a", &pinned));
 
-  ASSERT_TRUE(db->Close().ok());
-  ASSERT_TRUE(db->Close().ok());
+  ASSERT_OK(db->Close());
+  ASSERT_OK(db->Close());
   std::string value;
   EXPECT_TRUE(absl::IsCancelled(db->Put({}, "c", "3")));
   EXPECT_TRUE(absl::IsCancelled(db->Delete({}, "c")));
@@ -354,31 +355,31 @@ TEST_F(OpenTest, AfterCloseEverythingIsCancelledAndHandlesStaySafe) {
 // --- Destroy ---
 
 TEST_F(OpenTest, DestroyRemovesADatabaseAndNothingElse) {
-  EXPECT_TRUE(DB::Destroy(MemoryOptions(), "/absent").ok());
+  EXPECT_OK(DB::Destroy(MemoryOptions(), "/absent"));
   std::unique_ptr<DB> db = Open(MemoryOptions());
-  ASSERT_TRUE(db->Put({}, "k", "v").ok());
-  ASSERT_TRUE(db->Flush().ok());
+  ASSERT_OK(db->Put({}, "k", "v"));
+  ASSERT_OK(db->Flush());
   db.reset();
-  ASSERT_TRUE(files_->SetBytes("/db/letter.txt", "dear").ok());
-  EXPECT_TRUE(DB::Destroy(MemoryOptions(), "/db").ok());
+  ASSERT_OK(files_->SetBytes("/db/letter.txt", "dear"));
+  EXPECT_OK(DB::Destroy(MemoryOptions(), "/db"));
   EXPECT_EQ(files_->Files(), std::vector<std::string>{"/db/letter.txt"});
 
   Open(MemoryOptions(), "/db2").reset();
-  EXPECT_TRUE(DB::Destroy(MemoryOptions(), "/db2").ok());
+  EXPECT_OK(DB::Destroy(MemoryOptions(), "/db2"));
   EXPECT_EQ((*files_->GetFileInfo("/db2")).type, FileInfo::Type::kAbsent);
 }
 
 // RocksDB and LevelDB name their files as we do.
 TEST_F(OpenTest, DestroyLeavesOtherEnginesDatabasesUntouched) {
-  ASSERT_TRUE(files_->CreateDirectory("/db").ok());
+  ASSERT_OK(files_->CreateDirectory("/db"));
   const std::vector<std::string> names = {"/db/000008.log", "/db/000009.sst",
                                           "/db/CURRENT", "/db/LOG",
                                           "/db/MANIFEST-000005"};
   for (const std::string& name : names) {
-    ASSERT_TRUE(files_->SetBytes(name, "MANIFEST-000005\n").ok());
+    ASSERT_OK(files_->SetBytes(name, "MANIFEST-000005\n"));
   }
   for (const char* current : {"MANIFEST-000005\n", ""}) {
-    ASSERT_TRUE(files_->SetBytes("/db/CURRENT", current).ok());
+    ASSERT_OK(files_->SetBytes("/db/CURRENT", current));
     const absl::Status status = DB::Destroy(MemoryOptions(), "/db");
     EXPECT_EQ(status.code(), StatusCode::kInvalidArgument) << status;
     EXPECT_EQ(files_->Files(), names);
@@ -386,19 +387,19 @@ TEST_F(OpenTest, DestroyLeavesOtherEnginesDatabasesUntouched) {
 }
 
 TEST_F(OpenTest, DestroyLeavesAnotherProgramsLogUntouched) {
-  ASSERT_TRUE(files_->CreateDirectory("/db").ok());
-  ASSERT_TRUE(files_->SetBytes("/db/LOG", "of another program").ok());
+  ASSERT_OK(files_->CreateDirectory("/db"));
+  ASSERT_OK(files_->SetBytes("/db/LOG", "of another program"));
   EXPECT_EQ(DB::Destroy(MemoryOptions(), "/db").code(),
             StatusCode::kInvalidArgument);
   EXPECT_EQ(files_->Files(), std::vector<std::string>{"/db/LOG"});
 }
 
 TEST_F(OpenTest, OtherEnginesDatabasesAreNotOpenedAndUntouched) {
-  ASSERT_TRUE(files_->CreateDirectory("/db").ok());
+  ASSERT_OK(files_->CreateDirectory("/db"));
   const std::vector<std::string> names = {"/db/000008.log", "/db/CURRENT",
                                           "/db/MANIFEST-000005"};
   for (const std::string& name : names) {
-    ASSERT_TRUE(files_->SetBytes(name, "MANIFEST-000005\n").ok());
+    ASSERT_OK(files_->SetBytes(name, "MANIFEST-000005\n"));
   }
   Options options = MemoryOptions();
   for (const bool create : {false, true}) {
@@ -414,7 +415,7 @@ TEST_F(OpenTest, OtherEnginesDatabasesAreNotOpenedAndUntouched) {
   // What may be ours and damaged is damage.
   for (const char* current : {"", "lissom", "lissom?", "kissom manifest 5"}) {
     SCOPED_TRACE(current);
-    ASSERT_TRUE(files_->SetBytes("/db/CURRENT", current).ok());
+    ASSERT_OK(files_->SetBytes("/db/CURRENT", current));
     EXPECT_EQ(DB::Open(options, "/db").status().code(), StatusCode::kDataLoss);
     EXPECT_EQ(DB::OpenReadOnly(options, "/db").status().code(),
               StatusCode::kDataLoss);
@@ -425,8 +426,8 @@ TEST_F(OpenTest, ADestroyThatWasCutShortIsDoneAgain) {
   for (uint64_t removal = 0;; ++removal) {
     SCOPED_TRACE(removal);
     std::unique_ptr<DB> db = Open(MemoryOptions());
-    ASSERT_TRUE(db->Put({}, "k", "v").ok());
-    ASSERT_TRUE(db->Flush().ok());
+    ASSERT_OK(db->Put({}, "k", "v"));
+    ASSERT_OK(db->Flush());
     db.reset();
     Options options = MemoryOptions();
     auto faulty = std::make_shared<FaultInjectionFileSystem>(files_);
@@ -435,7 +436,7 @@ TEST_F(OpenTest, ADestroyThatWasCutShortIsDoneAgain) {
     options.file_system = faulty;
     const absl::Status cut = DB::Destroy(options, "/db");
     EXPECT_EQ(cut.ok(), faulty->hits(fault) == 0) << cut;
-    EXPECT_TRUE(DB::Destroy(MemoryOptions(), "/db").ok());
+    EXPECT_OK(DB::Destroy(MemoryOptions(), "/db"));
     EXPECT_EQ((*files_->GetFileInfo("/db")).type, FileInfo::Type::kAbsent);
     if (faulty->hits(fault) == 0) {
       EXPECT_GT(removal, 4u);  // LOG, manifest, a table, CURRENT, LOCK.
@@ -461,7 +462,7 @@ TEST_F(OpenTest, DestroyRemovesWhatAFailedCreationLeaves) {
       return;
     }
     const absl::Status destroyed = DB::Destroy(MemoryOptions(), "/db");
-    EXPECT_TRUE(destroyed.ok()) << destroyed;
+    EXPECT_OK(destroyed);
     EXPECT_EQ(files_->GetFileInfo("/db")->type, FileInfo::Type::kAbsent);
   }
 }
@@ -472,7 +473,7 @@ TEST_F(OpenTest, AnOpenThatCannotMakeItsLogFileLeavesNoTables) {
   std::shared_ptr<FileSystem> killed;
   {
     std::unique_ptr<DB> db = Open(MemoryOptions());
-    ASSERT_TRUE(db->Put({}, "k", "v").ok());
+    ASSERT_OK(db->Put({}, "k", "v"));
     killed = files_->Clone();  // As kill -9 would leave it: the log has "k".
   }
   auto faulty = std::make_shared<FaultInjectionFileSystem>(killed);
@@ -495,7 +496,7 @@ TEST_F(OpenTest, AnOpenThatCannotMakeItsLogFileLeavesNoTables) {
   EXPECT_EQ(tables(), 0);
   faulty->DisarmAll();
   std::string value;
-  EXPECT_TRUE(Open(options)->Get({}, "k", &value).ok());
+  EXPECT_OK(Open(options)->Get({}, "k", &value));
   EXPECT_EQ(tables(), 1);
 }
 

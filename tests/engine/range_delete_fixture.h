@@ -15,6 +15,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -42,7 +43,7 @@ class RangeDeleteTest : public testing::Test {
     ASSERT_NE(db_, nullptr);
   }
   void Reopen() {
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Close());
     db_.reset();
     Open();
   }
@@ -60,12 +61,12 @@ class RangeDeleteTest : public testing::Test {
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
       forward.emplace_back(it->key(), it->value());
     }
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
     Entries backward;
     for (it->SeekToLast(); it->Valid(); it->Prev()) {
       backward.emplace_back(it->key(), it->value());
     }
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
     std::reverse(backward.begin(), backward.end());
     EXPECT_EQ(forward, backward);
     return forward;
@@ -76,9 +77,9 @@ class RangeDeleteTest : public testing::Test {
   // Puts Key(0) and the keys after it, and moves them to the last level.
   void Fill(int keys, size_t value_bytes) {
     for (int i = 0; i < keys; ++i) {
-      ASSERT_TRUE(db_->Put({}, Key(i), std::string(value_bytes, 'v')).ok());
+      ASSERT_OK(db_->Put({}, Key(i), std::string(value_bytes, 'v')));
     }
-    ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+    ASSERT_OK(db_->CompactRange({}, {}, {}));
     RunTasks();
   }
 

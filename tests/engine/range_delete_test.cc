@@ -20,6 +20,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/range_delete_fixture.h"
 #include "tests/support/by_length.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -36,41 +37,41 @@ using ::testing::HasSubstr;
 TEST_F(RangeDeleteTest, DeletesFromBeginAndBeforeEnd) {
   Open();
   for (const char* key : {"a", "b", "c", "d", "e"}) {
-    ASSERT_TRUE(db_->Put({}, key, "1").ok());
+    ASSERT_OK(db_->Put({}, key, "1"));
   }
-  ASSERT_TRUE(db_->DeleteRange({}, "b", "d").ok());
-  ASSERT_TRUE(db_->Put({}, "c", "2").ok());
+  ASSERT_OK(db_->DeleteRange({}, "b", "d"));
+  ASSERT_OK(db_->Put({}, "c", "2"));
   const Entries expected = {{"a", "1"}, {"c", "2"}, {"d", "1"}, {"e", "1"}};
   EXPECT_EQ(All(), expected);
   Reopen();  // From the log.
   EXPECT_EQ(All(), expected);
-  ASSERT_TRUE(db_->Put({}, "e", "1").ok());
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Put({}, "e", "1"));
+  ASSERT_OK(db_->Flush());
   EXPECT_EQ(All(), expected);
-  ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+  ASSERT_OK(db_->CompactRange({}, {}, {}));
   EXPECT_EQ(All(), expected);
   EXPECT_TRUE(IsNotFound(db_->Get("b").status()));
   EXPECT_EQ(db_->Get("c").value_or("-"), "2");
-  EXPECT_TRUE(db_->VerifyChecksums().ok());
+  EXPECT_OK(db_->VerifyChecksums());
 }
 
 TEST_F(RangeDeleteTest, SnapshotsSeeWhatWasThere) {
   Open();
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   std::unique_ptr<const Snapshot> first = db_->GetSnapshot();
-  ASSERT_TRUE(db_->DeleteRange({}, "a", "b").ok());
-  ASSERT_TRUE(db_->Put({}, "a", "2").ok());
+  ASSERT_OK(db_->DeleteRange({}, "a", "b"));
+  ASSERT_OK(db_->Put({}, "a", "2"));
   std::unique_ptr<const Snapshot> second = db_->GetSnapshot();
-  ASSERT_TRUE(db_->DeleteRange({}, "", "c").ok());
+  ASSERT_OK(db_->DeleteRange({}, "", "c"));
   const auto check = [&] {
     EXPECT_EQ(All(first.get()), (Entries{{"a", "1"}}));
     EXPECT_EQ(All(second.get()), (Entries{{"a", "2"}}));
     EXPECT_EQ(All(), Entries());
   };
   check();
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   check();
-  ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+  ASSERT_OK(db_->CompactRange({}, {}, {}));
   RunTasks();
   check();
   EXPECT_GT(db_->GetMetrics().range_deletes, 0u);
@@ -84,11 +85,11 @@ TEST_F(RangeDeleteTest, SnapshotsSeeWhatWasThere) {
 TEST_F(RangeDeleteTest, LaterMergesBeginWithNothing) {
   options_.merge_operator = MergeOperator::StringAppend(',');
   Open();
-  ASSERT_TRUE(db_->Merge({}, "a", "1").ok());
+  ASSERT_OK(db_->Merge({}, "a", "1"));
   std::unique_ptr<const Snapshot> before = db_->GetSnapshot();
-  ASSERT_TRUE(db_->DeleteRange({}, "a", "b").ok());
-  ASSERT_TRUE(db_->Merge({}, "a", "2").ok());
-  ASSERT_TRUE(db_->Merge({}, "a", "3").ok());
+  ASSERT_OK(db_->DeleteRange({}, "a", "b"));
+  ASSERT_OK(db_->Merge({}, "a", "2"));
+  ASSERT_OK(db_->Merge({}, "a", "3"));
   const auto check = [&] {
     if (before != nullptr) {
       EXPECT_EQ(All(before.get()), (Entries{{"a", "1"}}));
@@ -97,9 +98,9 @@ TEST_F(RangeDeleteTest, LaterMergesBeginWithNothing) {
     EXPECT_EQ(db_->Get("a").value_or("-"), "2,3");
   };
   check();
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   check();
-  ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+  ASSERT_OK(db_->CompactRange({}, {}, {}));
   check();
   before.reset();
   RunTasks();
@@ -108,11 +109,11 @@ TEST_F(RangeDeleteTest, LaterMergesBeginWithNothing) {
 
 TEST_F(RangeDeleteTest, IsAsDurableAsOtherChanges) {
   Open();
-  ASSERT_TRUE(db_->Put({.sync = true}, "a", "1").ok());
-  ASSERT_TRUE(db_->DeleteRange({.disable_wal = true}, "a", "b").ok());
+  ASSERT_OK(db_->Put({.sync = true}, "a", "1"));
+  ASSERT_OK(db_->DeleteRange({.disable_wal = true}, "a", "b"));
   EXPECT_EQ(All(), Entries());
   EXPECT_EQ(OpenAfter(CrashPolicy::Everything())->Get("a").value_or("-"), "1");
-  ASSERT_TRUE(db_->DeleteRange({.sync = true}, "a", "b").ok());
+  ASSERT_OK(db_->DeleteRange({.sync = true}, "a", "b"));
   EXPECT_EQ(OpenAfter(CrashPolicy::SyncedOnly())->Get("a").value_or("-"), "-");
 }
 
@@ -120,7 +121,7 @@ TEST_F(RangeDeleteTest, IsAsDurableAsOtherChanges) {
 
 TEST_F(RangeDeleteTest, RefusesBadInputWithoutEffect) {
   Open();
-  ASSERT_TRUE(db_->Put({}, "b", "1").ok());
+  ASSERT_OK(db_->Put({}, "b", "1"));
   const std::string long_key(WriteBatch::kMaxKeyBytes + 1, 'k');
   WriteBatch batch;
   batch.Put("b", "2");
@@ -133,9 +134,9 @@ TEST_F(RangeDeleteTest, RefusesBadInputWithoutEffect) {
   }
   EXPECT_THAT(std::string(db_->DeleteRange({}, "c", "a").message()),
               HasSubstr("[c, a)"));
-  EXPECT_TRUE(db_->DeleteRange({}, "b", "b").ok()) << "an empty range";
+  EXPECT_OK(db_->DeleteRange({}, "b", "b")) << "an empty range";
   EXPECT_EQ(All(), (Entries{{"b", "1"}}));
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   EXPECT_TRUE(absl::IsCancelled(db_->DeleteRange({}, "a", "c")));
 }
 
@@ -143,10 +144,10 @@ TEST_F(RangeDeleteTest, GoesByTheOrderOfTheDatabase) {
   options_.comparator = ReverseBytewiseComparator();
   Open();
   for (const char* key : {"a", "b", "c"}) {
-    ASSERT_TRUE(db_->Put({}, key, "1").ok());
+    ASSERT_OK(db_->Put({}, key, "1"));
   }
   EXPECT_TRUE(absl::IsInvalidArgument(db_->DeleteRange({}, "a", "c")));
-  ASSERT_TRUE(db_->DeleteRange({}, "c", "a").ok());
+  ASSERT_OK(db_->DeleteRange({}, "c", "a"));
   EXPECT_EQ(All(), (Entries{{"a", "1"}}));
 }
 
@@ -157,7 +158,7 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackWithoutReadingTheTables) {
   ASSERT_NO_FATAL_FAILURE(Fill(2000, 1000));
   const Metrics before = db_->GetMetrics();
   ASSERT_GT(before.table_bytes, 2'000'000u);
-  ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+  ASSERT_OK(db_->DeleteRange({}, "k", "l"));
   RunTasks();
   const Metrics after = db_->GetMetrics();
   EXPECT_LT(after.table_bytes, 10'000u);
@@ -174,7 +175,7 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackOfManySeparateRanges) {
   ASSERT_EQ(db_->GetMetrics().tables, uint64_t{kTables});
   WriteBatch batch;
   for (int i = 0; i < kTables; ++i) batch.DeleteRange(Key(i), Key(i) + "x");
-  ASSERT_TRUE(db_->Write({}, batch).ok());
+  ASSERT_OK(db_->Write({}, batch));
   RunTasks();
   EXPECT_EQ(db_->GetMetrics().hidden_tables_removed, uint64_t{kTables});
   EXPECT_EQ(All(), Entries());
@@ -184,12 +185,12 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackWhenASnapshotGoes) {
   Open();
   ASSERT_NO_FATAL_FAILURE(Fill(2000, 1000));
   std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
-  ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+  ASSERT_OK(db_->DeleteRange({}, "k", "l"));
   RunTasks();
   EXPECT_EQ(All(snapshot.get()).size(), 2000u);
   // The snapshot keeps the tables, so another flush would free nothing.
   const uint64_t tables = db_->GetMetrics().tables;
-  ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+  ASSERT_OK(db_->DeleteRange({}, "k", "l"));
   RunTasks();
   EXPECT_EQ(db_->GetMetrics().tables, tables);
   snapshot.reset();
@@ -200,8 +201,8 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackWhenASnapshotGoes) {
 TEST_F(RangeDeleteTest, WaitForIdleWaitsForTheDiskSpace) {
   Open();
   ASSERT_NO_FATAL_FAILURE(Fill(2000, 1000));
-  ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->DeleteRange({}, "k", "l"));
+  ASSERT_OK(db_->WaitForIdle());
   EXPECT_LT(db_->GetMetrics().table_bytes, 10'000u);
 }
 
@@ -209,13 +210,13 @@ TEST_F(RangeDeleteTest, WaitForIdleWaitsForTheDiskSpace) {
 TEST_F(RangeDeleteTest, GivesDiskSpaceBackAlthoughOthersWrite) {
   Open();
   ASSERT_NO_FATAL_FAILURE(Fill(2000, 1000));
-  ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+  ASSERT_OK(db_->DeleteRange({}, "k", "l"));
   // The task that should begin the flush finds a writer in the queue.
   SyncPoints::Set("WritePath:Logged", [this] { RunTasks(); });
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   SyncPoints::ClearAll();
   ASSERT_GT(db_->GetMetrics().table_bytes, 2'000'000u);
-  ASSERT_TRUE(db_->Put({}, "b", "1").ok());
+  ASSERT_OK(db_->Put({}, "b", "1"));
   RunTasks();
   EXPECT_LT(db_->GetMetrics().table_bytes, 10'000u);
 }
@@ -223,13 +224,13 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackAlthoughOthersWrite) {
 TEST_F(RangeDeleteTest, GivesDiskSpaceBackAlthoughAFlushIsRunning) {
   Open();
   ASSERT_NO_FATAL_FAILURE(Fill(2000, 1000));
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   SyncPoints::Set("FlushManager:BeforeFlushInstall", [this] {
     SyncPoints::ClearAll();
-    ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+    ASSERT_OK(db_->DeleteRange({}, "k", "l"));
     RunTasks();
   });
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   RunTasks();
   EXPECT_LT(db_->GetMetrics().table_bytes, 10'000u);
 }
@@ -240,15 +241,15 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackAlthoughAPutCameDuringAFlush) {
   ASSERT_NO_FATAL_FAILURE(Fill(2000, 1000));
   options_.max_write_buffer_number = 2;
   ASSERT_NO_FATAL_FAILURE(Reopen());
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   SyncPoints::Set("FlushManager:BeforeFlushInstall", [this] {
     SyncPoints::ClearAll();
-    ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+    ASSERT_OK(db_->DeleteRange({}, "k", "l"));
     RunTasks();
-    ASSERT_TRUE(db_->Put({}, "b", "1").ok());
+    ASSERT_OK(db_->Put({}, "b", "1"));
   });
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->Put({}, "c", "1").ok());
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->Put({}, "c", "1"));
   RunTasks();
   EXPECT_LT(db_->GetMetrics().table_bytes, 10'000u);
 }
@@ -260,7 +261,7 @@ TEST_F(RangeDeleteTest, DeletedKeysWeighNothingAtOnce) {
   const std::unique_ptr<const Snapshot> keeps_tables = db_->GetSnapshot();
   const KeyRange all[] = {{"k", "l"}};
   EXPECT_GT(db_->ApproximateSizes(all).value()[0], 2'000'000u);
-  ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+  ASSERT_OK(db_->DeleteRange({}, "k", "l"));
   EXPECT_EQ(db_->ApproximateSizes(all).value()[0], 0u);
 }
 
@@ -289,7 +290,7 @@ TEST_F(RangeDeleteTest, AScanPassesAnyNumberOfDeletedKeysAtOnce) {
   const int deleted = keys / 100 * 99;
   ASSERT_NO_FATAL_FAILURE(Fill(keys, 20));
   const std::unique_ptr<const Snapshot> keeps_tables = db_->GetSnapshot();
-  ASSERT_TRUE(db_->DeleteRange({}, Key(0), Key(deleted)).ok());
+  ASSERT_OK(db_->DeleteRange({}, Key(0), Key(deleted)));
   struct Work {
     uint64_t blocks = 0;
     uint64_t comparisons = 0;
@@ -305,7 +306,7 @@ TEST_F(RangeDeleteTest, AScanPassesAnyNumberOfDeletedKeysAtOnce) {
     const std::unique_ptr<Iterator> it = db_->NewIterator(options);
     forward ? it->SeekToFirst() : it->SeekToLast();
     for (; it->Valid(); forward ? it->Next() : it->Prev()) ++found;
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
     EXPECT_EQ(found, keys - deleted);
     const uint64_t comparisons = order->comparisons - comparisons_before;
     return Work{.blocks = blocks() - blocks_before, .comparisons = comparisons};
@@ -323,7 +324,7 @@ TEST_F(RangeDeleteTest, AScanPassesAnyNumberOfDeletedKeysAtOnce) {
     }
   };
   check();  // The range delete is in the memtable.
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   check();
 }
 
@@ -342,12 +343,12 @@ TEST_F(RangeDeleteTest, ManyOfThemAmongGetsAreLittleWorkForEach) {
   for (int i = 0; i < count; ++i) {
     const std::string key = Key(i * 7919 % 100'003);
     if (i % 10 == 0) {
-      ASSERT_TRUE(db_->Put({}, key, "1").ok());
+      ASSERT_OK(db_->Put({}, key, "1"));
     }
-    ASSERT_TRUE(db_->DeleteRange({}, key, key + "~").ok());
+    ASSERT_OK(db_->DeleteRange({}, key, key + "~"));
     ASSERT_LT(comparisons_of_get(Key(i * 31 % 100'003)), kMost) << i;
   }
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   comparisons_of_get(Key(0));  // Opens the table, which checks its order.
   for (int i = 0; i < 1000; ++i) {
     ASSERT_LT(comparisons_of_get(Key(i * 101)), kMost) << i;
@@ -368,7 +369,7 @@ TEST_F(RangeDeleteTest, ManyOfThemOverManyTablesAreLittleWorkForEach) {
     Open();
     if (keys > 0) Fill(keys, 1000);
     const uint64_t before = order->comparisons;
-    EXPECT_TRUE(db_->Write({}, batch).ok());
+    EXPECT_OK(db_->Write({}, batch));
     return order->comparisons - before;
   };
   const uint64_t without_tables = comparisons_over(0);
@@ -386,10 +387,10 @@ TEST_F(RangeDeleteTest, CompactionsEndThoughASnapshotKeepsVeryMany) {
   const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
   for (int i = 0; i < 2500; ++i) {
     const std::string key = Key(i * 7919 % 2503) + std::string(1000, 'k');
-    ASSERT_TRUE(db_->DeleteRange({}, key, key + "~").ok());
-    ASSERT_TRUE(db_->Put({}, Key(i), "1").ok());
+    ASSERT_OK(db_->DeleteRange({}, key, key + "~"));
+    ASSERT_OK(db_->Put({}, Key(i), "1"));
   }
-  ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+  ASSERT_OK(db_->CompactRange({}, {}, {}));
   for (int tasks = 0; executor_->RunOne(); ++tasks) ASSERT_LT(tasks, 100);
   EXPECT_GE(db_->GetMetrics().levels[6].tables, 5u);
 }
@@ -404,12 +405,12 @@ TEST_F(RangeDeleteTest, ABatchOfManyIsTreatedAsALargeBatch) {
     Open();
     WriteBatch batch;
     for (int i = 0; i < n; ++i) batch.DeleteRange(Key(2 * i), Key(2 * i + 1));
-    ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-    ASSERT_TRUE(db_->Write({}, batch).ok());
+    ASSERT_OK(db_->Put({}, "a", "1"));
+    ASSERT_OK(db_->Write({}, batch));
     EXPECT_EQ(db_->GetMetrics().active_memtable_entries, 0u)
         << "it has a memtable of its own";
     for (int i = 0; i < 3; ++i) {
-      ASSERT_TRUE(db_->Write({}, batch).ok());
+      ASSERT_OK(db_->Write({}, batch));
       const Metrics metrics = db_->GetMetrics();
       EXPECT_GT(metrics.active_memtable_bytes, least_bytes);
       EXPECT_LT(metrics.active_memtable_bytes, 2 * least_bytes);
@@ -432,9 +433,9 @@ TEST_F(RangeDeleteTest, BlocksInASharedCacheDoNotKeepTheComparator) {
   const auto key = [](int i) { return Key(i) + std::string(1000, 'k'); };
   for (int table = 0; table < 70; ++table) {
     for (int i = 20 * table; i < 20 * (table + 1); i += 2) {
-      ASSERT_TRUE(db_->DeleteRange({}, key(i), key(i + 1)).ok());
+      ASSERT_OK(db_->DeleteRange({}, key(i), key(i + 1)));
     }
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
     EXPECT_TRUE(IsNotFound(db_->Get(key(20 * table + 2)).status()));
   }
   db_.reset();
@@ -456,12 +457,12 @@ class RandomRangeDeletes : public RangeDeleteTest {
       DeleteRange();
     } else if (kind < 76) {
       const std::string key = Key(Draw(kKeys));
-      ASSERT_TRUE(db_->Delete({}, key).ok());
+      ASSERT_OK(db_->Delete({}, key));
       model_.erase(key);
     } else if (kind < 80) {
-      ASSERT_TRUE(db_->Flush().ok());
+      ASSERT_OK(db_->Flush());
     } else if (kind < 82) {
-      ASSERT_TRUE(db_->CompactRange({}, Key(Draw(kKeys)), {}).ok());
+      ASSERT_OK(db_->CompactRange({}, Key(Draw(kKeys)), {}));
     } else if (kind < 86) {
       TakeOrReleaseSnapshot();
     } else if (kind < 87) {
@@ -476,14 +477,14 @@ class RandomRangeDeletes : public RangeDeleteTest {
 
   void Put(const std::string& key) {
     const std::string value = absl::StrCat(++counter_, std::string(400, 'v'));
-    ASSERT_TRUE(db_->Put({}, key, value).ok());
+    ASSERT_OK(db_->Put({}, key, value));
     model_[key] = value;
   }
 
   void DeleteRange() {
     const int begin = Draw(kKeys);
     const int end = begin + Draw(random_.OneIn(10) ? kKeys : 20);
-    ASSERT_TRUE(db_->DeleteRange({}, Key(begin), Key(end)).ok());
+    ASSERT_OK(db_->DeleteRange({}, Key(begin), Key(end)));
     model_.erase(model_.lower_bound(Key(begin)), model_.lower_bound(Key(end)));
   }
 
@@ -538,13 +539,13 @@ TEST_F(RandomRangeDeletes, InBlocksAnswerLikeAMap) {
       if (random_.OneIn(50)) DeleteRange();
       const std::string begin =
           random_.OneIn(10) ? key : absl::StrCat(key, "/", Draw(1'000'000));
-      ASSERT_TRUE(db_->DeleteRange({}, begin, begin + "!").ok());
+      ASSERT_OK(db_->DeleteRange({}, begin, begin + "!"));
       model_.erase(begin);
     }
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
     if (round == 4) pinned_.erase(pinned_.begin(), pinned_.begin() + 2);
     if (round % 2 == 1) {
-      ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+      ASSERT_OK(db_->CompactRange({}, {}, {}));
     }
     Check();
     std::vector<std::string> keys(kKeys);
@@ -556,7 +557,7 @@ TEST_F(RandomRangeDeletes, InBlocksAnswerLikeAMap) {
     for (size_t i = 0; i < keys.size(); ++i) {
       ASSERT_EQ(statuses[i].ok(), model_.contains(keys[i])) << keys[i];
     }
-    EXPECT_TRUE(db_->VerifyChecksums().ok());
+    EXPECT_OK(db_->VerifyChecksums());
   }
   pinned_.clear();
   Reopen();
@@ -568,7 +569,7 @@ TEST_F(RandomRangeDeletes, AnswerLikeAMap) {
   Open();
   for (uint64_t i = Scaled(20'000, 500); i > 0 && !HasFailure(); --i) Step();
   if (!HasFailure()) Check();
-  EXPECT_TRUE(db_->VerifyChecksums().ok());
+  EXPECT_OK(db_->VerifyChecksums());
   pinned_.clear();
 }
 

@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -42,21 +43,21 @@ class RangeSpaceTest : public testing::Test {
   static std::string Key(int i) { return absl::StrFormat("k%06d", i); }
   void Put(int keys = kKeys) {
     for (int i = 0; i < keys; ++i) {
-      ASSERT_TRUE(db_->Put({}, Key(i), std::string(kValueBytes, 'v')).ok());
+      ASSERT_OK(db_->Put({}, Key(i), std::string(kValueBytes, 'v')));
     }
   }
   void PutIntoLastLevel(int keys = kKeys) {
     Put(keys);
-    ASSERT_TRUE(db_->CompactRange({}, {}, {}).ok());
+    ASSERT_OK(db_->CompactRange({}, {}, {}));
     Rest();
   }
   // Deletes this part of each 50 keys, so no whole table.
   void Delete(int begin, int end, int keys = kKeys) {
     for (int i = 0; i < keys; i += 50) {
-      ASSERT_TRUE(db_->DeleteRange({}, Key(i + begin), Key(i + end)).ok());
+      ASSERT_OK(db_->DeleteRange({}, Key(i + begin), Key(i + end)));
     }
   }
-  void Flush() { ASSERT_TRUE(db_->Flush().ok()); }
+  void Flush() { ASSERT_OK(db_->Flush()); }
   // Lets some seconds pass without a call.
   void Rest() {
     for (int i = 0; i < 10; ++i) {
@@ -71,7 +72,7 @@ class RangeSpaceTest : public testing::Test {
     const Metrics metrics = db_->GetMetrics();
     EXPECT_LT(metrics.table_bytes, kKeys * kValueBytes / 8);
     EXPECT_EQ(metrics.memtable_entries, 0u);
-    EXPECT_TRUE(db_->Get(Key(54)).ok());
+    EXPECT_OK(db_->Get(Key(54)));
     EXPECT_TRUE(IsNotFound(db_->Get(Key(55)).status()));
   }
 
@@ -104,7 +105,7 @@ TEST_F(RangeSpaceTest, ComesBackFromLevel0BeforeWaitForIdleReturns) {
   Put();
   Flush();
   Delete(5, 50);
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->WaitForIdle());
   ExpectATenthIsLeft();
 }
 
@@ -117,9 +118,9 @@ TEST_F(RangeSpaceTest, ComesBackFromAMemtable) {
 
 TEST_F(RangeSpaceTest, ComesBackFromAMemtableThatIsBeingFlushed) {
   Put();
-  ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+  ASSERT_OK(db_->Flush({.wait = false}));
   Delete(5, 50);
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->WaitForIdle());
   Rest();
   ExpectATenthIsLeft();
 }
@@ -193,7 +194,7 @@ TEST_F(RangeSpaceTest, AnEstimateOpensNoMoreTablesIfThereAreMore) {
     WriteBatch batch;
     for (int i = 0; i < keys; ++i)
       batch.DeleteRange(Key(i) + "a", Key(i) + "b");
-    ASSERT_TRUE(db_->Write({}, batch).ok());
+    ASSERT_OK(db_->Write({}, batch));
     Flush();
     Rest();
     EXPECT_LE(db_->GetMetrics().table_opens - before, 257u) << keys;

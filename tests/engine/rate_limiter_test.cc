@@ -25,6 +25,7 @@
 #include "lissom/event_listener.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -170,11 +171,11 @@ class RateLimitedDb : public testing::Test {
     options.rate_limiter = limiter_;
     options.listeners = listeners_;
     auto opened = DB::Open(options, "/db");
-    ASSERT_TRUE(opened.ok()) << opened.status();
+    ASSERT_OK(opened);
     db_ = *std::move(opened);
   }
 
-  void Put(uint64_t i) { ASSERT_TRUE(db_->Put({}, Key(i), Value(i)).ok()); }
+  void Put(uint64_t i) { ASSERT_OK(db_->Put({}, Key(i), Value(i))); }
   // A tree that a full compaction rewrites, and that nothing else does.
   void MakeTablesWithoutLimit(uint64_t keys) {
     Options options = Base();
@@ -186,9 +187,9 @@ class RateLimitedDb : public testing::Test {
     db_ = *DB::Open(options, "/db");
     for (int round = 0; round < 3; ++round) {
       for (uint64_t i = 0; i < keys; ++i) Put(i);
-      ASSERT_TRUE(db_->Flush().ok());
+      ASSERT_OK(db_->Flush());
     }
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Close());
   }
   void CheckAll(uint64_t keys) {
     for (uint64_t i = 0; i < keys; ++i) {
@@ -215,8 +216,8 @@ TEST_F(RateLimitedDb, AllThatJobsWriteIsAskedForAndTheRateIsNeverPassed) {
   const uint64_t keys = Scaled(2000, 500);
   for (uint64_t i = 0; i < 2 * keys; ++i) Put(random.Uniform(keys));
   for (uint64_t i = 0; i < keys; ++i) Put(i);
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_OK(db_->WaitForIdle());
   CheckAll(keys);
 
   EXPECT_EQ(limiter_->Bytes(), files_->bytes_appended(IoContext::Kind::kTable));
@@ -237,7 +238,7 @@ TEST_F(RateLimitedDb, AllThatJobsWriteIsAskedForAndTheRateIsNeverPassed) {
   const Metrics metrics = db_->GetMetrics();
   EXPECT_EQ(metrics.rate_limited_bytes, limiter_->Bytes());
   EXPECT_GT(metrics.rate_limit_wait_micros, 1'000'000u);
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
 }
 
 // Of a compaction that is under way, too. In real time, about a second.
@@ -253,9 +254,9 @@ TEST_F(RateLimitedDb, AFlushGoesAheadOfACompaction) {
   limiter_->AwaitCompaction(/*requests=*/2);
   const size_t before = limiter_->grants().size();
   for (uint64_t i = 0; i < 800; ++i) Put(i);
-  EXPECT_TRUE(db_->Flush().ok());
+  EXPECT_OK(db_->Flush());
   std::vector<Observed::Grant> grants = limiter_->grants();
-  EXPECT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Close());
   compacting.join();
 
   // From the flush's first bytes to its last.
@@ -285,7 +286,7 @@ TEST_F(RateLimitedDb, CloseDoesNotWaitForACompactionThatWaits) {
   });
   limiter_->AwaitCompaction(/*requests=*/1);
   const absl::Duration before = clock_->Monotonic();
-  EXPECT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Close());
   EXPECT_LT(clock_->Monotonic() - before, absl::Seconds(60));
   compacting.join();
   db_.reset();
@@ -307,19 +308,19 @@ TEST_F(RateLimitedDb, ACancelledCompactRangeDoesNotWait) {
   stopping.join();
   EXPECT_TRUE(absl::IsCancelled(status)) << status;
   // The job itself has ended, too.
-  EXPECT_TRUE(db_->WaitForIdle().ok());
+  EXPECT_OK(db_->WaitForIdle());
   EXPECT_EQ(limiter_->Bytes(), 0u);
   CheckAll(kKeys);
-  EXPECT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Close());
 }
 
 // A flush that waits goes on at full speed when Close waits for it.
 TEST_F(RateLimitedDb, CloseDoesNotWaitForTheRateOfAFlush) {
   OpenThreaded(std::make_shared<Never>());
   for (uint64_t i = 0; i < 60; ++i) Put(i);
-  ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+  ASSERT_OK(db_->Flush({.wait = false}));
   limiter_->AwaitFlush(/*requests=*/1);
-  EXPECT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Close());
   db_.reset();
   OpenThreaded(uint64_t{1} << 40);
   CheckAll(60);
@@ -329,9 +330,9 @@ TEST_F(RateLimitedDb, CloseDoesNotWaitForTheRateOfAFlush) {
 TEST_F(RateLimitedDb, CloseFlushesWhatNoLogHasAtFullSpeed) {
   OpenThreaded(std::make_shared<Never>());
   for (uint64_t i = 0; i < 60; ++i) {
-    ASSERT_TRUE(db_->Put({.disable_wal = true}, Key(i), Value(i)).ok());
+    ASSERT_OK(db_->Put({.disable_wal = true}, Key(i), Value(i)));
   }
-  EXPECT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Close());
   db_.reset();
   OpenThreaded(uint64_t{1} << 40);
   CheckAll(60);
@@ -357,14 +358,13 @@ TEST_F(RateLimitedDb, AListenerMayWaitForACompactionThatWaits) {
   listeners_ = {listener};
   OpenThreaded(2'000'000);  // Some tenths of a second.
   listener->db = db_.get();
-  std::thread compacting([&] {
-    EXPECT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
-  });
+  std::thread compacting(
+      [&] { EXPECT_OK(db_->CompactRange({}, std::nullopt, std::nullopt)); });
   limiter_->AwaitCompaction(/*requests=*/1);
   Put(0);
-  EXPECT_TRUE(db_->Flush().ok());
+  EXPECT_OK(db_->Flush());
   compacting.join();
-  EXPECT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Close());
   EXPECT_GT(listener->calls, 0);
 }
 
@@ -378,7 +378,7 @@ TEST_F(RateLimitedDb, ResumesByItselfWhileAFlushWaits) {
                  .error_number = EIO});
     EXPECT_FALSE(db_->Put({}, "failed", "").ok());
   };
-  ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+  ASSERT_OK(db_->Flush({.wait = false}));
   const absl::Duration start = clock_->Monotonic();
   while (executor_->RunOne()) {
   }
@@ -401,7 +401,7 @@ TEST_F(RateLimitedDb, ResumeIsNotLimited) {
   EXPECT_FALSE(db_->Flush().ok());
   const uint64_t before = limiter_->Bytes();
   const uint64_t written = files_->bytes_appended(IoContext::Kind::kTable);
-  ASSERT_TRUE(db_->Resume().ok());
+  ASSERT_OK(db_->Resume());
   EXPECT_GT(files_->bytes_appended(IoContext::Kind::kTable), written);
   EXPECT_EQ(limiter_->Bytes(), before);
   CheckAll(60);
@@ -419,16 +419,16 @@ TEST_F(RateLimitedDb, ResumeDoesNotWaitForACompactionThatWaits) {
                .kind = IoContext::Kind::kWal,
                .error_number = EROFS});
   EXPECT_FALSE(db_->Put({.sync = true}, Key(0), Value(0)).ok());
-  EXPECT_TRUE(db_->Resume().ok());
-  EXPECT_TRUE(db_->Put({.sync = true}, Key(0), Value(0)).ok());
-  EXPECT_TRUE(db_->Close().ok());
+  EXPECT_OK(db_->Resume());
+  EXPECT_OK(db_->Put({.sync = true}, Key(0), Value(0)));
+  EXPECT_OK(db_->Close());
   compacting.join();
 }
 
 TEST_F(RateLimitedDb, TheLogIsNotLimited) {
   OpenSimulated(/*seed=*/1, /*rate=*/1024);
   for (uint64_t i = 0; i < 50; ++i) {
-    ASSERT_TRUE(db_->Put({.sync = true}, Key(i), Value(i)).ok());
+    ASSERT_OK(db_->Put({.sync = true}, Key(i), Value(i)));
   }
   EXPECT_EQ(limiter_->grants().size(), 0u);
   EXPECT_EQ(clock_->Monotonic(), absl::ZeroDuration());
@@ -447,13 +447,13 @@ TEST_F(RateLimitedDb, TheRateMayChangeWhileJobsRun) {
   const auto flush = [&] {
     const absl::Duration before = clock->Monotonic();
     for (uint64_t i = 0; i < 50; ++i) Put(i);
-    EXPECT_TRUE(db_->Flush().ok());
+    EXPECT_OK(db_->Flush());
     return clock->Monotonic() - before;
   };
   flush();
-  ASSERT_TRUE(options.rate_limiter->SetBytesPerSecond(10'000).ok());
+  ASSERT_OK(options.rate_limiter->SetBytesPerSecond(10'000));
   EXPECT_GT(flush(), absl::Seconds(3));
-  ASSERT_TRUE(options.rate_limiter->SetBytesPerSecond(100'000'000).ok());
+  ASSERT_OK(options.rate_limiter->SetBytesPerSecond(100'000'000));
   EXPECT_LT(flush(), absl::Milliseconds(500));
 }
 
@@ -486,16 +486,15 @@ TEST_F(RateLimitedDb, AnUnsafeLimiterBreaksNothing) {
     db_ = *DB::Open(options, "/db");
     const uint64_t keys = kind == 1 ? 20 : 300;  // Byte by byte takes long.
     for (uint64_t i = 0; i < keys; ++i) Put(i);
-    ASSERT_TRUE(db_->Flush().ok()) << kind;
-    ASSERT_TRUE(db_->CompactRange({.rewrite_last_level = true}, std::nullopt,
-                                  std::nullopt)
-                    .ok())
+    ASSERT_OK(db_->Flush()) << kind;
+    ASSERT_OK(db_->CompactRange({.rewrite_last_level = true}, std::nullopt,
+                                std::nullopt))
         << kind;
     CheckAll(keys);
     const Metrics metrics = db_->GetMetrics();
     EXPECT_EQ(metrics.background_errors, 0u);
     EXPECT_EQ(metrics.rate_limited_bytes > 0, kind == 1 || kind == 4) << kind;
-    EXPECT_TRUE(db_->Close().ok());
+    EXPECT_OK(db_->Close());
     const std::vector<std::string> lines = log->lines();
     EXPECT_EQ(std::count(lines.begin(), lines.end(),
                          "the rate limiter threw an exception: that request is "

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/forwarding_file_system.h"
@@ -60,15 +61,15 @@ class ReadAcrossClose : public testing::Test {
     options.executor = std::make_shared<SimulatedExecutor>(1);
     options.info_log = std::make_shared<NullLogger>();
     auto db = DB::Open(options, kPath);
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     return *std::move(db);
   }
 
   static void Write(DB& db, std::string_view value) {
     for (const char* key : {"a", "b", "c"}) {
-      EXPECT_TRUE(db.Put({}, key, value).ok());
+      EXPECT_OK(db.Put({}, key, value));
     }
-    EXPECT_TRUE(db.CompactRange({}, std::nullopt, std::nullopt).ok());
+    EXPECT_OK(db.CompactRange({}, std::nullopt, std::nullopt));
   }
 
   std::vector<std::string> Tables() const {
@@ -80,10 +81,10 @@ class ReadAcrossClose : public testing::Test {
   }
 
   void ReplaceAllTables() {
-    EXPECT_TRUE(db_->Close().ok());
+    EXPECT_OK(db_->Close());
     const std::unique_ptr<DB> next = Open(base_);
     Write(*next, "new");
-    EXPECT_TRUE(next->Close().ok());
+    EXPECT_OK(next->Close());
     const std::vector<std::string> now = Tables();
     for (const std::string& name : tables_) {
       EXPECT_EQ(std::count(now.begin(), now.end(), name), 0) << name;

@@ -18,6 +18,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -77,7 +78,7 @@ class ReadOnlyTest : public testing::TestWithParam<Place> {
     options.executor = std::make_shared<SimulatedExecutor>(1);
     options.info_log = std::make_shared<NullLogger>();
     auto db = DB::Open(options, path_);
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     writer_ = *std::move(db);
   }
 
@@ -89,12 +90,12 @@ class ReadOnlyTest : public testing::TestWithParam<Place> {
   void OpenReader() {
     reader_.reset();
     auto db = TryOpen();
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     reader_ = *std::move(db);
   }
 
   void Put(const std::string& key, const std::string& value) {
-    ASSERT_TRUE(writer_->Put({}, key, value).ok());
+    ASSERT_OK(writer_->Put({}, key, value));
     model_[key] = value;
   }
   // Puts and deletions; memtables fill and are flushed and compacted.
@@ -102,7 +103,7 @@ class ReadOnlyTest : public testing::TestWithParam<Place> {
     for (int i = 0; i < count; ++i) {
       const std::string key = "key" + std::to_string(random_.Uniform(500));
       if (random_.OneIn(5)) {
-        ASSERT_TRUE(writer_->Delete({}, key).ok());
+        ASSERT_OK(writer_->Delete({}, key));
         model_.erase(key);
       } else {
         Put(key,
@@ -113,9 +114,9 @@ class ReadOnlyTest : public testing::TestWithParam<Place> {
   // Everything into new tables; what was there goes.
   void Rewrite() {
     WriteSome(20);
-    ASSERT_TRUE(writer_->Flush().ok());
-    ASSERT_TRUE(writer_->CompactRange({}, std::nullopt, std::nullopt).ok());
-    ASSERT_TRUE(writer_->WaitForIdle().ok());
+    ASSERT_OK(writer_->Flush());
+    ASSERT_OK(writer_->CompactRange({}, std::nullopt, std::nullopt));
+    ASSERT_OK(writer_->WaitForIdle());
   }
 
   static Map Contents(DB& db, const ReadOptions& options = {}) {
@@ -125,7 +126,7 @@ class ReadOnlyTest : public testing::TestWithParam<Place> {
           shown.emplace(key, value);
           return true;
         });
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
     return shown;
   }
 
@@ -146,16 +147,16 @@ class ReadOnlyTest : public testing::TestWithParam<Place> {
   void Change(const std::string& path,
               const std::function<void(std::string&)>& change) {
     const auto file = base_->OpenForRead(path, {});
-    ASSERT_TRUE(file.ok()) << file.status();
+    ASSERT_OK(file);
     std::string bytes(*(*file)->Size(), '\0');
-    ASSERT_TRUE((*file)->Read(0, bytes.size(), bytes.data(), {}).ok());
+    ASSERT_OK((*file)->Read(0, bytes.size(), bytes.data(), {}));
     change(bytes);
-    ASSERT_TRUE(base_->RemoveFile(path, {}).ok());
+    ASSERT_OK(base_->RemoveFile(path, {}));
     const auto to = base_->Create(path, {});
-    ASSERT_TRUE(to.ok()) << to.status();
+    ASSERT_OK(to);
     const std::string_view piece = bytes;
-    ASSERT_TRUE((*to)->Append({&piece, 1}, {}).ok());
-    ASSERT_TRUE((*to)->Close().ok());
+    ASSERT_OK((*to)->Append({&piece, 1}, {}));
+    ASSERT_OK((*to)->Close());
   }
 
   Random random_{3};
@@ -183,7 +184,7 @@ TEST_P(ReadOnlyTest, ShowsAllThatWasAcknowledged) {
   for (int round = 0; round < 20; ++round) {
     ASSERT_NO_FATAL_FAILURE(WriteSome(100));
     if (round % 7 == 6) {
-      ASSERT_TRUE(writer_->WaitForIdle().ok());
+      ASSERT_OK(writer_->WaitForIdle());
     }
     ASSERT_NO_FATAL_FAILURE(OpenReader());
     ASSERT_EQ(Contents(*reader_), model_) << round;
@@ -193,7 +194,7 @@ TEST_P(ReadOnlyTest, ShowsAllThatWasAcknowledged) {
 
 TEST_P(ReadOnlyTest, TellsOfTheLogs) {
   ASSERT_NO_FATAL_FAILURE(WriteSome(300));
-  ASSERT_TRUE(writer_->WaitForIdle().ok());
+  ASSERT_OK(writer_->WaitForIdle());
   Put("key", "value");
   OpenReader();
   const Metrics mine = reader_->GetMetrics();
@@ -229,7 +230,7 @@ TEST_P(ReadOnlyTest, StaysAtItsMomentWhileTheWriterGoesOn) {
   }
   size_t shown = 0;
   for (iterator->SeekToLast(); iterator->Valid(); iterator->Prev()) ++shown;
-  EXPECT_TRUE(iterator->status().ok()) << iterator->status();
+  EXPECT_OK(iterator->status());
   EXPECT_EQ(shown, moment.size());
   std::vector<std::string> keys = {"absent"};
   for (const auto& [key, value] : moment) keys.push_back(key);
@@ -239,17 +240,17 @@ TEST_P(ReadOnlyTest, StaysAtItsMomentWhileTheWriterGoesOn) {
   reader_->MultiGet({}, views, values, statuses);
   EXPECT_TRUE(absl::IsNotFound(statuses[0]));
   for (size_t i = 1; i < keys.size(); ++i) {
-    ASSERT_TRUE(statuses[i].ok()) << statuses[i];
+    ASSERT_OK(statuses[i]);
     ASSERT_EQ(values[i].view(), moment.at(keys[i]));
     std::string value;
-    ASSERT_TRUE(reader_->Get({}, keys[i], &value).ok());
+    ASSERT_OK(reader_->Get({}, keys[i], &value));
     ASSERT_EQ(value, moment.at(keys[i]));
   }
 }
 
 TEST_P(ReadOnlyTest, NeedsNoWriter) {
   ASSERT_NO_FATAL_FAILURE(WriteSome(300));
-  ASSERT_TRUE(writer_->Close().ok());
+  ASSERT_OK(writer_->Close());
   ASSERT_NO_FATAL_FAILURE(OpenReader());
   EXPECT_EQ(Contents(*reader_), model_);
   OpenWriter();  // Nor does it keep one out.
@@ -260,11 +261,11 @@ TEST_P(ReadOnlyTest, SeveralReadersAndTheWriterCloseInAnyOrder) {
   ASSERT_NO_FATAL_FAILURE(WriteSome(300));
   const auto first = TryOpen();
   const auto second = TryOpen();
-  ASSERT_TRUE(first.ok());
-  ASSERT_TRUE(second.ok());
-  EXPECT_TRUE((*first)->Close().ok());
-  EXPECT_TRUE((*first)->Close().ok());
-  ASSERT_TRUE(writer_->Close().ok());
+  ASSERT_OK(first);
+  ASSERT_OK(second);
+  EXPECT_OK((*first)->Close());
+  EXPECT_OK((*first)->Close());
+  ASSERT_OK(writer_->Close());
   EXPECT_EQ(Contents(**second), model_);
   std::string value;
   EXPECT_TRUE(absl::IsCancelled((*first)->Get({}, "key1", &value)));
@@ -291,10 +292,10 @@ TEST_P(ReadOnlyTest, ChangesNothing) {
   files_->ResetCounters();
   ASSERT_NO_FATAL_FAILURE(OpenReader());
   EXPECT_EQ(Contents(*reader_), model_);
-  EXPECT_TRUE(reader_->VerifyChecksums().ok());
-  EXPECT_TRUE(reader_->WaitForIdle().ok());
-  EXPECT_TRUE(reader_->Resume().ok());
-  EXPECT_TRUE(reader_->Close().ok());
+  EXPECT_OK(reader_->VerifyChecksums());
+  EXPECT_OK(reader_->WaitForIdle());
+  EXPECT_OK(reader_->Resume());
+  EXPECT_OK(reader_->Close());
   for (const FileOp op :
        {FileOp::kCreate, FileOp::kAppend, FileOp::kSync, FileOp::kRemove,
         FileOp::kRename, FileOp::kLink, FileOp::kMakeDirectory,
@@ -314,7 +315,7 @@ TEST_P(ReadOnlyTest, RefusesToWrite) {
   EXPECT_TRUE(absl::IsFailedPrecondition(reader_->SyncWal()));
   EXPECT_TRUE(absl::IsFailedPrecondition(
       reader_->CompactRange({}, std::nullopt, std::nullopt)));
-  ASSERT_TRUE(reader_->Close().ok());
+  ASSERT_OK(reader_->Close());
   EXPECT_TRUE(absl::IsCancelled(
       reader_->CreateCheckpoint({}, path_ + "_copy").status()));
   EXPECT_TRUE(absl::IsCancelled(reader_->Put({}, "a", "b")));
@@ -330,7 +331,7 @@ TEST_P(ReadOnlyTest, WhereNoDatabaseIsItMakesNone) {
       absl::IsInvalidArgument(DB::OpenReadOnly(options, nowhere).status()));
   EXPECT_EQ(base_->GetFileInfo(nowhere)->type, FileInfo::Type::kAbsent);
   EXPECT_TRUE(absl::IsInvalidArgument(DB::OpenReadOnly(options, "").status()));
-  ASSERT_TRUE(base_->CreateDirectory(nowhere).ok());
+  ASSERT_OK(base_->CreateDirectory(nowhere));
   EXPECT_TRUE(
       absl::IsInvalidArgument(DB::OpenReadOnly(options, nowhere).status()));
   options.comparator = ReverseBytewiseComparator();
@@ -358,7 +359,7 @@ TEST_P(ReadOnlyTest, ShowsAStateOfTheHistoryWhateverComesBetweenItsSteps) {
       {"flushes",
        [this] {
          WriteSome(30);
-         ASSERT_TRUE(writer_->Flush().ok());
+         ASSERT_OK(writer_->Flush());
        }},
       {"rewrites", [this] { Rewrite(); }},
       {"opens anew",
@@ -373,7 +374,7 @@ TEST_P(ReadOnlyTest, ShowsAStateOfTheHistoryWhateverComesBetweenItsSteps) {
              last == "default"
                  ? writer_->CreateColumnFamily({}, "family").status()
                  : writer_->DropColumnFamily(*writer_->GetColumnFamily(last));
-         ASSERT_TRUE(status.ok()) << status;
+         ASSERT_OK(status);
          WriteSome(10);
        }},
   };
@@ -464,7 +465,7 @@ TEST_P(ReadOnlyTest, ShowsWhatBusyThreadsHadAcknowledged) {
       ++beaten;
       continue;
     }
-    ASSERT_TRUE(reader.ok()) << reader.status();
+    ASSERT_OK(reader);
     ++opened;
     uint64_t newest[kThreads] = {};
     std::map<std::string, int> counts;
@@ -486,7 +487,7 @@ TEST_P(ReadOnlyTest, ShowsWhatBusyThreadsHadAcknowledged) {
 
 TEST_P(ReadOnlyTest, ATornLogEndsWhereItIsTorn) {
   Put("a", "1");
-  ASSERT_TRUE(writer_->SyncWal().ok());
+  ASSERT_OK(writer_->SyncWal());
   Put("b", "2");
   const std::string log = FileLike(".log");
   writer_->Close().IgnoreError();
@@ -502,8 +503,8 @@ TEST_P(ReadOnlyTest, ATornLogEndsWhereItIsTorn) {
 
 TEST_P(ReadOnlyTest, DamageIsDamage) {
   ASSERT_NO_FATAL_FAILURE(WriteSome(1500));
-  ASSERT_TRUE(writer_->Flush().ok());
-  ASSERT_TRUE(writer_->WaitForIdle().ok());
+  ASSERT_OK(writer_->Flush());
+  ASSERT_OK(writer_->WaitForIdle());
   Put("a", "1");
   writer_.reset();
   const auto flip = [](std::string& bytes) {
@@ -526,7 +527,7 @@ TEST_P(ReadOnlyTest, DamageIsDamage) {
   EXPECT_TRUE(absl::IsDataLoss(scan)) << scan;
   EXPECT_TRUE(absl::IsDataLoss(reader_->VerifyChecksums()));
   reader_.reset();
-  ASSERT_TRUE(base_->RemoveFile(table, {}).ok());
+  ASSERT_OK(base_->RemoveFile(table, {}));
   const absl::Status missing = TryOpen().status();
   EXPECT_TRUE(absl::IsDataLoss(missing)) << missing;
   EXPECT_EQ(DetailOf(missing)->file, table);
@@ -540,7 +541,7 @@ TEST_P(ReadOnlyTest, AFailedReadIsItsErrorAndLeavesNothing) {
     const bool hit = files_->hits(fault) > 0;
     files_->DisarmAll();
     if (!hit) {
-      ASSERT_TRUE(reader.ok()) << reader.status();
+      ASSERT_OK(reader);
       EXPECT_GT(skip, 8u);
       break;
     }

@@ -9,6 +9,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -38,14 +39,14 @@ class ReadOptionsTest : public testing::Test {
 
   void PutAll(int begin, int end) {
     for (int i = begin; i < end; ++i) {
-      ASSERT_TRUE(db_->Put({}, Key(i), std::string(100, 'v')).ok());
+      ASSERT_OK(db_->Put({}, Key(i), std::string(100, 'v')));
     }
   }
 
   // 5000 keys in a table that is not open, 5000 to 5010 in the memtable.
   void FillAndReopen() {
     PutAll(0, 5000);
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
     Open();
     PutAll(5000, 5010);
     files_->ResetCounters();
@@ -78,12 +79,12 @@ constexpr ReadTier kCacheOnly = ReadTier::kCacheOnly;
 TEST_F(ReadOptionsTest, FromTheCacheOnlyAGetDoesNoIo) {
   FillAndReopen();
   const ReadOptions cached = {.read_tier = kCacheOnly};
-  EXPECT_TRUE(Get(cached, 5003).ok());  // In the memtable.
+  EXPECT_OK(Get(cached, 5003));  // In the memtable.
   EXPECT_TRUE(absl::IsUnavailable(Get(cached, 7)));
   EXPECT_EQ(opens(), 0u);
-  ASSERT_TRUE(Get({}, 7).ok());
+  ASSERT_OK(Get({}, 7));
   const uint64_t before = reads();
-  EXPECT_TRUE(Get(cached, 7).ok());
+  EXPECT_OK(Get(cached, 7));
   EXPECT_TRUE(absl::IsUnavailable(Get(cached, 4000)));
   EXPECT_TRUE(absl::IsNotFound(Get(cached, 9'999)));  // In no table's range.
   EXPECT_EQ(reads(), before);
@@ -91,7 +92,7 @@ TEST_F(ReadOptionsTest, FromTheCacheOnlyAGetDoesNoIo) {
 
 TEST_F(ReadOptionsTest, FromTheCacheOnlyMultiGetAnswersEachKeyByItself) {
   FillAndReopen();
-  ASSERT_TRUE(Get({}, 7).ok());
+  ASSERT_OK(Get({}, 7));
   const uint64_t before = reads();
   const std::vector<std::string> keys = {Key(5003), Key(7), Key(4000),
                                          Key(9'999)};
@@ -99,8 +100,8 @@ TEST_F(ReadOptionsTest, FromTheCacheOnlyMultiGetAnswersEachKeyByItself) {
   std::vector<PinnedValue> values(4);
   std::vector<absl::Status> statuses(4);
   db_->MultiGet({.read_tier = kCacheOnly}, views, values, statuses);
-  EXPECT_TRUE(statuses[0].ok()) << statuses[0];
-  EXPECT_TRUE(statuses[1].ok()) << statuses[1];
+  EXPECT_OK(statuses[0]);
+  EXPECT_OK(statuses[1]);
   EXPECT_EQ(values[1].view(), std::string(100, 'v'));
   EXPECT_TRUE(absl::IsUnavailable(statuses[2])) << statuses[2];
   EXPECT_TRUE(absl::IsNotFound(statuses[3])) << statuses[3];
@@ -114,7 +115,7 @@ TEST_F(ReadOptionsTest, FromTheCacheOnlyAnIteratorEndsWhereIoWouldBegin) {
   EXPECT_FALSE(it->Valid());
   EXPECT_TRUE(absl::IsUnavailable(it->status())) << it->status();
   EXPECT_EQ(opens(), 0u);
-  ASSERT_TRUE(Get({}, 0).ok());
+  ASSERT_OK(Get({}, 0));
   const uint64_t before = reads();
   int shown = 0;
   for (it->SeekToFirst(); it->Valid(); it->Next()) ++shown;
@@ -135,7 +136,7 @@ TEST_F(ReadOptionsTest, FromTheCacheOnlyAnIteratorShowsWhatMemoryHas) {
   int shown = 0;
   for (it->SeekToFirst(); it->Valid(); it->Next()) ++shown;
   EXPECT_EQ(shown, 10);
-  EXPECT_TRUE(it->status().ok()) << it->status();
+  EXPECT_OK(it->status());
   EXPECT_EQ(opens(), 0u);
 }
 
@@ -147,9 +148,9 @@ TEST_F(ReadOptionsTest, AfterTheDeadlineAGetDoesNoIo) {
   const ReadOptions late = {.deadline = absl::Seconds(10)};
   EXPECT_TRUE(absl::IsDeadlineExceeded(Get(late, 7)));
   EXPECT_EQ(opens(), 0u);
-  EXPECT_TRUE(Get(late, 5003).ok());  // In the memtable.
-  EXPECT_TRUE(Get({.deadline = absl::Seconds(11)}, 7).ok());
-  EXPECT_TRUE(Get(late, 7).ok());  // Cached by now.
+  EXPECT_OK(Get(late, 5003));  // In the memtable.
+  EXPECT_OK(Get({.deadline = absl::Seconds(11)}, 7));
+  EXPECT_OK(Get(late, 7));  // Cached by now.
   EXPECT_TRUE(absl::IsDeadlineExceeded(Get(late, 4000)));
 }
 
@@ -162,7 +163,7 @@ TEST_F(ReadOptionsTest, AfterTheDeadlineMultiGetAnswersEachKeyByItself) {
   std::vector<absl::Status> statuses(2);
   db_->MultiGet({.deadline = absl::Seconds(9)}, views, values, statuses);
   EXPECT_TRUE(absl::IsDeadlineExceeded(statuses[0])) << statuses[0];
-  EXPECT_TRUE(statuses[1].ok()) << statuses[1];
+  EXPECT_OK(statuses[1]);
 }
 
 TEST_F(ReadOptionsTest, AScanOfCachedBlocksEndsSoonAfterTheDeadline) {
@@ -170,7 +171,7 @@ TEST_F(ReadOptionsTest, AScanOfCachedBlocksEndsSoonAfterTheDeadline) {
   const auto warm_up = db_->NewIterator();
   for (warm_up->SeekToFirst(); warm_up->Valid(); warm_up->Next()) {
   }
-  ASSERT_TRUE(warm_up->status().ok());
+  ASSERT_OK(warm_up->status());
   const auto it = db_->NewIterator({.deadline = absl::Seconds(10)});
   int shown = 0;
   for (it->SeekToFirst(); it->Valid(); it->Next()) {
@@ -183,7 +184,7 @@ TEST_F(ReadOptionsTest, AScanOfCachedBlocksEndsSoonAfterTheDeadline) {
 TEST_F(ReadOptionsTest, AMoveOverDeletionsEndsSoonAfterTheDeadline) {
   PutAll(0, 5000);
   for (int i = 0; i < 5000; ++i) {
-    ASSERT_TRUE(db_->Delete({}, Key(i)).ok());
+    ASSERT_OK(db_->Delete({}, Key(i)));
   }
   clock_->Advance(absl::Seconds(10));
   const auto it = db_->NewIterator({.deadline = absl::Seconds(10)});
@@ -199,9 +200,9 @@ TEST_F(ReadOptionsTest, AMoveOverDeletionsEndsSoonAfterTheDeadline) {
 class SkipTest : public ReadOptionsTest {
  protected:
   SkipTest() {
-    EXPECT_TRUE(db_->Put({}, "a", "1").ok());
-    for (int i = 0; i < 100; ++i) EXPECT_TRUE(db_->Delete({}, Key(i)).ok());
-    EXPECT_TRUE(db_->Put({}, "z", "1").ok());
+    EXPECT_OK(db_->Put({}, "a", "1"));
+    for (int i = 0; i < 100; ++i) EXPECT_OK(db_->Delete({}, Key(i)));
+    EXPECT_OK(db_->Put({}, "z", "1"));
   }
 };
 
@@ -249,10 +250,10 @@ TEST_F(SkipTest, TheIteratorMaySeekAgain) {
 TEST_F(SkipTest, HiddenVersionsCount) {
   const std::unique_ptr<const Snapshot> before = db_->GetSnapshot();
   for (int i = 0; i < 100; ++i) {
-    ASSERT_TRUE(db_->Put({}, "b" + std::to_string(i), "too young").ok());
+    ASSERT_OK(db_->Put({}, "b" + std::to_string(i), "too young"));
   }
   for (int i = 0; i < 5; ++i) {
-    ASSERT_TRUE(db_->Put({}, "z", std::to_string(i)).ok());
+    ASSERT_OK(db_->Put({}, "z", std::to_string(i)));
   }
   ReadOptions options = {.snapshot = before.get(), .max_skipped_entries = 150};
   const auto it = db_->NewIterator(options);
@@ -278,10 +279,10 @@ TEST_F(ReadOptionsTest, AScanReadsFewTimesAndSeeksReadABlock) {
     Open();
     files_->ResetCounters();
     int shown = 0;
-    EXPECT_TRUE(ForEach(*db_, options, [&](std::string_view, std::string_view) {
-                  ++shown;
-                  return true;
-                }).ok());
+    EXPECT_OK(ForEach(*db_, options, [&](std::string_view, std::string_view) {
+      ++shown;
+      return true;
+    }));
     EXPECT_EQ(shown, 5010);
     return reads();
   };

@@ -38,14 +38,13 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
 namespace lissom {
 
-inline void ExpectOk(const absl::Status& status) {
-  EXPECT_TRUE(status.ok()) << status;
-}
+inline void ExpectOk(const absl::Status& status) { EXPECT_OK(status); }
 
 // Appends operands with a comma, until a test makes it fail.
 class FragileAppend final : public MergeOperator {
@@ -203,7 +202,7 @@ using State = std::map<std::string, std::string>;
 inline void AddFiles(MemoryFileSystem& files, const std::string& directory,
                      State& state) {
   const auto names = files.ListDirectory(directory + "/");
-  ASSERT_TRUE(names.ok()) << names.status();
+  ASSERT_OK(names);
   for (const std::string& name : *names) {
     const std::string path = absl::StrCat(directory, "/", name);
     // It has no contents, and may grow before a write is refused.
@@ -295,7 +294,7 @@ inline void ExpectGoodCallsSucceed(World& w) {
   // left a trace, the manifest would name an operator for it now, and the
   // database would not open without that operator.
   const absl::StatusOr<ManifestState> manifest = ReadManifest(*w.memory, "/db");
-  ASSERT_TRUE(manifest.ok()) << manifest.status();
+  ASSERT_OK(manifest);
   EXPECT_EQ(MergeOperatorOf(*manifest, fresh.id()), "test.Append");
   EXPECT_EQ(MergeOperatorOf(*manifest, FamilyOf(db, "idle").id()), "");
 }

@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 
 namespace lissom::resource_manager_test {
@@ -25,7 +26,7 @@ class ResourceManagerTest : public testing::Test {
     options.file_system = files_;
     options.executor = executor_;
     auto db = DB::Open(options, "/" + name);
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     return *std::move(db);
   }
   static Options With(std::shared_ptr<ResourceManager> resources) {
@@ -36,15 +37,15 @@ class ResourceManagerTest : public testing::Test {
   static void Fill(DB& db, size_t bytes) {
     const std::string value(1000, 'v');
     for (size_t i = 0; i < bytes / 1000; ++i) {
-      ASSERT_TRUE(db.Put({}, absl::StrCat("key", i), value).ok());
+      ASSERT_OK(db.Put({}, absl::StrCat("key", i), value));
     }
   }
   static void ReadAll(DB& db) {
-    ASSERT_TRUE(db.Flush().ok());
+    ASSERT_OK(db.Flush());
     const auto it = db.NewIterator({});
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
     }
-    ASSERT_TRUE(it->status().ok());
+    ASSERT_OK(it->status());
   }
 
   const std::shared_ptr<FileSystem> files_ = std::make_shared<MemoryFileSystem>(
@@ -84,7 +85,7 @@ TEST_F(ResourceManagerTest, AnIdleDatabaseIsFlushedForOneThatWrites) {
   EXPECT_LE(resources->memtable_bytes(), 5 * kMiB);
   size_t flushed = 0;
   for (const auto& db : idle) {
-    ASSERT_TRUE(db->WaitForIdle().ok());
+    ASSERT_OK(db->WaitForIdle());
     const Metrics metrics = db->GetMetrics();
     flushed += metrics.memtable_entries == 0 ? 1 : 0;
     EXPECT_EQ(*db->Get("key5"), std::string(1000, 'v'));
@@ -149,7 +150,7 @@ TEST_F(ResourceManagerTest, ItKeepsItsMemoryForAnIterator) {
 TEST_F(ResourceManagerTest, ABudgetHasBounds) {
   EXPECT_TRUE(
       absl::IsInvalidArgument(ResourceManager::Create(4 * kMiB - 1).status()));
-  EXPECT_TRUE(ResourceManager::Create(4 * kMiB).ok());
+  EXPECT_OK(ResourceManager::Create(4 * kMiB));
   EXPECT_TRUE(
       absl::IsInvalidArgument(ResourceManager::Create(SIZE_MAX).status()));
 }

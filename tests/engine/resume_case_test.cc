@@ -20,6 +20,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/resume_options.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
@@ -50,7 +51,7 @@ class ResumeCase : public testing::Test {
       options.clock = Clock::System();
     }
     auto db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     db_ = *std::move(db);
   }
 
@@ -110,17 +111,17 @@ class ResumeCase : public testing::Test {
 };
 
 TEST_F(ResumeCase, WithoutAFailureItDoesNothing) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   const uint64_t creates = files_->count(FileOp::kCreate);
-  EXPECT_TRUE(db_->Resume().ok());
+  EXPECT_OK(db_->Resume());
   EXPECT_EQ(files_->count(FileOp::kCreate), creates);
   EXPECT_EQ(executor_->timers(), 0u);
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   EXPECT_TRUE(absl::IsCancelled(db_->Resume()));
 }
 
 TEST_F(ResumeCase, TriesThatFailLeaveNoFiles) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   FailALogAppend(EROFS);
   const size_t before = memory_->Files().size();
   files_->Arm({.op = FileOp::kCreate,
@@ -130,13 +131,13 @@ TEST_F(ResumeCase, TriesThatFailLeaveNoFiles) {
   for (int i = 0; i < 10; ++i) EXPECT_FALSE(db_->Resume().ok());
   EXPECT_EQ(memory_->Files().size(), before);
   files_->DisarmAll();
-  EXPECT_TRUE(db_->Resume().ok());
+  EXPECT_OK(db_->Resume());
   EXPECT_EQ(db_->Get("a").value_or("?"), "1");
 }
 
 TEST_F(ResumeCase, OpeningsThatFailLeaveNoFiles) {
   for (int i = 0; i < 500; ++i) {
-    ASSERT_TRUE(db_->Put({}, std::to_string(i), "value").ok());
+    ASSERT_OK(db_->Put({}, std::to_string(i), "value"));
   }
   const auto image = memory_->CrashImageNow(CrashPolicy::Everything());
   const auto faulty = std::make_shared<FaultInjectionFileSystem>(image);
@@ -152,12 +153,12 @@ TEST_F(ResumeCase, OpeningsThatFailLeaveNoFiles) {
 }
 
 TEST_F(ResumeCase, TheSequencesOfAFailedWriteAreSpent) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   EXPECT_EQ(db_->LatestSequence(), 1u);
   FailALogAppend(EIO, Effect::kDone);
   EXPECT_EQ(db_->LatestSequence(), 1u);
-  ASSERT_TRUE(db_->Resume().ok());
-  ASSERT_TRUE(db_->Put({}, "b", "2").ok());
+  ASSERT_OK(db_->Resume());
+  ASSERT_OK(db_->Put({}, "b", "2"));
   EXPECT_EQ(db_->LatestSequence(), 3u);
   EXPECT_TRUE(IsNotFound(db_->Get("failed").status()));
   Open();
@@ -167,15 +168,15 @@ TEST_F(ResumeCase, TheSequencesOfAFailedWriteAreSpent) {
 }
 
 TEST_F(ResumeCase, ASnapshotReadsOnAsBefore) {
-  ASSERT_TRUE(db_->Put({}, "a", "old").ok());
+  ASSERT_OK(db_->Put({}, "a", "old"));
   const auto snapshot = db_->GetSnapshot();
-  ASSERT_TRUE(db_->Put({}, "a", "new").ok());
+  ASSERT_OK(db_->Put({}, "a", "new"));
   const auto iterator = db_->NewIterator();
   FailALogAppend(EIO);
-  ASSERT_TRUE(db_->Resume().ok());
-  ASSERT_TRUE(db_->Put({}, "a", "newest").ok());
+  ASSERT_OK(db_->Resume());
+  ASSERT_OK(db_->Put({}, "a", "newest"));
   std::string value;
-  ASSERT_TRUE(db_->Get({.snapshot = snapshot.get()}, "a", &value).ok());
+  ASSERT_OK(db_->Get({.snapshot = snapshot.get()}, "a", &value));
   EXPECT_EQ(value, "old");
   iterator->SeekToFirst();
   ASSERT_TRUE(iterator->Valid());
@@ -183,14 +184,14 @@ TEST_F(ResumeCase, ASnapshotReadsOnAsBefore) {
 }
 
 TEST_F(ResumeCase, WhatNoLogHasIsKept) {
-  ASSERT_TRUE(db_->Put({.disable_wal = true}, "unlogged", "1").ok());
+  ASSERT_OK(db_->Put({.disable_wal = true}, "unlogged", "1"));
   FailALogAppend(EIO);
-  ASSERT_TRUE(db_->Resume().ok());
+  ASSERT_OK(db_->Resume());
   EXPECT_EQ(db_->Get("unlogged").value_or("?"), "1");
   Options options =
       SmallOptions(memory_->CrashImageNow(CrashPolicy::SyncedOnly()), 1);
   auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   EXPECT_EQ((*db)->Get("unlogged").value_or("?"), "1")
       << "Resume is a flush as well";
 }
@@ -228,12 +229,12 @@ TEST_F(ResumeCase, AnErrorThatDoesNotPassWaitsForTheCall) {
   clock_->Advance(absl::Hours(1));
   RunAll();
   EXPECT_TRUE(Refused());
-  EXPECT_TRUE(db_->Resume().ok());
-  EXPECT_TRUE(db_->Put({}, "a", "1").ok());
+  EXPECT_OK(db_->Resume());
+  EXPECT_OK(db_->Put({}, "a", "1"));
 }
 
 TEST_F(ResumeCase, AfterDataLossItMustBeOpenedAnew) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   FailALogAppend(ENOENT);  // kDataLoss: a file that must be there is not.
   EXPECT_EQ(executor_->timers(), 0u);
   const absl::Status status = db_->Resume();
@@ -242,17 +243,17 @@ TEST_F(ResumeCase, AfterDataLossItMustBeOpenedAnew) {
   EXPECT_TRUE(Refused());
   EXPECT_EQ(db_->Get("a").value_or("?"), "1");
   Open();
-  EXPECT_TRUE(db_->Put({}, "b", "2").ok());
+  EXPECT_OK(db_->Put({}, "b", "2"));
   EXPECT_EQ(db_->Get("a").value_or("?"), "1");
 }
 
 TEST_F(ResumeCase, AMemtableWithHalfAWriteIsNotWrittenOut) {
   auto comparator = std::make_shared<Throwing>();
   comparator_ = comparator;
-  ASSERT_TRUE(db_->Close().ok());
-  ASSERT_TRUE(DB::Destroy(SmallOptions(files_, 1), "/db").ok());
+  ASSERT_OK(db_->Close());
+  ASSERT_OK(DB::Destroy(SmallOptions(files_, 1), "/db"));
   Open();
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   comparator->throws = true;
   EXPECT_FALSE(db_->Put({}, "b", "2").ok());
   comparator->throws = false;
@@ -266,14 +267,14 @@ TEST_F(ResumeCase, AMemtableWithHalfAWriteIsNotWrittenOut) {
 // compaction that is queued cannot begin before that task has ended.
 TEST_F(ResumeCase, AJobThatHasNotBegunIsNotWaitedFor) {
   for (int i = 0; i < 2; ++i) {
-    ASSERT_TRUE(db_->Put({}, "a", std::to_string(i)).ok());
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Put({}, "a", std::to_string(i)));
+    ASSERT_OK(db_->Flush());
   }
   ASSERT_GT(executor_->queued(), 0u) << "a compaction";
   FailALogAppend(EIO);
   bool may_go_on = false;
   hooked_->OnNextWait([&](Wait& wait) { may_go_on = wait.Done(); });
-  EXPECT_TRUE(db_->Resume().ok());
+  EXPECT_OK(db_->Resume());
   EXPECT_TRUE(may_go_on);
   RunAll();
   EXPECT_EQ(db_->GetMetrics().levels[0].tables, 0u) << "it runs afterwards";
@@ -285,13 +286,13 @@ TEST_F(ResumeCase, ATryByItselfDoesNotGetInTheWayOfACall) {
   for (int round = 0; round < 20; ++round) {
     Open();
     for (int i = 0; i < 2; ++i) {
-      ASSERT_TRUE(db_->Put({}, "a", std::to_string(i)).ok());
-      ASSERT_TRUE(db_->Flush().ok());
+      ASSERT_OK(db_->Put({}, "a", std::to_string(i)));
+      ASSERT_OK(db_->Flush());
     }
     FailALogAppend(EIO);
     clock_->Advance(absl::Seconds(2));  // Due; a compaction may be queued too.
-    ASSERT_TRUE(db_->Resume().ok());
-    ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+    ASSERT_OK(db_->Resume());
+    ASSERT_OK(db_->Put({}, "a", "1"));
     RunAll();
     EXPECT_FALSE(Refused());
   }
@@ -302,12 +303,12 @@ TEST_F(ResumeCase, ATryByItselfThatComesTooLateLeavesWritersAlone) {
   for (int round = 0; round < 20; ++round) {
     Open();
     FailALogAppend(EIO);
-    ASSERT_TRUE(db_->Resume().ok());
+    ASSERT_OK(db_->Resume());
     clock_->Advance(absl::Seconds(2));
     for (int i = 0; i < 80; ++i) {
-      ASSERT_TRUE(db_->Put({}, std::to_string(i), std::string(8000, 'x')).ok());
+      ASSERT_OK(db_->Put({}, std::to_string(i), std::string(8000, 'x')));
     }
-    ASSERT_TRUE(db_->WaitForIdle().ok());
+    ASSERT_OK(db_->WaitForIdle());
   }
 }
 
@@ -315,10 +316,10 @@ TEST_F(ResumeCase, ATryByItselfThatComesTooLateLeavesWritersAlone) {
 // waits for room. The try must not queue behind its own thread.
 TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnLeader) {
   for (int i = 0; i < 3; ++i) {  // As many memtables as may wait for a flush.
-    ASSERT_TRUE(db_->Put({}, "a", std::to_string(i)).ok());
-    ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+    ASSERT_OK(db_->Put({}, "a", std::to_string(i)));
+    ASSERT_OK(db_->Flush({.wait = false}));
   }
-  ASSERT_TRUE(db_->Put({}, "a", "last").ok());
+  ASSERT_OK(db_->Put({}, "a", "last"));
   FailAFlushInTheNextWait();
   EXPECT_TRUE(absl::IsFailedPrecondition(db_->Flush()));
   EXPECT_TRUE(has_waited_);
@@ -330,8 +331,8 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnLeader) {
 
 // Nor behind a writer of its own thread that waits for the leader.
 TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnWriter) {
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
+  ASSERT_OK(db_->Flush({.wait = false}));
   std::latch leading(1), go_on(1);
   files_->Arm({.op = FileOp::kSync,
                .kind = Kind::kWal,
@@ -409,7 +410,7 @@ TEST_F(ResumeCase, AFullDiskAHundredTimes) {
     most_files = std::max(most_files, listed->size());
     files_->DisarmAll();
     if (random.OneIn(2)) {
-      ASSERT_TRUE(db_->Resume().ok());
+      ASSERT_OK(db_->Resume());
     } else {
       clock_->Advance(absl::Seconds(256));
       RunAll();
@@ -434,7 +435,7 @@ TEST_F(ResumeCase, AFullDiskAHundredTimes) {
 // to replace one of the memtables. The next Resume must not write it again.
 TEST_F(ResumeCase, MemoryMayRunOutInItsLastStep) {
   if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
-  ASSERT_TRUE(db_->CreateColumnFamily({}, "other").ok());
+  ASSERT_OK(db_->CreateColumnFamily({}, "other"));
   std::string value;
   const auto expect_value = [&] {
     EXPECT_EQ(db_->Get("a").value_or("?"), value);
@@ -448,7 +449,7 @@ TEST_F(ResumeCase, MemoryMayRunOutInItsLastStep) {
     WriteBatch batch;
     batch.Put("a", value);
     batch.Put(*db_->GetColumnFamily("other"), "a", value);
-    ASSERT_TRUE(db_->Write({}, batch).ok());
+    ASSERT_OK(db_->Write({}, batch));
     FailALogAppend(EROFS);
     SyncPoints::Set("ErrorHandler:BeforeRestart",
                     [n] { t_allocations_left = n; });
@@ -459,7 +460,7 @@ TEST_F(ResumeCase, MemoryMayRunOutInItsLastStep) {
     SyncPoints::ClearAll();
     expect_value();
     const absl::Status status = db_->Resume();
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
     expect_value();
   }
   Open();
@@ -481,10 +482,10 @@ TEST_F(ResumeCase, AFlushThatRunsIsWaitedFor) {
     while (!may_go_on.load()) std::this_thread::yield();
   });
   SyncPoints::Set("ErrorHandler:Resuming", [&] { resuming.store(true); });
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
-  ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
+  ASSERT_OK(db_->Flush({.wait = false}));
   while (!flushing.load()) std::this_thread::yield();
-  ASSERT_TRUE(db_->Put({}, "b", "2").ok());
+  ASSERT_OK(db_->Put({}, "b", "2"));
   FailALogAppend(EIO);
   absl::Status status;
   std::thread thread([&] { status = db_->Resume(); });
@@ -495,8 +496,8 @@ TEST_F(ResumeCase, AFlushThatRunsIsWaitedFor) {
   may_go_on.store(true);
   thread.join();
   SyncPoints::ClearAll();
-  EXPECT_TRUE(status.ok()) << status;
-  EXPECT_TRUE(db_->Put({}, "c", "3").ok());
+  EXPECT_OK(status);
+  EXPECT_OK(db_->Put({}, "c", "3"));
   Open();
   EXPECT_EQ(db_->Get("a").value_or("?"), "1");
   EXPECT_EQ(db_->Get("b").value_or("?"), "2");
@@ -512,20 +513,19 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForALeaderThatWaits) {
   std::thread writer;
   bool leaves = false;
   SyncPoints::Set("ErrorHandler:QueuesToResume", [&] {
-    ASSERT_TRUE(db_->Resume().ok());
+    ASSERT_OK(db_->Resume());
     for (int i = 0; i < 3; ++i) {  // As many memtables as may wait for a flush.
-      ASSERT_TRUE(db_->Put({}, "a", std::to_string(i)).ok());
-      ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+      ASSERT_OK(db_->Put({}, "a", std::to_string(i)));
+      ASSERT_OK(db_->Flush({.wait = false}));
     }
-    ASSERT_TRUE(db_->Put({}, "a", "last").ok());
+    ASSERT_OK(db_->Put({}, "a", "last"));
     hooked_->OnNextWait([&](Wait& wait) {
       wait.Unlock();
       waiting.count_down();
       go_on.wait();
       wait.Lock();
     });
-    writer =
-        std::thread([&] { EXPECT_TRUE(db_->Flush({.wait = false}).ok()); });
+    writer = std::thread([&] { EXPECT_OK(db_->Flush({.wait = false})); });
     waiting.wait();
     hooked_->OnNextWait([&](Wait& wait) {
       leaves = wait.Done();
@@ -587,11 +587,11 @@ TEST_F(ResumeCase, WritersGoOnAsSoonAsTheyMay) {
       // A compaction may have met it, and is only done again.
       if (files_->hits(fault) > 0 && db_->SyncWal().ok()) break;
     }
-    ASSERT_TRUE(db_->Resume().ok());
+    ASSERT_OK(db_->Resume());
   }
   // The last failure may come to light only now.
   while (begun.load() < kWriters || !db_->WaitForIdle().ok()) {
-    ASSERT_TRUE(db_->Resume().ok());
+    ASSERT_OK(db_->Resume());
     std::this_thread::yield();
   }
   stop.store(true);
@@ -601,7 +601,7 @@ TEST_F(ResumeCase, WritersGoOnAsSoonAsTheyMay) {
     EXPECT_EQ(db_->Get(key).value_or("?"),
               std::to_string(written[w]) + std::string(500, 'v'));
   }
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   EXPECT_EQ(files_->uses_after_failed_sync(), 0u);
   Open();
   for (int w = 0; w < kWriters; ++w) {

@@ -29,6 +29,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/option_sets.h"
 #include "tests/engine/resume_options.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -90,16 +91,16 @@ class ResumingRun {
     }
     ExpectState("at the end");
     faulty_->DisarmAll();
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
     NoteDurable();
     db_->WaitForIdle().IgnoreError();
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Close());
     EXPECT_EQ(faulty_->uses_after_failed_sync(), 0u);
     const std::set<std::string> left = Files();
     Open();
     ExpectState("after a reopen");
     if (!may_leave_files_) ExpectNothingLeftOver(left, Files());
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Close());
   }
 
   // Power cuts from the failure to some operations after its end.
@@ -156,11 +157,11 @@ class ResumingRun {
     options.executor = executor_;
     options.clock = clock_;
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     db_ = *std::move(db);
     absl::StatusOr<ColumnFamily> other = db_->GetColumnFamily("other");
     if (!other.ok()) other = db_->CreateColumnFamily(options, "other");
-    ASSERT_TRUE(other.ok()) << other.status();
+    ASSERT_OK(other);
     other_ = *other;
   }
 
@@ -218,9 +219,9 @@ class ResumingRun {
     if (!db_->CreateCheckpoint({}, "/copy").ok()) return;
     NoteDurable();
     const auto copy = DB::OpenReadOnly(SmallOptions(memory_, seed_), "/copy");
-    ASSERT_TRUE(copy.ok()) << copy.status();
+    ASSERT_OK(copy);
     const absl::StatusOr<uint64_t> hash = History::HashOf(**copy);
-    ASSERT_TRUE(hash.ok()) << hash.status();
+    ASSERT_OK(hash);
     const size_t n = history_.batches();
     EXPECT_TRUE(history_.Find(*hash, n, n).has_value()) << "in the checkpoint";
   }
@@ -294,7 +295,7 @@ class ResumingRun {
       ExpectState("after a Resume that failed");
     }
     const absl::Status status = db_->Resume();
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
   }
 
   void ResumeByItself() {
@@ -316,7 +317,7 @@ class ResumingRun {
     Open();
     if (testing::Test::HasFailure()) return;
     const absl::StatusOr<uint64_t> hash = History::HashOf(*db_);
-    ASSERT_TRUE(hash.ok()) << hash.status();
+    ASSERT_OK(hash);
     // Whole, and on top of everything acknowledged; or not at all. A sync that
     // failed took its pages along, acknowledged writes among them: P1 is left.
     const size_t least = durable_.empty() ? 0 : durable_.back().batches;
@@ -329,7 +330,7 @@ class ResumingRun {
     }
     ASSERT_TRUE(history_.Find(*hash, least, history_.batches()).has_value());
     absl::StatusOr<History> found = History::Of(*db_);
-    ASSERT_TRUE(found.ok()) << found.status();
+    ASSERT_OK(found);
     // Only the present state matters from here on: images are not checked.
     while (found->batches() <= history_.batches()) found->EndBatch();
     history_ = *std::move(found);
@@ -337,7 +338,7 @@ class ResumingRun {
 
   void ExpectState(const char* when) {
     const absl::StatusOr<uint64_t> hash = History::HashOf(*db_);
-    ASSERT_TRUE(hash.ok()) << hash.status() << " " << when;
+    ASSERT_OK(hash) << hash.status() << " " << when;
     const size_t n = history_.batches();
     EXPECT_TRUE(history_.Find(*hash, n, n).has_value()) << when;
     for (const auto& [key, value] : history_.map()) {
@@ -360,9 +361,9 @@ class ResumingRun {
     // What is left must not depend on the sizes of the next open.
     if (random_.OneIn(4)) SetSizes(OptionSet::kDrawn, random_, &options);
     auto db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     const absl::StatusOr<uint64_t> hash = History::HashOf(**db);
-    ASSERT_TRUE(hash.ok()) << hash.status();
+    ASSERT_OK(hash);
     const size_t least = At(everything ? acknowledged_ : durable_, at);
     bool legal = history_.Find(*hash, least, At(started_, at)).has_value();
     for (const Failed& failed : failed_) {
@@ -372,14 +373,14 @@ class ResumingRun {
     }
     EXPECT_TRUE(legal) << "batches " << least << " to " << At(started_, at)
                        << " of " << history_.batches();
-    EXPECT_TRUE((*db)->Put({.sync = true}, "it goes on", "").ok());
-    EXPECT_TRUE((*db)->Close().ok());
+    EXPECT_OK((*db)->Put({.sync = true}, "it goes on", ""));
+    EXPECT_OK((*db)->Close());
   }
 
   std::set<std::string> Files() const {
     std::set<std::string> names;
     const auto listed = memory_->ListDirectory("/db");
-    EXPECT_TRUE(listed.ok()) << listed.status();
+    EXPECT_OK(listed);
     for (const std::string& name : *listed) names.insert(name);
     return names;
   }

@@ -25,6 +25,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -179,7 +180,7 @@ class World {
     EXPECT_EQ(a_status.code(), b_status.code());
     EXPECT_TRUE(a_status.ok() || absl::IsNotFound(a_status)) << a_status;
     if (known > 0) {
-      EXPECT_TRUE(a_status.ok());
+      EXPECT_OK(a_status);
       EXPECT_GE(std::atoi(a.c_str()), known) << writer;
     }
     if (a_status.ok() && b_status.ok()) {
@@ -264,7 +265,7 @@ class World {
   void CheckReopened() {
     const absl::StatusOr<std::unique_ptr<DB>> db =
         DB::Open(OptionsOf(nullptr), "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     for (int writer = 0; writer < kWriters; ++writer) {
       std::string a, b;
       const absl::Status a_status = (*db)->Get({}, KeyOf(writer, 'a'), &a);

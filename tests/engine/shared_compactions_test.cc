@@ -13,6 +13,7 @@
 #include "lissom/db.h"
 #include "lissom/resource_manager.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
@@ -158,8 +159,8 @@ class SharedCompactionsTest : public ::testing::Test {
   }
 
   static void FlushTable(DB& db) {
-    ASSERT_TRUE(db.Put({}, "key", "value").ok());
-    ASSERT_TRUE(db.Flush().ok());
+    ASSERT_OK(db.Put({}, "key", "value"));
+    ASSERT_OK(db.Flush());
   }
   // Opens another database, and returns when its compaction runs or waits.
   DB& AddDatabase() {
@@ -197,14 +198,14 @@ TEST_F(SharedCompactionsTest, MoreDatabasesRunNoMoreCompactionsAtOnce) {
   }
   Release();
   for (const auto& db : dbs_) {
-    EXPECT_TRUE(db->CompactRange({}, {}, {}).ok());
+    EXPECT_OK(db->CompactRange({}, {}, {}));
     EXPECT_EQ(db->GetMetrics().levels[0].tables, 0u);
   }
 }
 
 TEST_F(SharedCompactionsTest, CloseDoesNotWaitForAnotherDatabase) {
   AddDatabase();
-  EXPECT_TRUE(AddDatabase().Close().ok());
+  EXPECT_OK(AddDatabase().Close());
   EXPECT_EQ(merged(), 1u);
 }
 

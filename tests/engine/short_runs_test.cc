@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -31,7 +32,7 @@ class ShortRuns : public testing::TestWithParam<bool> {
     // Its tasks run only while a call waits for them.
     options.executor = std::make_shared<SimulatedExecutor>(seed_, clock_);
     auto opened = DB::Open(options, "/db");
-    ASSERT_TRUE(opened.ok()) << opened.status();
+    ASSERT_OK(opened);
     db_ = *std::move(opened);
   }
   uint64_t Tables() const {
@@ -57,8 +58,8 @@ TEST_P(ShortRuns, LeaveFewTables) {
     Open();
     if (HasFatalFailure()) return;
     most = std::max(most, Tables());
-    ASSERT_TRUE(db_->Put({}, key(run), absl::StrCat(run)).ok());
-    ASSERT_TRUE(db_->Close().ok());
+    ASSERT_OK(db_->Put({}, key(run), absl::StrCat(run)));
+    ASSERT_OK(db_->Close());
     db_.reset();
   }
   EXPECT_LE(most, 20u);
@@ -67,10 +68,10 @@ TEST_P(ShortRuns, LeaveFewTables) {
   if (HasFatalFailure()) return;
   for (int run = 0; run < kRuns; ++run) {
     const absl::StatusOr<std::string> value = db_->Get(key(run));
-    ASSERT_TRUE(value.ok()) << key(run) << ": " << value.status();
+    ASSERT_OK(value) << key(run);
     EXPECT_EQ(*value, absl::StrCat(run));
   }
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_EQ(Tables(), 1u);
 }
 

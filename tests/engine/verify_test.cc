@@ -10,6 +10,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -46,12 +47,11 @@ class VerifyTest : public testing::Test {
     for (int i = 0; i < 3 * kKeys; ++i) {
       std::string value(100, '\0');
       for (char& c : value) c = static_cast<char>(random.Next() >> 56);
-      ASSERT_TRUE(
-          db_->Put({}, Key(static_cast<int>(random.Uniform(kKeys))), value)
-              .ok());
+      ASSERT_OK(
+          db_->Put({}, Key(static_cast<int>(random.Uniform(kKeys))), value));
     }
-    ASSERT_TRUE(db_->Flush().ok());
-    ASSERT_TRUE(db_->WaitForIdle().ok());
+    ASSERT_OK(db_->Flush());
+    ASSERT_OK(db_->WaitForIdle());
   }
 
   std::vector<std::string> FilesLike(const std::string& part) const {
@@ -71,7 +71,7 @@ class VerifyTest : public testing::Test {
 };
 
 TEST_F(VerifyTest, ASoundDatabaseIsReadWholeAndWellSpokenOf) {
-  EXPECT_TRUE(db_->VerifyChecksums().ok());  // An empty one, too.
+  EXPECT_OK(db_->VerifyChecksums());  // An empty one, too.
   Fill();
   uint64_t bytes = 0;
   for (const std::string& path : FilesLike(".sst")) {
@@ -97,14 +97,14 @@ TEST_F(VerifyTest, AFlippedBitIsFoundInEveryPartOfEveryTable) {
                                     sound.size() - 200, sound.size() - 400};
     for (int i = 0; i < 5; ++i) places.push_back(random.Uniform(sound.size()));
     for (const uint64_t at : places) {
-      ASSERT_TRUE(memory_->FlipBit(path, at * 8 + random.Uniform(8)).ok());
+      ASSERT_OK(memory_->FlipBit(path, at * 8 + random.Uniform(8)));
       const absl::Status status = db_->VerifyChecksums();
       ASSERT_TRUE(absl::IsDataLoss(status)) << path << " at " << at << status;
       const auto detail = DetailOf(status);
       ASSERT_TRUE(detail.has_value());
       EXPECT_EQ(detail->file, path);
       EXPECT_LE(detail->offset, at);
-      ASSERT_TRUE(memory_->SetBytes(path, sound).ok());
+      ASSERT_OK(memory_->SetBytes(path, sound));
     }
   }
   EXPECT_EQ(db_->VerifyChecksums(), absl::OkStatus());
@@ -114,14 +114,14 @@ TEST_F(VerifyTest, ATableThatIsGoneOrAnotherOneIsFound) {
   Fill();
   const std::vector<std::string> tables = FilesLike(".sst");
   const std::string first = *memory_->GetBytes(tables[0]);
-  ASSERT_TRUE(memory_->SetBytes(tables[0], *memory_->GetBytes(tables[1])).ok());
+  ASSERT_OK(memory_->SetBytes(tables[0], *memory_->GetBytes(tables[1])));
   EXPECT_TRUE(absl::IsDataLoss(db_->VerifyChecksums()));
-  ASSERT_TRUE(memory_->RemoveFile(tables[0], {}).ok());
+  ASSERT_OK(memory_->RemoveFile(tables[0], {}));
   const absl::Status gone = db_->VerifyChecksums();
   EXPECT_TRUE(absl::IsDataLoss(gone)) << gone;
   EXPECT_EQ(DetailOf(gone)->file, tables[0]);
-  ASSERT_TRUE(memory_->SetBytes(tables[0], first).ok());
-  EXPECT_TRUE(db_->VerifyChecksums().ok());
+  ASSERT_OK(memory_->SetBytes(tables[0], first));
+  EXPECT_OK(db_->VerifyChecksums());
 }
 
 TEST_F(VerifyTest, ADamagedManifestIsFound) {
@@ -129,13 +129,13 @@ TEST_F(VerifyTest, ADamagedManifestIsFound) {
   for (const std::string& path :
        {FilesLike("MANIFEST")[0], std::string("/db/CURRENT")}) {
     const std::string sound = *memory_->GetBytes(path);
-    ASSERT_TRUE(memory_->FlipBit(path, sound.size() / 2 * 8).ok());
+    ASSERT_OK(memory_->FlipBit(path, sound.size() / 2 * 8));
     const absl::Status status = db_->VerifyChecksums();
     EXPECT_TRUE(absl::IsDataLoss(status)) << status;
     EXPECT_EQ(DetailOf(status)->file, path);
-    ASSERT_TRUE(memory_->SetBytes(path, sound).ok());
+    ASSERT_OK(memory_->SetBytes(path, sound));
   }
-  EXPECT_TRUE(db_->VerifyChecksums().ok());
+  EXPECT_OK(db_->VerifyChecksums());
 }
 
 TEST_F(VerifyTest, AFailedReadIsItsError) {
@@ -152,12 +152,11 @@ TEST_F(VerifyTest, AFailedReadIsItsError) {
 TEST_F(VerifyTest, CloseCancelsIt) {
   Fill();
   // Closes in the midst of it, as another thread would.
-  files_->Arm(
-      {.op = FileOp::kRead,
-       .kind = IoContext::Kind::kTable,
-       .skip = 3,
-       .effect = Fault::Effect::kDone,
-       .on_hit = [&](const std::string&) { EXPECT_TRUE(db_->Close().ok()); }});
+  files_->Arm({.op = FileOp::kRead,
+               .kind = IoContext::Kind::kTable,
+               .skip = 3,
+               .effect = Fault::Effect::kDone,
+               .on_hit = [&](const std::string&) { EXPECT_OK(db_->Close()); }});
   // The read that "fails" is of a window, and the block is read again.
   const absl::Status status = db_->VerifyChecksums();
   files_->DisarmAll();
@@ -171,7 +170,7 @@ TEST_F(VerifyTest, SizesOfPartsAddUpToTheTables) {
   Fill();
   // One version of each key: until then a part may hold more of the old ones
   // than another, as the clock lets compactions fall.
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   uint64_t bytes = 0;
   for (const std::string& path : FilesLike(".sst")) {
     bytes += memory_->GetBytes(path)->size();
@@ -181,7 +180,7 @@ TEST_F(VerifyTest, SizesOfPartsAddUpToTheTables) {
   std::vector<KeyRange> ranges = {{"", "z"}};
   for (int i = 0; i < 10; ++i) ranges.push_back({keys[i], keys[i + 1]});
   const auto sizes = db_->ApproximateSizes(ranges);
-  ASSERT_TRUE(sizes.ok()) << sizes.status();
+  ASSERT_OK(sizes);
   ASSERT_EQ(sizes->size(), 11u);
   EXPECT_EQ((*sizes)[0], bytes);
   const uint64_t sum =
@@ -200,7 +199,7 @@ TEST_F(VerifyTest, SizesReadNoDataBlock) {
   Open();
   files_->ResetCounters();
   const std::string middle = Key(kKeys / 2);
-  ASSERT_TRUE(db_->ApproximateSizes(std::vector<KeyRange>{{"", middle}}).ok());
+  ASSERT_OK(db_->ApproximateSizes(std::vector<KeyRange>{{"", middle}}));
   // Tails of the few tables that reach over the end.
   EXPECT_LE(files_->count(FileOp::kRead, IoContext::Kind::kTable), 6u);
 }
@@ -209,7 +208,7 @@ TEST_F(VerifyTest, SizesOfNothingAreNothing) {
   Fill();
   const auto sizes = db_->ApproximateSizes(
       std::vector<KeyRange>{{"x", "z"}, {"", "a"}, {"key1", "key1"}});
-  ASSERT_TRUE(sizes.ok()) << sizes.status();
+  ASSERT_OK(sizes);
   EXPECT_EQ(*sizes, (std::vector<uint64_t>{0, 0, 0}));
   EXPECT_EQ(db_->ApproximateSizes({})->size(), 0u);
 }
@@ -219,7 +218,7 @@ TEST_F(VerifyTest, AReversedRangeIsNamed) {
       db_->ApproximateSizes(std::vector<KeyRange>{{"a", "b"}, {"dog", "cat"}});
   EXPECT_TRUE(absl::IsInvalidArgument(sizes.status())) << sizes.status();
   EXPECT_NE(sizes.status().message().find("dog"), std::string::npos);
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   EXPECT_TRUE(absl::IsCancelled(db_->ApproximateSizes({}).status()));
 }
 

@@ -7,13 +7,14 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom {
 
 // Opens the database in the directory /db. Returns null after a failure.
 inline std::unique_ptr<DB> OpenDb(const Options& options) {
   absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, "/db");
-  EXPECT_TRUE(db.ok()) << db.status();
+  EXPECT_OK(db);
   return db.ok() ? *std::move(db) : nullptr;
 }
 

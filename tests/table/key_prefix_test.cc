@@ -9,6 +9,7 @@
 
 #include "gtest/gtest.h"
 #include "table/table_iterator.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 
 namespace lissom::key_prefix_test {
@@ -46,7 +47,7 @@ TEST(KeyPrefix, FiltersRuleOutOnlyAbsentPrefixes) {
     if (round % 2 == 1) std::reverse(entries.begin(), entries.end());
     const auto table = MustOpen(BuildTable(options, entries));
     ASSERT_GT(table->index().top->count(), 3u);
-    ASSERT_TRUE(table->Verify({}, [] { return absl::OkStatus(); }).ok());
+    ASSERT_OK(table->Verify({}, [] { return absl::OkStatus(); }));
 
     for (const std::string& key : keys) {
       for (size_t size = 1; size <= key.size(); ++size) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "tests/table/vector_iterator.h"
 #include "util/random.h"
@@ -43,7 +44,7 @@ TEST(MergingIterator, OfNothingIsEmpty) {
   EXPECT_FALSE(it->Valid());
   it->SeekForPrev({"x", 0});
   EXPECT_FALSE(it->Valid());
-  EXPECT_TRUE(it->status().ok());
+  EXPECT_OK(it->status());
 }
 
 TEST(MergingIterator, IsNotValidBeforeTheFirstSeek) {
@@ -122,7 +123,7 @@ TEST(MergingIterator, TurnsRoundNextToAnExhaustedSource) {
   EXPECT_EQ(Here(*it), Put("a", 1, ""));
   it->Prev();
   EXPECT_FALSE(it->Valid());
-  EXPECT_TRUE(it->status().ok());
+  EXPECT_OK(it->status());
 }
 
 TEST(MergingIterator, SkipsWhatOldSourcesHaveBeforeATarget) {
@@ -244,7 +245,7 @@ TEST_P(MergingIteratorModel, WalksLikeASortedVector) {
     }
     if (at >= size) at = -1;
     ASSERT_EQ(it->Valid(), at >= 0) << "step " << step;
-    ASSERT_TRUE(it->status().ok());
+    ASSERT_OK(it->status());
     if (at >= 0) {
       ASSERT_EQ(Here(*it), model[static_cast<size_t>(at)]) << "step " << step;
     }
@@ -289,7 +290,7 @@ TEST(MergingIterator, EndsWithTheErrorOfAnySourceAndRecoversBySeeking) {
 
         fakes[bad_run]->StopFailing();
         EXPECT_EQ(Forward(*it), all);
-        EXPECT_TRUE(it->status().ok());
+        EXPECT_OK(it->status());
       }
     }
   }

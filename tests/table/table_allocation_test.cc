@@ -1,6 +1,7 @@
 // A Get from a warm cache allocates nothing.
 #include "absl/strings/str_cat.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 
 namespace lissom::table_allocation_test {
@@ -31,7 +32,7 @@ TEST(TableAllocation, AWarmGetAllocatesNothing) {
           PointResult result;
           const auto found =
               reader->Get(LookupKey(key, kMaxSequence), {}, &result);
-          ASSERT_TRUE(found.ok());
+          ASSERT_OK(found);
         }
       });
       if (warm) {
@@ -101,8 +102,7 @@ TEST(TableAllocation, AddingAllocatesByTheBlockNotByTheEntry) {
     char key[24];
     std::snprintf(key, sizeof key, "user%012d", i);
     if (i == kEntries / 2) before = g_allocations.load();
-    ASSERT_TRUE(
-        builder->Add({key, PackTrailer(7, EntryKind::kPut)}, value).ok());
+    ASSERT_OK(builder->Add({key, PackTrailer(7, EntryKind::kPut)}, value));
   }
   EXPECT_LT(g_allocations.load() - before, 200u);
 }

@@ -10,6 +10,7 @@
 #include "table/block/block_dictionary.h"
 #include "table/format/format.h"
 #include "table/properties.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/flip_bit.h"
 #include "tests/table/table_testing.h"
 
@@ -69,7 +70,7 @@ void ExpectReads(const TableReader& reader,
     const EpochGuard guard;
     PointResult result;
     const auto found = reader.Get(keys[i], {}, &result);
-    ASSERT_TRUE(found.ok()) << found.status();
+    ASSERT_OK(found);
     ASSERT_TRUE(*found);
     ASSERT_EQ(result.value, entries[i].value);
   }
@@ -81,7 +82,7 @@ void ExpectReads(const TableReader& reader,
     }
     TableReader::MultiGet(requests, {.fill_cache = i % 64 == 0});
     for (size_t k = 0; k < requests.size(); ++k) {
-      ASSERT_TRUE(requests[k].status.ok()) << requests[k].status;
+      ASSERT_OK(requests[k].status);
       ASSERT_TRUE(requests[k].found);
       ASSERT_EQ(requests[k].result.value, entries[i + k].value);
     }
@@ -97,7 +98,7 @@ void ExpectReads(const TableReader& reader,
       forward ? it->Next() : it->Prev();
     }
     EXPECT_FALSE(it->Valid());
-    EXPECT_TRUE(it->status().ok());
+    EXPECT_OK(it->status());
   }
 }
 
@@ -180,7 +181,7 @@ TEST(TableDictionary, HoldsNoMoreThanItSays) {
       options, "t", std::make_unique<StringWritableFile>(&bytes));
   uint64_t raw = 0;
   for (const TestEntry& e : AlikeEntries(60'000)) {
-    ASSERT_TRUE(builder->Add(e.key.view(), e.value).ok());
+    ASSERT_OK(builder->Add(e.key.view(), e.value));
     raw += e.key.user_key.size() + e.value.size();
     const uint64_t size = builder->EstimatedFileSize();
     // Held blocks count as they are, written ones as they were stored.
@@ -194,7 +195,7 @@ TEST(TableDictionary, HoldsNoMoreThanItSays) {
   EXPECT_GT(bytes.size(), size_t{512} << 10);  // Written as it went.
   const uint64_t estimate = builder->EstimatedFileSize();
   const auto summary = builder->Finish();
-  ASSERT_TRUE(summary.ok());
+  ASSERT_OK(summary);
   EXPECT_NEAR(static_cast<double>(estimate),
               static_cast<double>(summary->file_size),
               static_cast<double>(summary->file_size) / 50);
@@ -292,7 +293,7 @@ TEST(TableDictionary, ADamagedBlockIsFoundWithoutItsChecksumToo) {
     const size_t at = random.Uniform(Tail(table).properties.data_bytes);
     FlipRandomBit((*bytes)[at], random);
     const auto reader = OpenTable(table, bytes);
-    ASSERT_TRUE(reader.ok());
+    ASSERT_OK(reader);
     for (const bool verify : {true, false}) {
       const auto it = (*reader)->NewIterator({.verify_checksums = verify});
       size_t n = 0;

@@ -14,6 +14,7 @@
 #include "table/hot_blocks.h"
 #include "table/merging_iterator.h"
 #include "table/table_reader.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 #include "util/os/manual_clock.h"
 #include "util/threads/epoch.h"
@@ -117,7 +118,7 @@ class TableIoTest : public testing::Test {
          .file_size = table.bytes->size(),
          .tail_size = table.summary.tail_size},
         "test.table", std::make_unique<WatchedFile>(table.bytes, asked));
-    EXPECT_TRUE(reader.ok()) << reader.status();
+    EXPECT_OK(reader);
     asked = {};
     return *std::move(reader);
   }
@@ -146,7 +147,7 @@ TEST_F(TableIoTest, AGetThatMissesReadsAFewKilobytes) {
   const int kGets = 500;
   for (int i = 0; i < kGets; ++i) {
     const auto found = Get(*reader, Key(i * 37 % kEntries), {});
-    ASSERT_TRUE(found.ok());
+    ASSERT_OK(found);
     ASSERT_TRUE(*found);
   }
   EXPECT_THAT(asked_.reads, SizeIs(2 * kGets));
@@ -265,7 +266,7 @@ TEST_F(TableIoTest, AFullCacheKeepsABlockFromItsSecondMissOn) {
   // The successors of hot blocks are kept at once.
   const std::string key = Key(kEntries - 50);
   const HotBlock hot = {.first_key = key, .last_key = key, .renewals = 1};
-  ASSERT_TRUE(CacheSuccessors(*reader, hot).ok());
+  ASSERT_OK(CacheSuccessors(*reader, hot));
   EXPECT_TRUE(Get(*reader, key, {.cache_only = true}).value_or(false));
 }
 
@@ -415,7 +416,7 @@ TEST_F(TableIoTest, MultiGetReadsMissingBlocksInABatch) {
   const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {});
   for (size_t i = 0; i < keys.size(); ++i) {
-    ASSERT_TRUE(requests[i].status.ok()) << requests[i].status;
+    ASSERT_OK(requests[i].status);
     ASSERT_TRUE(requests[i].found);
     ASSERT_EQ(requests[i].result.value,
               std::string(100, static_cast<char>('a' + i * 1000 % 26)));
@@ -500,8 +501,8 @@ TEST_F(TableIoTest, AShortReadOfABatchConcernsItsKeyAlone) {
                          .id = table_.options.id,
                          .file_size = table_.bytes->size()},
                         "test.table", std::make_unique<CutFile>(table_.bytes));
-  ASSERT_TRUE(reader.ok()) << reader.status();
-  ASSERT_TRUE(Get(**reader, Key(5000), {}).ok());  // Has its partition loaded.
+  ASSERT_OK(reader);
+  ASSERT_OK(Get(**reader, Key(5000), {}));  // Has its partition loaded.
   std::vector<std::string> texts = {Key(4900), Key(5100)};
   const std::vector<LookupKey> keys = KeysOf(texts);
   const EpochGuard guard;
@@ -544,7 +545,7 @@ TEST_F(TableIoTest, FromTheCacheOnlyMultiGetAnswersWhatItCan) {
   const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {.cache_only = true});
   EXPECT_TRUE(absl::IsUnavailable(requests[0].status)) << requests[0].status;
-  EXPECT_TRUE(requests[1].status.ok());
+  EXPECT_OK(requests[1].status);
   EXPECT_TRUE(requests[1].found);
   EXPECT_TRUE(absl::IsUnavailable(requests[2].status)) << requests[2].status;
   EXPECT_THAT(asked_.reads, IsEmpty());

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "tests/support/by_length.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 
 namespace lissom::table_test {
@@ -106,7 +107,7 @@ class Model {
     const EpochGuard guard;
     PointResult result;
     const absl::StatusOr<bool> found = reader.Get(lookup, options, &result);
-    ASSERT_TRUE(found.ok()) << found.status();
+    ASSERT_OK(found);
     ASSERT_EQ(*found, present) << DebugString(lookup.seek_key());
     if (!present) return;
     ASSERT_EQ(PackTrailer(result.sequence, result.kind),
@@ -116,7 +117,7 @@ class Model {
 
   // `at`: where the iterator should stand; size of the list or -1: nowhere.
   void ExpectAt(const InternalIterator& it, ptrdiff_t at) const {
-    ASSERT_TRUE(it.status().ok()) << it.status();
+    ASSERT_OK(it.status());
     if (at < 0 || at >= static_cast<ptrdiff_t>(entries_.size())) {
       ASSERT_FALSE(it.Valid());
       return;
@@ -251,7 +252,7 @@ TEST(Table, AnswersLikeASortedListWhateverTheOptions) {
       it->Prev();
     }
     EXPECT_FALSE(it->Valid());
-    EXPECT_TRUE(it->status().ok());
+    EXPECT_OK(it->status());
   }
 }
 
@@ -325,7 +326,7 @@ TEST(Table, IndexesOfLongKeysAreShort) {
     const TestTable table = BuildTable(BuilderOptions(comparator), entries);
     EXPECT_LT(table.bytes->size(), (kKeys + 2) * kKeyBytes + kKeys * 64);
     const auto reader = MustOpen(table);
-    EXPECT_TRUE(reader->Verify({}, [] { return absl::OkStatus(); }).ok());
+    EXPECT_OK(reader->Verify({}, [] { return absl::OkStatus(); }));
     const Model model(order, entries);
     for (const TestEntry& e : entries) {
       ASSERT_NO_FATAL_FAILURE(
@@ -377,7 +378,7 @@ TEST(Table, AbsentKeysCostNoBlockReadButForFilterErrors) {
     const std::string key = absl::StrCat(1'000'000 + i * 2, "x");
     const auto found = reader->Get(LookupKey(key, kMaxSequence),
                                    {.fill_cache = true}, &result);
-    ASSERT_TRUE(found.ok());
+    ASSERT_OK(found);
     ASSERT_FALSE(*found);
   }
   // A hundredth of them passes the filter; each block is read at most once.
@@ -416,9 +417,8 @@ TEST(Table, GetFirstFindsTheFirstTableThatHasTheKey) {
       const EpochGuard guard;
       PointResult result;
       TablesAsked asked;
-      ASSERT_TRUE(TableReader::GetFirst(tables, LookupKey(key, kMaxSequence),
-                                        {}, &result, &asked)
-                      .ok());
+      ASSERT_OK(TableReader::GetFirst(tables, LookupKey(key, kMaxSequence), {},
+                                      &result, &asked));
       ASSERT_EQ(asked.answered, first[k]) << key;
       EXPECT_LE(asked.in_vain, asked.answered);
       passed += asked.answered;
@@ -457,11 +457,11 @@ TEST(Table, ReadsOneBlockOfItsRangeDeletesHoweverManyTheyAre) {
     EXPECT_EQ(ranges.Newest(key, {.cache_only = true}, &newest).code(),
               absl::StatusCode::kUnavailable);
     for (int i = 0; i < 2; ++i) {
-      EXPECT_TRUE(ranges.Newest(key, {}, &newest).ok());
+      EXPECT_OK(ranges.Newest(key, {}, &newest));
       EXPECT_EQ(newest, 500u);
       EXPECT_EQ(reads, 2) << "the tail, and a block that stays in the cache";
     }
-    EXPECT_TRUE(reader->Verify({}, [] { return absl::OkStatus(); }).ok());
+    EXPECT_OK(reader->Verify({}, [] { return absl::OkStatus(); }));
   }
 }
 
@@ -522,7 +522,7 @@ TEST(TableBuilder, RefusesWhatIsOutOfOrder) {
     std::string bytes;
     auto builder = TableBuilder::Create(
         BuilderOptions(), "t", std::make_unique<StringWritableFile>(&bytes));
-    ASSERT_TRUE(builder->Add(first, "").ok());
+    ASSERT_OK(builder->Add(first, ""));
     EXPECT_EQ(builder->Add(second, "").code(), absl::StatusCode::kInternal);
     // The error stays.
     EXPECT_FALSE(builder->Add(key("x", 1), "").ok());
@@ -540,14 +540,12 @@ TEST(TableBuilder, ForeseesTheFileSize) {
   auto builder = TableBuilder::Create(
       options, "t", std::make_unique<StringWritableFile>(&bytes));
   for (int i = 0; i < 30'000; ++i) {
-    ASSERT_TRUE(builder
-                    ->Add({absl::StrCat(1'000'000 + i),
-                           PackTrailer(7, EntryKind::kPut)},
-                          std::string(100, 'v'))
-                    .ok());
+    ASSERT_OK(builder->Add(
+        {absl::StrCat(1'000'000 + i), PackTrailer(7, EntryKind::kPut)},
+        std::string(100, 'v')));
   }
   const auto estimate = static_cast<double>(builder->EstimatedFileSize());
-  ASSERT_TRUE(builder->Finish().ok());
+  ASSERT_OK(builder->Finish());
   EXPECT_NEAR(static_cast<double>(bytes.size()), estimate, estimate * 0.01);
 }
 

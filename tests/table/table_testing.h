@@ -17,6 +17,7 @@
 #include "lissom/comparator.h"
 #include "table/table_builder.h"
 #include "table/table_reader.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/string_file.h"
 #include "tests/support/test_env.h"
 #include "tests/table/vector_iterator.h"
@@ -45,13 +46,13 @@ inline TestTable BuildTable(const TableBuilderOptions& options,
       options, "test.table", std::make_unique<StringWritableFile>(bytes.get()));
   for (const TestEntry& e : entries) {
     const absl::Status status = builder->Add(e.key.view(), e.value);
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
   }
   if (!ranges.empty()) {
     builder->SetRangeDeletes(RangeDeletes::Build(options.order, ranges, {}));
   }
   auto summary = builder->Finish();
-  EXPECT_TRUE(summary.ok()) << summary.status();
+  EXPECT_OK(summary);
   EXPECT_EQ(summary->file_size, bytes->size());
   return {bytes, *summary, options};
 }
@@ -101,7 +102,7 @@ inline std::unique_ptr<TableReader> MustOpen(
     const TestTable& table, std::shared_ptr<BlockCache> cache = NewCache(),
     std::atomic<int>* reads = nullptr) {
   auto reader = OpenTable(table, table.bytes, std::move(cache), reads);
-  EXPECT_TRUE(reader.ok()) << reader.status();
+  EXPECT_OK(reader);
   return std::move(reader).value();
 }
 

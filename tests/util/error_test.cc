@@ -10,6 +10,7 @@
 #include "absl/strings/cord.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -131,7 +132,7 @@ TEST(WithDetail, GivesBackWhatItWasGiven) {
       EXPECT_EQ(detail->severity, Severity::kJob);
     }
   }
-  EXPECT_TRUE(WithDetail(absl::OkStatus(), {}).ok());
+  EXPECT_OK(WithDetail(absl::OkStatus(), {}));
 }
 
 TEST(WithDetail, KeepsAKeyOfAnyBytes) {

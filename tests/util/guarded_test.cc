@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::guarded_test {
 namespace {
@@ -17,7 +18,7 @@ absl::Status StatusOfThrowing(const Thrown& thrown) {
 }
 
 TEST(Guarded, GivesWhatTheBodyGives) {
-  EXPECT_TRUE(Guarded([] { return absl::OkStatus(); }).ok());
+  EXPECT_OK(Guarded([] { return absl::OkStatus(); }));
   absl::Status error = absl::DataLossError("x");
   EXPECT_EQ(Guarded([&] { return error; }), error);
   EXPECT_EQ(Guarded([] { return absl::StatusOr<int>(7); }).value(), 7);

@@ -14,6 +14,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
 #include "util/random.h"
@@ -44,7 +45,7 @@ Value Fold(const MergeOperator& merge_operator, const Value& existing,
 Value FoldIntoOne(const MergeOperator& merge_operator,
                   const std::vector<std::string>& operands) {
   const auto operand = FoldOperands(merge_operator, "key", Views(operands));
-  EXPECT_TRUE(operand.ok()) << operand.status();
+  EXPECT_OK(operand);
   return operand.value_or(std::nullopt);
 }
 
@@ -304,7 +305,7 @@ TEST(Folds, FalseIsAnErrorOnlyForAValue) {
     return false;
   });
   ExpectNamesTheKey(folds.value.status(), "test.Custom");
-  ASSERT_TRUE(folds.operand.ok()) << folds.operand.status();
+  ASSERT_OK(folds.operand);
   EXPECT_EQ(*folds.operand, std::nullopt);
 }
 
@@ -332,13 +333,13 @@ TEST(Folds, GiveNothingThatIsTooLongForAValue) {
     };
   };
   const Folds fit(write(kMaxBytes));
-  ASSERT_TRUE(fit.value.ok()) << fit.value.status();
+  ASSERT_OK(fit.value);
   EXPECT_EQ(*fit.value, "xxxxx");
-  ASSERT_TRUE(fit.operand.ok()) << fit.operand.status();
+  ASSERT_OK(fit.operand);
   EXPECT_EQ(*fit.operand, "xxxxx");
   const Folds too_long(write(kMaxBytes + 1));
   ExpectNamesTheKey(too_long.value.status(), "6 bytes");
-  ASSERT_TRUE(too_long.operand.ok()) << too_long.operand.status();
+  ASSERT_OK(too_long.operand);
   EXPECT_EQ(*too_long.operand, std::nullopt);
 }
 

@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 #include "tests/benchmarks/bench/program.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::bench::bench_flags_test {
 namespace {
@@ -200,7 +201,7 @@ Flags Parsed(std::vector<const char*> arguments) {
   Flags flags;
   const absl::Status status =
       ParseFlags(static_cast<int>(arguments.size()), arguments.data(), &flags);
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_OK(status);
   return flags;
 }
 
@@ -330,7 +331,7 @@ TEST(BenchFlags, EachOptionReachesTheDatabase) {
                          "--rate_limiter_bytes_per_sec=1000000",
                          "--disable_wal",
                          "--noverify_checksum"}));
-  ASSERT_TRUE(database.ok()) << database.status();
+  ASSERT_OK(database);
   const Options& options = database->options;
   EXPECT_EQ(options.write_buffer_size, 131072U);
   EXPECT_EQ(options.max_write_buffer_number, 3);

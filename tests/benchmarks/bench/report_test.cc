@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::bench::report_test {
 namespace {
@@ -97,7 +98,7 @@ TEST(Repeats, HaveMegabytesWhereTheRunsHave) {
 TEST(Step, IsANameAndHowOftenItRuns) {
   const auto is = [](std::string_view text, uint64_t runs, uint64_t warmups) {
     const auto step = ParseStep(text);
-    ASSERT_TRUE(step.ok()) << step.status();
+    ASSERT_OK(step);
     EXPECT_EQ(step->workload->name, "readrandom");
     EXPECT_EQ(step->runs, runs) << text;
     EXPECT_EQ(step->warmups, warmups) << text;

@@ -15,6 +15,7 @@
 #include "lissom/db.h"
 #include "lissom/rate_limiter.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::bench::runner_test {
 namespace {
@@ -29,7 +30,7 @@ std::unique_ptr<Engine> OpenInMemory(std::shared_ptr<RateLimiter> limiter) {
   settings.options.write_buffer_size = size_t{64} << 10;
   settings.options.rate_limiter = std::move(limiter);
   absl::StatusOr<std::unique_ptr<Engine>> engine = OpenLissom(settings, "/db");
-  EXPECT_TRUE(engine.ok()) << engine.status();
+  EXPECT_OK(engine);
   return *std::move(engine);
 }
 
@@ -52,7 +53,7 @@ TEST(Runner, CountsWhatIsDoneBesideApart) {
   const std::unique_ptr<Engine> engine = OpenInMemory(nullptr);
   const absl::StatusOr<RunResult> result = RunWorkload(
       {.engine = *engine, .workload = workload, .settings = Settings()});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->operations, 3U);
   EXPECT_EQ(result->beside_operations, 5U);
 }
@@ -97,10 +98,9 @@ TEST(Runner, AnInterruptEndsWhatWaitsForTheEngine) {
     const auto limiter = std::make_shared<Blocks>(row.blocked);
     const std::unique_ptr<Engine> engine = OpenInMemory(limiter);
     for (const std::string_view name : row.before) {
-      ASSERT_TRUE(RunWorkload({.engine = *engine,
-                               .workload = *FindWorkload(name),
-                               .settings = settings})
-                      .ok())
+      ASSERT_OK(RunWorkload({.engine = *engine,
+                             .workload = *FindWorkload(name),
+                             .settings = settings}))
           << name;
     }
     EXPECT_EQ(RunWorkload({.engine = *engine,
@@ -110,7 +110,7 @@ TEST(Runner, AnInterruptEndsWhatWaitsForTheEngine) {
                   .status(),
               absl::CancelledError("interrupted"))
         << row.workload;
-    EXPECT_TRUE(engine->Close().ok());
+    EXPECT_OK(engine->Close());
   }
 }
 

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/expect_ok.h"
+
 namespace lissom::bench::compare_flags_test {
 namespace {
 
@@ -14,7 +16,7 @@ using Arguments = std::vector<std::string>;
 TEST(CompareFlags, AreWhatWasSaid) {
   const absl::StatusOr<CompareFlags> flags = ParseCompareFlags(
       {"--quick", "--json=a.json", "--rounds=3", "--engines=lissom,lmdb"});
-  ASSERT_TRUE(flags.ok()) << flags.status();
+  ASSERT_OK(flags);
   EXPECT_EQ(flags->mode, Mode::kQuick);
   EXPECT_EQ(flags->json, "a.json");
   const Plan plan = PlanOf(*flags);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "benchmarks/compare/compare.h"
 #include "benchmarks/compare/summary.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::bench::compare_real_test {
@@ -46,7 +47,7 @@ class CompareRealTest : public testing::Test {
 
 TEST_F(CompareRealTest, AllEnginesReadButOnlyThoseWithOwnFilesLoad) {
   const absl::Status status = Run();
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   ASSERT_EQ(result_.cells.size(), 8u);
   for (const Cell& cell : result_.cells) {
     const std::vector<std::string> loading = {"lissom", "rocksdb", "lissom-old",
@@ -74,7 +75,7 @@ TEST_F(CompareRealTest, AllEnginesReadButOnlyThoseWithOwnFilesLoad) {
 TEST_F(CompareRealTest, AMappedEngineAloneLoadsForItself) {
   plan_.real_engines = {"lissom-mmap", "lmdb"};
   const absl::Status status = Run();
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   ASSERT_EQ(result_.cells.size(), 8u);
   for (const Cell& cell : result_.cells) {
     EXPECT_THAT(EnginesIn(cell), ElementsAre("lissom-mmap"));
@@ -87,7 +88,7 @@ TEST_F(CompareRealTest, AMissingOrSmallSourceIsLeftOutAndNoted) {
     std::filesystem::create_directory(sources_.path() + folder);
   }
   sources_.Write("linux/a.h", "int a;\n");
-  ASSERT_TRUE(Run().ok());
+  ASSERT_OK(Run());
   EXPECT_TRUE(result_.cells.empty());
   EXPECT_THAT(
       result_.notes,

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "benchmarks/compare/null_engine.h"
+#include "tests/support/expect_ok.h"
 #include "util/random.h"
 
 namespace lissom::bench::engines_test {
@@ -48,7 +49,7 @@ class EngineTest : public testing::TestWithParam<std::string> {
     settings.cache_size = 8 << 20;
     absl::StatusOr<std::unique_ptr<Engine>> engine =
         OpenEngine(GetParam(), settings);
-    ASSERT_TRUE(engine.ok()) << engine.status();
+    ASSERT_OK(engine);
     engine_ = *std::move(engine);
     session_ = engine_->NewSession();
   }
@@ -70,7 +71,7 @@ class EngineTest : public testing::TestWithParam<std::string> {
           model_[key] = value;
         }
       }
-      ASSERT_TRUE(session_->Commit(/*sync=*/random.OneIn(50)).ok());
+      ASSERT_OK(session_->Commit(/*sync=*/random.OneIn(50)));
     }
   }
 
@@ -85,7 +86,7 @@ class EngineTest : public testing::TestWithParam<std::string> {
     for (uint64_t i = 0; i < 3000; ++i) keys.push_back(KeyOf(i));
     for (const std::string& key : keys) {
       const auto found = session_->Get(key);
-      ASSERT_TRUE(found.ok()) << found.status();
+      ASSERT_OK(found);
       const auto expected = model_.find(key);
       ASSERT_EQ(found->entries, expected == model_.end() ? 0u : 1u) << key;
       if (expected != model_.end()) {
@@ -102,7 +103,7 @@ class EngineTest : public testing::TestWithParam<std::string> {
     const std::vector<std::string_view> views(keys.begin(), keys.end());
     for (size_t at = 0; at < views.size(); at += 100) {
       const auto found = session_->MultiGet(std::span(views).subspan(at, 100));
-      ASSERT_TRUE(found.ok()) << found.status();
+      ASSERT_OK(found);
       Found expected;
       for (size_t i = at; i < at + 100; ++i) {
         const auto it = model_.find(keys[i]);
@@ -117,15 +118,15 @@ class EngineTest : public testing::TestWithParam<std::string> {
 
   void ExpectSameScan(Direction direction) {
     auto cursor = session_->NewCursor();
-    ASSERT_TRUE(cursor.ok());
-    ASSERT_TRUE((*cursor)->SeekToEnd(direction).ok());
+    ASSERT_OK(cursor);
+    ASSERT_OK((*cursor)->SeekToEnd(direction));
     uint64_t bytes = 0;
     for (const auto& entry : model_) bytes += BytesOf(entry);
     // In two walks: the second goes on where the first ended.
     const auto first = (*cursor)->Walk(direction, 100);
     const auto rest = (*cursor)->Walk(direction, 1'000'000);
-    ASSERT_TRUE(first.ok());
-    ASSERT_TRUE(rest.ok());
+    ASSERT_OK(first);
+    ASSERT_OK(rest);
     EXPECT_EQ(first->entries, 100u);
     EXPECT_EQ(first->entries + rest->entries, model_.size());
     EXPECT_EQ(first->bytes + rest->bytes, bytes);
@@ -135,11 +136,11 @@ class EngineTest : public testing::TestWithParam<std::string> {
   void ExpectSameSeeks() {
     for (uint64_t i = 0; i < 3000; i += 7) {
       auto cursor = session_->NewCursor();
-      ASSERT_TRUE(cursor.ok());
+      ASSERT_OK(cursor);
       const std::string wanted = KeyOf(i) + "x";  // Stands between keys.
       const auto expected = model_.lower_bound(wanted);
       const auto valid = (*cursor)->Seek(wanted);
-      ASSERT_TRUE(valid.ok());
+      ASSERT_OK(valid);
       ASSERT_EQ(*valid, expected != model_.end());
       if (!*valid) continue;
       ASSERT_EQ((*cursor)->key(), expected->first);
@@ -157,20 +158,20 @@ class EngineTest : public testing::TestWithParam<std::string> {
 TEST_P(EngineTest, DoesWhatAMapDoes) {
   Change(1, 500);
   ExpectSameAsModel();
-  ASSERT_TRUE(engine_->Flush().ok());
+  ASSERT_OK(engine_->Flush());
   ExpectSameAsModel();
   Change(2, 500);
-  ASSERT_TRUE(engine_->Settle().ok());
+  ASSERT_OK(engine_->Settle());
   ExpectSameAsModel();
-  ASSERT_TRUE(engine_->CompactAll().ok());
+  ASSERT_OK(engine_->CompactAll());
   ExpectSameAsModel();
 }
 
 TEST_P(EngineTest, KeepsWhatItHasWhenItIsOpenedAgain) {
   Change(3, 300);
   session_.reset();
-  ASSERT_TRUE(engine_->Close().ok());
-  ASSERT_TRUE(engine_->Close().ok());  // Idempotent.
+  ASSERT_OK(engine_->Close());
+  ASSERT_OK(engine_->Close());  // Idempotent.
   Open(/*fresh=*/false);
   ExpectSameAsModel();
 }
@@ -183,31 +184,31 @@ TEST_P(EngineTest, ForgetsEverythingWhenItIsOpenedFresh) {
 
 TEST_P(EngineTest, ACursorSeesTheStateOfItsBeginning) {
   session_->Put("a", "1");
-  ASSERT_TRUE(session_->Commit(false).ok());
+  ASSERT_OK(session_->Commit(false));
   auto cursor = session_->NewCursor();
-  ASSERT_TRUE(cursor.ok());
+  ASSERT_OK(cursor);
   session_->Put("b", "2");
-  ASSERT_TRUE(session_->Commit(false).ok());
-  ASSERT_TRUE((*cursor)->SeekToEnd(Direction::kForward).ok());
+  ASSERT_OK(session_->Commit(false));
+  ASSERT_OK((*cursor)->SeekToEnd(Direction::kForward));
   EXPECT_EQ((*cursor)->Walk(Direction::kForward, 10)->entries, 1u);
   auto later = session_->NewCursor();  // While the first is still there.
-  ASSERT_TRUE((*later)->SeekToEnd(Direction::kForward).ok());
+  ASSERT_OK((*later)->SeekToEnd(Direction::kForward));
   EXPECT_EQ((*later)->Walk(Direction::kForward, 10)->entries, 2u);
 }
 
 TEST_P(EngineTest, ABatchStartsEmptyAgain) {
   session_->Put("a", "1");
-  ASSERT_TRUE(session_->Commit(false).ok());
+  ASSERT_OK(session_->Commit(false));
   session_->Delete("a");
-  ASSERT_TRUE(session_->Commit(true).ok());
-  ASSERT_TRUE(session_->Commit(false).ok());  // Of nothing.
+  ASSERT_OK(session_->Commit(true));
+  ASSERT_OK(session_->Commit(false));  // Of nothing.
   EXPECT_EQ(session_->Get("a")->entries, 0u);
 }
 
 TEST_P(EngineTest, SessionsSeeEachOther) {
   const std::unique_ptr<Session> other = engine_->NewSession();
   session_->Put("a", "1");
-  ASSERT_TRUE(session_->Commit(false).ok());
+  ASSERT_OK(session_->Commit(false));
   EXPECT_EQ(other->Get("a")->entries, 1u);
 }
 
@@ -247,8 +248,8 @@ TEST(Engines, PropertiesAreAskedForWithoutThePrefix) {
     EngineSettings settings;
     settings.path = std::filesystem::path(directory) / name;
     const auto engine = OpenEngine(name, settings);
-    ASSERT_TRUE(engine.ok()) << engine.status();
-    EXPECT_TRUE((*engine)->Property("stats").ok()) << name;
+    ASSERT_OK(engine);
+    EXPECT_OK((*engine)->Property("stats")) << name;
     EXPECT_EQ((*engine)->Property("nonsense").status().code(),
               absl::StatusCode::kInvalidArgument)
         << name;
@@ -283,7 +284,7 @@ TEST(NullEngine, FindsEverythingAndKeepsNothing) {
   const std::unique_ptr<Engine> engine = NewNullEngine(100);
   const std::unique_ptr<Session> session = engine->NewSession();
   session->Put("a", "1");
-  EXPECT_TRUE(session->Commit(true).ok());
+  EXPECT_OK(session->Commit(true));
   EXPECT_EQ(session->Get("0123456789abcdef")->bytes, 116u);
   auto cursor = session->NewCursor();
   EXPECT_TRUE(*(*cursor)->Seek("a"));

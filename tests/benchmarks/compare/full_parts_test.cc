@@ -11,6 +11,7 @@
 #include "benchmarks/compare/compare.h"
 #include "benchmarks/compare/protocol.h"
 #include "benchmarks/compare/summary.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::bench::full_parts_test {
 namespace {
@@ -51,7 +52,7 @@ done
     std::ifstream file(directory_ + "/requests");
     for (std::string line; std::getline(file, line);) {
       const absl::StatusOr<Request> request = DecodeRequest(line);
-      EXPECT_TRUE(request.ok()) << request.status();
+      EXPECT_OK(request);
       if (request.ok()) requests.push_back(*request);
     }
     return requests;
@@ -67,7 +68,7 @@ TEST_F(FullPartsTest, YcsbRunsOnEveryStore) {
   plan_.ycsb_records = 1000;
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
   const absl::Status status = CompareYcsb(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   EXPECT_EQ(CellsOf(result_, "ycsb").size(), 7u);
   for (const Cell& cell : result_.cells) {
     EXPECT_EQ(EnginesIn(cell).size(), 4u) << cell.id;
@@ -85,7 +86,7 @@ TEST_F(FullPartsTest, YcsbEHasADatabaseThatWasLoadedForIt) {
   reply.seconds = 1;
   Bench bench(plan_, StandIn(reply), directory_);
   const absl::Status status = CompareYcsb(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   std::vector<std::string> ran;  // On the present database.
   int times = 0;
   for (const Request& request : RequestsToStandIn()) {
@@ -114,7 +115,7 @@ TEST_F(FullPartsTest, AWriterThatIsTooSlowIsNoted) {
     Bench bench(plan_, StandIn(reply), directory_);
     EXPECT_TRUE(result_.notes.empty());
     const absl::Status status = CompareReads(bench, voice_, &result_);
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
   }
   ASSERT_EQ(result_.notes.size(), 2u);
   EXPECT_EQ(result_.notes[0],
@@ -128,7 +129,7 @@ TEST_F(FullPartsTest, ReadersFindAllKeysButTheirLoadIsNoSample) {
   plan_.latency = false;
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
   const absl::Status status = CompareReads(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   for (const Cell& cell : result_.cells) {
     EXPECT_EQ(EnginesIn(cell).size(), cell.id == "load" ? 1u : 3u) << cell.id;
   }
@@ -144,7 +145,7 @@ TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
   reply.seconds = 1;
   const absl::Status status =
       Compare(plan_, StandIn(reply), directory_, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   std::vector<std::string> names;
   for (const EngineFacts& facts : result_.engines) {
     names.push_back(facts.engine);
@@ -161,7 +162,7 @@ TEST_F(FullPartsTest, UncachedReadsKeepTheSmallCacheAndTheCodecWhenReopened) {
   reply.seconds = 1;
   Bench bench(plan_, StandIn(reply), directory_);
   const absl::Status status = CompareUncached(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   std::string reopened;
   for (const Request& request : RequestsToStandIn()) {
     if (request.what != "open" || request.fresh) continue;
@@ -181,7 +182,7 @@ TEST_F(FullPartsTest, MappedTablesTakePartInTheUncachedReads) {
   reply.seconds = 1;
   Bench bench(plan_, StandIn(reply), directory_);
   const absl::Status status = CompareUncached(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   const Cell* const cell = FindCell(result_, "uncached_readrandom");
   ASSERT_NE(cell, nullptr);
   EXPECT_EQ(RatiosOf(*cell, "lissom-mmap", kAnchor).count, 1u);
@@ -191,7 +192,7 @@ TEST_F(FullPartsTest, LargeValuesRunWithBlobFilesToo) {
   plan_.large_bytes = 1 << 20;
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
   const absl::Status status = CompareLargeValues(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   ASSERT_EQ(CellsOf(result_, "large").size(), 2u);
   EXPECT_EQ(EnginesIn(result_.cells[0]).size(), 4u);
   EXPECT_GT(RatiosOf(result_.cells[1], "lissom-blobs", "rocksdb-blobs").count,
@@ -208,7 +209,7 @@ TEST_F(FullPartsTest, TransactionsIngestionAndBackupsRunOnBothEngines) {
   plan_.feature_keys = 4000;
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
   const absl::Status status = CompareFeatures(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   EXPECT_EQ(CellsOf(result_, "features").size(), 6u);
   for (const Cell& cell : result_.cells) {
     EXPECT_GT(RatiosOf(cell, kOurs, kAnchor).count, 0u) << cell.id;
@@ -221,7 +222,7 @@ TEST_F(FullPartsTest, SustainedOverwritingHasASeriesAndItsLastThird) {
   plan_.sustained_seconds = 3;
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
   const absl::Status status = CompareReads(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   const Cell* const cell = FindCell(result_, "sustained");
   ASSERT_NE(cell, nullptr);
   EXPECT_EQ(cell->samples.size(), 2u);
@@ -232,7 +233,7 @@ TEST_F(FullPartsTest, SustainedOverwritingHasASeriesAndItsLastThird) {
 TEST_F(FullPartsTest, WithoutRoomForItBeyondMemoryIsLeftOutAndNoted) {
   plan_.beyond_left_bytes = uint64_t{1} << 50;
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
-  ASSERT_TRUE(CompareBeyondMemory(bench, voice_, &result_).ok());
+  ASSERT_OK(CompareBeyondMemory(bench, voice_, &result_));
   ASSERT_EQ(result_.notes.size(), 1u);
   EXPECT_EQ(result_.notes[0].find("Data larger than memory was left out"), 0u);
   EXPECT_TRUE(result_.cells.empty());
@@ -247,7 +248,7 @@ TEST_F(FullPartsTest, TheSameNumberOfKeysIsWrittenInBatchesAndByTwoThreads) {
   reply.seconds = 1;
   Bench bench(plan_, StandIn(reply), directory_);
   const absl::Status status = CompareWrites(bench, voice_, &result_);
-  ASSERT_TRUE(status.ok()) << status;
+  ASSERT_OK(status);
   using Fill = std::vector<uint64_t>;  // Threads, batch size, puts of a thread.
   std::vector<Fill> fills;
   for (const Request& request : RequestsToStandIn()) {

@@ -17,6 +17,7 @@
 #include "benchmarks/compare/compare.h"
 #include "benchmarks/compare/offered_load.h"
 #include "benchmarks/compare/shuffle.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::bench::host_test {
 namespace {
@@ -142,7 +143,7 @@ TEST(Protocol, ComesBackAsItWas) {
   request.rate = 0.25;
   request.seed = UINT64_MAX;
   const absl::StatusOr<Request> back = DecodeRequest(Encode(request));
-  ASSERT_TRUE(back.ok()) << back.status();
+  ASSERT_OK(back);
   EXPECT_EQ(Encode(*back), Encode(request));
   EXPECT_EQ(back->seed, UINT64_MAX);
   EXPECT_EQ(Encode(request).find('\n'), std::string::npos);
@@ -235,7 +236,7 @@ TEST(OfferedLoad, AStallCountsForAllWhoCameMeanwhile) {
   HiccupEngine engine;
   const absl::StatusOr<Offered> offered =
       OfferLoad(engine, {.rate = 10'000, .seconds = 0.1, .keys = 10});
-  ASSERT_TRUE(offered.ok());
+  ASSERT_OK(offered);
   EXPECT_EQ(offered->operations, 1000u);
   EXPECT_EQ(offered->percentiles[1].percent, 90);
   EXPECT_GT(offered->percentiles[1].micros, 5'000);

@@ -14,6 +14,7 @@
 
 #include "benchmarks/compare/result.h"
 #include "src/tools/child_process.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::bench::lissom_compare_test {
 namespace {
@@ -76,7 +77,7 @@ TEST_F(LissomCompareTest, CtrlCKeepsWhatWasMeasured) {
   EXPECT_THAT(outcome.out, HasSubstr("Not all was measured: lissom, "));
   EXPECT_THAT(outcome.out, HasSubstr(": interrupted\n"));
   const absl::StatusOr<Result> result = FromJson(TextOf("r.json"));
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_FALSE(result->cells.empty());
   ASSERT_EQ(result->notes.size(), 1u);
   EXPECT_THAT(result->notes[0], HasSubstr("interrupted"));
@@ -92,7 +93,7 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   EXPECT_THAT(outcome.out, HasSubstr("written: " + PathOf("r.html")));
 
   const absl::StatusOr<Result> result = FromJson(TextOf("r.json"));
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->mode, "custom");
   EXPECT_EQ(result->lissom_commit, "abc");
   // Each kind of real data has four cells. A machine may have no package index.
@@ -139,7 +140,7 @@ TEST_F(LissomCompareTest, WhatWasLeftOutIsWrittenToo) {
       Run("--full --parts=beyond --dir=/dev/shm --json=" + PathOf("r.json"));
   ASSERT_EQ(outcome.exit_code, 0) << outcome.out;
   const absl::StatusOr<Result> result = FromJson(TextOf("r.json"));
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_TRUE(result->cells.empty());
   ASSERT_EQ(result->notes.size(), 1u);
   EXPECT_THAT(result->notes[0], HasSubstr("was left out"));

@@ -13,6 +13,7 @@
 #include "benchmarks/compare/protocol.h"
 #include "benchmarks/compare/real_sources.h"
 #include "src/demo/package_index.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::bench::real_data_test {
@@ -42,7 +43,7 @@ TEST(RealData, AMissingOrCutFileIsAnError) {
   const TemporaryDirectory directory("real_data_test");
   const std::string path = directory.path() + "/records";
   EXPECT_TRUE(absl::IsDataLoss(RealData::Read(path).status()));
-  ASSERT_TRUE(RealData(Records{{"a", "1"}, {"b", "22"}}).Write(path, 9).ok());
+  ASSERT_OK(RealData(Records{{"a", "1"}, {"b", "22"}}).Write(path, 9));
   EXPECT_EQ(RealData::Read(path).value().Value(3), "22");
   std::filesystem::resize_file(path, std::filesystem::file_size(path) - 1);
   EXPECT_TRUE(absl::IsDataLoss(RealData::Read(path).status()));
@@ -97,7 +98,7 @@ class RealWorkloadsTest : public testing::TestWithParam<std::string> {
   // Opens the database, and says that these are its records.
   void Expect(const Records& records) {
     request_.real_data = directory_.path() + "/" + std::to_string(++files_);
-    ASSERT_TRUE(RealData(records).Write(request_.real_data, 3).ok());
+    ASSERT_OK(RealData(records).Write(request_.real_data, 3));
     ASSERT_EQ(Do("open").error, "");
   }
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "benchmarks/compare/summary.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::bench::result_test {
 namespace {
@@ -19,7 +20,7 @@ std::string Sampled() {
 
 Result Example() {
   absl::StatusOr<Result> result = FromJson(Sampled());
-  EXPECT_TRUE(result.ok()) << result.status();
+  EXPECT_OK(result);
   return *std::move(result);
 }
 
@@ -43,7 +44,7 @@ TEST(Result, JsonComesBackAsItWas) {
   const Result example = Example();
   const std::string json = ToJson(example);
   const absl::StatusOr<Result> again = FromJson(json);
-  ASSERT_TRUE(again.ok()) << again.status();
+  ASSERT_OK(again);
   EXPECT_EQ(ToJson(*again), json);
   EXPECT_EQ(example.cells.size(), 11u);
   EXPECT_EQ(example.cells[1].samples[0].engine, "lissom");
@@ -60,7 +61,7 @@ TEST(Result, NumbersThatJsonCannotSayAreZero) {
 TEST(Result, BytesThatAreNoTextDoNotLoseTheMeasurement) {
   Result result;
   result.machine.cpu = "\xff\xfe";
-  EXPECT_TRUE(FromJson(ToJson(result)).ok());
+  EXPECT_OK(FromJson(ToJson(result)));
 }
 
 TEST(Result, WhatIsWrongWithAFileIsNamed) {

@@ -14,6 +14,7 @@
 #include "src/cluster/map/backup_pause.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::backup_writer_test {
@@ -38,7 +39,7 @@ class BackupWriterTest : public testing::Test {
 
   void Store(Map map) {
     map_ = std::move(map);
-    EXPECT_TRUE(StorePlace(*db_, {.map = std::make_shared<Map>(map_)}).ok());
+    EXPECT_OK(StorePlace(*db_, {.map = std::make_shared<Map>(map_)}));
   }
   void Restart() {
     writer_.emplace(
@@ -77,7 +78,7 @@ class BackupWriterTest : public testing::Test {
 TEST_F(BackupWriterTest, APartHasItsNameOnlyWhenItIsWhole) {
   ASSERT_EQ(Do(Step::kPause), "");
   ASSERT_EQ(Do(Step::kWrite), "");
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   const PartLabel label = {.name = "monday",
                            .id = 7,
                            .cluster = 77,
@@ -93,11 +94,11 @@ TEST_F(BackupWriterTest, APartHasItsNameOnlyWhenItIsWhole) {
     }
     EXPECT_TRUE(*ReadLabel(*image, kPart) == label) << n;
     options_.file_system = image;
-    EXPECT_TRUE(DB::OpenReadOnly(options_, kPart).ok()) << n;
+    EXPECT_OK(DB::OpenReadOnly(options_, kPart)) << n;
   }
   EXPECT_FALSE(CheckIsNoPart(*files_, kPart).ok());
   EXPECT_FALSE(CheckIsNoPart(*files_, "/b/server-2.unfinished/").ok());
-  EXPECT_TRUE(CheckIsNoPart(*files_, "/db").ok());
+  EXPECT_OK(CheckIsNoPart(*files_, "/db"));
 }
 
 TEST_F(BackupWriterTest, KeepsItsPartAfterARestartButOverwritesNoOther) {
@@ -122,8 +123,7 @@ TEST_F(BackupWriterTest, AFailedBackupLeavesItsNameFree) {
 TEST_F(BackupWriterTest, ReplacesWhatACrashHasLeftUnfinished) {
   ASSERT_EQ(Do(Step::kPause), "");
   ASSERT_EQ(Do(Step::kWrite), "");
-  ASSERT_TRUE(
-      files_->RenameFile(kPart, std::string(kPart) + ".unfinished", {}).ok());
+  ASSERT_OK(files_->RenameFile(kPart, std::string(kPart) + ".unfinished", {}));
   Store(*BeginBackup(EndBackup(map_, 7), "monday", 8));
   EXPECT_EQ(Do(Step::kPause), "");
   EXPECT_EQ(Do(Step::kWrite), "");

@@ -8,6 +8,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::call_rules_test {
 namespace {
@@ -159,7 +160,7 @@ TEST(Call, AllThatIsNewNamesItsLevel) {
   for (const Call& call : calls) {
     EXPECT_THAT(CheckLevel(call, kFirstLevel).ToString(),
                 ContainsRegex("^FAILED_PRECONDITION: .* feature level 2"));
-    EXPECT_TRUE(CheckLevel(call, kSecondLevel).ok());
+    EXPECT_OK(CheckLevel(call, kSecondLevel));
   }
 }
 
@@ -180,7 +181,7 @@ TEST(Call, ImpossibleOnesAreRefused) {
 TEST(Call, KeysAndValuesHaveLimits) {
   const std::string key(kMaxKeyBytes, 'k');
   const std::string value(kMaxValueBytes, 'v');
-  EXPECT_TRUE(CheckSize({.kind = Kind::kSet, .key = key, .value = value}).ok());
+  EXPECT_OK(CheckSize({.kind = Kind::kSet, .key = key, .value = value}));
   EXPECT_TRUE(absl::IsInvalidArgument(
       CheckSize({.kind = Kind::kGet, .key = key + "k", .value = ""})));
   EXPECT_TRUE(absl::IsInvalidArgument(

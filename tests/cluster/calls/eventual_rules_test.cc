@@ -2,6 +2,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::eventual_rules_test {
 namespace {
@@ -28,7 +29,7 @@ TEST(EventualCall, ALevelMustBePossible) {
   for (const int wanted : {Consistency::kEachQuorum, Consistency::kLocalQuorum,
                            Consistency::kAll, Consistency::kQuorum, 1, 3}) {
     call.level = {.read = wanted, .write = wanted};
-    EXPECT_TRUE(CheckEventual(call, 3).ok()) << wanted;
+    EXPECT_OK(CheckEventual(call, 3)) << wanted;
   }
   for (const int wanted : {-4, 4}) {
     call.level = {.read = wanted};
@@ -37,7 +38,7 @@ TEST(EventualCall, ALevelMustBePossible) {
     EXPECT_TRUE(absl::IsInvalidArgument(CheckEventual(call, 3)));
   }
   call.database = Database::kStrong;
-  EXPECT_TRUE(CheckEventual(call, 3).ok());
+  EXPECT_OK(CheckEventual(call, 3));
 }
 
 TEST(EventualCall, AGetShowsTheNewestVersionAndPerhapsTheOthers) {

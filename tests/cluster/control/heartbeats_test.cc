@@ -8,6 +8,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::heartbeats_test {
@@ -45,7 +46,7 @@ class HeartbeatTables {
   void Start(ServerNumber server) {
     tables_[server - 1].emplace(server, map_, now_);
     if (!stored(server).empty()) {
-      ASSERT_TRUE(table(server).Load(stored(server)).ok());
+      ASSERT_OK(table(server).Load(stored(server)));
     }
     for (ServerNumber other = 1; other <= tables_.size(); ++other) {
       if (tables_[other - 1].has_value())
@@ -65,8 +66,8 @@ class HeartbeatTables {
     return table(server).Handshake(from, table(from).Known());
   }
   void Link(ServerNumber a, ServerNumber b) {
-    ASSERT_TRUE(Handshake(a, b).ok());
-    ASSERT_TRUE(Handshake(b, a).ok());
+    ASSERT_OK(Handshake(a, b));
+    ASSERT_OK(Handshake(b, a));
     table(a).SetLinked(b, true, now_);
     table(b).SetLinked(a, true, now_);
   }
@@ -82,8 +83,7 @@ class HeartbeatTables {
       if (heartbeat.receivers.empty()) return;
       stored(server) = heartbeat.stored;
       for (const ServerNumber receiver : heartbeat.receivers) {
-        ASSERT_TRUE(
-            table(receiver).Take(server, heartbeat.heartbeats, now_).ok());
+        ASSERT_OK(table(receiver).Take(server, heartbeat.heartbeats, now_));
       }
     }
   }
@@ -174,10 +174,10 @@ TEST_F(HeartbeatTableTest, AStartedServerWaitsBeforeItCallsOthersDown) {
 
 TEST_F(HeartbeatTableTest, KnowsWhenAllHandshakesAreDone) {
   EXPECT_FALSE(table(1).HasMetAll());
-  EXPECT_TRUE(Handshake(2, 1).ok());
-  EXPECT_TRUE(Handshake(2, 1).ok());
+  EXPECT_OK(Handshake(2, 1));
+  EXPECT_OK(Handshake(2, 1));
   EXPECT_FALSE(table(1).HasMetAll());
-  EXPECT_TRUE(Handshake(3, 1).ok());
+  EXPECT_OK(Handshake(3, 1));
   EXPECT_TRUE(table(1).HasMetAll());
   EXPECT_TRUE(HeartbeatTable(1, MapOf(1), now_).HasMetAll());
 }
@@ -245,7 +245,7 @@ TEST_F(HeartbeatTableTest, AnOldCopyIsFoundOutByAHandshake) {
   const std::string copy = stored(3);
   Heartbeat(3, 40);
   Start(3);
-  EXPECT_TRUE(Handshake(1, 3).ok()) << "nothing was lost";
+  EXPECT_OK(Handshake(1, 3)) << "nothing was lost";
   stored(3) = copy;
   Start(3);
   const absl::Status status = Handshake(1, 3);
@@ -253,7 +253,7 @@ TEST_F(HeartbeatTableTest, AnOldCopyIsFoundOutByAHandshake) {
   EXPECT_THAT(std::string(status.message()),
               HasSubstr("server 1 remembers heartbeat 90 of server 3, and the "
                         "directory only 50"));
-  EXPECT_TRUE(Handshake(3, 1).ok()) << "server 1 has done nothing wrong";
+  EXPECT_OK(Handshake(3, 1)) << "server 1 has done nothing wrong";
 }
 
 TEST_F(HeartbeatTableTest, AnOldCopyDoesNotCatchUpAlone) {
@@ -379,7 +379,7 @@ class RandomHeartbeats : private HeartbeatTables {
       ++found_;
     }
     if (!restored_) {
-      EXPECT_TRUE(status.ok()) << status;
+      EXPECT_OK(status);
     }
     return status.ok();
   }
@@ -395,7 +395,7 @@ class RandomHeartbeats : private HeartbeatTables {
       const absl::Status status =
           table(to).Take(from, heartbeat.heartbeats, now_);
       if (!restored_) {
-        EXPECT_TRUE(status.ok()) << status;
+        EXPECT_OK(status);
       }
       if (!status.ok()) return false;
       servers_[to].heard[from] = heartbeats_;
@@ -439,7 +439,7 @@ TEST_F(HeartbeatTableTest, WhatCannotBeTrueChangesNothing) {
     EXPECT_TRUE(absl::IsFailedPrecondition(table(1).Take(2, bad, now_)));
     EXPECT_EQ(table(1).Known(), before);
   }
-  EXPECT_TRUE(table(1).Take(2, good, now_).ok());
+  EXPECT_OK(table(1).Take(2, good, now_));
 }
 
 TEST_F(HeartbeatTableTest, OnlyServersOfTheClusterHaveARow) {

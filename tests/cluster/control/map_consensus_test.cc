@@ -15,6 +15,7 @@
 #include "tests/cluster/control/map_world.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/guarded.h"
 
@@ -85,7 +86,7 @@ TEST_F(VoterTest, KeepsItsPromiseAndItsVoteAcrossAStart) {
   ASSERT_EQ(Ask(Prepare(4)).at(0).kind, Kind::kPrepared);
   ASSERT_EQ(Ask(Accept(4, next_)).at(0).kind, Kind::kAccepted);
   MapConsensus started(2, /*start=*/51, map_, /*seed=*/1);
-  ASSERT_TRUE(started.Load(stored_).ok());
+  ASSERT_OK(started.Load(stored_));
 
   const MapMessage refusal = Ask(started, Prepare(3, 3), 3).at(0);
   EXPECT_EQ(refusal.kind, Kind::kRefused);
@@ -156,7 +157,7 @@ TEST_F(VoterTest, AnswersWithTheMapWhatIsDecided) {
 
   // The vote that it stored is about a version that is decided.
   MapConsensus started(2, /*start=*/51, output.map, /*seed=*/1);
-  EXPECT_TRUE(started.Load(stored_).ok());
+  EXPECT_OK(started.Load(stored_));
   MapMessage prepare = Prepare(1);
   prepare.version = prepare.ballot.epoch = 3;
   EXPECT_EQ(Ask(started, prepare).at(0).kind, Kind::kPrepared);
@@ -177,7 +178,7 @@ TEST_F(VoterTest, NamesADamagedVote) {
   const auto load = [this](const std::string& stored) {
     return MapConsensus(2, /*start=*/51, map_, /*seed=*/1).Load(stored);
   };
-  ASSERT_TRUE(load(stored_).ok());
+  ASSERT_OK(load(stored_));
   for (const std::string& bad :
        {std::string(), stored_.substr(0, 3), stored_.substr(1), stored_ + '\0',
         stored_.substr(0, stored_.size() - EncodeMap(next_).size())}) {
@@ -191,7 +192,7 @@ TEST(Proposer, CountsItsOwnVotesWhenTheyAreDurable) {
   const std::shared_ptr<const Map> map = Share(CreatedMap(1));
   MapConsensus consensus(1, /*start=*/50, map, /*seed=*/1);
   MapConsensus::Output output;
-  ASSERT_TRUE(consensus.Propose(NextMapOf(*map), kNow, &output).ok());
+  ASSERT_OK(consensus.Propose(NextMapOf(*map), kNow, &output));
   std::vector<std::string> votes;
   while (consensus.proposing()) {
     ASSERT_LE(consensus.NextTimer(), kNow);
@@ -212,7 +213,7 @@ TEST(Proposer, AdoptsADecidedMapDespiteALackOfMemory) {
   for (long n = 0; has_failed; ++n) {
     MapConsensus proposer(3, /*start=*/50, map, /*seed=*/1);
     MapConsensus::Output output;
-    ASSERT_TRUE(proposer.Propose(NextMapOf(*map), kNow, &output).ok());
+    ASSERT_OK(proposer.Propose(NextMapOf(*map), kNow, &output));
     MapMessage promise = std::get<MapMessage>(output.messages[0].message.body);
     promise.kind = Kind::kPrepared;
     promise.accepted = {.epoch = 2, .round = 1, .server = 1, .start = 9};
@@ -244,7 +245,7 @@ TEST(Proposer, TakesOverTheMapThatWasAcceptedLast) {
   ASSERT_THAT(map->voters, ElementsAre(1, 2, 3, 4, 5));
   MapConsensus consensus(6, /*start=*/50, map, /*seed=*/1);
   MapConsensus::Output output;
-  ASSERT_TRUE(consensus.Propose(NextMapOf(*map), kNow, &output).ok());
+  ASSERT_OK(consensus.Propose(NextMapOf(*map), kNow, &output));
   MapMessage promise = std::get<MapMessage>(output.messages[0].message.body);
   promise.kind = Kind::kPrepared;
   output = {};
@@ -266,7 +267,7 @@ TEST(Proposer, TellsEverybodyAlsoWhoIsGone) {
   const Map map = *Apply(alone, Joining(alone));
   MapConsensus consensus(1, /*start=*/50, Share(map), /*seed=*/1);
   MapConsensus::Output output;
-  ASSERT_TRUE(consensus.Propose(*Apply(map, Replacing(2)), kNow, &output).ok());
+  ASSERT_OK(consensus.Propose(*Apply(map, Replacing(2)), kNow, &output));
   while (consensus.proposing()) consensus.Tick(kNow, &output);
   ASSERT_EQ(output.messages.size(), 1u);
   EXPECT_EQ(output.messages[0].to, 2u);
@@ -280,7 +281,7 @@ TEST(Proposer, NeverRepeatsABallot) {
   for (const uint64_t start : {50, 51}) {
     MapConsensus consensus(4, start, map, /*seed=*/1);
     MapConsensus::Output output;
-    ASSERT_TRUE(consensus.Propose(NextMapOf(*map), kNow, &output).ok());
+    ASSERT_OK(consensus.Propose(NextMapOf(*map), kNow, &output));
     const Ballot promised = {2, /*round=*/30, 1, 9};
     consensus.Take(1,
                    {.kind = Kind::kRefused, .version = 2, .ballot = promised},
@@ -349,8 +350,7 @@ class RandomVoters {
   void ProposeAt(ServerNumber server) {
     world_.Do(server, [this](Member& member, MapConsensus::Output* output) {
       if (member.proposing()) return;
-      ASSERT_TRUE(
-          member.Propose(AnyStep(*member.map()), world_.now(), output).ok());
+      ASSERT_OK(member.Propose(AnyStep(*member.map()), world_.now(), output));
     });
   }
   Map AnyStep(const Map& map) {

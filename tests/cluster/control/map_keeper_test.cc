@@ -15,6 +15,7 @@
 #include "src/cluster/map/plan.h"
 #include "tests/cluster/control/map_world.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::map_keeper_test {
@@ -84,9 +85,9 @@ TEST_F(MapKeeperTest, TellsWhenTheMapHasWhatWasAskedFor) {
   const std::vector<MapKeeper::Answer> answers = Settle();
   ASSERT_THAT(answers, SizeIs(3));
   EXPECT_EQ(answers[0].request, first);
-  EXPECT_TRUE(answers[0].result.ok()) << answers[0].result;
+  EXPECT_OK(answers[0].result);
   EXPECT_EQ(answers[1].request, again);
-  EXPECT_TRUE(answers[1].result.ok()) << answers[1].result;
+  EXPECT_OK(answers[1].result);
   EXPECT_EQ(answers[2].request, wrong);
   EXPECT_TRUE(absl::IsNotFound(answers[2].result)) << answers[2].result;
   EXPECT_THAT(keeper_.map()->servers, SizeIs(2));

@@ -16,6 +16,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/controller/standing.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::address_book_test {
@@ -52,15 +53,14 @@ class AddressBookTest : public testing::Test {
   void Start(const Directory& directory, const std::string& address,
              const Addresses& contacts = {}) {
     const std::string key = Standing::kHeartbeatsKey;
-    EXPECT_TRUE((directory.heartbeats.empty()
-                     ? db_->Delete({}, key)
-                     : db_->Put({}, key, directory.heartbeats))
-                    .ok());
+    EXPECT_OK((directory.heartbeats.empty()
+                   ? db_->Delete({}, key)
+                   : db_->Put({}, key, directory.heartbeats)));
     auto standing = std::make_unique<Standing>(
         Membership::Options{.directory = directory.server,
                             .map = std::make_shared<const Map>(map_)},
         [] {}, AddressBook::Options{.address = address, .contacts = contacts});
-    EXPECT_TRUE(standing->LoadHeartbeats(*db_, now_).ok());
+    EXPECT_OK(standing->LoadHeartbeats(*db_, now_));
     processes_[address] = {directory, std::move(standing)};
   }
   Directory Stop(const std::string& address) {

@@ -11,6 +11,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/guarded.h"
 #include "util/os/manual_clock.h"
@@ -61,23 +62,21 @@ TEST(MapUpdates, APowerCutDoesNotTakeWhatWasReported) {
       after_cut = files->CrashImageNow(CrashPolicy::SyncedOnly());
     }
   };
-  ASSERT_TRUE(updates
-                  .Begin({.self = 4, .start = 1, .seed = 1}, MapWithoutCopies(),
-                         {}, transport)
-                  .ok());
+  ASSERT_OK(updates.Begin({.self = 4, .start = 1, .seed = 1},
+                          MapWithoutCopies(), {}, transport));
   for (const std::string key : {"first", "second"}) {
     after_cut = nullptr;
-    ASSERT_TRUE(db->Put({.sync = false}, key, "written before").ok());
+    ASSERT_OK(db->Put({.sync = false}, key, "written before"));
     updates.NoteOwnCaughtUp({.is_empty = true});
-    ASSERT_TRUE(updates.Run(std::vector<ServerNumber>()).ok());
+    ASSERT_OK(updates.Run(std::vector<ServerNumber>()));
     if (key == "second") {  // The last sync was a moment ago.
       EXPECT_EQ(after_cut, nullptr);
       clock.Advance(updates.NextTimer() - clock.Monotonic());
-      ASSERT_TRUE(updates.Run(std::vector<ServerNumber>()).ok());
+      ASSERT_OK(updates.Run(std::vector<ServerNumber>()));
     }
     ASSERT_NE(after_cut, nullptr);
     std::string value;
-    EXPECT_TRUE(OpenDatabase(after_cut)->Get(ReadOptions(), key, &value).ok());
+    EXPECT_OK(OpenDatabase(after_cut)->Get(ReadOptions(), key, &value));
   }
 }
 
@@ -96,10 +95,9 @@ TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
     ManualClock clock;
     MapUpdates updates(
         {.db = *db, .clock = clock, .adopt = [](auto) {}, .wake = [] {}});
-    ASSERT_TRUE(
-        updates.Begin({.self = 4, .start = 1, .seed = 1}, map, {}, transport)
-            .ok());
-    ASSERT_TRUE(updates.Run(nobody).ok());
+    ASSERT_OK(
+        updates.Begin({.self = 4, .start = 1, .seed = 1}, map, {}, transport));
+    ASSERT_OK(updates.Run(nobody));
     results.clear();
     results.reserve(2);
     has_failed = WithFailingAllocation(n, [&] {
@@ -109,7 +107,7 @@ TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
       });
       Quietly([&] { updates.Run(nobody).IgnoreError(); });
     });
-    ASSERT_TRUE(updates.Run(nobody).ok());
+    ASSERT_OK(updates.Run(nobody));
     ASSERT_EQ(results.size(), 1u) << n;
     clock.Advance(kTimeout);
     updates.EndOverdue();

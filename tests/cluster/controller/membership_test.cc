@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/controller/node_place.h"
 #include "src/cluster/map/map_bytes.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::membership_test {
 namespace {
@@ -48,10 +49,10 @@ class MembershipTest : public testing::Test {
   void Create() {
     EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
     EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 1)));
-    ASSERT_TRUE(Adopt(1).ok());
+    ASSERT_OK(Adopt(1));
     for (const ServerNumber server : {2, 3}) {
       EXPECT_TRUE(absl::IsUnavailable(Handshake(1, server)));
-      ASSERT_TRUE(Adopt(server).ok());
+      ASSERT_OK(Adopt(server));
       ASSERT_TRUE(members_[server]->created());
     }
   }
@@ -81,11 +82,11 @@ TEST_F(MembershipTest, TheClusterIsCreatedWhenAllHaveMet) {
   EXPECT_FALSE(members_[1]->created());
   Create();
   EXPECT_EQ(*members_[2]->map(), *members_[1]->map());
-  EXPECT_TRUE(CheckMap(*members_[1]->map()).ok());
+  EXPECT_OK(CheckMap(*members_[1]->map()));
   for (const ServerNumber from : {1, 2, 3}) {
     for (const ServerNumber to : {1, 2, 3}) {
       if (from != to) {
-        EXPECT_TRUE(Handshake(from, to).ok());
+        EXPECT_OK(Handshake(from, to));
       }
     }
   }
@@ -129,8 +130,8 @@ TEST_F(MembershipTest, AServerThatHandshakeedLongAgoMayHaveANewDirectory) {
   EXPECT_FALSE(members_[1]->has_learned());
   Begin(2);
   EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1, later)));
-  ASSERT_TRUE(Adopt(1).ok());
-  EXPECT_TRUE(Handshake(2, 1, later).ok());
+  ASSERT_OK(Adopt(1));
+  EXPECT_OK(Handshake(2, 1, later));
 }
 
 TEST_F(MembershipTest, TheOthersLearnOfItFromARefusal) {
@@ -139,7 +140,7 @@ TEST_F(MembershipTest, TheOthersLearnOfItFromARefusal) {
   members_[4] = std::make_unique<Membership>(Membership::Options{
       .directory = members_[3]->OwnHello().directory, .map = list_, .self = 3});
   members_[4]->Learn(map);
-  EXPECT_TRUE(Adopt(4).ok());
+  EXPECT_OK(Adopt(4));
   EXPECT_EQ(members_[4]->self(), 3u);
 }
 
@@ -226,11 +227,11 @@ TEST_F(MembershipTest, AServerThatBeganAloneStopsWhenAClusterKnowsItsAddress) {
 TEST_F(MembershipTest, ANewerMapIsLearnedFromAHandshake) {
   Create();
   Give(2, NextMap());
-  ASSERT_TRUE(Adopt(2).ok());
-  EXPECT_TRUE(Handshake(1, 2).ok());  // The older one is no reason to refuse.
+  ASSERT_OK(Adopt(2));
+  EXPECT_OK(Handshake(1, 2));  // The older one is no reason to refuse.
   EXPECT_FALSE(members_[2]->has_learned());
-  EXPECT_TRUE(Handshake(2, 1).ok());
-  EXPECT_TRUE(Adopt(1).ok());
+  EXPECT_OK(Handshake(2, 1));
+  EXPECT_OK(Adopt(1));
   EXPECT_EQ(members_[1]->map()->version, 2u);
 
   Map other = NextMap();
@@ -252,16 +253,16 @@ TEST_F(MembershipTest, AServerThatJoinsLearnsItsNumber) {
   Map next = NextMap();
   next.servers.push_back({.number = 4, .address = "d", .directory = 77});
   Give(2, next);
-  ASSERT_TRUE(Adopt(2).ok());
+  ASSERT_OK(Adopt(2));
   EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 4)));
-  ASSERT_TRUE(Adopt(4).ok());
+  ASSERT_OK(Adopt(4));
   EXPECT_EQ(members_[4]->self(), 4u);
   EXPECT_EQ(members_[4]->refusal(), "");
-  EXPECT_TRUE(Handshake(4, 2).ok());
+  EXPECT_OK(Handshake(4, 2));
   // Server 1 does not know it yet.
   EXPECT_TRUE(absl::IsUnavailable(Handshake(4, 1)));
-  EXPECT_TRUE(Adopt(1).ok());
-  EXPECT_TRUE(Handshake(4, 1).ok());
+  EXPECT_OK(Adopt(1));
+  EXPECT_OK(Handshake(4, 1));
 }
 
 TEST_F(MembershipTest, AServerThatIsGoneIsRefusedAndStops) {
@@ -274,7 +275,7 @@ TEST_F(MembershipTest, AServerThatIsGoneIsRefusedAndStops) {
   next.partitions.assign(64, PartitionMap::Of(next.version, {1, 3}));
   for (const ServerNumber server : {2, 3}) {
     Give(server, next);
-    EXPECT_TRUE(Adopt(server).ok());
+    EXPECT_OK(Adopt(server));
   }
   ++next.version;
   next.servers[1].state = Server::State::kGone;
@@ -282,7 +283,7 @@ TEST_F(MembershipTest, AServerThatIsGoneIsRefusedAndStops) {
   next.voters = {1};
   next.partitions.assign(64, PartitionMap::Of(next.version, {1}));
   Give(1, next);
-  EXPECT_TRUE(Adopt(1).ok());
+  EXPECT_OK(Adopt(1));
 
   EXPECT_THAT(Refusal(2, 1), HasSubstr("server 2 is no server of the cluster"));
   Give(2, next);
@@ -300,10 +301,10 @@ TEST_F(MembershipTest, OnlyPossibleServersMayAskToJoin) {
   const Hello good = {
       .directory = 77,
       .joins = Server{.number = 2, .address = "d", .directory = 77}};
-  EXPECT_TRUE(members_[1]->CheckJoining(good).ok());
+  EXPECT_OK(members_[1]->CheckJoining(good));
   Hello hello = good;
   hello.map = members_[2]->OwnHello().map;
-  EXPECT_TRUE(members_[1]->CheckJoining(hello).ok());
+  EXPECT_OK(members_[1]->CheckJoining(hello));
   Map other = NextMap();
   other.cluster ^= 1;
   hello.map = EncodeMap(other);
@@ -351,7 +352,7 @@ TEST_F(MembershipTest, ServersOfOtherLevelsAreRefusedByName) {
     expect_refusal(members_[1]->CheckJoining(joining));
   }
   hello.levels = {kFirstLevel, 9, 9};
-  EXPECT_TRUE(members_[1]->Check(hello, kNow).ok());
+  EXPECT_OK(members_[1]->Check(hello, kNow));
   Map later = NextMap();
   later.level = kMaxLevel + 1;
   hello.map = EncodeMap(later);

@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/map/plan.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::node_place_test {
 namespace {
@@ -48,17 +49,17 @@ std::string Refusal(const StoredPlace& stored, const NodeOptions& options) {
 
 TEST(NodePlace, AServerOfOneIsAClusterAtOnce) {
   const auto place = Choose({}, OptionsOf("a", ListOf({"a"})));
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(place->directory, kRandom);
   EXPECT_EQ(place->map->servers[0].directory, kRandom);
   EXPECT_NE(place->map->cluster, 0u);
-  EXPECT_TRUE(CheckMap(*place->map).ok());
+  EXPECT_OK(CheckMap(*place->map));
 }
 
 TEST(NodePlace, AListOfServersIsNoClusterYet) {
   const Map list = ListOf({"a", "b", "c"});
   const auto place = Choose({}, OptionsOf("b", list));
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(*place->map, list);
   EXPECT_THAT(Refusal({}, OptionsOf("d", list)),
               HasSubstr("are a,b,c, and d is none of them"));
@@ -71,7 +72,7 @@ TEST(NodePlace, UntilTheClusterExistsTheListMayBeCorrected) {
       *Choose({}, OptionsOf("a", ListOf({"a", "b", "c"})));
   const Map right = ListOf({"b", "a", "c"});
   const auto place = ChoosePlace(stored, OptionsOf("a", right), /*random=*/1);
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(*place->map, right);
   EXPECT_EQ(place->directory, kRandom);
   EXPECT_EQ(Choose(stored, OptionsOf("a"))->map, stored.map);
@@ -85,7 +86,7 @@ TEST(NodePlace, TheMapOfAClusterCounts) {
   for (const NodeOptions& options :
        {OptionsOf("a"), OptionsOf("a", ListOf({"a"})), JoinAt("a")}) {
     const auto place = Choose(stored, options);
-    ASSERT_TRUE(place.ok()) << place.status();
+    ASSERT_OK(place);
     EXPECT_EQ(place->map, stored.map);
   }
   EXPECT_THAT(Refusal(stored, OptionsOf("b")),
@@ -97,21 +98,21 @@ TEST(NodePlace, TheMapOfAClusterCounts) {
 TEST(NodePlace, AServerOfOneMayMove) {
   Map map = CreateCluster(ListOf({"a"}), {11}, kFirstLevel);
   auto place = Choose(PlaceIn(map), OptionsOf("b"));
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(place->map->servers[0].address, "b");
   EXPECT_EQ(place->map->version, map.version + 1);
 
   map.servers.push_back({.number = 2, .address = "c", .directory = 12});
   EXPECT_THAT(Refusal(PlaceIn(map), OptionsOf("b")), HasSubstr("not at b"));
   map.servers[1].state = Server::State::kGone;
-  EXPECT_TRUE(Choose(PlaceIn(map), OptionsOf("b")).ok());
+  EXPECT_OK(Choose(PlaceIn(map), OptionsOf("b")));
 }
 
 TEST(NodePlace, AtTheSecondLevelAnyServerMayMove) {
   const StoredPlace stored = PlaceIn(
       CreateCluster(ListOf({"a", "b", "c"}), {11, 12, 13}, kSecondLevel));
   const auto place = Choose(stored, OptionsOf("b"));
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(place->map, stored.map);  // Only the voters change it.
 }
 
@@ -130,11 +131,11 @@ TEST(NodePlace, TheFirstMapFollowsTheFoundersShares) {
 
 TEST(NodePlace, AServerThatWasJoiningGoesOn) {
   const auto place = Choose({}, JoinAt("a"));
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(place->directory, kRandom);
   EXPECT_EQ(place->map, nullptr);
   const auto again = ChoosePlace(*place, JoinAt("a"), /*random=*/1);
-  ASSERT_TRUE(again.ok()) << again.status();
+  ASSERT_OK(again);
   EXPECT_EQ(again->directory, kRandom);
   // It may be a server of that cluster, and must not begin another one.
   EXPECT_THAT(Refusal(*place, OptionsOf("a", ListOf({"a"}))),

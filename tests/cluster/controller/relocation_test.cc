@@ -6,6 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::relocation_test {
 namespace {
@@ -25,7 +26,7 @@ TEST(Relocation, ChangesOnlyWhatTheServerNames) {
   const Location wanted = {.address = "new", .data_center = "north"};
   const absl::StatusOr<Map> next =
       Apply(map, FindRelocation(map, 1, wanted).value());
-  ASSERT_TRUE(next.ok()) << next.status();
+  ASSERT_OK(next);
   EXPECT_EQ(next->servers[0].address, "new");
   EXPECT_EQ(next->servers[0].rack, "r1");
   EXPECT_EQ(next->servers[0].data_center, "north");
@@ -45,7 +46,7 @@ TEST(Relocation, TwoServersCanSwapTheirAddresses) {
   const Map map = MapAt(kSecondLevel);
   const absl::StatusOr<Map> next =
       Apply(map, FindRelocation(map, 1, {.address = "s2"}).value());
-  ASSERT_TRUE(next.ok()) << next.status();
+  ASSERT_OK(next);
   EXPECT_EQ(next->servers[0].address, "s2");
   EXPECT_EQ(next->servers[1].address, "s1");
 }

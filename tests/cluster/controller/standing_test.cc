@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::standing_test {
@@ -39,7 +40,7 @@ class StandingTest : public testing::Test {
 
   std::unique_ptr<Standing> Start(const Membership::Options& options) {
     auto server = std::make_unique<Standing>(options, [this] { ++news_; });
-    EXPECT_TRUE(server->LoadHeartbeats(*db_, kNow).ok());
+    EXPECT_OK(server->LoadHeartbeats(*db_, kNow));
     return server;
   }
   // What server 1 says to a handshake of another one.
@@ -65,7 +66,7 @@ TEST_F(StandingTest, BeginsWhenAllOthersHaveHandshakeed) {
   EXPECT_TRUE(MayBegin(kNow));
   servers_[0]->Begin(kNow);
   EXPECT_TRUE(servers_[0]->ready());
-  EXPECT_TRUE(Handshake(2).ok());
+  EXPECT_OK(Handshake(2));
 }
 
 TEST_F(StandingTest, DoesNotWaitLongForSilentServers) {
@@ -114,7 +115,7 @@ TEST_F(StandingTest, AServerIsReplacedOnlyIfItIsDown) {
       absl::IsFailedPrecondition(server.CheckChange(Replacing(2), kNow)));
   const absl::Duration later = kNow + 2 * HeartbeatTable::kSilence;
   EXPECT_THAT(server.Down(later), ElementsAre(2, 3));
-  EXPECT_TRUE(server.CheckChange(Replacing(2), later).ok());
+  EXPECT_OK(server.CheckChange(Replacing(2), later));
   EXPECT_TRUE(absl::IsFailedPrecondition(
       server.CheckChange(Replacing(server.self()), later)));
 }

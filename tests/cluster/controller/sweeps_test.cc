@@ -14,6 +14,7 @@
 #include "src/cluster/map/sweep_step.h"
 #include "src/cluster/store/stored_keys.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::sweeps_test {
 namespace {
@@ -32,7 +33,7 @@ class SweepsTest : public testing::Test, private Transport, private Logger {
 
   // Returns whether a compaction has run, which flushes what this writes.
   bool Run(int seconds) {
-    EXPECT_TRUE(db_->Put({}, RecordKey("key"), "value").ok());
+    EXPECT_OK(db_->Put({}, RecordKey("key"), "value"));
     for (int i = 0; i < seconds; ++i) {
       now_ += absl::Seconds(1);
       sweeps_.Step({.map = map_, .down = {}, .now = now_}, 1, *this);
@@ -114,8 +115,8 @@ TEST_F(SweepsTest, ACompactionWaitsForTheBackupAndForRoom) {
 }
 
 TEST_F(SweepsTest, AFailedCompactionIsRepeated) {
-  ASSERT_TRUE(db_->Put({}, RecordKey("key"), "old").ok());
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Put({}, RecordKey("key"), "old"));
+  ASSERT_OK(db_->Flush());
   const uint64_t fault = files_->Arm({.op = FileOp::kCreate,
                                       .kind = IoContext::Kind::kTable,
                                       .skip = 1,  // The flush.

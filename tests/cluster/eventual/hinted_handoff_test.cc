@@ -11,6 +11,7 @@
 #include "src/cluster/eventual/version_replica.h"
 #include "src/cluster/rebalance/removal.h"
 #include "tests/cluster/store/map_store.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::hinted_handoff_test {
 namespace {
@@ -34,20 +35,18 @@ class HintedHandoffTest : public testing::Test {
     Version version;
     version.value = value;
     const PartitionNumber partition = map_->PartitionOf(HashSlotOf(key));
-    ASSERT_TRUE(replica_
-                    .Write(partition, {.key = key,
-                                       .seen = std::nullopt,
-                                       .reported = {},
-                                       .version = std::move(version)})
-                    .ok());
-    ASSERT_TRUE(store_.Commit().ok());
+    ASSERT_OK(replica_.Write(partition, {.key = key,
+                                         .seen = std::nullopt,
+                                         .reported = {},
+                                         .version = std::move(version)}));
+    ASSERT_OK(store_.Commit());
   }
   // Returns the records that are sent in that time. Silent owners are asked
   // something, too, and answer that.
   std::vector<Outgoing> Wait(absl::Duration time) {
     turn_.now += time;
     while (turn_.timers.Next() <= turn_.now) turn_.timers.RunNext();
-    EXPECT_TRUE(store_.Commit().ok());
+    EXPECT_OK(store_.Commit());
     std::vector<Outgoing> sent = std::exchange(output_.requests, {});
     std::erase_if(sent, [this](const Outgoing& each) {
       if (!std::holds_alternative<List>(each.message.body)) return false;
@@ -62,7 +61,7 @@ class HintedHandoffTest : public testing::Test {
     turn_.peers.Heard(request.to, turn_.now);
     calls_.Take(request.to, request.message.call,
                 std::optional<VersionedRecord>());
-    ASSERT_TRUE(store_.Commit().ok());
+    ASSERT_OK(store_.Commit());
   }
 
   const std::shared_ptr<const Map> map_ = std::make_shared<const Map>(

@@ -8,6 +8,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/store/stored_keys.h"
 #include "tests/cluster/store/map_store.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::key_names_test {
 namespace {
@@ -67,9 +68,9 @@ TEST(ListNames, PagesHaveOneDatabaseAndSkipTheOthers) {
                                .value = std::string(20'000, 'v')};
   for (int i = 0; i < 180; ++i) {
     const std::string key = absl::StrCat("{", i % 4, "}", i);
-    ASSERT_TRUE(store.Put(key, record, static_cast<Database>(i % 3 * 2)).ok());
+    ASSERT_OK(store.Put(key, record, static_cast<Database>(i % 3 * 2)));
   }
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Commit());
   List list = {.parts = {0, kHashSlotCount - 1},
                .database = static_cast<Database>(2),
                .max_records = 1000};

@@ -13,6 +13,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/worker/worker.h"
 #include "tests/cluster/store/map_store.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::lone_flush_test {
 namespace {
@@ -37,7 +38,7 @@ class LoneFlushTest : public testing::Test {
     }
     Output output;
     worker_.Step(absl::Seconds(1), events, {}, &output);
-    EXPECT_TRUE(store_.Commit().ok());
+    EXPECT_OK(store_.Commit());
     return std::get<ClientAnswer>(output.answers.back().message.body)
         .reply.value();
   }
@@ -151,17 +152,14 @@ TEST_F(LoneFlushTest, OnlyListsWhileAServerJoins) {
 
 TEST_F(LoneFlushTest, KeepsTheHashesRight) {
   store_.KeepHashes(1, [](HashSlot) { return true; });
-  ASSERT_TRUE(store_.HashMore(1000).ok());
+  ASSERT_OK(store_.HashMore(1000));
   Submit({Set("k"), Set("{k}2")});
   Submit({Flush(), Set("k")});
   uint64_t hash = 0;
-  ASSERT_TRUE(store_
-                  .Visit(HashSlotOf("k"), "",
-                         [&](const Store::Entry& entry) {
-                           hash ^= entry.hash.hash;
-                           return true;
-                         })
-                  .ok());
+  ASSERT_OK(store_.Visit(HashSlotOf("k"), "", [&](const Store::Entry& entry) {
+    hash ^= entry.hash.hash;
+    return true;
+  }));
   EXPECT_EQ(Count('d'), 1);
   EXPECT_EQ(store_.hashes().Of(HashSlotOf("k")), hash);
   Submit({Set("k", kOther)});

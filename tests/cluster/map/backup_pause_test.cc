@@ -8,6 +8,7 @@
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/map_bytes.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::backup_pause_test {
 namespace {
@@ -26,7 +27,7 @@ Map PausedMap() {
 }
 
 TEST(BackupPause, ANameIsNeverAPath) {
-  EXPECT_TRUE(CheckBackupName("2031-05-04_full.1").ok());
+  EXPECT_OK(CheckBackupName("2031-05-04_full.1"));
   for (const char* name : {"", ".", "..", "a/b", "/a", "-a", "a b", "a\n"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(CheckBackupName(name))) << name;
   }

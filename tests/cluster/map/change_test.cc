@@ -7,6 +7,7 @@
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/map_bytes.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::change_test {
 namespace {
@@ -38,7 +39,7 @@ TEST(Change, ANewServerNeedsItsOwnAddressAndDirectory) {
   change.joining.address = "s2";
   EXPECT_THAT(Refusal(map, change), HasSubstr("LISSOM REPLACE 2 first"));
   map = *Apply(map, Replacing(2));
-  EXPECT_TRUE(Apply(map, change).ok());
+  EXPECT_OK(Apply(map, change));
   change.joining.directory = 2;
   EXPECT_THAT(Refusal(map, change), HasSubstr("that of server 2"));
   change.joining = {.address = "", .directory = 9};
@@ -66,16 +67,16 @@ TEST(Change, TheCopiesNeedEnoughServers) {
   const Map three = CreatedMap(3);
   EXPECT_THAT(Refusal(three, Leaving(2)), HasSubstr("only 2 servers"));
   EXPECT_THAT(Refusal(three, Weighing(2, 0)), HasSubstr("only 2 servers"));
-  EXPECT_TRUE(Apply(three, Weighing(2, 1)).ok());
+  EXPECT_OK(Apply(three, Weighing(2, 1)));
   EXPECT_THAT(Refusal(CreatedMap(1), Leaving(1)), HasSubstr("no other server"));
   // The third copy is about to follow.
   EXPECT_THAT(Refusal(WithPartitions(three, "1 2 +3"), Leaving(3)),
               HasSubstr("3 copies"));
-  EXPECT_TRUE(Apply(WithPartitions(three, "1 +2 +3"), Leaving(1)).ok());
+  EXPECT_OK(Apply(WithPartitions(three, "1 +2 +3"), Leaving(1)));
   // A server without data is not needed.
   Map map = *Apply(three, Joining(three));
   map = *Apply(map, Weighing(4, 0));
-  EXPECT_TRUE(Apply(map, Leaving(4)).ok());
+  EXPECT_OK(Apply(map, Leaving(4)));
 }
 
 TEST(Change, ALostServerIsGoneAtOnce) {
@@ -99,7 +100,7 @@ TEST(Change, ALostServerIsGoneAtOnce) {
 TEST(Change, TheOnlyVoterCannotBeReplaced) {
   Map map = CreatedMap(1);
   map = *Apply(map, Joining(map));
-  ASSERT_TRUE(Apply(map, Replacing(2)).ok());  // It has no data.
+  ASSERT_OK(Apply(map, Replacing(2)));  // It has no data.
   map.voters = {2};
   EXPECT_THAT(Refusal(map, Replacing(2)), HasSubstr("the only voter"));
 }

@@ -5,6 +5,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::check_step_test {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 bool MayFollow(const std::string& from, const std::string& to,
                const std::vector<ServerNumber>& gone = {}) {
   const Map old = WithPartitions(CreatedMap(7), from);
-  EXPECT_TRUE(CheckMap(old).ok()) << from;
+  EXPECT_OK(CheckMap(old)) << from;
   Map next = old;
   ++next.version;
   next.voters = {1, 2, 3};
@@ -92,13 +93,13 @@ TEST(CheckStep, AChangedPartitionHasANewEpoch) {
   const Map old = CreatedMap(4);
   Map next = old;
   ++next.version;
-  EXPECT_TRUE(CheckStep(old, next).ok());
+  EXPECT_OK(CheckStep(old, next));
   next.partitions[5] = ParsePartition("1 2 3>4", next.version);
   next.partitions[6] = next.partitions[5];
   next.partitions[6] = old.partitions[6];
   Map from = old;
   from.partitions[5] = ParsePartition("1 2 3", 1);
-  EXPECT_TRUE(CheckStep(from, next).ok());
+  EXPECT_OK(CheckStep(from, next));
   next.partitions[5] = ParsePartition("1 2 3>4", old.version);
   EXPECT_FALSE(CheckStep(from, next).ok());
 }
@@ -134,7 +135,7 @@ TEST(CheckStep, AServerNeitherVanishesNorComesBack) {
   old.servers[6].state = Server::State::kGone;
   Map next = old;
   ++next.version;
-  EXPECT_TRUE(CheckStep(old, next).ok());
+  EXPECT_OK(CheckStep(old, next));
   next.servers[6].state = Server::State::kMember;
   EXPECT_FALSE(CheckStep(old, next).ok());
   next.servers.pop_back();

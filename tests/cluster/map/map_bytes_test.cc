@@ -6,6 +6,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -33,7 +34,7 @@ Map FullMap() {
 TEST(MapBytes, ReadBack) {
   const std::string bytes = EncodeMap(FullMap());
   const absl::StatusOr<Map> map = DecodeMap(bytes);
-  ASSERT_TRUE(map.ok()) << map.status();
+  ASSERT_OK(map);
   EXPECT_EQ(*map, FullMap());
   EXPECT_EQ(EncodeMap(*map), bytes);
 }

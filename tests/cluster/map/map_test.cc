@@ -5,6 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::map_test {
 namespace {
@@ -19,7 +20,7 @@ std::string Refusal(const FixedMapOptions& options) {
 
 TEST(FixedMap, NumbersTheServersByTheirPlaceInTheList) {
   const absl::StatusOr<Map> map = FixedMap({.addresses = {"a", "b", "c"}});
-  ASSERT_TRUE(map.ok()) << map.status();
+  ASSERT_OK(map);
   EXPECT_EQ(map->version, 1u);
   ASSERT_EQ(map->servers.size(), 3u);
   EXPECT_EQ(map->servers[2].number, 3u);
@@ -30,12 +31,12 @@ TEST(FixedMap, NumbersTheServersByTheirPlaceInTheList) {
   EXPECT_FALSE(map->partitions[7].IsOwner(4));
   EXPECT_FALSE(map->partitions[7].IsChanging());
   EXPECT_EQ(map->voters, (std::vector<ServerNumber>{1, 2, 3}));
-  EXPECT_TRUE(CheckMap(*map).ok());
+  EXPECT_OK(CheckMap(*map));
 }
 
 TEST(FixedMap, OneServerHasOneCopy) {
   const absl::StatusOr<Map> map = FixedMap({.addresses = {"a"}});
-  ASSERT_TRUE(map.ok()) << map.status();
+  ASSERT_OK(map);
   EXPECT_EQ(map->copies, 3);
   EXPECT_EQ(map->partitions[7], PartitionMap::Of(1, {1}));
 }
@@ -57,7 +58,7 @@ TEST(FixedMap, RefusesWhatCannotWork) {
 TEST(Map, APartitionHasTheTopBitsOfHashSlot) {
   const absl::StatusOr<Map> map =
       FixedMap({.addresses = {"a"}, .copies = 1, .partitions = 64});
-  ASSERT_TRUE(map.ok()) << map.status();
+  ASSERT_OK(map);
   EXPECT_EQ(map->PartitionOf(0), 0u);
   EXPECT_EQ(map->PartitionOf(255), 0u);
   EXPECT_EQ(map->PartitionOf(256), 1u);

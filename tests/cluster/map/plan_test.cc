@@ -12,6 +12,7 @@
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/placement.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -72,7 +73,7 @@ class Cluster {
  private:
   void Adopt(Map next) {
     const absl::Status status = CheckStep(map_, next);
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
     for (PartitionNumber p = 0; p < next.partitions.size(); ++p) {
       for (const Replica& replica : next.partitions[p].replicas()) {
         EXPECT_TRUE(HadCopy(p, replica.server))

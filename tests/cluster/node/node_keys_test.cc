@@ -17,6 +17,7 @@
 #include "gtest/gtest.h"
 #include "tests/cluster/node/memory_network.h"
 #include "tests/cluster/node/test_server.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::node_keys_test {
 namespace {
@@ -51,7 +52,7 @@ class NodeKeysTest : public testing::Test {
   void SetUp() override {
     first_.workers = 0;
     first_.Start();
-    ASSERT_TRUE(first_.node().AwaitReady(TestServer::kTimeout).ok());
+    ASSERT_OK(first_.node().AwaitReady(TestServer::kTimeout));
     while (!keys().mode().has_second_level) std::this_thread::yield();
   }
 
@@ -106,7 +107,7 @@ class NodeKeysTest : public testing::Test {
     for (size_t i = 0; i < results.size(); ++i) {
       ASSERT_EQ(results[i].tag.number, first + i);
       if (i % 3 != 0) continue;
-      ASSERT_TRUE(results[i].reply.ok()) << results[i].reply.status();
+      ASSERT_OK(results[i].reply);
       EXPECT_EQ(results[i].reply->number, static_cast<int64_t>(i / 3 + 1));
     }
   }
@@ -130,7 +131,7 @@ TEST_F(NodeKeysTest, OnlyTheWorkerMayAnswerThatAKeyHasExpired) {
   constexpr uint64_t kExpiry = uint64_t{1} << 60;
   Call set = CallOf(Call::Kind::kSet, "k", "v");
   set.expiry_ms = kExpiry;
-  ASSERT_TRUE(first_.Submit(set).ok());
+  ASSERT_OK(first_.Submit(set));
   EXPECT_EQ(ReadAtOnce("k", kExpiry), "v");
   EXPECT_EQ(ReadAtOnce("k", kExpiry + 1), std::nullopt);
 }
@@ -143,7 +144,7 @@ TEST_F(NodeKeysTest, ReadsKeysTogetherUntilOneNeedsACall) {
                            CallOf(Call::Kind::kSet, "s", "stop"),
                            CallOf(Call::Kind::kSet, "l",
                                   std::string(LargeKeys::kMinBytes, 'v'))}) {
-    ASSERT_TRUE(first_.Submit(call).ok());
+    ASSERT_OK(first_.Submit(call));
   }
   EXPECT_THAT(ReadEach({"a", "b", "e", "a"}),
               ElementsAre("1", "absent", "2", "1"));
@@ -159,9 +160,9 @@ TEST_F(NodeKeysTest, AStreamKeepsItsOrderAfterOthersHaveJoined) {
   TestServer third(3, std::nullopt, network_);
   for (TestServer* server : {&second, &third}) {
     server->Start();
-    ASSERT_TRUE(server->node().AwaitSettled(TestServer::kTimeout).ok());
+    ASSERT_OK(server->node().AwaitSettled(TestServer::kTimeout));
   }
-  ASSERT_TRUE(first_.node().AwaitSettled(TestServer::kTimeout).ok());
+  ASSERT_OK(first_.node().AwaitSettled(TestServer::kTimeout));
   EXPECT_FALSE(keys().mode().alone);
   EXPECT_FALSE(keys().mode().is_only_server);
   EXPECT_EQ(ReadAtOnce("counter"), std::nullopt);
@@ -170,7 +171,7 @@ TEST_F(NodeKeysTest, AStreamKeepsItsOrderAfterOthersHaveJoined) {
 }
 
 TEST_F(NodeKeysTest, NoCallOfATurnThatWasNotCommittedSucceeds) {
-  ASSERT_TRUE(first_.Submit(CallOf(Call::Kind::kSet, "k", "old")).ok());
+  ASSERT_OK(first_.Submit(CallOf(Call::Kind::kSet, "k", "old")));
   first_.files().Arm({.op = FileOp::kAppend,
                       .kind = IoContext::Kind::kWal,
                       .sticky = true,

@@ -21,6 +21,7 @@
 #include "tests/cluster/node/memory_network.h"
 #include "tests/cluster/node/test_server.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
 
@@ -82,13 +83,13 @@ class NodeTest : public testing::Test {
     for (int i = from; i < to; ++i) {
       const absl::StatusOr<Reply> reply =
           server(through).Submit(Set(absl::StrCat("key", i), absl::StrCat(i)));
-      ASSERT_TRUE(reply.ok()) << reply.status();
+      ASSERT_OK(reply);
     }
   }
   void ExpectKeys(int count, ServerNumber through) {
     for (int i = 0; i < count; ++i) {
       const auto reply = server(through).Submit(Get(absl::StrCat("key", i)));
-      ASSERT_TRUE(reply.ok()) << reply.status();
+      ASSERT_OK(reply);
       ASSERT_EQ(reply->value, absl::StrCat(i));
     }
   }
@@ -132,10 +133,10 @@ TEST_F(NodeTest, ThreeServersMeetAndAnswerAlike) {
     const auto at = [&](int n) -> TestServer& {
       return server(static_cast<ServerNumber>((i + n) % 3 + 1));
     };
-    ASSERT_TRUE(at(0).Submit(Set(key, "1")).ok());
+    ASSERT_OK(at(0).Submit(Set(key, "1")));
     ASSERT_EQ(at(1).Submit(Increment(key))->number, 2);
     ASSERT_EQ(at(2).Submit(Get(key))->value, "2");
-    ASSERT_TRUE(at(0).Submit(Eventual(Set(key, "eventual"))).ok());
+    ASSERT_OK(at(0).Submit(Eventual(Set(key, "eventual"))));
     ASSERT_EQ(at(1).Submit(Eventual(Get(key)))->value, "eventual");
   }
 }
@@ -147,7 +148,7 @@ TEST_F(NodeTest, TwoOfThreeGoOnAndTheThirdComesBack) {
       const absl::StatusOr<Reply> reply =
           server(through).Submit(Increment(absl::StrCat("n", i)));
       // The leader may have been stopped in the midst of a call.
-      ASSERT_TRUE(reply.ok()) << reply.status();
+      ASSERT_OK(reply);
       ASSERT_EQ(reply->number, expected);
     }
   };
@@ -163,7 +164,7 @@ TEST_F(NodeTest, TwoOfThreeGoOnAndTheThirdComesBack) {
 TEST_F(NodeTest, AServerGetsTheWritesThatItMissed) {
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {  // All know the cluster.
-    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
+    ASSERT_OK(server(number).Submit(Get("k")));
   }
   server(3).Stop();
   const std::string value(100, 'v');
@@ -192,7 +193,7 @@ TEST_F(NodeTest, AServerGetsTheWritesThatItMissed) {
 TEST_F(NodeTest, ANodeWithoutWorkersWantsNoLinks) {
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {  // All know the cluster.
-    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
+    ASSERT_OK(server(number).Submit(Get("k")));
   }
   server(3).Stop();
   server(3).Open();
@@ -201,14 +202,14 @@ TEST_F(NodeTest, ANodeWithoutWorkersWantsNoLinks) {
   EXPECT_TRUE(absl::IsUnavailable(early)) << early;
   server(3).Run();
   while (!server(3).node().ready()) std::this_thread::yield();
-  EXPECT_TRUE(server(3).node().Handshake(hello).ok());
+  EXPECT_OK(server(3).node().Handshake(hello));
 }
 
 TEST_F(NodeTest, AnEmptyDirectoryDoesNotReplaceALostOne) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(1).Submit(Set("k", "v")).ok());
-  ASSERT_TRUE(server(2).Submit(Get("k")).ok());
-  ASSERT_TRUE(server(3).Submit(Get("k")).ok());  // All know the cluster.
+  ASSERT_OK(server(1).Submit(Set("k", "v")));
+  ASSERT_OK(server(2).Submit(Get("k")));
+  ASSERT_OK(server(3).Submit(Get("k")));  // All know the cluster.
   server(3).Stop();
   server(3).UseDisk(std::make_shared<MemoryFileSystem>());
   server(3).Start();
@@ -241,7 +242,7 @@ TEST_F(NodeTest, ARefusalIsRememberedUntilItsCauseIsGone) {
 
 TEST_F(NodeTest, AnOldCopyOfADirectoryIsRefused) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(3).Submit(Set("k", "v")).ok());
+  ASSERT_OK(server(3).Submit(Set("k", "v")));
   const std::shared_ptr<MemoryFileSystem> copy = server(3).CopyDisk();
   AwaitHeartbeat(/*of=*/3, /*by=*/1);
   server(3).Stop();
@@ -260,7 +261,7 @@ TEST_F(NodeTest, AnOldCopyOfADirectoryIsRefused) {
 
 TEST_F(NodeTest, AnOldCopyIsRefusedAfterAnHourAlone) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(3).Submit(Set("k", "v")).ok());
+  ASSERT_OK(server(3).Submit(Set("k", "v")));
   const std::shared_ptr<MemoryFileSystem> copy = server(3).CopyDisk();
   AwaitHeartbeat(/*of=*/3, /*by=*/1);
   for (const ServerNumber number : {1, 2, 3}) server(number).Stop();
@@ -280,7 +281,7 @@ TEST_F(NodeTest, AnOldCopyIsRefusedAfterAnHourAlone) {
 TEST_F(NodeTest, AnOldCopyIsRefusedByTheLastServerThatItMeets) {
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {
-    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
+    ASSERT_OK(server(number).Submit(Get("k")));
     server(number).handshake_time = absl::ZeroDuration();
   }
   server(1).Stop();
@@ -303,7 +304,7 @@ TEST_F(NodeTest, AnOldCopyIsRefusedByTheLastServerThatItMeets) {
 
 TEST_F(NodeTest, ACrashMakesNoDirectoryOld) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(3).Submit(Set("k", "v")).ok());
+  ASSERT_OK(server(3).Submit(Set("k", "v")));
   for (int i = 0; i < 10; ++i) {
     AwaitHeartbeat(/*of=*/3, /*by=*/1);
     server(3).Crash(i % 2 == 0 ? CrashPolicy::Everything()  // kill -9
@@ -320,7 +321,7 @@ TEST_F(NodeTest, ACrashMakesNoDirectoryOld) {
 // One that does not answer could be the only one that knows of newer writes.
 TEST_F(NodeTest, AStartedServerHandshakesAllOthersBeforeItWorks) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(3).Submit(Set("k", "v")).ok());
+  ASSERT_OK(server(3).Submit(Set("k", "v")));
   server(2).Stop();
   server(3).Stop();
   const auto clock = std::make_shared<ManualClock>();
@@ -336,7 +337,7 @@ TEST_F(NodeTest, AStartedServerHandshakesAllOthersBeforeItWorks) {
 
 TEST_F(NodeTest, NobodyIsDownJustAfterAStart) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(1).Submit(Get("k")).ok());
+  ASSERT_OK(server(1).Submit(Get("k")));
   for (const ServerNumber number : {1, 2, 3}) server(number).Stop();
   const auto clock = std::make_shared<ManualClock>();
   server(1).clock = clock;
@@ -398,7 +399,7 @@ TEST_F(NodeTest, AServerOfOneGrowsToThree) {
   WriteKeys(100, 200, /*through=*/2);
   Join();
   const absl::Status settled = server(3).node().AwaitSettled(kTimeout);
-  ASSERT_TRUE(settled.ok()) << settled;
+  ASSERT_OK(settled);
   const std::shared_ptr<const Map> map = server(3).node().map();
   EXPECT_EQ(map->partitions[7].replicas().size(), 3u);
   EXPECT_EQ(map->voters.size(), 3u);
@@ -415,8 +416,8 @@ TEST_F(NodeTest, AServerOfOneGrowsToThree) {
 TEST_F(NodeTest, AServerThatLeavesStopsWhenOthersHaveItsData) {
   StartServers({"a", "b", "c"});
   WriteKeys(0, 100);
-  ASSERT_TRUE(server(2).Submit(Get("k")).ok());
-  ASSERT_TRUE(server(3).Submit(Get("k")).ok());
+  ASSERT_OK(server(2).Submit(Get("k")));
+  ASSERT_OK(server(3).Submit(Get("k")));
   EXPECT_TRUE(absl::IsFailedPrecondition(
       server(1).Change({.kind = MapChange::Kind::kLeave, .server = 3})));
   Join();
@@ -424,9 +425,9 @@ TEST_F(NodeTest, AServerThatLeavesStopsWhenOthersHaveItsData) {
   while (server(2).node().map()->servers.size() < 4) std::this_thread::yield();
   const absl::Status leaves =
       server(2).Change({.kind = MapChange::Kind::kLeave, .server = 3});
-  ASSERT_TRUE(leaves.ok()) << leaves;
+  ASSERT_OK(leaves);
   const absl::Status settled = server(2).node().AwaitSettled(kTimeout);
-  EXPECT_TRUE(settled.ok()) << settled;
+  EXPECT_OK(settled);
   while (server(3).failures == 0) std::this_thread::yield();
   const absl::Status left = server(3).node().failure();
   EXPECT_TRUE(absl::IsCancelled(left)) << left;
@@ -439,7 +440,7 @@ TEST_F(NodeTest, OnlyAServerThatIsDownIsReplaced) {
   clock_ = std::make_shared<FastClock>();
   StartServers({"a", "b", "c"});
   for (const ServerNumber number : {1, 2, 3}) {  // All know the cluster.
-    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
+    ASSERT_OK(server(number).Submit(Get("k")));
   }
   WriteKeys(0, 50);
   const MapChange replace = {.kind = MapChange::Kind::kReplace, .server = 3};
@@ -450,7 +451,7 @@ TEST_F(NodeTest, OnlyAServerThatIsDownIsReplaced) {
   while (!server(1).Change(replace).ok()) std::this_thread::yield();
   Join();
   const absl::Status settled = server(4).node().AwaitSettled(kTimeout);
-  EXPECT_TRUE(settled.ok()) << settled;
+  EXPECT_OK(settled);
   ExpectKeys(50, /*through=*/4);
   EXPECT_EQ(server(4).Records().size(), 50u);
 
@@ -464,7 +465,7 @@ TEST_F(NodeTest, AServerThatCannotBeReachedHasNoPartInThePlan) {
   clock_ = std::make_shared<FastClock>();
   StartServers({"a", "b", "c", "d"}, /*copies=*/3);
   for (const ServerNumber number : {1, 2, 3, 4}) {  // All know the cluster.
-    ASSERT_TRUE(server(number).Submit(Get("k")).ok());
+    ASSERT_OK(server(number).Submit(Get("k")));
   }
   const std::vector<ServerNumber> others = {1, 2, 4};
   ASSERT_NE(server(1).node().map()->voters, others);
@@ -476,22 +477,19 @@ TEST_F(NodeTest, AServerThatCannotBeReachedHasNoPartInThePlan) {
 TEST_F(NodeTest, AServerThatMissedChangesComesBack) {
   StartServers({"a", "b", "c"});
   WriteKeys(0, 50);
-  ASSERT_TRUE(server(2).Submit(Get("k")).ok());
-  ASSERT_TRUE(server(3).Submit(Get("k")).ok());
+  ASSERT_OK(server(2).Submit(Get("k")));
+  ASSERT_OK(server(3).Submit(Get("k")));
   server(2).Stop();
   Join();
-  ASSERT_TRUE(
-      server(1)
-          .Change(
-              {.kind = MapChange::Kind::kSetWeight, .server = 1, .weight = 50})
-          .ok());
+  ASSERT_OK(server(1).Change(
+      {.kind = MapChange::Kind::kSetWeight, .server = 1, .weight = 50}));
   WriteKeys(50, 100, /*through=*/4);
   server(2).Start();
   ExpectKeys(100, /*through=*/2);
   EXPECT_EQ(server(2).node().map()->servers.size(), 4u);
   for (const ServerNumber number : {1, 2, 3, 4}) {
     const absl::Status settled = server(number).node().AwaitSettled(kTimeout);
-    EXPECT_TRUE(settled.ok()) << settled;
+    EXPECT_OK(settled);
     ExpectKeys(100, number);
   }
 }
@@ -519,7 +517,7 @@ TEST_F(NodeTest, WhyAServerCannotJoinIsTold) {
 // As with --rejoin, just after the server has stopped.
 TEST_F(NodeTest, AServerThatComesBackWaitsUntilItWasSilent) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(1).Submit(Get("k")).ok());
+  ASSERT_OK(server(1).Submit(Get("k")));
   const Hello hello = {
       .directory = 5,
       .joins = Server{.number = 3, .address = "c", .directory = 5}};
@@ -534,7 +532,7 @@ TEST_F(NodeTest, AServerThatComesBackWaitsUntilItWasSilent) {
 TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
   StartServers({"a", "b", "c"});
   WriteKeys(0, 100);
-  ASSERT_TRUE(server(2).Submit(Get("k")).ok());
+  ASSERT_OK(server(2).Submit(Get("k")));
   server(3).files().Arm({.op = FileOp::kAppend,
                          .kind = IoContext::Kind::kWal,
                          .sticky = true,
@@ -566,7 +564,7 @@ TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
 
 TEST_F(NodeTest, AFullDiskKeepsNobodyWaitingForAChange) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Submit(Set("k", "v")).ok());
+  ASSERT_OK(server(1).Submit(Set("k", "v")));
   const uint64_t version = server(1).node().map()->version;
   MapChange change = {
       .kind = MapChange::Kind::kSetWeight, .server = 1, .weight = 50};
@@ -581,13 +579,13 @@ TEST_F(NodeTest, AFullDiskKeepsNobodyWaitingForAChange) {
   server(1).files().DisarmAll();
   change.weight = 70;
   const absl::Status next = server(1).Change(change);
-  EXPECT_TRUE(next.ok()) << next;
+  EXPECT_OK(next);
   EXPECT_EQ(server(1).node().map()->version, version + 1);
 }
 
 TEST_F(NodeTest, AWorkerBeginsAnewAfterAFailedWrite) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Submit(Set("k", "before")).ok());
+  ASSERT_OK(server(1).Submit(Set("k", "before")));
   const uint64_t fault = server(1).files().Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kWal});
   const absl::StatusOr<Reply> reply =
@@ -595,27 +593,27 @@ TEST_F(NodeTest, AWorkerBeginsAnewAfterAFailedWrite) {
   EXPECT_EQ(reply.status().code(), absl::StatusCode::kUnknown)
       << reply.status();
   EXPECT_EQ(server(1).files().hits(fault), 1);
-  ASSERT_TRUE(server(1).Submit(Set("k", "after")).ok());
+  ASSERT_OK(server(1).Submit(Set("k", "after")));
   EXPECT_EQ(server(1).Submit(Get("k"))->value, "after");
 }
 
 // As after somebody has mounted the disk for reading only, and then as before.
 TEST_F(NodeTest, TheDatabaseTakesWritesAgainWhenTheCauseIsGone) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Submit(Set("k", "before")).ok());
+  ASSERT_OK(server(1).Submit(Set("k", "before")));
   server(1).files().Arm({.op = FileOp::kAppend,
                          .kind = IoContext::Kind::kWal,
                          .error_number = EROFS});
   EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
   const absl::StatusOr<Reply> after = server(1).Submit(Set("k", "after"));
-  EXPECT_TRUE(after.ok()) << after.status();
+  EXPECT_OK(after);
 }
 
 // Each allocation of the worker's thread fails in turn, from one read to the
 // next.
 TEST_F(NodeTest, AReadWithoutMemoryFailsAlone) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Submit(Set("k", std::string(100, 'v'))).ok());
+  ASSERT_OK(server(1).Submit(Set("k", std::string(100, 'v'))));
   server(1).files().Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kWal, .sticky = true});
   EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
@@ -628,8 +626,8 @@ TEST_F(NodeTest, AReadWithoutMemoryFailsAlone) {
 
 TEST_F(NodeTest, ASingleCopyCanBeReadWhileTheDatabaseRefusesWrites) {
   StartServers({"a"});
-  ASSERT_TRUE(server(1).Submit(Set("k", "before")).ok());
-  ASSERT_TRUE(server(1).Submit(Eventual(Set("k", "eventual"))).ok());
+  ASSERT_OK(server(1).Submit(Set("k", "before")));
+  ASSERT_OK(server(1).Submit(Eventual(Set("k", "eventual"))));
   server(1).files().Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kWal, .sticky = true});
   EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
@@ -639,7 +637,7 @@ TEST_F(NodeTest, ASingleCopyCanBeReadWhileTheDatabaseRefusesWrites) {
     EXPECT_FALSE(server(1).Begin(Set("k", "no")).get().ok());
   }
   server(1).files().DisarmAll();
-  ASSERT_TRUE(server(1).Submit(Set("k", "after")).ok());
+  ASSERT_OK(server(1).Submit(Set("k", "after")));
   EXPECT_EQ(server(1).Submit(Get("k"))->value, "after");
 }
 
@@ -650,7 +648,7 @@ TEST_F(NodeTest, AStrangerDoesNotStopAServerOfOneThatHasWorkedForLong) {
   const auto clock = std::make_shared<ManualClock>();
   server(1).clock = clock;
   server(1).Start();
-  ASSERT_TRUE(server(1).Submit(Set("k", "v")).ok());
+  ASSERT_OK(server(1).Submit(Set("k", "v")));
   const Map other =
       CreateCluster(*FixedMap({.addresses = {"x", "y", "a"}}), {4, 5, 6});
   const Hello stranger = {.server = 2, .directory = 5, .map = EncodeMap(other)};
@@ -662,7 +660,7 @@ TEST_F(NodeTest, AStrangerDoesNotStopAServerOfOneThatHasWorkedForLong) {
 
 TEST_F(NodeTest, StopEndsCallsThatWaitForOthers) {
   StartServers({"a", "b", "c"});
-  ASSERT_TRUE(server(1).Submit(Set("k", "v")).ok());
+  ASSERT_OK(server(1).Submit(Set("k", "v")));
   server(2).Stop();
   server(3).Stop();
   std::vector<std::future<absl::StatusOr<Reply>>> replies;

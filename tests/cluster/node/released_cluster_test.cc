@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/node/node.h"
 #include "tests/cluster/node/memory_network.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
 
@@ -39,7 +40,7 @@ class ReleasedCluster : public testing::Test {
                       .log = std::make_shared<NullLogger>()},
                      *dbs_[number])
               .value();
-      ASSERT_TRUE(nodes_[number]->Start(network_.PortOf(number)).ok());
+      ASSERT_OK(nodes_[number]->Start(network_.PortOf(number)));
       network_.Connect(number, *nodes_[number]);
     }
   }
@@ -67,7 +68,7 @@ class ReleasedCluster : public testing::Test {
 
 TEST_F(ReleasedCluster, RisesToTheNewestLevelAndHasAllItsKeys) {
   const absl::Time end = absl::Now() + absl::Minutes(3);
-  ASSERT_TRUE(nodes_[3]->AwaitReady(absl::Minutes(3)).ok());
+  ASSERT_OK(nodes_[3]->AwaitReady(absl::Minutes(3)));
   std::ifstream expected(absl::StrCat(kData, "/strong.txt"));
   int keys = 0;
   for (std::string key, value; expected >> key >> value; ++keys) {

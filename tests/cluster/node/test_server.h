@@ -17,6 +17,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/node/node.h"
 #include "tests/cluster/node/memory_network.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster {
@@ -60,7 +61,7 @@ class TestServer {
                 .value();
   }
   void Run() {
-    ASSERT_TRUE(node_->Start(network_.PortOf(place_)).ok());
+    ASSERT_OK(node_->Start(network_.PortOf(place_)));
     network_.Connect(place_, *node_);
   }
   void Stop() {
@@ -128,7 +129,7 @@ class TestServer {
     for (it->Seek("d"); it->Valid() && it->key()[0] == 'd'; it->Next()) {
       records.emplace(it->key(), it->value());
     }
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
     return records;
   }
 

@@ -3,6 +3,7 @@
 #include <cctype>
 
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -32,7 +33,7 @@ TEST(Context, ReadsBackFromLettersAndDigits) {
     const std::string text = EncodeContext(context, kScope);
     for (const char letter : text) ASSERT_TRUE(std::isalnum(letter)) << text;
     const absl::StatusOr<Context> back = DecodeContext(text, kScope);
-    ASSERT_TRUE(back.ok()) << text;
+    ASSERT_OK(back) << text;
     ASSERT_EQ(*back, context);
   }
 }
@@ -58,7 +59,7 @@ TEST(Context, IsRefusedIfAnyLetterIsWrong) {
 
 TEST(Context, IsRefusedForAnotherKeyOrCluster) {
   const std::string text = EncodeContext({}, kScope);
-  EXPECT_TRUE(DecodeContext(text, kScope).ok());
+  EXPECT_OK(DecodeContext(text, kScope));
   EXPECT_TRUE(absl::IsInvalidArgument(
       DecodeContext(text, {.key = "heron", .secret = 7}).status()));
   EXPECT_TRUE(absl::IsInvalidArgument(

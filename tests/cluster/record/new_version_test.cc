@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::new_version_test {
 namespace {
@@ -50,7 +51,7 @@ class Server {
 
  private:
   Context Keep(absl::StatusOr<NewVersion> made) {
-    EXPECT_TRUE(made.ok()) << made.status();
+    EXPECT_OK(made);
     copy = std::move(made->copy);
     return made->context;
   }
@@ -144,7 +145,7 @@ TEST(MakeVersion, RefusesAPutThatLeavesTooMuch) {
 
   Server large(2);
   large.Put(std::string(kMaxVersionsBytes - 1, 'x'), {});
-  EXPECT_TRUE(large.TryPut("y").ok());
+  EXPECT_OK(large.TryPut("y"));
   EXPECT_TRUE(absl::IsFailedPrecondition(large.TryPut("yy")));
 
   large.Take(server);

@@ -2,6 +2,7 @@
 
 #include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/strings.h"
@@ -19,7 +20,7 @@ void ExpectBytes(const StrongRecord& record, const std::string& hex) {
   const std::string bytes = EncodeStrongRecord(record);
   EXPECT_EQ(Hex(bytes), hex);
   const absl::StatusOr<StrongRecord> back = DecodeStrongRecord(bytes);
-  ASSERT_TRUE(back.ok()) << back.status();
+  ASSERT_OK(back);
   EXPECT_EQ(*back, record);
 }
 
@@ -75,7 +76,7 @@ TEST(Ballot, FieldsCountInTheirOrder) {
 
 TEST(Ballot, ReadsBack) {
   const absl::StatusOr<Ballot> back = DecodeBallot(EncodeBallot(kBallot));
-  ASSERT_TRUE(back.ok()) << back.status();
+  ASSERT_OK(back);
   EXPECT_EQ(*back, kBallot);
   EXPECT_TRUE(absl::IsDataLoss(DecodeBallot("abc").status()));
   EXPECT_TRUE(

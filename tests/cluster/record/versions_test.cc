@@ -4,6 +4,7 @@
 
 #include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -108,7 +109,7 @@ void ExpectBytes(const StoredVersions& copy, const std::string& hex) {
   const std::string bytes = EncodeVersions(copy);
   EXPECT_EQ(absl::BytesToHexString(bytes), hex);
   const absl::StatusOr<StoredVersions> back = DecodeVersions(bytes);
-  ASSERT_TRUE(back.ok()) << back.status();
+  ASSERT_OK(back);
   EXPECT_EQ(*back, copy);
 }
 
@@ -137,7 +138,7 @@ TEST(VersionsBytes, EveryTruncationIsDamage) {
   Random random(TestSeed());
   for (uint64_t i = 0; i < Scaled(2'000); ++i) {
     const std::string bytes = Bytes(RandomRecord(random));
-    ASSERT_TRUE(DecodeVersions(bytes).ok());
+    ASSERT_OK(DecodeVersions(bytes));
     for (size_t size = 0; size < bytes.size(); ++size) {
       ASSERT_TRUE(
           absl::IsDataLoss(DecodeVersions(bytes.substr(0, size)).status()))
@@ -168,7 +169,7 @@ TEST(VersionsBytes, HaveOneValidForm) {
   };
   const std::string actors = "02010101020101";
   const std::string versions = "0201010100010201010001";
-  EXPECT_TRUE(decode(actors + versions).ok());
+  EXPECT_OK(decode(actors + versions));
   const std::pair<const char*, std::string> damaged[] = {
       {"actors in another order", "0202010101010100"},
       {"an actor twice", "0201010101010200"},

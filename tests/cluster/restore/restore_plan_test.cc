@@ -10,6 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::restore_plan_test {
 namespace {
@@ -179,7 +180,7 @@ TEST(RestorePlan, NoticesAnOldCopyByItsHeartbeats) {
     HeartbeatTable table(n, map, absl::ZeroDuration());
     const Heartbeats later = {.newest = {0, 50, 0}, .heard = {0, 0, 0}};
     if (n == 3) {
-      ASSERT_TRUE(table.Take(2, later, absl::ZeroDuration()).ok());
+      ASSERT_OK(table.Take(2, later, absl::ZeroDuration()));
     }
     sources.back().heartbeats = table;
   }

@@ -17,6 +17,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster::restore_test {
@@ -48,14 +49,13 @@ class RestoreTest : public testing::Test {
     const auto map = std::make_shared<const Map>(CreatedMap(3));
     for (const std::string& path : paths_) {
       old_.push_back(*DB::Open(options_, path));
-      EXPECT_TRUE(
-          StorePlace(*old_.back(), {.directory = old_.size(), .map = map})
-              .ok());
+      EXPECT_OK(
+          StorePlace(*old_.back(), {.directory = old_.size(), .map = map}));
     }
   }
 
   void Put(size_t server, const std::string& key, const std::string& record) {
-    EXPECT_TRUE(old_[server - 1]->Put(WriteOptions(), key, record).ok());
+    EXPECT_OK(old_[server - 1]->Put(WriteOptions(), key, record));
   }
   RestoreTarget Target(const std::string& directory, int servers = 1) const {
     Map map = CreatedMap(servers, 3, 128);
@@ -126,7 +126,7 @@ TEST_F(RestoreTest, ServersTakeTheirSharesAndAgreeOnlyIfAllIsEqual) {
   for (target.self = 1; target.self <= 4; ++target.self) {
     std::swap(paths_[0], paths_[target.self % 3]);
     target.directory = absl::StrCat("/new", target.self);
-    ASSERT_TRUE(Run(target).ok());
+    ASSERT_OK(Run(target));
     EXPECT_TRUE(MapIn(target.directory) == MapIn("/new1"));
     const std::unique_ptr<DB> db = Open(target.directory);
     for (size_t i = 0; i < copies.size(); ++i) {
@@ -143,14 +143,14 @@ TEST_F(RestoreTest, ServersTakeTheirSharesAndAgreeOnlyIfAllIsEqual) {
   target.self = 1;
   target.directory = "/other_id";
   target.id = "two";
-  ASSERT_TRUE(Run(target).ok());
+  ASSERT_OK(Run(target));
   EXPECT_NE(MapIn("/other_id").cluster, MapIn("/new1").cluster);
   target.directory = "/other_sources";
   target.id = "one";
   paths_.pop_back();
   EXPECT_THAT(Run(target).status().ToString(), HasSubstr("--accept-loss"));
   target.accept_loss = true;
-  ASSERT_TRUE(Run(target).ok());
+  ASSERT_OK(Run(target));
   EXPECT_NE(MapIn("/other_sources").cluster, MapIn("/new1").cluster);
 }
 
@@ -158,7 +158,7 @@ TEST_F(RestoreTest, TheDirectoryHasTheLevelOfTheNewCluster) {
   for (const FeatureLevel level : {kFirstLevel, kSecondLevel}) {
     RestoreTarget target = Target(absl::StrCat("/new", level));
     target.level = level;
-    ASSERT_TRUE(Run(target).ok());
+    ASSERT_OK(Run(target));
     EXPECT_EQ(MapIn(target.directory).level, level);
     EXPECT_EQ(ReadPlace(*Open(target.directory))->accepted, level);
   }
@@ -170,26 +170,26 @@ TEST_F(RestoreTest, TheFirstLevelGetsNoRecordOfTheSecond) {
   target.level = kFirstLevel;
   EXPECT_THAT(Run(target).status().ToString(),
               HasSubstr("need feature level 2"));
-  EXPECT_TRUE(Run(Target("/new")).ok());
+  EXPECT_OK(Run(Target("/new")));
 }
 
 TEST_F(RestoreTest, TypesAndExpiriesStayAndAreIndexed) {
   const std::string key = RecordKey("a", Database{9});
   Put(2, key,
       EncodeStrongRecord({{{5, 9, 3, 100}, 1}, "v", 77, ValueType::kSet}));
-  ASSERT_TRUE(Run(Target("/new")).ok());
+  ASSERT_OK(Run(Target("/new")));
   const std::unique_ptr<DB> db = Open("/new");
   const StrongRecord record = *DbStore(*db).Get("a", Database{9});
   EXPECT_EQ(record.expiry_ms, 77u);
   EXPECT_EQ(record.type, ValueType::kSet);
-  EXPECT_TRUE(db->Get(ExpiryKey(key, 77)).ok());
+  EXPECT_OK(db->Get(ExpiryKey(key, 77)));
 }
 
 TEST_F(RestoreTest, ACrashLeavesNothingThatLooksWhole) {
   Put(1, RecordKey("a"), Strong(5, "value"));
   old_.clear();
   const size_t first = files_->operation_count();
-  ASSERT_TRUE(Run(Target("/new")).ok());
+  ASSERT_OK(Run(Target("/new")));
   CrashReplayer replayer(*files_);
   bool is_whole = false;
   for (size_t n = first; n <= files_->operation_count(); ++n) {
@@ -212,7 +212,7 @@ TEST_F(RestoreTest, ADamagedRecordIsNamedAndLeavesTheTargetAsItWas) {
   EXPECT_THAT(Run(Target("/new")).status().ToString(),
               HasSubstr("/old2 is damaged"));
   EXPECT_TRUE(files_->GetFileInfo("/new")->type == FileInfo::Type::kAbsent);
-  ASSERT_TRUE(files_->CreateDirectory("/new").ok());
+  ASSERT_OK(files_->CreateDirectory("/new"));
   EXPECT_FALSE(Run(Target("/new")).ok());
   EXPECT_THAT(*files_->ListDirectory("/new"), testing::IsEmpty());
 }

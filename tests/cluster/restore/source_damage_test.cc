@@ -19,6 +19,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster::source_damage_test {
@@ -53,27 +54,27 @@ class SourceDamageTest : public testing::Test {
       const std::unique_ptr<DB> db = *DB::Open(options_, paths_[server - 1]);
       const StoredPlace place = {.directory = server,
                                  .map = std::make_shared<const Map>(map)};
-      EXPECT_TRUE(StorePlace(*db, place).ok());
+      EXPECT_OK(StorePlace(*db, place));
       WriteBatch batch;
       for (size_t key = 0; key < kKeys; ++key) {
         batch.Put(RecordKey(absl::StrCat(key)), Strong(1, ValueOf(key)));
       }
-      EXPECT_TRUE(db->Write({}, batch).ok());
-      EXPECT_TRUE(db->Flush().ok());
+      EXPECT_OK(db->Write({}, batch));
+      EXPECT_OK(db->Flush());
       const std::string label = EncodeLabel({.name = map.backup,
                                              .id = map.backup_id,
                                              .cluster = map.cluster,
                                              .server = server,
                                              .parts = {1, 2, 3}});
-      EXPECT_TRUE(files_->SetBytes(paths_[server - 1] + "/BACKUP", label).ok());
+      EXPECT_OK(files_->SetBytes(paths_[server - 1] + "/BACKUP", label));
     }
   }
 
   // Makes a new table.
   void Write(const std::string& path, const WriteBatch& batch) {
     const std::unique_ptr<DB> db = *DB::Open(options_, path);
-    EXPECT_TRUE(db->Write({}, batch).ok());
-    EXPECT_TRUE(db->Flush().ok());
+    EXPECT_OK(db->Write({}, batch));
+    EXPECT_OK(db->Flush());
   }
   void Put(const std::string& path, const std::string& key,
            const std::string& record) {
@@ -90,7 +91,7 @@ class SourceDamageTest : public testing::Test {
       if (!absl::StrContains(it->first, name) || at == std::string::npos) {
         continue;
       }
-      EXPECT_TRUE(files_->FlipBit(it->first, 8 * at).ok());
+      EXPECT_OK(files_->FlipBit(it->first, 8 * at));
       return;
     }
     FAIL() << path << " has no " << text;
@@ -184,7 +185,7 @@ TEST_F(SourceDamageTest, EventualWritesMayHaveBeenOnlyInTheDamagedPart) {
 
 TEST_F(SourceDamageTest, TheOnlySourceGivesAllButTheDamagedBlock) {
   paths_ = {"/part2"};
-  ASSERT_TRUE(files_->RemoveFile("/part2/BACKUP", {}).ok());
+  ASSERT_OK(files_->RemoveFile("/part2/BACKUP", {}));
   Flip("/part2", ValueOf(1));
   EXPECT_THAT(Run(/*accept_loss=*/true),
               AllOf(HasSubstr("/part2 is damaged"), HasSubstr("in hash slot")));
@@ -246,18 +247,18 @@ TEST_F(SourceDamageTest, APartThatWasRepairedNeedsConsent) {
 TEST_F(SourceDamageTest, ACheckpointThatDoesNotOpenStaysInDoubt) {
   {
     const std::unique_ptr<DB> db = *DB::Open(options_, "/part1");
-    ASSERT_TRUE(StoreDatabaseId(*db).ok());
-    ASSERT_TRUE(db->Flush().ok());
-    ASSERT_TRUE(db->CreateCheckpoint({}, "/part-copy").ok());
+    ASSERT_OK(StoreDatabaseId(*db));
+    ASSERT_OK(db->Flush());
+    ASSERT_OK(db->CreateCheckpoint({}, "/part-copy"));
   }
   Put("/part-copy", RecordKey("1"), Strong(2, "in a table that is gone"));
   for (const auto& [file, bytes] : FilesIn("/part-copy")) {
     if (!absl::StrContains(bytes, "in a table that is gone")) continue;
-    ASSERT_TRUE(files_->RemoveFile(file, {}).ok());
+    ASSERT_OK(files_->RemoveFile(file, {}));
   }
   paths_[0] = "/part-copy";
-  ASSERT_TRUE(files_->RemoveFile("/part2/BACKUP", {}).ok());
-  ASSERT_TRUE(files_->RemoveFile("/part3/BACKUP", {}).ok());
+  ASSERT_OK(files_->RemoveFile("/part2/BACKUP", {}));
+  ASSERT_OK(files_->RemoveFile("/part3/BACKUP", {}));
   EXPECT_THAT(Run(/*accept_loss=*/false),
               AllOf(HasSubstr("checkpoint"), HasSubstr("add --accept-loss")));
 }

@@ -11,6 +11,7 @@
 #include "src/cluster/store/outside_change.h"
 #include "src/member/changed_directory.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::changed_directory_scenario_test {
@@ -28,7 +29,7 @@ class ChangedDirectoryScenario : public testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
     for (const ServerNumber number : {1, 2, 3}) {
-      ASSERT_TRUE(StoreDatabaseId(cluster_.server(number).db()).ok());
+      ASSERT_OK(StoreDatabaseId(cluster_.server(number).db()));
     }
     Wait();
     cluster_.Kill(3, /*power_cut=*/false);
@@ -44,7 +45,7 @@ class ChangedDirectoryScenario : public testing::TestWithParam<bool> {
       const Call set = {.kind = Call::Kind::kSet,
                         .key = absl::StrCat(key),
                         .value = ValueOf(key)};
-      ASSERT_TRUE(cluster_.CallAndWait(1, set).ok());
+      ASSERT_OK(cluster_.CallAndWait(1, set));
     }
     cluster_.Kill(1, /*power_cut=*/false);
     cluster_.Kill(2, /*power_cut=*/false);
@@ -93,21 +94,21 @@ TEST_P(ChangedDirectoryScenario, ARepair) {
   options.executor = cluster_.world().executor;
   options.info_log = std::make_shared<NullLogger>();
   options.compression = {Compression::None()};
-  ASSERT_TRUE(DB::Open(options, "/db").value()->Flush().ok());
+  ASSERT_OK(DB::Open(options, "/db").value()->Flush());
   for (const std::string& file : files().Files()) {
     const size_t at = files().GetBytes(file)->find(ValueOf(2));
     if (at == std::string::npos) continue;
-    ASSERT_TRUE(files().FlipBit(file, 8 * at).ok());
+    ASSERT_OK(files().FlipBit(file, 8 * at));
   }
   ASSERT_FALSE(DB::Repair(options, "/db").value().hurt.empty());
   ExpectALossOnlyWithoutTheCheck();
 }
 
 TEST_P(ChangedDirectoryScenario, ACheckpointOfTheEngine) {
-  ASSERT_TRUE(cluster_.server(1).db().CreateCheckpoint({}, "/saved").ok());
+  ASSERT_OK(cluster_.server(1).db().CreateCheckpoint({}, "/saved"));
   WriteAndStopAll();
-  ASSERT_TRUE(files().RenameFile("/db", "/old", {}).ok());
-  ASSERT_TRUE(files().RenameFile("/saved", "/db", {}).ok());
+  ASSERT_OK(files().RenameFile("/db", "/old", {}));
+  ASSERT_OK(files().RenameFile("/saved", "/db", {}));
   ExpectALossOnlyWithoutTheCheck();
 }
 

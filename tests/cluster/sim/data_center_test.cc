@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/controller/relocation.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::data_center_test {
@@ -61,7 +62,7 @@ class DataCenterTest : public testing::Test {
     const MapChange change =
         FindRelocation(cluster_.map(), server, {.data_center = data_center})
             .value();
-    ASSERT_TRUE(cluster_.Change(change).ok());
+    ASSERT_OK(cluster_.Change(change));
   }
   void Wait(absl::Duration time) {
     cluster_.RunUntil(cluster_.world().now() + time);
@@ -94,8 +95,7 @@ class DataCenterTest : public testing::Test {
 
   Reply Submit(ServerNumber server, const Call& call) {
     const absl::StatusOr<Reply> reply = cluster_.CallAndWait(server, call);
-    EXPECT_TRUE(reply.ok())
-        << call.key << " at " << server << ": " << reply.status();
+    EXPECT_OK(reply) << call.key << " at " << server;
     return reply.ok() ? *reply : Reply();
   }
   const PartitionMap& PartitionOf(const std::string& key) const {
@@ -198,11 +198,8 @@ TEST_F(DataCenterTest, NoWriteIsLostWhileReplicasMove) {
     }
   };
   for (const ServerNumber server : {1, 2}) {
-    ASSERT_TRUE(cluster_
-                    .Change({.kind = MapChange::Kind::kSetWeight,
-                             .server = server,
-                             .weight = 0})
-                    .ok());
+    ASSERT_OK(cluster_.Change(
+        {.kind = MapChange::Kind::kSetWeight, .server = server, .weight = 0}));
     write_until_settled(/*stays_local=*/server == 1);
   }
   EXPECT_GT(written, 10);
@@ -215,11 +212,8 @@ TEST_F(DataCenterTest, NoWriteIsLostWhileReplicasMove) {
 
 // Many writes are under way whenever server 1 loses a replica.
 TEST_F(DataCenterTest, AFormerOwnerDoesNotCountAsAFallback) {
-  ASSERT_TRUE(
-      cluster_
-          .Change(
-              {.kind = MapChange::Kind::kSetWeight, .server = 1, .weight = 0})
-          .ok());
+  ASSERT_OK(cluster_.Change(
+      {.kind = MapChange::Kind::kSetWeight, .server = 1, .weight = 0}));
   int acknowledged = 0;
   for (int i = 0; i < 5000 && !cluster_.has_settled();) {
     for (const int end = i + 6; i < end; ++i) {

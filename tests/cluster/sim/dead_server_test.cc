@@ -15,6 +15,7 @@
 #include "src/cluster/map/plan.h"
 #include "src/member/alarms.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::dead_server_test {
@@ -195,7 +196,7 @@ TEST(DeadServer, ThatReturnsAfterAllOthersHaveLeftSaysWhatItWaitsFor) {
   const Call set = {.kind = Call::Kind::kSet, .key = "k", .value = "v"};
   EXPECT_TRUE(
       absl::IsUnavailable(scene.cluster().CallAndWait(3, set).status()));
-  EXPECT_TRUE(scene.cluster().CallAndWait(4, set).ok());
+  EXPECT_OK(scene.cluster().CallAndWait(4, set));
 }
 
 enum class Work : uint8_t { kTakeIn, kJoin, kLeave, kSweep, kBackup };

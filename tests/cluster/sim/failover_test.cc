@@ -10,6 +10,7 @@
 #include "tests/cluster/sim/run_and_check.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/simulation.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::failover_test {
@@ -45,7 +46,7 @@ class Scene {
   explicit Scene(const SimulatedCluster::Options& options) : cluster(options) {
     const Map& map = cluster.map();
     servers = PreferenceList(map, map.PartitionOf(HashSlotOf("k")));
-    EXPECT_TRUE(cluster.CallAndWait(servers[0], Increment()).ok());
+    EXPECT_OK(cluster.CallAndWait(servers[0], Increment()));
     answered.resize(servers.size() + 1);
   }
 
@@ -95,7 +96,7 @@ TEST(BrokenLink, TheOnlyCopyIsReachedThroughAnotherServer) {
   scene.CutBetween(scene.servers[0], scene.servers[1]);
   const absl::StatusOr<Reply> reply =
       scene.cluster.CallAndWait(scene.servers[1], Scene::Increment());
-  EXPECT_TRUE(reply.ok()) << reply.status();
+  EXPECT_OK(reply);
 }
 
 // The leader has done the INCR, and its answer is lost with its link to the
@@ -111,7 +112,7 @@ TEST(BrokenLink, ARelayedWriteHappensOnce) {
     const ServerNumber origin = scene.servers[1];
     const ServerNumber relay = scene.servers[2];
     scene.CutBetween(leader, origin);
-    ASSERT_TRUE(cluster.CallAndWait(origin, Scene::Increment()).ok());
+    ASSERT_OK(cluster.CallAndWait(origin, Scene::Increment()));
     const Store::Changes before = cluster.server(leader).Records();
     absl::Status status;
     cluster.Submit(
@@ -125,7 +126,7 @@ TEST(BrokenLink, ARelayedWriteHappensOnce) {
     EXPECT_EQ(absl::IsUnknown(status), left_out == Rule::kNone) << status;
     const absl::StatusOr<Reply> read =
         cluster.CallAndWait(relay, {.key = "k", .value = ""});
-    ASSERT_TRUE(read.ok()) << read.status();
+    ASSERT_OK(read);
     EXPECT_EQ(read->value, left_out == Rule::kNone ? "3" : "4");
   }
 }
@@ -146,7 +147,7 @@ TEST(Pauses, AreNoticedAsQuicklyWithFewCalls) {
             .front() != paused)
       continue;
     ++pauses;
-    ASSERT_TRUE(scene.cluster.CallAndWait(scene.servers[1], call).ok());
+    ASSERT_OK(scene.cluster.CallAndWait(scene.servers[1], call));
     const Time end = world.now() + absl::Seconds(4);
     scene.cluster.server(paused).PauseUntil(end);
     bool has_written = false;
@@ -240,9 +241,8 @@ TEST(Succession, NoCallFailsWhileTheLeaderLeaves) {
   scene.cluster.network().latency = absl::Milliseconds(15);
   for (size_t i = 1; i < 5; ++i) scene.AddClient(scene.servers[i]);
   const ServerNumber leader = scene.servers[0];
-  ASSERT_TRUE(
-      scene.cluster.Change({.kind = MapChange::Kind::kLeave, .server = leader})
-          .ok());
+  ASSERT_OK(scene.cluster.Change(
+      {.kind = MapChange::Kind::kLeave, .server = leader}));
   for (int i = 0; i < 600 && scene.cluster.is_up(leader); ++i)
     scene.Wait(absl::Seconds(1));
   EXPECT_FALSE(scene.cluster.is_up(leader));

@@ -7,6 +7,7 @@
 #include "src/cluster/store/stored_map.h"
 #include "tests/cluster/sim/run_and_check.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::level_rise_test {
@@ -82,23 +83,19 @@ TEST_F(LevelRiseTest, AnOfferIsNotEnough) {
   EXPECT_EQ(cluster_.map().level, kFirstLevel);
   Call set;
   set.kind = Call::Kind::kSet;
-  EXPECT_TRUE(cluster_.CallAndWait(3, set).ok());
+  EXPECT_OK(cluster_.CallAndWait(3, set));
 }
 
 // The mark of the directory must never sink, because the voters rely on it.
 TEST(LevelRise, AnAcceptanceSurvivesAMapThatArrivesBeforeTheFirstStep) {
   SimulatedCluster cluster({.seed = 1, .voters = true, .level = kSecondLevel});
   Pass(cluster, 1);
-  ASSERT_TRUE(StorePlace(cluster.server(1).db(),
-                         {.directory = 1, .accepted = kThirdLevel})
-                  .ok());
+  ASSERT_OK(StorePlace(cluster.server(1).db(),
+                       {.directory = 1, .accepted = kThirdLevel}));
   cluster.Kill(1, /*power_cut=*/false);
   Pass(cluster, 10);
-  ASSERT_TRUE(
-      cluster
-          .Change(
-              {.kind = MapChange::Kind::kSetWeight, .server = 2, .weight = 200})
-          .ok());
+  ASSERT_OK(cluster.Change(
+      {.kind = MapChange::Kind::kSetWeight, .server = 2, .weight = 200}));
   Pass(cluster, 3);
   ASSERT_GT(cluster.map().version, 1u);
 
@@ -111,7 +108,7 @@ TEST(LevelRise, AnAcceptanceSurvivesAMapThatArrivesBeforeTheFirstStep) {
 }
 
 TEST_F(LevelRiseTest, AServerThatJoinsHoldsTheLevelBack) {
-  ASSERT_TRUE(cluster_.Join().ok());
+  ASSERT_OK(cluster_.Join());
   Pass(cluster_, 3);
   for (const ServerNumber number : {1, 2, 3}) Restart(number);
   Pass(cluster_, 10);
@@ -144,9 +141,8 @@ TEST(Voters, FiveCopiesSurviveTheLossOfTheFirstTwoServers) {
   cluster.Kill(2, /*power_cut=*/true);
   for (const ServerNumber lost : {1, 2}) {
     Pass(cluster, 10);
-    ASSERT_TRUE(
-        cluster.Change({.kind = MapChange::Kind::kReplace, .server = lost})
-            .ok());
+    ASSERT_OK(
+        cluster.Change({.kind = MapChange::Kind::kReplace, .server = lost}));
   }
   Pass(cluster, 10);
   EXPECT_THAT(cluster.map().voters, testing::UnorderedElementsAre(3, 4, 5));

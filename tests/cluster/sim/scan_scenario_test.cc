@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/keyspace/key_walk.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::scan_scenario_test {
 namespace {
@@ -70,7 +71,7 @@ class ScanScene {
   void Write(Call::Kind kind, const std::string& key) {
     const Call call = {
         .kind = kind, .key = key, .value = "v", .database = database_};
-    ASSERT_TRUE(cluster_.CallAndWait(1, call).ok());
+    ASSERT_OK(cluster_.CallAndWait(1, call));
   }
 
   KeyWalkResult Walk(ServerNumber at, KeyWalk walk) {

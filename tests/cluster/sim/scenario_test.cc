@@ -10,6 +10,7 @@
 #include "tests/cluster/sim/history.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/simulation.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::scenario_test {
@@ -97,7 +98,7 @@ TEST_F(ScenarioTest, SameBallotAgain) {
   cluster_.Start(owners_[0]);
   const absl::StatusOr<Reply> first =
       cluster_.CallAndWait(owners_[0], Increment());
-  ASSERT_TRUE(first.ok()) << first.status();
+  ASSERT_OK(first);
   for (const ServerNumber owner : owners_) {
     EXPECT_EQ(cluster_.CallAndWait(owner, Get())->value,
               std::to_string(first->number));
@@ -116,7 +117,7 @@ TEST_F(ScenarioTest, CutOffLeader) {
     deleted = cluster_.CallAndWait(
         owners_[1], {.kind = Call::Kind::kDelete, .key = kKey, .value = ""});
   }
-  ASSERT_TRUE(deleted.ok()) << deleted.status();
+  ASSERT_OK(deleted);
   const absl::StatusOr<Reply> set =
       cluster_.CallAndWait(owners_[0], {.kind = Call::Kind::kSet,
                                         .condition = Call::Condition::kIfAbsent,
@@ -154,7 +155,7 @@ TEST_F(ScenarioTest, AnOwnerGetsTheLastWriteOfTheLeaderThatItHasReplaced) {
   for (int i = 0; i < 2 && !written.ok(); ++i) {
     written = cluster_.CallAndWait(next, other_key);
   }
-  ASSERT_TRUE(written.ok()) << written.status();
+  ASSERT_OK(written);
   cluster_.RunUntil(now() + absl::Seconds(30));
   EXPECT_EQ(cluster_.FindUnequalCopy(), "");
 }
@@ -180,7 +181,7 @@ class HalfWrittenSpreadsTest : public ScenarioTest,
   void Read() {
     cluster_.RunUntil(now() + absl::Seconds(20));
     const absl::StatusOr<Reply> reply = cluster_.CallAndWait(owners_[2], Get());
-    ASSERT_TRUE(reply.ok()) << reply.status();
+    ASSERT_OK(reply);
     Add({.kind = RecordedCall::Kind::kGet}, std::stoll(reply->value.value()));
   }
   // Ends when the server has stored what it was called for, and no message
@@ -253,14 +254,13 @@ TEST(Scenario, MixedEpochs) {
     const ServerNumber giver = servers[0];
     const ServerNumber behind = servers[2];
     for (const ServerNumber other : servers) cluster.Cut(other, behind, kLong);
-    ASSERT_TRUE(cluster.CallAndWait(giver, Increment()).ok());
+    ASSERT_OK(cluster.CallAndWait(giver, Increment()));
 
     // The move begins, but no records arrive yet.
     cluster.Cut(servers[3], giver, kLong);
     cluster.Cut(servers[4], giver, kLong);
-    ASSERT_TRUE(
-        cluster.Change({.kind = MapChange::Kind::kLeave, .server = giver})
-            .ok());
+    ASSERT_OK(
+        cluster.Change({.kind = MapChange::Kind::kLeave, .server = giver}));
     ASSERT_TRUE(await(/*is_changing=*/true));
     const ServerNumber taker = place().owners().back();
     const ServerNumber reader = taker == servers[3] ? servers[4] : servers[3];
@@ -277,7 +277,7 @@ TEST(Scenario, MixedEpochs) {
     cluster.EndCuts();
     wait(absl::Seconds(5));
     ASSERT_TRUE(read.has_value());
-    ASSERT_TRUE(read->ok()) << read->status();
+    ASSERT_OK(*read) << read->status();
     EXPECT_EQ((*read)->value == "1", left_out == Rule::kNone);
   }
 }
@@ -331,7 +331,7 @@ TEST_F(ScenarioTest, CallsOfABrokenConnectionEndWithIt) {
       owners_[1], Increment(),
       [&](const absl::StatusOr<Reply>& reply) { status = reply.status(); });
   cluster_.RunUntil(now() + absl::Milliseconds(10));
-  EXPECT_TRUE(status.ok());
+  EXPECT_OK(status);
   cluster_.BreakLink(owners_[1], owners_[0]);
   cluster_.RunUntil(now() + absl::Milliseconds(10));
   EXPECT_TRUE(absl::IsUnknown(status)) << status;
@@ -345,7 +345,7 @@ TEST_F(ScenarioTest, ARestartedServerHandsCallsOnBeforeItHasLinks) {
   cluster_.Start(owners_[1]);
   const absl::StatusOr<Reply> reply =
       cluster_.CallAndWait(owners_[1], Increment());
-  ASSERT_TRUE(reply.ok()) << reply.status();
+  ASSERT_OK(reply);
   EXPECT_EQ(reply->number, 2);
 }
 
@@ -359,7 +359,7 @@ class StrangerTest : public ScenarioTest {
            owners_.end()) {
       ++stranger_;
     }
-    EXPECT_TRUE(cluster_.CallAndWait(stranger_, Increment()).ok());
+    EXPECT_OK(cluster_.CallAndWait(stranger_, Increment()));
   }
 
   // While the leader is busy with other calls.
@@ -382,7 +382,7 @@ class StrangerTest : public ScenarioTest {
 TEST_F(StrangerTest, FindsTheLeaderAgainWhenTheLinkIsBack) {
   cluster_.BreakLink(stranger_, owners_[0]);
   const absl::StatusOr<Reply> reply = CallFromStranger();
-  EXPECT_TRUE(reply.ok()) << reply.status();
+  EXPECT_OK(reply);
 }
 
 // The network loses everything for a while, and no link breaks.
@@ -393,7 +393,7 @@ TEST_F(StrangerTest, FindsTheLeaderAgainWhenMessagesArriveAgain) {
   EXPECT_TRUE(absl::IsUnknown(lost)) << lost;
   cluster_.RunUntil(now() + absl::Seconds(2));
   const absl::StatusOr<Reply> reply = CallFromStranger();
-  EXPECT_TRUE(reply.ok()) << reply.status();
+  EXPECT_OK(reply);
 }
 
 // An answer takes longer than a server is given at first, and the next call

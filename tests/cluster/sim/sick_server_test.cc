@@ -11,6 +11,7 @@
 #include "tests/cluster/sim/lasting_fault.h"
 #include "tests/cluster/sim/run_and_check.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::sick_server_test {
@@ -159,7 +160,7 @@ TEST_F(SickTest, APauseDoesNotHideTheNextOne) {
   const Call set = {.kind = Call::Kind::kSet, .key = "k", .value = ""};
   Wait(3);
   for (int i = 0; i < 3; ++i) {
-    ASSERT_TRUE(cluster_.CallAndWait(owners_[0], set).ok());
+    ASSERT_OK(cluster_.CallAndWait(owners_[0], set));
     Wait(0.02);
   }
   SimulatedServer& leader = cluster_.server(owners_[0]);

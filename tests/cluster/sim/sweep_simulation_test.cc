@@ -10,6 +10,7 @@
 #include "tests/cluster/sim/run_and_check.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/simulation.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::sweep_simulation_test {
@@ -66,7 +67,7 @@ class SweptCluster {
     for (int i = first; i < end; ++i) {
       const Call call = {
           .kind = kind, .key = absl::StrCat("{a}", i), .value = ""};
-      ASSERT_TRUE(cluster.CallAndWait(1, call).ok());
+      ASSERT_OK(cluster.CallAndWait(1, call));
     }
     Run(absl::Milliseconds(100));
   }
@@ -96,7 +97,7 @@ TEST(SweepScenario, ACommandAnswersWhenTheTombstonesAreGone) {
     SCOPED_TRACE(servers);
     SweptCluster swept(servers == 2 ? 1 : servers);
     if (servers == 2) {  // The second server stays a learner.
-      ASSERT_TRUE(swept.cluster.Join().ok());
+      ASSERT_OK(swept.cluster.Join());
       swept.Run(absl::Seconds(15));
     }
     swept.Write(Call::Kind::kSet, 0, 10);

@@ -12,6 +12,7 @@
 #include "tests/cluster/sim/run_and_check.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/simulation.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::value_simulation_test {
@@ -90,7 +91,7 @@ struct Scenario {
   void Wait(int64_t ms) { cluster.RunUntil(now() + absl::Milliseconds(ms)); }
   Reply Submit(ServerNumber server, const Call& call) {
     const absl::StatusOr<Reply> reply = cluster.CallAndWait(server, call);
-    EXPECT_TRUE(reply.ok()) << reply.status();
+    EXPECT_OK(reply);
     return reply.value_or(Reply());
   }
   void SetAndDelete() {
@@ -152,11 +153,9 @@ TEST(ValueScenario, ASweepHidesNoWriteFromAWatch) {
     const Reply watched = s.Submit(2, Watch());
     s.SetAndDelete();
     s.Wait(50);
-    ASSERT_TRUE(s.cluster
-                    .Change({.kind = MapChange::Kind::kSweep,
-                             .partitions = {s.partition},
-                             .min_epoch = s.cluster.map().version + 1})
-                    .ok());
+    ASSERT_OK(s.cluster.Change({.kind = MapChange::Kind::kSweep,
+                                .partitions = {s.partition},
+                                .min_epoch = s.cluster.map().version + 1}));
     s.Wait(10'000);
     EXPECT_EQ(s.Stored(s.leader), StrongRecord());
     EXPECT_EQ(s.Submit(2, SetIf(Condition::kIfUntouched, watched, "y")).number,

@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/simulation.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::version_scenario_test {
@@ -58,7 +59,7 @@ class VersionScenarioTest : public testing::Test {
   }
   Reply Submit(ServerNumber number, const Call& call) {
     const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, call);
-    EXPECT_TRUE(reply.ok()) << reply.status();
+    EXPECT_OK(reply);
     return reply.ok() ? *reply : Reply();
   }
   // All versions that any of `copies` owners knows.

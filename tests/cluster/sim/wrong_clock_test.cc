@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/sim/simulated_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::wrong_clock_test {
@@ -48,8 +49,7 @@ class Scene {
     return cluster.CallAndWait(number, set).status();
   }
   void SetAll(ServerNumber number, absl::Duration life) {
-    for (int key = 0; key < kKeys; ++key)
-      ASSERT_TRUE(Set(number, key, life).ok());
+    for (int key = 0; key < kKeys; ++key) ASSERT_OK(Set(number, key, life));
   }
   absl::StatusOr<Reply> Get(ServerNumber number, int key) {
     return cluster.CallAndWait(number, {.key = absl::StrCat(key), .value = ""});
@@ -58,7 +58,7 @@ class Scene {
     int count = 0;
     for (int key = 0; key < kKeys; ++key) {
       const absl::StatusOr<Reply> reply = Get(number, key);
-      EXPECT_TRUE(reply.ok()) << reply.status();
+      EXPECT_OK(reply);
       if (reply.ok() && reply->value.has_value()) ++count;
     }
     return count;
@@ -133,7 +133,7 @@ TEST(WrongClock, TwoNewProcessesThatDisagreeWaitForTheThird) {
       EXPECT_TRUE(
           absl::IsUnavailable(scene.cluster.CallAndWait(2, list).status()));
       const Call set = {.kind = Call::Kind::kSet, .key = "k", .value = ""};
-      EXPECT_TRUE(scene.cluster.CallAndWait(2, set).ok());
+      EXPECT_OK(scene.cluster.CallAndWait(2, set));
     }
     scene.cluster.Start(3);
     scene.Wait(3);
@@ -155,7 +155,7 @@ TEST(WrongClock, AnExpiryFromBeforeTheFirstAnswerIsRefused) {
   set.time_ms = stamp;
   set.expiry_ms = stamp + 1000;
   EXPECT_TRUE(absl::IsUnavailable(scene.cluster.CallAndWait(2, set).status()));
-  EXPECT_TRUE(scene.Set(2, 0, kDay, Database::kEventual).ok());
+  EXPECT_OK(scene.Set(2, 0, kDay, Database::kEventual));
 }
 
 TEST(WrongClock, TheMajorityMayMoveTheTime) {

@@ -5,6 +5,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::numbers_test {
@@ -19,10 +20,10 @@ class Process {
     options.file_system = files_;
     options.info_log = std::make_shared<NullLogger>();
     absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     db_ = *std::move(db);
     auto numbers = Numbers::Open(*db_, wall_micros);
-    ASSERT_TRUE(numbers.ok()) << numbers.status();
+    ASSERT_OK(numbers);
     numbers_ = *std::move(numbers);
   }
   void CutPower() {
@@ -35,7 +36,7 @@ class Process {
   uint64_t Between() { return numbers_->Between(); }
   // What it says when another number is stored.
   absl::Status OpenWith(const std::string& stored) {
-    EXPECT_TRUE(db_->Put({.sync = true}, "snumbers", stored).ok());
+    EXPECT_OK(db_->Put({.sync = true}, "snumbers", stored));
     return Numbers::Open(*db_, 1).status();
   }
 
@@ -87,7 +88,7 @@ TEST(Numbers, OneLiesBetweenTheEarlierAndTheLaterOnes) {
 TEST(Numbers, ADamagedNumberIsAnError) {
   Process process;
   process.Start(1);
-  EXPECT_TRUE(process.OpenWith("\x05").ok());
+  EXPECT_OK(process.OpenWith("\x05"));
   EXPECT_TRUE(absl::IsDataLoss(process.OpenWith("")));
   EXPECT_TRUE(absl::IsDataLoss(process.OpenWith("\x85")));
   // A longer form of 5, and a number so high that the next ones begin at 0.

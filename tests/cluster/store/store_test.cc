@@ -13,6 +13,7 @@
 #include "src/cluster/store/db_store.h"
 #include "src/cluster/store/stored_keys.h"
 #include "tests/cluster/store/map_store.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -34,21 +35,21 @@ std::unique_ptr<DB> Open(std::shared_ptr<MemoryFileSystem> files) {
   options.file_system = std::move(files);
   options.info_log = std::make_shared<NullLogger>();
   absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, "/db");
-  EXPECT_TRUE(db.ok()) << db.status();
+  EXPECT_OK(db);
   return *std::move(db);
 }
 
 TEST(Store, ATurnSeesWhatItWrote) {
   MapStore::Disk disk;
   MapStore store(disk);
-  ASSERT_TRUE(store.Put("otter", kRecord).ok());
+  ASSERT_OK(store.Put("otter", kRecord));
   store.Promise(5, kRecord.stamp.ballot);
   EXPECT_EQ(*store.Get("otter"), kRecord);
   EXPECT_EQ(*store.Promised(5), kRecord.stamp.ballot);
   EXPECT_EQ(*store.Get("seal"), StrongRecord());
   EXPECT_EQ(*store.Promised(6), Ballot());
   EXPECT_TRUE(disk.empty());
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Commit());
   EXPECT_EQ(disk.size(), 2u);
   EXPECT_EQ(*store.Get("otter"), kRecord);
 }
@@ -56,9 +57,9 @@ TEST(Store, ATurnSeesWhatItWrote) {
 TEST(Store, KeysStandByHashSlot) {
   MapStore::Disk disk;
   MapStore store(disk);
-  ASSERT_TRUE(store.Put("foo", kRecord).ok());  // HashSlot 12182, 0x2f96.
+  ASSERT_OK(store.Put("foo", kRecord));  // HashSlot 12182, 0x2f96.
   store.Promise(0x102, kRecord.stamp.ballot);
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Commit());
   EXPECT_EQ(disk.begin()->first, "b\x01\x02");
   EXPECT_EQ(disk.rbegin()->first, std::string("d\x2f\x96\0foo", 7));
 }
@@ -66,9 +67,9 @@ TEST(Store, KeysStandByHashSlot) {
 TEST(Store, TheIndexByExpiryHasTheBytesOfFormatMd) {
   MapStore::Disk disk;
   MapStore store(disk);
-  ASSERT_TRUE(store.Put("a", {kRecord.stamp, "x", 1000}, Database{2}).ok());
+  ASSERT_OK(store.Put("a", {kRecord.stamp, "x", 1000}, Database{2}));
   EXPECT_EQ(store.expiries().next_ms(), ExpirySchedule::kNever);
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Commit());
   EXPECT_EQ(store.expiries().next_ms(), 1001u);
   EXPECT_EQ(disk.begin()->first, "d\x3c\x87\x02\x61");
   EXPECT_EQ(disk.rbegin()->first,
@@ -85,7 +86,7 @@ TEST(Store, TheIndexByExpiryFollowsAllChanges) {
     StrongRecord record = {.stamp = {kRecord.stamp.ballot, count}, .value = ""};
     if (random.OneIn(2)) record.expiry_ms = random.Uniform(3);
     Store::Loaded loaded;
-    ASSERT_TRUE(store.Load(key, database, &loaded).ok());
+    ASSERT_OK(store.Load(key, database, &loaded));
     if (random.OneIn(5)) {
       store.Erase(&loaded);
     } else {
@@ -95,10 +96,10 @@ TEST(Store, TheIndexByExpiryFollowsAllChanges) {
       return Store::Fate::kDelete;
     };
     if (random.OneIn(50)) {
-      ASSERT_TRUE(store.DeleteRecords("d", "e", all).ok());
+      ASSERT_OK(store.DeleteRecords("d", "e", all));
     }
     if (!random.OneIn(4)) continue;
-    ASSERT_TRUE(store.Commit().ok());
+    ASSERT_OK(store.Commit());
     MapStore::Disk wanted(disk.begin(), disk.lower_bound("x"));
     for (const auto& [stored_key, bytes] : MapStore::Disk(wanted)) {
       const std::optional<uint64_t> expiry = IndexedExpiry(stored_key, bytes);
@@ -111,15 +112,15 @@ TEST(Store, TheIndexByExpiryFollowsAllChanges) {
 TEST(Store, TheDatabasesDoNotShareKeys) {
   MapStore::Disk disk;
   MapStore store(disk);
-  ASSERT_TRUE(store.Put("otter", kRecord).ok());
+  ASSERT_OK(store.Put("otter", kRecord));
   EXPECT_EQ(*store.GetVersions("otter"), StoredVersions());
-  ASSERT_TRUE(store.PutVersions("otter", CopyOf(1)).ok());
+  ASSERT_OK(store.PutVersions("otter", CopyOf(1)));
   EXPECT_EQ(*store.Get("otter"), kRecord);
   EXPECT_EQ(*store.GetVersions("otter"), CopyOf(1));
-  ASSERT_TRUE(store.Commit().ok());
-  ASSERT_TRUE(store.DeleteVersions("otter").ok());
+  ASSERT_OK(store.Commit());
+  ASSERT_OK(store.DeleteVersions("otter"));
   EXPECT_EQ(*store.GetVersions("otter"), StoredVersions());
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Commit());
   EXPECT_EQ(disk.size(), 1u);
   EXPECT_EQ(*store.Get("otter"), kRecord);
 }
@@ -128,10 +129,10 @@ TEST(Store, NextKeyGoesThroughARangeOfSlots) {
   MapStore::Disk disk;
   MapStore store(disk);
   for (const char* key : {"{foo}b", "{foo}", "{foo}a", "bar"}) {
-    ASSERT_TRUE(store.PutVersions(key, CopyOf(1)).ok());
-    ASSERT_TRUE(store.Put(key, kRecord).ok());
+    ASSERT_OK(store.PutVersions(key, CopyOf(1)));
+    ASSERT_OK(store.Put(key, kRecord));
   }
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Commit());
   const uint32_t slot = HashSlotOf("{foo}");
   std::vector<std::string> found;
   std::optional<std::string> key;
@@ -148,11 +149,11 @@ TEST(Store, NextKeyGoesThroughARangeOfSlots) {
 // Ten records of one hash slot, "{foo}0" to "{foo}9", and others.
 void PutTen(Store& store) {
   for (int i = 0; i < 10; ++i) {
-    ASSERT_TRUE(store.Put(absl::StrCat("{foo}", i), kRecord).ok());
+    ASSERT_OK(store.Put(absl::StrCat("{foo}", i), kRecord));
   }
-  ASSERT_TRUE(store.Put("otter", kRecord).ok());
+  ASSERT_OK(store.Put("otter", kRecord));
   store.Promise(5, kRecord.stamp.ballot);
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Commit());
 }
 
 // Deletes the records of "{foo}", but keeps those with the key `kept`.
@@ -182,7 +183,7 @@ TEST(Store, DeletesRecordsTogether) {
         EXPECT_EQ(*store.Get(key), key == kept ? kRecord : StrongRecord());
       }
       EXPECT_EQ(disk.size(), pass == 0 ? 12 : 2 + left);
-      ASSERT_TRUE(store.Commit().ok());
+      ASSERT_OK(store.Commit());
     }
     EXPECT_EQ(*store.Get("otter"), kRecord);
   }
@@ -202,7 +203,7 @@ TEST(Store, StopsDeletingWhereItIsTold) {
                          })
           .value();
   ASSERT_TRUE(next.has_value());
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Commit());
   EXPECT_EQ(disk.size(), 3u);
   EXPECT_TRUE(disk.contains(*next));
 }
@@ -215,10 +216,10 @@ TEST(Store, WhatATurnPutsAfterItHasDeletedStays) {
   StrongRecord newer = kRecord;
   newer.stamp.count += 1;
   newer.value = "dives";
-  ASSERT_TRUE(store.Put("{foo}1", newer).ok());  // Deleted again.
+  ASSERT_OK(store.Put("{foo}1", newer));  // Deleted again.
   DeleteAllBut(store, "");
-  ASSERT_TRUE(store.Put("{foo}2", kRecord).ok());
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Put("{foo}2", kRecord));
+  ASSERT_OK(store.Commit());
   EXPECT_EQ(*store.Get("{foo}1"), StrongRecord());
   EXPECT_EQ(*store.Get("{foo}2"), kRecord);
   EXPECT_EQ(*store.Get("{foo}3"), StrongRecord());
@@ -228,8 +229,8 @@ TEST(Store, WhatATurnPutsAfterItHasDeletedStays) {
 TEST(Store, ADamagedRecordIsAnErrorAndNotAnAbsentKey) {
   MapStore::Disk disk;
   MapStore store(disk);
-  ASSERT_TRUE(store.Put("foo", kRecord).ok());
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Put("foo", kRecord));
+  ASSERT_OK(store.Commit());
   disk.begin()->second.resize(4);
   EXPECT_TRUE(absl::IsDataLoss(store.Get("foo").status()));
 }
@@ -237,13 +238,13 @@ TEST(Store, ADamagedRecordIsAnErrorAndNotAnAbsentKey) {
 TEST(Store, ALowerStampChangesNothing) {
   MapStore::Disk disk;
   MapStore store(disk);
-  ASSERT_TRUE(store.Put("otter", kRecord).ok());
+  ASSERT_OK(store.Put("otter", kRecord));
   StrongRecord other = kRecord;
   other.value = "sleeps";
-  ASSERT_TRUE(store.Put("otter", other).ok());
+  ASSERT_OK(store.Put("otter", other));
   EXPECT_EQ(*store.Get("otter"), kRecord);
   --other.stamp.count;
-  ASSERT_TRUE(store.Put("otter", other).ok());
+  ASSERT_OK(store.Put("otter", other));
   EXPECT_EQ(*store.Get("otter"), kRecord);
 }
 
@@ -254,7 +255,7 @@ const std::vector<std::string> kKeys = {"foo",  "{foo}1", "{foo}2", "otter",
 // Of everything that is stored, counted at once.
 std::optional<uint64_t> HashOf(Store& store, HashSlot slot) {
   store.KeepHashes(kSeed, [](HashSlot) { return true; });
-  EXPECT_TRUE(store.HashMore(size_t{1} << 30).ok());
+  EXPECT_OK(store.HashMore(size_t{1} << 30));
   return store.hashes().Of(slot);
 }
 
@@ -263,14 +264,12 @@ TEST(SlotHashes, AreRightWhateverIsWrittenWhileTheyAreCounted) {
   Random random(TestSeed());
   uint64_t count = 0;
   const auto delete_some = [&](Store& store) {
-    ASSERT_TRUE(store
-                    .DeleteRecords(SlotPrefix(0), SlotPrefix(kHashSlotCount),
-                                   [&](std::string_view, std::string_view) {
-                                     return random.OneIn(20)
-                                                ? Store::Fate::kKeep
-                                                : Store::Fate::kDelete;
-                                   })
-                    .ok());
+    ASSERT_OK(store.DeleteRecords(SlotPrefix(0), SlotPrefix(kHashSlotCount),
+                                  [&](std::string_view, std::string_view) {
+                                    return random.OneIn(20)
+                                               ? Store::Fate::kKeep
+                                               : Store::Fate::kDelete;
+                                  }));
   };
   const auto put = [&](Store& store) {
     if (random.OneIn(20)) return delete_some(store);
@@ -278,16 +277,15 @@ TEST(SlotHashes, AreRightWhateverIsWrittenWhileTheyAreCounted) {
     const StrongRecord record = {.stamp = {{1, 7, 2, 300}, ++count},
                                  .value = std::to_string(random.Next())};
     const uint64_t kind = random.Uniform(4);
-    ASSERT_TRUE((kind == 0   ? store.DeleteVersions(key)
-                 : kind == 1 ? store.PutVersions(key, CopyOf(count))
-                             : store.Put(key, record))
-                    .ok());
+    ASSERT_OK((kind == 0   ? store.DeleteVersions(key)
+               : kind == 1 ? store.PutVersions(key, CopyOf(count))
+                           : store.Put(key, record)));
   };
   for (int run = 0; run < 300; ++run) {
     MapStore::Disk disk;
     MapStore earlier(disk);
     for (uint64_t i = random.Uniform(30); i > 0; --i) put(earlier);
-    ASSERT_TRUE(earlier.Commit().ok());
+    ASSERT_OK(earlier.Commit());
 
     MapStore store(disk);
     // This server does not own the otter.
@@ -299,7 +297,7 @@ TEST(SlotHashes, AreRightWhateverIsWrittenWhileTheyAreCounted) {
       store.HashMore(1 + random.Uniform(100)).IgnoreError();
       store.FailReads(false);
       if (random.OneIn(2)) put(store);
-      ASSERT_TRUE(store.Commit().ok());
+      ASSERT_OK(store.Commit());
       for (const std::string& key : kKeys) {
         const std::optional<uint64_t> known =
             store.hashes().Of(HashSlotOf(key));
@@ -310,7 +308,7 @@ TEST(SlotHashes, AreRightWhateverIsWrittenWhileTheyAreCounted) {
             << key;
       }
     }
-    ASSERT_TRUE(store.HashMore(size_t{1} << 30).ok());
+    ASSERT_OK(store.HashMore(size_t{1} << 30));
     ASSERT_TRUE(store.hashes().complete());
   }
 }
@@ -319,8 +317,8 @@ TEST(SlotHashes, OfAnotherRecordOrKeyDiffer) {
   const auto hash = [](const std::string& key, const StrongRecord& record) {
     MapStore::Disk disk;
     MapStore store(disk);
-    EXPECT_TRUE(store.Put(key, record).ok());
-    EXPECT_TRUE(store.Commit().ok());
+    EXPECT_OK(store.Put(key, record));
+    EXPECT_OK(store.Commit());
     return HashOf(store, HashSlotOf("foo"));
   };
   StrongRecord deleted = kRecord;
@@ -336,13 +334,13 @@ TEST(SlotHashes, DoNotDependOnTheLocalByte) {
   MapStore::Disk disk;
   MapStore store(disk);
   StoredVersions copy = CopyOf(1);
-  ASSERT_TRUE(store.PutVersions("otter", copy).ok());
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.PutVersions("otter", copy));
+  ASSERT_OK(store.Commit());
   const std::optional<uint64_t> hash = HashOf(store, HashSlotOf("otter"));
   EXPECT_NE(hash, 0u);
   copy.may_continue = false;
-  ASSERT_TRUE(store.PutVersions("otter", copy).ok());
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.PutVersions("otter", copy));
+  ASSERT_OK(store.Commit());
   EXPECT_EQ(store.hashes().Of(HashSlotOf("otter")), hash);
   EXPECT_EQ(HashOf(store, HashSlotOf("otter")), hash);
 }
@@ -366,13 +364,13 @@ TEST(DbStore, ReadingAheadChangesNoResult) {
       const size_t bytes = random.OneIn(20) ? 20'000 : random.Uniform(50);
       model[key] = {.stamp = {kRecord.stamp.ballot, count},
                     .value = std::string(bytes, 'v')};
-      ASSERT_TRUE(store.Put(key, model[key]).ok());
+      ASSERT_OK(store.Put(key, model[key]));
     }
     if (random.OneIn(5)) {
-      ASSERT_TRUE(store.Commit().ok());
+      ASSERT_OK(store.Commit());
     }
     if (random.OneIn(500)) {
-      ASSERT_TRUE(db->Flush().ok());
+      ASSERT_OK(db->Flush());
     }
   }
 }
@@ -380,12 +378,12 @@ TEST(DbStore, ReadingAheadChangesNoResult) {
 TEST(DbStore, WhatItHasReadAheadNeedsNoDatabase) {
   const std::unique_ptr<DB> db = Open(std::make_shared<MemoryFileSystem>());
   DbStore store(*db);
-  ASSERT_TRUE(store.Put("otter", kRecord).ok());
-  ASSERT_TRUE(store.Commit().ok());
+  ASSERT_OK(store.Put("otter", kRecord));
+  ASSERT_OK(store.Commit());
   std::vector<std::string> keys = {RecordKey("otter", Database::kStrong),
                                    RecordKey("seal", Database::kStrong)};
   store.ReadAhead(keys);
-  ASSERT_TRUE(db->Close().ok());
+  ASSERT_OK(db->Close());
   EXPECT_EQ(store.Get("otter").value_or(StrongRecord()), kRecord);
   EXPECT_EQ(store.Get("seal").value_or(kRecord), StrongRecord());
   EXPECT_FALSE(store.Get("walrus").ok());
@@ -399,9 +397,9 @@ TEST(DbStore, HashesWhatItHas) {
   for (Store* const store : std::vector<Store*>{&db_store, &map_store}) {
     store->Promise(5, kRecord.stamp.ballot);
     for (const std::string& key : kKeys) {
-      ASSERT_TRUE(store->Put(key, kRecord).ok());
+      ASSERT_OK(store->Put(key, kRecord));
     }
-    ASSERT_TRUE(store->Commit().ok());
+    ASSERT_OK(store->Commit());
   }
   const HashSlot slot = HashSlotOf("foo");
   EXPECT_NE(HashOf(db_store, slot), 0u);
@@ -417,15 +415,15 @@ TEST(DbStore, AnEmptyRangeCostsNothingWhateverWasDeletedBehindIt) {
   keys.reserve(kKeys);
   for (int i = 0; i < kKeys; ++i) keys.push_back(absl::StrCat("key", i));
   for (const std::string& key : keys) {
-    ASSERT_TRUE(store.PutVersions(key, CopyOf(1)).ok());
+    ASSERT_OK(store.PutVersions(key, CopyOf(1)));
   }
-  ASSERT_TRUE(store.Commit().ok());
-  ASSERT_TRUE(db->Flush().ok());
+  ASSERT_OK(store.Commit());
+  ASSERT_OK(db->Flush());
   for (const std::string& key : keys) {
-    ASSERT_TRUE(store.DeleteVersions(key).ok());
+    ASSERT_OK(store.DeleteVersions(key));
   }
-  ASSERT_TRUE(store.Commit().ok());
-  ASSERT_TRUE(db->Flush().ok());
+  ASSERT_OK(store.Commit());
+  ASSERT_OK(db->Flush());
 
   const auto count_blocks = [&](const Store::SlotRange& slots) {
     const auto count = [&] {
@@ -444,10 +442,10 @@ TEST(DbStore, ACommittedTurnSurvivesAPowerCut) {
   auto files = std::make_shared<MemoryFileSystem>();
   std::unique_ptr<DB> db = Open(files);
   DbStore store(*db);
-  ASSERT_TRUE(store.Put("otter", kRecord).ok());
+  ASSERT_OK(store.Put("otter", kRecord));
   store.Promise(5, kRecord.stamp.ballot);
-  ASSERT_TRUE(store.Commit().ok());
-  ASSERT_TRUE(store.Put("seal", kRecord).ok());  // Its turn is never committed.
+  ASSERT_OK(store.Commit());
+  ASSERT_OK(store.Put("seal", kRecord));  // Its turn is never committed.
   const auto image = files->CrashImageNow(CrashPolicy::SyncedOnly());
   db.reset();
 
@@ -468,16 +466,15 @@ TEST(DbStore, APowerCutAfterAnyTurnLosesNothing) {
     for (const char* key : {"otter", "seal", "heron"}) {
       EXPECT_EQ(*store.GetVersions(key), expected[key]) << "turn " << turn;
       if (random.OneIn(3)) {
-        ASSERT_TRUE(store.DeleteVersions(key).ok());
+        ASSERT_OK(store.DeleteVersions(key));
         expected[key] = {};
       } else {
-        ASSERT_TRUE(store.PutVersions(key, CopyOf(turn)).ok());
+        ASSERT_OK(store.PutVersions(key, CopyOf(turn)));
         expected[key] = CopyOf(turn);
       }
     }
-    ASSERT_TRUE(store.Commit().ok());
-    ASSERT_TRUE(
-        store.DeleteVersions("otter").ok());  // This turn is never committed.
+    ASSERT_OK(store.Commit());
+    ASSERT_OK(store.DeleteVersions("otter"));  // This turn is never committed.
     files = files->CrashImageNow(CrashPolicy::SyncedOnly());
   }
 }

@@ -5,6 +5,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::cluster::stored_map_test {
@@ -27,18 +28,18 @@ class StoredMapTest : public testing::Test {
 
 TEST_F(StoredMapTest, ANewDirectoryHasNothing) {
   const absl::StatusOr<StoredPlace> place = ReadPlace(*db_);
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(place->directory, 0u);
   EXPECT_EQ(place->map, nullptr);
   EXPECT_FALSE(place->vote.has_value());
-  EXPECT_TRUE(place->failure.ok());
+  EXPECT_OK(place->failure);
 }
 
 TEST_F(StoredMapTest, PartsAreStoredTogetherOrAlone) {
-  ASSERT_TRUE(StorePlace(*db_, {.directory = 300, .map = map_}).ok());
-  ASSERT_TRUE(StorePlace(*db_, {.vote = "a vote"}).ok());
+  ASSERT_OK(StorePlace(*db_, {.directory = 300, .map = map_}));
+  ASSERT_OK(StorePlace(*db_, {.vote = "a vote"}));
   const absl::StatusOr<StoredPlace> place = ReadPlace(*db_);
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(place->directory, 300u);
   EXPECT_EQ(*place->map, *map_);
   EXPECT_EQ(place->vote, "a vote");
@@ -47,7 +48,7 @@ TEST_F(StoredMapTest, PartsAreStoredTogetherOrAlone) {
 TEST_F(StoredMapTest, AFailureKeepsItsMeaning) {
   for (const absl::Status& failure :
        {absl::DataLossError("an old copy"), absl::CancelledError("has left")}) {
-    ASSERT_TRUE(StorePlace(*db_, {.failure = failure}).ok());
+    ASSERT_OK(StorePlace(*db_, {.failure = failure}));
     EXPECT_EQ(ReadPlace(*db_)->failure, failure);
   }
 }
@@ -56,10 +57,10 @@ TEST_F(StoredMapTest, DamageIsNamed) {
   for (const std::string key : {"sdirectory", "smap"}) {
     for (const std::string& value :
          {std::string(1, '\0'), std::string("x y")}) {
-      ASSERT_TRUE(db_->Put({}, key, value).ok());
+      ASSERT_OK(db_->Put({}, key, value));
       EXPECT_TRUE(absl::IsDataLoss(ReadPlace(*db_).status())) << key;
     }
-    ASSERT_TRUE(db_->Delete({}, key).ok());
+    ASSERT_OK(db_->Delete({}, key));
   }
 }
 
@@ -71,17 +72,17 @@ TEST_F(StoredMapTest, TheMapKnowsServersByTheirDirectories) {
 }
 
 TEST_F(StoredMapTest, AnAcceptedLevelIsRefusedByEarlierVersions) {
-  ASSERT_TRUE(StorePlace(*db_, {.directory = 7}).ok());
+  ASSERT_OK(StorePlace(*db_, {.directory = 7}));
   EXPECT_EQ(db_->Get("sdirectory").value(), "\x07");
   StoredPlace place = {.directory = 7};
   place.accepted = kSecondLevel;
-  ASSERT_TRUE(StorePlace(*db_, place).ok());
+  ASSERT_OK(StorePlace(*db_, place));
   EXPECT_EQ(db_->Get("sdirectory").value(),
             "written by a later version of lissom \x02\x07");
   EXPECT_EQ(ReadPlace(*db_)->accepted, kSecondLevel);
   EXPECT_EQ(ReadPlace(*db_)->directory, 7u);
   place.accepted = kMaxLevel + 1;
-  ASSERT_TRUE(StorePlace(*db_, place).ok());
+  ASSERT_OK(StorePlace(*db_, place));
   EXPECT_TRUE(absl::IsUnimplemented(ReadPlace(*db_).status()));
 }
 

@@ -12,6 +12,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/worker/worker.h"
 #include "tests/cluster/store/map_store.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::leader_test {
 namespace {
@@ -27,7 +28,7 @@ class RunAloneTest : public testing::Test {
   std::optional<Reply> RunAlone(const Call& call) {
     const std::optional<absl::StatusOr<Reply>> reply =
         worker_.RunAlone(now_, partition_, call);
-    EXPECT_TRUE(store_.Commit().ok());
+    EXPECT_OK(store_.Commit());
     if (!reply.has_value()) return std::nullopt;
     return reply->value();
   }
@@ -38,7 +39,7 @@ class RunAloneTest : public testing::Test {
                      .body = ClientCall{call, absl::Seconds(2)}}}};
     Output output;
     worker_.Step(now_, events, {}, &output);
-    EXPECT_TRUE(store_.Commit().ok());
+    EXPECT_OK(store_.Commit());
     return std::get<ClientAnswer>(output.answers.at(0).message.body)
         .reply.value();
   }
@@ -99,7 +100,7 @@ TEST_F(RunAloneTest, EndsWhenAnotherServerHasJoined) {
   ASSERT_NE(RunAlone(Of(Kind::kSet)), std::nullopt);
   const absl::StatusOr<Map> joined =
       Apply(*map_, {.joining = {.address = "b", .directory = 2, .weight = 0}});
-  ASSERT_TRUE(joined.ok()) << joined.status();
+  ASSERT_OK(joined);
   worker_.Adopt(std::make_shared<Map>(*joined));
   Output output;
   worker_.Step(now_, {}, {}, &output);

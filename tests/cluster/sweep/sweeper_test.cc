@@ -23,6 +23,7 @@
 #include "src/cluster/sweep/sweep_blockers.h"
 #include "src/cluster/sweep/sweep_watch.h"
 #include "src/cluster/worker/worker.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::sweeper_test {
 namespace {
@@ -163,7 +164,7 @@ class Scene {
         machine.worker->SetWallClock(machine.wall_ms);
         machine.worker->Step(now_, std::exchange(machine.inbox, {}), {},
                              &output);
-        ASSERT_TRUE(machine.store->Commit().ok());
+        ASSERT_OK(machine.store->Commit());
         machine.copies_received += output.caught_up.copies.size();
         for (Outgoing& out : output.requests) sent.push_back({number, out});
         for (Outgoing& out : output.answers) sent.push_back({number, out});
@@ -519,7 +520,7 @@ Version NewestAfterWrite(Scene* scene, ServerNumber writer, bool has_context,
   scene->Submit(writer, call);
   scene->Run(6000);
   ASSERT_EQ(scene->replies.size(), 1);
-  EXPECT_TRUE(scene->replies[0].ok());
+  EXPECT_OK(scene->replies[0]);
   VersionedRecord all = scene->Of(3);
   Merge(&all, scene->Of(writer));
   return *NewestFirst(all, 4000).at(0);

@@ -8,6 +8,7 @@
 #include "gtest/gtest.h"
 #include "tests/cluster/node/memory_network.h"
 #include "tests/cluster/node/test_server.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::cluster_clock_test {
 namespace {
@@ -44,13 +45,13 @@ TEST(WrongClockOfANode, DeletesNoKey) {
   set.expiry_ms = absl::ToUnixMillis(absl::Now() + absl::Hours(24));
   for (int key = 0; key < kKeys; ++key) {
     set.key = std::to_string(key);
-    ASSERT_TRUE(wrong.Submit(set).ok());
+    ASSERT_OK(wrong.Submit(set));
   }
   clock->hours = 20'000;
   for (int key = 0; key < kKeys; ++key) {
     const absl::StatusOr<Reply> reply =
         wrong.Submit({.key = std::to_string(key), .value = ""});
-    ASSERT_TRUE(reply.ok()) << reply.status();
+    ASSERT_OK(reply);
     EXPECT_EQ(reply->value, "v");
   }
   EXPECT_GT(wrong.node().SickServers()[3].clock_error_ms, 0);

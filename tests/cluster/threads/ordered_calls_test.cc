@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::cluster::ordered_calls_test {
@@ -52,7 +53,7 @@ class CountingStore final : public Store {
 class OkResults final : public ResultSink {
  public:
   void Take(std::vector<TaggedResult> results) override {
-    for (const TaggedResult& result : results) EXPECT_TRUE(result.reply.ok());
+    for (const TaggedResult& result : results) EXPECT_OK(result.reply);
     count_ += results.size();
   }
   size_t count() const { return count_; }
@@ -82,7 +83,7 @@ class OrderedCallsTest : public testing::Test {
     Output output;
     worker_.Step(kNow, {}, {}, &output);
     calls_.Run(worker_, store_, kNow, &output);
-    EXPECT_TRUE(store_.Commit().ok());
+    EXPECT_OK(store_.Commit());
     calls_.Deliver();
     EXPECT_EQ(results->count(), count);
     return store_.TakeReads();

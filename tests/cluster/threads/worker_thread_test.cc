@@ -20,6 +20,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/store/stored_keys.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/guarded.h"
 #include "util/os/manual_clock.h"
@@ -255,7 +256,7 @@ TEST_F(WorkerThreadTest, WhatCameBeforeALinkBrokeIsTakenFirst) {
   worker_->LoseLink(leader_);
   transport_.Release();
   const absl::StatusOr<Reply> answer = reply.get();
-  ASSERT_TRUE(answer.ok()) << answer.status();
+  ASSERT_OK(answer);
   EXPECT_EQ(answer->number, 1);
 }
 
@@ -268,7 +269,7 @@ TEST_F(WorkerThreadTest, ReadsEndWithTheFailureOfTheServer) {
 }
 
 TEST_F(WorkerThreadTest, SaysThatARecordCannotBeRead) {
-  ASSERT_TRUE(db_->Put({}, RecordKey("k"), "damaged").ok());
+  ASSERT_OK(db_->Put({}, RecordKey("k"), "damaged"));
   const List list = {.level = List::Level::kRecords,
                      .parts = {HashSlotOf("k")}};
   Receive({1, 1}, list);
@@ -449,9 +450,9 @@ TEST_F(AnswerBeforeSyncTest, NothingLeavesIfAResultHasStoredSomething) {
   EXPECT_FALSE(IsReady(first));
   EXPECT_FALSE(IsReady(second));
   EndSync();
-  EXPECT_TRUE(first.get().ok());
+  EXPECT_OK(first.get());
   Receive(transport_.NextTo<Write>(leader_).call, Done());
-  EXPECT_TRUE(second.get().ok());
+  EXPECT_OK(second.get());
 }
 
 TEST_F(AnswerBeforeSyncTest, NothingLeavesInATurnWithANewMap) {
@@ -501,7 +502,7 @@ TEST_F(AnswerBeforeSyncTest, ASingleServerAnswersNoWriteAndNoReadOfIt) {
       *FixedMap({.addresses = {"a"}, .copies = 1, .partitions = 64}));
   parts.self = 1;
   Restart(std::move(parts));
-  ASSERT_TRUE(Submit(absl::Hours(1), "old").get().ok());
+  ASSERT_OK(Submit(absl::Hours(1), "old").get());
   std::vector<Future> replies;
   HoldSyncOf([&] {
     replies.push_back(Submit(absl::Hours(1), "usual"));
@@ -511,9 +512,9 @@ TEST_F(AnswerBeforeSyncTest, ASingleServerAnswersNoWriteAndNoReadOfIt) {
   });
   for (const Future& reply : replies) EXPECT_FALSE(IsReady(reply));
   EndSync();
-  EXPECT_TRUE(replies[0].get().ok());
+  EXPECT_OK(replies[0].get());
   EXPECT_EQ(replies[1].get()->value, "usual");
-  EXPECT_TRUE(replies[2].get().ok());
+  EXPECT_OK(replies[2].get());
   EXPECT_EQ(replies[3].get()->value, "ordered");
 }
 

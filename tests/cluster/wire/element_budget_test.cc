@@ -5,6 +5,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/wire/decode.h"
+#include "tests/support/expect_ok.h"
 #include "util/coding.h"
 
 namespace lissom::cluster::element_budget_test {
@@ -43,13 +44,13 @@ TEST(ElementBudget, RefusesLongListsBeforeTheyAreParsed) {
 TEST(ElementBudget, IsForAllMessagesOfAFrame) {
   const std::string half = Field(21, Field(2, std::string(kMax / 2, 1)));
   ElementBudget budget;
-  EXPECT_TRUE(budget.TakeMessage(half).ok());
+  EXPECT_OK(budget.TakeMessage(half));
   EXPECT_THAT(budget.TakeMessage(half).message(), HasSubstr(kTooMany));
 }
 
 TEST(ElementBudget, DoesNotLookIntoValues) {
   const std::string write = Field(11, Field(2, EmptyElements(2)));
-  EXPECT_TRUE(ElementBudget().TakeMessage(write).ok());
+  EXPECT_OK(ElementBudget().TakeMessage(write));
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "tests/cluster/wire/first_level.h"
 #include "tests/cluster/wire/raw_frames.h"
 #include "tests/cluster/wire/samples.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
 #include "util/random.h"
@@ -37,7 +38,7 @@ std::string EncodeAll(std::vector<Message> messages) {
 TEST(Frames, KeepEveryFieldOfEveryMessage) {
   const absl::StatusOr<std::optional<Frame>> frame =
       Decode(EncodeAll(AllMessages()));
-  ASSERT_TRUE(frame.ok()) << frame.status();
+  ASSERT_OK(frame);
   ASSERT_TRUE(frame->has_value());
   const auto& messages = std::get<std::vector<Message>>(**frame);
   const std::vector<Message> expected = AllMessages();
@@ -134,7 +135,7 @@ TEST(FrameReader, TakesBytesAsTheyCome) {
   for (size_t i = 0; i < bytes.size(); ++i) {
     reader.Add(bytes.substr(i, 1));
     const absl::StatusOr<std::optional<Frame>> frame = reader.Next();
-    ASSERT_TRUE(frame.ok()) << frame.status();
+    ASSERT_OK(frame);
     if (frame->has_value()) ends.push_back(i + 1);
   }
   const size_t hello = EncodeHello(HelloOf(2)).size();
@@ -154,7 +155,7 @@ TEST(FrameReader, WaitsForTheRestOfACutFrame) {
   for (size_t size = 0; size < good.size(); ++size) {
     const absl::StatusOr<std::optional<Frame>> frame =
         Decode(good.substr(0, size));
-    ASSERT_TRUE(frame.ok()) << size << " bytes: " << frame.status();
+    ASSERT_OK(frame) << size << " bytes: " << frame.status();
     ASSERT_FALSE(frame->has_value()) << size << " bytes";
   }
 }

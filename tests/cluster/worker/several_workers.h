@@ -20,6 +20,7 @@
 #include "src/cluster/wire/frames.h"
 #include "src/cluster/worker/worker.h"
 #include "tests/cluster/store/map_store.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster {
 
@@ -131,7 +132,7 @@ class SeveralWorkers : public testing::Test {
           static_cast<uint64_t>(absl::ToInt64Milliseconds(now_)));
       server.worker->Step(now_, events, std::exchange(server.links, {}),
                           &output);
-      ASSERT_TRUE(server.store->Commit().ok());
+      ASSERT_OK(server.store->Commit());
       for (Outgoing& out : output.requests) sent.emplace_back(number, out);
       for (Outgoing& out : output.answers) sent.emplace_back(number, out);
       for (const CaughtUp::Copy& copy : output.caught_up.copies) {
@@ -215,8 +216,8 @@ class SeveralWorkers : public testing::Test {
   void ChangeDisk(ServerNumber number,
                   absl::FunctionRef<absl::Status(Store&)> change) {
     MapStore store(servers_[number].disk);
-    ASSERT_TRUE(change(store).ok());
-    ASSERT_TRUE(store.Commit().ok());
+    ASSERT_OK(change(store));
+    ASSERT_OK(store.Commit());
   }
   ServerNumber FirstOwnerOf(const std::string& key) const {
     return map_->partitions[map_->PartitionOf(HashSlotOf(key))].owners()[0];

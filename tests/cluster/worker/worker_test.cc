@@ -11,6 +11,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/cluster/store/map_store.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster::worker_test {
 namespace {
@@ -99,7 +100,7 @@ class WorkerTest : public testing::Test {
                              const LinkChanges& links = {}) {
     Output output;
     worker_->Step(now_, events, links, &output);
-    EXPECT_TRUE(store_->Commit().ok());
+    EXPECT_OK(store_->Commit());
     std::vector<Outgoing> all = output.requests;
     all.insert(all.end(), output.answers.begin(), output.answers.end());
     // It begins to compare copies by itself.
@@ -607,7 +608,7 @@ TEST_F(WorkerTest, AWriteDoesNotWaitForALinkThatNeverOpens) {
     EXPECT_TRUE(Only<ClientCall>(out).empty());
   }
   const ClientAnswer answer = The<ClientAnswer>(out);
-  ASSERT_TRUE(answer.reply.ok()) << answer.reply.status();
+  ASSERT_OK(answer.reply);
   EXPECT_EQ(answer.reply->number, 1);
 }
 

@@ -17,6 +17,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/forwarding_file_system.h"
@@ -34,10 +35,10 @@ class CheckpointTest : public testing::Test {
   CheckpointTest() {
     const std::unique_ptr<DB> db = Open("/db");
     for (const char* key : {"a", "b"}) {
-      EXPECT_TRUE(db->Put({}, key, std::string(5000, *key)).ok());
-      EXPECT_TRUE(db->Flush().ok());
+      EXPECT_OK(db->Put({}, key, std::string(5000, *key)));
+      EXPECT_OK(db->Flush());
     }
-    EXPECT_TRUE(db->Close().ok());
+    EXPECT_OK(db->Close());
     state_ = *ReadManifest(*memory_, "/db");
     EXPECT_FALSE(state_.tables.empty());
     files_->ResetCounters();
@@ -50,7 +51,7 @@ class CheckpointTest : public testing::Test {
     options.executor = std::make_shared<SimulatedExecutor>(1);
     options.info_log = std::make_shared<NullLogger>();
     auto db = DB::Open(options, path);
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     return *std::move(db);
   }
 
@@ -82,11 +83,11 @@ class CheckpointTest : public testing::Test {
 };
 
 TEST_F(CheckpointTest, IsADatabaseOfItsOwnWithTheSameTables) {
-  ASSERT_TRUE(Write().ok());
+  ASSERT_OK(Write());
   EXPECT_EQ(files_->count(FileOp::kLink), state_.tables.size());
   EXPECT_EQ(files_->bytes_appended(IoContext::Kind::kTable), 0u);
   const auto copy = ReadManifest(*memory_, "/copy");
-  ASSERT_TRUE(copy.ok()) << copy.status();
+  ASSERT_OK(copy);
   EXPECT_EQ(copy->tables, state_.tables);
   EXPECT_EQ(copy->comparator, state_.comparator);
   EXPECT_EQ(copy->database_id, kId);
@@ -97,7 +98,7 @@ TEST_F(CheckpointTest, IsADatabaseOfItsOwnWithTheSameTables) {
 
 TEST_F(CheckpointTest, HasCopiesOfTablesThatCannotBeLinked) {
   files_->Arm({.op = FileOp::kLink, .sticky = true, .error_number = EXDEV});
-  ASSERT_TRUE(Write().ok());
+  ASSERT_OK(Write());
   EXPECT_GT(files_->bytes_appended(IoContext::Kind::kTable), 0u);
   EXPECT_EQ(TableBytes("/copy"), TableBytes("/db"));
   const auto image = memory_->CrashImageNow(CrashPolicy::SyncedOnly());
@@ -109,7 +110,7 @@ TEST_F(CheckpointTest, HasCopiesOfTablesThatCannotBeLinked) {
 
 TEST_F(CheckpointTest, ATableThatIsTooShortIsNotCopied) {
   const std::string path = TableFileName("/db", state_.tables[0].table.number);
-  ASSERT_TRUE(memory_->Truncate(path, 100).ok());
+  ASSERT_OK(memory_->Truncate(path, 100));
   files_->Arm({.op = FileOp::kLink, .sticky = true, .error_number = EXDEV});
   const absl::Status status = Write();
   EXPECT_TRUE(IsDataLoss(status)) << status;
@@ -121,11 +122,11 @@ TEST_F(CheckpointTest, ATableThatIsTooShortIsNotCopied) {
 TEST_F(CheckpointTest, CancelledItLeavesWhatWasThereBefore) {
   EXPECT_TRUE(absl::IsCancelled(Write(/*cancelled=*/true)));
   EXPECT_EQ(TypeOf("/copy"), FileInfo::Type::kAbsent);
-  ASSERT_TRUE(memory_->CreateDirectory("/copy").ok());
+  ASSERT_OK(memory_->CreateDirectory("/copy"));
   EXPECT_TRUE(absl::IsCancelled(Write(/*cancelled=*/true)));
   EXPECT_EQ(TypeOf("/copy"), FileInfo::Type::kDirectory);
   EXPECT_TRUE(memory_->ListDirectory("/copy")->empty());
-  EXPECT_TRUE(Write().ok());
+  EXPECT_OK(Write());
 }
 
 // Notes which directory was opened by the file system that syncs "/".
@@ -160,12 +161,11 @@ TEST_F(CheckpointTest, ItsNameIsSyncedOnItsOwnDisk) {
       GuardDirectory(std::make_shared<OpeningFiles>(memory_, "/db", notes),
                      *memory_->LockFile("/db/LOCK"));
   const std::string directory = "/db";
-  ASSERT_TRUE(WriteCheckpoint({.files = source.files,
-                               .source = directory,
-                               .id = kId,
-                               .cancelled = [] { return false; }},
-                              state_, "/copy")
-                  .ok());
+  ASSERT_OK(WriteCheckpoint({.files = source.files,
+                             .source = directory,
+                             .id = kId,
+                             .cancelled = [] { return false; }},
+                            state_, "/copy"));
   EXPECT_THAT(notes, ::testing::ElementsAre("/copy"));
 }
 
@@ -178,23 +178,23 @@ TEST_F(CheckpointTest, WhatCannotBeRemovedIsAnUnfinishedCheckpoint) {
 }
 
 TEST_F(CheckpointTest, ADirectoryThatIsInUseIsLeftAlone) {
-  ASSERT_TRUE(memory_->CreateDirectory("/copy").ok());
+  ASSERT_OK(memory_->CreateDirectory("/copy"));
   const auto lock = memory_->LockFile("/copy/LOCK");
-  ASSERT_TRUE(lock.ok());
+  ASSERT_OK(lock);
   EXPECT_TRUE(absl::IsFailedPrecondition(Write()));
   EXPECT_EQ(TypeOf("/copy/LOCK"), FileInfo::Type::kFile);
 }
 
 TEST_F(CheckpointTest, SaysWhatIsWrongWithAPath) {
-  ASSERT_TRUE(memory_->SetBytes("/file", "x").ok());
-  ASSERT_TRUE(memory_->CreateDirectory("/full").ok());
-  ASSERT_TRUE(memory_->SetBytes("/full/letter.txt", "dear").ok());
-  ASSERT_TRUE(memory_->CreateDirectory("/empty").ok());
-  ASSERT_TRUE(memory_->CreateDirectory("/empty/lost+found").ok());
-  ASSERT_TRUE(memory_->SetBytes("/empty/LOCK", "").ok());
-  ASSERT_TRUE(memory_->SetBytes("/empty/CURRENT.000009.tmp", "rest").ok());
-  ASSERT_TRUE(memory_->CreateDirectory("/cut").ok());
-  ASSERT_TRUE(MarkUnfinishedCheckpoint(*memory_, "/cut", 9).ok());
+  ASSERT_OK(memory_->SetBytes("/file", "x"));
+  ASSERT_OK(memory_->CreateDirectory("/full"));
+  ASSERT_OK(memory_->SetBytes("/full/letter.txt", "dear"));
+  ASSERT_OK(memory_->CreateDirectory("/empty"));
+  ASSERT_OK(memory_->CreateDirectory("/empty/lost+found"));
+  ASSERT_OK(memory_->SetBytes("/empty/LOCK", ""));
+  ASSERT_OK(memory_->SetBytes("/empty/CURRENT.000009.tmp", "rest"));
+  ASSERT_OK(memory_->CreateDirectory("/cut"));
+  ASSERT_OK(MarkUnfinishedCheckpoint(*memory_, "/cut", 9));
   const struct {
     std::string path;
     StatusCode code;

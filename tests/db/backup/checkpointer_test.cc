@@ -5,6 +5,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/support/db_parts.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::checkpointer_test {
 namespace {
@@ -12,25 +13,25 @@ namespace {
 TEST(Checkpointer, HasTheChangesBeforeTheCallAndNoLaterOnes) {
   DbParts db;
   Checkpointer checkpointer(db.deps);
-  ASSERT_TRUE(db.Put("a", "before").ok());
+  ASSERT_OK(db.Put("a", "before"));
   const SequenceNumber last = db.writes->last_sequence();
   // While the call waits for its flush, another memtable is filled and sealed.
   db.executor->Schedule(Executor::Priority::kHigh, [&] {
-    EXPECT_TRUE(db.Put("a", "after").ok());
-    EXPECT_TRUE(db.Seal().ok());
+    EXPECT_OK(db.Put("a", "after"));
+    EXPECT_OK(db.Seal());
   });
   db.hooks.pin_tables = [&] { checkpointer.PinTables(); };
   const absl::StatusOr<uint64_t> sequence = checkpointer.Create("/copy", {});
-  ASSERT_TRUE(sequence.ok()) << sequence.status();
+  ASSERT_OK(sequence);
   EXPECT_EQ(*sequence, last);
   EXPECT_EQ(db.Get("a"), "after");
 
   Options options;
   options.file_system = db.files;
   const auto copy = DB::OpenReadOnly(options, "/copy");
-  ASSERT_TRUE(copy.ok()) << copy.status();
+  ASSERT_OK(copy);
   std::string value;
-  EXPECT_TRUE((*copy)->Get({}, "a", &value).ok());
+  EXPECT_OK((*copy)->Get({}, "a", &value));
   EXPECT_EQ(value, "before");
 }
 

@@ -15,6 +15,7 @@
 #include "lissom/db.h"
 #include "lissom/merge_operator.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
@@ -24,7 +25,7 @@ namespace lissom::db_on_disk {
 using Content = std::map<std::pair<std::string, std::string>, std::string>;
 
 inline void Must(const absl::Status& status, int line = __builtin_LINE()) {
-  EXPECT_TRUE(status.ok()) << status << " in line " << line;
+  EXPECT_OK(status) << status << " in line " << line;
 }
 template <typename T>
 T Must(absl::StatusOr<T> result, int line = __builtin_LINE()) {

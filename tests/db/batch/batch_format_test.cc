@@ -14,6 +14,7 @@
 #include "lissom/write_batch.h"
 #include "tests/db/batch/batch_lines.h"
 #include "tests/db/batch/family_handle.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
 #include "util/random.h"
@@ -222,7 +223,7 @@ TEST(BatchFormat, UnknownEntriesAreSkippedOrRefusedAsTheirBitSays) {
       EXPECT_TRUE(absl::IsUnimplemented(batch.status())) << batch.status();
       continue;
     }
-    ASSERT_TRUE(batch.ok()) << batch.status();
+    ASSERT_OK(batch);
     EXPECT_EQ(LinesOf(*batch),
               (std::vector<std::string>{"P\"a\"=\"1\"", "D\"b\""}));
     EXPECT_EQ(batch->data(), bytes) << "what is skipped is kept";
@@ -281,7 +282,7 @@ TEST(BatchFormat, AChangeBeginsWithItsFamily) {
       Entry(kDeleteTag | kBatchHasFamily, "\xac\x02z") +
       Entry(kPutTag, PutBody("a", "2"));
   const absl::StatusOr<WriteBatch> batch = WriteBatch::FromData(bytes);
-  ASSERT_TRUE(batch.ok()) << batch.status();
+  ASSERT_OK(batch);
   EXPECT_EQ(LinesOf(*batch),
             (std::vector<std::string>{"P\"a\"=\"1\" in 3", "D\"z\" in 300",
                                       "P\"a\"=\"2\""}));
@@ -301,7 +302,7 @@ TEST(BatchFormat, ChangesGoToTheMemtablesOfTheirFamilies) {
     if (family == 0) return usual.get();
     return family == 3 ? third.get() : nullptr;  // 4 is left out.
   };
-  ASSERT_TRUE(InsertBatch(bytes, 41, memtable_of).ok());
+  ASSERT_OK(InsertBatch(bytes, 41, memtable_of));
   Memtable::Entry entry;
   ASSERT_TRUE(third->Get(LookupKey("a", kMaxSequence), &entry));
   EXPECT_EQ(entry.value, "1");
@@ -331,7 +332,7 @@ TEST(BatchFormat, InsertNumbersChangesAndNotNotes) {
   batch.Merge("c", "3");
   const Ref<Memtable> memtable =
       Memtable::Create(KeyOrder(BytewiseComparator()), 1);
-  ASSERT_TRUE(InsertBatch(batch.data(), 41, *memtable).ok());
+  ASSERT_OK(InsertBatch(batch.data(), 41, *memtable));
   EXPECT_EQ(memtable->entries(), 4u);
   EXPECT_EQ(memtable->largest_sequence(), 44u);
   Memtable::Entry entry;
@@ -353,7 +354,7 @@ TEST(BatchFormat, InsertNumbersRangeDeletesLikeOtherChanges) {
   batch.Put("b", "2");
   const Ref<Memtable> memtable =
       Memtable::Create(KeyOrder(BytewiseComparator()), 1);
-  ASSERT_TRUE(InsertBatch(batch.data(), 41, *memtable).ok());
+  ASSERT_OK(InsertBatch(batch.data(), 41, *memtable));
   EXPECT_EQ(memtable->entries(), 2u);
   EXPECT_EQ(memtable->largest_sequence(), 43u);
   EXPECT_EQ(memtable->range_deletes().Newest("b", kMaxSequence), 42u);
@@ -371,7 +372,7 @@ TEST(BatchFormat, ARangeWithoutKeysHasASequenceAndNoEffect) {
                             Entry(kPutTag, PutBody("a", "1"));
   const Ref<Memtable> memtable =
       Memtable::Create(KeyOrder(BytewiseComparator()), 1);
-  ASSERT_TRUE(InsertBatch(bytes, 41, *memtable).ok());
+  ASSERT_OK(InsertBatch(bytes, 41, *memtable));
   EXPECT_TRUE(memtable->range_deletes().empty());
   EXPECT_EQ(memtable->largest_sequence(), 42u);
 }
@@ -384,9 +385,9 @@ TEST(BatchFormat, ABatchSaysWhichFeaturesItsChangesNeed) {
   batch.DeleteRange("a", "b");
   EXPECT_EQ(BatchAccess::FeaturesOf(batch), kRangeDeletes);
   const absl::StatusOr<WriteBatch> copy = WriteBatch::FromData(batch.data());
-  ASSERT_TRUE(copy.ok()) << copy.status();
+  ASSERT_OK(copy);
   EXPECT_EQ(BatchAccess::FeaturesOf(*copy), kRangeDeletes);
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
+  ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_EQ(BatchAccess::FeaturesOf(batch), 0u);
 }
 
@@ -403,9 +404,9 @@ TEST(BatchFormat, InsertsOfSeveralThreadsTakeLittleMoreMemory) {
   for (const WriteBatch& batch : {logs, large}) {
     const KeyOrder order(BytewiseComparator());
     const Ref<Memtable> alone = Memtable::Create(order, 1);
-    ASSERT_TRUE(InsertBatch(batch.data(), 1, *alone).ok());
+    ASSERT_OK(InsertBatch(batch.data(), 1, *alone));
     const Ref<Memtable> shared = Memtable::Create(order, 1);
-    ASSERT_TRUE(InsertBatchShared(batch.data(), 1, *shared).ok());
+    ASSERT_OK(InsertBatchShared(batch.data(), 1, *shared));
     EXPECT_LE(shared->memory_bytes(), alone->memory_bytes() * 9 / 8);
   }
 }
@@ -461,7 +462,7 @@ TEST(BatchFormat, TheMarkerOfAnIngestionOnlyTakesSequences) {
   EXPECT_TRUE(absl::IsUnimplemented(WriteBatch::FromData(marker).status()));
   const Ref<Memtable> memtable =
       Memtable::Create(KeyOrder(BytewiseComparator()), 1);
-  EXPECT_TRUE(InsertBatch(marker, 1, *memtable).ok());
+  EXPECT_OK(InsertBatch(marker, 1, *memtable));
   EXPECT_TRUE(memtable->empty());
 }
 

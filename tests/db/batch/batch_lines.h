@@ -10,6 +10,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
+#include "tests/support/expect_ok.h"
 #include "util/random.h"
 
 namespace lissom {
@@ -89,7 +90,7 @@ class Lines final : public WriteBatch::Handler {
 inline std::vector<std::string> LinesOf(const WriteBatch& batch) {
   Lines lines;
   const absl::Status status = batch.Iterate(&lines);
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_OK(status);
   return lines.lines;
 }
 

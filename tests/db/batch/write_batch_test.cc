@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/batch/batch_lines.h"
 #include "tests/db/batch/family_handle.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -25,10 +26,10 @@ TEST(WriteBatch, BeginsEmpty) {
   const WriteBatch batch;
   EXPECT_EQ(batch.Count(), 0u);
   EXPECT_EQ(batch.ByteSize(), batch.data().size());
-  EXPECT_TRUE(batch.Validate().ok());
+  EXPECT_OK(batch.Validate());
   EXPECT_TRUE(LinesOf(batch).empty());
   const absl::StatusOr<WriteBatch> copy = WriteBatch::FromData(batch.data());
-  ASSERT_TRUE(copy.ok()) << copy.status();
+  ASSERT_OK(copy);
   EXPECT_EQ(copy->data(), batch.data());
 }
 
@@ -57,7 +58,7 @@ TEST(WriteBatch, ACopyIsABatchOfItsOwn) {
   WriteBatch copy = batch;
   copy.Delete("c");
   EXPECT_EQ(batch.Count(), 2u);
-  ASSERT_TRUE(copy.RollbackToSavePoint().ok()) << "save points are copied";
+  ASSERT_OK(copy.RollbackToSavePoint()) << "save points are copied";
   EXPECT_EQ(LinesOf(copy), std::vector<std::string>{"P\"a\"=\"1\""});
   EXPECT_EQ(batch.Count(), 2u);
   copy = batch;
@@ -82,14 +83,14 @@ TEST(WriteBatch, WhatWasMovedFromIsEmptyAndReady) {
     }
     // NOLINTBEGIN(*-use-after-move,*.Move): the contract says what is left.
     EXPECT_EQ(from.data(), WriteBatch().data());
-    EXPECT_TRUE(from.Validate().ok());
+    EXPECT_OK(from.Validate());
     EXPECT_FALSE(from.RollbackToSavePoint().ok());
     from.Put("b", "2");
     EXPECT_EQ(LinesOf(from), std::vector<std::string>{"P\"b\"=\"2\""});
     // NOLINTEND(*-use-after-move,*.Move)
     EXPECT_FALSE(to.Validate().ok()) << "what was wrong moves along";
-    ASSERT_TRUE(to.RollbackToSavePoint().ok());
-    EXPECT_TRUE(to.Validate().ok());
+    ASSERT_OK(to.RollbackToSavePoint());
+    EXPECT_OK(to.Validate());
     EXPECT_EQ(to.Count(), 1u);
     EXPECT_FALSE(to.RollbackToSavePoint().ok()) << "its own are gone";
   }
@@ -138,7 +139,7 @@ TEST(WriteBatch, RandomBatchesComeBack) {
     }
     ASSERT_EQ(LinesOf(batch), expected.lines);
     const absl::StatusOr<WriteBatch> copy = WriteBatch::FromData(batch.data());
-    ASSERT_TRUE(copy.ok()) << copy.status();
+    ASSERT_OK(copy);
     ASSERT_EQ(copy->data(), batch.data());
     ASSERT_EQ(copy->Count(), batch.Count());
     ASSERT_EQ(LinesOf(*copy), expected.lines);
@@ -152,8 +153,8 @@ TEST(WriteBatch, TakesKeysUpToTheirLimit) {
   batch.Delete(key);
   batch.DeleteRange("", key);
   batch.DeleteRange(key, "l");
-  EXPECT_TRUE(batch.Validate().ok());
-  EXPECT_TRUE(ValidateBatch(batch.data()).ok());
+  EXPECT_OK(batch.Validate());
+  EXPECT_OK(ValidateBatch(batch.data()));
 }
 
 TEST(WriteBatch, AnOversizedEntryMakesItInvalidAndChangesNothing) {
@@ -206,7 +207,7 @@ TEST(WriteBatch, AnOversizedEntryMakesItInvalidAndChangesNothing) {
     batch.Put("b", "2");
     EXPECT_FALSE(batch.Validate().ok());
     batch.Clear();
-    EXPECT_TRUE(batch.Validate().ok());
+    EXPECT_OK(batch.Validate());
     EXPECT_EQ(batch.data(), WriteBatch().data());
   }
 }
@@ -217,8 +218,8 @@ TEST(WriteBatch, RollbackTakesAnOversizedEntryBack) {
   batch.SetSavePoint();
   batch.Delete(Oversized(WriteBatch::kMaxKeyBytes + 1));
   ASSERT_FALSE(batch.Validate().ok());
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
-  EXPECT_TRUE(batch.Validate().ok());
+  ASSERT_OK(batch.RollbackToSavePoint());
+  EXPECT_OK(batch.Validate());
   EXPECT_EQ(LinesOf(batch), std::vector<std::string>{"P\"a\"=\"1\""});
 }
 
@@ -245,14 +246,14 @@ TEST(WriteBatch, SavePointsNest) {
   batch.SetSavePoint();
   batch.SetSavePoint();  // Twice in one place.
   batch.Put("c", "3");
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
+  ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_EQ(batch.data(), two);
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
+  ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_EQ(batch.data(), two);
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
+  ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_EQ(batch.data(), one);
   EXPECT_EQ(batch.Count(), 1u);
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
+  ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_EQ(batch.data(), WriteBatch().data());
   EXPECT_FALSE(batch.RollbackToSavePoint().ok());
 }
@@ -272,7 +273,7 @@ TEST(WriteBatch, AppendsItselfAndOthers) {
   other.PutLogData("note");
   other.Append(batch);
   EXPECT_EQ(other.Count(), 4u);
-  EXPECT_TRUE(ValidateBatch(other.data()).ok());
+  EXPECT_OK(ValidateBatch(other.data()));
 }
 
 TEST(WriteBatch, IterateStopsAtTheHandlersError) {
@@ -289,11 +290,11 @@ TEST(WriteBatch, FromDataStartsWithoutSavePoints) {
   batch.SetSavePoint();
   batch.Put("a", "1");
   absl::StatusOr<WriteBatch> copy = WriteBatch::FromData(batch.data());
-  ASSERT_TRUE(copy.ok());
+  ASSERT_OK(copy);
   EXPECT_FALSE(copy->RollbackToSavePoint().ok());
   copy->Put("b", "2");
   EXPECT_EQ(copy->Count(), 2u);
-  EXPECT_TRUE(ValidateBatch(copy->data()).ok());
+  EXPECT_OK(ValidateBatch(copy->data()));
 }
 
 // What is over a limit together: judged by sizes, no byte of it is touched.
@@ -313,7 +314,7 @@ TEST(WriteBatch, AnEmptyRangeAddsNothing) {
   batch.DeleteRange("a", "a");
   batch.DeleteRange("", "");
   EXPECT_EQ(batch.data(), WriteBatch().data());
-  EXPECT_TRUE(batch.Validate().ok());
+  EXPECT_OK(batch.Validate());
 }
 
 // A handler that was written before there were range deletes, merges and column
@@ -350,7 +351,7 @@ TEST(WriteBatch, AHandlerNeedNotCareForNotes) {
   batch.PutLogData("note");
   batch.Delete("a");
   Changes changes;
-  EXPECT_TRUE(batch.Iterate(&changes).ok());
+  EXPECT_OK(batch.Iterate(&changes));
   EXPECT_EQ(changes.count, 2);
 }
 
@@ -358,7 +359,7 @@ TEST(WriteBatch, AHandlerThatKnowsNoMergesRefusesThem) {
   WriteBatch batch;
   batch.Put("a", "1");
   Changes changes;
-  EXPECT_TRUE(batch.Iterate(&changes).ok());
+  EXPECT_OK(batch.Iterate(&changes));
   batch.Merge("a", "1");
   const absl::Status status = batch.Iterate(&changes);
   EXPECT_TRUE(absl::IsUnimplemented(status)) << status;
@@ -384,7 +385,7 @@ TEST(WriteBatch, KnowsWhichFeaturesItsChangesNeed) {
   EXPECT_EQ(features(moved), kMergeOperators);
   // NOLINTNEXTLINE(*-use-after-move,*.Move): it is empty.
   EXPECT_EQ(features(other), 0u);
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
+  ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_EQ(features(batch), 0u) << "the merge is gone";
   batch.Merge("a", "1");
   batch.Clear();
@@ -401,7 +402,7 @@ TEST(WriteBatch, RollbackTakesBackWhatWasAppended) {
   batch.SetSavePoint();
   batch.Append(other);
   EXPECT_EQ(batch.Count(), 3u);
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok())
+  ASSERT_OK(batch.RollbackToSavePoint())
       << "the other's save point does not come along";
   EXPECT_EQ(LinesOf(batch), std::vector<std::string>{"P\"a\"=\"1\""});
   EXPECT_FALSE(batch.RollbackToSavePoint().ok());
@@ -439,7 +440,7 @@ TEST(WriteBatch, ChangesColumnFamilies) {
   EXPECT_EQ(LinesOf(batch), lines);
   EXPECT_EQ(batch.Count(), 6u);
   const absl::StatusOr<WriteBatch> copy = WriteBatch::FromData(batch.data());
-  ASSERT_TRUE(copy.ok()) << copy.status();
+  ASSERT_OK(copy);
   EXPECT_EQ(LinesOf(*copy), lines);
   EXPECT_EQ(BatchAccess::DatabaseOf(*copy), 0u) << "bytes know no database";
 }
@@ -455,14 +456,14 @@ TEST(WriteBatch, ItsFamiliesAreOfOneDatabase) {
   mixed.SetSavePoint();
   mixed.Delete(FamilyHandle(3, 2), "a");
   EXPECT_TRUE(absl::IsInvalidArgument(mixed.Validate())) << mixed.Validate();
-  ASSERT_TRUE(mixed.RollbackToSavePoint().ok());
-  EXPECT_TRUE(mixed.Validate().ok());
+  ASSERT_OK(mixed.RollbackToSavePoint());
+  EXPECT_OK(mixed.Validate());
   mixed.Append(two);
   EXPECT_TRUE(absl::IsInvalidArgument(mixed.Validate())) << mixed.Validate();
 
   mixed.Clear();
   mixed.Append(two);
-  EXPECT_TRUE(mixed.Validate().ok());
+  EXPECT_OK(mixed.Validate());
   EXPECT_EQ(BatchAccess::DatabaseOf(mixed), 2u);
   mixed.Put(ColumnFamily(), "a", "1");
   EXPECT_TRUE(absl::IsInvalidArgument(mixed.Validate())) << mixed.Validate();

@@ -16,6 +16,7 @@
 #include "lissom/db.h"
 #include "lissom/transaction.h"
 #include "tests/db/read/expiry_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/small_disk.h"
 #include "util/error.h"
@@ -200,7 +201,7 @@ CompactionScheduler::VersionPtr TwoTables(const char* first, int second_level,
   const auto source = std::make_shared<const TableSource>(
       TableSource{nullptr, "/db", KeyOrder(BytewiseComparator()), nullptr});
   VersionBuilder builder(source, nullptr);
-  EXPECT_TRUE(builder.Apply(edit).ok());
+  EXPECT_OK(builder.Apply(edit));
   return builder.Finish().value();
 }
 
@@ -228,7 +229,7 @@ TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
     }
     EXPECT_EQ(plans, "rewrite 1 L5; rewrite 2 L6; ") << expiry;
     ASSERT_TRUE(request->done()) << expiry;
-    EXPECT_TRUE(request->status().ok()) << expiry;
+    EXPECT_OK(request->status()) << expiry;
   }
 }
 

@@ -20,6 +20,7 @@
 #include "db/filename.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/compaction_job_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -90,9 +91,8 @@ class RandomTree : public CompactionJob {
 
   void RemoveOutput(const CompactionResult& result) {
     for (const auto& added : result.edit.added) {
-      ASSERT_TRUE(world_.disk()
-                      .RemoveFile(TableFileName("/db", added.table.number), {})
-                      .ok());
+      ASSERT_OK(world_.disk().RemoveFile(
+          TableFileName("/db", added.table.number), {}));
     }
   }
 
@@ -133,7 +133,7 @@ class RandomTree : public CompactionJob {
     while (true) {
       const CompactionPlan step = FirstStep(rest);
       const auto result = Run(step, snapshots);
-      ASSERT_TRUE(result.ok()) << result.status();
+      ASSERT_OK(result);
       Apply(result->edit);
       if (!step.end.has_value()) return;
       rest = AfterStep(rest, step, Shape(), result->merged_entries);
@@ -187,7 +187,7 @@ TEST_F(RandomTree, SettlesByThePolicyAndReadsTheSame) {
                PickLeveledCompaction(Shape(), options_, {}, state)) {
       ASSERT_LT(++steps, 200);
       const auto result = Run(*plan, snapshots);
-      ASSERT_TRUE(result.ok()) << result.status();
+      ASSERT_OK(result);
       Apply(result->edit);
     }
     ASSERT_EQ(ReadEverything(snapshots), before);
@@ -253,11 +253,11 @@ TEST_F(Parts, GiveWhatOneWouldInOtherTables) {
   const CompactionPlan plan = PlanOf(4, 5, level(4));
   max_parts_ = 1;
   const auto whole = Run(plan, snapshots_);
-  ASSERT_TRUE(whole.ok()) << whole.status();
+  ASSERT_OK(whole);
   for (const int parts : {2, 3, 4, 64}) {
     max_parts_ = parts;
     const auto cut = Run(plan, snapshots_);
-    ASSERT_TRUE(cut.ok()) << cut.status();
+    ASSERT_OK(cut);
     EXPECT_EQ(Flat(Tables(*cut)), Flat(Tables(*whole)));
     EXPECT_EQ(cut->counts.entries_in, plan.input_entries());
     EXPECT_EQ(cut->counts.entries_out, whole->counts.entries_out);
@@ -289,7 +289,7 @@ TEST_F(Parts, MakeTheSameTablesInWhateverOrderTheyRun) {
       return false;
     };
     const auto result = Run(plan, snapshots_);
-    ASSERT_TRUE(result.ok()) << result.status();
+    ASSERT_OK(result);
     EXPECT_EQ(Tables(*result), one_by_one);
     // File numbers tell the order in which tables were begun.
     mixed |=
@@ -306,7 +306,7 @@ TEST_F(Parts, MakeTheSameTablesInWhateverOrderTheyRun) {
 
 TEST_F(Parts, AreDurableTogether) {
   const auto result = Run(PlanOf(4, 5, level(4)), snapshots_);
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   const auto image = world_.disk().CrashImageNow(CrashPolicy::SyncedOnly());
   EXPECT_EQ(image->Files(), world_.disk().Files());
 }
@@ -377,7 +377,7 @@ TEST_F(Parts, RunOnThreadsAsTheyDoOnOne) {
       EXPECT_EQ(result.status().code(), absl::StatusCode::kCancelled);
       continue;
     }
-    ASSERT_TRUE(result.ok()) << result.status();
+    ASSERT_OK(result);
     EXPECT_EQ(Tables(*result), one_by_one);
     RemoveOutput(*result);
   }
@@ -397,7 +397,7 @@ TEST_F(RandomTree, FailsWithoutATraceWhateverOperationFails) {
     bytes.push_back(world_.disk().GetBytes(file).value());
   }
   const auto unharmed = Run(PlanOf(0, 6, level(0)), {last_sequence_});
-  ASSERT_TRUE(unharmed.ok()) << unharmed.status();
+  ASSERT_OK(unharmed);
   const std::vector<TestEntry> expected = SortedOutput(*unharmed);
   RemoveOutput(*unharmed);
   for (const bool sticky : {false, true}) {
@@ -441,7 +441,7 @@ TEST_F(RandomTree, NamesADamagedInputAndLeavesNoFile) {
                              : plan.overlapping[0];
     const std::string path = TableFileName("/db", victim->meta().number);
     const uint64_t bit = random_.Uniform(victim->meta().size * 8);
-    ASSERT_TRUE(world_.disk().FlipBit(path, bit).ok());
+    ASSERT_OK(world_.disk().FlipBit(path, bit));
     CloseTables();
     const auto result = Run(PlanOf(0, 6, level(0)), {last_sequence_});
     if (result.ok()) {  // Of the filter, which a scan does not read.
@@ -454,7 +454,7 @@ TEST_F(RandomTree, NamesADamagedInputAndLeavesNoFile) {
       EXPECT_EQ(detail->file, path);
     }
     ASSERT_EQ(world_.disk().Files(), files);
-    ASSERT_TRUE(world_.disk().FlipBit(path, bit).ok());
+    ASSERT_OK(world_.disk().FlipBit(path, bit));
   }
   EXPECT_LT(silent, 100);
 }

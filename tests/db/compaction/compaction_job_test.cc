@@ -21,6 +21,7 @@
 #include "tests/db/compaction/compaction_job_world.h"
 #include "tests/support/allocated_bytes.h"
 #include "tests/support/counting_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::compaction_job_test {
 namespace {
@@ -33,7 +34,7 @@ TEST_F(CompactionJob, MergesTheVersionsOfAKey) {
               world_.Make({Put("a", 5, "mid"), Put("c", 4, "C")}, options_)};
   level(6) = {world_.Make({Put("a", 1, "old"), Put("b", 2, "B")}, options_, 6)};
   const auto result = Run(PlanOf(0, 6, level(0)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->counts.entries_in, 6u);
   EXPECT_EQ(result->counts.shadowed, 3u);
   EXPECT_EQ(result->counts.obsolete_tombstones, 1u);
@@ -54,7 +55,7 @@ TEST_F(CompactionJob, GoesInSteps) {
   plan.budget = 1;
   const CompactionPlan first = FirstStep(plan);
   auto result = Run(first, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->merged_entries, 1u);
   EXPECT_EQ(result->edit.removed.size(), 1u);
   Apply(result->edit);
@@ -65,7 +66,7 @@ TEST_F(CompactionJob, GoesInSteps) {
   ++wrong.merged_entries;
   EXPECT_EQ(Run(wrong, {10}).status().code(), absl::StatusCode::kInternal);
   result = Run(last, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   Apply(result->edit);
   EXPECT_THAT(level(0), IsEmpty());
   EXPECT_THAT(world_.Read(level(6)),
@@ -87,7 +88,7 @@ TEST_F(CompactionJob, AStepCountsNoOperandTwice) {
   CompactionPlan plan = PlanOf(0, 6, level(0));
   plan.budget = 1;
   const auto result = Run(FirstStep(plan), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->merged_entries, 1u);
   const std::vector<TestEntry> expected = {
       Put("a", 9, "A"), Put("b", 6, old[2].value), Put("c", 1, "C")};
@@ -105,11 +106,11 @@ TEST_F(CompactionJob, AStepKeepsLargeValues) {
   const CompactionPlan first = FirstStep(plan);
   ASSERT_TRUE(first.is_step());
   auto result = Run(first, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   Apply(result->edit);
   result = Run(
       FirstStep(AfterStep(plan, first, Shape(), result->merged_entries)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   Apply(result->edit);
   EXPECT_EQ(world_.Read(level(6)),
             (std::vector<TestEntry>{Put("a", 9, above), Put("b", 1, below),
@@ -133,7 +134,7 @@ TEST_F(CompactionJob, KeepsATombstoneAboveADeeperTable) {
   level(4) = {world_.Make({Tombstone("b", 8), Tombstone("x", 7)}, options_)};
   level(6) = {world_.Make({Put("a", 1, ""), Put("c", 2, "")}, options_)};
   const auto result = Run(PlanOf(4, 5, level(4)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   Apply(result->edit);
   EXPECT_THAT(world_.Read(level(5)), ElementsAre(Tombstone("b", 8)));
 }
@@ -154,7 +155,7 @@ TEST_F(CompactionJob, FiltersNoEntryOfWhichAStepMayHaveLeftACopy) {
     level(start) = {
         world_.Make({Put("a", 8, "v"), Put("b", 9, "v")}, options_)};
     const auto result = Run(PlanOf(start, 5, level(start)), {10});
-    ASSERT_TRUE(result.ok()) << result.status();
+    ASSERT_OK(result);
     EXPECT_THAT(SortedOutput(*result),
                 ElementsAre(Put("a", 8, "v"), Tombstone("b", 9)));
     level(start).clear();
@@ -168,14 +169,14 @@ TEST_F(CompactionJob, FiltersOldEntriesBesideANewerTableBelow) {
   level(5) = {world_.Make({Put("a", 1, "v"), Put("z", 2, "v")}, options_)};
   level(6) = {world_.Make({Put("m", 5, "v")}, options_)};
   const auto result = Run(PlanOf(0, 5, level(0)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_THAT(SortedOutput(*result), IsEmpty());
 }
 
 TEST_F(CompactionJob, OfObsoleteTombstonesAloneMakesNoTable) {
   level(0) = {world_.Make({Tombstone("a", 8), Tombstone("b", 7)}, options_)};
   const auto result = Run(PlanOf(0, 6, level(0)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_THAT(result->edit.added, IsEmpty());
   EXPECT_EQ(result->edit.removed.size(), 1u);
 }
@@ -186,14 +187,14 @@ TEST_F(CompactionJob, KeepsARangeDeleteAboveADeeperTable) {
                           options_)};
   level(6) = {world_.Make({Put("c", 1, "C")}, options_, 6)};
   auto result = Run(PlanOf(4, 5, level(4)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->counts.shadowed, 1u);
   Apply(result->edit);
   // There is nothing below the other one. The tombstone stands for entries.
   EXPECT_THAT(world_.Read(level(5)),
               ElementsAre(Tombstone("a", 8), RangeDeletion("a", "e", 8)));
   result = Run(PlanOf(5, 6, level(5)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_THAT(result->edit.added, IsEmpty());
   EXPECT_EQ(result->edit.removed.size(), 2u);
 }
@@ -202,7 +203,7 @@ TEST_F(CompactionJob, KeepsARangeDeleteForSnapshots) {
   level(5) = {world_.Make({RangeDeletion("a", "e", 8)}, options_)};
   level(6) = {world_.Make({Put("b", 1, "B"), Put("x", 2, "X")}, options_, 6)};
   const auto result = Run(PlanOf(5, 6, level(5)), {5, 10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   Apply(result->edit);
   const std::vector<std::vector<TestEntry>> left = {world_.Read(level(6))};
   EXPECT_EQ(ReadAt(left, "b", 5), "B");
@@ -224,7 +225,7 @@ TEST_F(CompactionJob, OpensFewTablesAtOnceToReadTheirRangeDeletes) {
     level(5).push_back(std::make_shared<TableFile>(source, table->meta()));
   }
   const auto result = Run(PlanOf(5, 6, level(5)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->counts.entries_out, 100u);
   EXPECT_LE(files->most_open(), 12);
 }
@@ -288,7 +289,7 @@ TEST_F(CompactionJob, CutsRangeDeletesEvenIfItShouldWriteOneTable) {
     CompactionPlan plan = PlanOf(n, n, level(n));
     if (n > 0) plan.reason = CompactionPlan::Reason::kSmallTables;
     const auto result = Run(plan, {2, 10'000});
-    ASSERT_TRUE(result.ok()) << result.status();
+    ASSERT_OK(result);
     Apply(result->edit);
     EXPECT_EQ(level(n).size(), 3u);
     uint64_t ranges = 0;
@@ -308,7 +309,7 @@ TEST_F(CompactionJob, FailsIfABlockOfRangeDeletesCannotBeRead) {
       ASSERT_THAT(result->edit.added, IsEmpty()) << operation;
     }
     if (world_.failing().failed()) continue;
-    EXPECT_TRUE(result.ok()) << result.status();
+    EXPECT_OK(result);
     EXPECT_GT(operation, 15u);
     break;
   }
@@ -324,7 +325,7 @@ TEST_F(CompactionJob, RemovesHiddenTablesWithoutTouchingAFile) {
   plan.removes_inputs = true;
   world_.failing().FailAt(0, true);
   const auto result = Run(plan, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_FALSE(world_.failing().failed());
   EXPECT_THAT(result->edit.removed, ElementsAre(VersionEdit::RemovedTable{
                                         6, plan.inputs[0]->meta().number}));
@@ -341,7 +342,7 @@ TEST_F(CompactionJob, MovesWithoutTouchingAFile) {
   plan.trivial_move = true;
   world_.failing().FailAt(0, true);
   const auto result = Run(plan, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_FALSE(world_.failing().failed());
   EXPECT_THAT(result->edit.removed,
               ElementsAre(VersionEdit::RemovedTable{5, 1}));
@@ -355,7 +356,7 @@ TEST_F(CompactionJob, MovesSeveralTablesAtOnce) {
   CompactionPlan plan = PlanOf(5, 6, level(5));
   plan.trivial_move = true;
   const auto result = Run(plan, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   const auto tables = plan.inputs;
   Apply(result->edit);
   EXPECT_THAT(level(5), IsEmpty());
@@ -370,7 +371,7 @@ TEST_F(CompactionJob, MergesLevel0IntoOneTableThatKeepsTombstones) {
               world_.Make({Put("a", 7, "old"), Put("c", 6, "C")}, options_),
               world_.Make({Put("b", 5, "B")}, options_)};
   const auto result = Run(PlanOf(0, 0, {level(0)[0], level(0)[1]}), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   ASSERT_EQ(result->edit.added.size(), 1u);
   EXPECT_EQ(result->edit.added[0].level, 0);
   EXPECT_EQ(result->edit.removed.size(), 2u);
@@ -382,7 +383,7 @@ TEST_F(CompactionJob, MergesLevel0IntoOneTableThatKeepsTombstones) {
 TEST_F(CompactionJob, RewritesATableWithoutItsTombstones) {
   level(6) = {world_.Make({Tombstone("a", 9), Put("b", 8, "")}, options_, 6)};
   const auto result = Run(PlanOf(6, 6, level(6)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   Apply(result->edit);
   ASSERT_EQ(level(6).size(), 1u);
   EXPECT_THAT(world_.Read(level(6)), ElementsAre(Put("b", 8, "")));
@@ -399,11 +400,11 @@ TEST_F(CompactionJob, TablesAreAsOldAsTheOldestEntryThatMayBeInThem) {
   level(5) = {aged({Put("a", 9, "")}, 700)};
   level(6) = {aged({Put("a", 1, "")}, 300)};
   auto result = Run(PlanOf(5, 6, level(5)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->edit.added[0].table.creation_time, 300u);
   level(6) = {aged({Put("a", 1, "")}, 0)};  // Unknown.
   result = Run(PlanOf(5, 6, level(5)), {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->edit.added[0].table.creation_time, 700u);
 }
 
@@ -427,7 +428,7 @@ TEST_F(CompactionJob, EndsTablesWhereGrandparentsEnd) {
   level(6) = {world_.Make({Put("000", 1, ""), Put("069", 2, "")}, options_),
               world_.Make({Put("080", 3, ""), Put("099", 4, "")}, options_)};
   const auto result = Run(PlanOf(4, 5, level(4)), {1000});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   ASSERT_EQ(result->edit.added.size(), 2u);
   EXPECT_EQ(result->edit.added[0].table.largest.user_key, "069");
   EXPECT_EQ(result->edit.added[1].table.smallest.user_key, "070");
@@ -447,7 +448,7 @@ TEST_F(CompactionJob, MakesOneTableOfSmallOnes) {
   ASSERT_FALSE(plan.grandparents.empty());
   plan.reason = CompactionPlan::Reason::kSmallTables;
   const auto result = Run(plan, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->edit.added.size(), 1u);
   EXPECT_EQ(result->counts.entries_out, 4u);
 }

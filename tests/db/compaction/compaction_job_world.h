@@ -14,6 +14,7 @@
 #include "db/compaction/compaction_job.h"
 #include "gtest/gtest.h"
 #include "tests/db/output/table_world.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom {
 
@@ -26,7 +27,7 @@ class CompactionJob : public ::testing::Test {
 
   std::shared_ptr<const Version> Shape() const {
     auto version = std::make_shared<Version>(world_.order(), levels_);
-    EXPECT_TRUE(version->CheckInvariants().ok()) << version->CheckInvariants();
+    EXPECT_OK(version->CheckInvariants());
     return version;
   }
 

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/pretend_tree.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 #include "util/error.h"
@@ -140,7 +141,7 @@ TEST_F(Scheduler, WaitsLongerAfterEachFailureInARow) {
   ASSERT_NE(Next(version, now), "nothing");
   Finish(plans_.size() - 1, absl::OkStatus(), version, now);
   EXPECT_EQ(scheduler_.RetryAt(), std::nullopt);
-  EXPECT_TRUE(scheduler_.error().ok());
+  EXPECT_OK(scheduler_.error());
   ASSERT_NE(Next(version, now), "nothing");
   Finish(plans_.size() - 1, absl::InternalError("disk"), version, now);
   EXPECT_EQ(scheduler_.RetryAt(), absl::Seconds(now + 1));
@@ -161,7 +162,7 @@ TEST_F(Scheduler, CancellationIsNoFailure) {
   const VersionPtr version = ParseShape(kDue);
   Next(version);
   Finish(0, absl::CancelledError(), version);
-  EXPECT_TRUE(scheduler_.error().ok());
+  EXPECT_OK(scheduler_.error());
   EXPECT_EQ(scheduler_.RetryAt(), std::nullopt);
 }
 
@@ -228,7 +229,7 @@ TEST_F(Scheduler, WaitsForRunningPlansBeforeItSaysThatThereIsNoSpace) {
   EXPECT_TRUE(scheduler_.HasWork(version, Holding(30)));
   EXPECT_EQ(scheduler_.Next(version, Holding(30)), std::nullopt);
   EXPECT_FALSE(scheduler_.HasWork(version, Holding(30)));
-  EXPECT_TRUE(scheduler_.error().ok());
+  EXPECT_OK(scheduler_.error());
   scheduler_.Finished(*first, absl::CancelledError(), version, Holding(30));
   EXPECT_TRUE(scheduler_.HasWork(version, Holding(30)));
 }
@@ -241,7 +242,7 @@ TEST_F(Scheduler, WaitsForPlansOfOtherFamiliesToo) {
   EXPECT_TRUE(scheduler_.HasWork(version, moment));
   EXPECT_EQ(scheduler_.Next(version, moment), std::nullopt);
   EXPECT_EQ(scheduler_.failures(), 0u);
-  EXPECT_TRUE(scheduler_.error().ok()) << scheduler_.error();
+  EXPECT_OK(scheduler_.error());
   EXPECT_TRUE(scheduler_.waits_for_space());
   EXPECT_FALSE(scheduler_.HasWork(version, Holding(30)));
   scheduler_.NotePlanEnded();
@@ -307,7 +308,7 @@ TEST_F(Scheduler, ARequestWithoutSpaceEndsAndSaysWhy) {
   EXPECT_TRUE(request->done());
   EXPECT_TRUE(absl::IsResourceExhausted(request->status()));
   EXPECT_FALSE(scheduler_.HasWork(version, Holding(7)));
-  EXPECT_TRUE(scheduler_.error().ok()) << "the caller was told";
+  EXPECT_OK(scheduler_.error()) << "the caller was told";
 }
 
 TEST_F(Scheduler, ARequestTakesLevel0InPartsWhereSpaceIsShort) {
@@ -325,7 +326,7 @@ TEST_F(Scheduler, ARequestTakesLevel0InPartsWhereSpaceIsShort) {
   scheduler_.Finished(*second, absl::OkStatus(), ParseShape("L6: 5[a-z]:9M"),
                       Holding(16));
   EXPECT_TRUE(request->done());
-  EXPECT_TRUE(request->status().ok()) << request->status();
+  EXPECT_OK(request->status());
 }
 
 TEST_F(Scheduler, ARequestGoesOnSmallerWhereTheDiskDoesNotSayWhatItHas) {
@@ -358,7 +359,7 @@ TEST_F(Scheduler, ARequestForNothingIsDoneAtOnce) {
   const VersionPtr version = ParseShape("L0: 9[p-r]\nL5: 3[a-c]\nL6: 1[a-d]");
   const auto request = Ask("e", "o", version);
   EXPECT_TRUE(request->done());
-  EXPECT_TRUE(request->status().ok());
+  EXPECT_OK(request->status());
   EXPECT_FALSE(scheduler_.HasWork(version, At(0)));
 }
 
@@ -384,7 +385,7 @@ TEST_F(Scheduler, TakesARangeDownLevelByLevel) {
       "L0: 8[x-z]\nL4: 6[y-z]\nL5: 4[x-z]:4M\nL6: 12[a-k]:205M 2[x-z]:100M");
   Finish(2, absl::OkStatus(), v4);
   EXPECT_TRUE(request->done());
-  EXPECT_TRUE(request->status().ok());
+  EXPECT_OK(request->status());
   EXPECT_EQ(Next(v4), "nothing");
 }
 
@@ -578,7 +579,7 @@ TEST_F(Scheduler, CancelCallsThePlansOfARequestOff) {
   Finish(0, absl::CancelledError(), version);
   EXPECT_TRUE(request->done());
   EXPECT_EQ(request->status().code(), absl::StatusCode::kCancelled);
-  EXPECT_TRUE(scheduler_.error().ok());
+  EXPECT_OK(scheduler_.error());
   scheduler_.Cancel(*request);
 }
 
@@ -686,7 +687,7 @@ class Life {
         scheduler_.Next(tree_.version(), Now());
     ASSERT_EQ(has_work, plan.has_value());
     if (!plan.has_value()) return;
-    ASSERT_TRUE(CheckPlan(*plan).ok()) << CheckPlan(*plan);
+    ASSERT_OK(CheckPlan(*plan));
     for (const CompactionPlan& other : running_) ExpectApart(*plan, other);
     running_.push_back(*std::move(plan));
     ASSERT_EQ(scheduler_.running(), static_cast<int>(running_.size()));

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom::compaction_test {
@@ -52,7 +53,7 @@ CompactionPlan PlanOf(std::string_view shape, int start_level,
 
 void ExpectFine(const CompactionPlan& plan) {
   const absl::Status status = CheckPlan(plan);
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_OK(status);
 }
 void ExpectBroken(const CompactionPlan& plan, const std::string& why) {
   const absl::Status status = CheckPlan(plan);

@@ -11,6 +11,7 @@
 #include "db/compaction/leveled_picker.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/pretend_tree.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 
@@ -30,14 +31,14 @@ CompactionPlan AllOf(std::string_view shape, int level, int output_level) {
   plan.inputs = plan.version->level(level);
   if (output_level != level)
     plan.overlapping = plan.version->level(output_level);
-  EXPECT_TRUE(CheckPlan(plan).ok()) << CheckPlan(plan);
+  EXPECT_OK(CheckPlan(plan));
   return plan;
 }
 
 std::string Fitted(const CompactionPlan& plan, CompactionSpace space) {
   const std::optional<CompactionPlan> fitting = FitPlan(plan, space);
   if (!fitting.has_value()) return "none";
-  EXPECT_TRUE(CheckPlan(*fitting).ok()) << CheckPlan(*fitting);
+  EXPECT_OK(CheckPlan(*fitting));
   return absl::StrCat(DebugString(*fitting), " in ", fitting->budget / kMiB,
                       "M");
 }
@@ -113,7 +114,7 @@ TEST(FitPlan, StepsMergeTheOverlappedTablesInTurn) {
   EXPECT_EQ(DebugString(first), "compact 9 8 7 L0 + 1 2 L5 -> L5");
   EXPECT_EQ(first.begin, std::nullopt);
   EXPECT_EQ(first.end, "i");
-  EXPECT_TRUE(CheckPlan(first).ok()) << CheckPlan(first);
+  EXPECT_OK(CheckPlan(first));
   const CompactionPlan rest =
       AfterStep(*plan, first,
                 ParseShape("L0: 9[a-z]:2M 8[a-z]:2M 7[a-z]:3M\n"
@@ -165,7 +166,7 @@ TEST(FitPlan, EveryStepLeavesATreeThatReadsRight) {
     cut += plan->inputs.size() < picked->inputs.size() ? 1 : 0;
     for (bool done = false; !done;) {
       const CompactionPlan step = FirstStep(*plan);
-      ASSERT_TRUE(CheckPlan(step).ok()) << CheckPlan(step);
+      ASSERT_OK(CheckPlan(step));
       done = !step.end.has_value();
       const uint64_t read = tree.Install(step);
       ASSERT_NO_FATAL_FAILURE(tree.Check()) << DebugString(step);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom::hidden_tables_test {
@@ -22,7 +23,7 @@ std::string Pick(const std::vector<SequenceNumber>& snapshots,
   const std::optional<CompactionPlan> plan =
       PickHidden(ParseShape(shape), claims, snapshots);
   if (!plan.has_value()) return "nothing";
-  EXPECT_TRUE(CheckPlan(*plan).ok()) << CheckPlan(*plan);
+  EXPECT_OK(CheckPlan(*plan));
   EXPECT_TRUE(plan->is_only_an_edit());
   return DebugString(*plan);
 }

@@ -17,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/pretend_tree.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -192,7 +193,7 @@ std::string Again(const PickAgain& again) {
 std::string Answer(const Case& c) {
   Setting s = ParseSetting(c);
   const auto version = testing::ParseShape(s.shape);
-  EXPECT_TRUE(version->CheckInvariants().ok()) << version->CheckInvariants();
+  EXPECT_OK(version->CheckInvariants());
   const LevelTargets targets = ComputeLevelTargets(*version, s.options);
   std::string out = "  targets";
   for (int n = targets.base_level; n < Version::kLevels; ++n) {
@@ -208,7 +209,7 @@ std::string Answer(const Case& c) {
           out, "  nothing",
           Again(WhenToPickAgain(*version, s.options, s.context)), "\n");
     }
-    EXPECT_TRUE(CheckPlan(*plan).ok()) << CheckPlan(*plan);
+    EXPECT_OK(CheckPlan(*plan));
     if (s.beside) s.context.claims.Add(version->order(), *plan);
     absl::StrAppend(&out, "  ", DebugString(*plan), Why(*plan));
     if (!plan->grandparents.empty()) {
@@ -276,7 +277,7 @@ TEST(LeveledPicker, KeepsALivingTreeInShape) {
       while (const auto plan = PickLeveledCompaction(tree.version(), options,
                                                      context, state)) {
         ASSERT_LT(++steps, 1000) << "no end\n" << tree.version()->DebugString();
-        ASSERT_TRUE(CheckPlan(*plan).ok()) << CheckPlan(*plan);
+        ASSERT_OK(CheckPlan(*plan));
         tree.Install(*plan);
       }
       tree.Check();

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/threads/mutex.h"
@@ -36,18 +37,16 @@ std::vector<size_t> UpTo(size_t count) {
 
 TEST(RunParts, RunsEachHereWithoutAnExecutor) {
   Notes notes;
-  EXPECT_TRUE(RunParts(nullptr, 5, [&](size_t part, const auto&) {
-                return notes.Run(part);
-              }).ok());
+  EXPECT_OK(RunParts(
+      nullptr, 5, [&](size_t part, const auto&) { return notes.Run(part); }));
   EXPECT_EQ(notes.order, UpTo(5));
 }
 
 TEST(RunParts, NeedsNoFreeThread) {
   SimulatedExecutor executor(1);
   Notes notes;
-  EXPECT_TRUE(RunParts(&executor, 5, [&](size_t part, const auto&) {
-                return notes.Run(part);
-              }).ok());
+  EXPECT_OK(RunParts(
+      &executor, 5, [&](size_t part, const auto&) { return notes.Run(part); }));
   EXPECT_EQ(notes.order, UpTo(5));
   EXPECT_EQ(executor.queued(), 4u);
 }
@@ -58,11 +57,11 @@ TEST(RunParts, TasksThatStartLateTouchNothing) {
   int runs = 0;
   {
     std::vector<int> gone(3, 0);
-    EXPECT_TRUE(RunParts(&executor, 3, [&](size_t part, const auto&) {
-                  ++gone[part];
-                  ++runs;
-                  return absl::OkStatus();
-                }).ok());
+    EXPECT_OK(RunParts(&executor, 3, [&](size_t part, const auto&) {
+      ++gone[part];
+      ++runs;
+      return absl::OkStatus();
+    }));
   }
   while (executor.RunOne()) {
   }
@@ -78,13 +77,13 @@ TEST(RunParts, SharesThePartsWithWhoeverComes) {
     SimulatedExecutor executor(seed + round);
     Notes notes;
     std::vector<size_t> ended;
-    EXPECT_TRUE(RunParts(&executor, 6, [&](size_t part, const auto&) {
-                  absl::Status status = notes.Run(part);
-                  while (random.OneIn(2) && executor.RunOne()) {
-                  }
-                  ended.push_back(part);
-                  return status;
-                }).ok());
+    EXPECT_OK(RunParts(&executor, 6, [&](size_t part, const auto&) {
+      absl::Status status = notes.Run(part);
+      while (random.OneIn(2) && executor.RunOne()) {
+      }
+      ended.push_back(part);
+      return status;
+    }));
     EXPECT_EQ(notes.order, UpTo(6));
     out_of_order |= ended != UpTo(6);
   }
@@ -142,9 +141,8 @@ TEST(RunParts, DoesItAllIfTheExecutorRefuses) {
     }
   } executor;
   Notes notes;
-  EXPECT_TRUE(RunParts(&executor, 4, [&](size_t part, const auto&) {
-                return notes.Run(part);
-              }).ok());
+  EXPECT_OK(RunParts(
+      &executor, 4, [&](size_t part, const auto&) { return notes.Run(part); }));
   EXPECT_EQ(notes.order, UpTo(4));
 }
 

@@ -19,6 +19,7 @@
 #include "db/output/deeper_levels.h"
 #include "db/version/version_builder.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "util/random.h"
 
 namespace lissom {
@@ -179,9 +180,9 @@ class PretendTree {
   std::shared_ptr<const Version> Built(const VersionEdit& edit) const {
     VersionBuilder builder(source_, version_.get());
     const absl::Status applied = builder.Apply(edit);
-    EXPECT_TRUE(applied.ok()) << applied;
+    EXPECT_OK(applied);
     auto version = builder.Finish();
-    EXPECT_TRUE(version.ok()) << version.status();
+    EXPECT_OK(version);
     return version.ok() ? *version : version_;
   }
 

@@ -20,6 +20,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/read/expiry_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -215,7 +216,7 @@ class RandomShortcuts : public ExpiryWorld {
       it->Next();
     }
     ASSERT_FALSE(it->Valid());
-    ASSERT_TRUE(it->status().ok());
+    ASSERT_OK(it->status());
     for (auto n = static_cast<int>(random_.Uniform(4)); n < kKeys; n += 4) {
       const auto found = model.find(Key(n));
       ASSERT_EQ(Get(Key(n), snapshot),

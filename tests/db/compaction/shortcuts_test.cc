@@ -17,6 +17,7 @@
 #include "lissom/compaction_filter.h"
 #include "lissom/event_listener.h"
 #include "tests/db/read/expiry_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -58,7 +59,7 @@ std::string Steps(CompactionPlan plan) {
   std::string out;
   while (true) {
     const CompactionPlan step = FirstStep(plan);
-    EXPECT_TRUE(CheckPlan(step).ok()) << CheckPlan(step);
+    EXPECT_OK(CheckPlan(step));
     const std::string all = DebugString(step);
     const size_t from = all.find_first_not_of(" +", all.find("L0") + 2);
     absl::StrAppend(&out, all.substr(from));

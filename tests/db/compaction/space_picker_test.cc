@@ -6,6 +6,7 @@
 
 #include "db/compaction/level_targets.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom::space_picker_test {
@@ -25,7 +26,7 @@ class SpacePicker : public ::testing::Test {
   }
   static std::string ToString(const std::optional<CompactionPlan>& plan) {
     if (!plan.has_value()) return "none";
-    EXPECT_TRUE(CheckPlan(*plan).ok()) << CheckPlan(*plan);
+    EXPECT_OK(CheckPlan(*plan));
     return DebugString(*plan);
   }
   std::string ForSpace(std::string_view shape, double shortage,

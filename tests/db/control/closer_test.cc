@@ -13,6 +13,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -45,10 +46,10 @@ class CloserTest : public testing::Test {
 
 TEST_F(CloserTest, WhatCameBeforeSurvivesAPowerCut) {
   auto db = Open();
-  ASSERT_TRUE(db->Put({}, "logged", "1").ok());
-  ASSERT_TRUE(db->Put({.disable_wal = true}, "unlogged", "2").ok());
-  ASSERT_TRUE(db->Put({}, "logged too", "3").ok());
-  ASSERT_TRUE(db->Close().ok());
+  ASSERT_OK(db->Put({}, "logged", "1"));
+  ASSERT_OK(db->Put({.disable_wal = true}, "unlogged", "2"));
+  ASSERT_OK(db->Put({}, "logged too", "3"));
+  ASSERT_OK(db->Close());
   const auto after = OpenOn(memory_->CrashImageNow(CrashPolicy::SyncedOnly()));
   EXPECT_EQ(after->Get("logged").value_or("?"), "1");
   EXPECT_EQ(after->Get("unlogged").value_or("?"), "2");
@@ -58,7 +59,7 @@ TEST_F(CloserTest, WhatCameBeforeSurvivesAPowerCut) {
 TEST_F(CloserTest, NoAcknowledgedWriteThatComesMeanwhileIsLost) {
   for (int round = 0; round < 30; ++round) {
     auto db = Open();
-    ASSERT_TRUE(db->Put({.disable_wal = true}, "first", "x").ok());
+    ASSERT_OK(db->Put({.disable_wal = true}, "first", "x"));
     int written = 0;
     std::thread writer([&] {
       while (db->Put({.disable_wal = true}, absl::StrCat(written), "x").ok()) {
@@ -66,21 +67,21 @@ TEST_F(CloserTest, NoAcknowledgedWriteThatComesMeanwhileIsLost) {
       }
     });
     while (db->LatestSequence() < 50) std::this_thread::yield();
-    EXPECT_TRUE(db->Close().ok());
+    EXPECT_OK(db->Close());
     writer.join();
     db = Open();
     for (int i = 0; i < written; ++i) {
-      ASSERT_TRUE(db->Get(absl::StrCat(i)).ok()) << i << " of " << written;
+      ASSERT_OK(db->Get(absl::StrCat(i))) << i << " of " << written;
     }
     db.reset();
-    ASSERT_TRUE(DB::Destroy(OptionsFor(files_), "/db").ok());
+    ASSERT_OK(DB::Destroy(OptionsFor(files_), "/db"));
   }
 }
 
 TEST_F(CloserTest, WhatCannotBeMadeDurableFailsEveryCall) {
   auto db = Open();
-  ASSERT_TRUE(db->Put({}, "logged", "1").ok());
-  ASSERT_TRUE(db->Put({.disable_wal = true}, "unlogged", "2").ok());
+  ASSERT_OK(db->Put({}, "logged", "1"));
+  ASSERT_OK(db->Put({.disable_wal = true}, "unlogged", "2"));
   files_->Arm({.op = FileOp::kCreate, .path_contains = ".sst", .sticky = true});
   const absl::Status status = db->Close();
   EXPECT_EQ(status.code(), absl::StatusCode::kInternal) << status;
@@ -96,15 +97,15 @@ TEST_F(CloserTest, WhatCannotBeMadeDurableFailsEveryCall) {
 TEST_F(CloserTest, ADroppedFamilyLeavesALogThatCanBeReplayed) {
   auto db = Open();
   const auto family = db->CreateColumnFamily({}, "dropped");
-  ASSERT_TRUE(family.ok()) << family.status();
-  ASSERT_TRUE(db->Put({.disable_wal = true}, *family, "a", "1").ok());
-  ASSERT_TRUE(db->Put({}, *family, "b", "2").ok());
-  ASSERT_TRUE(db->DropColumnFamily(*family).ok());
-  ASSERT_TRUE(db->Close().ok());
+  ASSERT_OK(family);
+  ASSERT_OK(db->Put({.disable_wal = true}, *family, "a", "1"));
+  ASSERT_OK(db->Put({}, *family, "b", "2"));
+  ASSERT_OK(db->DropColumnFamily(*family));
+  ASSERT_OK(db->Close());
   db = Open();
   ASSERT_NE(db, nullptr);
   EXPECT_EQ(db->ColumnFamilyNames(), std::vector<std::string>{"default"});
-  EXPECT_TRUE(db->Put({}, "c", "3").ok());
+  EXPECT_OK(db->Put({}, "c", "3"));
 }
 
 #ifdef LISSOM_CHECKS
@@ -121,13 +122,13 @@ TEST_F(CloserTest, TheFilesOfEachStepAreRemovedBeforeTheNext) {
   const std::unique_ptr<DB> db = *DB::Open(options, "/db");
   const auto put = [&](int first, int step) {
     for (int i = first; i < 400; i += step) {
-      ASSERT_TRUE(db->Put({}, absl::StrCat(i), std::string(1000, 'v')).ok());
+      ASSERT_OK(db->Put({}, absl::StrCat(i), std::string(1000, 'v')));
     }
-    ASSERT_TRUE(db->Flush().ok());
+    ASSERT_OK(db->Flush());
   };
   put(0, 2);
   put(1, 2);
-  ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db->CompactRange({}, std::nullopt, std::nullopt));
   put(0, 3);
   put(0, 3);  // Now a compaction is due. It does not run before Close.
   int steps = 0;
@@ -144,7 +145,7 @@ TEST_F(CloserTest, TheFilesOfEachStepAreRemovedBeforeTheNext) {
     }
     files = std::move(tables);
   });
-  EXPECT_TRUE(db->Close().ok());
+  EXPECT_OK(db->Close());
   SyncPoints::ClearAll();
   EXPECT_GT(steps, 1);
 }

@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
+#include "tests/support/expect_ok.h"
 #include "util/error.h"
 
 namespace lissom::error_handler_test {
@@ -23,7 +24,7 @@ class ErrorHandlerTest : public ::testing::Test {
     db_.hooks.on_restart = [this](SequenceNumber last) {
       restarts_.push_back(last);
     };
-    EXPECT_TRUE(db_.Put("a", "1").ok());
+    EXPECT_OK(db_.Put("a", "1"));
   }
 
   // Makes a write fail with this error, so that later ones are refused.
@@ -47,11 +48,11 @@ TEST_F(ErrorHandlerTest, ResumeContinuesInNewFiles) {
   FailAWrite(EPERM);
   db_.Advance(absl::Hours(1));
   ASSERT_TRUE(Refuses()) << "this failure does not pass by itself";
-  EXPECT_TRUE(errors_.Resume().ok());
+  EXPECT_OK(errors_.Resume());
   EXPECT_THAT(restarts_, ElementsAre(db_.writes->last_sequence()));
   EXPECT_GT(db_.versions.min_log_number(), log);
   EXPECT_NE(db_.versions.manifest_number(), manifest);
-  EXPECT_TRUE(db_.Put("b", "2").ok());
+  EXPECT_OK(db_.Put("b", "2"));
   EXPECT_EQ(db_.Get("a"), "1");
   EXPECT_EQ(db_.Get("failed"), "none");
   db_.RunTasks();
@@ -85,7 +86,7 @@ TEST_F(ErrorHandlerTest, AnAttemptCancelsRunningJobsAndComesBackLater) {
     FailAWrite(EIO);
     db_.Advance(absl::Seconds(1));
   };
-  ASSERT_TRUE(db_.Seal().ok());
+  ASSERT_OK(db_.Seal());
   db_.RunTasks();
   EXPECT_TRUE(Refuses());
   EXPECT_TRUE(db_.state.stopping());

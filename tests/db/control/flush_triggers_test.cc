@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
@@ -43,8 +44,8 @@ class DbRangeDeletesTest : public testing::Test {
   // Moves a key with a value of this size to a table of its own.
   void AddTable(const ColumnFamily& family, size_t value_bytes) {
     const std::string value(value_bytes, 'v');
-    ASSERT_TRUE(db_->Put({}, family, "k", value).ok());
-    ASSERT_TRUE(db_->CompactRange({}, family, {}, {}).ok());
+    ASSERT_OK(db_->Put({}, family, "k", value));
+    ASSERT_OK(db_->CompactRange({}, family, {}, {}));
     RunTasks();
   }
   uint64_t TableBytes(const ColumnFamily& family) const {
@@ -72,7 +73,7 @@ TEST_F(DbRangeDeletesTest, FreesTheTablesOfEachFamily) {
   WriteBatch batch;
   batch.DeleteRange(first, "k", "l");
   batch.DeleteRange(third, "k", "l");
-  ASSERT_TRUE(db_->Write({}, batch).ok());
+  ASSERT_OK(db_->Write({}, batch));
   RunTasks();
   EXPECT_LT(TableBytes(first), kMemtableBytes);
   EXPECT_GT(TableBytes(second), kMemtableBytes);
@@ -86,7 +87,7 @@ TEST_F(DbRangeDeletesTest, ASmallTableIsNotWorthAFlush) {
   const uint64_t bytes = TableBytes();
   WriteBatch batch;  // However often it is deleted.
   for (int i = 0; i < 5; ++i) batch.DeleteRange("k", "l");
-  ASSERT_TRUE(db_->Write({}, batch).ok());
+  ASSERT_OK(db_->Write({}, batch));
   RunTasks();
   EXPECT_EQ(TableBytes(), bytes);
 }
@@ -95,10 +96,10 @@ TEST_F(DbRangeDeletesTest, TheNextWriteFlushesIfTheExecutorRefusesTheTask) {
   ASSERT_NO_FATAL_FAILURE(
       AddTable(db_->DefaultColumnFamily(), 2 * kMemtableBytes));
   executor_->RefuseNext();
-  ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+  ASSERT_OK(db_->DeleteRange({}, "k", "l"));
   RunTasks();
   EXPECT_GT(TableBytes(), kMemtableBytes);
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   RunTasks();
   EXPECT_LT(TableBytes(), kMemtableBytes);
 }
@@ -107,9 +108,9 @@ TEST_F(DbRangeDeletesTest, TheNextWriteFlushesIfTheExecutorRefusesTheTask) {
 TEST_F(DbRangeDeletesTest, ATimerFlushesIfAWriterWasInTheWay) {
   ASSERT_NO_FATAL_FAILURE(
       AddTable(db_->DefaultColumnFamily(), 2 * kMemtableBytes));
-  ASSERT_TRUE(db_->DeleteRange({}, "k", "l").ok());
+  ASSERT_OK(db_->DeleteRange({}, "k", "l"));
   SyncPoints::Set("WritePath:Logged", [this] { RunTasks(); });
-  ASSERT_TRUE(db_->Put({}, "a", "1").ok());
+  ASSERT_OK(db_->Put({}, "a", "1"));
   SyncPoints::ClearAll();
   RunTasks();
   EXPECT_GT(TableBytes(), kMemtableBytes);

@@ -5,6 +5,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/support/db_parts.h"
+#include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::memtable_sealer_test {
@@ -14,12 +15,12 @@ TEST(MemtableSealer, FamiliesWithUnloggedChangesAreSealedTogether) {
   DbParts db;
   const Family& logged = db.CreateFamily("logged");
   const Family& unlogged = db.CreateFamily("unlogged");
-  ASSERT_TRUE(db.Put("a", "1", &logged).ok());
+  ASSERT_OK(db.Put("a", "1", &logged));
   EXPECT_FALSE(db.sealer.HasUnlogged());
   db.write_options.disable_wal = true;
-  ASSERT_TRUE(db.Put("a", "1").ok());
-  ASSERT_TRUE(db.Put("a", "1", &unlogged).ok());
-  ASSERT_TRUE(db.Seal(&unlogged).ok());
+  ASSERT_OK(db.Put("a", "1"));
+  ASSERT_OK(db.Put("a", "1", &unlogged));
+  ASSERT_OK(db.Seal(&unlogged));
   EXPECT_EQ(db.SealedMemtables(), 1u);
   EXPECT_EQ(db.SealedMemtables(&logged), 0u);
   EXPECT_TRUE(db.sealer.HasUnlogged());
@@ -33,12 +34,12 @@ TEST(MemtableSealer, AFamilyThatKeepsTooManyLogsIsSealedWithTheUnloggedOnes) {
   const Family& young = db.CreateFamily("young");
   const auto put_unlogged = [&db](const Family& family) {
     db.write_options.disable_wal = true;
-    ASSERT_TRUE(db.Put("a", "1", &family).ok());
+    ASSERT_OK(db.Put("a", "1", &family));
     db.write_options.disable_wal = false;
   };
   const auto flush_default = [&db] {
-    ASSERT_TRUE(db.Put("a", "1").ok());
-    ASSERT_TRUE(db.Seal(&db.families.default_family()).ok());
+    ASSERT_OK(db.Put("a", "1"));
+    ASSERT_OK(db.Seal(&db.families.default_family()));
     db.RunTasks();
   };
   put_unlogged(old);
@@ -53,7 +54,7 @@ TEST(MemtableSealer, AFamilyThatKeepsTooManyLogsIsSealedWithTheUnloggedOnes) {
 
 TEST(MemtableSealer, RefusesWritesIfThereIsNoNextLog) {
   DbParts db;
-  ASSERT_TRUE(db.Put("a", "1").ok());
+  ASSERT_OK(db.Put("a", "1"));
   db.files->Arm({.op = FileOp::kCreate, .kind = IoContext::Kind::kWal});
   EXPECT_FALSE(db.Seal().ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(db.Put("b", "1")));
@@ -65,7 +66,7 @@ TEST(MemtableSealer, RefusesWritesIfThereIsNoNextLog) {
 TEST(MemtableSealer, PatienceEndsTheWaitForAnEditThatBeginsLate) {
   DbParts db;
   db.write_options.disable_wal = true;  // So a record ends the log.
-  ASSERT_TRUE(db.Put("a", "1").ok());
+  ASSERT_OK(db.Put("a", "1"));
   const auto seal = [&db](const WaitLimit& wait_limit) {
     std::optional<DbState::Editing> edit;
     SyncPoints::Set("MemtableSealer:BeforeOwnLog",
@@ -82,17 +83,16 @@ TEST(MemtableSealer, PatienceEndsTheWaitForAnEditThatBeginsLate) {
       seal({.deadline = db.clock->Monotonic() + absl::Seconds(1)})));
   EXPECT_EQ(db.SealedMemtables(), 0u);
   db.write_options.disable_wal = false;
-  ASSERT_TRUE(db.Put("b", "2").ok());
-  ASSERT_TRUE(
-      db.writes->RunExclusive([&] { return db.writes->SyncLogs(); }).ok());
+  ASSERT_OK(db.Put("b", "2"));
+  ASSERT_OK(db.writes->RunExclusive([&] { return db.writes->SyncLogs(); }));
 
   // The log went on after its end, and can still be replayed.
   Options options;
   options.file_system = db.files;
   const auto reader = DB::OpenReadOnly(options, db.opened.path);
-  ASSERT_TRUE(reader.ok()) << reader.status();
+  ASSERT_OK(reader);
   EXPECT_EQ((*reader)->Get("b").value_or("?"), "2");
-  EXPECT_TRUE(db.Seal().ok());
+  EXPECT_OK(db.Seal());
 }
 #endif  // LISSOM_CHECKS
 

@@ -8,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/control/tuned_db.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::options_file_test {
 namespace {
@@ -22,7 +23,7 @@ class OptionsFileTest : public TunedDb {
   Options Saved() {
     absl::StatusOr<Options> saved =
         Options::FromText(memory_->GetBytes(kFile).value_or("no file"));
-    EXPECT_TRUE(saved.ok()) << saved.status();
+    EXPECT_OK(saved);
     return saved.value_or(Options());
   }
   // How many bytes of OPTIONS were written since this operation.
@@ -43,7 +44,7 @@ TEST_F(OptionsFileTest, FollowsEveryChangeAndHasNoDerivedSizes) {
   expected.max_write_buffer_number = 3;
   const ColumnFamily family = *db_->CreateColumnFamily(expected, "a\n");
   EXPECT_EQ(Saved().ToText(), options_.ToText());
-  ASSERT_TRUE(db_->SetOptions(family, {{"ttl", "1h"}}).ok());
+  ASSERT_OK(db_->SetOptions(family, {{"ttl", "1h"}}));
   Set({{"write_buffer_size", "64K"}, {"max_space_bytes", "1G"}});
   expected.ttl = absl::Hours(1);
   expected.write_buffer_size = size_t{1} << 20;  // It has kept the old one.
@@ -54,7 +55,7 @@ TEST_F(OptionsFileTest, FollowsEveryChangeAndHasNoDerivedSizes) {
   const size_t before = memory_->operation_count();
   Open();
   EXPECT_EQ(BytesSince(before), 0u) << "the options are the same";
-  ASSERT_TRUE(db_->DropColumnFamily(*db_->GetColumnFamily("a\n")).ok());
+  ASSERT_OK(db_->DropColumnFamily(*db_->GetColumnFamily("a\n")));
   EXPECT_TRUE(Saved().column_families.empty());
 }
 
@@ -64,8 +65,8 @@ TEST_F(OptionsFileTest, OpenReplacesADamagedOne) {
   for (const std::string& bad :
        {std::string(), std::string(good.size(), '\0'), good + "ttl = 1h"}) {
     db_.reset();
-    ASSERT_TRUE(memory_->SetBytes(kFile, bad).ok());
-    ASSERT_TRUE(memory_->SetBytes(kTemp, bad).ok());
+    ASSERT_OK(memory_->SetBytes(kFile, bad));
+    ASSERT_OK(memory_->SetBytes(kTemp, bad));
     Open();
     EXPECT_EQ(db_->GetOptions()->ttl, absl::ZeroDuration());
     EXPECT_EQ(*memory_->GetBytes(kFile), good);
@@ -88,11 +89,11 @@ TEST_F(OptionsFileTest, AFailureAtAnyStepFailsNoCallAndLeavesTheOldFile) {
     Open();
     ASSERT_NE(db_, nullptr);
     Set({{"block_size", absl::StrCat(old_size + 1)}});
-    EXPECT_TRUE(db_->Put({.sync = true}, "a", "").ok());
+    EXPECT_OK(db_->Put({.sync = true}, "a", ""));
     EXPECT_EQ(Saved().block_size, old_size);
     EXPECT_FALSE(memory_->GetBytes(kTemp).ok());
     files_->DisarmAll();
-    EXPECT_TRUE(db_->Close().ok());
+    EXPECT_OK(db_->Close());
     EXPECT_EQ(Saved().block_size, old_size + 1);
   }
 }
@@ -104,7 +105,7 @@ TEST_F(OptionsFileTest, APowerCutLeavesACompleteOneOrNone) {
   Set({{"ttl", "1h"}});
   texts.push_back(*memory_->GetBytes(kFile));
   db_.reset();
-  ASSERT_TRUE(DB::Destroy(options_, "/db").ok());
+  ASSERT_OK(DB::Destroy(options_, "/db"));
   EXPECT_TRUE(memory_->Files().empty());
   CrashReplayer replayer(*memory_);
   const uint64_t seed = TestSeed();
@@ -117,35 +118,35 @@ TEST_F(OptionsFileTest, APowerCutLeavesACompleteOneOrNone) {
     // Destroy refuses some early images, whose files could be foreign ones.
     if (!image->GetBytes(kFile).ok() && !image->GetBytes(kTemp).ok()) continue;
     options_.file_system = image;
-    EXPECT_TRUE(DB::Destroy(options_, "/db").ok()) << n;
+    EXPECT_OK(DB::Destroy(options_, "/db")) << n;
     EXPECT_TRUE(image->Files().empty()) << n;
   }
 }
 
 // Destroy of version 0.2 does not know the file.
 TEST_F(OptionsFileTest, ADirectoryWithOnlyThisFileIsNoDatabaseButMayGetOne) {
-  ASSERT_TRUE(memory_->CreateDirectory("/db").ok());
-  ASSERT_TRUE(memory_->SetBytes(kFile, "# The options with").ok());
+  ASSERT_OK(memory_->CreateDirectory("/db"));
+  ASSERT_OK(memory_->SetBytes(kFile, "# The options with"));
   EXPECT_FALSE(DB::Destroy(options_, "/db").ok());
   Open();
   EXPECT_EQ(Saved().ToText(), options_.ToText());
 
   // What Repair has put aside may be the only copy.
   db_.reset();
-  ASSERT_TRUE(memory_->CreateDirectory("/db/lost").ok());
-  ASSERT_TRUE(memory_->SetBytes("/db/lost/000007.sst", "data").ok());
-  ASSERT_TRUE(DB::Destroy(options_, "/db").ok());
+  ASSERT_OK(memory_->CreateDirectory("/db/lost"));
+  ASSERT_OK(memory_->SetBytes("/db/lost/000007.sst", "data"));
+  ASSERT_OK(DB::Destroy(options_, "/db"));
   EXPECT_THAT(memory_->Files(), ElementsAre("/db/lost/000007.sst"));
   Open();
 }
 
 TEST_F(OptionsFileTest, AFileOfTheUserIsLeftAlone) {
   Open();
-  ASSERT_TRUE(memory_->SetBytes(kFile, "mine").ok());
+  ASSERT_OK(memory_->SetBytes(kFile, "mine"));
   Open();
   Set({{"ttl", "1h"}});
   db_.reset();
-  ASSERT_TRUE(DB::Destroy(options_, "/db").ok());
+  ASSERT_OK(DB::Destroy(options_, "/db"));
   EXPECT_EQ(memory_->GetBytes(kFile).value_or("gone"), "mine");
 }
 
@@ -158,7 +159,7 @@ TEST_F(OptionsFileTest, ChangingManyFamiliesWritesLittleForEach) {
     while (families.size() < count) {
       families.push_back(
           *db_->CreateColumnFamily({}, absl::StrCat(1000 + families.size())));
-      EXPECT_TRUE(db_->SetOptions(families.back(), {{"ttl", "1h"}}).ok());
+      EXPECT_OK(db_->SetOptions(families.back(), {{"ttl", "1h"}}));
     }
     return BytesSince(first) / (count - before);
   };
@@ -172,7 +173,7 @@ TEST_F(OptionsFileTest, ChangingManyFamiliesWritesLittleForEach) {
   EXPECT_EQ(Saved().ttl, absl::Hours(1));
   Set({{"ttl", "2h"}});
   EXPECT_EQ(Saved().ttl, absl::Hours(1));
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   EXPECT_EQ(Saved().ttl, absl::Hours(2));
 }
 

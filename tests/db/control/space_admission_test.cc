@@ -17,6 +17,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -80,7 +81,7 @@ class DbSpaceTest : public testing::Test {
 TEST_F(DbSpaceTest, OverwritesAreNeverRefused) {
   for (int i = 0; i < 5000; ++i) {
     const absl::Status status = Put("one");
-    ASSERT_TRUE(status.ok()) << "after " << i << ": " << status;
+    ASSERT_OK(status) << "after " << i;
   }
   EXPECT_LT(db_->GetMetrics().wal_file_bytes, kLimit + 10'000);
 }
@@ -96,13 +97,13 @@ TEST_F(DbSpaceTest, ACacheThatIsHalfFullIsNeverRefused) {
   for (int i = 0; i < 3000; ++i) {
     const size_t size = kLargest >> random.Uniform(12);
     for (; bytes + size > kLimit / 2; held.pop_front()) {
-      ASSERT_TRUE(db_->Delete({}, held.front().first).ok());
+      ASSERT_OK(db_->Delete({}, held.front().first));
       bytes -= held.front().second;
     }
     const absl::Status status = db_->Put(
         {}, Key(i), std::string(size, static_cast<char>('a' + i % 26)));
-    ASSERT_TRUE(status.ok())
-        << "after " << i << " with " << bytes << " bytes: " << status;
+    ASSERT_OK(status) << "after " << i << " with " << bytes
+                      << " bytes: " << status;
     held.emplace_back(Key(i), size);
     bytes += size;
     const Metrics metrics = db_->GetMetrics();
@@ -122,52 +123,51 @@ TEST_F(DbSpaceTest, NoSlowdownAndTimeoutsDoNotWaitForSpace) {
     while (status.ok()) status = db_->Put({.no_slowdown = true}, "one", value);
     return status;
   }()));
-  EXPECT_TRUE(db_->Delete({.no_slowdown = true}, "one").ok());
-  EXPECT_TRUE(Put("one").ok());
+  EXPECT_OK(db_->Delete({.no_slowdown = true}, "one"));
+  EXPECT_OK(Put("one"));
 }
 
 TEST_F(DbSpaceTest, DeletesFreeSpaceByThemselves) {
   const int count = Fill();
   EXPECT_GT(count, 500);
-  EXPECT_TRUE(db_->WaitForIdle().ok());
+  EXPECT_OK(db_->WaitForIdle());
   while (Put("more").ok()) {  // What the log took beside the table is free.
   }
   for (int i = 0; i < count; ++i) {
-    ASSERT_TRUE(db_->Delete({}, Key(i)).ok()) << "a delete is let through";
+    ASSERT_OK(db_->Delete({}, Key(i))) << "a delete is let through";
   }
   WriteBatch both;
   both.Delete("a");
   both.Put("b", "c");
-  EXPECT_TRUE(db_->Write({}, both).ok())
-      << "compactions began without being asked";
-  EXPECT_TRUE(Put("after").ok());
-  EXPECT_TRUE(db_->Get("after").ok());
+  EXPECT_OK(db_->Write({}, both)) << "compactions began without being asked";
+  EXPECT_OK(Put("after"));
+  EXPECT_OK(db_->Get("after"));
   EXPECT_TRUE(IsNotFound(db_->Get(Key(0)).status()));
 }
 
 TEST_F(DbSpaceTest, WhatAnIteratorKeepsCountsUntilItGoes) {
   const int count = Fill();
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   auto it = db_->NewIterator();
   it->SeekToFirst();
-  for (int i = 0; i < count; ++i) ASSERT_TRUE(db_->Delete({}, Key(i)).ok());
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  for (int i = 0; i < count; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_LT(Fill(), count / 4);
   EXPECT_TRUE(it->Valid());
   it.reset();
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   EXPECT_GT(Fill(), count / 2);
 }
 
 // A flush is due, but nobody runs it: the put must not wait for its end.
 TEST_F(DbSpaceTest, APutThatWaitsGoesOnWhenAnIteratorEnds) {
   const int count = Fill();
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   std::unique_ptr<Iterator> it = db_->NewIterator();
-  for (int i = 0; i < count; ++i) ASSERT_TRUE(db_->Delete({}, Key(i)).ok());
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
-  ASSERT_TRUE(db_->Delete({}, "a").ok());
-  ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+  for (int i = 0; i < count; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_OK(db_->Delete({}, "a"));
+  ASSERT_OK(db_->Flush({.wait = false}));
   bool has_waited = false;
   hooked_->OnNextWait([&](Wait& wait) {
     std::thread other([&] { it.reset(); });
@@ -179,17 +179,17 @@ TEST_F(DbSpaceTest, APutThatWaitsGoesOnWhenAnIteratorEnds) {
   });
   // The timeout is for the case that nobody wakes the put.
   const std::string value(kLimit / 2, 'v');
-  EXPECT_TRUE(db_->Put({.timeout = absl::Seconds(10)}, "b", value).ok());
+  EXPECT_OK(db_->Put({.timeout = absl::Seconds(10)}, "b", value));
   EXPECT_TRUE(has_waited);
   EXPECT_TRUE(db_->GetMetrics().flush_pending);
 }
 
 TEST_F(DbSpaceTest, WhatCannotBeRemovedCounts) {
   const int count = Fill();
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   files_->Arm({.op = FileOp::kRemove, .path_contains = ".sst", .sticky = true});
-  for (int i = 0; i < count; ++i) ASSERT_TRUE(db_->Delete({}, Key(i)).ok());
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  for (int i = 0; i < count; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_LT(Fill(), count / 4);
   const std::string value(10'000, 'v');
   EXPECT_THAT(std::string(db_->Put({}, "a", value).message()),
@@ -202,8 +202,8 @@ TEST_F(DbSpaceTest, WhatCannotBeRemovedCounts) {
 }
 
 TEST_F(DbSpaceTest, AReserveThatCannotBeRemovedDoesNotCount) {
-  for (int i = 0; i < 300; ++i) ASSERT_TRUE(Put(Key(i)).ok());
-  ASSERT_TRUE(db_->Flush().ok());
+  for (int i = 0; i < 300; ++i) ASSERT_OK(Put(Key(i)));
+  ASSERT_OK(db_->Flush());
   db_.reset();
   const uint64_t fault = files_->Arm({.op = FileOp::kRemove,
                                       .path_contains = "CURRENT.000000.tmp",
@@ -211,17 +211,17 @@ TEST_F(DbSpaceTest, AReserveThatCannotBeRemovedDoesNotCount) {
   db_ = *DB::Open(options_, "/db");
   EXPECT_GT(files_->hits(fault), 0u);
   const std::string value(kLimit - UsedBytes() - 10'000, 'v');
-  EXPECT_TRUE(db_->Put({}, "a", value).ok());
+  EXPECT_OK(db_->Put({}, "a", value));
 }
 
 TEST_F(DbSpaceTest, ARefreshedIteratorKeepsNoOldFiles) {
-  ASSERT_TRUE(Put("a").ok());
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(Put("a"));
+  ASSERT_OK(db_->Flush());
   const auto it = db_->NewIterator();
-  ASSERT_TRUE(Put("a").ok());
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(Put("a"));
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_GT(db_->GetMetrics().obsolete_bytes, 0u);
-  ASSERT_TRUE(it->Refresh().ok());
+  ASSERT_OK(it->Refresh());
   while (executor_->RunOne()) {
   }
   EXPECT_EQ(db_->GetMetrics().obsolete_bytes, 0u);
@@ -237,13 +237,13 @@ TEST_F(DbSpaceTest, TablesThatOnlyAReadHeldGoSoonAfterIt) {
   for (const bool refuses : {false, true}) {
     SCOPED_TRACE(refuses);
     for (int i = 0; i < 2; ++i) {
-      ASSERT_TRUE(db_->Put({}, "a", absl::StrCat(i)).ok());
-      ASSERT_TRUE(db_->Flush().ok());
+      ASSERT_OK(db_->Put({}, "a", absl::StrCat(i)));
+      ASSERT_OK(db_->Flush());
     }
     int passed = 0;
     SyncPoints::Set("Reader:GotView", [&] {
       if (passed++ > 0) return;
-      ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+      ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
       EXPECT_GT(db_->GetMetrics().obsolete_bytes, 0u);
     });
     EXPECT_EQ(db_->Get("a").value_or("?"), "1");
@@ -261,10 +261,10 @@ TEST_F(DbSpaceTest, TablesThatOnlyAReadHeldGoSoonAfterIt) {
 // counted the space yet.
 TEST_F(DbSpaceTest, APutUsesSpaceThatAnotherOneHasJustFreed) {
   const int count = Fill();
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   files_->Arm({.op = FileOp::kRemove, .path_contains = ".sst", .sticky = true});
-  for (int i = 0; i < count; ++i) ASSERT_TRUE(db_->Delete({}, Key(i)).ok());
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  for (int i = 0; i < count; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   Fill();
   files_->DisarmAll();
   const auto put = [&](const std::string& key) {
@@ -277,21 +277,21 @@ TEST_F(DbSpaceTest, APutUsesSpaceThatAnotherOneHasJustFreed) {
     SyncPoints::ClearAll();
     second = put("second");
   });
-  EXPECT_TRUE(put("first").ok());
+  EXPECT_OK(put("first"));
   SyncPoints::ClearAll();
-  EXPECT_TRUE(second.ok()) << second;
+  EXPECT_OK(second);
 }
 
 TEST_F(DbSpaceTest, TablesGoSoonEvenIfThereWasNoMemoryForTheNextView) {
   for (int i = 0; i < 2; ++i) {
-    ASSERT_TRUE(db_->Put({}, "a", absl::StrCat(i)).ok());
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Put({}, "a", absl::StrCat(i)));
+    ASSERT_OK(db_->Flush());
   }
   SyncPoints::Set("CompactionManager:BeforeCompactionView",
                   [] { throw std::bad_alloc(); });
   const absl::Status status = db_->CompactRange({}, std::nullopt, std::nullopt);
   SyncPoints::ClearAll();
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_OK(status);
   EXPECT_GT(db_->GetMetrics().obsolete_bytes, 0u);
   clock_->Advance(absl::Seconds(2));
   while (executor_->RunOne()) {
@@ -304,15 +304,15 @@ TEST_F(DbSpaceTest, TablesGoSoonEvenIfThereWasNoMemoryForTheNextView) {
 // the leader.
 TEST_F(DbSpaceTest, ATimeoutAlsoEndsTheWaitForOtherWriters) {
   Fill();
-  ASSERT_TRUE(db_->WaitForIdle().ok());
-  ASSERT_TRUE(db_->Delete({}, Key(0)).ok());  // Now a flush could free space.
+  ASSERT_OK(db_->WaitForIdle());
+  ASSERT_OK(db_->Delete({}, Key(0)));  // Now a flush could free space.
   const std::string value(kLimit / 2, 'v');
   absl::Status status;
   SyncPoints::Set("WritePath:Logged", [&] {
     SyncPoints::ClearAll();
     status = db_->Put({.timeout = absl::Seconds(1)}, "a", value);
   });
-  EXPECT_TRUE(db_->Delete({}, Key(1)).ok());
+  EXPECT_OK(db_->Delete({}, Key(1)));
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
 }
 
@@ -323,12 +323,12 @@ TEST_F(DbSpaceTest, EachStepOfACompactionCounts) {
   options_.target_file_size_base = kLimit / 32;
   db_ = *DB::Open(options_, "/steps");
   const auto put = [&](int first, int step) {
-    for (int i = first; i < kKeys; i += step) ASSERT_TRUE(Put(Key(i)).ok());
-    ASSERT_TRUE(db_->Flush().ok());
+    for (int i = first; i < kKeys; i += step) ASSERT_OK(Put(Key(i)));
+    ASSERT_OK(db_->Flush());
   };
   put(0, 2);
   put(1, 2);
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   put(0, 2);  // Together with the tables below it, this is too much for a step.
   const std::unique_ptr<Iterator> it = db_->NewIterator();
   int steps = 0;
@@ -338,7 +338,7 @@ TEST_F(DbSpaceTest, EachStepOfACompactionCounts) {
     const std::string value(kLimit - UsedBytes(), 'v');
     status = db_->Put({.no_slowdown = true}, "a", value);
   });
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   SyncPoints::ClearAll();
   EXPECT_GT(steps, 1);
   EXPECT_TRUE(absl::IsUnavailable(status)) << "it does not fit: " << status;

@@ -10,6 +10,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -37,7 +38,7 @@ class TunedDb : public ::testing::Test {
   }
   void Set(const std::map<std::string, std::string>& changes) {
     const absl::Status status = db_->SetOptions(changes);
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
   }
   void RunTasks() {
     while (executor_->RunOne()) {

@@ -10,6 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/control/tuned_db.h"
+#include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::tuner_test {
@@ -27,9 +28,9 @@ class TunerTest : public TunedDb {
   // Tables that overlap. No write may be slowed down or wait.
   void AddTables(int count, const ColumnFamily& family) {
     for (int i = 0; i < count; ++i) {
-      ASSERT_TRUE(
-          db_->Put({.no_slowdown = true}, family, "key", absl::StrCat(i)).ok());
-      ASSERT_TRUE(db_->Flush({}, family).ok());
+      ASSERT_OK(
+          db_->Put({.no_slowdown = true}, family, "key", absl::StrCat(i)));
+      ASSERT_OK(db_->Flush({}, family));
     }
   }
   void AddTables(int count) { AddTables(count, db_->DefaultColumnFamily()); }
@@ -86,25 +87,25 @@ TEST_F(TunerTest, ACallIsAllOrNothing) {
   EXPECT_EQ(now.write_buffer_size, 2u << 20);
   EXPECT_EQ(now.file_system, files_);
   EXPECT_EQ(now.executor, executor_);
-  EXPECT_TRUE(now.Validate().ok());
+  EXPECT_OK(now.Validate());
 }
 
 TEST_F(TunerTest, EachFamilyHasItsOwnOptions) {
   Open();
   const ColumnFamily other = *db_->CreateColumnFamily(options_, "other");
-  ASSERT_TRUE(db_->SetOptions(other, {{kPause, "true"}}).ok());
+  ASSERT_OK(db_->SetOptions(other, {{kPause, "true"}}));
   AddTables(5, other);
   AddTables(2);
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->WaitForIdle());
   EXPECT_EQ(Level0(), 5u);
   EXPECT_EQ(db_->GetMetrics().paused_families, 1u);
   EXPECT_TRUE(db_->GetOptions(other)->disable_auto_compactions);
   EXPECT_TRUE(absl::IsInvalidArgument(
       db_->SetOptions(other, {{"max_space_bytes", "1G"}})));
-  ASSERT_TRUE(db_->DropColumnFamily(other).ok());
+  ASSERT_OK(db_->DropColumnFamily(other));
   EXPECT_TRUE(
       absl::IsFailedPrecondition(db_->SetOptions(other, {{kPause, "false"}})));
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   EXPECT_TRUE(absl::IsCancelled(db_->SetOptions({{kPause, "true"}})));
 }
 
@@ -114,13 +115,13 @@ TEST_F(TunerTest, APauseStopsCompactionsButNeitherWritesNorCompactRange) {
   Open();
   AddTables(6);
   clock_->Advance(absl::Hours(1));
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->WaitForIdle());
   Open();  // Close does not compact either.
   const Metrics paused = db_->GetMetrics();
   EXPECT_EQ(paused.levels[0].tables, 6);
   EXPECT_EQ(paused.delayed_write_rate, 0);
   EXPECT_GT(paused.pending_compaction_bytes, 0);
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_EQ(Level0(), 0u);
   AddTables(6);
   Set({{kPause, "false"}});
@@ -137,9 +138,8 @@ TEST_F(TunerTest, AfterALongPauseLevel0IsCompactedInParts) {
     AddTables(270);
     const uint64_t before = db_->GetMetrics().compactions;
     Set({{kPause, by_request ? "true" : "false"}});
-    ASSERT_TRUE((by_request ? db_->CompactRange({}, std::nullopt, std::nullopt)
-                            : db_->WaitForIdle())
-                    .ok());
+    ASSERT_OK((by_request ? db_->CompactRange({}, std::nullopt, std::nullopt)
+                          : db_->WaitForIdle()));
     EXPECT_GE(db_->GetMetrics().compactions, before + 2);
     EXPECT_EQ(Level0(), 0u);
     EXPECT_EQ(*db_->Get("key"), "269");
@@ -153,7 +153,7 @@ TEST_F(TunerTest, APutIsRefusedAtTheSpaceLimitUntilThatIsRaised) {
     EXPECT_TRUE(absl::IsResourceExhausted(Fill(300)));
     Set({{"max_space_bytes", limit}});
     EXPECT_EQ(db_->GetMetrics().delayed_write_rate, 0u);
-    EXPECT_TRUE(Fill(10).ok());
+    EXPECT_OK(Fill(10));
   }
 }
 
@@ -161,7 +161,7 @@ TEST_F(TunerTest, NewSizesHoldAfterTheNextWrite) {
   Open();
   const auto flushes_of = [this](int values) {
     const uint64_t before = db_->GetMetrics().flushes;
-    EXPECT_TRUE(Fill(values).ok());
+    EXPECT_OK(Fill(values));
     return db_->GetMetrics().flushes - before;
   };
   EXPECT_EQ(flushes_of(30), 0u);
@@ -180,14 +180,14 @@ TEST_F(TunerTest, NewTablesHaveTheNewOptions) {
   Set({{kPause, "true"}});
   for (const char* const compression : {"none", "zstd:1"}) {
     Set({{"compression", compression}});
-    ASSERT_TRUE(Fill(4).ok());
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(Fill(4));
+    ASSERT_OK(db_->Flush());
   }
   const std::vector<LiveTable> tables = *db_->GetLiveTables();
   ASSERT_EQ(tables.size(), 2u);
   EXPECT_LT(10 * tables[0].bytes, tables[1].bytes);
   Set({{"compression", "none"}, {"target_file_size_base", "16K"}});
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_GE(db_->GetLiveTables()->size(), 3u);
 }
 
@@ -206,11 +206,11 @@ TEST_F(TunerTest, LiveTablesAreTheFilesOfAllFamilies) {
   Open();
   EXPECT_TRUE(db_->GetLiveTables()->empty());
   AddTables(2, *db_->CreateColumnFamily(options_, "other"));
-  ASSERT_TRUE(db_->Put({}, "b", "").ok());
-  ASSERT_TRUE(db_->Delete({}, "a").ok());
-  ASSERT_TRUE(db_->DeleteRange({}, "c", "d").ok());
-  ASSERT_TRUE(db_->Flush().ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->Put({}, "b", ""));
+  ASSERT_OK(db_->Delete({}, "a"));
+  ASSERT_OK(db_->DeleteRange({}, "c", "d"));
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->WaitForIdle());
   const std::unique_ptr<DB> reader = *DB::OpenReadOnly(options_, "/db");
   for (const DB* const db : {db_.get(), reader.get()}) {
     std::vector<std::string> lines;
@@ -241,7 +241,7 @@ TEST_F(TunerTest, ACallEndsAStallWithoutQueueingBehindIt) {
                   [&] { may_install.wait(false); });
   AddTables(4);
   Set({{kPause, "false"}});
-  std::thread writer([this] { EXPECT_TRUE(db_->Put({}, "a", "").ok()); });
+  std::thread writer([this] { EXPECT_OK(db_->Put({}, "a", "")); });
   while (!db_->GetMetrics().writes_stopped) std::this_thread::yield();
   Set({{"level0_slowdown_writes_trigger", "20"},
        {"level0_stop_writes_trigger", "30"}});
@@ -275,17 +275,16 @@ TEST_F(TunerTest, OptionsChangeWhileJobsRun) {
     }
   });
   for (int i = 0; i < 200; ++i) {
-    EXPECT_TRUE(db_->Put({}, absl::StrCat(i % 50),
-                         std::string(5000, 'v') + absl::StrCat(i))
-                    .ok());
+    EXPECT_OK(db_->Put({}, absl::StrCat(i % 50),
+                       std::string(5000, 'v') + absl::StrCat(i)));
     if (i % 5 != 0) continue;
     tune(i % 2 == 0);
     ++rounds;
     rounds.notify_all();
   }
   tuner.join();
-  ASSERT_TRUE(db_->WaitForIdle().ok());
-  ASSERT_TRUE(db_->VerifyChecksums().ok());
+  ASSERT_OK(db_->WaitForIdle());
+  ASSERT_OK(db_->VerifyChecksums());
   EXPECT_EQ(db_->Get("49")->substr(5000), "199");
 }
 

@@ -7,6 +7,7 @@
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
 #include "tests/support/db_parts.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::write_controller_test {
 namespace {
@@ -56,12 +57,9 @@ TEST(WriteController, SealsFullMemtablesUntilThereAreTooMany) {
 
 TEST(WriteController, AWriteWaitsForOneFlushAndNoMore) {
   Controlled test;
-  ASSERT_TRUE(test.FillUntil(2).ok());
-  ASSERT_TRUE(test.db.writes
-                  ->RunExclusive([&] {
-                    return test.controller.MakeRoom(/*seal=*/true, {});
-                  })
-                  .ok());
+  ASSERT_OK(test.FillUntil(2));
+  ASSERT_OK(test.db.writes->RunExclusive(
+      [&] { return test.controller.MakeRoom(/*seal=*/true, {}); }));
   EXPECT_EQ(test.db.TablesInLevel0(), 1u);
   EXPECT_EQ(test.db.SealedMemtables(), 2u);
 }
@@ -81,7 +79,7 @@ TEST(WriteController, Level0SlowsWritesDownAndThenStopsThem) {
   db.write_options.no_slowdown = true;
   EXPECT_EQ(db.Put("b", "1"), StalledError(StallCause::kLevel0Files));
   db.write_options.no_slowdown = false;
-  EXPECT_TRUE(db.Put("b", "1").ok());
+  EXPECT_OK(db.Put("b", "1"));
   EXPECT_EQ(db.TablesInLevel0(), 0u) << "it has waited for the compaction";
   EXPECT_FALSE(db.writes->throttle().active());
   EXPECT_THAT(test.Conditions(),
@@ -97,16 +95,13 @@ TEST(WriteController, NoWriteWaitsForACompactionThatHasFailed) {
       {.op = FileOp::kCreate, .kind = IoContext::Kind::kTable, .sticky = true});
   db.RunTasks();
   ASSERT_TRUE(test.controller.level0_is_full());
-  EXPECT_TRUE(db.writes
-                  ->RunExclusive([&] {
-                    return test.controller.MakeRoom(/*seal=*/false,
-                                                    {.no_slowdown = true});
-                  })
-                  .ok());
+  EXPECT_OK(db.writes->RunExclusive([&] {
+    return test.controller.MakeRoom(/*seal=*/false, {.no_slowdown = true});
+  }));
   // Puts are kept out of the queue instead, and deletes are not.
   WriteBatch batch;
   batch.Delete("a");
-  EXPECT_TRUE(test.controller.AdmitPut(batch, 20, {}).ok());
+  EXPECT_OK(test.controller.AdmitPut(batch, 20, {}));
   batch.Put("a", "1");
   EXPECT_TRUE(
       absl::IsResourceExhausted(test.controller.AdmitPut(batch, 20, {})));
@@ -116,10 +111,10 @@ TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
   Options options = DbParts::SmallOptions();
   options.max_space_bytes = uint64_t{1} << 20;
   Controlled test(options);
-  ASSERT_TRUE(test.db.Put("a", "1").ok());
+  ASSERT_OK(test.db.Put("a", "1"));
   WriteBatch batch;
   batch.Put("b", "1");
-  EXPECT_TRUE(test.controller.AdmitPut(batch, 20, {}).ok());
+  EXPECT_OK(test.controller.AdmitPut(batch, 20, {}));
   EXPECT_EQ(test.db.TablesInLevel0(), 0u);
   EXPECT_TRUE(absl::IsResourceExhausted(
       test.controller.AdmitPut(batch, options.max_space_bytes, {})));
@@ -137,13 +132,13 @@ TEST(WriteController, SealsTheLargestOfFamiliesThatUseHalfTheMemory) {
   const Family& large = db.CreateFamily("large");
   for (int i = 0; i < 50; ++i) {
     const std::string key = std::to_string(i);
-    ASSERT_TRUE(db.Put(key, std::string(500, 'v')).ok());
-    ASSERT_TRUE(db.Put(key, std::string(500, 'v'), &small).ok());
-    ASSERT_TRUE(db.Put(key, std::string(900, 'v'), &large).ok());
+    ASSERT_OK(db.Put(key, std::string(500, 'v')));
+    ASSERT_OK(db.Put(key, std::string(500, 'v'), &small));
+    ASSERT_OK(db.Put(key, std::string(900, 'v'), &large));
   }
   ASSERT_EQ(db.SealedMemtables(&large), 0u) << "none is full";
   test.controller.budget().NoteFamilyGrowth();
-  ASSERT_TRUE(db.Put("next", "1").ok());
+  ASSERT_OK(db.Put("next", "1"));
   EXPECT_EQ(db.SealedMemtables(&large), 1u);
   EXPECT_EQ(db.SealedMemtables(&small) + db.SealedMemtables(), 0u);
 }

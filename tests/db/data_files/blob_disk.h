@@ -19,6 +19,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "table/format/blob_reference.h"
+#include "tests/support/expect_ok.h"
 #include "util/memory/block_cache.h"
 
 namespace lissom::blob_disk {
@@ -51,7 +52,7 @@ inline ErrorDetail DetailIn(const absl::Status& status) {
 
 class BlobDiskTest : public ::testing::Test {
  protected:
-  BlobDiskTest() { EXPECT_TRUE(disk_->CreateDirectory("/db").ok()); }
+  BlobDiskTest() { EXPECT_OK(disk_->CreateDirectory("/db")); }
 
   // Replaces the file, if there is one. Each file gets a new id.
   std::unique_ptr<BlobWriter> NewWriter(
@@ -70,17 +71,15 @@ class BlobDiskTest : public ::testing::Test {
     for (const std::string& value : values) {
       written.references.push_back(writer->Add(value).value());
     }
-    EXPECT_TRUE(writer->Finish().ok());
+    EXPECT_OK(writer->Finish());
     written.info = writer->info();
     return written;
   }
 
   // Flips a bit in the first stored byte of the value.
   void Damage(const BlobReference& reference) {
-    EXPECT_TRUE(disk_
-                    ->FlipBit(BlobFileName("/db", reference.file),
-                              8 * (reference.offset + kBlobSizesBytes))
-                    .ok());
+    EXPECT_OK(disk_->FlipBit(BlobFileName("/db", reference.file),
+                             8 * (reference.offset + kBlobSizesBytes)));
   }
 
   std::shared_ptr<const TableSource> NewSource(

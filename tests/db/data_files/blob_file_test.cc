@@ -8,6 +8,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/db/data_files/blob_disk.h"
+#include "tests/support/expect_ok.h"
 #include "util/threads/epoch.h"
 
 namespace lissom::blob_file_test {
@@ -49,7 +50,7 @@ TEST_F(BlobFileTest, AChangedByteFailsOnlyItsOwnValueOrTheWholeHeader) {
   ASSERT_TRUE(blobs_.references[0].is_compressed());
   for (size_t at = 0; at < blobs_.info.size; ++at) {
     SCOPED_TRACE(at);
-    ASSERT_TRUE(disk_->FlipBit(blobs_.path, 8 * at).ok());
+    ASSERT_OK(disk_->FlipBit(blobs_.path, 8 * at));
     const BlobFile file(source_, blobs_.info);
     for (size_t i = 0; i < values_.size(); ++i) {
       const BlobReference& its = blobs_.references[i];
@@ -64,7 +65,7 @@ TEST_F(BlobFileTest, AChangedByteFailsOnlyItsOwnValueOrTheWholeHeader) {
     }
     EXPECT_TRUE(
         absl::IsDataLoss(file.Verify({}, [] { return absl::OkStatus(); })));
-    ASSERT_TRUE(disk_->FlipBit(blobs_.path, 8 * at).ok());
+    ASSERT_OK(disk_->FlipBit(blobs_.path, 8 * at));
   }
 }
 
@@ -95,8 +96,8 @@ TEST_F(BlobFileTest, ARecordIsValidOnlyAtItsOwnPlaceInItsOwnFile) {
   for (const std::string& record :
        {good.substr(kBlobHeaderBytes, last.record_bytes()),
         disk_->GetBytes(other.path).value().substr(last.offset)}) {
-    ASSERT_TRUE(
-        disk_->SetBytes(blobs.path, good.substr(0, last.offset) + record).ok());
+    ASSERT_OK(
+        disk_->SetBytes(blobs.path, good.substr(0, last.offset) + record));
     const BlobFile file(source_, blobs.info);
     EXPECT_TRUE(absl::IsDataLoss(Load(file, last).status));
   }
@@ -108,19 +109,19 @@ TEST_F(BlobFileTest, AFileThatIsCutLongerReplacedOrMissingIsNotOpened) {
   for (const std::string& bytes :
        {std::string(), good.substr(0, good.size() - 1), good + "x",
         disk_->GetBytes(twin.path).value()}) {
-    ASSERT_TRUE(disk_->SetBytes(blobs_.path, bytes).ok());
+    ASSERT_OK(disk_->SetBytes(blobs_.path, bytes));
     EXPECT_TRUE(absl::IsDataLoss(file_.Pin().status())) << bytes.size();
   }
-  ASSERT_TRUE(disk_->RemoveFile(blobs_.path, {}).ok());
+  ASSERT_OK(disk_->RemoveFile(blobs_.path, {}));
   EXPECT_EQ(DetailIn(Load(file_, second_).status).kind,
             ErrorKind::kMissingFile);
   EXPECT_EQ(source_->open_tables->count(), 0u);
-  ASSERT_TRUE(disk_->SetBytes(blobs_.path, good).ok());
+  ASSERT_OK(disk_->SetBytes(blobs_.path, good));
   EXPECT_EQ(Text(Load(file_, second_)), values_[1]);
 }
 
 TEST_F(BlobFileTest, AFailedReadOfABatchLeavesTheOthersAndIsNotRemembered) {
-  ASSERT_TRUE(file_.Pin().ok());
+  ASSERT_OK(file_.Pin());
   for (const Fault::Effect effect :
        {Fault::Effect::kNothing, Fault::Effect::kShortRead,
         Fault::Effect::kCorruptRead}) {

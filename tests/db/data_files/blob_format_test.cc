@@ -7,6 +7,7 @@
 #include "db/data_files/blob_writer.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "util/coding.h"
 #include "util/file_id.h"
 
@@ -19,8 +20,8 @@ class BlobFormatTest : public testing::Test {
              const Compression& compression) {
     files_.RemoveFile(path_, {}).IgnoreError();
     BlobWriter writer(*files_.Create(path_, {}), 7, {1, 2}, compression, {});
-    for (const std::string& value : values) ASSERT_TRUE(writer.Add(value).ok());
-    ASSERT_TRUE(writer.Finish().ok());
+    for (const std::string& value : values) ASSERT_OK(writer.Add(value));
+    ASSERT_OK(writer.Finish());
     info_ = writer.info();
   }
   absl::StatusOr<std::vector<std::string>> Read(WritableFile* copy = nullptr) {
@@ -65,7 +66,7 @@ TEST_F(BlobFormatTest, EveryChangedByteAndEveryCutIsDataLoss) {
     std::string changed = good;
     changed[i] ^= 0x10;
     for (const std::string& bytes : {changed, good.substr(0, i), good + "x"}) {
-      ASSERT_TRUE(files_.SetBytes(path_, bytes).ok());
+      ASSERT_OK(files_.SetBytes(path_, bytes));
       EXPECT_TRUE(absl::IsDataLoss(Read().status())) << i;
     }
   }
@@ -78,7 +79,7 @@ TEST_F(BlobFormatTest, OnlyAHeaderThatAsksForANewerReaderIsRefused) {
     std::string bytes = good;
     bytes[field] = 1;
     EncodeFixed64(&bytes[32], FileChecksum(info_.id, 0, bytes.substr(0, 32)));
-    ASSERT_TRUE(files_.SetBytes(path_, bytes).ok());
+    ASSERT_OK(files_.SetBytes(path_, bytes));
     EXPECT_EQ(Read().status().code(), field == 24
                                           ? absl::StatusCode::kOk
                                           : absl::StatusCode::kUnimplemented);

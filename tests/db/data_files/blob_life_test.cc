@@ -10,6 +10,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/transaction.h"
 #include "tests/db/backup/db_on_disk.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/small_disk.h"
 #include "util/os/manual_clock.h"
 #include "util/random.h"
@@ -289,7 +290,7 @@ TEST(BlobGarbage, DeletesMakeRoomOnAFullDiskAndAtTheLimit) {
     Must(db->Flush());
     for (int i = 0; i < keys / 6; ++i) {
       db->WaitForIdle().IgnoreError();  // Space may have been short before.
-      ASSERT_TRUE(db->Put({}, Key(keys + i), value).ok()) << by_limit << i;
+      ASSERT_OK(db->Put({}, Key(keys + i), value)) << by_limit << i;
     }
   }
 }

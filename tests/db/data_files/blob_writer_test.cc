@@ -10,6 +10,7 @@
 #include "db/data_files/blob_format.h"
 #include "gtest/gtest.h"
 #include "tests/db/data_files/blob_disk.h"
+#include "tests/support/expect_ok.h"
 #include "util/random.h"
 
 namespace lissom::blob_writer_test {
@@ -33,7 +34,7 @@ TEST_F(BlobWriterTest, RecordsThatEndAroundTheEndOfTheBufferComeBack) {
     const WrittenBlobs blobs = Write(7, values);
     const auto file = disk_->OpenForRead(blobs.path, {}).value();
     const BlobSource source = {*file, blobs.path, blobs.info};
-    EXPECT_TRUE(CheckBlobIdentity(source).ok()) << size;
+    EXPECT_OK(CheckBlobIdentity(source)) << size;
     for (size_t i = 0; i < values.size(); ++i) {
       PageBuffer buffer;
       EXPECT_TRUE(
@@ -59,7 +60,7 @@ TEST_F(BlobWriterTest, EachFailureOfTheFileIsReturned) {
   for (const FileOp op : {FileOp::kAppend, FileOp::kSync, FileOp::kClose}) {
     const std::unique_ptr<BlobWriter> writer = NewWriter(7);
     faulty_->Arm({.op = op});
-    ASSERT_TRUE(writer->Add("small").ok());
+    ASSERT_OK(writer->Add("small"));
     EXPECT_FALSE(writer->Finish().ok()) << ToString(op);
   }
 }

@@ -16,6 +16,7 @@
 #include "lissom/status.h"
 #include "tests/db/output/table_world.h"
 #include "tests/support/counting_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::open_tables_test {
@@ -46,14 +47,14 @@ class OpenTablesTest : public testing::Test {
     const std::string key = Key(i);
     PointResult result;
     const auto found = reader.Get(LookupKey(key, 9), options, &result);
-    ASSERT_TRUE(found.ok()) << found.status();
+    ASSERT_OK(found);
     ASSERT_TRUE(*found);
     ASSERT_EQ(result.value, Value(i));
   }
 
   TablePin Pin(size_t i) const {
     auto pin = tables_[i]->Pin();
-    EXPECT_TRUE(pin.ok()) << pin.status();
+    EXPECT_OK(pin);
     return *std::move(pin);
   }
   void Use(size_t i) const { Read(i, *Pin(i).get()); }

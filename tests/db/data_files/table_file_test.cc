@@ -16,6 +16,7 @@
 #include "lissom/status.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/output/table_world.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::table_file_test {
 namespace {
@@ -57,11 +58,11 @@ TEST_F(TableFileTest, DoesNotTouchTheFileBeforeItIsRead) {
 TEST_F(TableFileTest, ReadsWhatWasWritten) {
   const TableFile table = NewTable();
   const auto reader = table.Pin();
-  ASSERT_TRUE(reader.ok()) << reader.status();
+  ASSERT_OK(reader);
   EXPECT_EQ((*reader)->entries(), 2u);
   PointResult result;
   const auto found = (*reader)->Get(LookupKey("b", 9), {}, &result);
-  ASSERT_TRUE(found.ok()) << found.status();
+  ASSERT_OK(found);
   EXPECT_TRUE(*found);
   EXPECT_EQ(result.value, "2");
 }
@@ -69,11 +70,11 @@ TEST_F(TableFileTest, ReadsWhatWasWritten) {
 TEST_F(TableFileTest, IsOpenedOnceAndWithOneRead) {
   const TableFile table = NewTable();
   const auto first = table.Pin();
-  ASSERT_TRUE(first.ok()) << first.status();
+  ASSERT_OK(first);
   EXPECT_EQ(file_system_->count(FileOp::kOpen, IoContext::Kind::kTable), 1u);
   EXPECT_EQ(file_system_->count(FileOp::kRead), 1u);
   const auto second = table.Pin();
-  ASSERT_TRUE(second.ok()) << second.status();
+  ASSERT_OK(second);
   EXPECT_EQ(first->get(), second->get());
   EXPECT_EQ(file_system_->count(FileOp::kOpen), 1u);
   EXPECT_EQ(file_system_->count(FileOp::kRead), 1u);
@@ -115,19 +116,19 @@ TEST_F(TableFileTest, AFailureToOpenIsNotRemembered) {
     EXPECT_EQ(file_system_->hits(fault), 1u);
   }
   const auto reader = table.Pin();
-  ASSERT_TRUE(reader.ok()) << reader.status();
+  ASSERT_OK(reader);
   EXPECT_EQ((*reader)->entries(), 2u);
 }
 
 TEST_F(TableFileTest, AMissingFileIsDataLossUntilItIsBack) {
   const TableFile table = NewTable();
   const std::string bytes = world_.disk().GetBytes(Path()).value();
-  ASSERT_TRUE(world_.disk().RemoveFile(Path(), {}).ok());
+  ASSERT_OK(world_.disk().RemoveFile(Path(), {}));
   const absl::Status status = table.Pin().status();
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
   EXPECT_THAT(status.ToString(), HasSubstr(Path()));
-  ASSERT_TRUE(world_.disk().SetBytes(Path(), bytes).ok());
-  EXPECT_TRUE(table.Pin().ok());
+  ASSERT_OK(world_.disk().SetBytes(Path(), bytes));
+  EXPECT_OK(table.Pin());
 }
 
 // What the manifest says of a table binds: another file under its name is not
@@ -147,9 +148,8 @@ TEST_F(TableFileTest, AFileThatIsNotTheTableOfTheManifestIsDataLoss) {
       world_.Make({Put("a", 1, "3"), Put("b", 2, "4")}, ColumnFamilyOptions())
           ->meta();
   ASSERT_EQ(other.size, metadata_.size);
-  ASSERT_TRUE(world_.disk()
-                  .RenameFile(TableFileName("/db", other.number), Path(), {})
-                  .ok());
+  ASSERT_OK(
+      world_.disk().RenameFile(TableFileName("/db", other.number), Path(), {}));
   EXPECT_TRUE(absl::IsDataLoss(NewTable().Pin().status()));
 }
 
@@ -160,7 +160,7 @@ TEST_F(TableFileTest, AWrongTailSizeOfTheManifestCostsReadsAndNoMore) {
     metadata.tail_size = tail_size;
     const TableFile table = NewTable(metadata);
     const auto reader = table.Pin();
-    ASSERT_TRUE(reader.ok()) << tail_size << ": " << reader.status();
+    ASSERT_OK(reader) << tail_size;
     EXPECT_EQ((*reader)->entries(), 2u);
   }
 }
@@ -172,8 +172,8 @@ TEST_F(TableFileTest, ATableInAnotherOrderIsRefused) {
 }
 
 TEST_F(TableFileTest, GoesWithoutItsFile) {
-  { EXPECT_TRUE(NewTable().Pin().ok()); }
-  EXPECT_TRUE(world_.disk().GetBytes(Path()).ok());
+  { EXPECT_OK(NewTable().Pin()); }
+  EXPECT_OK(world_.disk().GetBytes(Path()));
 }
 
 // As an iterator may, after the database was closed.
@@ -183,7 +183,7 @@ TEST_F(TableFileTest, MayBeOpenedWhenOnlyItIsLeft) {
   const auto table = std::make_unique<TableFile>(std::move(source), metadata_);
   source_.cache.reset();
   EXPECT_FALSE(alive.expired());
-  EXPECT_TRUE(table->Pin().ok());
+  EXPECT_OK(table->Pin());
 }
 
 // Real threads.

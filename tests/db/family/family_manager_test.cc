@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::family_manager_test {
 namespace {
@@ -16,7 +17,7 @@ TEST(FamilyManager, NothingChangesIfItMayNotBegin) {
   EXPECT_TRUE(absl::IsCancelled(db.family_manager.Drop(family)));
   EXPECT_EQ(db.families.others().size(), 1u);
   EXPECT_FALSE(family.leaving.load());
-  EXPECT_TRUE(db.Put("a", "1", &family).ok());
+  EXPECT_OK(db.Put("a", "1", &family));
 }
 
 TEST(FamilyManager, AnEditThatFailsRefusesWrites) {
@@ -31,7 +32,7 @@ TEST(FamilyManager, ADroppedFamilyIsInUseAsLongAsItHasAHandle) {
   DbParts db;
   db.CreateFamily("old");
   std::shared_ptr<Family> handle = db.families.others().back();
-  ASSERT_TRUE(db.family_manager.Drop(*handle).ok());
+  ASSERT_OK(db.family_manager.Drop(*handle));
   db.families.Reclaim();
   EXPECT_EQ(db.families.Find(handle->id), nullptr);
   EXPECT_EQ(db.families.InUse().size(), 2u);

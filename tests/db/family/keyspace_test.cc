@@ -13,6 +13,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/db/version/version_set_testing.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 
@@ -57,7 +58,7 @@ class KeyspaceTest : public ::testing::Test {
     const absl::Status status =
         keyspace.reader().Get(ReadOptions(), key, &value);
     if (absl::IsNotFound(status)) return "none";
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
     return value;
   }
   // Seals the active memtable. The next one has the next log.
@@ -108,7 +109,7 @@ TEST_F(KeyspaceTest, AViewHasNoMemtableWhoseTableItHas) {
   Seal();
   VersionEdit edit;
   edit.flushed_sequence = 1;
-  ASSERT_TRUE(versions_->Apply(edit).ok());
+  ASSERT_OK(versions_->Apply(edit));
   {
     MutexLock lock(mu_);
     keyspace_.PublishView();
@@ -259,7 +260,7 @@ TEST_F(KeyspaceTest, UntilItIsDroppedReadsFindItsKeys) {
       {.id = 1,
        .name = "users",
        .comparator = std::string(BytewiseComparator()->Name())});
-  ASSERT_TRUE(versions_->Apply(edit).ok());
+  ASSERT_OK(versions_->Apply(edit));
   Put("a", "1");
   EXPECT_EQ(Get(users, "a"), "1");
   {
@@ -268,7 +269,7 @@ TEST_F(KeyspaceTest, UntilItIsDroppedReadsFindItsKeys) {
   }
   edit = {};
   edit.dropped_families.push_back(1);
-  ASSERT_TRUE(versions_->Apply(edit).ok());
+  ASSERT_OK(versions_->Apply(edit));
   {
     MutexLock lock(mu_);
     users.DropFlushed();

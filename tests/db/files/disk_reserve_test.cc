@@ -5,6 +5,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/small_disk.h"
 
 namespace lissom::disk_reserve_test {
@@ -14,7 +15,7 @@ constexpr uint64_t kKiB = 1024;
 
 class DiskReserveTest : public testing::Test {
  protected:
-  DiskReserveTest() { EXPECT_TRUE(disk_->CreateDirectory("/db").ok()); }
+  DiskReserveTest() { EXPECT_OK(disk_->CreateDirectory("/db")); }
 
   const std::shared_ptr<SmallDisk> disk_ =
       std::make_shared<SmallDisk>(1000 * kKiB);
@@ -80,7 +81,7 @@ TEST_F(DiskReserveTest, GivesSpaceToWhoeverTakesItAtOnce) {
   const auto file = disk_->Create("/db/log", IoContext{});
   const auto take = [&] { return (*file)->Allocate(100 * kKiB, IoContext{}); };
   EXPECT_FALSE(take().ok());
-  EXPECT_TRUE(reserve_.GiveTo(100 * kKiB, take).ok());
+  EXPECT_OK(reserve_.GiveTo(100 * kKiB, take));
   EXPECT_EQ(disk_->free(), 0u);
   EXPECT_EQ(reserve_.held(), 900 * kKiB);
 }
@@ -115,7 +116,7 @@ TEST_F(DiskReserveTest, FitsToWhatThereIs) {
 TEST(DiskReserveFaults, OtherFailuresCountAsSuccess) {
   auto faulty = std::make_shared<FaultInjectionFileSystem>(
       std::make_shared<SmallDisk>(1000 * kKiB));
-  ASSERT_TRUE(faulty->CreateDirectory("/db").ok());
+  ASSERT_OK(faulty->CreateDirectory("/db"));
   for (const FileOp op : {FileOp::kCreate, FileOp::kAllocate}) {
     faulty->Arm({.op = op, .sticky = true, .error_number = EIO});
     DiskReserve reserve(faulty, "/db");

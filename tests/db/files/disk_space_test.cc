@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "tests/db/version/version_set_testing.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/small_disk.h"
 
 namespace lissom::disk_space_test {
@@ -17,7 +18,7 @@ constexpr uint64_t kMiB = uint64_t{1} << 20;
 
 class DiskSpaceTest : public ::testing::Test {
  protected:
-  DiskSpaceTest() { EXPECT_TRUE(disk_->CreateDirectory(kDirectory).ok()); }
+  DiskSpaceTest() { EXPECT_OK(disk_->CreateDirectory(kDirectory)); }
 
   DiskSpace SpaceWithLimit(uint64_t max_space_bytes) {
     Options options;
@@ -27,10 +28,8 @@ class DiskSpaceTest : public ::testing::Test {
   }
   // Adds a table of so many MiB.
   void AddTable(uint64_t number, uint64_t mib) {
-    ASSERT_TRUE(versions_
-                    ->Apply(Adding(1, absl::StrCat(number, "[k", number, "-k",
-                                                   number, "]:", mib, "M")))
-                    .ok());
+    ASSERT_OK(versions_->Apply(Adding(
+        1, absl::StrCat(number, "[k", number, "-k", number, "]:", mib, "M"))));
   }
 
   // The disk on which the database pretends to be.
@@ -46,7 +45,7 @@ TEST_F(DiskSpaceTest, CountsReplacedTablesUntilTheyAreTakenForRemoval) {
   AddTable(200, 10);
   space.CountTables(*versions_);
   EXPECT_EQ(space.table_bytes(), 40 * kMiB);
-  ASSERT_TRUE(versions_->Apply(Removing(1, 100)).ok());
+  ASSERT_OK(versions_->Apply(Removing(1, 100)));
   space.CountTables(*versions_);
   EXPECT_EQ(space.table_bytes(), 40 * kMiB);
   EXPECT_EQ(versions_->TakeObsoleteTables().size(), 1u);

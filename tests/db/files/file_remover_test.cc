@@ -19,6 +19,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -43,7 +44,7 @@ class FileRemoverTest : public ::testing::Test {
  protected:
   FileRemoverTest() {
     const auto log = CreateRegisteredLog(source_, *versions_, 0, 1000);
-    EXPECT_TRUE(log.ok()) << log.status();
+    EXPECT_OK(log);
     logs_ = std::make_unique<LogSet>(LogSetDeps{.source = source_,
                                                 .versions = *versions_,
                                                 .reserve = reserve_,
@@ -77,10 +78,10 @@ class FileRemoverTest : public ::testing::Test {
   }
   // Adds a table with a file, and removes it from the current version.
   void ReplaceTable() {
-    ASSERT_TRUE(disk_->SetBytes(table_, "bytes").ok());
-    ASSERT_TRUE(versions_->Apply(Adding(1, "100[a-b]")).ok());
+    ASSERT_OK(disk_->SetBytes(table_, "bytes"));
+    ASSERT_OK(versions_->Apply(Adding(1, "100[a-b]")));
     held_ = versions_->current();
-    ASSERT_TRUE(versions_->Apply(Removing(1, 100)).ok());
+    ASSERT_OK(versions_->Apply(Removing(1, 100)));
   }
   // Fails to remove a table and the first log.
   void FailToRemove() {
@@ -97,10 +98,10 @@ class FileRemoverTest : public ::testing::Test {
   // Makes the first log obsolete.
   void ReplaceLog() {
     const auto next = logs_->CreateRegistered(0);
-    ASSERT_TRUE(next.ok()) << next.status();
+    ASSERT_OK(next);
     VersionEdit edit;
     edit.min_log_number = (*next)->header().number;
-    ASSERT_TRUE(versions_->Apply(edit).ok());
+    ASSERT_OK(versions_->Apply(edit));
   }
 
   const std::shared_ptr<MemoryFileSystem> disk_ = NewFileSystem();
@@ -155,7 +156,7 @@ TEST_F(FileRemoverTest, RemovesReplacedLogsAndManifests) {
   ReplaceLog();
   const uint64_t manifest = versions_->manifest_number();
   while (versions_->manifest_number() == manifest) {  // Until it is replaced.
-    ASSERT_TRUE(versions_->Apply(VersionEdit()).ok());
+    ASSERT_OK(versions_->Apply(VersionEdit()));
   }
   remover_->RemoveLogsAndManifests();
   EXPECT_FALSE(Exists(first_log_));
@@ -208,7 +209,7 @@ class LockNotes final : public ThreadScheduler {
 // Otherwise a put could be refused for lack of the space that is being freed.
 TEST_F(FileRemoverTest,
        AFileThatAnotherThreadIsRemovingDoesNotCountAfterwards) {
-  ASSERT_TRUE(disk_->SetBytes(table_, "bytes").ok());
+  ASSERT_OK(disk_->SetBytes(table_, "bytes"));
   remover_->NoteUnremoved(table_);
   LockNotes notes;
   std::atomic<bool> done{false};
@@ -241,10 +242,10 @@ TEST_F(FileRemoverTest, AFileThatIsGoneDoesNotCount) {
   EXPECT_TRUE(remover_->RemoveTables());
   EXPECT_EQ(remover_->unremoved_bytes(), 0u);
 
-  ASSERT_TRUE(disk_->SetBytes(table_, "bytes").ok());
+  ASSERT_OK(disk_->SetBytes(table_, "bytes"));
   remover_->NoteUnremoved(table_);
   EXPECT_EQ(remover_->unremoved_bytes(), 5u);
-  ASSERT_TRUE(disk_->RemoveFile(table_, IoContext{}).ok());
+  ASSERT_OK(disk_->RemoveFile(table_, IoContext{}));
   remover_->RemoveTables();
   EXPECT_EQ(remover_->unremoved_bytes(), 0u);
 }
@@ -253,7 +254,7 @@ TEST_F(FileRemoverTest, TriesAgainHoweverManyFilesThereAre) {
   constexpr uint64_t kFiles = 1500;
   for (uint64_t i = 0; i < kFiles; ++i) {
     const std::string path = TableFileName(kDirectory, 1000 + i);
-    ASSERT_TRUE(disk_->SetBytes(path, "x").ok());
+    ASSERT_OK(disk_->SetBytes(path, "x"));
     remover_->NoteUnremoved(path);
   }
   EXPECT_EQ(remover_->unremoved_bytes(), kFiles);
@@ -283,9 +284,9 @@ TEST_F(FileRemoverTest, ALackOfMemoryDoesNotKeepTheOtherFiles) {
   ReplaceLog();
   ReplaceTable();
   const std::string second_table = TableFileName(kDirectory, 200);
-  ASSERT_TRUE(disk_->SetBytes(second_table, "bytes").ok());
-  ASSERT_TRUE(versions_->Apply(Adding(1, "200[a-b]")).ok());
-  ASSERT_TRUE(versions_->Apply(Removing(1, 200)).ok());
+  ASSERT_OK(disk_->SetBytes(second_table, "bytes"));
+  ASSERT_OK(versions_->Apply(Adding(1, "200[a-b]")));
+  ASSERT_OK(versions_->Apply(Removing(1, 200)));
   held_.reset();
   for (const std::string& path : {first_log_, table_}) {
     files_->Arm({.op = FileOp::kRemove, .path_contains = path});

@@ -8,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::guarded_files_test {
 namespace {
@@ -29,7 +30,7 @@ class FakeLock final : public FileLock {
 
 class GuardedFilesTest : public ::testing::Test {
  protected:
-  GuardedFilesTest() { EXPECT_TRUE(disk_->SetBytes("/a", "bytes").ok()); }
+  GuardedFilesTest() { EXPECT_OK(disk_->SetBytes("/a", "bytes")); }
 
   std::vector<absl::StatusCode> Changes() {
     return {guarded_.files->Create("/b", kIo).status().code(),
@@ -53,13 +54,13 @@ TEST_F(GuardedFilesTest, ChangesFilesOnlyWhileTheLockIsInPlace) {
   EXPECT_THAT(Changes(),
               ::testing::Each(absl::StatusCode::kFailedPrecondition));
   EXPECT_THAT(disk_->Files(), ::testing::ElementsAre("/a"));
-  EXPECT_TRUE(guarded_.files->OpenForRead("/a", kIo).ok());
+  EXPECT_OK(guarded_.files->OpenForRead("/a", kIo));
 }
 
 TEST_F(GuardedFilesTest, WithoutTheLockTheDirectoryIsOnlyRead) {
   guarded_.lock.reset();
   EXPECT_THAT(Changes(), ::testing::Each(absl::StatusCode::kCancelled));
-  EXPECT_TRUE(guarded_.files->OpenForRead("/a", kIo).ok());
+  EXPECT_OK(guarded_.files->OpenForRead("/a", kIo));
 }
 
 }  // namespace

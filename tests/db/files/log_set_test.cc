@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::log_set_test {
 namespace {
@@ -28,7 +29,7 @@ class LogSetTest : public ::testing::Test {
   LogSetTest() {
     const auto first =
         CreateRegisteredLog(source_, *versions_, 0, kBufferBytes);
-    EXPECT_TRUE(first.ok()) << first.status();
+    EXPECT_OK(first);
     first_ = (*first)->header().number;
     logs_ =
         std::make_unique<LogSet>(LogSetDeps{.source = source_,
@@ -44,7 +45,7 @@ class LogSetTest : public ::testing::Test {
   // Does the manifest name the log?
   bool IsRegistered(uint64_t number) const {
     const auto state = ReadManifest(*disk_, kDirectory);
-    EXPECT_TRUE(state.ok()) << state.status();
+    EXPECT_OK(state);
     for (const VersionEdit::LogCreated& log : state->logs) {
       if (log.number == number) return true;
     }
@@ -64,12 +65,12 @@ class LogSetTest : public ::testing::Test {
 
 TEST_F(LogSetTest, CreatesTheNextLogOnlyIfItIsWanted) {
   EXPECT_FALSE(logs_->next_is_wanted());
-  EXPECT_TRUE(logs_->CreateNext(visible_).ok());
+  EXPECT_OK(logs_->CreateNext(visible_));
   EXPECT_EQ(logs_->TakeNext(), nullptr);
 
   logs_->WantNext(7);
   EXPECT_TRUE(logs_->next_is_wanted());
-  EXPECT_TRUE(logs_->CreateNext(visible_).ok());
+  EXPECT_OK(logs_->CreateNext(visible_));
   EXPECT_FALSE(logs_->next_is_wanted()) << "one is enough";
   const std::unique_ptr<LogWriter> next = logs_->TakeNext();
   ASSERT_NE(next, nullptr);
@@ -83,10 +84,10 @@ TEST_F(LogSetTest, AWriterThatIsFasterCreatesItsOwn) {
   logs_->WantNext(7);
   logs_->CancelNext();
   files_->ResetCounters();
-  EXPECT_TRUE(logs_->CreateNext(visible_).ok());
+  EXPECT_OK(logs_->CreateNext(visible_));
   EXPECT_EQ(files_->count(FileOp::kCreate), 0u);
   const auto log = logs_->CreateRegistered(8);
-  ASSERT_TRUE(log.ok()) << log.status();
+  ASSERT_OK(log);
   EXPECT_EQ((*log)->header().base_sequence, 8u);
   EXPECT_TRUE(IsRegistered((*log)->header().number));
 }
@@ -97,7 +98,7 @@ TEST_F(LogSetTest, ALackOfSpaceIsNoFailure) {
     const uint64_t fault =
         files_->Arm({.op = op, .kind = kWal, .error_number = ENOSPC});
     logs_->WantNext(7);
-    EXPECT_TRUE(logs_->CreateNext(visible_).ok());
+    EXPECT_OK(logs_->CreateNext(visible_));
     EXPECT_EQ(files_->hits(fault), 1u);
     EXPECT_EQ(logs_->TakeNext(), nullptr);
     EXPECT_EQ(logs_->count(), 1u);
@@ -128,7 +129,7 @@ TEST_F(LogSetTest, AnyOtherFailureIsReturned) {
 
 TEST_F(LogSetTest, KnowsTheFilesUntilTheyAreObsolete) {
   const auto second = logs_->Create(3);
-  ASSERT_TRUE(second.ok()) << second.status();
+  ASSERT_OK(second);
   const uint64_t number = (*second)->header().number;
   EXPECT_FALSE(IsRegistered(number));
   EXPECT_EQ(logs_->count(), 2u);
@@ -145,7 +146,7 @@ TEST_F(LogSetTest, KnowsTheFilesUntilTheyAreObsolete) {
 
 TEST_F(LogSetTest, KeepsALogWhoseFileCannotBeRemoved) {
   const auto log = logs_->Create(3);
-  ASSERT_TRUE(log.ok()) << log.status();
+  ASSERT_OK(log);
   const uint64_t number = (*log)->header().number;
   files_->Arm({.op = FileOp::kRemove});
   logs_->Discard(number);

@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::new_log_test {
 namespace {
@@ -33,13 +34,13 @@ class NewLogTest : public ::testing::Test {
 // many there are.
 size_t CountLogs(FileSystem& disk) {
   const auto manifest = ReadManifest(disk, kDirectory);
-  EXPECT_TRUE(manifest.ok()) << manifest.status();
+  EXPECT_OK(manifest);
   if (!manifest.ok()) return 0;
   for (const VersionEdit::LogCreated& named : manifest->logs) {
     const auto log =
         LogReader::Open(disk, WalFileName(kDirectory, named.number),
                         LogKind::kWal, named.number);
-    EXPECT_TRUE(log.ok()) << log.status();
+    EXPECT_OK(log);
     if (!log.ok()) continue;
     EXPECT_EQ((*log)->header().id, named.id);
     EXPECT_EQ((*log)->header().base_sequence, kLastSequence);
@@ -51,7 +52,7 @@ TEST_F(NewLogTest, IsThereAfterAPowerCutIfTheManifestNamesIt) {
   const size_t before = disk_->operation_count();
   const auto log =
       CreateRegisteredLog(source_, *versions_, kLastSequence, kBufferBytes);
-  ASSERT_TRUE(log.ok()) << log.status();
+  ASSERT_OK(log);
   CrashReplayer replayer(*disk_);
   for (size_t n = before; n <= disk_->operation_count(); ++n) {
     replayer.AdvanceTo(n);
@@ -77,7 +78,7 @@ TEST_F(NewLogTest, LeavesNoFileIfItCannotBeMadeDurable) {
     EXPECT_EQ(files_->hits(fault), 1u);
     EXPECT_EQ(disk_->Files(), before);
   }
-  EXPECT_TRUE(CreateLog(source_, *versions_, kLastSequence, kBufferBytes).ok());
+  EXPECT_OK(CreateLog(source_, *versions_, kLastSequence, kBufferBytes));
 }
 
 TEST_F(NewLogTest, StaysIfTheManifestMayNameIt) {

@@ -10,6 +10,7 @@
 #include "lissom/db.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 
 namespace lissom::external_file_test {
@@ -41,8 +42,8 @@ std::string ForgedWithBlobFile() {
       options, "part", std::make_unique<StringWritableFile>(&bytes));
   const BlobUse use = {.file = {.number = 7, .size = 200}, .bytes = 100};
   builder->SetBlobFiles({&use, 1});
-  EXPECT_TRUE(builder->Add(Put("a", 2, "v").key.view(), "v").ok());
-  EXPECT_TRUE(builder->Finish().ok());
+  EXPECT_OK(builder->Add(Put("a", 2, "v").key.view(), "v"));
+  EXPECT_OK(builder->Finish());
   return bytes;
 }
 
@@ -59,7 +60,7 @@ TEST(ExternalFile, OthersAreRefused) {
     return TestEntry{InternalKey("a", PackTrailer(2, kind)), "12345678"};
   };
   const std::string good = Forged({Put("a", 2, "v")}, {{{"a", "c"}, 1}});
-  ASSERT_TRUE(CheckBytes(good).ok());
+  ASSERT_OK(CheckBytes(good));
   const std::string foreign[] = {
       "",
       std::string(500, 'x'),
@@ -114,7 +115,7 @@ TEST(CheckTableFile, SaysWhatTheBuilderSaid) {
     options.block_size = block_size;
     const TestTable table = BuildTable(options, entries, ranges);
     MemoryFileSystem files;
-    ASSERT_TRUE(files.SetBytes("/table", *table.bytes).ok());
+    ASSERT_OK(files.SetBytes("/table", *table.bytes));
     const TableIdentity identity = *ReadTableIdentity(files, "/table");
     const TableMetadata found =
         *CheckTableFile(files, "/table", options.order, identity, GoOn);
@@ -130,7 +131,7 @@ std::string Scan(DB& db, const Snapshot* snapshot = nullptr) {
   const std::unique_ptr<Iterator> it = db.NewIterator({.snapshot = snapshot});
   for (it->SeekToFirst(); it->Valid(); it->Next()) {
     std::string value;
-    EXPECT_TRUE(db.Get({.snapshot = snapshot}, it->key(), &value).ok());
+    EXPECT_OK(db.Get({.snapshot = snapshot}, it->key(), &value));
     absl::StrAppend(&text, std::string(it->key()), "=", value, " ");
   }
   return text + it->status().ToString();
@@ -146,32 +147,32 @@ TEST(ExternalFile, HasOtherSequencesEachTimeItIsIngested) {
     options.resources = *ResourceManager::Create(64 << 20);
     const std::string paths[] = {"/part"};
     const auto writer = *SstFileWriter::Create(options, paths[0]);
-    ASSERT_TRUE(writer->DeleteRange("c", "e").ok());
-    ASSERT_TRUE(writer->Put("b", "file").ok());
-    ASSERT_TRUE(writer->DeleteRange("a", "d").ok());
+    ASSERT_OK(writer->DeleteRange("c", "e"));
+    ASSERT_OK(writer->Put("b", "file"));
+    ASSERT_OK(writer->DeleteRange("a", "d"));
     for (int i = 0; i < more_ranges; ++i) {
       const std::string key = absl::StrCat("f", 10'000 + i);
-      ASSERT_TRUE(writer->DeleteRange(key, key + "!").ok());
+      ASSERT_OK(writer->DeleteRange(key, key + "!"));
     }
-    ASSERT_TRUE(writer->Finish().ok());
+    ASSERT_OK(writer->Finish());
     const std::unique_ptr<DB> one = *DB::Open(options, "/one");
     const std::unique_ptr<DB> two = *DB::Open(options, "/two");
-    ASSERT_TRUE(one->IngestExternalFiles({}, paths).ok());
+    ASSERT_OK(one->IngestExternalFiles({}, paths));
     WriteBatch batch;
     for (const char* key : {"a", "b", "d", "e"}) batch.Put(key, "put");
-    ASSERT_TRUE(one->Write({}, batch).ok());
-    ASSERT_TRUE(two->Write({}, batch).ok());
+    ASSERT_OK(one->Write({}, batch));
+    ASSERT_OK(two->Write({}, batch));
     const auto before = one->GetSnapshot();
     EXPECT_EQ(Scan(*one), "a=put b=put d=put e=put OK");
 
     for (DB* const db : {one.get(), two.get()}) {
-      ASSERT_TRUE(db->IngestExternalFiles({}, paths).ok());
+      ASSERT_OK(db->IngestExternalFiles({}, paths));
       EXPECT_EQ(Scan(*db), "b=file e=put OK");
-      EXPECT_TRUE(db->VerifyChecksums().ok());
+      EXPECT_OK(db->VerifyChecksums());
     }
-    ASSERT_TRUE(one->CreateCheckpoint({}, "/copy").ok());
+    ASSERT_OK(one->CreateCheckpoint({}, "/copy"));
     EXPECT_EQ(Scan(**DB::Open(options, "/copy")), "b=file e=put OK");
-    ASSERT_TRUE(one->CompactRange({}, std::nullopt, std::nullopt).ok());
+    ASSERT_OK(one->CompactRange({}, std::nullopt, std::nullopt));
     EXPECT_EQ(Scan(*one) + Scan(*one, before.get()),
               "b=file e=put OKa=put b=put d=put e=put OK");
   }

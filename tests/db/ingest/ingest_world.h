@@ -17,6 +17,7 @@
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -78,9 +79,7 @@ struct IngestWorld {
   void Put(const std::string& key, const std::string& value) {
     Must(db->Put({}, key, value));
   }
-  static void Must(const absl::Status& status) {
-    EXPECT_TRUE(status.ok()) << status;
-  }
+  static void Must(const absl::Status& status) { EXPECT_OK(status); }
 
   // "a=1 b=2 | c=3": the entries of both families.
   static std::string StateOf(DB& of, const ReadOptions& how = {}) {

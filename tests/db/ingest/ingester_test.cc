@@ -18,6 +18,7 @@
 #include "lissom/transaction.h"
 #include "tests/db/ingest/ingest_world.h"
 #include "tests/support/counting_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::ingester_test {
@@ -440,8 +441,7 @@ TEST(Ingester, ManyOverlappingFilesDoNotSlowDownWrites) {
   IngestWorld world;
   for (int i = 0; i < 60; ++i) {
     world.Add("a=1 z=1");
-    ASSERT_TRUE(
-        world.db->Put({.no_slowdown = true}, world.second, "a", "0").ok())
+    ASSERT_OK(world.db->Put({.no_slowdown = true}, world.second, "a", "0"))
         << i;
   }
 }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom::placement_test {
@@ -58,7 +59,7 @@ TEST(Placement, OnlyATableThatOverlapsAnEarlierOneGetsALaterSequence) {
   EXPECT_EQ(OrderTables(order, tables, /*has_replace=*/true).value(),
             (std::vector<uint32_t>{1, 3, 3, 5, 7, 3}));
   tables.assign(kMaxIngestedInLevel0 + 1, tables[1]);
-  EXPECT_TRUE(OrderTables(order, tables, false).ok());
+  EXPECT_OK(OrderTables(order, tables, false));
   tables.push_back(tables[0]);
   EXPECT_TRUE(
       absl::IsInvalidArgument(OrderTables(order, tables, false).status()));

@@ -10,6 +10,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
 #include "util/status_macros.h"
 
@@ -45,9 +46,9 @@ TEST_F(SstFileWriterTest, GoesOnAfterBadInput) {
   const std::string too_long(WriteBatch::kMaxKeyBytes + 1, 'z');
   Options wrong = options_;
   wrong.compression.clear();
-  EXPECT_TRUE(writer->DeleteRange("a", "a").ok());
+  EXPECT_OK(writer->DeleteRange("a", "a"));
   EXPECT_TRUE(absl::IsInvalidArgument(writer->Finish()));  // It is empty.
-  ASSERT_TRUE(writer->Put("m", "1").ok());
+  ASSERT_OK(writer->Put("m", "1"));
   for (const absl::Status& status :
        {writer->Put("m", "2"), writer->Delete("m"), writer->Put("a", "2"),
         writer->Put(too_long, ""), writer->DeleteRange("z", "a"),
@@ -59,11 +60,11 @@ TEST_F(SstFileWriterTest, GoesOnAfterBadInput) {
   }
   EXPECT_TRUE(
       absl::IsAlreadyExists(SstFileWriter::Create(options_, "/part").status()));
-  ASSERT_TRUE(writer->Delete("n").ok());
-  ASSERT_TRUE(writer->Finish().ok());
+  ASSERT_OK(writer->Delete("n"));
+  ASSERT_OK(writer->Finish());
   EXPECT_TRUE(absl::IsFailedPrecondition(writer->Put("z", "")));
   const absl::StatusOr<TableMetadata> table = Check(*memory_);
-  ASSERT_TRUE(table.ok());
+  ASSERT_OK(table);
   EXPECT_EQ(table->entries, 2);
   EXPECT_EQ(table->tombstones, 1);
   EXPECT_EQ(table->range_deletes, 0);
@@ -76,7 +77,7 @@ TEST_F(SstFileWriterTest, LeavesNoFileAfterAnErrorAtAnyStep) {
     const uint64_t fault = faulty_->Arm({.skip = skip, .error_number = ENOSPC});
     const absl::Status status = WriteFile();
     if (faulty_->hits(fault) == 0) {
-      EXPECT_TRUE(status.ok()) << status << " at " << skip;
+      EXPECT_OK(status) << status << " at " << skip;
       EXPECT_GE(skip, 6) << status << " at " << skip;
       break;
     }
@@ -94,9 +95,9 @@ TEST_F(SstFileWriterTest, LeavesNoFileWithoutFinishOrAfterAnException) {
     std::string_view Name() const override { return "test.Throwing"; }
   };
   options_.comparator = std::make_shared<Throwing>();
-  EXPECT_TRUE((*SstFileWriter::Create(options_, "/part"))->Put("a", "").ok());
+  EXPECT_OK((*SstFileWriter::Create(options_, "/part"))->Put("a", ""));
   const auto writer = *SstFileWriter::Create(options_, "/part");
-  EXPECT_TRUE(writer->Put("a", "").ok());
+  EXPECT_OK(writer->Put("a", ""));
   EXPECT_TRUE(absl::IsInternal(writer->Put("throw", "")));
   EXPECT_TRUE(absl::IsInternal(writer->Finish()));
   EXPECT_TRUE(memory_->Files().empty());
@@ -115,7 +116,7 @@ TEST_F(SstFileWriterTest, AForkedChildLeavesTheFileAlone) {
 }
 
 TEST_F(SstFileWriterTest, AFileIsWholeOrRefusedAfterAPowerCut) {
-  ASSERT_TRUE(WriteFile().ok());
+  ASSERT_OK(WriteFile());
   const TableMetadata whole = *Check(*memory_);
   const size_t end = memory_->operation_count();
   for (size_t n = 0; n <= end; ++n) {
@@ -133,16 +134,16 @@ TEST_F(SstFileWriterTest, FilesHaveTheirOwnIdsAndWholeEnds) {
   FileId last;
   for (int i = 0; i < 2; ++i) {
     const auto writer = *SstFileWriter::Create(options_, "/part");
-    ASSERT_TRUE(writer->Put(key + "2", "").ok());
-    ASSERT_TRUE(writer->DeleteRange(key + "1", key + "3").ok());
-    ASSERT_TRUE(writer->Finish().ok());
+    ASSERT_OK(writer->Put(key + "2", ""));
+    ASSERT_OK(writer->DeleteRange(key + "1", key + "3"));
+    ASSERT_OK(writer->Finish());
     const TableMetadata table = *Check(*memory_);
     EXPECT_NE(table.id, last);
     EXPECT_EQ(table.smallest.user_key, key + "1");
     EXPECT_EQ(table.largest.user_key, key + "3");
     EXPECT_TRUE(table.largest_exclusive);
     last = table.id;
-    ASSERT_TRUE(memory_->RemoveFile("/part", {}).ok());
+    ASSERT_OK(memory_->RemoveFile("/part", {}));
   }
 }
 

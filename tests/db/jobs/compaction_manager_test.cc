@@ -8,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::compaction_manager_test {
 namespace {
@@ -66,12 +67,12 @@ TEST(CompactionManager, AFailedCompactionIsTriedAgainAndStopsNoWrite) {
   db.files->Arm({.op = FileOp::kCreate, .kind = IoContext::Kind::kTable});
   db.RunTasks();
   EXPECT_FALSE(LastError(db).ok());
-  EXPECT_TRUE(db.Put("b", "1").ok());
+  EXPECT_OK(db.Put("b", "1"));
   ASSERT_EQ(db.recorded->errors.size(), 1u);
   EXPECT_EQ(db.recorded->errors[0].operation, "compaction");
   db.Advance(absl::Minutes(1));
   EXPECT_THAT(succeeded, ElementsAre(false, true));
-  EXPECT_TRUE(LastError(db).ok());
+  EXPECT_OK(LastError(db));
 }
 
 TEST(CompactionManager, AnEditThatFailsRefusesWrites) {
@@ -87,10 +88,8 @@ TEST(CompactionManager, AnEditThatFailsRefusesWrites) {
 TEST(CompactionManager, CompactRangeWaitsForACompactionThatIsNotDue) {
   DbParts db;
   FlushTables(db, 1);
-  EXPECT_TRUE(db.compactions
-                  .CompactRange({}, db.families.default_family(), std::nullopt,
-                                std::nullopt)
-                  .ok());
+  EXPECT_OK(db.compactions.CompactRange({}, db.families.default_family(),
+                                        std::nullopt, std::nullopt));
   EXPECT_EQ(db.TablesInLevel0(), 0u);
 }
 

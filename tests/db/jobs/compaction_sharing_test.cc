@@ -13,6 +13,7 @@
 #include "lissom/db.h"
 #include "lissom/event_listener.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -59,7 +60,7 @@ class DbCompactionsTest : public testing::Test {
                       const ColumnFamilyOptions& options = TwoTables()) {
     absl::StatusOr<ColumnFamily> family =
         db_->CreateColumnFamily(options, name);
-    EXPECT_TRUE(family.ok()) << family.status();
+    EXPECT_OK(family);
     return family.value_or(ColumnFamily());
   }
   static ColumnFamilyOptions TwoTables() {
@@ -69,8 +70,8 @@ class DbCompactionsTest : public testing::Test {
   }
   // Puts "key" and writes the memtable of the family to a table of level 0.
   void AddTable(const ColumnFamily& family) {
-    ASSERT_TRUE(db_->Put({}, family, "key", "value").ok());
-    ASSERT_TRUE(db_->Flush({}, family).ok());
+    ASSERT_OK(db_->Put({}, family, "key", "value"));
+    ASSERT_OK(db_->Flush({}, family));
   }
   uint64_t TablesOfLevel0(const ColumnFamily& family) {
     return db_->GetMetrics(family)->levels[0].tables;
@@ -102,7 +103,7 @@ TEST_F(DbCompactionsTest, LookingForWorkTakesTimeForEachFamilyOnce) {
   RunAll();
   int visits = 0;
   SyncPoints::Set("CompactionScheduler:RunningBudget", [&] { ++visits; });
-  ASSERT_TRUE(db_->WaitForIdle().ok());  // It looks once.
+  ASSERT_OK(db_->WaitForIdle());  // It looks once.
   EXPECT_GE(visits, kFamilies);
   EXPECT_LT(visits, 5 * kFamilies);
 }
@@ -135,14 +136,14 @@ TEST_F(DbCompactionsTest, AFamilyThatCannotBeCompactedDoesNotStopTheOthers) {
     if (++compactions > 1) return;
     const absl::Status refused = put(broken);
     EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;
-    EXPECT_TRUE(put(other).ok()) << put(other);
+    EXPECT_OK(put(other));
     // The next attempt is due, but the only thread is busy.
     clock_->Advance(absl::Minutes(5));
-    EXPECT_TRUE(put(other).ok()) << put(other);
+    EXPECT_OK(put(other));
   });
   for (int i = 0; i < 2; ++i) {
-    ASSERT_TRUE(db_->Put({}, other, "key", "value").ok());
-    ASSERT_TRUE(db_->Flush({.wait = false}, other).ok());
+    ASSERT_OK(db_->Put({}, other, "key", "value"));
+    ASSERT_OK(db_->Flush({.wait = false}, other));
   }
   RunAll();
   EXPECT_GT(compactions, 1) << "in the end both are compacted";
@@ -216,8 +217,8 @@ TEST_F(DbCompactionsTest, AHiddenTableOfAnIdleFamilyGoesAfterItsLastSnapshot) {
   const auto oldest = db_->GetSnapshot();
   AddTable(idle);
   auto sees_table = db_->GetSnapshot();
-  ASSERT_TRUE(db_->DeleteRange({}, idle, "a", "z").ok());
-  ASSERT_TRUE(db_->Flush({}, idle).ok());
+  ASSERT_OK(db_->DeleteRange({}, idle, "a", "z"));
+  ASSERT_OK(db_->Flush({}, idle));
   RunAll();
   ASSERT_EQ(TablesOfLevel0(idle), 2u);
   sees_table.reset();

@@ -6,6 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::flush_manager_test {
 namespace {
@@ -16,11 +17,11 @@ TEST(FlushManager, FlushesOneMemtableAtATimeOldestFirst) {
   DbParts db;
   std::vector<size_t> sealed;  // After each flush.
   db.hooks.pin_tables = [&] { sealed.push_back(db.SealedMemtables()); };
-  ASSERT_TRUE(db.Put("a", "old").ok());
-  ASSERT_TRUE(db.Seal().ok());
-  ASSERT_TRUE(db.Put("a", "new").ok());
-  ASSERT_TRUE(db.Put("b", "new").ok());
-  ASSERT_TRUE(db.Seal().ok());
+  ASSERT_OK(db.Put("a", "old"));
+  ASSERT_OK(db.Seal());
+  ASSERT_OK(db.Put("a", "new"));
+  ASSERT_OK(db.Put("b", "new"));
+  ASSERT_OK(db.Seal());
   EXPECT_EQ(db.TablesInLevel0(), 0u) << "the flush is a task of the executor";
   db.RunTasks();
   EXPECT_THAT(sealed, ElementsAre(1, 0));
@@ -35,9 +36,9 @@ TEST(FlushManager, InstallsMemtablesThatWereSealedTogetherAtOnce) {
   const Family& other = db.CreateFamily("other");
   std::vector<size_t> tables;  // After each flush.
   db.hooks.pin_tables = [&] { tables.push_back(db.versions.TableCount()); };
-  ASSERT_TRUE(db.Put("a", "1").ok());
-  ASSERT_TRUE(db.Put("a", "2", &other).ok());
-  ASSERT_TRUE(db.Seal().ok());
+  ASSERT_OK(db.Put("a", "1"));
+  ASSERT_OK(db.Put("a", "2", &other));
+  ASSERT_OK(db.Seal());
   db.RunTasks();
   EXPECT_THAT(tables, ElementsAre(2));
 }
@@ -45,9 +46,9 @@ TEST(FlushManager, InstallsMemtablesThatWereSealedTogetherAtOnce) {
 TEST(FlushManager, AFailedSyncOfTheDirectoryLeavesNoTableOfTheGroup) {
   DbParts db;
   const Family& other = db.CreateFamily("other");
-  ASSERT_TRUE(db.Put("a", "1").ok());
-  ASSERT_TRUE(db.Put("a", "2", &other).ok());
-  ASSERT_TRUE(db.Seal().ok());
+  ASSERT_OK(db.Put("a", "1"));
+  ASSERT_OK(db.Put("a", "2", &other));
+  ASSERT_OK(db.Seal());
   db.files->Arm({.op = FileOp::kSyncDirectory});
   EXPECT_TRUE(absl::IsFailedPrecondition(db.flushes.WaitForFlush(nullptr)));
   db.RunTasks();
@@ -59,14 +60,14 @@ TEST(FlushManager, KeepsALogUntilAllFamiliesInItAreFlushed) {
   DbParts db;
   const Family& other = db.CreateFamily("other");
   const uint64_t first_log = db.writes->log_number();
-  ASSERT_TRUE(db.Put("a", "1").ok());
-  ASSERT_TRUE(db.Put("a", "2", &other).ok());
-  ASSERT_TRUE(db.Seal(&other).ok());
+  ASSERT_OK(db.Put("a", "1"));
+  ASSERT_OK(db.Put("a", "2", &other));
+  ASSERT_OK(db.Seal(&other));
   db.RunTasks();
   EXPECT_EQ(db.TablesInLevel0(&other), 1u);
   EXPECT_EQ(db.versions.min_log_number(), first_log);
   EXPECT_EQ(db.CountFiles(".log"), 2u);
-  ASSERT_TRUE(db.Seal().ok());
+  ASSERT_OK(db.Seal());
   db.RunTasks();
   EXPECT_EQ(db.versions.min_log_number(), db.writes->log_number());
   EXPECT_EQ(db.CountFiles(".log"), 1u);
@@ -74,8 +75,8 @@ TEST(FlushManager, KeepsALogUntilAllFamiliesInItAreFlushed) {
 
 TEST(FlushManager, AFailedFlushRefusesWritesAndKeepsItsMemtable) {
   DbParts db;
-  ASSERT_TRUE(db.Put("a", "1").ok());
-  ASSERT_TRUE(db.Seal().ok());
+  ASSERT_OK(db.Put("a", "1"));
+  ASSERT_OK(db.Seal());
   db.files->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kTable});
   EXPECT_TRUE(absl::IsFailedPrecondition(db.flushes.WaitForFlush(nullptr)));
   db.RunTasks();
@@ -88,29 +89,29 @@ TEST(FlushManager, AFailedFlushRefusesWritesAndKeepsItsMemtable) {
 TEST(FlushManager, WaitsOnlyForTheFamilyThatIsWanted) {
   DbParts db;
   const Family& other = db.CreateFamily("other");
-  ASSERT_TRUE(db.Put("a", "1", &other).ok());
-  ASSERT_TRUE(db.Seal().ok());
-  ASSERT_TRUE(db.Put("a", "2").ok());
-  ASSERT_TRUE(db.Seal().ok());
-  EXPECT_TRUE(db.flushes.WaitForFlush(&other).ok());
+  ASSERT_OK(db.Put("a", "1", &other));
+  ASSERT_OK(db.Seal());
+  ASSERT_OK(db.Put("a", "2"));
+  ASSERT_OK(db.Seal());
+  EXPECT_OK(db.flushes.WaitForFlush(&other));
   EXPECT_EQ(db.SealedMemtables(&other), 0u);
   EXPECT_EQ(db.SealedMemtables(), 1u);
-  EXPECT_TRUE(db.flushes.WaitForFlush(nullptr).ok());
+  EXPECT_OK(db.flushes.WaitForFlush(nullptr));
   EXPECT_EQ(db.SealedMemtables(), 0u);
 }
 
 TEST(FlushManager, FlushingAllMemoryLeavesNoTableIfOneFails) {
   DbParts db;
   const Family& other = db.CreateFamily("other");
-  ASSERT_TRUE(db.Put("a", "1").ok());
-  ASSERT_TRUE(db.Put("a", "2", &other).ok());
+  ASSERT_OK(db.Put("a", "1"));
+  ASSERT_OK(db.Put("a", "2", &other));
   db.files->Arm(
       {.op = FileOp::kCreate, .kind = IoContext::Kind::kTable, .skip = 1});
   VersionEdit edit;
   EXPECT_FALSE(db.flushes.FlushAllMemory(edit).ok());
   EXPECT_TRUE(edit.added.empty());
   EXPECT_EQ(db.CountFiles(".sst"), 0u);
-  EXPECT_TRUE(db.flushes.FlushAllMemory(edit).ok());
+  EXPECT_OK(db.flushes.FlushAllMemory(edit));
   EXPECT_EQ(edit.added.size(), 2u);
 }
 

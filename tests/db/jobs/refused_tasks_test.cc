@@ -8,6 +8,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -35,7 +36,7 @@ class DbBackgroundTest : public testing::Test {
   static std::string Key(int i) { return absl::StrFormat("key%06d", i); }
   void PutEverySecond(int first) {
     for (int i = first; i < kKeys; i += 2) {
-      ASSERT_TRUE(db_->Put({}, Key(i), std::string(1000, 'v')).ok());
+      ASSERT_OK(db_->Put({}, Key(i), std::string(1000, 'v')));
     }
   }
   void RunAll() {
@@ -54,12 +55,12 @@ class DbBackgroundTest : public testing::Test {
 TEST_F(DbBackgroundTest, AFlushDoesNotFailWithTheCompactionThatItMakesDue) {
   for (const int first : {0, 1}) {
     PutEverySecond(first);
-    ASSERT_TRUE(db_->Flush({.wait = false}).ok());
+    ASSERT_OK(db_->Flush({.wait = false}));
   }
   hooked_->set_refuses(true);
   RunAll();
   hooked_->set_refuses(false);
-  EXPECT_TRUE(db_->Put({}, "a", "1").ok());
+  EXPECT_OK(db_->Put({}, "a", "1"));
   EXPECT_EQ(db_->GetMetrics().levels[0].tables, 0u)
       << "the task of the flush compacts: a writer may wait for it";
 }
@@ -68,9 +69,9 @@ TEST_F(DbBackgroundTest, AFlushDoesNotFailWithTheCompactionThatItMakesDue) {
 // task for the second one is refused.
 TEST_F(DbBackgroundTest, ACompactionDoesNotFailWithTheOneBesideIt) {
   PutEverySecond(0);
-  ASSERT_TRUE(db_->Flush().ok());
+  ASSERT_OK(db_->Flush());
   PutEverySecond(1);
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   const auto rewrite = [&](int first, int last) {
     return db_->CompactRange({.rewrite_last_level = true}, Key(first),
                              Key(last));
@@ -87,8 +88,8 @@ TEST_F(DbBackgroundTest, ACompactionDoesNotFailWithTheOneBesideIt) {
     });
   });
   const absl::Status first = rewrite(0, 10);
-  EXPECT_TRUE(first.ok()) << first;
-  EXPECT_TRUE(second.ok()) << second;
+  EXPECT_OK(first);
+  EXPECT_OK(second);
   EXPECT_EQ(db_->GetMetrics().background_errors, 0u);
 }
 

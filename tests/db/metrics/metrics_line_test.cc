@@ -13,6 +13,7 @@
 #include "lissom/logger.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/metrics/sample_metrics.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 #include "util/threads/mutex.h"
 
@@ -82,14 +83,14 @@ class MetricsLineInLog : public ::testing::Test {
     options_.clock = clock_;
     options_.info_log = log_;
     auto db = DB::Open(options_, "/db");
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     if (db.ok()) db_ = *std::move(db);
   }
 
   void PutAndFlush() {
-    ASSERT_TRUE(db_->Put({}, "key", "value").ok());
-    ASSERT_TRUE(db_->Flush().ok());
-    ASSERT_TRUE(db_->WaitForIdle().ok());
+    ASSERT_OK(db_->Put({}, "key", "value"));
+    ASSERT_OK(db_->Flush());
+    ASSERT_OK(db_->WaitForIdle());
   }
 
   std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
@@ -116,25 +117,25 @@ TEST_F(MetricsLineInLog, FollowsACompaction) {
   PutAndFlush();
   PutAndFlush();
   clock_->Advance(kMetricsLineInterval);
-  ASSERT_TRUE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
-  ASSERT_TRUE(db_->WaitForIdle().ok());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_OK(db_->WaitForIdle());
   ASSERT_EQ(log_->lines().size(), 2u);
   EXPECT_THAT(log_->lines()[1], HasSubstr("\"level_tables\":[0,"));
 }
 
 TEST_F(MetricsLineInLog, ComesOfCloseWheneverThatIs) {
   PutAndFlush();
-  ASSERT_TRUE(db_->Put({}, "key", "value").ok());
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Put({}, "key", "value"));
+  ASSERT_OK(db_->Close());
   ASSERT_EQ(log_->lines().size(), 2u);
   EXPECT_THAT(log_->lines()[1], HasSubstr("\"keys_written\":2,"));
-  ASSERT_TRUE(db_->Close().ok());
+  ASSERT_OK(db_->Close());
   EXPECT_EQ(log_->lines().size(), 2u);
 }
 
 TEST_F(MetricsLineInLog, DoesNotComeOfTimeAlone) {
   clock_->Advance(absl::Hours(1));
-  ASSERT_TRUE(db_->Put({}, "key", "value").ok());
+  ASSERT_OK(db_->Put({}, "key", "value"));
   EXPECT_TRUE(log_->lines().empty());
 }
 

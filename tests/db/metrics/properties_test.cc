@@ -13,6 +13,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/metrics/sample_metrics.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::properties_test {
@@ -112,7 +113,7 @@ TEST_F(PropertiesTest, TextsAreNoNumbers) {
         "rocksdb.aggregated-table-properties",
         "rocksdb.aggregated-table-properties-at-level6",
         "rocksdb.compression-ratio-at-level6", "lissom.properties"}) {
-    EXPECT_TRUE(Text(name).ok()) << name;
+    EXPECT_OK(Text(name)) << name;
     EXPECT_EQ(
         Int(name).status(),
         absl::InvalidArgumentError(absl::StrCat(
@@ -169,7 +170,7 @@ TEST_F(PropertiesTest, EveryNameInTheListIsAnswered) {
     if (const size_t n = name.find("<N>"); n != std::string::npos) {
       name.replace(n, 3, "0");
     }
-    EXPECT_TRUE(Text(name).ok()) << name;
+    EXPECT_OK(Text(name)) << name;
     EXPECT_EQ(Int(name).ok(), kind == "number") << name;
   }
   EXPECT_EQ(count, 51);

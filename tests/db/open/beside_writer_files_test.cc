@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::beside_writer_files_test {
 namespace {
@@ -22,7 +23,7 @@ std::string ReadAll(FileSystem& files, const std::string& path,
   if (!file.ok()) return file.status().ToString();
   std::string bytes(*(*file)->Size() + 10, '?');  // More than there is.
   const auto got = (*file)->Read(0, bytes.size(), bytes.data(), io);
-  EXPECT_TRUE(got.ok()) << got.status();
+  EXPECT_OK(got);
   return std::string(got.value());
 }
 
@@ -31,7 +32,7 @@ class BesideWriterFilesTest : public testing::Test {
   void Append(const std::string& bytes) {
     if (log_ == nullptr) log_ = *base_->Create("/log", kWal);
     const std::string_view piece = bytes;
-    ASSERT_TRUE(log_->Append({&piece, 1}, kWal).ok());
+    ASSERT_OK(log_->Append({&piece, 1}, kWal));
   }
 
   const std::shared_ptr<MemoryFileSystem> base_ =
@@ -42,7 +43,7 @@ class BesideWriterFilesTest : public testing::Test {
 
 TEST_F(BesideWriterFilesTest, AFrozenLogDoesNotGrow) {
   Append("abc");
-  ASSERT_TRUE(files_.Freeze("/log", kWal).ok());
+  ASSERT_OK(files_.Freeze("/log", kWal));
   Append("def");
   EXPECT_EQ(ReadAll(files_, "/log"), "abc");
   EXPECT_EQ(ReadAll(files_, "/log"), "abc");
@@ -52,20 +53,20 @@ TEST_F(BesideWriterFilesTest, AFrozenLogDoesNotGrow) {
 
 TEST_F(BesideWriterFilesTest, PreallocatedZerosStayZeros) {
   Append("abc");
-  ASSERT_TRUE(log_->Allocate(1'000'000, kWal).ok());
+  ASSERT_OK(log_->Allocate(1'000'000, kWal));
   const absl::StatusOr<uint64_t> written = files_.Freeze("/log", kWal);
-  ASSERT_TRUE(written.ok()) << written.status();
+  ASSERT_OK(written);
   EXPECT_EQ(*written, 3u);
   Append("def");
   EXPECT_EQ(ReadAll(files_, "/log"), "abc" + std::string(999'997, '\0'));
-  ASSERT_TRUE(log_->TrimToSize(kWal).ok());  // The writer closes it.
+  ASSERT_OK(log_->TrimToSize(kWal));  // The writer closes it.
   EXPECT_EQ(ReadAll(files_, "/log"), "abc" + std::string(999'997, '\0'));
 }
 
 TEST_F(BesideWriterFilesTest, ALogThatIsNotFrozenIsWhenItIsOpened) {
   Append("abc");
   const auto file = files_.OpenForRead("/log", kWal);
-  ASSERT_TRUE(file.ok());
+  ASSERT_OK(file);
   Append("def");
   EXPECT_EQ(*(*file)->Size(), 3u);
   std::string bytes(6, '?');
@@ -77,15 +78,15 @@ TEST_F(BesideWriterFilesTest, ViewsOfAnySizeEndAtTheLastWrittenByte) {
   for (const size_t size : {0u, 1u, 4095u, 4097u, 262'143u, 1u, 262'145u}) {
     content += std::string(size, 'x') + std::string(size / 2, '\0');
     Append(std::string(size, 'x') + std::string(size / 2, '\0'));
-    ASSERT_TRUE(files_.Freeze("/log", kWal).ok());
+    ASSERT_OK(files_.Freeze("/log", kWal));
     ASSERT_EQ(ReadAll(files_, "/log"), content);
   }
 }
 
 TEST_F(BesideWriterFilesTest, AFrozenLogThatIsCutShortIsDamaged) {
   Append("abcdef");
-  ASSERT_TRUE(files_.Freeze("/log", kWal).ok());
-  ASSERT_TRUE(base_->Truncate("/log", 2).ok());
+  ASSERT_OK(files_.Freeze("/log", kWal));
+  ASSERT_OK(base_->Truncate("/log", 2));
   const auto file = files_.OpenForRead("/log", kWal);
   std::string bytes(6, '?');
   EXPECT_TRUE(

@@ -17,6 +17,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/write_batch.h"
 #include "tests/db/wal/log_test_util.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::log_replay_test {
@@ -57,7 +58,7 @@ TestRecord Skipping(uint64_t skipped, SequenceNumber first,
 
 class LogReplay : public ::testing::Test {
  protected:
-  LogReplay() { EXPECT_TRUE(disk_->CreateDirectory(kDirectory).ok()); }
+  LogReplay() { EXPECT_OK(disk_->CreateDirectory(kDirectory)); }
 
   static std::string PathOf(uint64_t number) {
     return WalFileName(kDirectory, number);
@@ -78,7 +79,7 @@ class LogReplay : public ::testing::Test {
     return log.ends;
   }
   void SetBytes(uint64_t number, std::string_view bytes) {
-    EXPECT_TRUE(disk_->SetBytes(PathOf(number), bytes).ok());
+    EXPECT_OK(disk_->SetBytes(PathOf(number), bytes));
     if (std::find(present_.begin(), present_.end(), number) == present_.end()) {
       present_.push_back(number);
     }
@@ -90,10 +91,10 @@ class LogReplay : public ::testing::Test {
     SetBytes(number, BytesOf(number) + std::string(bytes));
   }
   void Cut(uint64_t number, uint64_t size) {
-    EXPECT_TRUE(disk_->Truncate(PathOf(number), size).ok());
+    EXPECT_OK(disk_->Truncate(PathOf(number), size));
   }
   void Damage(uint64_t number, uint64_t offset) {
-    EXPECT_TRUE(disk_->FlipBit(PathOf(number), offset * 8 + 3).ok());
+    EXPECT_OK(disk_->FlipBit(PathOf(number), offset * 8 + 3));
   }
   // The manifest says that the log was closed as it is now.
   void NoteClosed(uint64_t number) {
@@ -122,14 +123,14 @@ class LogReplay : public ::testing::Test {
   // Of a replay that must succeed.
   LogReplayResult Result() {
     const auto result = Replay();
-    EXPECT_TRUE(result.ok()) << result.status();
+    EXPECT_OK(result);
     return result.ok() ? *result : LogReplayResult();
   }
   // All is well in this mode, and these records were applied.
   void ExpectReplay(WalRecoveryMode mode,
                     const std::vector<SequenceNumber>& applied, bool torn) {
     const auto result = Replay(mode);
-    ASSERT_TRUE(result.ok()) << result.status();
+    ASSERT_OK(result);
     EXPECT_EQ(applied_, applied);
     EXPECT_EQ(result->records, applied.size());
     EXPECT_EQ(result->torn, torn);
@@ -164,7 +165,7 @@ TEST_F(LogReplay, WithoutLogsIsWhatTheTablesHold) {
   manifest_.flushed_sequence = 40;
   manifest_.last_sequence = 50;
   const auto result = Replay();
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->last_applied, 40u);
   EXPECT_EQ(result->last_seen, 50u) << "given out, if never used";
   EXPECT_EQ(result->records, 0u);
@@ -217,7 +218,7 @@ TEST_F(LogReplay, WhatTheCallerSaysEndsIt) {
 TEST_F(LogReplay, AReadErrorIsNeverAnEnd) {
   AddLog(7, 0, {Record(1), Record(2)});
   AddUnregistered(9, 2, {Record(3)});
-  ASSERT_TRUE(Replay().ok());
+  ASSERT_OK(Replay());
   uint64_t failures = 0;
   for (const FileOp op : {FileOp::kOpen, FileOp::kRead, FileOp::kInfo}) {
     for (uint64_t n = 0;; ++n) {
@@ -597,7 +598,7 @@ TEST_F(LogReplay, ASkipThatDoesNotLeadToItsRecordIsDamage) {
     manifest_.logs.clear();
     const auto ends = AddLog(1, 0, {Record(1), wrong});
     if (wrong.ordinal == wrong.skipped + 2 && wrong.ordinal <= kMaxSequence) {
-      EXPECT_TRUE(Replay().ok());
+      EXPECT_OK(Replay());
     } else {
       ExpectDataLossInEveryMode(1, ends[1]);
     }
@@ -706,13 +707,13 @@ WrittenHistory WriteHistory(Random& random, FileSystem& files,
       last += changes;
       const TestRecord test = Record(record.first, changes);
       log->Add({.ordinal = test.ordinal, .payload = test.payload}, mark);
-      EXPECT_TRUE(log->Write().ok());
+      EXPECT_OK(log->Write());
       record.end = log->size();
       record.last = last;
       history.records.push_back(record);
     }
     history.sizes.push_back(log->size());
-    EXPECT_TRUE(log->Close().ok());
+    EXPECT_OK(log->Close());
   }
   return history;
 }
@@ -725,7 +726,7 @@ TEST_F(LogReplay, JudgesEveryCutAndFlipRight) {
   for (uint64_t round = 0; round < Scaled(3000, 50); ++round) {
     SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", seed, " round ", round));
     for (const std::string& file : disk_->Files()) {
-      ASSERT_TRUE(disk_->RemoveFile(file, {}).ok());
+      ASSERT_OK(disk_->RemoveFile(file, {}));
     }
     manifest_ = {};
     const WrittenHistory history = WriteHistory(random, *disk_, manifest_);

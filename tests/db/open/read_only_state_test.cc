@@ -13,6 +13,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/version/table_looks.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
@@ -32,13 +33,13 @@ class ReadOnlyStateTest : public testing::Test {
     writer_ = *DB::Open(options, "/db");
     for (int i = 0; i < 4; ++i) {
       Put("key" + std::to_string(i));
-      EXPECT_TRUE(writer_->Flush().ok());
+      EXPECT_OK(writer_->Flush());
     }
     files_->ResetCounters();
   }
 
   void Put(const std::string& key) {
-    EXPECT_TRUE(writer_->Put({}, key, std::string(5000, 'v')).ok());
+    EXPECT_OK(writer_->Put({}, key, std::string(5000, 'v')));
   }
 
   ReadOnlyDeps Deps() const {
@@ -52,7 +53,7 @@ class ReadOnlyStateTest : public testing::Test {
     const std::vector<std::string> names = *files_->ListDirectory("/db");
     for (const std::string& name : names) {
       if (name.find(".sst") != std::string::npos) {
-        ASSERT_TRUE(files_->RemoveFile("/db/" + name, {}).ok());
+        ASSERT_OK(files_->RemoveFile("/db/" + name, {}));
       }
     }
   }
@@ -69,7 +70,7 @@ TEST_F(ReadOnlyStateTest, OpensAsManyTablesAsItMay) {
     files_->ResetCounters();
     deps.open_tables = limit;
     const auto state = LoadReadOnlyState(deps);
-    ASSERT_TRUE(state.ok()) << state.status();
+    ASSERT_OK(state);
     EXPECT_EQ(state->version->TableCount(), 4u);
     EXPECT_EQ(files_->count(FileOp::kOpen, IoContext::Kind::kTable),
               std::min<size_t>(limit, 4));
@@ -80,10 +81,10 @@ TEST_F(ReadOnlyStateTest, ATableThatIsGoneBeforeItIsOpenIsUnavailable) {
   ReadOnlyDeps deps = Deps();
   deps.open_tables = 1;
   const auto state = LoadReadOnlyState(deps);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   RemoveTables();
   const auto& tables = state->version->level(0);
-  EXPECT_TRUE(tables[0]->Pin().ok());
+  EXPECT_OK(tables[0]->Pin());
   for (int i = 1; i < 4; ++i) {
     const absl::Status status = tables[static_cast<size_t>(i)]->Pin().status();
     EXPECT_TRUE(absl::IsUnavailable(status)) << status;
@@ -98,9 +99,9 @@ TEST_F(ReadOnlyStateTest, WithoutDescriptorsItOpensWhatItCan) {
                .error_number = EMFILE});
   const auto state = LoadReadOnlyState(Deps());
   files_->DisarmAll();
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   RemoveTables();
-  EXPECT_TRUE(state->version->level(0)[1]->Pin().ok());
+  EXPECT_OK(state->version->level(0)[1]->Pin());
   EXPECT_FALSE(state->version->level(0)[3]->Pin().ok());
 }
 
@@ -120,14 +121,14 @@ TEST_F(ReadOnlyStateTest, FindsTheTablesOfAllFamiliesAtOnce) {
   constexpr int kFamilies = 20;
   for (int i = 0; i < kFamilies; ++i) {
     const auto family = writer_->CreateColumnFamily({}, std::to_string(i));
-    ASSERT_TRUE(family.ok()) << family.status();
-    ASSERT_TRUE(writer_->Put({}, *family, "key", "v").ok());
+    ASSERT_OK(family);
+    ASSERT_OK(writer_->Put({}, *family, "key", "v"));
   }
-  ASSERT_TRUE(writer_->Flush().ok());
+  ASSERT_OK(writer_->Flush());
   size_t tables = 0;
   const uint64_t looks = CountTableLooks([&] {
     const auto state = LoadReadOnlyState(Deps());
-    ASSERT_TRUE(state.ok()) << state.status();
+    ASSERT_OK(state);
     tables = state->version->TableCount();
     for (const ReadOnlyTree& family : state->families) {
       tables += family.version->TableCount();
@@ -144,7 +145,7 @@ TEST_F(ReadOnlyStateTest, LogsGoIntoMemtablesOfTheGivenSize) {
   ReadOnlyDeps deps = Deps();
   deps.memtable_bytes = 100'000;
   const auto state = LoadReadOnlyState(deps);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_GE(state->memtables.size(), 4u);
   EXPECT_LE(state->memtables.size(), 8u);
   // Newest first.

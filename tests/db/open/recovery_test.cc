@@ -21,6 +21,7 @@
 #include "tests/db/batch/family_handle.h"
 #include "tests/db/version/table_looks.h"
 #include "tests/db/wal/log_test_util.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom::recovery_test {
@@ -40,9 +41,9 @@ constexpr WalRecoveryMode kModes[] = {WalRecoveryMode::kPointInTime,
 
 absl::StatusOr<DirectoryState> Inspect(const std::vector<std::string>& names) {
   MemoryFileSystem files;
-  EXPECT_TRUE(files.CreateDirectory(kDirectory).ok());
+  EXPECT_OK(files.CreateDirectory(kDirectory));
   for (const std::string& name : names) {
-    EXPECT_TRUE(files.SetBytes(absl::StrCat(kDirectory, "/", name), "").ok());
+    EXPECT_OK(files.SetBytes(absl::StrCat(kDirectory, "/", name), ""));
   }
   return InspectDirectory(files, kDirectory);
 }
@@ -84,7 +85,7 @@ TEST(InspectDirectory, RefusesWhatIsNotOurs) {
     EXPECT_THAT(std::string(status.message()), HasSubstr(name));
   }
   MemoryFileSystem files;
-  ASSERT_TRUE(files.SetBytes("/db", "a file").ok());
+  ASSERT_OK(files.SetBytes("/db", "a file"));
   EXPECT_TRUE(absl::IsInvalidArgument(InspectDirectory(files, "/db").status()));
 }
 
@@ -128,14 +129,14 @@ class AnotherOrder final : public Comparator {
 class RecoveryTest : public ::testing::Test {
  protected:
   RecoveryTest() {
-    EXPECT_TRUE(disk_->CreateDirectory(kDirectory).ok());
+    EXPECT_OK(disk_->CreateDirectory(kDirectory));
     VersionEdit birth;
     birth.comparator = std::string(BytewiseComparator()->Name());
     birth.database_id = FileId{.high = 1, .low = 2};
     birth.next_file_number = 50;
     auto versions =
         VersionSet::Create({.source = SourceOn(disk_)}, ManifestState(), birth);
-    EXPECT_TRUE(versions.ok()) << versions.status();
+    EXPECT_OK(versions);
     versions_ = *std::move(versions);
   }
 
@@ -151,7 +152,7 @@ class RecoveryTest : public ::testing::Test {
 
   void Apply(const VersionEdit& edit) {
     const absl::Status status = versions_->Apply(edit);
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
   }
   // A table of the manifest, "7[a-c]:100B", with its file.
   void AddTable(std::string_view text) {
@@ -182,7 +183,7 @@ class RecoveryTest : public ::testing::Test {
     Apply(edit);
   }
   void SetBytes(const std::string& path, std::string_view bytes) {
-    ASSERT_TRUE(disk_->SetBytes(path, bytes).ok());
+    ASSERT_OK(disk_->SetBytes(path, bytes));
   }
   // A log, registered or not; returns where its records end.
   std::vector<uint64_t> AddLog(uint64_t number, SequenceNumber base,
@@ -198,7 +199,7 @@ class RecoveryTest : public ::testing::Test {
     return log.ends;
   }
   void Cut(uint64_t number, uint64_t size) {
-    ASSERT_TRUE(disk_->Truncate(WalFileName(kDirectory, number), size).ok());
+    ASSERT_OK(disk_->Truncate(WalFileName(kDirectory, number), size));
   }
 
   absl::StatusOr<RecoveredState> Run(
@@ -266,7 +267,7 @@ class RecoveryTest : public ::testing::Test {
 TEST_F(RecoveryTest, WithoutLogsIsTheManifest) {
   AddTable("7[a-c]:100B");
   const auto state = Run();
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   ASSERT_EQ(state->manifest.tables.size(), 1u);
   EXPECT_EQ(state->manifest.tables[0].table.number, 7u);
   EXPECT_THAT(state->tables, IsEmpty());
@@ -313,7 +314,7 @@ TEST_F(RecoveryTest, LeavesOutWhatTheTablesOfAFamilyHave) {
   AddLog(10, 0, {RecordOf(1, first), RecordOf(3, second)});
   NoteFlushed(1, 2);
   const auto state = Run();
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_THAT(flushed_, UnorderedElementsAre("a@1 b@4", "b@3"));
 }
 
@@ -327,7 +328,7 @@ TEST_F(RecoveryTest, LeavesOutChangesOfADroppedFamily) {
   edit.dropped_families = {1};
   Apply(edit);
   const auto state = Run();
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_THAT(flushed_, ElementsAre("a@2"));
 }
 
@@ -344,7 +345,7 @@ TEST_F(RecoveryTest, LogsMustReachAsFarAsTheTablesOfEachFamily) {
   AddFamily(1);
   AddLog(10, 0, {Record(1, {"a", "b"})});
   NoteFlushed(1, 2);
-  EXPECT_TRUE(Run().ok());
+  EXPECT_OK(Run());
   NoteFlushed(1, 3);
   for (const WalRecoveryMode mode : kModes) {
     EXPECT_TRUE(IsDataLoss(Run(mode).status()));
@@ -364,7 +365,7 @@ TEST_F(RecoveryTest, FindsTheTablesOfAllFamiliesAtOnce) {
     batch.DeleteRange(FamilyHandle(id), "a", "b");
   }
   AddLog(10, 0, {RecordOf(1, batch)});
-  const uint64_t looks = CountTableLooks([&] { EXPECT_TRUE(Run().ok()); });
+  const uint64_t looks = CountTableLooks([&] { EXPECT_OK(Run()); });
   EXPECT_EQ(flushed_.size(), kFamilies);
   EXPECT_GE(looks, kFamilies);
   EXPECT_LE(looks, 3 * kFamilies);
@@ -375,7 +376,7 @@ TEST_F(RecoveryTest, TurnsLogsIntoATable) {
   AddLog(10, 0, {Record(1, {"b", "a"}), Record(3, {"b"})});
   AddLog(12, 3, {Record(4, {"c"})});
   const auto state = Run(WalRecoveryMode::kAbsolute);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_THAT(flushed_, ElementsAre("a@2 b@3 b@1 c@4"));
   ASSERT_EQ(state->tables.size(), 1u);
   EXPECT_EQ(state->replay.last_applied, 4u);
@@ -388,7 +389,7 @@ TEST_F(RecoveryTest, FlushesInTheMidstWhenMemoryIsFull) {
   AddLog(12, 3, {Record(4, {"c"})});
   write_buffer_size_ = 1;  // Full with any record.
   const auto state = Run();
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_THAT(flushed_, ElementsAre("a@2 b@1", "b@3", "c@4"));
   ASSERT_EQ(state->tables.size(), 3u);
   EXPECT_LT(state->tables[0].number, state->tables[1].number);
@@ -406,7 +407,7 @@ TEST_F(RecoveryTest, FlushesSeveralMemtablesIfOneBatchHasFilledThem) {
   second.Put(FamilyHandle(1), "d", "v");
   AddLog(10, 0, {RecordOf(1, first), RecordOf(3, second)});
   write_buffer_size_ = 1;
-  ASSERT_TRUE(Run().ok());
+  ASSERT_OK(Run());
   EXPECT_THAT(flushed_, UnorderedElementsAre("a@1", "b@2", "c@3", "d@4"));
 }
 
@@ -419,7 +420,7 @@ TEST_F(RecoveryTest, KeepsMemoryBelowTheBufferSize) {
     records.push_back({s, std::string(batch.data()), {}});
   }
   AddLog(10, 0, records);
-  ASSERT_TRUE(Run().ok());
+  ASSERT_OK(Run());
   EXPECT_GE(flushed_.size(), 5u);
   EXPECT_LE(flushed_.size(), 10u);
 }
@@ -428,7 +429,7 @@ TEST_F(RecoveryTest, AFlushMayMakeNoTable) {
   AddLog(10, 0, {Record(1, {"a"})});
   flush_makes_nothing_ = true;
   const auto state = Run();
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_THAT(state->tables, IsEmpty());
   EXPECT_EQ(state->replay.last_applied, 1u);
 }
@@ -451,7 +452,7 @@ TEST_F(RecoveryTest, NewNumbersPassEveryFileInTheDirectory) {
     SCOPED_TRACE(file);
     SetBytes(file, "");
     const auto state = Run();
-    ASSERT_TRUE(state.ok()) << state.status();
+    ASSERT_OK(state);
     EXPECT_EQ(state->manifest.next_file_number, 91u);
   }
 }
@@ -460,7 +461,7 @@ TEST_F(RecoveryTest, AFlushTakesANumberThatNoFileHas) {
   AddLog(10, 0, {Record(1, {"a"})});
   SetBytes("/db/000099.sst", "left by a crash");
   const auto state = Run();
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(state->tables.at(0).number, 100u);
   EXPECT_EQ(state->manifest.next_file_number, 101u);
 }
@@ -476,7 +477,7 @@ TEST_F(RecoveryTest, ReadsNoLogThatIsNotNeededAnyMore) {
   for (const bool whole : {true, false}) {
     if (!whole) SetBytes("/db/000010.log", "anything");
     const auto state = Run(WalRecoveryMode::kAbsolute);
-    ASSERT_TRUE(state.ok()) << state.status();
+    ASSERT_OK(state);
     EXPECT_THAT(flushed_, ElementsAre("new@2"));
   }
 }
@@ -486,14 +487,14 @@ TEST_F(RecoveryTest, FilesThatAreNotOursAreNoLogs) {
   for (const char* name : {"/db/11.log", "/db/000012.log.bak", "/db/log"}) {
     SetBytes(name, "anything");
   }
-  EXPECT_TRUE(Run(WalRecoveryMode::kAbsolute).ok());
+  EXPECT_OK(Run(WalRecoveryMode::kAbsolute));
 }
 
 // --- Logs that are not as they were -----------------------------------------
 
 TEST_F(RecoveryTest, AMissingLogIsDamage) {
   AddLog(10, 0, {Record(1, {"a"})});
-  ASSERT_TRUE(disk_->RemoveFile("/db/000010.log", {}).ok());
+  ASSERT_OK(disk_->RemoveFile("/db/000010.log", {}));
   for (const WalRecoveryMode mode : kModes) {
     ExpectDamage(Run(mode).status(), "/db/000010.log", ErrorKind::kMissingFile);
   }
@@ -504,7 +505,7 @@ TEST_F(RecoveryTest, ALogNewerThanTheManifestKnowsIsReadOrIsARemainder) {
   AddLog(60, 1, {Record(2, {"b"})}, /*registered=*/false);
   SetBytes("/db/000061.log", "half a hea");
   const auto state = Run(WalRecoveryMode::kAbsolute);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_THAT(flushed_, ElementsAre("a@1 b@2"));
   EXPECT_GT(state->manifest.next_file_number, 61u);
 }
@@ -515,7 +516,7 @@ TEST_F(RecoveryTest, ATornTailIsAWarningOrAsTheModeSaysAnError) {
   for (const WalRecoveryMode mode :
        {WalRecoveryMode::kPointInTime, WalRecoveryMode::kTornTailOnly}) {
     const auto state = Run(mode);
-    ASSERT_TRUE(state.ok()) << state.status();
+    ASSERT_OK(state);
     EXPECT_THAT(flushed_, ElementsAre("a@1"));
     EXPECT_TRUE(state->replay.torn);
     EXPECT_THAT(logger_.warnings, ElementsAre(HasSubstr("/db/000010.log")));
@@ -529,7 +530,7 @@ TEST_F(RecoveryTest, AHoleBetweenLogsEndsTheStateThere) {
   AddLog(12, 2, {Record(3, {"c"})});
   Cut(10, ends[1]);
   const auto state = Run();
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_THAT(flushed_, ElementsAre("a@1"));
   EXPECT_GE(state->replay.last_seen, 3u);
   EXPECT_EQ(logger_.warnings.size(), 1u);
@@ -552,7 +553,7 @@ TEST_F(RecoveryTest, AMissingCurrentOrManifestIsDamage) {
   for (const std::string& file :
        {ManifestFileName(kDirectory, versions_->manifest_number()),
         CurrentFileName(kDirectory)}) {
-    ASSERT_TRUE(disk_->RemoveFile(file, {}).ok());
+    ASSERT_OK(disk_->RemoveFile(file, {}));
     ExpectDamage(Run().status(), file, ErrorKind::kMissingFile);
   }
 }
@@ -576,9 +577,9 @@ TEST_F(RecoveryTest, ATableMustBeThereWithItsSize) {
     SetBytes("/db/000009.sst", std::string(size, 't'));
     ExpectDamage(Run().status(), "/db/000009.sst", ErrorKind::kCorruption);
   }
-  ASSERT_TRUE(disk_->RemoveFile("/db/000009.sst", {}).ok());
+  ASSERT_OK(disk_->RemoveFile("/db/000009.sst", {}));
   ExpectDamage(Run().status(), "/db/000009.sst", ErrorKind::kMissingFile);
-  ASSERT_TRUE(disk_->CreateDirectory("/db/000009.sst").ok());
+  ASSERT_OK(disk_->CreateDirectory("/db/000009.sst"));
   ExpectDamage(Run().status(), "/db/000009.sst", ErrorKind::kCorruption);
   EXPECT_THAT(flushed_, IsEmpty()) << "before anything was written";
 }
@@ -598,7 +599,7 @@ TEST_F(RecoveryTest, ChangesNothingAndFindsTheSameAgain) {
       EXPECT_EQ(Contents(), before);
     }
     const auto state = Run();
-    ASSERT_TRUE(state.ok()) << state.status();
+    ASSERT_OK(state);
     if (i > 0) {
       EXPECT_EQ(flushed_, flushed);
     }
@@ -620,11 +621,11 @@ TEST_F(RecoveryTest, EveryFailingCallEndsItAndTheNextTryFindsAll) {
     files_->DisarmAll();
     EXPECT_EQ(Contents(), before);
     if (!failed) {
-      EXPECT_TRUE(status.ok()) << status;
+      EXPECT_OK(status);
       break;
     }
     EXPECT_EQ(status.code(), absl::StatusCode::kInternal) << status;
-    ASSERT_TRUE(Run().ok());
+    ASSERT_OK(Run());
     EXPECT_THAT(flushed_, ElementsAre("a@1 b@2 c@3"));
   }
   EXPECT_GE(n, 8u) << "CURRENT, manifest, table, listing, two logs";

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "lissom/event_listener.h"
 #include "lissom/options.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::options_check_test {
 namespace {
@@ -55,8 +56,7 @@ void ExpectTaken(const std::vector<Row>& rows) {
   for (const Row& row : rows) {
     Options options;
     row.set(options);
-    EXPECT_TRUE(options.Validate().ok())
-        << row.what << ": " << options.Validate();
+    EXPECT_OK(options.Validate()) << row.what;
   }
 }
 

@@ -7,6 +7,7 @@
 #include "lissom/compaction_filter.h"
 #include "lissom/options.h"
 #include "tests/support/by_length.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -66,7 +67,7 @@ expire_after = 23m
 
 TEST(OptionsText, EachNameSetsItsOwnField) {
   const absl::StatusOr<Options> read = Options::FromText(kEveryOption);
-  ASSERT_TRUE(read.ok()) << read.status();
+  ASSERT_OK(read);
   const Options& o = *read;
   EXPECT_EQ(o.ToText(), kEveryOption);
   int row = 0;
@@ -121,14 +122,14 @@ TEST(OptionsText, ReadsTextAsPeopleSaveIt) {
         "# \"a comment\n; another\n \tblock_size\t=\t8kib # why\nttl=90s#\n\n",
         "block_size = 1K\nttl = 1.5m\nblock_size = 8.192 KB"}) {
     const absl::StatusOr<Options> read = Options::FromText(text);
-    ASSERT_TRUE(read.ok()) << text << read.status();
+    ASSERT_OK(read) << text << read.status();
     EXPECT_EQ(read->block_size, 8192) << text;
     EXPECT_EQ(read->ttl, absl::Seconds(90)) << text;
   }
   EXPECT_EQ(Options::FromText("")->ToText(), Options().ToText());
   const auto read = Options::FromText(
       "[ family  a b ] # why\nttl = 1\n[family \"#\"]\n[family a b]\n");
-  ASSERT_TRUE(read.ok()) << read.status();
+  ASSERT_OK(read);
   EXPECT_EQ(read->column_families.at("a b").ttl, absl::Seconds(1));
   EXPECT_EQ(read->column_families.at("#").ttl, absl::ZeroDuration());
 }
@@ -142,7 +143,7 @@ TEST(OptionsText, ANameMayHaveAnyBytes) {
   }
   options.column_families[all + "\\x41\"]"].block_size = 1024;
   const absl::StatusOr<Options> read = Options::FromText(options.ToText());
-  ASSERT_TRUE(read.ok()) << read.status();
+  ASSERT_OK(read);
   EXPECT_EQ(read->column_families.size(), 257u);
   for (const auto& [name, family] : options.column_families) {
     EXPECT_EQ(read->column_families.at(name).block_size, family.block_size);
@@ -208,7 +209,7 @@ TEST(OptionsText, ObjectsOfTheUserComeFromTheBase) {
   saved.block_size = saved.column_families["own"].block_size = 512;
   saved.column_families["plain"] = {};
   const absl::StatusOr<Options> read = Options::FromText(saved.ToText(), base);
-  ASSERT_TRUE(read.ok()) << read.status();
+  ASSERT_OK(read);
   EXPECT_EQ(read->ToText(), saved.ToText());
   EXPECT_TRUE(read->column_families.at("own").compaction_filter_factory ==
               own.compaction_filter_factory);
@@ -237,10 +238,10 @@ TEST(OptionsText, DamagedTextIsRefusedOrGivesValidOptions) {
       ++refused;
       continue;
     }
-    ASSERT_TRUE(read.ok()) << read.status();
+    ASSERT_OK(read);
     ++valid;
     const absl::StatusOr<Options> again = Options::FromText(read->ToText());
-    ASSERT_TRUE(again.ok()) << again.status() << text;
+    ASSERT_OK(again) << again.status() << text;
     ASSERT_EQ(again->ToText(), read->ToText()) << text;
   }
   EXPECT_GE(valid, 5);  // About 30 are usual.

@@ -10,6 +10,7 @@
 #include "db/history/visibility.h"
 #include "gtest/gtest.h"
 #include "tests/db/data_files/blob_disk.h"
+#include "tests/support/expect_ok.h"
 #include "util/coding.h"
 
 namespace lissom::blob_output_test {
@@ -110,13 +111,13 @@ class BlobOutputTest : public blob_disk::BlobDiskTest {
 TEST_F(BlobOutputTest, OnlyPutsFromTheMinSizeOnGoToTheFileOfTheirTable) {
   Start({.min_size = short_.size()});
   const std::string shorter = short_.substr(1);
-  EXPECT_TRUE(Add(EntryKind::kPut, shorter).ok());
-  EXPECT_TRUE(Add(EntryKind::kPutWithExpiry, Expiring(shorter, 5)).ok());
-  EXPECT_TRUE(Add(EntryKind::kMerge, long_).ok());
+  EXPECT_OK(Add(EntryKind::kPut, shorter));
+  EXPECT_OK(Add(EntryKind::kPutWithExpiry, Expiring(shorter, 5)));
+  EXPECT_OK(Add(EntryKind::kMerge, long_));
   EXPECT_EQ(FinishTable(), (Texts{shorter, shorter + "@5", long_}));
-  EXPECT_TRUE(Add(EntryKind::kPut, short_).ok());
+  EXPECT_OK(Add(EntryKind::kPut, short_));
   EXPECT_EQ(FinishTable(), Texts{short_ + "@0 in 10"});
-  EXPECT_TRUE(Add(EntryKind::kPutWithExpiry, Expiring(short_, 5)).ok());
+  EXPECT_OK(Add(EntryKind::kPutWithExpiry, Expiring(short_, 5)));
   EXPECT_EQ(FinishTable(), Texts{short_ + "@5 in 11"});
 }
 
@@ -124,11 +125,11 @@ TEST_F(BlobOutputTest, OnlyValuesOfEmptiedFilesAreReadAndTheyKeepTheirExpiry) {
   const uint64_t emptied[] = {2};
   for (const size_t min_size : {0, 16, 17}) {
     Start({.min_size = min_size, .emptied = emptied});
-    EXPECT_TRUE(AddOld(3, 0, 4).ok());
-    EXPECT_TRUE(AddOld(1, 1).ok());
+    EXPECT_OK(AddOld(3, 0, 4));
+    EXPECT_OK(AddOld(1, 1));
     EXPECT_EQ(output_->bytes_read(), 0u);
-    EXPECT_TRUE(AddOld(2, 0, 5).ok());
-    EXPECT_TRUE(AddOld(2, 1, 6).ok());
+    EXPECT_OK(AddOld(2, 0, 5));
+    EXPECT_OK(AddOld(2, 1, 6));
     EXPECT_EQ(output_->bytes_read(), old_[1].use().bytes);
     const char* const in = min_size == 0    ? ""
                            : min_size == 16 ? " in 10"
@@ -141,11 +142,11 @@ TEST_F(BlobOutputTest, OnlyValuesOfEmptiedFilesAreReadAndTheyKeepTheirExpiry) {
 
 TEST_F(BlobOutputTest, EachTableRefersToAtMostMaxFilesWithItsOwn) {
   Start({.min_size = 16, .max_files = 2});
-  for (const uint64_t file : {2, 3, 1}) EXPECT_TRUE(AddOld(file, 1).ok());
-  EXPECT_TRUE(AddOld(2, 0).ok());
+  for (const uint64_t file : {2, 3, 1}) EXPECT_OK(AddOld(file, 1));
+  EXPECT_OK(AddOld(2, 0));
   EXPECT_EQ(FinishTable(), (Texts{short_ + "@0 in 2", short_ + "@0 in 10",
                                   short_ + "@0 in 10", long_ + "@0 in 2"}));
-  EXPECT_TRUE(AddOld(3, 0).ok());
+  EXPECT_OK(AddOld(3, 0));
   EXPECT_EQ(FinishTable(), Texts{long_ + "@0 in 3"});
 }
 
@@ -159,7 +160,7 @@ TEST_F(BlobOutputTest, ADamagedValueNeverGetsANewChecksum) {
     EXPECT_TRUE(absl::IsDataLoss(output_->Load(reference).status()));
   }
   Start({.emptied = second, .damaged = second, .max_files = 1});
-  EXPECT_TRUE(AddOld(2, 1).ok());
+  EXPECT_OK(AddOld(2, 1));
   EXPECT_FALSE(output_->Load(old_[1].references[0]).value());
   EXPECT_EQ(output_->Load(old_[0].references[0]).value()->value(), long_);
   EXPECT_EQ(FinishTable(), Texts{"damaged@0 in 2"});

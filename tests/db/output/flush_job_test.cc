@@ -10,6 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/output/table_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::flush_job_test {
@@ -56,7 +57,7 @@ class FlushJob : public ::testing::Test {
     }
     VersionBuilder builder(std::make_shared<const TableSource>(world_.source()),
                            nullptr);
-    EXPECT_TRUE(builder.Apply(edit).ok());
+    EXPECT_OK(builder.Apply(edit));
     EXPECT_EQ(builder.Finish().status(), absl::OkStatus());
     Version::Level tables;
     for (const VersionEdit::NewTable& added : edit.added) {
@@ -73,7 +74,7 @@ class FlushJob : public ::testing::Test {
 
 TEST_F(FlushJob, MakesNoTableOfAnEmptyMemtable) {
   const auto result = Flush({MemtableOf({}), MemtableOf({})}, {kMaxSequence});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_FALSE(result->table.has_value());
   EXPECT_THAT(world_.disk().Files(), IsEmpty());
 }
@@ -83,7 +84,7 @@ TEST_F(FlushJob, WritesTheMemtableAsOneDurableTable) {
       Flush({MemtableOf({Put("b", 3, "B"), Put("a", 5, "A"), Tombstone("c", 4),
                          Put("a", 2, "old")})},
             {2, 10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   ASSERT_TRUE(result->table.has_value());
   const TableMetadata& table = *result->table;
   EXPECT_THAT(world_.Read({world_.Open(table)}),
@@ -105,7 +106,7 @@ TEST_F(FlushJob, LeavesOutWhatNobodySeesAndKeepsEveryTombstone) {
   const auto result =
       Flush({MemtableOf({Put("a", 1, ""), Put("a", 2, ""), Tombstone("a", 3)})},
             {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_THAT(world_.Read({world_.Open(*result->table)}),
               ElementsAre(Tombstone("a", 3)));
   EXPECT_EQ(result->counts.entries_in, 3u);
@@ -117,7 +118,7 @@ TEST_F(FlushJob, WritesRangeDeletesAndLeavesOutWhatTheyHide) {
       MemtableOf({Put("a", 1, "old"), Put("b", 2, "old"), Put("z", 3, "Z"),
                   RangeDeletion("a", "c", 4), Put("b", 5, "new")});
   auto result = Flush({memtable}, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_THAT(world_.Read({world_.Open(*result->table)}),
               ElementsAre(Put("b", 5, "new"), Put("z", 3, "Z"),
                           RangeDeletion("a", "c", 4)));
@@ -127,13 +128,13 @@ TEST_F(FlushJob, WritesRangeDeletesAndLeavesOutWhatTheyHide) {
   EXPECT_EQ(result->table->largest.user_key, "z");
   // A snapshot sees the old values.
   result = Flush({memtable}, {3, 10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->counts.shadowed, 0u);
 }
 
 TEST_F(FlushJob, ATableWithoutEntriesHasATombstoneInItsRange) {
   const auto result = Flush({MemtableOf({RangeDeletion("a", "c", 4)})}, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   ASSERT_TRUE(result->table.has_value());
   EXPECT_THAT(world_.Read({world_.Open(*result->table)}),
               ElementsAre(Tombstone("a", 4), RangeDeletion("a", "c", 4)));
@@ -147,7 +148,7 @@ TEST_F(FlushJob, BeginsAnotherTableWhenTheRangeDeletesNeedTooMuchMemory) {
                   RangeDeletion("d", "f", 3), Put("e", 4, "new"),
                   RangeDeletion("g", "i", 5), Put("z", 6, "Z")});
   auto result = Flush({memtable}, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_THAT(result->more_tables, IsEmpty());
   const std::vector<TestEntry> changes = {
       Put("e", 4, "new"), Put("z", 6, "Z"), RangeDeletion("a", "c", 2),
@@ -156,7 +157,7 @@ TEST_F(FlushJob, BeginsAnotherTableWhenTheRangeDeletesNeedTooMuchMemory) {
 
   max_range_bytes_ = 15;  // Each range delete takes 10 bytes.
   result = Flush({memtable}, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   const Version::Level tables = TablesOf(*result);
   ASSERT_EQ(tables.size(), 2u);
   EXPECT_EQ(tables[0]->meta().range_deletes, 2u);
@@ -169,7 +170,7 @@ TEST_F(FlushJob, NotesWhichTablesItsRangeDeletesHide) {
   levels[6] = {world_.Make({Put("d", 1, ""), Put("e", 2, "")}, options_, 6)};
   version_ = std::make_shared<Version>(world_.order(), std::move(levels));
   const auto result = Flush({MemtableOf({RangeDeletion("c", "g", 9)})}, {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_THAT(
       result->table->covers,
       ElementsAre(Cover{.begin = "c", .end = "g", .oldest = 9, .newest = 9}));
@@ -179,7 +180,7 @@ TEST_F(FlushJob, MergesSeveralMemtables) {
   const auto result = Flush({MemtableOf({Put("a", 1, "old"), Put("c", 2, "C")}),
                              MemtableOf({}), MemtableOf({Put("a", 3, "new")})},
                             {10});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_THAT(world_.Read({world_.Open(*result->table)}),
               ElementsAre(Put("a", 3, "new"), Put("c", 2, "C")));
 }
@@ -191,7 +192,7 @@ TEST_F(FlushJob, MakesOneTableHoweverSmallTheTargetIs) {
     entries.push_back(Put(absl::StrCat("key", s), s, std::string(100, 'x')));
   }
   const auto result = Flush({MemtableOf(entries)}, {kMaxSequence});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->table->entries, entries.size());
   EXPECT_EQ(world_.disk().Files().size(), 1u);
 }
@@ -219,7 +220,7 @@ TEST_F(FlushJob, ChangesNoReadOfRandomHistories) {
     max_range_bytes_ = random.OneIn(2) ? 50 : SIZE_MAX;
     const auto result =
         Flush({MemtableOf(entries)}, {snapshots.begin(), snapshots.end()});
-    ASSERT_TRUE(result.ok()) << result.status();
+    ASSERT_OK(result);
     const auto after = world_.Read(TablesOf(*result));
     for (const SequenceNumber s : snapshots) {
       for (int k = 0; k < 40; ++k) {
@@ -243,8 +244,7 @@ TEST_F(FlushJob, LeavesNoFileBehindAfterAnyError) {
       ASSERT_EQ(result.ok(), !world_.failing().failed()) << n;
       if (result.ok()) {
         EXPECT_GT(n, 3u);
-        ASSERT_TRUE(
-            world_.disk().RemoveFile(world_.disk().Files()[0], {}).ok());
+        ASSERT_OK(world_.disk().RemoveFile(world_.disk().Files()[0], {}));
         break;
       }
       ASSERT_THAT(world_.disk().Files(), IsEmpty()) << n;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::limited_file_test {
 namespace {
@@ -20,7 +21,7 @@ class LimitedFileTest : public testing::Test {
  protected:
   std::unique_ptr<WritableFile> New(MayAppend may_append) {
     auto file = files_.Create("/file", {});
-    EXPECT_TRUE(file.ok()) << file.status();
+    EXPECT_OK(file);
     return NewLimitedFile(*std::move(file), std::move(may_append));
   }
   std::string Bytes() { return files_.GetBytes("/file").value_or("?"); }
@@ -40,19 +41,19 @@ TEST_F(LimitedFileTest, IsWrittenInThePartsThatAreAllowed) {
       return now;
     });
     const std::vector<std::string_view> pieces = {"abc", "", "defgh", "i", ""};
-    ASSERT_TRUE(file->Append(pieces, {}).ok());
+    ASSERT_OK(file->Append(pieces, {}));
     EXPECT_EQ(Bytes(), "abcdefghi");
     EXPECT_EQ(file->size(), 9u);
     if (part == 4) {
       EXPECT_EQ(asked, "9 5 1 ");
     }
-    ASSERT_TRUE(file->Append(std::vector<std::string_view>{"xy"}, {}).ok());
+    ASSERT_OK(file->Append(std::vector<std::string_view>{"xy"}, {}));
     EXPECT_EQ(Bytes(), "abcdefghixy");
     EXPECT_EQ(file->size(), 11u);
     EXPECT_EQ(allowed, 11u);
-    ASSERT_TRUE(file->Sync({}).ok());
-    ASSERT_TRUE(file->Close().ok());
-    ASSERT_TRUE(files_.RemoveFile("/file", {}).ok());
+    ASSERT_OK(file->Sync({}));
+    ASSERT_OK(file->Close());
+    ASSERT_OK(files_.RemoveFile("/file", {}));
   }
 }
 
@@ -61,8 +62,8 @@ TEST_F(LimitedFileTest, NothingIsNotAskedFor) {
     ADD_FAILURE();
     return 1;
   });
-  EXPECT_TRUE(file->Append({}, {}).ok());
-  EXPECT_TRUE(file->Append(std::vector<std::string_view>{"", ""}, {}).ok());
+  EXPECT_OK(file->Append({}, {}));
+  EXPECT_OK(file->Append(std::vector<std::string_view>{"", ""}, {}));
 }
 
 TEST_F(LimitedFileTest, ARefusalEndsTheAppend) {

@@ -16,6 +16,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/output/table_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/strings.h"
 
@@ -81,7 +82,7 @@ class OperandWriterTest : public testing::Test {
                        .expected_entries = entries.size(),
                        .cancelled = nullptr},
                       filter, output);
-    EXPECT_TRUE(result.ok()) << result.status();
+    EXPECT_OK(result);
     if (!result.ok()) return {};
     counts_ = result->counts;
     Version::Level tables;

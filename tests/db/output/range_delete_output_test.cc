@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "tests/db/output/table_world.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::range_delete_output_test {
 namespace {
@@ -19,7 +20,7 @@ class RangeDeleteOutput : public ::testing::Test {
     int count = 0;
     for (const auto& table : tables) {
       const auto pin = table->Pin();
-      EXPECT_TRUE(pin.ok()) << pin.status();
+      EXPECT_OK(pin);
       const auto all = (*pin)->range_deletes().FetchAll({}).value();
       count += all->set.Newest(key, kMaxSequence) > 0 ? 1 : 0;
     }
@@ -65,7 +66,7 @@ TEST_F(RangeDeleteOutput, ManyRangeDeletesAreDividedAmongTables) {
   uint64_t ranges = 0;
   for (const auto& table : tables) {
     const auto pin = table->Pin();
-    ASSERT_TRUE(pin.ok()) << pin.status();
+    ASSERT_OK(pin);
     EXPECT_LT((*pin)->range_deletes().FetchAll({}).value()->charge(),
               size_t{4} << 20);
     ranges += table->meta().range_deletes;

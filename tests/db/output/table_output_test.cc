@@ -14,6 +14,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/output/failing_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/table/vector_iterator.h"
 
@@ -65,8 +66,8 @@ uint64_t FakeBuilder::lose_ = 0;
 class TableOutputTest : public ::testing::Test {
  protected:
   TableOutputTest() {
-    EXPECT_TRUE(disk_->CreateDirectory("/db").ok());
-    EXPECT_TRUE(disk_->SyncDirectory("/").ok());
+    EXPECT_OK(disk_->CreateDirectory("/db"));
+    EXPECT_OK(disk_->SyncDirectory("/"));
     FakeBuilder::lose_ = 0;
   }
 
@@ -140,7 +141,7 @@ class TableOutputTest : public ::testing::Test {
 
 TEST_F(TableOutputTest, MakesNoTableOfNothing) {
   const auto result = Merge({}, 100);
-  ASSERT_TRUE(result.ok());
+  ASSERT_OK(result);
   EXPECT_THAT(result->tables, IsEmpty());
   EXPECT_THAT(disk_->Files(), IsEmpty());
 }
@@ -212,7 +213,7 @@ TEST_F(TableOutputTest, CountsWhatItDrops) {
   const auto result =
       MergeToTables({.entries = input, .expected_entries = 5, .cancelled = {}},
                     filter, output);
-  ASSERT_TRUE(result.ok());
+  ASSERT_OK(result);
   EXPECT_EQ(Ends(result), "a..a");
   EXPECT_EQ(result->counts.entries_in, 5u);
   EXPECT_EQ(result->counts.shadowed, 2u);
@@ -234,7 +235,7 @@ TEST_F(TableOutputTest, LeavesNoFileBehindAfterAnyError) {
       ASSERT_THAT(disk_->Files(), IsEmpty()) << n;
     }
     for (const std::string& file : disk_->Files()) {
-      ASSERT_TRUE(disk_->RemoveFile(file, {}).ok());
+      ASSERT_OK(disk_->RemoveFile(file, {}));
     }
   }
 }
@@ -253,7 +254,7 @@ TEST_F(TableOutputTest, NamesTheFilesThatItCannotRemove) {
   const auto fail = [&] {
     TableOutput output(deps, OutputOptions());
     const InternalKey key("a", PackTrailer(1, EntryKind::kPut));
-    EXPECT_TRUE(output.Add(key.view(), "value", true).ok());
+    EXPECT_OK(output.Add(key.view(), "value", true));
   };
   files->Arm({.op = FileOp::kRemove});
   fail();
@@ -265,7 +266,7 @@ TEST_F(TableOutputTest, NamesTheFilesThatItCannotRemove) {
 }
 
 TEST_F(TableOutputTest, TouchesNoFileThatItDidNotMake) {
-  ASSERT_TRUE(disk_->SetBytes(TableFileName("/db", 10), "precious").ok());
+  ASSERT_OK(disk_->SetBytes(TableFileName("/db", 10), "precious"));
   EXPECT_EQ(Merge(Letters("abc"), 15).status().code(),
             absl::StatusCode::kAlreadyExists);
   EXPECT_EQ(disk_->GetBytes(TableFileName("/db", 10)).value(), "precious");
@@ -334,7 +335,7 @@ TEST_F(TableOutputTest, StopsWhenItIsCancelled) {
 
 TEST_F(TableOutputTest, IsDurableWhenItIsFinished) {
   const auto result = Merge(Letters("abcdefg"), 15);
-  ASSERT_TRUE(result.ok());
+  ASSERT_OK(result);
   const auto image = disk_->CrashImageNow(CrashPolicy::SyncedOnly());
   EXPECT_EQ(image->Files(), disk_->Files());
   EXPECT_EQ(image->GetBytes("/db/000012.sst").value(), "g1234");

@@ -18,6 +18,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/output/failing_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/vector_iterator.h"
 #include "util/memory/block_cache.h"
 #include "util/random.h"
@@ -31,8 +32,8 @@ class TableWorld {
       : source_(std::make_shared<TableSource>(
             TableSource{failing_, "/db", KeyOrder(std::move(comparator)),
                         std::make_shared<BlockCache>(1 << 20)})) {
-    EXPECT_TRUE(disk_->CreateDirectory("/db").ok());
-    EXPECT_TRUE(disk_->SyncDirectory("/").ok());
+    EXPECT_OK(disk_->CreateDirectory("/db"));
+    EXPECT_OK(disk_->SyncDirectory("/"));
   }
 
   MemoryFileSystem& disk() { return *disk_; }
@@ -88,7 +89,7 @@ class TableWorld {
                                  .expected_entries = entries.size(),
                                  .cancelled = nullptr},
                                 keep_all, output);
-    EXPECT_TRUE(result.ok()) << result.status();
+    EXPECT_OK(result);
     Version::Level level_tables;
     for (const TableMetadata& table : result.value().tables) {
       level_tables.push_back(Open(table));
@@ -104,7 +105,7 @@ class TableWorld {
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
       entries.push_back({InternalKey(it->key()), std::string(it->value())});
     }
-    EXPECT_TRUE(it->status().ok()) << it->status();
+    EXPECT_OK(it->status());
     for (const auto& table : tables) AppendRangeDeletes(*table, &entries);
     return entries;
   }
@@ -114,11 +115,11 @@ class TableWorld {
                                  std::vector<TestEntry>* changes) {
     if (table.meta().range_deletes == 0) return;
     const auto pin = table.Pin();
-    ASSERT_TRUE(pin.ok()) << pin.status();
+    ASSERT_OK(pin);
     std::vector<RangeDelete> ranges;
     const TableRangeDeletes& stored = (*pin)->range_deletes();
     const auto all = stored.FetchAll({});
-    ASSERT_TRUE(all.ok()) << all.status();
+    ASSERT_OK(all);
     (*all)->set.AppendTo(&ranges);
     EXPECT_EQ(
         stored.is_divided() ? (*all)->set.undivided_count() : ranges.size(),

@@ -17,6 +17,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/db_iterator_world.h"
 #include "tests/db/read/view_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/check.h"
 #include "util/random.h"
@@ -51,7 +52,7 @@ TEST_F(DbIteratorTest, WithoutAReadPointItSaysWhyUntilThereIsOne) {
   EXPECT_FALSE(it->Valid());
   EXPECT_TRUE(absl::IsResourceExhausted(it->status())) << it->status();
   fails = false;
-  EXPECT_TRUE(it->Refresh().ok());
+  EXPECT_OK(it->Refresh());
   EXPECT_THAT(Forward(*it), ElementsAre("a=1"));
 }
 
@@ -157,7 +158,7 @@ TEST_F(DbIteratorTest, AFailingReadIsNeverAnEnd) {
       ASSERT_TRUE(std::equal(shown.begin(), shown.end(), in_order.begin()));
       disk.FailAt(UINT64_MAX, false);
       ASSERT_EQ(Walk(*it), in_order);
-      ASSERT_TRUE(it->status().ok()) << it->status();
+      ASSERT_OK(it->status());
     }
     EXPECT_GT(n, 20u) << "hardly anything could fail";
     disk.FailAt(UINT64_MAX, false);
@@ -270,7 +271,7 @@ TEST_F(DbIteratorTest, ATableOutOfOrderLeadsNobodyRound) {
       EXPECT_LT(shown, 100) << "the scan goes round";
       EXPECT_TRUE(absl::IsDataLoss(it->status())) << it->status();
       it->Seek("z");
-      EXPECT_TRUE(it->status().ok()) << it->status();
+      EXPECT_OK(it->status());
     }
   }
 }

@@ -21,6 +21,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/db_iterator_world.h"
 #include "tests/db/read/view_world.h"
+#include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::db_iterator_test {
@@ -209,7 +210,7 @@ TEST_F(DbIteratorTest, TablesOutsideTheBoundsAreNotOpened) {
     for (const auto& table : world_.level(level)) {
       if (table->meta().smallest.user_key == "g") continue;
       const std::string path = TableFileName("/db", table->meta().number);
-      ASSERT_TRUE(world_.tables().disk().RemoveFile(path, {}).ok());
+      ASSERT_OK(world_.tables().disk().RemoveFile(path, {}));
     }
   }
   EXPECT_THAT(All(20, Bounds("d", "p")), ElementsAre("g=x", "i=y"));
@@ -314,9 +315,9 @@ TEST_F(DbIteratorTest, LeavesAKeyWithManyVersionsBySeeking) {
     world_.tables().failing().FailAt(40, /*sticky=*/true);
     const size_t shown = visible == 1 ? 2 : 3;
     EXPECT_EQ(Forward(*it).size(), shown);
-    EXPECT_TRUE(it->status().ok()) << visible << ": " << it->status();
+    EXPECT_OK(it->status()) << visible;
     EXPECT_EQ(Backward(*it).size(), shown);
-    EXPECT_TRUE(it->status().ok()) << visible << ": " << it->status();
+    EXPECT_OK(it->status()) << visible;
   }
 }
 
@@ -398,7 +399,7 @@ TEST_F(DbIteratorTest, RefreshMovesOnToThePresent) {
   world_.AddMemtable({Put("a", 2, "2"), Put("b", 3, "3")});
   EXPECT_THAT(Forward(*it), ElementsAre("a=1"));
   it->SeekToFirst();
-  ASSERT_TRUE(it->Refresh().ok());
+  ASSERT_OK(it->Refresh());
   EXPECT_FALSE(it->Valid());
   EXPECT_THAT(Forward(*it), ElementsAre("a=2", "b=3"));
 }
@@ -444,7 +445,7 @@ TEST_F(DbIteratorTest, TellsWhenARefreshHasLetGoOfTheOldView) {
                       return ReadPoint{world_.ViewOf(std::move(fresh)), 9};
                     },
                     {});
-  EXPECT_TRUE(it->Refresh().ok());
+  EXPECT_OK(it->Refresh());
   EXPECT_THAT(old_is_gone, ElementsAre(true));
 }
 

@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/view_world.h"
 #include "tests/support/by_length.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::db_iterator_walk_test {
@@ -53,7 +54,7 @@ class RandomWalk {
     for (; moves > 0; --moves) {
       Move(*it);
       const bool valid = at_ < expected_.size();
-      ASSERT_TRUE(it->status().ok()) << it->status();
+      ASSERT_OK(it->status());
       ASSERT_EQ(it->Valid(), valid);
       if (valid) {
         ASSERT_EQ(it->key(), expected_[at_].first);

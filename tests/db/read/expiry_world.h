@@ -14,6 +14,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -51,9 +52,7 @@ class ExpiryWorld : public ::testing::Test {
     return absl::FromUnixSeconds(1'800'000'000 + seconds);
   }
   static std::string Key(int n) { return std::to_string(100'000 + n); }
-  static void Ok(const absl::Status& status) {
-    EXPECT_TRUE(status.ok()) << status;
-  }
+  static void Ok(const absl::Status& status) { EXPECT_OK(status); }
 
   // Opens the database on `disk`, or on an empty one.
   void Open(const std::shared_ptr<MemoryFileSystem>& disk = nullptr) {

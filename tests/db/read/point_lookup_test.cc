@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/view_world.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::point_lookup_test {
@@ -58,10 +59,8 @@ class PointLookupTest : public testing::Test {
 
   void RemoveTable(int level, size_t index) {
     const uint64_t number = world_.level(level).at(index)->meta().number;
-    ASSERT_TRUE(world_.tables()
-                    .disk()
-                    .RemoveFile(TableFileName("/db", number), {})
-                    .ok());
+    ASSERT_OK(
+        world_.tables().disk().RemoveFile(TableFileName("/db", number), {}));
   }
 
   ViewWorld world_;
@@ -256,7 +255,7 @@ TEST_F(PointLookupTest, ATableThatIsMissingEndsTheSearch) {
       world.AddTables(level, {Put("a", 2, "A"), Put("c", 2, "C")});
       const uint64_t number = world.level(level)[0]->meta().number;
       const std::string path = TableFileName("/db", number);
-      ASSERT_TRUE(world.tables().disk().RemoveFile(path, {}).ok());
+      ASSERT_OK(world.tables().disk().RemoveFile(path, {}));
       const Ref<const View> view = world.NewView();
       for (const char* key : {"a", "b"}) {  // b is in the range only.
         LookupResult result;
@@ -314,7 +313,7 @@ TEST_F(PointLookupTest, AValueOfATableLivesAsLongAsItsOwner) {
     other.AddTables(1, {Put("a", 1, std::string(100, 'v'))});
     const Ref<const View> view = other.NewView();
     ReadView read_view(*view);
-    ASSERT_TRUE(PointLookup(read_view, LookupKey("a", 9), {}, &result).ok());
+    ASSERT_OK(PointLookup(read_view, LookupKey("a", 9), {}, &result));
     owner = Ref<const RefCounted>(result.owner);
   }  // Files, cache and reader are gone; ASan watches.
   EXPECT_EQ(result.value, std::string(100, 'v'));
@@ -326,7 +325,7 @@ TEST_F(PointLookupTest, SaysWhichMemtableHoldsTheValue) {
   const Ref<const View> view = world_.NewView();
   ReadView read_view(*view);
   LookupResult result;
-  ASSERT_TRUE(PointLookup(read_view, LookupKey("a", 9), {}, &result).ok());
+  ASSERT_OK(PointLookup(read_view, LookupKey("a", 9), {}, &result));
   EXPECT_EQ(result.owner, view->memtables()[1].get());
   EXPECT_FALSE(result.pin);
 }

@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "table/merging_iterator.h"
 #include "tests/db/read/view_world.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::range_delete_iterator_test {
 namespace {
@@ -188,7 +189,7 @@ TEST(RangeDeleteIterator, EndsWithAnErrorWhateverCannotBeRead) {
     files.FailAt(UINT64_MAX, false);
     EXPECT_THAT(scan.All(/*forward=*/true), ElementsAre("a@1", "c@2 removed"))
         << "the next seek tries again";
-    EXPECT_TRUE(scan.it().status().ok()) << scan.it().status();
+    EXPECT_OK(scan.it().status());
   }
 }
 

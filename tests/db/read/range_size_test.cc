@@ -10,6 +10,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/range_delete_world.h"
 #include "tests/db/read/view_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -79,7 +80,7 @@ TEST(RangeSize, AgreesWithAListOfAllChanges) {
         }
       }
       const auto size = RangeSize(*view, made.sequence, range, {});
-      ASSERT_TRUE(size.ok()) << size.status();
+      ASSERT_OK(size);
       ASSERT_GE(*size, limits.min) << begin << " to " << end;
       ASSERT_LE(*size, limits.max) << begin << " to " << end;
     }

@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/read/range_delete_world.h"
 #include "tests/db/read/view_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -130,7 +131,7 @@ void CheckAnswers(const ViewRangeDeletes& range_deletes, const std::string& key,
                   Random& random) {
   const KeyOrder& order = range_deletes.order();
   const auto stretch = range_deletes.Find(key);
-  ASSERT_TRUE(stretch.ok()) << stretch.status();
+  ASSERT_OK(stretch);
   ASSERT_TRUE(stretch->Contains(order, key));
   for (const auto& [other, newest] : expected) {
     if (stretch->Contains(order, other)) {

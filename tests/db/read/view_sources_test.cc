@@ -12,6 +12,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -71,7 +72,7 @@ void Walk(Random& random, const Comparator& order,
       move % 2 == 0 ? it.Next() : it.Prev();
       at += move % 2 == 0 ? 1 : -1;
     }
-    ASSERT_TRUE(it.status().ok()) << it.status();
+    ASSERT_OK(it.status());
     ASSERT_EQ(
         it.Valid() ? Escape(it.key()) : "none",
         at >= 0 && at < count ? Escape(keys[static_cast<size_t>(at)]) : "none")
@@ -126,13 +127,13 @@ TEST(PrefixReads, ShowWhatAMapHasInBothOrders) {
         is_live = is_live && (order->Compare(key, begin) < 0 ||
                               order->Compare(key, end) >= 0);
       }
-      ASSERT_TRUE(db->Write({}, batch).ok());
+      ASSERT_OK(db->Write({}, batch));
       if (round % 6 == 2) {
-        ASSERT_TRUE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
+        ASSERT_OK(db->CompactRange({}, std::nullopt, std::nullopt));
       }
       for (int i = 0; i < 40; ++i) CheckPrefixRead(random, *db, *order, live);
-      ASSERT_TRUE(db->Flush({}).ok());
-      ASSERT_TRUE(db->VerifyChecksums().ok());
+      ASSERT_OK(db->Flush({}));
+      ASSERT_OK(db->VerifyChecksums());
     }
   }
 }
@@ -142,11 +143,11 @@ TEST(PrefixReads, ARangeDeleteOfATableThatIsRuledOutStillHides) {
   WriteBatch newer;
   newer.DeleteRange("a", "m:2");
   newer.Put("z:1", "v");
-  ASSERT_TRUE(db->Put({}, "m:1", "v").ok());
-  ASSERT_TRUE(db->Put({}, "m:2", "v").ok());
-  ASSERT_TRUE(db->Flush({}).ok());
-  ASSERT_TRUE(db->Write({}, newer).ok());
-  ASSERT_TRUE(db->Flush({}).ok());
+  ASSERT_OK(db->Put({}, "m:1", "v"));
+  ASSERT_OK(db->Put({}, "m:2", "v"));
+  ASSERT_OK(db->Flush({}));
+  ASSERT_OK(db->Write({}, newer));
+  ASSERT_OK(db->Flush({}));
   const std::unique_ptr<Iterator> it = db->NewIterator({.prefix = "m:"});
   it->SeekToFirst();
   ASSERT_TRUE(it->Valid());
@@ -167,13 +168,13 @@ TEST(PrefixReads, ReadOneBlockHoweverManyTablesOverlap) {
       batch.Put("a", "v");
       batch.Put(absl::StrCat("m", 10 + i, ":key"), "v");
       batch.Put("z", "v");
-      ASSERT_TRUE(db->Write({}, batch).ok());
-      ASSERT_TRUE(db->Flush({}).ok());
+      ASSERT_OK(db->Write({}, batch));
+      ASSERT_OK(db->Flush({}));
     }
     // The first iterator opens the tables.
     const ReadOptions read = {.fill_cache = false, .prefix = "m11:"};
-    ASSERT_TRUE(db->WaitForIdle().ok());
-    ASSERT_TRUE(db->NewIterator(read)->status().ok());
+    ASSERT_OK(db->WaitForIdle());
+    ASSERT_OK(db->NewIterator(read)->status());
     files->ResetCounters();
     const std::unique_ptr<Iterator> it = db->NewIterator(read);
     it->SeekToFirst();
@@ -195,7 +196,7 @@ TEST(PrefixReads, AreRefusedInAnOrderOfTheUser) {
   Options options = PrefixOptions(0);
   options.comparator = std::make_shared<OwnOrder>();
   const std::unique_ptr<DB> db = OpenDb(options);
-  ASSERT_TRUE(db->Put({}, "a1", "v").ok());
+  ASSERT_OK(db->Put({}, "a1", "v"));
   const std::unique_ptr<Iterator> it = db->NewIterator({.prefix = "a"});
   it->SeekToFirst();
   EXPECT_FALSE(it->Valid());

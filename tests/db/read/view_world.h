@@ -18,6 +18,7 @@
 #include "lissom/iterator.h"
 #include "lissom/options.h"
 #include "tests/db/output/table_world.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom {
 
@@ -143,9 +144,9 @@ inline std::vector<TestEntry> AddRandomHistory(
 
 // "a=1" of the entry that is shown; "end" behind either end.
 inline std::string Shown(Iterator& it) {
-  EXPECT_TRUE(it.status().ok()) << it.status();
+  EXPECT_OK(it.status());
   if (!it.Valid()) return "end";
-  EXPECT_TRUE(it.PrepareValue().ok());
+  EXPECT_OK(it.PrepareValue());
   return absl::StrCat(std::string(it.key()), "=", std::string(it.value()));
 }
 

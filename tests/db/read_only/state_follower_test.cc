@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/db/read_only/writer_world.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/forwarding_file_system.h"
 #include "util/random.h"
 
@@ -124,7 +125,7 @@ TEST_F(FollowerTest, ASnapshotKeepsAFamilyThatIsDropped) {
     const auto expect = [&](const absl::Status& status,
                             std::string_view value) {
       if (snapshot == before.get()) {
-        EXPECT_TRUE(status.ok());
+        EXPECT_OK(status);
         EXPECT_EQ(value, "1+2");
       } else {
         EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;

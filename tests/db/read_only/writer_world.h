@@ -13,6 +13,7 @@
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -34,9 +35,7 @@ class WriterWorld : public testing::Test {
   }
   ~WriterWorld() override { SyncPoints::ClearAll(); }
 
-  static void Ok(const absl::Status& status) {
-    EXPECT_TRUE(status.ok()) << status;
-  }
+  static void Ok(const absl::Status& status) { EXPECT_OK(status); }
   void Reopen() {
     writer_.reset();
     writer_ = OpenDb(options_);

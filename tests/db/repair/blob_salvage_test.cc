@@ -6,6 +6,7 @@
 #include "db/history/visibility.h"
 #include "gtest/gtest.h"
 #include "tests/db/data_files/blob_disk.h"
+#include "tests/support/expect_ok.h"
 #include "util/coding.h"
 
 namespace lissom::blob_salvage_test {
@@ -28,7 +29,7 @@ class BlobSalvageTest : public blob_disk::BlobDiskTest {
     const absl::Status status = salvage_.Rescue(table_, key, value);
     EXPECT_EQ(key.sequence(), 9u);
     if (!IsApart(key.kind())) {
-      EXPECT_TRUE(status.ok()) << status;
+      EXPECT_OK(status);
       EXPECT_EQ(Expires(key.kind()), reference.expiry != 0);
       return std::string(value);
     }
@@ -58,7 +59,7 @@ TEST_F(BlobSalvageTest, WholeFilesStayAndAreReadOnce) {
 }
 
 TEST_F(BlobSalvageTest, ValuesBeforeAndAfterARecordWithWrongSizesAreSaved) {
-  ASSERT_TRUE(disk_->FlipBit(hurt_.path, 8 * hurt_.references[1].offset).ok());
+  ASSERT_OK(disk_->FlipBit(hurt_.path, 8 * hurt_.references[1].offset));
   EXPECT_FALSE(salvage_.AreWhole(table_).value());
   BlobReference expiring = hurt_.references[0];
   expiring.expiry = 77;

@@ -10,6 +10,7 @@
 #include "lissom/indexed_batch.h"
 #include "lissom/merge_operator.h"
 #include "tests/db/transaction/small_db.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::batch_index_test {
 namespace {
@@ -167,7 +168,7 @@ std::set<std::string> KeysOf(Iterator& it) {
   std::set<std::string> backward;
   for (it.SeekToFirst(); it.Valid(); it.Next()) forward.emplace(it.key());
   for (it.SeekToLast(); it.Valid(); it.Prev()) backward.emplace(it.key());
-  EXPECT_TRUE(it.status().ok());
+  EXPECT_OK(it.status());
   EXPECT_EQ(forward, backward);
   return forward;
 }
@@ -176,7 +177,7 @@ TEST(BatchIndex, ARunOfDeletedKeysHidesNoOtherKey) {
   SmallDb db;
   IndexedBatch batch;
   for (int i = 0; i < 40; i += 2) {
-    ASSERT_TRUE(db->Put({}, Key(i), "").ok());
+    ASSERT_OK(db->Put({}, Key(i), ""));
     batch.Delete(Key(i));
   }
   const auto count = [&](const Snapshot* snapshot = nullptr) {
@@ -184,11 +185,10 @@ TEST(BatchIndex, ARunOfDeletedKeysHidesNoOtherKey) {
   };
   const auto refreshed = batch.NewIterator(*db.db);
   EXPECT_EQ(KeysOf(*refreshed).size(), 0u);
-  ASSERT_TRUE(
-      db->PutWithExpiry({}, Key(21), "", db.clock->Now() + absl::Hours(1))
-          .ok());
+  ASSERT_OK(
+      db->PutWithExpiry({}, Key(21), "", db.clock->Now() + absl::Hours(1)));
   EXPECT_EQ(count(), 1u) << "a new key";
-  ASSERT_TRUE(refreshed->Refresh().ok());
+  ASSERT_OK(refreshed->Refresh());
   EXPECT_EQ(KeysOf(*refreshed).size(), 1u);
 
   const auto older = batch.NewIterator(*db.db);
@@ -198,7 +198,7 @@ TEST(BatchIndex, ARunOfDeletedKeysHidesNoOtherKey) {
   EXPECT_EQ(KeysOf(*older).size(), 1u);
   batch.Put(Key(10), "");
   EXPECT_EQ(count(), 1u) << "a put of the batch";
-  ASSERT_TRUE(batch.RollbackToSavePoint().ok());
+  ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_EQ(count(), 1u) << "a delete that was rolled back";
 
   const auto earlier = db->GetSnapshot();

@@ -15,6 +15,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/db/transaction/small_db.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::histories_test {
 namespace {
@@ -152,7 +153,7 @@ int CountCycles(int histories, Omitted omitted, bool threads, uint64_t seed) {
     for (int step = 0; step < 60; ++step) {
       if (!threads) clients[random.Uniform(kClients)].Step();
       if (random.OneIn(100)) {
-        EXPECT_TRUE(db->Flush().ok());
+        EXPECT_OK(db->Flush());
       }
     }
     for (std::thread& thread : running) thread.join();

@@ -10,6 +10,7 @@
 #include "lissom/merge_operator.h"
 #include "tests/db/transaction/small_db.h"
 #include "tests/support/by_length.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::indexed_batch_test {
 namespace {
@@ -92,7 +93,7 @@ TEST(IndexedBatch, ReadsWhatTheDatabaseHasAfterItsWrite) {
       change();
     }
     const std::unique_ptr<const Snapshot> before = db->GetSnapshot();
-    ASSERT_TRUE(db->Write({}, batch).ok());
+    ASSERT_OK(db->Write({}, batch));
     const size_t f = random.Uniform(3);
     ReadOptions now;
     if (random.OneIn(3)) now.iterate_lower_bound = AnyKey(random);
@@ -152,7 +153,7 @@ TEST(IndexedBatch, CountsItsMemoryAndOutlivesTheDatabase) {
   batch.reset();
   EXPECT_EQ(db->GetMetrics().indexed_batch_bytes, 0u);
   PinnedValue value;
-  EXPECT_TRUE(copy.Get(*db.db, {}, "k", &value).ok());
+  EXPECT_OK(copy.Get(*db.db, {}, "k", &value));
   it->SeekToFirst();
   db.db.reset();
   EXPECT_TRUE(it->value() == value.view());

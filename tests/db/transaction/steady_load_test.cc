@@ -15,6 +15,7 @@
 #include "lissom/backup.h"
 #include "lissom/sst_file.h"
 #include "tests/db/transaction/small_db.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::steady_load_test {
 namespace {
@@ -54,7 +55,7 @@ class SteadyLoad : public testing::Test {
 
   SteadyLoad() {
     // The first lock waits for the queue, which no client may do.
-    EXPECT_TRUE(db_->BeginTransaction()->Put("first", "").ok());
+    EXPECT_OK(db_->BeginTransaction()->Put("first", ""));
     executor_->round = [this] { return Round(); };
     for (const char* point : {"FlushManager:BeforeFlushInstall",
                               "CompactionManager:BeforeCompactionInstall"}) {
@@ -108,9 +109,9 @@ class SteadyLoad : public testing::Test {
   absl::Status Ingest(const std::string& begin, const std::string& end,
                       const std::string& path) {
     const auto file = SstFileWriter::Create(db_.options, path).value();
-    EXPECT_TRUE(file->Put(begin, "").ok());
-    EXPECT_TRUE(file->Put(end, "").ok());
-    EXPECT_TRUE(file->Finish().ok());
+    EXPECT_OK(file->Put(begin, ""));
+    EXPECT_OK(file->Put(end, ""));
+    EXPECT_OK(file->Finish());
     std::vector<std::pair<ColumnFamily, std::string>> files = {
         {AnyFamily(), path}};
     if (random_.OneIn(2)) files.emplace_back(AnyFamily(), path);
@@ -171,7 +172,7 @@ TEST_F(SteadyLoad, EveryCallEndsAndSoDoTheTransactions) {
         names[i < names.size() ? i : random_.Uniform(names.size())];
     rounds_ = 0;
     const absl::Status status = Call(name, "/" + std::to_string(i));
-    ASSERT_TRUE(status.ok()) << name << ": " << status;
+    ASSERT_OK(status) << name;
     ASSERT_LE(rounds_, kMaxRounds) << "call " << i << " starves: " << name;
   }
 }

@@ -7,6 +7,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/transaction/small_db.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::transaction_cost_test {
 namespace {
@@ -80,7 +81,7 @@ uint64_t WorkForEachStep(TransactionOptions kind, int steps) {
          (i % 10 != 0 || t->RollbackToSavePoint().ok());
   }
   EXPECT_TRUE(ok);
-  EXPECT_TRUE(t->Commit().ok());
+  EXPECT_OK(t->Commit());
   return order->comparisons / static_cast<uint64_t>(steps);
 }
 
@@ -102,7 +103,7 @@ uint64_t WorkWithVersions(int versions, bool flushes) {
   if (flushes) status.Update(db->Flush());
   order->comparisons = 0;
   status.Update(t->DeleteRange("a", "c"));
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_OK(status);
   EXPECT_TRUE(absl::IsAborted(t->DeleteRange("", "d")));
   return order->comparisons;
 }
@@ -132,7 +133,7 @@ TEST(TransactionCost, ChecksExactlyTheKeysOfOverlappingRanges) {
     kind.track_reads = true;
     const auto t = db->BeginTransaction(kind);
     const uint64_t written = random.Uniform(12);
-    ASSERT_TRUE(db->Delete({}, key(written)).ok());
+    ASSERT_OK(db->Delete({}, key(written)));
     bool conflict = false;
     t->Put("other", "").IgnoreError();  // Commit repeats each error.
     for (int i = 0; i < 5; ++i) {
@@ -156,15 +157,15 @@ TEST(TransactionCost, ChecksExactlyTheKeysOfOverlappingRanges) {
 
 TEST(TransactionCost, ACheckReadsNoTableThatIsOlderThanTheSnapshot) {
   SmallDb db;
-  ASSERT_TRUE(db->Put({}, "k", "").ok());
-  ASSERT_TRUE(db->Flush().ok());
+  ASSERT_OK(db->Put({}, "k", ""));
+  ASSERT_OK(db->Flush());
   const auto t = db->BeginTransaction(kOptimistically);
   int tables = 0;
   SyncPoints::Set("ChangeFinder:Table", [&] { ++tables; });
-  EXPECT_TRUE(t->Put("k", "").ok());
-  EXPECT_TRUE(t->DeleteRange("a", "l").ok());
-  EXPECT_TRUE(db->Put({}, "z", "").ok());
-  EXPECT_TRUE(t->Commit().ok());
+  EXPECT_OK(t->Put("k", ""));
+  EXPECT_OK(t->DeleteRange("a", "l"));
+  EXPECT_OK(db->Put({}, "z", ""));
+  EXPECT_OK(t->Commit());
   EXPECT_EQ(tables, 0);
 }
 
@@ -204,9 +205,9 @@ TEST(TransactionCost, ASmallOneAllocatesLittleAndSurvivesEachFailure) {
     for (long n = 0; failed; ++n) {
       SmallDb db;
       for (const char* key : {"a", "b", "c", "d"}) {
-        ASSERT_TRUE(db->Put({}, key, "0").ok());
+        ASSERT_OK(db->Put({}, key, "0"));
       }
-      ASSERT_TRUE(db->DeleteRange({}, "x", "y").ok());
+      ASSERT_OK(db->DeleteRange({}, "x", "y"));
       kind.track_reads = false;
       ASSERT_TRUE(Increment(*db.db, kind, false));
       EXPECT_LE(CountAllocations([&] { Increment(*db.db, kind, false); }), 15u);

@@ -16,13 +16,14 @@
 #include "lissom/status.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/transaction/small_db.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::transaction_test {
 namespace {
 
 using Code = absl::StatusCode;
 
-void Must(const absl::Status& status) { EXPECT_TRUE(status.ok()) << status; }
+void Must(const absl::Status& status) { EXPECT_OK(status); }
 void Expect(Code code, const absl::Status& status) {
   EXPECT_EQ(status.code(), code) << status;
 }

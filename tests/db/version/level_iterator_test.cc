@@ -14,6 +14,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/output/table_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::level_iterator_test {
@@ -23,7 +24,7 @@ using ::testing::HasSubstr;
 
 // "key@sequence#kind=value"; "end" behind either end.
 std::string Shown(const InternalIterator& it) {
-  EXPECT_TRUE(it.status().ok()) << it.status();
+  EXPECT_OK(it.status());
   if (!it.Valid()) return "end";
   return absl::StrCat(DebugString(it.key()), "=", std::string(it.value()));
 }
@@ -65,7 +66,7 @@ class LevelIteratorTest : public testing::Test {
   }
   std::string TakeAway(size_t table) {
     std::string bytes = world_.disk().GetBytes(PathOf(table)).value();
-    EXPECT_TRUE(world_.disk().RemoveFile(PathOf(table), {}).ok());
+    EXPECT_OK(world_.disk().RemoveFile(PathOf(table), {}));
     return bytes;
   }
 
@@ -236,7 +237,7 @@ TEST_F(LevelIteratorTest, AMissingTableIsAnErrorAndNotTheEnd) {
   it->SeekForPrev({"a", 0});
   EXPECT_EQ(Shown(*it), "end");
   // The same iterator reads the table once it is back.
-  ASSERT_TRUE(world_.disk().SetBytes(path, bytes).ok());
+  ASSERT_OK(world_.disk().SetBytes(path, bytes));
   it->Seek({"g", SeekTrailer(kMaxSequence)});
   EXPECT_EQ(Shown(*it), Shown(Put("g", 20, "new")));
 }
@@ -272,7 +273,7 @@ TEST_F(LevelIteratorTest, WhicheverReadFailsIsNoEndOfTheLevel) {
       ASSERT_LT(seen.size(), entries.size());
       ASSERT_TRUE(std::equal(seen.begin(), seen.end(), entries.begin()));
       ASSERT_EQ(Walk(*it), entries);
-      ASSERT_TRUE(it->status().ok()) << it->status();
+      ASSERT_OK(it->status());
     }
     EXPECT_GT(n, 10u) << "hardly anything could fail";
     std::reverse(entries.begin(), entries.end());

@@ -18,6 +18,7 @@
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom::manifest_test {
@@ -30,7 +31,7 @@ constexpr char kManifestPath[] = "/db/MANIFEST-000003";
 
 std::shared_ptr<MemoryFileSystem> NewFileSystem() {
   auto file_system = std::make_shared<MemoryFileSystem>();
-  EXPECT_TRUE(file_system->CreateDirectory("/db").ok());
+  EXPECT_OK(file_system->CreateDirectory("/db"));
   return file_system;
 }
 
@@ -86,9 +87,9 @@ void WriteManifest(MemoryFileSystem& file_system,
                    const std::vector<std::string>& edits) {
   auto writer = ManifestWriter::Install(file_system, "/db", 3,
                                         {.high = 7, .low = 8}, edits[0]);
-  ASSERT_TRUE(writer.ok()) << writer.status();
+  ASSERT_OK(writer);
   for (size_t i = 1; i < edits.size(); ++i) {
-    ASSERT_TRUE((*writer)->Append(edits[i]).ok());
+    ASSERT_OK((*writer)->Append(edits[i]));
   }
 }
 
@@ -116,7 +117,7 @@ TEST(Current, IsOneLineThatProvesItself) {
   const std::string body = FormatCurrent(3);
   EXPECT_EQ(body, "lissom MANIFEST-000003 7d0c65bbb10ebec0\n");
   const auto number = ParseCurrent(kCurrentPath, body);
-  ASSERT_TRUE(number.ok());
+  ASSERT_OK(number);
   EXPECT_EQ(*number, 3u);
   for (const uint64_t n : {uint64_t{1}, uint64_t{1234567}, kMaxFileNumber}) {
     EXPECT_EQ(*ParseCurrent(kCurrentPath, FormatCurrent(n)), n);
@@ -193,15 +194,15 @@ TEST(Current, AnythingElseIsRefused) {
   for (const auto& c : cases) {
     const auto file_system = NewFileSystem();
     WriteManifest(*file_system, {FirstEdit().Encode()});
-    ASSERT_TRUE(ReadManifest(*file_system, "/db").ok());
+    ASSERT_OK(ReadManifest(*file_system, "/db"));
     // Where an escape would lead.
-    ASSERT_TRUE(file_system->CreateDirectory("/evil").ok());
+    ASSERT_OK(file_system->CreateDirectory("/evil"));
     const auto manifest = file_system->GetBytes(kManifestPath);
     for (const char* path :
          {"/MANIFEST-000003", "/evil/MANIFEST-000003", "/db/MANIFEST-000004"}) {
-      ASSERT_TRUE(file_system->SetBytes(path, *manifest).ok());
+      ASSERT_OK(file_system->SetBytes(path, *manifest));
     }
-    ASSERT_TRUE(file_system->SetBytes(kCurrentPath, c.body).ok());
+    ASSERT_OK(file_system->SetBytes(kCurrentPath, c.body));
     const absl::Status status = ReadManifest(*file_system, "/db").status();
     EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss) << c.what;
     ASSERT_TRUE(DetailOf(status).has_value()) << c.what << ": " << status;
@@ -216,17 +217,17 @@ TEST(Current, EveryFlippedBitIsSeen) {
   WriteManifest(*file_system, {FirstEdit().Encode()});
   const std::string body = *file_system->GetBytes(kCurrentPath);
   for (size_t bit = 0; bit < body.size() * 8; ++bit) {
-    ASSERT_TRUE(file_system->FlipBit(kCurrentPath, bit).ok());
+    ASSERT_OK(file_system->FlipBit(kCurrentPath, bit));
     EXPECT_TRUE(IsDataLoss(ReadManifest(*file_system, "/db").status())) << bit;
-    ASSERT_TRUE(file_system->FlipBit(kCurrentPath, bit).ok());
+    ASSERT_OK(file_system->FlipBit(kCurrentPath, bit));
   }
-  EXPECT_TRUE(ReadManifest(*file_system, "/db").ok());
+  EXPECT_OK(ReadManifest(*file_system, "/db"));
 }
 
 TEST(Current, MissingIsMissingAndNotAnEmptyDatabase) {
   const auto file_system = NewFileSystem();
   WriteManifest(*file_system, {FirstEdit().Encode()});
-  ASSERT_TRUE(file_system->RemoveFile(kCurrentPath, {}).ok());
+  ASSERT_OK(file_system->RemoveFile(kCurrentPath, {}));
   const absl::Status status = ReadManifest(*file_system, "/db").status();
   EXPECT_TRUE(IsDataLoss(status));
   EXPECT_EQ(DetailOf(status)->kind, ErrorKind::kMissingFile);
@@ -235,16 +236,16 @@ TEST(Current, MissingIsMissingAndNotAnEmptyDatabase) {
 
 TEST(Current, MayBeADirectoryAndIsRefused) {
   const auto file_system = NewFileSystem();
-  ASSERT_TRUE(file_system->CreateDirectory(kCurrentPath).ok());
+  ASSERT_OK(file_system->CreateDirectory(kCurrentPath));
   EXPECT_TRUE(IsDataLoss(ReadManifest(*file_system, "/db").status()));
 }
 
 TEST(Current, SaysThatACheckpointIsUnfinishedUntilThereIsAManifest) {
   const auto file_system = NewFileSystem();
-  ASSERT_TRUE(file_system->SetBytes("/db/CURRENT.000003.tmp", "rest").ok());
+  ASSERT_OK(file_system->SetBytes("/db/CURRENT.000003.tmp", "rest"));
   EXPECT_FALSE(IsUnfinishedCheckpoint(*file_system, "/db"));
-  ASSERT_TRUE(MarkUnfinishedCheckpoint(*file_system, "/db", 3).ok());
-  ASSERT_TRUE(file_system->SyncDirectory("/").ok());
+  ASSERT_OK(MarkUnfinishedCheckpoint(*file_system, "/db", 3));
+  ASSERT_OK(file_system->SyncDirectory("/"));
   const auto after_cut = file_system->CrashImageNow(CrashPolicy::SyncedOnly());
   EXPECT_TRUE(IsUnfinishedCheckpoint(*after_cut, "/db"));
   EXPECT_TRUE(*CurrentIsOurs(*after_cut, "/db"));
@@ -256,7 +257,7 @@ TEST(Current, SaysThatACheckpointIsUnfinishedUntilThereIsAManifest) {
       "made");
   WriteManifest(*file_system, {FirstEdit().Encode()});
   EXPECT_FALSE(IsUnfinishedCheckpoint(*file_system, "/db"));
-  EXPECT_TRUE(ReadManifest(*file_system, "/db").ok());
+  EXPECT_OK(ReadManifest(*file_system, "/db"));
 }
 
 // --- What edits add up to ---------------------------------------------------
@@ -277,7 +278,7 @@ TEST(Manifest, AddsUpItsEdits) {
   const auto state = ReadEdits({FirstEdit(), created, Adding(0, "7[a-f]"),
                                 Adding(0, "8[a-f]@80-89"), moved,
                                 Removing(0, 8), numbers, Adding(0, "12[x-z]")});
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(state->comparator, "order");
   EXPECT_EQ(state->database_id, (FileId{.high = 1, .low = 2}));
   EXPECT_EQ(state->manifest_number, 3u);
@@ -298,7 +299,7 @@ TEST(Manifest, ADroppedFamilyLeavesOnlyItsId) {
       ReadEdits({FirstEdit(), Creating(1, "a"), Creating(2, "b"),
                  AddingTo(1, "7[a-f]"), AddingTo(2, "8[a-f]"), Flushing(1, 60),
                  Flushing(2, 70), Dropping(2), Adding(1, "9[a-f]")});
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(ShapeOf(*state), "L1:7[a-f] L1:9[a-f]");
   ASSERT_EQ(state->families.size(), 1u);
   EXPECT_EQ(state->families[0].name, "a");
@@ -308,7 +309,7 @@ TEST(Manifest, ADroppedFamilyLeavesOnlyItsId) {
 
   // The first edit of the next manifest says the same.
   const auto again = ReadEdits({SnapshotOf(*state)});
-  ASSERT_TRUE(again.ok()) << again.status();
+  ASSERT_OK(again);
   EXPECT_EQ(ShapeOf(*again), ShapeOf(*state));
   EXPECT_EQ(again->last_family, 2u);
   EXPECT_EQ(again->families, state->families);
@@ -320,7 +321,7 @@ TEST(Manifest, AFamilyIsNotAheadForever) {
   all.flushed_sequence = 60;
   const auto state =
       ReadEdits({FirstEdit(), Creating(1, "a"), Flushing(1, 60), all});
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_TRUE(state->flushed_families.empty());
   EXPECT_EQ(FlushedSequence(*state, 1), 60u);
 }
@@ -408,7 +409,7 @@ TEST(Manifest, EditsThatCannotFollowAreDataLoss) {
 }
 
 TEST(Manifest, FirstEditMustSayEverything) {
-  EXPECT_TRUE(ReadEdits({FirstEdit()}).ok());
+  EXPECT_OK(ReadEdits({FirstEdit()}));
   VersionEdit edit = FirstEdit();
   edit.comparator.reset();
   EXPECT_TRUE(IsDataLoss(ReadEdits({edit}).status()));
@@ -442,8 +443,7 @@ TEST(Manifest, TablesThatNeedMoreThanWeCanAreUnimplemented) {
 
 TEST(Manifest, EndsOfRangeDeletesNeedRangeDeletes) {
   const VersionEdit good = Adding(1, "7[a-b)");
-  EXPECT_TRUE(ReadEdits({FirstEdit(), good}).ok())
-      << ReadEdits({FirstEdit(), good}).status();
+  EXPECT_OK(ReadEdits({FirstEdit(), good}));
   const std::function<void(TableMetadata&)> changes[] = {
       [](TableMetadata& t) { t.range_deletes = 0; },
       [](TableMetadata& t) { t.largest_exclusive = false; },
@@ -466,7 +466,7 @@ TEST(Manifest, UnknownFieldsAreUnimplementedOrSkipped) {
     WriteManifest(*file_system, {FirstEdit().Encode(), field});
     return ReadManifest(*file_system, "/db").status();
   };
-  EXPECT_TRUE(read(std::string("\x63\x01x")).ok());
+  EXPECT_OK(read(std::string("\x63\x01x")));
   EXPECT_EQ(read(std::string("\xe3\x01x")).code(),
             absl::StatusCode::kUnimplemented);
   EXPECT_EQ(read(std::string("\x81\x02x")).code(), absl::StatusCode::kDataLoss);
@@ -484,7 +484,7 @@ TEST(Manifest, ADatabaseWithAnUnknownFeatureIsRefusedByName) {
 }
 
 TEST(Manifest, EncodeCheckedRefusesWhatCouldNotBeRead) {
-  EXPECT_TRUE(EncodeChecked(FirstEdit()).ok());
+  EXPECT_OK(EncodeChecked(FirstEdit()));
   VersionEdit edit = Adding(1, "7[a-b]");
   edit.added[0].table.tail_size = edit.added[0].table.size + 1;
   EXPECT_EQ(EncodeChecked(edit).status().code(), absl::StatusCode::kInternal);
@@ -503,16 +503,16 @@ void WriteRecords(MemoryFileSystem& file_system,
       file_system, kManifestPath,
       {.kind = LogKind::kManifest, .number = 3, .id = {.high = 7, .low = 8}},
       0);
-  ASSERT_TRUE(log.ok()) << log.status();
+  ASSERT_OK(log);
   for (const auto& [ordinal, edit] : records) {
     SyncMark mark;
     if (marked) mark = {3, std::max((*log)->synced_size(), min_mark)};
     (*log)->Add({.ordinal = ordinal, .payload = edit.Encode()}, mark);
-    ASSERT_TRUE((*log)->Write().ok());
-    ASSERT_TRUE((*log)->Sync().ok());
+    ASSERT_OK((*log)->Write());
+    ASSERT_OK((*log)->Sync());
   }
-  ASSERT_TRUE((*log)->Close().ok());
-  ASSERT_TRUE(file_system.SetBytes(kCurrentPath, FormatCurrent(3)).ok());
+  ASSERT_OK((*log)->Close());
+  ASSERT_OK(file_system.SetBytes(kCurrentPath, FormatCurrent(3)));
 }
 
 TEST(Manifest, RecordsLostRepeatedOrReorderedAreDataLoss) {
@@ -551,11 +551,11 @@ TEST(Manifest, ARecordBehindDamageIsDataLossWithoutAMarkToo) {
   WriteRecords(*file_system,
                {{1, FirstEdit()}, {2, Adding(1, "7[a-b]")}, {3, FirstEdit()}},
                /*marked=*/false);
-  ASSERT_TRUE(ReadManifest(*file_system, "/db").ok());
+  ASSERT_OK(ReadManifest(*file_system, "/db"));
   // The second edit: the id of its table.
   const size_t at = file_system->GetBytes(kManifestPath)->find("pahs");
   ASSERT_NE(at, std::string::npos);
-  ASSERT_TRUE(file_system->FlipBit(kManifestPath, at * 8).ok());
+  ASSERT_OK(file_system->FlipBit(kManifestPath, at * 8));
   const absl::Status status = ReadManifest(*file_system, "/db").status();
   EXPECT_TRUE(IsDataLoss(status)) << status;
   EXPECT_THAT(status.message(), HasSubstr("there are later ones"));
@@ -581,11 +581,11 @@ struct Sample {
   Sample() {
     auto writer = ManifestWriter::Install(
         *file_system, "/db", 3, {.high = 7, .low = 8}, FirstEdit().Encode());
-    EXPECT_TRUE(writer.ok());
+    EXPECT_OK(writer);
     ends.push_back((*writer)->size());
-    EXPECT_TRUE((*writer)->Append(Adding(1, "7[a-b]").Encode()).ok());
+    EXPECT_OK((*writer)->Append(Adding(1, "7[a-b]").Encode()));
     ends.push_back((*writer)->size());
-    EXPECT_TRUE((*writer)->Append(Adding(1, "8[c-d]").Encode()).ok());
+    EXPECT_OK((*writer)->Append(Adding(1, "8[c-d]").Encode()));
     ends.push_back((*writer)->size());
     shapes = {"", "L1:7[a-b]", "L1:7[a-b] L1:8[c-d]"};
     bytes = *file_system->GetBytes(kManifestPath);
@@ -593,7 +593,7 @@ struct Sample {
   }
 
   absl::StatusOr<ManifestState> Read(const std::string& changed) {
-    EXPECT_TRUE(file_system->SetBytes(kManifestPath, changed).ok());
+    EXPECT_OK(file_system->SetBytes(kManifestPath, changed));
     return ReadManifest(*file_system, "/db");
   }
 };
@@ -613,7 +613,7 @@ TEST(Manifest, CutShortItEndsWithTheLastWholeEdit) {
         EXPECT_TRUE(IsDataLoss(state.status())) << n << ": " << state.status();
         continue;
       }
-      ASSERT_TRUE(state.ok()) << n << ": " << state.status();
+      ASSERT_OK(state) << n;
       const size_t whole = n < sample.ends[1] ? 0 : n < sample.ends[2] ? 1 : 2;
       if (zeros == 0) {
         EXPECT_EQ(ShapeOf(*state), sample.shapes[whole]) << n;
@@ -642,7 +642,7 @@ TEST(Manifest, EveryFlippedBitIsSeenUnlessItIsInTheLastEdit) {
         EXPECT_EQ(DetailOf(state.status())->offset, sample.ends[0]);
       }
     } else {
-      ASSERT_TRUE(state.ok()) << "bit " << bit << ": " << state.status();
+      ASSERT_OK(state) << "bit " << bit;
       EXPECT_EQ(ShapeOf(*state), sample.shapes[1]);
     }
   }
@@ -660,12 +660,12 @@ TEST(Manifest, PiecesInTheWrongPlaceAreSeen) {
   for (const std::string& changed :
        {first + edit(2), first + edit(2) + edit(1)}) {
     const auto state = sample.Read(changed);
-    ASSERT_TRUE(state.ok()) << state.status();
+    ASSERT_OK(state);
     EXPECT_EQ(ShapeOf(*state), sample.shapes[0]);
   }
   // Repeated at the end: no record there, and none behind.
   const auto repeated = sample.Read(b + edit(2));
-  ASSERT_TRUE(repeated.ok()) << repeated.status();
+  ASSERT_OK(repeated);
   EXPECT_EQ(ShapeOf(*repeated), sample.shapes[2]);
   // Overwritten with zeros in the midst.
   std::string zeroed = b;
@@ -675,36 +675,34 @@ TEST(Manifest, PiecesInTheWrongPlaceAreSeen) {
 
 TEST(Manifest, MissingOrNoFileIsDataLoss) {
   Sample sample;
-  ASSERT_TRUE(sample.file_system->RemoveFile(kManifestPath, {}).ok());
+  ASSERT_OK(sample.file_system->RemoveFile(kManifestPath, {}));
   absl::Status status = ReadManifest(*sample.file_system, "/db").status();
   EXPECT_TRUE(IsDataLoss(status));
   EXPECT_EQ(DetailOf(status)->kind, ErrorKind::kMissingFile);
   EXPECT_EQ(DetailOf(status)->file, kManifestPath);
-  ASSERT_TRUE(sample.file_system->CreateDirectory(kManifestPath).ok());
+  ASSERT_OK(sample.file_system->CreateDirectory(kManifestPath));
   EXPECT_TRUE(IsDataLoss(ReadManifest(*sample.file_system, "/db").status()));
 }
 
 TEST(Manifest, UnderAnotherNumberIsDataLoss) {
   Sample sample;
-  ASSERT_TRUE(
-      sample.file_system->SetBytes("/db/MANIFEST-000005", sample.bytes).ok());
-  ASSERT_TRUE(
-      sample.file_system->SetBytes(kCurrentPath, FormatCurrent(5)).ok());
+  ASSERT_OK(sample.file_system->SetBytes("/db/MANIFEST-000005", sample.bytes));
+  ASSERT_OK(sample.file_system->SetBytes(kCurrentPath, FormatCurrent(5)));
   EXPECT_TRUE(IsDataLoss(ReadManifest(*sample.file_system, "/db").status()));
 }
 
 TEST(Manifest, ReadingChangesNothing) {
   Sample sample;
   const size_t operations = sample.file_system->operation_count();
-  EXPECT_TRUE(ReadManifest(*sample.file_system, "/db").ok());
+  EXPECT_OK(ReadManifest(*sample.file_system, "/db"));
   EXPECT_EQ(sample.file_system->operation_count(), operations);
 }
 
 TEST(Manifest, InstallTakesAwayALeftoverOfItsTemporaryFile) {
   const auto file_system = NewFileSystem();
-  ASSERT_TRUE(file_system->SetBytes("/db/CURRENT.000003.tmp", "rest").ok());
+  ASSERT_OK(file_system->SetBytes("/db/CURRENT.000003.tmp", "rest"));
   WriteManifest(*file_system, {FirstEdit().Encode()});
-  EXPECT_TRUE(ReadManifest(*file_system, "/db").ok());
+  EXPECT_OK(ReadManifest(*file_system, "/db"));
   EXPECT_THAT(file_system->Files(),
               ::testing::ElementsAre(kCurrentPath, kManifestPath));
 }

@@ -7,6 +7,7 @@
 #include "db/version/version.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
@@ -180,7 +181,7 @@ VersionEdit EditWithTable() {
 TEST(VersionEdit, AnEmptyEditIsNoBytes) {
   EXPECT_EQ(VersionEdit().Encode(), "");
   const auto decoded = VersionEdit::Decode("");
-  ASSERT_TRUE(decoded.ok());
+  ASSERT_OK(decoded);
   EXPECT_EQ(*decoded, VersionEdit());
 }
 
@@ -189,7 +190,7 @@ TEST(VersionEdit, RandomEditsComeBackAsTheyWere) {
   for (uint64_t i = 0; i < Scaled(20000); ++i) {
     const VersionEdit edit = RandomEdit(random);
     const auto decoded = VersionEdit::Decode(edit.Encode());
-    ASSERT_TRUE(decoded.ok()) << i << ": " << decoded.status();
+    ASSERT_OK(decoded) << i;
     ASSERT_EQ(*decoded, edit) << i;
   }
 }
@@ -221,7 +222,7 @@ TEST(VersionEdit, FlippedBitsNeverCrash) {
       const auto decoded = VersionEdit::Decode(flipped);
       if (decoded.ok()) {
         // What is believed can be written and read again.
-        ASSERT_TRUE(VersionEdit::Decode(decoded->Encode()).ok());
+        ASSERT_OK(VersionEdit::Decode(decoded->Encode()));
         continue;
       }
       const absl::StatusCode code = decoded.status().code();
@@ -249,7 +250,7 @@ TEST(VersionEdit, UnknownFieldsAreSkippedOrRefusedAsTheirBitSays) {
   const VersionEdit edit = EditWithTable();
   const auto skipped =
       VersionEdit::Decode(Field(99, "whatever") + edit.Encode());
-  ASSERT_TRUE(skipped.ok()) << skipped.status();
+  ASSERT_OK(skipped);
   EXPECT_EQ(*skipped, edit);
 
   const auto refused =
@@ -303,7 +304,7 @@ std::string WithTableField(const std::string& more) {
 
 TEST(VersionEdit, UnknownFieldsOfATableToo) {
   const auto skipped = VersionEdit::Decode(WithTableField(Field(77, "new")));
-  ASSERT_TRUE(skipped.ok()) << skipped.status();
+  ASSERT_OK(skipped);
   EXPECT_EQ(*skipped, EditWithTable());
 
   const auto refused =
@@ -317,7 +318,7 @@ TEST(VersionEdit, UnknownFieldsOfAFamilyToo) {
       Varint(7) + Field(kMust | 1, "name") + Field(kMust | 2, "comparator");
   const auto skipped =
       VersionEdit::Decode(Field(kMust | 12, known + Field(77, "new")));
-  ASSERT_TRUE(skipped.ok()) << skipped.status();
+  ASSERT_OK(skipped);
   ASSERT_EQ(skipped->families.size(), 1u);
   EXPECT_EQ(skipped->families[0].id, 7u);
   EXPECT_EQ(skipped->families[0].name, "name");

@@ -15,6 +15,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/version/version_set_testing.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -64,7 +65,7 @@ class Life {
       VersionEdit edit = Birth();
       if (open > 0) {
         const auto read = ReadManifest(base_, kDirectory);
-        EXPECT_TRUE(read.ok()) << read.status();
+        EXPECT_OK(read);
         state = *read;
         edit = VersionEdit();
         edit.min_log_number = state.next_file_number;
@@ -133,7 +134,7 @@ class Life {
     if (status.ok()) {
       steps_.back().end = base_.operation_count();
       const auto read = ReadManifest(base_, kDirectory);
-      EXPECT_TRUE(read.ok()) << read.status();
+      EXPECT_OK(read);
       if (read.ok()) {
         EXPECT_EQ(Digest(*read), steps_.back().digest);
         steps_.back().next_file_number = read->next_file_number;
@@ -232,7 +233,7 @@ void CheckImage(const std::shared_ptr<MemoryFileSystem>& image,
     ASSERT_EQ(DetailOf(state.status())->file, "/db/CURRENT");
     return;
   }
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   const std::string digest = Digest(*state);
   const bool legal =
       (acknowledged != nullptr && digest == acknowledged->digest) ||
@@ -252,9 +253,9 @@ void CheckImage(const std::shared_ptr<MemoryFileSystem>& image,
     next.next_file_number = std::max(next.next_file_number, name->number + 1);
   }
   const auto set = VersionSet::Create(DepsOn(image), next, VersionEdit());
-  ASSERT_TRUE(set.ok()) << set.status();
+  ASSERT_OK(set);
   const auto again = ReadManifest(*image, kDirectory);
-  ASSERT_TRUE(again.ok()) << again.status();
+  ASSERT_OK(again);
   ASSERT_EQ(Digest(*again), digest);
 }
 
@@ -266,7 +267,7 @@ TEST(VersionSetCrash, AfterEveryOperationTheStateIsWhatWasAcknowledgedOrNext) {
     const auto base = NewFileSystem();
     const size_t first = base->operation_count();
     Life life(*base, base, seed + round);
-    ASSERT_TRUE(life.Run().ok());
+    ASSERT_OK(life.Run());
     rolls += life.rolls();
     CrashReplayer replayer(*base);
     for (size_t n = first; n <= base->operation_count(); ++n) {
@@ -372,7 +373,7 @@ TEST(VersionSetFault, NothingIsObsoleteAfterAnEditThatMayHaveLanded) {
   const auto base = NewFileSystem();
   const auto faulty = std::make_shared<FaultInjectionFileSystem>(base);
   const auto set = CreateNew(faulty);
-  ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
+  ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
   faulty->Arm({.op = FileOp::kSync, .effect = Fault::Effect::kDone});
   VersionEdit edit = Adding(2, "8[a-c]");
   edit.removed.push_back({.level = 1, .number = 7});
@@ -381,7 +382,7 @@ TEST(VersionSetFault, NothingIsObsoleteAfterAnEditThatMayHaveLanded) {
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty());
   const auto found =
       ReadManifest(*base->CrashImageNow(CrashPolicy::SyncedOnly()), kDirectory);
-  ASSERT_TRUE(found.ok());
+  ASSERT_OK(found);
   ASSERT_EQ(found->tables.size(), 1u);
   EXPECT_EQ(found->tables[0].table.number, 8u);
 }

@@ -23,6 +23,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/version/version_set_testing.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -48,11 +49,10 @@ class Resumption {
  public:
   Resumption(uint64_t roll_bytes, Fault::Effect effect)
       : effect_(effect), set_(CreateNew(faulty_, roll_bytes)) {
-    EXPECT_TRUE(set_->Apply(Adding(1, "7[a-c]")).ok());
-    EXPECT_TRUE(set_->Apply(Adding(0, "8[d-f]")).ok());
+    EXPECT_OK(set_->Apply(Adding(1, "7[a-c]")));
+    EXPECT_OK(set_->Apply(Adding(0, "8[d-f]")));
     for (const uint64_t manifest : set_->TakeObsoleteManifests()) {
-      EXPECT_TRUE(
-          base_->RemoveFile(ManifestFileName(kDirectory, manifest), {}).ok());
+      EXPECT_OK(base_->RemoveFile(ManifestFileName(kDirectory, manifest), {}));
     }
   }
 
@@ -85,7 +85,7 @@ class Resumption {
 
   void Resume() {
     const absl::Status status = set_->Resume(Adding(0, "11[k-m]"));
-    ASSERT_TRUE(status.ok()) << status;
+    ASSERT_OK(status);
     const size_t resumed = base_->operation_count();
     EXPECT_EQ(Text(*set_), "L0: 11[k-m] 8[d-f]\nL1: 7[a-c]");
     EXPECT_THAT(
@@ -96,11 +96,11 @@ class Resumption {
     EXPECT_EQ(faulty_->uses_after_failed_sync(), 0u);
     CheckImages(resumed);
     // Life goes on.
-    ASSERT_TRUE(set_->Apply(Removing(1, 7)).ok());
+    ASSERT_OK(set_->Apply(Removing(1, 7)));
     EXPECT_THAT(set_->TakeObsoleteTables(), ElementsAre(7));
-    ASSERT_TRUE(set_->Close().ok());
+    ASSERT_OK(set_->Close());
     const auto state = ReadManifest(*base_, kDirectory);
-    ASSERT_TRUE(state.ok()) << state.status();
+    ASSERT_OK(state);
     EXPECT_EQ(Numbers(state->tables), "8 11");
     EXPECT_GE(state->next_file_number, 12u);
   }
@@ -153,7 +153,7 @@ class Resumption {
       for (const CrashPolicy& policy : Policies(n)) {
         const auto image = replayer.Image(policy);
         const auto state = ReadManifest(*image, kDirectory);
-        ASSERT_TRUE(state.ok()) << state.status() << " after " << n;
+        ASSERT_OK(state) << state.status() << " after " << n;
         const std::string found = Numbers(state->tables);
         if (n == resumed) {
           ASSERT_EQ(found, "7 8 11");
@@ -209,31 +209,31 @@ TEST(VersionSetResume, AfterEveryFailureOfAnEditAndOfItself) {
 TEST(VersionSetResume, WithoutAFailureItIsAnEditInANewManifest) {
   const auto base = NewFileSystem();
   const auto set = CreateNew(base);
-  ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
+  ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
   const uint64_t before = set->manifest_number();
-  ASSERT_TRUE(set->Resume(Adding(2, "8[a-c]")).ok());
+  ASSERT_OK(set->Resume(Adding(2, "8[a-c]")));
   EXPECT_EQ(Text(*set), "L1: 7[a-c]\nL2: 8[a-c]");
   EXPECT_GT(set->manifest_number(), before);
   EXPECT_THAT(set->TakeObsoleteManifests(), ElementsAre(before));
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty());
-  EXPECT_TRUE(set->Apply(Adding(3, "9[a-c]")).ok());
+  EXPECT_OK(set->Apply(Adding(3, "9[a-c]")));
 }
 
 TEST(VersionSetResume, ABadEditChangesNothing) {
   const auto base = NewFileSystem();
   const auto set = CreateNew(base);
-  ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
+  ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
   EXPECT_FALSE(set->Apply(Removing(1, 8)).ok());
   EXPECT_FALSE(set->Resume(Removing(1, 8)).ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(set->Apply(VersionEdit())));
-  EXPECT_TRUE(set->Resume(VersionEdit()).ok());
+  EXPECT_OK(set->Resume(VersionEdit()));
   EXPECT_EQ(Text(*set), "L1: 7[a-c]");
-  EXPECT_TRUE(set->Apply(Removing(1, 7)).ok());
+  EXPECT_OK(set->Apply(Removing(1, 7)));
 }
 
 TEST(VersionSetResume, ClosedItIsCancelled) {
   const auto set = CreateNew(NewFileSystem());
-  ASSERT_TRUE(set->Close().ok());
+  ASSERT_OK(set->Close());
   EXPECT_TRUE(absl::IsCancelled(set->Resume(VersionEdit())));
 }
 
@@ -242,7 +242,7 @@ TEST(VersionSetResume, WhatOthersMadeWhileItWasLatchedIsObsoleteToo) {
   const auto base = NewFileSystem();
   const auto faulty = std::make_shared<FaultInjectionFileSystem>(base);
   const auto set = CreateNew(faulty);
-  ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
+  ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
   faulty->Arm({.op = FileOp::kSync});
   EXPECT_FALSE(set->Apply(Adding(0, "8[a-c]")).ok());
   VersionEdit compaction = Adding(2, "9[a-c]");
@@ -251,7 +251,7 @@ TEST(VersionSetResume, WhatOthersMadeWhileItWasLatchedIsObsoleteToo) {
   VersionEdit move = Adding(3, "7[a-c]");
   move.removed.push_back({.level = 1, .number = 7});
   EXPECT_TRUE(absl::IsFailedPrecondition(set->Apply(move)));
-  ASSERT_TRUE(set->Resume(VersionEdit()).ok());
+  ASSERT_OK(set->Resume(VersionEdit()));
   EXPECT_EQ(Text(*set), "L1: 7[a-c]");
   EXPECT_THAT(set->TakeObsoleteTables(), ::testing::UnorderedElementsAre(8, 9));
 }

@@ -18,6 +18,7 @@
 #include "tests/db/version/table_looks.h"
 #include "tests/db/version/version_set_testing.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom::version_set_test {
@@ -39,7 +40,7 @@ TEST(VersionSet, ANewDatabaseIsEmptyAndReadable) {
   EXPECT_THAT(file_system->Files(),
               ElementsAre("/db/CURRENT", "/db/MANIFEST-000001"));
   const auto state = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(state->comparator, BytewiseComparator()->Name());
   EXPECT_EQ(state->database_id, (FileId{.high = 1, .low = 2}));
   EXPECT_EQ(state->next_file_number, 2u);
@@ -51,8 +52,7 @@ TEST(VersionSet, TheSmallestManifestIsAsTheFormatPageShowsIt) {
   VersionEdit birth = Birth();
   birth.database_id =
       FileId{.high = 0x1122334455667788u, .low = 0x99aabbccddeeff00u};
-  ASSERT_TRUE(
-      VersionSet::Create(DepsOn(file_system), ManifestState(), birth).ok());
+  ASSERT_OK(VersionSet::Create(DepsOn(file_system), ManifestState(), birth));
   EXPECT_EQ(
       absl::BytesToHexString(*file_system->GetBytes("/db/MANIFEST-000001")),
       "6c6973736f6d6d660000000038000000"
@@ -74,23 +74,23 @@ TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
     const ManifestState state = *ReadManifest(*file_system, kDirectory);
     return state.expired_time == time && state.features == features;
   };
-  EXPECT_TRUE(set->Apply({}).ok());
+  EXPECT_OK(set->Apply({}));
   EXPECT_TRUE(says(0, 0));
   now = 50;
   EXPECT_EQ(SnapshotOf(set->PinState().state).needs, kExpiry);
-  EXPECT_TRUE(set->Apply({}).ok());
+  EXPECT_OK(set->Apply({}));
   EXPECT_TRUE(says(50, kExpiry));
   now = 40;
   for (const uint64_t old = set->manifest_number();
        set->manifest_number() == old;) {
-    ASSERT_TRUE(set->Apply({}).ok());
+    ASSERT_OK(set->Apply({}));
     ASSERT_TRUE(says(50, kExpiry));
   }
   now = 60;
-  EXPECT_TRUE(set->Resume({}).ok());
+  EXPECT_OK(set->Resume({}));
   EXPECT_TRUE(says(60, kExpiry));
   now = 70;
-  EXPECT_TRUE(set->Close().ok());
+  EXPECT_OK(set->Close());
   EXPECT_TRUE(says(70, kExpiry));
   set = *VersionSet::Create(DepsOn(file_system),
                             *ReadManifest(*file_system, kDirectory), {});
@@ -103,7 +103,7 @@ TEST(VersionSet, AnIngestedTableNamesItsFeatures) {
   VersionEdit edit = Adding(1, "7[a-c]@19-20");
   edit.added[0].table.global_sequence = 20;
   edit.added[0].table.range_deletes = 1;
-  ASSERT_TRUE(set->Apply(edit).ok());
+  ASSERT_OK(set->Apply(edit));
   EXPECT_EQ(set->features(), kIngestedTables | kRangeDeletes);
   edit = Adding(1, "8[d-e]@29-30");
   edit.added[0].table.global_sequence = 29;  // Not its largest one.
@@ -117,14 +117,14 @@ TEST(VersionSet, AnEditIsSeenAndDurable) {
   VersionEdit edit = Adding(0, "7[a-c]@10-20");
   edit.min_log_number = 5;
   edit.flushed_sequence = 20;
-  ASSERT_TRUE(set->Apply(edit).ok());
+  ASSERT_OK(set->Apply(edit));
   EXPECT_EQ(Text(*set), "L0: 7[a-c]");
   EXPECT_EQ(testing::ToString(*before), "");
   EXPECT_EQ(set->min_log_number(), 5u);
   EXPECT_EQ(set->NewFileNumber(), 8u);
   const auto crashed = file_system->CrashImageNow(CrashPolicy::SyncedOnly());
   const auto state = ReadManifest(*crashed, kDirectory);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   ASSERT_EQ(state->tables.size(), 1u);
   EXPECT_EQ(state->tables[0].table, edit.added[0].table);
   EXPECT_EQ(state->min_log_number, 5u);
@@ -139,9 +139,9 @@ TEST(VersionSet, EveryEditCarriesTheCounters) {
   for (int i = 0; i < 10; ++i) set->NewFileNumber();
   set->RaiseLastSequence(1000);
   set->RaiseLastSequence(900);
-  ASSERT_TRUE(set->Apply(VersionEdit()).ok());
+  ASSERT_OK(set->Apply(VersionEdit()));
   const auto state = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(state.ok());
+  ASSERT_OK(state);
   EXPECT_EQ(state->next_file_number, 12u);
   EXPECT_EQ(state->last_sequence, 1000u);
 }
@@ -152,26 +152,26 @@ TEST(VersionSet, LivesOnFromWhatWasRead) {
   log.logs_created.push_back({.number = 8, .id = {.high = 3, .low = 4}});
   {
     const auto set = CreateNew(file_system);
-    ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
-    ASSERT_TRUE(set->Apply(Adding(0, "9[b-d]")).ok());
-    ASSERT_TRUE(set->Apply(log).ok());
-    ASSERT_TRUE(set->Close().ok());
+    ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
+    ASSERT_OK(set->Apply(Adding(0, "9[b-d]")));
+    ASSERT_OK(set->Apply(log));
+    ASSERT_OK(set->Close());
   }
   const auto state = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(state->logs, log.logs_created);
   auto set = VersionSet::Create(DepsOn(file_system), *state, Removing(1, 7));
-  ASSERT_TRUE(set.ok()) << set.status();
+  ASSERT_OK(set);
   EXPECT_EQ(Text(**set), "L0: 9[b-d]");
   EXPECT_THAT((*set)->TakeObsoleteTables(), ElementsAre(7u));
   EXPECT_EQ((*set)->manifest_number(), 10u);
   const auto again = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(again.ok()) << again.status();
+  ASSERT_OK(again);
   EXPECT_EQ(again->manifest_number, 10u);
   EXPECT_EQ(again->next_file_number, 11u);
   EXPECT_EQ(again->logs, log.logs_created);
   // The old manifest is the caller's to remove.
-  EXPECT_TRUE(file_system->GetBytes("/db/MANIFEST-000001").ok());
+  EXPECT_OK(file_system->GetBytes("/db/MANIFEST-000001"));
 }
 
 TEST(VersionSet, TheManifestNamesFeaturesFromTheirEditOn) {
@@ -180,25 +180,25 @@ TEST(VersionSet, TheManifestNamesFeaturesFromTheirEditOn) {
   EXPECT_EQ(set->features(), 0u);
   VersionEdit edit;
   edit.needs = kMergeOperators;
-  ASSERT_TRUE(set->Apply(edit).ok());
+  ASSERT_OK(set->Apply(edit));
   EXPECT_EQ(set->features(), kMergeOperators);
   edit = {};
   edit.families = {{.id = 0, .merge_operator = "first"}};
-  ASSERT_TRUE(set->Apply(edit).ok());
+  ASSERT_OK(set->Apply(edit));
   edit = {};
   edit.families = {{.id = 0, .merge_operator = "second"}};
-  ASSERT_TRUE(set->Apply(edit).ok());
+  ASSERT_OK(set->Apply(edit));
   // New manifests follow, which contain the whole state.
-  for (int i = 0; i < 20; ++i) ASSERT_TRUE(set->Apply(VersionEdit()).ok());
+  for (int i = 0; i < 20; ++i) ASSERT_OK(set->Apply(VersionEdit()));
   EXPECT_GT(set->manifest_number(), 1u);
   const auto state = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(state->features, kMergeOperators);
   EXPECT_EQ(MergeOperatorOf(*state), "second") << "it replaces the first";
   EXPECT_EQ(state->families.size(), 1u);
   const auto next =
       VersionSet::Create(DepsOn(file_system), *state, VersionEdit());
-  ASSERT_TRUE(next.ok()) << next.status();
+  ASSERT_OK(next);
   EXPECT_EQ((*next)->features(), kMergeOperators);
 }
 
@@ -210,7 +210,7 @@ TEST(VersionSet, AFamilyMayBeFlushedBeyondItsTables) {
   edit.flushed_families = {{.id = 0, .sequence = 1234}};
   ASSERT_EQ(set->Apply(edit), absl::OkStatus());
   const auto state = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(state->last_sequence, 1234u);
 }
 
@@ -282,7 +282,7 @@ TEST(VersionSet, ABadEditIsNotWrittenAndLatches) {
     const auto set = CreateNew(file_system);
     VersionEdit edit = Adding(1, "7[a-c]");
     edit.min_log_number = 4;
-    ASSERT_TRUE(set->Apply(edit).ok());
+    ASSERT_OK(set->Apply(edit));
     const auto bytes = *file_system->GetBytes("/db/MANIFEST-000001");
     EXPECT_EQ(set->Apply(bad).code(), absl::StatusCode::kInternal);
     EXPECT_EQ(*file_system->GetBytes("/db/MANIFEST-000001"), bytes);
@@ -295,11 +295,11 @@ TEST(VersionSet, ABadEditIsNotWrittenAndLatches) {
 
 TEST(VersionSet, AMovedTableStaysTheSameTable) {
   const auto set = CreateNew(NewFileSystem());
-  ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
+  ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
   const auto table = set->current()->level(1)[0];
   VersionEdit move = Adding(2, "7[a-c]");
   move.removed.push_back({.level = 1, .number = 7});
-  ASSERT_TRUE(set->Apply(move).ok());
+  ASSERT_OK(set->Apply(move));
   EXPECT_EQ(Text(*set), "L2: 7[a-c]");
   EXPECT_EQ(set->current()->level(2)[0], table);
   EXPECT_THAT(set->LiveTables(), ElementsAre(7u));
@@ -308,12 +308,12 @@ TEST(VersionSet, AMovedTableStaysTheSameTable) {
 
 TEST(VersionSet, ATableIsObsoleteWhenNobodyHoldsItAnyMore) {
   const auto set = CreateNew(NewFileSystem());
-  ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
+  ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
   auto old = set->current();
   auto level = old->level(1);  // As an iterator holds it, without the Version.
   VersionEdit edit = Adding(2, "8[a-c]");
   edit.removed.push_back({.level = 1, .number = 7});
-  ASSERT_TRUE(set->Apply(edit).ok());
+  ASSERT_OK(set->Apply(edit));
   EXPECT_THAT(set->LiveTables(), ElementsAre(7u, 8u));
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty());
   old.reset();
@@ -330,12 +330,12 @@ TEST(VersionSet, APinnedStateKeepsItsTables) {
   const auto set = CreateNew(file_system);
   VersionEdit flush = Adding(0, "7[a-c]");
   flush.flushed_sequence = flush.added[0].table.largest_sequence;
-  ASSERT_TRUE(set->Apply(flush).ok());
+  ASSERT_OK(set->Apply(flush));
   std::optional<VersionSet::Pinned> pinned = set->PinState();
   const ManifestState state = *ReadManifest(*file_system, kDirectory);
   VersionEdit edit = Adding(2, "8[a-c]");
   edit.removed.push_back({.level = 0, .number = 7});
-  ASSERT_TRUE(set->Apply(edit).ok());
+  ASSERT_OK(set->Apply(edit));
   EXPECT_EQ(pinned->state.tables, state.tables);
   EXPECT_EQ(pinned->state.flushed_sequence, *flush.flushed_sequence);
   EXPECT_EQ(pinned->state.comparator, state.comparator);
@@ -350,11 +350,11 @@ TEST(VersionSet, ATableInUseIsNeverObsoleteEvenIfMemoryRunsOut) {
   if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
   const auto set = CreateNew(NewFileSystem());
   for (const char* table : {"7[a-b]", "8[c-d]", "9[e-f]"}) {
-    ASSERT_TRUE(set->Apply(Adding(1, table)).ok());
+    ASSERT_OK(set->Apply(Adding(1, table)));
   }
   const auto used = set->current()->level(1)[1];
   for (const uint64_t number : {7u, 8u, 9u}) {
-    ASSERT_TRUE(set->Apply(Removing(1, number)).ok());
+    ASSERT_OK(set->Apply(Removing(1, number)));
   }
   std::vector<uint64_t> obsolete;
   const auto take = [&] {
@@ -402,30 +402,30 @@ TEST(VersionSet, OneEditChangesTheTreesOfSeveralFamilies) {
   const auto file_system = NewFileSystem();
   const auto set = CreateNew(file_system);
   set->AddFamily(SourceOf(file_system, 1));
-  ASSERT_TRUE(set->Apply(Creating(1, "users")).ok());
+  ASSERT_OK(set->Apply(Creating(1, "users")));
   ASSERT_NE(set->current(1), nullptr);
   EXPECT_EQ(set->current(1)->TableCount(), 0u);
   VersionEdit both = AddingTo(1, "7[a-c]");
   both.added.push_back(Adding(1, "8[a-c]").added[0]);
   both.next_file_number = 9;
-  ASSERT_TRUE(set->Apply(both).ok());
+  ASSERT_OK(set->Apply(both));
   EXPECT_EQ(Text(*set), "L1: 8[a-c]");
   EXPECT_EQ(testing::ToString(*set->current(1)), "L1: 7[a-c]");
   EXPECT_EQ(set->TableCount(), 2u);
-  EXPECT_TRUE(set->VerifyManifest().ok());
+  EXPECT_OK(set->VerifyManifest());
 
   // An edit for one tree leaves the other as it is.
   const auto tree = set->current(1);
-  ASSERT_TRUE(set->Apply(Removing(1, 8)).ok());
+  ASSERT_OK(set->Apply(Removing(1, 8)));
   EXPECT_EQ(set->current(1), tree);
 
   // The next open finds both.
   const auto state = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   VersionSet::Deps deps = DepsOn(file_system);
   deps.families = {SourceOf(file_system, 1)};
   const auto next = VersionSet::Create(std::move(deps), *state, VersionEdit());
-  ASSERT_TRUE(next.ok()) << next.status();
+  ASSERT_OK(next);
   EXPECT_EQ(testing::ToString(*(*next)->current(1)), "L1: 7[a-c]");
 }
 
@@ -433,10 +433,10 @@ TEST(VersionSet, TheTablesOfADroppedFamilyAreObsolete) {
   const auto file_system = NewFileSystem();
   const auto set = CreateNew(file_system);
   set->AddFamily(SourceOf(file_system, 1));
-  ASSERT_TRUE(set->Apply(Creating(1, "users")).ok());
-  ASSERT_TRUE(set->Apply(AddingTo(1, "7[a-c]")).ok());
+  ASSERT_OK(set->Apply(Creating(1, "users")));
+  ASSERT_OK(set->Apply(AddingTo(1, "7[a-c]")));
   auto iterator = set->current(1);
-  ASSERT_TRUE(set->Apply(Dropping(1)).ok());
+  ASSERT_OK(set->Apply(Dropping(1)));
   EXPECT_EQ(set->current(1), nullptr);
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty()) << "one is still read";
   iterator.reset();
@@ -448,7 +448,7 @@ TEST(VersionSet, TheTablesOfADroppedFamilyAreObsolete) {
   late.removed = {{.level = 1, .number = 7, .family = 1}};
   late.added.push_back(Adding(1, "9[a-c]").added[0]);
   late.next_file_number = 10;
-  ASSERT_TRUE(set->Apply(late).ok());
+  ASSERT_OK(set->Apply(late));
   EXPECT_EQ(Text(*set), "L1: 9[a-c]");
   EXPECT_THAT(set->TakeObsoleteTables(), ElementsAre(8u));
 }
@@ -457,12 +457,12 @@ TEST(VersionSet, SaysOfWhichFamilyAnObsoleteTableIs) {
   const auto file_system = NewFileSystem();
   const auto set = CreateNew(file_system);
   set->AddFamily(SourceOf(file_system, 1));
-  ASSERT_TRUE(set->Apply(Creating(1, "users")).ok());
-  ASSERT_TRUE(set->Apply(AddingTo(1, "7[a-c]")).ok());
-  ASSERT_TRUE(set->Apply(Adding(1, "8[a-c]")).ok());
-  ASSERT_TRUE(set->Apply(Removing(1, 8)).ok());
-  ASSERT_TRUE(set->Apply(Dropping(1)).ok());
-  ASSERT_TRUE(set->Apply(AddingTo(1, "9[a-c]")).ok()) << "it ends late";
+  ASSERT_OK(set->Apply(Creating(1, "users")));
+  ASSERT_OK(set->Apply(AddingTo(1, "7[a-c]")));
+  ASSERT_OK(set->Apply(Adding(1, "8[a-c]")));
+  ASSERT_OK(set->Apply(Removing(1, 8)));
+  ASSERT_OK(set->Apply(Dropping(1)));
+  ASSERT_OK(set->Apply(AddingTo(1, "9[a-c]"))) << "it ends late";
   std::vector<std::shared_ptr<const TableSource>> sources;
   ASSERT_THAT(set->TakeObsoleteTables(&sources), ElementsAre(8u, 7u, 9u));
   ASSERT_EQ(sources.size(), 3u);
@@ -472,8 +472,8 @@ TEST(VersionSet, SaysOfWhichFamilyAnObsoleteTableIs) {
 
   // The next family may have the same name. Then the old one is forgotten.
   set->AddFamily(SourceOf(file_system, 2));
-  ASSERT_TRUE(set->Apply(Creating(2, "users")).ok());
-  ASSERT_TRUE(set->Apply(AddingTo(1, "10[a-c]")).ok());
+  ASSERT_OK(set->Apply(Creating(2, "users")));
+  ASSERT_OK(set->Apply(AddingTo(1, "10[a-c]")));
   ASSERT_THAT(set->TakeObsoleteTables(&sources), ElementsAre(10u));
   EXPECT_THAT(sources, ElementsAre(::testing::IsNull()));
 }
@@ -500,14 +500,14 @@ Work WorkFor(uint32_t families) {
         AddingTo(id, absl::StrCat(100 + id, "[a-c]")).added[0]);
   }
   flush.next_file_number = 101 + families;
-  EXPECT_TRUE(set->Apply(create).ok());
+  EXPECT_OK(set->Apply(create));
   Work work;
-  work.commit = CountTableLooks([&] { EXPECT_TRUE(set->Apply(flush).ok()); });
+  work.commit = CountTableLooks([&] { EXPECT_OK(set->Apply(flush)); });
   const auto state = ReadManifest(*file_system, kDirectory);
-  EXPECT_TRUE(state.ok()) << state.status();
+  EXPECT_OK(state);
   work.open = CountTableLooks([&] {
     const auto next = VersionSet::Create(deps, *state, VersionEdit());
-    EXPECT_TRUE(next.ok()) << next.status();
+    EXPECT_OK(next);
     EXPECT_EQ((*next)->TableCount(), families);
   });
   return work;
@@ -526,9 +526,9 @@ TEST(VersionSet, TwiceAsManyFamiliesAreTwiceTheWork) {
 TEST(VersionSet, ClosedItTakesNoEdits) {
   const auto file_system = NewFileSystem();
   const auto set = CreateNew(file_system);
-  ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
-  ASSERT_TRUE(set->Close().ok());
-  ASSERT_TRUE(set->Close().ok());
+  ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
+  ASSERT_OK(set->Close());
+  ASSERT_OK(set->Close());
   EXPECT_EQ(set->Apply(Adding(1, "8[x-z]")).code(),
             absl::StatusCode::kCancelled);
   EXPECT_EQ(Text(*set), "L1: 7[a-c]");
@@ -541,22 +541,22 @@ TEST(VersionSet, AfterCloseEveryFlippedBitOfAnEditIsSeen) {
   uint64_t end = 0;
   {
     const auto set = CreateNew(file_system);
-    ASSERT_TRUE(set->Apply(Adding(1, "7[a-c]")).ok());
+    ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
     end = file_system->GetBytes(path)->size();
-    ASSERT_TRUE(set->Close().ok());
+    ASSERT_OK(set->Close());
   }
   const uint64_t size = file_system->GetBytes(path)->size();
   ASSERT_GT(size, end);
   for (uint64_t bit = 0; bit < size * 8; ++bit) {
-    ASSERT_TRUE(file_system->FlipBit(path, bit).ok());
+    ASSERT_OK(file_system->FlipBit(path, bit));
     const auto state = ReadManifest(*file_system, kDirectory);
     if (bit / 8 < end) {
       EXPECT_FALSE(state.ok()) << bit;
     } else {
-      ASSERT_TRUE(state.ok()) << state.status();
+      ASSERT_OK(state);
       EXPECT_EQ(state->tables.size(), 1u);
     }
-    ASSERT_TRUE(file_system->FlipBit(path, bit).ok());
+    ASSERT_OK(file_system->FlipBit(path, bit));
   }
 }
 
@@ -577,12 +577,11 @@ TEST(VersionSet, RollsAManifestThatGrewAndKeepsTheState) {
     if (i > 0) {
       edit.removed[0].number = set->current()->level(1)[0]->meta().number;
     }
-    ASSERT_TRUE(set->Apply(edit).ok());
+    ASSERT_OK(set->Apply(edit));
     for (const uint64_t old : set->TakeObsoleteManifests()) {
       obsolete.push_back(old);
       EXPECT_NE(old, set->manifest_number());
-      ASSERT_TRUE(
-          file_system->RemoveFile(ManifestFileName(kDirectory, old), {}).ok());
+      ASSERT_OK(file_system->RemoveFile(ManifestFileName(kDirectory, old), {}));
     }
     const auto size =
         file_system
@@ -592,7 +591,7 @@ TEST(VersionSet, RollsAManifestThatGrewAndKeepsTheState) {
   }
   EXPECT_GE(obsolete.size(), 5u);
   const auto state = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   ASSERT_EQ(state->tables.size(), 1u);
   EXPECT_EQ(state->tables[0].table, set->current()->level(1)[0]->meta());
   EXPECT_GT(state->next_file_number, state->manifest_number);
@@ -606,7 +605,7 @@ TEST(VersionSet, AManifestMayBeTwiceItsFreshSizeWhateverTheOption) {
   for (int i = 0; i < 100; ++i) {  // Nothing is removed: nothing to gain.
     VersionEdit edit =
         Adding(1, absl::StrCat(1000 + i, "[", 100 + i, "-", 100 + i, "]"));
-    ASSERT_TRUE(set->Apply(edit).ok());
+    ASSERT_OK(set->Apply(edit));
   }
   EXPECT_THAT(set->TakeObsoleteManifests().size(), ::testing::Le(2u));
 }
@@ -634,8 +633,8 @@ TEST(VersionSet, EditsOfManyThreadsAllArrive) {
         }
         last = number;
         set->RaiseLastSequence(number);
-        EXPECT_TRUE(set->Apply(edit).ok());
-        EXPECT_TRUE(set->current()->CheckInvariants().ok());
+        EXPECT_OK(set->Apply(edit));
+        EXPECT_OK(set->current()->CheckInvariants());
         set->TakeObsoleteTables();
         set->NewFileId();
       }
@@ -646,7 +645,7 @@ TEST(VersionSet, EditsOfManyThreadsAllArrive) {
   set->TakeObsoleteTables();
   EXPECT_EQ(set->LiveTables().size(), size_t{kThreads});
   const auto state = ReadManifest(*file_system, kDirectory);
-  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_OK(state);
   EXPECT_EQ(state->tables.size(), size_t{kThreads});
 }
 

@@ -13,6 +13,7 @@
 #include "db/version/version_set.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom {
@@ -32,8 +33,8 @@ inline VersionSet::Deps DepsOn(std::shared_ptr<FileSystem> file_system,
 
 inline std::shared_ptr<MemoryFileSystem> NewFileSystem() {
   auto file_system = std::make_shared<MemoryFileSystem>();
-  EXPECT_TRUE(file_system->CreateDirectory(kDirectory).ok());
-  EXPECT_TRUE(file_system->SyncDirectory("/").ok());
+  EXPECT_OK(file_system->CreateDirectory(kDirectory));
+  EXPECT_OK(file_system->SyncDirectory("/"));
   return file_system;
 }
 
@@ -64,7 +65,7 @@ inline std::unique_ptr<VersionSet> CreateNew(
     uint64_t roll_bytes = uint64_t{4} << 20) {
   auto set = VersionSet::Create(DepsOn(file_system, roll_bytes),
                                 ManifestState(), Birth());
-  EXPECT_TRUE(set.ok()) << set.status();
+  EXPECT_OK(set);
   return *std::move(set);
 }
 

@@ -10,6 +10,7 @@
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -71,7 +72,7 @@ TEST(Version, FindTableAgreesWithASearchFromTheFront) {
       text += "-" + *end++ + "]";
     }
     const auto version = ParseShape(text);
-    ASSERT_TRUE(version->CheckInvariants().ok()) << text;
+    ASSERT_OK(version->CheckInvariants()) << text;
     for (char c = '`'; c <= 'z'; ++c) {
       for (char d = '`'; d <= 'z'; ++d) {
         const std::string key = {c, d};
@@ -150,7 +151,7 @@ TEST(Version, OverlapsBelowLooksAtItsLevelAndDeeperOnes) {
 // table 2.
 TEST(Version, ATableHasNothingForAnExclusiveEnd) {
   const auto version = ParseShape("L1: 1[a-d) 2[d-f) 3[g-h]\nL6: 4[a-b)");
-  EXPECT_TRUE(version->CheckInvariants().ok()) << version->CheckInvariants();
+  EXPECT_OK(version->CheckInvariants());
   EXPECT_EQ(version->FindTable(1, "c"), 0u);
   EXPECT_EQ(version->FindTable(1, "d"), 1u);
   EXPECT_EQ(version->FindTable(1, "f"), 2u);
@@ -195,7 +196,7 @@ TEST(Version, ASpanGrowsByTheKeysOfTables) {
 TEST(Version, WorksInAnyOrder) {
   const auto version = ParseShape("L0: 9[z-y]\nL1: 1[m-h] 2[g-a]",
                                   KeyOrder(ReverseBytewiseComparator()));
-  EXPECT_TRUE(version->CheckInvariants().ok()) << version->CheckInvariants();
+  EXPECT_OK(version->CheckInvariants());
   EXPECT_EQ(version->FindTable(1, "h"), 0u);
   EXPECT_EQ(version->FindTable(1, "g"), 1u);
   EXPECT_EQ(ToString(version->Overlapping(1, "j", "g")), "1[m-h] 2[g-a]");
@@ -274,7 +275,7 @@ TEST(VersionInvariants, HoldForGoodShapes) {
         // The same keys in several levels.
         "L0: 9[a-f]\nL1: 5[a-f]\nL2: 3[a-f]\nL6: 2[a-f]"}) {
     const absl::Status status = ParseShape(text)->CheckInvariants();
-    EXPECT_TRUE(status.ok()) << text << ": " << status;
+    EXPECT_OK(status) << text;
   }
 }
 
@@ -375,15 +376,15 @@ VersionEdit Adding(int level, std::string_view table) {
 
 TEST(VersionBuilder, AddsAndRemovesInOrder) {
   VersionBuilder builder(Source(), nullptr);
-  ASSERT_TRUE(builder.Apply(Adding(1, "4[e-z]")).ok());
-  ASSERT_TRUE(builder.Apply(Adding(0, "7[c-k]")).ok());
-  ASSERT_TRUE(builder.Apply(Adding(1, "3[a-d]")).ok());
-  ASSERT_TRUE(builder.Apply(Adding(0, "9[a-f]")).ok());
+  ASSERT_OK(builder.Apply(Adding(1, "4[e-z]")));
+  ASSERT_OK(builder.Apply(Adding(0, "7[c-k]")));
+  ASSERT_OK(builder.Apply(Adding(1, "3[a-d]")));
+  ASSERT_OK(builder.Apply(Adding(0, "9[a-f]")));
   VersionEdit edit = Adding(2, "12[a-z]");
   edit.removed.push_back({.level = 1, .number = 3});
-  ASSERT_TRUE(builder.Apply(edit).ok());
+  ASSERT_OK(builder.Apply(edit));
   const auto version = builder.Finish();
-  ASSERT_TRUE(version.ok()) << version.status();
+  ASSERT_OK(version);
   EXPECT_EQ(ToString(**version), "L0: 9[a-f] 7[c-k]\nL1: 4[e-z]\nL2: 12[a-z]");
 }
 
@@ -392,9 +393,9 @@ TEST(VersionBuilder, SharesTablesThatStayOrMove) {
   VersionBuilder builder(Source(), base.get());
   VersionEdit edit = Adding(2, "3[a-d]");
   edit.removed.push_back({.level = 1, .number = 3});
-  ASSERT_TRUE(builder.Apply(edit).ok());
+  ASSERT_OK(builder.Apply(edit));
   const auto version = builder.Finish();
-  ASSERT_TRUE(version.ok()) << version.status();
+  ASSERT_OK(version);
   EXPECT_EQ((*version)->level(1)[0], base->level(1)[1]);
   EXPECT_EQ((*version)->level(2)[0], base->level(1)[0]);
 }
@@ -427,7 +428,7 @@ TEST(VersionBuilder, RefusesWhatCannotBe) {
 
 TEST(TableFile, AFailureToOpenIsNotRemembered) {
   auto file_system = std::make_shared<MemoryFileSystem>();
-  ASSERT_TRUE(file_system->CreateDirectory("/db").ok());
+  ASSERT_OK(file_system->CreateDirectory("/db"));
   auto source = std::make_shared<TableSource>(
       TableSource{.file_system = file_system,
                   .directory = "/db",
@@ -439,7 +440,7 @@ TEST(TableFile, AFailureToOpenIsNotRemembered) {
   EXPECT_EQ(DetailOf(missing.status())->kind, ErrorKind::kMissingFile);
   EXPECT_EQ(DetailOf(missing.status())->file, "/db/000007.sst");
   // There now, and no table: another error.
-  ASSERT_TRUE(file_system->SetBytes("/db/000007.sst", "no table").ok());
+  ASSERT_OK(file_system->SetBytes("/db/000007.sst", "no table"));
   const auto damaged = table.Pin();
   EXPECT_TRUE(IsDataLoss(damaged.status()));
   EXPECT_EQ(DetailOf(damaged.status())->kind, ErrorKind::kCorruption);

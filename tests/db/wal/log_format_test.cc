@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/db/wal/log_test_util.h"
+#include "tests/support/expect_ok.h"
 #include "util/random.h"
 
 namespace lissom::log_format_test {
@@ -117,7 +118,7 @@ TEST(LogHeader, MayGrow) {
   AppendFixed64(&bytes, FileChecksum(TestHeader().id, 0, bytes));
   bytes += MakeRecord(TestHeader().id, length, "\x82\x02\x01p");
   const ReadResult result = ReadBytes(bytes);
-  ASSERT_TRUE(result.status.ok()) << result.status;
+  ASSERT_OK(result.status);
   EXPECT_EQ(result.records, (std::vector<TestRecord>{{42, "p", {}}}));
 }
 
@@ -129,16 +130,16 @@ TEST(LogHeader, OfAnotherKindOrNumberIsDataLoss) {
   other = TestHeader();
   other.kind = LogKind::kManifest;
   EXPECT_TRUE(IsDataLoss(ReadBytes(bytes, other).status));
-  EXPECT_TRUE(ReadBytes(WriteLog({}, other).bytes, other).status.ok());
+  EXPECT_OK(ReadBytes(WriteLog({}, other).bytes, other).status);
 }
 
 TEST(LogHeader, ComesBack) {
   LogHeader header = TestHeader();
   header.base_sequence = kMaxSequence;
   auto files = NewFiles();
-  ASSERT_TRUE(files->SetBytes(kLogPath, WriteLog({}, header).bytes).ok());
+  ASSERT_OK(files->SetBytes(kLogPath, WriteLog({}, header).bytes));
   auto reader = LogReader::Open(*files, kLogPath, header.kind, header.number);
-  ASSERT_TRUE(reader.ok()) << reader.status();
+  ASSERT_OK(reader);
   EXPECT_EQ((*reader)->header().id, header.id);
   EXPECT_EQ((*reader)->header().base_sequence, header.base_sequence);
 }
@@ -205,7 +206,7 @@ TEST(LogBody, SaysWhatIsInNoLog) {
                                            {46, "c", {7, 100}},
                                            {kMaxSequence, "d", {7, 100}, 90}};
   const ReadResult result = ReadBytes(WriteLog(records).bytes);
-  ASSERT_TRUE(result.status.ok()) << result.status;
+  ASSERT_OK(result.status);
   EXPECT_EQ(result.records, records);
 }
 
@@ -218,7 +219,7 @@ TEST(LogBody, SaysHowManyOfTheLastSkippedSequencesChangedNoKey) {
   writer->Add({.ordinal = 47, .payload = "a", .skipped = 1}, {});
   writer->NoteKeyless(48);
   writer->Add({.ordinal = 50, .payload = "b", .skipped = 2}, {});
-  ASSERT_TRUE(writer->Write().ok());
+  ASSERT_OK(writer->Write());
   const auto reader = *LogReader::Open(*files, kLogPath, LogKind::kWal, 7);
   for (const uint64_t keyless : {2, 1, 0}) {
     LogRecord record;

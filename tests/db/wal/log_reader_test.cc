@@ -10,6 +10,7 @@
 #include "lissom/status.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/wal/log_test_util.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::log_reader_test {
@@ -66,7 +67,7 @@ TEST(LogReader, ReturnsWhatWasWritten) {
   }
   const WrittenLog log = WriteLog(records);
   const ReadResult result = ReadBytes(log.bytes);
-  ASSERT_TRUE(result.status.ok()) << result.status;
+  ASSERT_OK(result.status);
   EXPECT_TRUE(result.records == records);
   EXPECT_EQ(result.end.kind, Kind::kClean);
   EXPECT_EQ(result.end.offset, log.bytes.size());
@@ -80,10 +81,10 @@ TEST(LogReader, SaysWhichRecordHasAMark) {
   const WrittenLog log =
       WriteLog({{42, "a", {6, 1}}, {43, "b", {6, 1}}, {44, "c", {7, 60}}});
   const auto files = NewFiles();
-  ASSERT_TRUE(files->SetBytes(kLogPath, log.bytes).ok());
+  ASSERT_OK(files->SetBytes(kLogPath, log.bytes));
   auto reader =
       LogReader::Open(*files, kLogPath, LogKind::kWal, TestHeader().number);
-  ASSERT_TRUE(reader.ok()) << reader.status();
+  ASSERT_OK(reader);
   EXPECT_EQ((*reader)->record_mark(), std::nullopt);
   std::vector<std::optional<SyncMark>> marks;
   LogRecord record;
@@ -117,12 +118,12 @@ TEST(LogReader, ReadsTheRecordsBeforeAnyTruncation) {
     const size_t count = static_cast<size_t>(
         std::upper_bound(log.ends.begin(), log.ends.end(), size) -
         log.ends.begin() - 1);
-    ASSERT_TRUE(result.status.ok()) << result.status;
+    ASSERT_OK(result.status);
     EXPECT_EQ(result.records, FirstOf(records, count));
     EXPECT_EQ(result.end.offset, log.ends[count]);
     EXPECT_EQ(result.end.kind,
               size == log.ends[count] ? Kind::kClean : Kind::kIncomplete);
-    EXPECT_TRUE(result.scan_status.ok());
+    EXPECT_OK(result.scan_status);
     EXPECT_FALSE(result.any_record);
   }
 }
@@ -141,7 +142,7 @@ TEST(LogReader, ReadsTheRecordsBeforeZeros) {
       const bool zeros =
           bytes.find_first_not_of('\0', end) == std::string::npos;
       const ReadResult result = ReadBytes(bytes);
-      ASSERT_TRUE(result.status.ok()) << result.status;
+      ASSERT_OK(result.status);
       EXPECT_EQ(result.records, FirstOf(records, count));
       EXPECT_EQ(result.end.offset, end);
       EXPECT_EQ(result.end.kind, end == bytes.size() ? Kind::kClean
@@ -164,7 +165,7 @@ TEST(LogReader, ReturnsNoDamagedRecord) {
       EXPECT_TRUE(IsDataLoss(result.status)) << result.status;
       continue;
     }
-    ASSERT_TRUE(result.status.ok()) << result.status;
+    ASSERT_OK(result.status);
     const size_t count = IntactRecords(log, bytes);
     ASSERT_LT(count, records.size());
     EXPECT_EQ(result.records, FirstOf(records, count));
@@ -178,7 +179,7 @@ TEST(LogReader, ReturnsNoDamagedRecord) {
                   result.end.kind == Kind::kIncomplete);
     }
     // The records behind it bear witness.
-    ASSERT_TRUE(result.scan_status.ok());
+    ASSERT_OK(result.scan_status);
     EXPECT_EQ(result.any_record, count + 1 < records.size());
     if (result.any_record) {
       EXPECT_EQ(result.scan_mark, records.back().mark);
@@ -260,8 +261,8 @@ TEST(LogReader, FindsMarksBehindLostPages) {
     // The last record is found unless the damage reaches it.
     const bool last_whole = log.ends[records.size() - 1] >= lost_end;
     const ReadResult result = ReadBytes(bytes);
-    ASSERT_TRUE(result.status.ok()) << result.status;
-    ASSERT_TRUE(result.scan_status.ok()) << result.scan_status;
+    ASSERT_OK(result.status);
+    ASSERT_OK(result.scan_status);
     EXPECT_TRUE(result.records == FirstOf(records, count));
     EXPECT_EQ(result.end.offset, log.ends[count]);
     if (last_whole) {
@@ -281,7 +282,7 @@ TEST(LogReader, FindsTheOnlyRecordAcrossTheEndOfAWindow) {
     bytes += MakeRecord(TestHeader().id, bytes.size(),
                         "\x81\x02\x01\x05\x82\x11\x02the long payload");
     const ReadResult result = ReadBytes(bytes);
-    ASSERT_TRUE(result.scan_status.ok()) << result.scan_status;
+    ASSERT_OK(result.scan_status);
     EXPECT_EQ(result.end.kind, Kind::kBad);
     EXPECT_EQ(result.scan_mark, (SyncMark{6, 5}));
     EXPECT_EQ(result.largest_ordinal, 43u);
@@ -307,7 +308,7 @@ TEST(LogReader, LeavesTheScanOfAHostileFile) {
     AppendFixed32(&bytes, tag);
   }
   const ReadResult result = ReadBytes(bytes);
-  ASSERT_TRUE(result.status.ok());
+  ASSERT_OK(result.status);
   EXPECT_TRUE(result.records.empty());
   EXPECT_TRUE(IsDataLoss(result.scan_status)) << result.scan_status;
 }
@@ -333,7 +334,7 @@ TEST(LogReader, TakesNoIoErrorForAnEnd) {
   std::string bytes = WriteLog(records).bytes;
   bytes[1'500'000] ^= 1;  // So that there is something to scan.
   bytes.resize(bytes.size() + 1'000'000);
-  ASSERT_TRUE(base->SetBytes(kLogPath, bytes).ok());
+  ASSERT_OK(base->SetBytes(kLogPath, bytes));
   using Effect = Fault::Effect;
   for (const Effect effect : {Effect::kNothing, Effect::kShortRead}) {
     uint64_t reads = 0;

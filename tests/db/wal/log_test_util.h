@@ -17,6 +17,7 @@
 #include "db/wal/log_reader.h"
 #include "db/wal/log_writer.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "util/coding.h"
 
 namespace lissom {
@@ -61,18 +62,18 @@ inline WrittenLog WriteLog(const std::vector<TestRecord>& records,
                            const LogHeader& header = TestHeader()) {
   auto files = NewFiles();
   auto writer = LogWriter::Create(*files, kLogPath, header, 0);
-  EXPECT_TRUE(writer.ok()) << writer.status();
+  EXPECT_OK(writer);
   WrittenLog log;
   log.ends.push_back((*writer)->size());
   for (const TestRecord& r : records) {
     (*writer)->Add(
         {.ordinal = r.ordinal, .payload = r.payload, .skipped = r.skipped},
         r.mark);
-    EXPECT_TRUE((*writer)->Write().ok());
+    EXPECT_OK((*writer)->Write());
     log.ends.push_back((*writer)->size());
   }
   log.chain_hash = (*writer)->chain_hash();
-  EXPECT_TRUE((*writer)->Close().ok());
+  EXPECT_OK((*writer)->Close());
   log.bytes = *files->GetBytes(kLogPath);
   EXPECT_EQ(log.bytes.size(), log.ends.back());
   return log;
@@ -120,7 +121,7 @@ inline ReadResult ReadFrom(FileSystem& files,
 inline ReadResult ReadBytes(std::string_view bytes,
                             const LogHeader& header = TestHeader()) {
   auto files = NewFiles();
-  EXPECT_TRUE(files->SetBytes(kLogPath, bytes).ok());
+  EXPECT_OK(files->SetBytes(kLogPath, bytes));
   return ReadFrom(*files, header);
 }
 

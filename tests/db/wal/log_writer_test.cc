@@ -9,6 +9,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/null_file_system.h"
 
 namespace lissom::log_writer_test {
@@ -43,9 +44,9 @@ TEST(LogWriter, WritesAGroupWithOneAppend) {
   writer->Add({.ordinal = 45, .payload = large}, {});
   EXPECT_EQ(files.count(FileOp::kAppend), 0u);
   const uint64_t before = writer->size();
-  ASSERT_TRUE(writer->Write().ok());
+  ASSERT_OK(writer->Write());
   EXPECT_GT(writer->size(), before + 2 * large.size());
-  ASSERT_TRUE(writer->Write().ok());  // Nothing to write.
+  ASSERT_OK(writer->Write());  // Nothing to write.
   EXPECT_EQ(files.count(FileOp::kAppend, IoContext::Kind::kWal), 1u);
   const ReadResult result = ReadFrom(files);
   EXPECT_EQ(
@@ -110,14 +111,14 @@ TEST(LogWriter, KnowsWhatIsDurable) {
   EXPECT_EQ(writer->size(), kLogHeaderBytes);
   EXPECT_EQ(writer->synced_size(), 0u);
   writer->Add({.ordinal = 42, .payload = "a"}, {});
-  ASSERT_TRUE(writer->Write().ok());
+  ASSERT_OK(writer->Write());
   EXPECT_EQ(writer->synced_size(), 0u);
-  ASSERT_TRUE(writer->Sync().ok());
+  ASSERT_OK(writer->Sync());
   EXPECT_EQ(writer->synced_size(), writer->size());
   writer->Add({.ordinal = 43, .payload = "b"}, {});
-  ASSERT_TRUE(writer->Write().ok());
+  ASSERT_OK(writer->Write());
   EXPECT_LT(writer->synced_size(), writer->size());
-  ASSERT_TRUE(writer->Close().ok());
+  ASSERT_OK(writer->Close());
   EXPECT_EQ(writer->synced_size(), writer->size());
   EXPECT_FALSE(writer->Write().ok());
 }
@@ -131,14 +132,14 @@ TEST(LogWriter, PreallocatesAheadAndTrimsAtClose) {
   for (uint64_t i = 0; i < 40; ++i) {
     records.push_back({42 + i, payload, {}});
     writer->Add({.ordinal = 42 + i, .payload = payload}, {});
-    ASSERT_TRUE(writer->Write().ok());
+    ASSERT_OK(writer->Write());
     EXPECT_GT(files->GetBytes(kLogPath)->size(), writer->size());
   }
   ReadResult result = ReadFrom(*files);
   EXPECT_EQ(result.records, records);
   EXPECT_EQ(result.end.kind, LogReader::End::Kind::kZeros);
   EXPECT_EQ(result.end.offset, writer->size());
-  ASSERT_TRUE(writer->Close().ok());
+  ASSERT_OK(writer->Close());
   result = ReadFrom(*files);
   EXPECT_EQ(result.records, records);
   EXPECT_EQ(result.end.kind, LogReader::End::Kind::kClean);
@@ -153,7 +154,7 @@ TEST(LogWriter, ReservesInProportionAndInFewSteps) {
   const std::string payload(1000, 'p');
   for (uint64_t i = 0; writer->size() + 2 * kKiB < kExpected; ++i) {
     writer->Add({.ordinal = 42 + i, .payload = payload}, {});
-    ASSERT_TRUE(writer->Write().ok());
+    ASSERT_OK(writer->Write());
     ASSERT_GE(file_size(), writer->size());
     ASSERT_LE(file_size(), 2 * writer->size() + 17 * kKiB);
   }
@@ -168,10 +169,10 @@ TEST(LogWriter, DoesWithoutPreallocationThatFails) {
   const std::string payload(1000, 'p');
   for (uint64_t i = 0; i < 100; ++i) {
     writer->Add({.ordinal = 42 + i, .payload = payload}, {});
-    ASSERT_TRUE(writer->Write().ok());
+    ASSERT_OK(writer->Write());
   }
   EXPECT_LE(files.count(FileOp::kAllocate), 4u);  // One a step, not a write.
-  ASSERT_TRUE(writer->Close().ok());
+  ASSERT_OK(writer->Close());
   EXPECT_EQ(ReadFrom(files).records.size(), 100u);
 }
 
@@ -181,7 +182,7 @@ TEST(LogWriter, ReturnsItsFirstErrorForEver) {
     FaultInjectionFileSystem files(NewFiles());
     auto writer = *LogWriter::Create(files, kLogPath, TestHeader(), 0);
     writer->Add({.ordinal = 42, .payload = "a"}, {});
-    ASSERT_TRUE(writer->Write().ok());
+    ASSERT_OK(writer->Write());
     const uint64_t size = writer->size();
     const uint64_t chain = writer->chain_hash();
     files.Arm({.op = op, .error_number = EIO, .effect = Fault::Effect::kHalf});
@@ -191,7 +192,7 @@ TEST(LogWriter, ReturnsItsFirstErrorForEver) {
       EXPECT_EQ(writer->size(), size);
       EXPECT_EQ(writer->chain_hash(), chain);
     } else {
-      ASSERT_TRUE(first.ok());
+      ASSERT_OK(first);
       first = writer->Sync();
     }
     EXPECT_EQ(first.code(), absl::StatusCode::kInternal);
@@ -216,7 +217,7 @@ TEST(LogWriter, LeavesNoFileIfItCannotBegin) {
 
 TEST(LogWriter, DoesNotReplaceAFile) {
   auto files = NewFiles();
-  ASSERT_TRUE(files->SetBytes(kLogPath, "precious").ok());
+  ASSERT_OK(files->SetBytes(kLogPath, "precious"));
   const auto writer = LogWriter::Create(*files, kLogPath, TestHeader(), 0);
   EXPECT_EQ(writer.status().code(), absl::StatusCode::kAlreadyExists);
   EXPECT_EQ(*files->GetBytes(kLogPath), "precious");

@@ -14,6 +14,7 @@
 #include "lissom/backup.h"
 #include "lissom/db.h"
 #include "lissom/update_iterator.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
 #include "tests/support/temporary_directory.h"
 #include "util/os/posix_descriptor.h"
@@ -80,7 +81,7 @@ class MappedLog : public testing::Test {
     for (int i = first; i < end; ++i) {
       const std::string value = Value(i);
       const std::string_view piece = value;
-      ASSERT_TRUE(file_->Append({&piece, 1}, kWal).ok());
+      ASSERT_OK(file_->Append({&piece, 1}, kWal));
       appended_ += value;
     }
   }
@@ -96,7 +97,7 @@ TEST_F(MappedLog, OnlyReservedSpaceIsMapped) {
   CreateFile();
   Append(0, 100);
   EXPECT_FALSE(IsMapped());
-  ASSERT_TRUE(file_->Allocate(200'001, kWal).ok());
+  ASSERT_OK(file_->Allocate(200'001, kWal));
   Append(100, 300);
   EXPECT_TRUE(IsMapped());
   EXPECT_TRUE(Contents(Path("f")) ==
@@ -109,23 +110,23 @@ TEST_F(MappedLog, OnlyReservedSpaceIsMapped) {
 // Allocate does this when the disk is full. A store would then raise SIGBUS.
 TEST_F(MappedLog, AppendsContinueAfterTheSpaceWasGivenBack) {
   CreateFile();
-  ASSERT_TRUE(file_->Allocate(1 << 20, kWal).ok());
+  ASSERT_OK(file_->Allocate(1 << 20, kWal));
   Append(0, 10);
-  ASSERT_TRUE(file_->TrimToSize(kWal).ok());
+  ASSERT_OK(file_->TrimToSize(kWal));
   Append(10, kWrites);
   EXPECT_TRUE(Contents(Path("f")) == appended_);
 }
 
 TEST_F(MappedLog, AFileThatIsSyncedOftenIsNotMapped) {
   CreateFile();
-  ASSERT_TRUE(file_->Allocate(1 << 20, kWal).ok());
+  ASSERT_OK(file_->Allocate(1 << 20, kWal));
   Append(0, 10);
-  ASSERT_TRUE(file_->Sync(kWal).ok());
+  ASSERT_OK(file_->Sync(kWal));
   Append(10, 100);
   EXPECT_FALSE(IsMapped());
   Append(100, kWrites);
   EXPECT_TRUE(IsMapped());
-  ASSERT_TRUE(file_->Close().ok());
+  ASSERT_OK(file_->Close());
   EXPECT_FALSE(IsMapped());
   EXPECT_TRUE(Contents(Path("f")).starts_with(appended_));
 }
@@ -135,11 +136,11 @@ TEST_F(MappedLog, TheOptionDecidesForEveryLog) {
     options_.map_wal = map;
     const std::unique_ptr<DB> db = Open("db");
     for (int log = 0; log < 2; ++log) {
-      ASSERT_TRUE(db->Put({}, "a", "b").ok());
+      ASSERT_OK(db->Put({}, "a", "b"));
       EXPECT_EQ(IsMapped(), map);
-      ASSERT_TRUE(db->Flush().ok());
+      ASSERT_OK(db->Flush());
     }
-    ASSERT_TRUE(db->Close().ok());
+    ASSERT_OK(db->Close());
     EXPECT_FALSE(IsMapped());
   }
   EXPECT_FALSE(Options().map_wal);
@@ -174,17 +175,17 @@ TEST_F(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
   const auto follower = DB::OpenReadOnly(options_, Path("db")).value();
   const auto feed = db->GetUpdatesSince(1).value();
   ASSERT_EQ(Fill(*db), kWrites);
-  ASSERT_TRUE(follower->CatchUp().ok());
+  ASSERT_OK(follower->CatchUp());
   EXPECT_EQ(Found(*follower), kWrites);
   int updates = 0;
   for (Update update; feed->Next(&update).value();) ++updates;
   EXPECT_EQ(updates, kWrites);
 
-  ASSERT_TRUE(db->CreateCheckpoint({}, Path("checkpoint")).ok());
+  ASSERT_OK(db->CreateCheckpoint({}, Path("checkpoint")));
   EXPECT_EQ(Found(*Open("checkpoint")), kWrites);
   const auto backups = BackupEngine::Open({}, Path("backups")).value();
   const uint64_t id = backups->CreateBackup(*db).value().id;
-  ASSERT_TRUE(backups->RestoreBackup(id, Path("restored")).ok());
+  ASSERT_OK(backups->RestoreBackup(id, Path("restored")));
   EXPECT_EQ(Found(*Open("restored")), kWrites);
 }
 

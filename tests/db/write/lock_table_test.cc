@@ -13,6 +13,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
@@ -77,19 +78,18 @@ TEST_F(LockTableTest, GrantsExactlyWhatNoOtherOwnerHas) {
 TEST_F(LockTableTest, RefusesTheWaitThatClosesACycle) {
   std::deque<LockTable::Owner> owners;
   for (const char* key : {"a", "b", "c"}) {
-    ASSERT_TRUE(owners.emplace_back(table_, Kind::kTransaction)
-                    .Lock(Key(key), {})
-                    .ok());
+    ASSERT_OK(
+        owners.emplace_back(table_, Kind::kTransaction).Lock(Key(key), {}));
   }
   const auto wait = [&](size_t i, LockedKeys keys) {
-    EXPECT_TRUE(owners[i].Lock(keys, kLong).ok());
+    EXPECT_OK(owners[i].Lock(keys, kLong));
     owners[i].Release();
   };
   std::thread first(wait, 0, LockedKeys{0, &order_, {"a", "bb", true}});
   std::thread second(wait, 1, Key("c"));
   AwaitWaiters(2);
   // The waiter for "c" must follow that lock into the range.
-  EXPECT_TRUE(owners[2].Lock({0, &order_, {"bc", "d", true}}, {}).ok());
+  EXPECT_OK(owners[2].Lock({0, &order_, {"bc", "d", true}}, {}));
   EXPECT_TRUE(absl::IsAborted(owners[2].Lock(Key("a"), kLong)));
   owners[2].Release();
   first.join();
@@ -99,16 +99,15 @@ TEST_F(LockTableTest, RefusesTheWaitThatClosesACycle) {
 TEST_F(LockTableTest, AnIngestionGivesWayInADeadlock) {
   LockTable::Owner early(table_, Kind::kTransaction);
   LockTable::Owner late(table_, Kind::kTransaction);
-  ASSERT_TRUE(early.Lock(Key("b"), {}).ok());
-  ASSERT_TRUE(late.Lock(Key("c"), {}).ok());
+  ASSERT_OK(early.Lock(Key("b"), {}));
+  ASSERT_OK(late.Lock(Key("c"), {}));
   std::thread ingestion([&] {
     const std::array<LockedKeys, 3> all = {Key("a"), Key("b"), Key("c")};
-    EXPECT_TRUE(
-        LockTable::Owner(table_, Kind::kIngestion).LockAll(all, kLong).ok());
+    EXPECT_OK(LockTable::Owner(table_, Kind::kIngestion).LockAll(all, kLong));
   });
   AwaitWaiters(1);
   std::thread transaction([&] {
-    EXPECT_TRUE(late.Lock(Key("a"), kLong).ok());
+    EXPECT_OK(late.Lock(Key("a"), kLong));
     late.Release();
   });
   AwaitWaiters(2);
@@ -122,7 +121,7 @@ TEST_F(LockTableTest, WakesEachWaiterOnceAndInOrder) {
     std::atomic<uint64_t> wakes = 0;
     SyncPoints::Set("LockTable:Wakes", [&] { ++wakes; });
     LockTable::Owner holder(table_, Kind::kTransaction);
-    ASSERT_TRUE(holder.Lock(Key("k"), {}).ok());
+    ASSERT_OK(holder.Lock(Key("k"), {}));
     uint64_t turn = 0;  // The lock guards it.
     std::vector<std::thread> threads;
     for (uint64_t i = 0; i < count; ++i) {
@@ -150,13 +149,13 @@ class OvertakingTest : public LockTableTest {
   // All waiters but number 1 have a conflict.
   std::vector<int> TurnsAfter(absl::Duration held) {
     LockTable::Owner holder(table_, Kind::kTransaction);
-    EXPECT_TRUE(holder.Lock(Key("k"), {}).ok());
+    EXPECT_OK(holder.Lock(Key("k"), {}));
     std::vector<int> turns;  // The lock guards it.
     std::vector<std::thread> threads;
     for (int i = 0; i < 6; ++i) {
       threads.emplace_back([&, i] {
         LockTable::Owner owner(table_, Kind::kTransaction);
-        EXPECT_TRUE(owner.Lock(Key("k"), kLong).ok());
+        EXPECT_OK(owner.Lock(Key("k"), kLong));
         turns.push_back(i);
         if (i != 1) owner.NoteConflict();
       });
@@ -187,10 +186,10 @@ class ReservationTest : public LockTableTest,
   void SetUp() override {
     SyncPoints::Set("LockTable:Waits", [this] { ++waits_; });
     LockTable::Owner older(table_, Kind::kTransaction);
-    EXPECT_TRUE(older.Lock(Key("b"), {}).ok());
+    EXPECT_OK(older.Lock(Key("b"), {}));
     request_ = std::async(std::launch::async, [this] { return Ask(); });
     AwaitWaiters(1);
-    EXPECT_TRUE(younger_.Lock(Key("c"), {}).ok());
+    EXPECT_OK(younger_.Lock(Key("c"), {}));
     older.Release();
     while (waits_ < 2) std::this_thread::yield();
   }
@@ -234,35 +233,35 @@ class ReservationTest : public LockTableTest,
 TEST_P(ReservationTest, KeepsOnlyNewOwnersFromOnlyItsKeys) {
   for (const LockedKeys& other :
        {Key("a"), Range("f", "h"), LockedKeys{1, &order_, Key("d").span}}) {
-    EXPECT_TRUE(newest_.Lock(other, {}).ok());
+    EXPECT_OK(newest_.Lock(other, {}));
   }
   for (const LockedKeys& reserved : {Key("d"), Key("e"), Range("dd", "z")}) {
     ASSERT_TRUE(absl::IsDeadlineExceeded(newest_.Lock(reserved, {})));
   }
-  EXPECT_TRUE(younger_.Lock(Key("e"), {}).ok());
+  EXPECT_OK(younger_.Lock(Key("e"), {}));
   auto later = LockAndRelease(newest_, "d");
   AwaitWaiters(2);
   younger_.Release();
-  EXPECT_TRUE(request_.get().ok());
-  EXPECT_TRUE(later.get().ok());
+  EXPECT_OK(request_.get());
+  EXPECT_OK(later.get());
 }
 
 TEST_P(ReservationTest, AdmitsAnOwnerThatTheRequestWaitsFor) {
-  EXPECT_TRUE(newest_.Lock(Key("a"), {}).ok());
+  EXPECT_OK(newest_.Lock(Key("a"), {}));
   auto first = LockAndRelease(younger_, "a");
   AwaitWaiters(2);
-  EXPECT_TRUE(LockAndRelease(newest_, "d").get().ok());
-  EXPECT_TRUE(first.get().ok());
-  EXPECT_TRUE(request_.get().ok());
+  EXPECT_OK(LockAndRelease(newest_, "d").get());
+  EXPECT_OK(first.get());
+  EXPECT_OK(request_.get());
 }
 
 TEST_P(ReservationTest, WakesAnOwnerThatTheRequestComesToWaitFor) {
-  EXPECT_TRUE(newest_.Lock(Key("a"), {}).ok());
+  EXPECT_OK(newest_.Lock(Key("a"), {}));
   auto first = LockAndRelease(newest_, "d");
   AwaitWaiters(2);
-  EXPECT_TRUE(LockAndRelease(younger_, "a").get().ok());
-  EXPECT_TRUE(first.get().ok());
-  EXPECT_TRUE(request_.get().ok());
+  EXPECT_OK(LockAndRelease(younger_, "a").get());
+  EXPECT_OK(first.get());
+  EXPECT_OK(request_.get());
 }
 
 TEST_P(ReservationTest, EndsWithClose) {

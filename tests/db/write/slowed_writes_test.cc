@@ -8,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "util/threads/sync_point.h"
 
@@ -36,13 +37,13 @@ class SlowedWritesTest : public WritePathTest {
 TEST_F(SlowedWritesTest, TheNextLeaderPays) {
   path_->throttle().Set(StallCause::kLevel0Files, 0.5);
   const auto price = static_cast<int64_t>(path_->throttle().nanos_per_kib());
-  ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   EXPECT_EQ(now(), absl::ZeroDuration()) << "nothing was owed before it";
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   EXPECT_EQ(now(), absl::Nanoseconds(64 * price));
   EXPECT_THAT(stalls_, ElementsAre(Pair(StallCause::kLevel0Files,
                                         absl::Nanoseconds(64 * price))));
-  ASSERT_TRUE(Write(Puts({"c"})).ok());
+  ASSERT_OK(Write(Puts({"c"})));
   EXPECT_EQ(now(), absl::Nanoseconds(64 * price)) << "too little to wait for";
   EXPECT_FALSE(path_->stopped());
   EXPECT_EQ(visible(), 3u);
@@ -50,42 +51,42 @@ TEST_F(SlowedWritesTest, TheNextLeaderPays) {
 
 TEST_F(SlowedWritesTest, ACloseIsNotHeldUp) {
   path_->throttle().Set(StallCause::kLevel0Files, 0.5);
-  ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   path_->queue().EndThrottling();
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   EXPECT_EQ(now(), absl::ZeroDuration());
 }
 
 TEST_F(SlowedWritesTest, UnloggedBytesCostAsMuch) {
   path_->throttle().Set(StallCause::kLevel0Files, 0.5);
-  ASSERT_TRUE(WriteUnlogged(PutOf("a", 64 * kKiB)).ok());
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(WriteUnlogged(PutOf("a", 64 * kKiB)));
+  ASSERT_OK(Write(Puts({"b"})));
   EXPECT_GT(now(), absl::Microseconds(900));
 }
 
 TEST_F(SlowedWritesTest, WhoWillNotBeSlowedDownIsTurnedAway) {
   path_->throttle().Set(StallCause::kPendingCompaction, 0.5);
-  ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   const absl::Status status = WritingWith(Puts({"b"}), Unwilling())();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
   EXPECT_EQ(now(), absl::ZeroDuration());
   EXPECT_THAT(stalls_, IsEmpty());
   EXPECT_EQ(visible(), 1u);
   path_->throttle().Set(StallCause::kPendingCompaction, 0);
-  EXPECT_TRUE(WritingWith(Puts({"c"}), Unwilling())().ok());
+  EXPECT_OK(WritingWith(Puts({"c"}), Unwilling())());
 }
 
 TEST_F(SlowedWritesTest, WhoHasTooLittleTimePaysWhatItHas) {
   path_->throttle().Set(StallCause::kLevel0Files, 0.5);
   const auto price = static_cast<int64_t>(path_->throttle().nanos_per_kib());
-  ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   const absl::Status status =
       WritingWith(Puts({"b"}), Until(absl::Microseconds(300)))();
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
   EXPECT_THAT(std::string(status.message()),
               HasSubstr(std::string(StallCauseName(StallCause::kLevel0Files))));
   EXPECT_EQ(now(), absl::Microseconds(300));
-  ASSERT_TRUE(Write(Puts({"c"})).ok());
+  ASSERT_OK(Write(Puts({"c"})));
   EXPECT_EQ(now(), absl::Nanoseconds(64 * price)) << "the rest";
   EXPECT_EQ(visible(), 2u);
 }
@@ -93,19 +94,19 @@ TEST_F(SlowedWritesTest, WhoHasTooLittleTimePaysWhatItHas) {
 // Deletes free space, so the wait of one write must not turn others away.
 TEST_F(SlowedWritesTest, NearTheLimitOfSpaceNoWriteIsTurnedAway) {
   path_->throttle().Set(StallCause::kSpaceLimit, 0.5);
-  ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   bool turns_others_away = true;
   simulated_.ScheduleAfter(absl::Microseconds(100), Executor::Priority::kHigh,
                            [&] { turns_others_away = path_->stopped(); });
-  EXPECT_TRUE(WritingWith(Puts({"b"}), Until(absl::Microseconds(300)))().ok());
+  EXPECT_OK(WritingWith(Puts({"b"}), Until(absl::Microseconds(300)))());
   EXPECT_FALSE(turns_others_away);
   EXPECT_EQ(now(), absl::Microseconds(300)) << "it waits no longer than it may";
-  EXPECT_TRUE(WritingWith(Puts({"c"}), Unwilling())().ok());
+  EXPECT_OK(WritingWith(Puts({"c"}), Unwilling())());
 }
 
 TEST_F(SlowedWritesTest, AFailureEndsTheWait) {
   path_->throttle().Set(StallCause::kLevel0Files, 0.5);
-  ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   simulated_.ScheduleAfter(
       absl::Microseconds(100), Executor::Priority::kHigh,
       [this] { path_->Latch(absl::InternalError("a flush failed")); });
@@ -117,12 +118,12 @@ TEST_F(SlowedWritesTest, TheSecondHalfOfTheLastMemtableFillsSlowly) {
   Start(0, 256 * kKiB);
   path_->SetLastMemtable(true);
   while (path_->memtable()->memory_bytes() < 120 * kKiB) {
-    ASSERT_TRUE(Write(PutOf("k", 4 * kKiB)).ok());
+    ASSERT_OK(Write(PutOf("k", 4 * kKiB)));
   }
   EXPECT_FALSE(path_->throttle().active());
   std::vector<uint64_t> prices;
   while (path_->memtable()->memory_bytes() < 240 * kKiB) {
-    ASSERT_TRUE(Write(PutOf("k", 16 * kKiB)).ok());
+    ASSERT_OK(Write(PutOf("k", 16 * kKiB)));
     prices.push_back(path_->throttle().nanos_per_kib());
   }
   EXPECT_TRUE(std::is_sorted(prices.begin(), prices.end()));
@@ -143,7 +144,7 @@ TEST_F(SlowedWritesTest, AFlushThatEndsDuringAWriteEndsTheDelays) {
     path_->SetFamilyPressure(-1);
     flushed = true;
   });
-  EXPECT_TRUE(Write(Puts({"a"})).ok());
+  EXPECT_OK(Write(Puts({"a"})));
   SyncPoints::ClearAll();
   EXPECT_TRUE(flushed);
   EXPECT_FALSE(path_->throttle().active());

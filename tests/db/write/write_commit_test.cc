@@ -8,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
+#include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::write_commit_test {
@@ -17,7 +18,7 @@ using ::testing::ElementsAre;
 
 class WriteCommitTest : public WritePathTest {
  protected:
-  WriteCommitTest() { EXPECT_TRUE(Write(Puts({"first"})).ok()); }
+  WriteCommitTest() { EXPECT_OK(Write(Puts({"first"}))); }
 
   // Writes one key, and calls `meanwhile` in the middle of its insert.
   absl::Status WriteWhile(const std::function<void()>& meanwhile) {
@@ -35,7 +36,7 @@ class WriteCommitTest : public WritePathTest {
   // Returns when the call waits in the queue.
   void Queue(const Call& call) {
     const int waits = executor_.waits();
-    threads_.emplace_back([call] { EXPECT_TRUE(call().ok()); });
+    threads_.emplace_back([call] { EXPECT_OK(call()); });
     executor_.UntilWaits(waits + 1);
   }
 
@@ -50,7 +51,7 @@ TEST_F(WriteCommitTest, LaterWritersWaitForItAndFormAGroup) {
       Queue(Writing(Puts({"b"}), /*sync=*/true));
       EXPECT_EQ(appends(), 1u);
     };
-    EXPECT_TRUE(WriteWhile(meanwhile).ok());
+    EXPECT_OK(WriteWhile(meanwhile));
     EXPECT_EQ(appends(), 2u);
     EXPECT_FALSE(path_->queue().busy());
   }
@@ -67,18 +68,18 @@ TEST_F(WriteCommitTest, NoExclusiveActionRunsBesideIt) {
     EXPECT_FALSE(path_->TryRunExclusive(look));
     Queue([&] { return path_->RunExclusive(look); });
   };
-  EXPECT_TRUE(WriteWhile(meanwhile).ok());
+  EXPECT_OK(WriteWhile(meanwhile));
 }
 
 TEST_F(WriteCommitTest, AFailureMeanwhileRefusesOnlyLaterWrites) {
   const absl::Status cause = absl::InternalError("a flush failed");
-  EXPECT_TRUE(WriteWhile([&] { path_->Latch(cause); }).ok());
+  EXPECT_OK(WriteWhile([&] { path_->Latch(cause); }));
   EXPECT_FALSE(path_->queue().busy());
   ExpectLatched(cause);
 }
 
 TEST_F(WriteCommitTest, NoLaterWriteIgnoresRequiredLocks) {
-  EXPECT_TRUE(WriteWhile([&] { path_->queue().RequireLocks(); }).ok());
+  EXPECT_OK(WriteWhile([&] { path_->queue().RequireLocks(); }));
   EXPECT_TRUE(absl::IsAborted(Write(Puts({"a"}))));
   Start();
   path_->queue().RequireLocks();
@@ -144,7 +145,7 @@ TEST_F(WriteCommitTest, ASyncedWriteWithACheckWaitsForOtherWritersToo) {
     }
     int waits = 0;
     SyncPoints::Set("SyncGathering:Wait", [&] { ++waits; });
-    EXPECT_TRUE(Write(request).ok());
+    EXPECT_OK(Write(request));
     SyncPoints::ClearAll();
     EXPECT_EQ(waits, 1);
   }

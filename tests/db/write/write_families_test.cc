@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/batch/family_handle.h"
 #include "tests/db/write/write_path_world.h"
+#include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::write_families_test {
@@ -69,31 +70,31 @@ TEST_F(WriteFamiliesTest, EachChangeGoesToTheMemtableOfItsFamily) {
   batch.Put(FamilyHandle(3), "a", "v");
   batch.Delete(FamilyHandle(5), "a");
   batch.Put(FamilyHandle(3), "b", "v");
-  ASSERT_TRUE(WriteChecked(batch).ok());
+  ASSERT_OK(WriteChecked(batch));
   EXPECT_EQ(visible(), 4u);
   EXPECT_THAT(begun_, ElementsAre(3, 5));
   EXPECT_EQ(path_->memtable()->entries(), 1u);
   EXPECT_THAT(Entries(), ElementsAre(2, 1));
-  ASSERT_TRUE(WriteChecked(PutIn(5, "b")).ok());
+  ASSERT_OK(WriteChecked(PutIn(5, "b")));
   EXPECT_THAT(begun_, ElementsAre(3, 5)) << "they have memtables already";
   EXPECT_THAT(Entries(), ElementsAre(2, 2));
 }
 
 TEST_F(WriteFamiliesTest, AMemtableThatWasSealedIsFollowedByAnother) {
-  ASSERT_TRUE(WriteChecked(PutIn(3, "a")).ok());
+  ASSERT_OK(WriteChecked(PutIn(3, "a")));
   path_->ForgetMemtable(3);
   EXPECT_THAT(Entries(), IsEmpty());
-  ASSERT_TRUE(WriteChecked(PutIn(3, "b")).ok());
+  ASSERT_OK(WriteChecked(PutIn(3, "b")));
   EXPECT_THAT(begun_, ElementsAre(3, 3));
   EXPECT_THAT(Entries(), ElementsAre(1));
 }
 
 TEST_F(WriteFamiliesTest, KnowsWhichMemtablesHaveChangesWithoutALog) {
-  ASSERT_TRUE(WriteChecked(PutIn(3, "a")).ok());
+  ASSERT_OK(WriteChecked(PutIn(3, "a")));
   const WriteBatch batch = PutIn(5, "a");
   WriteRequest request = Checked(batch);
   request.disable_wal = true;
-  ASSERT_TRUE(Write(request).ok());
+  ASSERT_OK(Write(request));
   ASSERT_EQ(path_->family_memtables().size(), 2u);
   EXPECT_FALSE(path_->family_memtables()[0].has_unlogged);
   EXPECT_TRUE(path_->family_memtables()[1].has_unlogged);
@@ -101,29 +102,29 @@ TEST_F(WriteFamiliesTest, KnowsWhichMemtablesHaveChangesWithoutALog) {
 
   WriteBatch both = PutIn(5, "b");
   both.Put("b", "v");
-  ASSERT_TRUE(WriteChecked(both).ok());
+  ASSERT_OK(WriteChecked(both));
   EXPECT_FALSE(path_->memtable_has_unlogged());
   request = Checked(both);
   request.disable_wal = true;
-  ASSERT_TRUE(Write(request).ok());
+  ASSERT_OK(Write(request));
   EXPECT_TRUE(path_->memtable_has_unlogged());
 }
 
 TEST_F(WriteFamiliesTest, TellsWhenAMemtableHasGrown) {
-  ASSERT_TRUE(WriteChecked(PutIn(3, "a")).ok());
+  ASSERT_OK(WriteChecked(PutIn(3, "a")));
   const int before = growths_;
   WriteBatch batch;
   batch.Put(FamilyHandle(3), "b", std::string(100 * kKiB, 'v'));
-  ASSERT_TRUE(WriteChecked(batch).ok());
+  ASSERT_OK(WriteChecked(batch));
   EXPECT_GT(growths_, before);
 }
 
 TEST_F(WriteFamiliesTest, AFullMemtableNeedsRoomBeforeTheNextWrite) {
   WriteBatch batch;
   batch.Put(FamilyHandle(3), "a", std::string(100 * kKiB, 'v'));
-  ASSERT_TRUE(WriteChecked(batch).ok());
+  ASSERT_OK(WriteChecked(batch));
   EXPECT_EQ(made_room_, 0);
-  ASSERT_TRUE(WriteChecked(PutIn(5, "a")).ok());
+  ASSERT_OK(WriteChecked(PutIn(5, "a")));
   EXPECT_EQ(made_room_, 1);
   EXPECT_FALSE(asked_to_seal_) << "that would be the default family";
 }
@@ -143,7 +144,7 @@ TEST_F(WriteFamiliesTest, KnowsWhatTheMemtablesUseTogether) {
     batch.Put(FamilyHandle(family), "a", std::string(family * kKiB, 'v'));
     batch.Put(FamilyHandle(4), "a", "v");
     batch.Delete(FamilyHandle(family), "b");
-    ASSERT_TRUE(WriteChecked(batch).ok());
+    ASSERT_OK(WriteChecked(batch));
     EXPECT_EQ(path_->family_bytes(), sum());
     EXPECT_GT(path_->family_bytes(), path_->empty_family_bytes());
   }
@@ -167,8 +168,8 @@ TEST_F(WriteFamiliesTest, ADropEndsBatchesThatWereCheckedBeforeIt) {
   EXPECT_EQ(sent_back_.load(), 1);
   EXPECT_EQ(appends(), 0u);
   EXPECT_EQ(visible(), 0u);
-  EXPECT_TRUE(Write(Puts({"a"})).ok()) << "the default family is not dropped";
-  EXPECT_TRUE(Write(Checked(batch)).ok()) << "checked again";
+  EXPECT_OK(Write(Puts({"a"}))) << "the default family is not dropped";
+  EXPECT_OK(Write(Checked(batch))) << "checked again";
 }
 
 TEST_F(WriteFamiliesTest, ButNotThoseThatAreInTheQueue) {
@@ -189,24 +190,24 @@ TEST_F(WriteFamiliesTest, ButNotThoseThatAreInTheQueue) {
 
 TEST_F(WriteFamiliesTest, SyncsEndedLogsWithoutTheCurrentOne) {
   for (const uint64_t next : {8, 9}) {
-    ASSERT_TRUE(Write(Puts({"a"})).ok());
+    ASSERT_OK(Write(Puts({"a"})));
     SwitchTo(next);
   }
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   size_t begin = disk_->operation_count();
-  ASSERT_TRUE(path_->SyncEndedLogs(8).ok());
+  ASSERT_OK(path_->SyncEndedLogs(8));
   EXPECT_THAT(SyncsSince(begin), ElementsAre("/db/000007.log"));
   begin = disk_->operation_count();
-  ASSERT_TRUE(path_->SyncEndedLogs(9).ok());
+  ASSERT_OK(path_->SyncEndedLogs(9));
   EXPECT_THAT(SyncsSince(begin), ElementsAre("/db/000008.log"));
   begin = disk_->operation_count();
-  ASSERT_TRUE(SyncLogs().ok());
+  ASSERT_OK(SyncLogs());
   EXPECT_THAT(SyncsSince(begin), ElementsAre("/db/000009.log"));
 }
 
 // A flush may be faster than the leader that has sealed the memtable.
 TEST_F(WriteFamiliesTest, WaitsForTheEndOfALogThatItMustSync) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   absl::Status status = absl::UnknownError("did not run");
   const int waits = executor_.waits();
   std::thread flush([&] { status = path_->SyncEndedLogs(8); });
@@ -214,7 +215,7 @@ TEST_F(WriteFamiliesTest, WaitsForTheEndOfALogThatItMustSync) {
   const size_t begin = disk_->operation_count();
   SwitchTo(8);
   flush.join();
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_OK(status);
   EXPECT_THAT(SyncsSince(begin),
               ElementsAre("/db/000008.log", "/db/000007.log"))
       << "the header of the new one comes first";
@@ -251,11 +252,11 @@ TEST_F(WriteFamiliesTest, ASyncedWriteThatWaitsForAFlushIsKnownToBeInTheQueue) {
   });
   use_executor_ = &watched;
   Start();
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   SwitchTo(8);
   // The first write to a memtable reports its size, and may wait for that. So
   // the synced write must be a later one.
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   SyncPoints::Set("WritePath:BeforeOlderSync", [&] {
     syncing = true;
     syncing.notify_all();
@@ -267,23 +268,21 @@ TEST_F(WriteFamiliesTest, ASyncedWriteThatWaitsForAFlushIsKnownToBeInTheQueue) {
   const absl::Status written = Write(Puts({"c"}), /*sync=*/true);
   flush.join();
   SyncPoints::ClearAll();
-  EXPECT_TRUE(flushed.ok()) << flushed;
-  EXPECT_TRUE(written.ok()) << written;
+  EXPECT_OK(flushed);
+  EXPECT_OK(written);
   EXPECT_TRUE(in_queue);
   EXPECT_FALSE(path_->queue().HasThisThread());
 }
 #endif
 
 TEST_F(WriteFamiliesTest, ASequenceMayBeTakenForSomethingElse) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
-  ASSERT_TRUE(path_
-                  ->RunExclusive([this] {
-                    path_->TakeSequence();
-                    return absl::OkStatus();
-                  })
-                  .ok());
+  ASSERT_OK(Write(Puts({"a"})));
+  ASSERT_OK(path_->RunExclusive([this] {
+    path_->TakeSequence();
+    return absl::OkStatus();
+  }));
   EXPECT_EQ(visible(), 2u);
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   EXPECT_EQ(visible(), 3u);
   const std::vector<TestRecord> records = ReadLog(kFirstLog).records;
   ASSERT_EQ(records.size(), 2u);

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
 #include "tests/db/write/write_path_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/threads/spin.h"
@@ -72,7 +73,7 @@ TEST_F(WriteInsertTest, WritersOfAGroupInsertLargeBatchesAtTheSameTime) {
 }
 
 TEST_F(WriteInsertTest, AFailureOfAnyWriterFailsTheGroup) {
-  ASSERT_TRUE(Write(Puts({"before"})).ok());
+  ASSERT_OK(Write(Puts({"before"})));
   OnSecondInserter([] { throw std::bad_alloc(); });
   const auto statuses =
       Queued({Writing(LargeBatch("a")), Writing(LargeBatch("b")),
@@ -116,7 +117,7 @@ TEST_F(WriteInsertTest, ReadersSeeWholeBatchesOfSeveralWriters) {
         for (uint64_t i = 0; i < keys; ++i) {
           batch.Put(key_of(w, i), absl::StrCat(keys, ":", n));
         }
-        EXPECT_TRUE(Write(batch, random.OneIn(10)).ok());
+        EXPECT_OK(Write(batch, random.OneIn(10)));
       }
       running.fetch_sub(1);
     });

@@ -10,6 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
+#include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::write_logs_test {
@@ -34,7 +35,7 @@ class WriteLogsTest : public WritePathTest {
 
   void Append() {
     logs_.Add(next_++, batch_.data());
-    EXPECT_TRUE(logs_.Write().ok());
+    EXPECT_OK(logs_.Write());
   }
   void Skip(uint64_t sequences) {
     logs_.Skip(sequences);
@@ -51,14 +52,14 @@ class WriteLogsTest : public WritePathTest {
 
 TEST_F(WriteLogsTest, SyncsEachNeededLogOnceOldestFirst) {
   logs_.ReleaseBelow(2);
-  ASSERT_TRUE(logs_.Sync().ok());
-  ASSERT_TRUE(logs_.Sync().ok());
+  ASSERT_OK(logs_.Sync());
+  ASSERT_OK(logs_.Sync());
   EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(2), Name(3)));
 }
 
 TEST_F(WriteLogsTest, AMarkNamesOnlyWhatIsDurable) {
   EXPECT_EQ(ReadLog(3).mark, (SyncMark{1, kLogHeaderBytes}));
-  ASSERT_TRUE(logs_.Sync().ok());
+  ASSERT_OK(logs_.Sync());
   const SyncMark synced{3, BytesOf(3)};
   Append();
   EXPECT_EQ(ReadLog(3).mark, synced);
@@ -68,7 +69,7 @@ TEST_F(WriteLogsTest, CountsTheBytesOfTheLogsThatAreNotReleased) {
   EXPECT_EQ(logs_.bytes(), BytesOf(1) + BytesOf(2) + BytesOf(3));
   logs_.ReleaseBelow(100);
   EXPECT_EQ(logs_.bytes(), BytesOf(3));
-  ASSERT_TRUE(logs_.WriteMarker(next_, batch_.data()).ok());
+  ASSERT_OK(logs_.WriteMarker(next_, batch_.data()));
   EXPECT_EQ(logs_.bytes(), BytesOf(3));
   EXPECT_EQ(WriteLogs({.executor = executor_}, NewLog(4, 0)).bytes(),
             kLogHeaderBytes);
@@ -78,8 +79,8 @@ TEST_F(WriteLogsTest, SkippedSequencesAreNamedOnce) {
   Skip(2);
   Append();
   Skip(5);
-  ASSERT_TRUE(logs_.End(next_).ok());
-  ASSERT_TRUE(logs_.End(next_).ok());
+  ASSERT_OK(logs_.End(next_));
+  ASSERT_OK(logs_.End(next_));
   const std::vector<TestRecord> records = ReadLog(3).records;
   ASSERT_THAT(OrdinalsIn(3), ElementsAre(3, 6, 12));
   EXPECT_EQ(records[1].skipped, 2u);
@@ -105,13 +106,13 @@ TEST_F(WriteLogsTest, OnlyReleasedLogsAreClosed) {
 }
 
 TEST_F(WriteLogsTest, CloseAlsoVisitsTheLogsThatAFlushHasClosed) {
-  ASSERT_TRUE(logs_.SyncEnded(2).ok());
+  ASSERT_OK(logs_.SyncEnded(2));
   EXPECT_THAT(PathsSince(begin_, kClose), ElementsAre(Name(1)));
   std::vector<uint64_t> visited;
   const auto visit = [&](const LogWriter& log) {
     visited.push_back(log.header().number);
   };
-  ASSERT_TRUE(logs_.Close(visit).ok());
+  ASSERT_OK(logs_.Close(visit));
   EXPECT_THAT(visited, ElementsAre(1, 2, 3));
   EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(1), Name(2), Name(3)));
 }
@@ -125,12 +126,12 @@ TEST_F(WriteLogsTest, ASyncWaitsForAFlushThatSyncsAnOlderLog) {
     begun = true;
     leader = std::thread([&] {
       Append();  // This does not wait.
-      EXPECT_TRUE(logs_.Sync().ok());
+      EXPECT_OK(logs_.Sync());
     });
     executor_.UntilWaits(1);
     EXPECT_THAT(SyncsSince(begin_), IsEmpty());
   });
-  EXPECT_TRUE(logs_.SyncEnded(2).ok());
+  EXPECT_OK(logs_.SyncEnded(2));
   leader.join();
   SyncPoints::ClearAll();
   EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(1), Name(2), Name(3)));

@@ -27,6 +27,7 @@
 #include "lissom/write_batch.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/db/write/write_path_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/threads/spin.h"
 #include "util/threads/sync_point.h"
@@ -45,7 +46,7 @@ TEST_F(WritePathTest, AWriteIsLoggedAndSeen) {
   Start(40);
   EXPECT_EQ(visible(), 40u);
   const WriteBatch batch = Puts({"a", "b"});
-  ASSERT_TRUE(Write(batch).ok());
+  ASSERT_OK(Write(batch));
   EXPECT_EQ(visible(), 42u);
   EXPECT_THAT(ReadLog(kFirstLog).records,
               ElementsAre(TestRecord{41, std::string(batch.data())}));
@@ -57,11 +58,11 @@ TEST_F(WritePathTest, AWriteIsLoggedAndSeen) {
 }
 
 TEST_F(WritePathTest, ASyncedWriteSurvivesAPowerCut) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
-  ASSERT_TRUE(Write(Puts({"b"}), true).ok());
-  ASSERT_TRUE(Write(Puts({"c"})).ok());
-  ASSERT_TRUE(disk_->SyncDirectory("/").ok());
-  ASSERT_TRUE(disk_->SyncDirectory(kDirectory).ok());
+  ASSERT_OK(Write(Puts({"a"})));
+  ASSERT_OK(Write(Puts({"b"}), true));
+  ASSERT_OK(Write(Puts({"c"})));
+  ASSERT_OK(disk_->SyncDirectory("/"));
+  ASSERT_OK(disk_->SyncDirectory(kDirectory));
   const auto image = disk_->CrashImageNow(CrashPolicy::SyncedOnly());
   const ReadResult left =
       ReadBytes(*image->GetBytes(WalFileName(kDirectory, kFirstLog)),
@@ -73,14 +74,14 @@ TEST_F(WritePathTest, ASyncedWriteSurvivesAPowerCut) {
 TEST_F(WritePathTest, ABatchWithoutChangesIsLoggedAndTakesNoSequence) {
   WriteBatch note;
   note.PutLogData("note");
-  ASSERT_TRUE(Write(note).ok());
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(note));
+  ASSERT_OK(Write(Puts({"a"})));
   EXPECT_EQ(visible(), 1u);
   EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1, 1));
 }
 
 TEST_F(WritePathTest, NothingIsVisibleBeforeAllOfItIsInTheMemtable) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   uint64_t compared = 0;
   comparator_->hook = [&] {
     ++compared;
@@ -88,7 +89,7 @@ TEST_F(WritePathTest, NothingIsVisibleBeforeAllOfItIsInTheMemtable) {
     EXPECT_EQ(OrdinalsIn(kFirstLog).size(), 2u) << "the log comes first";
     EXPECT_EQ(syncs(), 1u) << "and its sync";
   };
-  ASSERT_TRUE(Write(Puts({"b", "c", "d"}), true).ok());
+  ASSERT_OK(Write(Puts({"b", "c", "d"}), true));
   EXPECT_GT(compared, 0u);
   EXPECT_EQ(visible(), 4u);
 }
@@ -105,7 +106,7 @@ TEST_F(WritePathTest, ASecondWriterTakesTheGateThatOpensWhileItWatches) {
     EXPECT_FALSE(queue.AwaitGate(request)) << "only one watches";
     queue.ReleaseGate();
   });
-  EXPECT_TRUE(Write(request).ok());
+  EXPECT_OK(Write(request));
   SyncPoints::ClearAll();
   EXPECT_EQ(visible(), 1u);
   EXPECT_EQ(executor_.waits(), 0);
@@ -116,9 +117,9 @@ TEST_F(WritePathTest, NoWriterWatchesAGateThatStaysClosed) {
   WriteRequest request = RequestOf(batch);
   request.honours_locks = true;
   path_->queue().RequireLocks();
-  ASSERT_TRUE(Write(request).ok());
+  ASSERT_OK(Write(request));
   SyncPoints::Set("WriteQueue:WatchesGate", [] { ADD_FAILURE(); });
-  EXPECT_TRUE(Write(request).ok());
+  EXPECT_OK(Write(request));
   SyncPoints::ClearAll();
 }
 
@@ -232,7 +233,7 @@ TEST_F(WritePathTest, ManyWritersLoseNothingAndShareNoSequence) {
         batch.Put(absl::StrCat("w", w), absl::StrCat(i));
         if (random.OneIn(2)) batch.Delete("both");
         if (random.OneIn(20)) path_->NeedRoom();
-        EXPECT_TRUE(Write(batch, random.OneIn(8)).ok());
+        EXPECT_OK(Write(batch, random.OneIn(8)));
       }
     });
   }
@@ -244,7 +245,7 @@ TEST_F(WritePathTest, ManyWritersLoseNothingAndShareNoSequence) {
     for (const TestRecord& record : ReadLog(number).records) {
       ASSERT_EQ(record.ordinal, next);
       const auto batch = WriteBatch::FromData(record.payload);
-      ASSERT_TRUE(batch.ok()) << batch.status();
+      ASSERT_OK(batch);
       next += batch->Count();
       auto reader = BatchReader::Open(record.payload);
       BatchEntry entry;
@@ -266,7 +267,7 @@ TEST_F(WritePathTest, AFailedAppendFailsItsGroupAndLatches) {
        {Fault::Effect::kNothing, Fault::Effect::kHalf, Fault::Effect::kDone}) {
     for (const int error_number : {EIO, ENOSPC}) {
       Start();
-      ASSERT_TRUE(Write(Puts({"a"})).ok());
+      ASSERT_OK(Write(Puts({"a"})));
       files_.Arm({.op = FileOp::kAppend,
                   .error_number = error_number,
                   .effect = effect});
@@ -288,7 +289,7 @@ TEST_F(WritePathTest, AFailedAppendFailsItsGroupAndLatches) {
 TEST_F(WritePathTest, AFailedSyncFailsAlsoThoseThatDidNotWantIt) {
   for (const auto effect : {Fault::Effect::kNothing, Fault::Effect::kDone}) {
     Start();
-    ASSERT_TRUE(Write(Puts({"a"})).ok());
+    ASSERT_OK(Write(Puts({"a"})));
     files_.Arm({.op = FileOp::kSync, .effect = effect});
     const auto statuses =
         Queued({Writing(Puts({"b"})), Writing(Puts({"c", "d"}), true)});
@@ -315,7 +316,7 @@ TEST_F(WritePathTest, AFailedInsertFailsItsGroupAndLatches) {
   for (const Row& row : rows) {
     comparator_->hook = nullptr;
     Start();
-    ASSERT_TRUE(Write(Puts({"a"})).ok());
+    ASSERT_OK(Write(Puts({"a"})));
     comparator_->hook = row.hook;
     const auto statuses =
         Queued({Writing(Puts({"b"})), Writing(Puts({"c"}), true)});
@@ -341,13 +342,13 @@ TEST_F(WritePathTest, WhoeverQueuesBehindAFailureIsRefused) {
                                 Writing(Puts({"b"}))});
   EXPECT_EQ(statuses[0].code(), absl::StatusCode::kInternal);
   EXPECT_TRUE(ran) << "Close must come through";
-  EXPECT_TRUE(statuses[1].ok());
+  EXPECT_OK(statuses[1]);
   EXPECT_EQ(statuses[2].code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(appends(), 1u);
 }
 
 TEST_F(WritePathTest, TheFirstCauseStays) {
-  EXPECT_TRUE(path_->latched().ok());
+  EXPECT_OK(path_->latched());
   path_->Latch(absl::InternalError("the first"));
   path_->Latch(absl::InternalError("the second"));
   ExpectLatched(absl::InternalError("the first"));
@@ -355,7 +356,7 @@ TEST_F(WritePathTest, TheFirstCauseStays) {
 
 TEST_F(WritePathTest, EndsWhereSequencesDo) {
   Start(kMaxSequence - 2);
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   const auto statuses = Queued({Writing(Puts({"b"})), Writing(Puts({"c"}))});
   EXPECT_THAT(statuses, Each(statuses[0]));
   EXPECT_EQ(statuses[0].code(), absl::StatusCode::kInternal);
@@ -363,15 +364,13 @@ TEST_F(WritePathTest, EndsWhereSequencesDo) {
   EXPECT_EQ(visible(), kMaxSequence - 1);
   EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(kMaxSequence - 1));
   ExpectLatched(statuses[0]);
-  EXPECT_TRUE(path_
-                  ->RunExclusive(
-                      [&] { return path_->CloseLogs([](const LogWriter&) {}); })
-                  .ok());
+  EXPECT_OK(path_->RunExclusive(
+      [&] { return path_->CloseLogs([](const LogWriter&) {}); }));
 }
 
 TEST_F(WritePathTest, TheLastSequenceIsOneToUse) {
   Start(kMaxSequence - 1);
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   EXPECT_EQ(visible(), kMaxSequence);
 }
 
@@ -404,16 +403,16 @@ TEST_F(WritePathTest, WhatAnExclusiveActionReturnsIsNotLatched) {
       path_->RunExclusive([]() -> absl::Status { throw std::bad_alloc(); })
           .code(),
       absl::StatusCode::kResourceExhausted);
-  EXPECT_TRUE(Write(Puts({"a"})).ok());
+  EXPECT_OK(Write(Puts({"a"})));
 }
 
 // --- Several logs -----------------------------------------------------------
 
 TEST_F(WritePathTest, AfterASwitchWritesGoToTheNewLogAndMemtable) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   const Ref<Memtable> first = path_->memtable();
   SwitchTo(8);
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   EXPECT_THAT(OrdinalsIn(7), ElementsAre(1));
   EXPECT_THAT(OrdinalsIn(8), ElementsAre(2));
   EXPECT_EQ(first->entries(), 1u);
@@ -423,27 +422,27 @@ TEST_F(WritePathTest, AfterASwitchWritesGoToTheNewLogAndMemtable) {
 
 TEST_F(WritePathTest, ASyncTakesOlderLogsAlongOldestFirst) {
   for (const uint64_t next : {8, 9}) {
-    ASSERT_TRUE(Write(Puts({"a"})).ok());
+    ASSERT_OK(Write(Puts({"a"})));
     SwitchTo(next);
   }
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   size_t begin = disk_->operation_count();
-  ASSERT_TRUE(Write(Puts({"c"}), true).ok());
+  ASSERT_OK(Write(Puts({"c"}), true));
   EXPECT_THAT(SyncsSince(begin), ElementsAre("/db/000007.log", "/db/000008.log",
                                              "/db/000009.log"));
   begin = disk_->operation_count();
-  ASSERT_TRUE(Write(Puts({"d"}), true).ok());
+  ASSERT_OK(Write(Puts({"d"}), true));
   EXPECT_THAT(SyncsSince(begin), ElementsAre("/db/000009.log"))
       << "what is durable is not synced again";
   begin = disk_->operation_count();
-  ASSERT_TRUE(SyncLogs().ok());
+  ASSERT_OK(SyncLogs());
   EXPECT_THAT(SyncsSince(begin), IsEmpty());
 }
 
 TEST_F(WritePathTest, ANewerLogIsNotSyncedPastAnOlderOneThatFailed) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   SwitchTo(8);
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   SwitchTo(9);
   files_.Arm({.op = FileOp::kSync, .path_contains = "000008"});
   const size_t begin = disk_->operation_count();
@@ -457,12 +456,12 @@ TEST_F(WritePathTest, ANewerLogIsNotSyncedPastAnOlderOneThatFailed) {
 
 TEST_F(WritePathTest, AReleasedLogIsNotSynced) {
   for (const uint64_t next : {8, 9}) {
-    ASSERT_TRUE(Write(Puts({"a"})).ok());
+    ASSERT_OK(Write(Puts({"a"})));
     SwitchTo(next);
   }
   path_->ReleaseLogsBelow(8);
   const size_t begin = disk_->operation_count();
-  ASSERT_TRUE(Write(Puts({"b"}), true).ok());
+  ASSERT_OK(Write(Puts({"b"}), true));
   EXPECT_THAT(SyncsSince(begin),
               ElementsAre("/db/000008.log", "/db/000009.log"));
 }
@@ -470,20 +469,20 @@ TEST_F(WritePathTest, AReleasedLogIsNotSynced) {
 // Closing a log whose file was removed frees its pages: no writer waits for it.
 TEST_F(WritePathTest, WritersLeaveReleasedLogsToBeClosed) {
   constexpr auto kClose = MemoryOperation::Kind::kClose;
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   SwitchTo(8);
   path_->ReleaseLogsBelow(8);
   const size_t begin = disk_->operation_count();
-  ASSERT_TRUE(Write(Puts({"b"}), true).ok());
+  ASSERT_OK(Write(Puts({"b"}), true));
   SwitchTo(9);
-  ASSERT_TRUE(SyncLogs().ok());
+  ASSERT_OK(SyncLogs());
   EXPECT_THAT(PathsSince(begin, kClose), IsEmpty());
   path_->CloseReleasedLogs();
   EXPECT_THAT(PathsSince(begin, kClose), ElementsAre("/db/000007.log"));
 }
 
 TEST_F(WritePathTest, ALogThatWasReleasedBeforeTheSwitchIsClosedByIt) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   path_->ReleaseLogsBelow(8);
   const size_t begin = disk_->operation_count();
   SwitchTo(8);
@@ -493,12 +492,12 @@ TEST_F(WritePathTest, ALogThatWasReleasedBeforeTheSwitchIsClosedByIt) {
 
 TEST_F(WritePathTest, CountsTheBytesOfLogsThatAreNeeded) {
   const uint64_t empty = path_->wal_bytes();
-  ASSERT_TRUE(Write(PutOf("a", 1000)).ok());
+  ASSERT_OK(Write(PutOf("a", 1000)));
   const uint64_t first = path_->wal_bytes();
   EXPECT_GT(first, empty + 1000);
   SwitchTo(8);
   EXPECT_GE(path_->wal_bytes(), first);
-  ASSERT_TRUE(Write(PutOf("b", 500)).ok());
+  ASSERT_OK(Write(PutOf("b", 500)));
   path_->ReleaseLogsBelow(8);
   EXPECT_GT(path_->wal_bytes(), 500u);
   EXPECT_LT(path_->wal_bytes(), 1000u);
@@ -510,25 +509,25 @@ TEST_F(WritePathTest, CountsTheBytesOfLogsThatAreNeeded) {
 
 TEST_F(WritePathTest, TheLogInUseIsNeverReleased) {
   path_->ReleaseLogsBelow(100);
-  ASSERT_TRUE(Write(Puts({"a"}), true).ok());
+  ASSERT_OK(Write(Puts({"a"}), true));
   EXPECT_EQ(syncs(), 1u);
 }
 
 TEST_F(WritePathTest, RecordsSayHowFarOlderLogsAreDurable) {
-  ASSERT_TRUE(Write(Puts({"a"}), true).ok());
+  ASSERT_OK(Write(Puts({"a"}), true));
   const SyncMark durable{kFirstLog, ReadLog(kFirstLog).end.offset};
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   SwitchTo(8);
-  ASSERT_TRUE(Write(Puts({"c"})).ok());
+  ASSERT_OK(Write(Puts({"c"})));
   EXPECT_EQ(ReadLog(8).mark, durable);
-  ASSERT_TRUE(SyncLogs().ok());
+  ASSERT_OK(SyncLogs());
   const SyncMark synced{8, ReadLog(8).end.offset};
-  ASSERT_TRUE(Write(Puts({"d"})).ok());
+  ASSERT_OK(Write(Puts({"d"})));
   EXPECT_EQ(ReadLog(8).mark, synced);
 }
 
 TEST_F(WritePathTest, SyncLogsLatchesAFailure) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   files_.Arm({.op = FileOp::kSync});
   const absl::Status status = SyncLogs();
   EXPECT_EQ(status.code(), absl::StatusCode::kInternal);
@@ -539,24 +538,22 @@ TEST_F(WritePathTest, SyncLogsLatchesAFailure) {
 
 TEST_F(WritePathTest, CloseEndsEveryLogWithTheBytesItReports) {
   for (const uint64_t next : {8, 9}) {
-    ASSERT_TRUE(Write(Puts({"a"})).ok());
+    ASSERT_OK(Write(Puts({"a"})));
     SwitchTo(next);
   }
-  ASSERT_TRUE(disk_->SyncDirectory(kDirectory).ok());
-  ASSERT_TRUE(disk_->SyncDirectory("/").ok());
+  ASSERT_OK(disk_->SyncDirectory(kDirectory));
+  ASSERT_OK(disk_->SyncDirectory("/"));
   std::vector<uint64_t> visited;
-  ASSERT_TRUE(path_
-                  ->RunExclusive([&] {
-                    return path_->CloseLogs([&](const LogWriter& log) {
-                      const uint64_t number = log.header().number;
-                      visited.push_back(number);
-                      const ReadResult read = ReadLog(number);
-                      EXPECT_EQ(read.end.kind, LogReader::End::Kind::kClean);
-                      EXPECT_EQ(read.end.offset, log.size());
-                      EXPECT_EQ(read.chain_hash, log.chain_hash());
-                    });
-                  })
-                  .ok());
+  ASSERT_OK(path_->RunExclusive([&] {
+    return path_->CloseLogs([&](const LogWriter& log) {
+      const uint64_t number = log.header().number;
+      visited.push_back(number);
+      const ReadResult read = ReadLog(number);
+      EXPECT_EQ(read.end.kind, LogReader::End::Kind::kClean);
+      EXPECT_EQ(read.end.offset, log.size());
+      EXPECT_EQ(read.chain_hash, log.chain_hash());
+    });
+  }));
   EXPECT_THAT(visited, ElementsAre(7, 8, 9));
   const auto image = disk_->CrashImageNow(CrashPolicy::SyncedOnly());
   for (const uint64_t number : visited) {
@@ -571,7 +568,7 @@ TEST_F(WritePathTest, AfterCloseEverythingIsCancelled) {
         [this] { return path_->CloseLogs([](const LogWriter&) {}); });
   };
   const auto statuses = Queued({close, Writing(Puts({"a"}))});
-  EXPECT_TRUE(statuses[0].ok()) << statuses[0];
+  EXPECT_OK(statuses[0]);
   EXPECT_TRUE(absl::IsCancelled(statuses[1]));
   EXPECT_TRUE(absl::IsCancelled(Write(Puts({"b"}))));
   EXPECT_TRUE(absl::IsCancelled(close()));
@@ -579,9 +576,9 @@ TEST_F(WritePathTest, AfterCloseEverythingIsCancelled) {
 }
 
 TEST_F(WritePathTest, CloseStopsAtTheFirstLogThatFails) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   SwitchTo(8);
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   SwitchTo(9);
   files_.Arm({.op = FileOp::kSync, .path_contains = "000008"});
   std::vector<uint64_t> visited;
@@ -603,24 +600,24 @@ TEST_F(WritePathTest, AFullMemtableAsksForRoomBeforeTheWrite) {
   };
   uint64_t writes = 0;
   while (path_->memtable()->memory_bytes() < 256 * kKiB) {
-    ASSERT_TRUE(Write(PutOf(absl::StrCat(++writes), 10 * kKiB)).ok());
+    ASSERT_OK(Write(PutOf(absl::StrCat(++writes), 10 * kKiB)));
     ASSERT_LT(writes, 100u);
   }
   EXPECT_EQ(made_room_, 0);
-  ASSERT_TRUE(Write(Puts({"into the next"})).ok());
+  ASSERT_OK(Write(Puts({"into the next"})));
   EXPECT_EQ(made_room_, 1);
   EXPECT_THAT(OrdinalsIn(8), ElementsAre(writes + 1));
-  ASSERT_TRUE(Write(Puts({"there is room"})).ok());
+  ASSERT_OK(Write(Puts({"there is room"})));
   EXPECT_EQ(made_room_, 1);
 }
 
 TEST_F(WritePathTest, NeedRoomAsksOnce) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   path_->NeedRoom();
   path_->NeedRoom();
   EXPECT_EQ(made_room_, 0) << "it is the next leader who asks";
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
-  ASSERT_TRUE(Write(Puts({"c"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
+  ASSERT_OK(Write(Puts({"c"})));
   EXPECT_EQ(made_room_, 1);
 }
 
@@ -630,8 +627,8 @@ TEST_F(WritePathTest, NoRoomIsTheLeadersErrorOnly) {
   const auto statuses =
       Queued({Writing(Puts({"a"})), Writing(Puts({"b"}), true)});
   EXPECT_EQ(statuses[0], absl::CancelledError("no room"));
-  EXPECT_TRUE(statuses[1].ok()) << "it asked no more: the hint was taken";
-  EXPECT_TRUE(path_->latched().ok());
+  EXPECT_OK(statuses[1]) << "it asked no more: the hint was taken";
+  EXPECT_OK(path_->latched());
   EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1));
   EXPECT_EQ(visible(), 1u) << "who found no room took no sequence";
 }
@@ -651,7 +648,7 @@ TEST_F(WritePathTest, ARoomMakerThatThrowsHoldsNobodyUp) {
   make_room_ = []() -> absl::Status { throw std::runtime_error("mine"); };
   const auto statuses = Queued({Writing(Puts({"a"})), Writing(Puts({"b"}))});
   EXPECT_EQ(statuses[0].code(), absl::StatusCode::kInternal);
-  EXPECT_TRUE(statuses[1].ok());
+  EXPECT_OK(statuses[1]);
 }
 
 TEST_F(WritePathTest, ALatchedPathAsksForNoRoom) {
@@ -673,12 +670,12 @@ TEST_F(WritePathTest, AFeatureIsNamedOnceBeforeTheFirstRecordThatNeedsIt) {
   features_ = kMergeOperators;
   Start();
   const WriteBatch batch = Puts({"a"});
-  ASSERT_TRUE(Write(batch).ok());
+  ASSERT_OK(Write(batch));
   WriteRequest request = RequestOf(batch);
   EXPECT_THAT(named, IsEmpty());
   request.features = kMergeOperators | kRangeDeletes;
-  ASSERT_TRUE(Write(request).ok());
-  ASSERT_TRUE(Write(request).ok());
+  ASSERT_OK(Write(request));
+  ASSERT_OK(Write(request));
   EXPECT_THAT(named, ElementsAre(kRangeDeletes))
       << "the manifest had named the other one";
   EXPECT_EQ(visible(), 3u);

@@ -21,6 +21,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
 #include "tests/db/wal/log_test_util.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom {
@@ -95,7 +96,7 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
   using Call = std::function<absl::Status()>;
 
   WritePathTest() {
-    EXPECT_TRUE(disk_->CreateDirectory(kDirectory).ok());
+    EXPECT_OK(disk_->CreateDirectory(kDirectory));
     Start();
   }
 
@@ -104,7 +105,7 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
     path_.reset();
     files_.DisarmAll();
     for (const std::string& file : disk_->Files()) {
-      ASSERT_TRUE(disk_->RemoveFile(file, {}).ok());
+      ASSERT_OK(disk_->RemoveFile(file, {}));
     }
     path_ = std::make_unique<WritePath>(
         WritePathDeps{.executor = *use_executor_,
@@ -143,8 +144,8 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
   std::unique_ptr<LogWriter> NewLog(uint64_t number, SequenceNumber base) {
     auto log = LogWriter::Create(files_, WalFileName(kDirectory, number),
                                  HeaderOf(number, base), 64 * kKiB);
-    EXPECT_TRUE(log.ok()) << log.status();
-    EXPECT_TRUE((*log)->Sync().ok());
+    EXPECT_OK(log);
+    EXPECT_OK((*log)->Sync());
     return *std::move(log);
   }
   void SwitchTo(uint64_t number) {
@@ -194,17 +195,14 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
   std::vector<absl::Status> Queued(const std::vector<Call>& calls) {
     std::vector<absl::Status> statuses(calls.size());
     std::vector<std::thread> threads;
-    EXPECT_TRUE(path_
-                    ->RunExclusive([&] {
-                      for (size_t i = 0; i < calls.size(); ++i) {
-                        const int waits = executor_.waits();
-                        threads.emplace_back(
-                            [&, i] { statuses[i] = calls[i](); });
-                        executor_.UntilWaits(waits + 1);
-                      }
-                      return absl::OkStatus();
-                    })
-                    .ok());
+    EXPECT_OK(path_->RunExclusive([&] {
+      for (size_t i = 0; i < calls.size(); ++i) {
+        const int waits = executor_.waits();
+        threads.emplace_back([&, i] { statuses[i] = calls[i](); });
+        executor_.UntilWaits(waits + 1);
+      }
+      return absl::OkStatus();
+    }));
     for (std::thread& thread : threads) thread.join();
     return statuses;
   }
@@ -225,7 +223,7 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
   }
   // How far the first log is durable, as another record there says it.
   SyncMark MarkOfNextRecord() {
-    EXPECT_TRUE(Write(Puts({"mark"})).ok());
+    EXPECT_OK(Write(Puts({"mark"})));
     return ReadLog(kFirstLog).mark.value_or(SyncMark());
   }
   std::vector<uint64_t> OrdinalsIn(uint64_t number) const {

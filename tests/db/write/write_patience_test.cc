@@ -19,6 +19,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -101,13 +102,11 @@ class WritePatienceTest : public WritePathTest {
   }
 
   void SwitchAfterEnd(uint64_t number) {
-    EXPECT_TRUE(path_
-                    ->RunExclusive([&] {
-                      LISSOM_RETURN_IF_ERROR(path_->EndLog());
-                      SwitchTo(number);
-                      return absl::OkStatus();
-                    })
-                    .ok());
+    EXPECT_OK(path_->RunExclusive([&] {
+      LISSOM_RETURN_IF_ERROR(path_->EndLog());
+      SwitchTo(number);
+      return absl::OkStatus();
+    }));
   }
   // What a recovery would find: the first sequence of each batch and its keys.
   std::vector<std::pair<SequenceNumber, std::string>> Replayed(
@@ -126,12 +125,12 @@ class WritePatienceTest : public WritePathTest {
                     .present = std::move(logs)},
                    [&](std::string_view bytes, SequenceNumber first) {
                      const auto batch = WriteBatch::FromData(bytes);
-                     EXPECT_TRUE(batch.ok());
+                     EXPECT_OK(batch);
                      if (batch->Count() > 0)
                        found.emplace_back(first, KeysOf(*batch));
                      return absl::OkStatus();
                    });
-    EXPECT_TRUE(result.ok()) << result.status();
+    EXPECT_OK(result);
     last_replayed_ = result.ok() ? result->last_applied : 0;
     return found;
   }
@@ -146,7 +145,7 @@ class WritePatienceTest : public WritePathTest {
       }
       std::string keys;
     } handler;
-    EXPECT_TRUE(batch.Iterate(&handler).ok());
+    EXPECT_OK(batch.Iterate(&handler));
     return handler.keys;
   }
 
@@ -168,7 +167,7 @@ TEST_F(WritePatienceTest, TheRoomMakerKnowsTheLeadersPatience) {
   EXPECT_EQ(appends(), 0u);
   // The next one's wait limit may be greater: it is asked again.
   make_room_ = nullptr;
-  EXPECT_TRUE(Write(Puts({"b"})).ok());
+  EXPECT_OK(Write(Puts({"b"})));
   EXPECT_EQ(made_room_, 2);
   EXPECT_FALSE(last_wait_limit_.no_slowdown);
   EXPECT_EQ(last_wait_limit_.deadline, absl::InfiniteDuration());
@@ -182,14 +181,14 @@ TEST_F(WritePatienceTest, ALeaderWhoseTimeIsOverAsksForTheNext) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
   EXPECT_EQ(last_wait_limit_.deadline, clock_.Monotonic() + absl::Seconds(3));
   make_room_ = nullptr;
-  EXPECT_TRUE(Write(Puts({"b"})).ok());
+  EXPECT_OK(Write(Puts({"b"})));
   EXPECT_EQ(made_room_, 2);
   EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1));
 }
 
 TEST_F(WritePatienceTest, WithoutAStallNobodyIsTurnedAway) {
-  EXPECT_TRUE(WritingWith(Puts({"a"}), Unwilling())().ok());
-  EXPECT_TRUE(WritingWith(Puts({"b"}), Until(absl::ZeroDuration()))().ok())
+  EXPECT_OK(WritingWith(Puts({"a"}), Unwilling())());
+  EXPECT_OK(WritingWith(Puts({"b"}), Until(absl::ZeroDuration()))())
       << "it need not wait";
   const auto statuses = Queued({WritingWith(Puts({"c"}), Unwilling()),
                                 WritingWith(Puts({"d"}), Unwilling())});
@@ -215,10 +214,10 @@ TEST_F(WritePatienceTest, WhoWillNotWaitLeavesAStalledQueue) {
         HasSubstr(std::string(StallCauseName(StallCause::kPendingCompaction))));
   }
   auto d = Queue1(behind("d", {}));
-  ASSERT_TRUE(EndStall().ok());
-  EXPECT_TRUE(a->Join().ok());
-  EXPECT_TRUE(c->Join().ok());
-  EXPECT_TRUE(d->Join().ok());
+  ASSERT_OK(EndStall());
+  EXPECT_OK(a->Join());
+  EXPECT_OK(c->Join());
+  EXPECT_OK(d->Join());
   EXPECT_FALSE(path_->stopped());
   EXPECT_THAT(
       Replayed({kFirstLog}),
@@ -235,7 +234,7 @@ TEST_F(WritePatienceTest, AnExclusiveCallMayLeaveAStalledQueue) {
       },
       Unwilling());
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
-  EXPECT_TRUE(EndStall().ok());
+  EXPECT_OK(EndStall());
 }
 
 TEST_F(WritePatienceTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
@@ -274,7 +273,7 @@ TEST_F(WritePatienceTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
   calls.push_back(Queue1(Writing(Puts({"c"}))));
   room_.Open();
   for (const size_t patient : {0, 1, 3, 6, 8}) {
-    EXPECT_TRUE(calls[patient]->Join().ok()) << patient;
+    EXPECT_OK(calls[patient]->Join()) << patient;
   }
   EXPECT_THAT(
       Replayed({kFirstLog}),
@@ -284,11 +283,11 @@ TEST_F(WritePatienceTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
 // The clock stands still, so only the second write can end the leader's wait.
 TEST_F(WritePatienceTest, NoSlowdownEndsTheDelayNearTheLimitOfSpace) {
   path_->throttle().Set(StallCause::kSpaceLimit, 0.99);
-  ASSERT_TRUE(Write(PutOf("a", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   const absl::Duration due = path_->throttle().Due();
   auto leader = Queue1(Writing(Puts({"b"})));
-  EXPECT_TRUE(WritingWith(Puts({"c"}), Unwilling())().ok());
-  EXPECT_TRUE(leader->Join().ok());
+  EXPECT_OK(WritingWith(Puts({"c"}), Unwilling())());
+  EXPECT_OK(leader->Join());
   EXPECT_GE(path_->throttle().Due(), due) << "later writes pay";
 }
 
@@ -304,27 +303,24 @@ TEST_F(WritePatienceTest, WhoseTimePassesInTheQueueLeaves) {
   const absl::Status at_once =
       WritingWith(Puts({"no time"}), Until(absl::ZeroDuration()))();
   EXPECT_TRUE(absl::IsDeadlineExceeded(at_once)) << at_once;
-  ASSERT_TRUE(EndStall().ok());
-  EXPECT_TRUE(a->Join().ok());
-  EXPECT_TRUE(b->Join().ok());
+  ASSERT_OK(EndStall());
+  EXPECT_OK(a->Join());
+  EXPECT_OK(b->Join());
   EXPECT_THAT(Replayed({kFirstLog}),
               ElementsAre(Pair(1, "leader"), Pair(2, "a"), Pair(3, "b")));
 }
 
 TEST_F(WritePatienceTest, TimePassesBehindALeaderAtWorkToo) {
   absl::Status late;
-  EXPECT_TRUE(path_
-                  ->RunExclusive([&] {
-                    std::thread thread([&] {
-                      late = WritingWith(Puts({"late"}),
-                                         Until(absl::ZeroDuration()))();
-                    });
-                    thread.join();
-                    return absl::OkStatus();
-                  })
-                  .ok());
+  EXPECT_OK(path_->RunExclusive([&] {
+    std::thread thread([&] {
+      late = WritingWith(Puts({"late"}), Until(absl::ZeroDuration()))();
+    });
+    thread.join();
+    return absl::OkStatus();
+  }));
   EXPECT_TRUE(absl::IsDeadlineExceeded(late)) << late;
-  EXPECT_TRUE(Write(Puts({"a"})).ok());
+  EXPECT_OK(Write(Puts({"a"})));
   EXPECT_EQ(visible(), 1u);
 }
 
@@ -417,7 +413,7 @@ TEST_F(WritePatienceTest, ManyImpatientWritersLoseNothing) {
 
 TEST_F(WritePatienceTest, AnUnloggedWriteTouchesNoFile) {
   const size_t operations = disk_->operation_count();
-  ASSERT_TRUE(WriteUnlogged(Puts({"a", "b"})).ok());
+  ASSERT_OK(WriteUnlogged(Puts({"a", "b"})));
   EXPECT_EQ(disk_->operation_count(), operations);
   EXPECT_EQ(visible(), 2u);
   EXPECT_EQ(path_->memtable()->entries(), 2u);
@@ -432,37 +428,37 @@ TEST_F(WritePatienceTest, TheLogSkipsWhatItWasNotGiven) {
   EXPECT_THAT(statuses, Each(absl::OkStatus()));
   EXPECT_EQ(appends(), 1u) << "one group";
   EXPECT_EQ(visible(), 6u);
-  ASSERT_TRUE(Write(Puts({"g"})).ok());
+  ASSERT_OK(Write(Puts({"g"})));
   EXPECT_THAT(Replayed({kFirstLog}),
               ElementsAre(Pair(1, "a"), Pair(4, "d"), Pair(7, "g")));
   EXPECT_EQ(last_replayed_, 7u);
 }
 
 TEST_F(WritePatienceTest, ALogEndsWithWhatIsMissingBehindItsLastRecord) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
-  ASSERT_TRUE(WriteUnlogged(Puts({"b", "c"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
+  ASSERT_OK(WriteUnlogged(Puts({"b", "c"})));
   SwitchAfterEnd(8);
   EXPECT_FALSE(path_->memtable_has_unlogged());
-  ASSERT_TRUE(Write(Puts({"d"})).ok());
+  ASSERT_OK(Write(Puts({"d"})));
   EXPECT_THAT(Replayed({7, 8}), ElementsAre(Pair(1, "a"), Pair(4, "d")));
-  ASSERT_TRUE(WriteUnlogged(Puts({"e"})).ok());
+  ASSERT_OK(WriteUnlogged(Puts({"e"})));
   SwitchAfterEnd(9);
   SwitchAfterEnd(10);
-  ASSERT_TRUE(Write(Puts({"f"})).ok());
+  ASSERT_OK(Write(Puts({"f"})));
   EXPECT_THAT(Replayed({7, 8, 9, 10}),
               ElementsAre(Pair(1, "a"), Pair(4, "d"), Pair(6, "f")));
   EXPECT_EQ(last_replayed_, 6u);
 }
 
 TEST_F(WritePatienceTest, ALogThatHasEverythingEndsWithoutAWord) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   const uint64_t before = appends();
-  EXPECT_TRUE(path_->RunExclusive([&] { return path_->EndLog(); }).ok());
+  EXPECT_OK(path_->RunExclusive([&] { return path_->EndLog(); }));
   EXPECT_EQ(appends(), before);
 }
 
 TEST_F(WritePatienceTest, AnEndThatFailsLatches) {
-  ASSERT_TRUE(WriteUnlogged(Puts({"a"})).ok());
+  ASSERT_OK(WriteUnlogged(Puts({"a"})));
   files_.Arm({.op = FileOp::kAppend});
   const absl::Status status =
       path_->RunExclusive([&] { return path_->EndLog(); });
@@ -471,11 +467,11 @@ TEST_F(WritePatienceTest, AnEndThatFailsLatches) {
 }
 
 TEST_F(WritePatienceTest, ASyncMakesTheLoggedOnesDurable) {
-  ASSERT_TRUE(WriteUnlogged(Puts({"a"})).ok());
-  ASSERT_TRUE(Write(Puts({"b"}), true).ok());
-  ASSERT_TRUE(WriteUnlogged(Puts({"c"})).ok());
+  ASSERT_OK(WriteUnlogged(Puts({"a"})));
+  ASSERT_OK(Write(Puts({"b"}), true));
+  ASSERT_OK(WriteUnlogged(Puts({"c"})));
   EXPECT_EQ(syncs(), 1u);
-  EXPECT_TRUE(SyncLogs().ok());
+  EXPECT_OK(SyncLogs());
   EXPECT_EQ(syncs(), 1u) << "there is nothing new in the log";
   EXPECT_THAT(Replayed({kFirstLog}), ElementsAre(Pair(2, "b")));
 }
@@ -493,9 +489,9 @@ TEST_F(WritePatienceTest, AnyMixtureIsReplayedAsItWasLogged) {
       std::vector<std::string> keys(1 + random.Uniform(3),
                                     absl::StrCat("k", next));
       if (random.OneIn(2)) {
-        ASSERT_TRUE(WriteUnlogged(Puts(keys)).ok());
+        ASSERT_OK(WriteUnlogged(Puts(keys)));
       } else {
-        ASSERT_TRUE(Write(Puts(keys)).ok());
+        ASSERT_OK(Write(Puts(keys)));
         expected.emplace_back(next, KeysOf(Puts(keys)));
       }
       next += keys.size();
@@ -514,59 +510,54 @@ TEST_F(WritePatienceTest, AnyMixtureIsReplayedAsItWasLogged) {
 class RestartTest : public WritePatienceTest {
  protected:
   void Restart(uint64_t number) {
-    EXPECT_TRUE(path_
-                    ->RunExclusive([&] {
-                      path_->Restart(NewMemtable(number),
-                                     NewLog(number, path_->last_sequence()));
-                      return absl::OkStatus();
-                    })
-                    .ok());
+    EXPECT_OK(path_->RunExclusive([&] {
+      path_->Restart(NewMemtable(number),
+                     NewLog(number, path_->last_sequence()));
+      return absl::OkStatus();
+    }));
   }
 };
 
 TEST_F(RestartTest, WritesGoOnBehindTheSequencesOfTheFailedGroup) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   files_.Arm({.op = FileOp::kAppend, .effect = Fault::Effect::kHalf});
   EXPECT_FALSE(Write(Puts({"b", "c"})).ok());
   EXPECT_TRUE(path_->resumable());
   EXPECT_EQ(visible(), 1u);
   Restart(8);
-  EXPECT_TRUE(path_->latched().ok());
+  EXPECT_OK(path_->latched());
   EXPECT_EQ(path_->last_sequence(), 3u);
   const SyncMark header{8, ReadLog(8).end.offset};
-  ASSERT_TRUE(Write(Puts({"d"}), true).ok());
+  ASSERT_OK(Write(Puts({"d"}), true));
   EXPECT_EQ(ReadLog(8).mark, header);
   EXPECT_EQ(visible(), 4u);
   EXPECT_THAT(Replayed({8}, 3), ElementsAre(Pair(4, "d")));
 }
 
 TEST_F(RestartTest, TheLogsBeforeAreNotTouchedAgain) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   SwitchTo(8);
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   files_.Arm({.op = FileOp::kSync, .path_contains = "000007"});
   EXPECT_FALSE(Write(Puts({"c"}), true).ok());
   Restart(9);
   const size_t begin = disk_->operation_count();
-  ASSERT_TRUE(Write(Puts({"d"}), true).ok());
+  ASSERT_OK(Write(Puts({"d"}), true));
   EXPECT_THAT(SyncsSince(begin), ElementsAre("/db/000009.log"));
   EXPECT_EQ(files_.uses_after_failed_sync(), 0u);
-  EXPECT_TRUE(path_
-                  ->RunExclusive([&] {
-                    return path_->CloseLogs([](const LogWriter& log) {
-                      EXPECT_EQ(log.header().number, 9u);
-                    });
-                  })
-                  .ok());
+  EXPECT_OK(path_->RunExclusive([&] {
+    return path_->CloseLogs(
+        [](const LogWriter& log) { EXPECT_EQ(log.header().number, 9u); });
+  }));
   EXPECT_EQ(files_.uses_after_failed_sync(), 0u);
 }
 
 TEST_F(RestartTest, WhatTheOldLogHadToSkipTheNewOneHasNot) {
-  ASSERT_TRUE(WriteUnlogged(Puts({"a", "b"})).ok());
+  ASSERT_OK(WriteUnlogged(Puts({"a", "b"})));
   path_->Latch(absl::InternalError("a flush failed"));
   Restart(8);
   EXPECT_FALSE(path_->memtable_has_unlogged());
-  ASSERT_TRUE(Write(Puts({"c"})).ok());
+  ASSERT_OK(Write(Puts({"c"})));
   EXPECT_THAT(Replayed({8}, 2), ElementsAre(Pair(3, "c")));
 }
 
@@ -580,19 +571,17 @@ TEST_F(RestartTest, AfterHalfAGroupInTheMemtableThereIsNoWayBack) {
 
 TEST_F(RestartTest, AFailureBesideAWriteThatSucceedsIsNoReason) {
   comparator_->hook = [&] { path_->Latch(absl::InternalError("a flush")); };
-  EXPECT_TRUE(Write(Puts({"a", "b"})).ok());
+  EXPECT_OK(Write(Puts({"a", "b"})));
   comparator_->hook = nullptr;
   EXPECT_TRUE(path_->resumable());
 }
 
 TEST_F(RestartTest, AClosedPathStaysClosed) {
-  EXPECT_TRUE(path_
-                  ->RunExclusive([&] {
-                    EXPECT_TRUE(path_->CloseLogs([](const LogWriter&) {}).ok());
-                    path_->Restart(NewMemtable(8), NewLog(8, 0));
-                    return absl::OkStatus();
-                  })
-                  .ok());
+  EXPECT_OK(path_->RunExclusive([&] {
+    EXPECT_OK(path_->CloseLogs([](const LogWriter&) {}));
+    path_->Restart(NewMemtable(8), NewLog(8, 0));
+    return absl::OkStatus();
+  }));
   EXPECT_TRUE(absl::IsCancelled(Write(Puts({"a"}))));
 }
 
@@ -606,16 +595,16 @@ TEST_F(WritePatienceTest, ALargeBatchGetsAMemtableOfItsOwn) {
     SwitchTo(++log);
     return absl::OkStatus();
   };
-  ASSERT_TRUE(Write(PutOf("first", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("first", 64 * kKiB)));
   EXPECT_EQ(made_room_, 0) << "it was empty";
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   EXPECT_EQ(made_room_, 1) << "it was full";
-  ASSERT_TRUE(Write(PutOf("small", 60 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("small", 60 * kKiB)));
   EXPECT_EQ(made_room_, 1);
   Start(0, 64 * kKiB);
   log = kFirstLog;
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
-  ASSERT_TRUE(Write(PutOf("large", 90 * kKiB)).ok());
+  ASSERT_OK(Write(Puts({"a"})));
+  ASSERT_OK(Write(PutOf("large", 90 * kKiB)));
   EXPECT_EQ(made_room_, 1);
   EXPECT_THAT(OrdinalsIn(8), ElementsAre(2));
   EXPECT_EQ(path_->memtable()->entries(), 1u);
@@ -633,7 +622,7 @@ TEST_F(WritePatienceTest, ABatchTakesAMemtableToOneAndAHalfOfItsSize) {
       return absl::OkStatus();
     };
     for (int i = 0; i < 20; ++i) {
-      ASSERT_TRUE(Write(PutOf(std::to_string(i), bytes)).ok());
+      ASSERT_OK(Write(PutOf(std::to_string(i), bytes)));
       EXPECT_LE(path_->memtable()->memory_bytes(), kSize * 3 / 2 + 20 * kKiB);
     }
   }
@@ -641,11 +630,11 @@ TEST_F(WritePatienceTest, ABatchTakesAMemtableToOneAndAHalfOfItsSize) {
 
 TEST_F(WritePatienceTest, ABatchLargerThanAMemtableAsksForItsSize) {
   Start(0, 64 * kKiB);
-  ASSERT_TRUE(Write(PutOf("larger", 64 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("larger", 64 * kKiB)));
   EXPECT_EQ(made_room_, 0);
   Start(0, 64 * kKiB);
   const WriteBatch large = PutOf("large", 200 * kKiB);
-  ASSERT_TRUE(Write(large).ok());
+  ASSERT_OK(Write(large));
   EXPECT_EQ(made_room_, 1) << "others may be in memory that are flushed";
   EXPECT_FALSE(asked_to_seal_) << "it was empty";
   EXPECT_EQ(last_wait_limit_.large_bytes, large.ByteSize());
@@ -658,9 +647,8 @@ TEST_F(WritePatienceTest, ALargeValueIsWrittenFromWhereItLies) {
        {std::string("key"), std::string(kKiB * kKiB, 'k')}) {
     Start();
     const std::string before_value = BatchBeforeValue(0, key, value.size());
-    ASSERT_TRUE(
-        Write({.batch = before_value, .large_value = value, .count = 1}).ok());
-    ASSERT_TRUE(Write(Puts({"next"})).ok());
+    ASSERT_OK(Write({.batch = before_value, .large_value = value, .count = 1}));
+    ASSERT_OK(Write(Puts({"next"})));
     WriteBatch whole;
     whole.Put(key, value);
     const ReadResult log = ReadLog(kFirstLog);
@@ -683,7 +671,7 @@ TEST_F(WritePatienceTest, WhatAMemtableHoldsIsToldAtEveryEighth) {
   };
   Start(0, 4096 * kKiB);
   for (int i = 0; i < 2000; ++i) {
-    ASSERT_TRUE(Write(PutOf(std::to_string(i), kKiB)).ok());
+    ASSERT_OK(Write(PutOf(std::to_string(i), kKiB)));
   }
   ASSERT_GT(told.size(), 10u);
   EXPECT_LT(told.size(), 60u);
@@ -701,16 +689,16 @@ TEST_F(WritePatienceTest, AMemtableIsSealedWhenItIsToldThat) {
   bool seal = false;
   on_growth_ = [&](size_t) { return seal; };
   Start(0, 4096 * kKiB);
-  ASSERT_TRUE(Write(PutOf("a", 100 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("a", 100 * kKiB)));
   EXPECT_EQ(made_room_, 0);
   seal = true;
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   EXPECT_EQ(made_room_, 1);
   EXPECT_TRUE(asked_to_seal_);
 }
 
 TEST_F(WritePatienceTest, ATaskSealsAnIdleMemtableOrHasTheNextWriterDoIt) {
-  ASSERT_TRUE(Write(Puts({"a"})).ok());
+  ASSERT_OK(Write(Puts({"a"})));
   int runs = 0;
   const auto run = [&] {
     ++runs;
@@ -718,18 +706,16 @@ TEST_F(WritePatienceTest, ATaskSealsAnIdleMemtableOrHasTheNextWriterDoIt) {
   };
   EXPECT_TRUE(path_->TryRunExclusive(run));
   EXPECT_EQ(runs, 1);
-  EXPECT_TRUE(path_
-                  ->RunExclusive([&] {
-                    EXPECT_FALSE(path_->TryRunExclusive(run));
-                    return absl::OkStatus();
-                  })
-                  .ok());
+  EXPECT_OK(path_->RunExclusive([&] {
+    EXPECT_FALSE(path_->TryRunExclusive(run));
+    return absl::OkStatus();
+  }));
   EXPECT_EQ(runs, 1);
   EXPECT_EQ(made_room_, 0);
-  ASSERT_TRUE(Write(Puts({"b"})).ok());
+  ASSERT_OK(Write(Puts({"b"})));
   EXPECT_EQ(made_room_, 1);
   EXPECT_TRUE(asked_to_seal_);
-  ASSERT_TRUE(Write(Puts({"c"})).ok());
+  ASSERT_OK(Write(Puts({"c"})));
   EXPECT_EQ(made_room_, 1);
 }
 
@@ -743,21 +729,21 @@ TEST_F(WritePatienceTest, LongLogsEndAMemtableEarly) {
     return absl::OkStatus();
   };
   for (int i = 0; i < 7; ++i) {
-    ASSERT_TRUE(Write(PutOf("k", 10 * kKiB)).ok());
+    ASSERT_OK(Write(PutOf("k", 10 * kKiB)));
   }
   EXPECT_EQ(made_room_, 0);
-  ASSERT_TRUE(Write(PutOf("k", 4 * kKiB)).ok());
+  ASSERT_OK(Write(PutOf("k", 4 * kKiB)));
   EXPECT_EQ(made_room_, 1) << "70 KiB of log";
-  ASSERT_TRUE(Write(PutOf("k", kKiB)).ok());
+  ASSERT_OK(Write(PutOf("k", kKiB)));
   EXPECT_EQ(made_room_, 1) << "the end of so short a log would free nothing";
-  ASSERT_TRUE(Write(PutOf("k", 4 * kKiB)).ok());
-  ASSERT_TRUE(Write(PutOf("k", kKiB)).ok());
+  ASSERT_OK(Write(PutOf("k", 4 * kKiB)));
+  ASSERT_OK(Write(PutOf("k", kKiB)));
   EXPECT_EQ(made_room_, 2) << "the first log is still there";
   // And when it is not, it counts no more.
   path_->ReleaseLogsBelow(9);
-  ASSERT_TRUE(Write(PutOf("k", 40 * kKiB)).ok());
-  ASSERT_TRUE(Write(PutOf("k", 10 * kKiB)).ok());
-  ASSERT_TRUE(Write(PutOf("k", kKiB)).ok());
+  ASSERT_OK(Write(PutOf("k", 40 * kKiB)));
+  ASSERT_OK(Write(PutOf("k", 10 * kKiB)));
+  ASSERT_OK(Write(PutOf("k", kKiB)));
   EXPECT_EQ(made_room_, 2);
 }
 

@@ -6,13 +6,14 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::package_index_test {
 namespace {
 
 std::unique_ptr<const PackageIndex> Parse(std::string text) {
   auto index = PackageIndex::Parse(std::move(text));
-  EXPECT_TRUE(index.ok()) << index.status();
+  EXPECT_OK(index);
   return std::move(index).value();
 }
 

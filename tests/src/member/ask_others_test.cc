@@ -9,6 +9,7 @@
 #include "tests/cluster/map/created_map.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::ask_others_test {
@@ -53,8 +54,8 @@ TEST(LoneDirectory, CannotJoinAnotherCluster) {
   }
   EXPECT_TRUE(absl::IsFailedPrecondition(answer)) << answer;
   EXPECT_THAT(std::string(answer.message()), HasSubstr("name a new directory"));
-  EXPECT_TRUE(CheckLoneDirectory(options, *member->map()).ok());
-  EXPECT_TRUE(CheckLoneDirectory(options, cluster::CreatedMap(3)).ok());
+  EXPECT_OK(CheckLoneDirectory(options, *member->map()));
+  EXPECT_OK(CheckLoneDirectory(options, cluster::CreatedMap(3)));
   EXPECT_EQ(member->servers().size(), 1u);
 }
 

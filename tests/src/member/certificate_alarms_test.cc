@@ -13,6 +13,7 @@
 #include "src/member/status/status_page.h"
 #include "tests/src/member/test_member.h"
 #include "tests/src/net/tls/test_certificates.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::certificate_alarms_test {
@@ -33,7 +34,7 @@ std::string Make(const std::string& authority, const std::string& name,
                                            .servers = {{name}},
                                            .now = absl::Now() - age,
                                            .lifetime = age + left});
-  EXPECT_TRUE(made.ok()) << made.status();
+  EXPECT_OK(made);
   return authority + "/" + name;
 }
 
@@ -82,7 +83,7 @@ TEST_F(CertificateAlarmsTest, WarnsDailyForThirtyDaysAndFollowsAReload) {
   const std::string renewed = Make(ours_, "new", 100 * kDay);
   net::CopyFile("tls.crt", renewed, own);
   net::CopyFile("tls.key", renewed, own);
-  ASSERT_TRUE(tls->Reload().ok());
+  ASSERT_OK(tls->Reload());
   EXPECT_THAT(After({}, watch),
               ElementsAre(HasSubstr("is over: certificate_expired")));
   EXPECT_THAT(After(2 * kDay, watch), IsEmpty());

@@ -14,6 +14,7 @@
 #include "src/member/restore_member.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::changed_directory_test {
@@ -30,9 +31,9 @@ std::string ValueOf(int key) {
 }
 
 void WriteKeys(Member& member) {
-  ASSERT_TRUE(member.AwaitReady(kDeadline).ok());
+  ASSERT_OK(member.AwaitReady(kDeadline));
   for (int key = 0; key < kKeys; ++key) {
-    ASSERT_TRUE(Submit(member, Set(absl::StrCat(key), ValueOf(key))).ok());
+    ASSERT_OK(Submit(member, Set(absl::StrCat(key), ValueOf(key))));
   }
 }
 
@@ -59,11 +60,11 @@ struct Server : Directory {
   std::unique_ptr<DB> OpenDb() const { return *DB::Open(options.db, "/db"); }
   // Returns the directory with the old files.
   std::string DamageAndRepair() const {
-    EXPECT_TRUE(OpenDb()->Flush().ok());
+    EXPECT_OK(OpenDb()->Flush());
     for (const std::string& file : files().Files()) {
       const size_t at = files().GetBytes(file)->find(ValueOf(2));
       if (at == std::string::npos) continue;
-      EXPECT_TRUE(files().FlipBit(file, 8 * at).ok());
+      EXPECT_OK(files().FlipBit(file, 8 * at));
     }
     return DB::Repair(options.db, "/db")->lost_directory;
   }
@@ -84,7 +85,7 @@ TEST(ChangedDirectory, ARepairedServerCountsOnlyWhenItIsFilledFromAllOthers) {
                         Server(list[2], list)};
   std::array members = {servers[0].Open(), servers[1].Open(),
                         servers[2].Open()};
-  ASSERT_TRUE(members[2]->AwaitSettled(kDeadline).ok());
+  ASSERT_OK(members[2]->AwaitSettled(kDeadline));
   members[2].reset();
   WriteKeys(*members[0]);
   members = {};
@@ -101,10 +102,10 @@ TEST(ChangedDirectory, ARepairedServerCountsOnlyWhenItIsFilledFromAllOthers) {
       Await([&] { return members[1]->ready() && members[2]->ready(); }));
   members[0] = servers[0].Open();
   ASSERT_NE(members[0], nullptr);
-  ASSERT_TRUE(members[0]->AwaitSettled(kDeadline).ok());
+  ASSERT_OK(members[0]->AwaitSettled(kDeadline));
   members[1].reset();
   EXPECT_EQ(CountKeys(*members[0]), kKeys);
-  EXPECT_TRUE(DB::OpenReadOnly(servers[0].options.db, "/db.old-1").ok());
+  EXPECT_OK(DB::OpenReadOnly(servers[0].options.db, "/db.old-1"));
 }
 
 class LoneServerTest : public testing::Test {
@@ -116,7 +117,7 @@ class LoneServerTest : public testing::Test {
 
 TEST_F(LoneServerTest, TheOperatorAcceptsTheLossOfARepairWithARestore) {
   const std::string lost = server_.DamageAndRepair();
-  ASSERT_TRUE(server_.files().RemoveFile(lost + "/REPORT", {}).ok());
+  ASSERT_OK(server_.files().RemoveFile(lost + "/REPORT", {}));
   EXPECT_THAT(server_.Refusal(),
               AllOf(HasSubstr("--restore /db --accept-loss"),
                     Not(HasSubstr("--rejoin")), Not(HasSubstr("/db/lost"))));
@@ -138,8 +139,8 @@ TEST_F(LoneServerTest, CheckpointsAndBackupsOfTheEngineDoNotStart) {
   const std::unique_ptr<BackupEngine> backups = *BackupEngine::Open(
       {.file_system = server_.options.db.file_system}, "/backups");
   const uint64_t id = backups->CreateBackup(*server_.OpenDb())->id;
-  ASSERT_TRUE(backups->RestoreBackup(id, "/restored").ok());
-  ASSERT_TRUE(server_.OpenDb()->CreateCheckpoint({}, "/checkpoint").ok());
+  ASSERT_OK(backups->RestoreBackup(id, "/restored"));
+  ASSERT_OK(server_.OpenDb()->CreateCheckpoint({}, "/checkpoint"));
   EXPECT_EQ(CountKeys(*server_.Open()), kKeys);
   for (const char* directory : {"/restored", "/checkpoint"}) {
     server_.options.directory = directory;
@@ -150,12 +151,12 @@ TEST_F(LoneServerTest, CheckpointsAndBackupsOfTheEngineDoNotStart) {
 
 // tests/testdata/cli/put.txt shows that the program writes this key.
 TEST_F(LoneServerTest, AWriteWithForceIsNoticed) {
-  ASSERT_TRUE(server_.OpenDb()->Put({}, "schanged", "").ok());
+  ASSERT_OK(server_.OpenDb()->Put({}, "schanged", ""));
   EXPECT_THAT(server_.Refusal(), HasSubstr("was written with --force"));
 }
 
 TEST_F(LoneServerTest, ARepairIsNoticedInTheDirectoryOfAnEarlierRelease) {
-  ASSERT_TRUE(server_.OpenDb()->Delete({}, "sdatabase").ok());
+  ASSERT_OK(server_.OpenDb()->Delete({}, "sdatabase"));
   server_.DamageAndRepair();
   EXPECT_THAT(server_.Refusal(), HasSubstr("move /db/lost elsewhere"));
 }
@@ -168,10 +169,10 @@ TEST(ChangedDirectory, ARepairIsPastOnceAnEarlierReleaseHasServed) {
   server.options.directory = path;
   server.options.db.file_system = FileSystem::Posix();
   const auto serve_as_earlier_release = [&] {
-    EXPECT_TRUE(Submit(*server.Open(), Set("otter", "urchins")).ok());
+    EXPECT_OK(Submit(*server.Open(), Set("otter", "urchins")));
     const std::unique_ptr<DB> db = *DB::Open(server.options.db, path);
-    EXPECT_TRUE(db->Delete({}, "sdatabase").ok());
-    EXPECT_TRUE(db->Flush().ok());
+    EXPECT_OK(db->Delete({}, "sdatabase"));
+    EXPECT_OK(db->Flush());
   };
   serve_as_earlier_release();
   for (const auto& file : std::filesystem::directory_iterator(path)) {
@@ -193,8 +194,8 @@ TEST(ChangedDirectory, ARepairIsPastOnceAnEarlierReleaseHasServed) {
 }
 
 TEST_F(LoneServerTest, WhatChangesNoKeyIsNoChange) {
-  ASSERT_TRUE(server_.OpenDb()->Flush().ok());
-  ASSERT_TRUE(server_.files().RemoveFile("/db/CURRENT", {}).ok());
+  ASSERT_OK(server_.OpenDb()->Flush());
+  ASSERT_OK(server_.files().RemoveFile("/db/CURRENT", {}));
   const RepairReport report = *DB::Repair(server_.options.db, "/db");
   ASSERT_TRUE(report.repaired);
   ASSERT_TRUE(report.hurt.empty());

@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::changes_test {
 namespace {
@@ -63,7 +64,7 @@ class MemberChanges : public testing::Test {
     options.partitions.reset();
     options.join = through.map()->Find(through.self())->address;
     std::unique_ptr<Member> member = directories_.back()->Open();
-    EXPECT_TRUE(member->AwaitReady(kDeadline).ok());
+    EXPECT_OK(member->AwaitReady(kDeadline));
     return member;
   }
   // Asks for all of them at once.
@@ -75,7 +76,7 @@ class MemberChanges : public testing::Test {
     }
     for (int i = 0; i < count; ++i) {
       const absl::StatusOr<cluster::Reply> reply = replies[i].get();
-      ASSERT_TRUE(reply.ok()) << reply.status();
+      ASSERT_OK(reply);
       ASSERT_EQ(reply->value, absl::StrCat(i));
     }
   }
@@ -92,7 +93,7 @@ class MemberChanges : public testing::Test {
       members.push_back(directory->Open());
     }
     for (const std::unique_ptr<Member>& member : members) {
-      EXPECT_TRUE(member->AwaitReady(kDeadline).ok());
+      EXPECT_OK(member->AwaitReady(kDeadline));
     }
     return members;
   }
@@ -106,7 +107,7 @@ class MemberChanges : public testing::Test {
   }
   static void AwaitSettled(Member& member) {
     const absl::Status settled = member.AwaitSettled(kDeadline);
-    ASSERT_TRUE(settled.ok()) << settled;
+    ASSERT_OK(settled);
   }
 
   std::vector<std::unique_ptr<ReservedPort>> ports_;
@@ -142,7 +143,7 @@ TEST_F(MemberChanges, ServersLeaveAreReplacedAndComeBack) {
   members.push_back(Join(3, *members[1]));
   const absl::Status leaves =
       Change(*members[3], {.kind = MapChange::Kind::kLeave, .server = 3});
-  ASSERT_TRUE(leaves.ok()) << leaves;
+  ASSERT_OK(leaves);
   ASSERT_TRUE(Await([&] { return !members[2]->failure().ok(); }));
   EXPECT_TRUE(absl::IsCancelled(members[2]->failure()));
   members[2].reset();
@@ -169,7 +170,7 @@ TEST_F(MemberChanges, ServersLeaveAreReplacedAndComeBack) {
   MemberOptions& options = directories_[2]->options;
   options.rejoin = 3;
   members[2] = directories_[2]->Open();
-  ASSERT_TRUE(members[2]->AwaitReady(kDeadline).ok());
+  ASSERT_OK(members[2]->AwaitReady(kDeadline));
   EXPECT_EQ(members[2]->self(), 6u);
   AwaitSettled(*members[2]);
   const int keys = writer.Stop();
@@ -182,7 +183,7 @@ TEST_F(MemberChanges, ServersLeaveAreReplacedAndComeBack) {
   // The option may stay where it is.
   members[2].reset();
   members[2] = directories_[2]->Open();
-  ASSERT_TRUE(members[2]->AwaitReady(kDeadline).ok());
+  ASSERT_OK(members[2]->AwaitReady(kDeadline));
   EXPECT_EQ(members[2]->self(), 6u);
 }
 
@@ -202,7 +203,7 @@ TEST_F(MemberChanges, AnOldCopyComesBackAsANewServer) {
   EXPECT_TRUE(Await([&] {
     return absl::StrContains(members[2]->refusal(), "server 3 is up, or was");
   }));
-  ASSERT_TRUE(members[2]->AwaitReady(kDeadline).ok());
+  ASSERT_OK(members[2]->AwaitReady(kDeadline));
   EXPECT_EQ(members[2]->self(), 4u);
   AwaitSettled(*members[2]);
   ExpectKeys(writer.Stop(), *members[2]);
@@ -219,7 +220,7 @@ TEST_F(MemberChanges, AServerWithTheOnlyCopyKeepsItsDirectory) {
   EXPECT_THAT(std::string(refusal.message()), HasSubstr("/db stays as it is"));
   options.rejoin = 0;
   members[2] = directories_[2]->Open();
-  ASSERT_TRUE(members[2]->AwaitReady(kDeadline).ok());
+  ASSERT_OK(members[2]->AwaitReady(kDeadline));
   EXPECT_EQ(members[2]->self(), 3u);
 }
 

@@ -6,6 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::directory_log_test {
 namespace {
@@ -20,7 +21,7 @@ TEST(DirectoryLog, CreatesTheFileWithTheFirstLine) {
     return std::make_unique<DirectoryLog>("/db", files, Clock::System());
   };
   open()->Log(LogLevel::kInfo, "dropped: there is no directory");
-  ASSERT_TRUE(files->CreateDirectory("/db").ok());
+  ASSERT_OK(files->CreateDirectory("/db"));
   const auto running = open();
   running->Log(LogLevel::kInfo, "one");
   const auto refused = open();  // Another server that could not start.

@@ -4,6 +4,7 @@
 #include "gtest/gtest.h"
 #include "src/cluster/controller/membership.h"
 #include "tests/src/net/links/recording_receiver.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::link_watch_test {
@@ -33,7 +34,7 @@ TEST_F(LinkWatchTest, KnowsWhichServersAreLinked) {
   watch_.GainLink(3);
   EXPECT_THAT(Missing(), ElementsAre(2));
   // The link from a server says nothing about the one to it.
-  EXPECT_TRUE(Handshake(2).ok());
+  EXPECT_OK(Handshake(2));
   EXPECT_THAT(Missing(), ElementsAre(2));
   watch_.GainLink(2);
   EXPECT_THAT(Missing(), IsEmpty());
@@ -54,7 +55,7 @@ TEST_F(LinkWatchTest, AServerThatWaitsForTheClusterIsNotMissing) {
   // Once it was linked, a lost link shows at once.
   EXPECT_TRUE(absl::IsUnavailable(Handshake(2)));
   node_.Refuse(absl::OkStatus());
-  EXPECT_TRUE(Handshake(2).ok());
+  EXPECT_OK(Handshake(2));
   watch_.GainLink(2);
   watch_.LoseLink(2);
   EXPECT_THAT(Missing(), ElementsAre(2, 3));
@@ -79,7 +80,7 @@ TEST_F(LinkWatchTest, TheMapSaysWhoIsAServer) {
 TEST_F(LinkWatchTest, TellsTheNodeEverything) {
   EXPECT_EQ(watch_.OwnHello(), node_.OwnHello());
   const absl::StatusOr<uint64_t> link = watch_.Handshake(links::HelloOf(2));
-  ASSERT_TRUE(link.ok());
+  ASSERT_OK(link);
   watch_.TakeRefusal(3, absl::FailedPreconditionError("why"), "their map");
   watch_.Receive(2, *link, {links::Numbered(7)});
   watch_.LoseLink(2);

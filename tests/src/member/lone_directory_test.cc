@@ -8,6 +8,7 @@
 #include "src/member/cluster_status.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::lone_directory_test {
 namespace {
@@ -18,7 +19,7 @@ class LoneDirectoryTest : public testing::Test {
  protected:
   LoneDirectoryTest() {
     lone_.options.partitions = 64;
-    EXPECT_TRUE(Submit(*lone_.Open(), Set("otter", "urchins")).ok());
+    EXPECT_OK(Submit(*lone_.Open(), Set("otter", "urchins")));
   }
 
   const ReservedPort lone_port_{"127.0.0.1"};
@@ -52,7 +53,7 @@ TEST_F(LoneDirectoryTest, ItBeginsIfTheOtherJoinsIt) {
   other_.options.join = lone_port_.address();
   const std::unique_ptr<Member> other = other_.Open();
   const std::unique_ptr<Member> lone = lone_.Open();
-  ASSERT_TRUE(other->AwaitReady(kDeadline).ok());
+  ASSERT_OK(other->AwaitReady(kDeadline));
   EXPECT_EQ(Submit(*other, Get("otter"))->value, "urchins");
 }
 
@@ -75,7 +76,7 @@ TEST_F(LoneDirectoryTest, ACopyThatIsToldToJoinTheOriginalStops) {
     EXPECT_THAT(other_.Open()->AwaitReady(kDeadline).ToString(),
                 HasSubstr("is a copy of the directory of the server at"));
   }
-  EXPECT_TRUE(Submit(*lone, Set("heron", "fish")).ok());
+  EXPECT_OK(Submit(*lone, Set("heron", "fish")));
 }
 
 TEST_F(LoneDirectoryTest, ACopyFromBeforeTheOtherJoinedIsNeverReady) {
@@ -84,7 +85,7 @@ TEST_F(LoneDirectoryTest, ACopyFromBeforeTheOtherJoinedIsNeverReady) {
   other_.options.join = lone_port_.address();
   std::unique_ptr<Member> lone = lone_.Open();
   const std::unique_ptr<Member> other = other_.Open();
-  ASSERT_TRUE(other->AwaitSettled(kDeadline).ok());
+  ASSERT_OK(other->AwaitSettled(kDeadline));
   lone.reset();
 
   lone_.options.db.file_system = copy;

@@ -7,6 +7,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::member_options_test {
 namespace {
@@ -93,7 +94,7 @@ TEST(MemberOptions, AServerJoinsThroughAnotherOneThatItCanReach) {
   options.weight = 200;
   options.rack = "r1";
   const absl::StatusOr<MemberOptions> checked = CheckOptions(options);
-  ASSERT_TRUE(checked.ok()) << checked.status();
+  ASSERT_OK(checked);
   EXPECT_EQ(checked->join, "127.0.0.1:7000");
 
   const std::vector<Row> rows = {
@@ -119,7 +120,7 @@ TEST(MemberOptions, EqualAddressesBecomeEqualStrings) {
   options.address = "[0::1]:7000";
   options.servers = {"[::1]:7001", "[::1]:07000", "[::ffff:127.0.0.1]:7000"};
   const absl::StatusOr<MemberOptions> checked = CheckOptions(options);
-  ASSERT_TRUE(checked.ok()) << checked.status();
+  ASSERT_OK(checked);
   EXPECT_EQ(checked->address, "[::1]:7000");
   EXPECT_THAT(checked->servers,
               ElementsAre("[::1]:7001", "[::1]:7000", "127.0.0.1:7000"));
@@ -129,9 +130,9 @@ TEST(MemberOptions, ATrustedNetworkMayHaveOtherMachines) {
   MemberOptions options;
   options.trusted_network = true;
   options.address = "10.0.0.2:7000";
-  EXPECT_TRUE(CheckOptions(options).ok());
+  EXPECT_OK(CheckOptions(options));
   options.servers = {"10.0.0.1:7000", "10.0.0.2:7000", "10.0.0.3:7000"};
-  EXPECT_TRUE(CheckOptions(options).ok());
+  EXPECT_OK(CheckOptions(options));
 }
 
 TEST(MemberOptions, ServersMayHaveNames) {
@@ -140,7 +141,7 @@ TEST(MemberOptions, ServersMayHaveNames) {
   options.servers = {"Otter:7000", "localhost:7000", "127.0.0.3:7000"};
   for (int times = 0; times < 2; ++times) {  // lissomd checks them twice.
     const absl::StatusOr<MemberOptions> checked = CheckOptions(options);
-    ASSERT_TRUE(checked.ok()) << checked.status();
+    ASSERT_OK(checked);
     options = *checked;
     EXPECT_EQ(options.address, "127.0.0.1:7000");
     EXPECT_EQ(options.advertised(), "localhost:7000");
@@ -151,9 +152,9 @@ TEST(MemberOptions, ServersMayHaveNames) {
 TEST(MemberOptions, AServerOfOneMayHaveAnyPort) {
   MemberOptions options;
   options.address = "127.0.0.1:0";
-  EXPECT_TRUE(CheckOptions(options).ok());
+  EXPECT_OK(CheckOptions(options));
   options.servers = {"127.0.0.1:0"};
-  EXPECT_TRUE(CheckOptions(options).ok());
+  EXPECT_OK(CheckOptions(options));
 }
 
 TEST(DefaultBackupDirectory, IsBesideThatOfTheServer) {

@@ -11,6 +11,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/cluster/controller/node_place.h"
 #include "src/cluster/store/stored_map.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::member_place_test {
@@ -46,7 +47,7 @@ TEST(FindPlace, ANewServerWithoutAListIsAloneInItsCluster) {
   options.weight = 200;
   options.rack = "r1";
   const auto place = FindPlace(options, nullptr);
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   ASSERT_EQ(place->map->servers.size(), 1u);
   EXPECT_EQ(place->map->servers[0].weight, 200u);
   EXPECT_EQ(place->map->servers[0].rack, "r1");
@@ -56,7 +57,7 @@ TEST(FindPlace, ANewServerWithoutAListIsAloneInItsCluster) {
 
 TEST(FindPlace, AListOfServersGivesAMap) {
   const auto place = FindPlace(OptionsOf(kThree[2], kThree), nullptr);
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(place->map->servers[2].address, kThree[2]);
   EXPECT_FALSE(place->join.has_value());
 }
@@ -68,12 +69,12 @@ TEST(FindPlace, WhatIsNotGivenIsAsAtTheFirstStart) {
     const auto place = FindPlace(
         OptionsOf(kThree[1], with_list ? kThree : std::vector<std::string>()),
         &stored);
-    ASSERT_TRUE(place.ok()) << place.status();
+    ASSERT_OK(place);
     EXPECT_EQ(*place->map, stored);
   }
   // For a list of another length it may be impossible.
   const auto place = FindPlace(OptionsOf(kThree[1], {kThree[1]}), &stored);
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_EQ(place->map->copies, 3);
 }
 
@@ -82,7 +83,7 @@ TEST(FindPlace, AServerMayJoinACluster) {
   options.join = kThree[0];
   options.data_center = "west";
   const auto place = FindPlace(options, nullptr);
-  ASSERT_TRUE(place.ok()) << place.status();
+  ASSERT_OK(place);
   EXPECT_FALSE(place->map.has_value());
   ASSERT_TRUE(place->join.has_value());
   EXPECT_THAT(place->join->through, ElementsAre(kThree[0]));
@@ -98,7 +99,7 @@ TEST(FindPlace, ANewServerThatJoinsHasNoNumberOfCopiesOrPartitions) {
   EXPECT_THAT(std::string(refusal.message()), HasSubstr("leave them out"));
   // The same options at every start: this one has created the cluster.
   const cluster::Map map = ClusterOf(kThree);
-  EXPECT_TRUE(FindPlace(options, &map).ok());
+  EXPECT_OK(FindPlace(options, &map));
 }
 
 TEST(FindPlace, TheFirstServerNeedsAWeight) {
@@ -108,7 +109,7 @@ TEST(FindPlace, TheFirstServerNeedsAWeight) {
   EXPECT_TRUE(absl::IsInvalidArgument(refusal)) << refusal;
   EXPECT_THAT(std::string(refusal.message()), HasSubstr("cannot be 0"));
   options.join = kThree[1];
-  EXPECT_TRUE(FindPlace(options, nullptr).ok());
+  EXPECT_OK(FindPlace(options, nullptr));
 }
 
 // --- Clusters that exist -----------------------------------------------------
@@ -124,7 +125,7 @@ TEST(FindPlace, TheListMayBeTheFirstOrThePresentOne) {
   for (const std::vector<std::string>& list :
        {std::vector<std::string>(), kThree, present}) {
     const auto place = FindPlace(OptionsOf(kThree[0], list), &map);
-    ASSERT_TRUE(place.ok()) << place.status();
+    ASSERT_OK(place);
     EXPECT_FALSE(place->map.has_value());
   }
   MemberOptions joined = OptionsOf("127.0.0.4:7");
@@ -163,7 +164,7 @@ TEST(FindPlace, OptionsMustNotContradictTheCluster) {
 TEST(FindPlace, AtTheSecondLevelAllAddressesMayBeNew) {
   const cluster::Map map = ClusterOf(kThree);
   MemberOptions options = OptionsOf("a:7", {"a:7", "b:7", "c:7"});
-  EXPECT_TRUE(FindPlace(options, &map).ok());
+  EXPECT_OK(FindPlace(options, &map));
   for (const size_t size : {4, 1}) {
     options.servers.resize(size);
     EXPECT_TRUE(absl::IsFailedPrecondition(FindPlace(options, &map).status()));
@@ -172,7 +173,7 @@ TEST(FindPlace, AtTheSecondLevelAllAddressesMayBeNew) {
 
 TEST(FindPlace, AServerOfOneMayHaveANewAddress) {
   const cluster::Map map = ClusterOf({"127.0.0.1:7"});
-  EXPECT_TRUE(FindPlace(OptionsOf("127.0.0.5:8", {"127.0.0.5:8"}), &map).ok());
+  EXPECT_OK(FindPlace(OptionsOf("127.0.0.5:8", {"127.0.0.5:8"}), &map));
 }
 
 TEST(ReadMap, TellsANewDatabaseFromOneOfSomethingElse) {
@@ -182,17 +183,17 @@ TEST(ReadMap, TellsANewDatabaseFromOneOfSomethingElse) {
   options.info_log = std::make_shared<NullLogger>();
   const std::unique_ptr<DB> db = DB::Open(options, "/db").value();
   auto map = ReadMap(*db);
-  ASSERT_TRUE(map.ok()) << map.status();
+  ASSERT_OK(map);
   EXPECT_EQ(*map, nullptr);
 
-  ASSERT_TRUE(db->Put({}, "otter", "eats urchins").ok());
+  ASSERT_OK(db->Put({}, "otter", "eats urchins"));
   map = ReadMap(*db);
   EXPECT_TRUE(absl::IsFailedPrecondition(map.status())) << map.status();
 
   const auto stored = std::make_shared<const cluster::Map>(ClusterOf(kThree));
-  ASSERT_TRUE(cluster::StorePlace(*db, {.directory = 10, .map = stored}).ok());
+  ASSERT_OK(cluster::StorePlace(*db, {.directory = 10, .map = stored}));
   map = ReadMap(*db);
-  ASSERT_TRUE(map.ok()) << map.status();
+  ASSERT_OK(map);
   EXPECT_EQ(**map, *stored);
 }
 

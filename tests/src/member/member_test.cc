@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::member_test {
 namespace {
@@ -31,9 +32,9 @@ TEST(Member, AServerOfOneKeepsItsKeysAtAnotherAddress) {
   EXPECT_TRUE(member->ready());
   EXPECT_EQ(CallOnce(*member, Set("k", "v"))->number, 1);
   EXPECT_EQ(CallOnce(*member, Get("k"))->value, "v");
-  EXPECT_TRUE(member->Close().ok());
+  EXPECT_OK(member->Close());
   EXPECT_TRUE(absl::IsCancelled(CallOnce(*member, Get("k")).status()));
-  EXPECT_TRUE(member->Close().ok());
+  EXPECT_OK(member->Close());
 
   directory.options.address = "127.0.0.2:0";
   member = directory.Open();
@@ -52,7 +53,7 @@ TEST(Member, ADirectoryIsOpenedOnce) {
   ASSERT_NE(first, nullptr);
   const absl::Status second = Member::Open(directory.options).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(second)) << second;
-  EXPECT_TRUE(CallOnce(*first, Set("k", "v")).ok());
+  EXPECT_OK(CallOnce(*first, Set("k", "v")));
 }
 
 TEST(Member, ATakenAddressLeavesNoDatabaseBehind) {
@@ -116,21 +117,21 @@ TEST_F(ThreeMembers, WorkAsLongAsTwoAreThere) {
   StartAll();
   for (int i = 0; i < 20; ++i) {
     const std::string key = absl::StrCat("key", i);
-    ASSERT_TRUE(Submit(member(1), Set(key, "1")).ok());
+    ASSERT_OK(Submit(member(1), Set(key, "1")));
     ASSERT_EQ(Submit(member(2), Get(key))->value, "1");
   }
   ASSERT_TRUE(Await([&] { return member(1).MissingLinks().empty(); }));
 
-  EXPECT_TRUE(member(3).Close().ok());
+  EXPECT_OK(member(3).Close());
   const std::vector<cluster::ServerNumber> third = {3};
   ASSERT_TRUE(Await([&] { return member(1).MissingLinks() == third; }));
   for (int i = 0; i < 20; ++i) {
     const std::string key = absl::StrCat("key", i);
-    ASSERT_TRUE(Submit(member(2), Set(key, "2")).ok());
+    ASSERT_OK(Submit(member(2), Set(key, "2")));
     ASSERT_EQ(Submit(member(1), Get(key))->value, "2");
   }
 
-  EXPECT_TRUE(member(2).Close().ok());
+  EXPECT_OK(member(2).Close());
   const absl::Status alone =
       CallOnce(member(1), Get("key0"), absl::Milliseconds(500)).status();
   EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
@@ -145,7 +146,7 @@ TEST_F(ThreeMembers, WorkAsLongAsTwoAreThere) {
 
 TEST_F(ThreeMembers, CanBeCutFromEachOther) {
   StartAll();
-  ASSERT_TRUE(Submit(member(1), Set("k", "v")).ok());
+  ASSERT_OK(Submit(member(1), Set("k", "v")));
   member(1).SetFault(2, {.drop = true});
   member(1).SetFault(3, {.drop = true});
   ASSERT_TRUE(Await([&] {
@@ -162,14 +163,14 @@ TEST_F(ThreeMembers, CanBeCutFromEachOther) {
 TEST_F(ThreeMembers, DoNotReplaceAServerWhoseJoinTheyHadMissed) {
   StartAll();
   for (const auto& each : members_) {
-    ASSERT_TRUE(each->AwaitSettled(kDeadline).ok());
+    ASSERT_OK(each->AwaitSettled(kDeadline));
   }
   member(1).SetFault(3, {.drop = true});
   member(2).SetFault(3, {.drop = true});
   const ReservedPort port("127.0.0.4");
   const cluster::Server fourth = {
       .address = port.address(), .directory = 4, .weight = 0};
-  ASSERT_TRUE(Change(member(1), {.joining = fourth}).ok());
+  ASSERT_OK(Change(member(1), {.joining = fourth}));
   ASSERT_EQ(member(3).map()->Find(4), nullptr);
 
   const auto answer = std::make_shared<std::promise<absl::Status>>();
@@ -186,13 +187,13 @@ TEST_F(ThreeMembers, DoNotReplaceAServerWhoseJoinTheyHadMissed) {
 TEST_F(ThreeMembers, AreNotSettledAfterAChangeThatTheyHaveMissed) {
   StartAll();
   for (const auto& each : members_) {
-    ASSERT_TRUE(each->AwaitSettled(kDeadline).ok());
+    ASSERT_OK(each->AwaitSettled(kDeadline));
   }
   member(1).SetFault(3, {.drop = true});
   member(2).SetFault(3, {.drop = true});
   const ReservedPort port("127.0.0.4");
   const cluster::Server fourth = {.address = port.address(), .directory = 4};
-  ASSERT_TRUE(Change(member(1), {.joining = fourth}).ok());
+  ASSERT_OK(Change(member(1), {.joining = fourth}));
   EXPECT_EQ(member(3).AwaitSettled(absl::ZeroDuration()).code(),
             absl::StatusCode::kUnavailable);
 }
@@ -212,13 +213,13 @@ TEST_F(ThreeMembers, TakeACorrectedListUntilTheClusterExists) {
 
   options = right;
   StartAll();
-  EXPECT_TRUE(Submit(member(1), Set("k", "v")).ok());
+  EXPECT_OK(Submit(member(1), Set("k", "v")));
 }
 
 TEST_F(ThreeMembers, TakeANewRackAndNameAtARestart) {
   directories_[0].options.rack = "old";
   StartAll();
-  ASSERT_TRUE(Submit(member(1), Set("k", "v")).ok());
+  ASSERT_OK(Submit(member(1), Set("k", "v")));
   members_[0].reset();
   MemberOptions& options = directories_[0].options;
   options.rack = "new";
@@ -234,7 +235,7 @@ TEST_F(ThreeMembers, TakeANewRackAndNameAtARestart) {
 TEST_F(ThreeMembers, RefuseOptionsThatTheDirectoryContradicts) {
   directories_[0].options.keep_level = true;
   StartAll();
-  ASSERT_TRUE(Submit(member(1), Set("k", "v")).ok());
+  ASSERT_OK(Submit(member(1), Set("k", "v")));
   for (std::unique_ptr<Member>& member : members_) member.reset();
 
   struct Row {

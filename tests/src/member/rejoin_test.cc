@@ -14,6 +14,7 @@
 #include "src/cluster/controller/node_place.h"
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/store/stored_map.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/os/forwarding_file_system.h"
 
@@ -31,7 +32,7 @@ class RejoinTest : public testing::Test {
     options_.rejoin = 2;
     options_.db.file_system = files_;
     options_.db.info_log = std::make_shared<NullLogger>();
-    EXPECT_TRUE(files_->CreateDirectory("/data").ok());
+    EXPECT_OK(files_->CreateDirectory("/data"));
     map_.servers[1].rack = "r2";
     map_.servers[1].weight = 300;
   }
@@ -40,8 +41,8 @@ class RejoinTest : public testing::Test {
     Options db = options_.db;
     db.create_if_missing = true;
     const auto opened = DB::Open(db, options_.directory);
-    ASSERT_TRUE(opened.ok()) << opened.status();
-    ASSERT_TRUE(cluster::StorePlace(**opened, place).ok());
+    ASSERT_OK(opened);
+    ASSERT_OK(cluster::StorePlace(**opened, place));
   }
   // What server 2 of three has stored, or 3.
   void StoreServer(uint64_t server = 2) {
@@ -81,7 +82,7 @@ TEST_F(RejoinTest, ANewServerTakesThePlaceOfTheOldOne) {
   StoreServer();
   options_.rack = "r9";
   const auto rejoin = PutAside();
-  ASSERT_TRUE(rejoin.ok());
+  ASSERT_OK(rejoin);
   ASSERT_TRUE(rejoin->has_value());
   const cluster::JoinOptions& join = (*rejoin)->join;
   EXPECT_EQ(join.server.number, 2u);
@@ -100,7 +101,7 @@ TEST_F(RejoinTest, ANewServerTakesThePlaceOfTheOldOne) {
   for (const bool has_begun : {false, true}) {
     if (has_begun) Store({.directory = 99});
     const auto again = PutAside();
-    ASSERT_TRUE(again.ok());
+    ASSERT_OK(again);
     ASSERT_TRUE(again->has_value());
     EXPECT_EQ((*again)->join.server, join.server);
     EXPECT_EQ((*again)->old_directory, "/data/db.old-1");
@@ -112,14 +113,14 @@ TEST_F(RejoinTest, ANewServerTakesThePlaceOfTheOldOne) {
 TEST_F(RejoinTest, TheNumberDecidesAndNotWhatWasPutAsideBefore) {
   StoreServer(3);
   const auto other = PutAside();
-  ASSERT_TRUE(other.ok()) << other.status();
+  ASSERT_OK(other);
   EXPECT_FALSE(other->has_value());
   EXPECT_TRUE(Exists("/data/db"));
 
   options_.rejoin = 3;
-  ASSERT_TRUE(files_->CreateDirectory("/data/db.old-4").ok());
+  ASSERT_OK(files_->CreateDirectory("/data/db.old-4"));
   const auto restored = PutAside();
-  ASSERT_TRUE(restored.ok());
+  ASSERT_OK(restored);
   ASSERT_TRUE(restored->has_value());
   EXPECT_EQ((*restored)->old_directory, "/data/db.old-5");
   EXPECT_FALSE(Exists("/data/db"));
@@ -153,7 +154,7 @@ TEST_F(RejoinTest, SomebodyMustBeThereToTakeItBack) {
   EXPECT_TRUE(Exists("/data/db"));
   options_.join = "127.0.0.9:7";
   const auto rejoin = PutAside();
-  ASSERT_TRUE(rejoin.ok());
+  ASSERT_OK(rejoin);
   ASSERT_TRUE(rejoin->has_value());
   EXPECT_THAT((*rejoin)->join.through, ElementsAre("127.0.0.9:7"));
 }
@@ -161,7 +162,7 @@ TEST_F(RejoinTest, SomebodyMustBeThereToTakeItBack) {
 TEST_F(RejoinTest, ADirectoryInUseStaysWhereItIs) {
   StoreServer();
   const auto db = DB::Open(options_.db, options_.directory);
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   EXPECT_TRUE(absl::IsFailedPrecondition(PutAside().status()));
   EXPECT_TRUE(Exists("/data/db"));
 }
@@ -198,7 +199,7 @@ TEST_F(RejoinTest, ASymbolicLinkStays) {
   for (const bool after_a_crash : {false, true}) {
     SCOPED_TRACE(after_a_crash);
     const auto rejoin = PutAside();
-    ASSERT_TRUE(rejoin.ok());
+    ASSERT_OK(rejoin);
     ASSERT_TRUE(rejoin->has_value());
     EXPECT_EQ((*rejoin)->directory, (folder / "disk" / "db").string());
     EXPECT_TRUE(Exists((folder / "disk" / "db.old-1").string()));

@@ -8,6 +8,7 @@
 #include "lissom/cluster.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/src/member/await.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::restore_member_test {
 namespace {
@@ -24,11 +25,11 @@ TEST(RestoreMember, ARestoredClusterHasTheKeysAndRefusesOldContexts) {
   options.backup_directory = "/backups";
   options.db.file_system = std::make_shared<MemoryFileSystem>();
   const std::unique_ptr<Cluster> old = *Cluster::Open(options, "/old");
-  ASSERT_TRUE(old->Put("otter", "urchins", kLongTimeout).ok());
+  ASSERT_OK(old->Put("otter", "urchins", kLongTimeout));
   const std::string context =
       *old->PutVersion("cart", "mussels", std::nullopt, kLongTimeout);
   ASSERT_TRUE(Await([&] { return old->Backup("monday").ok(); }));
-  ASSERT_TRUE(old->Put("otter", "too late", kLongTimeout).ok());
+  ASSERT_OK(old->Put("otter", "too late", kLongTimeout));
   EXPECT_TRUE(absl::IsFailedPrecondition(old->Backup("monday")));
   EXPECT_TRUE(absl::IsInvalidArgument(old->Backup("/tmp")));
   EXPECT_THAT(old->BackupMajority("tuesday").value(), ElementsAre());
@@ -36,7 +37,7 @@ TEST(RestoreMember, ARestoredClusterHasTheKeysAndRefusesOldContexts) {
   options.partitions.reset();
   const absl::StatusOr<std::string> report =
       Cluster::Restore(options, "/new", {.sources = {"/backups/monday"}});
-  ASSERT_TRUE(report.ok()) << report.status();
+  ASSERT_OK(report);
   const std::unique_ptr<Cluster> restored = *Cluster::Open(options, "/new");
   EXPECT_THAT(restored->DescribeJson(), HasSubstr("\"partitions\": 64"));
   EXPECT_EQ(restored->Get("otter", kLongTimeout).value_or(""), "urchins");
@@ -44,8 +45,7 @@ TEST(RestoreMember, ARestoredClusterHasTheKeysAndRefusesOldContexts) {
       restored->PutVersion("cart", "clams", context, kLongTimeout).status()));
   const Versions cart = *restored->GetVersions("cart", kLongTimeout);
   EXPECT_THAT(cart.values, ElementsAre("mussels"));
-  ASSERT_TRUE(
-      restored->PutVersion("cart", "clams", cart.context, kLongTimeout).ok());
+  ASSERT_OK(restored->PutVersion("cart", "clams", cart.context, kLongTimeout));
   EXPECT_THAT(restored->GetVersions("cart", kLongTimeout)->values,
               ElementsAre("clams"));
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::settling_test {
@@ -81,7 +82,7 @@ TEST_F(ConfirmedSettling, AServerThatHasLeftDuringTheWaitGoesByItsLastMap) {
   const absl::Status status = Await(absl::ZeroDuration(), [] {
     return absl::CancelledError("this server has left");
   });
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_OK(status);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "lissom/cluster.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
+#include "tests/support/expect_ok.h"
 #include "util/without_frames.h"
 
 namespace lissom::table_format_test {
@@ -45,9 +46,8 @@ TEST(TableFormat, AllFamiliesGetTheirOwnCompressionAtTheThirdLevel) {
                                                Compression::Auto()};
   const Options old = WithoutFrames(wanted);
   const std::unique_ptr<DB> db = DB::Open(old, "/db").value();
-  ASSERT_TRUE(db->CreateColumnFamily(old, "same").ok());
-  ASSERT_TRUE(
-      db->CreateColumnFamily(old.column_families.at("own"), "own").ok());
+  ASSERT_OK(db->CreateColumnFamily(old, "same"));
+  ASSERT_OK(db->CreateColumnFamily(old.column_families.at("own"), "own"));
   const auto compression_of = [&](const char* name) {
     return db->GetOptions(db->GetColumnFamily(name).value())->compression;
   };
@@ -82,8 +82,8 @@ TEST(TableFormat, AServerThatJoinsKeepsTheOldOneUntilTheLevelRises) {
   const std::unique_ptr<Member> joiner = second.Open();
   ASSERT_NE(keeper, nullptr);
   ASSERT_NE(joiner, nullptr);
-  ASSERT_TRUE(joiner->AwaitReady(kDeadline).ok());
-  ASSERT_TRUE(joiner->AwaitSettled(kDeadline).ok());
+  ASSERT_OK(joiner->AwaitReady(kDeadline));
+  ASSERT_OK(joiner->AwaitSettled(kDeadline));
   EXPECT_EQ(first.Saved(), kOld);
   EXPECT_EQ(second.Saved(), kOld);
 
@@ -128,10 +128,9 @@ TEST(TableFormat, ARestoreFollowsTheLevelOfTheNewCluster) {
   options.address = "127.0.0.1:0";
   options.partitions = 64;
   options.db.file_system = std::make_shared<MemoryFileSystem>();
-  ASSERT_TRUE(Cluster::Open(options, "/source")
-                  .value()
-                  ->Put("otter", "urchins", {.timeout = kDeadline})
-                  .ok());
+  ASSERT_OK(Cluster::Open(options, "/source")
+                .value()
+                ->Put("otter", "urchins", {.timeout = kDeadline}));
   for (const bool keep_level : {false, true}) {
     options.keep_level = keep_level;
     const std::string path = keep_level ? "/kept" : "/risen";

@@ -15,6 +15,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/member/member.h"
 #include "tests/src/member/await.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom {
@@ -77,7 +78,7 @@ struct Directory {
 
   std::unique_ptr<Member> Open() const {
     absl::StatusOr<std::unique_ptr<Member>> member = Member::Open(options);
-    EXPECT_TRUE(member.ok()) << member.status();
+    EXPECT_OK(member);
     return member.ok() ? *std::move(member) : nullptr;
   }
   // The records that its server has stored, also while that runs.

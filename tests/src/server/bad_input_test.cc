@@ -34,6 +34,7 @@
 #include "tests/src/net/links/raw_peer.h"
 #include "tests/src/server/test_client.h"
 #include "tests/support/allocated_bytes.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/status_macros.h"
 
@@ -132,7 +133,7 @@ class BadInput : public testing::Test {
     servers_.emplace_back(4, Lines{"--partitions=64"});
     for (Lissomd& server : servers_) {
       const absl::Status started = server.Start();
-      ASSERT_TRUE(started.ok()) << started;
+      ASSERT_OK(started);
     }
     for (const int number : {1, 2, 3, 4}) {
       EXPECT_EQ(AskUntil(Connect(number), "lissom wait 10000", "+OK"),
@@ -292,11 +293,11 @@ class BadInput : public testing::Test {
     // one that was not sent yet.
     EXPECT_TRUE(Await([&] { return CountHeartbeats() > old_heartbeats_ + 1; }));
     servers_[2].Stop();
-    EXPECT_TRUE(old_->Start().ok());
+    EXPECT_OK(old_->Start());
     EXPECT_TRUE(Await([&] { return !old_->failure().ok(); }));
     std::string answer(old_->failure().message());
     old_->Stop();
-    EXPECT_TRUE(servers_[2].Start().ok());
+    EXPECT_OK(servers_[2].Start());
     Handshake(3, hello_);  // It waits for a handshake of each server.
     return answer;
   }
@@ -475,7 +476,7 @@ TEST_F(BadInput, GetsAnErrorAndChangesNothing) {
        [&] {
          Lissomd copy(6, {});
          copy.CopyDirectory(servers_[1]);
-         EXPECT_TRUE(copy.Start().ok());
+         EXPECT_OK(copy.Start());
          EXPECT_TRUE(Await([&] { return !copy.failure().ok(); }));
          return std::string(copy.failure().message());
        }},

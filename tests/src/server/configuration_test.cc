@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "src/server/lissomd_options.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::server::configuration_test {
@@ -20,7 +21,7 @@ TEST(Configuration, IsReadHoweverItWasSaved) {
            "Half\n",
        }) {
     const auto line = ParseCommandLine({"--config", files.Write("conf", text)});
-    ASSERT_TRUE(line.ok()) << text << line.status();
+    ASSERT_OK(line) << text << line.status();
     EXPECT_EQ(line->options.member.directory, "/a b");
     EXPECT_TRUE(line->options.debug);
     EXPECT_EQ(line->options.member.db.memory_budget, 1536u << 20);
@@ -33,7 +34,7 @@ TEST(Configuration, TheCommandLineOverridesIt) {
       files.Write("conf", "dir a\nrack \"#7\"\ndc north\nmax-disk 2GB");
   const auto line =
       ParseCommandLine({"--dir", "b", "--config=" + path, "--dc=south"});
-  ASSERT_TRUE(line.ok()) << line.status();
+  ASSERT_OK(line);
   const MemberOptions& member = line->options.member;
   EXPECT_EQ(member.directory, "b");
   EXPECT_EQ(member.rack, "#7");

@@ -7,6 +7,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::server::lissomd_options_test {
 namespace {
@@ -19,7 +20,7 @@ using Arguments = std::vector<std::string>;
 
 TEST(LissomdOptions, ADirectoryIsEnough) {
   const absl::StatusOr<CommandLine> line = ParseCommandLine({"--dir", "D"});
-  ASSERT_TRUE(line.ok()) << line.status();
+  ASSERT_OK(line);
   EXPECT_EQ(line->text, "");
   const LissomdOptions& options = line->options;
   EXPECT_EQ(options.clients.ToString(), "127.0.0.1:6379");
@@ -45,7 +46,7 @@ TEST(LissomdOptions, EachOptionHasItsEffect) {
        "--servers=10.0.0.1:7001,10.0.0.2:55535,[fe80::1]:7003", "--copies=1",
        "--partitions=64", "--sync=second", "--timeout=500", "--enable-debug",
        "--trusted-network"});
-  ASSERT_TRUE(line.ok()) << line.status();
+  ASSERT_OK(line);
   const LissomdOptions& options = line->options;
   EXPECT_EQ(options.clients.ToString(), "10.0.0.2:55535");
   EXPECT_EQ(options.timeout, absl::Milliseconds(500));
@@ -84,7 +85,7 @@ TEST(LissomdOptions, AServerCanJoinACluster) {
   const absl::StatusOr<CommandLine> line =
       ParseCommandLine({"--dir=D", "--join", "127.0.0.2:7001", "--rejoin=3",
                         "--weight=0.07", "--rack=r 1", "--dc=north"});
-  ASSERT_TRUE(line.ok()) << line.status();
+  ASSERT_OK(line);
   const MemberOptions& member = line->options.member;
   EXPECT_EQ(member.join, "127.0.0.2:17001");
   EXPECT_EQ(member.rejoin, 3);
@@ -98,7 +99,7 @@ TEST(LissomdOptions, ServersMayHaveNames) {
       {"--dir=D", "--listen=[::]:6379", "--advertise=DB-2.test:7002",
        "--servers=db-1.test:7001,db-2.test:7002,10.0.0.3:7003", "--dc=north",
        "--weight=2", "--trusted-network"});
-  ASSERT_TRUE(line.ok()) << line.status();
+  ASSERT_OK(line);
   EXPECT_EQ(line->options.clients.host, "::");
   const MemberOptions& member = line->options.member;
   EXPECT_EQ(member.address, "[::]:16379");
@@ -116,7 +117,7 @@ TEST(LissomdOptions, WeightsHaveTwoDecimals) {
       {"1000", 100'000}};
   for (const auto& [text, hundredths] : right) {
     const auto line = ParseCommandLine({"--dir=D", "--weight=" + text});
-    ASSERT_TRUE(line.ok()) << line.status();
+    ASSERT_OK(line);
     EXPECT_EQ(line->options.member.weight, hundredths);
   }
   for (const std::string wrong :
@@ -132,7 +133,7 @@ TEST(LissomdOptions, WeightsHaveTwoDecimals) {
 TEST(LissomdOptions, APortMayBeAnyThatIsFree) {
   const absl::StatusOr<CommandLine> line =
       ParseCommandLine({"--dir=D", "--listen=127.0.0.1:0"});
-  ASSERT_TRUE(line.ok()) << line.status();
+  ASSERT_OK(line);
   EXPECT_EQ(line->options.clients.port, 0);
   EXPECT_EQ(line->options.member.address, "127.0.0.1:0");
 }
@@ -140,7 +141,7 @@ TEST(LissomdOptions, APortMayBeAnyThatIsFree) {
 TEST(LissomdOptions, PrintsHelpAndVersion) {
   for (const Arguments& arguments : {Arguments{"--help"}, {"-h", "--dir=D"}}) {
     const absl::StatusOr<CommandLine> line = ParseCommandLine(arguments);
-    ASSERT_TRUE(line.ok()) << line.status();
+    ASSERT_OK(line);
     for (const char* const words :
          {"--dir", "--listen", "--servers", "--copies", "--partitions",
           "--sync", "--timeout", "--enable-debug", "--trusted-network",
@@ -151,7 +152,7 @@ TEST(LissomdOptions, PrintsHelpAndVersion) {
     }
   }
   const absl::StatusOr<CommandLine> line = ParseCommandLine({"--version"});
-  ASSERT_TRUE(line.ok()) << line.status();
+  ASSERT_OK(line);
   EXPECT_THAT(line->text, StartsWith("lissomd "));
   EXPECT_EQ(line->text.back(), '\n');
 }

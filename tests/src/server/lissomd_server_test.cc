@@ -14,6 +14,7 @@
 #include "src/cluster/store/stored_map.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/server/test_client.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::server::lissomd_server_test {
@@ -34,7 +35,7 @@ LissomdOptions OptionsInMemory() {
 
 std::unique_ptr<LissomdServer> Open(const LissomdOptions& options) {
   auto server = LissomdServer::Open(options, std::make_shared<NullLogger>());
-  EXPECT_TRUE(server.ok()) << server.status();
+  EXPECT_OK(server);
   return server.ok() ? *std::move(server) : nullptr;
 }
 
@@ -57,10 +58,10 @@ TEST(LissomdServer, ServersThatAreGoneAreNotCounted) {
     Options db = options.member.db;
     db.create_if_missing = true;
     const auto opened = DB::Open(db, options.member.directory);
-    ASSERT_TRUE(opened.ok()) << opened.status();
+    ASSERT_OK(opened);
     const cluster::StoredPlace place = {
         .directory = 11, .map = std::make_shared<const cluster::Map>(map)};
-    ASSERT_TRUE(cluster::StorePlace(**opened, place).ok());
+    ASSERT_OK(cluster::StorePlace(**opened, place));
   }
   const std::unique_ptr<LissomdServer> server = Open(options);
   ASSERT_NE(server, nullptr);

@@ -26,6 +26,7 @@
 #include "tests/src/net/links/recording_receiver.h"
 #include "tests/src/net/tls/test_certificates.h"
 #include "tests/src/server/test_client.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::server::operator_input_test {
@@ -493,8 +494,7 @@ TEST(OperatorInput, Directories) {
          options.create_if_missing = true;
          cluster::StoredPlace place = {.directory = 7};
          place.accepted = cluster::kMaxLevel + 1;
-         EXPECT_TRUE(
-             StorePlace(**DB::Open(options, owner.directory()), place).ok());
+         EXPECT_OK(StorePlace(**DB::Open(options, owner.directory()), place));
          return scene.Run(
              {"--dir=" + owner.directory(), "--listen=" + OwnAddress() + ":0"});
        }},

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::server::process_test {
@@ -35,7 +36,7 @@ TEST(Process, NotifiesTheServiceManager) {
   const TemporaryDirectory files("process_test");
   EXPECT_EQ(NotifyAt(files.path() + "/notify"), "READY=1");
   EXPECT_EQ(NotifyAt("@" + files.path()), "READY=1");
-  EXPECT_TRUE(NotifyServiceManager("", "READY=1").ok());
+  EXPECT_OK(NotifyServiceManager("", "READY=1"));
   EXPECT_TRUE(absl::IsUnavailable(
       NotifyServiceManager(files.path() + "/missing", "READY=1")));
   EXPECT_TRUE(absl::IsInvalidArgument(NotifyServiceManager("x", "READY=1")));

@@ -18,6 +18,7 @@
 #include "src/server/clients/client_port.h"
 #include "tests/src/server/fake_cluster.h"
 #include "tests/src/server/test_client.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/strings.h"
 
@@ -116,8 +117,8 @@ class RedisTest : public testing::Test {
     options.log = std::make_shared<NullLogger>();
     options.keys = &cluster;
     const auto port = ClientPort::Bind(options.facts.address, 0);
-    ASSERT_TRUE(port.ok()) << port.status();
-    ASSERT_TRUE((*port)->Serve(options).ok());
+    ASSERT_OK(port);
+    ASSERT_OK((*port)->Serve(options));
     size_t requests = 0;
     const std::string given = ReadFile();
     const Address own = {options.facts.address, (*port)->port()};

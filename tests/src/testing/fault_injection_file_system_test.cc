@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::fault_injection_file_system_test {
 namespace {
@@ -34,13 +35,13 @@ class FaultInjectionFileSystemTest : public ::testing::Test {
   std::unique_ptr<WritableFile> Create(const std::string& path,
                                        const IoContext& context) {
     auto file = fs_.Create(path, context);
-    EXPECT_TRUE(file.ok()) << file.status();
+    EXPECT_OK(file);
     return std::move(file).value();
   }
   std::unique_ptr<RandomAccessFile> Open(const std::string& path,
                                          const IoContext& context) {
     auto file = fs_.OpenForRead(path, context);
-    EXPECT_TRUE(file.ok()) << file.status();
+    EXPECT_OK(file);
     return std::move(file).value();
   }
   // Arms `fault` as armed_ and makes one call of `op`, and no other call after.
@@ -53,14 +54,14 @@ class FaultInjectionFileSystemTest : public ::testing::Test {
 };
 
 absl::Status FaultInjectionFileSystemTest::Do(FileOp op, const Fault& fault) {
-  EXPECT_TRUE(memory_->SetBytes("/there", "bytes").ok());
+  EXPECT_OK(memory_->SetBytes("/there", "bytes"));
   memory_->RemoveFile("/new", kContext).IgnoreError();
   memory_->RemoveDirectory("/new").IgnoreError();
   auto reader = Open("/there", kContext);
   auto writer = Create("/written", kContext);
-  EXPECT_TRUE(memory_->RemoveFile("/written", kContext).ok());
+  EXPECT_OK(memory_->RemoveFile("/written", kContext));
   if (op == FileOp::kRemoveDirectory) {
-    EXPECT_TRUE(memory_->CreateDirectory("/new").ok());
+    EXPECT_OK(memory_->CreateDirectory("/new"));
   }
   char scratch[8];
   armed_ = fs_.Arm(fault);
@@ -116,7 +117,7 @@ TEST_F(FaultInjectionFileSystemTest, EachOperationFailsAndOnlyThatOne) {
       EXPECT_EQ(fs_.hits(armed_), i == j ? 1u : 0u);
       EXPECT_GE(fs_.count(called), 1u);
       if (i != j) {
-        EXPECT_TRUE(status.ok()) << status;
+        EXPECT_OK(status);
       } else {
         EXPECT_EQ(status.code(), absl::StatusCode::kResourceExhausted);
         EXPECT_EQ(DetailOf(status)->error_number, ENOSPC);
@@ -135,7 +136,7 @@ TEST_F(FaultInjectionFileSystemTest, SkipsAndSticks) {
       fs_.Arm({.op = FileOp::kSync, .skip = 1, .sticky = true});
   for (int i = 0; i < 5; ++i) EXPECT_EQ(file->Sync(kWal).ok(), i < 1);
   fs_.Disarm(sticky);
-  EXPECT_TRUE(file->Sync(kWal).ok());
+  EXPECT_OK(file->Sync(kWal));
   EXPECT_EQ(fs_.hits(sticky), 4u);
   EXPECT_EQ(fs_.hits(12345), 0u);
 }
@@ -144,13 +145,13 @@ TEST_F(FaultInjectionFileSystemTest, PicksByKindAndPath) {
   auto log = Create("/1.log", kWal);
   auto table = Create("/2.sst", kTable);
   fs_.Arm({.op = FileOp::kAppend, .kind = Kind::kTable, .sticky = true});
-  EXPECT_TRUE(Append(*log, "x", kWal).ok());
+  EXPECT_OK(Append(*log, "x", kWal));
   EXPECT_FALSE(Append(*table, "x", kTable).ok());
   // A context of kOther stands for what the file was opened as.
   EXPECT_FALSE(Append(*table, "x").ok());
   fs_.DisarmAll();
   fs_.Arm({.path_contains = "1.log", .sticky = true});
-  EXPECT_TRUE(Append(*table, "x", kTable).ok());
+  EXPECT_OK(Append(*table, "x", kTable));
   EXPECT_FALSE(Append(*log, "x", kWal).ok());
   EXPECT_FALSE(fs_.RenameFile("/2.sst", "/1.log", kTable).ok());
   EXPECT_FALSE(fs_.LinkFile("/2.sst", "/copy-of-1.log", kTable).ok());
@@ -158,7 +159,7 @@ TEST_F(FaultInjectionFileSystemTest, PicksByKindAndPath) {
 
 TEST_F(FaultInjectionFileSystemTest, AHalfAppendLeavesAPrefix) {
   auto file = Create("/f", kWal);
-  ASSERT_TRUE(Append(*file, "first.").ok());
+  ASSERT_OK(Append(*file, "first."));
   fs_.Arm({.op = FileOp::kAppend, .effect = Effect::kHalf});
   const std::string_view pieces[] = {"abc", "def"};
   const absl::Status status = file->Append(pieces, kWal);
@@ -169,13 +170,13 @@ TEST_F(FaultInjectionFileSystemTest, AHalfAppendLeavesAPrefix) {
 }
 
 TEST_F(FaultInjectionFileSystemTest, DoneIsDoneAndStillAnError) {
-  ASSERT_TRUE(memory_->SetBytes("/a", "x").ok());
+  ASSERT_OK(memory_->SetBytes("/a", "x"));
   fs_.Arm({.op = FileOp::kRename, .effect = Effect::kDone});
   EXPECT_FALSE(fs_.RenameFile("/a", "/b", kContext).ok());
   EXPECT_EQ(*memory_->GetBytes("/b"), "x");
   auto file = Create("/f", kWal);
-  ASSERT_TRUE(memory_->SyncDirectory("/").ok());
-  ASSERT_TRUE(Append(*file, "log").ok());
+  ASSERT_OK(memory_->SyncDirectory("/"));
+  ASSERT_OK(Append(*file, "log"));
   fs_.Arm({.op = FileOp::kSync, .effect = Effect::kDone});
   EXPECT_FALSE(file->Sync(kWal).ok());
   EXPECT_EQ(*memory_->CrashImageNow(CrashPolicy::SyncedOnly())->GetBytes("/f"),
@@ -184,14 +185,14 @@ TEST_F(FaultInjectionFileSystemTest, DoneIsDoneAndStillAnError) {
 
 TEST_F(FaultInjectionFileSystemTest, ASyncThatLosesThePages) {
   auto file = Create("/f", kWal);
-  ASSERT_TRUE(memory_->SyncDirectory("/").ok());
-  ASSERT_TRUE(Append(*file, "log").ok());
+  ASSERT_OK(memory_->SyncDirectory("/"));
+  ASSERT_OK(Append(*file, "log"));
   fs_.Arm({.op = FileOp::kSync, .on_hit = [&](const std::string& path) {
-             ASSERT_TRUE(memory_->DropUnsynced(path).ok());
+             ASSERT_OK(memory_->DropUnsynced(path));
            }});
   EXPECT_FALSE(file->Sync(kWal).ok());
   EXPECT_EQ(fs_.uses_after_failed_sync(), 0u);
-  EXPECT_TRUE(file->Sync(kWal).ok());  // The lie that callers must not believe.
+  EXPECT_OK(file->Sync(kWal));  // The lie that callers must not believe.
   EXPECT_EQ(fs_.uses_after_failed_sync(), 1u);
   EXPECT_EQ(*memory_->GetBytes("/f"), "log");
   EXPECT_EQ(*memory_->CrashImageNow(CrashPolicy::SyncedOnly())->GetBytes("/f"),
@@ -199,7 +200,7 @@ TEST_F(FaultInjectionFileSystemTest, ASyncThatLosesThePages) {
 }
 
 TEST_F(FaultInjectionFileSystemTest, ReadsComeShortOrWrong) {
-  ASSERT_TRUE(memory_->SetBytes("/f", "abcdef").ok());
+  ASSERT_OK(memory_->SetBytes("/f", "abcdef"));
   auto file = Open("/f", kTable);
   char scratch[8];
   fs_.Arm({.op = FileOp::kRead, .effect = Effect::kShortRead});
@@ -215,7 +216,7 @@ TEST_F(FaultInjectionFileSystemTest, ReadsComeShortOrWrong) {
     request.scratch = scratch;
   }
   file->ReadBatch(requests, kTable);
-  EXPECT_TRUE(requests[0].status.ok());
+  EXPECT_OK(requests[0].status);
   EXPECT_FALSE(requests[1].status.ok());
   EXPECT_EQ(requests[1].result, "");
 }
@@ -230,10 +231,10 @@ TEST_F(FaultInjectionFileSystemTest, AFailedCloseClosesAllTheSame) {
 TEST_F(FaultInjectionFileSystemTest, CountsCallsAndBytesByKind) {
   auto log = Create("/1.log", kWal);
   auto table = Create("/2.sst", kTable);
-  ASSERT_TRUE(Append(*log, "12345", kWal).ok());
-  ASSERT_TRUE(Append(*table, "123", kTable).ok());
-  ASSERT_TRUE(log->Sync(kWal).ok());
-  ASSERT_TRUE(fs_.SyncDirectory("/").ok());
+  ASSERT_OK(Append(*log, "12345", kWal));
+  ASSERT_OK(Append(*table, "123", kTable));
+  ASSERT_OK(log->Sync(kWal));
+  ASSERT_OK(fs_.SyncDirectory("/"));
   fs_.Arm({.op = FileOp::kAppend});
   EXPECT_FALSE(Append(*log, "never", kWal).ok());
   EXPECT_EQ(fs_.count(FileOp::kAppend), 3u);
@@ -244,7 +245,7 @@ TEST_F(FaultInjectionFileSystemTest, CountsCallsAndBytesByKind) {
   EXPECT_EQ(fs_.bytes_appended(Kind::kTable), 3u);
   char scratch[8];
   auto reader = Open("/1.log", kWal);
-  ASSERT_TRUE(reader->Read(0, 4, scratch, kWal).ok());
+  ASSERT_OK(reader->Read(0, 4, scratch, kWal));
   EXPECT_EQ(fs_.bytes_read(Kind::kWal), 4u);
   fs_.ResetCounters();
   EXPECT_EQ(fs_.count(FileOp::kAppend), 0u);
@@ -254,18 +255,18 @@ TEST_F(FaultInjectionFileSystemTest, CountsCallsAndBytesByKind) {
 
 TEST_F(FaultInjectionFileSystemTest, PassesSizesTrimsAndLocksOn) {
   auto file = Create("/f", kWal);
-  ASSERT_TRUE(file->Allocate(100, kWal).ok());
-  ASSERT_TRUE(Append(*file, "abc").ok());
+  ASSERT_OK(file->Allocate(100, kWal));
+  ASSERT_OK(Append(*file, "abc"));
   EXPECT_EQ(file->size(), 3u);
   auto reader = Open("/f", kWal);
   EXPECT_EQ(*reader->Size(), 100u);
-  ASSERT_TRUE(file->TrimToSize(kWal).ok());
+  ASSERT_OK(file->TrimToSize(kWal));
   EXPECT_EQ(*reader->Size(), 3u);
   auto lock = fs_.LockFile("/LOCK");
-  ASSERT_TRUE(lock.ok());
+  ASSERT_OK(lock);
   EXPECT_FALSE(memory_->LockFile("/LOCK").ok());
   lock->reset();
-  EXPECT_TRUE(memory_->LockFile("/LOCK").ok());
+  EXPECT_OK(memory_->LockFile("/LOCK"));
 }
 
 TEST_F(FaultInjectionFileSystemTest, IsArmedWhileInUse) {

@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 #include "src/testing/memory_disk.h"
+#include "tests/support/expect_ok.h"
 #include "util/random.h"
 
 namespace lissom::memory_file_system_test {
@@ -47,25 +48,25 @@ class MemoryFileSystemTest : public ::testing::Test {
  protected:
   WritablePtr Create(const std::string& path) {
     auto file = fs_.Create(path, kContext);
-    EXPECT_TRUE(file.ok()) << file.status();
+    EXPECT_OK(file);
     return std::move(file).value();
   }
   // A file of these bytes, synced or not, its name not.
   void Write(const std::string& path, std::string_view bytes,
              bool sync = true) {
     WritablePtr file = Create(path);
-    ASSERT_TRUE(Append(*file, bytes).ok());
+    ASSERT_OK(Append(*file, bytes));
     if (sync) {
-      ASSERT_TRUE(file->Sync(kContext).ok());
+      ASSERT_OK(file->Sync(kContext));
     }
-    ASSERT_TRUE(file->Close().ok());
+    ASSERT_OK(file->Close());
   }
-  void SyncRoot() { ASSERT_TRUE(fs_.SyncDirectory("/").ok()); }
+  void SyncRoot() { ASSERT_OK(fs_.SyncDirectory("/")); }
   void Rename(const std::string& from, const std::string& to) {
-    ASSERT_TRUE(fs_.RenameFile(from, to, kContext).ok());
+    ASSERT_OK(fs_.RenameFile(from, to, kContext));
   }
   void Link(const std::string& from, const std::string& to) {
-    ASSERT_TRUE(fs_.LinkFile(from, to, kContext).ok());
+    ASSERT_OK(fs_.LinkFile(from, to, kContext));
   }
 
   MemoryFileSystem fs_;
@@ -106,10 +107,10 @@ std::string AfterSyncedOnly(const MemoryFileSystem& fs,
 TEST_F(MemoryFileSystemTest, ReadsWhatWasAppended) {
   WritablePtr file = Create("/f");
   const std::string_view pieces[] = {"one ", "", "two"};
-  ASSERT_TRUE(file->Append(pieces, kContext).ok());
+  ASSERT_OK(file->Append(pieces, kContext));
   EXPECT_EQ(file->size(), 7u);
   auto reader = fs_.OpenForRead("/f", kContext);
-  ASSERT_TRUE(reader.ok());
+  ASSERT_OK(reader);
   char scratch[16];
   EXPECT_EQ(*(*reader)->Read(0, 16, scratch, kContext), "one two");
   EXPECT_EQ(*(*reader)->Read(4, 2, scratch, kContext), "tw");
@@ -123,7 +124,7 @@ TEST_F(MemoryFileSystemTest, PagesJoinAtEveryOffset) {
   std::string expected;
   for (size_t i = 0; expected.size() < 5 * kPage; ++i) {
     const std::string piece(1 + i * 37 % 700, static_cast<char>('a' + i % 26));
-    ASSERT_TRUE(Append(*file, piece).ok());
+    ASSERT_OK(Append(*file, piece));
     expected += piece;
   }
   EXPECT_EQ(Look(fs_, "/f"), expected);
@@ -150,7 +151,7 @@ TEST_F(MemoryFileSystemTest, ErrorsAreThoseOfTheContract) {
             absl::StatusCode::kAlreadyExists);
   EXPECT_EQ(fs_.CreateDirectory("/f").code(), absl::StatusCode::kAlreadyExists);
   EXPECT_EQ(fs_.CreateDirectory("/").code(), absl::StatusCode::kAlreadyExists);
-  ASSERT_TRUE(fs_.CreateDirectory("/d").ok());
+  ASSERT_OK(fs_.CreateDirectory("/d"));
   EXPECT_FALSE(fs_.OpenForRead("/d", kContext).ok());
   EXPECT_FALSE(fs_.RemoveFile("/d", kContext).ok());
   EXPECT_FALSE(fs_.RemoveDirectory("/f").ok());
@@ -173,21 +174,21 @@ TEST_F(MemoryFileSystemTest, ErrorsAreThoseOfTheContract) {
 
 TEST_F(MemoryFileSystemTest, AClosedFileTakesNothingMore) {
   WritablePtr file = Create("/f");
-  ASSERT_TRUE(file->Close().ok());
+  ASSERT_OK(file->Close());
   EXPECT_FALSE(Append(*file, "x").ok());
   EXPECT_FALSE(file->Sync(kContext).ok());
   EXPECT_EQ(file->size(), 0u);
 }
 
 TEST_F(MemoryFileSystemTest, DirectoriesNestAndMustBeEmptyToGo) {
-  ASSERT_TRUE(fs_.CreateDirectory("/d").ok());
-  ASSERT_TRUE(fs_.CreateDirectory("d/e/").ok());
+  ASSERT_OK(fs_.CreateDirectory("/d"));
+  ASSERT_OK(fs_.CreateDirectory("d/e/"));
   Write("/d/./e/../f", "x");
   EXPECT_THAT(*fs_.ListDirectory("/d"), UnorderedElementsAre("e", "f"));
   EXPECT_FALSE(fs_.RemoveDirectory("/d").ok());
-  EXPECT_TRUE(fs_.RemoveDirectory("/d/e").ok());
-  EXPECT_TRUE(fs_.RemoveFile("/d/f", kContext).ok());
-  EXPECT_TRUE(fs_.RemoveDirectory("/d").ok());
+  EXPECT_OK(fs_.RemoveDirectory("/d/e"));
+  EXPECT_OK(fs_.RemoveFile("/d/f", kContext));
+  EXPECT_OK(fs_.RemoveDirectory("/d"));
   EXPECT_THAT(*fs_.ListDirectory("/"), IsEmpty());
 }
 
@@ -195,59 +196,59 @@ TEST_F(MemoryFileSystemTest, AnOpenFileOutlivesItsNameAndTheSystem) {
   auto fs = std::make_unique<MemoryFileSystem>();
   WritablePtr file = *fs->Create("/f", kContext);
   auto reader = *fs->OpenForRead("/f", kContext);
-  ASSERT_TRUE(fs->RemoveFile("/f", kContext).ok());
+  ASSERT_OK(fs->RemoveFile("/f", kContext));
   WritablePtr other = *fs->Create("/f", kContext);
-  ASSERT_TRUE(Append(*file, "old").ok());
-  ASSERT_TRUE(Append(*other, "newer").ok());
+  ASSERT_OK(Append(*file, "old"));
+  ASSERT_OK(Append(*other, "newer"));
   char scratch[8];
   EXPECT_EQ(*reader->Read(0, 8, scratch, kContext), "old");
   EXPECT_EQ(Look(*fs, "/f"), "newer");
   fs.reset();
-  EXPECT_TRUE(Append(*file, "er").ok());
+  EXPECT_OK(Append(*file, "er"));
   EXPECT_EQ(*reader->Read(0, 8, scratch, kContext), "older");
 }
 
 TEST_F(MemoryFileSystemTest, ALinkIsAnotherNameOfTheSameFile) {
   WritablePtr file = Create("/a");
-  ASSERT_TRUE(fs_.CreateDirectory("/d").ok());
+  ASSERT_OK(fs_.CreateDirectory("/d"));
   Link("/a", "/d/b");
-  ASSERT_TRUE(Append(*file, "later").ok());
+  ASSERT_OK(Append(*file, "later"));
   EXPECT_EQ(Look(fs_, "/d/b"), "later");
-  ASSERT_TRUE(fs_.RemoveFile("/a", kContext).ok());
+  ASSERT_OK(fs_.RemoveFile("/a", kContext));
   EXPECT_EQ(Look(fs_, "/d/b"), "later");
   EXPECT_THAT(fs_.Files(), ElementsAre("/d/b"));
 }
 
 TEST_F(MemoryFileSystemTest, AllocatedRoomIsZerosUntilTrimmed) {
   WritablePtr file = Create("/f");
-  ASSERT_TRUE(Append(*file, "ab").ok());
-  ASSERT_TRUE(file->Allocate(10000, kContext).ok());
-  ASSERT_TRUE(file->Allocate(5, kContext).ok());  // Never shrinks.
-  ASSERT_TRUE(Append(*file, "c").ok());
+  ASSERT_OK(Append(*file, "ab"));
+  ASSERT_OK(file->Allocate(10000, kContext));
+  ASSERT_OK(file->Allocate(5, kContext));  // Never shrinks.
+  ASSERT_OK(Append(*file, "c"));
   std::string expected = "abc";
   expected.resize(10000);
   EXPECT_EQ(Look(fs_, "/f"), expected);
   EXPECT_EQ(file->size(), 3u);
-  ASSERT_TRUE(file->TrimToSize(kContext).ok());
+  ASSERT_OK(file->TrimToSize(kContext));
   EXPECT_EQ(Look(fs_, "/f"), "abc");
 }
 
 TEST_F(MemoryFileSystemTest, LocksOncePerInstance) {
   auto lock = fs_.LockFile("/LOCK");
-  ASSERT_TRUE(lock.ok());
+  ASSERT_OK(lock);
   const absl::Status second = fs_.LockFile("/./LOCK").status();
   EXPECT_EQ(second.code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(DetailOf(second)->kind, ErrorKind::kLocked);
-  EXPECT_TRUE(fs_.Clone()->LockFile("/LOCK").ok());  // Images are unlocked.
+  EXPECT_OK(fs_.Clone()->LockFile("/LOCK"));  // Images are unlocked.
   lock->reset();
-  EXPECT_TRUE(fs_.LockFile("/LOCK").ok());
+  EXPECT_OK(fs_.LockFile("/LOCK"));
 }
 
 TEST_F(MemoryFileSystemTest, DamageIsDurable) {
   Write("/f", "abcdef");
-  ASSERT_TRUE(fs_.FlipBit("/f", 8).ok());
-  ASSERT_TRUE(fs_.Truncate("/f", 3).ok());
-  ASSERT_TRUE(fs_.SetBytes("/g", "new").ok());
+  ASSERT_OK(fs_.FlipBit("/f", 8));
+  ASSERT_OK(fs_.Truncate("/f", 3));
+  ASSERT_OK(fs_.SetBytes("/g", "new"));
   EXPECT_FALSE(fs_.FlipBit("/f", 24).ok());
   EXPECT_FALSE(fs_.Truncate("/f", 4).ok());
   const FsPtr image = fs_.CrashImageNow(CrashPolicy::SyncedOnly());
@@ -259,8 +260,8 @@ TEST_F(MemoryFileSystemTest, DamageIsDurable) {
 TEST_F(MemoryFileSystemTest, ACloneGoesItsOwnWay) {
   Write("/f", "same");
   const FsPtr clone = fs_.Clone();
-  ASSERT_TRUE(clone->SetBytes("/f", "changed").ok());
-  ASSERT_TRUE(fs_.RemoveFile("/f", kContext).ok());
+  ASSERT_OK(clone->SetBytes("/f", "changed"));
+  ASSERT_OK(fs_.RemoveFile("/f", kContext));
   EXPECT_EQ(Look(*clone, "/f"), "changed");
   EXPECT_EQ(Look(fs_, "/f"), "(absent)");
 }
@@ -273,8 +274,8 @@ TEST_F(MemoryFileSystemTest, ThreadsMayShareIt) {
       for (int i = 0; i < 100; ++i) {
         const std::string path = absl::StrCat("/", t, "-", i);
         WritablePtr file = *fs_.Create(path, kContext);
-        ASSERT_TRUE(Append(*file, path).ok());
-        ASSERT_TRUE(file->Sync(kContext).ok());
+        ASSERT_OK(Append(*file, path));
+        ASSERT_OK(file->Sync(kContext));
         ASSERT_EQ(Look(*fs_.Clone(), path), path);
       }
     });
@@ -350,7 +351,7 @@ TEST_F(MemoryFileSystemTest, ARenameOfADurableFileNeverLosesIt) {
 TEST_F(MemoryFileSystemTest, AnUnsyncedRemoveMayComeBackWithItsDurableBytes) {
   Write("/f", "data");
   SyncRoot();
-  ASSERT_TRUE(fs_.RemoveFile("/f", kContext).ok());
+  ASSERT_OK(fs_.RemoveFile("/f", kContext));
   EXPECT_EQ(AfterSyncedOnly(fs_, "/f"), "data");
   EXPECT_THAT(Outcomes(fs_, {"f"}),
               UnorderedElementsAre("f=(absent)", "f=data"));
@@ -362,16 +363,16 @@ TEST_F(MemoryFileSystemTest, AnUnsyncedRemoveMayComeBackWithItsDurableBytes) {
 TEST_F(MemoryFileSystemTest, ANameIsInOneOfTheStatesItWentThrough) {
   Write("/f", "1");
   SyncRoot();
-  ASSERT_TRUE(fs_.RemoveFile("/f", kContext).ok());
+  ASSERT_OK(fs_.RemoveFile("/f", kContext));
   Write("/f", "2");
-  ASSERT_TRUE(fs_.RemoveFile("/f", kContext).ok());
+  ASSERT_OK(fs_.RemoveFile("/f", kContext));
   Write("/f", "3");
   EXPECT_THAT(Outcomes(fs_, {"f"}),
               UnorderedElementsAre("f=1", "f=(absent)", "f=2", "f=3"));
 }
 
 TEST_F(MemoryFileSystemTest, ALinkIsDurableWhenItsDirectoryIsSynced) {
-  ASSERT_TRUE(fs_.CreateDirectory("/d").ok());
+  ASSERT_OK(fs_.CreateDirectory("/d"));
   Write("/f", "data");
   SyncRoot();
   Link("/f", "/d/f");
@@ -379,7 +380,7 @@ TEST_F(MemoryFileSystemTest, ALinkIsDurableWhenItsDirectoryIsSynced) {
   EXPECT_EQ(AfterSyncedOnly(fs_, "/d/f"), "(absent)");
   EXPECT_THAT(Outcomes(fs_, {"f", "d/f"}),
               UnorderedElementsAre("f=data d/f=(absent)", "f=data d/f=data"));
-  ASSERT_TRUE(fs_.SyncDirectory("/d").ok());
+  ASSERT_OK(fs_.SyncDirectory("/d"));
   EXPECT_EQ(AfterSyncedOnly(fs_, "/d/f"), "data");
   EXPECT_THAT(Outcomes(fs_, {"f", "d/f"}),
               UnorderedElementsAre("f=data d/f=data"));
@@ -389,7 +390,7 @@ TEST_F(MemoryFileSystemTest, ADurableLinkOutlivesTheOldName) {
   Write("/f", "data");
   Link("/f", "/g");
   SyncRoot();
-  ASSERT_TRUE(fs_.RemoveFile("/f", kContext).ok());
+  ASSERT_OK(fs_.RemoveFile("/f", kContext));
   EXPECT_THAT(Outcomes(fs_, {"f", "g"}),
               UnorderedElementsAre("f=data g=data", "f=(absent) g=data"));
   SyncRoot();
@@ -405,15 +406,15 @@ TEST_F(MemoryFileSystemTest, LinkedNamesHaveTheSameBytesAfterACrash) {
     const FsPtr image = fs_.CrashImageNow(CrashPolicy::Torn(seed));
     ASSERT_EQ(Look(*image, "/f"), Look(*image, "/g"));
     // They are still one file, not two with the same bytes.
-    ASSERT_TRUE(image->SetBytes("/f", "new").ok());
+    ASSERT_OK(image->SetBytes("/f", "new"));
     ASSERT_EQ(Look(*image, "/g"), "new");
   }
 }
 
 TEST_F(MemoryFileSystemTest, DirectoriesGetTheirNameFromTheirParent) {
-  ASSERT_TRUE(fs_.CreateDirectory("/db").ok());
+  ASSERT_OK(fs_.CreateDirectory("/db"));
   Write("/db/f", "data");
-  ASSERT_TRUE(fs_.SyncDirectory("/db").ok());
+  ASSERT_OK(fs_.SyncDirectory("/db"));
   EXPECT_EQ(AfterSyncedOnly(fs_, "/db/f"), "(absent)");
   SyncRoot();
   EXPECT_EQ(AfterSyncedOnly(fs_, "/db/f"), "data");
@@ -422,20 +423,20 @@ TEST_F(MemoryFileSystemTest, DirectoriesGetTheirNameFromTheirParent) {
 TEST_F(MemoryFileSystemTest, AllocatedLengthIsUnsyncedUntilSync) {
   WritablePtr file = Create("/f");
   SyncRoot();
-  ASSERT_TRUE(file->Allocate(3 * kPage, kContext).ok());
+  ASSERT_OK(file->Allocate(3 * kPage, kContext));
   EXPECT_EQ(AfterSyncedOnly(fs_, "/f").size(), 0u);
-  ASSERT_TRUE(file->Sync(kContext).ok());
-  ASSERT_TRUE(Append(*file, "log").ok());
+  ASSERT_OK(file->Sync(kContext));
+  ASSERT_OK(Append(*file, "log"));
   for (const std::string& outcome : Outcomes(fs_, {"f"})) {
     EXPECT_EQ(outcome.size(), 2 + 3 * kPage);
   }
-  ASSERT_TRUE(file->Sync(kContext).ok());
-  ASSERT_TRUE(file->TrimToSize(kContext).ok());
+  ASSERT_OK(file->Sync(kContext));
+  ASSERT_OK(file->TrimToSize(kContext));
   EXPECT_EQ(AfterSyncedOnly(fs_, "/f").size(), 3 * kPage);
   for (const std::string& outcome : Outcomes(fs_, {"f"})) {
     EXPECT_EQ(outcome.substr(2, 3), "log");
   }
-  ASSERT_TRUE(file->Sync(kContext).ok());
+  ASSERT_OK(file->Sync(kContext));
   EXPECT_EQ(AfterSyncedOnly(fs_, "/f"), "log");
 }
 
@@ -472,11 +473,11 @@ TEST_F(MemoryFileSystemTest, OnlyTornCrashesTearPages) {
 TEST_F(MemoryFileSystemTest, AFailedSyncLosesPagesThatLaterSyncsDoNotSave) {
   WritablePtr file = Create("/f");
   SyncRoot();
-  ASSERT_TRUE(Append(*file, std::string(kPage, 'a')).ok());
-  ASSERT_TRUE(fs_.DropUnsynced("/f").ok());
+  ASSERT_OK(Append(*file, std::string(kPage, 'a')));
+  ASSERT_OK(fs_.DropUnsynced("/f"));
   EXPECT_EQ(Look(fs_, "/f"), std::string(kPage, 'a'));
-  ASSERT_TRUE(Append(*file, std::string(kPage, 'b')).ok());
-  ASSERT_TRUE(file->Sync(kContext).ok());  // Says OK, as Linux does.
+  ASSERT_OK(Append(*file, std::string(kPage, 'b')));
+  ASSERT_OK(file->Sync(kContext));  // Says OK, as Linux does.
   for (const CrashPolicy& policy :
        {CrashPolicy::SyncedOnly(), CrashPolicy::Torn(BaseSeed())}) {
     EXPECT_EQ(Look(*fs_.CrashImageNow(policy), "/f"),
@@ -493,7 +494,7 @@ TEST_F(MemoryFileSystemTest, TwoNamesOfOneFileStayOneFile) {
     const FsPtr image = fs_.CrashImageNow(CrashPolicy::RandomSubset(seed));
     if (image->Files().size() != 2) continue;
     // rename(2) between two names of a file does nothing.
-    ASSERT_TRUE(image->RenameFile("/tmp", "/CURRENT", kContext).ok());
+    ASSERT_OK(image->RenameFile("/tmp", "/CURRENT", kContext));
     EXPECT_EQ(image->Files().size(), 2u);
     break;
   }
@@ -545,8 +546,8 @@ TEST_F(MemoryFileSystemTest, OperationsCanBeReadBack) {
 
 TEST_F(MemoryFileSystemTest, EveryPointInThePastCanBeVisited) {
   Write("/f", "1");
-  ASSERT_TRUE(fs_.SetBytes("/g", "2").ok());
-  ASSERT_TRUE(fs_.RemoveFile("/f", kContext).ok());
+  ASSERT_OK(fs_.SetBytes("/g", "2"));
+  ASSERT_OK(fs_.RemoveFile("/f", kContext));
   const CrashPolicy all = CrashPolicy::Everything();
   EXPECT_THAT(fs_.CrashImage(0, all)->Files(), IsEmpty());
   EXPECT_EQ(Look(*fs_.CrashImage(1, all), "/f"), "");
@@ -560,7 +561,7 @@ TEST_F(MemoryFileSystemTest, AnImageCanCrashAgain) {
   SyncRoot();
   const FsPtr image = fs_.CrashImageNow(CrashPolicy::SyncedOnly());
   EXPECT_EQ(image->operation_count(), 0u);
-  ASSERT_TRUE(image->RemoveFile("/f", kContext).ok());
+  ASSERT_OK(image->RemoveFile("/f", kContext));
   EXPECT_EQ(AfterSyncedOnly(*image, "/f"), "1");
   EXPECT_EQ(Look(*image->CrashImage(0, CrashPolicy::SyncedOnly()), "/f"), "1");
   EXPECT_EQ(Look(*image->CrashImage(1, CrashPolicy::Everything()), "/f"),
@@ -569,7 +570,7 @@ TEST_F(MemoryFileSystemTest, AnImageCanCrashAgain) {
 
 TEST_F(MemoryFileSystemTest, WithoutALogThePresentCanCrash) {
   MemoryFileSystem fs({.record_operations = false});
-  ASSERT_TRUE((*fs.Create("/f", kContext))->Close().ok());
+  ASSERT_OK((*fs.Create("/f", kContext))->Close());
   EXPECT_EQ(fs.operation_count(), 2u);
   EXPECT_THAT(fs.CrashImageNow(CrashPolicy::SyncedOnly())->Files(), IsEmpty());
 }
@@ -633,7 +634,7 @@ class CrashLegality : public MemoryFileSystemTest {
         break;
       case 2:
         if (!there) break;
-        ASSERT_TRUE(fs_.RemoveFile("/" + name, kContext).ok());
+        ASSERT_OK(fs_.RemoveFile("/" + name, kContext));
         reference_.names[name].push_back(std::nullopt);
         break;
       case 3: {
@@ -669,23 +670,23 @@ class CrashLegality : public MemoryFileSystemTest {
     const size_t appended = open.handle->size();
     switch (random.Uniform(6)) {
       case 0:
-        ASSERT_TRUE(open.handle->Sync(kContext).ok());
+        ASSERT_OK(open.handle->Sync(kContext));
         versions = {now};
         return;
       case 1: {
         const size_t size = appended + random.Uniform(3 * kPage);
-        ASSERT_TRUE(open.handle->Allocate(size, kContext).ok());
+        ASSERT_OK(open.handle->Allocate(size, kContext));
         if (size > now.size()) now.resize(size);
         break;
       }
       case 2:
-        ASSERT_TRUE(open.handle->TrimToSize(kContext).ok());
+        ASSERT_OK(open.handle->TrimToSize(kContext));
         now.resize(appended);
         break;
       default: {
         std::string bytes(1 + random.Uniform(random.OneIn(3) ? 9000 : 60), 0);
         for (char& c : bytes) c = static_cast<char>('a' + random.Uniform(26));
-        ASSERT_TRUE(Append(*open.handle, bytes).ok());
+        ASSERT_OK(Append(*open.handle, bytes));
         if (now.size() < appended + bytes.size()) {
           now.resize(appended + bytes.size());
         }

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::child_process_test {
 namespace {
@@ -17,20 +18,20 @@ namespace {
 TEST(ChildProcess, SaysHowItEnded) {
   absl::StatusOr<ChildProcess> failing =
       ChildProcess::Start({.command = {"sh", "-c", "exit 3"}});
-  ASSERT_TRUE(failing.ok()) << failing.status();
+  ASSERT_OK(failing);
   EXPECT_EQ(failing->Await(), 3);
   EXPECT_EQ(failing->ExitCode(), 3);
 
   absl::StatusOr<ChildProcess> endless =
       ChildProcess::Start({.command = {"sleep", "1000"}});
-  ASSERT_TRUE(endless.ok()) << endless.status();
+  ASSERT_OK(endless);
   EXPECT_EQ(endless->ExitCode(), std::nullopt);
   endless->Signal(SIGKILL);
   EXPECT_EQ(endless->Await(), 128 + SIGKILL);
 
   absl::StatusOr<ChildProcess> missing =
       ChildProcess::Start({.command = {"/no/such/program"}});
-  ASSERT_TRUE(missing.ok()) << missing.status();
+  ASSERT_OK(missing);
   EXPECT_EQ(missing->Await(), 127);
 }
 
@@ -42,7 +43,7 @@ TEST(ChildProcess, ReadsAndWritesFiles) {
       ChildProcess::Start({.command = {"sh", "-c", "cat; echo wrong >&2"},
                            .input = "/dev/null",
                            .output = file});
-  ASSERT_TRUE(child.ok()) << child.status();
+  ASSERT_OK(child);
   EXPECT_EQ(child->Await(), 0);
   EXPECT_EQ(child->Output(), "wrong\n");
   std::filesystem::remove(file);
@@ -55,7 +56,7 @@ TEST(ChildProcess, WritesErrorsToAFileOfTheirOwn) {
       {.command = {"sh", "-c", "echo right; echo wrong >&2"},
        .output = file + ".out",
        .errors = file});
-  ASSERT_TRUE(child.ok()) << child.status();
+  ASSERT_OK(child);
   EXPECT_EQ(child->Await(), 0);
   EXPECT_EQ(child->Output(), "right\n");
   std::string line;
@@ -68,12 +69,12 @@ TEST(ChildProcess, WritesErrorsToAFileOfTheirOwn) {
 TEST(ChildProcess, GetsDescriptorsAndWritesToAPipe) {
   absl::StatusOr<ChildProcess> first = ChildProcess::Start(
       {.command = {"sh", "-c", "echo word >&2"}, .piped = {STDERR_FILENO}});
-  ASSERT_TRUE(first.ok()) << first.status();
+  ASSERT_OK(first);
   absl::StatusOr<ChildProcess> second = ChildProcess::Start(
       {.command = {"tr", "a-z", "A-Z"},
        .descriptors = {{.ours = first->pipe(), .its = STDIN_FILENO}},
        .piped = {STDOUT_FILENO}});
-  ASSERT_TRUE(second.ok()) << second.status();
+  ASSERT_OK(second);
   std::string text;
   while (second->Read(&text)) {
   }
@@ -85,7 +86,7 @@ TEST(ChildProcess, GetsDescriptorsAndWritesToAPipe) {
 TEST(RunProgram, ReturnsAllOutputAndTheExitCode) {
   const absl::StatusOr<ProgramResult> result =
       RunProgram({"sh", "-c", "head -c 200000 /dev/zero; exit 3"});
-  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_OK(result);
   EXPECT_EQ(result->exit_code, 3);
   EXPECT_EQ(result->output, std::string(200000, '\0'));
 }

@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "src/tools/new_file.h"
 #include "src/tools/output.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::files_test {
 namespace {
@@ -46,12 +47,12 @@ class FilesTest : public ::testing::Test {
 
 TEST_F(FilesTest, AFileAppearsWhenItIsCommitted) {
   auto file = NewFile::Create(Path("f"), false);
-  ASSERT_TRUE(file.ok()) << file.status();
+  ASSERT_OK(file);
   Output out((*file)->fd(), "f");
   out.Write("hello");
-  ASSERT_TRUE(out.Flush().ok());
+  ASSERT_OK(out.Flush());
   EXPECT_FALSE(fs::exists(Path("f")));
-  ASSERT_TRUE((*file)->Commit().ok());
+  ASSERT_OK((*file)->Commit());
   file->reset();
   EXPECT_EQ(Content("f"), "hello");
   EXPECT_EQ(Count(), 1u);
@@ -59,7 +60,7 @@ TEST_F(FilesTest, AFileAppearsWhenItIsCommitted) {
 
 TEST_F(FilesTest, WithoutCommitNothingIsLeft) {
   auto file = NewFile::Create(Path("f"), false);
-  ASSERT_TRUE(file.ok());
+  ASSERT_OK(file);
   EXPECT_EQ(Count(), 1u);  // The temporary one.
   file->reset();
   EXPECT_EQ(Count(), 0u);
@@ -70,15 +71,15 @@ TEST_F(FilesTest, AnExistingFileIsReplacedOnlyOnRequest) {
   EXPECT_TRUE(
       absl::IsAlreadyExists(NewFile::Create(Path("f"), false).status()));
   auto file = NewFile::Create(Path("f"), true);
-  ASSERT_TRUE(file.ok());
+  ASSERT_OK(file);
   EXPECT_EQ(Content("f"), "old");
-  ASSERT_TRUE((*file)->Commit().ok());
+  ASSERT_OK((*file)->Commit());
   EXPECT_EQ(Content("f"), "");
 }
 
 TEST_F(FilesTest, WhoeverWasFasterKeepsTheName) {
   auto file = NewFile::Create(Path("f"), false);
-  ASSERT_TRUE(file.ok());
+  ASSERT_OK(file);
   std::ofstream(Path("f")) << "another's";
   EXPECT_TRUE(absl::IsAlreadyExists((*file)->Commit()));
   file->reset();
@@ -91,8 +92,8 @@ TEST_F(FilesTest, AReplacedFileKeepsItsMode) {
   for (const mode_t mode : {0600u, 0640u, 0666u}) {
     ASSERT_EQ(::chmod(Path("f").c_str(), mode), 0);
     auto file = NewFile::Create(Path("f"), true);
-    ASSERT_TRUE(file.ok()) << file.status();
-    ASSERT_TRUE((*file)->Commit().ok());
+    ASSERT_OK(file);
+    ASSERT_OK((*file)->Commit());
     EXPECT_EQ(fs::status(Path("f")).permissions(), fs::perms{mode});
   }
 }
@@ -105,8 +106,8 @@ TEST_F(FilesTest, ALinkStaysAndItsTargetIsWritten) {
   EXPECT_TRUE(
       absl::IsAlreadyExists(NewFile::Create(Path("link2"), false).status()));
   auto file = NewFile::Create(Path("link2"), true);
-  ASSERT_TRUE(file.ok()) << file.status();
-  ASSERT_TRUE((*file)->Commit().ok());
+  ASSERT_OK(file);
+  ASSERT_OK((*file)->Commit());
   EXPECT_TRUE(fs::is_symlink(Path("link2")));
   EXPECT_TRUE(fs::is_symlink(Path("link")));
   EXPECT_EQ(Content("d/f"), "");
@@ -114,8 +115,8 @@ TEST_F(FilesTest, ALinkStaysAndItsTargetIsWritten) {
   // One that leads nowhere yet, too.
   fs::create_symlink("d/g", Path("link3"));
   file = NewFile::Create(Path("link3"), false);
-  ASSERT_TRUE(file.ok()) << file.status();
-  ASSERT_TRUE((*file)->Commit().ok());
+  ASSERT_OK(file);
+  ASSERT_OK((*file)->Commit());
   EXPECT_TRUE(fs::is_symlink(Path("link3")));
   EXPECT_TRUE(fs::exists(Path("d/g")));
 }
@@ -123,9 +124,9 @@ TEST_F(FilesTest, ALinkStaysAndItsTargetIsWritten) {
 TEST_F(FilesTest, TheRestOfAKilledProcessIsNotInTheWay) {
   std::ofstream(Path("f.part-" + std::to_string(::getpid()))) << "rest";
   auto file = NewFile::Create(Path("f"), false);
-  ASSERT_TRUE(file.ok()) << file.status();
+  ASSERT_OK(file);
   auto other = NewFile::Create(Path("f"), false);  // Nor is our own.
-  EXPECT_TRUE(other.ok()) << other.status();
+  EXPECT_OK(other);
 }
 
 TEST_F(FilesTest, ANewNameIsNobodyElsesInAnyWay) {
@@ -145,12 +146,12 @@ TEST_F(FilesTest, ANewNameIsNobodyElsesInAnyWay) {
 }
 
 TEST_F(FilesTest, ANameThatCannotBeMadeDurableIsSaid) {
-  EXPECT_TRUE(SyncName(Path("f")).ok());
+  EXPECT_OK(SyncName(Path("f")));
   EXPECT_EQ(SyncName(Path("absent/f")).message(),
             "cannot sync " + Path("absent") + ": No such file or directory");
   if (::geteuid() == 0) GTEST_SKIP() << "root may open any directory";
   auto file = NewFile::Create(Path("f"), false);
-  ASSERT_TRUE(file.ok()) << file.status();
+  ASSERT_OK(file);
   fs::permissions(Path(""), fs::perms{0300});
   const absl::Status status = (*file)->Commit();
   fs::permissions(Path(""), fs::perms{0700});
@@ -173,8 +174,8 @@ TEST_F(FilesTest, WhatADirectoryWouldHoldIsSeenThroughLinks) {
 
 TEST_F(FilesTest, ADeviceIsWrittenDirectly) {
   auto file = NewFile::Create("/dev/null", false);
-  ASSERT_TRUE(file.ok()) << file.status();
-  EXPECT_TRUE((*file)->Commit().ok());
+  ASSERT_OK(file);
+  EXPECT_OK((*file)->Commit());
 }
 
 TEST_F(FilesTest, AFullDiskIsReportedOnceItIsKnown) {
@@ -199,13 +200,13 @@ TEST_F(FilesTest, AReaderThatWentAwayIsNoError) {
   Output out(ends[1], "a pipe");
   out.Write(std::string(1 << 20, 'x'));
   EXPECT_FALSE(out.good());
-  EXPECT_TRUE(out.Flush().ok());
+  EXPECT_OK(out.Flush());
   ::close(ends[1]);
 }
 
 TEST_F(FilesTest, LargeAndSmallWritesKeepTheirOrder) {
   auto file = NewFile::Create(Path("f"), false);
-  ASSERT_TRUE(file.ok());
+  ASSERT_OK(file);
   Output out((*file)->fd(), "f");
   std::string expected;
   for (int i = 0; i < 50; ++i) {
@@ -214,8 +215,8 @@ TEST_F(FilesTest, LargeAndSmallWritesKeepTheirOrder) {
     out.Write(piece);
     expected += piece;
   }
-  ASSERT_TRUE(out.Flush().ok());
-  ASSERT_TRUE((*file)->Commit().ok());
+  ASSERT_OK(out.Flush());
+  ASSERT_OK((*file)->Commit());
   EXPECT_EQ(Content("f"), expected);
 }
 

@@ -6,6 +6,7 @@
 
 #include "gtest/gtest.h"
 #include "src/tools/words.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/strings.h"
@@ -34,7 +35,7 @@ TEST(Escapes, AnyBytesReadBack) {
     for (const std::string& text : {ToEscaped(bytes), ToReadable(bytes)}) {
       EXPECT_EQ(text.find_first_of("\t\n\r"), std::string::npos);
       const auto read = FromEscaped(text);
-      ASSERT_TRUE(read.ok()) << text << ": " << read.status();
+      ASSERT_OK(read) << text;
       ASSERT_EQ(*read, bytes);
     }
   }
@@ -138,7 +139,7 @@ TEST(Words, OfWhatIsShownAreTheBytes) {
     for (const char c : ToEscaped(bytes))
       line += c == '"' ? "\\\"" : std::string(1, c);
     const auto words = SplitWords(line + "\"");
-    ASSERT_TRUE(words.ok()) << line << ": " << words.status();
+    ASSERT_OK(words) << line;
     ASSERT_EQ(*words, (Words{"get", bytes}));
   }
 }

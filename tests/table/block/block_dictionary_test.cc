@@ -7,6 +7,7 @@
 
 #include "gtest/gtest.h"
 #include "table/block/data_block_builder.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 #include "util/memory/compression.h"
 
@@ -46,7 +47,7 @@ TEST(BlockDictionary, IsMadeOfSmallBlocksThatAreAlike) {
           Make(Compression::Zstd(level, size), blocks);
       ASSERT_FALSE(dictionary.empty()) << level << " " << size;
       EXPECT_LE(dictionary.size(), size);
-      EXPECT_TRUE(DecompressionDictionary::Create(dictionary).ok());
+      EXPECT_OK(DecompressionDictionary::Create(dictionary));
     }
   }
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 
 namespace lissom::cache_filler_test {
@@ -77,7 +78,7 @@ TEST_F(CacheFillerTest, NothingStaysOfATableThatWasNotFinished) {
       TableBuilder::Create(OptionsWithCache(8 << 20), "test.table",
                            std::make_unique<StringWritableFile>(&bytes));
   for (const TestEntry& entry : entries_) {
-    ASSERT_TRUE(builder->Add(entry.key.view(), entry.value).ok());
+    ASSERT_OK(builder->Add(entry.key.view(), entry.value));
   }
   EXPECT_GT(cache_->usage(), 0u);
   filler_.reset();

@@ -16,6 +16,7 @@
 #include "table/block/data_block_builder.h"
 #include "table/block/data_block_cursor.h"
 #include "table/merging_iterator.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/string_file.h"
 #include "tests/table/table_testing.h"
 #include "util/hash.h"
@@ -129,11 +130,11 @@ TEST(LoneEntry, ALargeValueGoesToTheFileFromWhereItLies) {
       BuilderOptions(), "t", std::make_unique<PlacesFile>(&bytes, &places));
   const std::vector<TestEntry> entries = MixedEntries(/*random=*/true);
   for (const TestEntry& e : entries) {
-    ASSERT_TRUE(builder->Add(e.key.view(), e.value).ok());
+    ASSERT_OK(builder->Add(e.key.view(), e.value));
     EXPECT_EQ(places.contains(e.value.data()),
               e.value.size() >= kLargeEntryBytes);
   }
-  EXPECT_TRUE(builder->Finish().ok());
+  EXPECT_OK(builder->Finish());
 }
 
 TEST(LoneEntry, TablesWithLargeValuesReadAsOthersDo) {
@@ -162,13 +163,13 @@ TEST(LoneEntry, TablesWithLargeValuesReadAsOthersDo) {
           if (later && entries[i].value.size() >= kLargeEntryBytes) {
             EXPECT_TRUE(value.empty()) << "it waits in the file";
           }
-          ASSERT_TRUE(it->LoadValue(&value).ok());
+          ASSERT_OK(it->LoadValue(&value));
           EXPECT_TRUE(value == entries[i].value) << i;
         }
-        EXPECT_TRUE(it->status().ok());
+        EXPECT_OK(it->status());
         EXPECT_EQ(i, entries.size());
       }
-      EXPECT_TRUE(reader->Verify({}, [] { return absl::OkStatus(); }).ok());
+      EXPECT_OK(reader->Verify({}, [] { return absl::OkStatus(); }));
     }
   }
 }
@@ -191,7 +192,7 @@ TEST(LoneEntry, AMergeLoadsTheValueThatItShows) {
   size_t i = 0;
   for (merged->SeekToFirst(); merged->Valid(); merged->Next(), ++i) {
     std::string_view value = merged->value();
-    ASSERT_TRUE(merged->LoadValue(&value).ok());
+    ASSERT_OK(merged->LoadValue(&value));
     EXPECT_EQ(merged->key(), entries[i].key.view());
     EXPECT_TRUE(value == entries[i].value) << i;
   }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 #include "util/random.h"
 
@@ -160,7 +161,7 @@ TEST(TableEnds, ATableWithLongKeysIsHardlyLargerThanTheKeys) {
   EXPECT_LE(table.summary.smallest.user_key.size(), kLongEndBytes);
   EXPECT_LE(table.summary.largest.user_key.size(), kLongEndBytes);
   const auto reader = MustOpen(table);
-  EXPECT_TRUE(reader->Verify({}, [] { return absl::OkStatus(); }).ok());
+  EXPECT_OK(reader->Verify({}, [] { return absl::OkStatus(); }));
   EXPECT_EQ(reader->properties().smallest, table.summary.smallest);
   EXPECT_EQ(reader->properties().largest, table.summary.largest);
   const auto it = reader->NewIterator({});

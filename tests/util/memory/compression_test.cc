@@ -8,6 +8,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/status.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/flip_bit.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -46,7 +47,7 @@ TEST(Compression, GivesBackWhatWentIn) {
         EXPECT_LT(small.size(), size / 2);
       }
       std::string back(size, '\0');
-      ASSERT_TRUE(DecompressGuarded(small, &back).ok());
+      ASSERT_OK(DecompressGuarded(small, &back));
       EXPECT_EQ(back, text) << level << " " << size;
     }
   }
@@ -78,7 +79,7 @@ TEST(Compression, TakesLargeBytesInPieces) {
     ASSERT_TRUE(Compress(level, pieces, text.size(), &small)) << level;
     EXPECT_LT(small.size(), text.size() / 2);
     std::string back(text.size(), '\0');
-    ASSERT_TRUE(DecompressGuarded({small.data(), small.size()}, &back).ok());
+    ASSERT_OK(DecompressGuarded({small.data(), small.size()}, &back));
     EXPECT_TRUE(back == text) << level;
     EXPECT_FALSE(Compress(level, pieces, small.size() / 2, &small));
   }
@@ -88,7 +89,7 @@ TEST(Compression, ReplacesTheOutputBuffer) {
   std::string out(1000000, 'x');
   ASSERT_TRUE(Compress(1, "abc", &out));
   std::string back(3, '\0');
-  ASSERT_TRUE(Decompress(out, 3, back.data()).ok());
+  ASSERT_OK(Decompress(out, 3, back.data()));
   EXPECT_EQ(back, "abc");
 }
 
@@ -184,7 +185,7 @@ TEST(Dictionary, GivesBackWhatWentInAndMakesItSmaller) {
     const auto compress = CompressionDictionary::Create(level, bytes);
     ASSERT_NE(compress, nullptr);
     const auto decompress = DecompressionDictionary::Create(bytes);
-    ASSERT_TRUE(decompress.ok()) << decompress.status();
+    ASSERT_OK(decompress);
     EXPECT_GT((*decompress)->memory_bytes(), bytes.size());
     EXPECT_LT((*decompress)->memory_bytes(), bytes.size() + (40 << 10));
     for (int count : {0, 1, 20, 1000}) {
@@ -196,14 +197,12 @@ TEST(Dictionary, GivesBackWhatWentInAndMakesItSmaller) {
         EXPECT_LT(small.size(), plain.size() * 9 / 10) << level;
       }
       std::string back(text.size(), '\0');
-      ASSERT_TRUE(
-          Decompress(small, back.size(), back.data(), decompress->get()).ok());
+      ASSERT_OK(Decompress(small, back.size(), back.data(), decompress->get()));
       EXPECT_EQ(back, text);
       // Without a dictionary it is refused, not made into other bytes.
       EXPECT_TRUE(IsDataLoss(Decompress(small, back.size(), back.data())));
       // What was made without one reads with one.
-      ASSERT_TRUE(
-          Decompress(plain, back.size(), back.data(), decompress->get()).ok());
+      ASSERT_OK(Decompress(plain, back.size(), back.data(), decompress->get()));
       EXPECT_EQ(back, text);
     }
   }
@@ -286,7 +285,7 @@ struct UsesCompressionLate {
     std::string small, back(4, '\0');
     for (int i = 0; i < 3; ++i) {
       EXPECT_TRUE(Compress(1, "late", &small));
-      EXPECT_TRUE(Decompress(small, 4, back.data()).ok());
+      EXPECT_OK(Decompress(small, 4, back.data()));
       EXPECT_EQ(back, "late");
     }
   }
@@ -311,7 +310,7 @@ TEST(Compression, ServesManyThreads) {
         const std::string text = SomeText(random, 1 + random.Uniform(8000));
         std::string small, back(text.size(), '\0');
         ASSERT_TRUE(Compress(-1, text, &small));
-        ASSERT_TRUE(Decompress(small, back.size(), back.data()).ok());
+        ASSERT_OK(Decompress(small, back.size(), back.data()));
         ASSERT_EQ(back, text);
       }
     });

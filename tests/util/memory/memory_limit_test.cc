@@ -10,6 +10,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::memory_limit_test {
 namespace {
@@ -31,9 +32,9 @@ std::shared_ptr<MemoryFileSystem> Machine(const Files& files) {
   for (const auto& [path, text] : files) {
     MakeParents(*machine, path);
     auto file = machine->Create(path, {});
-    EXPECT_TRUE(file.ok()) << path << ": " << file.status();
+    EXPECT_OK(file) << path;
     const std::array<std::string_view, 1> pieces = {text};
-    EXPECT_TRUE((*file)->Append(pieces, {}).ok());
+    EXPECT_OK((*file)->Append(pieces, {}));
   }
   return machine;
 }

@@ -9,6 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::forwarding_file_system_test {
 namespace {
@@ -20,8 +21,8 @@ const IoContext kIo = {};
 class ForwardingFileSystemTest : public ::testing::Test {
  protected:
   ForwardingFileSystemTest() {
-    EXPECT_TRUE(files_->CreateDirectory("/d").ok());
-    EXPECT_TRUE(files_->SetBytes("/d/a", "bytes").ok());
+    EXPECT_OK(files_->CreateDirectory("/d"));
+    EXPECT_OK(files_->SetBytes("/d/a", "bytes"));
   }
 
   std::shared_ptr<MemoryFileSystem> files_ =
@@ -31,20 +32,20 @@ class ForwardingFileSystemTest : public ::testing::Test {
 TEST_F(ForwardingFileSystemTest, PassesEveryCallOn) {
   ForwardingFileSystem front(files_);
   auto file = front.OpenForRead("/d/a", kIo);
-  ASSERT_TRUE(file.ok()) << file.status();
+  ASSERT_OK(file);
   std::string scratch(5, ' ');
   EXPECT_EQ(*(*file)->Read(0, 5, scratch.data(), kIo), "bytes");
-  EXPECT_TRUE(front.Create("/d/b", kIo).ok());
-  EXPECT_TRUE(front.RenameFile("/d/b", "/d/c", kIo).ok());
+  EXPECT_OK(front.Create("/d/b", kIo));
+  EXPECT_OK(front.RenameFile("/d/b", "/d/c", kIo));
   EXPECT_THAT(*front.ListDirectory("/d"),
               testing::UnorderedElementsAre("a", "c"));
   EXPECT_EQ(front.GetFileInfo("/d/a")->size, 5u);
-  EXPECT_TRUE(front.RemoveFile("/d/c", kIo).ok());
-  EXPECT_TRUE(front.CreateDirectory("/e").ok());
-  EXPECT_TRUE(front.SyncDirectory("/e").ok());
-  EXPECT_TRUE(front.RemoveDirectory("/e").ok());
-  EXPECT_TRUE(front.LockFile("/d/LOCK").ok());
-  EXPECT_TRUE(front.LinkFile("/d/a", "/d/link", kIo).ok());
+  EXPECT_OK(front.RemoveFile("/d/c", kIo));
+  EXPECT_OK(front.CreateDirectory("/e"));
+  EXPECT_OK(front.SyncDirectory("/e"));
+  EXPECT_OK(front.RemoveDirectory("/e"));
+  EXPECT_OK(front.LockFile("/d/LOCK"));
+  EXPECT_OK(front.LinkFile("/d/a", "/d/link", kIo));
   EXPECT_THAT(files_->Files(), ElementsAre("/d/LOCK", "/d/a", "/d/link"));
 }
 
@@ -65,7 +66,7 @@ TEST_F(ForwardingFileSystemTest, AReadOnlyOneRefusesEveryChange) {
                 testing::EndsWith(": look, do not touch"));
   }
   EXPECT_THAT(files_->Files(), ElementsAre("/d/a"));
-  EXPECT_TRUE(front.OpenForRead("/d/a", kIo).ok());
+  EXPECT_OK(front.OpenForRead("/d/a", kIo));
   EXPECT_THAT(*front.ListDirectory("/d"), ElementsAre("a"));
   EXPECT_EQ(front.GetFileInfo("/d/a")->size, 5u);
 }
@@ -81,20 +82,20 @@ TEST_F(ForwardingFileSystemTest, AFileIsReadThrough) {
                       .result = {},
                       .status = {}};
   file.ReadBatch(std::span(&request, 1), kIo);
-  EXPECT_TRUE(request.status.ok());
+  EXPECT_OK(request.status);
   EXPECT_EQ(request.result, "tes");
 }
 
 TEST_F(ForwardingFileSystemTest, AFileIsWrittenThrough) {
   ForwardingWritableFile file(*files_->Create("/d/b", kIo));
   const std::string_view bytes = "abc";
-  EXPECT_TRUE(file.Allocate(100, kIo).ok());
-  EXPECT_TRUE(file.Append({&bytes, 1}, kIo).ok());
+  EXPECT_OK(file.Allocate(100, kIo));
+  EXPECT_OK(file.Append({&bytes, 1}, kIo));
   EXPECT_EQ(file.size(), 3u);
   EXPECT_EQ(files_->GetFileInfo("/d/b")->size, 100u);
-  EXPECT_TRUE(file.TrimToSize(kIo).ok());
-  EXPECT_TRUE(file.Sync(kIo).ok());
-  EXPECT_TRUE(file.Close().ok());
+  EXPECT_OK(file.TrimToSize(kIo));
+  EXPECT_OK(file.Sync(kIo));
+  EXPECT_OK(file.Close());
   EXPECT_EQ(*files_->GetBytes("/d/b"), "abc");
 }
 

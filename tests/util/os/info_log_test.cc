@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::info_log_test {
@@ -25,7 +26,7 @@ class InfoLogTest : public testing::Test {
  protected:
   std::shared_ptr<Logger> Open() {
     auto log = OpenInfoLog(files_, "/LOG", "/LOG.old", clock_);
-    EXPECT_TRUE(log.ok()) << log.status();
+    EXPECT_OK(log);
     return log.ok() ? *log : nullptr;
   }
   std::string Bytes(const std::string& path) {

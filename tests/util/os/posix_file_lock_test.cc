@@ -20,6 +20,7 @@
 #include "gtest/gtest.h"
 #include "lissom/file_system.h"
 #include "lissom/status.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
 #include "tests/util/os/posix_world.h"
 #include "util/os/manual_clock.h"
@@ -74,17 +75,17 @@ TEST_F(PosixFileLockTest, WaitsForWhoHasALease) {
   ::kill(holder, SIGKILL);
   ::waitpid(holder, nullptr, 0);
   if (!has_lease) GTEST_SKIP() << "no leases here";
-  EXPECT_TRUE(locked.ok()) << locked;
+  EXPECT_OK(locked);
 }
 
 TEST_F(PosixFileLockTest, LocksOnceInAProcess) {
   auto lock = fs_->LockFile(Path("LOCK"));
-  ASSERT_TRUE(lock.ok()) << lock.status();
+  ASSERT_OK(lock);
   EXPECT_TRUE(IsLocked(fs_->LockFile(Path("LOCK")).status()));
   // Another FileSystem, and refusing must not have undone the lock.
   EXPECT_TRUE(IsLocked(FileSystem::Posix()->LockFile(Path("LOCK")).status()));
   lock->reset();
-  EXPECT_TRUE(fs_->LockFile(Path("LOCK")).ok());
+  EXPECT_OK(fs_->LockFile(Path("LOCK")));
   EXPECT_EQ(fs_->GetFileInfo(Path("LOCK"))->type, FileInfo::Type::kFile);
 }
 
@@ -102,7 +103,7 @@ TEST_F(PosixFileLockTest, LocksByAnyName) {
 TEST_F(PosixFileLockTest, ClosingAnotherDescriptorLeavesTheLock) {
   auto lock = *fs_->LockFile(Path("LOCK"));
   EXPECT_TRUE(IsLocked(fs_->LockFile(Path("LOCK")).status()));
-  ASSERT_TRUE(fs_->OpenForRead(Path("LOCK"), kContext).ok());
+  ASSERT_OK(fs_->OpenForRead(Path("LOCK"), kContext));
   EXPECT_EQ(InChild([&] {
               return IsLocked(fs_->LockFile(Path("LOCK")).status()) ? 0 : 1;
             }),
@@ -124,7 +125,7 @@ TEST_F(PosixFileLockTest, KeepsAnotherProcessOut) {
   int status = 0;
   ASSERT_EQ(::waitpid(holder, &status, 0), holder);
   EXPECT_EQ(status, 0);
-  EXPECT_TRUE(fs_->LockFile(Path("LOCK")).ok());
+  EXPECT_OK(fs_->LockFile(Path("LOCK")));
 }
 
 TEST_F(PosixFileLockTest, AForkedChildIsRefusedAndLeavesTheLockAlone) {
@@ -190,13 +191,13 @@ TEST_F(PosixFileLockTest, AChildForkedWhileTheFileIsOpenedHoldsNoLock) {
 
 TEST_F(PosixFileLockTest, ALockKnowsWhenItsFileWasReplaced) {
   auto lock = *fs_->LockFile(Path("LOCK"));
-  EXPECT_TRUE(lock->CheckInPlace().ok());
-  ASSERT_TRUE(fs_->RenameFile(Path("LOCK"), Path("old"), kContext).ok());
+  EXPECT_OK(lock->CheckInPlace());
+  ASSERT_OK(fs_->RenameFile(Path("LOCK"), Path("old"), kContext));
   EXPECT_EQ(lock->CheckInPlace().code(), absl::StatusCode::kFailedPrecondition);
   Write("LOCK", "");
   EXPECT_EQ(lock->CheckInPlace().code(), absl::StatusCode::kFailedPrecondition);
-  ASSERT_TRUE(fs_->RenameFile(Path("old"), Path("LOCK"), kContext).ok());
-  EXPECT_TRUE(lock->CheckInPlace().ok());
+  ASSERT_OK(fs_->RenameFile(Path("old"), Path("LOCK"), kContext));
+  EXPECT_OK(lock->CheckInPlace());
 }
 
 // As cp does it, with and without the times of the original.
@@ -204,13 +205,13 @@ TEST_F(PosixFileLockTest, ALockKnowsWhenAnotherFileWasCopiedOverItsOwn) {
   (void)*fs_->LockFile(Path("LOCK"));
   const auto copied = std::filesystem::last_write_time(Path("LOCK"));
   auto lock = *fs_->LockFile(Path("LOCK"));
-  EXPECT_TRUE(lock->CheckInPlace().ok());
+  EXPECT_OK(lock->CheckInPlace());
   std::filesystem::last_write_time(Path("LOCK"), copied);
   EXPECT_EQ(lock->CheckInPlace().code(), absl::StatusCode::kFailedPrecondition);
 
   lock.reset();
   lock = *fs_->LockFile(Path("LOCK"));
-  EXPECT_TRUE(lock->CheckInPlace().ok());
+  EXPECT_OK(lock->CheckInPlace());
   std::filesystem::resize_file(Path("LOCK"), 0);  // cp begins so.
   EXPECT_EQ(lock->CheckInPlace().code(), absl::StatusCode::kFailedPrecondition);
 }
@@ -232,9 +233,9 @@ TEST_F(PosixFileLockTest, ALockSurvivesATouchButNotTheCopyAfterIt) {
     const bool has_block = *bytes == '\0' && info.st_blocks > 0;
     fs::copy_file(path, Path("copy"), fs::copy_options::overwrite_existing);
     ASSERT_EQ(::utimensat(AT_FDCWD, path.c_str(), nullptr, 0), 0);
-    EXPECT_TRUE(lock->CheckInPlace().ok());
+    EXPECT_OK(lock->CheckInPlace());
     fs::permissions(path, fs::perms::group_read, fs::perm_options::add);
-    EXPECT_TRUE(lock->CheckInPlace().ok());
+    EXPECT_OK(lock->CheckInPlace());
     ASSERT_EQ(::utimensat(AT_FDCWD, path.c_str(), past, 0), 0);
     EXPECT_EQ(lock->CheckInPlace().ok(), has_block);
     fs::copy_file(Path("copy"), path, fs::copy_options::overwrite_existing);
@@ -263,21 +264,21 @@ TEST_F(PosixFileLockTest, ALockKnowsACopyThatWasMadeWhileItWasHeld) {
     const auto copied = std::filesystem::last_write_time(Path("LOCK"));
     clock->Advance(absl::Seconds(10));
     if (i == 1) clock->SetNow(absl::FromUnixSeconds(1e9));
-    EXPECT_TRUE(lock->CheckInPlace().ok());
+    EXPECT_OK(lock->CheckInPlace());
     const auto marked = std::filesystem::last_write_time(Path("LOCK"));
     std::filesystem::last_write_time(Path("LOCK"), copied);
     EXPECT_EQ(lock->CheckInPlace().code(),
               absl::StatusCode::kFailedPrecondition);
     std::filesystem::last_write_time(Path("LOCK"), marked);
-    EXPECT_TRUE(lock->CheckInPlace().ok());
+    EXPECT_OK(lock->CheckInPlace());
   }
 }
 
 TEST_F(PosixFileLockTest, AReplacedLockFileIsLockedAnew) {
   auto lock = *fs_->LockFile(Path("LOCK"));
-  ASSERT_TRUE(fs_->RemoveFile(Path("LOCK"), kContext).ok());
+  ASSERT_OK(fs_->RemoveFile(Path("LOCK"), kContext));
   auto second = fs_->LockFile(Path("LOCK"));  // A new file, not the old lock.
-  ASSERT_TRUE(second.ok()) << second.status();
+  ASSERT_OK(second);
   EXPECT_TRUE(IsLocked(fs_->LockFile(Path("LOCK")).status()));
   lock.reset();  // This must unlock only its own file.
   EXPECT_TRUE(IsLocked(fs_->LockFile(Path("LOCK")).status()));
@@ -297,7 +298,7 @@ TEST_F(PosixFileLockTest, LockersAndDeletersRace) {
   stop = true;
   deleter.join();
   auto lock = fs_->LockFile(Path("LOCK"));
-  ASSERT_TRUE(lock.ok()) << lock.status();
+  ASSERT_OK(lock);
   EXPECT_EQ(fs_->GetFileInfo(Path("LOCK"))->type, FileInfo::Type::kFile);
 }
 

@@ -20,6 +20,7 @@
 #include "gtest/gtest.h"
 #include "lissom/file_system.h"
 #include "lissom/status.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
 #include "tests/util/os/posix_world.h"
 
@@ -52,8 +53,8 @@ using PosixFileSystemTest = PosixWorld;
 TEST_F(PosixFileSystemTest, ReadsWhatWasAppended) {
   auto file = Create("f");
   const std::string_view pieces[] = {"one ", "", "two"};
-  ASSERT_TRUE(file->Append(pieces, kContext).ok());
-  ASSERT_TRUE(file->Append({}, kContext).ok());
+  ASSERT_OK(file->Append(pieces, kContext));
+  ASSERT_OK(file->Append({}, kContext));
   EXPECT_EQ(file->size(), 7u);
   auto reader = *fs_->OpenForRead(Path("f"), kTable);
   char scratch[16];
@@ -65,8 +66,8 @@ TEST_F(PosixFileSystemTest, ReadsWhatWasAppended) {
   EXPECT_EQ(*reader->Size(), 7u);
   reader->Prefetch(0, 1 << 20, kContext);
   reader->Prefetch(~0ull, 5, kContext);
-  ASSERT_TRUE(file->Sync(kContext).ok());
-  ASSERT_TRUE(file->Close().ok());
+  ASSERT_OK(file->Sync(kContext));
+  ASSERT_OK(file->Close());
   EXPECT_FALSE(file->Close().ok());
   EXPECT_FALSE(Append(*file, "x").ok());
 }
@@ -80,8 +81,8 @@ TEST_F(PosixFileSystemTest, MorePiecesThanOneCallTakes) {
   }
   const std::vector<std::string_view> pieces(strings.begin(), strings.end());
   auto file = Create("f");
-  ASSERT_TRUE(file->Append(pieces, kContext).ok());
-  ASSERT_TRUE(file->Append(pieces, kContext).ok());
+  ASSERT_OK(file->Append(pieces, kContext));
+  ASSERT_OK(file->Append(pieces, kContext));
   EXPECT_EQ(file->size(), 2 * expected.size());
   EXPECT_EQ(Contents("f"), expected + expected);
 }
@@ -97,7 +98,7 @@ TEST_F(PosixFileSystemTest, ServesABatchOfReads) {
     requests[i].scratch = scratch[i];
   }
   reader->ReadBatch(requests, kContext);
-  EXPECT_TRUE(requests[0].status.ok());
+  EXPECT_OK(requests[0].status);
   EXPECT_EQ(requests[0].result, "89");
   EXPECT_EQ(requests[1].result, "2345");
 }
@@ -114,7 +115,7 @@ bool CanReadWithoutWaiting(const std::string& path) {
 TEST_F(PosixFileSystemTest, GivesNoAdviceForWhatTheKernelHas) {
   // Not closed or synced, so the kernel does not drop the page meanwhile.
   const auto writer = Create("f");
-  ASSERT_TRUE(Append(*writer, std::string(40, 'x')).ok());
+  ASSERT_OK(Append(*writer, std::string(40, 'x')));
   if (!CanReadWithoutWaiting(Path("f"))) GTEST_SKIP() << "no RWF_NOWAIT";
   auto reader = *fs_->OpenForRead(Path("f"), kTable);
   // Reads a batch of single bytes, and then prefetches one.
@@ -152,7 +153,7 @@ TEST_F(PosixFileSystemTest, PrefetchMakesTheKernelReadAllOfALargeRange) {
 
 TEST_F(PosixFileSystemTest, PrefetchAloneLearnsWhatTheKernelHas) {
   const auto writer = Create("f");
-  ASSERT_TRUE(Append(*writer, std::string(1000, 'x')).ok());
+  ASSERT_OK(Append(*writer, std::string(1000, 'x')));
   if (!CanReadWithoutWaiting(Path("f"))) GTEST_SKIP() << "no RWF_NOWAIT";
   auto reader = *fs_->OpenForRead(Path("f"), kTable);
   const auto advice_for = [&](uint64_t begin, uint64_t end) {
@@ -169,7 +170,7 @@ TEST_F(PosixFileSystemTest, PrefetchAloneLearnsWhatTheKernelHas) {
 // A file-size limit is the one way here to make the kernel write only a part.
 TEST_F(PosixFileSystemTest, AWriteCutShortGoesOnAndReportsTheError) {
   auto file = Create("f");
-  ASSERT_TRUE(Append(*file, "1234").ok());
+  ASSERT_OK(Append(*file, "1234"));
   rlimit before;
   ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &before), 0);
   const rlimit limit = {.rlim_cur = 10, .rlim_max = before.rlim_max};
@@ -185,7 +186,7 @@ TEST_F(PosixFileSystemTest, AWriteCutShortGoesOnAndReportsTheError) {
   EXPECT_EQ(DetailOf(status)->file, Path("f"));
   EXPECT_EQ(Contents("f"), "123456789a");
   EXPECT_EQ(file->size(), 4u);
-  ASSERT_TRUE(file->TrimToSize(kContext).ok());
+  ASSERT_OK(file->TrimToSize(kContext));
   EXPECT_EQ(Contents("f"), "1234");
 }
 
@@ -200,11 +201,11 @@ TEST_F(PosixFileSystemTest, AFileSizeLimitIsAnErrorAndNoSignal) {
   const absl::Status written = Append(*file, "0123456789");
   const absl::Status refused = Append(*file, "a");
   ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &before), 0);
-  EXPECT_TRUE(allocated.ok()) << allocated;
-  EXPECT_TRUE(written.ok()) << written;
+  EXPECT_OK(allocated);
+  EXPECT_OK(written);
   EXPECT_EQ(refused.code(), absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(DetailOf(refused)->error_number, EFBIG);
-  EXPECT_TRUE(Append(*file, "a").ok());  // The limit is gone.
+  EXPECT_OK(Append(*file, "a"));  // The limit is gone.
   EXPECT_EQ(Contents("f"), "0123456789a");
 }
 
@@ -217,23 +218,23 @@ TEST_F(PosixFileSystemTest, CreateNeverFollowsALink) {
 
 TEST_F(PosixFileSystemTest, AllocatedRoomIsZerosUntilTrimmed) {
   auto file = Create("f");
-  ASSERT_TRUE(Append(*file, "ab").ok());
-  ASSERT_TRUE(file->Allocate(10000, kContext).ok());
-  ASSERT_TRUE(file->Allocate(5, kContext).ok());  // Never shrinks.
-  ASSERT_TRUE(file->Allocate(0, kContext).ok());
-  ASSERT_TRUE(Append(*file, "c").ok());
+  ASSERT_OK(Append(*file, "ab"));
+  ASSERT_OK(file->Allocate(10000, kContext));
+  ASSERT_OK(file->Allocate(5, kContext));  // Never shrinks.
+  ASSERT_OK(file->Allocate(0, kContext));
+  ASSERT_OK(Append(*file, "c"));
   EXPECT_EQ(Contents("f").substr(0, 3), "abc");
   // The file system here may not have fallocate: then nothing happened.
   EXPECT_THAT(Contents("f").size(), ::testing::AnyOf(3u, 10000u));
-  ASSERT_TRUE(file->TrimToSize(kContext).ok());
+  ASSERT_OK(file->TrimToSize(kContext));
   EXPECT_EQ(Contents("f"), "abc");
 }
 
 TEST_F(PosixFileSystemTest, FilesAndDirectoriesArePrivate) {
   const mode_t old_mask = ::umask(0);
   Write("f", "x");
-  ASSERT_TRUE(fs_->CreateDirectory(Path("d")).ok());
-  ASSERT_TRUE(fs_->LockFile(Path("LOCK")).ok());
+  ASSERT_OK(fs_->CreateDirectory(Path("d")));
+  ASSERT_OK(fs_->LockFile(Path("LOCK")));
   ::umask(old_mask);
   struct stat info;
   ASSERT_EQ(::stat(Path("f").c_str(), &info), 0);
@@ -261,9 +262,9 @@ TEST_F(PosixFileSystemTest, DescriptorsAreClosedOnExec) {
 TEST_F(PosixFileSystemTest, OpenFilesOutliveTheirNameAndTheSystem) {
   auto file = Create("f");
   auto reader = *fs_->OpenForRead(Path("f"), kContext);
-  ASSERT_TRUE(fs_->RemoveFile(Path("f"), kContext).ok());
+  ASSERT_OK(fs_->RemoveFile(Path("f"), kContext));
   fs_.reset();
-  ASSERT_TRUE(Append(*file, "still").ok());
+  ASSERT_OK(Append(*file, "still"));
   char scratch[8];
   EXPECT_EQ(*reader->Read(0, 8, scratch, kContext), "still");
 }
@@ -292,26 +293,26 @@ TEST_F(PosixFileSystemTest, NeverTakesTheDescriptorsThatOthersPrintTo) {
 TEST_F(PosixFileSystemTest, RenameReplacesItsTarget) {
   Write("a", "new");
   Write("b", "old");
-  ASSERT_TRUE(fs_->RenameFile(Path("a"), Path("b"), kContext).ok());
+  ASSERT_OK(fs_->RenameFile(Path("a"), Path("b"), kContext));
   EXPECT_EQ(Contents("b"), "new");
   EXPECT_THAT(*fs_->ListDirectory(directory_), UnorderedElementsAre("b"));
-  EXPECT_TRUE(fs_->SyncDirectory(directory_).ok());
+  EXPECT_OK(fs_->SyncDirectory(directory_));
 }
 
 TEST_F(PosixFileSystemTest, ALinkIsAnotherNameOfTheSameFile) {
   auto file = Create("a");
-  ASSERT_TRUE(fs_->CreateDirectory(Path("d")).ok());
-  ASSERT_TRUE(fs_->LinkFile(Path("a"), Path("d/b"), kContext).ok());
-  ASSERT_TRUE(Append(*file, "later").ok());
+  ASSERT_OK(fs_->CreateDirectory(Path("d")));
+  ASSERT_OK(fs_->LinkFile(Path("a"), Path("d/b"), kContext));
+  ASSERT_OK(Append(*file, "later"));
   EXPECT_EQ(Contents("d/b"), "later");
-  ASSERT_TRUE(fs_->RemoveFile(Path("a"), kContext).ok());
+  ASSERT_OK(fs_->RemoveFile(Path("a"), kContext));
   EXPECT_EQ(Contents("d/b"), "later");
 }
 
 TEST_F(PosixFileSystemTest, ALinkReplacesNothing) {
   Write("a", "1");
   Write("b", "2");
-  ASSERT_TRUE(fs_->CreateDirectory(Path("d")).ok());
+  ASSERT_OK(fs_->CreateDirectory(Path("d")));
   ASSERT_EQ(::symlink("nowhere", Path("dangling").c_str()), 0);
   for (const char* name : {"a", "b", "d", "dangling"}) {
     const absl::Status status = fs_->LinkFile(Path("a"), Path(name), kContext);
@@ -324,19 +325,19 @@ TEST_F(PosixFileSystemTest, ALinkReplacesNothing) {
 TEST_F(PosixFileSystemTest, ALinkOfASymbolicLinkIsOneOfItsFile) {
   Write("f", "bytes");
   ASSERT_EQ(::symlink("f", Path("symbolic").c_str()), 0);
-  ASSERT_TRUE(fs_->LinkFile(Path("symbolic"), Path("hard"), kContext).ok());
-  ASSERT_TRUE(fs_->RemoveFile(Path("f"), kContext).ok());
+  ASSERT_OK(fs_->LinkFile(Path("symbolic"), Path("hard"), kContext));
+  ASSERT_OK(fs_->RemoveFile(Path("f"), kContext));
   EXPECT_EQ(Contents("hard"), "bytes");
 }
 
 TEST_F(PosixFileSystemTest, ListsAndRemovesDirectories) {
-  ASSERT_TRUE(fs_->CreateDirectory(Path("d")).ok());
+  ASSERT_OK(fs_->CreateDirectory(Path("d")));
   Write("d/f", "x");
   EXPECT_THAT(*fs_->ListDirectory(Path("d")), UnorderedElementsAre("f"));
   EXPECT_FALSE(fs_->RemoveDirectory(Path("d")).ok());
-  ASSERT_TRUE(fs_->RemoveFile(Path("d/f"), kContext).ok());
+  ASSERT_OK(fs_->RemoveFile(Path("d/f"), kContext));
   EXPECT_THAT(*fs_->ListDirectory(Path("d")), IsEmpty());
-  ASSERT_TRUE(fs_->RemoveDirectory(Path("d")).ok());
+  ASSERT_OK(fs_->RemoveDirectory(Path("d")));
 }
 
 TEST_F(PosixFileSystemTest, FileInfoFollowsLinksAndKnowsAbsence) {
@@ -388,7 +389,7 @@ TEST_F(PosixFileSystemTest, ErrorsAreThoseOfTheContract) {
 }
 
 TEST_F(PosixFileSystemTest, WhatIsNoFileIsAnErrorAndNeverHangs) {
-  ASSERT_TRUE(fs_->CreateDirectory(Path("d")).ok());
+  ASSERT_OK(fs_->CreateDirectory(Path("d")));
   ASSERT_EQ(::mkfifo(Path("fifo").c_str(), 0600), 0);
   for (const char* name : {"d", "fifo"}) {
     EXPECT_TRUE(IsDataLoss(fs_->OpenForRead(Path(name), kContext).status()));
@@ -405,7 +406,7 @@ TEST_F(PosixFileSystemTest, ADirectoryThatHasNoFsyncIsSyncedWithItsDisk) {
   ASSERT_EQ(errno, EINVAL);
   ::close(fd);
   const absl::Status synced = fs_->SyncDirectory("/proc");
-  EXPECT_TRUE(synced.ok()) << synced;
+  EXPECT_OK(synced);
 }
 
 TEST_F(PosixFileSystemTest, RunningOutOfDescriptorsIsResourceExhausted) {
@@ -429,28 +430,28 @@ TEST_F(PosixFileSystemTest, RunningOutOfDescriptorsIsResourceExhausted) {
 // --- An opened directory
 
 TEST_F(PosixFileSystemTest, AnOpenedDirectoryIsItselfWhateverItsPathLeadsTo) {
-  ASSERT_TRUE(fs_->CreateDirectory(Path("d")).ok());
+  ASSERT_OK(fs_->CreateDirectory(Path("d")));
   const std::shared_ptr<FileSystem> opened =
       *fs_->OpenDirectory(Path("d") + "/");
-  ASSERT_TRUE(fs_->RenameFile(Path("d"), Path("moved"), kContext).ok());
-  ASSERT_TRUE(fs_->CreateDirectory(Path("d")).ok());
+  ASSERT_OK(fs_->RenameFile(Path("d"), Path("moved"), kContext));
+  ASSERT_OK(fs_->CreateDirectory(Path("d")));
   Write("d/other", "x");
 
   auto file = *opened->Create(Path("d/a"), kContext);
-  ASSERT_TRUE(Append(*file, "12").ok());
+  ASSERT_OK(Append(*file, "12"));
   EXPECT_EQ(Contents("moved/a"), "12");
-  ASSERT_TRUE(opened->RenameFile(Path("d/a"), Path("d//b"), kContext).ok());
-  EXPECT_TRUE(opened->OpenForRead(Path("d/b"), kContext).ok());
+  ASSERT_OK(opened->RenameFile(Path("d/a"), Path("d//b"), kContext));
+  EXPECT_OK(opened->OpenForRead(Path("d/b"), kContext));
   EXPECT_EQ(opened->GetFileInfo(Path("d/b"))->size, 2u);
-  ASSERT_TRUE(opened->LinkFile(Path("d/b"), Path("outside"), kContext).ok());
+  ASSERT_OK(opened->LinkFile(Path("d/b"), Path("outside"), kContext));
   EXPECT_EQ(Contents("outside"), "12");
   EXPECT_THAT(*opened->ListDirectory(Path("d")), UnorderedElementsAre("b"));
-  EXPECT_TRUE(opened->SyncDirectory(Path("d")).ok());
+  EXPECT_OK(opened->SyncDirectory(Path("d")));
   EXPECT_TRUE(opened->FreeBytes(Path("d")).has_value());
-  ASSERT_TRUE(opened->LockFile(Path("d/LOCK")).ok());
+  ASSERT_OK(opened->LockFile(Path("d/LOCK")));
   EXPECT_EQ(opened->RemoveFile(Path("d/other"), kContext).code(),
             absl::StatusCode::kDataLoss);
-  ASSERT_TRUE(opened->RemoveFile(Path("d/b"), kContext).ok());
+  ASSERT_OK(opened->RemoveFile(Path("d/b"), kContext));
   EXPECT_THAT(*fs_->ListDirectory(Path("moved")), UnorderedElementsAre("LOCK"));
   EXPECT_THAT(*fs_->ListDirectory(Path("d")), UnorderedElementsAre("other"));
   // Other paths are what they were.
@@ -462,10 +463,10 @@ TEST_F(PosixFileSystemTest, AnOpenedDirectoryIsItselfWhateverItsPathLeadsTo) {
 TEST_F(PosixFileSystemTest, AnOpenedDirectoryStaysWhenTheWorkingOneChanges) {
   const std::string before = std::filesystem::current_path();
   std::filesystem::current_path(directory_);
-  ASSERT_TRUE(fs_->CreateDirectory("d").ok());
+  ASSERT_OK(fs_->CreateDirectory("d"));
   const std::shared_ptr<FileSystem> opened = *fs_->OpenDirectory("d");
   std::filesystem::current_path(before);
-  ASSERT_TRUE(opened->Create("d/f", kContext).ok());
+  ASSERT_OK(opened->Create("d/f", kContext));
   EXPECT_EQ(fs_->GetFileInfo(Path("d/f"))->type, FileInfo::Type::kFile);
 }
 

@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom {
 
@@ -55,13 +56,13 @@ class PosixWorld : public ::testing::Test {
   }
   std::unique_ptr<WritableFile> Create(const std::string& name) {
     auto file = fs_->Create(Path(name), kContext);
-    EXPECT_TRUE(file.ok()) << file.status();
+    EXPECT_OK(file);
     return std::move(file).value();
   }
   void Write(const std::string& name, std::string_view bytes) {
     auto file = Create(name);
-    ASSERT_TRUE(Append(*file, bytes).ok());
-    ASSERT_TRUE(file->Close().ok());
+    ASSERT_OK(Append(*file, bytes));
+    ASSERT_OK(file->Close());
   }
   std::string Contents(const std::string& name) const {
     std::ifstream in(Path(name), std::ios::binary);

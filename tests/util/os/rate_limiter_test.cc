@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
 #include "util/random.h"
@@ -61,7 +62,7 @@ class RateLimiterTest : public testing::Test {
   std::shared_ptr<RateLimiter> New(int fairness = 10) {
     auto limiter = RateLimiter::NewTokenBucket(
         kRate, {.fairness = fairness, .clock = clock_});
-    EXPECT_TRUE(limiter.ok()) << limiter.status();
+    EXPECT_OK(limiter);
     return *std::move(limiter);
   }
   bool Request(RateLimiter& limiter, uint64_t bytes,
@@ -210,13 +211,13 @@ TEST_F(RateLimiterTest, AWaiterThatThrowsLeavesNothingBehind) {
 TEST_F(RateLimiterTest, TheRateMayChange) {
   const auto limiter = New();
   ASSERT_TRUE(Request(*limiter, kBurst));
-  ASSERT_TRUE(limiter->SetBytesPerSecond(10 * kRate).ok());
+  ASSERT_OK(limiter->SetBytesPerSecond(10 * kRate));
   EXPECT_EQ(limiter->MostBytes(), 5 * kBurst);
   ASSERT_TRUE(Request(*limiter, kBurst));
   EXPECT_NEAR(Seconds(), 0.01, 1e-5);
   clock_->Advance(absl::Seconds(1));
   // The bucket is as small as the rate from now on.
-  ASSERT_TRUE(limiter->SetBytesPerSecond(kRate / 10).ok());
+  ASSERT_OK(limiter->SetBytesPerSecond(kRate / 10));
   ASSERT_TRUE(Request(*limiter, kBurst / 10));
   ASSERT_TRUE(Request(*limiter, kBurst / 10));
   EXPECT_NEAR(Seconds(), 1.11, 1e-4);
@@ -242,7 +243,7 @@ TEST_F(RateLimiterTest, WhatIsNoRateIsRefused) {
     EXPECT_EQ(limiter->MostBytes(), kBurst / 2);
   }
   for (const uint64_t rate : {uint64_t{1024}, uint64_t{1} << 50}) {
-    EXPECT_TRUE(RateLimiter::NewTokenBucket(rate).ok());
+    EXPECT_OK(RateLimiter::NewTokenBucket(rate));
   }
   for (const absl::Duration period :
        {absl::ZeroDuration(), absl::Microseconds(999), absl::Seconds(11),

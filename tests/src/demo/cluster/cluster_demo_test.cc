@@ -12,6 +12,7 @@
 #include "src/demo/cluster/redis_client.h"
 #include "src/tools/child_process.h"
 #include "tests/src/demo/cluster/temporary_cluster.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::cluster_demo_test {
 namespace {
@@ -32,7 +33,7 @@ int RunDemo(const TemporaryDirectory& directory, std::string* output) {
                    // This machine may have a lot to do.
                    "--max-pause=60000"},
        .output = directory.path() + "/output"});
-  EXPECT_TRUE(demo.ok()) << demo.status();
+  EXPECT_OK(demo);
   const int exit_code = demo->Await();
   *output = demo->Output();
   return exit_code;
@@ -61,18 +62,18 @@ TEST(ClusterDemo, RemovesNoDatabaseOfOthers) {
   const std::string path = cluster.directories()[0];
   Options options;
   options.create_if_missing = true;
-  ASSERT_TRUE(DB::Open(options, path).value()->Put({}, "k", "v").ok());
+  ASSERT_OK(DB::Open(options, path).value()->Put({}, "k", "v"));
   const absl::Status status = cluster.Create();
   EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
   std::string value;
-  EXPECT_TRUE(DB::Open(options, path).value()->Get({}, "k", &value).ok());
+  EXPECT_OK(DB::Open(options, path).value()->Get({}, "k", &value));
 }
 
 TEST(ClusterDemo, LeavesAProgramAloneThatHasOneOfItsPorts) {
   const TemporaryDirectory other_directory("cluster_demo_test_other");
   LocalCluster other(OneServer(other_directory, 7103));
   const absl::Status created = other.Create();
-  ASSERT_TRUE(created.ok()) << created;
+  ASSERT_OK(created);
 
   const TemporaryDirectory directory("cluster_demo_test");
   std::string output;
@@ -80,7 +81,7 @@ TEST(ClusterDemo, LeavesAProgramAloneThatHasOneOfItsPorts) {
   EXPECT_THAT(output, HasSubstr("server 3 did not start"));
   EXPECT_THAT(output, HasSubstr("cannot listen on"));
   const auto client = RedisClient::Connect(other.address(1));
-  ASSERT_TRUE(client.ok()) << client.status();
+  ASSERT_OK(client);
   EXPECT_EQ(*(*client)->Ask({"PING"}), "PONG");
 }
 

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::redis_client_test {
 namespace {
@@ -32,7 +33,7 @@ class RedisClientTest : public testing::Test {
     refused_ = RedisClient::Connect(server).status();
     ASSERT_EQ(listen(listener_, 1), 0);
     auto client = RedisClient::Connect(server);
-    ASSERT_TRUE(client.ok()) << client.status();
+    ASSERT_OK(client);
     client_ = *std::move(client);
     server_ = accept(listener_, nullptr, nullptr);
   }

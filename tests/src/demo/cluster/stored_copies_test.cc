@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "src/cluster/store/stored_keys.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::stored_copies_test {
 namespace {
@@ -44,15 +45,15 @@ TEST(CompareCopies, CountsKeysWithAMissingOrAnotherCopy) {
     Options options;
     options.create_if_missing = true;
     auto db = DB::Open(options, directories.back());
-    ASSERT_TRUE(db.ok()) << db.status();
+    ASSERT_OK(db);
     for (const auto& [key, value] : records) {
-      EXPECT_TRUE((*db)->Put(WriteOptions(), key, value).ok());
+      EXPECT_OK((*db)->Put(WriteOptions(), key, value));
     }
     databases.push_back(*std::move(db));
   }
 
   const auto copies = CompareCopies(directories, 2);
-  ASSERT_TRUE(copies.ok()) << copies.status();
+  ASSERT_OK(copies);
   EXPECT_EQ(copies->keys, 6);
   EXPECT_EQ(copies->unequal, 4);
   EXPECT_THAT(copies->records, testing::ElementsAre(5, 4, 1));

@@ -17,6 +17,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/member/api/key_operations.h"
 #include "tests/src/member/await.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster_keys_test {
 namespace {
@@ -43,22 +44,21 @@ TEST(ClusterKeys, AnExpiryStaysUntilAPutAndThenDeletesTheKey) {
     return absl::Ceil(cluster->TimeToLive("k", kPatient).value(),
                       absl::Hours(1));
   };
-  ASSERT_TRUE(cluster->PutWithExpiry("k", "5", absl::Hours(2), kPatient).ok());
+  ASSERT_OK(cluster->PutWithExpiry("k", "5", absl::Hours(2), kPatient));
   EXPECT_EQ(cluster->Increment("k", -7, kPatient).value(), -2);
   EXPECT_EQ(cluster->Increment("k", 1, kPatient).value(), -1);
-  ASSERT_TRUE(cluster->Update("k", AppendX, kPatient).ok());
+  ASSERT_OK(cluster->Update("k", AppendX, kPatient));
   EXPECT_EQ(cluster->Get("k", kPatient).value(), "-1x");
   EXPECT_EQ(hours_left(), absl::Hours(2));
   const auto prolong = [](Cluster::Entry& entry) {
     entry.time_to_live += absl::Hours(1);
     return absl::OkStatus();
   };
-  ASSERT_TRUE(cluster->Update("k", prolong, kPatient).ok());
+  ASSERT_OK(cluster->Update("k", prolong, kPatient));
   EXPECT_EQ(hours_left(), absl::Hours(3));
-  ASSERT_TRUE(cluster->Put("k", "v", kPatient).ok());
+  ASSERT_OK(cluster->Put("k", "v", kPatient));
   EXPECT_EQ(hours_left(), absl::InfiniteDuration());
-  ASSERT_TRUE(
-      cluster->PutWithExpiry("k", "v", absl::Nanoseconds(1), kPatient).ok());
+  ASSERT_OK(cluster->PutWithExpiry("k", "v", absl::Nanoseconds(1), kPatient));
   EXPECT_TRUE(Await(
       [&] { return absl::IsNotFound(cluster->Get("k", kPatient).status()); }));
 }
@@ -66,7 +66,7 @@ TEST(ClusterKeys, AnExpiryStaysUntilAPutAndThenDeletesTheKey) {
 TEST(ClusterKeys, AFailedCallWritesNothing) {
   using Code = absl::StatusCode;
   const std::unique_ptr<Cluster> cluster = OpenAlone();
-  ASSERT_TRUE(cluster->Put("k", "7", kPatient).ok());
+  ASSERT_OK(cluster->Put("k", "7", kPatient));
   const auto update = [&](const Cluster::UpdateFunction& function) {
     return cluster->Update(
         "k",
@@ -106,7 +106,7 @@ TEST(ClusterKeys, AFailedCallWritesNothing) {
 
 TEST(ClusterKeys, MultiGetAnswersForEachKey) {
   const std::unique_ptr<Cluster> cluster = OpenAlone();
-  ASSERT_TRUE(cluster->Put("a", "1", kPatient).ok());
+  ASSERT_OK(cluster->Put("a", "1", kPatient));
   const std::string too_long(70'000, 'k');
   std::vector<std::string_view> keys(300, "none");
   keys[1] = too_long;
@@ -117,7 +117,7 @@ TEST(ClusterKeys, MultiGetAnswersForEachKey) {
   EXPECT_TRUE(absl::IsNotFound(values[0].status()));
   EXPECT_TRUE(absl::IsInvalidArgument(values[1].status()));
   EXPECT_EQ(values[299].value(), "1");
-  ASSERT_TRUE(cluster->Close().ok());
+  ASSERT_OK(cluster->Close());
   EXPECT_TRUE(absl::IsCancelled(cluster->MultiGet(keys).at(299).status()));
 }
 
@@ -137,7 +137,7 @@ TEST(ClusterKeys, ConcurrentUpdatesLoseNothing) {
   EXPECT_TRUE(Await([&] { return ended == 50; }));
   EXPECT_EQ(written, 50U);
   EXPECT_EQ(cluster->Get("k", kPatient).value(), std::string(50, 'x'));
-  EXPECT_TRUE(cluster->Close().ok());
+  EXPECT_OK(cluster->Close());
 }
 
 TEST(ClusterKeys, EachCallbackIsCalledOnceAlsoAtClose) {
@@ -161,7 +161,7 @@ TEST(ClusterKeys, EachCallbackIsCalledOnceAlsoAtClose) {
       cluster->TimeToLiveAsync("k", count);
       cluster->UpdateAsync("k", AppendX, count);
     }
-    EXPECT_TRUE(cluster->Close().ok());
+    EXPECT_OK(cluster->Close());
     EXPECT_EQ(calls, 1 + 120 * (round + 1));
   }
 }

@@ -20,6 +20,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/src/member/await.h"
 #include "tests/src/member/reserved_port.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::cluster_test {
 namespace {
@@ -42,7 +43,7 @@ ClusterOptions OptionsOf(std::string address) {
 std::unique_ptr<Cluster> Open(const ClusterOptions& options) {
   absl::StatusOr<std::unique_ptr<Cluster>> cluster =
       Cluster::Open(options, "/db");
-  EXPECT_TRUE(cluster.ok()) << cluster.status();
+  EXPECT_OK(cluster);
   return cluster.ok() ? *std::move(cluster) : nullptr;
 }
 
@@ -52,13 +53,13 @@ TEST(Cluster, OneServerKeepsItsKeys) {
   const ClusterOptions options = OptionsOf("127.0.0.1:0");
   std::unique_ptr<Cluster> cluster = Open(options);
   ASSERT_NE(cluster, nullptr);
-  EXPECT_TRUE(cluster->WaitUntilReady(absl::ZeroDuration()).ok());
+  EXPECT_OK(cluster->WaitUntilReady(absl::ZeroDuration()));
   const std::string binary("\0\xff", 2);
-  EXPECT_TRUE(cluster->Put("k", "v").ok());
-  EXPECT_TRUE(cluster->Put(binary, binary).ok());
-  EXPECT_TRUE(cluster->Delete("k").ok());
-  EXPECT_TRUE(cluster->Delete("k").ok());
-  EXPECT_TRUE(cluster->Close().ok());
+  EXPECT_OK(cluster->Put("k", "v"));
+  EXPECT_OK(cluster->Put(binary, binary));
+  EXPECT_OK(cluster->Delete("k"));
+  EXPECT_OK(cluster->Delete("k"));
+  EXPECT_OK(cluster->Close());
 
   cluster = Open(options);
   ASSERT_NE(cluster, nullptr);
@@ -77,8 +78,8 @@ TEST(Cluster, ASweepRemovesTheRecordOfADeletedKey) {
     return cluster->GetVersions("k", patient).value().context;
   };
   const std::string never_written = context();
-  ASSERT_TRUE(cluster->PutVersion("k", "v", std::nullopt, patient).ok());
-  ASSERT_TRUE(cluster->DeleteVersions("k", std::nullopt, patient).ok());
+  ASSERT_OK(cluster->PutVersion("k", "v", std::nullopt, patient));
+  ASSERT_OK(cluster->DeleteVersions("k", std::nullopt, patient));
   EXPECT_NE(context(), never_written);
   absl::Status swept = cluster->Sweep();
   for (int i = 0; i < 10 && absl::IsUnavailable(swept); ++i) {
@@ -86,7 +87,7 @@ TEST(Cluster, ASweepRemovesTheRecordOfADeletedKey) {
   }
   EXPECT_EQ(swept, absl::OkStatus());
   EXPECT_EQ(context(), never_written);
-  EXPECT_TRUE(cluster->Close().ok());
+  EXPECT_OK(cluster->Close());
   EXPECT_TRUE(absl::IsCancelled(cluster->Sweep()));
 }
 
@@ -107,7 +108,7 @@ TEST(Cluster, ScanVisitsAllKeysOrThoseOfATag) {
   ASSERT_NE(cluster, nullptr);
   const CallOptions patient = {.timeout = kDeadline};
   for (const char* key : {"t", "{t}1", "a{t}", "{u}{t}"}) {
-    ASSERT_TRUE(cluster->Put(key, "v", patient).ok());
+    ASSERT_OK(cluster->Put(key, "v", patient));
   }
   const auto count = [&](const char* tag, bool goes_on) {
     int keys = 0;
@@ -139,8 +140,8 @@ TEST(Cluster, ErrorsSayWhatWasWrong) {
   EXPECT_TRUE(
       absl::IsFailedPrecondition(Cluster::Open(options, "/db").status()));
 
-  EXPECT_TRUE(cluster->Close().ok());
-  EXPECT_TRUE(cluster->Close().ok());
+  EXPECT_OK(cluster->Close());
+  EXPECT_OK(cluster->Close());
   EXPECT_TRUE(absl::IsCancelled(cluster->WaitUntilReady(kDeadline)));
   EXPECT_TRUE(absl::IsCancelled(cluster->Put("k", "v")));
   EXPECT_TRUE(absl::IsCancelled(cluster->Get("k").status()));
@@ -173,7 +174,7 @@ TEST(Cluster, AForkedChildIsRefused) {
   int status = -1;
   ASSERT_EQ(waitpid(child, &status, 0), child);
   EXPECT_EQ(status, 0);
-  EXPECT_TRUE(cluster->Put("k", "v").ok());
+  EXPECT_OK(cluster->Put("k", "v"));
 }
 
 // --- One server, the eventual database ---------------------------------------
@@ -195,14 +196,14 @@ TEST(EventualCluster, KeepsSiblingsUntilTheyAreReconciled) {
   EXPECT_THAT(VersionsOf(*cluster).values,
               UnorderedElementsAre("otter", "heron"));
   // Each may go on with its own.
-  EXPECT_TRUE(cluster->PutVersion("k", "otters", otter).ok());
+  EXPECT_OK(cluster->PutVersion("k", "otters", otter));
   const Versions both = VersionsOf(*cluster);
   EXPECT_THAT(both.values, UnorderedElementsAre("otters", "heron"));
 
-  EXPECT_TRUE(cluster->PutVersion("k", "otters, heron", both.context).ok());
+  EXPECT_OK(cluster->PutVersion("k", "otters, heron", both.context));
   EXPECT_THAT(VersionsOf(*cluster).values, ElementsAre("otters, heron"));
   // What this context stands for was replaced.
-  EXPECT_TRUE(cluster->DeleteVersions("k", heron).ok());
+  EXPECT_OK(cluster->DeleteVersions("k", heron));
   EXPECT_THAT(VersionsOf(*cluster).values, ElementsAre("otters, heron"));
 }
 
@@ -210,21 +211,21 @@ TEST(EventualCluster, WritesWithoutAContextReplaceAll) {
   const std::unique_ptr<Cluster> cluster = Open(OptionsOf("127.0.0.1:0"));
   ASSERT_NE(cluster, nullptr);
   const std::string none = VersionsOf(*cluster).context;
-  EXPECT_TRUE(cluster->PutVersion("k", "1", none).ok());
-  EXPECT_TRUE(cluster->PutVersion("k", "2", none).ok());
-  EXPECT_TRUE(cluster->PutVersion("k", "3", std::nullopt).ok());
+  EXPECT_OK(cluster->PutVersion("k", "1", none));
+  EXPECT_OK(cluster->PutVersion("k", "2", none));
+  EXPECT_OK(cluster->PutVersion("k", "3", std::nullopt));
   EXPECT_THAT(VersionsOf(*cluster).values, ElementsAre("3"));
-  EXPECT_TRUE(cluster->DeleteVersions("k", std::nullopt).ok());
-  EXPECT_TRUE(cluster->DeleteVersions("k", std::nullopt).ok());
+  EXPECT_OK(cluster->DeleteVersions("k", std::nullopt));
+  EXPECT_OK(cluster->DeleteVersions("k", std::nullopt));
   EXPECT_THAT(VersionsOf(*cluster).values, IsEmpty());
 }
 
 TEST(EventualCluster, ItsKeysAreApart) {
   const std::unique_ptr<Cluster> cluster = Open(OptionsOf("127.0.0.1:0"));
   ASSERT_NE(cluster, nullptr);
-  EXPECT_TRUE(cluster->PutVersion("k", "eventual", std::nullopt).ok());
+  EXPECT_OK(cluster->PutVersion("k", "eventual", std::nullopt));
   EXPECT_TRUE(absl::IsNotFound(cluster->Get("k").status()));
-  EXPECT_TRUE(cluster->Put("k", "strong").ok());
+  EXPECT_OK(cluster->Put("k", "strong"));
   EXPECT_THAT(VersionsOf(*cluster).values, ElementsAre("eventual"));
 }
 
@@ -248,11 +249,11 @@ TEST(EventualCluster, TheNewestValueIsFirst) {
   const std::unique_ptr<Cluster> cluster = Open(options);
   ASSERT_NE(cluster, nullptr);
   const std::string none = VersionsOf(*cluster).context;
-  EXPECT_TRUE(cluster->PutVersion("k", "second", none).ok());
+  EXPECT_OK(cluster->PutVersion("k", "second", none));
   clock->Set(1'700'000'001);
-  EXPECT_TRUE(cluster->PutVersion("k", "first", none).ok());
+  EXPECT_OK(cluster->PutVersion("k", "first", none));
   clock->Set(1'700'000'003);
-  EXPECT_TRUE(cluster->PutVersion("k", "third", none).ok());
+  EXPECT_OK(cluster->PutVersion("k", "third", none));
   EXPECT_THAT(VersionsOf(*cluster).values,
               ElementsAre("third", "second", "first"));
 }
@@ -280,7 +281,7 @@ TEST(EventualCluster, SiblingsHaveALimit) {
   ASSERT_NE(cluster, nullptr);
   const std::string none = VersionsOf(*cluster).context;
   for (int i = 0; i < 64; ++i) {
-    ASSERT_TRUE(cluster->PutVersion("k", "v", none).ok()) << i;
+    ASSERT_OK(cluster->PutVersion("k", "v", none)) << i;
   }
   EXPECT_TRUE(
       absl::IsFailedPrecondition(cluster->PutVersion("k", "v", none).status()));
@@ -288,7 +289,7 @@ TEST(EventualCluster, SiblingsHaveALimit) {
       absl::IsFailedPrecondition(cluster->DeleteVersions("k", none).status()));
   const Versions all = VersionsOf(*cluster);
   EXPECT_EQ(all.values.size(), 64u);
-  EXPECT_TRUE(cluster->PutVersion("k", "v", all.context).ok());
+  EXPECT_OK(cluster->PutVersion("k", "v", all.context));
 }
 
 // The cluster has `copies` of each key.
@@ -307,8 +308,8 @@ void ExpectRangeOfLevels(Cluster& cluster, int copies) {
   for (const int right : {CallOptions::kAll, CallOptions::kQuorum, 1, copies}) {
     const CallOptions options = {
         .r = right, .w = right, .strict = true, .timeout = kDeadline};
-    EXPECT_TRUE(cluster.PutVersion("k", "v", std::nullopt, options).ok());
-    EXPECT_TRUE(cluster.GetVersions("k", options).ok());
+    EXPECT_OK(cluster.PutVersion("k", "v", std::nullopt, options));
+    EXPECT_OK(cluster.GetVersions("k", options));
   }
 }
 
@@ -327,7 +328,7 @@ TEST(EventualCluster, LevelsMayHaveToWaitForMoreServers) {
   const CallOptions two = {.w = 2, .timeout = kShortTimeout.timeout};
   EXPECT_TRUE(absl::IsUnavailable(
       cluster->PutVersion("k", "v", std::nullopt, two).status()));
-  EXPECT_TRUE(cluster->PutVersion("k", "v", std::nullopt).ok());
+  EXPECT_OK(cluster->PutVersion("k", "v", std::nullopt));
 }
 
 TEST(Cluster, StrongCallsTakeNoLevel) {
@@ -341,7 +342,7 @@ TEST(Cluster, StrongCallsTakeNoLevel) {
     EXPECT_TRUE(absl::IsInvalidArgument(
         cluster->PutIf("k", std::nullopt, "v", options).status()));
   }
-  EXPECT_TRUE(cluster->Put("k", "v", {.strict = true}).ok());
+  EXPECT_OK(cluster->Put("k", "v", {.strict = true}));
 }
 
 // --- A cluster that grows and shrinks ----------------------------------------
@@ -368,7 +369,7 @@ TEST(Cluster, ChangesThatCannotBeAreRefused) {
                   "server 1 is the only one of the cluster, and cannot be "
                   "removed: let another server join first"));
   }
-  EXPECT_TRUE(cluster->SetWeight(1, 0.07).ok());
+  EXPECT_OK(cluster->SetWeight(1, 0.07));
   EXPECT_THAT(cluster->DescribeJson(), HasSubstr("\"weight\": 0.07"));
   EXPECT_THAT(cluster->DescribeHtml(), HasSubstr("Weight>0.07<"));
   EXPECT_THAT(cluster->DescribeMetrics(), HasSubstr("\nlissom_ready 1\n"));
@@ -379,7 +380,7 @@ TEST(Cluster, ChangesThatCannotBeAreRefused) {
     EXPECT_THAT(cluster->DescribeMetrics(), HasSubstr(line));
   }
 
-  EXPECT_TRUE(cluster->Close().ok());
+  EXPECT_OK(cluster->Close());
   EXPECT_TRUE(absl::IsCancelled(cluster->SetWeight(1, 1)));
   EXPECT_TRUE(absl::IsCancelled(cluster->WaitUntilSettled(kDeadline)));
   EXPECT_EQ(cluster->DescribeJson(), "{}");
@@ -402,29 +403,29 @@ TEST(Cluster, GrowsFromOneServerAndOutlivesIt) {
     }
     servers.push_back(Open(options.back()));
     ASSERT_NE(servers.back(), nullptr);
-    ASSERT_TRUE(servers.back()->WaitUntilReady(kDeadline).ok());
+    ASSERT_OK(servers.back()->WaitUntilReady(kDeadline));
     ASSERT_EQ(servers.back()->Put("k", "v", kLongTimeout), absl::OkStatus());
   }
-  EXPECT_TRUE(servers[3]->WaitUntilSettled(kDeadline).ok());
+  EXPECT_OK(servers[3]->WaitUntilSettled(kDeadline));
   EXPECT_THAT(servers[3]->DescribeJson(),
               HasSubstr(absl::StrCat("\"rack\": \"", ports[1].address())));
 
-  EXPECT_TRUE(servers[3]->Leave(1).ok());
-  EXPECT_TRUE(servers[3]->Leave(1).ok());
+  EXPECT_OK(servers[3]->Leave(1));
+  EXPECT_OK(servers[3]->Leave(1));
   EXPECT_TRUE(Await([&] {
     return absl::IsCancelled(servers[0]->WaitUntilReady(absl::ZeroDuration()));
   }));
   EXPECT_TRUE(absl::IsCancelled(servers[0]->Get("k").status()));
   servers[0].reset();
   EXPECT_TRUE(absl::IsCancelled(Cluster::Open(options[0], "/db").status()));
-  EXPECT_TRUE(servers[3]->WaitUntilSettled(kDeadline).ok());
+  EXPECT_OK(servers[3]->WaitUntilSettled(kDeadline));
   EXPECT_THAT(servers[3]->DescribeJson(), HasSubstr("\"state\": \"gone\""));
   EXPECT_EQ(servers[1]->Get("k", kLongTimeout).value(), "v");
 
   options[0].rejoin = 1;
   servers[0] = Open(options[0]);
   ASSERT_NE(servers[0], nullptr);
-  EXPECT_TRUE(servers[0]->WaitUntilReady(kDeadline).ok());
+  EXPECT_OK(servers[0]->WaitUntilReady(kDeadline));
   EXPECT_EQ(servers[0]->Get("k", kLongTimeout).value(), "v");
   EXPECT_THAT(servers[0]->DescribeJson(), HasSubstr("\"server\": 5"));
 }
@@ -448,7 +449,7 @@ class ThreeServers : public testing::Test {
       ASSERT_NE(servers_.back(), nullptr);
     }
     for (const std::unique_ptr<Cluster>& server : servers_) {
-      ASSERT_TRUE(server->WaitUntilReady(kDeadline).ok());
+      ASSERT_OK(server->WaitUntilReady(kDeadline));
     }
   }
 
@@ -490,7 +491,7 @@ TEST_F(ThreeServers, ShareTheirKeys) {
   const std::string text = servers_[0]->Get("k", kLongTimeout).value();
   EXPECT_EQ(text.size(), 3 * kWords * 3) << text;
 
-  EXPECT_TRUE(servers_[2]->Close().ok());
+  EXPECT_OK(servers_[2]->Close());
   const std::vector<std::string> third = {addresses_[2]};
   EXPECT_TRUE(Await([&] { return servers_[0]->MissingServers() == third; }));
   EXPECT_EQ(servers_[1]->Get("k", kLongTimeout).value(), text);
@@ -499,14 +500,14 @@ TEST_F(ThreeServers, ShareTheirKeys) {
 TEST_F(ThreeServers, ShareTheirVersions) {
   ASSERT_NO_FATAL_FAILURE(OpenAll());
   const std::string none = VersionsOf(*servers_[0]).context;
-  EXPECT_TRUE(servers_[0]->PutVersion("k", "otter", none, kLongTimeout).ok());
-  EXPECT_TRUE(servers_[1]->PutVersion("k", "heron", none, kLongTimeout).ok());
+  EXPECT_OK(servers_[0]->PutVersion("k", "otter", none, kLongTimeout));
+  EXPECT_OK(servers_[1]->PutVersion("k", "heron", none, kLongTimeout));
   const Versions both = VersionsOf(*servers_[2]);
   EXPECT_THAT(both.values, UnorderedElementsAre("otter", "heron"));
   const std::string context =
       servers_[2]->PutVersion("k", "both", both.context, kLongTimeout).value();
   EXPECT_THAT(VersionsOf(*servers_[0]).values, ElementsAre("both"));
-  EXPECT_TRUE(servers_[1]->DeleteVersions("k", context, kLongTimeout).ok());
+  EXPECT_OK(servers_[1]->DeleteVersions("k", context, kLongTimeout));
   EXPECT_THAT(VersionsOf(*servers_[0]).values, IsEmpty());
   ExpectRangeOfLevels(*servers_[0], 3);
 }
@@ -515,7 +516,7 @@ TEST_F(ThreeServers, TheLastOneCanStillTakeVersions) {
   ASSERT_NO_FATAL_FAILURE(OpenAll());
   servers_.resize(1);
   const CallOptions alone = {.r = 1, .w = 1, .timeout = kDeadline};
-  EXPECT_TRUE(servers_[0]->PutVersion("k", "v", std::nullopt, alone).ok());
+  EXPECT_OK(servers_[0]->PutVersion("k", "v", std::nullopt, alone));
   EXPECT_THAT(servers_[0]->GetVersions("k", alone).value().values,
               ElementsAre("v"));
   EXPECT_TRUE(absl::IsUnavailable(
@@ -526,7 +527,7 @@ TEST_F(ThreeServers, FallbackForAnother) {
   for (ClusterOptions& options : options_) options.copies = 1;
   ASSERT_NO_FATAL_FAILURE(OpenAll());
   CallOptions strict = {.strict = true, .timeout = kDeadline};
-  EXPECT_TRUE(servers_[0]->GetVersions("k", strict).ok());
+  EXPECT_OK(servers_[0]->GetVersions("k", strict));
   servers_.pop_back();
   strict.timeout = kShortTimeout.timeout;
   std::string key = "k";  // Becomes one that only the third server keeps.
@@ -548,7 +549,7 @@ TEST_F(ThreeServers, StopOneThatBeginsAnewAlone) {
   EXPECT_TRUE(absl::IsDataLoss(alone->WaitUntilReady(kDeadline)));
   EXPECT_TRUE(absl::IsDataLoss(alone->Put("k", "v")));
   EXPECT_TRUE(absl::IsDataLoss(alone->Get("k").status()));
-  EXPECT_TRUE(alone->Close().ok());
+  EXPECT_OK(alone->Close());
   alone.reset();
   EXPECT_TRUE(absl::IsDataLoss(Cluster::Open(empty, "/db").status()));
 }
@@ -564,7 +565,7 @@ TEST_F(ThreeServers, WaitForEachOther) {
 
   absl::Status waiting;
   std::thread thread([&] { waiting = first->Put("k", "v", kLongTimeout); });
-  EXPECT_TRUE(first->Close().ok());
+  EXPECT_OK(first->Close());
   thread.join();
   EXPECT_TRUE(absl::IsCancelled(waiting)) << waiting;
 }

@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "src/cluster/wire/frames.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::links {
 
@@ -79,7 +80,7 @@ class RawPeer {
   std::optional<cluster::Frame> Read() {
     while (true) {
       absl::StatusOr<std::optional<cluster::Frame>> frame = reader_.Next();
-      EXPECT_TRUE(frame.ok()) << frame.status();
+      EXPECT_OK(frame);
       if (!frame.ok() || frame->has_value()) return *std::move(frame);
       char bytes[64 << 10];
       const ssize_t size = Receive(bytes, sizeof bytes);

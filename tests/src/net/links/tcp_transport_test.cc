@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/src/net/links/test_server.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::links::tcp_transport_test {
@@ -420,10 +421,10 @@ TEST(TcpTransport, LooksUpNames) {
   TestServer two(2);
   RecordingReceiver receiver(1);
   TcpTransport one({.log = log});
-  ASSERT_TRUE(one.Listen("localhost:0").ok());
+  ASSERT_OK(one.Listen("localhost:0"));
   cluster::Map map = MapOf({one.port(), two.port()});
   map.servers[0].address = absl::StrCat("localhost:", one.port());
-  ASSERT_TRUE(one.Start(receiver).ok());
+  ASSERT_OK(one.Start(receiver));
   one.SetServers({map.servers[1]});
   two.Start(map);
   receiver.Await(

@@ -14,6 +14,7 @@
 #include "src/net/links/tcp_transport.h"
 #include "tests/src/net/links/raw_peer.h"
 #include "tests/src/net/links/recording_receiver.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::links {
 
@@ -43,7 +44,7 @@ class TestServer {
         transport(
             {.log = log, .limits = limits, .resolver = std::move(resolver)}) {
     const absl::Status status = transport.Listen(AddressOf(port));
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
   }
   ~TestServer() { Stop(); }
   TestServer(const TestServer&) = delete;
@@ -53,7 +54,7 @@ class TestServer {
   void Start(const cluster::Map& map) {
     SetServers(map);
     const absl::Status status = transport.Start(receiver, tls);
-    EXPECT_TRUE(status.ok()) << status;
+    EXPECT_OK(status);
   }
   void SetServers(const cluster::Map& map) {
     std::vector<cluster::Server> others = map.servers;

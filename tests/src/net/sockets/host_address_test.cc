@@ -5,6 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::host_address_test {
 namespace {
@@ -28,7 +29,7 @@ TEST(HostAddress, ReadsNamesAndNumbers) {
            Row{"10.0.0.1:7", "10.0.0.1:7", Reach::kOthers},
        }) {
     const absl::StatusOr<HostAddress> address = HostAddress::Parse(row.text);
-    ASSERT_TRUE(address.ok()) << address.status();
+    ASSERT_OK(address);
     EXPECT_EQ(address->ToString(), row.usual);
     EXPECT_EQ(address->reach, row.reach) << row.text;
   }

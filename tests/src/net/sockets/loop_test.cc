@@ -20,6 +20,7 @@
 #include "src/net/sockets/queued_log.h"
 #include "tests/src/net/links/raw_peer.h"
 #include "tests/support/allocation_counter.h"
+#include "tests/support/expect_ok.h"
 
 #ifndef LISSOM_TEST_SANITIZED
 // How many of the next calls of accept4 find a connection that was reset.
@@ -46,7 +47,7 @@ class NullLogger final : public Logger {
 
 class LoopTest : public testing::Test {
  protected:
-  LoopTest() { EXPECT_TRUE(loop_.Start().ok()); }
+  LoopTest() { EXPECT_OK(loop_.Start()); }
 
   // False: it did not end.
   bool RunInLoop(const std::function<void()>& task) {
@@ -122,7 +123,7 @@ TEST_F(LoopTest, APortGoesOnQuietlyAfterAConnectionThatWasReset) {
   std::promise<void> accepted;
   ASSERT_TRUE(RunInLoop([&] {
     port->Accept([&](const absl::StatusOr<std::unique_ptr<Socket>>& socket) {
-      ASSERT_TRUE(socket.ok()) << socket.status();
+      ASSERT_OK(socket);
       accepted.set_value();
     });
   }));

@@ -5,6 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::numeric_address_test {
 namespace {
@@ -32,7 +33,7 @@ TEST(NumericAddress, ReadsWhatPeopleWrite) {
        }) {
     const absl::StatusOr<NumericAddress> address =
         NumericAddress::Parse(row.text);
-    ASSERT_TRUE(address.ok()) << address.status();
+    ASSERT_OK(address);
     EXPECT_EQ(address->host, row.host);
     EXPECT_EQ(address->port, row.port);
     EXPECT_EQ(address->loopback, row.loopback) << row.text;

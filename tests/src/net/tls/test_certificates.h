@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "src/net/tls/certificates.h"
 #include "src/net/tls/tls_context.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::net {
@@ -47,7 +48,7 @@ class TestCertificates {
                                         .servers = {{name}},
                                         .now = now,
                                         .lifetime = absl::Hours(30 * 24)});
-    EXPECT_TRUE(made.ok()) << made.status();
+    EXPECT_OK(made);
     return absl::StrCat(directory, "/", name);
   }
   std::shared_ptr<TlsContext> Load(const std::string& authority = "ours") {

@@ -16,6 +16,7 @@
 #include "tests/src/server/fake_cluster.h"
 #include "tests/src/server/test_client.h"
 #include "tests/support/allocated_bytes.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -34,9 +35,9 @@ class ClientPortTest : public testing::Test {
 
   void Open() {
     auto port = ClientPort::Bind(options_.facts.address, 0);
-    ASSERT_TRUE(port.ok()) << port.status();
+    ASSERT_OK(port);
     port_ = *std::move(port);
-    ASSERT_TRUE(port_->Serve(options_).ok());
+    ASSERT_OK(port_->Serve(options_));
   }
   std::unique_ptr<TestClient> Connect() {
     return std::make_unique<TestClient>(options_.facts.address, port_->port());
@@ -70,7 +71,7 @@ TEST_F(ClientPortTest, SaysWhyItCannotListen) {
 TEST_F(ClientPortTest, RefusesClientsUntilItServes) {
   port_ = *ClientPort::Bind(OwnAddress(), 0);
   EXPECT_EQ(ConnectTo(OwnAddress(), port_->port()), -1);
-  ASSERT_TRUE(port_->Serve(options_).ok());
+  ASSERT_OK(port_->Serve(options_));
   EXPECT_EQ(Connect()->Ask("ping"), "+PONG\r\n");
 }
 
@@ -78,8 +79,8 @@ TEST_F(ClientPortTest, RefusesClientsUntilItServes) {
 TEST_F(ClientPortTest, TheSecondOfTwoServersCannotServe) {
   port_ = *ClientPort::Bind(OwnAddress(), 0);
   const auto second = ClientPort::Bind(OwnAddress(), port_->port());
-  ASSERT_TRUE(second.ok()) << second.status();
-  ASSERT_TRUE(port_->Serve(options_).ok());
+  ASSERT_OK(second);
+  ASSERT_OK(port_->Serve(options_));
   const absl::Status taken = (*second)->Serve(options_);
   EXPECT_TRUE(absl::IsUnavailable(taken)) << taken;
 }

@@ -20,6 +20,7 @@
 #include "src/cluster/calls/call_rules.h"
 #include "src/server/routing/fetch_and_read.h"
 #include "tests/src/server/fake_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::server::conversation_test {
@@ -494,7 +495,7 @@ TEST_F(ConversationTest, TakesTheLargestKeyAndValue) {
   ASSERT_THAT(calls(), SizeIs(1));
   EXPECT_EQ(calls()[0].key, key);
   EXPECT_TRUE(calls()[0].value.ends_with(value));
-  EXPECT_TRUE(cluster::CheckSize(calls()[0]).ok());
+  EXPECT_OK(cluster::CheckSize(calls()[0]));
 }
 
 TEST_F(ConversationTest, EndsWithQuitAndWithAProtocolError) {

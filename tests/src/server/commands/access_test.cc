@@ -10,6 +10,7 @@
 #include "src/server/clients/conversation.h"
 #include "src/server/commands/commands.h"
 #include "tests/src/server/fake_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::server::access_test {
@@ -115,7 +116,7 @@ TEST_F(AccessTest, CommandsOnOneKeyAreCheckedToo) {
 TEST_F(AccessTest, AUserWhoWasRemovedIsAStrangerAgain) {
   ASSERT_EQ(Ask("AUTH admin admin"), "+OK\r\n");
   files_.Write("users", *MakeUserLine("other:read", "other"));
-  ASSERT_TRUE(commands_.facts().users->Reload().ok());
+  ASSERT_OK(commands_.facts().users->Reload());
   EXPECT_THAT(Ask("PING"), StartsWith("-NOAUTH"));
 }
 

@@ -16,6 +16,7 @@
 #include "src/server/context/command_info.h"
 #include "src/server/context/scan_cursors.h"
 #include "tests/cluster/store/map_store.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::server::scan_commands_test {
 namespace {
@@ -57,9 +58,8 @@ class AllKeys : public testing::Test {
                          .database = static_cast<Database>(database),
                          .type = type};
     if (key == "brief") set.expiry_ms = 2000;
-    facts_.call(set, absl::Seconds(1), [](const auto& reply) {
-      EXPECT_TRUE(reply.ok()) << reply.status();
-    });
+    facts_.call(set, absl::Seconds(1),
+                [](const auto& reply) { EXPECT_OK(reply); });
     RunCalls();
   }
   void RunCalls() {
@@ -67,7 +67,7 @@ class AllKeys : public testing::Test {
       cluster::Output output;
       worker_.Step(absl::ZeroDuration(), std::exchange(inbox_, {}), {},
                    &output);
-      ASSERT_TRUE(store_.Commit().ok());
+      ASSERT_OK(store_.Commit());
       for (cluster::Outgoing& answer : output.answers) {
         waiting_.extract(answer.message.call.number)
             .mapped()(

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 #include "util/threads/mutex.h"
 
@@ -62,7 +63,7 @@ TEST_F(SettledWaitsTest, EachIsAnsweredWhenItsTimeIsOver) {
   EXPECT_EQ(first.Await(), absl::UnavailableError("7 copies are missing"));
   EXPECT_FALSE(second.is_answered());
   Set(absl::OkStatus());
-  EXPECT_TRUE(second.Await().ok());
+  EXPECT_OK(second.Await());
 }
 
 TEST_F(SettledWaitsTest, AnErrorEndsAllWaits) {
@@ -98,7 +99,7 @@ TEST(SettledWaits, WhoComesDuringALookWaitsForTheNext) {
   looks.get_future().wait();
   waits.Add(absl::Seconds(1), late.Done());
   goes_on.set_value();
-  EXPECT_TRUE(early.Await().ok());
+  EXPECT_OK(early.Await());
   EXPECT_EQ(late.Await(), absl::CancelledError("the second look"));
 }
 

@@ -12,6 +12,7 @@
 #include "src/server/context/users.h"
 #include "src/server/scripts/script.h"
 #include "tests/src/server/fake_cluster.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::server::transactions_test {
@@ -228,10 +229,8 @@ TEST(Scripts, AScriptRunsAgainAfterAConflict) {
   cluster.Hold();
   client.Say(Eval("return redis.call('incr', 'k')") + "\r\n");
   cluster.AnswerOne(0);  // The fetch.
-  ASSERT_TRUE(
-      cluster
-          .Apply({.kind = cluster::Call::Kind::kSet, .key = "k", .value = "10"})
-          .ok());
+  ASSERT_OK(cluster.Apply(
+      {.kind = cluster::Call::Kind::kSet, .key = "k", .value = "10"}));
   cluster.Hold(false);
   EXPECT_EQ(client.Hear(), ":11\r\n");
 }

@@ -5,6 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::server::users_test {
@@ -46,7 +47,7 @@ TEST_F(UsersTest, ReadsTheHashesOfOtherPrograms) {
       "app\tadmin  pbkdf2-sha256:2:"
       "01010101010101010101010101010101:"
       "a8bc4227c031da17e1cf8d62f580316cf38358796b63a20aa1d9866584e28165\r\n");
-  ASSERT_TRUE(users.ok()) << users.status();
+  ASSERT_OK(users);
   EXPECT_NE((*users)->Authenticate("app", "otter"), nullptr);
 }
 
@@ -60,7 +61,7 @@ TEST_F(UsersTest, AReloadRevokesThoseWhoseLineHasChanged) {
   const auto changing = users->Authenticate("changes", "b");
   const auto going = users->Authenticate("goes", "c");
   files_.Write("users", stays + *MakeUserLine("changes:read", "new"));
-  ASSERT_TRUE(users->Reload().ok());
+  ASSERT_OK(users->Reload());
   EXPECT_FALSE(staying->is_revoked());
   EXPECT_TRUE(changing->is_revoked());
   EXPECT_TRUE(going->is_revoked());

@@ -12,6 +12,7 @@
 #include "lissom/merge_operator.h"
 #include "tests/src/tools/cli/transcript.h"
 #include "tests/support/by_length.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::tools::families_test {
@@ -24,14 +25,14 @@ TEST(Families, AreListedWithoutTheirComparators) {
   Options options;
   options.create_if_missing = true;
   auto db = DB::Open(options, directory + "db");
-  ASSERT_TRUE(db.ok()) << db.status();
+  ASSERT_OK(db);
   ColumnFamilyOptions by_length;
   by_length.comparator = std::make_shared<ByLength>();
   const auto words = (*db)->CreateColumnFamily(by_length, "words");
-  ASSERT_TRUE(words.ok()) << words.status();
-  ASSERT_TRUE((*db)->Put({}, *words, "zebra", "").ok());
-  ASSERT_TRUE((*db)->Flush().ok());
-  ASSERT_TRUE((*db)->Close().ok());
+  ASSERT_OK(words);
+  ASSERT_OK((*db)->Put({}, *words, "zebra", ""));
+  ASSERT_OK((*db)->Flush());
+  ASSERT_OK((*db)->Close());
 
   EXPECT_EQ(shell.Run("lissom families db"), "default\nwords\n");
   EXPECT_EQ(shell.Run("lissom families db --json 2> message | "
@@ -75,13 +76,13 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
   options.compaction_filter_factory = std::make_shared<NoFilters>();
   options.clock = std::make_shared<ManualClock>(ahead);
   const auto db = DB::Open(options, directory + "db").value();
-  ASSERT_TRUE(db->CreateColumnFamily(options, "same").ok());
+  ASSERT_OK(db->CreateColumnFamily(options, "same"));
   options.expire_after = absl::ZeroDuration();
   options.merge_operator = std::make_shared<OwnOperator>();
-  ASSERT_TRUE(db->CreateColumnFamily(options, "merges").ok());
-  ASSERT_TRUE(db->PutWithExpiry({}, "a", "1", ahead).ok());
+  ASSERT_OK(db->CreateColumnFamily(options, "merges"));
+  ASSERT_OK(db->PutWithExpiry({}, "a", "1", ahead));
   ASSERT_FALSE(db->Get("a").ok());
-  ASSERT_TRUE(db->Close().ok());
+  ASSERT_OK(db->Close());
 
   const std::string saved = shell.Run("cat db/OPTIONS");
   EXPECT_THAT(shell.Run("lissom put db b 2"),
@@ -96,7 +97,7 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
   EXPECT_EQ(shell.Run("lissom get copy b"), "2\n");
 
   shell.Run("echo >> copy/OPTIONS");
-  ASSERT_TRUE(DB::Open({}, directory + "copy").ok());
+  ASSERT_OK(DB::Open({}, directory + "copy"));
   EXPECT_EQ(shell.Run("grep -c 'options are dropped' copy/LOG"), "1\n");
 }
 

@@ -12,6 +12,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/tools/load_run.h"
 #include "tests/src/tools/cli/transcript.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::load_test {
 namespace {
@@ -42,7 +43,7 @@ TEST(LoadRun, StoresTheLastPutOfEachKeyInAllFamiliesOrInNone) {
   EXPECT_FALSE(ingest().ok());
   EXPECT_EQ(disk->Files(), before);
   EXPECT_EQ(run.count(), 0u);
-  EXPECT_TRUE(ingest().ok());
+  EXPECT_OK(ingest());
   EXPECT_EQ(*db->Get("") + *db->Get("b") + *db->Get(second, "a") +
                 *db->Get(second, "b"),
             "3254");

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -31,7 +32,7 @@ std::unique_ptr<DB> NewDatabase(std::shared_ptr<const Comparator> order) {
 uint64_t Load(DB& db, ReplacementCounter& counter, const Keys& keys) {
   const Replacements found = counter.Count(keys);
   EXPECT_EQ(found.unknown, 0u) << found.error;
-  for (const std::string& key : keys) EXPECT_TRUE(db.Put({}, key, "").ok());
+  for (const std::string& key : keys) EXPECT_OK(db.Put({}, key, ""));
   return found.count;
 }
 

@@ -9,6 +9,7 @@
 #include "db/open/options_heading.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::saved_options_test {
 namespace {
@@ -27,8 +28,8 @@ Sizes SavedBlobSizes(FileSystem& files, const std::string& directory) {
 
 Sizes SizesIn(const std::string& text) {
   MemoryFileSystem files;
-  EXPECT_TRUE(files.CreateDirectory("/db").ok());
-  EXPECT_TRUE(files.SetBytes(OptionsFileName("/db"), text).ok());
+  EXPECT_OK(files.CreateDirectory("/db"));
+  EXPECT_OK(files.SetBytes(OptionsFileName("/db"), text));
   return SavedBlobSizes(files, "/db");
 }
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -56,7 +57,7 @@ std::string WriteAll(const RecordFormat& format, const Entries& entries) {
   std::string text;
   for (const auto& [key, value] : entries) {
     const absl::Status added = writer->Add(key, value, &text);
-    EXPECT_TRUE(added.ok()) << added;
+    EXPECT_OK(added);
   }
   writer->Finish(&text);
   return text;
@@ -199,7 +200,7 @@ TEST(Deb822, WhatIsNoStanzaOfItsKeyIsNotWritten) {
     EXPECT_FALSE(writer->Add("k", value, &text).ok()) << value;
   }
   EXPECT_EQ(text, "");
-  EXPECT_TRUE(writer->Add("k", "Package: k", &text).ok());
+  EXPECT_OK(writer->Add("k", "Package: k", &text));
   EXPECT_EQ(text, "Package: k\n\n");
 }
 
@@ -297,7 +298,7 @@ TEST(Sizes, ALineThatCannotBeARecordIsNotReadWhole) {
     EXPECT_EQ(lines.number(), 1u);
     // The next call begins behind the line.
     const absl::StatusOr<bool> more = reader->Next(&record);
-    ASSERT_TRUE(more.ok());
+    ASSERT_OK(more);
     EXPECT_FALSE(*more);
     std::fclose(file);
   }

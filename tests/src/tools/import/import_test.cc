@@ -26,6 +26,7 @@
 #include "src/tools/import/source_logs.h"
 #include "src/tools/import/wide_columns.h"
 #include "tests/support/allocated_bytes.h"
+#include "tests/support/expect_ok.h"
 #include "util/strings.h"
 
 namespace lissom::tools::import_test {
@@ -220,7 +221,7 @@ TEST_F(ImportTest, ASourceMayHaveManyLevels) {
 TEST_F(ImportTest, ALargeFamilyIsIngested) {
   MakeSource({"rocksdb merge_operator=max", "fill 200 100000", "merge z 1"});
   const auto families = ImportAnew();
-  ASSERT_TRUE(families.ok()) << families.status();
+  ASSERT_OK(families);
   EXPECT_EQ(families->at(0).target_keys, 201u);
   EXPECT_EQ(families->at(0).merge_operator, "lissom.Max");
   EXPECT_THAT(BytesOf(fs::path(request_.target) / "LOG"),
@@ -298,7 +299,7 @@ TEST_F(ImportTest, TimestampsAreStrippedOrKeptOnlyOnRequest) {
   request_.ttl = TtlChoice::kUnset;
   EXPECT_THAT(Refused(), HasSubstr("--strip-ttl"));
   RemoveOptionsFiles();
-  EXPECT_TRUE(ImportAnew().ok());
+  EXPECT_OK(ImportAnew());
   EXPECT_THAT(notes_, HasSubstr("--strip-ttl"));
 }
 

@@ -8,6 +8,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/db/data_files/blob_disk.h"
+#include "tests/support/expect_ok.h"
 
 namespace lissom::tools::blob_dump_test {
 namespace {
@@ -31,12 +32,12 @@ class BlobDumpTest : public blob_disk::BlobDiskTest {
 };
 
 TEST_F(BlobDumpTest, ShowsValuesOnRequestDecompressedAndEscaped) {
-  ASSERT_TRUE(Dump().ok());
+  ASSERT_OK(Dump());
   ASSERT_EQ(lines_.size(), 4u);
   EXPECT_TRUE(lines_[2].ends_with(" 99")) << lines_[2];
-  ASSERT_TRUE(Dump({.values = true}).ok());
+  ASSERT_OK(Dump({.values = true}));
   EXPECT_TRUE(lines_.at(2).ends_with(" 99 = \"" + long_ + "\"")) << lines_[2];
-  ASSERT_TRUE(Dump({.style = {.json = true}, .values = true}).ok());
+  ASSERT_OK(Dump({.style = {.json = true}, .values = true}));
   EXPECT_TRUE(lines_.at(2).ends_with(R"("raw_bytes":2,"value_hex":"FF0A"})"))
       << lines_[2];
 }
@@ -53,12 +54,12 @@ TEST_F(BlobDumpTest, ShowsTheRecordsBeforeTheFirstFlawAndNamesItsPlace) {
     std::string changed = good;
     changed[at] ^= 0x40;
     for (const std::string& bytes : {changed, good.substr(0, at)}) {
-      ASSERT_TRUE(disk_->SetBytes(blobs_.path, bytes).ok());
+      ASSERT_OK(disk_->SetBytes(blobs_.path, bytes));
       const absl::Status status = Dump({.values = true});
       EXPECT_EQ(lines_.size(), lines);
       // Only the tables know whether a file should have more records.
       if (lines > 0 && bytes.size() == place) {
-        EXPECT_TRUE(status.ok()) << status;
+        EXPECT_OK(status);
       } else {
         EXPECT_TRUE(absl::IsDataLoss(status)) << status;
         EXPECT_EQ(blob_disk::DetailIn(status).offset, place);
@@ -69,12 +70,12 @@ TEST_F(BlobDumpTest, ShowsTheRecordsBeforeTheFirstFlawAndNamesItsPlace) {
 
 TEST_F(BlobDumpTest, EndsWhenNoMoreLinesAreWanted) {
   Damage(blobs_.references[1]);
-  EXPECT_TRUE(Dump({}, 3).ok());
+  EXPECT_OK(Dump({}, 3));
   EXPECT_EQ(lines_.size(), 3u);
 }
 
 TEST_F(BlobDumpTest, AMissingFileIsAMistakeOfTheCaller) {
-  ASSERT_TRUE(disk_->RemoveFile(blobs_.path, {}).ok());
+  ASSERT_OK(disk_->RemoveFile(blobs_.path, {}));
   EXPECT_TRUE(absl::IsInvalidArgument(Dump()));
 }
 

@@ -20,6 +20,7 @@
 #include "src/tools/inspect/wal_dump.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/by_length.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/os/forwarding_file_system.h"
 #include "util/os/manual_clock.h"
@@ -79,12 +80,12 @@ Dumped RunTable(FileSystem& files, const std::string& path,
 void SetBytes(MemoryFileSystem& files, const std::string& path,
               std::string_view bytes) {
   if (files.GetBytes(path).ok()) {
-    ASSERT_TRUE(files.RemoveFile(path, {}).ok());
+    ASSERT_OK(files.RemoveFile(path, {}));
   }
   auto file = files.Create(path, {});
-  ASSERT_TRUE(file.ok()) << file.status();
-  ASSERT_TRUE((*file)->Append({&bytes, 1}, {}).ok());
-  ASSERT_TRUE((*file)->Close().ok());
+  ASSERT_OK(file);
+  ASSERT_OK((*file)->Append({&bytes, 1}, {}));
+  ASSERT_OK((*file)->Close());
 }
 
 // --- Logs
@@ -127,7 +128,7 @@ TEST_F(WalDump, ShowsRecordsWithPlaceSequencesAndMark) {
   const WrittenLog log = SmallLog();
   Write(log.bytes);
   const Dumped dumped = RunWal(*files_, kPath);
-  EXPECT_TRUE(dumped.status.ok()) << dumped.status;
+  EXPECT_OK(dumped.status);
   EXPECT_THAT(
       dumped.lines,
       ElementsAre(
@@ -184,7 +185,7 @@ TEST_F(WalDump, SpeaksJson) {
 
 TEST_F(WalDump, NeedsNotTheName) {
   SetBytes(*files_, "/a copy", SmallLog().bytes);
-  EXPECT_TRUE(RunWal(*files_, "/a copy").status.ok());
+  EXPECT_OK(RunWal(*files_, "/a copy").status);
   SetBytes(*files_, "/000008.log", SmallLog().bytes);
   EXPECT_TRUE(absl::IsDataLoss(RunWal(*files_, "/000008.log").status));
 }
@@ -193,7 +194,7 @@ TEST_F(WalDump, ATornTailIsNoDamage) {
   const WrittenLog log = SmallLog();
   Write(std::string_view(log.bytes).substr(0, log.bytes.size() - 1));
   const Dumped dumped = RunWal(*files_, kPath);
-  EXPECT_TRUE(dumped.status.ok()) << dumped.status;
+  EXPECT_OK(dumped.status);
   EXPECT_EQ(dumped.lines[3],
             "  at 131: 37 bytes that do not read back (a record cut short): a "
             "torn tail, because no mark in this log says that it was durable");
@@ -227,7 +228,7 @@ TEST_F(WalDump, EndsWhenNobodyWantsMore) {
   Write(SmallLog().bytes);
   int lines = 0;
   LineSink sink([&](std::string_view) { return ++lines < 2; });
-  EXPECT_TRUE(DumpWal(*files_, kPath, {.keys = true}, sink).ok());
+  EXPECT_OK(DumpWal(*files_, kPath, {.keys = true}, sink));
   EXPECT_EQ(lines, 2);
 }
 
@@ -243,15 +244,15 @@ class SmallDatabase : public ::testing::Test {
     options.random_seed = 7;
     options.info_log = std::make_shared<NullLogger>();
     auto db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
-    ASSERT_TRUE((*db)->Put({}, "a", "1").ok());
-    ASSERT_TRUE((*db)->Put({}, "<b>", std::string(300, 'x')).ok());
-    ASSERT_TRUE((*db)->Delete({}, "c").ok());
-    ASSERT_TRUE((*db)->Flush().ok());
-    ASSERT_TRUE((*db)->Put({}, "d", "4").ok());
-    ASSERT_TRUE((*db)->Close().ok());
+    ASSERT_OK(db);
+    ASSERT_OK((*db)->Put({}, "a", "1"));
+    ASSERT_OK((*db)->Put({}, "<b>", std::string(300, 'x')));
+    ASSERT_OK((*db)->Delete({}, "c"));
+    ASSERT_OK((*db)->Flush());
+    ASSERT_OK((*db)->Put({}, "d", "4"));
+    ASSERT_OK((*db)->Close());
     const auto names = files_->ListDirectory("/db");
-    ASSERT_TRUE(names.ok());
+    ASSERT_OK(names);
     for (const std::string& name : *names) {
       if (name.ends_with(".sst")) table_ = "/db/" + name;
       if (name.starts_with("MANIFEST-")) manifest_ = "/db/" + name;
@@ -286,20 +287,20 @@ class SmallDatabase : public ::testing::Test {
 
 TEST_F(SmallDatabase, ItsLogsAreJudgedTogether) {
   const Dumped dumped = RunWal(*files_, "/db", {.keys = true});
-  EXPECT_TRUE(dumped.status.ok()) << dumped.status;
+  EXPECT_OK(dumped.status);
   EXPECT_EQ(dumped.lines.back(),
             "together: an open replays 1 record of 1 log, up to sequence 4");
   // Closed cleanly with a length: a tear is damage, though alone it is none.
   const std::string whole = *files_->GetBytes(log_);
   SetBytes(*files_, log_, whole.substr(0, whole.size() - 1));
-  EXPECT_TRUE(RunWal(*files_, log_).status.ok());
+  EXPECT_OK(RunWal(*files_, log_).status);
   const Dumped torn = RunWal(*files_, "/db");
   EXPECT_TRUE(absl::IsDataLoss(torn.status));
   EXPECT_THAT(torn.lines.back(), StartsWith("together: an open refuses: "));
 }
 
 TEST_F(SmallDatabase, ALogWithoutAManifestIsShownAllTheSame) {
-  ASSERT_TRUE(files_->RemoveFile(manifest_, {}).ok());
+  ASSERT_OK(files_->RemoveFile(manifest_, {}));
   const Dumped dumped = RunWal(*files_, "/db", {.keys = true});
   EXPECT_TRUE(absl::IsDataLoss(dumped.status));
   EXPECT_THAT(All(dumped), HasSubstr("    4 put \"d\" (1 bytes)\n"));
@@ -307,7 +308,7 @@ TEST_F(SmallDatabase, ALogWithoutAManifestIsShownAllTheSame) {
 
 TEST_F(SmallDatabase, ItsManifestIsAStory) {
   const Dumped dumped = RunManifest(*files_, "/db");
-  EXPECT_TRUE(dumped.status.ok()) << dumped.status;
+  EXPECT_OK(dumped.status);
   const std::string text = All(dumped);
   EXPECT_THAT(dumped.lines[0],
               StartsWith(absl::StrCat(manifest_, ": manifest 1, ")));
@@ -328,7 +329,7 @@ TEST_F(SmallDatabase, ItsManifestIsAStory) {
 
 TEST_F(SmallDatabase, ATableSpeaksForItself) {
   const Dumped dumped = RunTable(*files_, table_);
-  EXPECT_TRUE(dumped.status.ok()) << dumped.status;
+  EXPECT_OK(dumped.status);
   const std::string text = All(dumped);
   for (const char* line :
        {"\n  comparator   \"lissom.BytewiseComparator\"\n",
@@ -367,7 +368,7 @@ TEST_F(SmallDatabase, ATablesEntriesHaveSequencesAndKinds) {
 TEST_F(SmallDatabase, AWholeTableVerifies) {
   const Dumped dumped =
       RunTable(*files_, table_, {.layout = false, .verify = true});
-  EXPECT_TRUE(dumped.status.ok()) << dumped.status;
+  EXPECT_OK(dumped.status);
   EXPECT_EQ(dumped.lines.back(),
             "verified: blocks, order, filters and properties");
 }
@@ -469,9 +470,9 @@ class BesideWriter : public SmallDatabase {
     options.random_seed = 7;
     options.info_log = std::make_shared<NullLogger>();
     auto db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
-    ASSERT_TRUE((*db)->Put({}, "e", "5").ok());
-    ASSERT_TRUE((*db)->Close().ok());
+    ASSERT_OK(db);
+    ASSERT_OK((*db)->Put({}, "e", "5"));
+    ASSERT_OK((*db)->Close());
   }
   FastWriter Writer(int times) {
     return FastWriter(
@@ -482,12 +483,12 @@ class BesideWriter : public SmallDatabase {
 TEST_F(BesideWriter, WhatItRemovesIsReadAnew) {
   FastWriter logs = Writer(3);
   const Dumped wal = RunWal(logs, "/db", {.keys = true});
-  EXPECT_TRUE(wal.status.ok()) << wal.status;
+  EXPECT_OK(wal.status);
   EXPECT_EQ(wal.lines.back(),
             "together: an open replays 1 record of 1 log, up to sequence 7");
   FastWriter manifests = Writer(3);
   const Dumped manifest = RunManifest(manifests, "/db");
-  EXPECT_TRUE(manifest.status.ok()) << manifest.status;
+  EXPECT_OK(manifest.status);
 }
 
 TEST_F(BesideWriter, AWriterThatIsAlwaysFasterIsNoDamage) {
@@ -508,9 +509,9 @@ TEST(RetryUnavailable, OpensFiveTimesAtMost) {
     });
   };
   const absl::Status gone = absl::UnavailableError("open again");
-  EXPECT_TRUE(attempts(0, gone).ok());
+  EXPECT_OK(attempts(0, gone));
   EXPECT_EQ(calls, 1);
-  EXPECT_TRUE(attempts(4, gone).ok());
+  EXPECT_OK(attempts(4, gone));
   EXPECT_EQ(calls, 5);
   EXPECT_EQ(attempts(5, gone), gone);
   EXPECT_EQ(calls, 5);
@@ -526,7 +527,7 @@ TEST_F(BesideWriter, ALogThatGoesBetweenListAndOpenIsNoDamage) {
     if (++lists == 3) Reopen();
   });
   const Dumped wal = RunWal(writer, "/db");
-  EXPECT_TRUE(wal.status.ok()) << wal.status;
+  EXPECT_OK(wal.status);
   EXPECT_GT(lists, 4);
   EXPECT_THAT(All(wal), Not(HasSubstr("no such file")));
 }
@@ -540,20 +541,20 @@ TEST(TableDump, WalksATableOfAnUnknownOrder) {
   options.comparator = std::make_shared<ByLength>();
   options.info_log = std::make_shared<NullLogger>();
   auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
-  ASSERT_TRUE((*db)->Put({}, "z", "1").ok());
-  ASSERT_TRUE((*db)->Put({}, "aa", "2").ok());
-  ASSERT_TRUE((*db)->Flush().ok());
-  ASSERT_TRUE((*db)->Close().ok());
+  ASSERT_OK(db);
+  ASSERT_OK((*db)->Put({}, "z", "1"));
+  ASSERT_OK((*db)->Put({}, "aa", "2"));
+  ASSERT_OK((*db)->Flush());
+  ASSERT_OK((*db)->Close());
   std::string table;
   const auto names = files->ListDirectory("/db");
-  ASSERT_TRUE(names.ok());
+  ASSERT_OK(names);
   for (const std::string& name : *names) {
     if (name.ends_with(".sst")) table = "/db/" + name;
   }
   TableDumpOptions dump{.entries = true, .verify = true};
   const Dumped dumped = RunTable(*files, table, dump);
-  EXPECT_TRUE(dumped.status.ok()) << dumped.status;
+  EXPECT_OK(dumped.status);
   EXPECT_THAT(All(dumped),
               HasSubstr("  \"z\" @ 1 put = \"1\"\n  \"aa\" @ 2 put = \"2\"\n"
                         "verified: blocks; the order of the keys is not known "
@@ -576,13 +577,13 @@ TEST(Dumps, ShowExpiryIngestionsAndPrefixes) {
   const auto writer = *SstFileWriter::Create(options, paths[0]);
   WriteBatch batch;
   batch.PutWithExpiry("apple", "red", absl::FromUnixSeconds(8'000'000'000));
-  ASSERT_TRUE(writer->Put("pear", "green").ok());
-  ASSERT_TRUE(writer->Finish().ok());
-  ASSERT_TRUE(db->IngestExternalFiles({}, paths).ok());
-  ASSERT_TRUE(db->Write({}, batch).ok());
+  ASSERT_OK(writer->Put("pear", "green"));
+  ASSERT_OK(writer->Finish());
+  ASSERT_OK(db->IngestExternalFiles({}, paths));
+  ASSERT_OK(db->Write({}, batch));
   std::string text = All(RunWal(*files, "/db", {.values = true}));
-  ASSERT_TRUE(db->Flush({}).ok());
-  ASSERT_TRUE(db->Close().ok());
+  ASSERT_OK(db->Flush({}));
+  ASSERT_OK(db->Close());
   text += All(RunManifest(*files, "/db"));
   for (const std::string& path : files->Files()) {
     if (path.ends_with(".sst")) {

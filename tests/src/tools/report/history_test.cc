@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::tools::history_test {
@@ -17,9 +18,9 @@ namespace {
 void SetBytes(MemoryFileSystem& files, const std::string& path,
               std::string_view bytes) {
   auto file = files.Create(path, {});
-  ASSERT_TRUE(file.ok()) << file.status();
-  ASSERT_TRUE((*file)->Append({&bytes, 1}, {}).ok());
-  ASSERT_TRUE((*file)->Close().ok());
+  ASSERT_OK(file);
+  ASSERT_OK((*file)->Append({&bytes, 1}, {}));
+  ASSERT_OK((*file)->Close());
 }
 
 TEST(History, TakesTheEventsThatItKnows) {
@@ -111,7 +112,7 @@ TEST(History, TimeDoesNotRunBack) {
 
 TEST(History, ReadsBothLogsOldestFirst) {
   MemoryFileSystem files;
-  ASSERT_TRUE(files.CreateDirectory("/db").ok());
+  ASSERT_OK(files.CreateDirectory("/db"));
   EXPECT_TRUE(ReadHistory(files, "/db")->sessions.empty());
   SetBytes(files, "/db/LOG.old",
            "{\"event\":\"metrics\",\"time_micros\":100}\n");
@@ -120,7 +121,7 @@ TEST(History, ReadsBothLogsOldestFirst) {
                "\n{\"event\":\"metrics\",\"time_micros\":200}\n"
                "{\"event\":\"metrics\",\"time_micros\":300}");
   const auto history = ReadHistory(files, "/db");
-  ASSERT_TRUE(history.ok()) << history.status();
+  ASSERT_OK(history);
   ASSERT_EQ(history->sessions.size(), 2u);
   EXPECT_EQ(history->sessions[0].begin, 100);
   EXPECT_EQ(history->sessions[1].begin, 200);
@@ -137,14 +138,14 @@ TEST(History, IsWhatADatabaseWrites) {
   options.file_system = files;
   options.clock = std::make_shared<ManualClock>(absl::FromUnixSeconds(1000));
   auto db = DB::Open(options, "/db");
-  ASSERT_TRUE(db.ok()) << db.status();
-  ASSERT_TRUE((*db)->Put({}, "key", std::string(5000, 'v')).ok());
-  ASSERT_TRUE((*db)->Flush().ok());
-  ASSERT_TRUE((*db)->CompactRange({}, std::nullopt, std::nullopt).ok());
+  ASSERT_OK(db);
+  ASSERT_OK((*db)->Put({}, "key", std::string(5000, 'v')));
+  ASSERT_OK((*db)->Flush());
+  ASSERT_OK((*db)->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_FALSE((*db)->Get("other").ok());
-  ASSERT_TRUE((*db)->Close().ok());
+  ASSERT_OK((*db)->Close());
   const auto history = ReadHistory(*files, "/db");
-  ASSERT_TRUE(history.ok()) << history.status();
+  ASSERT_OK(history);
   ASSERT_EQ(history->sessions.size(), 1u);
   const Session& session = history->sessions[0];
   EXPECT_EQ(session.begin, 1'000'000'000);

@@ -11,6 +11,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/tools/report/report.h"
+#include "tests/support/expect_ok.h"
 #include "util/random.h"
 
 namespace lissom::tools::live_data_test {
@@ -27,7 +28,7 @@ class LiveDataTest : public ::testing::Test {
     options_.level0_slowdown_writes_trigger = 1001;
     options_.level0_stop_writes_trigger = 1002;
     auto db = DB::Open(options_, "/db");
-    EXPECT_TRUE(db.ok()) << db.status();
+    EXPECT_OK(db);
     db_ = *std::move(db);
   }
 
@@ -37,19 +38,19 @@ class LiveDataTest : public ::testing::Test {
     for (int i = begin; i < end; i += step) {
       std::string value(100, '\0');
       for (char& c : value) c = static_cast<char>(random_.Next());
-      ASSERT_TRUE(db_->Put({}, Key(i), value).ok());
+      ASSERT_OK(db_->Put({}, Key(i), value));
     }
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
   }
   static std::string Key(int i) { return absl::StrFormat("key%08d", i); }
 
   LiveData Measure(const LiveDataLimits& limits = {}) {
     const auto manifest = ReadManifestBesideWriter(*files_, "/db");
-    EXPECT_TRUE(manifest.ok()) << manifest.status();
+    EXPECT_OK(manifest);
     const auto live =
         MeasureLiveData(*db_, db_->DefaultColumnFamily(), *options_.comparator,
                         {*files_, "/db", manifest->tables}, limits);
-    EXPECT_TRUE(live.ok()) << live.status();
+    EXPECT_OK(live);
     return live.value_or(LiveData{});
   }
 
@@ -81,26 +82,25 @@ TEST_F(LiveDataTest, OverwrittenAndDeletedKeysAreNotCounted) {
   LiveData live = Measure();
   EXPECT_EQ(live.keys, 1000u);
   EXPECT_NEAR(live.DeadShare(), 0.75, 0.01);
-  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(db_->Delete({}, Key(i)).ok());
-  ASSERT_TRUE(db_->Put({}, "one", "left").ok());
+  for (int i = 0; i < 1000; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
+  ASSERT_OK(db_->Put({}, "one", "left"));
   live = Measure();  // The deletes are in the log only.
   EXPECT_EQ(KeysText(live), "1 key");
   EXPECT_NEAR(live.DeadShare(), 1, 0.01);
 }
 
 TEST_F(LiveDataTest, CountsCompressedBlobFilesByTheirSizes) {
-  ASSERT_TRUE(
-      db_->SetOptions({{"min_blob_size", "64"}, {"compression", "zstd:1"}})
-          .ok());
+  ASSERT_OK(
+      db_->SetOptions({{"min_blob_size", "64"}, {"compression", "zstd:1"}}));
   for (int round = 0; round < 4; ++round) {
     for (int i = 0; i < 20; ++i) {
       std::string value(20'000, 'v');
       for (size_t at = 0; at < 2000; ++at) {
         value[at] = static_cast<char>(random_.Next());
       }
-      ASSERT_TRUE(db_->Put({}, Key(i), value).ok());
+      ASSERT_OK(db_->Put({}, Key(i), value));
     }
-    ASSERT_TRUE(db_->Flush().ok());
+    ASSERT_OK(db_->Flush());
   }
   const LiveData live = Measure();
   EXPECT_GT(live.file_bytes, 160'000u);
@@ -130,13 +130,13 @@ TEST_F(LiveDataTest, ARangeDeleteEmptiesOnlyItsKeys) {
     WriteTable(begin, begin + 1000);
   }
   const auto snapshot = db_->GetSnapshot();  // So the tables stay.
-  ASSERT_TRUE(db_->DeleteRange({}, Key(0), Key(32'000)).ok());
+  ASSERT_OK(db_->DeleteRange({}, Key(0), Key(32'000)));
   LiveData live = Measure(limits);
   EXPECT_FALSE(live.exact);
   EXPECT_NEAR(static_cast<double>(live.keys), 8000, 800);
   EXPECT_NEAR(live.DeadShare(), 0.8, 0.03);
   // The next one ends within a table.
-  ASSERT_TRUE(db_->DeleteRange({}, Key(32'000), Key(33'500)).ok());
+  ASSERT_OK(db_->DeleteRange({}, Key(32'000), Key(33'500)));
   live = Measure(limits);
   EXPECT_NEAR(static_cast<double>(live.keys), 6500, 650);
 }

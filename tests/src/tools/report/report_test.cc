@@ -20,6 +20,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/tools/report/html.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
 namespace lissom::tools::report_test {
@@ -409,19 +410,19 @@ class ReportOfDatabase : public ::testing::Test {
     options.create_if_missing = true;
     options.file_system = files_;
     auto db = DB::Open(options, "/db");
-    ASSERT_TRUE(db.ok()) << db.status();
-    ASSERT_TRUE((*db)->Put({}, "a", "1").ok());
-    ASSERT_TRUE((*db)->Put({}, "z", "2").ok());
-    ASSERT_TRUE((*db)->Flush().ok());
-    ASSERT_TRUE((*db)->Put({}, "b", "3").ok());
-    ASSERT_TRUE((*db)->Close().ok());
+    ASSERT_OK(db);
+    ASSERT_OK((*db)->Put({}, "a", "1"));
+    ASSERT_OK((*db)->Put({}, "z", "2"));
+    ASSERT_OK((*db)->Flush());
+    ASSERT_OK((*db)->Put({}, "b", "3"));
+    ASSERT_OK((*db)->Close());
   }
 
   void SetBytes(const std::string& path, std::string_view bytes) {
     auto file = files_->Create(path, {});
-    ASSERT_TRUE(file.ok()) << file.status();
-    ASSERT_TRUE((*file)->Append({&bytes, 1}, {}).ok());
-    ASSERT_TRUE((*file)->Close().ok());
+    ASSERT_OK(file);
+    ASSERT_OK((*file)->Append({&bytes, 1}, {}));
+    ASSERT_OK((*file)->Close());
   }
 
   std::shared_ptr<MemoryFileSystem> files_ =
@@ -430,7 +431,7 @@ class ReportOfDatabase : public ::testing::Test {
 
 TEST_F(ReportOfDatabase, HasItsTablesLogsAndHistory) {
   const auto data = CollectReport(*files_, "/db", "default", absl::UnixEpoch());
-  ASSERT_TRUE(data.ok()) << data.status();
+  ASSERT_OK(data);
   EXPECT_EQ(data->manifest.tables.size(), 1u);
   EXPECT_EQ(data->log_files, 1u);
   EXPECT_GT(data->log_bytes, 56u);
@@ -440,12 +441,12 @@ TEST_F(ReportOfDatabase, HasItsTablesLogsAndHistory) {
 
 TEST_F(ReportOfDatabase, SaysHowManyKeysThereAre) {
   auto data = CollectReport(*files_, "/db", "default", absl::UnixEpoch());
-  ASSERT_TRUE(data.ok()) << data.status();
+  ASSERT_OK(data);
   Options options;
   options.file_system = files_;
   LookInside(options, &*data);
   ASSERT_TRUE(data->inside.has_value());
-  EXPECT_TRUE(data->inside->status.ok()) << data->inside->status;
+  EXPECT_OK(data->inside->status);
   EXPECT_THAT(RenderReport(*data), HasSubstr("<h2>Healthy</h2><p>3 keys."));
 }
 
@@ -471,17 +472,17 @@ class ReportFile : public ::testing::Test {
 
 TEST_F(ReportFile, IsWrittenInOneStep) {
   const std::string path = Path("r.html");
-  ASSERT_TRUE(WriteReport(path, RenderReport({}), false).ok());
+  ASSERT_OK(WriteReport(path, RenderReport({}), false));
   EXPECT_EQ(Content("r.html"), RenderReport({}));
   // A report is replaced, whatever it shows.
-  ASSERT_TRUE(WriteReport(path, std::string(kReportMark) + "new", false).ok());
+  ASSERT_OK(WriteReport(path, std::string(kReportMark) + "new", false));
   EXPECT_EQ(Content("r.html"), std::string(kReportMark) + "new");
   EXPECT_EQ(std::distance(fs::directory_iterator(root_), {}), 1);
 }
 
 TEST_F(ReportFile, IsReadableByWhomTheUmaskLets) {
   const mode_t before = ::umask(022);
-  EXPECT_TRUE(WriteReport(Path("r.html"), "x", false).ok());
+  EXPECT_OK(WriteReport(Path("r.html"), "x", false));
   ::umask(before);
   EXPECT_EQ(fs::status(Path("r.html")).permissions(), fs::perms{0644});
 }
@@ -492,7 +493,7 @@ TEST_F(ReportFile, WhatIsNoReportIsNotReplaced) {
   EXPECT_EQ(WriteReport(Path("thesis.html"), "x", false).code(),
             absl::StatusCode::kAlreadyExists);
   EXPECT_EQ(Content("thesis.html"), work);
-  EXPECT_TRUE(WriteReport(Path("thesis.html"), "x", true).ok());
+  EXPECT_OK(WriteReport(Path("thesis.html"), "x", true));
   EXPECT_EQ(Content("thesis.html"), "x");
   EXPECT_EQ(WriteReport(root_, "x", true).code(),
             absl::StatusCode::kInvalidArgument);
