@@ -19,9 +19,10 @@ jobs:
     timeout-minutes: 90
     container:
       image: debian:12
-      # The tests end processes and wait for them, which needs an init. The sanitizers
-      # switch off the randomisation of addresses, which the default filter forbids.
+      # The tests end processes and wait for them, which needs an init.
       options: --init --security-opt seccomp=unconfined
+    env:
+      CCACHE_DIR: /ccache
     steps:
       - name: Install git
         run: |
@@ -29,6 +30,12 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
+      # It also has the runs of clang-tidy that have passed.
+      - uses: actions/cache@v4
         with:
-          fetch-depth: 0  # The gate compares with earlier commits.
+          path: /ccache
+          key: gate-${{ github.sha }}
+          restore-keys: gate-
       - run: .ci/run
+      - name: Keep the cache small enough to be saved
+        run: ccache --evict-older-than 7d

@@ -3,7 +3,8 @@ name: long
 
 on:
   schedule:
-    - cron: '0 2 * * 0'
+    - cron: '0 2 * * 0'  # All stages.
+    - cron: '0 2 * * 1-6'  # Only the sanitizers.
   workflow_dispatch:
 
 permissions:
@@ -17,12 +18,14 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - id: list
-        run: echo "names=$(.ci/long --list | jq -R . | jq -s -c .)" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(.ci/long --list | grep -xE "$STAGES" | jq -R . | jq -s -c .)" >>"$GITHUB_OUTPUT"
+        env:
+          STAGES: ${{ github.event.schedule == '0 2 * * 1-6' && 'asan|tsan' || '.*' }}
 
   stage:
     needs: stages
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
@@ -40,15 +43,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0  # The stage "releases" builds earlier commits.
-      - if: startsWith(matrix.stage, 'conda-') || matrix.stage == 'workflows' || matrix.stage == 'packages'
+      - if: matrix.stage == 'systems' || matrix.stage == 'workflows' || matrix.stage == 'packages'
         uses: mamba-org/setup-micromamba@v2
       - run: .ci/long "$STAGE"
         env:
           STAGE: ${{ matrix.stage }}
-      - name: Keep the record, so that a maintainer can commit it
-        uses: actions/upload-artifact@v4
-        with:
-          name: passed-${{ matrix.stage }}
-          path: .ci/passed/${{ matrix.stage }}
-          include-hidden-files: true
-          if-no-files-found: ignore

@@ -27,103 +27,84 @@ refuses() {  # refuses TEXT COMMAND...
   [[ $printed == *"$1"* ]] || fail "it prints '$printed'"
 }
 
-commit() { git add -A && git -c user.name=test -c user.email=test@localhost commit -q -m change; }
-undo() { git reset -q --hard && git ls-files --others --exclude-standard | xargs -r rm; }
+undo() { git checkout -q . && git clean -q -f; }
 
-mkdir -p include util table db/output src benchmarks examples tests/{util,db,engine} build
+mkdir -p util table db src benchmarks examples tests build/test
 cp -r "$root"/{.ci,.clang-tidy,.gitignore} .
-rm -rf .ci/passed
 cat >dev <<'TEXT'
 #!/bin/sh
 [ "$1" = install ] || eval "${DEV:-}"
 TEXT
-chmod +x dev
-touch tests/{util,db,engine}/CMakeLists.txt
+mkdir tests/ci
+printf '#!/bin/sh\n' >tests/ci/scripts_test.sh
+chmod +x dev tests/ci/scripts_test.sh
 echo 'inline int Divisor() { return 1; }' >util/divide.h
 printf '#include "util/divide.h"\nint Divide(int n) { return n / Divisor(); }\n' >util/divide.cc
-echo 'int flushes;' >db/output/flush.cc
+echo 'int flushes;' >db/flush.cc
 git init -q -b main
-commit
+git add -A
 
-# Only a passing run on the files of a commit writes that commit down.
-DEV=false refuses FAILED .ci/long asan
-prints all .ci/base asan
-DEV='touch util/new.cc' .ci/long asan >/dev/null
-prints all .ci/base asan
-DEV='rm util/new.cc' .ci/long asan >/dev/null
-prints all .ci/base asan
-.ci/long asan tsan clang tidy >/dev/null
-prints "$(git rev-parse HEAD)" .ci/base asan
-commit
-sed -i "s/^[^ ]*/$(git rev-parse HEAD)/" .ci/passed/asan
-refuses 'not written by a passing run' .ci/fits
-undo
-
-# What counts as a change, and which checks it gets.
-prints '' .ci/changes reached clang
-echo '#include <vector>' >>util/divide.h
-prints util/divide.cc .ci/changes reached clang
-echo '// A comment.' >>util/divide.cc
-prints '' .ci/changes sources tidy-engine
-prints '' .ci/changes tests asan
-echo 'int More();' >>util/divide.h
-prints util/divide.cc .ci/changes sources tidy-engine
-prints '' .ci/changes sources tidy-cluster
-prints util .ci/changes tests asan
-echo 'int more;' >>db/output/flush.cc
-prints 'engine util' .ci/changes tests tsan
-undo
-echo 'int more;' | tee db/db.cc >examples/first.cc
-prints 'db engine examples' .ci/changes tests asan
-undo
-.ci/fits >/dev/null
-seq 100000 >src/large.cc
-refuses '.ci/long tidy-programs' .ci/fits
-undo
-
-# What tidy-changes has passed is read again if the source, a header or a setting changes.
-echo 'int more;' | tee -a util/divide.cc >>db/output/flush.cc
-commit
-DEV=false refuses FAILED .ci/long tidy-changes
-both='db/output/flush.cc util/divide.cc'
-prints "$both" .ci/changes sources tidy-engine
-.ci/long tidy-changes >/dev/null
-commit
-prints '' .ci/changes sources tidy-engine
-prints "$both" .ci/changes sources tidy-engine "$(.ci/base tidy-engine)"
-for file in util/divide.cc util/divide.h; do
-  echo '// A comment.' >>$file
-  prints util/divide.cc .ci/changes sources tidy-engine
-  undo
+# The gate fails if any step does, also one beside the tests, and leaves no state in git.
+.ci/run >/dev/null
+prints '' git ls-files --modified --others --exclude-standard
+for step in 'check format' docs 'check tidy' test build bindings instructions; do
+  DEV="[ \"\$*\" != '$step' ]" refuses FAILED .ci/run
 done
-echo '# An option.' >db/CMakeLists.txt
-prints db/output/flush.cc .ci/changes sources tidy-engine
-undo
-echo '# A setting.' >>.clang-tidy
-prints "$both" .ci/changes sources tidy-engine
-undo
+for verb in build bindings instructions; do
+  DEV="[ \$1 != $verb ] || echo 'a.cc:1:1: warning: unused'" refuses 'without a warning' .ci/run
+done
+mkdir build/release
+echo 'lissomd is not built' >build/release/left_out.txt
+refuses 'release: FAILED' .ci/run
 
-git checkout -q --orphan rewritten
-commit
-prints all .ci/base asan
+DEV=false refuses FAILED .ci/long asan
+refuses "no stage 'other'" .ci/long asan other
+seed() { env -u LISSOM_SEED .ci/long asan | grep '== seed'; }
+[[ $(seed) != "$(seed)" ]] || fail "two runs have the same seed"
 
-# A run of clang-tidy is left out only if it has passed, and nothing has changed since.
-compile_with() {
-  printf '[{"directory": "%s",\n"command": "clang++ -I%s %s -c %s",\n"file": "%s"}]\n' \
-    "$work" "$work" "$1" "$work/util/divide.cc"{,} >build/compile_commands.json
+compile_with() {  # compile_with FLAGS SOURCE...
+  local source separator='['
+  for source in "${@:2}"; do
+    printf '%s\n{\n"directory": "%s",\n"command": "clang++-22 -I%s %s -o a.o -c %s",\n"file": "%s"\n}' \
+      "$separator" "$work" "$work" "$1" "$work/$source" "$work/$source"
+    separator=,
+  done >build/test/compile_commands.json
+  printf '\n]\n' >>build/test/compile_commands.json
 }
-tidy() { .ci/tidy-one build --checks= util/divide.cc; }
-compile_with ''
-tidy
-tidy
-prints 1 grep -c . build/seconds
-sed -i 's/return 1/return 0/' util/divide.h
-refuses DivideZero tidy
-refuses DivideZero tidy
+
+# clang-tidy reads each source once: in its batch, or else alone. It repeats only the
+# runs that a change reaches, and those that have failed.
+echo '#include "util/divide.cc"  // NOLINT' >build/test/util_batch.cc
+sources=(build/test/util_batch.cc util/divide.cc db/flush.cc db/flush.cc)
+tidy() { .ci/tidy build/test 1 clang-tidy-22 ''; }
+tidied() { tidy >&2 && touch build/test/tidy/seconds && cut -d ' ' -f 2 build/test/tidy/seconds; } 2>/dev/null
+compile_with '' "${sources[@]}"
+prints 'build/test/util_batch.cc db/flush.cc' tidied
+prints '' tidied
+echo '// A comment.' >>util/divide.h
+prints build/test/util_batch.cc tidied
+echo 'struct bad_name {};' >>util/divide.h
+refuses identifier-naming tidy
+refuses identifier-naming tidy
+undo
+echo 'struct bad_name {};' >src/without_command.cc
+refuses identifier-naming tidy
 undo
 sed -i 's/modernize-use-nullptr/modernize-*/' .clang-tidy
 refuses trailing-return-type tidy
 undo
-compile_with '-Werror=missing-prototypes'
+compile_with '-Werror=missing-prototypes' "${sources[@]}"
 refuses missing-prototypes tidy
-echo "the scripts of .ci choose the right checks"
+
+# Each source and header must compile alone, and a header needs a guard.
+includes() { .ci/includes.py build/test 1; }
+compile_with '' util/divide.cc db/flush.cc
+refuses redefinition includes
+sed -i '1i #pragma once' util/divide.h
+includes >/dev/null
+echo 'inline std::string Name();' >db/name.h
+refuses db/name.h includes
+rm db/name.h
+echo 'int Half() { return Divisor(); }' >>db/flush.cc
+refuses db/flush.cc includes
+echo "the scripts of .ci run the right checks"
