@@ -23,9 +23,9 @@ option(LISSOM_INSTALL "Have `cmake --install` install lissom" ${PROJECT_IS_TOP_L
 option(BUILD_SHARED_LIBS "Build lissom as a shared library" OFF)
 option(LISSOM_CHECKS "Debug checks (LISSOM_DCHECK, sync points, invariants after every install)" OFF)
 option(LISSOM_BATCHES "Compile the sources of each library and program as one source" ON)
-# Only CI and the checks of `./dev` turn this on, because a warning of a newer compiler
-# must not stop the build of a user or a packager.
-option(LISSOM_WERROR "Warnings are errors" OFF)
+# A warning of a newer compiler or library must not stop the build of a user or a packager.
+set(LISSOM_WERROR OFF CACHE STRING
+  "Warnings are errors: ON, OFF, or AUTO, which means only with clang 22 on Debian 12")
 set(LISSOM_SANITIZE "" CACHE STRING "Sanitizers for every target: 'address;undefined' or 'thread'")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")

@@ -33,12 +33,21 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 
+set(lissom_werror ${LISSOM_WERROR})
+if(LISSOM_WERROR STREQUAL "AUTO")
+  cmake_host_system_information(RESULT lissom_system QUERY DISTRIB_ID DISTRIB_VERSION_ID)
+  if(NOT "${lissom_system};${CMAKE_CXX_COMPILER_ID};${CMAKE_CXX_COMPILER_VERSION}"
+     MATCHES "^debian;12;Clang;22\\.")
+    set(lissom_werror OFF)
+  endif()
+endif()
+
 # Everything that all our targets are compiled with; hung on each target.
 add_library(lissom_flags INTERFACE)
 target_compile_features(lissom_flags INTERFACE cxx_std_20)
 target_compile_options(lissom_flags INTERFACE
   -Wall -Wextra
-  $<$<BOOL:${LISSOM_WERROR}>:-Werror>
+  $<$<BOOL:${lissom_werror}>:-Werror>
   # A project that takes lissom in and names no build type gets it optimised.
   $<$<STREQUAL:$<CONFIG>,>:-O2>
   # GCC 12 takes std::string::insert and assign for overlapping copies (PR105329).
@@ -46,6 +55,8 @@ target_compile_options(lissom_flags INTERFACE
   # GCC guesses that an iterator's child is of the one class it can see, and puts
   # copies of that class's moves into themselves: twice the code of a merge.
   $<$<CXX_COMPILER_ID:GNU>:-fno-devirtualize-speculatively>
+  # Newer versions of clang blame us for what std::stable_sort of libstdc++ 12 calls.
+  $<$<AND:$<CXX_COMPILER_ID:Clang>,$<VERSION_GREATER:$<CXX_COMPILER_VERSION>,21>>:-Wno-deprecated-declarations>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
 target_compile_definitions(lissom_flags INTERFACE
   $<$<BOOL:${LISSOM_CHECKS}>:LISSOM_CHECKS=1>
@@ -65,8 +76,8 @@ endif()
 # lissom_cold_sources(target SOURCE...) adds sources that only pass calls on, or that run
 # seldom: once for an open, a flush, a new map of the cluster or a typed command. They
 # are not worth the time and the bytes that -O3 takes more than -Os. In a release they
-# are compiled as one source: alone each would bring its own copy of the inline functions
-# they share. The target cold_sources_apart finds the includes that they lack.
+# are always a batch of their own: alone each would bring its own copy of the inline
+# functions they share.
 function(lissom_cold_sources target)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR NOT ARGN)
     target_sources(${target} PRIVATE ${ARGN})
@@ -77,20 +88,6 @@ function(lissom_cold_sources target)
   target_sources(${target} PRIVATE ${batch})
   set_source_files_properties(${batch} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
     COMPILE_OPTIONS "-Os;${LISSOM_BATCH_OPTIONS}")
-  list(LENGTH ARGN count)
-  if(LISSOM_BATCHES OR count EQUAL 1)
-    return()
-  endif()
-  add_library(${target}_apart OBJECT EXCLUDE_FROM_ALL ${ARGN})
-  target_include_directories(${target}_apart PRIVATE $<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>)
-  target_compile_definitions(${target}_apart PRIVATE $<TARGET_PROPERTY:${target},COMPILE_DEFINITIONS>)
-  target_compile_options(${target}_apart PRIVATE -Os -fsyntax-only)
-  lissom_use_precompiled(${target}_apart lissom_precompiled_cold)
-  target_link_libraries(${target}_apart PRIVATE lissom_flags)
-  if(NOT TARGET cold_sources_apart)
-    add_custom_target(cold_sources_apart)
-  endif()
-  add_dependencies(cold_sources_apart ${target}_apart)
 endfunction()
 
 # lissom_library(name SRCS ... COLD ... DEPS ...): the static library of one folder.
@@ -166,8 +163,8 @@ function(lissom_optimize_for_tests target)
     # With -O1 GCC 12 sees it in constants that are copied (std::vector's).
     target_compile_options(${target} PRIVATE ${level} $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   endif()
-  if(level STREQUAL "-O0")
-    lissom_use_precompiled(${target} lissom_precompiled_unoptimized)
+  if(TARGET lissom_precompiled${level})
+    lissom_use_precompiled(${target} lissom_precompiled${level})
   else()
     lissom_use_precompiled(${target} lissom_precompiled)
   endif()

@@ -32,7 +32,8 @@ if(LISSOM_ROCKSDB_PREFIX)
   foreach(library librocksdb.so ${libraries})
     file(CREATE_LINK ${folder}/${library} ${links}/${library} SYMBOLIC)
   endforeach()
-  set(LISSOM_ROCKSDB ${links}/librocksdb.so)
+  # GNU ld would look for RocksDB's symbols in the compiler's own, older libstdc++.
+  set(LISSOM_ROCKSDB ${links}/librocksdb.so -Wl,--allow-shlib-undefined)
 endif()
 
 set(LISSOM_MISSING_PEERS)

@@ -1,7 +1,7 @@
 # The headers of the system that most sources include, compiled once for all of them.
-# The builds for tests precompile many. The preset `release` takes only those that come
-# with a status and a mutex, so that other missing includes still show. So does a release
-# that embeds lissom, unless it uses a compiler cache, which would then cache nothing.
+# The builds for tests precompile many. A release with g++ takes only those that come with
+# a status and a mutex. So does a release that embeds lissom, unless it uses a compiler
+# cache, which would then cache nothing.
 
 # lissom_precompiled(name HEADERS ... DEPS ... FLAGS ...): these headers, as a compilation
 # with FLAGS sees them.
@@ -64,8 +64,13 @@ function(lissom_use_precompiled_in_release target)
   set_target_properties(${target} PROPERTIES
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
   # <string> switches these off for its own code, which GCC forgets in a precompiled header.
-  # With -O3 they then give false alarms. The preset `test` keeps them.
+  # With -O3 they then give false alarms. The preset `test-gcc` keeps them.
   target_compile_options(${target} PRIVATE -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread)
+  if(CMAKE_POSITION_INDEPENDENT_CODE)
+    # A program would get -fPIE, with which GCC ignores headers that had -fPIC.
+    set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
+    target_compile_options(${target} PRIVATE -fPIC)
+  endif()
   get_target_property(sources ${target} SOURCES)
   get_target_property(folder ${target} SOURCE_DIR)
   list(FILTER sources INCLUDE REGEX "\\.cc$")
@@ -88,17 +93,21 @@ function(lissom_precompile_headers)
     string string_view thread utility vector absl/strings/str_cat.h absl/time/time.h
     absl/status/statusor.h)
   # LISSOM_CHECKS tells a build for tests from one that a user may install.
-  if(LISSOM_BUILD_TESTS AND LISSOM_CHECKS AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+  if(LISSOM_BUILD_TESTS AND LISSOM_CHECKS AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo"
+     AND NOT CMAKE_POSITION_INDEPENDENT_CODE)
     find_package(GTest REQUIRED)
     set(all HEADERS ${common} deque filesystem fstream map set sstream variant
       absl/container/flat_hash_map.h absl/container/inlined_vector.h absl/strings/str_format.h
       absl/strings/str_join.h absl/strings/str_split.h absl/synchronization/mutex.h
       absl/time/clock.h gmock/gmock.h DEPS GTest::gmock absl::synchronization)
-    # Both compilers demand that the headers are optimised if their user is.
+    # Both compilers demand that the headers are optimised if their user is, and clang 22
+    # that the level is the same.
     lissom_precompiled(lissom_precompiled ${all})
-    lissom_precompiled(lissom_precompiled_unoptimized ${all} FLAGS -O0)
+    lissom_precompiled(lissom_precompiled-O0 ${all} FLAGS -O0)
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "-O1")
+      lissom_precompiled(lissom_precompiled-O1 ${all} FLAGS -O1)
+    endif()
   elseif(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
-         AND NOT (PROJECT_IS_TOP_LEVEL AND LISSOM_BATCHES)
          AND (PROJECT_IS_TOP_LEVEL OR NOT CMAKE_CXX_COMPILER_LAUNCHER))
     lissom_precompiled(lissom_precompiled_hot HEADERS ${common})
     lissom_precompiled(lissom_precompiled_cold HEADERS ${common} FLAGS -Os)
@@ -106,6 +115,6 @@ function(lissom_precompile_headers)
 endfunction()
 
 if(CMAKE_CXX_COMPILER_ID MATCHES "^(GNU|Clang)$" AND NOT BUILD_SHARED_LIBS
-   AND NOT CMAKE_POSITION_INDEPENDENT_CODE)
+   AND (PROJECT_IS_TOP_LEVEL OR NOT CMAKE_POSITION_INDEPENDENT_CODE))
   lissom_precompile_headers()
 endif()

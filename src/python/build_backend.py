@@ -9,6 +9,7 @@ import base64
 import hashlib
 import os
 import re
+import shutil
 import subprocess
 import sys
 import sysconfig
@@ -48,8 +49,11 @@ Description-Content-Type: text/markdown
 
 def compile_module(build: Path) -> None:
     left_out = ["TESTS", "BENCHMARKS", "TOOLS", "EXAMPLES"]
+    # With the generator of `./dev`, the compiler cache has its engine.
+    ninja = shutil.which("ninja") and not (build / "Makefile").exists()
     subprocess.run(
-        ["cmake", "-S", ROOT, "-B", build, "-DCMAKE_BUILD_TYPE=Release",
+        ["cmake", "-S", ROOT, "-B", build, *(["-GNinja"] if ninja else []),
+         "-DCMAKE_BUILD_TYPE=Release",
          "-DLISSOM_BUILD_PYTHON=ON", f"-DPython3_EXECUTABLE={sys.executable}",
          *(f"-DLISSOM_BUILD_{part}=OFF" for part in left_out)], check=True)
     jobs = os.environ.get("LISSOM_JOBS", str(len(os.sched_getaffinity(0))))

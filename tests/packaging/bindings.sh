@@ -3,7 +3,7 @@
 #
 #   bindings.sh BUILD SCRATCH      (what `./dev package --check` calls)
 #
-# BUILD was made with the preset bindings. SCRATCH is a directory that may be removed.
+# BUILD was made by `./dev bindings`. SCRATCH is a directory that may be removed.
 set -euo pipefail
 source=$(cd "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)
 build=$1

@@ -9,7 +9,7 @@ trap 'rm -rf "$work"' EXIT
 mkdir "$work/bin" "$work/cmake"
 cp "$root/dev" "$work"
 cp "$root/cmake/packages.txt" "$work/cmake"
-for program in cat dirname grep mkdir readlink; do
+for program in cat dirname grep ln mkdir readlink rm; do
   ln -s "$(type -P "$program")" "$work/bin"
 done
 ln -s "$(type -P true)" "$work/bin/ctest"
@@ -48,26 +48,47 @@ lacks() { ! grep -qF -- "$1" "$work/seen" || fail "this is there: $1"; }
 dev 0 -- build
 shows "There is no apt"
 shows libabsl-dev
-shows "-DLISSOM_WERROR=OFF -DLISSOM_REQUIRE_SERVER=OFF -G Unix Makefiles"
+shows "-G Unix Makefiles"
+lacks LISSOM_WERROR
 shows "cmake --build build/release"
 
 dev 0 -- test
-shows -DLISSOM_WERROR=OFF
+shows "--preset test "
+lacks LISSOM_WERROR
 lacks LISSOM_REQUIRE_SERVER
+dev 0 -- test --gcc --build util_tests
+shows "cmake --build build/test-gcc --parallel 2 --target util_tests"
 
 dev 0 LISSOM_WERROR=ON -- build
 shows "-DLISSOM_WERROR=ON -DLISSOM_REQUIRE_SERVER=ON"
 dev 0 CI=true -- build  # A user's own CI sets this, too.
-shows -DLISSOM_WERROR=OFF
+lacks LISSOM_WERROR
 dev 1 LISSOM_WERROR=maybe -- build
 shows "is ON or OFF"
 
 for verb in asan tsan; do
   dev 0 LISSOM_WERROR=OFF -- "$verb"
-  shows -DLISSOM_WERROR=ON
+  shows "--preset $verb"
+  lacks LISSOM_WERROR
 done
-dev 0 -- check clang
-shows -DLISSOM_WERROR=ON
+
+# A directory that was made before clang came is made anew, unless the user names a compiler.
+ln -s "$(type -P true)" "$work/bin/clang++-22"
+dev 0 -- test
+shows --fresh
+dev 0 CXX=g++ -- test
+lacks --fresh
+dev 0 CXX=g++ -- check clang
+shows --fresh
+echo 'CMAKE_CXX_COMPILER:FILEPATH=/usr/bin/clang++-22' >"$work/build/test/CMakeCache.txt"
+dev 0 -- test
+lacks --fresh
+
+# The bindings share the engine of the release, and are still found at their older place.
+mkdir "$work/build/bindings"
+dev 0 -- bindings
+shows "cmake --build build/release"
+[[ $(readlink "$work/build/bindings") == release ]] || fail "build/bindings is no link"
 
 dev 0 "LEFT_OUT=lissomd is not built" -- build
 shows "lissomd is not built"
