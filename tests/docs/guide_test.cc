@@ -223,8 +223,7 @@ TEST_F(Guide, CreatesAColumnFamilyAndFindsItAgain) {
   const auto code = [&]() -> absl::Status {
 #include "guide/families.inc"
     it->SeekToFirst();
-    ASSERT_TRUE(it->Valid());
-    EXPECT_EQ(it->key(), "London/ada");
+    EXPECT_EQ(it->Valid() ? it->key() : "no entry", "London/ada");
     return it->status();
   };
   ExpectOk(code);

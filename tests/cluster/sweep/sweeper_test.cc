@@ -519,8 +519,8 @@ Version NewestAfterWrite(Scene* scene, ServerNumber writer, bool has_context,
   if (has_context) call.context = EncodeContext({}, ScopeOf(call, 0));
   scene->Submit(writer, call);
   scene->Run(6000);
-  ASSERT_EQ(scene->replies.size(), 1);
-  EXPECT_OK(scene->replies[0]);
+  EXPECT_EQ(scene->replies.size(), 1u);
+  EXPECT_OK(scene->replies.at(0));
   VersionedRecord all = scene->Of(3);
   Merge(&all, scene->Of(writer));
   return *NewestFirst(all, 4000).at(0);

@@ -131,10 +131,11 @@ class EveryRecordTest : public testing::TestWithParam<int> {
         if (absl::IsNotFound(value.status())) continue;
         content[key] = Must(value);
         if (absl::IsDataLoss(it->status())) continue;
-        ASSERT_TRUE(it->Valid());
+        EXPECT_TRUE(it->Valid());
+        if (!it->Valid()) continue;
         EXPECT_EQ(it->key(), key.second);
         EXPECT_EQ(it->value(), *value);
-        if (it->Valid()) it->Next();
+        it->Next();
       }
       EXPECT_FALSE(it->Valid());
       EXPECT_TRUE(it->status().ok() || absl::IsDataLoss(it->status()));

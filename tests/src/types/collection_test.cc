@@ -200,8 +200,8 @@ size_t StepsOf(const CostCase& test, size_t n) {
   SyncPoints::Set("Collection:Step", [&steps] { ++steps; });
   const std::string reply = keys.Ask(words);
   SyncPoints::ClearAll();
-  ASSERT_FALSE(reply.empty()) << test.start;
-  EXPECT_NE(reply[0], '-') << test.start;
+  EXPECT_FALSE(reply.empty()) << test.start;
+  EXPECT_FALSE(reply.starts_with('-')) << test.start;
   return steps;
 }
 
