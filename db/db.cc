@@ -41,7 +41,7 @@ class SingleBatch {
     if (own_.has_value()) return;
     constexpr size_t kKeepBytes = size_t{1} << 20;
     if (batch_.data().size() > kKeepBytes) batch_ = WriteBatch();
-    taken_ = false;
+    idle_ = &batch_;
   }
   SingleBatch(const SingleBatch&) = delete;
   SingleBatch& operator=(const SingleBatch&) = delete;
@@ -52,20 +52,28 @@ class SingleBatch {
  private:
   struct Uncleared {};
   explicit SingleBatch(Uncleared)
-      : batch_(taken_ ? own_.emplace() : OfThread()) {
-    taken_ = true;
+      : batch_(idle_ != nullptr ? *std::exchange(idle_, nullptr) : Create()) {}
+
+  [[gnu::cold, gnu::noinline]] WriteBatch& Create() {
+    struct OfThread {
+      ~OfThread() { idle_ = nullptr; }
+      WriteBatch batch;
+    };
+    static constinit thread_local bool created = false;
+    if (created) return own_.emplace();
+    thread_local OfThread of_thread;
+    created = true;
+    return of_thread.batch;
   }
 
-  static WriteBatch& OfThread() {
-    thread_local WriteBatch batch;
-    return batch;
-  }
-
-  static constinit thread_local bool taken_;
+  // The batch of the thread. Null before its first write, during a write, and
+  // when the thread ends. A write reads no other thread_local here, because
+  // each costs more in position-independent code.
+  static constinit thread_local WriteBatch* idle_;
   std::optional<WriteBatch> own_;
   WriteBatch& batch_;
 };
-constinit thread_local bool SingleBatch::taken_ = false;
+constinit thread_local WriteBatch* SingleBatch::idle_ = nullptr;
 
 // Calls `call`, unless this process is a forked child and has only inherited
 // the database. Exceptions become statuses.

@@ -166,6 +166,19 @@ TEST_F(ConcurrencyTest, EveryReadIsRightUnderEverythingAtOnce) {
               reads.load());
 }
 
+TEST_F(ConcurrencyTest, AThreadMayWriteWhileItEnds) {
+  struct AtExit {
+    ~AtExit() { EXPECT_OK(db->Put({}, "last", std::string(500, 'l'))); }
+    DB* db;
+  };
+  std::thread([&] {
+    // It is made before the thread's own batch, and so destroyed after it.
+    thread_local const AtExit at_exit{db_.get()};
+    EXPECT_OK(db_->Put({}, "first", std::string(100, 'f')));
+  }).join();
+  EXPECT_EQ(db_->Get("last").value_or("none"), std::string(500, 'l'));
+}
+
 TEST_F(ConcurrencyTest, CloseRacesWithEverything) {
   const uint64_t seed = TestSeed();
   std::vector<std::thread> threads;

@@ -21,8 +21,10 @@ namespace lissom {
 
 namespace internal {
 // Changes in the child of every fork after the first OpenMark was made.
-// Relaxed: it changes only while the child has one thread.
-extern constinit std::atomic<uint32_t> process_number;
+// Relaxed: it changes only while the child has one thread. Hidden, so that
+// position-independent code reads it with one instruction.
+[[gnu::visibility("hidden")]] extern constinit std::atomic<uint32_t>
+    process_number;
 
 struct Kept {
   Kept* next = nullptr;

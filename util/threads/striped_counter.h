@@ -53,7 +53,8 @@ class Striped {
 };
 
 // Adds to a counter of a stripe.
-inline void AddTo(std::atomic<uint64_t>& counter, uint64_t n, bool exclusive) {
+[[gnu::always_inline]] inline void AddTo(std::atomic<uint64_t>& counter,
+                                         uint64_t n, bool exclusive) {
   if (exclusive) {
     counter.store(counter.load(std::memory_order_relaxed) + n,
                   std::memory_order_relaxed);
