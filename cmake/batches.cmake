@@ -10,6 +10,11 @@
 # file that it was given, because it takes all other files for headers.
 set(LISSOM_BATCH_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 
+# GCC stops inlining when a large source has grown by 40 %, and a batch is large. A Get
+# would then take a twelfth more instructions than from separate sources.
+set(LISSOM_BATCH_INLINING
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<BOOL:${LISSOM_CHECKS}>>>:--param=inline-unit-growth=150>)
+
 # lissom_write_batch(batch folder SOURCE...): the sources are relative to the folder.
 function(lissom_write_batch batch folder)
   set(includes "")
@@ -46,4 +51,5 @@ function(lissom_compile_as_batch target)
   list(REMOVE_ITEM sources ${joined})
   set_property(TARGET ${target} PROPERTY SOURCES ${batch} ${sources})
   target_compile_options(${target} PRIVATE ${LISSOM_BATCH_OPTIONS})
+  set_property(SOURCE ${batch} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS ${LISSOM_BATCH_INLINING})
 endfunction()

@@ -109,7 +109,8 @@ function(lissom_precompile_headers)
     endif()
   elseif(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
          AND (PROJECT_IS_TOP_LEVEL OR NOT CMAKE_CXX_COMPILER_LAUNCHER))
-    lissom_precompiled(lissom_precompiled_hot HEADERS ${common})
+    # GCC takes the limits of inlining from the precompiled header, not from its user.
+    lissom_precompiled(lissom_precompiled_hot HEADERS ${common} FLAGS ${LISSOM_BATCH_INLINING})
     lissom_precompiled(lissom_precompiled_cold HEADERS ${common} FLAGS -Os)
   endif()
 endfunction()
