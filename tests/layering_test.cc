@@ -219,6 +219,7 @@ Includes ReadIncludes(std::istream& source) {
   Includes includes;
   std::smatch match;
   for (std::string line; std::getline(source, line);) {
+    if (line.find('#') == line.npos) continue;  // The search is slow.
     if (!std::regex_search(line, match, pattern)) continue;
     (match[1] == "\"" ? includes.quoted : includes.angled).push_back(match[2]);
   }

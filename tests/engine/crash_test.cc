@@ -77,6 +77,8 @@ Options SmallOptions(std::shared_ptr<FileSystem> files, uint64_t seed) {
   options.executor = std::make_shared<SimulatedExecutor>(seed);
   options.info_log = std::make_shared<NullLogger>();
   options.random_seed = seed | 1;
+  // Without it, each of the many opens would ask the system for its limits.
+  options.memory_budget = size_t{1} << 30;
   options.write_buffer_size = size_t{64} << 10;
   options.max_write_buffer_number = 3;
   options.block_cache_size = size_t{1} << 20;

@@ -118,6 +118,8 @@ class FaultyRun {
     options.executor = std::make_shared<SimulatedExecutor>(1);
     options.info_log = std::make_shared<NullLogger>();
     options.random_seed = ++sessions_;
+    // Without it, each of the many opens would ask the system for its limits.
+    options.memory_budget = size_t{1} << 30;
     options.write_buffer_size = size_t{64} << 10;
     options.target_file_size_base = size_t{32} << 10;
     options.max_bytes_for_level_base = uint64_t{64} << 10;

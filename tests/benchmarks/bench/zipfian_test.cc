@@ -2,7 +2,6 @@
 
 #include <cmath>
 #include <cstdint>
-#include <map>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -96,8 +95,12 @@ TEST(ScatteredZipfian, TheHottestHasItsShareWhereverItLies) {
   for (const uint64_t items : {10'000, 1'000'000}) {
     const ScatteredZipfian zipfian(items);
     Random random(301);
-    std::map<uint64_t, uint64_t> counts;
-    for (uint64_t i = 0; i < kDraws; ++i) ++counts[zipfian.Next(random)];
+    std::vector<uint64_t> counts(items);
+    for (uint64_t i = 0; i < kDraws; ++i) {
+      const uint64_t item = zipfian.Next(random);
+      ASSERT_LT(item, items);
+      ++counts[item];
+    }
     const auto share = [&counts, items](uint64_t rank) {
       return static_cast<double>(counts[Scatter(rank) % items]) /
              static_cast<double>(kDraws);
@@ -105,7 +108,6 @@ TEST(ScatteredZipfian, TheHottestHasItsShareWhereverItLies) {
     const double hottest = 1 / Zeta(ScatteredZipfian::kRanks);
     EXPECT_NEAR(share(0), hottest, 0.001);
     EXPECT_NEAR(share(1), hottest * std::pow(2, -kZipfianTheta), 0.001);
-    EXPECT_LT(counts.rbegin()->first, items);
   }
 }
 

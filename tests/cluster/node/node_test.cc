@@ -22,6 +22,7 @@
 #include "tests/cluster/node/test_server.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/poll_again.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
 
@@ -97,13 +98,13 @@ class NodeTest : public testing::Test {
   // Until `by` has heard, and stored, a heartbeat that `of` sends from now on.
   void AwaitHeartbeat(ServerNumber of, ServerNumber by) {
     const uint64_t last = server(of).Heartbeat();
-    while (server(by).Heard(of) <= last) std::this_thread::yield();
+    while (server(by).Heard(of) <= last) PollAgain();
     const uint64_t own = server(by).Heartbeat();
-    while (server(by).Heartbeat() < own + 2) std::this_thread::yield();
+    while (server(by).Heartbeat() < own + 2) PollAgain();
   }
   // Until the server has noticed that its directory is an old copy.
   std::string AwaitFailure(ServerNumber number) {
-    while (server(number).failures == 0) std::this_thread::yield();
+    while (server(number).failures == 0) PollAgain();
     const absl::Status failure = server(number).node().failure();
     EXPECT_TRUE(absl::IsDataLoss(failure)) << failure;
     return std::string(failure.message());
@@ -180,7 +181,7 @@ TEST_F(NodeTest, AServerGetsTheWritesThatItMissed) {
   const absl::Time begin = absl::Now();
   while (server(3).Records() != server(1).Records() &&
          absl::Now() < begin + kTimeout) {
-    std::this_thread::yield();
+    PollAgain();
   }
   EXPECT_LT(absl::Now() - begin, kTimeout);
   RecordProperty(
@@ -201,7 +202,7 @@ TEST_F(NodeTest, ANodeWithoutWorkersWantsNoLinks) {
   const absl::Status early = server(3).node().Handshake(hello).status();
   EXPECT_TRUE(absl::IsUnavailable(early)) << early;
   server(3).Run();
-  while (!server(3).node().ready()) std::this_thread::yield();
+  while (!server(3).node().ready()) PollAgain();
   EXPECT_OK(server(3).node().Handshake(hello));
 }
 
@@ -214,7 +215,7 @@ TEST_F(NodeTest, AnEmptyDirectoryDoesNotReplaceALostOne) {
   server(3).UseDisk(std::make_shared<MemoryFileSystem>());
   server(3).Start();
   EXPECT_EQ(server(2).Submit(Get("k"))->value, "v");
-  while (network_.RefusalOf(3, 1).empty()) std::this_thread::yield();
+  while (network_.RefusalOf(3, 1).empty()) PollAgain();
   EXPECT_THAT(network_.RefusalOf(3, 1), HasSubstr("another directory"));
   EXPECT_FALSE(server(3).node().ready());
   const absl::Status why = server(3).Begin(Get("k")).get().status();
@@ -271,7 +272,7 @@ TEST_F(NodeTest, AnOldCopyIsRefusedAfterAnHourAlone) {
   server(3).Start();
   EXPECT_FALSE(server(3).node().ready()) << "it has asked nobody";
   clock->Advance(absl::Hours(1));
-  while (!server(3).node().ready()) std::this_thread::yield();
+  while (!server(3).node().ready()) PollAgain();
   server(1).Start();
   AwaitFailure(3);
 }
@@ -293,7 +294,7 @@ TEST_F(NodeTest, AnOldCopyIsRefusedByTheLastServerThatItMeets) {
   server(3).UseDisk(copy);
   server(3).Start();
   server(1).Start();
-  while (server(1).Heard(3) <= remembered) std::this_thread::yield();
+  while (server(1).Heard(3) <= remembered) PollAgain();
   server(3).Stop();
   server(3).Start();
   AwaitHeartbeat(/*of=*/3, /*by=*/1);
@@ -311,7 +312,7 @@ TEST_F(NodeTest, ACrashMakesNoDirectoryOld) {
                                : CrashPolicy::SyncedOnly());
     server(3).Start();
     while (!server(3).node().ready() && server(3).failures == 0) {
-      std::this_thread::yield();
+      PollAgain();
     }
     ASSERT_EQ(server(3).failures, 0) << server(3).node().failure();
     ASSERT_EQ(server(3).Submit(Get("k"))->value, "v");
@@ -332,7 +333,7 @@ TEST_F(NodeTest, AStartedServerHandshakesAllOthersBeforeItWorks) {
   EXPECT_THAT(std::string(early.message()),
               HasSubstr("completes its handshakes"));
   server(2).Start();
-  while (!server(3).node().ready()) std::this_thread::yield();
+  while (!server(3).node().ready()) PollAgain();
 }
 
 TEST_F(NodeTest, NobodyIsDownJustAfterAStart) {
@@ -343,7 +344,7 @@ TEST_F(NodeTest, NobodyIsDownJustAfterAStart) {
   server(1).clock = clock;
   server(1).Start();
   clock->Advance(absl::Hours(1));
-  while (!server(1).node().ready()) std::this_thread::yield();
+  while (!server(1).node().ready()) PollAgain();
   EXPECT_THAT(server(1).node().DownServers(), IsEmpty());
 }
 
@@ -358,7 +359,7 @@ TEST_F(NodeTest, ASilentServerIsDown) {
   EXPECT_THAT(server(1).node().DownServers(), IsEmpty());
   clock->Advance(absl::Seconds(6));
   while (server(1).node().DownServers() != std::vector<ServerNumber>{3}) {
-    std::this_thread::yield();
+    PollAgain();
   }
 }
 
@@ -372,13 +373,13 @@ TEST_F(NodeTest, ClientsAreNotSentToAServerWhoseLinkIsBroken) {
   PartitionNumber partition = 0;
   while (map_.partitions[partition].owners().front() != 3) ++partition;
   while (!node.ready() || node.LeaderOf(partition) != 3) {
-    std::this_thread::yield();
+    PollAgain();
   }
   server(3).Stop();
-  while (node.LeaderOf(partition) != 0) std::this_thread::yield();
+  while (node.LeaderOf(partition) != 0) PollAgain();
   EXPECT_EQ(node.Leaders()[partition], map_.partitions[partition].owners()[1]);
   server(3).Start();
-  while (node.LeaderOf(partition) != 3) std::this_thread::yield();
+  while (node.LeaderOf(partition) != 3) PollAgain();
 }
 
 // --- The map changes ---------------------------------------------------------
@@ -422,13 +423,13 @@ TEST_F(NodeTest, AServerThatLeavesStopsWhenOthersHaveItsData) {
       server(1).Change({.kind = MapChange::Kind::kLeave, .server = 3})));
   Join();
   // Server 2 refuses that until it has heard of server 4.
-  while (server(2).node().map()->servers.size() < 4) std::this_thread::yield();
+  while (server(2).node().map()->servers.size() < 4) PollAgain();
   const absl::Status leaves =
       server(2).Change({.kind = MapChange::Kind::kLeave, .server = 3});
   ASSERT_OK(leaves);
   const absl::Status settled = server(2).node().AwaitSettled(kTimeout);
   EXPECT_OK(settled);
-  while (server(3).failures == 0) std::this_thread::yield();
+  while (server(3).failures == 0) PollAgain();
   const absl::Status left = server(3).node().failure();
   EXPECT_TRUE(absl::IsCancelled(left)) << left;
   EXPECT_EQ(server(3).Begin(Get("key1")).get().status(), left);
@@ -448,7 +449,7 @@ TEST_F(NodeTest, OnlyAServerThatIsDownIsReplaced) {
   EXPECT_TRUE(absl::IsFailedPrecondition(up)) << up;
   EXPECT_THAT(std::string(up.message()), HasSubstr("use LISSOM LEAVE 3"));
   server(3).Stop();
-  while (!server(1).Change(replace).ok()) std::this_thread::yield();
+  while (!server(1).Change(replace).ok()) PollAgain();
   Join();
   const absl::Status settled = server(4).node().AwaitSettled(kTimeout);
   EXPECT_OK(settled);
@@ -470,7 +471,7 @@ TEST_F(NodeTest, AServerThatCannotBeReachedHasNoPartInThePlan) {
   const std::vector<ServerNumber> others = {1, 2, 4};
   ASSERT_NE(server(1).node().map()->voters, others);
   network_.CloseDoorOf(3);
-  while (server(1).node().map()->voters != others) std::this_thread::yield();
+  while (server(1).node().map()->voters != others) PollAgain();
   AwaitHeartbeat(/*of=*/3, /*by=*/1);
 }
 
@@ -537,7 +538,7 @@ TEST_F(NodeTest, AFullDiskKeepsNoCallsOfOthers) {
                          .kind = IoContext::Kind::kWal,
                          .sticky = true,
                          .error_number = ENOSPC});
-  while (!server(3).node().Reports()[2].is_disk_full) std::this_thread::yield();
+  while (!server(3).node().Reports()[2].is_disk_full) PollAgain();
   // Both of its workers have noticed, and forward the calls.
   for (int successes = 0, i = 0; successes < 20; ++i) {
     const Call set = Set(absl::StrCat("x", i), "");

@@ -3,10 +3,10 @@
 #define LISSOM_TESTS_SRC_MEMBER_AWAIT_H_
 
 #include <functional>
-#include <thread>
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "tests/support/poll_again.h"
 
 namespace lissom {
 
@@ -18,7 +18,7 @@ inline bool Await(const std::function<bool()>& condition) {
   const absl::Time end = absl::Now() + kDeadline;
   while (!condition()) {
     if (absl::Now() > end) return false;
-    std::this_thread::yield();
+    PollAgain();
   }
   return true;
 }
