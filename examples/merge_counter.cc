@@ -73,6 +73,7 @@ absl::Status Run(const std::string& path) {
   std::vector<std::string> visitors = {"ada", "bob", "eve"};
   std::vector<absl::Status> results(visitors.size());
   std::vector<std::thread> threads;
+  threads.reserve(visitors.size());
   for (size_t i = 0; i < visitors.size(); ++i) {
     threads.emplace_back([&, i] {
       for (int n = 0; n < kVisitsOfEach && results[i].ok(); ++n) {

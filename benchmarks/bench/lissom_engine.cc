@@ -113,7 +113,7 @@ class LissomSession final : public Session {
   }
 
   absl::StatusOr<Found> Get(std::string_view key) override {
-    const absl::Status status =
+    absl::Status status =
         one_family() ? db_.Get(read_options_, key, &value_)
                      : db_.Get(read_options_, Family(key), key, &value_);
     if (status.ok()) {
@@ -160,7 +160,7 @@ class LissomSession final : public Session {
                                                  : Concurrency::kOptimistic});
     if (transaction == nullptr)
       return absl::ResourceExhaustedError("out of memory");
-    const absl::Status status = [&] {
+    absl::Status status = [&] {
       for (const std::string& key : keys) {
         const ColumnFamily& family = Family(key);
         absl::Status read =

@@ -268,6 +268,7 @@ class Race {
       }
     } else {
       std::vector<std::thread> all;
+      all.reserve(threads);
       for (size_t t = 0; t < threads; ++t) {
         all.emplace_back([&, t] { AddShare(*memtable, t, threads); });
       }

@@ -106,6 +106,7 @@ void BM_Merge_Filter(benchmark::State& state) {
   const std::vector<Run> runs = MakeRuns(4, 1, kUserKeys);
   const std::unique_ptr<InternalIterator> it = Merge(runs);
   std::vector<SequenceNumber> snapshots;
+  snapshots.reserve(state.range(0));
   for (int64_t i = 0; i < state.range(0); ++i) {
     snapshots.push_back(static_cast<SequenceNumber>(i * 1000));
   }

@@ -49,7 +49,7 @@ absl::StatusOr<uint64_t> Checkpointer::WithTables(
   state.flushed_sequence = pin->sequence;
   LISSOM_RETURN_IF_ERROR(KeepFamilies(families, state));
   if (!deps_.state.BeginFileWork()) return ClosedError();
-  const absl::Status status =
+  absl::Status status =
       Guarded([&] { return use(std::move(state), options.ToText()); });
   // Compactions may have replaced tables meanwhile that only the checkpoint has
   // kept.
@@ -63,7 +63,7 @@ absl::StatusOr<uint64_t> Checkpointer::WithTables(
 
 absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin(
     Options* options) {
-  const auto pin = std::make_shared<Pin>();
+  auto pin = std::make_shared<Pin>();
   {
     // Checkpoints that overlap each other must not keep a change waiting.
     MutexLock lock(deps_.mu);

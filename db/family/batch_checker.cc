@@ -121,7 +121,7 @@ absl::StatusOr<size_t> BatchChecker::CheckRanges(const WriteBatch& batch) {
   const FamilySet& families = families_.current();
   size_t key_bytes = 0;
   size_t ranges = 0;
-  const absl::Status status = ForEachRange(
+  absl::Status status = ForEachRange(
       batch, [&](uint32_t id, const KeyRange& keys) -> absl::Status {
         ++ranges;
         // A memtable gets all of them, and a flush writes them to one table.

@@ -233,7 +233,7 @@ absl::StatusOr<bool> StagedTables::Link(const std::string& from,
   if (IsLinkImpossible(linked)) return false;
   LISSOM_RETURN_IF_ERROR(linked);
   // SstFileWriter has synced its file, but this may be a copy of that.
-  const absl::Status synced = file_system_.SyncFile(to, kCheckpointIo);
+  absl::Status synced = file_system_.SyncFile(to, kCheckpointIo);
   if (synced.ok()) return true;
   if (!absl::IsUnimplemented(synced)) return synced;
   LISSOM_RETURN_IF_ERROR(file_system_.RemoveFile(to, kCheckpointIo));

@@ -22,7 +22,7 @@ absl::Status MissingParentError(const std::string& path) {
 }
 
 absl::StatusOr<bool> MakeDirectory(FileSystem& files, const std::string& path) {
-  const absl::Status made = files.CreateDirectory(path);
+  absl::Status made = files.CreateDirectory(path);
   if (made.ok()) return true;
   if (IsMissingFile(made)) return MissingParentError(path);
   if (!absl::IsAlreadyExists(made)) return made;

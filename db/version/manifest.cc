@@ -414,7 +414,7 @@ absl::StatusOr<std::unique_ptr<ManifestWriter>> ManifestWriter::Install(
     return SwitchCurrent(file_system, directory, number, FormatCurrent(number),
                          switched);
   };
-  const absl::Status status = install();
+  absl::Status status = install();
   if (status.ok()) return writer;
   writer.reset();
   // A rename that failed may still have happened, or may become durable later.

@@ -550,6 +550,7 @@ TEST_F(CheckpointTest, BesideWritersItIsAPrefixOfTheHistory) {
   std::atomic<uint64_t> acknowledged[kWriters] = {};
   std::atomic<bool> done{false};
   std::vector<std::thread> writers;
+  writers.reserve(kWriters);
   for (size_t w = 0; w < kWriters; ++w) {
     writers.emplace_back([&, w] {
       const std::string key = "writer" + std::to_string(w);

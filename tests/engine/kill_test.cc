@@ -171,6 +171,7 @@ class KillTest : public testing::Test {
     int ends[2];
     ASSERT_EQ(pipe2(ends, O_CLOEXEC), 0);
     std::vector<uint64_t> first;
+    first.reserve(acknowledged_.size());
     for (const uint64_t acknowledged : acknowledged_)
       first.push_back(acknowledged + 1);
     Counts();  // Before the fork.

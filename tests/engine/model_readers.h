@@ -46,6 +46,7 @@ class ReaderSteps {
   void CatchUp() {
     const Options options = db_.MakeOptions();
     std::vector<bool> orders;
+    orders.reserve(kFamilies.size());
     for (size_t f = 0; f < kFamilies.size(); ++f) {
       orders.push_back(db_.model().order(f).is_reverse);
     }

@@ -199,4 +199,5 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace lissom::stress
 
+// NOLINTNEXTLINE(bugprone-exception-escape): a flag always has a value.
 int main(int argc, char** argv) { return lissom::stress::Main(argc, argv); }

@@ -208,6 +208,7 @@ bool Reads::MultiGet(const Lease& lease) {
   const Drawn drawn = Draw();
   const std::vector<std::string_view> keys(keys_.begin(), keys_.end());
   std::vector<ColumnFamily> families;
+  families.reserve(places_.size());
   for (const KeyPlace& place : places_) {
     families.push_back(lease.families[place.part]);
   }

@@ -34,7 +34,7 @@ inline thread_local long t_allocations_left = -1;
 
 // Allocations that `body` makes, on whatever thread.
 template <typename Body>
-unsigned long CountAllocations(Body body) {
+unsigned long CountAllocations(const Body& body) {
   const unsigned long before = g_allocations.load();
   body();
   return g_allocations.load() - before;

@@ -78,7 +78,7 @@ class History {
   // they are. Those that JunkFilter removes do not count.
   static absl::StatusOr<uint64_t> HashOf(DB& db) {
     uint64_t hash = 0;
-    const absl::Status status =
+    absl::Status status =
         VisitAll(db, [&](std::string_view key, std::string_view value) {
           hash += EntryHash(key, value);
         });
@@ -88,7 +88,7 @@ class History {
   // A history with one batch, which puts what the database holds now.
   static absl::StatusOr<History> Of(DB& db) {
     History found;
-    const absl::Status status =
+    absl::Status status =
         VisitAll(db, [&](std::string_view key, std::string_view value) {
           found.Put(key, value);
         });

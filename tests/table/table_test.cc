@@ -314,6 +314,7 @@ TEST(Table, IndexesOfLongKeysAreShort) {
     const KeyOrder order(comparator);
     Random random(5);
     std::vector<TestEntry> entries;
+    entries.reserve(kKeys);
     for (size_t i = 0; i < kKeys; ++i) {
       entries.push_back({InternalKey(RandomBytes(random, kKeyBytes),
                                      PackTrailer(1, EntryKind::kPut)),

@@ -157,6 +157,7 @@ struct Forgery {
     said.data_bytes += file->size();
     file->append(gap, 'x');
     std::vector<uint64_t> hashes;
+    hashes.reserve(filter_keys.size());
     for (const std::string& key : filter_keys) hashes.push_back(KeyHash(key));
     std::string filter;
     AppendBloomFilter(hashes, 10, 6, &filter);

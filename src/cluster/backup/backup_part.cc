@@ -172,7 +172,7 @@ absl::StatusOr<std::string> WritePart(DB& db, FileSystem& files,
                                       const PartLabel& label) {
   LISSOM_RETURN_IF_ERROR(CheckBackupName(label.name));
   const std::string backup = absl::StrCat(backups, "/", label.name);
-  const std::string part = absl::StrCat(backup, "/", PartName(label.server));
+  std::string part = absl::StrCat(backup, "/", PartName(label.server));
   LISSOM_RETURN_IF_ERROR(EnsureDurableDirectory(files, backup));
   LISSOM_ASSIGN_OR_RETURN(const bool exists, PathExists(files, part));
   if (exists) {  // The server may have restarted before it could answer.

@@ -53,6 +53,7 @@ absl::StatusOr<StoredPlace> AtAddress(const StoredPlace& stored,
 absl::Status CheckList(const Map& list, const std::string& address) {
   if (FindAddress(list, address) != 0) return absl::OkStatus();
   std::vector<std::string> addresses;
+  addresses.reserve(list.servers.size());
   for (const Server& server : list.servers) addresses.push_back(server.address);
   return absl::FailedPreconditionError(absl::StrCat(
       "the servers that are to create the cluster are ",

@@ -264,7 +264,7 @@ absl::StatusOr<std::string> TryToRestore(const RestorePlan& plan,
   options.error_if_exists = true;
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,
                           DB::Open(options, target.directory));
-  const absl::Status status =
+  absl::Status status =
       Guarded([&] { return FillTarget(plan, map, target, *db, counts); });
   if (status.ok()) return RestoreReport(plan, map, target, *counts);
   db.reset();

@@ -20,7 +20,7 @@ void DbStore::NoteSize(std::string_view stored_key, size_t bytes) {
 absl::StatusOr<std::optional<std::string>> DbStore::Read(
     const std::string& key) {
   std::string value;
-  const absl::Status status = db_.Get(ReadOptions(), key, &value);
+  absl::Status status = db_.Get(ReadOptions(), key, &value);
   NoteSize(key, value.size());
   if (absl::IsNotFound(status)) return std::nullopt;
   if (!status.ok()) return status;

@@ -22,7 +22,7 @@ std::string Encode(uint64_t end) {
 
 absl::StatusOr<uint64_t> ReadEnd(DB& db) {
   std::string bytes;
-  const absl::Status status = db.Get(ReadOptions(), kKey, &bytes);
+  absl::Status status = db.Get(ReadOptions(), kKey, &bytes);
   if (absl::IsNotFound(status)) return 0;
   if (!status.ok()) return status;
   Decoder decoder(bytes);
@@ -47,7 +47,7 @@ absl::StatusOr<std::unique_ptr<Numbers>> Numbers::Open(DB& db,
 absl::StatusOr<uint64_t> Numbers::Next() {
   MutexLock lock(mu_);
   if (end_ - next_ <= kReserved / 2) {
-    const absl::Status status = Reserve();
+    absl::Status status = Reserve();
     if (!status.ok() && next_ == end_) return status;
   }
   return next_++;

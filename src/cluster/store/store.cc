@@ -256,7 +256,7 @@ void Store::DeleteRun(Run* run) {
     MoveExpiry(key, record.expiry_ms, std::nullopt);
     freed_bytes_ += record.bytes;
     hash_changes_.emplace_back(
-        are_few ? changes_.try_emplace(std::move(key)).first->first
+        are_few ? changes_.try_emplace(key).first->first
                 : keys_in_ranges_.emplace_front(std::move(key)),
         record.hash);
   }

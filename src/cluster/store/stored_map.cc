@@ -21,7 +21,7 @@ constexpr char kFailureKey[] = "sfailure";
 // nullopt: there is no such key.
 absl::StatusOr<std::optional<std::string>> Read(DB& db, const char* key) {
   std::string value;
-  const absl::Status status = db.Get(ReadOptions(), key, &value);
+  absl::Status status = db.Get(ReadOptions(), key, &value);
   if (absl::IsNotFound(status)) return std::nullopt;
   if (!status.ok()) return status;
   return std::optional<std::string>(std::move(value));

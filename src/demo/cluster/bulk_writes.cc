@@ -17,6 +17,7 @@ uint64_t Count(const Answers& answers, absl::StatusCode code) {
 std::vector<std::string> NumberedNames(const std::string& prefix,
                                        size_t count) {
   std::vector<std::string> names;
+  names.reserve(count);
   for (size_t i = 0; i < count; ++i) names.push_back(absl::StrCat(prefix, i));
   return names;
 }

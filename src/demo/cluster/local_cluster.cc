@@ -46,12 +46,14 @@ void LocalCluster::AddServer(std::vector<std::string> cluster) {
 
 std::vector<size_t> LocalCluster::numbers() const {
   std::vector<size_t> numbers;
+  numbers.reserve(servers_.size());
   for (const auto& [number, server] : servers_) numbers.push_back(number);
   return numbers;
 }
 
 std::vector<NumericAddress> LocalCluster::addresses() const {
   std::vector<NumericAddress> addresses;
+  addresses.reserve(servers_.size());
   for (const auto& [number, server] : servers_) {
     addresses.push_back(server.address);
   }
@@ -64,6 +66,7 @@ std::string LocalCluster::directory(size_t number) const {
 
 std::vector<std::string> LocalCluster::directories() const {
   std::vector<std::string> directories;
+  directories.reserve(servers_.size());
   for (const auto& [number, server] : servers_) {
     directories.push_back(directory(number));
   }

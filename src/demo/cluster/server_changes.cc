@@ -92,7 +92,7 @@ absl::StatusOr<uint64_t> AwaitSpare(size_t spare, bool is_used,
       const std::unique_ptr<RedisClient> client,
       RedisClient::Connect(cluster.servers().address(spare)));
   uint64_t copies = 0;
-  const absl::Status status = WaitUntil(
+  absl::Status status = WaitUntil(
       is_used ? "the spare is taken in" : "the spare is released",
       absl::Minutes(2), [&]() -> absl::StatusOr<bool> {
         meanwhile();

@@ -153,6 +153,7 @@ void IncomingLinks::Remove(const Link& link) {
 
 std::vector<ServerNumber> IncomingLinks::servers() const {
   std::vector<ServerNumber> servers;
+  servers.reserve(servers_.size());
   for (const auto& [server, link] : servers_) servers.push_back(server);
   return servers;
 }

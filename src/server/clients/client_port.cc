@@ -327,8 +327,7 @@ void ClientPort::Impl::MakeCalls() {
 absl::StatusOr<std::unique_ptr<ClientPort>> ClientPort::Bind(
     const std::string& address, uint16_t port) {
   auto impl = std::make_unique<Impl>();
-  const absl::Status status =
-      Guarded([&] { return impl->Bind(address, port); });
+  absl::Status status = Guarded([&] { return impl->Bind(address, port); });
   if (!status.ok()) return status;
   return std::unique_ptr<ClientPort>(new ClientPort(std::move(impl)));
 }

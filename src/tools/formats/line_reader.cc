@@ -70,7 +70,7 @@ LineReader::LineReader(int fd, std::string name, TextOptions options)
 
 absl::StatusOr<bool> LineReader::Fill(uint64_t line) {
   at_ = 0;
-  const absl::Status status = source_.Read(&buffer_);
+  absl::Status status = source_.Read(&buffer_);
   if (status.ok()) return !buffer_.empty();
   buffer_.clear();
   if (!absl::IsFailedPrecondition(status)) return status;

@@ -53,7 +53,7 @@ TEST(MapUpdates, APowerCutDoesNotTakeWhatWasReported) {
   MapUpdates updates({.db = *db,
                       .workers_sync = false,
                       .clock = clock,
-                      .adopt = [](auto) {},
+                      .adopt = [](const auto&) {},
                       .wake = [] {}});
   LossyTransport transport;
   std::shared_ptr<MemoryFileSystem> after_cut;
@@ -93,8 +93,10 @@ TEST(MapUpdates, WithoutMemoryEachChangeEndsOnce) {
   bool has_failed = true;
   for (long n = 0; has_failed; ++n) {
     ManualClock clock;
-    MapUpdates updates(
-        {.db = *db, .clock = clock, .adopt = [](auto) {}, .wake = [] {}});
+    MapUpdates updates({.db = *db,
+                        .clock = clock,
+                        .adopt = [](const auto&) {},
+                        .wake = [] {}});
     ASSERT_OK(
         updates.Begin({.self = 4, .start = 1, .seed = 1}, map, {}, transport));
     ASSERT_OK(updates.Run(nobody));

@@ -209,4 +209,5 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace lissom::cluster
 
+// NOLINTNEXTLINE(bugprone-exception-escape): a flag always has a value.
 int main(int argc, char** argv) { return lissom::cluster::Main(argc, argv); }

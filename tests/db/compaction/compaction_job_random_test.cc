@@ -222,6 +222,7 @@ class Parts : public RandomTree {
   // What the tables of a result hold, table by table.
   std::vector<std::vector<TestEntry>> Tables(const CompactionResult& result) {
     std::vector<std::vector<TestEntry>> tables;
+    tables.reserve(result.edit.added.size());
     for (const auto& added : result.edit.added) {
       tables.push_back(world_.Read({world_.Open(added.table)}));
     }

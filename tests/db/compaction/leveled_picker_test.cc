@@ -319,6 +319,7 @@ uint64_t EntriesWrittenOfShortRuns(const std::vector<uint64_t>& keys) {
 
 TEST(LeveledPicker, LeavesFewTablesOfManyShortRuns) {
   std::vector<uint64_t> keys;
+  keys.reserve(2000);
   for (uint64_t run = 0; run < 2000; ++run) keys.push_back(run);
   EXPECT_LE(EntriesWrittenOfShortRuns(keys), 11 * keys.size());
   Random random(TestSeed());

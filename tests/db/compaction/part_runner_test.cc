@@ -31,6 +31,7 @@ struct Notes {
 
 std::vector<size_t> UpTo(size_t count) {
   std::vector<size_t> all;
+  all.reserve(count);
   for (size_t i = 0; i < count; ++i) all.push_back(i);
   return all;
 }

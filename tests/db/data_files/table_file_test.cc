@@ -195,6 +195,7 @@ TEST_F(TableFileTest, ManyFirstReadersShareOneOpening) {
     std::vector<TablePin> readers(kThreads);
     std::atomic<size_t> ready{0};
     std::vector<std::thread> threads;
+    threads.reserve(kThreads);
     for (size_t t = 0; t < kThreads; ++t) {
       threads.emplace_back([&, t] {
         ++ready;

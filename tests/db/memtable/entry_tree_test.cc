@@ -607,6 +607,7 @@ void InsertInRounds(EntryList& list, Arena& arena,
     }
   };
   std::vector<std::thread> threads;
+  threads.reserve(kThreads);
   for (uint64_t t = 0; t < kThreads; ++t) threads.emplace_back(insert, t);
   for (std::thread& thread : threads) thread.join();
 }

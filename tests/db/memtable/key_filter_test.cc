@@ -100,6 +100,7 @@ TEST(KeyFilter, HasTheKeysOfSeveralInserters) {
   const Ref<Memtable> memtable = NewMemtable(kFullBytes);
   for (uint64_t done = 0; done < 10 * kGroup; done += kGroup) {
     std::vector<std::thread> threads;
+    threads.reserve(kThreads);
     for (uint64_t t = 0; t < kThreads; ++t) {
       threads.emplace_back([&, t] {
         Memtable::Inserter inserter(*memtable, 0);

@@ -141,6 +141,7 @@ TEST(Memtable, SeveralInsertersAddAMillionVersionsOfOneKey) {
   constexpr uint64_t kVersions = 1000000;
   Ref<Memtable> memtable = Memtable::Create(KeyOrder(BytewiseComparator()), 1);
   std::vector<std::thread> threads;
+  threads.reserve(kThreads);
   for (uint64_t t = 0; t < kThreads; ++t) {
     threads.emplace_back([&, t] {
       // Batches of different sizes; some entries are larger than was expected.

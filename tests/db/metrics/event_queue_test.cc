@@ -438,6 +438,7 @@ TEST_F(EventQueueTest, ManyThreadsPostAndManyClose) {
                     .log = std::make_shared<NullLogger>(),
                     .listeners = {listeners_[0]}});
   std::vector<std::thread> threads;
+  threads.reserve(kPosters);
   for (uint64_t t = 0; t < kPosters; ++t) {
     threads.emplace_back([&, t] {
       for (uint64_t i = 0; i < per_poster; ++i) {

@@ -80,6 +80,7 @@ TEST(MetricsRecorder, LosesNoCountAmongManyThreads) {
   const auto recorder = NewRecorder(clock);
   std::barrier all(kThreads);  // Else the first would end before the last.
   std::vector<std::thread> threads;
+  threads.reserve(kThreads);
   for (uint64_t t = 0; t < kThreads; ++t) {
     threads.emplace_back([&] {
       recorder->Add(Counter::kGets, 0);

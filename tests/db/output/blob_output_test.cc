@@ -30,6 +30,7 @@ class BlobOutputTest : public blob_disk::BlobDiskTest {
  protected:
   BlobOutputTest() {
     std::vector<BlobUse> uses;
+    uses.reserve(old_.size());
     for (const WrittenBlobs& file : old_) uses.push_back(file.use());
     files_ = SetOf(uses);
   }

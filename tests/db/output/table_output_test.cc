@@ -165,6 +165,7 @@ TEST_F(TableOutputTest, NeverSplitsTheVersionsOfAKey) {
   TableOutput output(deps_, options);
   // Every version is needed.
   std::vector<SequenceNumber> snapshots;
+  snapshots.reserve(200);
   for (SequenceNumber s = 0; s < 200; ++s) snapshots.push_back(s);
   EntryFilter filter(snapshots, nullptr);
   VectorIterator input(source_.order, entries);

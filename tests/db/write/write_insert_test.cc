@@ -107,6 +107,7 @@ TEST_F(WriteInsertTest, ReadersSeeWholeBatchesOfSeveralWriters) {
   };
   std::atomic<uint64_t> running{kWriters};
   std::vector<std::thread> threads;
+  threads.reserve(kWriters);
   for (uint64_t w = 0; w < kWriters; ++w) {
     threads.emplace_back([&, w] {
       Random random(seed + w);

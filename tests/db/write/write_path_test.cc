@@ -201,6 +201,7 @@ TEST_F(WritePathTest, AGroupEndsWhereItsBytesDo) {
     SCOPED_TRACE(g.what);
     Start();
     std::vector<Call> calls;
+    calls.reserve(g.bytes.size());
     for (const size_t bytes : g.bytes) {
       calls.push_back(
           Writing(PutOf(absl::StrCat("k", calls.size()), bytes), true));
@@ -225,6 +226,7 @@ TEST_F(WritePathTest, ManyWritersLoseNothingAndShareNoSequence) {
     return absl::OkStatus();
   };
   std::vector<std::thread> writers;
+  writers.reserve(kWriters);
   for (uint64_t w = 0; w < kWriters; ++w) {
     writers.emplace_back([&, w] {
       Random random(seed + w);

@@ -140,6 +140,7 @@ TEST(WriteThrottle, AnInactiveOneChargesNothing) {
 TEST(WriteThrottle, ManyMaySetIt) {
   WriteThrottle throttle;
   std::vector<std::thread> threads;
+  threads.reserve(kStallCauses);
   for (size_t c = 0; c < kStallCauses; ++c) {
     threads.emplace_back([&throttle, c] {
       for (int i = 0; i < 1000; ++i) {

@@ -34,6 +34,7 @@ MemberOptions OptionsOf(std::string address,
 // A cluster that exists.
 cluster::Map ClusterOf(const std::vector<std::string>& addresses) {
   std::vector<uint64_t> directories;
+  directories.reserve(addresses.size());
   for (size_t i = 0; i < addresses.size(); ++i) directories.push_back(10 + i);
   return cluster::CreateCluster(
       *cluster::FixedMap({.addresses = addresses, .partitions = 64}),

@@ -62,6 +62,7 @@ std::vector<Entry> RandomEntries(Random& random, const KeyOrder& order,
   const std::string prefix(random.Uniform(20), 'p');
   std::vector<InternalKey> keys;
   const uint64_t count = 1 + random.Uniform(random.OneIn(4) ? 500 : 10);
+  keys.reserve(count);
   for (uint64_t i = 0; i < count; ++i) {
     keys.emplace_back(
         KeyAfter(random, has_parts ? prefix + RandomPart(random) : prefix),

@@ -42,6 +42,7 @@ class Model {
 
   std::vector<RangeDelete> ranges() const {
     std::vector<RangeDelete> ranges;
+    ranges.reserve(changes_.size());
     for (const auto& change : changes_) ranges.push_back(change->view());
     return ranges;
   }

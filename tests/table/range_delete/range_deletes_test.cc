@@ -372,6 +372,7 @@ TEST(RangeDeletes, TheEndsOfALongRangeAreFoundWithFewVisits) {
   for (uint64_t i = 0; i <= n; ++i) keys.push_back(NumberKey(i));
   // Many small ones, and a newer one over all of them.
   std::vector<RangeDelete> ranges;
+  ranges.reserve(n);
   for (uint64_t i = 0; i < n; ++i) {
     ranges.push_back({{keys[i], keys[i + 1]}, i + 1});
   }

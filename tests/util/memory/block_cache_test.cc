@@ -463,6 +463,7 @@ TEST(BlockCache, ServesManyThreads) {
                                       BlockSlots::Create(1000),
                                       BlockSlots::Create(1000)};
     std::vector<std::thread> threads;
+    threads.reserve(4);
     for (uint64_t t = 0; t < 4; ++t) {
       threads.emplace_back([&cache, &slots, t] {
         Random random(t);

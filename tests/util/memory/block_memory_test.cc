@@ -137,6 +137,7 @@ TEST_F(BlockMemoryTest, ASlabIsFilledToItsEnd) {
   const size_t size = BlockMemory::TakenBy(4000);
   const size_t count = (BlockMemory::kSlabBytes - 64) / size;
   std::vector<Object> objects;
+  objects.reserve(count);
   for (size_t i = 0; i < count; ++i) {
     objects.push_back(Allocate(size, static_cast<char>(i)));
   }
@@ -210,6 +211,7 @@ TEST_F(BlockMemoryTest, ThreadsShareOneMemory) {
   std::vector<std::vector<Object>> passed(5);
   for (int round = 0; round < 4; ++round) {
     std::vector<std::thread> threads;
+    threads.reserve(4);
     for (size_t t = 0; t < 4; ++t) {
       threads.emplace_back([&, t] {
         Random random(seed + t);

@@ -60,6 +60,7 @@ TEST(ConcurrentLatencyHistogram, LosesNothingAmongThreads) {
   constexpr uint64_t kTimes = 10'000;
   ConcurrentLatencyHistogram histogram(2);
   std::vector<std::thread> threads;
+  threads.reserve(kThreads);
   for (uint64_t t = 0; t < kThreads; ++t) {
     threads.emplace_back([&, t] {
       for (uint64_t i = 0; i < kTimes; ++i) histogram.Add(t * kTimes + i);

@@ -484,6 +484,7 @@ TEST_F(ThreeServers, ShareTheirKeys) {
   ASSERT_TRUE(Await([&] { return servers_[0]->Put("k", "").ok(); }));
   // All add words at the same time, and nobody overwrites those of the others.
   std::vector<std::thread> threads;
+  threads.reserve(servers_.size());
   for (size_t i = 0; i < servers_.size(); ++i) {
     threads.emplace_back([&, i] { AddWords(*servers_[i], "abc"[i]); });
   }
