@@ -14,11 +14,12 @@ if(PROJECT_IS_TOP_LEVEL)
   if(LISSOM_CCACHE)
     # With paths relative to the checkout, every checkout on a machine shares
     # what one of them has compiled. DEPEND saves a run of the preprocessor.
+    # The locale does not count, so that ./dev shares with a build by hand.
     # Huge pages for the compiler's heap save most of its page faults.
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
       GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
-      CCACHE_SLOPPINESS=pch_defines,time_macros ${LISSOM_CCACHE})
+      CCACHE_SLOPPINESS=locale,pch_defines,time_macros ${LISSOM_CCACHE})
   endif()
   find_program(LISSOM_MOLD mold)
   if(LISSOM_MOLD)
