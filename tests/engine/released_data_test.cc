@@ -21,6 +21,7 @@
 #include "lissom/backup.h"
 #include "lissom/db.h"
 #include "lissom/update_iterator.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 #include "util/status_macros.h"
 
@@ -111,15 +112,19 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
     std::string name;
     EXPECT_TRUE(absl::CUnescape(
         absl::StrReplaceAll(words.at(5), {{"%", "\\x"}}), &name));
-    Configure(words.at(6), words.at(7),
-              name == "default" ? sample.options
-                                : sample.options.column_families[name]);
     Family& family = sample.families[name];
     family.figures = {words[1], words[2], words[3], words[4]};
-    family.has_prefixes = words[6] != "by-length";
+    family.has_prefixes = words.at(6) != "by-length";
     for (size_t i = 8; i < words.size(); ++i) {
       const size_t sign = words[i].find('=');
       family.fields[words[i].substr(0, sign)] = words[i].substr(sign + 1);
+    }
+    // Saved options bring back all but an order of the program's own.
+    if (family.fields.contains("kept")) sample.options.use_saved_options = true;
+    if (!family.fields.contains("kept") || words[6] == "by-length") {
+      Configure(words[6], words.at(7),
+                name == "default" ? sample.options
+                                  : sample.options.column_families[name]);
     }
     if (family.fields.contains("feed")) sample.options.keep_wal_bytes = 1 << 30;
     if (family.fields.contains("now")) {
@@ -258,16 +263,25 @@ class ChangeHash final : public WriteBatch::Handler {
   ListHash hash_;
 };
 
-// Returns the hash of the feed from its start, or the text of an error.
-std::string HashOfFeed(DB& db) {
+// Returns the hash of the feed from its start, or the text of an error. With
+// `with_gaps` it includes the places where writes without the log may be.
+std::string HashOfFeed(DB& db, bool with_gaps) {
   const auto feed = db.GetUpdatesSince(1);
   if (!feed.ok()) return feed.status().ToString();
   ChangeHash hash;
+  bool in_gap = false;  // Several updates may describe one gap.
   for (Update update;;) {
     const absl::StatusOr<bool> found = (*feed)->Next(&update);
     if (!found.ok()) return found.status().ToString();
     if (!*found) return hash.Hex();
-    if (update.kind == Update::Kind::kNotLogged) continue;
+    if (update.kind == Update::Kind::kNotLogged) {
+      if (with_gaps && update.may_have_writes && !in_gap) {
+        EXPECT_OK(hash.Add("not logged"));
+        in_gap = true;
+      }
+      continue;
+    }
+    in_gap = false;
     absl::Status status =
         hash.Add(update.kind == Update::Kind::kBatch ? "batch" : "ingestion");
     status.Update(update.batch.Iterate(&hash));
@@ -275,7 +289,12 @@ std::string HashOfFeed(DB& db) {
   }
 }
 
-// Returns options in the notation of the field `saved`.
+ColumnFamilyOptions& OptionsOf(const std::string& family, Options& db) {
+  const auto own = db.column_families.find(family);
+  return own == db.column_families.end() ? db : own->second;
+}
+
+// Returns options in the notation of the fields `saved` and `kept`.
 std::string Describe(const Options& db, const ColumnFamilyOptions& family) {
   std::string text = absl::StrCat(
       "keep_wal_bytes:", db.keep_wal_bytes, ",map_wal:", db.map_wal ? 1 : 0,
@@ -293,10 +312,13 @@ std::string Describe(const Options& db, const ColumnFamilyOptions& family) {
   text += family.merge_operator ? family.merge_operator->Name() : "none";
   text += ",compression";
   for (const Compression& level : family.compression) {
-    if (level.automatic()) text += ":auto";  // No release has saved it.
-    text += level.enabled() ? absl::StrCat(":", level.level(), "/",
-                                           level.dictionary_bytes())
-                            : ":none";
+    if (level.automatic()) {
+      text += ":auto";
+    } else if (level.enabled()) {
+      absl::StrAppend(&text, ":", level.level(), "/", level.dictionary_bytes());
+    } else {
+      text += ":none";
+    }
   }
   return text;
 }
@@ -306,24 +328,51 @@ void ExpectSavedOptions(const fs::path& path, const Sample& sample) {
   text << std::ifstream(path / "OPTIONS").rdbuf();
   for (const auto& [name, family] : sample.families) {
     if (!family.fields.contains("saved")) continue;
-    const absl::StatusOr<Options> saved =
+    absl::StatusOr<Options> saved =
         Options::FromText(text.str(), sample.options);
     ASSERT_EQ(saved.status(), absl::OkStatus());
-    const auto own = saved->column_families.find(name);
-    EXPECT_EQ(
-        Describe(*saved,
-                 own == saved->column_families.end() ? *saved : own->second),
-        family.fields.at("saved"));
+    EXPECT_EQ(Describe(*saved, OptionsOf(name, *saved)),
+              family.fields.at("saved"));
   }
 }
 
-enum class Opening : uint8_t { kReadOnly, kWritable, kCompacted };
+// Describes the options of an open database, without those that belong to one
+// run of a program: use_saved_options does not bring these back.
+std::string KeptOptions(DB& db, const std::string& name) {
+  absl::StatusOr<Options> options = db.GetOptions();
+  if (!options.ok()) return options.status().ToString();
+  ColumnFamilyOptions& family = OptionsOf(name, *options);
+  options->map_wal = false;
+  family.write_buffer_size.reset();
+  family.disable_auto_compactions = false;
+  return Describe(*options, family);
+}
+
+enum class Opening : uint8_t { kReadOnly, kWritable, kMapped, kCompacted };
+
+// Checks the fields that need an open database.
+void ExpectFields(DB& db, const ColumnFamily& family, const std::string& name,
+                  const Family& expected, Opening opening) {
+  for (const auto& [field, value] : expected.fields) {
+    if (field == "expiries") {
+      EXPECT_EQ(HashOfExpiries(db, family), value);
+    } else if (field == "kept") {
+      EXPECT_EQ(KeptOptions(db, name), value);
+    } else if (field == "id") {
+      EXPECT_EQ(db.GetProperty("lissom.database-id").value_or(""), value);
+    } else if (field == "feed" && opening != Opening::kReadOnly) {
+      EXPECT_EQ(HashOfFeed(db, expected.fields.contains("gaps")), value);
+    }
+  }
+}
 
 void ExpectWhole(const std::string& path, const Sample& sample,
                  Opening opening) {
+  Options options = sample.options;
+  options.map_tables = opening == Opening::kMapped;
   const absl::StatusOr<std::unique_ptr<DB>> opened =
-      opening == Opening::kReadOnly ? DB::OpenReadOnly(sample.options, path)
-                                    : DB::Open(sample.options, path);
+      opening == Opening::kReadOnly ? DB::OpenReadOnly(options, path)
+                                    : DB::Open(options, path);
   ASSERT_EQ(opened.status(), absl::OkStatus());
   DB& db = **opened;
   EXPECT_EQ(db.ColumnFamilyNames().size(), sample.families.size());
@@ -341,27 +390,22 @@ void ExpectWhole(const std::string& path, const Sample& sample,
     if (opening == Opening::kReadOnly) {
       ExpectScansAgree(db, *family, expected.has_prefixes);
     }
-    if (expected.fields.contains("expiries")) {
-      EXPECT_EQ(HashOfExpiries(db, *family), expected.fields.at("expiries"));
-    }
-    if (expected.fields.contains("feed") && opening != Opening::kReadOnly) {
-      EXPECT_EQ(HashOfFeed(db), expected.fields.at("feed"));
-    }
+    ExpectFields(db, *family, name, expected, opening);
   }
   EXPECT_EQ(db.VerifyChecksums(), absl::OkStatus());
   EXPECT_EQ(db.Close(), absl::OkStatus());
 }
 
-// Restores backup `id` after it has deleted the other one, with which it shares
-// files.
-absl::Status Restore(const std::string& backups, uint64_t id,
+// Restores backup `id`, one of `count`, after it has deleted the others, with
+// which it shares files.
+absl::Status Restore(const std::string& backups, size_t count, uint64_t id,
                      const std::string& path) {
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<BackupEngine> engine,
       BackupEngine::Open({.create_if_missing = false}, backups));
   LISSOM_ASSIGN_OR_RETURN(const std::vector<BackupInfo> listed,
                           engine->ListBackups());
-  EXPECT_EQ(listed.size(), 2);
+  EXPECT_EQ(listed.size(), count);
   for (const BackupInfo& backup : listed) {
     LISSOM_RETURN_IF_ERROR(backup.status);
     if (backup.id != id)
@@ -405,13 +449,17 @@ void ExpectAllWhole(const std::string& format, size_t databases) {
       const std::string backups = scratch.path() + "/backups";
       fs::copy(folder / name.substr(0, at), backups,
                fs::copy_options::recursive);
-      ASSERT_EQ(Restore(backups, std::stoull(name.substr(at + 1)), path),
-                absl::OkStatus());
+      size_t count = 0;
+      for (const auto& other : samples) {
+        if (other.first.starts_with(name.substr(0, at + 1))) ++count;
+      }
+      ASSERT_OK(
+          Restore(backups, count, std::stoull(name.substr(at + 1)), path));
     }
     ExpectSavedOptions(path, sample);  // A writable open replaces the file.
     ASSERT_EQ(Ingest(folder, sample, path), absl::OkStatus());
-    for (const Opening opening :
-         {Opening::kReadOnly, Opening::kWritable, Opening::kCompacted}) {
+    for (const Opening opening : {Opening::kReadOnly, Opening::kWritable,
+                                  Opening::kMapped, Opening::kCompacted}) {
       ExpectWhole(path, sample, opening);
     }
   }
@@ -422,6 +470,8 @@ TEST(ReleasedData, OfVersion010OpenWhole) { ExpectAllWhole("format-0", 6); }
 TEST(ReleasedData, OfVersion020OpenWhole) { ExpectAllWhole("format-0.2", 11); }
 
 TEST(ReleasedData, OfVersion030OpenWhole) { ExpectAllWhole("format-0.3", 14); }
+
+TEST(ReleasedData, OfVersion040OpenWhole) { ExpectAllWhole("format-0.4", 11); }
 
 }  // namespace
 }  // namespace lissom::released_data_test

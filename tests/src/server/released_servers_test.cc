@@ -1,7 +1,10 @@
-// What lissomd 0.3.0 stored gives the same answers to Redis clients today. The
-// samples are in tests/testdata/released/cluster-2, and the README there
-// describes them. Their addresses are part of the data, so the servers meet
-// over a network in memory, and only their ports for clients are real.
+// What lissomd 0.3.0 and 0.4.0 stored gives the same answers to Redis clients
+// today. The samples are cluster-2 and cluster-3 in tests/testdata/released,
+// whose README describes them. Their addresses are part of the data, so the
+// servers of a cluster meet over a network in memory, and only their ports for
+// clients are real.
+#include <signal.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -26,7 +29,10 @@
 #include "src/server/context/users.h"
 #include "src/types/request.h"
 #include "tests/cluster/node/memory_network.h"
+#include "tests/src/server/lissomd_process.h"
 #include "tests/src/server/test_client.h"
+#include "tests/src/sha256.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
 #include "util/status_macros.h"
@@ -35,9 +41,10 @@ namespace lissom::server::released_servers_test {
 namespace {
 
 using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 using Words = std::vector<std::string>;
 
-constexpr char kData[] = LISSOM_RELEASED_DATA "/cluster-2/";
+constexpr char kData[] = LISSOM_RELEASED_DATA "/";
 constexpr absl::Duration kPatience = absl::Minutes(2);
 constexpr int kDatabases = 16;
 constexpr int kEventualDatabase = 1;
@@ -50,6 +57,7 @@ struct Key {
   std::string expiry = "-1";
   Words items = {};
   bool is_counter = false;
+  bool is_row = false;  // There are many, so only their values are compared.
   std::string context = {};  // Of siblings, as the release gave it out.
 };
 
@@ -96,13 +104,39 @@ Key ParseKey(const std::string& line) {
   return key;
 }
 
+// Adds the keys that a line `rows PREFIX COUNT` stands for.
+void AddRows(const std::string& line, std::vector<Key>& keys) {
+  const Words fields = absl::StrSplit(line, ' ');
+  Words words;
+  words.reserve(64);
+  for (int n = 0; n < 64; ++n) {
+    words.push_back(
+        absl::BytesToHexString(Sha256(absl::StrCat(n))).substr(0, 12 + n % 30));
+  }
+  const int count = std::stoi(Unquote(fields.at(2)));
+  for (int i = 0; i < count; ++i) {
+    std::string value;
+    for (const char byte : Sha256(absl::StrCat("row ", i))) {
+      absl::StrAppend(&value, value.empty() ? "" : " ", words[byte & 63]);
+    }
+    keys.push_back({.name = absl::StrCat(Unquote(fields[1]), i),
+                    .type = "string",
+                    .items = {value},
+                    .is_row = true});
+  }
+}
+
 std::vector<Key> KeysOf(const std::string& state) {
   std::vector<Key> keys;
   std::ifstream file(absl::StrCat(kData, state, "/expected.txt"));
   for (std::string line; std::getline(file, line);) {
-    keys.push_back(ParseKey(line));
+    if (line.starts_with("rows ")) {
+      AddRows(line, keys);
+    } else {
+      keys.push_back(ParseKey(line));
+    }
   }
-  EXPECT_GT(keys.size(), 400);
+  EXPECT_GT(keys.size(), 400) << state;
   return keys;
 }
 
@@ -187,10 +221,11 @@ void ExpectAllKeys(uint16_t port, const std::vector<Key>& keys) {
         found.erase(key.name);
         continue;
       }
+      if (key.type != "none") live.insert(key.name);
+      if (key.is_row) continue;
       ASSERT_THAT(client.Call({"TYPE", key.name}), ElementsAre(key.type));
       ASSERT_THAT(client.Call({"PEXPIRETIME", key.name}),
                   ElementsAre(key.expiry));
-      if (key.type != "none") live.insert(key.name);
     }
     EXPECT_EQ(found, live) << "in database " << database;
   }
@@ -241,7 +276,8 @@ void ChangeAll(uint16_t port, std::vector<Key>& keys, bool with_contexts) {
   for (Key& key : keys) Change(client, key, with_contexts);
 }
 
-class ReleasedServers : public ::testing::Test {
+// The parameter is the folder of a cluster.
+class ReleasedServers : public ::testing::TestWithParam<std::string> {
  protected:
   struct Server {
     std::unique_ptr<DB> db;
@@ -265,9 +301,36 @@ class ReleasedServers : public ::testing::Test {
   // Copies a state of the cluster, and returns the keys that it has.
   std::vector<Key> Copy(const std::string& state,
                         const std::string& folder = "") {
-    std::filesystem::copy(kData + state, scratch_.path() + folder,
+    const std::string sample = absl::StrCat(GetParam(), "/", state);
+    std::filesystem::copy(kData + sample, scratch_.path() + folder,
                           std::filesystem::copy_options::recursive);
-    return KeysOf(state);
+    return KeysOf(sample);
+  }
+
+  // Makes the directories of servers 1 to 3 from the backup in "/parts".
+  absl::Status Restore(const std::vector<int>& parts, bool accept_loss) {
+    RestoreOptions restore = {.id = "test", .accept_loss = accept_loss};
+    for (const int part : parts) {
+      restore.sources.push_back(
+          absl::StrCat(scratch_.path(), "/parts/server", part));
+    }
+    for (const int number : {1, 2, 3}) {
+      MemberOptions options;
+      options.directory = DirectoryOf(number);
+      options.address = AddressOf(number);
+      options.servers = {AddressOf(1), AddressOf(2), AddressOf(3)};
+      options.log = log_;
+      LISSOM_RETURN_IF_ERROR(RestoreMember(options, restore).status());
+    }
+    return absl::OkStatus();
+  }
+
+  void ExpectRestored(std::vector<Key>& keys) {
+    ASSERT_OK(Start({1, 2, 3}));
+    ExpectAllKeys(port(1), keys);
+    // A restored cluster refuses the contexts of the old one.
+    ChangeAll(port(2), keys, /*with_contexts=*/false);
+    ExpectAllKeys(port(3), keys);
   }
 
   absl::Status Open(int number) {
@@ -320,7 +383,7 @@ class ReleasedServers : public ::testing::Test {
   std::map<int, Server> servers_;
 };
 
-TEST_F(ReleasedServers, ThatWereStoppedHaveTheirMapAndKeys) {
+TEST_P(ReleasedServers, ThatWereStoppedHaveTheirMapAndKeys) {
   const std::vector<Key> keys = Copy("stopped");
   ASSERT_EQ(Start({1, 3, 4, 5}), absl::OkStatus());
   ExpectAllKeys(port(1), keys);
@@ -337,7 +400,7 @@ TEST_F(ReleasedServers, ThatWereStoppedHaveTheirMapAndKeys) {
   EXPECT_EQ(Open(2).code(), absl::StatusCode::kCancelled) << "it has left";
 }
 
-TEST_F(ReleasedServers, ThatWereKilledTakeChangesANewServerAndASweep) {
+TEST_P(ReleasedServers, ThatWereKilledTakeChangesANewServerAndASweep) {
   std::vector<Key> keys = Copy("killed");
   ASSERT_EQ(Start({1, 3, 4, 5}), absl::OkStatus());
   ChangeAll(port(3), keys, /*with_contexts=*/true);
@@ -349,38 +412,21 @@ TEST_F(ReleasedServers, ThatWereKilledTakeChangesANewServerAndASweep) {
 }
 
 // Server 3 has missed the last writes, so each of them is on one disk only.
-TEST_F(ReleasedServers, ThatWereKilledHaveAllKeysWithoutAThirdCopy) {
+TEST_P(ReleasedServers, ThatWereKilledHaveAllKeysWithoutAThirdCopy) {
   const std::vector<Key> keys = Copy("killed");
   ASSERT_EQ(Start({3, 4}), absl::OkStatus());
   ExpectAllKeys(port(3), keys);
 }
 
-TEST_F(ReleasedServers, HaveMadeABackupThatRestores) {
+TEST_P(ReleasedServers, HaveMadeABackupThatRestores) {
   std::vector<Key> keys = Copy("backup", "/parts");
-  RestoreOptions restore;
-  restore.id = "test";
-  for (const int part : {1, 3, 4, 5}) {
-    restore.sources.push_back(
-        absl::StrCat(scratch_.path(), "/parts/server", part));
-  }
-  for (const int number : {1, 2, 3}) {
-    MemberOptions options;
-    options.directory = DirectoryOf(number);
-    options.address = AddressOf(number);
-    options.servers = {AddressOf(1), AddressOf(2), AddressOf(3)};
-    options.log = log_;
-    ASSERT_EQ(RestoreMember(options, restore).status(), absl::OkStatus());
-  }
-  ASSERT_EQ(Start({1, 2, 3}), absl::OkStatus());
-  ExpectAllKeys(port(1), keys);
-  // A restored cluster refuses the contexts of the old one.
-  ChangeAll(port(2), keys, /*with_contexts=*/false);
-  ExpectAllKeys(port(3), keys);
+  ASSERT_OK(Restore({1, 3, 4, 5}, /*accept_loss=*/false));
+  ExpectRestored(keys);
 }
 
-TEST(ReleasedUsers, KeepTheirPasswordAndRights) {
+TEST_P(ReleasedServers, HaveUsersThatKeepTheirPasswordAndRights) {
   const absl::StatusOr<std::shared_ptr<Users>> users =
-      Users::Load(absl::StrCat(kData, "users"));
+      Users::Load(absl::StrCat(kData, GetParam(), "/users"));
   ASSERT_EQ(users.status(), absl::OkStatus());
   EXPECT_EQ((*users)->Authenticate("keeper", "river otter"), nullptr);
   const auto keeper = (*users)->Authenticate("keeper", "sea otter");
@@ -392,6 +438,69 @@ TEST(ReleasedUsers, KeepTheirPasswordAndRights) {
     EXPECT_TRUE(keeper->Has(right)) << NameOf(right);
     EXPECT_EQ(reader->Has(right), right == Right::kRead) << NameOf(right);
   }
+}
+
+INSTANTIATE_TEST_SUITE_P(OfVersion030, ReleasedServers,
+                         ::testing::Values("cluster-2"));
+INSTANTIATE_TEST_SUITE_P(OfVersion040, ReleasedServers,
+                         ::testing::Values("cluster-3"));
+
+class ReleasedMajority : public ReleasedServers {};
+
+TEST_P(ReleasedMajority, HasMadeABackupThatRestoresIfALossIsAccepted) {
+  std::vector<Key> keys = Copy("backup-majority", "/parts");
+  EXPECT_THAT(Restore({1, 4, 5}, /*accept_loss=*/false).ToString(),
+              HasSubstr("--accept-loss"));
+  ASSERT_OK(Restore({1, 4, 5}, /*accept_loss=*/true));
+  ExpectRestored(keys);
+}
+
+INSTANTIATE_TEST_SUITE_P(OfVersion040, ReleasedMajority,
+                         ::testing::Values("cluster-3"));
+
+// A server that is alone may change its address, so the real program runs.
+class ReleasedSingleServer : public ::testing::Test {
+ protected:
+  // Returns the arguments with which lissomd uses a copy of the sample.
+  Words ArgumentsFor(const std::string& sample) {
+    std::filesystem::copy(absl::StrCat(kData, sample, "/server0"),
+                          scratch_.path(),
+                          std::filesystem::copy_options::recursive);
+    return {"--dir", scratch_.path(), "--listen", "127.0.0.1:0"};
+  }
+
+  void ExpectRefused(const std::string& sample, const std::string& reason) {
+    LissomdProcess server(ArgumentsFor(sample));
+    EXPECT_EQ(server.Await(), 4);
+    EXPECT_THAT(server.unread(), HasSubstr(reason));
+    EXPECT_THAT(server.unread(), HasSubstr("--restore"));
+  }
+
+  const TemporaryDirectory scratch_{"released_servers_test"};
+};
+
+TEST_F(ReleasedSingleServer, ThatWasKilledHasNoFlushedKeyAndAllOthers) {
+  const Words arguments = ArgumentsFor("cluster-3/single");
+  std::vector<Key> keys = KeysOf("cluster-3/single");
+  for (const bool is_first_start : {true, false}) {
+    LissomdProcess server(arguments);
+    const uint16_t port = server.ReadPort();
+    ExpectAllKeys(port, keys);
+    if (is_first_start) {
+      ChangeAll(port, keys, /*with_contexts=*/true);
+      EXPECT_THAT(Client(port).Call({"LISSOM", "SWEEP"}), ElementsAre("OK"));
+    }
+    server.Signal(SIGTERM);
+    ASSERT_EQ(server.Await(), 0) << server.unread();
+  }
+}
+
+TEST_F(ReleasedSingleServer, IsRefusedAfterAForcedWrite) {
+  ExpectRefused("cluster-3/changed/forced", "was written with --force");
+}
+
+TEST_F(ReleasedSingleServer, IsRefusedAsACheckpoint) {
+  ExpectRefused("cluster-3/changed/checkpoint", "is a checkpoint");
 }
 
 }  // namespace
