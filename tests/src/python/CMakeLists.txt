@@ -8,7 +8,12 @@ set(environment PYTHONPATH=${PROJECT_SOURCE_DIR}/src/python:${CMAKE_CURRENT_SOUR
 if("address" IN_LIST LISSOM_SANITIZE)
   list(APPEND environment PYTHONMALLOC=malloc)  # So that it sees Python's objects, too.
 endif()
-foreach(test cpython_test manual_test misuse_test package_test)
+set(tests cpython_test manual_test misuse_test package_test)
+if(LISSOM_BUILD_TOOLS)  # One of the samples is a dump, which the command line loads.
+  list(APPEND tests released_bindings_test)
+  list(APPEND environment LISSOM_PROGRAM=$<TARGET_FILE:lissom_cli>)
+endif()
+foreach(test ${tests})
   add_test(NAME src/python/${test} COMMAND interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py)
   set_tests_properties(src/python/${test} PROPERTIES
     ENVIRONMENT "${environment}" LABELS threads TIMEOUT 300)

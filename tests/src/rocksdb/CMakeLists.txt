@@ -1,6 +1,11 @@
 lissom_test(functions_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(no_memory_test THREADS ALONE DEPS lissom::rocksdb_parts)
 
+pkg_check_modules(crypto REQUIRED IMPORTED_TARGET libcrypto)
+lissom_test(released_bindings_test THREADS DEPS lissom::rocksdb_parts PkgConfig::crypto)
+target_compile_definitions(src_rocksdb_released_bindings_test PRIVATE
+  LISSOM_RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/testdata/released")
+
 # The system's RocksDB is not built for the thread sanitizer, which would report its atomics.
 if(NOT "thread" IN_LIST LISSOM_SANITIZE)
   find_library(LISSOM_SYSTEM_ROCKSDB rocksdb REQUIRED)
