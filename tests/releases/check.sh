@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Tries today's programs together with the real releases 0.2.0 and 0.3.0:
+# Tries today's programs together with the real releases 0.2.0, 0.3.0 and 0.4.0:
 #
 #   tests/releases/check.sh LISSOM LISSOMD WORKDIR
 #
-# - Each of the three reads and changes a database that another one wrote.
+# - Each release reads and changes a database that today's program wrote, and the reverse.
 # - Each release refuses newer features by their names, and leaves the data as they are.
 # - Clusters of each release are upgraded under load.
 #
@@ -16,11 +16,13 @@ fi
 here=$(cd "$(dirname -- "$0")" && pwd)
 mkdir -p "$3"
 work=$(cd "$3" && pwd)
-declare -A cli=([main]=$(readlink -f -- "$1") [0.2.0]=$work/0.2.0/lissom [0.3.0]=$work/0.3.0/lissom)
+declare -A cli=([main]=$(readlink -f -- "$1"))
+for release in 0.2.0 0.3.0 0.4.0; do cli[$release]=$work/$release/lissom; done
 new_server=$(readlink -f -- "$2")
 
 "$here/build.sh" 4cce767 "$work/0.2.0"
 "$here/build.sh" 2b468e7 "$work/0.3.0"
+"$here/build.sh" 40251b01 "$work/0.4.0"
 
 # shellcheck source=tests/cluster/tasks/lib.sh
 source "$here/../cluster/tasks/lib.sh" "$new_server"
@@ -96,8 +98,8 @@ is_refused() {  # is_refused DATABASE FEATURE [VERSION]
   echo "$version refuses $1 because of $2, and changes nothing"
 }
 
-for writer in 0.2.0 0.3.0 main; do write_plain "$writer" "plain-$writer"; done
-for pair in '0.2.0 main' '0.3.0 main' 'main 0.2.0' 'main 0.3.0'; do
+for writer in 0.2.0 0.3.0 0.4.0 main; do write_plain "$writer" "plain-$writer"; done
+for pair in {0.2.0,0.3.0,0.4.0}' main' 'main '{0.2.0,0.3.0,0.4.0}; do
   read -r writer reader <<<"$pair"
   opens_whole "$reader" "plain-$writer" plain.tsv
   has "$reader" copy reversed.tsv --family reversed
@@ -107,7 +109,7 @@ for pair in '0.2.0 main' '0.3.0 main' 'main 0.2.0' 'main 0.3.0'; do
   echo "$reader opens a database of $writer, and $writer opens it again"
 done
 
-# Rows get frames, unless the compression of the releases is asked for.
+# Rows get frames, unless the compression of 0.3.0 is asked for.
 awk 'BEGIN { for (i = 1; i <= 20000; ++i) printf "key%06d\t{\"size\":%d,\"kind\":\"row of kind %d\"}\n", i, i * 7919 % 100003, i % 13 }' >rows.tsv
 for compression in auto zstd:-1; do
   as main load "rows-$compression" rows.tsv --create --compression "$compression" >/dev/null
@@ -121,13 +123,12 @@ opens_whole 0.3.0 rows-zstd:-1 rows.tsv
 # The features of 0.3.0. `load` ingests what comes after the first 16 MiB.
 records 1 2200 8000 >ingested.tsv
 records 1 300 2000 >blobs.tsv
-for pair in '0.3.0 main' 'main 0.3.0'; do
-  read -r writer reader <<<"$pair"
+for writer in 0.3.0 0.4.0 main; do
   as "$writer" load "ingested-$writer" ingested.tsv --create --compression zstd:-1 >/dev/null
   as "$writer" load "blobs-$writer" blobs.tsv --create --min-blob-size 1000 >/dev/null
   as "$writer" compact "blobs-$writer" >/dev/null
   as "$writer" backup create "backups-$writer" "blobs-$writer" >/dev/null
-  # The command line cannot write values that expire, so it rewrites those of a sample.
+  # The command line of 0.3.0 cannot write values that expire, so all rewrite those of a sample.
   cp -r "$source_dir/tests/testdata/released/format-0.3/expiry-killed" "expiry-$writer"
   as 0.3.0 dump "expiry-$writer" --format tsv >expiry.tsv
   [[ $(wc -l <expiry.tsv) == 177 ]] || fail "the sample with expiry must have 177 entries"
@@ -136,10 +137,39 @@ for pair in '0.3.0 main' 'main 0.3.0'; do
   is_refused "ingested-$writer" 'ingested tables'
   is_refused "blobs-$writer" 'blob files'
   is_refused "expiry-$writer" expiry
+done
+for pair in {0.3.0,0.4.0}' main' 'main '{0.3.0,0.4.0}; do
+  read -r writer reader <<<"$pair"
   for name in ingested blobs expiry; do opens_whole "$reader" "$name-$writer" "$name.tsv"; done
-  as "$reader" backup restore "backups-$writer" "restored-$writer" >/dev/null
-  opens_whole "$reader" "restored-$writer" blobs.tsv
+  as "$reader" backup restore "backups-$writer" restored >/dev/null
+  opens_whole "$reader" restored blobs.tsv
+  rm -r restored
   echo "$reader opens ingested tables, blob files, expiry and a backup of $writer"
+done
+
+# The features of 0.4.0: frames, and settings and times of expiry that backups and dumps carry.
+write_settings() {  # write_settings VERSION DATABASE
+  as "$1" load "$2" rows.tsv --create --compression auto --bloom-bits 7
+  as "$1" compact "$2"
+  as "$1" create-family "$2" reversed --comparator reverse-bytewise
+  as "$1" put "$2" otter urchins --family reversed --expires 2200-01-01T00:00:00Z
+  as "$1" backup create "$2.backups" "$2"
+  as "$1" dump "$2" "$2.jsonl" --all-families
+} >/dev/null
+
+for pair in '0.4.0 main' 'main 0.4.0'; do
+  read -r writer reader <<<"$pair"
+  written=settings-$writer
+  write_settings "$writer" "$written"
+  as "$reader" backup restore "$written.backups" "$written.restored" >/dev/null
+  as "$reader" load "$written.loaded" "$written.jsonl" --all-families --create >/dev/null
+  for database in "$written"{,.restored,.loaded}; do
+    opens_whole "$reader" "$database" rows.tsv
+    grep -qx 'filter_policy = bloom:7' copy/OPTIONS || fail "$reader has lost a setting of $database"
+    expect 2200-01-01T00:00:00 as "$reader" get copy otter --family reversed --expiry
+    has "$writer" copy rows.tsv
+  done
+  echo "$reader opens frames, settings, a backup and a dump of $writer, and $writer opens them again"
 done
 
 # A release must open a server's database to see its level. So files change, but no entry may.
@@ -158,6 +188,16 @@ start 1
 await prints urchins redis-cli -p 7101 HGET otter eats
 stop 1
 echo "0.2.0 and 0.3.0 refuse the directory of a server at level 3, and change no entry"
+
+"$work/0.4.0/lissomd" --dir server1 --listen "$host:7101" 2>release.log &
+pid_of[1]=$!
+await prints urchins redis-cli -p 7101 HGET otter eats
+await prints 1 redis-cli -p 7101 HSET otter lives sea
+stop 1
+start 1
+await prints sea redis-cli -p 7101 HGET otter lives
+stop 1
+echo "0.4.0 serves with that directory, and today's server does so again"
 
 for release in 0.2.0 0.3.0; do
   printf 'upgrade from %s: ' "$release"
