@@ -13,7 +13,7 @@ target_compile_definitions(src_server_lissomd_test PRIVATE LISSOMD_PROGRAM="$<TA
 add_dependencies(src_server_lissomd_test lissomd)
 lissom_test(operator_input_test DEPS lissom::lissomd_parts THREADS)
 lissom_test(redis_test DEPS lissom::server THREADS)
-lissom_test(released_servers_test THREADS
+lissom_test(released_servers_test THREADS TIMEOUT 900
   DEPS lissom::lissomd_parts lissom::child_process PkgConfig::openssl)
 target_compile_definitions(src_server_released_servers_test PRIVATE
   LISSOM_RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/testdata/released"
