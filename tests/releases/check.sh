@@ -199,7 +199,7 @@ await prints sea redis-cli -p 7101 HGET otter lives
 stop 1
 echo "0.4.0 serves with that directory, and today's server does so again"
 
-for release in 0.2.0 0.3.0; do
+for release in 0.2.0 0.3.0 0.4.0; do
   printf 'upgrade from %s: ' "$release"
   bash "$here/../cluster/tasks/upgrade.sh" "$new_server" "$work/$release/lissomd"
 done
