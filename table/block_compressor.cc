@@ -1,6 +1,7 @@
 #include "table/block_compressor.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -37,13 +38,29 @@ Codec BlockCompressor::Compress(std::string_view raw, std::string* out) {
       !MayStore(raw, *out)) {
     return WithZstd(raw, out);
   }
-  if (static_cast<double>(out->size()) <=
-          usual_share_ * static_cast<double>(raw.size()) ||
-      WithZstd(raw, &other_) == Codec::kNone || other_.size() >= out->size()) {
-    return Codec::kFrames;
+  if (static_cast<double>(out->size()) >
+          usual_share_ * static_cast<double>(raw.size()) &&
+      WithZstd(raw, &other_) != Codec::kNone && other_.size() < out->size()) {
+    out->swap(other_);
+    return Codec::kZstd;
   }
-  out->swap(other_);
-  return Codec::kZstd;
+  if (DecodesTo(raw, out)) return Codec::kFrames;
+  ++frame_check_failures_;
+  return WithZstd(raw, out);
+}
+
+bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
+  const size_t room = raw.size() + FrameDecoder::kOutputSlack;
+  if (decoded_.size() < room) decoded_.resize(room);
+  const size_t stored_size = framed->size();
+  framed->append(FrameDecoder::kInputSlack, '\0');
+  FramedBlock block;
+  size_t size = 0;
+  const bool decodes = !block.Parse({framed->data(), stored_size}) &&
+                       !block.Decode(*decoder_, /*hash=*/std::nullopt,
+                                     raw.size(), decoded_.data(), &size);
+  framed->resize(stored_size);
+  return decodes && raw == std::string_view(decoded_.data(), size);
 }
 
 [[gnu::cold]] void BlockCompressor::Train(
@@ -92,7 +109,15 @@ Codec BlockCompressor::Compress(std::string_view raw, std::string* out) {
       encoder->literals() > kManyLiterals * encoder->steps();
   if (with >= (zstd_is_quick ? without - without / 4 : without)) return;
   usual_share_ = 1.25 * static_cast<double>(with) / static_cast<double>(raw);
-  dictionary_ = dictionary.Encode();
+  // The decoder gets the dictionary from its stored bytes, as in a reader.
+  std::string stored = dictionary.Encode();
+  const std::optional<FrameDictionary> read = FrameDictionary::Decode(stored);
+  if (!read.has_value()) {
+    ++frame_check_failures_;
+    return;
+  }
+  decoder_ = std::make_unique<const FrameDecoder>(*read);
+  dictionary_ = std::move(stored);
   encoder_ = std::move(encoder);
 }
 

@@ -2,6 +2,10 @@
 // says. If the table may have a dictionary, the builder holds its first blocks
 // (DictionarySampleBytes) and shows them to Train, which decides.
 //
+// The checksum of a block covers only its stored bytes, so it would confirm a
+// mistake of the frame encoder. Therefore each framed block is decoded as a
+// reader does it, and is stored another way if the result differs.
+//
 // Threads: thread-compatible.
 #ifndef LISSOM_TABLE_BLOCK_COMPRESSOR_H_
 #define LISSOM_TABLE_BLOCK_COMPRESSOR_H_
@@ -14,6 +18,7 @@
 
 #include "lissom/compression.h"
 #include "table/format/format.h"
+#include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
 #include "table/frames/framed_block.h"
 #include "util/memory/compression.h"
@@ -36,20 +41,27 @@ class BlockCompressor {
   // For the table. Empty: there is none.
   const std::string& dictionary() const { return dictionary_; }
   bool has_frames() const { return encoder_ != nullptr; }
+  // How many blocks have failed the check of their frames.
+  uint64_t frame_check_failures() const { return frame_check_failures_; }
 
  private:
   Codec WithZstd(std::string_view raw, std::string* out) const;
+  // Leaves *framed as it was.
+  bool DecodesTo(std::string_view raw, std::string* framed);
   void TryFrames(std::span<const std::string_view> blocks);
 
   const Compression compression_;
   std::string dictionary_;
   std::unique_ptr<CompressionDictionary> for_zstd_;
   std::unique_ptr<FrameEncoder> encoder_;
+  std::unique_ptr<const FrameDecoder> decoder_;  // Set together with encoder_.
   FramedBlockBuilder framer_;
   // If frames leave more than this share of a block, it is unlike those of the
   // trial, and zstd may be better.
   double usual_share_ = 0;
-  std::string other_;  // Scratch.
+  uint64_t frame_check_failures_ = 0;
+  std::string other_;    // Scratch.
+  std::string decoded_;  // Scratch that only grows, so it is filled only once.
 };
 
 }  // namespace lissom

@@ -106,6 +106,7 @@ class TableBuilderImpl final : public TableBuilder {
   absl::Status DivideRangeDeletes();
   absl::Status WriteRangeDeletes(const std::optional<EndLimit>& largest_limit);
   absl::Status WriteOut();
+  void ReportFrameCheckFailures() const;
   TableSummary Summary(uint64_t tail_at) const;
 
   uint64_t offset() const { return written_ + out_.size(); }
@@ -570,6 +571,18 @@ absl::Status TableBuilderImpl::WriteOut() {
   return absl::OkStatus();
 }
 
+[[gnu::cold]] void TableBuilderImpl::ReportFrameCheckFailures() const {
+  const uint64_t blocks = compressor_.frame_check_failures();
+  if (blocks == 0 || options_.on_frame_check_failure == nullptr) return;
+  options_.on_frame_check_failure(
+      blocks,
+      absl::StrCat(path_, ": the frames of ", blocks,
+                   blocks == 1 ? " block" : " blocks",
+                   " did not decode to what was written. The table has these "
+                   "entries without frames, so nothing is lost. The cause is "
+                   "faulty hardware or a bug in lissom"));
+}
+
 [[gnu::cold]] absl::StatusOr<TableSummary> TableBuilderImpl::Finish(
     const std::optional<EndLimit>& largest_limit) {
   if (!status_.ok()) return status_;
@@ -578,6 +591,7 @@ absl::Status TableBuilderImpl::WriteOut() {
         absl::StrCat(path_, ": a table is finished once, with entries")));
   }
   if (absl::Status status = CutBlock(nullptr); !status.ok()) return status;
+  ReportFrameCheckFailures();
   properties_.largest =
       LargestEnd(options_.order, {last_key_, last_trailer_}, largest_limit);
   properties_.data_bytes = offset();

@@ -9,6 +9,7 @@
 #define LISSOM_TABLE_TABLE_BUILDER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -32,6 +33,11 @@ namespace lissom {
 
 class CacheFiller;
 
+// Is told how many blocks of a table have failed the check of their frames
+// (block_compressor.h). `message` is a line for the log.
+using OnFrameCheckFailure =
+    std::function<void(uint64_t blocks, std::string_view message)>;
+
 struct TableBuilderOptions {
   KeyOrder order;
   FileId id;                 // Part of every checksum of the file.
@@ -54,6 +60,8 @@ struct TableBuilderOptions {
   // For the properties, too.
   std::vector<ReplacedTable> replaces = {};
   bool external = false;
+  // Finish calls it once, if any block has failed. May be null.
+  OnFrameCheckFailure on_frame_check_failure = nullptr;
 };
 
 // What the manifest stores about a finished table.

@@ -141,7 +141,11 @@ std::string_view FrameEncoder::Encode(std::string_view frame) {
     header_end = EncodeVarint64(header_end, static_cast<size_t>(end - begin));
   }
   end = EncodeSteps(found.steps, end);
-  return {std::copy_backward(header.data(), header_end, streams), end};
+  char* const begin = std::copy_backward(header.data(), header_end, streams);
+#ifdef LISSOM_CHECKS
+  if (tamper != nullptr) tamper({begin, end});
+#endif
+  return {begin, end};
 }
 
 }  // namespace lissom

@@ -33,6 +33,12 @@ class FrameEncoder {
   uint64_t steps() const { return step_count_; }
   uint64_t literals() const { return literal_count_; }
 
+#ifdef LISSOM_CHECKS
+  // For tests: if set, it may change each compressed frame of every encoder.
+  // Change it only while no table is being written.
+  static inline void (*tamper)(std::span<char> frame) = nullptr;
+#endif
+
  private:
   // `bits` counts those of the code, and `all_bits` also those after it.
   struct Code {

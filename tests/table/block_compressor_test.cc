@@ -3,12 +3,16 @@
 #include "table/block_compressor.h"
 
 #include <functional>
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "gtest/gtest.h"
 #include "table/block/block_dictionary.h"
 #include "table/block/data_block_builder.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/rows.h"
 #include "util/hash.h"
 #include "util/random.h"
@@ -126,6 +130,40 @@ TEST_F(AutoCompressionTest, ChoosesAnewForBlocksThatAreUnlikeTheFirst) {
   EXPECT_EQ(CodecFor([] { return std::string(20'000, 'v'); }), Codec::kZstd);
   EXPECT_EQ(CodecFor(rows_), Codec::kFrames);
 }
+
+#ifdef LISSOM_CHECKS  // The test makes the encoder err.
+TEST_F(AutoCompressionTest, TakesZstdWhereAnyBitOfAFrameIsWrong) {
+  Train(rows_);
+  const std::string raw = BlockOf(rows_);
+  const FrameDecoder decoder(
+      *FrameDictionary::Decode(compressor_.dictionary()));
+  static size_t bit;
+  FrameEncoder::tamper = [](std::span<char> frame) {
+    frame[bit / 8 % frame.size()] ^= static_cast<char>(1 << bit % 8);
+  };
+  const absl::Cleanup restore = [] { FrameEncoder::tamper = nullptr; };
+  uint64_t with_zstd = 0;
+  for (bit = 0; bit < 4000; ++bit) {
+    const Codec codec = compressor_.Compress(raw, &stored_);
+    std::string read(raw.size() + FrameDecoder::kOutputSlack, '\0');
+    if (codec == Codec::kZstd) {
+      ++with_zstd;
+      ASSERT_OK(Decompress(stored_, raw.size(), read.data()));
+    } else {  // Streams end with some bits that mean nothing.
+      ASSERT_EQ(codec, Codec::kFrames);
+      const std::string padded = stored_ + std::string(kBlockTrailerSize, '!');
+      FramedBlock block;
+      size_t size = 0;
+      ASSERT_FALSE(block.Parse({padded.data(), stored_.size()}));
+      ASSERT_FALSE(
+          block.Decode(decoder, std::nullopt, raw.size(), read.data(), &size));
+    }
+    ASSERT_TRUE(read.starts_with(raw)) << bit;
+  }
+  EXPECT_GT(with_zstd, 3900u);
+  EXPECT_EQ(compressor_.frame_check_failures(), with_zstd);
+}
+#endif  // LISSOM_CHECKS
 
 }  // namespace
 }  // namespace lissom::block_compressor_test
