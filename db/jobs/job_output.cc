@@ -45,6 +45,13 @@ OutputDeps JobOutput::Outputs(const TableSource& source) {
           .on_merge_failure =
               [this, &source](const absl::Status& failure) {
                 ReportMergeFailure(failure, source);
+              },
+          .on_frame_check_failure =
+              [this](uint64_t blocks, std::string_view message) {
+                deps_.metrics.Add(Counter::kFrameCheckFailures, blocks);
+                Quietly([&] {
+                  deps_.options.info_log->Log(LogLevel::kError, message);
+                });
               }};
 }
 

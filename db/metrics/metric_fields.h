@@ -169,6 +169,8 @@ inline constexpr MetricField<Metrics> kMetricFields[] = {
      "live-blob-file-garbage-size"},
     {"values_not_filtered", &Metrics::values_not_filtered,
      Counter::kValuesNotFiltered},
+    {"frame_check_failures", &Metrics::frame_check_failures,
+     Counter::kFrameCheckFailures},
     {"write_amplification", &Metrics::WriteAmplification},
     {"write_amplification_with_wal", &Metrics::WriteAmplificationWithWal},
     {"space_amplification", &Metrics::SpaceAmplification},

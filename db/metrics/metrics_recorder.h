@@ -69,6 +69,7 @@ enum class Counter : uint8_t {
   kBlobBytesWritten,
   kBlobBytesRead,
   kValuesNotFiltered,
+  kFrameCheckFailures,
   kLevelHits,  // The first of one for each level: LevelHits(level).
 };
 inline constexpr size_t kCounters =

@@ -199,6 +199,9 @@ std::string BackgroundText(const Metrics& m) {
       m.merge_failures == 0
           ? ""
           : absl::StrCat(", ", m.merge_failures, " of merge operators"),
+      m.frame_check_failures == 0
+          ? ""
+          : absl::StrCat(", ", m.frame_check_failures, " of the frame encoder"),
       m.writes_refused ? "; writes are refused" : "",
       m.writes_stopped ? "; writes are stopped" : "",
       m.delayed_write_rate != 0

@@ -207,19 +207,21 @@ TableOutput::StartBlobFile() {
   if (options_.fill_cache) {
     filler_ = std::make_shared<CacheFiller>(deps_.source.cache);
   }
-  builder_ = deps_.new_builder({.order = deps_.source.order,
-                                .id = id_,
-                                .block_size = options_.block_size,
-                                .compression = options_.compression,
-                                .filter_policy = options_.filter_policy,
-                                .io = io(),
-                                .smallest_limit = smallest_limit,
-                                .family = deps_.source.family,
-                                .family_name = deps_.source.family_name,
-                                .filler = filler_.get(),
-                                .prefix_extractor = options_.prefix_extractor,
-                                .replaces = options_.replaces},
-                               std::move(path), std::move(file));
+  builder_ = deps_.new_builder(
+      {.order = deps_.source.order,
+       .id = id_,
+       .block_size = options_.block_size,
+       .compression = options_.compression,
+       .filter_policy = options_.filter_policy,
+       .io = io(),
+       .smallest_limit = smallest_limit,
+       .family = deps_.source.family,
+       .family_name = deps_.source.family_name,
+       .filler = filler_.get(),
+       .prefix_extractor = options_.prefix_extractor,
+       .replaces = options_.replaces,
+       .on_frame_check_failure = deps_.on_frame_check_failure},
+      std::move(path), std::move(file));
   grandparent_bytes_ = 0;
   return absl::OkStatus();
 }

@@ -71,6 +71,7 @@ struct OutputDeps {
   // Gets the error of a merge operator that has failed. The merge operands were
   // kept. May be null.
   std::function<void(const absl::Status&)> on_merge_failure = nullptr;
+  OnFrameCheckFailure on_frame_check_failure = nullptr;  // May be null.
   // Replaced by tests.
   std::function<std::unique_ptr<TableBuilder>(TableBuilderOptions, std::string,
                                               std::unique_ptr<WritableFile>)>

@@ -247,6 +247,11 @@ struct Metrics {
   // them. Counted when its result is installed.
   uint64_t values_not_filtered = 0;
 
+  // Blocks of flushes and compactions whose frames did not decode to what was
+  // written, and that were stored without frames instead. Nothing is lost, but
+  // the hardware or lissom has a fault. Counted when a table is finished.
+  uint64_t frame_check_failures = 0;
+
   // Returns the waits of writes with this cause.
   const StallMetrics& stall(StallCause cause) const {
     return stalls[static_cast<size_t>(cause)];

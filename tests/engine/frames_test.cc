@@ -3,15 +3,20 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
 #include "db/version/manifest.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/repair.h"
 #include "lissom/sst_file.h"
+#include "table/frames/frame_encoder.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/rows.h"
 
@@ -105,6 +110,47 @@ TEST_F(FramesTest, AreSmallerAndNamedOnlyWhenATableHasThem) {
   ExpectContent(*db_);
   ExpectContent(*db_, {.verify_checksums = false});
 }
+
+#ifdef LISSOM_CHECKS  // The test makes the encoder err.
+class ErrorLog final : public Logger {
+ public:
+  void Log(LogLevel level, std::string_view line) override {
+    if (level == LogLevel::kError) lines.emplace_back(line);
+  }
+  std::vector<std::string> lines;
+};
+
+TEST_F(FramesTest, ThatDecodeWronglyAreCountedLoggedAndNotStored) {
+  const auto log = std::make_shared<ErrorLog>();
+  options_.info_log = log;
+  Fill();
+  EXPECT_EQ(db_->GetMetrics().frame_check_failures, 0u);
+  EXPECT_TRUE(log->lines.empty());
+
+  static int frames;
+  frames = 0;
+  FrameEncoder::tamper = [](std::span<char> frame) {
+    // These are literals, so the frame still looks valid.
+    if (++frames % 300 == 0) frame[10] ^= 1;
+  };
+  const absl::Cleanup restore = [] { FrameEncoder::tamper = nullptr; };
+  Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
+  ExpectContent(*db_, {.fill_cache = false});
+  EXPECT_TRUE(NamesFrames("/db"));
+  // The trial of the first blocks has fewer than 300 frames.
+  const int failures = frames / 300;
+  ASSERT_GT(failures, 1);
+  EXPECT_EQ(db_->GetMetrics().frame_check_failures,
+            static_cast<uint64_t>(failures));
+  EXPECT_THAT(
+      log->lines,
+      testing::ElementsAre(testing::HasSubstr(absl::StrCat(
+          FilesWith(*disk_, ".sst").back(), ": the frames of ", failures))));
+  EXPECT_THAT(Must(db_->GetProperty("lissom.stats")),
+              testing::HasSubstr(
+                  absl::StrCat(", ", failures, " of the frame encoder")));
+}
+#endif  // LISSOM_CHECKS
 
 TEST_F(FramesTest, AreNotForSmallTables) {
   options_.target_file_size_base = 500 << 10;

@@ -65,7 +65,7 @@ TEST(MetricsRecorder, EachCounterHasAPlaceOfItsOwn) {
         m.transaction_conflicts, m.deadlocks, m.lock_timeouts, m.ingestions,
         m.ingested_tables, m.ingested_bytes, m.catch_ups,
         m.prefix_filter_useful, m.blob_bytes_written, m.blob_bytes_read,
-        m.values_not_filtered}) {
+        m.values_not_filtered, m.frame_check_failures}) {
     EXPECT_EQ(value, next++);
   }
   for (size_t level = 0; level < Metrics::kLevels; ++level) {
