@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "table/block/block_dictionary.h"
+#include "table/block/spare_dictionary.h"
 
 namespace lissom {
 namespace {
@@ -61,6 +62,20 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
                                      raw.size(), decoded_.data(), &size);
   framed->resize(stored_size);
   return decodes && raw == std::string_view(decoded_.data(), size);
+}
+
+[[gnu::cold]] Codec BlockCompressor::CompressFirst(const FileId& id,
+                                                   std::string_view raw,
+                                                   std::string* out) {
+  if (for_zstd_ != nullptr) {
+    if (lissom::Compress(*for_zstd_, raw, out) &&
+        AddSpareDictionary(id, dictionary_, raw.size(), out)) {
+      return Codec::kZstdDictionary;
+    }
+    for_zstd_.reset();
+    dictionary_.clear();
+  }
+  return Compress(raw, out);
 }
 
 [[gnu::cold]] void BlockCompressor::Train(

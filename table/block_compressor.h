@@ -21,6 +21,7 @@
 #include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
 #include "table/frames/framed_block.h"
+#include "util/file_id.h"
 #include "util/memory/compression.h"
 
 namespace lissom {
@@ -33,6 +34,10 @@ class BlockCompressor {
   // Returns how `raw` should be stored. Unless that is kNone, *out has the
   // stored bytes.
   Codec Compress(std::string_view raw, std::string* out);
+
+  // The same for the first block of the table `id`, after Train. It also gets
+  // the spare copy of a dictionary for zstd; if that fails, the table has none.
+  Codec CompressFirst(const FileId& id, std::string_view raw, std::string* out);
 
   // Makes a dictionary for all later calls of Compress, if one pays for
   // `blocks`. `is_all`: the table has no others. Call it at most once.

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "table/block/lone_entry.h"
+#include "table/block/spare_dictionary.h"
 #include "table/frames/framed_block.h"
 #include "util/check.h"
 #include "util/error.h"
@@ -176,6 +177,28 @@ absl::Status BlockFetcher::OpenBlock(const BlockHandle& handle,
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(OpenBlock(handle, bytes, &content));
   return std::string(content);
+}
+
+[[gnu::cold]] absl::StatusOr<std::optional<std::string>>
+BlockFetcher::ReadSpareZstdDictionary(uint64_t limit,
+                                      const IoContext& io) const {
+  std::string front(
+      std::min<uint64_t>({limit, source_.file_size, kMaxSpareDictionaryBytes}),
+      '\0');
+  LISSOM_RETURN_IF_ERROR(Read(0, front.size(), io, front.data()));
+  return SpareDictionaryIn(source_.id, front);
+}
+
+[[gnu::cold]] absl::Status BlockFetcher::SetZstdDictionary(
+    std::string_view bytes, uint64_t offset) {
+  absl::StatusOr<std::unique_ptr<DecompressionDictionary>> dictionary =
+      DecompressionDictionary::Create(bytes);
+  if (absl::IsDataLoss(dictionary.status())) {
+    return Error(offset, {.what = "malformed dictionary"});
+  }
+  if (!dictionary.ok()) return OutOfMemory(offset);
+  dictionary_ = *std::move(dictionary);
+  return absl::OkStatus();
 }
 
 void BlockFetcher::Erase(const IndexBlock& index) const {

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -114,10 +115,8 @@ class BlockFetcher {
                                     : source_.cache->NewFileKey()) {}
 
   // For a table that has a dictionary. Requires: no data block was read yet.
-  void SetDictionary(
-      std::unique_ptr<const DecompressionDictionary> dictionary) {
-    dictionary_ = std::move(dictionary);
-  }
+  // kDataLoss: `bytes`, which were read at `offset`, are no dictionary.
+  absl::Status SetZstdDictionary(std::string_view bytes, uint64_t offset);
   void SetDictionary(const FrameDictionary& dictionary) {
     frames_ = std::make_unique<const FrameDecoder>(dictionary);
   }
@@ -144,6 +143,11 @@ class BlockFetcher {
   // Reads and verifies a small uncompressed block, and returns its content.
   absl::StatusOr<std::string> ReadBlock(const BlockHandle& handle,
                                         const IoContext& io) const;
+
+  // Returns the spare copy of a dictionary for zstd (spare_dictionary.h), which
+  // ends within the first `limit` bytes. nullopt: none is there and intact.
+  absl::StatusOr<std::optional<std::string>> ReadSpareZstdDictionary(
+      uint64_t limit, const IoContext& io) const;
 
   // As IndexBlock::BeginFind. If the cache may lack the block, this also
   // prefetches what is needed to read it.

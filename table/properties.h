@@ -61,7 +61,8 @@ struct TableProperties {
   void AppendTo(std::string* to) const;
   // If the file says that an unknown filter may be ignored, `filter` is kNone.
   Flaw Decode(std::string_view bytes);
-  // A table with frames begins with a copy of its dictionary.
+  // A table with frames begins with a copy of its dictionary. That of a
+  // dictionary for zstd is no block: see block/spare_dictionary.h.
   std::optional<BlockHandle> SpareDictionary() const;
   // Adds `shift` to all sequences, modulo 2^64.
   void ShiftSequences(uint64_t shift);

@@ -482,6 +482,9 @@ void TableBuilderImpl::HoldBlock(const InternalKeyView& separator) {
     HeldBlock block = std::move(held[i]);
     if (block.codec.has_value() && !compressor_.has_frames()) {
       compressed_.swap(block.compressed);
+    } else if (i == 0) {
+      block.codec =
+          compressor_.CompressFirst(options_.id, block.raw, &compressed_);
     } else {
       block.codec = compressor_.Compress(block.raw, &compressed_);
     }

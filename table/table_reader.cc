@@ -125,6 +125,7 @@ class TableReaderImpl final : public IndexedTable {
                          std::string_view* content) const;
   absl::Status LoadProperties(Tail* tail);
   absl::Status LoadDictionary(Tail* tail);
+  absl::StatusOr<std::optional<std::string>> ReadSpareDictionary() const;
   absl::Status LoadRangeDeletes(Tail* tail);
   absl::Status LoadIndex(Tail* tail);
 
@@ -201,28 +202,37 @@ absl::Status TableReaderImpl::LoadDictionary(Tail* tail) {
   LISSOM_RETURN_IF_ERROR(CheckHandle(handle, footer_.properties.offset, kFlaw));
   std::string_view content;
   absl::Status status = TailBlock(handle, tail, &content);
-  // Verify still reports the damage.
-  const std::optional<BlockHandle> spare = properties_.SpareDictionary();
-  if (!status.ok() && !(absl::IsDataLoss(status) && spare.has_value() &&
-                        TailBlock(*spare, tail, &content).ok())) {
+  std::optional<std::string> spare;
+  if (absl::IsDataLoss(status)) {  // Verify still reports the damage.
+    LISSOM_ASSIGN_OR_RETURN(spare, ReadSpareDictionary());
+  }
+  if (spare.has_value()) {
+    content = *spare;
+  } else if (!status.ok()) {
     return status;
   }
-  constexpr Flaw kMalformed = {.what = "malformed dictionary"};
-  if (properties_.codec == Codec::kFrames) {
-    const std::optional<FrameDictionary> read =
-        FrameDictionary::Decode(content);
-    if (!read.has_value()) return fetcher_.Error(handle.offset, kMalformed);
-    fetcher_.SetDictionary(*read);
-    return absl::OkStatus();
+  if (properties_.codec != Codec::kFrames) {
+    return fetcher_.SetZstdDictionary(content, handle.offset);
   }
-  absl::StatusOr<std::unique_ptr<DecompressionDictionary>> dictionary =
-      DecompressionDictionary::Create(content);
-  if (absl::IsDataLoss(dictionary.status())) {
-    return fetcher_.Error(handle.offset, kMalformed);
+  const std::optional<FrameDictionary> read = FrameDictionary::Decode(content);
+  if (!read.has_value()) {
+    return fetcher_.Error(handle.offset, {.what = "malformed dictionary"});
   }
-  if (!dictionary.ok()) return fetcher_.OutOfMemory(handle.offset);
-  fetcher_.SetDictionary(*std::move(dictionary));
+  fetcher_.SetDictionary(*read);
   return absl::OkStatus();
+}
+
+// nullopt: the table has none, or it is damaged, too.
+[[gnu::cold]] absl::StatusOr<std::optional<std::string>>
+TableReaderImpl::ReadSpareDictionary() const {
+  const std::optional<BlockHandle> block = properties_.SpareDictionary();
+  if (!block.has_value()) {
+    return fetcher_.ReadSpareZstdDictionary(properties_.data_bytes, io_);
+  }
+  absl::StatusOr<std::string> bytes = fetcher_.ReadBlock(*block, io_);
+  if (absl::IsDataLoss(bytes.status())) return std::optional<std::string>();
+  LISSOM_RETURN_IF_ERROR(bytes.status());
+  return std::optional(*std::move(bytes));
 }
 
 absl::Status TableReaderImpl::LoadRangeDeletes(Tail* tail) {

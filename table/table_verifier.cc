@@ -78,7 +78,7 @@ class Verifier {
   absl::Status Run(absl::FunctionRef<absl::Status()> may_go_on) {
     const Footer& footer = table_.footer;
     const IndexBlock& top = *index_.top;
-    LISSOM_RETURN_IF_ERROR(VisitSpareDictionary());
+    LISSOM_RETURN_IF_ERROR(VisitDictionaries());
     uint64_t next_at = top.handle(0).offset;
     for (uint32_t p = 0; p < top.count(); ++p) {
       LISSOM_RETURN_IF_ERROR(ExpectAt(top.handle(p), next_at));
@@ -104,8 +104,8 @@ class Verifier {
       return fetcher_.Error(before_partitions,
                             {.what = "bytes that no block covers"});
     }
-    // The dictionary and the blocks after it were read and verified when the
-    // table was opened. Here only their places are checked.
+    // The blocks after the dictionary were read and verified when the table
+    // was opened. Here only their places are checked.
     for (const std::optional<BlockHandle>& block :
          {table_.properties.dictionary, table_.properties.range_deletes}) {
       if (!block.has_value()) continue;
@@ -134,18 +134,26 @@ class Verifier {
     return Flawed(block, "block does not follow the one before it");
   }
 
-  absl::Status VisitSpareDictionary() {
-    const std::optional<BlockHandle> spare =
-        table_.properties.SpareDictionary();
-    if (!spare.has_value()) return absl::OkStatus();
-    LISSOM_ASSIGN_OR_RETURN(const std::string copy,
-                            fetcher_.ReadBlock(*spare, options_.io));
+  // The reader has taken the spare dictionary if this one is damaged.
+  [[gnu::cold]] absl::Status VisitDictionaries() {
+    const TableProperties& properties = table_.properties;
+    if (!properties.dictionary.has_value()) return absl::OkStatus();
     LISSOM_ASSIGN_OR_RETURN(
         const std::string used,
-        fetcher_.ReadBlock(*table_.properties.dictionary, options_.io));
-    if (copy != used) return Flawed(*spare, "the two dictionaries differ");
-    next_data_ = EndOf(*spare);
-    return absl::OkStatus();
+        fetcher_.ReadBlock(*properties.dictionary, options_.io));
+    std::optional<std::string> copy;
+    if (const std::optional<BlockHandle> spare = properties.SpareDictionary()) {
+      LISSOM_ASSIGN_OR_RETURN(copy, fetcher_.ReadBlock(*spare, options_.io));
+      next_data_ = EndOf(*spare);
+    } else {
+      // If this copy is damaged, the checksum of the first block will say so.
+      Ref<const IndexBlock> first;
+      LISSOM_RETURN_IF_ERROR(index_.Partition(0, options_, &first));
+      LISSOM_ASSIGN_OR_RETURN(copy, fetcher_.ReadSpareZstdDictionary(
+                                        EndOf(first->handle(0)), options_.io));
+    }
+    if (!copy.has_value() || *copy == used) return absl::OkStatus();
+    return fetcher_.Error(0, {.what = "the two dictionaries differ"});
   }
 
   absl::Status VisitPartition(const IndexBlock& partition,

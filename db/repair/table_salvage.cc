@@ -13,6 +13,7 @@
 #include "db/filename.h"
 #include "db/output/flush_job.h"
 #include "table/block/data_block_cursor.h"
+#include "table/block/spare_dictionary.h"
 #include "table/block_fetcher.h"
 #include "table/frames/framed_block.h"
 #include "table/range_delete/range_delete_stream.h"
@@ -41,7 +42,10 @@ absl::StatusOr<BlockHandle> GuessBlockAt(const BlockFetcher& file,
   if (DecodeFixed32(header) == ZSTD_MAGICNUMBER) {
     raw = ZSTD_getFrameContentSize(header, sizeof header);
     if (raw > MaxRawSize(room)) return none;
-    std::string frame(std::min(raw, room), '\0');
+    // Only a spare dictionary makes a compressed block larger than its content.
+    const uint64_t max_stored =
+        offset == 0 ? ZSTD_compressBound(raw) + kMaxSpareDictionaryBytes : raw;
+    std::string frame(std::min(max_stored, room), '\0');
     LISSOM_RETURN_IF_ERROR(
         file.Read(offset, frame.size(), kRepairReads.io, frame.data()));
     stored = ZSTD_findFrameCompressedSize(frame.data(), frame.size());
@@ -187,14 +191,20 @@ class TableSalvager {
     return NoteLoss(damage);
   }
 
-  // A table with frames begins with a copy of the dictionary in its tail.
+  // A table begins with a copy of the dictionary in its tail, if it has one.
   absl::Status UseSpareDictionary(BlockFetcher& file) {
     char header[FrameDictionary::kHeaderBytes];
     if (file.file_size() < sizeof header) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(
         file.Read(0, sizeof header, kRepairReads.io, header));
     const std::optional<uint32_t> size = FrameDictionary::SizeAt(header);
-    if (!size.has_value()) return absl::OkStatus();
+    if (!size.has_value()) {
+      LISSOM_ASSIGN_OR_RETURN(
+          const std::optional<std::string> for_zstd,
+          file.ReadSpareZstdDictionary(file.file_size(), kRepairReads.io));
+      return for_zstd.has_value() ? file.SetZstdDictionary(*for_zstd, 0)
+                                  : absl::OkStatus();
+    }
     next_ = *size + kBlockTrailerSize;
     LISSOM_ASSIGN_OR_RETURN(
         const std::string bytes,

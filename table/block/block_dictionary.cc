@@ -3,6 +3,7 @@
 #include <memory>
 #include <vector>
 
+#include "table/block/spare_dictionary.h"
 #include "util/memory/compression.h"
 
 namespace lissom {
@@ -68,7 +69,10 @@ bool Pays(const Compression& compression, std::string_view dictionary,
     without += StoredSize(raw, plain, out.size());
   }
   // The trial has a quarter of the blocks, so it counts a quarter of the size.
-  if (is_all) with += dictionary.size() / kTrialStride;
+  if (is_all) {
+    with +=
+        (dictionary.size() + SpareDictionaryBytes(dictionary)) / kTrialStride;
+  }
   constexpr uint64_t kLeastGain = 20;  // 5 %.
   return with + without / kLeastGain < without;
 }

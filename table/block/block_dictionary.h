@@ -51,7 +51,8 @@ constexpr bool IsForTrial(size_t block) { return block % kTrialStride == 0; }
 //   block, and the dictionary is made without these blocks. It must make them
 //   at least 5 % smaller than compression without a dictionary does.
 // `is_all`: the table has no other blocks. Then the trial also counts the size
-// of the dictionary itself. The result depends only on the arguments.
+// of the dictionary and its spare copy. The result depends only on the
+// arguments.
 inline constexpr size_t kLeastDictionaryBlocks = 8;
 std::string MakeBlockDictionary(const Compression& compression,
                                 std::span<const std::string_view> blocks,

@@ -1,4 +1,5 @@
-// Tables with frames, crossed with all that reads a table.
+// Tables with frames, crossed with all that reads a table, and the repair of
+// tables with either kind of dictionary.
 #include <algorithm>
 #include <iterator>
 #include <memory>
@@ -10,6 +11,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "db/data_files/table_check.h"
 #include "db/version/manifest.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -244,6 +246,38 @@ TEST_F(FramesTest, ARepairLosesNoMoreThanIsDamaged) {
   EXPECT_EQ(LeftAfter([](std::string& table) { table.pop_back(); }), kAll);
   EXPECT_GT(LeftAfter([](std::string& table) { table[table.size() / 2] ^= 1; }),
             kAll - 100);
+  EXPECT_GT(
+      LeftAfter([](std::string& table) { table.resize(table.size() / 2); }),
+      kAll * 2 / 5);
+}
+
+TEST_F(FramesTest, ADictionaryOfZstdHasASpareToo) {
+  options_.compression = {Compression::Zstd(3, 16 << 10)};
+  Fill();
+  Must(db_->Close());
+  constexpr size_t kAll = kKeys;
+  constexpr size_t kPage = 4096;
+  const std::string whole =
+      Must(disk_->GetBytes(FilesWith(*disk_, ".sst").at(0)));
+  const size_t dictionary = whole.rfind("\x37\xa4\x30\xec");
+  ASSERT_NE(dictionary, std::string::npos);
+  const auto left_without = [&](size_t at, size_t size) {
+    return LeftAfter(
+        [&](std::string& table) { table.replace(at, size, size, '\0'); });
+  };
+  // The last partitions, the dictionary, and all that follows it.
+  for (size_t at = dictionary - kPage; at + kPage < whole.size(); at += 3000) {
+    EXPECT_EQ(left_without(at, kPage), kAll) << at;
+  }
+  EXPECT_EQ(left_without(whole.size() - kPage, kPage), kAll);
+  EXPECT_EQ(left_without(dictionary, whole.size() - dictionary), kAll);
+  // The first partition.
+  const TableProperties properties =
+      Must(ReadTableIdentity(*disk_, FilesWith(*disk_, ".sst").at(0)))
+          .properties;
+  EXPECT_EQ(left_without(properties.data_bytes, 100), kAll);
+  // The spare shares its block with the first entries.
+  EXPECT_GT(left_without(0, kPage), kAll - 100);
   EXPECT_GT(
       LeftAfter([](std::string& table) { table.resize(table.size() / 2); }),
       kAll * 2 / 5);

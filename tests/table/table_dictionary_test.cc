@@ -8,8 +8,10 @@
 #include "gmock/gmock.h"
 #include "lissom/status.h"
 #include "table/block/block_dictionary.h"
+#include "table/block/spare_dictionary.h"
 #include "table/format/format.h"
 #include "table/properties.h"
+#include "table/table_iterator.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/flip_bit.h"
 #include "tests/table/table_testing.h"
@@ -201,24 +203,76 @@ TEST(TableDictionary, HoldsNoMoreThanItSays) {
               static_cast<double>(summary->file_size) / 50);
 }
 
-TEST(TableDictionary, EveryFlippedByteOfItIsFoundAtOnce) {
-  const TestTable table = BuildTable(WithDictionary(1024), AlikeEntries(800));
+void ExpectDamageAt(const absl::Status& status, uint64_t offset) {
+  ASSERT_TRUE(absl::IsDataLoss(status)) << status;
+  const auto detail = DetailOf(status);
+  ASSERT_TRUE(detail.has_value());
+  EXPECT_EQ(detail->file, "test.table");
+  EXPECT_EQ(detail->offset, offset);
+}
+
+TEST(TableDictionary, EveryFlippedByteOfItIsFoundAndTheSpareTakesItsPlace) {
+  const auto entries = AlikeEntries(800);
+  const TestTable table = BuildTable(WithDictionary(1024), entries);
   const auto dictionary = Tail(table).properties.dictionary;
   ASSERT_TRUE(dictionary.has_value());
   const uint64_t end =
       dictionary->offset + dictionary->stored_size + kBlockTrailerSize;
   for (uint64_t at = dictionary->offset; at < end; ++at) {
+    SCOPED_TRACE(at);
     for (const int mask : {0x01, 0x80, 0xff}) {
       auto bytes = std::make_shared<std::string>(*table.bytes);
       (*bytes)[at] = static_cast<char>((*bytes)[at] ^ mask);
-      const absl::Status status = OpenTable(table, bytes).status();
-      ASSERT_TRUE(absl::IsDataLoss(status)) << at << " " << status;
-      const auto detail = DetailOf(status);
-      ASSERT_TRUE(detail.has_value());
-      EXPECT_EQ(detail->file, "test.table");
-      EXPECT_EQ(detail->offset, dictionary->offset);
+      const auto reader = OpenTable(table, bytes);
+      ASSERT_OK(reader);
+      if (at % 100 == 0) ExpectReads(**reader, entries);
+      ExpectDamageAt((*reader)->Verify({}, [] { return absl::OkStatus(); }),
+                     dictionary->offset);
+      (*bytes)[500] ^= 1;  // In the spare.
+      ExpectDamageAt(OpenTable(table, bytes).status(), dictionary->offset);
+      ASSERT_FALSE(HasFailure());
     }
   }
+}
+
+// Older releases rely on this: they know of no spare.
+TEST(TableDictionary, ItsSpareIsPartOfTheFirstDataBlock) {
+  const TestTable table = BuildTable(WithDictionary(1024), AlikeEntries(800));
+  const BlockHandle place = *Tail(table).properties.dictionary;
+  const auto reader = MustOpen(table);
+  Ref<const IndexBlock> partition;
+  ASSERT_OK(reader->index().Partition(0, {}, &partition));
+  const BlockHandle first = partition->handle(0);
+  EXPECT_EQ(first.offset, 0u);
+  EXPECT_EQ(SpareDictionaryIn(table.options.id,
+                              table.bytes->substr(0, first.stored_size)),
+            table.bytes->substr(place.offset, place.stored_size));
+}
+
+TEST(TableDictionary, HasItsSpareEvenIfTheFirstBlockDoesNotShrink) {
+  Random random(TestSeed());
+  std::vector<TestEntry> entries = AlikeEntries(3000);
+  entries[0].key.trailer = PackTrailer(1, EntryKind::kPut);
+  entries[0].value.resize(3000);
+  for (char& c : entries[0].value) c = static_cast<char>(random.Next());
+  const TestTable table = BuildTable(WithDictionary(1024), entries);
+  EXPECT_TRUE(SpareDictionaryIn(table.options.id, *table.bytes).has_value());
+  ASSERT_NO_FATAL_FAILURE(ExpectReads(*MustOpen(table), entries));
+  EXPECT_OK(ErrorOf(table));
+}
+
+TEST(TableDictionary, OneThatDiffersFromItsSpareIsDataLoss) {
+  TestTable table = BuildTable(WithDictionary(1024), AlikeEntries(800));
+  const BlockHandle place = *Tail(table).properties.dictionary;
+  std::string content = table.bytes->substr(place.offset, place.stored_size);
+  content.back() ^= 1;
+  SealBlock(table.options.id, place.offset, Codec::kNone, 0, &content);
+  auto bytes = std::make_shared<std::string>(*table.bytes);
+  bytes->replace(place.offset, content.size(), content);
+  table.bytes = bytes;
+  const absl::Status status =
+      MustOpen(table)->Verify({}, [] { return absl::OkStatus(); });
+  EXPECT_THAT(std::string(status.message()), HasSubstr("dictionaries differ"));
 }
 
 TEST(TableDictionary, BlocksThatNeedAMissingOneAreDataLoss) {
