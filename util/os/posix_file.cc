@@ -20,6 +20,7 @@
 #include "util/os/file_limit.h"
 #include "util/os/posix_mapping.h"
 #include "util/os/posix_window.h"
+#include "util/os/unmapped_reads.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -65,6 +66,7 @@ class PosixRandomAccessFile final : public RandomAccessFile {
         Advise(request.offset, request.size);
       }
     }
+    const UnmappedReads unmapped;
     RandomAccessFile::ReadBatch(requests, context);
   }
 
@@ -102,7 +104,8 @@ class PosixRandomAccessFile final : public RandomAccessFile {
   // scans use system calls. So do compactions, which then survive an error.
   bool IsMapped(uint64_t offset, size_t size, const IoContext& io) const {
     constexpr size_t kMaxBytes = 12 << 10;
-    if (!may_map_ || io.priority != IoContext::Priority::kForeground) {
+    if (!may_map_ || io.priority != IoContext::Priority::kForeground ||
+        UnmappedReads::active()) {
       return false;
     }
     if (!is_mapped_.load(std::memory_order_acquire)) {

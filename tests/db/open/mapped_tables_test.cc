@@ -3,9 +3,11 @@
 #include <fstream>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "gtest/gtest.h"
 #include "tests/db/backup/db_on_disk.h"
+#include "tests/support/expect_ok.h"
 #include "tests/util/os/posix_world.h"
 
 namespace lissom::mapped_tables_test {
@@ -88,6 +90,22 @@ TEST_F(MappedTablesTest, AreNotUsedByChecks) {
   Must(db_->Get(Key(0)));
   std::filesystem::resize_file(MappedFile(), 0);
   EXPECT_TRUE(absl::IsDataLoss(db_->VerifyChecksums()));
+}
+
+TEST_F(MappedTablesTest, AreNotUsedByABatchOfReads) {
+  Write("f", "0123456789");
+  const auto file = Must(fs_->OpenForRead(Path("f"), kContext));
+  file->AllowMapping();
+  char scratch[4];
+  for (int i = 0; i < 2; ++i) Must(file->Read(0, 4, scratch, kContext));
+  ASSERT_NE(MappedFile(), "");
+  std::filesystem::resize_file(Path("f"), 0);
+  ReadRequest request;
+  request.size = sizeof scratch;
+  request.scratch = scratch;
+  file->ReadBatch({&request, 1}, kContext);
+  EXPECT_OK(request.status);
+  EXPECT_EQ(request.result, "");
 }
 
 TEST_F(MappedTablesTest, EndWhereTheFileEnds) {
