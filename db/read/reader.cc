@@ -13,6 +13,7 @@
 #include "db/read/verify_tables.h"
 #include "lissom/write_batch.h"
 #include "util/error.h"
+#include "util/os/unmapped_reads.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/threads/sync_point.h"
@@ -270,6 +271,8 @@ absl::Status Reader::MultiGet(const ReadOptions& options,
   MetricsRecorder::Local metrics = deps_.metrics.local();
   metrics.Add(Counter::kMultiGets);
   metrics.Add(Counter::kMultiGetKeys, keys.size());
+  // Merge operands, range deletes and the tails of tables are read singly.
+  const UnmappedReads unmapped;
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(
         const bool done, LookupAll(options, keys, values, statuses, metrics));

@@ -92,6 +92,40 @@ TEST_F(MappedTablesTest, AreNotUsedByChecks) {
   EXPECT_TRUE(absl::IsDataLoss(db_->VerifyChecksums()));
 }
 
+// Keys with merge operands and those under many range deletes need more reads,
+// which are not made in batches.
+TEST_F(MappedTablesTest, AreNotUsedByMultiGet) {
+  Fill(true);
+  Must(db_->Get(Key(0)));
+  const std::string oldest = MappedFile();
+  for (int i = 1000; i < 5000; i += 2) {
+    Must(db_->DeleteRange({}, Key(i), Key(i + 1)));
+  }
+  Must(db_->Merge({}, Key(500), "operand"));
+  Must(db_->Flush());
+  const auto status_of = [this](const std::string& key) {
+    const std::string_view keys[] = {key};
+    PinnedValue values[1];
+    absl::Status statuses[1];
+    db_->MultiGet({}, keys, values, statuses);
+    return statuses[0];
+  };
+  EXPECT_OK(status_of(Key(500)));
+  // Later Gets use the mappings again.
+  const uint64_t before = ReadCalls();
+  for (int i = 0; i < 100; ++i) Must(db_->Get(Key(500)));
+  EXPECT_LT(ReadCalls() - before, 10u);
+
+  std::filesystem::resize_file(oldest, 0);
+  EXPECT_TRUE(absl::IsDataLoss(status_of(Key(0))));
+  EXPECT_TRUE(absl::IsDataLoss(status_of(Key(500))));
+  for (const auto& file : std::filesystem::directory_iterator(Path("db"))) {
+    if (file.path().extension() != ".sst") continue;
+    std::filesystem::resize_file(file, 0);
+  }
+  EXPECT_TRUE(absl::IsDataLoss(status_of(Key(3000))));
+}
+
 TEST_F(MappedTablesTest, AreNotUsedByABatchOfReads) {
   Write("f", "0123456789");
   const auto file = Must(fs_->OpenForRead(Path("f"), kContext));
