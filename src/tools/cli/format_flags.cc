@@ -28,26 +28,41 @@ absl::Status CheckFits(const RecordFormat& format, Direction direction) {
     return UsageError(
         "--all-families is for --format jsonl, without --key-column");
   }
-  const bool reads_json =
-      format.name == "jsonl" && direction == Direction::kLoad;
-  if (!format.key_column.empty() && format.name != "csv" && !reads_json) {
+  const bool loads = direction == Direction::kLoad;
+  const bool loads_tsv = loads && format.name == "tsv";
+  const bool names_others =
+      !format.value_column.empty() || format.header_line.has_value();
+  if (loads_tsv && format.tsv_text == TsvText::kEscaped &&
+      (names_others || !format.key_column.empty())) {
     return UsageError(
-        "--key-column is for --format csv, and for loading jsonl");
+        "--key-column, --value-column and --header-line need --plain or "
+        "--quotes in tsv");
   }
-  const bool for_csv = format.delimiter.has_value() ||
-                       !format.value_column.empty() ||
-                       format.header_line.has_value();
-  if (for_csv && format.name != "csv") {
+  const bool has_columns = format.name == "csv" || loads_tsv;
+  if (!format.key_column.empty() && !has_columns &&
+      !(loads && format.name == "jsonl")) {
     return UsageError(
-        "--delimiter, --value-column and --header-line are for --format csv");
+        "--key-column is for --format csv, and for loading tsv and jsonl");
+  }
+  if (names_others && !has_columns) {
+    return UsageError(
+        "--value-column and --header-line are for --format csv, and for "
+        "loading tsv");
+  }
+  if (format.delimiter.has_value() && format.name != "csv") {
+    return UsageError("--delimiter is for --format csv");
   }
   if (format.formulas_as_text && format.name != "csv" &&
       format.tsv_text != TsvText::kQuoted) {
     return UsageError(
         "--formulas-as-text is for --format csv, and tsv with --quotes");
   }
-  if (format.tsv_text != TsvText::kEscaped && format.name != "tsv") {
-    return UsageError("--quotes and --plain are for --format tsv");
+  if (format.tsv_text == TsvText::kQuoted && format.name != "tsv") {
+    return UsageError("--quotes is for --format tsv");
+  }
+  if (format.tsv_text == TsvText::kPlain && format.name != "tsv" &&
+      !(loads && format.name == "csv")) {
+    return UsageError("--plain is for --format tsv, and for loading csv");
   }
   if (!format.counted && format.name != "ldb" && !format.all_families) {
     return UsageError("--no-count is for --format ldb and --all-families");
@@ -127,7 +142,8 @@ void AddFormat(Arguments verb, RecordFormat& format) {
       "tsv: fields may be in double quotes, as spreadsheets write them; "
       "a backslash is text.");
   AddTsvText(verb, "--plain", TsvText::kPlain, format,
-             "tsv: backslashes and quotes are text.")
+             "tsv, and loading csv: backslashes and quotes are text. With it "
+             "or --quotes, load takes the flags for columns in tsv, too.")
       .Excludes(quotes);
   verb.AddOptionCallback(
           "--delimiter",

@@ -107,6 +107,8 @@ class Loader {
 
   uint64_t loaded() const { return loaded_; }
   uint64_t skipped() const { return skipped_; }
+  // More than skipped() if a quote has joined lines to one broken record.
+  uint64_t skipped_lines() const { return skipped_lines_; }
 
   void ReportReplacements() const {
     const Replacements& replaced = target_.replacements();
@@ -230,7 +232,7 @@ class Loader {
       if (!skip && !more.ok()) {
         progress.Erase();
         counter_.Erase();
-        LISSOM_RETURN_IF_ERROR(Broken(more.status()));
+        LISSOM_RETURN_IF_ERROR(Broken(more.status(), reader.lines_of_error()));
       }
       ++read_;
       if (more.ok()) unshown_.clear();
@@ -279,10 +281,11 @@ class Loader {
 
   // Skips a broken record if the user asked for that. Any other error stops the
   // load.
-  absl::Status Broken(const absl::Status& status) {
+  absl::Status Broken(const absl::Status& status, uint64_t lines) {
     if (!flags_.skip_bad || !absl::IsInvalidArgument(status)) {
       return Stopped(status);
     }
+    skipped_lines_ += lines;
     unshown_ = absl::StrCat("skipped: ", status.message());
     if (++skipped_ <= kWarnings) cli_.Warn(std::exchange(unshown_, ""));
     return absl::OkStatus();
@@ -326,6 +329,7 @@ class Loader {
   uint64_t accepted_ = 0;  // The records of these batches.
   uint64_t loaded_ = 0;
   uint64_t skipped_ = 0;
+  uint64_t skipped_lines_ = 0;
   std::string unshown_;  // The error of the last record, if it was not shown.
   // The numbers of messages from RecordReader and from LineReader, including
   // those that were not shown.
@@ -333,6 +337,19 @@ class Loader {
   uint64_t about_text_ = 0;
   Counter counter_;
 };
+
+void Summarize(Cli& cli, const Loader& loader) {
+  std::string json = absl::StrCat("{\"loaded\":", loader.loaded(),
+                                  ",\"skipped\":", loader.skipped());
+  std::string text = absl::StrCat(WithCommas(loader.loaded()), " loaded, ",
+                                  WithCommas(loader.skipped()), " skipped");
+  if (loader.skipped_lines() > loader.skipped()) {
+    absl::StrAppend(&json, ",\"skipped_lines\":", loader.skipped_lines());
+    absl::StrAppend(&text, " (", WithCommas(loader.skipped_lines()), " lines)");
+  }
+  if (cli.json()) cli.out().Write(json + "}\n");
+  if (loader.skipped() > 0 || isatty(STDERR_FILENO) == 1) cli.Warn(text);
+}
 
 absl::Status Load(Cli& cli, LoadFlags& flags) {
   if (flags.files.empty()) flags.files = {"-"};
@@ -350,14 +367,7 @@ absl::Status Load(Cli& cli, LoadFlags& flags) {
   // Main prints no message for a signal, so print it here.
   if (absl::IsCancelled(status)) cli.Warn(MessageOf(status));
   LISSOM_RETURN_IF_ERROR(status);
-  if (cli.json()) {
-    cli.out().Write(absl::StrCat("{\"loaded\":", loader.loaded(),
-                                 ",\"skipped\":", loader.skipped(), "}\n"));
-  }
-  const std::string summary =
-      absl::StrCat(WithCommas(loader.loaded()), " loaded, ",
-                   WithCommas(loader.skipped()), " skipped");
-  if (loader.skipped() > 0 || isatty(STDERR_FILENO) == 1) cli.Warn(summary);
+  Summarize(cli, loader);
   return absl::OkStatus();
 }
 

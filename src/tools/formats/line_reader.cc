@@ -105,6 +105,7 @@ void LineReader::EndLine(bool newline) {
 }
 
 absl::StatusOr<LineReader::Found> LineReader::Next(const LineLimits& limits) {
+  if (unread_.has_value()) return *std::exchange(unread_, std::nullopt);
   LISSOM_RETURN_IF_ERROR(PassOverRest());
   line_.clear();
   bool any = false;

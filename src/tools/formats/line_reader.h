@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,6 +70,10 @@ class LineReader {
     return Next(LineLimits{.bytes = max_bytes});
   }
 
+  // Makes the next call of Next return the same line again. `found` is what the
+  // last call has returned.
+  void Unread(Found found) { unread_ = found; }
+
   // To be called when a record begins with the line: removes a byte-order mark
   // from its start. Such marks are there when files were joined.
   void BeginRecord();
@@ -99,6 +104,7 @@ class LineReader {
   std::string line_;
   std::string_view line_end_;
   bool rest_follows_ = false;  // The last line was not read to its end.
+  std::optional<Found> unread_;
   uint64_t number_ = 0;
   Doubt no_utf8_;
   Doubt marks_;

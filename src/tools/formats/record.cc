@@ -1,5 +1,6 @@
 #include "src/tools/formats/record.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <utility>
@@ -101,9 +102,9 @@ class TsvReader final : public LineFormatReader {
     if (value.find('\t') != std::string_view::npos) {
       return absl::InvalidArgumentError(
           plain_
-              ? "a second TAB: --format csv reads more than two columns"
+              ? "a second TAB, although the first row has two columns"
               : "a second TAB: within a key or value it is written \\x09, and "
-                "--format csv reads more than two columns");
+                "--plain or --format csv reads more than two columns");
     }
     if (line.find('\r') != std::string_view::npos && !plain_) {
       return absl::InvalidArgumentError(
@@ -157,6 +158,79 @@ class TsvReader final : public LineFormatReader {
   Doubt quotes_;
   Doubt empty_;
 };
+
+// Returns the format of csv that reads tsv with any number of columns.
+RecordFormat AsColumns(RecordFormat format) {
+  format.name = "csv";
+  format.delimiter = '\t';
+  const bool has_names =
+      (format.key_column + format.value_column)
+          .find_first_not_of("0123456789,") != std::string::npos;
+  if (!has_names) format.header_line = format.header_line.value_or(0);
+  return format;
+}
+
+// Reads tsv in which all signs are text, if no option chooses columns. The
+// first line with a TAB tells whether there are more than two.
+class PlainTsvReader final : public RecordReader {
+ public:
+  PlainTsvReader(const RecordFormat& format, LineReader& lines)
+      : format_(format),
+        lines_(lines),
+        reader_(std::make_unique<TsvReader>(format, lines)) {}
+
+  absl::StatusOr<bool> Next(Record* record) override {
+    if (columns_ < 2) LISSOM_RETURN_IF_ERROR(CountColumns());
+    return reader_->Next(record);
+  }
+
+  void Report(std::vector<std::string>* messages) const override {
+    if (columns_ > 2) {
+      messages->push_back(absl::StrCat(
+          lines_.name(), ":", first_line_, ": there are ", columns_,
+          " columns: the key is the first, the value is a JSON object of the "
+          "others; --key-column and --value-column choose, '--header-line ",
+          first_line_, "' takes their names from this line"));
+    }
+    reader_->Report(messages);
+  }
+
+ private:
+  // Looks at the next line that is not blank, and leaves it to reader_.
+  absl::Status CountColumns() {
+    LineReader::Found found = LineReader::Found::kEnd;
+    do {
+      LISSOM_ASSIGN_OR_RETURN(found, lines_.Next(TsvLimits(format_)));
+    } while (found == LineReader::Found::kLine &&
+             lines_.line().find_first_not_of(' ') == std::string_view::npos);
+    lines_.Unread(found);
+    first_line_ = lines_.number();
+    const std::string_view line = lines_.line();
+    columns_ =
+        1 + static_cast<size_t>(std::count(line.begin(), line.end(), '\t'));
+    if (columns_ > 2) reader_ = NewRowReader(AsColumns(format_), lines_);
+    return absl::OkStatus();
+  }
+
+  const RecordFormat format_;
+  LineReader& lines_;
+  std::unique_ptr<RecordReader> reader_;
+  size_t columns_ = 0;
+  uint64_t first_line_ = 0;
+};
+
+std::unique_ptr<RecordReader> NewTsvReader(const RecordFormat& format,
+                                           LineReader& lines) {
+  if (format.tsv_text == TsvText::kEscaped) {
+    return std::make_unique<TsvReader>(format, lines);
+  }
+  if (!format.key_column.empty() || !format.value_column.empty() ||
+      format.header_line.has_value()) {
+    return NewRowReader(AsColumns(format), lines);
+  }
+  if (format.tsv_text == TsvText::kQuoted) return NewRowReader(format, lines);
+  return std::make_unique<PlainTsvReader>(format, lines);
+}
 
 class TsvWriter final : public RecordWriter {
  public:
@@ -357,19 +431,17 @@ TextOptions TextOptionsFor(const RecordFormat& format, std::string encoding) {
   return {.encoding = std::move(encoding),
           // Dumps in these formats have unescaped keys and values.
           .any_bytes = lines || (tsv && format.tsv_text != TsvText::kEscaped),
-          .quotes = format.name == "csv" ||
-                    (tsv && format.tsv_text == TsvText::kQuoted),
+          .quotes =
+              tsv ? format.tsv_text == TsvText::kQuoted
+                  : format.name == "csv" && format.tsv_text != TsvText::kPlain,
           .tabs = tsv,
           .returns_are_text = lines || format.name == "deb822"};
 }
 
 std::unique_ptr<RecordReader> NewRecordReader(const RecordFormat& format,
                                               LineReader& lines) {
-  if (format.name == "csv" ||
-      (format.name == "tsv" && format.tsv_text == TsvText::kQuoted)) {
-    return NewRowReader(format, lines);
-  }
-  if (format.name == "tsv") return std::make_unique<TsvReader>(format, lines);
+  if (format.name == "csv") return NewRowReader(format, lines);
+  if (format.name == "tsv") return NewTsvReader(format, lines);
   if (format.name == "jsonl") return NewJsonReader(format, lines);
   if (format.name == "lines") {
     return std::make_unique<LinesReader>(format, lines);

@@ -3,7 +3,8 @@
 // returns an error for an entry that its format cannot represent.
 //
 //   tsv      key TAB value, a line; both with the escapes of text.h, or as
-//            spreadsheets write them, or without any signs (TsvText)
+//            spreadsheets write them, or without any signs (TsvText). Without
+//            escapes it may have more columns, and is then read like csv
 //   csv      rows of fields, which may be in quotes, below a header: one column
 //            is the key, and another one the value, or all others as JSON
 //   jsonl    {"key": "...", "value": "..."}, a line; bytes that are not UTF-8
@@ -51,7 +52,7 @@ struct Record {
   std::optional<absl::Time> expires = std::nullopt;
 };
 
-// How keys and values are written in tsv.
+// How keys and values are written in tsv. A reader of csv knows only kPlain.
 enum class TsvText {
   kEscaped,  // With the escapes of text.h; a quote is a quote.
   kQuoted,   // As in csv: "he said ""hi""".
@@ -67,15 +68,16 @@ struct RecordFormat {
   size_t max_value_bytes = WriteBatch::kMaxValueBytes;
   TsvText tsv_text = TsvText::kEscaped;
 
-  // These options are for csv. A column is given by its name or, if none has
-  // that name, by its number, from 1. A writer puts the name into the header.
-  // If no column has the name `key_column`, it may be a list with commas: the
-  // texts of these columns are joined by '/'. In jsonl it names members of an
-  // object.
+  // These options are for csv, and for reading tsv without escapes. A column is
+  // given by its name or, if none has that name, by its number, from 1. A
+  // writer puts the name into the header. If no column has the name
+  // `key_column`, it may be a list with commas: the texts of these columns are
+  // joined by '/'. In jsonl it names members of an object.
   std::optional<char> delimiter = std::nullopt;  // None: as in the header.
   std::string key_column = {};                   // Empty: the first one.
   std::string value_column = {};  // Empty: the other one, or all as JSON.
-  // Where the header is; 0: there is none. None given: it is the first line.
+  // Where the header is; 0: there is none. None given: it is the first line,
+  // but tsv has one only if a column is given by its name.
   std::optional<uint64_t> header_line = std::nullopt;
 
   // ldb and all_families: the last line must have the number of records.
@@ -99,6 +101,10 @@ class RecordReader {
   // kInvalidArgument: the record is broken ("FILE:LINE: what is wrong"), and
   // the next call continues after it. Any other error: the file cannot be read.
   virtual absl::StatusOr<bool> Next(Record* record) = 0;
+
+  // After a broken record: how many lines it has taken, each of which may have
+  // been meant as a record.
+  virtual uint64_t lines_of_error() const { return 1; }
 
   // Appends a message about each thing that was read in one way and could have
   // been meant in another. Each names a line and an option.

@@ -1,6 +1,7 @@
-// Records in rows and columns: csv, and tsv with quotes. A spreadsheet's file
-// says neither which column is the key nor how its fields are delimited. So the
-// reader infers both from the header, and refuses an ambiguous header.
+// Records in rows and columns: csv, and tsv with quotes or many columns. A
+// spreadsheet's file says neither which column is the key nor how its fields
+// are delimited. So the reader infers both from the header, and refuses an
+// ambiguous header.
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "src/tools/formats/joined_rows.h"
 #include "src/tools/formats/record_formats.h"
 #include "src/tools/formats/row.h"
 #include "src/tools/text.h"
@@ -32,8 +34,9 @@ std::string NameOf(char delimiter) {
 // Glance looks at a row whose delimiter is not known yet.
 class Glance {
  public:
-  // `delimiter`: the user's, if there is one.
-  explicit Glance(std::optional<char> delimiter) : delimiter_(delimiter) {}
+  // `delimiter`: the user's, if there is one. `plain`: quotes are text.
+  Glance(std::optional<char> delimiter, bool plain)
+      : delimiter_(delimiter), plain_(plain) {}
 
   void Add(std::string_view text);
 
@@ -43,6 +46,7 @@ class Glance {
 
  private:
   const std::optional<char> delimiter_;
+  const bool plain_;
   std::string delimiters_;
   bool open_ = false;
   bool begins_ = true;  // A field begins here. Only then does a quote open it.
@@ -50,7 +54,7 @@ class Glance {
 
 void Glance::Add(std::string_view text) {
   for (const char c : text) {
-    if (c == '"' && (begins_ || open_)) {
+    if (c == '"' && !plain_ && (begins_ || open_)) {
       open_ = !open_;
       begins_ = !open_;  // A second quote would open it again.
       continue;
@@ -89,7 +93,8 @@ class RowReader final : public RecordReader {
                        256) {
     if (!is_tsv()) return;
     delimiter_ = '\t';
-    row_.emplace('\t');
+    row_.emplace('\t', is_plain());
+    joined_.emplace('\t', /*fields=*/2);
     columns_ = {.names = {"1", "2"}, .named = 2, .key = {0}, .value = 1};
   }
 
@@ -109,15 +114,26 @@ class RowReader final : public RecordReader {
       }
       if (IsEmptyRow()) continue;
       const absl::Status made = MakeRecord(record);
+      const bool has_lines = lines_.number() > first_line_;
+      if (!made.ok() && has_lines) {
+        return Bad(absl::StrCat(made.message(),
+                                "; a quote makes the row go on to line ",
+                                lines_.number(), PlainAdvice()));
+      }
       if (!made.ok()) return Bad(made.message());
+      if (has_lines) joined_->EndRow(first_line_, row());
       return true;
     }
   }
 
+  uint64_t lines_of_error() const override {
+    return lines_.number() - first_line_ + 1;
+  }
   void Report(std::vector<std::string>* messages) const override;
 
  private:
   bool is_tsv() const { return format_.name == "tsv"; }
+  bool is_plain() const { return format_.tsv_text == TsvText::kPlain; }
   bool has_header() const { return format_.header_line != 0; }
   const Row& row() const { return *row_; }
 
@@ -130,6 +146,13 @@ class RowReader final : public RecordReader {
 
   absl::Status Bad(absl::string_view message) const {
     return BadRecord(lines_, first_line_, ToStd(message));
+  }
+
+  // For the end of a message about a quote.
+  const char* PlainAdvice() const {
+    return IsUsuallyQuoted(delimiter_.value_or(','))
+               ? ""
+               : "; --plain takes quotes as text";
   }
 
   // Adds a message about the first row, for Report.
@@ -156,9 +179,10 @@ class RowReader final : public RecordReader {
   const RecordFormat format_;
   LineReader& lines_;
   const size_t max_row_bytes_;
-  // These three are known from the start in tsv, from the first row in csv.
+  // These are known from the start in tsv, from the first row in csv.
   std::optional<char> delimiter_;
-  std::optional<Row> row_;   // Made when its delimiter is known.
+  std::optional<Row> row_;  // Made when its delimiter is known.
+  std::optional<JoinedRows> joined_;
   bool has_row_ = false;     // The next row was read already.
   uint64_t first_line_ = 0;  // Of the row.
   Columns columns_;
@@ -170,15 +194,23 @@ class RowReader final : public RecordReader {
 // Finds the first row, what delimits it, and the columns. False: there is none.
 absl::StatusOr<bool> RowReader::Begin() {
   std::string text;
-  Glance glance(format_.delimiter);
+  Glance glance(format_.delimiter, is_plain());
   LISSOM_ASSIGN_OR_RETURN(const bool any, ReadFirstRow(&text, &glance));
   if (!any) return false;
   LISSOM_ASSIGN_OR_RETURN(delimiter_, DelimiterOf(text, glance.delimiters()));
-  Row row(*delimiter_);
+  Row row(*delimiter_, is_plain());
   const absl::Status added = row.AddLine(text);
-  if (!added.ok()) return Bad(added.message());
+  if (!added.ok()) return Bad(absl::StrCat(added.message(), PlainAdvice()));
   if (row.open()) {
-    return Bad("there is a quote in the row that has no end");
+    return Bad(absl::StrCat("there is a quote in the row that has no end",
+                            PlainAdvice()));
+  }
+  joined_.emplace(*delimiter_, row.size());
+  if (lines_.number() > first_line_) {
+    for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+      joined_->AddLine(ToStd(line));
+    }
+    if (has_header()) joined_->EndRow(first_line_, row);
   }
   row_.emplace(std::move(row));
   has_row_ = !has_header();
@@ -407,12 +439,13 @@ absl::StatusOr<bool> RowReader::ReadRow() {
               ? ""
               : absl::StrCat(
                     ", so the row goes on to the end of the file, line ",
-                    lines_.number())));
+                    lines_.number()),
+          PlainAdvice()));
     }
     if (row().size() == 0) first_line_ = lines_.number();
     if (found == LineReader::Found::kTooLong ||
         row().bytes() + lines_.line().size() > max_row_bytes_) {
-      row_.emplace(*delimiter_);  // This also frees the row's memory.
+      row_.emplace(*delimiter_, is_plain());  // This frees its memory, too.
       return Bad(absl::StrCat("the row is longer than ", max_row_bytes_,
                               " bytes, or a quote in it has no end"));
     }
@@ -420,16 +453,22 @@ absl::StatusOr<bool> RowReader::ReadRow() {
       row_->AddLineEnd(end);
     } else {
       lines_.BeginRecord();
+      joined_->BeginRow();
     }
     const absl::Status added = row_->AddLine(lines_.line());
     if (!added.ok()) {
       row_->Clear();
       return BadRecord(
           lines_, lines_.number(),
-          first_line_ == lines_.number()
-              ? ToStd(added.message())
-              : absl::StrCat(added.message(), "; the field began in line ",
-                             first_line_));
+          absl::StrCat(
+              added.message(),
+              first_line_ == lines_.number()
+                  ? ""
+                  : absl::StrCat("; the field began in line ", first_line_),
+              PlainAdvice()));
+    }
+    if (row().open() || lines_.number() > first_line_) {
+      joined_->AddLine(lines_.line());
     }
   } while (row().open());
   return true;
@@ -445,7 +484,9 @@ absl::Status RowReader::MakeRecord(Record* record) {
     if (row()[i].text.empty()) continue;
     return absl::InvalidArgumentError(absl::StrCat(
         row().size(), " fields for ", columns, " columns: a text with ",
-        NameOf(*delimiter_), " in it must be in quotes",
+        NameOf(*delimiter_),
+        is_plain() ? " in it cannot be read with --plain"
+                   : " in it must be in quotes",
         is_tsv() ? "; --format csv reads more than two columns" : ""));
   }
   LISSOM_RETURN_IF_ERROR(MakeKey(&record->key));
@@ -472,7 +513,8 @@ absl::Status RowReader::MakeKey(std::string* key) const {
   }
   if (given) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      "the key is empty; where that is meant it is written \"\"");
+      is_plain() ? "the key is empty"
+                 : "the key is empty; where that is meant it is written \"\"");
 }
 
 absl::Status RowReader::AppendObject(std::string* json) const {
@@ -509,6 +551,7 @@ void RowReader::Report(std::vector<std::string>* messages) const {
                      "begins a row with fewer fields than there are columns; "
                      "the missing ones were read as empty",
                      messages);
+  if (joined_.has_value()) joined_->Report(lines_.name(), messages);
 }
 
 // Would a spreadsheet compute the field? Quotes around it do not prevent that.

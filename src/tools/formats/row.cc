@@ -27,12 +27,13 @@ absl::Status Row::AddLine(std::string_view line) {
   while (true) {
     if (!open_) {
       Field& field = NewField();
-      open_ = field.quoted = line.substr(at).starts_with('"');
+      open_ = field.quoted = !plain_ && line.substr(at).starts_with('"');
       if (!open_) {
         const size_t end = std::min(line.find(delimiter_, at), line.size());
         field.text = line.substr(at, end - at);
         const size_t text = field.text.find_first_not_of(' ');
-        if (text != 0 && text != std::string::npos && field.text[text] == '"') {
+        if (!plain_ && text != 0 && text != std::string::npos &&
+            field.text[text] == '"') {
           return absl::InvalidArgumentError(absl::StrCat(
               Quoted(field.text),
               ": a blank stands before the quote: take it away if the field is "

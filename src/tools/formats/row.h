@@ -1,8 +1,9 @@
 // Row splits a row of delimited text into fields, as spreadsheets write them
 // (RFC 4180). A field that begins with a quote ends with one, and may contain
-// any bytes; a quote inside it is doubled. Elsewhere a quote is ordinary text.
+// any bytes; a quote inside it is doubled. Elsewhere a quote is ordinary text,
+// and so is every quote in a `plain` row.
 //
-//   Row row(',');
+//   Row row(',', /*plain=*/false);
 //   LISSOM_RETURN_IF_ERROR(row.AddLine("1,\"two"));    // row.open()
 //   row.AddLineEnd("\n");
 //   LISSOM_RETURN_IF_ERROR(row.AddLine("lines\",3"));  // 1 | two\nlines | 3
@@ -27,7 +28,7 @@ class Row {
     bool quoted = false;
   };
 
-  explicit Row(char delimiter) : delimiter_(delimiter) {}
+  Row(char delimiter, bool plain) : delimiter_(delimiter), plain_(plain) {}
 
   void Clear();
   // Takes the next line of the row, without its end. kInvalidArgument: the line
@@ -49,6 +50,7 @@ class Row {
   Field& NewField();
 
   const char delimiter_;
+  const bool plain_;
   // The first size_ are those of the row; the others keep their memory.
   std::vector<Field> fields_;
   size_t size_ = 0;

@@ -651,6 +651,97 @@ TEST(Csv, LineEndsWithinQuotesStayAsTheyAre) {
             (Entries{{"a", "x\r\ny\nz"}}));
 }
 
+// Written without quoting: the quotes are part of the names.
+constexpr char kPlaces[] =
+    "1\t\"Old Town\tLV\n"
+    "2\tRiga\tLV\n"
+    "3\tPier 5\"\tUS\n"
+    "4\t \"x\" \\n\tUS\n";
+
+TEST(Plain, ReadsAnyColumnsInTsvAndCsv) {
+  const Entries names = {{"1", "\"Old Town"},
+                         {"2", "Riga"},
+                         {"3", "Pier 5\""},
+                         {"4", " \"x\" \\n"}};
+  RecordFormat format = {
+      .name = "tsv", .tsv_text = TsvText::kPlain, .value_column = "2"};
+  EXPECT_EQ(ReadAll(format, kPlaces), names);
+  format.value_column = "name";
+  const std::string with_header = absl::StrCat("id\tname\tland\n", kPlaces);
+  EXPECT_EQ(ReadAll(format, with_header), names);
+  format.name = "csv";
+  for (const char* delimiter : {"\t", ",", ";"}) {
+    EXPECT_EQ(
+        ReadAll(format, absl::StrReplaceAll(with_header, {{"\t", delimiter}})),
+        names);
+  }
+  format.value_column = "2";
+  format.header_line = 0;
+  EXPECT_EQ(ReadAll(format, kPlaces), names);
+}
+
+TEST(Plain, TheFirstLineWithATabTellsTheColumns) {
+  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
+  const Entries read = ReadAll(format, absl::StrCat("\nTitle\n \n", kPlaces));
+  ASSERT_EQ(read.size(), 6u);
+  EXPECT_EQ(read[0].second, "in:2: no TAB between key and value");
+  EXPECT_EQ(read[1].second, R"({"2":"\"Old Town","3":"LV"})");
+  EXPECT_THAT(read[5].second,
+              ::testing::StartsWith("in:4: there are 3 columns: "));
+  EXPECT_EQ(
+      ReadAll(format, "a\t1\nb\t2\t3\n"),
+      (Entries{
+          {"a", "1"},
+          {"!",
+           "in:2: a second TAB, although the first row has two columns"}}));
+  EXPECT_EQ(ReadAll(format, "a\t1\t2\nb\t1\t2\t3\n")[1].second,
+            "in:2: 4 fields for 3 columns: a text with TAB in it cannot be "
+            "read with --plain");
+  EXPECT_EQ(ReadAll(format, "\n"), Entries());
+}
+
+// Returns the report about lines that a quote has taken in, or nothing.
+std::string JoinedIn(const RecordFormat& format, const std::string& text) {
+  for (const auto& [key, message] : ReadAll(format, text)) {
+    if (key == "(report)" && message.find("taken in") != std::string::npos) {
+      return message;
+    }
+  }
+  return "";
+}
+
+TEST(Csv, RowsThatAQuoteHasJoinedAreReported) {
+  const auto names = [](const char* start, const char* lines) {
+    return ::testing::AllOf(::testing::StartsWith(start),
+                            ::testing::HasSubstr(lines),
+                            ::testing::HasSubstr("--plain"));
+  };
+  const RecordFormat csv = {.name = "csv"};
+  const std::string text = absl::StrCat("id\tname\tland\n", kPlaces, kPlaces);
+  EXPECT_THAT(JoinedIn(csv, text), names("in:2: '1' ", "; 4 lines "));
+  EXPECT_THAT(JoinedIn(csv, absl::StrReplaceAll(text, {{"\t", ","}})),
+              names("in:2: '1' ", "; 4 lines "));
+  // In the first row, whether or not it is the header.
+  EXPECT_THAT(JoinedIn(csv, kPlaces), names("in:1: '1' ", "; 2 lines "));
+  EXPECT_THAT(JoinedIn({.name = "csv", .header_line = 0}, kPlaces),
+              names("in:1: '1' ", "; 2 lines "));
+  // With a row that lacks its last field.
+  EXPECT_THAT(JoinedIn(csv, "k\ta\tb\n1\t\"x\n2\ty\"\tz\n"),
+              names("in:2: '1' ", "; 1 line "));
+  EXPECT_THAT(JoinedIn({.name = "tsv", .tsv_text = TsvText::kQuoted},
+                       "a\t\"x\nb\ty\"\n"),
+              names("in:1: 'a' ", "; 1 line "));
+}
+
+TEST(Csv, OrdinaryTextsOfSeveralLinesAreNotReported) {
+  for (const char* text :
+       {kPeople, "k,v\n1,\"Dear Ada,\nthanks, and\ngoodbye\"\n",
+        "k\ta\tb\n1\t\"x\ny\"\tz\n", "k\ta\tb\n\"1\n2\"\tx\ty\n",
+        "k\ta\tb\n1\tx\t\"y\n\nz\"\n"}) {
+    EXPECT_EQ(JoinedIn({.name = "csv"}, text), "") << text;
+  }
+}
+
 TEST(Deb822, TheLinesOfAFoldedFieldAreOneKey) {
   EXPECT_EQ(
       ReadAll({.name = "deb822", .key_fields = {"Binary"}},
