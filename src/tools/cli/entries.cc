@@ -17,6 +17,7 @@
 #include "src/tools/cli/merge.h"
 #include "src/tools/cli/other_families.h"
 #include "src/tools/cli/range_flags.h"
+#include "src/tools/formats/expiry_text.h"
 #include "src/tools/formats/record_formats.h"
 #include "util/status_macros.h"
 
@@ -112,6 +113,9 @@ absl::StatusOr<absl::Time> TimeOfFlag(const std::string& text) {
   const std::optional<absl::Duration> life = ParseDurationValue(text);
   if (life.has_value() && *life > absl::ZeroDuration())
     return absl::Now() + *life;
+  if (LacksTimeZone(text)) {
+    return UsageError(absl::StrCat("--expires: ", Quoted(text), kNoTimeZone));
+  }
   return UsageError(
       "--expires: give a duration such as 90s or 24h, a time such as "
       "2031-05-01T12:00:00Z, or never");
@@ -131,6 +135,10 @@ absl::Status Put(Cli& cli, const PutFlags& flags) {
   LISSOM_RETURN_IF_ERROR(flags.expires.has_value()
                              ? db->PutWithExpiry({}, family, key, value, time)
                              : db->Put({}, family, key, value));
+  // A short duration may be over by now, but that is no mistake.
+  if (time <= absl::Now() && ParseExpiry(*flags.expires).has_value()) {
+    cli.Warn("--expires: this time has passed, so the key has no value now");
+  }
   return db->Close();  // Close makes the entry durable.
 }
 

@@ -9,6 +9,7 @@
 #include "src/tools/cli/range_flags.h"
 #include "src/tools/cli/transfer.h"
 #include "src/tools/cli/walk.h"
+#include "src/tools/formats/expiry_text.h"
 #include "src/tools/formats/record_formats.h"
 #include "util/status_macros.h"
 

@@ -43,9 +43,6 @@ std::unique_ptr<RecordWriter> NewJsonWriter(const RecordFormat& format);
 void AppendJsonRecord(std::string_view key, std::string_view value, bool hex,
                       std::string* text,
                       std::optional<absl::Time> expires = std::nullopt);
-// "2031-05-01T12:00:00Z" or "never". Nullopt: the text is no such time.
-std::string ExpiryText(absl::Time time);
-std::optional<absl::Time> ParseExpiry(const std::string& text);
 // "text" with the escapes of JSON. Requires: it is UTF-8.
 void AppendJsonString(std::string_view text, std::string* to);
 

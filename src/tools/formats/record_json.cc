@@ -24,7 +24,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
 #include "nlohmann/json.hpp"
+#include "src/tools/formats/expiry_text.h"
 #include "src/tools/formats/line_format.h"
 #include "src/tools/formats/record_formats.h"
 #include "src/tools/text.h"
@@ -113,7 +115,8 @@ class RecordParser final : public LineParser {
   }
   bool end_object() override { return true; }
 
-  bool null() override { return NoString(); }
+  // Exports of tables have this for a row without a time.
+  bool null() override { return name_ == "expires" || NoString(); }
   bool boolean(bool) override { return NoString(); }
   bool number_integer(number_integer_t) override { return NoString(); }
   bool number_float(number_float_t, const string_t&) override {
@@ -304,6 +307,13 @@ class JsonReader final : public LineFormatReader {
         all_families_(format.all_families),
         counted_(format.counted) {}
 
+  void Report(std::vector<std::string>* messages) const override {
+    expired_.Report(lines().name(),
+                    "has passed, so the record has expired at once, and its "
+                    "key has no value now, not even an earlier one",
+                    messages);
+  }
+
  private:
   absl::StatusOr<bool> Parse(std::string_view line, Record* record) override {
     if (line.find_first_not_of(" \t") == std::string_view::npos) return false;
@@ -357,10 +367,21 @@ class JsonReader final : public LineFormatReader {
     LISSOM_ASSIGN_OR_RETURN(record->value, parser.Take("value"));
     record->expires.reset();
     if (!parser.Has("expires")) return true;
-    record->expires = ParseExpiry(*parser.Take("expires"));
-    if (record->expires.has_value()) return true;
-    return Invalid(
-        "'expires' is neither a time such as 2031-05-01T12:00:00Z nor never");
+    LISSOM_ASSIGN_OR_RETURN(record->expires, TimeOf(*parser.Take("expires")));
+    return true;
+  }
+
+  absl::StatusOr<absl::Time> TimeOf(const std::string& text) {
+    const std::optional<absl::Time> time = ParseExpiry(text);
+    if (!time.has_value()) {
+      return Invalid(
+          LacksTimeZone(text)
+              ? absl::StrCat("'expires': ", Quoted(text), kNoTimeZone)
+              : "'expires' is neither a time such as 2031-05-01T12:00:00Z nor "
+                "never");
+    }
+    if (*time <= absl::Now()) expired_.Add(lines().number(), text);
+    return *time;
   }
 
   absl::StatusOr<bool> CheckCount(const std::string& said) {
@@ -386,6 +407,7 @@ class JsonReader final : public LineFormatReader {
   const bool counted_;
   uint64_t count_ = 0;  // Records since the start or the last count.
   bool needs_end_ = false;
+  Doubt expired_;
 };
 
 class JsonWriter final : public RecordWriter {
@@ -462,20 +484,6 @@ void AppendJsonRecord(std::string_view key, std::string_view value, bool hex,
   *text += '{';
   AppendEntry(key, value, hex, expires, text);
   *text += '}';
-}
-
-std::string ExpiryText(absl::Time time) {
-  if (time == absl::InfiniteFuture()) return "never";
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E*SZ", time, absl::UTCTimeZone());
-}
-
-std::optional<absl::Time> ParseExpiry(const std::string& text) {
-  absl::Time time = absl::InfiniteFuture();
-  if (text == "never" ||
-      absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
-    return time;
-  }
-  return std::nullopt;
 }
 
 }  // namespace lissom::tools

@@ -3,14 +3,17 @@
 #include "src/tools/formats/record.h"
 
 #include <cstdio>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/tools/formats/expiry_text.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -257,6 +260,46 @@ TEST(Jsonl, BrokenLinesSayWhatIsWrong) {
                 "each byte, with or "
                 "without 0x before them"},
                {"ok", "\xC3\xA9"}}));
+}
+
+TEST(Jsonl, TimesAreReadAsProgramsPrintThem) {
+  const absl::Time noon =
+      absl::FromCivil(absl::CivilSecond(2131, 5, 4, 12), absl::UTCTimeZone());
+  for (const char* text :
+       {"2131-05-04T12:00:00Z", "2131-05-04 12:00:00Z", "2131-05-04t12:00:00z",
+        "2131-05-04 12:00:00+00", "2131-05-04 14:00:00.000+02:00",
+        "2131-05-04 07:00:00 -0500", "2131-05-04 12:00:00 UTC",
+        "2131-05-04 12:00:00 GMT", "2131-05-04 12:00:00 +0000 UTC",
+        "2131-05-04T17:30:00,000000000+05:30", "2131-05-04T12:00Z",
+        " 2131-05-04 14:00+02:00 "}) {
+    EXPECT_EQ(ParseExpiry(text), noon) << text;
+  }
+  for (const char* text : {"2131-05-04 12:00:00", "2131-05-04T12:00:00.5",
+                           "2131-05-04 12:00", "2131-05-04"}) {
+    EXPECT_EQ(ParseExpiry(text), std::nullopt) << text;
+    EXPECT_TRUE(LacksTimeZone(text)) << text;
+  }
+  for (const char* text :
+       {"", "soon", "04-05-31 12:00:00Z", "05/04/2131 12:00:00Z",
+        "2131-02-30 12:00:00Z", "2131-05-04 12:00:00 CET", "5091508800"}) {
+    EXPECT_EQ(ParseExpiry(text), std::nullopt) << text;
+    EXPECT_FALSE(LacksTimeZone(text)) << text;
+  }
+}
+
+TEST(Jsonl, TimesThatHavePassedAreReported) {
+  const Entries read = ReadAll({.name = "jsonl"}, R"(
+{"key":"a","value":"1","expires":"2131-05-04 12:00:00Z"}
+{"key":"b","value":"2","expires":"2001-05-04 12:00:00Z"}
+{"key":"c","value":"3","expires":null}
+{"key":"d","value":"4","expires":"never"}
+{"key":"e","value":"5","expires":"1970-01-01T00:00:00Z"})");
+  ASSERT_EQ(read.size(), 6u);
+  EXPECT_EQ(read[2].first, "c");
+  EXPECT_THAT(read[5].second,
+              ::testing::AllOf(::testing::StartsWith(
+                                   "in:3: '2001-05-04 12:00:00Z' has passed"),
+                               ::testing::EndsWith("(2 such lines)")));
 }
 
 TEST(Sizes, OverTheLimitIsABrokenRecordAndNotKept) {
