@@ -22,6 +22,7 @@
 #include "db/write/lock_table.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/os/unmapped_reads.h"
 #include "util/status_macros.h"
 #include "util/threads/fork.h"
 #include "util/threads/sync_point.h"
@@ -507,6 +508,7 @@ void TransactionImpl::MultiGet(const ReadOptions& options,
         values.size() != keys.size() || statuses.size() != keys.size()) {
       return absl::InvalidArgumentError("MultiGet: the spans differ in length");
     }
+    const UnmappedReads unmapped;
     ReadOptions at_once = options;
     std::unique_ptr<const Snapshot> now;
     if (options_.read_latest && options.snapshot == nullptr) {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "gtest/gtest.h"
+#include "lissom/transaction.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/expect_ok.h"
 #include "tests/util/os/posix_world.h"
@@ -124,6 +125,22 @@ TEST_F(MappedTablesTest, AreNotUsedByMultiGet) {
     std::filesystem::resize_file(file, 0);
   }
   EXPECT_TRUE(absl::IsDataLoss(status_of(Key(3000))));
+}
+
+TEST_F(MappedTablesTest, AreNotUsedByTheMultiGetOfATransaction) {
+  Fill(true);
+  Must(db_->Get(Key(0)));
+  const std::unique_ptr<Transaction> transaction = db_->BeginTransaction();
+  const std::string key = Key(500);
+  const std::string_view keys[] = {key};
+  PinnedValue values[1];
+  absl::Status statuses[1];
+  transaction->MultiGet({}, keys, values, statuses);
+  ASSERT_OK(statuses[0]);
+  EXPECT_EQ(values[0].view(), "value" + key);
+  std::filesystem::resize_file(MappedFile(), 0);
+  transaction->MultiGet({}, keys, values, statuses);
+  EXPECT_TRUE(absl::IsDataLoss(statuses[0])) << statuses[0];
 }
 
 TEST_F(MappedTablesTest, AreNotUsedByABatchOfReads) {
