@@ -50,14 +50,20 @@ class ExternalFileWriter final : public SstFileWriter {
         expiry_(expiry),
         // The id is not from Options::random_seed. Else all files that are
         // written with these options would have the same one.
-        options_{.order = KeyOrder(options.comparator),
-                 .id = Random(SystemSeed()).NextFileId(),
-                 .block_size = options.block_size,
-                 .compression = options.compression.back(),
-                 .filter_policy = options.filter_policy,
-                 .io = kExternalIo,
-                 .prefix_extractor = options.prefix_extractor,
-                 .external = true} {}
+        options_{
+            .order = KeyOrder(options.comparator),
+            .id = Random(SystemSeed()).NextFileId(),
+            .block_size = options.block_size,
+            .compression = options.compression.back(),
+            .filter_policy = options.filter_policy,
+            .io = kExternalIo,
+            .prefix_extractor = options.prefix_extractor,
+            .external = true,
+            .on_frame_check_failure = [log = options.info_log](
+                                          uint64_t, std::string_view message) {
+              if (log == nullptr) return;
+              Quietly([&] { log->Log(LogLevel::kError, message); });
+            }} {}
   ~ExternalFileWriter() override {
     if (!mark_.inherited()) {
       Discard();

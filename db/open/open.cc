@@ -303,7 +303,11 @@ class Opener {
                     made_tables_.push_back(new_number());
                     return made_tables_.back();
                   },
-              .new_file_id = [&] { return ids.NextFileId(); }};
+              .new_file_id = [&] { return ids.NextFileId(); },
+              .on_frame_check_failure =
+                  [this](uint64_t, std::string_view message) {
+                    deferred_log_.Log(LogLevel::kError, message);
+                  }};
           LISSOM_ASSIGN_OR_RETURN(
               FlushResult flushed,
               RunFlush(outputs, {.options = FamilyOptionsOf(options_,

@@ -8,6 +8,7 @@
 #include "db/options/family_options.h"
 #include "lissom/comparator.h"
 #include "util/error.h"
+#include "util/guarded.h"
 #include "util/hash.h"
 #include "util/memory/block_cache.h"
 #include "util/status_macros.h"
@@ -81,10 +82,16 @@ void RepairJob::WriteTo(const std::string& directory) {
 }
 
 OutputDeps RepairJob::OutputsOf(uint32_t family) {
-  return {.source = *new_sources_.at(family),
-          .new_file_number = [this] { return state_.next_file_number++; },
-          .new_file_id = [this] { return NewFileId(); },
-          .now = [this] { return options_.clock->Now(); }};
+  return {
+      .source = *new_sources_.at(family),
+      .new_file_number = [this] { return state_.next_file_number++; },
+      .new_file_id = [this] { return NewFileId(); },
+      .now = [this] { return options_.clock->Now(); },
+      .on_frame_check_failure =
+          [this](uint64_t, std::string_view message) {
+            if (options_.info_log == nullptr) return;
+            Quietly([&] { options_.info_log->Log(LogLevel::kError, message); });
+          }};
 }
 
 void RepairJob::Hurt(HurtRange::Kind kind, std::string family,

@@ -152,6 +152,43 @@ TEST_F(FramesTest, ThatDecodeWronglyAreCountedLoggedAndNotStored) {
               testing::HasSubstr(
                   absl::StrCat(", ", failures, " of the frame encoder")));
 }
+
+TEST_F(FramesTest, ThatDecodeWronglyAreLoggedByRecoveriesRepairsAndWriters) {
+  const auto log = std::make_shared<ErrorLog>();
+  options_.info_log = log;
+  const auto expect_logged = [&] {
+    EXPECT_THAT(std::exchange(log->lines, {}),
+                testing::Contains(testing::HasSubstr(": the frames of ")));
+  };
+  static int frames;
+  frames = 0;
+  FrameEncoder::tamper = [](std::span<char> frame) {
+    if (++frames % 300 == 0) frame[10] ^= 1;
+  };
+  const absl::Cleanup restore = [] { FrameEncoder::tamper = nullptr; };
+  // Recovery makes a table of the log.
+  db_ = Create(options_);
+  for (int i = 0; i < kKeys; ++i) Put(i, RandomRow(random_));
+  Must(db_->SyncWal());
+  const std::shared_ptr<MemoryFileSystem> crashed = disk_->Clone();
+  Options reopen = options_;
+  reopen.file_system = crashed;
+  reopen.write_buffer_size = 1 << 20;
+  EXPECT_TRUE(ContentOf(*Must(DB::Open(reopen, "/db"))) == content_);
+  expect_logged();
+
+  Must(db_->Flush());
+  Must(db_->Close());
+  log->lines.clear();
+  EXPECT_EQ(LeftAfter([](std::string& table) { table.pop_back(); }),
+            content_.size());
+  expect_logged();
+
+  const auto file = Must(SstFileWriter::Create(options_, "/file"));
+  for (const auto& [key, value] : content_) Must(file->Put(key.second, value));
+  Must(file->Finish());
+  expect_logged();
+}
 #endif  // LISSOM_CHECKS
 
 TEST_F(FramesTest, AreNotForSmallTables) {
