@@ -70,7 +70,8 @@ LineReader::LineReader(int fd, std::string name, TextOptions options)
 
 absl::StatusOr<bool> LineReader::Fill(uint64_t line) {
   at_ = 0;
-  absl::Status status = source_.Read(&buffer_);
+  absl::Status status = std::exchange(error_ahead_, absl::OkStatus());
+  if (status.ok()) status = source_.Read(&buffer_);
   if (status.ok()) return !buffer_.empty();
   buffer_.clear();
   if (!absl::IsFailedPrecondition(status)) return status;
@@ -142,6 +143,26 @@ absl::StatusOr<LineReader::Found> LineReader::Next(const LineLimits& limits) {
   if (!any) return Found::kEnd;
   EndLine(false);
   return line_.size() > limits.bytes ? Found::kTooLong : Found::kLine;
+}
+
+bool LineReader::IsAhead(size_t max_bytes,
+                         bool (*matches)(std::string_view line)) {
+  size_t begin = 0;  // Of a line in `text`.
+  std::string more;
+  while (error_ahead_.ok()) {
+    const std::string_view text =
+        std::string_view(buffer_).substr(at_, max_bytes);
+    for (size_t end = 0; (end = text.find('\n', begin)) != text.npos;
+         begin = end + 1) {
+      if (matches(text.substr(begin, end - begin))) return true;
+    }
+    if (text.size() == max_bytes) return begin == 0 && matches(text);
+    error_ahead_ = source_.Read(&more);
+    if (!error_ahead_.ok()) break;
+    if (more.empty()) return matches(text.substr(begin));
+    buffer_ += more;
+  }
+  return false;
 }
 
 void LineReader::BeginRecord() {

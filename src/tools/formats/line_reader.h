@@ -74,6 +74,11 @@ class LineReader {
   // last call has returned.
   void Unread(Found found) { unread_ = found; }
 
+  // Does one of the lines in the next `max_bytes` match? They stay unread, and
+  // so does an error. A line that goes on beyond this limit counts only if it
+  // is the first.
+  bool IsAhead(size_t max_bytes, bool (*matches)(std::string_view line));
+
   // To be called when a record begins with the line: removes a byte-order mark
   // from its start. Such marks are there when files were joined.
   void BeginRecord();
@@ -105,6 +110,7 @@ class LineReader {
   std::string_view line_end_;
   bool rest_follows_ = false;  // The last line was not read to its end.
   std::optional<Found> unread_;
+  absl::Status error_ahead_;  // Of the read after buffer_.
   uint64_t number_ = 0;
   Doubt no_utf8_;
   Doubt marks_;

@@ -102,7 +102,8 @@ class TsvReader final : public LineFormatReader {
     if (value.find('\t') != std::string_view::npos) {
       return absl::InvalidArgumentError(
           plain_
-              ? "a second TAB, although the first row has two columns"
+              ? "a second TAB, although other rows have two columns; "
+                "'--key-column 1' takes the columns from the first row"
               : "a second TAB: within a key or value it is written \\x09, and "
                 "--plain or --format csv reads more than two columns");
     }
@@ -170,8 +171,14 @@ RecordFormat AsColumns(RecordFormat format) {
   return format;
 }
 
+size_t ColumnsIn(std::string_view line) {
+  return 1 + static_cast<size_t>(std::count(line.begin(), line.end(), '\t'));
+}
+
 // Reads tsv in which all signs are text, if no option chooses columns. The
-// first line with a TAB tells whether there are more than two.
+// first line with a TAB tells whether there are more than two, unless a line
+// soon after it has two. Then the first one is a header or a broken record,
+// which the user may skip: it must not turn all values into JSON objects.
 class PlainTsvReader final : public RecordReader {
  public:
   PlainTsvReader(const RecordFormat& format, LineReader& lines)
@@ -205,9 +212,13 @@ class PlainTsvReader final : public RecordReader {
              lines_.line().find_first_not_of(' ') == std::string_view::npos);
     lines_.Unread(found);
     first_line_ = lines_.number();
-    const std::string_view line = lines_.line();
-    columns_ =
-        1 + static_cast<size_t>(std::count(line.begin(), line.end(), '\t'));
+    if (found != LineReader::Found::kLine) return absl::OkStatus();
+    columns_ = ColumnsIn(lines_.line());
+    constexpr size_t kLookAheadBytes = 1 << 20;
+    const auto has_two = [](std::string_view line) {
+      return ColumnsIn(line) == 2;
+    };
+    if (columns_ > 2 && lines_.IsAhead(kLookAheadBytes, has_two)) columns_ = 2;
     if (columns_ > 2) reader_ = NewRowReader(AsColumns(format_), lines_);
     return absl::OkStatus();
   }

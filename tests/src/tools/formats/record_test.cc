@@ -723,6 +723,10 @@ TEST(Plain, ReadsAnyColumnsInTsvAndCsv) {
   EXPECT_EQ(ReadAll(format, kPlaces), names);
 }
 
+constexpr char kSecondTab[] =
+    "a second TAB, although other rows have two columns; '--key-column 1' "
+    "takes the columns from the first row";
+
 TEST(Plain, TheFirstLineWithATabTellsTheColumns) {
   const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
   const Entries read = ReadAll(format, absl::StrCat("\nTitle\n \n", kPlaces));
@@ -731,16 +735,47 @@ TEST(Plain, TheFirstLineWithATabTellsTheColumns) {
   EXPECT_EQ(read[1].second, R"({"2":"\"Old Town","3":"LV"})");
   EXPECT_THAT(read[5].second,
               ::testing::StartsWith("in:4: there are 3 columns: "));
-  EXPECT_EQ(
-      ReadAll(format, "a\t1\nb\t2\t3\n"),
-      (Entries{
-          {"a", "1"},
-          {"!",
-           "in:2: a second TAB, although the first row has two columns"}}));
+  EXPECT_EQ(ReadAll(format, "a\t1\nb\t2\t3\n"),
+            (Entries{{"a", "1"}, {"!", absl::StrCat("in:2: ", kSecondTab)}}));
   EXPECT_EQ(ReadAll(format, "a\t1\t2\nb\t1\t2\t3\n")[1].second,
             "in:2: 4 fields for 3 columns: a text with TAB in it cannot be "
             "read with --plain");
   EXPECT_EQ(ReadAll(format, "\n"), Entries());
+}
+
+// Such a line is passed over with --skip or --skip-bad.
+TEST(Plain, AFirstLineWithMoreTabsDoesNotChangeTheValuesOfTwoColumns) {
+  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
+  const std::string error = absl::StrCat("in:1: ", kSecondTab);
+  for (const std::string& value :
+       {std::string("1"), std::string(2 << 20, 'v')}) {
+    for (const char* end : {"", "\n"}) {
+      EXPECT_TRUE(ReadAll(format, absl::StrCat("k\tv\t\na\t", value, end)) ==
+                  (Entries{{"!", error}, {"a", value}}));
+    }
+  }
+  std::string broken;
+  for (int i = 0; i < 20'000; ++i) absl::StrAppend(&broken, i, "\tx\ty\n");
+  const Entries read = ReadAll(format, broken + "a\t1\n");
+  ASSERT_EQ(read.size(), 20'001u);
+  EXPECT_EQ(read.front().second, error);
+  EXPECT_EQ(read.back().second, "1");
+}
+
+TEST(Plain, LookingAheadLosesNoRowAndNoError) {
+  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
+  // The reader stops looking within a second field.
+  std::string text;
+  for (int i = 0; i < 1500; ++i) {
+    absl::StrAppend(&text, i, "\t", std::string(1000, 'x'), "\ty\n");
+  }
+  Entries read = ReadAll(format, text);
+  ASSERT_EQ(read.size(), 1501u);
+  EXPECT_EQ(read[1499].first, "1499");
+  read = ReadAll(format, "a\t1\t2\nb\t1\t2\n\xff\n", {.encoding = "ASCII"});
+  ASSERT_EQ(read.size(), 4u);
+  EXPECT_EQ(read[1].first, "b");
+  EXPECT_THAT(read[2].second, ::testing::StartsWith("in:3: "));
 }
 
 // Returns the report about lines that a quote has taken in, or nothing.
