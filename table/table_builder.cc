@@ -106,6 +106,7 @@ class TableBuilderImpl final : public TableBuilder {
   absl::Status DivideRangeDeletes();
   absl::Status WriteRangeDeletes(const std::optional<EndLimit>& largest_limit);
   absl::Status WriteOut();
+  void ReportFrameCheckFailures() const;
   TableSummary Summary(uint64_t tail_at) const;
 
   uint64_t offset() const { return written_ + out_.size(); }
@@ -481,6 +482,9 @@ void TableBuilderImpl::HoldBlock(const InternalKeyView& separator) {
     HeldBlock block = std::move(held[i]);
     if (block.codec.has_value() && !compressor_.has_frames()) {
       compressed_.swap(block.compressed);
+    } else if (i == 0) {
+      block.codec =
+          compressor_.CompressFirst(options_.id, block.raw, &compressed_);
     } else {
       block.codec = compressor_.Compress(block.raw, &compressed_);
     }
@@ -570,6 +574,18 @@ absl::Status TableBuilderImpl::WriteOut() {
   return absl::OkStatus();
 }
 
+[[gnu::cold]] void TableBuilderImpl::ReportFrameCheckFailures() const {
+  const uint64_t blocks = compressor_.frame_check_failures();
+  if (blocks == 0 || options_.on_frame_check_failure == nullptr) return;
+  options_.on_frame_check_failure(
+      blocks,
+      absl::StrCat(path_, ": the frames of ", blocks,
+                   blocks == 1 ? " block" : " blocks",
+                   " did not decode to what was written. The table has these "
+                   "entries without frames, so nothing is lost. The cause is "
+                   "faulty hardware or a bug in lissom"));
+}
+
 [[gnu::cold]] absl::StatusOr<TableSummary> TableBuilderImpl::Finish(
     const std::optional<EndLimit>& largest_limit) {
   if (!status_.ok()) return status_;
@@ -578,6 +594,7 @@ absl::Status TableBuilderImpl::WriteOut() {
         absl::StrCat(path_, ": a table is finished once, with entries")));
   }
   if (absl::Status status = CutBlock(nullptr); !status.ok()) return status;
+  ReportFrameCheckFailures();
   properties_.largest =
       LargestEnd(options_.order, {last_key_, last_trailer_}, largest_limit);
   properties_.data_bytes = offset();

@@ -1,17 +1,24 @@
-// Tables with frames, crossed with all that reads a table.
+// Tables with frames, crossed with all that reads a table, and the repair of
+// tables with either kind of dictionary.
 #include <algorithm>
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+#include "db/data_files/table_check.h"
 #include "db/version/manifest.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/repair.h"
 #include "lissom/sst_file.h"
+#include "table/frames/frame_encoder.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/rows.h"
 
@@ -106,6 +113,84 @@ TEST_F(FramesTest, AreSmallerAndNamedOnlyWhenATableHasThem) {
   ExpectContent(*db_, {.verify_checksums = false});
 }
 
+#ifdef LISSOM_CHECKS  // The test makes the encoder err.
+class ErrorLog final : public Logger {
+ public:
+  void Log(LogLevel level, std::string_view line) override {
+    if (level == LogLevel::kError) lines.emplace_back(line);
+  }
+  std::vector<std::string> lines;
+};
+
+TEST_F(FramesTest, ThatDecodeWronglyAreCountedLoggedAndNotStored) {
+  const auto log = std::make_shared<ErrorLog>();
+  options_.info_log = log;
+  Fill();
+  EXPECT_EQ(db_->GetMetrics().frame_check_failures, 0u);
+  EXPECT_TRUE(log->lines.empty());
+
+  static int frames;
+  frames = 0;
+  FrameEncoder::tamper = [](std::span<char> frame) {
+    // These are literals, so the frame still looks valid.
+    if (++frames % 300 == 0) frame[10] ^= 1;
+  };
+  const absl::Cleanup restore = [] { FrameEncoder::tamper = nullptr; };
+  Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
+  ExpectContent(*db_, {.fill_cache = false});
+  EXPECT_TRUE(NamesFrames("/db"));
+  // The trial of the first blocks has fewer than 300 frames.
+  const int failures = frames / 300;
+  ASSERT_GT(failures, 1);
+  EXPECT_EQ(db_->GetMetrics().frame_check_failures,
+            static_cast<uint64_t>(failures));
+  EXPECT_THAT(
+      log->lines,
+      testing::ElementsAre(testing::HasSubstr(absl::StrCat(
+          FilesWith(*disk_, ".sst").back(), ": the frames of ", failures))));
+  EXPECT_THAT(Must(db_->GetProperty("lissom.stats")),
+              testing::HasSubstr(
+                  absl::StrCat(", ", failures, " of the frame encoder")));
+}
+
+TEST_F(FramesTest, ThatDecodeWronglyAreLoggedByRecoveriesRepairsAndWriters) {
+  const auto log = std::make_shared<ErrorLog>();
+  options_.info_log = log;
+  const auto expect_logged = [&] {
+    EXPECT_THAT(std::exchange(log->lines, {}),
+                testing::Contains(testing::HasSubstr(": the frames of ")));
+  };
+  static int frames;
+  frames = 0;
+  FrameEncoder::tamper = [](std::span<char> frame) {
+    if (++frames % 300 == 0) frame[10] ^= 1;
+  };
+  const absl::Cleanup restore = [] { FrameEncoder::tamper = nullptr; };
+  // Recovery makes a table of the log.
+  db_ = Create(options_);
+  for (int i = 0; i < kKeys; ++i) Put(i, RandomRow(random_));
+  Must(db_->SyncWal());
+  const std::shared_ptr<MemoryFileSystem> crashed = disk_->Clone();
+  Options reopen = options_;
+  reopen.file_system = crashed;
+  reopen.write_buffer_size = 1 << 20;
+  EXPECT_TRUE(ContentOf(*Must(DB::Open(reopen, "/db"))) == content_);
+  expect_logged();
+
+  Must(db_->Flush());
+  Must(db_->Close());
+  log->lines.clear();
+  EXPECT_EQ(LeftAfter([](std::string& table) { table.pop_back(); }),
+            content_.size());
+  expect_logged();
+
+  const auto file = Must(SstFileWriter::Create(options_, "/file"));
+  for (const auto& [key, value] : content_) Must(file->Put(key.second, value));
+  Must(file->Finish());
+  expect_logged();
+}
+#endif  // LISSOM_CHECKS
+
 TEST_F(FramesTest, AreNotForSmallTables) {
   options_.target_file_size_base = 500 << 10;
   Fill();
@@ -198,6 +283,38 @@ TEST_F(FramesTest, ARepairLosesNoMoreThanIsDamaged) {
   EXPECT_EQ(LeftAfter([](std::string& table) { table.pop_back(); }), kAll);
   EXPECT_GT(LeftAfter([](std::string& table) { table[table.size() / 2] ^= 1; }),
             kAll - 100);
+  EXPECT_GT(
+      LeftAfter([](std::string& table) { table.resize(table.size() / 2); }),
+      kAll * 2 / 5);
+}
+
+TEST_F(FramesTest, ADictionaryOfZstdHasASpareToo) {
+  options_.compression = {Compression::Zstd(3, 16 << 10)};
+  Fill();
+  Must(db_->Close());
+  constexpr size_t kAll = kKeys;
+  constexpr size_t kPage = 4096;
+  const std::string whole =
+      Must(disk_->GetBytes(FilesWith(*disk_, ".sst").at(0)));
+  const size_t dictionary = whole.rfind("\x37\xa4\x30\xec");
+  ASSERT_NE(dictionary, std::string::npos);
+  const auto left_without = [&](size_t at, size_t size) {
+    return LeftAfter(
+        [&](std::string& table) { table.replace(at, size, size, '\0'); });
+  };
+  // The last partitions, the dictionary, and all that follows it.
+  for (size_t at = dictionary - kPage; at + kPage < whole.size(); at += 3000) {
+    EXPECT_EQ(left_without(at, kPage), kAll) << at;
+  }
+  EXPECT_EQ(left_without(whole.size() - kPage, kPage), kAll);
+  EXPECT_EQ(left_without(dictionary, whole.size() - dictionary), kAll);
+  // The first partition.
+  const TableProperties properties =
+      Must(ReadTableIdentity(*disk_, FilesWith(*disk_, ".sst").at(0)))
+          .properties;
+  EXPECT_EQ(left_without(properties.data_bytes, 100), kAll);
+  // The spare shares its block with the first entries.
+  EXPECT_GT(left_without(0, kPage), kAll - 100);
   EXPECT_GT(
       LeftAfter([](std::string& table) { table.resize(table.size() / 2); }),
       kAll * 2 / 5);

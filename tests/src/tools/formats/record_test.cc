@@ -3,14 +3,17 @@
 #include "src/tools/formats/record.h"
 
 #include <cstdio>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/tools/formats/expiry_text.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -257,6 +260,46 @@ TEST(Jsonl, BrokenLinesSayWhatIsWrong) {
                 "each byte, with or "
                 "without 0x before them"},
                {"ok", "\xC3\xA9"}}));
+}
+
+TEST(Jsonl, TimesAreReadAsProgramsPrintThem) {
+  const absl::Time noon =
+      absl::FromCivil(absl::CivilSecond(2131, 5, 4, 12), absl::UTCTimeZone());
+  for (const char* text :
+       {"2131-05-04T12:00:00Z", "2131-05-04 12:00:00Z", "2131-05-04t12:00:00z",
+        "2131-05-04 12:00:00+00", "2131-05-04 14:00:00.000+02:00",
+        "2131-05-04 07:00:00 -0500", "2131-05-04 12:00:00 UTC",
+        "2131-05-04 12:00:00 GMT", "2131-05-04 12:00:00 +0000 UTC",
+        "2131-05-04T17:30:00,000000000+05:30", "2131-05-04T12:00Z",
+        " 2131-05-04 14:00+02:00 "}) {
+    EXPECT_EQ(ParseExpiry(text), noon) << text;
+  }
+  for (const char* text : {"2131-05-04 12:00:00", "2131-05-04T12:00:00.5",
+                           "2131-05-04 12:00", "2131-05-04"}) {
+    EXPECT_EQ(ParseExpiry(text), std::nullopt) << text;
+    EXPECT_TRUE(LacksTimeZone(text)) << text;
+  }
+  for (const char* text :
+       {"", "soon", "04-05-31 12:00:00Z", "05/04/2131 12:00:00Z",
+        "2131-02-30 12:00:00Z", "2131-05-04 12:00:00 CET", "5091508800"}) {
+    EXPECT_EQ(ParseExpiry(text), std::nullopt) << text;
+    EXPECT_FALSE(LacksTimeZone(text)) << text;
+  }
+}
+
+TEST(Jsonl, TimesThatHavePassedAreReported) {
+  const Entries read = ReadAll({.name = "jsonl"}, R"(
+{"key":"a","value":"1","expires":"2131-05-04 12:00:00Z"}
+{"key":"b","value":"2","expires":"2001-05-04 12:00:00Z"}
+{"key":"c","value":"3","expires":null}
+{"key":"d","value":"4","expires":"never"}
+{"key":"e","value":"5","expires":"1970-01-01T00:00:00Z"})");
+  ASSERT_EQ(read.size(), 6u);
+  EXPECT_EQ(read[2].first, "c");
+  EXPECT_THAT(read[5].second,
+              ::testing::AllOf(::testing::StartsWith(
+                                   "in:3: '2001-05-04 12:00:00Z' has passed"),
+                               ::testing::EndsWith("(2 such lines)")));
 }
 
 TEST(Sizes, OverTheLimitIsABrokenRecordAndNotKept) {
@@ -649,6 +692,132 @@ TEST(Csv, AColumnWithoutANameMayHoldAnything) {
 TEST(Csv, LineEndsWithinQuotesStayAsTheyAre) {
   EXPECT_EQ(ReadAll({.name = "csv"}, "key,value\r\na,\"x\r\ny\nz\"\r\n"),
             (Entries{{"a", "x\r\ny\nz"}}));
+}
+
+// Written without quoting: the quotes are part of the names.
+constexpr char kPlaces[] =
+    "1\t\"Old Town\tLV\n"
+    "2\tRiga\tLV\n"
+    "3\tPier 5\"\tUS\n"
+    "4\t \"x\" \\n\tUS\n";
+
+TEST(Plain, ReadsAnyColumnsInTsvAndCsv) {
+  const Entries names = {{"1", "\"Old Town"},
+                         {"2", "Riga"},
+                         {"3", "Pier 5\""},
+                         {"4", " \"x\" \\n"}};
+  RecordFormat format = {
+      .name = "tsv", .tsv_text = TsvText::kPlain, .value_column = "2"};
+  EXPECT_EQ(ReadAll(format, kPlaces), names);
+  format.value_column = "name";
+  const std::string with_header = absl::StrCat("id\tname\tland\n", kPlaces);
+  EXPECT_EQ(ReadAll(format, with_header), names);
+  format.name = "csv";
+  for (const char* delimiter : {"\t", ",", ";"}) {
+    EXPECT_EQ(
+        ReadAll(format, absl::StrReplaceAll(with_header, {{"\t", delimiter}})),
+        names);
+  }
+  format.value_column = "2";
+  format.header_line = 0;
+  EXPECT_EQ(ReadAll(format, kPlaces), names);
+}
+
+constexpr char kSecondTab[] =
+    "a second TAB, although other rows have two columns; '--key-column 1' "
+    "takes the columns from the first row";
+
+TEST(Plain, TheFirstLineWithATabTellsTheColumns) {
+  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
+  const Entries read = ReadAll(format, absl::StrCat("\nTitle\n \n", kPlaces));
+  ASSERT_EQ(read.size(), 6u);
+  EXPECT_EQ(read[0].second, "in:2: no TAB between key and value");
+  EXPECT_EQ(read[1].second, R"({"2":"\"Old Town","3":"LV"})");
+  EXPECT_THAT(read[5].second,
+              ::testing::StartsWith("in:4: there are 3 columns: "));
+  EXPECT_EQ(ReadAll(format, "a\t1\nb\t2\t3\n"),
+            (Entries{{"a", "1"}, {"!", absl::StrCat("in:2: ", kSecondTab)}}));
+  EXPECT_EQ(ReadAll(format, "a\t1\t2\nb\t1\t2\t3\n")[1].second,
+            "in:2: 4 fields for 3 columns: a text with TAB in it cannot be "
+            "read with --plain");
+  EXPECT_EQ(ReadAll(format, "\n"), Entries());
+}
+
+// Such a line is passed over with --skip or --skip-bad.
+TEST(Plain, AFirstLineWithMoreTabsDoesNotChangeTheValuesOfTwoColumns) {
+  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
+  const std::string error = absl::StrCat("in:1: ", kSecondTab);
+  for (const std::string& value :
+       {std::string("1"), std::string(2 << 20, 'v')}) {
+    for (const char* end : {"", "\n"}) {
+      EXPECT_TRUE(ReadAll(format, absl::StrCat("k\tv\t\na\t", value, end)) ==
+                  (Entries{{"!", error}, {"a", value}}));
+    }
+  }
+  std::string broken;
+  for (int i = 0; i < 20'000; ++i) absl::StrAppend(&broken, i, "\tx\ty\n");
+  const Entries read = ReadAll(format, broken + "a\t1\n");
+  ASSERT_EQ(read.size(), 20'001u);
+  EXPECT_EQ(read.front().second, error);
+  EXPECT_EQ(read.back().second, "1");
+}
+
+TEST(Plain, LookingAheadLosesNoRowAndNoError) {
+  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
+  // The reader stops looking within a second field.
+  std::string text;
+  for (int i = 0; i < 1500; ++i) {
+    absl::StrAppend(&text, i, "\t", std::string(1000, 'x'), "\ty\n");
+  }
+  Entries read = ReadAll(format, text);
+  ASSERT_EQ(read.size(), 1501u);
+  EXPECT_EQ(read[1499].first, "1499");
+  read = ReadAll(format, "a\t1\t2\nb\t1\t2\n\xff\n", {.encoding = "ASCII"});
+  ASSERT_EQ(read.size(), 4u);
+  EXPECT_EQ(read[1].first, "b");
+  EXPECT_THAT(read[2].second, ::testing::StartsWith("in:3: "));
+}
+
+// Returns the report about lines that a quote has taken in, or nothing.
+std::string JoinedIn(const RecordFormat& format, const std::string& text) {
+  for (const auto& [key, message] : ReadAll(format, text)) {
+    if (key == "(report)" && message.find("taken in") != std::string::npos) {
+      return message;
+    }
+  }
+  return "";
+}
+
+TEST(Csv, RowsThatAQuoteHasJoinedAreReported) {
+  const auto names = [](const char* start, const char* lines) {
+    return ::testing::AllOf(::testing::StartsWith(start),
+                            ::testing::HasSubstr(lines),
+                            ::testing::HasSubstr("--plain"));
+  };
+  const RecordFormat csv = {.name = "csv"};
+  const std::string text = absl::StrCat("id\tname\tland\n", kPlaces, kPlaces);
+  EXPECT_THAT(JoinedIn(csv, text), names("in:2: '1' ", "; 4 lines "));
+  EXPECT_THAT(JoinedIn(csv, absl::StrReplaceAll(text, {{"\t", ","}})),
+              names("in:2: '1' ", "; 4 lines "));
+  // In the first row, whether or not it is the header.
+  EXPECT_THAT(JoinedIn(csv, kPlaces), names("in:1: '1' ", "; 2 lines "));
+  EXPECT_THAT(JoinedIn({.name = "csv", .header_line = 0}, kPlaces),
+              names("in:1: '1' ", "; 2 lines "));
+  // With a row that lacks its last field.
+  EXPECT_THAT(JoinedIn(csv, "k\ta\tb\n1\t\"x\n2\ty\"\tz\n"),
+              names("in:2: '1' ", "; 1 line "));
+  EXPECT_THAT(JoinedIn({.name = "tsv", .tsv_text = TsvText::kQuoted},
+                       "a\t\"x\nb\ty\"\n"),
+              names("in:1: 'a' ", "; 1 line "));
+}
+
+TEST(Csv, OrdinaryTextsOfSeveralLinesAreNotReported) {
+  for (const char* text :
+       {kPeople, "k,v\n1,\"Dear Ada,\nthanks, and\ngoodbye\"\n",
+        "k\ta\tb\n1\t\"x\ny\"\tz\n", "k\ta\tb\n\"1\n2\"\tx\ty\n",
+        "k\ta\tb\n1\tx\t\"y\n\nz\"\n"}) {
+    EXPECT_EQ(JoinedIn({.name = "csv"}, text), "") << text;
+  }
 }
 
 TEST(Deb822, TheLinesOfAFoldedFieldAreOneKey) {
