@@ -21,7 +21,13 @@ if(PROJECT_IS_TOP_LEVEL)
       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
       CCACHE_SLOPPINESS=locale,pch_defines,time_macros ${LISSOM_CCACHE})
   endif()
-  find_program(LISSOM_MOLD mold)
+  # Only the tests have so many programs that mold saves time. A release must be the same
+  # whether or not the tests have installed it.
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+    find_program(LISSOM_MOLD mold)
+  else()
+    set(LISSOM_MOLD OFF)
+  endif()
   if(LISSOM_MOLD)
     # A compiler for another processor, or one with its own linker, may not find it.
     include(CheckLinkerFlag)
