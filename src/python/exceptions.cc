@@ -110,7 +110,7 @@ void Raise(const absl::Status& status) {
     SetAttribute(exception, "offset", NewNumber(detail.offset));
   }
   if (IsTransient(status)) {
-    SetAttribute(exception, "transient", Ref(Py_NewRef(Py_True)));
+    SetAttribute(exception, "transient", Share(Py_True));
   }
   Call(PyErr_SetObject, its_class, exception.get());
   throw Raised();

@@ -27,6 +27,21 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+// These macros change a reference count in place, by the rules of the Python
+// whose headers are used. Later versions have immortal objects, whose counts
+// that would wrap. Use Share and Release, which call functions.
+#undef Py_CLEAR
+#undef Py_DECREF
+#undef Py_INCREF
+#undef Py_NewRef
+#undef Py_RETURN_FALSE
+#undef Py_RETURN_NONE
+#undef Py_RETURN_TRUE
+#undef Py_XDECREF
+#undef Py_XINCREF
+#undef Py_XNewRef
+#pragma GCC poison Py_DECREF Py_INCREF Py_XDECREF Py_XINCREF
+
 namespace lissom::python {
 
 struct Raised {};
@@ -55,6 +70,12 @@ using Ref = std::unique_ptr<PyObject, Release>;
 // Takes a new reference. Null means that Python has raised an exception.
 inline Ref Own(PyObject* object) {
   if (object == nullptr) throw Raised();
+  return Ref(object);
+}
+
+// Makes a new reference from a borrowed one.
+inline Ref Share(PyObject* object) {
+  Py_IncRef(object);
   return Ref(object);
 }
 
@@ -124,7 +145,7 @@ uint64_t CountOf(PyObject* object);
 // Returns the elements of a tuple, which it keeps alive.
 std::vector<PyObject*> ElementsOf(PyObject* tuple);
 
-inline Ref None() { return Ref(Py_NewRef(Py_None)); }
+inline Ref None() { return Share(Py_None); }
 Ref NewBytes(std::string_view bytes);
 Ref NewText(std::string_view text);  // Bytes that are not UTF-8 are escaped.
 Ref NewNumber(uint64_t number);

@@ -28,7 +28,7 @@ Ref GetOrDefault(View& view, const Arguments& arguments) {
   PinnedValue value;
   return Found((view.scope().*kGet)(view.family, KeyOf(key).view(), value))
              ? NewBytes(value.view())
-             : Ref(Py_NewRef(fallback));
+             : Share(fallback);
 }
 
 PyObject* GetItem(PyObject* self, PyObject* key) {

@@ -90,6 +90,17 @@ class KeysTest(WithDatabase):
         for call in self.db.__getitem__, self.db.__delitem__, self.db.expiry:
             self.assertRaises(KeyError, call, "k")
 
+    def test_no_reference_count_drifts(self) -> None:
+        """From Python 3.12 on these objects are immortal."""
+        def counts_after(rounds: int) -> list[int]:
+            for _ in range(rounds):
+                self.db.get("missing", b"0")
+                self.db.delete("missing")
+            return [sys.getrefcount(b"0"), sys.getrefcount(None)]
+
+        for before, after in zip(counts_after(10), counts_after(2000)):
+            self.assertAlmostEqual(before, after, delta=100)
+
     def test_a_long_scan_is_whole_and_of_one_moment(self) -> None:
         keys = [b"%05d" % i for i in range(20000)]
         self.db.update(zip(keys, keys))
