@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <bit>
+
 #include "lissom/write_batch.h"
 
 namespace lissom::python {
@@ -14,24 +16,130 @@ void CheckSize(size_t size, const char* what, size_t max_size) {
       " bytes, and may have at most " + std::to_string(max_size)));
 }
 
+[[noreturn]] void RaiseWrongType(PyObject* object, const std::string& rule) {
+  const Ref type = Own(Call(PyType_GetName, Py_TYPE(object)));
+  RaiseTypeError(rule + ", not " + TextOf(type.get()));
+}
+
+// The memory that an object exports. Its format is as in the module struct,
+// with the additions of PEP 3118 and ctypes.
+class Buffer {
+ public:
+  explicit Buffer(PyObject* object) {
+    if (Call(PyObject_GetBuffer, object, &buffer_, PyBUF_FULL_RO) != 0) {
+      throw Raised();
+    }
+  }
+  Buffer(const Buffer&) = delete;
+  Buffer& operator=(const Buffer&) = delete;
+  ~Buffer() { Call(PyBuffer_Release, &buffer_); }
+
+  size_t size() const { return static_cast<size_t>(buffer_.len); }
+  bool is_scalar() const { return buffer_.ndim == 0; }
+  bool has_bytes() const { return HasCode("Bbcsx"); }
+  bool is_one_integer() const {
+    return buffer_.itemsize == buffer_.len && HasCode("lLqQnN");
+  }
+  bool is_big_endian() const {
+    return format().starts_with('>') || format().starts_with('!') ||
+           (!format().starts_with('<') &&
+            std::endian::native == std::endian::big);
+  }
+
+  // Objects and pointers mean nothing to another process.
+  bool has_addresses() const {
+    const std::string_view codes = format();
+    bool is_in_name = false;  // Of a field, as in "T{d:Price:}".
+    for (size_t i = 0; i < codes.size(); ++i) {
+      if (codes[i] == ':') is_in_name = !is_in_name;
+      if (is_in_name) continue;
+      const bool is_complex = codes[i] == 'Z' && i + 1 < codes.size() &&
+                              IsOneOf(codes[i + 1], "fdg");
+      if (!is_complex && IsOneOf(codes[i], "OP&XzZ")) return true;
+    }
+    return false;
+  }
+
+  std::string Copy() {
+    std::string copy(size(), '\0');
+    if (PyBuffer_ToContiguous(copy.data(), &buffer_, buffer_.len, 'C') != 0) {
+      throw Raised();
+    }
+    return copy;
+  }
+
+ private:
+  static bool IsOneOf(char code, std::string_view codes) {
+    return codes.find(code) != std::string_view::npos;
+  }
+  std::string_view format() const {
+    return buffer_.format == nullptr ? "B" : buffer_.format;
+  }
+  // Is the format one of these codes, after a byte order and a count?
+  bool HasCode(std::string_view codes) const {
+    const size_t at = format().find_first_not_of("@=<>!0123456789");
+    return at != std::string_view::npos && at + 1 == format().size() &&
+           IsOneOf(format()[at], codes);
+  }
+
+  Py_buffer buffer_ = {};
+};
+
 std::string CopyOfBuffer(PyObject* object, const char* what, size_t max_size) {
   if (PyObject_CheckBuffer(object) == 0) {
-    const Ref type = Own(Call(PyType_GetName, Py_TYPE(object)));
-    RaiseTypeError(std::string(what) + " must be bytes or str, not " +
-                   TextOf(type.get()));
+    RaiseWrongType(object, std::string(what) + " must be bytes or str");
   }
-  Py_buffer buffer;
-  if (Call(PyObject_GetBuffer, object, &buffer, PyBUF_FULL_RO) != 0) {
-    throw Raised();
+  Buffer buffer(object);
+  if (buffer.has_addresses()) {
+    RaiseTypeError(std::string(what) +
+                   " cannot be a buffer of objects or pointers, because only "
+                   "their addresses would be stored");
   }
-  const auto release = [](Py_buffer* its) { Call(PyBuffer_Release, its); };
-  const std::unique_ptr<Py_buffer, decltype(release)> exported(&buffer);
-  CheckSize(static_cast<size_t>(buffer.len), what, max_size);
-  std::string copy(static_cast<size_t>(buffer.len), '\0');
-  if (PyBuffer_ToContiguous(copy.data(), &buffer, buffer.len, 'C') != 0) {
-    throw Raised();
+  CheckSize(buffer.size(), what, max_size);
+  return buffer.Copy();
+}
+
+constexpr size_t kCounterBytes = 8;
+
+// Takes an int, or any object with __index__.
+std::string CounterOfInteger(PyObject* integer) {
+  auto number = static_cast<uint64_t>(Call(PyLong_AsLongLong, integer));
+  if (PyErr_Occurred() != nullptr) throw Raised();
+  std::string bytes;
+  for (; bytes.size() < kCounterBytes; number >>= 8) {
+    bytes += static_cast<char>(number);
   }
-  return copy;
+  return bytes;
+}
+
+// A value of another size would make the reads of its key fail after the next
+// merge.
+void CheckCounterSize(size_t size) {
+  if (size == kCounterBytes) return;
+  Raise(absl::InvalidArgumentError("a counter is an int, or has 8 bytes"));
+}
+
+// A float or a text may have eight bytes, too, but their sum would be nonsense.
+std::string CounterOf(PyObject* object) {
+  if (PyUnicode_Check(object)) {
+    CheckCounterSize(TextOf(object).size());
+  } else if (PyObject_CheckBuffer(object) == 0) {
+    if (PyIndex_Check(object) != 0) return CounterOfInteger(object);
+  } else {
+    Buffer buffer(object);
+    if (buffer.size() != kCounterBytes && buffer.is_scalar() &&
+        PyIndex_Check(object) != 0) {
+      return CounterOfInteger(object);  // Such as numpy.int32.
+    }
+    CheckCounterSize(buffer.size());
+    std::string bytes = buffer.Copy();
+    if (buffer.has_bytes()) return bytes;
+    if (buffer.is_one_integer()) {
+      if (buffer.is_big_endian()) std::reverse(bytes.begin(), bytes.end());
+      return bytes;
+    }
+  }
+  RaiseWrongType(object, "a counter must be an integer or 8 bytes");
 }
 
 }  // namespace
@@ -59,6 +167,11 @@ Bytes::Bytes(PyObject* object, const char* what, size_t max_size) {
 
 Bytes KeyOf(PyObject* object) {
   return {object, "a key", WriteBatch::kMaxKeyBytes};
+}
+
+Bytes ValueOf(PyObject* object, bool is_counter) {
+  if (is_counter) return Bytes(CounterOf(object));
+  return {object, "a value", WriteBatch::kMaxValueBytes};
 }
 
 std::optional<std::string> BoundOf(PyObject* key) {

@@ -137,6 +137,7 @@ class Bytes {
 };
 
 Bytes KeyOf(PyObject* object);
+Bytes ValueOf(PyObject* object, bool is_counter);
 std::optional<std::string> BoundOf(PyObject* key);  // nullopt for None.
 std::string TextOf(PyObject* object);               // Of a str or a bytes.
 bool IsTrue(PyObject* object);

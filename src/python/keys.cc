@@ -11,8 +11,6 @@
 namespace lissom::python {
 namespace {
 
-constexpr size_t kCounterBytes = 8;
-
 View& Of(PyObject* self) { return Object<View>::Of(self); }
 
 bool Found(const absl::Status& status) {
@@ -66,24 +64,9 @@ Ref GetMany(View& view, const Arguments& arguments) {
 
 // --- Writer
 
-// In a family of counters, a value of another size would make the reads of its
-// key fail after the next merge.
-Bytes ValueOf(const View& view, PyObject* value) {
-  if (!view.has_counters) return {value, "a value", WriteBatch::kMaxValueBytes};
-  if (!PyLong_Check(value)) {
-    const Bytes given(value, "a counter", kCounterBytes);
-    if (given.view().size() != kCounterBytes) {
-      Raise(absl::InvalidArgumentError("a counter is an int, or has 8 bytes"));
-    }
-    return Bytes(std::string(given.view()));
-  }
-  auto number = static_cast<uint64_t>(Call(PyLong_AsLongLong, value));
-  if (PyErr_Occurred() != nullptr) throw Raised();
-  std::string bytes;
-  for (; bytes.size() < kCounterBytes; number >>= 8) {
-    bytes += static_cast<char>(number);
-  }
-  return Bytes(std::move(bytes));
+// Returns the bytes that a put would store.
+Ref Encode(View& view, const Arguments& arguments) {
+  return NewBytes(ValueOf(arguments.Exactly<1>()[0], view.has_counters).view());
 }
 
 // Takes seconds, a timedelta, or None for the family's own expire_after.
@@ -109,9 +92,9 @@ Ref Apply(const View& view, const Change& change) {
 Ref Put(View& view, const Arguments& arguments) {
   const auto [key, value, sync, expire_after] =
       arguments.Named({"key", "value", "sync", "expire_after"}, 2, 2);
-  return Apply(
-      view, {Change::Kind::kPut, KeyOf(key).view(), ValueOf(view, value).view(),
-             ExpiryAfter(expire_after), IsTrue(sync)});
+  return Apply(view, {Change::Kind::kPut, KeyOf(key).view(),
+                      ValueOf(value, view.has_counters).view(),
+                      ExpiryAfter(expire_after), IsTrue(sync)});
 }
 
 Ref Merge(View& view, const Arguments& arguments) {
@@ -119,7 +102,7 @@ Ref Merge(View& view, const Arguments& arguments) {
       arguments.Named({"key", "operand", "sync"}, 2, 2);
   return Apply(view, {.kind = Change::Kind::kMerge,
                       .key = KeyOf(key).view(),
-                      .value = ValueOf(view, operand).view(),
+                      .value = ValueOf(operand, view.has_counters).view(),
                       .sync = IsTrue(sync)});
 }
 
@@ -143,8 +126,8 @@ Ref DeleteRange(View& view, const Arguments& arguments) {
 int SetItem(PyObject* self, PyObject* key, PyObject* value) {
   const View& view = Of(self);
   if (value != nullptr) {
-    Apply(view,
-          {Change::Kind::kPut, KeyOf(key).view(), ValueOf(view, value).view()});
+    Apply(view, {Change::Kind::kPut, KeyOf(key).view(),
+                 ValueOf(value, view.has_counters).view()});
     return 0;
   }
   if (Found(view.scope().DeleteExisting(view.family, KeyOf(key).view()))) {
@@ -183,6 +166,7 @@ void AddReaderAndWriter(PyObject* module, PyTypeObject* view_type) {
           "delete_range",
           "delete_range($self, start, stop, *, sync=False)\n--\n\n"
           "Deletes all keys from `start` on and before `stop`, in one step."),
+      Method<Encode>("_encode"),
       {}};
   PyType_Slot reader[] = {Slot(Py_mp_subscript, Entry<GetItem>::Run),
                           Slot(Py_sq_contains, Entry<Contains>::Run),

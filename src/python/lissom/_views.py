@@ -121,10 +121,8 @@ class ReaderWriter(Reader, _core.Writer):
         value = self._read_to_change(key)
         if value is not None:
             return value
-        self[key] = default
-        if isinstance(default, int):
-            return default.to_bytes(8, "little", signed=True)
-        return default.encode() if isinstance(default, str) else bytes(default)
+        self[key] = value = self._encode(default)
+        return value
 
     def update(self, other: SupportsKeysAndGetItem[Any, Data | int]
                | Iterable[tuple[Data, Data | int]] = (), /,

@@ -1,5 +1,6 @@
 """The Python package, as a well-behaved program uses it."""
 import array
+import ctypes
 import datetime
 import errno
 import math
@@ -137,6 +138,70 @@ class KeysTest(WithDatabase):
         lists.merge("k", "b")
         self.assertEqual(lists["k"], b"a;b")
         self.assertRaises(lissom.InvalidArgument, self.db.merge, "k", "1")
+
+
+class Int32(ctypes.c_int32):
+    """Like numpy.int32, it is both a buffer and an integer."""
+
+    def __index__(self) -> int:
+        return self.value
+
+
+class Seven:
+    def __index__(self) -> int:
+        return 7
+
+
+def record(**fields: type) -> ctypes.Structure:
+    return type("Record", (ctypes.Structure,),
+                {"_fields_": list(fields.items())})()
+
+
+class NumbersTest(WithDatabase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.views = self.db.family("views", create=True, merge="add")
+
+    def test_any_integer_or_eight_bytes_are_a_counter(self) -> None:
+        seven = (7).to_bytes(8, "little")
+        for operand in (Seven(), Int32(7), ctypes.c_uint64(7), seven,
+                        ctypes.c_int64.__ctype_be__(7), array.array("q", [7]),
+                        bytearray(seven),
+                        ctypes.create_string_buffer(seven, 8)):
+            with self.subTest(operand):
+                self.views["k"] = 1
+                self.views.merge("k", operand)
+                self.assertEqual(self.views.counter("k"), 8)
+        self.views["k"] = ctypes.c_uint64(2 ** 64 - 1)
+        self.assertEqual(self.views.counter("k"), -1)
+
+    def test_other_things_of_eight_bytes_are_no_counter(self) -> None:
+        for writer in self.views, self.views.batch(), self.views.transaction():
+            for operand in ("10000000", 2.0, ctypes.c_double(2),
+                            array.array("d", [2]), array.array("i", [1, 2]),
+                            ctypes.py_object(2), record(x=ctypes.c_double)):
+                with self.subTest(operand):
+                    self.assertRaises(TypeError, writer.merge, "k", operand)
+                    self.assertRaises(TypeError, writer.put, "k", operand)
+        self.assertFalse(self.views)
+
+    def test_addresses_are_not_stored(self) -> None:
+        for data in ((ctypes.py_object * 2)("a", "b"), ctypes.c_char_p(b"a"),
+                     ctypes.c_wchar_p("a"), ctypes.c_void_p(1),
+                     ctypes.pointer(ctypes.c_int()),
+                     ctypes.CFUNCTYPE(None)(print),
+                     record(id=ctypes.c_int64, name=ctypes.py_object)):
+            with self.subTest(type(data)):
+                self.assertRaises(TypeError, self.db.put, "k", data)
+                self.assertRaises(TypeError, self.db.put, data, "v")
+        self.assertFalse(self.db)
+        self.db["k"] = record(OPz=ctypes.c_double)  # That is only a name.
+        self.assertEqual(self.db["k"], bytes(8))
+
+    def test_setdefault_returns_what_it_has_stored(self) -> None:
+        for family in self.db, self.views:
+            self.assertEqual(family.setdefault("k", Int32(3)), family["k"])
+        self.assertEqual((len(self.db["k"]), self.views.counter("k")), (4, 3))
 
 
 class OptionsTest(WithDatabase):
