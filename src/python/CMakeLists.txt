@@ -5,8 +5,15 @@ lissom_library(python_parts
     view.cc waiting.cc
   DEPS lissom::db)
 target_include_directories(lissom_python_parts SYSTEM PUBLIC ${Python3_INCLUDE_DIRS})
-# With only this part of Python's API, one build serves version 3.11 and all later ones.
-target_compile_definitions(lissom_python_parts PRIVATE Py_LIMITED_API=0x030B0000)
+execute_process(
+  COMMAND ${Python3_EXECUTABLE} -c "import sysconfig; print(sysconfig.get_config_var('SOABI'))"
+  OUTPUT_VARIABLE abi OUTPUT_STRIP_TRAILING_WHITESPACE)
+# Free-threaded Python has no limited API, so each version needs a build of its own. For
+# the others, one build serves version 3.11 and all later ones.
+if(NOT abi MATCHES "^cpython-[0-9]+t")
+  set(abi abi3)
+  target_compile_definitions(lissom_python_parts PRIVATE Py_LIMITED_API=0x030B0000)
+endif()
 if(NOT LISSOM_BUILD_PYTHON)
   return()
 endif()
@@ -17,7 +24,7 @@ add_library(lissom_python MODULE $<TARGET_OBJECTS:lissom_python_parts>)
 target_link_libraries(lissom_python PRIVATE lissom::db lissom_flags)
 target_link_options(lissom_python PRIVATE
   LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
-set_target_properties(lissom_python PROPERTIES PREFIX "" OUTPUT_NAME _core SUFFIX .abi3.so
+set_target_properties(lissom_python PROPERTIES PREFIX "" OUTPUT_NAME _core SUFFIX .${abi}.so
   LIBRARY_OUTPUT_DIRECTORY ${package} LINKER_LANGUAGE CXX)
 file(GLOB files CONFIGURE_DEPENDS lissom/*.py lissom/*.pyi lissom/py.typed)
 foreach(file ${files})

@@ -33,6 +33,14 @@ SOURCES = ["CMakeLists.txt", "LICENSE", "pyproject.toml", "docs/python.md",
            "cmake", "include", "util", "table", "db", "src"]
 
 
+def python_and_abi() -> str:
+    """Free-threaded Python has no stable ABI, so its wheel is for it alone."""
+    if not sysconfig.get_config_var("Py_GIL_DISABLED"):
+        return "cp311-abi3"
+    python = f"cp{sys.version_info.major}{sys.version_info.minor}"
+    return f"{python}-{python}{sys.abiflags}"
+
+
 def metadata() -> bytes:
     project = tomllib.loads(
         (ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
@@ -65,7 +73,7 @@ def installed_files(build: Path) -> dict[str, bytes]:
     with tempfile.TemporaryDirectory() as prefix:
         subprocess.run(["cmake", "--install", build, "--prefix", prefix,
                         "--component", "python", "--strip"], check=True)
-        package = next(Path(prefix).rglob("_core.abi3.so")).parent
+        package = next(Path(prefix).rglob("_core.*.so")).parent
         return {f"lissom/{file.name}": file.read_bytes()
                 for file in sorted(package.iterdir())}
 
@@ -84,7 +92,8 @@ def licences_of_added_libraries() -> dict[str, bytes]:
 
 
 def write_wheel(files: dict[str, bytes], directory: Path) -> Path:
-    tag = "cp311-abi3-" + re.sub(r"\W", "_", sysconfig.get_platform())
+    platform = re.sub(r"\W", "_", sysconfig.get_platform())
+    tag = f"{python_and_abi()}-{platform}"
     files = files | {
         f"{INFO}/licenses/LICENSE": (ROOT / "LICENSE").read_bytes(),
         f"{INFO}/METADATA": metadata(),
@@ -106,7 +115,8 @@ def write_wheel(files: dict[str, bytes], directory: Path) -> Path:
 
 def build_wheel(wheel_directory: str, config_settings: object = None,
                 metadata_directory: object = None) -> str:
-    build = ROOT / "build/python"
+    abi = python_and_abi().partition("-")[2]
+    build = ROOT / ("build/python" if abi == "abi3" else f"build/python-{abi}")
     compile_module(build)
     return write_wheel(installed_files(build), Path(wheel_directory)).name
 

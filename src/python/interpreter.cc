@@ -1,5 +1,6 @@
 #include "src/python/interpreter.h"
 
+#include <pthread.h>
 #include <unistd.h>
 
 #include <bit>
@@ -147,6 +148,35 @@ std::string CounterOf(PyObject* object) {
 void SleepForever() {
   for (;;) pause();
 }
+
+#ifdef Py_GIL_DISABLED
+#if PY_VERSION_HEX < 0x030E0000
+#error "Of the free-threaded Pythons, lissom needs 3.14 or later."
+#endif
+
+namespace {
+
+// A waiting thread may be given the mutex while a fork has stopped it. So the
+// child takes a new one. None is ever destroyed.
+PyMutex* ModuleMutex() {
+  static PyMutex* mutex = [] {
+    pthread_atfork(nullptr, nullptr, [] { mutex = new PyMutex(); });
+    return new PyMutex();
+  }();
+  return mutex;
+}
+
+}  // namespace
+
+// At the exit the other threads have stopped for good, perhaps with the mutex.
+ModuleLock::ModuleLock() : is_held_(Py_IsFinalizing() == 0) {
+  if (is_held_) PyCriticalSection_BeginMutex(&section_, ModuleMutex());
+}
+
+ModuleLock::~ModuleLock() {
+  if (is_held_) PyCriticalSection_End(&section_);
+}
+#endif
 
 Bytes::Bytes(PyObject* object, const char* what, size_t max_size) {
   Py_ssize_t size = 0;

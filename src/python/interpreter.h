@@ -95,6 +95,26 @@ Value Check(absl::StatusOr<Value> result) {
   return *std::move(result);
 }
 
+// Each call from Python into the module holds a ModuleLock. With a GIL it does
+// nothing. In free-threaded Python it stands in for the GIL, and is what the
+// module's comments mean by that: one thread at a time runs the module's code,
+// and Python releases the lock wherever it would release the GIL.
+#ifdef Py_GIL_DISABLED
+class ModuleLock {
+ public:
+  ModuleLock();
+  ModuleLock(const ModuleLock&) = delete;
+  ModuleLock& operator=(const ModuleLock&) = delete;
+  ~ModuleLock();
+
+ private:
+  const bool is_held_;
+  PyCriticalSection section_;
+};
+#else
+struct [[maybe_unused]] ModuleLock {};
+#endif
+
 // Entry<F>::Run is F for Python's tables of slots and methods.
 template <auto kFunction>
 struct Entry;
@@ -102,6 +122,7 @@ template <typename Result, typename... Argument,
           Result (*kFunction)(Argument...)>
 struct Entry<kFunction> {
   static Result Run(Argument... arguments) {
+    const ModuleLock lock;
     try {
       return kFunction(arguments...);
     } catch (const Raised&) {
@@ -211,7 +232,10 @@ struct Object {
   }
   static void Destroy(PyObject* self) {
     PyTypeObject* const type = Py_TYPE(self);
-    Of(self).~Content();
+    {
+      const ModuleLock lock;
+      Of(self).~Content();
+    }
     reinterpret_cast<freefunc>(PyType_GetSlot(type, Py_tp_free))(self);
     Release()(reinterpret_cast<PyObject*>(type));
   }

@@ -1,4 +1,5 @@
 // The module lissom._core. Its types and exceptions exist once in a process.
+#include <cstring>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,25 @@ PyMethodDef* ModuleFunctions() {
   return functions->data();
 }
 
+// Free-threaded Python loads a module for the limited API, although its objects
+// have another layout. So this looks into none of them.
+void CheckInterpreter() {
+#ifndef Py_GIL_DISABLED
+  PyObject* const flags = PySys_GetObject("abiflags");
+  if (flags == nullptr) return;
+  const char* const letters = PyUnicode_AsUTF8AndSize(flags, nullptr);
+  if (letters == nullptr) throw Raised();
+  if (std::strchr(letters, 't') == nullptr) return;
+  PyErr_SetString(PyExc_ImportError,
+                  "this lissom was built for a Python with the GIL, and this "
+                  "Python is free-threaded. Install lissom from its source "
+                  "with this Python's pip, which builds it anew");
+  throw Raised();
+#endif
+}
+
 PyObject* NewModule() {
+  CheckInterpreter();
   // With the size -1, Python calls this once and copies the result from then
   // on.
   static PyModuleDef definition = {PyModuleDef_HEAD_INIT,
@@ -41,6 +60,11 @@ PyObject* NewModule() {
                                    nullptr,
                                    nullptr};
   Ref module = Own(PyModule_Create(&definition));
+#ifdef Py_GIL_DISABLED
+  if (PyUnstable_Module_SetGIL(module.get(), Py_MOD_GIL_NOT_USED) != 0) {
+    throw Raised();
+  }
+#endif
   AddExceptions(module.get());
   AddReaderAndWriter(module.get(), AddViewType(module.get()));
   AddIteratorType(module.get());

@@ -169,6 +169,20 @@ class RandomTest(InDirectory):
 
 
 class ProcessTest(InDirectory):
+    def test_only_a_build_of_its_own_loads_without_the_gil(self) -> None:
+        if "t" in sys.abiflags:
+            self.run_program(
+                "import lissom, sys; assert not sys._is_gil_enabled()")
+            return
+        self.assertIn("free-threaded", self.run_program("""
+            import sys
+            sys.abiflags += "t"
+            try:
+                import lissom
+            except ImportError as error:
+                print(error)
+            """))
+
     def test_a_scan_that_had_no_memory_does_not_go_on(self) -> None:
         self.assertEqual(self.run_program("""
             import _testcapi, lissom
