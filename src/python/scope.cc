@@ -1,5 +1,6 @@
 #include "src/python/scope.h"
 
+#include <algorithm>
 #include <new>
 #include <string>
 #include <tuple>
@@ -52,7 +53,11 @@ class ReadingScope : public Scope {
 
   absl::Status Get(const ColumnFamily& family, std::string_view key,
                    PinnedValue& value) override {
-    return store_->Get(Pin().get(), family, key, value);
+    const std::shared_ptr<const Snapshot> snapshot = Pin();
+    return store_->ReadKey([&](ReadOptions& options) {
+      options.snapshot = snapshot.get();
+      return store_->db().Get(options, family, key, &value);
+    });
   }
   absl::Status MultiGet(const ColumnFamily& family,
                         std::span<const std::string_view> keys,
@@ -107,7 +112,8 @@ class DatabaseScope final : public ReadingScope {
 
 class BatchScope final : public Scope {
  public:
-  explicit BatchScope(std::shared_ptr<Store> store) : Scope(std::move(store)) {}
+  BatchScope(std::shared_ptr<Store> store, bool sync)
+      : Scope(std::move(store)), sync_(sync) {}
 
   absl::Status Apply(const ColumnFamily& family,
                      const Change& change) override {
@@ -121,11 +127,11 @@ class BatchScope final : public Scope {
                               std::string_view key) override {
     return Apply(family, {Change::Kind::kDelete, key});
   }
-  absl::Status Commit(bool sync) override {
+  absl::Status Commit() override {
     const Exclusive exclusive(&is_busy_);
     if (has_ended_) return Ended("the batch");
     absl::Status status = store_->WriteBytes(
-        batch_.ByteSize(), sync, [&](const WriteOptions& options) {
+        batch_.ByteSize(), sync_, [&](const WriteOptions& options) {
           return store_->db().Write(options, batch_);
         });
     if (status.ok()) End();
@@ -143,27 +149,39 @@ class BatchScope final : public Scope {
     const WriteBatch released = std::move(batch_);
   }
 
+  const bool sync_;
   WriteBatch batch_;
   bool is_busy_ = false;
 };
 
 class TransactionScope final : public Scope {
  public:
-  TransactionScope(std::shared_ptr<Store> store,
-                   const TransactionOptions& options)
+  TransactionScope(std::shared_ptr<Store> store, const TransactionTerms& terms)
       : Scope(std::move(store)),
-        transaction_(store_->db().BeginTransaction(options)) {
+        terms_(terms),
+        number_(store_->lock_waits().NewHolder()),
+        transaction_(store_->db().BeginTransaction(terms.options)) {
     if (transaction_ == nullptr) throw std::bad_alloc();
   }
 
   absl::Status Get(const ColumnFamily& family, std::string_view key,
                    PinnedValue& value) override {
-    return Run([&] { return transaction_->Get({}, family, key, &value); });
+    const Exclusive exclusive(&is_busy_);
+    if (has_ended_) return Ended("the transaction");
+    return store_->ReadKey([&](const ReadOptions& options) {
+      return transaction_->Get(options, family, key, &value);
+    });
   }
   absl::Status GetForUpdate(const ColumnFamily& family, std::string_view key,
                             PinnedValue& value) override {
-    return Run(
-        [&] { return transaction_->GetForUpdate({}, family, key, &value); });
+    const Exclusive exclusive(&is_busy_);
+    if (has_ended_) return Ended("the transaction");
+    const auto read = [&](const ReadOptions& options) {
+      return transaction_->GetForUpdate(options, family, key, &value);
+    };
+    return MayWaitForLock(family, key)
+               ? RunLocking(family, key, [&] { return read({}); })
+               : store_->ReadKey(read);
   }
   absl::Status MultiGet(const ColumnFamily& family,
                         std::span<const std::string_view> keys,
@@ -188,7 +206,17 @@ class TransactionScope final : public Scope {
   absl::Status Apply(const ColumnFamily& family,
                      const Change& change) override {
     if (change.sync) return SyncComesLater();
-    return Run([&] { return ApplyChange(change, *transaction_, family); });
+    const auto apply = [&] {
+      return ApplyChange(change, *transaction_, family);
+    };
+    if (change.kind == Change::Kind::kDeleteRange) return Run(apply);
+    const Exclusive exclusive(&is_busy_);
+    if (has_ended_) return Ended("the transaction");
+    if (MayWaitForLock(family, change.key)) {
+      return RunLocking(family, change.key, apply);
+    }
+    return change.value.size() <= Store::kSmallBytes ? apply()
+                                                     : store_->Read(apply);
   }
   absl::Status DeleteExisting(const ColumnFamily& family,
                               std::string_view key) override {
@@ -196,10 +224,11 @@ class TransactionScope final : public Scope {
     absl::Status status = GetForUpdate(family, key, value);
     return status.ok() ? Apply(family, {Change::Kind::kDelete, key}) : status;
   }
-  absl::Status Commit(bool sync) override {
+  absl::Status Commit() override {
     const Exclusive exclusive(&is_busy_);
     if (std::exchange(has_ended_, true)) return Ended("the transaction");
-    return store_->Write([&] { return transaction_->Commit({.sync = sync}); });
+    return store_->Write(
+        [&] { return transaction_->Commit({.sync = terms_.sync}); });
   }
   absl::Status Drop() override {
     const Exclusive exclusive(&is_busy_);
@@ -226,7 +255,42 @@ class TransactionScope final : public Scope {
     return has_ended_ ? Ended("the transaction") : store_->Read(work);
   }
 
+  // Other calls keep the GIL, so that a transaction does not hold its locks
+  // while it waits to get the GIL back.
+  bool MayWaitForLock(const ColumnFamily& family, std::string_view key) const {
+    return terms_.options.concurrency ==
+               TransactionOptions::Concurrency::kLocks &&
+           std::ranges::none_of(last_locked_, [&](const auto& locked) {
+             return locked.first == family.id() && locked.second == key;
+           });
+  }
+
+  // Runs a call that locks the key.
+  absl::Status RunLocking(const ColumnFamily& family, std::string_view key,
+                          absl::FunctionRef<absl::Status()> call) {
+    LockWaits::Wait wait(store_->lock_waits(), family.id(), key);
+    absl::Status status = store_->Read(call);
+    absl::Duration waited = terms_.options.lock_timeout;
+    while (absl::IsDeadlineExceeded(status) && terms_.is_patient &&
+           waited < kMaxLockWait && wait.TakeProgress()) {
+      if (Call(PyErr_CheckSignals) != 0) throw Raised();
+      status = store_->Read(call);
+      waited += terms_.options.lock_timeout;
+    }
+    if (!status.ok() && !IsNotFound(status)) return status;
+    wait.NoteLocked(number_);
+    if (last_locked_.size() == kRememberedLocks) last_locked_.clear();
+    last_locked_.emplace_back(family.id(), key);
+    return status;
+  }
+
+  // The engine remembers as many, and does not ask for these locks again.
+  static constexpr size_t kRememberedLocks = 8;
+
+  const TransactionTerms terms_;
+  const uint64_t number_;
   const std::unique_ptr<Transaction> transaction_;
+  std::vector<std::pair<uint32_t, std::string>> last_locked_;  // Family, key.
   bool is_busy_ = false;
   std::vector<std::unique_ptr<Iterator>> retired_;  // While it was busy.
 };
@@ -265,7 +329,7 @@ absl::StatusOr<std::unique_ptr<Iterator>> Scope::NewIterator(
 absl::Status Scope::Apply(const ColumnFamily&, const Change&) {
   return Unsupported("write");
 }
-absl::Status Scope::Commit(bool) { return Unsupported("commit"); }
+absl::Status Scope::Commit() { return Unsupported("commit"); }
 absl::Status Scope::Drop() { return Unsupported("roll back"); }
 
 absl::Status Scope::DeleteExisting(const ColumnFamily& family,
@@ -293,13 +357,13 @@ std::shared_ptr<Scope> NewSnapshotScope(std::shared_ptr<Store> store) {
   return std::make_shared<ReadingScope>(std::move(store), std::move(snapshot));
 }
 
-std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store) {
-  return std::make_shared<BatchScope>(std::move(store));
+std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store, bool sync) {
+  return std::make_shared<BatchScope>(std::move(store), sync);
 }
 
 std::shared_ptr<Scope> NewTransactionScope(std::shared_ptr<Store> store,
-                                           const TransactionOptions& options) {
-  return std::make_shared<TransactionScope>(std::move(store), options);
+                                           const TransactionTerms& terms) {
+  return std::make_shared<TransactionScope>(std::move(store), terms);
 }
 
 }  // namespace lissom::python

@@ -19,6 +19,9 @@
 
 namespace lissom::python {
 
+// The longest wait for a lock. Ctrl-C does not end the engine's wait.
+inline constexpr absl::Duration kMaxLockWait = absl::Seconds(60);
+
 struct Change {
   enum class Kind : uint8_t { kPut, kMerge, kDelete, kDeleteRange };
 
@@ -67,7 +70,7 @@ class Scope {
   virtual absl::Status DeleteExisting(const ColumnFamily& family,
                                       std::string_view key);
   // Both end the scope. A batch that could not be written stays.
-  virtual absl::Status Commit(bool sync);
+  virtual absl::Status Commit();
   virtual absl::Status Drop();
 
   // An iterator of a transaction notes in it what it reads. So it moves only
@@ -84,9 +87,17 @@ class Scope {
 
 std::shared_ptr<Scope> NewDatabaseScope(std::shared_ptr<Store> store);
 std::shared_ptr<Scope> NewSnapshotScope(std::shared_ptr<Store> store);
-std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store);
+// `sync` is for the commit.
+std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store, bool sync);
+// If it `is_patient`, it waits longer than lock_timeout while a key's lock
+// passes from one transaction to the next.
+struct TransactionTerms {
+  TransactionOptions options;
+  bool sync = false;
+  bool is_patient = false;
+};
 std::shared_ptr<Scope> NewTransactionScope(std::shared_ptr<Store> store,
-                                           const TransactionOptions& options);
+                                           const TransactionTerms& terms);
 
 }  // namespace lissom::python
 

@@ -51,14 +51,4 @@ absl::Status Store::Close() {
   return !was_closed && HasFailed(status) ? status : absl::OkStatus();
 }
 
-absl::Status Store::Get(const Snapshot* snapshot, const ColumnFamily& family,
-                        std::string_view key, PinnedValue& value) {
-  ReadOptions options = {.snapshot = snapshot,
-                         .read_tier = ReadTier::kCacheOnly};
-  absl::Status status = db_->Get(options, family, key, &value);
-  if (!absl::IsUnavailable(status)) return status;
-  options.read_tier = ReadTier::kAll;
-  return Read([&] { return db_->Get(options, family, key, &value); });
-}
-
 }  // namespace lissom::python

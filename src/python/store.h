@@ -12,12 +12,16 @@
 #include <memory>
 
 #include "lissom/db.h"
+#include "src/python/lock_waits.h"
 #include "src/python/waiting.h"
 
 namespace lissom::python {
 
 class Store {
  public:
+  // A write of up to so many bytes may keep the GIL.
+  static constexpr size_t kSmallBytes = 16 << 10;
+
   Store(std::unique_ptr<DB> db, bool read_only);
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
@@ -27,6 +31,7 @@ class Store {
   static void CloseAll();
 
   DB& db() const { return *db_; }
+  LockWaits& lock_waits() { return lock_waits_; }
   bool closed() const { return closed_; }
   absl::Status Close();  // Only the first call can fail.
 
@@ -48,13 +53,19 @@ class Store {
     return Interruptibly(fork_, work);
   }
 
-  absl::Status Get(const Snapshot* snapshot, const ColumnFamily& family,
-                   std::string_view key, PinnedValue& value);
+  // Calls read(ReadOptions&), perhaps twice.
+  template <typename Work>
+  absl::Status ReadKey(Work read) {
+    ReadOptions options = {.read_tier = ReadTier::kCacheOnly};
+    absl::Status status = read(options);
+    if (!absl::IsUnavailable(status)) return status;
+    options.read_tier = ReadTier::kAll;
+    return Read([&] { return read(options); });
+  }
 
   // Calls write(WriteOptions), perhaps twice.
   template <typename Work>
   absl::Status WriteBytes(size_t bytes, bool sync, Work write) {
-    constexpr size_t kSmallBytes = 16 << 10;
     // Behind another write, this one might wait for a sync.
     if (!sync && bytes <= kSmallBytes && writes_ == 0) {
       absl::Status status = write(WriteOptions{.no_slowdown = true});
@@ -72,6 +83,7 @@ class Store {
 
   std::unique_ptr<DB> db_;
   const Fork fork_;
+  LockWaits lock_waits_;
   bool closed_ = false;
   int writes_ = 0;  // Those that run without the GIL.
 };

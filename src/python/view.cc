@@ -119,36 +119,45 @@ Ref AttachToFamily(View& view, const Arguments& arguments) {
   return Attach(view, {parent.shared_scope, other.family, other.has_counters});
 }
 
-template <auto kNewScope>
-Ref Begin(View& view, const Arguments& arguments) {
+Ref Begin(View& view, const View& parent, std::shared_ptr<Scope> scope) {
+  return Attach(view, {std::move(scope), parent.family, parent.has_counters});
+}
+
+Ref BeginSnapshot(View& view, const Arguments& arguments) {
   const View& parent = ViewOf(arguments.Exactly<1>()[0]);
-  return Attach(view, {kNewScope(parent.scope().store()), parent.family,
-                       parent.has_counters});
+  return Begin(view, parent, NewSnapshotScope(parent.scope().store()));
+}
+
+Ref BeginBatch(View& view, const Arguments& arguments) {
+  const auto [given_parent, given_sync] = arguments.Exactly<2>();
+  const bool sync = IsTrue(given_sync);
+  const View& parent = ViewOf(given_parent);
+  return Begin(view, parent, NewBatchScope(parent.scope().store(), sync));
 }
 
 Ref BeginTransaction(View& view, const Arguments& arguments) {
-  // Ctrl-C does not end the wait for a lock.
-  constexpr double kMaxLockSeconds = 60;
-  const auto [given_parent, optimistic, track_reads, timeout] =
-      arguments.Exactly<4>();
+  const auto [given_parent, sync, optimistic, track_reads, timeout] =
+      arguments.Exactly<5>();
   const View& parent = ViewOf(given_parent);
-  const double seconds = NumberOf(timeout);
-  if (!(seconds >= 0 && seconds <= kMaxLockSeconds)) {
+  const double seconds = timeout == Py_None ? 1 : NumberOf(timeout);
+  if (!(seconds >= 0 && seconds <= absl::ToDoubleSeconds(kMaxLockWait))) {
     Raise(absl::InvalidArgumentError("lock_timeout must be 0 to 60 seconds"));
   }
   using Concurrency = TransactionOptions::Concurrency;
-  const TransactionOptions options = {
-      .concurrency =
-          IsTrue(optimistic) ? Concurrency::kOptimistic : Concurrency::kLocks,
-      .track_reads = IsTrue(track_reads),
-      .lock_timeout = absl::Seconds(seconds),
-      .move_snapshot = true};
-  return Attach(view, {NewTransactionScope(parent.scope().store(), options),
-                       parent.family, parent.has_counters});
+  const TransactionTerms terms = {
+      .options = {.concurrency = IsTrue(optimistic) ? Concurrency::kOptimistic
+                                                    : Concurrency::kLocks,
+                  .track_reads = IsTrue(track_reads),
+                  .lock_timeout = absl::Seconds(seconds),
+                  .move_snapshot = true},
+      .sync = IsTrue(sync),
+      .is_patient = timeout == Py_None};
+  return Begin(view, parent,
+               NewTransactionScope(parent.scope().store(), terms));
 }
 
-Ref Commit(View& view, const Arguments& arguments) {
-  Check(view.scope().Commit(IsTrue(arguments.Exactly<1>()[0])));
+Ref Commit(View& view, const Arguments&) {
+  Check(view.scope().Commit());
   return None();
 }
 
@@ -157,8 +166,17 @@ Ref Drop(View& view, const Arguments&) {
   return None();
 }
 
-Ref HasEnded(View& view, const Arguments&) {
-  return Own(PyBool_FromLong(view.scope().has_ended()));
+// This is __exit__ of batches and transactions. In a function written in
+// Python, Ctrl-C could strike before the locks are released.
+Ref Exit(View& view, const Arguments& arguments) {
+  const bool has_failed = arguments.Exactly<3>()[0] != Py_None;
+  Scope& scope = view.scope();
+  const absl::Status committed =
+      has_failed || scope.has_ended() ? absl::OkStatus() : scope.Commit();
+  const absl::Status dropped = scope.Drop();
+  Check(committed);
+  Check(dropped);
+  return None();
 }
 
 Ref FamilyName(View& view, const Arguments&) {
@@ -198,12 +216,12 @@ PyTypeObject* AddViewType(PyObject* module) {
     auto* const all = new std::vector<PyMethodDef>(ManagementMethods());
     all->insert(all->end(), {Method<Open>("_open"),
                              Method<AttachToFamily>("_attach"),
-                             Method<Begin<NewSnapshotScope>>("_begin_snapshot"),
-                             Method<Begin<NewBatchScope>>("_begin_batch"),
+                             Method<BeginSnapshot>("_begin_snapshot"),
+                             Method<BeginBatch>("_begin_batch"),
                              Method<BeginTransaction>("_begin_transaction"),
                              Method<Commit>("_commit"),
                              Method<Drop>("_drop"),
-                             Method<HasEnded>("_has_ended"),
+                             Method<Exit>("_exit"),
                              Method<FamilyName>("_family_name"),
                              {}});
     return all;

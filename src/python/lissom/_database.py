@@ -71,24 +71,24 @@ class Family(ReaderWriter):
     def batch(self, *, sync: bool = False) -> Batch:
         """Begins a batch. With `sync` its changes survive a power cut."""
         batch = Batch.__new__(Batch)
-        batch._begin_batch(self)
-        batch._sync_at_end = sync
+        batch._begin_batch(self, sync)
         return batch
 
     def transaction(self, *, sync: bool = False, optimistic: bool = False,
                     track_reads: bool = False,
-                    lock_timeout: float = 1) -> Transaction:
+                    lock_timeout: float | None = None) -> Transaction:
         """Begins a transaction. `transact` also repeats it after a conflict.
 
         It locks the keys that it changes or reads for update, and waits
-        `lock_timeout` seconds for each lock. An `optimistic` one takes no
-        locks, and finds conflicts when it commits. With `track_reads`, a
-        change to anything that it has read is a conflict, too.
+        `lock_timeout` seconds for each lock. By default it gives up when one
+        holder has kept the lock for a second or two, or after a minute. An
+        `optimistic` one takes no locks, and finds conflicts when it commits.
+        With `track_reads`, a change to anything that it has read is a
+        conflict, too.
         """
         transaction = Transaction.__new__(Transaction)
-        transaction._begin_transaction(self, optimistic, track_reads,
+        transaction._begin_transaction(self, sync, optimistic, track_reads,
                                        lock_timeout)
-        transaction._sync_at_end = sync
         return transaction
 
     def transact(self, work: Callable[[Transaction], _T], *,

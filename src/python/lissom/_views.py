@@ -144,7 +144,6 @@ MutableMapping.register(ReaderWriter)
 class _Part(_core.View):
     """A snapshot, batch or transaction, seen through one of its families."""
 
-    _sync_at_end = False
     _is_first = True  # It is not the result of `family`.
 
     def __init__(self) -> None:
@@ -155,7 +154,6 @@ class _Part(_core.View):
         other = type(self).__new__(type(self))
         other._attach(self, family if isinstance(family, _core.View)
                       else encode_name(family))
-        other._sync_at_end = self._sync_at_end
         other._is_first = False
         return other
 
@@ -164,13 +162,6 @@ class _Part(_core.View):
             raise TypeError("`with` would end the whole "
                             f"{type(self).__name__}, not only this family")
         return self
-
-    def _end(self, has_failed: bool) -> None:
-        try:
-            if not has_failed and not self._has_ended():
-                self._commit(self._sync_at_end)
-        finally:
-            self._drop()
 
 
 class Snapshot(Reader, _Part):
@@ -192,14 +183,13 @@ class Batch(_core.Writer, _Part):
 
     def write(self) -> None:
         """Writes the changes, and ends the batch."""
-        self._commit(self._sync_at_end)
+        self._commit()
 
     def discard(self) -> None:
         """Ends the batch without writing it."""
         self._drop()
 
-    def __exit__(self, kind: object, *exception: object) -> None:
-        self._end(kind is not None)
+    __exit__ = _core.View._exit
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("a Batch cannot be pickled or copied")
@@ -230,11 +220,10 @@ class Transaction(ReaderWriter, _Part):
 
     def commit(self) -> None:
         """Writes the changes, and ends the transaction."""
-        self._commit(self._sync_at_end)
+        self._commit()
 
     def rollback(self) -> None:
         """Ends the transaction without writing its changes."""
         self._drop()
 
-    def __exit__(self, kind: object, *exception: object) -> None:
-        self._end(kind is not None)
+    __exit__ = _core.View._exit

@@ -8,6 +8,7 @@ import os
 import pickle
 import shelve
 import sys
+import threading
 import time
 import unittest
 from collections.abc import Mapping, MutableMapping
@@ -343,6 +344,55 @@ class ScopesTest(WithDatabase):
                 with self.assertRaisesRegex(lissom.Error, "another thread"):
                     waiter.rollback()
             self.assertEqual(seen.result(), b"first")
+
+    def test_an_interrupt_at_any_call_leaves_no_lock(self) -> None:
+        """Python handles a signal where a function begins, among others."""
+        def interrupt(frame: object, event: str, argument: object) -> None:
+            nonlocal calls_left
+            calls_left -= event in ("call", "c_return")
+            if calls_left < 0:
+                raise KeyboardInterrupt
+
+        kept = []  # A notebook keeps the last exception, and so its frames.
+        for point in range(30):
+            calls_left = point
+            try:
+                sys.setprofile(interrupt)
+                self.db.transact(lambda t: t.get_for_update("k"))
+                sys.setprofile(None)
+            except KeyboardInterrupt as error:
+                kept.append(error)
+            self.assertEqual(self.db.metrics()["transaction_locks"], 0, point)
+        self.assertIn(len(kept), range(5, 30))
+
+    def test_a_wait_goes_on_while_the_lock_changes_hands(self) -> None:
+        """The last thread waits two seconds; no holder takes half a second."""
+        def add(transaction: lissom.Transaction) -> None:
+            count = int(transaction.get_for_update("n", b"0"))
+            with self.assertRaises(lissom.Timeout):
+                self.db.transaction(lock_timeout=0.05).get_for_update("held")
+            transaction["n"] = str(count + 1)
+
+        start = threading.Barrier(40)
+
+        def customer(_: int) -> None:
+            start.wait()
+            self.db.transact(add)
+
+        with self.db.transaction() as holder, ThreadPoolExecutor(40) as pool:
+            holder["held"] = ""
+            list(pool.map(customer, range(40)))
+        self.assertEqual(self.db["n"], b"40")
+
+    def test_a_lock_that_stays_times_out_beside_other_locks(self) -> None:
+        with self.db.transaction() as holder, ThreadPoolExecutor(1) as pool:
+            holder["held"] = ""
+            waiter = pool.submit(self.db.transact, lambda t: t.delete("held"))
+            while not waiter.done():
+                self.db.transact(lambda t: t.get_for_update("other"))
+                holder.get_for_update("held")
+            self.assertIsInstance(waiter.exception(), lissom.Timeout)
+        self.assertLessEqual(self.db.metrics()["lock_timeouts"], 2)
 
 
 class FilesTest(WithDatabase):
