@@ -41,8 +41,7 @@ PyObject* GetItem(PyObject* self, PyObject* key) {
 
 int Contains(PyObject* self, PyObject* key) {
   const View& view = Of(self);
-  PinnedValue value;
-  return Found(view.scope().Get(view.family, KeyOf(key).view(), value));
+  return Found(view.scope().Find(view.family, KeyOf(key).view()));
 }
 
 Ref GetMany(View& view, const Arguments& arguments) {

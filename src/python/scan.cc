@@ -147,6 +147,27 @@ PyObject* NextEntry(PyObject* self) {
   return Object<Scanner>::Of(self).Next().release();
 }
 
+// Returns a key or a value as the bytes that a scan would return.
+Ref AsStored(PyObject* data) {
+  return PyUnicode_Check(data) || PyObject_CheckBuffer(data) != 0
+             ? NewBytes(Bytes(data, "a key or a value", SIZE_MAX).view())
+             : Share(data);
+}
+
+// As for any iterator, this uses up the entries to the one that is found.
+int HasEntry(PyObject* self, PyObject* given) {
+  const bool is_pair = PyTuple_Check(given) && PyTuple_Size(given) == 2;
+  const Ref wanted = is_pair ? NewTuple(AsStored(PyTuple_GetItem(given, 0)),
+                                        AsStored(PyTuple_GetItem(given, 1)))
+                             : AsStored(given);
+  while (const Ref entry = Object<Scanner>::Of(self).Next()) {
+    const int is_equal =
+        Call(PyObject_RichCompareBool, entry.get(), wanted.get(), Py_EQ);
+    if (is_equal != 0) return is_equal;
+  }
+  return 0;
+}
+
 Ref CloseScanner(Scanner& scanner, const Arguments& arguments) {
   arguments.Exactly<0>();
   scanner.Close();
@@ -186,6 +207,7 @@ void AddIteratorType(PyObject* module) {
   PyType_Slot slots[] = {Slot(Py_tp_dealloc, Object<Scanner>::Destroy),
                          Slot(Py_tp_iter, PyObject_SelfIter),
                          Slot(Py_tp_iternext, Entry<NextEntry>::Run),
+                         Slot(Py_sq_contains, Entry<HasEntry>::Run),
                          {Py_tp_methods, methods},
                          {}};
   scanner_type = AddType(

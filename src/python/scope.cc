@@ -53,11 +53,10 @@ class ReadingScope : public Scope {
 
   absl::Status Get(const ColumnFamily& family, std::string_view key,
                    PinnedValue& value) override {
-    const std::shared_ptr<const Snapshot> snapshot = Pin();
-    return store_->ReadKey([&](ReadOptions& options) {
-      options.snapshot = snapshot.get();
-      return store_->db().Get(options, family, key, &value);
-    });
+    return GetInto(family, key, &value);
+  }
+  absl::Status Find(const ColumnFamily& family, std::string_view key) override {
+    return GetInto(family, key, nullptr);
   }
   absl::Status MultiGet(const ColumnFamily& family,
                         std::span<const std::string_view> keys,
@@ -85,6 +84,15 @@ class ReadingScope : public Scope {
   }
 
  private:
+  absl::Status GetInto(const ColumnFamily& family, std::string_view key,
+                       PinnedValue* value) {
+    const std::shared_ptr<const Snapshot> snapshot = Pin();
+    return store_->ReadKey([&](ReadOptions& options) {
+      options.snapshot = snapshot.get();
+      return store_->db().Get(options, family, key, value);
+    });
+  }
+
   // Another thread may end the snapshot during a call.
   std::shared_ptr<const Snapshot> Pin() const {
     if (has_ended_) Raise(Ended("the snapshot"));
@@ -332,10 +340,14 @@ absl::Status Scope::Apply(const ColumnFamily&, const Change&) {
 absl::Status Scope::Commit() { return Unsupported("commit"); }
 absl::Status Scope::Drop() { return Unsupported("roll back"); }
 
+absl::Status Scope::Find(const ColumnFamily& family, std::string_view key) {
+  PinnedValue value;
+  return Get(family, key, value);
+}
+
 absl::Status Scope::DeleteExisting(const ColumnFamily& family,
                                    std::string_view key) {
-  PinnedValue value;
-  absl::Status status = Get(family, key, value);
+  absl::Status status = Find(family, key);
   return status.ok() ? Apply(family, {Change::Kind::kDelete, key}) : status;
 }
 

@@ -56,6 +56,8 @@ class Scope {
   // A scope that cannot do one of these returns kInvalidArgument.
   virtual absl::Status Get(const ColumnFamily& family, std::string_view key,
                            PinnedValue& value);
+  // Like Get, but it need not read the value.
+  virtual absl::Status Find(const ColumnFamily& family, std::string_view key);
   virtual absl::Status GetForUpdate(const ColumnFamily& family,
                                     std::string_view key, PinnedValue& value);
   // An error of a single key is in `statuses`.

@@ -29,9 +29,11 @@ class _Origin(NamedTuple):
     options: Options
 
 
-def _reopen(origin: _Origin, name: str | None) -> Family:
-    database = Database(origin.path, read_only=True, families=origin.families,
-                        create=False, **origin.options)
+def _reopen(origin: _Origin, name: str | None,
+            kind: type[Database] | None = None) -> Family:
+    database = (kind or Database)(
+        origin.path, read_only=True, families=origin.families, create=False,
+        **origin.options)
     return database if name is None else database.family(name)
 
 

@@ -12,30 +12,39 @@ if TYPE_CHECKING:
     from _typeshed import ReadableBuffer, SupportsKeysAndGetItem
 
     Data: TypeAlias = ReadableBuffer | str
+    # Type checkers do not know `register`. These are no base classes when the
+    # program runs, because their `==` would read the whole database.
+    _Mapping = Mapping[bytes, bytes]
+    _MutableMapping = MutableMapping[bytes, bytes]
+else:
+    _Mapping = _MutableMapping = object
 
 _T = TypeVar("_T")
 _View = TypeVar("_View", bound="_Part")
 _MISSING = object()
 
 
-class Reader(_core.Reader):
+class Reader(_core.Reader, _Mapping):
     """The keys of one column family, as a read-only mapping in key order."""
 
-    def keys(self, start: Data | None = None, stop: Data | None = None, *,
-             prefix: Data | None = None,
-             reverse: bool = False) -> _core.Scan[bytes]:
+    def keys(  # type: ignore[override]
+            self, start: Data | None = None, stop: Data | None = None, *,
+            prefix: Data | None = None,
+            reverse: bool = False) -> _core.Scan[bytes]:
         """Returns an iterator over keys; see `items`."""
         return self._scan(True, False, start, stop, prefix, reverse)
 
-    def values(self, start: Data | None = None, stop: Data | None = None, *,
-               prefix: Data | None = None,
-               reverse: bool = False) -> _core.Scan[bytes]:
+    def values(  # type: ignore[override]
+            self, start: Data | None = None, stop: Data | None = None, *,
+            prefix: Data | None = None,
+            reverse: bool = False) -> _core.Scan[bytes]:
         """Returns an iterator over values; see `items`."""
         return self._scan(False, True, start, stop, prefix, reverse)
 
-    def items(self, start: Data | None = None, stop: Data | None = None, *,
-              prefix: Data | None = None,
-              reverse: bool = False) -> _core.Scan[tuple[bytes, bytes]]:
+    def items(  # type: ignore[override]
+            self, start: Data | None = None, stop: Data | None = None, *,
+            prefix: Data | None = None,
+            reverse: bool = False) -> _core.Scan[tuple[bytes, bytes]]:
         """Returns an iterator over keys and values as they are now.
 
         It has the keys from `start` on and before `stop` that begin with
@@ -84,7 +93,7 @@ class Reader(_core.Reader):
         raise TypeError(f"a {type(self).__name__} cannot be pickled or copied")
 
 
-class ReaderWriter(Reader, _core.Writer):
+class ReaderWriter(Reader, _core.Writer, _MutableMapping):
     """The keys of one column family, as a mapping that can be changed.
 
     Outside of a transaction, the methods that read and then write are not
@@ -116,7 +125,8 @@ class ReaderWriter(Reader, _core.Writer):
             return key, value
         raise KeyError("there is no key")
 
-    def setdefault(self, key: Data, default: Data | int) -> bytes:
+    def setdefault(  # type: ignore[override]
+            self, key: Data, default: Data | int) -> bytes:
         """Sets the value of a key that has none, and returns the value."""
         value = self._read_to_change(key)
         if value is not None:

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Mapping, MutableMapping
-from typing import TYPE_CHECKING
+import sys
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
 
 import lissom
 from lissom import _core, _options
@@ -18,20 +19,22 @@ if TYPE_CHECKING:
 
     from lissom._views import Data
 
-    _ForShelve = MutableMapping[bytes, bytes]
-else:
-    _ForShelve = object
-
 __all__ = ["error", "open"]
 
 error = lissom.Error
 
 
-class Dbm(lissom.Database, _ForShelve):  # type: ignore[misc]
+class Dbm(lissom.Database):
     """A database with the habits that users of dbm expect."""
 
     def keys(self) -> list[bytes]:  # type: ignore[override]
         """Returns a list of all keys. Iterating over this needs no list."""
+        # Shelf.__iter__ only loops over the result, and until Python 3.12
+        # Shelf.clear calls it once for each key.
+        caller = sys._getframe().f_back
+        if (caller is not None and caller.f_code.co_name == "__iter__"
+                and caller.f_globals.get("__name__") == "shelve"):
+            return iter(self)  # type: ignore[return-value]
         return list(iter(self))
 
     def setdefault(self, key: Data, default: Data | int = b"") -> bytes:
@@ -42,6 +45,10 @@ class Dbm(lissom.Database, _ForShelve):  # type: ignore[misc]
         """Makes all earlier writes survive a power cut."""
         if not self._origin.read_only and not self.closed:
             super().sync()
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        reopen, arguments = super().__reduce__()
+        return reopen, (*arguments, Dbm)
 
 
 def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,

@@ -86,6 +86,28 @@ class KeysTest(WithDatabase):
         self.assertRaises(TypeError, self.db.put, "k", "v", synk=True)
         self.assertRaises(lissom.InvalidArgument, self.db.get, bytes(2 << 20))
 
+    def test_a_scan_finds_text_as_the_database_does(self) -> None:
+        self.db.update(aa="1", ab="2", b="3")
+        self.assertIn("ab", self.db.keys())
+        self.assertIn("2", self.db.values())
+        self.assertIn(("ab", bytearray(b"2")), self.db.items())
+        self.assertNotIn("b", self.db.keys(prefix="a"))
+        self.assertNotIn(("ab", "1"), self.db.items())
+        self.assertNotIn(1, self.db.keys())
+
+    def test_asking_for_a_key_reads_no_blob(self) -> None:
+        self.reopen(min_blob_size=100)
+        self.db["k"] = bytes(1000)
+        self.db.flush()
+        self.reopen()
+        self.assertIn("k", self.db)
+        self.assertIn("k", self.db.snapshot())
+        before = self.db.snapshot()
+        del self.db["k"]
+        self.assertEqual(self.db.metrics()["blob_bytes_read"], 0)
+        self.assertEqual(before["k"], bytes(1000))
+        self.assertGreater(self.db.metrics()["blob_bytes_read"], 0)
+
     def test_a_missing_key(self) -> None:
         self.assertEqual(self.db.get("k", default=3), 3)
         self.db.delete("k")
@@ -468,6 +490,22 @@ class FilesTest(WithDatabase):
             self.assertRaisesRegex(lissom.Error, "lissom import", call)
         self.assertEqual(files, {path.name: path.read_text()
                                  for path in Path("theirs").iterdir()})
+
+    def test_an_unpickled_shelf_closes(self) -> None:
+        with shelve.Shelf(lissom.dbm.open("shelf", "c")) as shelf:
+            shelf["k"] = [1]
+        with shelve.Shelf(lissom.dbm.open("shelf")) as shelf:
+            with pickle.loads(pickle.dumps(shelf)) as copy:
+                self.assertEqual(dict(copy), {"k": [1]})
+
+    def test_clearing_a_shelf_reads_each_key_once(self) -> None:
+        for count in 200, 2000:
+            with shelve.Shelf(db := lissom.dbm.open("shelf", "n")) as shelf:
+                shelf.update((str(i), i) for i in range(count))
+                self.assertIsInstance(db.keys(), list)
+                shelf.clear()
+                self.assertFalse(db)
+                self.assertLess(db.metrics()["nexts"], 5 * count)
 
     def test_a_shelf_is_private_if_its_mode_says_so(self) -> None:
         with shelve.Shelf(lissom.dbm.open("shelf", "c", 0o600)) as shelf:
