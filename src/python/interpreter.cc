@@ -274,8 +274,15 @@ void Arguments::Match(std::span<const char* const> names, size_t required,
     const std::string name = TextOf(PyTuple_GetItem(keywords_, i));
     const auto index = static_cast<size_t>(
         std::find(names.begin(), names.end(), name) - names.begin());
-    if (index == names.size() || found[index] != nullptr) {
-      RaiseTypeError("the argument '" + name + "' is unknown or given twice");
+    if (index == names.size()) {
+      std::string message = "the argument '" + name + "' is none of ";
+      for (const char* const known : names) {
+        message.append(known == names.front() ? "" : ", ").append(known);
+      }
+      RaiseTypeError(message);
+    }
+    if (found[index] != nullptr) {
+      RaiseTypeError("the argument '" + name + "' is given twice");
     }
     found[index] = values_[count_ + static_cast<size_t>(i)];
   }

@@ -134,6 +134,7 @@ class Family(ReaderWriter):
 
     def set_options(self, **options: object) -> None:
         """Changes options of the open database, all of them or none."""
+        _options.warn_of_ttl(options)
         self._set_options(_options.flat(_options.values_of(options)))
 
     def _enforce(self, options: Options) -> None:
@@ -181,6 +182,7 @@ class Database(Family):
     """
 
     _is_database = True
+    _no_create = "create=True was not given"
 
     def __init__(self, path: StrOrBytesPath, *, create: bool = False,
                  read_only: bool = False,
@@ -188,8 +190,11 @@ class Database(Family):
                  **options: object) -> None:
         families = dict(families or {})
         name = os.fsencode(path)
-        self._open(name, read_only, _options.of_database(create, options),
-                   _options.of_families(families))
+        _options.warn_of_ttl(options, *families.values())
+        with _options.errors_with_keywords(
+                "create", "read_only", "families", no_create=self._no_create):
+            self._open(name, read_only, _options.of_database(create, options),
+                       _options.of_families(families))
         self._origin = _Origin(os.path.abspath(name), read_only, families,
                                options)
 
@@ -201,11 +206,13 @@ class Database(Family):
         good, so later calls need not repeat them.
         """
         encoded = _options.encode_name(name)
-        if create and not self._has_family(encoded):
-            self._create_family(encoded, _options.to_text(
-                {**self._origin.families.get(name, {}), **options}))
-        family = Family(self, name)
-        family._enforce(options)
+        _options.warn_of_ttl(options)
+        with _options.errors_with_keywords("create"):
+            if create and not self._has_family(encoded):
+                self._create_family(encoded, _options.to_text(
+                    {**self._origin.families.get(name, {}), **options}))
+            family = Family(self, name)
+            family._enforce(options)
         return family
 
     def families(self) -> list[str]:

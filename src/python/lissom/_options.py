@@ -1,7 +1,11 @@
 """Turns keywords into the text of options that the engine reads."""
+import contextlib
 import datetime
 import math
-from collections.abc import Mapping
+import re
+import sys
+import warnings
+from collections.abc import Iterator, Mapping
 
 from lissom._core import InvalidArgument
 
@@ -71,6 +75,42 @@ def values_of(options: Options) -> dict[str, str]:
         else:
             values[name] = _text_of(name, value)
     return values
+
+
+def warn_of_ttl(*given: Options) -> None:
+    """Warns the program's own line if it seems to take ttl for expiry."""
+    if all(_duration("ttl", options.get("ttl")) in ("0", "0s")
+           or "expire_after" in options for options in given):
+        return
+    level, frame = 1, sys._getframe()
+    while frame.f_back and frame.f_globals.get("__package__") == "lissom":
+        level, frame = level + 1, frame.f_back
+    warnings.warn("ttl lets no key expire; it only compacts old tables. For "
+                  "expiry use expire_after", stacklevel=level)
+
+
+@contextlib.contextmanager
+def errors_with_keywords(*keywords: str,
+                         no_create: str = "") -> Iterator[None]:
+    """Lets errors name the `keywords` of a call, which the engine lacks.
+
+    `no_create` says why the call has not created a database.
+    """
+    def with_nearest(found: re.Match[str]) -> str:
+        import difflib  # It takes long, and only a mistake needs it.
+        ours = {*keywords, "merge"} - {found[2]}
+        nearest = difflib.get_close_matches(found[2].lower(),
+                                            [*ours, found[3]], 1, 0.7)
+        return f"{found[1]}{nearest[0] if nearest else found[3]}"
+
+    try:
+        yield
+    except InvalidArgument as error:
+        text = re.sub(r'(no option "(\w+)"; the nearest is )(\w+)',
+                      with_nearest, str(error))
+        error.args = (text.replace("create_if_missing is off", no_create)
+                      if no_create else text,)
+        raise
 
 
 def to_text(options: Options) -> str:

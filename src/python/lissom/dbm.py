@@ -27,6 +27,8 @@ error = lissom.Error
 class Dbm(lissom.Database):
     """A database with the habits that users of dbm expect."""
 
+    _no_create = "the flag is neither 'c' nor 'n'"
+
     def keys(self) -> list[bytes]:  # type: ignore[override]
         """Returns a list of all keys. Iterating over this needs no list."""
         # Shelf.__iter__ only loops over the result, and until Python 3.12

@@ -11,6 +11,7 @@ import sys
 import threading
 import time
 import unittest
+import warnings
 from collections.abc import Mapping, MutableMapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -292,6 +293,34 @@ class OptionsTest(WithDatabase):
         with self.assertRaisesRegex(lissom.InvalidArgument, "memory_budget"):
             self.db.family("f", create=True, memory_budget=1 << 30)
         self.assertFalse(os.path.exists("other"))
+
+    def test_ttl_gets_a_warning_that_names_expire_after(self) -> None:
+        for call in (lambda: self.reopen(ttl=1),
+                     lambda: self.reopen(families={"f": {"ttl": "1h"}}),
+                     lambda: self.db.family("g", create=True, ttl=1.5),
+                     lambda: self.db.set_options(ttl=60),
+                     lambda: lissom.dbm.open("shelf", "c", ttl=1)):
+            with self.assertWarnsRegex(UserWarning, "expire_after") as warned:
+                call()
+            self.assertEqual(warned.filename, __file__)
+        with warnings.catch_warnings(action="error"):
+            self.reopen(ttl=60, expire_after=None)
+            self.reopen(ttl=0)
+        with self.assertRaisesRegex(TypeError, "expire_after"):
+            self.db.put("k", "", ttl=1)
+
+    def test_errors_name_the_keywords_of_python(self) -> None:
+        for keywords, words in [({"readonly": True}, "nearest is read_only$"),
+                                ({"creat": True}, "nearest is create$"),
+                                ({"merger": "add"}, "nearest is merge$"),
+                                ({"blocksize": 1}, "nearest is block_size$"),
+                                ({}, "create=True")]:
+            with self.assertRaisesRegex(lissom.InvalidArgument, words):
+                lissom.open("absent", **keywords)
+        with self.assertRaisesRegex(lissom.InvalidArgument, "neither 'c'"):
+            lissom.dbm.open("absent", "w")
+        with self.assertRaisesRegex(lissom.InvalidArgument, "is create$"):
+            self.db.family("f", create=True, creat=True)
 
 
 class ScopesTest(WithDatabase):
