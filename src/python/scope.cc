@@ -63,10 +63,11 @@ class ReadingScope : public Scope {
                         std::span<PinnedValue> values,
                         std::span<absl::Status> statuses) override {
     const std::shared_ptr<const Snapshot> snapshot = Pin();
-    store_->Read([&] {
-      store_->db().MultiGet({.snapshot = snapshot.get()}, family, keys, values,
-                            statuses);
-    });
+    DB& db = store_->db();
+    const ReadOptions options = {
+        .snapshot = snapshot.get(),
+        .fill_cache = store_->cache_limit().MayFill(db, keys.size())};
+    store_->Read([&] { db.MultiGet(options, family, keys, values, statuses); });
     return absl::OkStatus();
   }
   absl::StatusOr<std::unique_ptr<Iterator>> NewIterator(
@@ -74,6 +75,7 @@ class ReadingScope : public Scope {
     const std::shared_ptr<const Snapshot> snapshot = Pin();
     ReadOptions options = given;
     options.snapshot = snapshot.get();
+    options.fill_cache = !store_->cache_limit().holds();
     return store_->db().NewIterator(options, family);
   }
   absl::Status Drop() override {

@@ -12,6 +12,7 @@
 #include <memory>
 
 #include "lissom/db.h"
+#include "src/python/cache_limit.h"
 #include "src/python/lock_waits.h"
 #include "src/python/waiting.h"
 
@@ -22,7 +23,7 @@ class Store {
   // A write of up to so many bytes may keep the GIL.
   static constexpr size_t kSmallBytes = 16 << 10;
 
-  Store(std::unique_ptr<DB> db, bool read_only);
+  Store(std::unique_ptr<DB> db, bool read_only, CacheLimit::Holds limit);
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
   ~Store();
@@ -31,6 +32,7 @@ class Store {
   static void CloseAll();
 
   DB& db() const { return *db_; }
+  CacheLimit& cache_limit() { return cache_limit_; }
   LockWaits& lock_waits() { return lock_waits_; }
   bool closed() const { return closed_; }
   absl::Status Close();  // Only the first call can fail.
@@ -60,6 +62,7 @@ class Store {
     absl::Status status = read(options);
     if (!absl::IsUnavailable(status)) return status;
     options.read_tier = ReadTier::kAll;
+    options.fill_cache = cache_limit_.MayFill(*db_, 1);
     return Read([&] { return read(options); });
   }
 
@@ -83,6 +86,7 @@ class Store {
 
   std::unique_ptr<DB> db_;
   const Fork fork_;
+  CacheLimit cache_limit_;
   LockWaits lock_waits_;
   bool closed_ = false;
   int writes_ = 0;  // Those that run without the GIL.

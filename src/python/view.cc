@@ -67,12 +67,25 @@ Options WithTexts(const Options& base, PyObject* text, PyObject* families,
 }
 
 std::shared_ptr<Store> OpenStore(const Options& options,
-                                 const std::string& path, bool read_only) {
-  const auto open = read_only ? DB::OpenReadOnly : DB::Open;
+                                 const std::string& path) {
   return std::make_shared<Store>(
-      Check(WithoutGil(read_only ? Fork::kWaits : Fork::kMayHappen,
-                       [&] { return open(options, path); })),
-      read_only);
+      Check(WithoutGil(Fork::kMayHappen,
+                       [&] { return DB::Open(options, path); })),
+      false, CacheLimit::Holds::kNever);
+}
+
+std::shared_ptr<Store> OpenReader(const Options& options,
+                                  const std::string& path, bool is_copy) {
+  using Holds = CacheLimit::Holds;
+  Holds limit = is_copy ? Holds::kAlways : Holds::kAfterFork;
+  if (options.memory_budget.has_value() ||
+      options.block_cache_size.has_value()) {
+    limit = Holds::kNever;
+  }
+  return std::make_shared<Store>(
+      Check(WithoutGil(Fork::kWaits,
+                       [&] { return DB::OpenReadOnly(options, path); })),
+      true, limit);
 }
 
 // The engine takes the saved value for an option that has its default, even if
@@ -81,7 +94,7 @@ std::shared_ptr<Store> OpenStore(const Options& options,
 std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
                                   PyObject* families) {
   Options given = OptionsOf(text, families);
-  std::shared_ptr<Store> store = OpenStore(given, path, false);
+  std::shared_ptr<Store> store = OpenStore(given, path);
   const Options now =
       Check(store->Read([&] { return store->db().GetOptions(); }));
   Options wanted = WithTexts(now, text, families, false);
@@ -90,15 +103,16 @@ std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
   wanted.use_saved_options = false;
   wanted.error_if_exists = false;
   given.error_if_exists = false;
-  Check(OpenStore(wanted, path, false)->Close());
-  return OpenStore(given, path, false);
+  Check(OpenStore(wanted, path)->Close());
+  return OpenStore(given, path);
 }
 
 Ref Open(View& view, const Arguments& arguments) {
-  const auto [path, read_only, text, families] = arguments.Exactly<4>();
+  const auto [path, read_only, is_copy, text, families] =
+      arguments.Exactly<5>();
   std::shared_ptr<Store> store =
       IsTrue(read_only)
-          ? OpenStore(OptionsOf(text, families), TextOf(path), true)
+          ? OpenReader(OptionsOf(text, families), TextOf(path), IsTrue(is_copy))
           : OpenWriter(TextOf(path), text, families);
   return Attach(view,
                 ViewOfFamily(NewDatabaseScope(std::move(store)), "default"));

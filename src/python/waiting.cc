@@ -13,7 +13,8 @@
 namespace lissom::python {
 namespace {
 
-int forks_under_way = 0;  // Guarded by the GIL.
+int forks_under_way = 0;       // Guarded by the GIL.
+bool is_forked_child = false;  // Likewise.
 // The calls that a fork waits for. It grows only under the GIL.
 std::atomic<int> counted_calls = 0;
 
@@ -96,6 +97,11 @@ void BeforeFork() {
 
 void AfterForkInParent() { forks_under_way = std::max(forks_under_way - 1, 0); }
 
-void AfterForkInChild() { forks_under_way = 0; }
+void AfterForkInChild() {
+  forks_under_way = 0;
+  is_forked_child = true;
+}
+
+bool IsForkedChild() { return is_forked_child; }
 
 }  // namespace lissom::python

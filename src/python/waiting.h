@@ -45,6 +45,8 @@ absl::Status Interruptibly(
 void BeforeFork();
 void AfterForkInParent();
 void AfterForkInChild();
+// Has this process been forked since the module was imported?
+bool IsForkedChild();
 
 }  // namespace lissom::python
 

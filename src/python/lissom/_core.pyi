@@ -55,7 +55,7 @@ class Scan(Iterator[_T_co]):
 
 
 class View:
-    def _open(self, path: bytes, read_only: bool, options: str,
+    def _open(self, path: bytes, read_only: bool, is_copy: bool, options: str,
               families: tuple[bytes | str, ...], /) -> None: ...
 
     def _attach(self, parent: View, family: View | bytes, /) -> None: ...

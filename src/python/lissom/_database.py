@@ -31,9 +31,8 @@ class _Origin(NamedTuple):
 
 def _reopen(origin: _Origin, name: str | None,
             kind: type[Database] | None = None) -> Family:
-    database = (kind or Database)(
-        origin.path, read_only=True, families=origin.families, create=False,
-        **origin.options)
+    database = Database.__new__(kind or Database)
+    database._open_as(origin, is_copy=True)
     return database if name is None else database.family(name)
 
 
@@ -189,14 +188,18 @@ class Database(Family):
                  families: Mapping[str, Options] | None = None,
                  **options: object) -> None:
         families = dict(families or {})
-        name = os.fsencode(path)
         _options.warn_of_ttl(options, *families.values())
+        self._open_as(_Origin(os.fsencode(path), read_only, families, options),
+                      create=create)
+
+    def _open_as(self, origin: _Origin, *, create: bool = False,
+                 is_copy: bool = False) -> None:
         with _options.errors_with_keywords(
                 "create", "read_only", "families", no_create=self._no_create):
-            self._open(name, read_only, _options.of_database(create, options),
-                       _options.of_families(families))
-        self._origin = _Origin(os.path.abspath(name), read_only, families,
-                               options)
+            self._open(origin.path, origin.read_only, is_copy,
+                       _options.of_database(create, origin.options),
+                       _options.of_families(origin.families))
+        self._origin = origin._replace(path=os.path.abspath(origin.path))
 
     def family(self, name: str, *, create: bool = False,
                **options: object) -> Family:

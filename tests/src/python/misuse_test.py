@@ -220,6 +220,36 @@ class ProcessTest(InDirectory):
             db["k"] = "the parent goes on"
             """, python_leaks=True), "b'v' [b'k']\n" + "True\n" * 4)
 
+    def test_readers_in_children_and_copies_cache_little(self) -> None:
+        self.assertEqual(self.run_program("""
+            import lissom, os, pickle
+            keys = [b"%05d" % i for i in range(4000)]
+            with lissom.open("db", create=True) as db:
+                db.update((key, key * 2500) for key in keys)
+                db.flush()
+
+            def show(reader):
+                with reader:
+                    assert all(reader[key] == key * 2500 for key in keys)
+                    assert all(reader.get_many(keys) + list(reader.values()))
+                    assert all(reader.get_many([key])[0] for key in keys)
+                    mib = reader.metrics()["block_cache_usage"] >> 20
+                    print("small" if 30 <= mib <= 34 else mib > 45, flush=True)
+
+            def reader(**options):
+                return lissom.open("db", read_only=True, **options)
+
+            show(reader())
+            show(pickle.loads(pickle.dumps(reader())))
+            show(pickle.loads(pickle.dumps(reader(memory_budget=1 << 28))))
+            for inherits in True, False:
+                inherited = inherits and reader()
+                if os.fork() == 0:
+                    show(inherited if inherits else reader())
+                    os._exit(0)
+                assert os.wait()[1] == 0
+            """, python_leaks=True), "True\nsmall\nTrue\nsmall\nsmall\n")
+
     def test_the_exit_closes_what_is_open_after_the_last_write(self) -> None:
         self.run_program("""
             import lissom.dbm, shelve
