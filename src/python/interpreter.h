@@ -254,6 +254,10 @@ PyObject* CallMethod(Ref (*method)(Content&, const Arguments&), PyObject* self,
                      const Arguments& arguments) {
   return method(Object<Content>::Of(self), arguments).release();
 }
+inline PyObject* CallMethod(Ref (*method)(PyObject*, const Arguments&),
+                            PyObject* self, const Arguments& arguments) {
+  return method(self, arguments).release();
+}
 inline PyObject* CallMethod(Ref (*function)(const Arguments&), PyObject*,
                             const Arguments& arguments) {
   return function(arguments).release();
@@ -264,8 +268,8 @@ PyObject* FastCall(PyObject* self, PyObject* const* values, Py_ssize_t count,
   return CallMethod(kMethod, self, Arguments(values, count, keywords));
 }
 
-// Describes a method `Ref M(Content&, const Arguments&)`, or a function of the
-// module without the first argument.
+// Describes a method `Ref M(Content&, const Arguments&)`, which may take
+// the PyObject* instead, or a function of the module without that argument.
 template <auto kMethod>
 PyMethodDef Method(const char* name, const char* doc = nullptr) noexcept {
   const auto any = reinterpret_cast<void (*)()>(Entry<FastCall<kMethod>>::Run);

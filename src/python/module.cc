@@ -67,7 +67,7 @@ PyObject* NewModule() {
 #endif
   AddExceptions(module.get());
   AddReaderAndWriter(module.get(), AddViewType(module.get()));
-  AddIteratorType(module.get());
+  AddIteratorTypes(module.get());
   const std::string version = std::to_string(LISSOM_VERSION_MAJOR) + "." +
                               std::to_string(LISSOM_VERSION_MINOR) + "." +
                               std::to_string(LISSOM_VERSION_PATCH);

@@ -1,6 +1,8 @@
-// The type of Python's iterators over keys, values or both.
+// The types of Python's iterators: Scan over keys, values or both, and
+// Iterator, which can also seek.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,12 +22,13 @@ class Scanner {
   ~Scanner() { End(); }
 
   void Begin(std::shared_ptr<Scope> scope, std::unique_ptr<Iterator> iterator,
-             bool has_keys, bool has_values, bool forward) {
+             bool has_keys, bool has_values, bool forward, bool can_seek) {
     scope_ = std::move(scope);
     iterator_ = std::move(iterator);
     has_keys_ = has_keys;
     has_values_ = has_values;
     forward_ = forward;
+    can_seek_ = can_seek;
   }
 
   // Returns null at the end. After an error it raises that again and again, so
@@ -38,13 +41,26 @@ class Scanner {
                     : absl::CancelledError("the database is closed");
       End();
     }
-    if (next_ == ends_.size() && iterator_ != nullptr) Fetch();
+    if (next_ == ends_.size() && iterator_ != nullptr && !is_at_end_) Fetch();
     if (next_ == ends_.size()) {
-      End();
+      if (!can_seek_) End();
       Check(status_);
       return nullptr;
     }
     return TakeEntry();
+  }
+
+  // Without a target it goes to the first entry in its direction.
+  void Seek(std::optional<std::string> target, std::optional<bool> forward) {
+    if (is_busy_) RaiseBusy();
+    if (scope_ == nullptr)
+      Raise(absl::CancelledError("the iterator is closed"));
+    target_ = std::move(target);
+    forward_ = forward.value_or(forward_);
+    status_ = absl::OkStatus();
+    is_at_end_ = false;
+    entries_ = next_ = 0;
+    ends_.clear();
   }
 
   void Close() {
@@ -105,16 +121,26 @@ class Scanner {
     };
     for (size_t i = 0; i < entries_ && size < kMaxPortionBytes; ++i) {
       if (std::exchange(is_first, false)) {
-        forward_ ? it.SeekToFirst() : it.SeekToLast();
+        MoveToStart(it);
       } else {
         forward_ ? it.Next() : it.Prev();
       }
       if (!it.Valid()) {
         status_ = it.status();
-        return iterator_.reset();
+        is_at_end_ = true;
+        if (!can_seek_) iterator_.reset();
+        return;
       }
       if (has_keys_) add(it.key());
       if (has_values_) add(it.value());
+    }
+  }
+
+  void MoveToStart(Iterator& it) const {
+    if (target_.has_value()) {
+      forward_ ? it.Seek(*target_) : it.SeekForPrev(*target_);
+    } else {
+      forward_ ? it.SeekToFirst() : it.SeekToLast();
     }
   }
 
@@ -128,8 +154,11 @@ class Scanner {
   }
 
   std::shared_ptr<Scope> scope_;        // Null: the scan has ended.
-  std::unique_ptr<Iterator> iterator_;  // Null: this is the last portion.
+  std::unique_ptr<Iterator> iterator_;  // Null: it is not needed any more.
   absl::Status status_;                 // It comes after the last portion.
+  std::optional<std::string> target_;   // Of the last seek.
+  bool is_at_end_ = false;              // This is the last portion.
+  bool can_seek_ = false;
   bool has_keys_ = false;
   bool has_values_ = false;
   bool forward_ = true;
@@ -141,7 +170,8 @@ class Scanner {
   size_t next_ = 0;              // In ends_.
 };
 
-PyTypeObject* scanner_type = nullptr;
+PyTypeObject* scan_type = nullptr;
+PyTypeObject* iterator_type = nullptr;
 
 PyObject* NextEntry(PyObject* self) {
   return Object<Scanner>::Of(self).Next().release();
@@ -174,11 +204,43 @@ Ref CloseScanner(Scanner& scanner, const Arguments& arguments) {
   return None();
 }
 
+Ref SeekScanner(PyObject* self, const Arguments& arguments) {
+  const auto [key, reverse] = arguments.Named({"key", "reverse"}, 0, 1);
+  std::optional<std::string> target = BoundOf(key);
+  std::optional<bool> forward;
+  if (reverse != Py_None) forward = !IsTrue(reverse);
+  Object<Scanner>::Of(self).Seek(std::move(target), forward);
+  return Share(self);
+}
+
+Ref EnterScanner(PyObject* self, const Arguments&) { return Share(self); }
+
+Ref ExitScanner(Scanner& scanner, const Arguments&) {
+  scanner.Close();
+  return None();
+}
+
+PyTypeObject* AddScannerType(PyObject* module, const char* name,
+                             PyMethodDef* methods) {
+  PyType_Slot slots[] = {Slot(Py_tp_dealloc, Object<Scanner>::Destroy),
+                         Slot(Py_tp_iter, PyObject_SelfIter),
+                         Slot(Py_tp_iternext, Entry<NextEntry>::Run),
+                         Slot(Py_sq_contains, Entry<HasEntry>::Run),
+                         {Py_tp_methods, methods},
+                         {}};
+  return AddType(
+      module,
+      {name, sizeof(Object<Scanner>), 0,
+       Py_TPFLAGS_DISALLOW_INSTANTIATION | Py_TPFLAGS_IMMUTABLETYPE, slots},
+      nullptr);
+}
+
 }  // namespace
 
 Ref Scan(View& view, const Arguments& arguments) {
-  const auto [keys, values, start, stop, prefix, reverse] =
-      arguments.Exactly<6>();
+  const auto [keys, values, start, stop, prefix, reverse, seeks] =
+      arguments.Exactly<7>();
+  const bool can_seek = IsTrue(seeks);
   const bool has_values = IsTrue(values);
   const bool has_keys = IsTrue(keys) || !has_values;
   const bool forward = !IsTrue(reverse);
@@ -186,35 +248,37 @@ Ref Scan(View& view, const Arguments& arguments) {
                                .iterate_upper_bound = BoundOf(stop),
                                .prefix = BoundOf(prefix),
                                .allow_unprepared_value = !has_values};
-  Ref scanner = Own(Object<Scanner>::New(scanner_type, nullptr, nullptr));
+  Ref scanner = Own(Object<Scanner>::New(can_seek ? iterator_type : scan_type,
+                                         nullptr, nullptr));
   std::unique_ptr<Iterator> iterator =
       Check(view.scope().NewIterator(view.family, options));
   const absl::Status status = iterator->status();
   Object<Scanner>::Of(scanner.get())
       .Begin(view.shared_scope, std::move(iterator), has_keys, has_values,
-             forward);
+             forward, can_seek);
   Check(status);
   return scanner;
 }
 
-void AddIteratorType(PyObject* module) {
-  static PyMethodDef methods[] = {
-      Method<CloseScanner>(
-          "close",
-          "close($self)\n--\n\n"
-          "Ends the scan early, and releases the memory and files it keeps."),
+void AddIteratorTypes(PyObject* module) {
+  static const PyMethodDef kClose = Method<CloseScanner>(
+      "close",
+      "close($self)\n--\n\n"
+      "Ends the scan early, and releases the memory and files it keeps.");
+  static PyMethodDef of_scan[] = {kClose, {}};
+  static PyMethodDef of_iterator[] = {
+      kClose,
+      Method<SeekScanner>(
+          "seek",
+          "seek($self, key=None, *, reverse=None)\n--\n\n"
+          "Goes on at `key`, or at the next key in its direction, and returns "
+          "itself.\n\n"
+          "Without a key it begins again. `reverse` sets the direction."),
+      Method<EnterScanner>("__enter__"),
+      Method<ExitScanner>("__exit__"),
       {}};
-  PyType_Slot slots[] = {Slot(Py_tp_dealloc, Object<Scanner>::Destroy),
-                         Slot(Py_tp_iter, PyObject_SelfIter),
-                         Slot(Py_tp_iternext, Entry<NextEntry>::Run),
-                         Slot(Py_sq_contains, Entry<HasEntry>::Run),
-                         {Py_tp_methods, methods},
-                         {}};
-  scanner_type = AddType(
-      module,
-      {"lissom._core.Scan", sizeof(Object<Scanner>), 0,
-       Py_TPFLAGS_DISALLOW_INSTANTIATION | Py_TPFLAGS_IMMUTABLETYPE, slots},
-      nullptr);
+  scan_type = AddScannerType(module, "lissom._core.Scan", of_scan);
+  iterator_type = AddScannerType(module, "lissom._core.Iterator", of_iterator);
 }
 
 }  // namespace lissom::python

@@ -33,13 +33,13 @@ struct View {
 // Each adds its types to the module.
 PyTypeObject* AddViewType(PyObject* module);
 void AddReaderAndWriter(PyObject* module, PyTypeObject* view_type);
-void AddIteratorType(PyObject* module);
+void AddIteratorTypes(PyObject* module);
 
 // More methods of View, and the functions of the module.
 std::vector<PyMethodDef> ManagementMethods();
 std::vector<PyMethodDef> DirectoryFunctions();
 
-// Reader._scan(keys, values, start, stop, prefix, reverse)
+// Reader._scan(keys, values, start, stop, prefix, reverse, can_seek)
 Ref Scan(View& view, const Arguments& arguments);
 
 // Both return `base` with the lines of `text` applied.

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from lissom import _core, _options
 from lissom._core import (Closed, Conflict, Damage, Error, Forked,
-                          InvalidArgument, Locked, Timeout)
+                          InvalidArgument, Iterator, Locked, Timeout)
 from lissom._database import Database, Family
 from lissom._views import Batch, Reader, Snapshot, Transaction
 
@@ -27,9 +27,9 @@ if TYPE_CHECKING:
 
 __all__ = [
     "Backup", "Batch", "Closed", "Conflict", "Damage", "Database",
-    "DoubtfulRange", "Error", "Family", "Forked", "InvalidArgument", "Locked",
-    "Reader", "Repair", "Snapshot", "Timeout", "Transaction", "backups",
-    "destroy", "open", "repair", "restore"]
+    "DoubtfulRange", "Error", "Family", "Forked", "InvalidArgument",
+    "Iterator", "Locked", "Reader", "Repair", "Snapshot", "Timeout",
+    "Transaction", "backups", "destroy", "open", "repair", "restore"]
 __version__ = _core.version
 
 os.register_at_fork(before=_core.before_fork,

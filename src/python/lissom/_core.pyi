@@ -1,9 +1,9 @@
 """The types of the compiled module. Names with an underscore are private."""
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import abc
 from datetime import timedelta
-from typing import Any, TypeAlias, TypeVar, overload
+from typing import Any, Literal, TypeAlias, TypeVar, overload
 
 from _typeshed import ReadableBuffer
 
@@ -48,10 +48,22 @@ class Closed(Error):
     ...
 
 
-class Scan(Iterator[_T_co]):
+class Scan(abc.Iterator[_T_co]):
     def __next__(self) -> _T_co: ...
     def __contains__(self, entry: object, /) -> bool: ...
     def close(self) -> None: ...
+
+
+class Iterator(abc.Iterator[tuple[bytes, bytes]]):
+    def __next__(self) -> tuple[bytes, bytes]: ...
+    def __contains__(self, entry: object, /) -> bool: ...
+
+    def seek(self, key: _Data | None = None, *,
+             reverse: bool | None = None) -> Iterator: ...
+
+    def close(self) -> None: ...
+    def __enter__(self) -> Iterator: ...
+    def __exit__(self, *exception: object) -> None: ...
 
 
 class View:
@@ -101,9 +113,15 @@ class Reader(View):
 
     def _get_many(self, keys: tuple[_Data, ...], /) -> list[bytes | None]: ...
 
+    @overload
     def _scan(self, keys: bool, values: bool, start: _Data | None,
               stop: _Data | None, prefix: _Data | None, reverse: bool,
-              /) -> Scan[Any]: ...
+              can_seek: Literal[False], /) -> Scan[Any]: ...
+
+    @overload
+    def _scan(self, keys: bool, values: bool, start: _Data | None,
+              stop: _Data | None, prefix: _Data | None, reverse: bool,
+              can_seek: Literal[True], /) -> Iterator: ...
 
 
 class Writer(View):

@@ -32,14 +32,14 @@ class Reader(_core.Reader, _Mapping):
             prefix: Data | None = None,
             reverse: bool = False) -> _core.Scan[bytes]:
         """Returns an iterator over keys; see `items`."""
-        return self._scan(True, False, start, stop, prefix, reverse)
+        return self._scan(True, False, start, stop, prefix, reverse, False)
 
     def values(  # type: ignore[override]
             self, start: Data | None = None, stop: Data | None = None, *,
             prefix: Data | None = None,
             reverse: bool = False) -> _core.Scan[bytes]:
         """Returns an iterator over values; see `items`."""
-        return self._scan(False, True, start, stop, prefix, reverse)
+        return self._scan(False, True, start, stop, prefix, reverse, False)
 
     def items(  # type: ignore[override]
             self, start: Data | None = None, stop: Data | None = None, *,
@@ -50,7 +50,17 @@ class Reader(_core.Reader, _Mapping):
         It has the keys from `start` on and before `stop` that begin with
         `prefix`. With `reverse` it has the same keys, the last one first.
         """
-        return self._scan(True, True, start, stop, prefix, reverse)
+        return self._scan(True, True, start, stop, prefix, reverse, False)
+
+    def iterator(self, start: Data | None = None, stop: Data | None = None, *,
+                 prefix: Data | None = None,
+                 reverse: bool = False) -> _core.Iterator:
+        """Is like `items`, but the result can also `seek` and turn around.
+
+        So it keeps its memory and files beyond the last entry, until `close`,
+        the end of a `with` block, or its own end.
+        """
+        return self._scan(True, True, start, stop, prefix, reverse, True)
 
     def get_many(self, keys: Iterable[Data]) -> list[bytes | None]:
         """Returns the value of each key or None, all from the same moment."""
@@ -67,7 +77,7 @@ class Reader(_core.Reader, _Mapping):
 
     def _keys(self, reverse: bool = False) -> _core.Scan[bytes]:
         """Is `keys` for the methods here, because lissom.dbm replaces that."""
-        return self._scan(True, False, None, None, None, reverse)
+        return self._scan(True, False, None, None, None, reverse, False)
 
     def _clear_through(self, writer: _core.Writer) -> None:
         first = next(self._keys(), None)

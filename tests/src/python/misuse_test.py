@@ -21,7 +21,8 @@ LEFT_OUT = {"__init_subclass__", "__class__", "__setattr__", "__delattr__",
             "__init__"}
 USUAL = ["put", "get", "items", "keys", "__next__", "__setitem__", "merge",
          "__delitem__", "get_for_update", "get_many", "batch", "snapshot",
-         "family", "clear", "compact", "commit", "write"]
+         "family", "clear", "compact", "commit", "write", "iterator", "seek",
+         "__contains__"]
 
 
 class Hostile:
@@ -95,7 +96,8 @@ class Chaos:
             self.may_have_replaced_family = True
         result = getattr(target, name)(*arguments, **keywords)
         self.successes += 1
-        if isinstance(result, (lissom._core.View, lissom._core.Scan)):
+        if isinstance(result, (lissom._core.View, lissom._core.Scan,
+                               lissom.Iterator)):
             self.objects[self.random.randrange(5, 11)] = result
 
     def step(self) -> None:

@@ -3,6 +3,7 @@ import array
 import ctypes
 import datetime
 import errno
+import itertools
 import math
 import os
 import pickle
@@ -132,6 +133,38 @@ class KeysTest(WithDatabase):
         scan = self.db.values()
         self.db.clear()
         self.assertEqual(list(scan), keys)
+        self.assertEqual(self.db.metrics()["open_iterators"], 0)
+
+    def test_an_iterator_seeks_and_turns_around(self) -> None:
+        random = new_random()
+        keys = [b"%04d" % i for i in range(0, 3000, 3)]
+        self.db.update(zip(keys[::2], keys[::2]))
+        self.db.flush()
+        self.db.update(zip(keys[1::2], keys[1::2]))
+        cases = [(reader.iterator(**bounds),
+                  [k for k in keys if low <= k < high])
+                 for reader in (self.db, self.db.snapshot(),
+                                self.db.transaction(track_reads=True))
+                 for bounds, low, high in [
+                     ({}, b"", b"9"), ({"prefix": "1"}, b"1", b"2"),
+                     ({"start": "06", "stop": "0900"}, b"06", b"0900")]]
+        self.db.clear()
+        for iterator, shown in cases:
+            reverse = False
+            for _ in range(scaled(100)):
+                key = b"%04d" % random.randrange(3100)
+                key = None if random.random() < 0.1 else key
+                turn = random.choice([None, False, True])
+                reverse = reverse if turn is None else turn
+                wanted = [(k, k) for k in shown[::-1 if reverse else 1]
+                          if key in (None, k) or (k < key) == reverse]
+                count = random.choice([0, 1, 7, 2000])
+                iterator.seek(key, reverse=turn)
+                self.assertEqual(list(itertools.islice(iterator, count)),
+                                 wanted[:count])
+            with iterator:
+                pass
+            self.assertRaises(lissom.Closed, iterator.seek, "k")
         self.assertEqual(self.db.metrics()["open_iterators"], 0)
 
     def test_expiry(self) -> None:
@@ -490,6 +523,10 @@ class FilesTest(WithDatabase):
         error = pickle.loads(pickle.dumps(raised.exception))
         self.assertEqual(Path(error.filename).name, table.name)
         self.assertAlmostEqual(error.offset, 50000, delta=5000)
+        with self.db.iterator() as iterator:
+            for _ in range(2):
+                self.assertRaises(lissom.Damage, list, iterator)
+            self.assertEqual(next(iterator.seek("00999"))[0], b"00999")
         self.assertRaises(lissom.Damage, self.db.verify)
         self.db.close()
         doubtful, = lissom.repair("db").ranges
