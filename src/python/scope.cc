@@ -137,6 +137,7 @@ class BatchScope final : public Scope {
                               std::string_view key) override {
     return Apply(family, {Change::Kind::kDelete, key});
   }
+  absl::StatusOr<size_t> CountChanges() override { return batch_.Count(); }
   absl::Status Commit() override {
     const Exclusive exclusive(&is_busy_);
     if (has_ended_) return Ended("the batch");
@@ -338,6 +339,9 @@ absl::StatusOr<std::unique_ptr<Iterator>> Scope::NewIterator(
 }
 absl::Status Scope::Apply(const ColumnFamily&, const Change&) {
   return Unsupported("write");
+}
+absl::StatusOr<size_t> Scope::CountChanges() {
+  return Unsupported("count its changes");
 }
 absl::Status Scope::Commit() { return Unsupported("commit"); }
 absl::Status Scope::Drop() { return Unsupported("roll back"); }

@@ -71,6 +71,8 @@ class Scope {
   // `del`: kNotFound if the scope can tell that there is no such key.
   virtual absl::Status DeleteExisting(const ColumnFamily& family,
                                       std::string_view key);
+  // Returns how many changes wait for Commit.
+  virtual absl::StatusOr<size_t> CountChanges();
   // Both end the scope. A batch that could not be written stays.
   virtual absl::Status Commit();
   virtual absl::Status Drop();

@@ -170,6 +170,10 @@ Ref BeginTransaction(View& view, const Arguments& arguments) {
                NewTransactionScope(parent.scope().store(), terms));
 }
 
+Ref CountChanges(View& view, const Arguments&) {
+  return NewNumber(Check(view.scope().CountChanges()));
+}
+
 Ref Commit(View& view, const Arguments&) {
   Check(view.scope().Commit());
   return None();
@@ -233,6 +237,7 @@ PyTypeObject* AddViewType(PyObject* module) {
                              Method<BeginSnapshot>("_begin_snapshot"),
                              Method<BeginBatch>("_begin_batch"),
                              Method<BeginTransaction>("_begin_transaction"),
+                             Method<CountChanges>("_count_changes"),
                              Method<Commit>("_commit"),
                              Method<Drop>("_drop"),
                              Method<Exit>("_exit"),

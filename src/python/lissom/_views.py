@@ -12,6 +12,8 @@ if TYPE_CHECKING:
     from _typeshed import ReadableBuffer, SupportsKeysAndGetItem
 
     Data: TypeAlias = ReadableBuffer | str
+    Pairs: TypeAlias = (SupportsKeysAndGetItem[Any, Data | int]
+                        | Iterable[tuple[Data, Data | int]])
     # Type checkers do not know `register`. These are no base classes when the
     # program runs, because their `==` would read the whole database.
     _Mapping = Mapping[bytes, bytes]
@@ -22,6 +24,16 @@ else:
 _T = TypeVar("_T")
 _View = TypeVar("_View", bound="_Part")
 _MISSING = object()
+
+
+def put_all(target: Any, pairs: Any, more: Mapping[str, object]) -> None:
+    """Puts what dict.update would."""
+    if hasattr(pairs, "items"):
+        pairs = pairs.items()
+    elif hasattr(pairs, "keys"):
+        pairs = zip(pairs.keys(), map(pairs.__getitem__, pairs.keys()))
+    for key, value in itertools.chain(pairs, more.items()):
+        target[key] = value
 
 
 class Reader(_core.Reader, _Mapping):
@@ -144,17 +156,9 @@ class ReaderWriter(Reader, _core.Writer, _MutableMapping):
         self[key] = value = self._encode(default)
         return value
 
-    def update(self, other: SupportsKeysAndGetItem[Any, Data | int]
-               | Iterable[tuple[Data, Data | int]] = (), /,
-               **more: Data | int) -> None:
+    def update(self, other: Pairs = (), /, **more: Data | int) -> None:
         """Puts keys one after the other. A batch would put all or none."""
-        pairs: Any = other
-        if hasattr(pairs, "items"):
-            pairs = pairs.items()
-        elif hasattr(pairs, "keys"):
-            pairs = zip(pairs.keys(), map(pairs.__getitem__, pairs.keys()))
-        for key, value in itertools.chain(pairs, more.items()):
-            self[key] = value
+        put_all(self, other, more)
 
 
 Mapping.register(Reader)
@@ -200,6 +204,18 @@ class Batch(_core.Writer, _Part):
 
     A `with` block writes them at its end, unless it raises an exception.
     """
+
+    def update(self, other: Pairs = (), /, **more: Data | int) -> None:
+        """Adds a put for each key of a mapping, or for each pair."""
+        put_all(self, other, more)
+
+    def __len__(self) -> int:
+        """Returns how many changes wait to be written, in all families."""
+        return self._count_changes()
+
+    def __bool__(self) -> bool:
+        """Is always true, so that `(batch or db).put` uses an empty batch."""
+        return True
 
     def write(self) -> None:
         """Writes the changes, and ends the batch."""

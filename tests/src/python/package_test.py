@@ -373,6 +373,16 @@ class ScopesTest(WithDatabase):
         self.assertGreater(self.db.metrics()["wal_syncs"], 0)
         self.assertRaises(lissom.Closed, batch.put, "late", "")
 
+    def test_a_batch_is_updated_and_counts_its_changes(self) -> None:
+        with self.db.batch() as batch:
+            self.assertEqual((len(batch), bool(batch)), (0, True))
+            batch.update({"a": "1"}, b="2")
+            batch.update([("a", "3")])
+            batch.family(self.db.family("f", create=True)).delete("k")
+            self.assertEqual((len(batch), len(self.db)), (4, 0))
+        self.assertEqual(dict(self.db), {b"a": b"3", b"b": b"2"})
+        self.assertEqual(len(batch), 0)
+
     def test_a_snapshot_keeps_all_families(self) -> None:
         other = self.db.family("other", create=True)
         other["k"] = "old"
