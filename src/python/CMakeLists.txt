@@ -1,8 +1,8 @@
 # The Python package: lissom/ and the module lissom._core. The tests link
 # lissom::python_parts into an interpreter of their own.
 lissom_library(python_parts
-  SRCS exceptions.cc interpreter.cc keys.cc management.cc module.cc scan.cc scope.cc store.cc
-    view.cc waiting.cc
+  SRCS exceptions.cc file_writer.cc interpreter.cc keys.cc management.cc module.cc scan.cc
+    scope.cc store.cc view.cc waiting.cc
   DEPS lissom::db)
 target_include_directories(lissom_python_parts SYSTEM PUBLIC ${Python3_INCLUDE_DIRS})
 execute_process(

@@ -4,6 +4,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "lissom/backup.h"
@@ -157,6 +158,27 @@ Ref Compact(View& view, const Arguments& arguments) {
   }));
 }
 
+// `replace` is empty, or has the start and the stop of a range.
+Ref Ingest(View& view, const Arguments& arguments) {
+  const auto [paths, move, expire, replace] = arguments.Exactly<4>();
+  std::vector<std::pair<ColumnFamily, std::string>> files;
+  for (PyObject* const path : ElementsOf(paths)) {
+    files.emplace_back(view.family, TextOf(path));
+  }
+  IngestOptions options = {.move_files = IsTrue(move),
+                           .apply_expire_after = IsTrue(expire)};
+  std::vector<std::string> ends;
+  for (PyObject* const key : ElementsOf(replace)) {
+    ends.emplace_back(KeyOf(key).view());
+  }
+  if (ends.size() == 2) {
+    options.replace.emplace_back(view.family, KeyRange{ends[0], ends[1]});
+  }
+  DB& db = view.db();
+  return Done(view.store().Write(
+      [&] { return db.IngestExternalFiles(options, files); }));
+}
+
 Ref Checkpoint(View& view, const Arguments& arguments) {
   const std::string path = TextOf(arguments.Exactly<1>()[0]);
   DB& db = view.db();
@@ -259,6 +281,7 @@ std::vector<PyMethodDef> ManagementMethods() {
           Method<Property>("_property"),
           Method<Expiry>("_expiry"),
           Method<Compact>("_compact"),
+          Method<Ingest>("_ingest"),
           Method<Checkpoint>("_checkpoint"),
           Method<Backup>("_backup")};
 }

@@ -68,6 +68,7 @@ PyObject* NewModule() {
   AddExceptions(module.get());
   AddReaderAndWriter(module.get(), AddViewType(module.get()));
   AddIteratorTypes(module.get());
+  AddFileWriterType(module.get());
   const std::string version = std::to_string(LISSOM_VERSION_MAJOR) + "." +
                               std::to_string(LISSOM_VERSION_MINOR) + "." +
                               std::to_string(LISSOM_VERSION_PATCH);

@@ -310,7 +310,7 @@ class TransactionScope final : public Scope {
 
 void RaiseBusy() {
   Raise(absl::FailedPreconditionError(
-      "another thread is using this iterator, batch or transaction"));
+      "another thread is using this iterator, batch, transaction or writer"));
 }
 
 Exclusive::Exclusive(bool* is_busy) : is_busy_(is_busy) {

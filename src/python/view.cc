@@ -44,9 +44,7 @@ View ViewOfFamily(std::shared_ptr<Scope> scope, const std::string& name) {
         view.family = *family;
         return db.GetOptions(*family);
       }));
-  view.has_counters =
-      options.merge_operator != nullptr &&
-      options.merge_operator->Name() == MergeOperator::UInt64Add()->Name();
+  view.has_counters = HasCounters(options);
   view.shared_scope = std::move(scope);
   return view;
 }
@@ -208,6 +206,11 @@ Scope& View::scope() const {
     Raise(absl::CancelledError("this object belongs to no database"));
   }
   return *shared_scope;
+}
+
+bool HasCounters(const ColumnFamilyOptions& options) {
+  return options.merge_operator != nullptr &&
+         options.merge_operator->Name() == MergeOperator::UInt64Add()->Name();
 }
 
 Options WithText(const Options& base, PyObject* text) {

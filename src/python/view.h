@@ -1,5 +1,5 @@
 // A View is one column family of a Scope. It is the content of all Python
-// objects but iterators, which have these types:
+// objects but iterators and file writers. They have these types:
 //
 //   View      makes views and manages the database (view.cc, management.cc)
 //   Reader    derives from it, and reads keys (keys.cc)
@@ -27,13 +27,14 @@ struct View {
 
   std::shared_ptr<Scope> shared_scope;
   ColumnFamily family;
-  bool has_counters = false;  // The family's merge operator is UInt64Add.
+  bool has_counters = false;
 };
 
 // Each adds its types to the module.
 PyTypeObject* AddViewType(PyObject* module);
 void AddReaderAndWriter(PyObject* module, PyTypeObject* view_type);
 void AddIteratorTypes(PyObject* module);
+void AddFileWriterType(PyObject* module);
 
 // More methods of View, and the functions of the module.
 std::vector<PyMethodDef> ManagementMethods();
@@ -41,6 +42,9 @@ std::vector<PyMethodDef> DirectoryFunctions();
 
 // Reader._scan(keys, values, start, stop, prefix, reverse, can_seek)
 Ref Scan(View& view, const Arguments& arguments);
+
+// Is the merge operator UInt64Add?
+bool HasCounters(const ColumnFamilyOptions& options);
 
 // Both return `base` with the lines of `text` applied.
 Options WithText(const Options& base, PyObject* text);

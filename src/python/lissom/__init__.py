@@ -20,6 +20,7 @@ from lissom import _core, _options
 from lissom._core import (Closed, Conflict, Damage, Error, Forked,
                           InvalidArgument, Iterator, Locked, Timeout)
 from lissom._database import Database, Family
+from lissom._sst_file import SstFileWriter
 from lissom._views import Batch, Reader, Snapshot, Transaction
 
 if TYPE_CHECKING:
@@ -28,8 +29,9 @@ if TYPE_CHECKING:
 __all__ = [
     "Backup", "Batch", "Closed", "Conflict", "Damage", "Database",
     "DoubtfulRange", "Error", "Family", "Forked", "InvalidArgument",
-    "Iterator", "Locked", "Reader", "Repair", "Snapshot", "Timeout",
-    "Transaction", "backups", "destroy", "open", "repair", "restore"]
+    "Iterator", "Locked", "Reader", "Repair", "Snapshot", "SstFileWriter",
+    "Timeout", "Transaction", "backups", "destroy", "open", "repair",
+    "restore"]
 __version__ = _core.version
 
 os.register_at_fork(before=_core.before_fork,

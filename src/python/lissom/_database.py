@@ -4,7 +4,7 @@ from __future__ import annotations
 import os
 import random
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from lissom import _core, _options
@@ -111,6 +111,24 @@ class Family(ReaderWriter):
             # A random pause keeps two transactions from meeting every time.
             time.sleep(_random.uniform(0, 1e-5 * 2 ** min(attempt, 12)))
             attempt += 1
+
+    def ingest(self, paths: StrOrBytesPath | Iterable[StrOrBytesPath], *,
+               move: bool = False, replace: tuple[Data, Data] | None = None,
+               expire: bool = True) -> None:
+        """Adds one or more files of SstFileWriter, all of them or none.
+
+        They are newer than all earlier writes, and survive a power cut. With
+        `move` the database takes the files instead of copying them. `replace`
+        has the start and the stop of a range that is emptied in the same step.
+        The values expire as if they were put now, unless `expire` is false.
+        """
+        if isinstance(paths, (str, bytes, os.PathLike)):
+            paths = [paths]
+        if replace is not None and (not isinstance(replace, (tuple, list))
+                                    or len(replace) != 2):
+            raise TypeError("replace takes a pair of keys: start and stop")
+        self._ingest(tuple(map(os.fsencode, paths)), move, expire,
+                     tuple(replace or ()))
 
     def flush(self) -> None:
         """Writes the changes in memory to tables; a database's, for all."""

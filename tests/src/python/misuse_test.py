@@ -50,7 +50,7 @@ class Chaos:
     def __init__(self, seed: float) -> None:
         self.random = random.Random(seed)
         self.buffer = bytearray(20000)
-        self.objects: list[object] = [None] * 12
+        self.objects: list[object] = [None] * 13
         self.local = threading.local()
         self.has_ended = False
         self.may_have_replaced_family = False
@@ -69,7 +69,9 @@ class Chaos:
             lissom.open("db", read_only=True), db.items(), db.snapshot(),
             db.transaction(optimistic=True, track_reads=True), None, None,
             None, choose([lissom.Database.__new__(lissom.Database),
-                          lissom._core.View(), lissom._core.Reader()])]
+                          lissom._core.View(), lissom._core.Reader(),
+                          lissom._core.FileWriter()]),
+            lissom.SstFileWriter(f"{self.random.random()}.sst")]
 
     def argument(self) -> object:
         choose = self.random.choice

@@ -489,6 +489,76 @@ class ScopesTest(WithDatabase):
         self.assertLessEqual(self.db.metrics()["lock_timeouts"], 2)
 
 
+class BulkLoadingTest(WithDatabase):
+    def test_files_are_ingested_in_one_step(self) -> None:
+        self.db.update(a="old", b="old", m="old", x="old", z="old")
+        pairs = [(b"k%06d" % i, b"%d" % i * 20) for i in range(20000)]
+        with lissom.SstFileWriter("1.sst", compression="zstd:1") as file:
+            del file["a"]
+            file.update(pairs)
+            file.delete_range("k", "n")
+            self.assertGreater(file.size, 0)
+        self.assertEqual(file.size, os.path.getsize("1.sst"))
+        self.assertRaises(lissom.Closed, file.put, "late", "")
+        with lissom.SstFileWriter(Path("2.sst")) as file:
+            file.put("y", "new")
+            file.finish()
+        self.assertRaises(ValueError, self.db.ingest, ["1.sst", "absent"])
+        self.assertRaises(TypeError, self.db.ingest, "1.sst", replace="xz")
+        self.assertEqual(len(self.db), 5)
+        self.db.ingest(Path().glob("*.sst"), move=True, replace=("x", "z"))
+        self.assertEqual(os.listdir(), ["db"])
+        self.reopen()
+        self.assertEqual(list(self.db.items()), [
+            (b"b", b"old"), *pairs, (b"y", b"new"), (b"z", b"old")])
+
+    def test_a_file_follows_the_options_of_its_family(self) -> None:
+        options = {"comparator": "reverse", "merge": "add"}
+        with lissom.SstFileWriter("f.sst", **options) as file:
+            file["b"] = 2
+            for key in "b", "c":
+                with self.assertRaisesRegex(ValueError, "after b'b'"):
+                    file[key] = 1
+            file["a"] = 1
+        self.assertRaises(lissom.InvalidArgument, self.db.ingest, "f.sst")
+        views = self.db.family("views", create=True, **options)
+        views.ingest("f.sst")
+        views.merge("b", 5)
+        self.assertEqual([views.counter(key) for key in views], [7, 1])
+
+    def test_ingested_values_expire_unless_told_otherwise(self) -> None:
+        carts = self.db.family("carts", create=True, expire_after=60)
+        with lissom.SstFileWriter("f.sst") as file:
+            file["k"] = ""
+        carts.ingest("f.sst")
+        self.assertLess(carts.expiry("k"), time.time() + 61)
+        carts.ingest("f.sst", expire=False)
+        self.assertEqual(carts.expiry("k"), math.inf)
+
+    def test_an_unfinished_file_is_removed(self) -> None:
+        with self.assertRaises(KeyError), lissom.SstFileWriter("f") as file:
+            file["k"] = ""
+            raise KeyError
+        with self.assertRaises(ValueError), lissom.SstFileWriter("empty"):
+            pass
+        lissom.SstFileWriter("forgotten").put("k", "")
+        self.assertEqual(os.listdir(), ["db"])
+
+    def test_a_file_that_the_disk_refuses_is_never_finished(self) -> None:
+        self.assertEqual(self.run_program("""
+            import lissom, os, resource
+            resource.setrlimit(resource.RLIMIT_FSIZE, (100000, -1))
+            file = lissom.SstFileWriter("f.sst")
+            pairs = ((b"%05d" % i, os.urandom(1000)) for i in range(9000))
+            for call in (lambda: file.update(pairs), lambda: file.put("z", ""),
+                         file.finish):
+                try:
+                    call()
+                except lissom.Error as error:
+                    print(error.errno, os.path.exists("f.sst"))
+            """), f"{errno.EFBIG} False\n" * 3)
+
+
 class FilesTest(WithDatabase):
     def test_a_reader_catches_up_and_pickles(self) -> None:
         self.db.family("f", create=True, merge="add").merge("k", 1)

@@ -1,0 +1,60 @@
+"""Table files for bulk loading."""
+from __future__ import annotations
+
+import os
+from typing import TYPE_CHECKING, NoReturn
+
+from lissom import _core, _options
+from lissom._views import put_all
+
+if TYPE_CHECKING:
+    from _typeshed import StrOrBytesPath
+
+    from lissom._views import Data, Pairs
+
+
+class SstFileWriter(_core.FileWriter):
+    """Writes sorted keys to a new file, which a family can then `ingest`.
+
+    It needs no database. Give it the family's `comparator`, and merge="add" if
+    the values are counters. Of the other options it uses those for tables,
+    such as `compression`.
+
+    A `with` block finishes the file at its end, unless it raises an exception.
+    A file that was not finished is removed.
+    """
+
+    def __init__(self, path: StrOrBytesPath, **options: object) -> None:
+        with _options.errors_with_keywords():
+            self._create(os.path.abspath(os.fsencode(path)),
+                         _options.to_text(options))
+
+    def update(self, other: Pairs = (), /, **more: Data | int) -> None:
+        """Puts each key of a mapping, or each pair. They must be in order."""
+        put_all(self, other, more)
+
+    @property
+    def size(self) -> int:
+        """The bytes of the file. Before `finish` it is an estimate."""
+        return self._size()
+
+    def finish(self) -> None:
+        """Completes the file, which must have a change, and syncs it."""
+        self._finish()
+
+    def discard(self) -> None:
+        """Ends the writer, and removes the file unless it is finished."""
+        self._discard()
+
+    def __enter__(self) -> SstFileWriter:
+        return self
+
+    def __exit__(self, kind: object, *exception: object) -> None:
+        try:
+            if kind is None and not self._has_ended():
+                self.finish()
+        finally:
+            self.discard()
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("an SstFileWriter cannot be pickled or copied")
