@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import os
 import sys
 from collections.abc import Mapping
@@ -53,6 +54,41 @@ class Dbm(lissom.Database):
         return reopen, (*arguments, Dbm)
 
 
+def _destroy(file: StrOrBytesPath) -> None:
+    if os.path.isfile(file) and os.path.getsize(file) == 0:
+        os.remove(file)  # As tempfile makes them.
+    try:
+        lissom.destroy(file)
+    except lissom.Error as error:
+        # The files are gone then, but a directory named "." cannot be removed.
+        if error.errno != errno.EINVAL:
+            raise
+
+
+def _move_in_new_database(directory: str, options: _options.Options) -> None:
+    """Replaces a destroyed database where the engine would create none.
+
+    It refuses beside files that may be of another database. But it opens one
+    there, and ours has lived beside them until now.
+    """
+    import tempfile  # It takes long, and is seldom needed.
+    with tempfile.TemporaryDirectory(dir=directory) as new:
+        lissom.open(new, create=True, read_only=False, families=None,
+                    **options).close()
+        *others, last = sorted(os.listdir(new), key="CURRENT".__eq__)
+        # CURRENT makes it a database, so the other names are durable first.
+        for names in others, [last]:
+            for name in names:
+                target = os.path.join(directory, name)
+                if not os.path.lexists(target):
+                    os.rename(os.path.join(new, name), target)
+            descriptor = os.open(directory, os.O_RDONLY)
+            try:
+                os.fsync(descriptor)
+            finally:
+                os.close(descriptor)
+
+
 def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
          families: Mapping[str, _options.Options] | None = None,
          **options: object) -> Dbm:
@@ -64,14 +100,21 @@ def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
     """
     if flag not in ("r", "w", "c", "n"):
         raise lissom.InvalidArgument("the flag must be 'r', 'w', 'c' or 'n'")
-    if flag == "n":
-        _core.check_options(_options.of_database(True, options),
-                            _options.of_families(families or {}))
-        if os.path.isfile(file) and os.path.getsize(file) == 0:
-            os.remove(file)  # As tempfile makes them.
-        lissom.destroy(file)
+    directory_mode = mode | (mode & 0o444) >> 2 if flag in "cn" else 0
+    if flag == "n":  # All that can be refused is checked before the data go.
+        with _options.errors_with_keywords("families"):
+            _core.check_options(_options.of_database(True, options),
+                                _options.of_families(families or {}))
+        _destroy(file)
     if flag in "cn":
         with contextlib.suppress(FileExistsError):
-            os.mkdir(file, mode | (mode & 0o444) >> 2)
-    return Dbm(file, create=flag in "cn", read_only=flag == "r",
-               families=families, **options)
+            os.mkdir(file, directory_mode)
+    try:
+        return Dbm(file, create=flag in "cn", read_only=flag == "r",
+                   families=families, **options)
+    except lissom.InvalidArgument:
+        if flag != "n":
+            raise
+    _move_in_new_database(os.fsdecode(file), options)
+    return Dbm(file, create=True, read_only=False, families=families,
+               **options)

@@ -637,6 +637,30 @@ class FilesTest(WithDatabase):
         self.assertEqual(files, {path.name: path.read_text()
                                  for path in Path("theirs").iterdir()})
 
+    def test_a_new_shelf_replaces_one_beside_other_files(self) -> None:
+        for name in ".gitignore", "cache.sqlite":
+            with lissom.dbm.open("shelf", "n") as db:
+                db["old"] = ""
+            Path("shelf", name).write_text("mine")
+            with lissom.dbm.open("shelf", "n", comparator="reverse") as db:
+                db.update(a="", b="")
+            with lissom.dbm.open("shelf") as db:
+                self.assertEqual(db.keys(), [b"b", b"a"])
+            self.assertEqual(Path("shelf", name).read_text(), "mine")
+        lissom.destroy("shelf")
+        self.assertCountEqual(os.listdir("shelf"),
+                              [".gitignore", "cache.sqlite"])
+
+    def test_a_new_shelf_is_made_or_the_old_one_stays(self) -> None:
+        self.db["old"] = ""
+        self.assertRaises(lissom.Locked, lissom.dbm.open, "db", "n")
+        self.db.close()
+        self.assertRaises(TypeError, lissom.dbm.open, "db", "n", "rw")
+        os.chdir("db")
+        for flag, keys in ("r", [b"old"]), ("n", []):
+            with lissom.dbm.open(".", flag) as db:
+                self.assertEqual(db.keys(), keys)
+
     def test_an_unpickled_shelf_closes(self) -> None:
         with shelve.Shelf(lissom.dbm.open("shelf", "c")) as shelf:
             shelf["k"] = [1]
