@@ -40,19 +40,21 @@ os.register_at_fork(before=_core.before_fork,
 
 
 def open(path: StrOrBytesPath, *, create: bool = False,
-         read_only: bool = False,
+         read_only: bool = False, wait: float = 0,
          families: Mapping[str, _options.Options] | None = None,
          **options: object) -> Database:
     """Opens the database in a directory. With `create` it makes one if needed.
 
-    One process can write to it. Any others can open it with `read_only`.
+    One process can write to it. Any others can open it with `read_only`. A
+    second writer waits `wait` seconds for the first to close it, and then
+    raises Locked.
 
     The options are those of the manual, such as memory_budget=256 << 20 or
     expire_after=3600. Those that belong to the data are saved, and hold at the
     next open, too. `families` has the options of other column families by
     their names.
     """
-    return Database(path, create=create, read_only=read_only,
+    return Database(path, create=create, read_only=read_only, wait=wait,
                     families=families, **options)
 
 

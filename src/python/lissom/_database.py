@@ -29,6 +29,23 @@ class _Origin(NamedTuple):
     options: Options
 
 
+def when_unlocked(call: Callable[[], _T], wait: float) -> _T:
+    """Repeats a call that raises Locked, for `wait` seconds.
+
+    The engine's own lock_wait would not end at Ctrl-C or another signal.
+    """
+    if not wait >= 0:
+        raise _core.InvalidArgument("wait must be 0 or more seconds")
+    deadline = time.monotonic() + wait
+    while True:
+        try:
+            return call()
+        except _core.Locked:
+            if time.monotonic() >= deadline:
+                raise
+        time.sleep(0.02)
+
+
 def _reopen(origin: _Origin, name: str | None,
             kind: type[Database] | None = None) -> Family:
     database = Database.__new__(kind or Database)
@@ -202,18 +219,18 @@ class Database(Family):
     _no_create = "create=True was not given"
 
     def __init__(self, path: StrOrBytesPath, *, create: bool = False,
-                 read_only: bool = False,
+                 read_only: bool = False, wait: float = 0,
                  families: Mapping[str, Options] | None = None,
                  **options: object) -> None:
         families = dict(families or {})
         _options.warn_of_ttl(options, *families.values())
-        self._open_as(_Origin(os.fsencode(path), read_only, families, options),
-                      create=create)
+        origin = _Origin(os.fsencode(path), read_only, families, options)
+        when_unlocked(lambda: self._open_as(origin, create=create), wait)
 
     def _open_as(self, origin: _Origin, *, create: bool = False,
                  is_copy: bool = False) -> None:
-        with _options.errors_with_keywords(
-                "create", "read_only", "families", no_create=self._no_create):
+        with _options.errors_with_keywords("create", "read_only", "families",
+                                           "wait", no_create=self._no_create):
             self._open(origin.path, origin.read_only, is_copy,
                        _options.of_database(create, origin.options),
                        _options.of_families(origin.families))

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import lissom
 from lissom import _core, _options
+from lissom._database import when_unlocked
 
 if TYPE_CHECKING:
     from _typeshed import StrOrBytesPath
@@ -73,7 +74,7 @@ def _move_in_new_database(directory: str, options: _options.Options) -> None:
     """
     import tempfile  # It takes long, and is seldom needed.
     with tempfile.TemporaryDirectory(dir=directory) as new:
-        lissom.open(new, create=True, read_only=False, families=None,
+        lissom.open(new, create=True, read_only=False, families=None, wait=0,
                     **options).close()
         *others, last = sorted(os.listdir(new), key="CURRENT".__eq__)
         # CURRENT makes it a database, so the other names are durable first.
@@ -91,7 +92,7 @@ def _move_in_new_database(directory: str, options: _options.Options) -> None:
 
 def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
          families: Mapping[str, _options.Options] | None = None,
-         **options: object) -> Dbm:
+         wait: float = 0, **options: object) -> Dbm:
     """Opens the database in the directory `file`.
 
     The flag is "r" to read, "w" to write, "c" to create it if needed, or "n"
@@ -102,19 +103,19 @@ def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
         raise lissom.InvalidArgument("the flag must be 'r', 'w', 'c' or 'n'")
     directory_mode = mode | (mode & 0o444) >> 2 if flag in "cn" else 0
     if flag == "n":  # All that can be refused is checked before the data go.
-        with _options.errors_with_keywords("families"):
+        with _options.errors_with_keywords("families", "wait"):
             _core.check_options(_options.of_database(True, options),
                                 _options.of_families(families or {}))
-        _destroy(file)
+        when_unlocked(lambda: _destroy(file), wait)
     if flag in "cn":
         with contextlib.suppress(FileExistsError):
             os.mkdir(file, directory_mode)
     try:
         return Dbm(file, create=flag in "cn", read_only=flag == "r",
-                   families=families, **options)
+                   families=families, wait=wait, **options)
     except lissom.InvalidArgument:
         if flag != "n":
             raise
     _move_in_new_database(os.fsdecode(file), options)
     return Dbm(file, create=True, read_only=False, families=families,
-               **options)
+               wait=wait, **options)

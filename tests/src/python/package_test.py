@@ -3,6 +3,7 @@ import array
 import ctypes
 import datetime
 import errno
+import functools
 import itertools
 import math
 import os
@@ -16,6 +17,7 @@ import warnings
 from collections.abc import Mapping, MutableMapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 from support import InDirectory, new_random, scaled
 
@@ -573,6 +575,17 @@ class FilesTest(WithDatabase):
             self.assertRaises(ValueError, reader.family, "f", merge="max")
         self.assertRaises(TypeError, pickle.dumps, self.db)
         self.assertRaises(lissom.Locked, lissom.open, "db")
+
+    def test_a_second_writer_waits_for_the_first(self) -> None:
+        self.assertRaises(lissom.Locked, lissom.open, "db", wait=0.001)
+        self.assertRaises(ValueError, lissom.open, "db", wait=math.nan)
+        self.db["k"] = "v"
+        open_new = functools.partial(lissom.dbm.open, flag="n")
+        for open_it, keys in (lissom.open, [b"k"]), (open_new, []):
+            # The first writer ends during the first pause.
+            with mock.patch("time.sleep", lambda _: self.db.close()):
+                self.db = open_it("db", wait=math.inf)
+            self.assertEqual(list(self.db), keys)
 
     def test_backups_and_checkpoints(self) -> None:
         for value in "123":
