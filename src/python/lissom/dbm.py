@@ -9,7 +9,8 @@ import contextlib
 import errno
 import os
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, MutableMapping
+from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 import lissom
@@ -26,20 +27,31 @@ __all__ = ["error", "open"]
 error = lissom.Error
 
 
+def _is_shelf_popitem(caller: FrameType | None) -> bool:
+    """Is a Shelf asking for the keys only to take the first one?
+
+    Before Python 3.13, Shelf.clear does that once for each key, so lists would
+    take quadratic time. A Shelf calls no other method that could tell us.
+    """
+    return (caller is not None and caller.f_back is not None
+            and caller.f_code.co_qualname == "Shelf.__iter__"
+            and caller.f_globals.get("__name__") == "shelve"
+            and caller.f_back.f_code is MutableMapping.popitem.__code__)
+
+
 class Dbm(lissom.Database):
     """A database with the habits that users of dbm expect."""
 
     _no_create = "the flag is neither 'c' nor 'n'"
 
-    def keys(self) -> list[bytes]:  # type: ignore[override]
-        """Returns a list of all keys. Iterating over this needs no list."""
-        # Shelf.__iter__ only loops over the result, and until Python 3.12
-        # Shelf.clear calls it once for each key.
-        caller = sys._getframe().f_back
-        if (caller is not None and caller.f_code.co_name == "__iter__"
-                and caller.f_globals.get("__name__") == "shelve"):
-            return iter(self)  # type: ignore[return-value]
-        return list(iter(self))
+    def keys(  # type: ignore[override]
+            self, start: Data | None = None, stop: Data | None = None, *,
+            prefix: Data | None = None, reverse: bool = False) -> list[bytes]:
+        """Returns a list of the keys. Iterating over this needs no list."""
+        scan = super().keys(start, stop, prefix=prefix, reverse=reverse)
+        if _is_shelf_popitem(sys._getframe().f_back):
+            return scan  # type: ignore[return-value]
+        return list(scan)
 
     def setdefault(self, key: Data, default: Data | int = b"") -> bytes:
         """Sets the value of a key that has none, and returns the value."""

@@ -680,6 +680,14 @@ class FilesTest(WithDatabase):
         with shelve.Shelf(lissom.dbm.open("shelf")) as shelf:
             with pickle.loads(pickle.dumps(shelf)) as copy:
                 self.assertEqual(dict(copy), {"k": [1]})
+                self.assertEqual(copy.dict.keys(prefix="k"), [b"k"])
+
+    def test_a_loop_over_a_shelf_outlives_the_shelf(self) -> None:
+        with shelve.Shelf(lissom.dbm.open("shelf", "c")) as shelf:
+            shelf.update(a=1, b=2, c=3)
+            keys = iter(shelf)
+            self.assertEqual(next(keys), "a")
+        self.assertEqual(list(keys), ["b", "c"])
 
     def test_clearing_a_shelf_reads_each_key_once(self) -> None:
         for count in 200, 2000:
