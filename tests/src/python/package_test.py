@@ -669,6 +669,8 @@ class FilesTest(WithDatabase):
         self.assertRaises(lissom.Locked, lissom.dbm.open, "db", "n")
         self.db.close()
         self.assertRaises(TypeError, lissom.dbm.open, "db", "n", "rw")
+        with warnings.catch_warnings(action="error"):
+            self.assertRaises(UserWarning, lissom.dbm.open, "db", "n", ttl=1)
         os.chdir("db")
         for flag, keys in ("r", [b"old"]), ("n", []):
             with lissom.dbm.open(".", flag) as db:
