@@ -185,7 +185,8 @@ Ref Drop(View& view, const Arguments&) {
 // This is __exit__ of batches and transactions. In a function written in
 // Python, Ctrl-C could strike before the locks are released.
 Ref Exit(View& view, const Arguments& arguments) {
-  const bool has_failed = arguments.Exactly<3>()[0] != Py_None;
+  const bool has_failed =
+      arguments.Named({"kind", "error", "traceback"}, 1, 3)[0] != Py_None;
   Scope& scope = view.scope();
   const absl::Status committed =
       has_failed || scope.has_ended() ? absl::OkStatus() : scope.Commit();

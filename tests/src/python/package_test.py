@@ -385,6 +385,14 @@ class ScopesTest(WithDatabase):
         self.assertEqual(dict(self.db), {b"a": b"3", b"b": b"2"})
         self.assertEqual(len(batch), 0)
 
+    def test_exit_needs_only_the_kind_of_the_exception(self) -> None:
+        for kind, keys in (KeyError, []), (None, [b"k"]):
+            for writer in self.db.batch(), self.db.transaction():
+                writer["k"] = ""
+                writer.__exit__(kind)
+                self.assertEqual(list(self.db), keys)
+                self.db.clear()
+
     def test_a_snapshot_keeps_all_families(self) -> None:
         other = self.db.family("other", create=True)
         other["k"] = "old"
