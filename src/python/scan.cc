@@ -177,11 +177,20 @@ PyObject* NextEntry(PyObject* self) {
   return Object<Scanner>::Of(self).Next().release();
 }
 
-// Returns a key or a value as the bytes that a scan would return.
+// Returns a key or a value as the bytes that a scan would return. An object
+// that could not be stored stays as it is.
 Ref AsStored(PyObject* data) {
-  return PyUnicode_Check(data) || PyObject_CheckBuffer(data) != 0
-             ? NewBytes(Bytes(data, "a key or a value", SIZE_MAX).view())
-             : Share(data);
+  try {
+    return NewBytes(Bytes(data, "a key or a value", SIZE_MAX).view());
+  } catch (const Raised&) {
+    if (PyErr_ExceptionMatches(PyExc_TypeError) == 0 &&
+        PyErr_ExceptionMatches(PyExc_ValueError) == 0 &&
+        PyErr_ExceptionMatches(PyExc_BufferError) == 0) {
+      throw;
+    }
+  }
+  Call(PyErr_Clear);
+  return Share(data);
 }
 
 // As for any iterator, this uses up the entries to the one that is found.

@@ -97,7 +97,8 @@ class KeysTest(WithDatabase):
         self.assertIn(("ab", bytearray(b"2")), self.db.items())
         self.assertNotIn("b", self.db.keys(prefix="a"))
         self.assertNotIn(("ab", "1"), self.db.items())
-        self.assertNotIn(1, self.db.keys())
+        for no_key in 1, "\udc80", ctypes.c_void_p(1):
+            self.assertNotIn(no_key, self.db.keys())
 
     def test_asking_for_a_key_reads_no_blob(self) -> None:
         self.reopen(min_blob_size=100)
