@@ -90,7 +90,7 @@ void AddExceptions(PyObject* module) {
       add("Locked", error, "The database is open for writing elsewhere."),
       add("Forked", error, "The database belongs to the parent process."),
       add("Closed", error,
-          "The database, snapshot, batch or transaction has ended.")};
+          "The database, or another object of lissom, has ended.")};
 }
 
 void Raise(const absl::Status& status) {

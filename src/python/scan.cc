@@ -53,8 +53,7 @@ class Scanner {
   // Without a target it goes to the first entry in its direction.
   void Seek(std::optional<std::string> target, std::optional<bool> forward) {
     if (is_busy_) RaiseBusy();
-    if (scope_ == nullptr)
-      Raise(absl::CancelledError("the iterator is closed"));
+    if (scope_ == nullptr) Raise(ClosedIterator());
     target_ = std::move(target);
     forward_ = forward.value_or(forward_);
     status_ = absl::OkStatus();
@@ -65,12 +64,17 @@ class Scanner {
 
   void Close() {
     if (is_busy_) RaiseBusy();
+    if (can_seek_) status_ = ClosedIterator();  // A plain scan just ends.
     End();
   }
 
  private:
   static constexpr size_t kMaxPortionBytes = 256 << 10;
   static constexpr size_t kMaxPortionEntries = 4096;
+
+  static absl::Status ClosedIterator() {
+    return absl::CancelledError("the iterator is closed");
+  }
 
   Ref TakeEntry() try {
     Ref first = Take();

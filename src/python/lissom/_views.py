@@ -69,8 +69,8 @@ class Reader(_core.Reader, _Mapping):
                  reverse: bool = False) -> _core.Iterator:
         """Is like `items`, but the result can also `seek` and turn around.
 
-        So it keeps its memory and files beyond the last entry, until `close`,
-        the end of a `with` block, or its own end.
+        So it keeps its memory and files beyond the last entry, until it is
+        closed or freed. A `with` block closes it.
         """
         return self._scan(True, True, start, stop, prefix, reverse, True)
 

@@ -168,6 +168,7 @@ class KeysTest(WithDatabase):
             with iterator:
                 pass
             self.assertRaises(lissom.Closed, iterator.seek, "k")
+            self.assertRaises(lissom.Closed, list, iterator)
         self.assertEqual(self.db.metrics()["open_iterators"], 0)
 
     def test_expiry(self) -> None:
