@@ -98,10 +98,10 @@ class Family(ReaderWriter):
         """Begins a transaction. `transact` also repeats it after a conflict.
 
         It locks the keys that it changes or reads for update, and waits
-        `lock_timeout` seconds for each lock. By default it gives up when one
-        holder has kept the lock for a second or two, or after a minute. An
-        `optimistic` one takes no locks, and finds conflicts when it commits.
-        With `track_reads`, a change to anything that it has read is a
+        `lock_timeout` seconds for each lock. By default it waits a second, and
+        up to a minute while a key's lock passes between other transactions.
+        An `optimistic` one takes no locks, and finds conflicts when it
+        commits. With `track_reads`, a change to anything that it has read is a
         conflict, too.
         """
         transaction = Transaction.__new__(Transaction)
