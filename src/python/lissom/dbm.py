@@ -64,7 +64,13 @@ class Dbm(lissom.Database):
 
     def __reduce__(self) -> tuple[Any, ...]:
         reopen, arguments = super().__reduce__()
-        return reopen, (*arguments, Dbm)
+        return reopen, (*arguments, _DbmCopy)
+
+
+class _DbmCopy(Dbm):
+    """An unpickled or copied Dbm. Programs rely on `keys` being lazy here."""
+
+    keys = lissom.Database.keys  # type: ignore[assignment]
 
 
 def _destroy(file: StrOrBytesPath) -> None:

@@ -692,7 +692,17 @@ class FilesTest(WithDatabase):
         with shelve.Shelf(lissom.dbm.open("shelf")) as shelf:
             with pickle.loads(pickle.dumps(shelf)) as copy:
                 self.assertEqual(dict(copy), {"k": [1]})
-                self.assertEqual(copy.dict.keys(prefix="k"), [b"k"])
+                self.assertEqual(list(copy.dict.keys(prefix="k")), [b"k"])
+
+    def test_the_keys_of_a_copy_are_an_iterator(self) -> None:
+        with lissom.dbm.open("shelf", "c") as db:
+            db.update(a="", b="")
+        with lissom.dbm.open("shelf") as db:
+            self.assertEqual(db.keys(), [b"a", b"b"])
+            with pickle.loads(pickle.dumps(db)) as copy:
+                self.assertEqual(next(copy.keys()), b"a")
+                with pickle.loads(pickle.dumps(copy)) as second:
+                    self.assertEqual(next(second.keys(reverse=True)), b"b")
 
     def test_a_loop_over_a_shelf_outlives_the_shelf(self) -> None:
         with shelve.Shelf(lissom.dbm.open("shelf", "c")) as shelf:
