@@ -90,7 +90,7 @@ void AddExceptions(PyObject* module) {
       add("Locked", error, "The database is open for writing elsewhere."),
       add("Forked", error, "The database belongs to the parent process."),
       add("Closed", error,
-          "The database, snapshot, batch or transaction has ended.")};
+          "The database, or another object of lissom, has ended.")};
 }
 
 void Raise(const absl::Status& status) {
@@ -110,7 +110,7 @@ void Raise(const absl::Status& status) {
     SetAttribute(exception, "offset", NewNumber(detail.offset));
   }
   if (IsTransient(status)) {
-    SetAttribute(exception, "transient", Ref(Py_NewRef(Py_True)));
+    SetAttribute(exception, "transient", Share(Py_True));
   }
   Call(PyErr_SetObject, its_class, exception.get());
   throw Raised();

@@ -27,6 +27,21 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+// These macros change a reference count in place, by the rules of the Python
+// whose headers are used. Later versions have immortal objects, whose counts
+// that would wrap. Use Share and Release, which call functions.
+#undef Py_CLEAR
+#undef Py_DECREF
+#undef Py_INCREF
+#undef Py_NewRef
+#undef Py_RETURN_FALSE
+#undef Py_RETURN_NONE
+#undef Py_RETURN_TRUE
+#undef Py_XDECREF
+#undef Py_XINCREF
+#undef Py_XNewRef
+#pragma GCC poison Py_DECREF Py_INCREF Py_XDECREF Py_XINCREF
+
 namespace lissom::python {
 
 struct Raised {};
@@ -58,6 +73,12 @@ inline Ref Own(PyObject* object) {
   return Ref(object);
 }
 
+// Makes a new reference from a borrowed one.
+inline Ref Share(PyObject* object) {
+  Py_IncRef(object);
+  return Ref(object);
+}
+
 // --- Exceptions
 
 // Adds the classes of exceptions to the module.
@@ -74,6 +95,26 @@ Value Check(absl::StatusOr<Value> result) {
   return *std::move(result);
 }
 
+// Each call from Python into the module holds a ModuleLock. With a GIL it does
+// nothing. In free-threaded Python it stands in for the GIL, and is what the
+// module's comments mean by that: one thread at a time runs the module's code,
+// and Python releases the lock wherever it would release the GIL.
+#ifdef Py_GIL_DISABLED
+class ModuleLock {
+ public:
+  ModuleLock();
+  ModuleLock(const ModuleLock&) = delete;
+  ModuleLock& operator=(const ModuleLock&) = delete;
+  ~ModuleLock();
+
+ private:
+  const bool is_held_;
+  PyCriticalSection section_;
+};
+#else
+struct [[maybe_unused]] ModuleLock {};
+#endif
+
 // Entry<F>::Run is F for Python's tables of slots and methods.
 template <auto kFunction>
 struct Entry;
@@ -81,6 +122,7 @@ template <typename Result, typename... Argument,
           Result (*kFunction)(Argument...)>
 struct Entry<kFunction> {
   static Result Run(Argument... arguments) {
+    const ModuleLock lock;
     try {
       return kFunction(arguments...);
     } catch (const Raised&) {
@@ -116,6 +158,7 @@ class Bytes {
 };
 
 Bytes KeyOf(PyObject* object);
+Bytes ValueOf(PyObject* object, bool is_counter);
 std::optional<std::string> BoundOf(PyObject* key);  // nullopt for None.
 std::string TextOf(PyObject* object);               // Of a str or a bytes.
 bool IsTrue(PyObject* object);
@@ -124,7 +167,7 @@ uint64_t CountOf(PyObject* object);
 // Returns the elements of a tuple, which it keeps alive.
 std::vector<PyObject*> ElementsOf(PyObject* tuple);
 
-inline Ref None() { return Ref(Py_NewRef(Py_None)); }
+inline Ref None() { return Share(Py_None); }
 Ref NewBytes(std::string_view bytes);
 Ref NewText(std::string_view text);  // Bytes that are not UTF-8 are escaped.
 Ref NewNumber(uint64_t number);
@@ -189,7 +232,10 @@ struct Object {
   }
   static void Destroy(PyObject* self) {
     PyTypeObject* const type = Py_TYPE(self);
-    Of(self).~Content();
+    {
+      const ModuleLock lock;
+      Of(self).~Content();
+    }
     reinterpret_cast<freefunc>(PyType_GetSlot(type, Py_tp_free))(self);
     Release()(reinterpret_cast<PyObject*>(type));
   }
@@ -208,6 +254,10 @@ PyObject* CallMethod(Ref (*method)(Content&, const Arguments&), PyObject* self,
                      const Arguments& arguments) {
   return method(Object<Content>::Of(self), arguments).release();
 }
+inline PyObject* CallMethod(Ref (*method)(PyObject*, const Arguments&),
+                            PyObject* self, const Arguments& arguments) {
+  return method(self, arguments).release();
+}
 inline PyObject* CallMethod(Ref (*function)(const Arguments&), PyObject*,
                             const Arguments& arguments) {
   return function(arguments).release();
@@ -218,8 +268,8 @@ PyObject* FastCall(PyObject* self, PyObject* const* values, Py_ssize_t count,
   return CallMethod(kMethod, self, Arguments(values, count, keywords));
 }
 
-// Describes a method `Ref M(Content&, const Arguments&)`, or a function of the
-// module without the first argument.
+// Describes a method `Ref M(Content&, const Arguments&)`, which may take
+// the PyObject* instead, or a function of the module without that argument.
 template <auto kMethod>
 PyMethodDef Method(const char* name, const char* doc = nullptr) noexcept {
   const auto any = reinterpret_cast<void (*)()>(Entry<FastCall<kMethod>>::Run);

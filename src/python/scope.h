@@ -19,6 +19,9 @@
 
 namespace lissom::python {
 
+// The longest wait for a lock. Ctrl-C does not end the engine's wait.
+inline constexpr absl::Duration kMaxLockWait = absl::Seconds(60);
+
 struct Change {
   enum class Kind : uint8_t { kPut, kMerge, kDelete, kDeleteRange };
 
@@ -53,6 +56,8 @@ class Scope {
   // A scope that cannot do one of these returns kInvalidArgument.
   virtual absl::Status Get(const ColumnFamily& family, std::string_view key,
                            PinnedValue& value);
+  // Like Get, but it need not read the value.
+  virtual absl::Status Find(const ColumnFamily& family, std::string_view key);
   virtual absl::Status GetForUpdate(const ColumnFamily& family,
                                     std::string_view key, PinnedValue& value);
   // An error of a single key is in `statuses`.
@@ -66,8 +71,10 @@ class Scope {
   // `del`: kNotFound if the scope can tell that there is no such key.
   virtual absl::Status DeleteExisting(const ColumnFamily& family,
                                       std::string_view key);
+  // Returns how many changes wait for Commit.
+  virtual absl::StatusOr<size_t> CountChanges();
   // Both end the scope. A batch that could not be written stays.
-  virtual absl::Status Commit(bool sync);
+  virtual absl::Status Commit();
   virtual absl::Status Drop();
 
   // An iterator of a transaction notes in it what it reads. So it moves only
@@ -84,9 +91,17 @@ class Scope {
 
 std::shared_ptr<Scope> NewDatabaseScope(std::shared_ptr<Store> store);
 std::shared_ptr<Scope> NewSnapshotScope(std::shared_ptr<Store> store);
-std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store);
+// `sync` is for the commit.
+std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store, bool sync);
+// If it `is_patient`, it waits longer than lock_timeout while a key's lock
+// passes from one transaction to the next.
+struct TransactionTerms {
+  TransactionOptions options;
+  bool sync = false;
+  bool is_patient = false;
+};
 std::shared_ptr<Scope> NewTransactionScope(std::shared_ptr<Store> store,
-                                           const TransactionOptions& options);
+                                           const TransactionTerms& terms);
 
 }  // namespace lissom::python
 

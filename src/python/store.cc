@@ -22,8 +22,10 @@ bool HasFailed(const absl::Status& closed) {
 
 }  // namespace
 
-Store::Store(std::unique_ptr<DB> db, bool read_only)
-    : db_(std::move(db)), fork_(read_only ? Fork::kWaits : Fork::kMayHappen) {
+Store::Store(std::unique_ptr<DB> db, bool read_only, CacheLimit::Holds limit)
+    : db_(std::move(db)),
+      fork_(read_only ? Fork::kWaits : Fork::kMayHappen),
+      cache_limit_(limit) {
   AllStores().insert(this);
 }
 
@@ -49,16 +51,6 @@ absl::Status Store::Close() {
   // A second call waits, too, so the lock is free when any of them returns.
   absl::Status status = Write([&] { return db_->Close(); });
   return !was_closed && HasFailed(status) ? status : absl::OkStatus();
-}
-
-absl::Status Store::Get(const Snapshot* snapshot, const ColumnFamily& family,
-                        std::string_view key, PinnedValue& value) {
-  ReadOptions options = {.snapshot = snapshot,
-                         .read_tier = ReadTier::kCacheOnly};
-  absl::Status status = db_->Get(options, family, key, &value);
-  if (!absl::IsUnavailable(status)) return status;
-  options.read_tier = ReadTier::kAll;
-  return Read([&] { return db_->Get(options, family, key, &value); });
 }
 
 }  // namespace lissom::python

@@ -44,9 +44,7 @@ View ViewOfFamily(std::shared_ptr<Scope> scope, const std::string& name) {
         view.family = *family;
         return db.GetOptions(*family);
       }));
-  view.has_counters =
-      options.merge_operator != nullptr &&
-      options.merge_operator->Name() == MergeOperator::UInt64Add()->Name();
+  view.has_counters = HasCounters(options);
   view.shared_scope = std::move(scope);
   return view;
 }
@@ -67,12 +65,25 @@ Options WithTexts(const Options& base, PyObject* text, PyObject* families,
 }
 
 std::shared_ptr<Store> OpenStore(const Options& options,
-                                 const std::string& path, bool read_only) {
-  const auto open = read_only ? DB::OpenReadOnly : DB::Open;
+                                 const std::string& path) {
   return std::make_shared<Store>(
-      Check(WithoutGil(read_only ? Fork::kWaits : Fork::kMayHappen,
-                       [&] { return open(options, path); })),
-      read_only);
+      Check(WithoutGil(Fork::kMayHappen,
+                       [&] { return DB::Open(options, path); })),
+      false, CacheLimit::Holds::kNever);
+}
+
+std::shared_ptr<Store> OpenReader(const Options& options,
+                                  const std::string& path, bool is_copy) {
+  using Holds = CacheLimit::Holds;
+  Holds limit = is_copy ? Holds::kAlways : Holds::kAfterFork;
+  if (options.memory_budget.has_value() ||
+      options.block_cache_size.has_value()) {
+    limit = Holds::kNever;
+  }
+  return std::make_shared<Store>(
+      Check(WithoutGil(Fork::kWaits,
+                       [&] { return DB::OpenReadOnly(options, path); })),
+      true, limit);
 }
 
 // The engine takes the saved value for an option that has its default, even if
@@ -81,7 +92,7 @@ std::shared_ptr<Store> OpenStore(const Options& options,
 std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
                                   PyObject* families) {
   Options given = OptionsOf(text, families);
-  std::shared_ptr<Store> store = OpenStore(given, path, false);
+  std::shared_ptr<Store> store = OpenStore(given, path);
   const Options now =
       Check(store->Read([&] { return store->db().GetOptions(); }));
   Options wanted = WithTexts(now, text, families, false);
@@ -90,15 +101,16 @@ std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
   wanted.use_saved_options = false;
   wanted.error_if_exists = false;
   given.error_if_exists = false;
-  Check(OpenStore(wanted, path, false)->Close());
-  return OpenStore(given, path, false);
+  Check(OpenStore(wanted, path)->Close());
+  return OpenStore(given, path);
 }
 
 Ref Open(View& view, const Arguments& arguments) {
-  const auto [path, read_only, text, families] = arguments.Exactly<4>();
+  const auto [path, read_only, is_copy, text, families] =
+      arguments.Exactly<5>();
   std::shared_ptr<Store> store =
       IsTrue(read_only)
-          ? OpenStore(OptionsOf(text, families), TextOf(path), true)
+          ? OpenReader(OptionsOf(text, families), TextOf(path), IsTrue(is_copy))
           : OpenWriter(TextOf(path), text, families);
   return Attach(view,
                 ViewOfFamily(NewDatabaseScope(std::move(store)), "default"));
@@ -119,36 +131,49 @@ Ref AttachToFamily(View& view, const Arguments& arguments) {
   return Attach(view, {parent.shared_scope, other.family, other.has_counters});
 }
 
-template <auto kNewScope>
-Ref Begin(View& view, const Arguments& arguments) {
+Ref Begin(View& view, const View& parent, std::shared_ptr<Scope> scope) {
+  return Attach(view, {std::move(scope), parent.family, parent.has_counters});
+}
+
+Ref BeginSnapshot(View& view, const Arguments& arguments) {
   const View& parent = ViewOf(arguments.Exactly<1>()[0]);
-  return Attach(view, {kNewScope(parent.scope().store()), parent.family,
-                       parent.has_counters});
+  return Begin(view, parent, NewSnapshotScope(parent.scope().store()));
+}
+
+Ref BeginBatch(View& view, const Arguments& arguments) {
+  const auto [given_parent, given_sync] = arguments.Exactly<2>();
+  const bool sync = IsTrue(given_sync);
+  const View& parent = ViewOf(given_parent);
+  return Begin(view, parent, NewBatchScope(parent.scope().store(), sync));
 }
 
 Ref BeginTransaction(View& view, const Arguments& arguments) {
-  // Ctrl-C does not end the wait for a lock.
-  constexpr double kMaxLockSeconds = 60;
-  const auto [given_parent, optimistic, track_reads, timeout] =
-      arguments.Exactly<4>();
+  const auto [given_parent, sync, optimistic, track_reads, timeout] =
+      arguments.Exactly<5>();
   const View& parent = ViewOf(given_parent);
-  const double seconds = NumberOf(timeout);
-  if (!(seconds >= 0 && seconds <= kMaxLockSeconds)) {
+  const double seconds = timeout == Py_None ? 1 : NumberOf(timeout);
+  if (!(seconds >= 0 && seconds <= absl::ToDoubleSeconds(kMaxLockWait))) {
     Raise(absl::InvalidArgumentError("lock_timeout must be 0 to 60 seconds"));
   }
   using Concurrency = TransactionOptions::Concurrency;
-  const TransactionOptions options = {
-      .concurrency =
-          IsTrue(optimistic) ? Concurrency::kOptimistic : Concurrency::kLocks,
-      .track_reads = IsTrue(track_reads),
-      .lock_timeout = absl::Seconds(seconds),
-      .move_snapshot = true};
-  return Attach(view, {NewTransactionScope(parent.scope().store(), options),
-                       parent.family, parent.has_counters});
+  const TransactionTerms terms = {
+      .options = {.concurrency = IsTrue(optimistic) ? Concurrency::kOptimistic
+                                                    : Concurrency::kLocks,
+                  .track_reads = IsTrue(track_reads),
+                  .lock_timeout = absl::Seconds(seconds),
+                  .move_snapshot = true},
+      .sync = IsTrue(sync),
+      .is_patient = timeout == Py_None};
+  return Begin(view, parent,
+               NewTransactionScope(parent.scope().store(), terms));
 }
 
-Ref Commit(View& view, const Arguments& arguments) {
-  Check(view.scope().Commit(IsTrue(arguments.Exactly<1>()[0])));
+Ref CountChanges(View& view, const Arguments&) {
+  return NewNumber(Check(view.scope().CountChanges()));
+}
+
+Ref Commit(View& view, const Arguments&) {
+  Check(view.scope().Commit());
   return None();
 }
 
@@ -157,8 +182,18 @@ Ref Drop(View& view, const Arguments&) {
   return None();
 }
 
-Ref HasEnded(View& view, const Arguments&) {
-  return Own(PyBool_FromLong(view.scope().has_ended()));
+// This is __exit__ of batches and transactions. In a function written in
+// Python, Ctrl-C could strike before the locks are released.
+Ref Exit(View& view, const Arguments& arguments) {
+  const bool has_failed =
+      arguments.Named({"kind", "error", "traceback"}, 1, 3)[0] != Py_None;
+  Scope& scope = view.scope();
+  const absl::Status committed =
+      has_failed || scope.has_ended() ? absl::OkStatus() : scope.Commit();
+  const absl::Status dropped = scope.Drop();
+  Check(committed);
+  Check(dropped);
+  return None();
 }
 
 Ref FamilyName(View& view, const Arguments&) {
@@ -172,6 +207,11 @@ Scope& View::scope() const {
     Raise(absl::CancelledError("this object belongs to no database"));
   }
   return *shared_scope;
+}
+
+bool HasCounters(const ColumnFamilyOptions& options) {
+  return options.merge_operator != nullptr &&
+         options.merge_operator->Name() == MergeOperator::UInt64Add()->Name();
 }
 
 Options WithText(const Options& base, PyObject* text) {
@@ -198,12 +238,13 @@ PyTypeObject* AddViewType(PyObject* module) {
     auto* const all = new std::vector<PyMethodDef>(ManagementMethods());
     all->insert(all->end(), {Method<Open>("_open"),
                              Method<AttachToFamily>("_attach"),
-                             Method<Begin<NewSnapshotScope>>("_begin_snapshot"),
-                             Method<Begin<NewBatchScope>>("_begin_batch"),
+                             Method<BeginSnapshot>("_begin_snapshot"),
+                             Method<BeginBatch>("_begin_batch"),
                              Method<BeginTransaction>("_begin_transaction"),
+                             Method<CountChanges>("_count_changes"),
                              Method<Commit>("_commit"),
                              Method<Drop>("_drop"),
-                             Method<HasEnded>("_has_ended"),
+                             Method<Exit>("_exit"),
                              Method<FamilyName>("_family_name"),
                              {}});
     return all;

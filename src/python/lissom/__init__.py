@@ -18,8 +18,9 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from lissom import _core, _options
 from lissom._core import (Closed, Conflict, Damage, Error, Forked,
-                          InvalidArgument, Locked, Timeout)
+                          InvalidArgument, Iterator, Locked, Timeout)
 from lissom._database import Database, Family
+from lissom._sst_file import SstFileWriter
 from lissom._views import Batch, Reader, Snapshot, Transaction
 
 if TYPE_CHECKING:
@@ -27,9 +28,10 @@ if TYPE_CHECKING:
 
 __all__ = [
     "Backup", "Batch", "Closed", "Conflict", "Damage", "Database",
-    "DoubtfulRange", "Error", "Family", "Forked", "InvalidArgument", "Locked",
-    "Reader", "Repair", "Snapshot", "Timeout", "Transaction", "backups",
-    "destroy", "open", "repair", "restore"]
+    "DoubtfulRange", "Error", "Family", "Forked", "InvalidArgument",
+    "Iterator", "Locked", "Reader", "Repair", "Snapshot", "SstFileWriter",
+    "Timeout", "Transaction", "backups", "destroy", "open", "repair",
+    "restore"]
 __version__ = _core.version
 
 os.register_at_fork(before=_core.before_fork,
@@ -38,19 +40,21 @@ os.register_at_fork(before=_core.before_fork,
 
 
 def open(path: StrOrBytesPath, *, create: bool = False,
-         read_only: bool = False,
+         read_only: bool = False, wait: float = 0,
          families: Mapping[str, _options.Options] | None = None,
          **options: object) -> Database:
     """Opens the database in a directory. With `create` it makes one if needed.
 
-    One process can write to it. Any others can open it with `read_only`.
+    One process can write to it. Any others can open it with `read_only`. A
+    second writer waits `wait` seconds for the first to close it, and then
+    raises Locked.
 
     The options are those of the manual, such as memory_budget=256 << 20 or
     expire_after=3600. Those that belong to the data are saved, and hold at the
     next open, too. `families` has the options of other column families by
     their names.
     """
-    return Database(path, create=create, read_only=read_only,
+    return Database(path, create=create, read_only=read_only, wait=wait,
                     families=families, **options)
 
 

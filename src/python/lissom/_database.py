@@ -4,7 +4,7 @@ from __future__ import annotations
 import os
 import random
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from lissom import _core, _options
@@ -29,9 +29,27 @@ class _Origin(NamedTuple):
     options: Options
 
 
-def _reopen(origin: _Origin, name: str | None) -> Family:
-    database = Database(origin.path, read_only=True, families=origin.families,
-                        create=False, **origin.options)
+def when_unlocked(call: Callable[[], _T], wait: float) -> _T:
+    """Repeats a call that raises Locked, for `wait` seconds.
+
+    The engine's own lock_wait would not end at Ctrl-C or another signal.
+    """
+    if not wait >= 0:
+        raise _core.InvalidArgument("wait must be 0 or more seconds")
+    deadline = time.monotonic() + wait
+    while True:
+        try:
+            return call()
+        except _core.Locked:
+            if time.monotonic() >= deadline:
+                raise
+        time.sleep(0.02)
+
+
+def _reopen(origin: _Origin, name: str | None,
+            kind: type[Database] | None = None) -> Family:
+    database = Database.__new__(kind or Database)
+    database._open_as(origin, is_copy=True)
     return database if name is None else database.family(name)
 
 
@@ -71,24 +89,24 @@ class Family(ReaderWriter):
     def batch(self, *, sync: bool = False) -> Batch:
         """Begins a batch. With `sync` its changes survive a power cut."""
         batch = Batch.__new__(Batch)
-        batch._begin_batch(self)
-        batch._sync_at_end = sync
+        batch._begin_batch(self, sync)
         return batch
 
     def transaction(self, *, sync: bool = False, optimistic: bool = False,
                     track_reads: bool = False,
-                    lock_timeout: float = 1) -> Transaction:
+                    lock_timeout: float | None = None) -> Transaction:
         """Begins a transaction. `transact` also repeats it after a conflict.
 
         It locks the keys that it changes or reads for update, and waits
-        `lock_timeout` seconds for each lock. An `optimistic` one takes no
-        locks, and finds conflicts when it commits. With `track_reads`, a
-        change to anything that it has read is a conflict, too.
+        `lock_timeout` seconds for each lock. By default it waits a second, and
+        up to a minute while a key's lock passes between other transactions.
+        An `optimistic` one takes no locks, and finds conflicts when it
+        commits. With `track_reads`, a change to anything that it has read is a
+        conflict, too.
         """
         transaction = Transaction.__new__(Transaction)
-        transaction._begin_transaction(self, optimistic, track_reads,
+        transaction._begin_transaction(self, sync, optimistic, track_reads,
                                        lock_timeout)
-        transaction._sync_at_end = sync
         return transaction
 
     def transact(self, work: Callable[[Transaction], _T], *,
@@ -111,6 +129,24 @@ class Family(ReaderWriter):
             time.sleep(_random.uniform(0, 1e-5 * 2 ** min(attempt, 12)))
             attempt += 1
 
+    def ingest(self, paths: StrOrBytesPath | Iterable[StrOrBytesPath], *,
+               move: bool = False, replace: tuple[Data, Data] | None = None,
+               expire: bool = True) -> None:
+        """Adds one or more files of SstFileWriter, all of them or none.
+
+        They are newer than all earlier writes, and survive a power cut. With
+        `move` the database takes the files instead of copying them. `replace`
+        has the start and the stop of a range that is emptied in the same step.
+        The values expire as if they were put now, unless `expire` is false.
+        """
+        if isinstance(paths, (str, bytes, os.PathLike)):
+            paths = [paths]
+        if replace is not None and (not isinstance(replace, (tuple, list))
+                                    or len(replace) != 2):
+            raise TypeError("replace takes a pair of keys: start and stop")
+        self._ingest(tuple(map(os.fsencode, paths)), move, expire,
+                     tuple(replace or ()))
+
     def flush(self) -> None:
         """Writes the changes in memory to tables; a database's, for all."""
         self._flush(self._is_database)
@@ -132,6 +168,7 @@ class Family(ReaderWriter):
 
     def set_options(self, **options: object) -> None:
         """Changes options of the open database, all of them or none."""
+        _options.warn_of_ttl(options)
         self._set_options(_options.flat(_options.values_of(options)))
 
     def _enforce(self, options: Options) -> None:
@@ -179,17 +216,25 @@ class Database(Family):
     """
 
     _is_database = True
+    _no_create = "create=True was not given"
 
     def __init__(self, path: StrOrBytesPath, *, create: bool = False,
-                 read_only: bool = False,
+                 read_only: bool = False, wait: float = 0,
                  families: Mapping[str, Options] | None = None,
                  **options: object) -> None:
         families = dict(families or {})
-        name = os.fsencode(path)
-        self._open(name, read_only, _options.of_database(create, options),
-                   _options.of_families(families))
-        self._origin = _Origin(os.path.abspath(name), read_only, families,
-                               options)
+        _options.warn_of_ttl(options, *families.values())
+        origin = _Origin(os.fsencode(path), read_only, families, options)
+        when_unlocked(lambda: self._open_as(origin, create=create), wait)
+
+    def _open_as(self, origin: _Origin, *, create: bool = False,
+                 is_copy: bool = False) -> None:
+        with _options.errors_with_keywords("create", "read_only", "families",
+                                           "wait", no_create=self._no_create):
+            self._open(origin.path, origin.read_only, is_copy,
+                       _options.of_database(create, origin.options),
+                       _options.of_families(origin.families))
+        self._origin = origin._replace(path=os.path.abspath(origin.path))
 
     def family(self, name: str, *, create: bool = False,
                **options: object) -> Family:
@@ -199,11 +244,13 @@ class Database(Family):
         good, so later calls need not repeat them.
         """
         encoded = _options.encode_name(name)
-        if create and not self._has_family(encoded):
-            self._create_family(encoded, _options.to_text(
-                {**self._origin.families.get(name, {}), **options}))
-        family = Family(self, name)
-        family._enforce(options)
+        _options.warn_of_ttl(options)
+        with _options.errors_with_keywords("create"):
+            if create and not self._has_family(encoded):
+                self._create_family(encoded, _options.to_text(
+                    {**self._origin.families.get(name, {}), **options}))
+            family = Family(self, name)
+            family._enforce(options)
         return family
 
     def families(self) -> list[str]:

@@ -12,36 +12,67 @@ if TYPE_CHECKING:
     from _typeshed import ReadableBuffer, SupportsKeysAndGetItem
 
     Data: TypeAlias = ReadableBuffer | str
+    Pairs: TypeAlias = (SupportsKeysAndGetItem[Any, Data | int]
+                        | Iterable[tuple[Data, Data | int]])
+    # Type checkers do not know `register`. These are no base classes when the
+    # program runs, because their `==` would read the whole database.
+    _Mapping = Mapping[bytes, bytes]
+    _MutableMapping = MutableMapping[bytes, bytes]
+else:
+    _Mapping = _MutableMapping = object
 
 _T = TypeVar("_T")
 _View = TypeVar("_View", bound="_Part")
 _MISSING = object()
 
 
-class Reader(_core.Reader):
+def put_all(target: Any, pairs: Any, more: Mapping[str, object]) -> None:
+    """Puts what dict.update would."""
+    if hasattr(pairs, "items"):
+        pairs = pairs.items()
+    elif hasattr(pairs, "keys"):
+        pairs = zip(pairs.keys(), map(pairs.__getitem__, pairs.keys()))
+    for key, value in itertools.chain(pairs, more.items()):
+        target[key] = value
+
+
+class Reader(_core.Reader, _Mapping):
     """The keys of one column family, as a read-only mapping in key order."""
 
-    def keys(self, start: Data | None = None, stop: Data | None = None, *,
-             prefix: Data | None = None,
-             reverse: bool = False) -> _core.Scan[bytes]:
+    def keys(  # type: ignore[override]
+            self, start: Data | None = None, stop: Data | None = None, *,
+            prefix: Data | None = None,
+            reverse: bool = False) -> _core.Scan[bytes]:
         """Returns an iterator over keys; see `items`."""
-        return self._scan(True, False, start, stop, prefix, reverse)
+        return self._scan(True, False, start, stop, prefix, reverse, False)
 
-    def values(self, start: Data | None = None, stop: Data | None = None, *,
-               prefix: Data | None = None,
-               reverse: bool = False) -> _core.Scan[bytes]:
+    def values(  # type: ignore[override]
+            self, start: Data | None = None, stop: Data | None = None, *,
+            prefix: Data | None = None,
+            reverse: bool = False) -> _core.Scan[bytes]:
         """Returns an iterator over values; see `items`."""
-        return self._scan(False, True, start, stop, prefix, reverse)
+        return self._scan(False, True, start, stop, prefix, reverse, False)
 
-    def items(self, start: Data | None = None, stop: Data | None = None, *,
-              prefix: Data | None = None,
-              reverse: bool = False) -> _core.Scan[tuple[bytes, bytes]]:
+    def items(  # type: ignore[override]
+            self, start: Data | None = None, stop: Data | None = None, *,
+            prefix: Data | None = None,
+            reverse: bool = False) -> _core.Scan[tuple[bytes, bytes]]:
         """Returns an iterator over keys and values as they are now.
 
         It has the keys from `start` on and before `stop` that begin with
         `prefix`. With `reverse` it has the same keys, the last one first.
         """
-        return self._scan(True, True, start, stop, prefix, reverse)
+        return self._scan(True, True, start, stop, prefix, reverse, False)
+
+    def iterator(self, start: Data | None = None, stop: Data | None = None, *,
+                 prefix: Data | None = None,
+                 reverse: bool = False) -> _core.Iterator:
+        """Is like `items`, but the result can also `seek` and turn around.
+
+        So it keeps its memory and files beyond the last entry, until it is
+        closed or freed. A `with` block closes it.
+        """
+        return self._scan(True, True, start, stop, prefix, reverse, True)
 
     def get_many(self, keys: Iterable[Data]) -> list[bytes | None]:
         """Returns the value of each key or None, all from the same moment."""
@@ -58,7 +89,7 @@ class Reader(_core.Reader):
 
     def _keys(self, reverse: bool = False) -> _core.Scan[bytes]:
         """Is `keys` for the methods here, because lissom.dbm replaces that."""
-        return self._scan(True, False, None, None, None, reverse)
+        return self._scan(True, False, None, None, None, reverse, False)
 
     def _clear_through(self, writer: _core.Writer) -> None:
         first = next(self._keys(), None)
@@ -84,7 +115,7 @@ class Reader(_core.Reader):
         raise TypeError(f"a {type(self).__name__} cannot be pickled or copied")
 
 
-class ReaderWriter(Reader, _core.Writer):
+class ReaderWriter(Reader, _core.Writer, _MutableMapping):
     """The keys of one column family, as a mapping that can be changed.
 
     Outside of a transaction, the methods that read and then write are not
@@ -116,27 +147,18 @@ class ReaderWriter(Reader, _core.Writer):
             return key, value
         raise KeyError("there is no key")
 
-    def setdefault(self, key: Data, default: Data | int) -> bytes:
+    def setdefault(  # type: ignore[override]
+            self, key: Data, default: Data | int) -> bytes:
         """Sets the value of a key that has none, and returns the value."""
         value = self._read_to_change(key)
         if value is not None:
             return value
-        self[key] = default
-        if isinstance(default, int):
-            return default.to_bytes(8, "little", signed=True)
-        return default.encode() if isinstance(default, str) else bytes(default)
+        self[key] = value = self._encode(default)
+        return value
 
-    def update(self, other: SupportsKeysAndGetItem[Any, Data | int]
-               | Iterable[tuple[Data, Data | int]] = (), /,
-               **more: Data | int) -> None:
+    def update(self, other: Pairs = (), /, **more: Data | int) -> None:
         """Puts keys one after the other. A batch would put all or none."""
-        pairs: Any = other
-        if hasattr(pairs, "items"):
-            pairs = pairs.items()
-        elif hasattr(pairs, "keys"):
-            pairs = zip(pairs.keys(), map(pairs.__getitem__, pairs.keys()))
-        for key, value in itertools.chain(pairs, more.items()):
-            self[key] = value
+        put_all(self, other, more)
 
 
 Mapping.register(Reader)
@@ -146,7 +168,6 @@ MutableMapping.register(ReaderWriter)
 class _Part(_core.View):
     """A snapshot, batch or transaction, seen through one of its families."""
 
-    _sync_at_end = False
     _is_first = True  # It is not the result of `family`.
 
     def __init__(self) -> None:
@@ -157,7 +178,6 @@ class _Part(_core.View):
         other = type(self).__new__(type(self))
         other._attach(self, family if isinstance(family, _core.View)
                       else encode_name(family))
-        other._sync_at_end = self._sync_at_end
         other._is_first = False
         return other
 
@@ -166,13 +186,6 @@ class _Part(_core.View):
             raise TypeError("`with` would end the whole "
                             f"{type(self).__name__}, not only this family")
         return self
-
-    def _end(self, has_failed: bool) -> None:
-        try:
-            if not has_failed and not self._has_ended():
-                self._commit(self._sync_at_end)
-        finally:
-            self._drop()
 
 
 class Snapshot(Reader, _Part):
@@ -192,16 +205,27 @@ class Batch(_core.Writer, _Part):
     A `with` block writes them at its end, unless it raises an exception.
     """
 
+    def update(self, other: Pairs = (), /, **more: Data | int) -> None:
+        """Adds a put for each key of a mapping, or for each pair."""
+        put_all(self, other, more)
+
+    def __len__(self) -> int:
+        """Returns how many changes wait to be written, in all families."""
+        return self._count_changes()
+
+    def __bool__(self) -> bool:
+        """Is always true, so that `(batch or db).put` uses an empty batch."""
+        return True
+
     def write(self) -> None:
         """Writes the changes, and ends the batch."""
-        self._commit(self._sync_at_end)
+        self._commit()
 
     def discard(self) -> None:
         """Ends the batch without writing it."""
         self._drop()
 
-    def __exit__(self, kind: object, *exception: object) -> None:
-        self._end(kind is not None)
+    __exit__ = _core.View._exit
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("a Batch cannot be pickled or copied")
@@ -232,11 +256,10 @@ class Transaction(ReaderWriter, _Part):
 
     def commit(self) -> None:
         """Writes the changes, and ends the transaction."""
-        self._commit(self._sync_at_end)
+        self._commit()
 
     def rollback(self) -> None:
         """Ends the transaction without writing its changes."""
         self._drop()
 
-    def __exit__(self, kind: object, *exception: object) -> None:
-        self._end(kind is not None)
+    __exit__ = _core.View._exit

@@ -6,33 +6,52 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import os
+import sys
 from collections.abc import Mapping, MutableMapping
-from typing import TYPE_CHECKING
+from types import FrameType
+from typing import TYPE_CHECKING, Any
 
 import lissom
 from lissom import _core, _options
+from lissom._database import when_unlocked
 
 if TYPE_CHECKING:
     from _typeshed import StrOrBytesPath
 
     from lissom._views import Data
 
-    _ForShelve = MutableMapping[bytes, bytes]
-else:
-    _ForShelve = object
-
 __all__ = ["error", "open"]
 
 error = lissom.Error
 
 
-class Dbm(lissom.Database, _ForShelve):  # type: ignore[misc]
+def _is_shelf_popitem(caller: FrameType | None) -> bool:
+    """Is a Shelf asking for the keys only to take the first one?
+
+    Before Python 3.13, Shelf.clear does that once for each key, so lists would
+    take quadratic time. A Shelf calls no other method that could tell us.
+    """
+    return (caller is not None and caller.f_back is not None
+            and caller.f_code.co_qualname == "Shelf.__iter__"
+            and caller.f_globals.get("__name__") == "shelve"
+            and caller.f_back.f_code is MutableMapping.popitem.__code__)
+
+
+class Dbm(lissom.Database):
     """A database with the habits that users of dbm expect."""
 
-    def keys(self) -> list[bytes]:  # type: ignore[override]
-        """Returns a list of all keys. Iterating over this needs no list."""
-        return list(iter(self))
+    _no_create = "the flag is neither 'c' nor 'n'"
+
+    def keys(  # type: ignore[override]
+            self, start: Data | None = None, stop: Data | None = None, *,
+            prefix: Data | None = None, reverse: bool = False) -> list[bytes]:
+        """Returns a list of the keys. Iterating over this needs no list."""
+        scan = super().keys(start, stop, prefix=prefix, reverse=reverse)
+        if _is_shelf_popitem(sys._getframe().f_back):
+            return scan  # type: ignore[return-value]
+        return list(scan)
 
     def setdefault(self, key: Data, default: Data | int = b"") -> bytes:
         """Sets the value of a key that has none, and returns the value."""
@@ -43,10 +62,55 @@ class Dbm(lissom.Database, _ForShelve):  # type: ignore[misc]
         if not self._origin.read_only and not self.closed:
             super().sync()
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        reopen, arguments = super().__reduce__()
+        return reopen, (*arguments, _DbmCopy)
+
+
+class _DbmCopy(Dbm):
+    """An unpickled or copied Dbm. Programs rely on `keys` being lazy here."""
+
+    keys = lissom.Database.keys  # type: ignore[assignment]
+
+
+def _destroy(file: StrOrBytesPath) -> None:
+    if os.path.isfile(file) and os.path.getsize(file) == 0:
+        os.remove(file)  # As tempfile makes them.
+    try:
+        lissom.destroy(file)
+    except lissom.Error as error:
+        # The files are gone then, but a directory named "." cannot be removed.
+        if error.errno != errno.EINVAL:
+            raise
+
+
+def _move_in_new_database(directory: str, options: _options.Options) -> None:
+    """Replaces a destroyed database where the engine would create none.
+
+    It refuses beside files that may be of another database. But it opens one
+    there, and ours has lived beside them until now.
+    """
+    import tempfile  # It takes long, and is seldom needed.
+    with tempfile.TemporaryDirectory(dir=directory) as new:
+        lissom.open(new, create=True, read_only=False, families=None, wait=0,
+                    **options).close()
+        *others, last = sorted(os.listdir(new), key="CURRENT".__eq__)
+        # CURRENT makes it a database, so the other names are durable first.
+        for names in others, [last]:
+            for name in names:
+                target = os.path.join(directory, name)
+                if not os.path.lexists(target):
+                    os.rename(os.path.join(new, name), target)
+            descriptor = os.open(directory, os.O_RDONLY)
+            try:
+                os.fsync(descriptor)
+            finally:
+                os.close(descriptor)
+
 
 def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
          families: Mapping[str, _options.Options] | None = None,
-         **options: object) -> Dbm:
+         wait: float = 0, **options: object) -> Dbm:
     """Opens the database in the directory `file`.
 
     The flag is "r" to read, "w" to write, "c" to create it if needed, or "n"
@@ -55,14 +119,23 @@ def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
     """
     if flag not in ("r", "w", "c", "n"):
         raise lissom.InvalidArgument("the flag must be 'r', 'w', 'c' or 'n'")
-    if flag == "n":
-        _core.check_options(_options.of_database(True, options),
-                            _options.of_families(families or {}))
-        if os.path.isfile(file) and os.path.getsize(file) == 0:
-            os.remove(file)  # As tempfile makes them.
-        lissom.destroy(file)
+    directory_mode = mode | (mode & 0o444) >> 2 if flag in "cn" else 0
+    if flag == "n":  # All that can be refused is checked before the data go.
+        with _options.errors_with_keywords("families", "wait"):
+            _core.check_options(_options.of_database(True, options),
+                                _options.of_families(families or {}))
+        # A program may have turned warnings into errors.
+        _options.warn_of_ttl(options, *(families or {}).values())
+        when_unlocked(lambda: _destroy(file), wait)
     if flag in "cn":
         with contextlib.suppress(FileExistsError):
-            os.mkdir(file, mode | (mode & 0o444) >> 2)
-    return Dbm(file, create=flag in "cn", read_only=flag == "r",
-               families=families, **options)
+            os.mkdir(file, directory_mode)
+    try:
+        return Dbm(file, create=flag in "cn", read_only=flag == "r",
+                   families=families, wait=wait, **options)
+    except lissom.InvalidArgument:
+        if flag != "n":
+            raise
+    _move_in_new_database(os.fsdecode(file), options)
+    return Dbm(file, create=True, read_only=False, families=families,
+               wait=wait, **options)

@@ -21,7 +21,8 @@ LEFT_OUT = {"__init_subclass__", "__class__", "__setattr__", "__delattr__",
             "__init__"}
 USUAL = ["put", "get", "items", "keys", "__next__", "__setitem__", "merge",
          "__delitem__", "get_for_update", "get_many", "batch", "snapshot",
-         "family", "clear", "compact", "commit", "write"]
+         "family", "clear", "compact", "commit", "write", "iterator", "seek",
+         "__contains__"]
 
 
 class Hostile:
@@ -49,7 +50,7 @@ class Chaos:
     def __init__(self, seed: float) -> None:
         self.random = random.Random(seed)
         self.buffer = bytearray(20000)
-        self.objects: list[object] = [None] * 12
+        self.objects: list[object] = [None] * 13
         self.local = threading.local()
         self.has_ended = False
         self.may_have_replaced_family = False
@@ -68,7 +69,9 @@ class Chaos:
             lissom.open("db", read_only=True), db.items(), db.snapshot(),
             db.transaction(optimistic=True, track_reads=True), None, None,
             None, choose([lissom.Database.__new__(lissom.Database),
-                          lissom._core.View(), lissom._core.Reader()])]
+                          lissom._core.View(), lissom._core.Reader(),
+                          lissom._core.FileWriter()]),
+            lissom.SstFileWriter(f"{self.random.random()}.sst")]
 
     def argument(self) -> object:
         choose = self.random.choice
@@ -95,7 +98,8 @@ class Chaos:
             self.may_have_replaced_family = True
         result = getattr(target, name)(*arguments, **keywords)
         self.successes += 1
-        if isinstance(result, (lissom._core.View, lissom._core.Scan)):
+        if isinstance(result, (lissom._core.View, lissom._core.Scan,
+                               lissom.Iterator)):
             self.objects[self.random.randrange(5, 11)] = result
 
     def step(self) -> None:
@@ -169,6 +173,20 @@ class RandomTest(InDirectory):
 
 
 class ProcessTest(InDirectory):
+    def test_only_a_build_of_its_own_loads_without_the_gil(self) -> None:
+        if "t" in sys.abiflags:
+            self.run_program(
+                "import lissom, sys; assert not sys._is_gil_enabled()")
+            return
+        self.assertIn("free-threaded", self.run_program("""
+            import sys
+            sys.abiflags += "t"
+            try:
+                import lissom
+            except ImportError as error:
+                print(error)
+            """))
+
     def test_a_scan_that_had_no_memory_does_not_go_on(self) -> None:
         self.assertEqual(self.run_program("""
             import _testcapi, lissom
@@ -205,6 +223,36 @@ class ProcessTest(InDirectory):
             assert os.wait()[1] == 0
             db["k"] = "the parent goes on"
             """, python_leaks=True), "b'v' [b'k']\n" + "True\n" * 4)
+
+    def test_readers_in_children_and_copies_cache_little(self) -> None:
+        self.assertEqual(self.run_program("""
+            import lissom, os, pickle
+            keys = [b"%05d" % i for i in range(4000)]
+            with lissom.open("db", create=True) as db:
+                db.update((key, key * 2500) for key in keys)
+                db.flush()
+
+            def show(reader):
+                with reader:
+                    assert all(reader[key] == key * 2500 for key in keys)
+                    assert all(reader.get_many(keys) + list(reader.values()))
+                    assert all(reader.get_many([key])[0] for key in keys)
+                    mib = reader.metrics()["block_cache_usage"] >> 20
+                    print("small" if 30 <= mib <= 34 else mib > 45, flush=True)
+
+            def reader(**options):
+                return lissom.open("db", read_only=True, **options)
+
+            show(reader())
+            show(pickle.loads(pickle.dumps(reader())))
+            show(pickle.loads(pickle.dumps(reader(memory_budget=1 << 28))))
+            for inherits in True, False:
+                inherited = inherits and reader()
+                if os.fork() == 0:
+                    show(inherited if inherits else reader())
+                    os._exit(0)
+                assert os.wait()[1] == 0
+            """, python_leaks=True), "True\nsmall\nTrue\nsmall\nsmall\n")
 
     def test_the_exit_closes_what_is_open_after_the_last_write(self) -> None:
         self.run_program("""

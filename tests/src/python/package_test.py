@@ -1,17 +1,23 @@
 """The Python package, as a well-behaved program uses it."""
 import array
+import ctypes
 import datetime
 import errno
+import functools
+import itertools
 import math
 import os
 import pickle
 import shelve
 import sys
+import threading
 import time
 import unittest
+import warnings
 from collections.abc import Mapping, MutableMapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 from support import InDirectory, new_random, scaled
 
@@ -84,11 +90,45 @@ class KeysTest(WithDatabase):
         self.assertRaises(TypeError, self.db.put, "k", "v", synk=True)
         self.assertRaises(lissom.InvalidArgument, self.db.get, bytes(2 << 20))
 
+    def test_a_scan_finds_text_as_the_database_does(self) -> None:
+        self.db.update(aa="1", ab="2", b="3")
+        self.assertIn("ab", self.db.keys())
+        self.assertIn("2", self.db.values())
+        self.assertIn(("ab", bytearray(b"2")), self.db.items())
+        self.assertNotIn("b", self.db.keys(prefix="a"))
+        self.assertNotIn(("ab", "1"), self.db.items())
+        for no_key in 1, "\udc80", ctypes.c_void_p(1):
+            self.assertNotIn(no_key, self.db.keys())
+
+    def test_asking_for_a_key_reads_no_blob(self) -> None:
+        self.reopen(min_blob_size=100)
+        self.db["k"] = bytes(1000)
+        self.db.flush()
+        self.reopen()
+        self.assertIn("k", self.db)
+        self.assertIn("k", self.db.snapshot())
+        before = self.db.snapshot()
+        del self.db["k"]
+        self.assertEqual(self.db.metrics()["blob_bytes_read"], 0)
+        self.assertEqual(before["k"], bytes(1000))
+        self.assertGreater(self.db.metrics()["blob_bytes_read"], 0)
+
     def test_a_missing_key(self) -> None:
         self.assertEqual(self.db.get("k", default=3), 3)
         self.db.delete("k")
         for call in self.db.__getitem__, self.db.__delitem__, self.db.expiry:
             self.assertRaises(KeyError, call, "k")
+
+    def test_no_reference_count_drifts(self) -> None:
+        """From Python 3.12 on these objects are immortal."""
+        def counts_after(rounds: int) -> list[int]:
+            for _ in range(rounds):
+                self.db.get("missing", b"0")
+                self.db.delete("missing")
+            return [sys.getrefcount(b"0"), sys.getrefcount(None)]
+
+        for before, after in zip(counts_after(10), counts_after(2000)):
+            self.assertAlmostEqual(before, after, delta=100)
 
     def test_a_long_scan_is_whole_and_of_one_moment(self) -> None:
         keys = [b"%05d" % i for i in range(20000)]
@@ -96,6 +136,39 @@ class KeysTest(WithDatabase):
         scan = self.db.values()
         self.db.clear()
         self.assertEqual(list(scan), keys)
+        self.assertEqual(self.db.metrics()["open_iterators"], 0)
+
+    def test_an_iterator_seeks_and_turns_around(self) -> None:
+        random = new_random()
+        keys = [b"%04d" % i for i in range(0, 3000, 3)]
+        self.db.update(zip(keys[::2], keys[::2]))
+        self.db.flush()
+        self.db.update(zip(keys[1::2], keys[1::2]))
+        cases = [(reader.iterator(**bounds),
+                  [k for k in keys if low <= k < high])
+                 for reader in (self.db, self.db.snapshot(),
+                                self.db.transaction(track_reads=True))
+                 for bounds, low, high in [
+                     ({}, b"", b"9"), ({"prefix": "1"}, b"1", b"2"),
+                     ({"start": "06", "stop": "0900"}, b"06", b"0900")]]
+        self.db.clear()
+        for iterator, shown in cases:
+            reverse = False
+            for _ in range(scaled(100)):
+                key = b"%04d" % random.randrange(3100)
+                key = None if random.random() < 0.1 else key
+                turn = random.choice([None, False, True])
+                reverse = reverse if turn is None else turn
+                wanted = [(k, k) for k in shown[::-1 if reverse else 1]
+                          if key in (None, k) or (k < key) == reverse]
+                count = random.choice([0, 1, 7, 2000])
+                iterator.seek(key, reverse=turn)
+                self.assertEqual(list(itertools.islice(iterator, count)),
+                                 wanted[:count])
+            with iterator:
+                pass
+            self.assertRaises(lissom.Closed, iterator.seek, "k")
+            self.assertRaises(lissom.Closed, list, iterator)
         self.assertEqual(self.db.metrics()["open_iterators"], 0)
 
     def test_expiry(self) -> None:
@@ -126,6 +199,70 @@ class KeysTest(WithDatabase):
         lists.merge("k", "b")
         self.assertEqual(lists["k"], b"a;b")
         self.assertRaises(lissom.InvalidArgument, self.db.merge, "k", "1")
+
+
+class Int32(ctypes.c_int32):
+    """Like numpy.int32, it is both a buffer and an integer."""
+
+    def __index__(self) -> int:
+        return self.value
+
+
+class Seven:
+    def __index__(self) -> int:
+        return 7
+
+
+def record(**fields: type) -> ctypes.Structure:
+    return type("Record", (ctypes.Structure,),
+                {"_fields_": list(fields.items())})()
+
+
+class NumbersTest(WithDatabase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.views = self.db.family("views", create=True, merge="add")
+
+    def test_any_integer_or_eight_bytes_are_a_counter(self) -> None:
+        seven = (7).to_bytes(8, "little")
+        for operand in (Seven(), Int32(7), ctypes.c_uint64(7), seven,
+                        ctypes.c_int64.__ctype_be__(7), array.array("q", [7]),
+                        bytearray(seven),
+                        ctypes.create_string_buffer(seven, 8)):
+            with self.subTest(operand):
+                self.views["k"] = 1
+                self.views.merge("k", operand)
+                self.assertEqual(self.views.counter("k"), 8)
+        self.views["k"] = ctypes.c_uint64(2 ** 64 - 1)
+        self.assertEqual(self.views.counter("k"), -1)
+
+    def test_other_things_of_eight_bytes_are_no_counter(self) -> None:
+        for writer in self.views, self.views.batch(), self.views.transaction():
+            for operand in ("10000000", 2.0, ctypes.c_double(2),
+                            array.array("d", [2]), array.array("i", [1, 2]),
+                            ctypes.py_object(2), record(x=ctypes.c_double)):
+                with self.subTest(operand):
+                    self.assertRaises(TypeError, writer.merge, "k", operand)
+                    self.assertRaises(TypeError, writer.put, "k", operand)
+        self.assertFalse(self.views)
+
+    def test_addresses_are_not_stored(self) -> None:
+        for data in ((ctypes.py_object * 2)("a", "b"), ctypes.c_char_p(b"a"),
+                     ctypes.c_wchar_p("a"), ctypes.c_void_p(1),
+                     ctypes.pointer(ctypes.c_int()),
+                     ctypes.CFUNCTYPE(None)(print),
+                     record(id=ctypes.c_int64, name=ctypes.py_object)):
+            with self.subTest(type(data)):
+                self.assertRaises(TypeError, self.db.put, "k", data)
+                self.assertRaises(TypeError, self.db.put, data, "v")
+        self.assertFalse(self.db)
+        self.db["k"] = record(OPz=ctypes.c_double)  # That is only a name.
+        self.assertEqual(self.db["k"], bytes(8))
+
+    def test_setdefault_returns_what_it_has_stored(self) -> None:
+        for family in self.db, self.views:
+            self.assertEqual(family.setdefault("k", Int32(3)), family["k"])
+        self.assertEqual((len(self.db["k"]), self.views.counter("k")), (4, 3))
 
 
 class OptionsTest(WithDatabase):
@@ -194,6 +331,34 @@ class OptionsTest(WithDatabase):
             self.db.family("f", create=True, memory_budget=1 << 30)
         self.assertFalse(os.path.exists("other"))
 
+    def test_ttl_gets_a_warning_that_names_expire_after(self) -> None:
+        for call in (lambda: self.reopen(ttl=1),
+                     lambda: self.reopen(families={"f": {"ttl": "1h"}}),
+                     lambda: self.db.family("g", create=True, ttl=1.5),
+                     lambda: self.db.set_options(ttl=60),
+                     lambda: lissom.dbm.open("shelf", "c", ttl=1)):
+            with self.assertWarnsRegex(UserWarning, "expire_after") as warned:
+                call()
+            self.assertEqual(warned.filename, __file__)
+        with warnings.catch_warnings(action="error"):
+            self.reopen(ttl=60, expire_after=None)
+            self.reopen(ttl=0)
+        with self.assertRaisesRegex(TypeError, "expire_after"):
+            self.db.put("k", "", ttl=1)
+
+    def test_errors_name_the_keywords_of_python(self) -> None:
+        for keywords, words in [({"readonly": True}, "nearest is read_only$"),
+                                ({"creat": True}, "nearest is create$"),
+                                ({"merger": "add"}, "nearest is merge$"),
+                                ({"blocksize": 1}, "nearest is block_size$"),
+                                ({}, "create=True")]:
+            with self.assertRaisesRegex(lissom.InvalidArgument, words):
+                lissom.open("absent", **keywords)
+        with self.assertRaisesRegex(lissom.InvalidArgument, "neither 'c'"):
+            lissom.dbm.open("absent", "w")
+        with self.assertRaisesRegex(lissom.InvalidArgument, "is create$"):
+            self.db.family("f", create=True, creat=True)
+
 
 class ScopesTest(WithDatabase):
     def test_a_batch_is_written_whole_or_not_at_all(self) -> None:
@@ -211,6 +376,24 @@ class ScopesTest(WithDatabase):
                          [(b"k", b"v")] * 2)
         self.assertGreater(self.db.metrics()["wal_syncs"], 0)
         self.assertRaises(lissom.Closed, batch.put, "late", "")
+
+    def test_a_batch_is_updated_and_counts_its_changes(self) -> None:
+        with self.db.batch() as batch:
+            self.assertEqual((len(batch), bool(batch)), (0, True))
+            batch.update({"a": "1"}, b="2")
+            batch.update([("a", "3")])
+            batch.family(self.db.family("f", create=True)).delete("k")
+            self.assertEqual((len(batch), len(self.db)), (4, 0))
+        self.assertEqual(dict(self.db), {b"a": b"3", b"b": b"2"})
+        self.assertEqual(len(batch), 0)
+
+    def test_exit_needs_only_the_kind_of_the_exception(self) -> None:
+        for kind, keys in (KeyError, []), (None, [b"k"]):
+            for writer in self.db.batch(), self.db.transaction():
+                writer["k"] = ""
+                writer.__exit__(kind)
+                self.assertEqual(list(self.db), keys)
+                self.db.clear()
 
     def test_a_snapshot_keeps_all_families(self) -> None:
         other = self.db.family("other", create=True)
@@ -268,6 +451,125 @@ class ScopesTest(WithDatabase):
                     waiter.rollback()
             self.assertEqual(seen.result(), b"first")
 
+    def test_an_interrupt_at_any_call_leaves_no_lock(self) -> None:
+        """Python handles a signal where a function begins, among others."""
+        def interrupt(frame: object, event: str, argument: object) -> None:
+            nonlocal calls_left
+            calls_left -= event in ("call", "c_return")
+            if calls_left < 0:
+                raise KeyboardInterrupt
+
+        kept = []  # A notebook keeps the last exception, and so its frames.
+        for point in range(30):
+            calls_left = point
+            try:
+                sys.setprofile(interrupt)
+                self.db.transact(lambda t: t.get_for_update("k"))
+                sys.setprofile(None)
+            except KeyboardInterrupt as error:
+                kept.append(error)
+            self.assertEqual(self.db.metrics()["transaction_locks"], 0, point)
+        self.assertIn(len(kept), range(5, 30))
+
+    def test_a_wait_goes_on_while_the_lock_changes_hands(self) -> None:
+        """The last thread waits two seconds; no holder takes half a second."""
+        def add(transaction: lissom.Transaction) -> None:
+            count = int(transaction.get_for_update("n", b"0"))
+            with self.assertRaises(lissom.Timeout):
+                self.db.transaction(lock_timeout=0.05).get_for_update("held")
+            transaction["n"] = str(count + 1)
+
+        start = threading.Barrier(40)
+
+        def customer(_: int) -> None:
+            start.wait()
+            self.db.transact(add)
+
+        with self.db.transaction() as holder, ThreadPoolExecutor(40) as pool:
+            holder["held"] = ""
+            list(pool.map(customer, range(40)))
+        self.assertEqual(self.db["n"], b"40")
+
+    def test_a_lock_that_stays_times_out_beside_other_locks(self) -> None:
+        with self.db.transaction() as holder, ThreadPoolExecutor(1) as pool:
+            holder["held"] = ""
+            waiter = pool.submit(self.db.transact, lambda t: t.delete("held"))
+            while not waiter.done():
+                self.db.transact(lambda t: t.get_for_update("other"))
+                holder.get_for_update("held")
+            self.assertIsInstance(waiter.exception(), lissom.Timeout)
+        self.assertLessEqual(self.db.metrics()["lock_timeouts"], 2)
+
+
+class BulkLoadingTest(WithDatabase):
+    def test_files_are_ingested_in_one_step(self) -> None:
+        self.db.update(a="old", b="old", m="old", x="old", z="old")
+        pairs = [(b"k%06d" % i, b"%d" % i * 20) for i in range(20000)]
+        with lissom.SstFileWriter("1.sst", compression="zstd:1") as file:
+            del file["a"]
+            file.update(pairs)
+            file.delete_range("k", "n")
+            self.assertGreater(file.size, 0)
+        self.assertEqual(file.size, os.path.getsize("1.sst"))
+        self.assertRaises(lissom.Closed, file.put, "late", "")
+        with lissom.SstFileWriter(Path("2.sst")) as file:
+            file.put("y", "new")
+            file.finish()
+        self.assertRaises(ValueError, self.db.ingest, ["1.sst", "absent"])
+        self.assertRaises(TypeError, self.db.ingest, "1.sst", replace="xz")
+        self.assertEqual(len(self.db), 5)
+        self.db.ingest(Path().glob("*.sst"), move=True, replace=("x", "z"))
+        self.assertEqual(os.listdir(), ["db"])
+        self.reopen()
+        self.assertEqual(list(self.db.items()), [
+            (b"b", b"old"), *pairs, (b"y", b"new"), (b"z", b"old")])
+
+    def test_a_file_follows_the_options_of_its_family(self) -> None:
+        options = {"comparator": "reverse", "merge": "add"}
+        with lissom.SstFileWriter("f.sst", **options) as file:
+            file["b"] = 2
+            for key in "b", "c":
+                with self.assertRaisesRegex(ValueError, "after b'b'"):
+                    file[key] = 1
+            file["a"] = 1
+        self.assertRaises(lissom.InvalidArgument, self.db.ingest, "f.sst")
+        views = self.db.family("views", create=True, **options)
+        views.ingest("f.sst")
+        views.merge("b", 5)
+        self.assertEqual([views.counter(key) for key in views], [7, 1])
+
+    def test_ingested_values_expire_unless_told_otherwise(self) -> None:
+        carts = self.db.family("carts", create=True, expire_after=60)
+        with lissom.SstFileWriter("f.sst") as file:
+            file["k"] = ""
+        carts.ingest("f.sst")
+        self.assertLess(carts.expiry("k"), time.time() + 61)
+        carts.ingest("f.sst", expire=False)
+        self.assertEqual(carts.expiry("k"), math.inf)
+
+    def test_an_unfinished_file_is_removed(self) -> None:
+        with self.assertRaises(KeyError), lissom.SstFileWriter("f") as file:
+            file["k"] = ""
+            raise KeyError
+        with self.assertRaises(ValueError), lissom.SstFileWriter("empty"):
+            pass
+        lissom.SstFileWriter("forgotten").put("k", "")
+        self.assertEqual(os.listdir(), ["db"])
+
+    def test_a_file_that_the_disk_refuses_is_never_finished(self) -> None:
+        self.assertEqual(self.run_program("""
+            import lissom, os, resource
+            resource.setrlimit(resource.RLIMIT_FSIZE, (100000, -1))
+            file = lissom.SstFileWriter("f.sst")
+            pairs = ((b"%05d" % i, os.urandom(1000)) for i in range(9000))
+            for call in (lambda: file.update(pairs), lambda: file.put("z", ""),
+                         file.finish):
+                try:
+                    call()
+                except lissom.Error as error:
+                    print(error.errno, os.path.exists("f.sst"))
+            """), f"{errno.EFBIG} False\n" * 3)
+
 
 class FilesTest(WithDatabase):
     def test_a_reader_catches_up_and_pickles(self) -> None:
@@ -283,6 +585,17 @@ class FilesTest(WithDatabase):
             self.assertRaises(ValueError, reader.family, "f", merge="max")
         self.assertRaises(TypeError, pickle.dumps, self.db)
         self.assertRaises(lissom.Locked, lissom.open, "db")
+
+    def test_a_second_writer_waits_for_the_first(self) -> None:
+        self.assertRaises(lissom.Locked, lissom.open, "db", wait=0.001)
+        self.assertRaises(ValueError, lissom.open, "db", wait=math.nan)
+        self.db["k"] = "v"
+        open_new = functools.partial(lissom.dbm.open, flag="n")
+        for open_it, keys in (lissom.open, [b"k"]), (open_new, []):
+            # The first writer ends during the first pause.
+            with mock.patch("time.sleep", lambda _: self.db.close()):
+                self.db = open_it("db", wait=math.inf)
+            self.assertEqual(list(self.db), keys)
 
     def test_backups_and_checkpoints(self) -> None:
         for value in "123":
@@ -313,6 +626,10 @@ class FilesTest(WithDatabase):
         error = pickle.loads(pickle.dumps(raised.exception))
         self.assertEqual(Path(error.filename).name, table.name)
         self.assertAlmostEqual(error.offset, 50000, delta=5000)
+        with self.db.iterator() as iterator:
+            for _ in range(2):
+                self.assertRaises(lissom.Damage, list, iterator)
+            self.assertEqual(next(iterator.seek("00999"))[0], b"00999")
         self.assertRaises(lissom.Damage, self.db.verify)
         self.db.close()
         doubtful, = lissom.repair("db").ranges
@@ -342,6 +659,66 @@ class FilesTest(WithDatabase):
             self.assertRaisesRegex(lissom.Error, "lissom import", call)
         self.assertEqual(files, {path.name: path.read_text()
                                  for path in Path("theirs").iterdir()})
+
+    def test_a_new_shelf_replaces_one_beside_other_files(self) -> None:
+        for name in ".gitignore", "cache.sqlite":
+            with lissom.dbm.open("shelf", "n") as db:
+                db["old"] = ""
+            Path("shelf", name).write_text("mine")
+            with lissom.dbm.open("shelf", "n", comparator="reverse") as db:
+                db.update(a="", b="")
+            with lissom.dbm.open("shelf") as db:
+                self.assertEqual(db.keys(), [b"b", b"a"])
+            self.assertEqual(Path("shelf", name).read_text(), "mine")
+        lissom.destroy("shelf")
+        self.assertCountEqual(os.listdir("shelf"),
+                              [".gitignore", "cache.sqlite"])
+
+    def test_a_new_shelf_is_made_or_the_old_one_stays(self) -> None:
+        self.db["old"] = ""
+        self.assertRaises(lissom.Locked, lissom.dbm.open, "db", "n")
+        self.db.close()
+        self.assertRaises(TypeError, lissom.dbm.open, "db", "n", "rw")
+        with warnings.catch_warnings(action="error"):
+            self.assertRaises(UserWarning, lissom.dbm.open, "db", "n", ttl=1)
+        os.chdir("db")
+        for flag, keys in ("r", [b"old"]), ("n", []):
+            with lissom.dbm.open(".", flag) as db:
+                self.assertEqual(db.keys(), keys)
+
+    def test_an_unpickled_shelf_closes(self) -> None:
+        with shelve.Shelf(lissom.dbm.open("shelf", "c")) as shelf:
+            shelf["k"] = [1]
+        with shelve.Shelf(lissom.dbm.open("shelf")) as shelf:
+            with pickle.loads(pickle.dumps(shelf)) as copy:
+                self.assertEqual(dict(copy), {"k": [1]})
+                self.assertEqual(list(copy.dict.keys(prefix="k")), [b"k"])
+
+    def test_the_keys_of_a_copy_are_an_iterator(self) -> None:
+        with lissom.dbm.open("shelf", "c") as db:
+            db.update(a="", b="")
+        with lissom.dbm.open("shelf") as db:
+            self.assertEqual(db.keys(), [b"a", b"b"])
+            with pickle.loads(pickle.dumps(db)) as copy:
+                self.assertEqual(next(copy.keys()), b"a")
+                with pickle.loads(pickle.dumps(copy)) as second:
+                    self.assertEqual(next(second.keys(reverse=True)), b"b")
+
+    def test_a_loop_over_a_shelf_outlives_the_shelf(self) -> None:
+        with shelve.Shelf(lissom.dbm.open("shelf", "c")) as shelf:
+            shelf.update(a=1, b=2, c=3)
+            keys = iter(shelf)
+            self.assertEqual(next(keys), "a")
+        self.assertEqual(list(keys), ["b", "c"])
+
+    def test_clearing_a_shelf_reads_each_key_once(self) -> None:
+        for count in 200, 2000:
+            with shelve.Shelf(db := lissom.dbm.open("shelf", "n")) as shelf:
+                shelf.update((str(i), i) for i in range(count))
+                self.assertIsInstance(db.keys(), list)
+                shelf.clear()
+                self.assertFalse(db)
+                self.assertLess(db.metrics()["nexts"], 5 * count)
 
     def test_a_shelf_is_private_if_its_mode_says_so(self) -> None:
         with shelve.Shelf(lissom.dbm.open("shelf", "c", 0o600)) as shelf:
