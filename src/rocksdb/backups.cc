@@ -1,11 +1,14 @@
 #include "src/rocksdb/backups.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "lissom/status.h"
 #include "src/rocksdb/database.h"
 #include "src/rocksdb/directories.h"
+#include "src/rocksdb/file_layers.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -13,15 +16,16 @@ namespace {
 
 // RocksDB puts its backups beside other files, and grocksdb even into the
 // directory of the database. lissom needs a directory of its own for them.
-std::unique_ptr<BackupEngine> OpenBackups(
-    const std::shared_ptr<FileSystem>& files, const std::string& path) {
+rocksdb_backup_engine_t OpenBackups(
+    const std::shared_ptr<FileSystem>& files, const std::string& path,
+    const std::shared_ptr<FileSystem>& database_files) {
   const std::string inner = path + "/lissom-backups";
   CreateParentsInMemory(*files, path);
   if (!Exists(*files, inner)) {
     auto opened = BackupEngine::Open({.file_system = files}, path);
     const auto detail = DetailOf(opened.status());
     if (!detail.has_value() || detail->kind != ErrorKind::kForeignFiles) {
-      return Check(std::move(opened));
+      return {Check(std::move(opened)), files, path, database_files};
     }
     if (Exists(*files, path + "/meta") && Exists(*files, path + "/private")) {
       Reject(path +
@@ -29,7 +33,32 @@ std::unique_ptr<BackupEngine> OpenBackups(
              "with `lissom import NEW OLD`");
     }
   }
-  return Check(BackupEngine::Open({.file_system = files}, inner));
+  return {Check(BackupEngine::Open({.file_system = files}, inner)), files,
+          inner, database_files};
+}
+
+// The saved options of a backup lie beside it, under this name.
+std::string OptionsNameOf(uint64_t id) {
+  return absl::StrCat(absl::Dec(id, absl::kZeroPad6), ".", kSavedOptionsName);
+}
+
+void Purge(const rocksdb_backup_engine_t& handle, size_t keep) {
+  // A backup that is made after this listing keeps its options.
+  const std::vector<std::string> names =
+      Check(handle.files->ListDirectory(handle.directory));
+  Check(handle.engine->PurgeOldBackups(keep));
+  std::set<std::string> needed;
+  for (const BackupInfo& backup : Check(handle.engine->ListBackups())) {
+    needed.insert(OptionsNameOf(backup.id));
+  }
+  for (const std::string& name : names) {
+    if (!name.ends_with(absl::StrCat(".", kSavedOptionsName)) ||
+        needed.contains(name)) {
+      continue;
+    }
+    // A file that stays does no harm, because no id is used twice.
+    handle.files->RemoveFile(handle.directory + "/" += name, {}).IgnoreError();
+  }
 }
 
 // CURRENT goes first: after a crash the directory is a damaged database, which
@@ -63,22 +92,30 @@ void RemoveLeftovers(FileSystem& files, const std::string& path) {
 void Restore(const rocksdb_backup_engine_t& handle, uint64_t id,
              const std::string& path) {
   Options options;
-  options.file_system = handle.database_files;
+  options.file_system = WithFileMode(handle.database_files);
   FileSystem& files = *options.file_system;
-  CreateParentsInMemory(files, path);
-  const absl::Status status =
-      handle.engine->RestoreBackup(id, path, options.file_system);
+  CreateParentsInMemory(*handle.database_files, path);
+  const auto restore_to = [&](const std::string& to) {
+    absl::Status status =
+        handle.engine->RestoreBackup(id, to, options.file_system);
+    if (!status.ok()) return status;
+    CopySavedOptions({*handle.files, handle.directory, OptionsNameOf(id)},
+                     {files, to});
+    return status;
+  };
+  const absl::Status status = restore_to(path);
   if (!absl::IsAlreadyExists(status)) return Check(status);
   const bool has_database = HasDatabase(options, path);
   const std::string copy = path + "/lissom-restoring";
   RemoveLeftovers(files, copy);
-  Check(handle.engine->RestoreBackup(id, copy, options.file_system));
+  Check(restore_to(copy));
   const absl::Status destroyed = DB::Destroy(options, path);
   if (!destroyed.ok() &&
       (has_database || !absl::IsInvalidArgument(destroyed))) {
     RemoveLeftovers(files, copy);
     Throw(destroyed);
   }
+  RemoveSavedOptions(files, path);
   MoveDatabase(files, copy, path);
 }
 
@@ -104,28 +141,31 @@ void BackupEngineOptionsSetEnv(rocksdb_backup_engine_options_t* options,
 
 rocksdb_backup_engine_t* BackupEngineOpen(const rocksdb_options_t* options,
                                           const char* path) {
-  return new rocksdb_backup_engine_t{
-      OpenBackups(options->files, path), options->files, {}};
+  return new rocksdb_backup_engine_t(
+      OpenBackups(options->files, path, options->files));
 }
 
 rocksdb_backup_engine_t* BackupEngineOpenOpts(
     const rocksdb_backup_engine_options_t* options, rocksdb_env_t* env) {
-  std::unique_ptr<BackupEngine> engine = OpenBackups(
-      options->files ? options->files : env->files, options->directory);
-  if (options->destroy_old_data != 0) Check(engine->PurgeOldBackups(0));
-  return new rocksdb_backup_engine_t{std::move(engine), env->files, {}};
+  auto handle = std::make_unique<rocksdb_backup_engine_t>(
+      OpenBackups(options->files ? options->files : env->files,
+                  options->directory, env->files));
+  if (options->destroy_old_data != 0) Purge(*handle, 0);
+  return handle.release();
 }
 
 void BackupEngineCreateNewBackup(rocksdb_backup_engine_t* handle,
                                  rocksdb_t* database) {
   handle->mark.Check();
-  Check(handle->engine->CreateBackup(*database->db));
+  const uint64_t id = Check(handle->engine->CreateBackup(*database->db)).id;
+  CopySavedOptions({*database->directory, database->path},
+                   {*handle->files, handle->directory, OptionsNameOf(id)});
 }
 
 void BackupEnginePurgeOldBackups(rocksdb_backup_engine_t* handle,
                                  uint32_t keep) {
   handle->mark.Check();
-  Check(handle->engine->PurgeOldBackups(keep));
+  Purge(*handle, keep);
 }
 
 void BackupEngineVerifyBackup(rocksdb_backup_engine_t* handle, uint32_t id) {
@@ -193,7 +233,13 @@ void CheckpointCreate(rocksdb_checkpoint_t* handle, const char* path,
                       uint64_t /*log_bytes_for_flush*/) {
   const rocksdb_t& database = *handle->database;
   CreateParentsInMemory(*database.files, path);
-  Check(database.db->CreateCheckpoint({}, path));
+  const absl::Status status = database.db->CreateCheckpoint({}, path).status();
+  if (absl::IsAlreadyExists(status)) {
+    Reject(absl::StrCat("Directory exists: ", status.message()));
+  }
+  Check(status);
+  CopySavedOptions({*database.directory, database.path},
+                   {*WithFileMode(database.files), path});
 }
 
 }  // namespace lissom::rocksdb_c

@@ -83,7 +83,7 @@ void Walk(const Batch& batch, absl::FunctionRef<bool(const Record&)> visit) {
 
 }  // namespace
 
-Batch::Batch(std::string_view bytes) {
+Batch::Batch(std::string_view bytes) : may_have_deletes_(true) {
   try {
     if (bytes.size() < kHeaderBytes) ThrowMalformed();
     bytes_ = bytes;
@@ -126,6 +126,7 @@ void Batch::Add(const Record& record) {
     throw;
   }
   if (record.kind != Kind::kLogData) set_count(count() + 1);
+  if (record.kind >= Kind::kDeleteRange) may_have_deletes_ = true;
   ++version_;
 }
 
@@ -140,6 +141,7 @@ void Batch::Clear() {
   Truncate({kHeaderBytes, 0});
   set_sequence(0);
   save_points_.clear();
+  may_have_deletes_ = false;
   mark_ = Mark();
 }
 

@@ -32,6 +32,7 @@ void AfterChange(rocksdb_readoptions_t& options) noexcept {
   ready.readahead_size = std::min(options.readahead_size, size_t{16} << 20);
   options.is_ready =
       options.deadline == 0 && options.ignore_range_deletions == 0 &&
+      !options.has_timestamp && !options.has_start_timestamp &&
       (options.read_tier == kAllTiers || options.read_tier == kCacheTier);
 }
 
@@ -43,7 +44,23 @@ void AfterChange(rocksdb_writeoptions_t& options) noexcept {
 
 void ReadoptionsSetSnapshot(rocksdb_readoptions_t* options,
                             const rocksdb_snapshot_t* handle) {
-  options->ready.snapshot = handle == nullptr ? nullptr : handle->snapshot;
+  const std::shared_ptr<const Snapshot> snapshot =
+      handle == nullptr || handle->snapshot == nullptr ? nullptr
+                                                       : *handle->snapshot;
+  options->snapshot = snapshot;
+  options->ready.snapshot = snapshot.get();
+}
+
+// In both, null means that there is none.
+void ReadoptionsSetTimestamp(rocksdb_readoptions_t* options,
+                             std::string_view timestamp) {
+  options->has_timestamp = timestamp.data() != nullptr;
+  AfterChange(*options);
+}
+void ReadoptionsSetIterStartTs(rocksdb_readoptions_t* options,
+                               std::string_view timestamp) {
+  options->has_start_timestamp = timestamp.data() != nullptr;
+  AfterChange(*options);
 }
 
 void ReadoptionsSetIterateLowerBound(rocksdb_readoptions_t* options,
@@ -56,16 +73,24 @@ void ReadoptionsSetIterateUpperBound(rocksdb_readoptions_t* options,
   BoundsOf(*options).upper = key;
 }
 
-const rocksdb_snapshot_t* NewSnapshotHandle(const Snapshot* snapshot) {
-  return new (Allocate(sizeof(rocksdb_snapshot_t)))
-      rocksdb_snapshot_t{snapshot};
+const rocksdb_snapshot_t* NewSnapshotHandle(
+    const rocksdb_t& database,
+    const std::shared_ptr<const Snapshot>& snapshot) {
+  auto* const handle =
+      new (Allocate(sizeof(rocksdb_snapshot_t))) rocksdb_snapshot_t{};
+  if (snapshot != nullptr) {
+    *handle = {&snapshot, database.ShownSequence(snapshot->sequence())};
+  }
+  return handle;
 }
 
 const rocksdb_snapshot_t* CreateSnapshot(rocksdb_t* handle) try {
-  std::unique_ptr<const Snapshot> snapshot = handle->db->GetSnapshot();
-  if (snapshot == nullptr) throw std::bad_alloc();
+  auto snapshot = std::make_unique<std::shared_ptr<const Snapshot>>(
+      handle->db->GetSnapshot());
+  if (*snapshot == nullptr) throw std::bad_alloc();
+  const uint64_t sequence = handle->ShownSequence((*snapshot)->sequence());
   // The allocation comes before the release.
-  return new rocksdb_snapshot_t{snapshot.release()};
+  return new rocksdb_snapshot_t{snapshot.release(), sequence};
 } catch (const std::bad_alloc&) {
   // Reads with a null snapshot would show the latest state without a word.
   handle->refusal->store("IO error: rocksdb_create_snapshot has failed",
@@ -79,7 +104,7 @@ void ReleaseSnapshot(rocksdb_t* /*handle*/, const rocksdb_snapshot_t* made) {
 }
 
 uint64_t SnapshotGetSequenceNumber(const rocksdb_snapshot_t* handle) {
-  return handle->snapshot == nullptr ? 0 : handle->snapshot->sequence();
+  return handle->sequence;
 }
 
 }  // namespace lissom::rocksdb_c
@@ -88,10 +113,12 @@ lissom::ReadOptions rocksdb_readoptions_t::Translate() const {
   namespace c = lissom::rocksdb_c;
   mark.Check();
   if (is_ready) return ready;
-  c::CheckSettings(*this, c::kReadoptionsSettings);
+  if (has_timestamp) c::Refuse("rocksdb_readoptions_set_timestamp");
+  if (has_start_timestamp) c::Refuse("rocksdb_readoptions_set_iter_start_ts");
   if (read_tier != c::kAllTiers && read_tier != c::kCacheTier) {
     c::Refuse("read_tier = " + std::to_string(read_tier));
   }
+  if (deadline == 0) return ready;
   lissom::ReadOptions options = ready;
   const auto clock = lissom::Clock::System();
   const absl::Time end = absl::FromUnixMicros(

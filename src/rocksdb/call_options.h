@@ -27,13 +27,16 @@ void AfterChange(rocksdb_readoptions_t& options) noexcept;
 void AfterChange(rocksdb_writeoptions_t& options) noexcept;
 
 // Returns a handle that the program releases with rocksdb_free. It does not own
-// the snapshot, which may be null.
-const rocksdb_snapshot_t* NewSnapshotHandle(const Snapshot* snapshot);
+// `snapshot`, which may be null.
+const rocksdb_snapshot_t* NewSnapshotHandle(
+    const rocksdb_t& database, const std::shared_ptr<const Snapshot>& snapshot);
 
 }  // namespace lissom::rocksdb_c
 
 struct rocksdb_snapshot_t {
-  const lissom::Snapshot* snapshot;
+  // It belongs to this handle, or to a transaction. Iterators may share it.
+  const std::shared_ptr<const lissom::Snapshot>* snapshot;
+  uint64_t sequence;
 };
 
 struct rocksdb_readoptions_t : lissom::rocksdb_c::ReadoptionsSettings {
@@ -53,8 +56,12 @@ struct rocksdb_readoptions_t : lissom::rocksdb_c::ReadoptionsSettings {
   lissom::ReadOptions Translate() const;
 
   lissom::ReadOptions ready;
-  // False if there is a deadline, which needs the clock, or a refused setting.
+  // False if there is a deadline, which needs the clock, or a setting that may
+  // be refused.
   bool is_ready = true;
+  bool has_timestamp = false;
+  bool has_start_timestamp = false;
+  std::weak_ptr<const lissom::Snapshot> snapshot;     // That of `ready`.
   std::shared_ptr<lissom::rocksdb_c::Bounds> bounds;  // Null: none were set.
   lissom::rocksdb_c::Mark mark;
 };

@@ -218,11 +218,12 @@ void MergeoperatorDestroy(rocksdb_mergeoperator_t* merge_operator) {
   DestroyUnlessTakenOver(merge_operator);
 }
 
-// The further arguments differ between versions of RocksDB, and are not needed.
+// The last argument differs between versions of RocksDB, so it is not read.
 rocksdb_slicetransform_t* SlicetransformCreate(
     void* state, void (*destructor)(void*),
     decltype(rocksdb_slicetransform_t::transform) transform,
-    decltype(rocksdb_slicetransform_t::in_domain) in_domain) {
+    decltype(rocksdb_slicetransform_t::in_domain) in_domain,
+    const char* (*)(void*)) {
   auto* const extractor = new rocksdb_slicetransform_t(state, destructor);
   extractor->transform = transform;
   extractor->in_domain = in_domain;

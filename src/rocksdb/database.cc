@@ -6,11 +6,19 @@
 
 rocksdb_t::~rocksdb_t() {
   if (statistics != nullptr) statistics->Remove(*db);
+  if (file_manager != nullptr) file_manager->Remove(*db);
+  memory.reset();
+  saved_options.reset();  // While the directory is locked.
   db.reset();  // Now, because background work may still use callbacks.
 }
 
 void rocksdb_t::ThrowRefusal(const char* text) {
   throw lissom::rocksdb_c::Error(text);
+}
+
+void rocksdb_t::NoteNewTables(const lissom::rocksdb_c::Family& family) const {
+  family.deletions->NoteNewTables(*db, family.handle);
+  if (file_manager != nullptr) file_manager->NoteChange();
 }
 
 namespace lissom::rocksdb_c {
@@ -32,12 +40,12 @@ std::shared_ptr<const Family> FamilyList::Find(uint32_t id) const {
   return found == by_id_.end() ? nullptr : found->second;
 }
 
-std::vector<ColumnFamily> FamilyList::Handles() const {
+std::vector<std::shared_ptr<const Family>> FamilyList::All() const {
   const std::lock_guard lock(mu_);
-  std::vector<ColumnFamily> handles;
-  handles.reserve(by_id_.size());
-  for (const auto& [id, family] : by_id_) handles.push_back(family->handle);
-  return handles;
+  std::vector<std::shared_ptr<const Family>> all;
+  all.reserve(by_id_.size());
+  for (const auto& [id, family] : by_id_) all.push_back(family);
+  return all;
 }
 
 void ManualCompactions::Disable() {
@@ -72,8 +80,10 @@ std::shared_ptr<const Family> CreateFamily(rocksdb_t& handle,
 rocksdb_column_family_handle_t* CreateColumnFamilyWithTtl(
     rocksdb_t* handle, const rocksdb_options_t* options, const char* name,
     int ttl_seconds) {
-  return new rocksdb_column_family_handle_t{
-      CreateFamily(*handle, {name, options, ttl_seconds})};
+  auto family = std::make_unique<rocksdb_column_family_handle_t>();
+  family->family = CreateFamily(*handle, {name, options, ttl_seconds});
+  handle->saved_options->SetFamily(name, *options);
+  return family.release();
 }
 
 rocksdb_column_family_handle_t* CreateColumnFamily(
@@ -97,6 +107,7 @@ void DropColumnFamily(rocksdb_t* handle,
                       rocksdb_column_family_handle_t* family) {
   Check(handle->db->DropColumnFamily(handle->HandleOf(family)));
   handle->families.Remove(handle->HandleOf(family).id());
+  handle->saved_options->RemoveFamily(handle->HandleOf(family).name());
 }
 
 rocksdb_column_family_handle_t* GetDefaultColumnFamilyHandle(
@@ -118,7 +129,12 @@ char* GetDbIdentity(rocksdb_t* handle, size_t* size) {
   return Copy(Check(handle->db->GetProperty("lissom.database-id")), size);
 }
 
-void TryCatchUpWithPrimary(rocksdb_t* handle) { Check(handle->db->CatchUp()); }
+void TryCatchUpWithPrimary(rocksdb_t* handle) {
+  Check(handle->db->CatchUp());
+  for (const auto& family : handle->families.All()) {
+    family->deletions->ForgetTables();
+  }
+}
 
 void Close(rocksdb_t* handle) { delete handle; }
 

@@ -7,6 +7,7 @@
 
 #include <rocksdb/c.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
@@ -18,6 +19,9 @@
 #include <vector>
 
 #include "lissom/db.h"
+#include "src/rocksdb/deletions.h"
+#include "src/rocksdb/memory.h"
+#include "src/rocksdb/saved_options.h"
 #include "src/rocksdb/translate_options.h"
 
 namespace lissom::rocksdb_c {
@@ -26,6 +30,7 @@ struct Family {
   ColumnFamily handle;
   std::shared_ptr<const Comparator> comparator;
   rocksdb_options_t options;  // As it was opened or created.
+  std::unique_ptr<Deletions> deletions = std::make_unique<Deletions>();
 };
 
 // The column families that a program has opened or created, and not dropped.
@@ -34,7 +39,7 @@ class FamilyList {
   std::shared_ptr<const Family> Add(Family family);
   void Remove(uint32_t id);
   std::shared_ptr<const Family> Find(uint32_t id) const;  // Null: none.
-  std::vector<ColumnFamily> Handles() const;
+  std::vector<std::shared_ptr<const Family>> All() const;
 
  private:
   mutable std::mutex mu_;
@@ -81,18 +86,36 @@ struct rocksdb_t {
   }
   [[noreturn]] static void ThrowRefusal(const char* text);
 
+  // Returns the number by which the program knows a sequence number of lissom.
+  uint64_t ShownSequence(uint64_t sequence) const {
+    return sequence - std::min(sequence, sequence_offset);
+  }
+  // Call this when a call has changed the tables of a family.
+  void NoteNewTables(const lissom::rocksdb_c::Family& family) const;
+
   std::unique_ptr<lissom::DB> db;
   std::string path;
   std::shared_ptr<lissom::FileSystem> files;
+  // It finds the files in `path` even after a change of the working directory.
+  std::shared_ptr<lissom::FileSystem> directory;
   std::shared_ptr<const lissom::rocksdb_c::Family> default_family;
   lissom::rocksdb_c::FamilyList families;
   const std::shared_ptr<lissom::rocksdb_c::Refusal> refusal =
       std::make_shared<lissom::rocksdb_c::Refusal>();
   // How long a plain write waits for locks. nullopt: there are none.
   std::optional<absl::Duration> lock_timeout;
+  // Writes must look at lock_timeout or at file_manager.
+  bool has_write_rules = false;
+  // In lissom the families that were created together with the database have
+  // taken so many sequence numbers. In RocksDB they take none.
+  uint64_t sequence_offset = 0;
   size_t max_memtable_bytes = 0;  // The limit that lissom has fixed at Open.
   lissom::rocksdb_c::ManualCompactions manual_compactions;
-  std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;  // May be null.
+  std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.
+  std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;  // May be null.
+  std::unique_ptr<lissom::rocksdb_c::MemoryShare> memory;
+  // Null if the database is read-only.
+  std::unique_ptr<lissom::rocksdb_c::SavedOptions> saved_options;
 
   std::mutex options_mu;
   // For each family that rocksdb_set_options has changed. Guarded by

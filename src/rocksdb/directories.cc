@@ -1,5 +1,7 @@
 #include "src/rocksdb/directories.h"
 
+#include <utility>
+
 #include "lissom/db.h"
 #include "lissom/status.h"
 #include "src/rocksdb/errors.h"
@@ -38,6 +40,12 @@ void CreateDirectoryIfMissing(FileSystem& files, const std::string& path) {
   }
 }
 
+std::shared_ptr<FileSystem> OpenedOrSame(
+    const std::shared_ptr<FileSystem>& files, const std::string& path) {
+  auto opened = files->OpenDirectory(path);
+  return opened.ok() && *opened != nullptr ? *std::move(opened) : files;
+}
+
 void CheckOpened(const absl::Status& status, FileSystem& files,
                  const std::string& path) {
   if (IsForeign(status) && HasCurrentFile(files, path)) {
@@ -53,6 +61,13 @@ bool HasDatabase(const Options& options, const std::string& path) {
   const absl::Status status = DB::ListColumnFamilies(options, path).status();
   if (IsForeign(status)) CheckOpened(status, *options.file_system, path);
   return true;
+}
+
+bool LacksDatabase(const Options& options, const std::string& path) {
+  if (HasCurrentFile(*options.file_system, path)) return false;
+  const absl::Status status = DB::ListColumnFamilies(options, path).status();
+  return IsForeign(status) || DetailOf(status).value_or(ErrorDetail()).kind ==
+                                  ErrorKind::kNoDatabase;
 }
 
 }  // namespace lissom::rocksdb_c

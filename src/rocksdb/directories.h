@@ -18,6 +18,10 @@ bool Exists(FileSystem& files, const std::string& path);
 void CreateParentsInMemory(FileSystem& files, const std::string& path);
 void CreateDirectoryIfMissing(FileSystem& files, const std::string& path);
 
+// Returns the result of OpenDirectory, or `files` if there is none.
+std::shared_ptr<FileSystem> OpenedOrSame(
+    const std::shared_ptr<FileSystem>& files, const std::string& path);
+
 // Throws if `status` is an error. If `path` may be a database of RocksDB, the
 // error says how to move its data.
 void CheckOpened(const absl::Status& status, FileSystem& files,
@@ -26,6 +30,8 @@ void CheckOpened(const absl::Status& status, FileSystem& files,
 // Returns whether lissom's database is at `path`, even a damaged one. Throws if
 // RocksDB's is there.
 bool HasDatabase(const Options& options, const std::string& path);
+// Returns whether there is no database at `path`, nor a part of a damaged one.
+bool LacksDatabase(const Options& options, const std::string& path);
 
 }  // namespace lissom::rocksdb_c
 

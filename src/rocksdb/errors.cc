@@ -6,6 +6,7 @@
 #include <memory>
 #include <new>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
 #include "src/rocksdb/written.h"
@@ -41,6 +42,55 @@ const char* WordsFor(absl::StatusCode code, const ErrorDetail& detail) {
   }
 }
 
+// An error that has another kind in RocksDB, or words that programs look for.
+// lissom has no code of its own for it, so a part of its message identifies it.
+struct KnownError {
+  absl::StatusCode code;
+  const char* part;
+  const char* words;
+};
+
+constexpr KnownError kKnownErrors[] = {
+    {absl::StatusCode::kFailedPrecondition, "the database was opened read-only",
+     "Not implemented: Not supported operation in read only mode"},
+    {absl::StatusCode::kFailedPrecondition, " was dropped",
+     "Invalid argument: Invalid column family specified"},
+    {absl::StatusCode::kFailedPrecondition, ": there is no backup ",
+     "NotFound: Backup not found"},
+    {absl::StatusCode::kAlreadyExists, "the column family ",
+     "Invalid argument: Column family already exists"},
+    {absl::StatusCode::kAlreadyExists, "error_if_exists is on",
+     "Invalid argument: The database exists (error_if_exists is true)"},
+    {absl::StatusCode::kDeadlineExceeded, "for the lock on",
+     "Operation timed out: Timeout waiting to lock key"},
+};
+
+std::string BeginningFor(const absl::Status& status) {
+  for (const KnownError& known : kKnownErrors) {
+    if (status.code() == known.code &&
+        absl::StrContains(status.message(), known.part)) {
+      return known.words;
+    }
+  }
+  const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
+  std::string words = WordsFor(status.code(), detail);
+  switch (detail.kind) {
+    case ErrorKind::kLocked:
+      return words + ": While lock file: " + detail.file +
+             ": Resource temporarily unavailable";
+    case ErrorKind::kNoSpace:
+      return words + ": No space left on device";
+    case ErrorKind::kStalled:
+      return words + ": Write stall";
+    case ErrorKind::kDeadlock:
+      return words + ": Deadlock";
+    case ErrorKind::kComparator:
+      return words + ": The comparator does not match existing comparator";
+    default:
+      return words;
+  }
+}
+
 // The result lives as long as the exception that is being handled.
 const char* TextOfException() noexcept {
   try {
@@ -59,8 +109,7 @@ const char* TextOfException() noexcept {
 }  // namespace
 
 std::string TextOf(const absl::Status& status) {
-  const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
-  return absl::StrCat(WordsFor(status.code(), detail), ": ", status.message());
+  return absl::StrCat(BeginningFor(status), ": ", status.message());
 }
 
 void Throw(const absl::Status& status) { throw Error(TextOf(status)); }

@@ -50,13 +50,6 @@ Value Check(absl::StatusOr<Value> result) {
   return *std::move(result);
 }
 
-// Returns false for kNotFound, and throws for any other error.
-inline bool Found(const absl::Status& status) {
-  if (status.ok()) return true;
-  if (!absl::IsNotFound(status)) Throw(status);
-  return false;
-}
-
 // Replaces *errptr by the text of the exception that is being handled.
 void ReportException(char** errptr) noexcept;
 

@@ -24,6 +24,7 @@ WORDS = {
     **{word: word for word in """bool char const double int int32_t int64_t
         size_t uint32_t uint64_t unsigned void""".split()}}
 HOWS = ("", "written", "new", "delete", "nothing")  # All else is a function.
+FIRST_VERSION = 7  # The oldest that has a macro LISSOM_ROCKSDB_<version>.
 SAME_TYPES = {"size_t": "uint64_t", "unsigned": "uint32_t"}
 
 
@@ -50,6 +51,7 @@ class Function:
     arguments: list[str]
     how: str  # What follows the equals sign.
     old_arguments: list[str] | None = None
+    last_old_version: int = 0  # The last one with old_arguments.
 
     def is_written(self) -> bool:
         return self.how == "written" or (self.use == "served" and not self.how)
@@ -94,10 +96,12 @@ def match(pattern: str, line: str) -> re.Match[str]:
 def read_functions(group: str, lines: list[str], table: Table) -> None:
     for line in lines:
         found = match(r"(served|ignored|refused) ([\w *]+) (\w+)\((.*?)\)"
-                      r"(?: = (\w+))?(?: in version 7: \((.*)\))?", line)
+                      r"(?: = (\w+))?(?: until version (\d+): \((.*)\))?",
+                      line)
         table.functions[found[3]] = Function(
             group, found[1], found[2], found[3], split_arguments(found[4]),
-            found[5] or "", split_arguments(found[6]) if found[6] else None)
+            found[5] or "", split_arguments(found[7]) if found[7] else None,
+            int(found[6] or 0))
 
 
 def read_settings(title: str, lines: list[str]) -> Settings:
@@ -137,6 +141,33 @@ def declaration(result: str, name: str, arguments: list[str]) -> str:
     return f"ROCKSDB_LIBRARY_API {c_type(result)} rocksdb_{name}({listed});"
 
 
+def is_version_until(last: int) -> str:
+    return " || ".join(f"defined(LISSOM_ROCKSDB_{version})"
+                       for version in range(FIRST_VERSION, last + 1))
+
+
+def either_slicetransform_create(table: Table) -> str:
+    """Without a macro, C programs may call this function in either form.
+
+    Its own declaration is not variadic, because bindgen needs the exact one.
+    """
+    function = table.functions["slicetransform_create"]
+    last = function.last_old_version
+    return f"""
+#if !({is_version_until(last)})
+/* Accepts the arguments of RocksDB {last}, too. The last ones are not read. */
+static inline rocksdb_slicetransform_t* lissom_slicetransform_create(
+    void* state, void (*destructor)(void*),
+    char* (*transform)(void*, const char*, size_t, size_t*),
+    unsigned char (*in_domain)(void*, const char*, size_t), ...) {{
+  return rocksdb_slicetransform_create(state, destructor, transform, in_domain,
+                                       NULL);
+}}
+#define rocksdb_slicetransform_create(...) \\
+  lissom_slicetransform_create(__VA_ARGS__)
+#endif"""
+
+
 def declarations(table: Table) -> Iterator[str]:
     for function in table.functions.values():
         now = declaration(function.result, function.name, function.arguments)
@@ -145,7 +176,8 @@ def declarations(table: Table) -> Iterator[str]:
             continue
         old = declaration(function.result, function.name,
                           function.old_arguments)
-        yield f"#ifdef LISSOM_ROCKSDB_7\n{old}\n#else\n{now}\n#endif"
+        is_old = is_version_until(function.last_old_version)
+        yield f"#if {is_old}\n{old}\n#else\n{now}\n#endif"
     for settings in table.settings:
         handle = settings.handle + "*"
         for setting in settings.fields:
@@ -160,7 +192,9 @@ def header(table: Table) -> Iterator[str]:
     yield f"""/* {NOTICE}
  *
  * RocksDB's C functions, served by lissom: link with -llissom-rocksdb. A few
- * had other arguments in RocksDB 7; define LISSOM_ROCKSDB_7 to get these. */
+ * had other arguments before RocksDB 11. To get these, define LISSOM_ROCKSDB_7
+ * (up to 8.4), LISSOM_ROCKSDB_8 (from 8.5 on), LISSOM_ROCKSDB_9 or
+ * LISSOM_ROCKSDB_10. */
 #ifndef LISSOM_ROCKSDB_C_H_
 #define LISSOM_ROCKSDB_C_H_
 
@@ -186,6 +220,7 @@ extern "C" {{
         yield f"typedef struct {handle} {handle};"
     yield "struct rocksdb_slice_t {\n  const char* data;\n  size_t size;\n};\n"
     yield declared
+    yield either_slicetransform_create(table)
     yield "\n#ifdef __cplusplus\n}\n#endif\n\n#endif"
 
 
@@ -227,7 +262,7 @@ namespace lissom::rocksdb_c {{"""
             listed = ", ".join(
                 "std::string_view" if argument == "bytes" else c_type(argument)
                 for argument in function.arguments
-                if argument not in ("error", "..."))
+                if argument != "error")
             yield (f"{c_type(function.result)} "
                    f"{camel_case(function.name)}({listed});")
     yield "}"
@@ -241,10 +276,10 @@ def values_for(function: Function, target: Function) -> list[str]:
     given = [(f"{{a{i}, n{i}}}" if argument == "bytes" else f"a{i}",
               argument.replace("writebatch_wi", "writebatch"))
              for i, argument in enumerate(function.arguments)
-             if argument not in ("error", "...") and argument[0] != "~"]
+             if argument != "error" and argument[0] != "~"]
     values: list[str] = []
     for wanted in target.arguments:
-        if wanted in ("error", "..."):
+        if wanted == "error":
             continue
         # The first argument may be a handle that derives from the wanted one.
         fits = given and (not values or given[0][1] == wanted.replace(
@@ -293,7 +328,7 @@ def on_exception(function: Function) -> str:
 def parameter(index: int, argument: str) -> str:
     if argument == "bytes":
         return f"const char* a{index}, size_t n{index}"
-    if argument in ("error", "..."):
+    if argument == "error":
         return c_type(argument)
     return f"std::type_identity_t<{c_type(argument)}> a{index}"
 
@@ -302,6 +337,7 @@ def exported(table: Table) -> Iterator[str]:
     yield f"""// {NOTICE}
 #include "src/rocksdb/handles.h"
 
+#undef rocksdb_slicetransform_create
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 using namespace lissom::rocksdb_c;
 """

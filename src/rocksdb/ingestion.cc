@@ -1,9 +1,12 @@
 #include "src/rocksdb/ingestion.h"
 
+#include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "src/rocksdb/database.h"
 #include "src/rocksdb/directories.h"
 #include "src/rocksdb/written.h"
@@ -15,6 +18,25 @@ SstFileWriter& FileOf(const rocksdb_sstfilewriter_t* handle) {
   if (handle->file == nullptr) Reject("the writer has no open file");
   if (const char* const text = *handle->refusal) throw Error(text);
   return *handle->file;
+}
+
+// lissom does not move a file that is in the directory of the database and has
+// the name of a table. Returns whether that has caused `status`, although none
+// of `files` is a table of the database.
+bool MistakesForTable(
+    const absl::Status& status, const DB& db,
+    const std::vector<std::pair<ColumnFamily, std::string>>& files) {
+  if (!absl::IsInvalidArgument(status) ||
+      !absl::StrContains(status.message(), "is a table of this database")) {
+    return false;
+  }
+  std::set<std::string> names;
+  for (const auto& [family, path] : files) {
+    names.insert(path.substr(path.rfind('/') + 1));
+  }
+  return std::ranges::none_of(
+      Check(db.GetLiveTables()),
+      [&](const LiveTable& table) { return names.contains(table.file_name); });
 }
 
 }  // namespace
@@ -70,9 +92,21 @@ void IngestExternalFileCf(rocksdb_t* handle,
   for (size_t i = 0; i < count; ++i) {
     files[i] = {handle->HandleOf(family), paths[i]};
   }
-  Check(handle->db->IngestExternalFiles(
+  if (handle->file_manager != nullptr) handle->file_manager->CheckRoom();
+  DB& db = *handle->db;
+  const absl::Status status = db.IngestExternalFiles(
       {.move_files = options->move_files != 0, .apply_expire_after = true},
-      files));
+      files);
+  if (MistakesForTable(status, db, files)) {
+    Check(db.IngestExternalFiles({.apply_expire_after = true}, files));
+    // The keys are in the database, so a file that stays is no failure.
+    for (const auto& [its, path] : files) {
+      handle->files->RemoveFile(path, {}).IgnoreError();
+    }
+  } else {
+    Check(status);
+  }
+  handle->NoteNewTables(*handle->FamilyOf(family));
 }
 
 }  // namespace lissom::rocksdb_c

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "src/rocksdb/iterator_layers.h"
+#include "src/rocksdb/prefix_iterator.h"
+#include "src/rocksdb/reads.h"
 #include "src/rocksdb/written.h"
 
 rocksdb_iterator_t::~rocksdb_iterator_t() {
@@ -26,14 +28,18 @@ ReadOptions WithBounds(const rocksdb_readoptions_t& given) {
 }
 
 // Gives the handle a new iterator, with the layers that its options ask for.
-void Begin(rocksdb_iterator_t& handle) {
+// `snapshot` owns that of the options, if they have one.
+void Begin(rocksdb_iterator_t& handle,
+           std::shared_ptr<const Snapshot> snapshot) {
   DB& db = *handle.database->db;
-  std::unique_ptr<Iterator> iterator =
-      db.NewIterator(handle.options, handle.family->handle);
-  Check(iterator->status());
-  if (handle.is_tailing) iterator = WithLaterWrites(std::move(iterator), db);
+  std::unique_ptr<Iterator> iterator;
   if (handle.stays_in_prefix) {
-    iterator = WithinPrefix(std::move(iterator), handle.family, handle.options);
+    iterator = WithinPrefix(db, handle.family, handle.options,
+                            std::move(snapshot), handle.is_tailing);
+  } else {
+    iterator = db.NewIterator(handle.options, handle.family->handle);
+    Check(iterator->status());
+    if (handle.is_tailing) iterator = WithLaterWrites(std::move(iterator), db);
   }
   if (handle.iterator != nullptr) handle.iterator->status().IgnoreError();
   handle.iterator = std::move(iterator);
@@ -42,7 +48,8 @@ void Begin(rocksdb_iterator_t& handle) {
 // `moment` is for options without a snapshot. It may be null.
 std::unique_ptr<rocksdb_iterator_t> NewIterator(
     const rocksdb_t& database, const rocksdb_readoptions_t& given,
-    const rocksdb_column_family_handle_t* family, const Snapshot* moment) {
+    const rocksdb_column_family_handle_t* family,
+    const std::shared_ptr<const Snapshot>& moment) {
   auto handle = std::make_unique<rocksdb_iterator_t>();
   handle->database = &database;
   handle->family = database.FamilyOf(family);
@@ -50,21 +57,28 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
     handle->options = WithBounds(given);
     handle->given_bounds = given.bounds;
     handle->is_tailing = given.tailing != 0;
-    const Snapshot*& snapshot = handle->options.snapshot;
-    if (snapshot == nullptr) snapshot = moment;
-    if (handle->is_tailing) snapshot = nullptr;
+    CheckRangeDeletes(database, given, family);
+    std::shared_ptr<const Snapshot> snapshot;
+    if (!handle->is_tailing) {
+      snapshot =
+          given.ready.snapshot == nullptr ? moment : given.snapshot.lock();
+      if (snapshot == nullptr && given.ready.snapshot != nullptr) {
+        Reject("the snapshot of the options was released");
+      }
+    }
+    handle->options.snapshot = snapshot.get();
     const rocksdb_options_t& options = handle->family->options;
     if (given.prefix_same_as_start != 0 && options.may_lack_prefix_extractor) {
       Refuse(
-          "prefix_same_as_start with options of rocksdb_load_latest_options, "
-          "unless the prefix extractor is set again");
+          "prefix_same_as_start with loaded options of a database that has "
+          "saved none, unless the prefix extractor is set again");
     }
     handle->stays_in_prefix =
         given.prefix_same_as_start != 0 && options.prefix_extractor != nullptr;
     if (given.pin_data != 0) {
       handle->pinned = std::make_unique<std::set<std::string, std::less<>>>();
     }
-    Begin(*handle);
+    Begin(*handle, std::move(snapshot));
   } catch (...) {
     handle->mark.SetToException();
   }
@@ -117,11 +131,11 @@ rocksdb_iterator_t* CreateIteratorCf(rocksdb_t* database,
 void CreateIterators(rocksdb_t* database, rocksdb_readoptions_t* options,
                      rocksdb_column_family_handle_t** families,
                      rocksdb_iterator_t** iterators, size_t count) {
-  const std::unique_ptr<const Snapshot> moment = database->db->GetSnapshot();
+  const std::shared_ptr<const Snapshot> moment = database->db->GetSnapshot();
   if (moment == nullptr) throw std::bad_alloc();
   std::vector<std::unique_ptr<rocksdb_iterator_t>> made(count);
   for (size_t i = 0; i < count; ++i) {
-    made[i] = NewIterator(*database, *options, families[i], moment.get());
+    made[i] = NewIterator(*database, *options, families[i], moment);
     made[i]->mark.Check();
   }
   for (size_t i = 0; i < count; ++i) iterators[i] = made[i].release();
@@ -153,7 +167,7 @@ void IterRefresh(const rocksdb_iterator_t* constant) {
   handle.mark.Check();
   if (handle.has_batch) Refuse("rocksdb_iter_refresh with a batch");
   handle.options.snapshot = nullptr;
-  Begin(handle);
+  Begin(handle, nullptr);
 }
 
 unsigned char IterValid(const rocksdb_iterator_t* handle) {

@@ -87,63 +87,6 @@ class TailingIterator final : public Layer {
   std::optional<uint64_t> sequence_;  // It shows at least this one.
 };
 
-class PrefixIterator final : public Layer {
- public:
-  PrefixIterator(std::unique_ptr<Iterator> below,
-                 std::shared_ptr<const Family> family,
-                 const ReadOptions& options)
-      : Layer(std::move(below)),
-        family_(std::move(family)),
-        lower_(options.iterate_lower_bound),
-        upper_(options.iterate_upper_bound) {}
-
-  void SeekToFirst() override {
-    Layer::SeekToFirst();
-    BeginAtEnd(lower_);
-  }
-  void SeekToLast() override {
-    Layer::SeekToLast();
-    BeginAtEnd(upper_);
-  }
-  void Seek(std::string_view target) override {
-    prefix_ = PrefixOf(target);
-    Layer::Seek(target);
-    Settle();
-  }
-  void SeekForPrev(std::string_view target) override {
-    prefix_ = PrefixOf(target);
-    Layer::SeekForPrev(target);
-    Settle();
-  }
-  void Next() override {
-    Layer::Next();
-    Settle();
-  }
-  void Prev() override {
-    Layer::Prev();
-    Settle();
-  }
-  bool Valid() const override { return is_valid_; }
-
- private:
-  std::optional<std::string_view> PrefixOf(std::string_view key) const {
-    return family_->options.prefix_extractor->PrefixOf(key);
-  }
-  void BeginAtEnd(const std::optional<std::string>& bound) {
-    if (Layer::Valid()) prefix_ = PrefixOf(bound ? *bound : key());
-    Settle();
-  }
-  void Settle() {
-    is_valid_ = Layer::Valid() && (!prefix_ || PrefixOf(key()) == prefix_);
-  }
-
-  const std::shared_ptr<const Family> family_;
-  const std::optional<std::string> lower_;
-  const std::optional<std::string> upper_;
-  std::optional<std::string> prefix_;  // nullopt: the seek's key has none.
-  bool is_valid_ = false;
-};
-
 // The iterator below is at the current key, or at its next one in the direction
 // of the last move. So is the position in the batch, which is kept as a key
 // because the batch may change between two moves. As in RocksDB, a scan does
@@ -268,13 +211,6 @@ class BatchIterator final : public Layer {
 std::unique_ptr<Iterator> WithLaterWrites(std::unique_ptr<Iterator> below,
                                           const DB& db) {
   return std::make_unique<TailingIterator>(std::move(below), db);
-}
-
-std::unique_ptr<Iterator> WithinPrefix(std::unique_ptr<Iterator> below,
-                                       std::shared_ptr<const Family> family,
-                                       const ReadOptions& options) {
-  return std::make_unique<PrefixIterator>(std::move(below), std::move(family),
-                                          options);
 }
 
 std::unique_ptr<Iterator> WithBatch(std::unique_ptr<Iterator> below,

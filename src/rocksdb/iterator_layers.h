@@ -16,13 +16,6 @@ namespace lissom::rocksdb_c {
 std::unique_ptr<Iterator> WithLaterWrites(std::unique_ptr<Iterator> below,
                                           const DB& db);
 
-// For `prefix_same_as_start`: it ends at the first key with another prefix than
-// the key of the last seek. SeekToFirst and SeekToLast take the prefix of their
-// bound in `options`, or else of the key that they find.
-std::unique_ptr<Iterator> WithinPrefix(std::unique_ptr<Iterator> below,
-                                       std::shared_ptr<const Family> family,
-                                       const ReadOptions& options);
-
 // Shows the changes of the batch of `index` that are within the bounds of
 // `options`. A seek sees those that were added later, too. `index` must outlive
 // the moves.

@@ -1,15 +1,19 @@
 // The functions that open, list, destroy or repair the database in a directory.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_join.h"
 #include "lissom/repair.h"
 #include "src/rocksdb/database.h"
 #include "src/rocksdb/directories.h"
-#include "src/rocksdb/log_notes.h"
+#include "src/rocksdb/file_layers.h"
+#include "src/rocksdb/missing_operator.h"
+#include "src/rocksdb/table_check.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -42,18 +46,32 @@ OpenRequest RequestOf(const rocksdb_options_t* options, const char* path,
   return request;
 }
 
+[[noreturn]] void ThrowNoDatabase(const std::string& path) {
+  throw Error("IO error: No such file or directory: " + path +
+              "/CURRENT: there is no database");
+}
+
 std::vector<std::string> StoredFamilies(const Options& options,
                                         const std::string& path) {
   auto names = DB::ListColumnFamilies(options, path);
+  if (!names.ok() && LacksDatabase(options, path)) ThrowNoDatabase(path);
   CheckOpened(names.status(), *options.file_system, path);
   return *std::move(names);
 }
 
+void CheckMayCreate(const OpenRequest& request, const Options& options) {
+  if (!request.read_only && options.create_if_missing) return;
+  if (!LacksDatabase(options, request.path)) return;
+  if (request.read_only) ThrowNoDatabase(request.path);
+  Reject(request.path +
+         "/CURRENT: does not exist (create_if_missing is false)");
+}
+
 // lissom opens all families. RocksDB demands that a writer names them, and so
 // keeps it from using one with the options of another.
-void CheckFamilies(const OpenRequest& request, Options& options) {
+void CheckFamilies(const OpenRequest& request, bool exists, Options& options) {
   std::set<std::string> unnamed = {"default"};
-  if (HasDatabase(options, request.path)) {
+  if (exists) {
     for (const std::string& name : StoredFamilies(options, request.path)) {
       unnamed.insert(name);
     }
@@ -73,24 +91,76 @@ void CheckFamilies(const OpenRequest& request, Options& options) {
   for (const std::string& name : unnamed) options.column_families[name] = {};
 }
 
-void AddFamilies(const OpenRequest& request, const Options& options,
-                 rocksdb_t& handle) {
-  std::vector<std::unique_ptr<rocksdb_column_family_handle_t>> handles;
+using FamilyHandles =
+    std::vector<std::unique_ptr<rocksdb_column_family_handle_t>>;
+
+FamilyHandles AddFamilies(const OpenRequest& request, const Options& options,
+                          rocksdb_t& handle) {
+  FamilyHandles handles;
   for (const FamilyRequest& family : request.families) {
     const auto found = handle.db->GetColumnFamily(family.name);
     const bool is_default = family.name == "default";
     const ColumnFamilyOptions& its =
         is_default ? options : options.column_families.at(family.name);
     handles.push_back(std::make_unique<rocksdb_column_family_handle_t>());
-    handles.back()->family =
-        found.ok()
-            ? handle.families.Add({*found, its.comparator, *family.options})
-            : CreateFamily(handle, family);
-    if (is_default) handle.default_family = handles.back()->family;
+    std::shared_ptr<const Family>& added = handles.back()->family;
+    if (!found.ok()) {
+      added = CreateFamily(handle, family);
+    } else if (added = handle.families.Find(found->id()); added == nullptr) {
+      added = handle.families.Add({*found, its.comparator, *family.options});
+    }
+    if (is_default) handle.default_family = added;
   }
-  for (size_t i = 0; i < handles.size() && request.handles != nullptr; ++i) {
-    request.handles[i] = handles[i].release();
+  return handles;
+}
+
+std::unique_ptr<DB> OpenEngine(const OpenRequest& request, Options options) {
+  const rocksdb_options_t& given = *request.options;
+  if (!request.read_only) {
+    if (!given.log_directory.empty() && options.info_log == nullptr) {
+      MoveLog(request.path, given.log_directory, options);
+    }
+    if (given.file_manager != nullptr) {
+      options.listeners.push_back(given.file_manager);
+    }
   }
+  AddLogNotes(NotesOnOptions(given, request.families), options);
+  for (;;) {
+    auto opened = request.read_only ? DB::OpenReadOnly(options, request.path)
+                                    : DB::Open(options, request.path);
+    if (ReplaceMissingOperator(opened.status(), options)) continue;
+    CheckOpened(opened.status(), *given.files, request.path);
+    if (given.max_open_files < 0 && given.paranoid_checks != 0) {
+      CheckTables(**opened);
+    }
+    return *std::move(opened);
+  }
+}
+
+// Connects the database with the objects that watch it.
+void AddToWatchers(const OpenRequest& request, rocksdb_t& handle) {
+  const rocksdb_options_t& given = *request.options;
+  handle.memory->SetDatabase(*handle.db);
+  handle.statistics = given.statistics;
+  if (given.statistics != nullptr) given.statistics->Add(*handle.db);
+  if (given.file_manager == nullptr || request.read_only) return;
+  handle.file_manager = given.file_manager;
+  handle.file_manager->Add(*handle.db, handle.path);
+  handle.has_write_rules = true;
+}
+
+void SaveOptions(const OpenRequest& request, bool is_new, rocksdb_t& handle) {
+  if (request.read_only) {
+    handle.sequence_offset = ReadSequenceOffset(*handle.directory, handle.path);
+    return;
+  }
+  // Another process may have created and filled the database since the look.
+  const uint64_t sequence = handle.db->LatestSequence();
+  const bool is_empty = is_new && sequence + 1 == handle.families.All().size();
+  handle.saved_options = std::make_unique<SavedOptions>(
+      handle.directory, handle.path, *request.options, request.families,
+      is_empty ? std::optional(sequence) : std::nullopt);
+  handle.sequence_offset = handle.saved_options->sequence_offset();
 }
 
 template <typename Handle = rocksdb_t>
@@ -98,26 +168,28 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   auto handle = std::make_unique<Handle>();
   const rocksdb_options_t& given = *request.options;
   Options options = TranslateDatabase(given, request.families, handle->refusal);
-  CheckFamilies(request, options);
-  CreateParentsInMemory(*given.files, request.path);
-  AddLogNotes(NotesOnOptions(given, request.families), options);
-  auto opened = request.read_only ? DB::OpenReadOnly(options, request.path)
-                                  : DB::Open(options, request.path);
-  CheckOpened(opened.status(), *given.files, request.path);
-  handle->db = *std::move(opened);
+  const bool exists = HasDatabase(options, request.path);
+  if (!exists) CheckMayCreate(request, options);
+  CheckFamilies(request, exists, options);
+  options.file_system = WithFileMode(given.files);
+  CreateParentsInMemory(*options.file_system, request.path);
+  handle->memory = std::make_unique<MemoryShare>(given, request.families,
+                                                 request.path, options);
+  handle->db = OpenEngine(request, options);
   if (needs_empty_log && handle->db->GetMetrics().memtable_entries != 0) {
     throw Error("Corruption: " + request.path +
                 " has changes in its log, and error_if_wal_file_exists is set");
   }
   handle->path = request.path;
   handle->files = given.files;
-  const Options sized = Check(handle->db->GetOptions());
-  handle->max_memtable_bytes =
-      *sized.write_buffer_size *
-      static_cast<size_t>(*sized.max_write_buffer_number);
-  handle->statistics = given.statistics;
-  if (given.statistics != nullptr) given.statistics->Add(*handle->db);
-  AddFamilies(request, options, *handle);
+  handle->directory = OpenedOrSame(options.file_system, request.path);
+  handle->max_memtable_bytes = MemtableBytesOf(options);
+  AddToWatchers(request, *handle);
+  FamilyHandles families = AddFamilies(request, options, *handle);
+  SaveOptions(request, !exists, *handle);
+  for (size_t i = 0; i < families.size() && request.handles != nullptr; ++i) {
+    request.handles[i] = families[i].release();
+  }
   return handle.release();
 }
 
@@ -129,6 +201,7 @@ rocksdb_t* OpenReader(OpenRequest request, bool needs_empty_log) {
 rocksdb_transactiondb_t* OpenWithLocks(
     const OpenRequest& request, const rocksdb_transactiondb_options_t& locks) {
   auto* const handle = OpenDatabase<rocksdb_transactiondb_t>(request);
+  handle->has_write_rules = true;
   handle->lock_timeout = TimeoutOf(locks.default_lock_timeout);
   handle->transaction_lock_timeout = TimeoutOf(locks.transaction_lock_timeout);
   return handle;
@@ -242,6 +315,11 @@ void DestroyDb(const rocksdb_options_t* given, const char* path) {
   const absl::Status status = DB::Destroy(options, path);
   // In RocksDB it is no error if there are only other files.
   if (has_database || !absl::IsInvalidArgument(status)) Check(status);
+  if (given->file_manager != nullptr) given->file_manager->Forget(path);
+  // The directory stays if it has other files.
+  if (RemoveSavedOptions(*given->files, path)) {
+    given->files->RemoveDirectory(path).IgnoreError();
+  }
 }
 
 void RepairDb(const rocksdb_options_t* given, const char* path) {

@@ -117,7 +117,21 @@ void OptionsSetCompressionOptions(rocksdb_options_t* options,
   options->dictionary_bytes = dictionary_bytes;
 }
 
+void OptionsSetFifoCompactionOptions(rocksdb_options_t* options,
+                                     rocksdb_fifo_compaction_options_t* fifo) {
+  options->fifo = static_cast<const FifoCompactionOptionsSettings&>(*fifo);
+}
+
 // --- Of a database
+
+void OptionsSetDbLogDir(rocksdb_options_t* options, const char* directory) {
+  options->log_directory = directory;
+}
+
+void OptionsSetSstFileManager(rocksdb_options_t* options,
+                              rocksdb_sst_file_manager_t* handle) {
+  options->file_manager = handle == nullptr ? nullptr : handle->manager;
+}
 
 void OptionsSetEnv(rocksdb_options_t* options, rocksdb_env_t* env) {
   options->files = env == nullptr ? FileSystem::Posix() : env->files;

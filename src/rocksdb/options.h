@@ -6,16 +6,16 @@
 #ifndef LISSOM_SRC_ROCKSDB_OPTIONS_H_
 #define LISSOM_SRC_ROCKSDB_OPTIONS_H_
 
-#include <atomic>
-#include <cstddef>
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "src/rocksdb/callbacks.h"
 #include "src/rocksdb/errors.h"
+#include "src/rocksdb/file_manager.h"
 #include "src/rocksdb/resources.h"
 #include "src/rocksdb/settings.h"
 #include "src/rocksdb/statistics.h"
@@ -32,19 +32,22 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   lissom::rocksdb_c::Order order;
   std::shared_ptr<const lissom::MergeOperator> merge_operator;
   std::shared_ptr<const rocksdb_slicetransform_t> prefix_extractor;
-  // The options were loaded from a database, which saves no prefix extractor.
+  // The options were loaded from a database that has saved none.
   bool may_lack_prefix_extractor = false;
   std::optional<lissom::rocksdb_c::Filter> filter;
   std::shared_ptr<lissom::CompactionFilterFactory> filter_factory;
   std::vector<int> compression_per_level;
   std::optional<int> compression_level;
   int dictionary_bytes = 0;
+  lissom::rocksdb_c::FifoCompactionOptionsSettings fifo;
 
   // Of a database.
   std::shared_ptr<lissom::FileSystem> files = lissom::FileSystem::Posix();
   std::optional<lissom::rocksdb_c::LogTarget> log_target;
   std::shared_ptr<lissom::RateLimiter> rate_limiter;
-  std::shared_ptr<std::atomic<size_t>> memtable_limit;
+  std::shared_ptr<lissom::rocksdb_c::MemtableLimit> memtable_limit;
+  std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;
+  std::string log_directory;  // Empty: that of the database.
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;
 
   std::set<std::string_view> ignored_calls;  // The names are literals.

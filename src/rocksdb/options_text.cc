@@ -1,41 +1,24 @@
-// The functions that take options as text, such as "ttl=60;use_fsync=true", or
-// from a database.
+#include "src/rocksdb/options_text.h"
+
 #include <cstdint>
-#include <map>
+#include <iterator>
 #include <memory>
-#include <string>
+#include <optional>
 #include <type_traits>
-#include <utility>
-#include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "src/rocksdb/database.h"
-#include "src/rocksdb/directories.h"
+#include "src/rocksdb/option_words.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
 namespace {
 
-using Assignment = std::pair<std::string, std::string>;
-
-constexpr std::pair<const char*, int> kWords[] = {
-    {"false", 0},
-    {"true", 1},
-    {"kNoCompression", rocksdb_no_compression},
-    {"kSnappyCompression", rocksdb_snappy_compression},
-    {"kZlibCompression", rocksdb_zlib_compression},
-    {"kBZip2Compression", rocksdb_bz2_compression},
-    {"kLZ4Compression", rocksdb_lz4_compression},
-    {"kLZ4HCCompression", rocksdb_lz4hc_compression},
-    {"kZSTD", rocksdb_zstd_compression},
-    {"kDisableCompressionOption", 0xff},
-    {"kCompactionStyleLevel", rocksdb_level_compaction},
-    {"kCompactionStyleUniversal", rocksdb_universal_compaction},
-    {"kCompactionStyleFIFO", rocksdb_fifo_compaction},
-};
+constexpr const char* kReverseOrder = "rocksdb.ReverseBytewiseComparator";
 
 // Splits at each semicolon that is not in braces, and removes the outer braces.
 std::vector<Assignment> Assignments(const std::string& text) {
@@ -58,12 +41,18 @@ std::vector<Assignment> Assignments(const std::string& text) {
   return assignments;
 }
 
-// Takes a word of kWords, or a number that may end with K, M, G or T.
+// Returns the fields of a value, which may be in braces.
+std::vector<Assignment> FieldsOf(const std::string& value) {
+  const bool has_braces = value.starts_with('{') && value.ends_with('}');
+  return Assignments(has_braces ? value.substr(1, value.size() - 2) : value);
+}
+
+// Takes a word of RocksDB, or a number that may end with K, M, G or T.
 template <typename Number>
 Number NumberOf(const Assignment& assignment) {
   absl::string_view text = assignment.second;
-  for (const auto& [word, value] : kWords) {
-    if (text == word) return static_cast<Number>(value);
+  if (const std::optional<int> value = ValueOfWord(assignment.second)) {
+    return static_cast<Number>(*value);
   }
   if constexpr (std::is_floating_point_v<Number>) {
     double value = 0;
@@ -83,75 +72,199 @@ Number NumberOf(const Assignment& assignment) {
   Reject(assignment.first + " cannot be '" + assignment.second + "'");
 }
 
+// An option that is no setting of `table` must be one that only tunes.
 template <typename Struct, typename Table>
 void AssignSetting(const Assignment& assignment, const Table& table,
-                   Struct& settings) {
+                   Struct& settings, rocksdb_options_t& options) {
+  const std::string_view name = SettingNameOf(assignment.first);
   for (const auto& setting : table) {
-    if (assignment.first != setting.name) continue;
+    if (name != setting.name) continue;
     const auto assign = [&](auto member) {
       using Number = std::remove_reference_t<decltype(settings.*member)>;
       settings.*member = NumberOf<Number>(assignment);
     };
     return std::visit(assign, setting.member);
   }
-  Reject("lissom cannot take this option from a text: " + assignment.first);
+  const std::string_view known = FindTuningOption(name);
+  if (known.empty()) {
+    Reject("lissom cannot take this option from a text: " + assignment.first);
+  }
+  options.ignored_calls.insert(known);
 }
 
 void AssignTableOption(const Assignment& assignment,
-                       rocksdb_block_based_table_options_t& table) {
+                       rocksdb_options_t& options) {
+  rocksdb_block_based_table_options_t& table = options.table;
   const auto& [name, value] = assignment;
   const std::vector<std::string> words = absl::StrSplit(value, ':');
   if (name == "block_cache") {
-    table.cache = std::make_shared<Cache>(NumberOf<size_t>(assignment));
+    std::string capacity = value;
+    for (const Assignment& field : FieldsOf(value)) {
+      if (field.first == "capacity") capacity = field.second;
+    }
+    table.cache = std::make_shared<Cache>(SizeOf({name, capacity}));
   } else if (name == "filter_policy" && words.size() >= 2) {
     table.filter.reset(
         FilterpolicyCreateBloom(NumberOf<double>({name, words[1]})));
+  } else if (name == "filter_policy" && value == "nullptr") {
+    table.filter.reset();
   } else {
-    AssignSetting(assignment, kBlockBasedOptionsSettings, table);
+    AssignSetting(assignment, kBlockBasedOptionsSettings, table, options);
   }
+}
+
+// The value has named fields, or only their values with colons between them.
+void AssignCompression(const std::string& value, rocksdb_options_t& options) {
+  constexpr const char* kOrder[] = {"window_bits", "level", "strategy",
+                                    "max_dict_bytes", "zstd_max_train_bytes"};
+  std::vector<Assignment> fields;
+  if (absl::StrContains(value, '=')) {
+    fields = FieldsOf(value);
+  } else {
+    for (const absl::string_view number : absl::StrSplit(value, ':')) {
+      if (fields.size() == std::size(kOrder)) break;
+      fields.emplace_back(kOrder[fields.size()], number);
+    }
+  }
+  for (const Assignment& field : fields) {
+    if (field.first == "level") {
+      OptionsSetCompressionOptions(&options, 0, NumberOf<int>(field), 0,
+                                   options.dictionary_bytes);
+    } else if (field.first == "max_dict_bytes") {
+      options.dictionary_bytes = NumberOf<int>(field);
+    } else {
+      AssignOption({"compression_options_" + field.first, field.second},
+                   options);
+    }
+  }
+}
+
+void AssignFifoOption(const Assignment& field, rocksdb_options_t& options) {
+  if (field.first == "ttl") return AssignOption(field, options);
+  AssignSetting(field, kFifoCompactionOptionsSettings, options.fifo, options);
+}
+
+// Assigns a built-in object, or none. False: `assignment` is something else.
+bool AssignObject(const Assignment& assignment, rocksdb_options_t& options) {
+  const auto& [name, value] = assignment;
+  absl::string_view length = value;
+  if (name == "prefix_extractor") {
+    rocksdb_slicetransform_t* extractor = nullptr;
+    if (absl::ConsumePrefix(&length, "fixed:") ||
+        absl::ConsumePrefix(&length, "rocksdb.FixedPrefix.")) {
+      extractor =
+          SlicetransformCreateFixedPrefix(SizeOf({name, std::string(length)}));
+    } else if (value == "noop" || value == "rocksdb.Noop") {
+      extractor = SlicetransformCreateNoop();
+    } else if (value != "nullptr") {
+      return false;
+    }
+    OptionsSetPrefixExtractor(&options, extractor);
+  } else if (name == "merge_operator" &&
+             (value == "uint64add" || value == "UInt64AddOperator")) {
+    OptionsSetUint64AddMergeOperator(&options);
+  } else if (name == "comparator" &&
+             (value == Order().name || value == kReverseOrder)) {
+    options.order = {.name = value};
+  } else {
+    return false;
+  }
+  return true;
+}
+
+template <typename Struct, typename Table>
+void AddSettings(const std::string& prefix, const Struct& settings,
+                 const Table& table, std::vector<Assignment>& assignments) {
+  for (const auto& setting : table) {
+    if (setting.HasDefault(settings)) continue;
+    assignments.emplace_back(prefix + setting.name, setting.Text(settings));
+  }
+}
+
+void AddObjects(const rocksdb_options_t& options,
+                std::vector<Assignment>& all) {
+  if (options.table.filter != nullptr) {
+    all.emplace_back(
+        "table_factory.filter_policy",
+        "bloomfilter:" + TextOfNumber(options.table.filter->bits_per_key));
+  }
+  const rocksdb_slicetransform_t* const prefixes =
+      options.prefix_extractor.get();
+  if (prefixes != nullptr && prefixes->transform == nullptr) {
+    all.emplace_back("prefix_extractor",
+                     prefixes->length.has_value()
+                         ? "fixed:" + TextOfNumber(*prefixes->length)
+                         : "noop");
+  }
+  if (options.merge_operator != nullptr &&
+      options.merge_operator->Name() == MergeOperator::UInt64Add()->Name()) {
+    all.emplace_back("merge_operator", "uint64add");
+  }
+  if (options.order.name == kReverseOrder) {
+    all.emplace_back("comparator", kReverseOrder);
+  }
+}
+
+}  // namespace
+
+size_t SizeOf(const Assignment& assignment) {
+  return NumberOf<size_t>(assignment);
 }
 
 void AssignOption(const Assignment& assignment, rocksdb_options_t& options) {
   const auto& [name, value] = assignment;
-  absl::string_view length = value;
-  if (name == "block_based_table_factory") {
-    for (const Assignment& inner : Assignments(value)) {
-      AssignTableOption(inner, options.table);
+  if (const size_t dot = name.find('.'); dot != std::string::npos) {
+    AssignOption({name.substr(0, dot), name.substr(dot + 1) + "=" + value},
+                 options);
+  } else if (name == "block_based_table_factory" ||
+             (name == "table_factory" && absl::StrContains(value, '='))) {
+    for (const Assignment& field : FieldsOf(value)) {
+      AssignTableOption(field, options);
     }
+  } else if (name == "compaction_options_fifo") {
+    for (const Assignment& field : FieldsOf(value)) {
+      AssignFifoOption(field, options);
+    }
+  } else if (name == "compression_opts") {
+    AssignCompression(value, options);
   } else if (name == "compression_per_level") {
     options.compression_per_level.clear();
-    for (const absl::string_view kind : absl::StrSplit(value, ':')) {
+    for (const absl::string_view kind :
+         absl::StrSplit(value, ':', absl::SkipEmpty())) {
       options.compression_per_level.push_back(
           NumberOf<int>({name, std::string(kind)}));
     }
-  } else if (name == "prefix_extractor" &&
-             (absl::ConsumePrefix(&length, "fixed:") ||
-              absl::ConsumePrefix(&length, "rocksdb.FixedPrefix."))) {
-    OptionsSetPrefixExtractor(
-        &options, SlicetransformCreateFixedPrefix(
-                      NumberOf<size_t>({name, std::string(length)})));
-  } else if (name == "merge_operator" && value == "uint64add") {
-    OptionsSetUint64AddMergeOperator(&options);
-  } else {
-    AssignSetting(assignment, kOptionsSettings, options);
+  } else if (name == "db_log_dir") {
+    options.log_directory = value;
+  } else if (!AssignObject(assignment, options)) {
+    AssignSetting(assignment, kOptionsSettings, options, options);
   }
 }
 
-// Returns the values for DB::SetOptions by their names.
-std::map<std::string, std::string> ValuesOf(const rocksdb_t& handle,
-                                            const rocksdb_options_t& given) {
-  const FamilyRequest families[] = {{"default", &given}};
-  Options options = TranslateDatabase(given, families, handle.refusal);
-  LimitMemtables(handle.max_memtable_bytes, options);
-  std::map<std::string, std::string> values;
-  const std::string text = options.ToText();
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-    values.insert(Assignment(absl::StrSplit(line, absl::MaxSplits(" = ", 1))));
+std::vector<Assignment> AssignmentsOf(const rocksdb_options_t& options) {
+  std::vector<Assignment> all;
+  AddSettings("", options, kOptionsSettings, all);
+  AddSettings("table_factory.", options.table, kBlockBasedOptionsSettings, all);
+  AddSettings("compaction_options_fifo.", options.fifo,
+              kFifoCompactionOptionsSettings, all);
+  AddObjects(options, all);
+  if (!options.compression_per_level.empty()) {
+    all.emplace_back("compression_per_level",
+                     absl::StrJoin(options.compression_per_level, ":"));
   }
-  return values;
+  if (options.compression_level.has_value()) {
+    all.emplace_back("compression_opts.level",
+                     TextOfNumber(*options.compression_level));
+  }
+  if (options.dictionary_bytes != 0) {
+    all.emplace_back("compression_opts.max_dict_bytes",
+                     TextOfNumber(options.dictionary_bytes));
+  }
+  if (!options.log_directory.empty()) {
+    all.emplace_back("db_log_dir", options.log_directory);
+  }
+  return all;
 }
-
-}  // namespace
 
 void GetOptionsFromString(const rocksdb_options_t* base, const char* text,
                           rocksdb_options_t* result) {
@@ -160,69 +273,6 @@ void GetOptionsFromString(const rocksdb_options_t* base, const char* text,
     AssignOption(assignment, options);
   }
   *result = std::move(options);
-}
-
-void SetOptionsCf(rocksdb_t* handle, rocksdb_column_family_handle_t* named,
-                  int count, const char* const* names,
-                  const char* const* values) {
-  if (count <= 0) Reject("there is no option to set");
-  const Family& family = *handle->FamilyOf(named);
-  const std::lock_guard lock(handle->options_mu);
-  rocksdb_options_t& current =
-      handle->changed_options.try_emplace(family.handle.id(), family.options)
-          .first->second;
-  rocksdb_options_t changed = current;
-  for (int i = 0; i < count; ++i) AssignOption({names[i], values[i]}, changed);
-  if (changed.prefix_extractor != current.prefix_extractor) {
-    Refuse("a new prefix_extractor for an open database");
-  }
-  std::map<std::string, std::string> changes = ValuesOf(*handle, changed);
-  for (const auto& [name, value] : ValuesOf(*handle, current)) {
-    if (changes[name] == value) changes.erase(name);
-  }
-  if (changes.contains("write_buffer_size") ||
-      changes.contains("max_write_buffer_number")) {
-    // Only both together are known to fit the memory.
-    auto all = ValuesOf(*handle, changed);
-    changes.insert(all.extract("write_buffer_size"));
-    changes.insert(all.extract("max_write_buffer_number"));
-  }
-  if (!changes.empty()) Check(handle->db->SetOptions(family.handle, changes));
-  current = std::move(changed);
-}
-
-// The database has saved lissom's options, not these. So the result has the
-// defaults. If a family needs a comparator or a merge operator, the program
-// must add it, or it cannot open the database.
-void LoadLatestOptions(const char* path, rocksdb_env_t* env, bool /*lenient*/,
-                       rocksdb_cache_t* cache, rocksdb_options_t** database,
-                       size_t* count, char*** names,
-                       rocksdb_options_t*** families) {
-  *database = nullptr;
-  *count = 0;
-  *names = nullptr;
-  *families = nullptr;
-  auto common = std::make_unique<rocksdb_options_t>();
-  OptionsSetEnv(common.get(), env);
-  BlockBasedOptionsSetBlockCache(&common->table, cache);
-  common->may_lack_prefix_extractor = true;
-  Options options;
-  options.file_system = common->files;
-  const auto stored = DB::ListColumnFamilies(options, path);
-  CheckOpened(stored.status(), *common->files, path);
-  std::vector<std::unique_ptr<rocksdb_options_t>> each(stored->size());
-  for (auto& its : each) its = std::make_unique<rocksdb_options_t>(*common);
-  *names = CopyTexts(*stored, count);
-  *families = ReleaseAll(each, count);
-  *database = common.release();
-}
-
-void LoadLatestOptionsDestroy(rocksdb_options_t* database, char** names,
-                              rocksdb_options_t** families, size_t count) {
-  delete database;
-  if (names != nullptr) ListColumnFamiliesDestroy(names, count);
-  for (size_t i = 0; i < count && families != nullptr; ++i) delete families[i];
-  Free(families);
 }
 
 }  // namespace lissom::rocksdb_c

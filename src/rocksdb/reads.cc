@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -19,22 +20,18 @@ void ClearAnswers(const ManyKeys& many) {
   }
 }
 
-void Answer(const ManyKeys& many, size_t i, const absl::Status& status,
-            PinnedValue& value) try {
-  if (!Found(status)) return;
+void Answer(const ManyKeys& many, size_t i, PinnedValue& value) {
   if (many.pinned != nullptr) {
     many.pinned[i] = new rocksdb_pinnableslice_t{std::move(value)};
   } else {
     many.values[i] = Copy(value.view(), &many.value_sizes[i]);
   }
-} catch (...) {
-  ReportException(&many.errors[i]);
 }
 
 void ReadManyOfDatabase(const rocksdb_t& handle,
                         const rocksdb_readoptions_t& options,
                         const ManyKeys& many) {
-  ReadMany(handle, many, [&](auto families, auto... rest) {
+  ReadMany(handle, options, many, [&](auto families, auto... rest) {
     if (many.families == nullptr) {
       handle.db->MultiGet(options.Translate(), handle.HandleOf(many.family),
                           rest...);
@@ -46,8 +43,35 @@ void ReadManyOfDatabase(const rocksdb_t& handle,
 
 }  // namespace
 
-void ReadMany(const rocksdb_t& handle, const ManyKeys& many,
-              MultiGet read) try {
+void CheckRangeDeletes(const rocksdb_t& handle,
+                       const rocksdb_readoptions_t& options,
+                       const rocksdb_column_family_handle_t* named) {
+  if (options.ignore_range_deletions == 0) return;
+  const Family& family = *handle.FamilyOf(named);
+  if (family.deletions->MayHaveRanges(*handle.db, family.handle)) {
+    Refuse("ignore_range_deletions in a column family that has range deletes");
+  }
+}
+
+[[gnu::noinline]] void CheckFailedRead(const absl::Status& status) {
+  if (!absl::IsInvalidArgument(status) ||
+      !absl::StartsWith(status.message(), "the key is over ")) {
+    Throw(status);
+  }
+}
+
+[[gnu::noinline]] bool ReadKeySlowly(
+    const rocksdb_t& handle, const rocksdb_readoptions_t& options,
+    const rocksdb_column_family_handle_t* family, std::string_view key,
+    PinnedValue& value) {
+  const absl::Status status =
+      handle.db->Get(options.Translate(), handle.HandleOf(family), key, &value);
+  handle.CheckRefusal();
+  return Found(status, handle, options, family);
+}
+
+void ReadMany(const rocksdb_t& handle, const rocksdb_readoptions_t& options,
+              const ManyKeys& many, MultiGet read) try {
   ClearAnswers(many);
   std::vector<ColumnFamily> families(many.families == nullptr ? 0 : many.count);
   for (size_t i = 0; i < families.size(); ++i) {
@@ -64,7 +88,15 @@ void ReadMany(const rocksdb_t& handle, const ManyKeys& many,
   read(families, keys, values, statuses);
   handle.CheckRefusal();
   for (size_t i = 0; i < many.count; ++i) {
-    Answer(many, i, statuses[i], values[i]);
+    const auto* const family =
+        many.families == nullptr ? many.family : many.families[i];
+    try {
+      if (Found(statuses[i], handle, options, family)) {
+        Answer(many, i, values[i]);
+      }
+    } catch (...) {
+      ReportException(&many.errors[i]);
+    }
   }
 } catch (...) {
   for (size_t i = 0; i < many.count; ++i) ReportException(&many.errors[i]);
@@ -134,12 +166,14 @@ unsigned char KeyMayExistCf(rocksdb_t* handle,
   const absl::Status status =
       handle->db->Get(read, handle->HandleOf(family), key, &value);
   handle->CheckRefusal();
+  if (absl::IsUnavailable(status)) return 1;  // It is not in memory.
+  const bool found = Found(status, *handle, *options, family);
   // For a missing key RocksDB hands out an empty value, and grocksdb needs it.
-  if ((status.ok() || IsNotFound(status)) && has_value != nullptr) {
-    *bytes = Copy(status.ok() ? value.view() : "", size);
+  if (has_value != nullptr) {
+    *bytes = Copy(found ? value.view() : "", size);
     *has_value = 1;
   }
-  return !IsNotFound(status);
+  return found;
 } catch (...) {
   return 1;
 }
@@ -181,13 +215,13 @@ void BatchedMultiGetCfSlice(rocksdb_t* handle,
                       .pinned = values});
 }
 
-void MultiGetWithTs(rocksdb_t* handle, const rocksdb_readoptions_t* /*options*/,
+void MultiGetWithTs(rocksdb_t* handle, const rocksdb_readoptions_t* options,
                     size_t count, const char* const* keys,
                     const size_t* key_sizes, char** values, size_t* value_sizes,
                     char** timestamps, size_t* timestamp_sizes, char** errors) {
   std::fill_n(timestamps, count, nullptr);
   std::fill_n(timestamp_sizes, count, 0);
-  ReadMany(*handle,
+  ReadMany(*handle, *options,
            {count, nullptr, keys, key_sizes, values, value_sizes, errors},
            [](auto...) { Refuse("rocksdb_multi_get_with_ts"); });
 }

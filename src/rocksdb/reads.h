@@ -23,16 +23,47 @@ struct rocksdb_pinnable_handle_t : rocksdb_pinnableslice_t {};
 
 namespace lissom::rocksdb_c {
 
+// Throws if the options ask for keys that a range delete may have hidden.
+void CheckRangeDeletes(const rocksdb_t& handle,
+                       const rocksdb_readoptions_t& options,
+                       const rocksdb_column_family_handle_t* named);
+// Throws the error of a read, unless its key is too long to be stored.
+void CheckFailedRead(const absl::Status& status);
+
+// Returns whether a read has found a value. Throws if it has failed.
+inline bool Found(const absl::Status& status) {
+  if (status.ok()) return true;
+  if (!absl::IsNotFound(status)) CheckFailedRead(status);
+  return false;
+}
+// Does the same for a read whose options may ignore range deletes.
+inline bool Found(const absl::Status& status, const rocksdb_t& handle,
+                  const rocksdb_readoptions_t& options,
+                  const rocksdb_column_family_handle_t* family) {
+  if (Found(status)) return true;
+  CheckRangeDeletes(handle, options, family);
+  return false;
+}
+
+// ReadKey for options that are not ready.
+bool ReadKeySlowly(const rocksdb_t& handle,
+                   const rocksdb_readoptions_t& options,
+                   const rocksdb_column_family_handle_t* family,
+                   std::string_view key, PinnedValue& value);
+
 // Reads a key of the database. False: there is no such key.
 inline bool ReadKey(const rocksdb_t& handle,
                     const rocksdb_readoptions_t& options,
                     const rocksdb_column_family_handle_t* family,
                     std::string_view key, PinnedValue& value) {
-  const absl::Status status = options.With([&](const ReadOptions& read) {
-    return family == nullptr
-               ? handle.db->Get(read, key, &value)
-               : handle.db->Get(read, family->family->handle, key, &value);
-  });
+  if (!options.is_ready || options.mark.is_set()) [[unlikely]] {
+    return ReadKeySlowly(handle, options, family, key, value);
+  }
+  const ReadOptions& read = options.ready;
+  const absl::Status status =
+      family == nullptr
+          ? handle.db->Get(read, key, &value)
+          : handle.db->Get(read, family->family->handle, key, &value);
   handle.CheckRefusal();
   return Found(status);
 }
@@ -75,7 +106,8 @@ using MultiGet = absl::FunctionRef<void(
     std::span<PinnedValue>, std::span<absl::Status>)>;
 
 // Sets every value and every error, also if `read` throws.
-void ReadMany(const rocksdb_t& handle, const ManyKeys& many, MultiGet read);
+void ReadMany(const rocksdb_t& handle, const rocksdb_readoptions_t& options,
+              const ManyKeys& many, MultiGet read);
 
 }  // namespace lissom::rocksdb_c
 

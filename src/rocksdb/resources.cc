@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/directories.h"
@@ -12,21 +13,30 @@ namespace lissom::rocksdb_c {
 size_t Cache::usage() const {
   const std::lock_guard lock(mu_);
   const std::shared_ptr<ResourceManager> resources = resources_.lock();
-  return resources == nullptr ? 0 : resources->block_cache_usage();
+  size_t bytes = resources == nullptr ? 0 : resources->block_cache_usage();
+  for (const auto& [user, db] : users_) {
+    if (db != nullptr) bytes += db->GetMetrics().block_cache_usage;
+  }
+  return bytes;
 }
 
-std::shared_ptr<ResourceManager> Cache::Resources(size_t memtable_bytes) {
-  constexpr size_t kMinBudget = size_t{16} << 20;
-  constexpr size_t kMaxCapacity = size_t{1} << 45;
+std::shared_ptr<ResourceManager> Cache::Resources(
+    absl::FunctionRef<std::shared_ptr<ResourceManager>()> make) {
   const std::lock_guard lock(mu_);
   std::shared_ptr<ResourceManager> resources = resources_.lock();
-  if (resources != nullptr) return resources;
-  // Three sixteenths of a budget are for memory that lissom does not count.
-  const size_t counted = std::min(capacity(), kMaxCapacity) + memtable_bytes;
-  resources =
-      Check(ResourceManager::Create(std::max(counted / 13 * 16, kMinBudget)));
-  resources_ = resources;
+  if (resources == nullptr) resources_ = resources = make();
   return resources;
+}
+
+size_t Cache::AddUser(const void* user, const DB* db) {
+  const std::lock_guard lock(mu_);
+  users_[user] = db;
+  return users_.size();
+}
+
+void Cache::RemoveUser(const void* user) {
+  const std::lock_guard lock(mu_);
+  users_.erase(user);
 }
 
 rocksdb_cache_t* CacheCreateLru(size_t capacity) {
@@ -56,25 +66,27 @@ size_t CacheGetUsage(const rocksdb_cache_t* handle) {
 
 rocksdb_write_buffer_manager_t* WriteBufferManagerCreateWithCache(
     size_t limit, const rocksdb_cache_t* cache, bool /*allow_stall*/) {
-  return new rocksdb_write_buffer_manager_t{
-      std::make_shared<std::atomic<size_t>>(limit), cache != nullptr};
+  auto shared = std::make_shared<MemtableLimit>();
+  shared->bytes = limit;
+  shared->is_part_of_cache = cache != nullptr;
+  return new rocksdb_write_buffer_manager_t{std::move(shared)};
 }
 rocksdb_write_buffer_manager_t* WriteBufferManagerCreate(size_t limit,
                                                          bool allow_stall) {
   return WriteBufferManagerCreateWithCache(limit, nullptr, allow_stall);
 }
 bool WriteBufferManagerEnabled(rocksdb_write_buffer_manager_t* manager) {
-  return *manager->limit != 0;
+  return manager->limit->bytes != 0;
 }
 bool WriteBufferManagerCostToCache(rocksdb_write_buffer_manager_t* manager) {
-  return manager->has_cache;
+  return manager->limit->is_part_of_cache;
 }
 size_t WriteBufferManagerBufferSize(rocksdb_write_buffer_manager_t* manager) {
-  return *manager->limit;
+  return manager->limit->bytes;
 }
 void WriteBufferManagerSetBufferSize(rocksdb_write_buffer_manager_t* manager,
                                      size_t limit) {
-  *manager->limit = limit;
+  manager->limit->bytes = limit;
 }
 
 rocksdb_ratelimiter_t* RatelimiterCreate(int64_t bytes_per_second,

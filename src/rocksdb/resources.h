@@ -8,9 +8,12 @@
 
 #include <atomic>
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <mutex>
 
+#include "absl/functional/function_ref.h"
+#include "lissom/db.h"
 #include "lissom/file_system.h"
 #include "lissom/rate_limiter.h"
 #include "lissom/resource_manager.h"
@@ -18,8 +21,8 @@
 
 namespace lissom::rocksdb_c {
 
-// lissom has one budget for the cache and the memtables. So the databases that
-// use one cache share a ResourceManager, which is made for the first of them.
+// A cache of RocksDB. The databases that use it share a ResourceManager, or
+// have block caches of their own; memory.h says which.
 class Cache {
  public:
   explicit Cache(size_t capacity) : capacity_(capacity) {}
@@ -30,13 +33,29 @@ class Cache {
     capacity_.store(capacity, std::memory_order_relaxed);
   }
   size_t usage() const;
-  // `memtable_bytes` is what the calling database wants besides the cache.
-  std::shared_ptr<ResourceManager> Resources(size_t memtable_bytes);
+
+  // Returns the manager that databases share, or else the result of `make`,
+  // which may be null.
+  std::shared_ptr<ResourceManager> Resources(
+      absl::FunctionRef<std::shared_ptr<ResourceManager>()> make);
+
+  // Notes that `user` has a block cache of its own, and returns how many have.
+  // `db` is null until it is open, and must live until `user` is removed.
+  size_t AddUser(const void* user, const DB* db);
+  void RemoveUser(const void* user);
 
  private:
   std::atomic<size_t> capacity_;
   mutable std::mutex mu_;
   std::weak_ptr<ResourceManager> resources_;  // Guarded by mu_.
+  std::map<const void*, const DB*> users_;    // Guarded by mu_.
+};
+
+// What options keep of a write buffer manager.
+struct MemtableLimit {
+  std::atomic<size_t> bytes = 0;      // For databases that are opened; 0: none.
+  std::atomic<size_t> databases = 0;  // How many divide it among them.
+  bool is_part_of_cache = false;
 };
 
 }  // namespace lissom::rocksdb_c
@@ -46,9 +65,7 @@ struct rocksdb_cache_t {
 };
 
 struct rocksdb_write_buffer_manager_t {
-  // The limit for the memtables of a database that is opened; 0: none.
-  std::shared_ptr<std::atomic<size_t>> limit;
-  bool has_cache = false;
+  std::shared_ptr<lissom::rocksdb_c::MemtableLimit> limit;
 };
 
 struct rocksdb_ratelimiter_t {

@@ -4,6 +4,7 @@
 #ifndef LISSOM_SRC_ROCKSDB_SETTING_H_
 #define LISSOM_SRC_ROCKSDB_SETTING_H_
 
+#include <charconv>
 #include <cstdint>
 #include <string>
 #include <variant>
@@ -14,6 +15,13 @@ namespace lissom::rocksdb_c {
 
 enum class Use : uint8_t { kServed, kIgnored, kRefused };
 
+// Returns the shortest text that reads back as the same number.
+template <typename Number>
+std::string TextOfNumber(Number number) {
+  char digits[32];
+  return {digits, std::to_chars(digits, digits + sizeof(digits), +number).ptr};
+}
+
 // `Number` are the types that the settings of the struct have.
 template <typename Struct, typename... Number>
 struct Setting {
@@ -23,7 +31,7 @@ struct Setting {
                       member);
   }
   std::string Text(const Struct& settings) const {
-    return std::visit([&](auto m) { return std::to_string(settings.*m); },
+    return std::visit([&](auto m) { return TextOfNumber(settings.*m); },
                       member);
   }
 

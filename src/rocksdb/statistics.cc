@@ -1,58 +1,108 @@
 #include "src/rocksdb/statistics.h"
 
 #include <algorithm>
+#include <cmath>
+#include <iterator>
 #include <string>
-#include <string_view>
+#include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "src/rocksdb/database.h"
+#include "src/rocksdb/environment.h"
 #include "src/rocksdb/options.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
 namespace {
 
-// The numbers are those of RocksDB 11.8. They are not in its C header, and
-// change between its versions.
 template <typename Value>
 struct Statistic {
-  uint32_t number;
   const char* name;
   Value Metrics::*member;
 };
 
 constexpr Statistic<uint64_t> kTickers[] = {
-    {0, "block.cache.miss", &Metrics::block_cache_misses},
-    {1, "block.cache.hit", &Metrics::block_cache_hits},
-    {35, "bloom.filter.useful", &Metrics::filter_useful},
-    {45, "memtable.hit", &Metrics::memtable_hits},
-    {53, "compaction.key.drop.user", &Metrics::entries_filtered},
-    {58, "number.keys.written", &Metrics::keys_written},
-    {59, "number.keys.read", &Metrics::gets},
-    {61, "bytes.written", &Metrics::bytes_written},
-    {63, "number.db.seek", &Metrics::seeks},
-    {72, "num.iterator.created", &Metrics::iterators_created},
-    {74, "no.file.opens", &Metrics::table_opens},
-    {78, "number.multiget.get", &Metrics::multigets},
-    {79, "number.multiget.keys.read", &Metrics::multiget_keys},
-    {82, "number.merge.failures", &Metrics::merge_failures},
-    {84, "wal.synced", &Metrics::wal_syncs},
-    {85, "wal.bytes", &Metrics::wal_bytes},
-    {94, "compact.read.bytes", &Metrics::compaction_read_bytes},
-    {95, "compact.write.bytes", &Metrics::compaction_written_bytes},
-    {96, "flush.write.bytes", &Metrics::flush_bytes},
+    {"block.cache.miss", &Metrics::block_cache_misses},
+    {"block.cache.hit", &Metrics::block_cache_hits},
+    {"bloom.filter.useful", &Metrics::filter_useful},
+    {"memtable.hit", &Metrics::memtable_hits},
+    {"compaction.key.drop.user", &Metrics::entries_filtered},
+    {"number.keys.written", &Metrics::keys_written},
+    {"number.keys.read", &Metrics::gets},
+    {"bytes.written", &Metrics::bytes_written},
+    {"number.db.seek", &Metrics::seeks},
+    {"num.iterator.created", &Metrics::iterators_created},
+    {"no.file.opens", &Metrics::table_opens},
+    {"number.multiget.get", &Metrics::multigets},
+    {"number.multiget.keys.read", &Metrics::multiget_keys},
+    {"number.merge.failures", &Metrics::merge_failures},
+    {"wal.synced", &Metrics::wal_syncs},
+    {"wal.bytes", &Metrics::wal_bytes},
+    {"compact.read.bytes", &Metrics::compaction_read_bytes},
+    {"compact.write.bytes", &Metrics::compaction_written_bytes},
+    {"flush.write.bytes", &Metrics::flush_bytes},
 };
 
 constexpr Statistic<LatencySummary> kHistograms[] = {
-    {0, "db.get.micros", &Metrics::get_latency},
-    {1, "db.write.micros", &Metrics::write_latency},
-    {2, "compaction.times.micros", &Metrics::compaction_latency},
-    {7, "wal.file.sync.micros", &Metrics::wal_sync_latency},
-    {10, "db.multiget.micros", &Metrics::multiget_latency},
-    {15, "db.seek.micros", &Metrics::seek_latency},
-    {50, "db.flush.micros", &Metrics::flush_latency},
+    {"db.get.micros", &Metrics::get_latency},
+    {"db.write.micros", &Metrics::write_latency},
+    {"compaction.times.micros", &Metrics::compaction_latency},
+    {"wal.file.sync.micros", &Metrics::wal_sync_latency},
+    {"db.multiget.micros", &Metrics::multiget_latency},
+    {"db.seek.micros", &Metrics::seek_latency},
+    {"db.flush.micros", &Metrics::flush_latency},
 };
+
+// The numbers of kTickers and kHistograms from a version of RocksDB on. They
+// are not in its C header, so each binding has those of one version.
+struct Numbering {
+  std::pair<int, int> since;
+  uint8_t tickers[std::size(kTickers)];
+  uint8_t histograms[std::size(kHistograms)];
+};
+
+constexpr Numbering kNumberings[] = {
+    {{0, 0},
+     {0, 1, 18, 25, 33, 37, 38, 40, 42, 127, 49, 53, 54, 56, 62, 63, 67, 68,
+      69},
+     {0, 1, 2, 7, 10, 15, 48}},
+    {{8, 7},
+     {0, 1, 18, 25, 33, 37, 38, 40, 42, 128, 49, 53, 54, 56, 62, 63, 67, 68,
+      69},
+     {0, 1, 2, 7, 10, 15, 48}},
+    {{8, 11},
+     {0, 1, 18, 25, 33, 37, 38, 40, 42, 128, 49, 53, 54, 56, 62, 63, 67, 68,
+      69},
+     {0, 1, 2, 7, 10, 15, 52}},
+    {{9, 0},
+     {0, 1, 35, 45, 53, 57, 58, 60, 62, 71, 73, 77, 78, 81, 83, 84, 88, 89, 90},
+     {0, 1, 2, 7, 10, 15, 50}},
+    {{11, 0},
+     {0, 1, 35, 45, 53, 58, 59, 61, 63, 72, 74, 78, 79, 82, 84, 85, 89, 90, 91},
+     {0, 1, 2, 7, 10, 15, 50}},
+    {{11, 3},
+     {0, 1, 35, 45, 53, 58, 59, 61, 63, 72, 74, 78, 79, 82, 84, 85, 94, 95, 96},
+     {0, 1, 2, 7, 10, 15, 50}},
+};
+
+// Returns the index in kNumberings that the environment asks for.
+size_t ChosenNumbering() {
+  size_t index = std::size(kNumberings) - 1;
+  const std::string text = ValueOfVariable(kVersionVariable);
+  if (text.empty()) return index;
+  const std::vector<std::string> parts = absl::StrSplit(text, '.');
+  std::pair<int, int> version;
+  if (parts.size() < 2 || !absl::SimpleAtoi(parts[0], &version.first) ||
+      !absl::SimpleAtoi(parts[1], &version.second)) {
+    Reject(absl::StrCat(kVersionVariable, " cannot be '", text,
+                        "': give a version of RocksDB, such as 10.4"));
+  }
+  while (index > 0 && version < kNumberings[index].since) --index;
+  return index;
+}
 
 // Percentiles cannot be added, so the largest one stands for all databases.
 void AddMetrics(const Metrics& more, Metrics& sum) {
@@ -62,42 +112,38 @@ void AddMetrics(const Metrics& more, Metrics& sum) {
     LatencySummary& to = sum.*histogram.member;
     to.count += from.count;
     to.p50 = std::max(to.p50, from.p50);
+    to.p90 = std::max(to.p90, from.p90);
     to.p99 = std::max(to.p99, from.p99);
+    to.p999 = std::max(to.p999, from.p999);
     to.max = std::max(to.max, from.max);
   }
 }
 
 template <typename Value, size_t kCount>
-Value StatisticOf(const rocksdb_options_t& options,
-                  const Statistic<Value> (&known)[kCount], uint32_t number) {
-  for (const Statistic<Value>& statistic : known) {
-    if (statistic.number == number && options.statistics != nullptr) {
-      return options.statistics->Sum().*statistic.member;
-    }
+Value StatisticOf(const Statistics& statistics,
+                  const Statistic<Value> (&known)[kCount],
+                  const uint8_t (&numbers)[kCount], uint32_t number) {
+  for (size_t i = 0; i < kCount; ++i) {
+    if (numbers[i] == number) return statistics.Sum().*known[i].member;
   }
   return {};
 }
 
 double Micros(uint64_t nanos) { return static_cast<double>(nanos) / 1000; }
 
-// Programs look for RocksDB's headings, and for its lines of totals.
-
-std::string FamilyStats(const DB& db, const ColumnFamily& family) {
-  return absl::StrCat("\n** Compaction Stats [", std::string(family.name()),
-                      "] **\n", Check(db.GetProperty(family, "lissom.stats")));
+// lissom has neither the 95th percentile nor the mean. These estimate them from
+// the percentiles that it has, in microseconds.
+double P95Of(const LatencySummary& nanos) {
+  return (4 * Micros(nanos.p90) + 5 * Micros(nanos.p99)) / 9;
 }
-
-std::string DatabaseStats(const Metrics& metrics) {
-  constexpr double kGigabyte = 1 << 30;
-  return absl::StrFormat(
-      "\n** DB Stats **\n"
-      "Cumulative writes: %d writes, %d keys, %d commit groups, ingest: %.2f "
-      "GB\n"
-      "Cumulative WAL: %d writes, %d syncs, written: %.2f GB\n",
-      metrics.batches_written, metrics.keys_written, metrics.wal_writes,
-      static_cast<double>(metrics.bytes_written) / kGigabyte,
-      metrics.wal_writes, metrics.wal_syncs,
-      static_cast<double>(metrics.wal_bytes) / kGigabyte);
+double MeanOf(const LatencySummary& nanos) {
+  return 0.5 * Micros(nanos.p50) + 0.4 * Micros(nanos.p50 + nanos.p90) / 2 +
+         0.09 * Micros(nanos.p90 + nanos.p99) / 2 +
+         0.01 * Micros(nanos.p99 + nanos.p999) / 2;
+}
+uint64_t SumOf(const LatencySummary& nanos) {
+  return static_cast<uint64_t>(
+      std::ceil(MeanOf(nanos) * static_cast<double>(nanos.count)));
 }
 
 }  // namespace
@@ -119,14 +165,8 @@ Metrics Statistics::Sum() const {
   return sum;
 }
 
-void OptionsEnableStatistics(rocksdb_options_t* options) {
-  options->statistics = std::make_shared<Statistics>();
-  options->statistics_level = rocksdb_statistics_level_except_detailed_timers;
-}
-
-char* OptionsStatisticsGetString(rocksdb_options_t* options) {
-  if (options->statistics == nullptr) return nullptr;
-  const Metrics sum = options->statistics->Sum();
+std::string Statistics::Text() const {
+  const Metrics sum = Sum();
   std::string text;
   for (const auto& ticker : kTickers) {
     absl::StrAppend(&text, "rocksdb.", ticker.name,
@@ -134,25 +174,56 @@ char* OptionsStatisticsGetString(rocksdb_options_t* options) {
   }
   for (const auto& histogram : kHistograms) {
     const LatencySummary& nanos = sum.*histogram.member;
-    absl::StrAppend(&text, "rocksdb.", histogram.name,
-                    " P50 : ", Micros(nanos.p50), " P99 : ", Micros(nanos.p99),
-                    " P100 : ", Micros(nanos.max), " COUNT : ", nanos.count,
-                    "\n");
+    absl::StrAppendFormat(
+        &text,
+        "rocksdb.%s P50 : %f P95 : %f P99 : %f P100 : %f COUNT : %d SUM : %d\n",
+        histogram.name, Micros(nanos.p50), P95Of(nanos), Micros(nanos.p99),
+        Micros(nanos.max), nanos.count, SumOf(nanos));
   }
-  return CopyText(text);
+  return text;
+}
+
+void OptionsEnableStatistics(rocksdb_options_t* options) {
+  options->statistics = std::make_shared<Statistics>(ChosenNumbering());
+  options->statistics_level = rocksdb_statistics_level_except_detailed_timers;
+}
+
+char* OptionsStatisticsGetString(rocksdb_options_t* options) {
+  if (options->statistics == nullptr) return nullptr;
+  return CopyText(options->statistics->Text());
 }
 
 uint64_t OptionsStatisticsGetTickerCount(rocksdb_options_t* options,
                                          uint32_t number) {
-  return StatisticOf(*options, kTickers, number);
+  const Statistics* const statistics = options->statistics.get();
+  if (statistics == nullptr) return 0;
+  return StatisticOf(*statistics, kTickers,
+                     kNumberings[statistics->numbering()].tickers, number);
 }
 
 void OptionsStatisticsGetHistogramData(
     rocksdb_options_t* options, uint32_t number,
     rocksdb_statistics_histogram_data_t* data) {
-  data->nanos = StatisticOf(*options, kHistograms, number);
+  data->nanos = {};
+  const Statistics* const statistics = options->statistics.get();
+  if (statistics == nullptr) return;
+  data->nanos =
+      StatisticOf(*statistics, kHistograms,
+                  kNumberings[statistics->numbering()].histograms, number);
 }
 
+double StatisticsHistogramDataGetP95(
+    rocksdb_statistics_histogram_data_t* data) {
+  return P95Of(data->nanos);
+}
+double StatisticsHistogramDataGetAverage(
+    rocksdb_statistics_histogram_data_t* data) {
+  return MeanOf(data->nanos);
+}
+uint64_t StatisticsHistogramDataGetSum(
+    rocksdb_statistics_histogram_data_t* data) {
+  return SumOf(data->nanos);
+}
 double StatisticsHistogramDataGetMedian(
     rocksdb_statistics_histogram_data_t* data) {
   return Micros(data->nanos.p50);
@@ -170,33 +241,7 @@ uint64_t StatisticsHistogramDataGetCount(
   return data->nanos.count;
 }
 
-// --- Properties and sizes
-
-char* PropertyValueCf(rocksdb_t* handle, rocksdb_column_family_handle_t* named,
-                      const char* name) {
-  const ColumnFamily& family = handle->HandleOf(named);
-  const std::string_view wanted = name;
-  const bool has_both = wanted == "rocksdb.stats";
-  std::string stats;
-  if (has_both || wanted == "rocksdb.cfstats") {
-    stats = FamilyStats(*handle->db, family);
-  }
-  if (has_both || wanted == "rocksdb.dbstats") {
-    stats += DatabaseStats(handle->db->GetMetrics());
-  }
-  if (!stats.empty()) return CopyText(stats);
-  const auto text = handle->db->GetProperty(family, name);
-  return text.ok() ? CopyText(*text) : nullptr;
-}
-
-int PropertyIntCf(rocksdb_t* handle, rocksdb_column_family_handle_t* family,
-                  const char* name, uint64_t* value) {
-  const auto number =
-      handle->db->GetIntProperty(handle->HandleOf(family), name);
-  if (!number.ok()) return -1;
-  *value = *number;
-  return 0;
-}
+// --- Sizes
 
 void ApproximateSizesCf(rocksdb_t* handle,
                         rocksdb_column_family_handle_t* family, int count,

@@ -2,10 +2,12 @@
 #ifndef LISSOM_SRC_ROCKSDB_STATISTICS_H_
 #define LISSOM_SRC_ROCKSDB_STATISTICS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <mutex>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "lissom/db.h"
@@ -17,13 +19,20 @@ namespace lissom::rocksdb_c {
 // options. Thread-safe.
 class Statistics {
  public:
+  // `numbering` stands for the version of RocksDB whose numbers the program
+  // has.
+  explicit Statistics(size_t numbering) : numbering_(numbering) {}
+
+  size_t numbering() const { return numbering_; }
   // `db` must live until it is removed.
   void Add(const DB& db);
   void Remove(const DB& db);
   // Sets only the counters and latencies that RocksDB has a number for.
   Metrics Sum() const;
+  std::string Text() const;  // In the form of RocksDB.
 
  private:
+  const size_t numbering_;
   mutable std::mutex mu_;
   std::set<const DB*> open_;  // Guarded by mu_.
   Metrics of_closed_;         // Guarded by mu_.

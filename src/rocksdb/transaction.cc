@@ -6,6 +6,7 @@
 
 #include "src/rocksdb/iterator.h"
 #include "src/rocksdb/reads.h"
+#include "src/rocksdb/writes.h"
 #include "src/rocksdb/written.h"
 
 lissom::Transaction& rocksdb_transaction_t::Current() {
@@ -92,7 +93,7 @@ bool ReadInTransaction(rocksdb_transaction_t& handle,
                       : transaction.Get(read, family, key, &value);
   });
   handle.database->CheckRefusal();
-  return Found(status);
+  return Found(status, *handle.database, options, named);
 }
 
 void ReadManyInTransaction(rocksdb_transaction_t& handle,
@@ -103,13 +104,14 @@ void ReadManyInTransaction(rocksdb_transaction_t& handle,
     Transaction& transaction = handle.Current();
     std::string* const only_lock = nullptr;
     for (size_t i = 0; for_update && i < keys.size(); ++i) {
+      if (keys[i].size() > WriteBatch::kMaxKeyBytes) continue;
       const ColumnFamily& family =
           families.empty() ? handle.database->HandleOf(nullptr) : families[i];
       Check(transaction.GetForUpdate({}, family, keys[i], only_lock));
     }
     transaction.MultiGet(options.Translate(), families, keys, values, statuses);
   };
-  ReadMany(*handle.database, many, read);
+  ReadMany(*handle.database, options, many, read);
 }
 
 }  // namespace
@@ -149,7 +151,9 @@ rocksdb_transaction_t* OptimistictransactionBegin(
 
 void TransactionCommit(rocksdb_transaction_t* handle) {
   const WriteOptions& options = handle->write_options;
+  CheckRoomFor(handle->batch, *handle->database);
   Check(handle->Current().Commit(options));
+  NoteDeletesOf(handle->batch, *handle->database);
   // Programs commit nothing with `sync` to make earlier commits durable.
   if (options.sync && handle->batch.count() == 0) {
     Check(handle->database->db->SyncWal());
@@ -182,7 +186,7 @@ char* TransactionGetName(rocksdb_transaction_t* handle, size_t* size) {
 
 const rocksdb_snapshot_t* TransactionGetSnapshot(
     rocksdb_transaction_t* handle) {
-  return NewSnapshotHandle(handle->snapshot.get());
+  return NewSnapshotHandle(*handle->database, handle->snapshot);
 }
 
 rocksdb_writebatch_wi_t* TransactionGetWritebatchWi(

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "src/rocksdb/memory.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -12,8 +13,6 @@ namespace {
 constexpr size_t kKiB = 1024;
 constexpr size_t kMiB = 1024 * kKiB;
 constexpr size_t kGiB = 1024 * kMiB;
-constexpr size_t kMinMemtableBytes = 64 * kKiB;
-constexpr int kMaxMemtables = 64;
 constexpr OptionsSettings kDefaults;
 
 Compression CompressionFor(int kind, const rocksdb_options_t& given) {
@@ -70,6 +69,13 @@ void TranslateTables(const rocksdb_options_t& given,
     // A filter would hide it if the comparator took other bytes for a key.
     options.filter_policy = FilterPolicy::None();
   }
+  // As in RocksDB, filters have prefixes only if the program asks for both.
+  const rocksdb_slicetransform_t* const prefixes = given.prefix_extractor.get();
+  if (prefixes != nullptr && given.table.filter != nullptr &&
+      given.order.compare == nullptr && prefixes->length <= kMiB) {
+    options.prefix_extractor =
+        PrefixExtractor::FixedLength(prefixes->length.value_or(0));
+  }
   if (given.enable_blob_files != 0) {
     options.min_blob_size = std::clamp(given.min_blob_size, size_t{16}, kGiB);
   }
@@ -124,6 +130,8 @@ void TranslateCompactions(const rocksdb_options_t& given,
 
 WalRecoveryMode RecoveryMode(int mode) {
   switch (mode) {
+    // lissom skips no damaged record, so it reports the first one instead.
+    case rocksdb_skip_any_corrupted_records_recovery:
     case rocksdb_tolerate_corrupted_tail_records_recovery:
       return WalRecoveryMode::kTornTailOnly;
     case rocksdb_absolute_consistency_recovery:
@@ -131,7 +139,7 @@ WalRecoveryMode RecoveryMode(int mode) {
     case rocksdb_point_in_time_recovery:
       return WalRecoveryMode::kPointInTime;
     default:
-      Refuse("a wal_recovery_mode that skips damaged records");
+      Refuse("wal_recovery_mode = " + std::to_string(mode));
   }
 }
 
@@ -143,32 +151,23 @@ uint64_t KeptLogBytes(const rocksdb_options_t& given) {
   return given.WAL_ttl_seconds != 0 ? kGiB : 0;
 }
 
-// In lissom the memtables of the default family are the limit for all of them
-// together, so they get the largest sizes of any family. A program that has no
-// cache has said nothing about memory, and gets lissom's default budget.
-void TranslateMemory(const rocksdb_options_t& given,
-                     std::span<const FamilyRequest> families,
-                     Options& options) {
-  for (const auto& [name, family] : options.column_families) {
-    options.write_buffer_size =
-        std::max(options.write_buffer_size, family.write_buffer_size);
-    options.max_write_buffer_number = std::max(options.max_write_buffer_number,
-                                               family.max_write_buffer_number);
+// FIFO compaction deletes the oldest tables. Without a limit it keeps them all.
+void CheckCompactionStyle(const rocksdb_options_t& given) {
+  constexpr uint64_t kNoLimit = kGiB * kMiB;
+  if (given.compaction_style == rocksdb_level_compaction ||
+      given.compaction_style == rocksdb_universal_compaction) {
+    return;
   }
-  const size_t limit = given.memtable_limit != nullptr
-                           ? given.memtable_limit->load()
-                           : given.db_write_buffer_size;
-  if (limit != 0) LimitMemtables(limit, options);
-  std::shared_ptr<Cache> cache = given.table.cache;
-  for (const FamilyRequest& family : families) {
-    if (cache == nullptr) cache = family.options->table.cache;
+  const uint64_t limit = given.fifo.max_data_files_size != 0
+                             ? given.fifo.max_data_files_size
+                             : given.fifo.max_table_files_size;
+  const auto is_set = [](uint64_t age) {
+    return age != 0 && age < kDefaults.ttl;
+  };
+  if (given.compaction_style != rocksdb_fifo_compaction || limit < kNoLimit ||
+      is_set(given.ttl) || is_set(given.periodic_compaction_seconds)) {
+    Refuse("a compaction_style that is FIFO, with a limit on size or age");
   }
-  if (cache == nullptr) return;
-  LimitMemtables(SIZE_MAX, options);
-  options.resources =
-      cache->Resources(*options.write_buffer_size *
-                       static_cast<size_t>(*options.max_write_buffer_number));
-  LimitMemtables(options.resources->memory_budget() / 16 * 13, options);
 }
 
 template <typename Struct, typename Table>
@@ -188,6 +187,12 @@ void AddIgnored(const rocksdb_options_t& given, std::set<std::string>& names) {
   if (given.compaction_style == rocksdb_universal_compaction) {
     names.insert("compaction_style: universal");
   }
+  if (given.compaction_style == rocksdb_fifo_compaction) {
+    names.insert("compaction_style: FIFO, so old tables are never deleted");
+  }
+  if (given.wal_recovery_mode == rocksdb_skip_any_corrupted_records_recovery) {
+    names.insert("wal_recovery_mode: a damaged record is an error");
+  }
 }
 
 }  // namespace
@@ -197,10 +202,7 @@ ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
   const rocksdb_options_t& given = *family.options;
   given.mark.Check();
   if (given.order.has_timestamps) Refuse("rocksdb_comparator_with_ts_create");
-  if (given.compaction_style != rocksdb_level_compaction &&
-      given.compaction_style != rocksdb_universal_compaction) {
-    Refuse("a compaction_style that is FIFO");
-  }
+  CheckCompactionStyle(given);
   if (family.ttl_seconds > 0 && given.merge_operator != nullptr) {
     Refuse("a TTL together with a merge operator");
   }
@@ -211,13 +213,10 @@ ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
   options.compaction_filter_factory = given.filter.has_value()
                                           ? NewFilterFactory(*given.filter)
                                           : given.filter_factory;
-  if (given.write_buffer_size != kDefaults.write_buffer_size ||
-      given.max_write_buffer_number != kDefaults.max_write_buffer_number) {
-    options.write_buffer_size =
-        std::clamp(given.write_buffer_size, kMinMemtableBytes, 4 * kGiB);
-    options.max_write_buffer_number =
-        std::clamp(given.max_write_buffer_number, 2, kMaxMemtables);
-  }
+  options.write_buffer_size =
+      std::clamp(given.write_buffer_size, kMinMemtableBytes, kMaxMemtableBytes);
+  options.max_write_buffer_number =
+      std::clamp(given.max_write_buffer_number, 2, kMaxMemtables);
   TranslateTables(given, options);
   TranslateCompactions(given, options);
   return options;
@@ -260,20 +259,7 @@ Options TranslateDatabase(const rocksdb_options_t& given,
       given.statistics_level > rocksdb_statistics_level_except_timers) {
     options.statistics_level = StatisticsLevel::kAll;
   }
-  TranslateMemory(given, families, options);
   return options;
-}
-
-void LimitMemtables(size_t max_bytes, ColumnFamilyOptions& options) {
-  max_bytes = std::max(max_bytes, 2 * kMinMemtableBytes);
-  const size_t count =
-      std::min(static_cast<size_t>(options.max_write_buffer_number.value_or(
-                   kDefaults.max_write_buffer_number)),
-               max_bytes / kMinMemtableBytes);
-  options.max_write_buffer_number = static_cast<int>(count);
-  options.write_buffer_size =
-      std::min(options.write_buffer_size.value_or(kDefaults.write_buffer_size),
-               max_bytes / count);
 }
 
 std::vector<std::string> NotesOnOptions(

@@ -4,7 +4,6 @@
 #ifndef LISSOM_SRC_ROCKSDB_TRANSLATE_OPTIONS_H_
 #define LISSOM_SRC_ROCKSDB_TRANSLATE_OPTIONS_H_
 
-#include <cstddef>
 #include <memory>
 #include <span>
 #include <string>
@@ -26,13 +25,10 @@ struct FamilyRequest {
 ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
                                     const std::shared_ptr<Refusal>& refusal);
 
-// `families` must contain the default one.
+// `families` must contain the default one. MemoryShare adds the cache.
 Options TranslateDatabase(const rocksdb_options_t& given,
                           std::span<const FamilyRequest> families,
                           const std::shared_ptr<Refusal>& refusal);
-
-// Makes the memtables of the family no larger than `max_bytes` together.
-void LimitMemtables(size_t max_bytes, ColumnFamilyOptions& options);
 
 // Returns a line for each option that is set and has no effect, or another one
 // than in RocksDB.

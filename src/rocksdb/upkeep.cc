@@ -11,6 +11,7 @@ void FlushCf(rocksdb_t* handle, const rocksdb_flushoptions_t* options,
              rocksdb_column_family_handle_t* family) {
   Check(handle->db->Flush({.wait = options->wait != 0},
                           handle->HandleOf(family)));
+  handle->NoteNewTables(*handle->FamilyOf(family));
 }
 
 void FlushCfs(rocksdb_t* handle, const rocksdb_flushoptions_t* options,
@@ -41,6 +42,7 @@ void CompactRangeCfOpt(rocksdb_t* handle,
       ->CompactRange(options, handle->HandleOf(family), bound(begin),
                      bound(end))
       .IgnoreError();
+  handle->NoteNewTables(*handle->FamilyOf(family));
 }
 
 void DisableManualCompaction(rocksdb_t* handle) {
@@ -55,10 +57,14 @@ void EnableManualCompaction(rocksdb_t* handle) {
 // compactions then only continue until the database is closed.
 void CancelAllBackgroundWork(rocksdb_t* handle, unsigned char waits) {
   handle->manual_compactions.Disable();
-  for (const ColumnFamily& family : handle->families.Handles()) {
-    handle->db->SetOptions(family, {{"disable_auto_compactions", "true"}})
+  for (const auto& family : handle->families.All()) {
+    handle->db
+        ->SetOptions(family->handle, {{"disable_auto_compactions", "true"}})
         .IgnoreError();
   }
+  // RocksDB saves writes without the WAL here, even if it is not to wait, so
+  // programs exit without closing the database. A failed flush is in LOG.
+  handle->db->Flush().IgnoreError();
   if (waits != 0) handle->db->WaitForIdle().IgnoreError();
 }
 
@@ -66,6 +72,9 @@ void WaitForCompact(rocksdb_t* handle,
                     rocksdb_wait_for_compact_options_t* options) {
   if (options->flush != 0) Check(handle->db->Flush());
   Check(handle->db->WaitForIdle());
+  for (const auto& family : handle->families.All()) {
+    handle->NoteNewTables(*family);
+  }
   if (options->close_db != 0) Check(handle->db->Close());
 }
 

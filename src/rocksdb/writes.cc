@@ -1,4 +1,6 @@
 // The functions that write to a database without a transaction.
+#include "src/rocksdb/writes.h"
+
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -17,26 +19,47 @@ namespace {
 // RocksDB's is only for locks. So a write that has met another wait tries
 // again.
 template <typename Write>
-[[gnu::noinline]] void WriteBesideLocks(WriteOptions options,
-                                        absl::Duration lock_timeout,
-                                        Write write) {
+absl::Status WriteBesideLocks(WriteOptions options, absl::Duration lock_timeout,
+                              Write write) {
   options.timeout = lock_timeout;
   for (;;) {
-    const absl::Status status = write(options);
+    absl::Status status = write(options);
     if (!absl::IsDeadlineExceeded(status) ||
         absl::StrContains(status.message(), "for the lock on")) {
-      return Check(status);
+      return status;
     }
     options.timeout = std::max(lock_timeout, absl::Milliseconds(10));
   }
 }
 
 template <typename Write>
+[[gnu::noinline]] void WriteByRules(
+    const rocksdb_t& handle, const rocksdb_writeoptions_t& options,
+    const rocksdb_column_family_handle_t* family, bool needs_room,
+    Write write) {
+  if (needs_room && handle.file_manager != nullptr) {
+    handle.file_manager->CheckRoom();
+  }
+  const absl::Status status =
+      handle.lock_timeout.has_value()
+          ? WriteBesideLocks(options.ready, *handle.lock_timeout, write)
+          : write(options.ready);
+  if (status.ok()) return;
+  if (options.ignore_missing_column_families == 0 ||
+      handle.families.Find(handle.HandleOf(family).id()) != nullptr) {
+    Throw(status);
+  }
+  if (options.sync != 0) Check(handle.db->SyncWal());
+}
+
+// Only deletes are accepted without room below the limit of a FileManager.
+template <bool kNeedsRoom, typename Write>
 void WriteTo(rocksdb_t& handle, const rocksdb_writeoptions_t& options,
-             Write write) {
+             const rocksdb_column_family_handle_t* family, Write write) {
   handle.CheckRefusal();
-  if (handle.lock_timeout.has_value()) {
-    return WriteBesideLocks(options.ready, *handle.lock_timeout, write);
+  if (handle.has_write_rules ||
+      (family != nullptr && options.ignore_missing_column_families != 0)) {
+    return WriteByRules(handle, options, family, kNeedsRoom, write);
   }
   Check(write(options.ready));
 }
@@ -70,7 +93,7 @@ WriteBatch Translate(const Batch& given, const rocksdb_t& handle,
     }
     if (family != nullptr) return AddRecord(record, batch, family->handle);
     if (!ignores_missing_families) {
-      Reject("the batch changes a column family that does not exist");
+      Reject("Invalid column family specified in write batch");
     }
   });
   return batch;
@@ -78,10 +101,38 @@ WriteBatch Translate(const Batch& given, const rocksdb_t& handle,
 
 }  // namespace
 
+void CheckRoomFor(const Batch& batch, const rocksdb_t& handle) {
+  if (handle.file_manager == nullptr) return;
+  bool needs_room = false;
+  batch.ForEach([&](const Record& record) {
+    needs_room = needs_room || record.kind <= Record::Kind::kMerge;
+  });
+  if (needs_room) handle.file_manager->CheckRoom();
+}
+
+void NoteDeletesOf(const Batch& batch, const rocksdb_t& handle) {
+  if (!batch.may_have_deletes()) return;
+  std::shared_ptr<const Family> family = handle.default_family;
+  batch.ForEach([&](const Record& record) {
+    if (record.kind < Record::Kind::kDeleteRange ||
+        record.kind == Record::Kind::kLogData) {
+      return;
+    }
+    if (family == nullptr || family->handle.id() != record.family) {
+      family = handle.families.Find(record.family);
+    }
+    if (family == nullptr) return;
+    if (record.kind == Record::Kind::kDeleteRange) {
+      return family->deletions->NoteRange();
+    }
+    family->deletions->NoteKey();
+  });
+}
+
 void PutCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
            rocksdb_column_family_handle_t* family, std::string_view key,
            std::string_view value) {
-  WriteTo(*handle, *options, [=](const WriteOptions& write) {
+  WriteTo<true>(*handle, *options, family, [=](const WriteOptions& write) {
     return family == nullptr
                ? handle->db->Put(write, key, value)
                : handle->db->Put(write, family->family->handle, key, value);
@@ -90,23 +141,28 @@ void PutCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
 
 void DeleteCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
               rocksdb_column_family_handle_t* family, std::string_view key) {
-  WriteTo(*handle, *options, [=](const WriteOptions& write) {
+  WriteTo<false>(*handle, *options, family, [=](const WriteOptions& write) {
     return handle->db->Delete(write, handle->HandleOf(family), key);
   });
+  handle->FamilyOf(family)->deletions->NoteKey();
 }
 
 void DeleteRangeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
                    rocksdb_column_family_handle_t* family,
                    std::string_view begin, std::string_view end) {
-  WriteTo(*handle, *options, [=](const WriteOptions& write) {
+  WriteTo<false>(*handle, *options, family, [=](const WriteOptions& write) {
     return handle->db->DeleteRange(write, handle->HandleOf(family), begin, end);
   });
+  handle->FamilyOf(family)->deletions->NoteRange();
 }
 
 void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
              rocksdb_column_family_handle_t* family, std::string_view key,
              std::string_view operand) {
-  WriteTo(*handle, *options, [=](const WriteOptions& write) {
+  if (handle->FamilyOf(family)->options.merge_operator == nullptr) {
+    Refuse("Provide a merge_operator when opening DB");
+  }
+  WriteTo<true>(*handle, *options, family, [=](const WriteOptions& write) {
     return handle->db->Merge(write, handle->HandleOf(family), key, operand);
   });
 }
@@ -115,9 +171,16 @@ void Write(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
            rocksdb_writebatch_t* given) {
   const WriteBatch batch = Translate(
       *given->batch, *handle, options->ignore_missing_column_families != 0);
-  WriteTo(*handle, *options, [&](const WriteOptions& write) {
+  CheckRoomFor(*given->batch, *handle);
+  const uint64_t before = handle->db->LatestSequence();
+  WriteTo<false>(*handle, *options, nullptr, [&](const WriteOptions& write) {
     return handle->db->Write(write, batch);
   });
+  // lissom does not say which numbers a batch has got. They are known if no
+  // other write has got any meanwhile.
+  const bool is_alone = handle->db->LatestSequence() == before + batch.Count();
+  given->batch->set_sequence(is_alone ? handle->ShownSequence(before + 1) : 0);
+  NoteDeletesOf(*given->batch, *handle);
 }
 
 }  // namespace lissom::rocksdb_c

@@ -1,4 +1,11 @@
 lissom_test(functions_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(durability_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(saved_options_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(errors_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(numbers_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(files_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(memory_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(prefix_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(no_memory_test THREADS ALONE DEPS lissom::rocksdb_parts)
 
 # The system's RocksDB is not built for the thread sanitizer, which would report its atomics.

@@ -2,10 +2,8 @@
 // and the features whose files differ.
 #include <atomic>
 #include <filesystem>
-#include <fstream>
 #include <functional>
 #include <map>
-#include <sstream>
 #include <string>
 #include <thread>
 #include <utility>
@@ -13,7 +11,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "tests/src/rocksdb/c_helpers.h"
+#include "tests/src/rocksdb/c_fixture.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::functions_test {
@@ -23,6 +21,8 @@ using c_helpers::ErrorOf;
 using c_helpers::Keep;
 using c_helpers::Name;
 using c_helpers::Owned;
+using c_helpers::ReadFile;
+using c_helpers::Refuses;
 using c_helpers::ValueOf;
 using ::testing::AllOf;
 using ::testing::EndsWith;
@@ -30,80 +30,7 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-std::string ReadFile(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
-}
-
-auto Refuses(const std::string& what) {
-  return AllOf(StartsWith("Not implemented: "), HasSubstr(what));
-}
-
-class CFunctions : public testing::Test {
- protected:
-  CFunctions() { rocksdb_options_set_create_if_missing(options_, 1); }
-  ~CFunctions() override {
-    Close();
-    rocksdb_writeoptions_destroy(write_);
-    rocksdb_readoptions_destroy(read_);
-    rocksdb_options_destroy(options_);
-  }
-
-  std::string Open() {
-    Close();
-    return ErrorOf(
-        [&](char** e) { db_ = rocksdb_open(options_, path_.c_str(), e); });
-  }
-  // Opens the database, and gives each of these keys itself as its value.
-  std::string OpenWith(const std::vector<std::string>& keys) {
-    std::string errors = Open();
-    for (const std::string& key : keys) errors += Put(key, key);
-    return errors;
-  }
-  void Close() { rocksdb_close(std::exchange(db_, nullptr)); }
-  std::string Put(const std::string& key, const std::string& value) {
-    return ErrorOf(rocksdb_put, db_, write_, key.data(), key.size(),
-                   value.data(), value.size());
-  }
-  std::string Get(const std::string& key) {
-    return ValueOf(rocksdb_get, db_, read_, key.data(), key.size());
-  }
-  auto NewIterator() {
-    return Owned(rocksdb_create_iterator(db_, read_), rocksdb_iter_destroy);
-  }
-  // Returns the keys from the current one on, and then the error.
-  static std::string Rest(rocksdb_iterator_t* it) {
-    std::string keys;
-    for (size_t size = 0; rocksdb_iter_valid(it) != 0; rocksdb_iter_next(it)) {
-      const char* const key = rocksdb_iter_key(it, &size);
-      keys.append(key, size);
-    }
-    return keys + ErrorOf(rocksdb_iter_get_error, it);
-  }
-  // Returns the sequence number of each batch of a feed, and then the error.
-  std::string Since(uint64_t sequence) {
-    rocksdb_wal_iterator_t* feed = nullptr;
-    std::string text = ErrorOf([&](char** error) {
-      feed = rocksdb_get_updates_since(db_, sequence, nullptr, error);
-    });
-    if (feed == nullptr) return text;
-    const auto owned = Owned(feed, rocksdb_wal_iter_destroy);
-    for (; rocksdb_wal_iter_valid(feed) != 0; rocksdb_wal_iter_next(feed)) {
-      rocksdb_writebatch_destroy(rocksdb_wal_iter_get_batch(feed, &sequence));
-      text += std::to_string(sequence) + " ";
-    }
-    return text + ErrorOf(rocksdb_wal_iter_status, feed);
-  }
-  void Compact() { rocksdb_compact_range(db_, nullptr, 0, nullptr, 0); }
-
-  const TemporaryDirectory directory_{"functions_test"};
-  const std::string path_ = directory_.path() + "/db";
-  rocksdb_options_t* options_ = rocksdb_options_create();
-  rocksdb_readoptions_t* const read_ = rocksdb_readoptions_create();
-  rocksdb_writeoptions_t* const write_ = rocksdb_writeoptions_create();
-  rocksdb_t* db_ = nullptr;
-};
+class CFunctions : public c_helpers::CFixture {};
 
 TEST_F(CFunctions, AnErrorReplacesAnEarlierOneAndASuccessLeavesIt) {
   ASSERT_EQ(Open(), "");
@@ -128,10 +55,7 @@ TEST_F(CFunctions, OptionsThatChangeResultsKeepADatabaseFromOpening) {
                                                      rocksdb_fifo_compaction);
               }),
               Refuses("FIFO"));
-  EXPECT_THAT(with([&] {
-                rocksdb_options_set_wal_recovery_mode(
-                    options_, rocksdb_skip_any_corrupted_records_recovery);
-              }),
+  EXPECT_THAT(with([&] { rocksdb_options_set_wal_recovery_mode(options_, 4); }),
               Refuses("wal_recovery_mode"));
   const auto order =
       Owned(rocksdb_comparator_with_ts_create(nullptr, Keep, nullptr, nullptr,
@@ -148,6 +72,7 @@ TEST_F(CFunctions, OptionsThatChangeResultsKeepADatabaseFromOpening) {
 
 TEST_F(CFunctions, RefusedReadOptionsFailEveryKindOfRead) {
   ASSERT_EQ(Open(), "");
+  ASSERT_EQ(DeleteRange("a", "z"), "");
   rocksdb_readoptions_set_ignore_range_deletions(read_, 1);
   EXPECT_THAT(Get("k"), Refuses("ignore_range_deletions"));
   rocksdb_readoptions_set_ignore_range_deletions(read_, 0);

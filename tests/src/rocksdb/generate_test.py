@@ -33,7 +33,26 @@ class GenerateTest(unittest.TestCase):
         self.compile(f'#include "{self.header}"\n', "-fsyntax-only",
                      "-std=c99", "-Wall", "-Wpedantic", "-Werror")
 
-    def test_it_agrees_with_rocksdb_and_lacks_little_of_version_7(
+    def test_each_version_has_its_arguments(self) -> None:
+        deletions = "rocksdb_enable_file_deletions(0, {}0);"
+        table = "rocksdb_options_set_plain_table_factory(0, 0, 0, 0, 0{});"
+        prefixes = "rocksdb_slicetransform_create(0, 0, 0, 0, 0{});"
+        more = ", 0, 0, 0, 0"
+        for version, force, fields, in_range in (
+                (7, "1, ", "", ", 0"), (8, "1, ", more, ", 0"),
+                (9, "", more, ", 0"), (10, "", more, ", 0"),
+                (11, "", more, ", 0"), (11, "", more, "")):
+            calls = (deletions.format(force) + table.format(fields)
+                     + prefixes.format(in_range))
+            self.compile(
+                f'#include "{self.header}"\nvoid f(void) {{ {calls} }}\n',
+                "-fsyntax-only", "-Werror", f"-DLISSOM_ROCKSDB_{version}")
+
+    def test_no_exported_function_is_variadic(self) -> None:
+        self.assertNotRegex(self.header.read_text(),
+                            r"(?m)^ROCKSDB_LIBRARY_API.*\.\.\.")
+
+    def test_it_agrees_with_rocksdb_and_has_all_of_version_7(
             self) -> None:
         theirs = self.compile("#include <rocksdb/c.h>\n", "-E")
         functions = set(re.findall(r"\b(rocksdb_\w+)\(", theirs))
@@ -45,7 +64,7 @@ class GenerateTest(unittest.TestCase):
         self.compile("#include <rocksdb/c.h>\n#define LISSOM_ROCKSDB_7\n"
                      f'#include "{self.header}"\n', "-fsyntax-only")
         ours = re.findall(r"\b(rocksdb_\w+)\(", self.header.read_text())
-        self.assertEqual(functions - set(ours), {"rocksdb_delete_file"})
+        self.assertEqual(functions - set(ours), set())
 
 
 if __name__ == "__main__":

@@ -1,0 +1,249 @@
+#include "src/rocksdb/file_layers.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <charconv>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <system_error>
+#include <typeinfo>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/rocksdb/environment.h"
+#include "src/rocksdb/errors.h"
+
+namespace lissom::rocksdb_c {
+namespace {
+
+// Passes all calls on.
+class FileLayer : public FileSystem {
+ public:
+  explicit FileLayer(std::shared_ptr<FileSystem> files)
+      : files_(std::move(files)) {}
+
+  absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
+      const std::string& path) override {
+    auto opened = files_->OpenDirectory(path);
+    if (!opened.ok() || *opened == nullptr) return opened;
+    return Above(*std::move(opened), path);
+  }
+
+  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+      const std::string& path, const IoContext& context) override {
+    return files_->Create(path, context);
+  }
+  absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
+      const std::string& path, const IoContext& context) override {
+    return files_->OpenForRead(path, context);
+  }
+  absl::Status RemoveFile(const std::string& path,
+                          const IoContext& context) override {
+    return files_->RemoveFile(path, context);
+  }
+  absl::Status RenameFile(const std::string& from, const std::string& to,
+                          const IoContext& context) override {
+    return files_->RenameFile(from, to, context);
+  }
+  absl::Status LinkFile(const std::string& from, const std::string& to,
+                        const IoContext& context) override {
+    return files_->LinkFile(from, to, context);
+  }
+  absl::Status SyncFile(const std::string& path,
+                        const IoContext& context) override {
+    return files_->SyncFile(path, context);
+  }
+  absl::StatusOr<FileInfo> GetFileInfo(const std::string& path) override {
+    return files_->GetFileInfo(path);
+  }
+  absl::StatusOr<std::vector<std::string>> ListDirectory(
+      const std::string& path) override {
+    return files_->ListDirectory(path);
+  }
+  absl::Status CreateDirectory(const std::string& path) override {
+    return files_->CreateDirectory(path);
+  }
+  absl::Status RemoveDirectory(const std::string& path) override {
+    return files_->RemoveDirectory(path);
+  }
+  absl::Status SyncDirectory(const std::string& path) override {
+    return files_->SyncDirectory(path);
+  }
+  absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
+      const std::string& path) override {
+    return files_->LockFile(path);
+  }
+  std::optional<uint64_t> FreeBytes(const std::string& path) override {
+    return files_->FreeBytes(path);
+  }
+
+ private:
+  // Returns a layer like this one above `opened`, which has opened `path`.
+  virtual std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
+                                            const std::string& path) const = 0;
+
+  const std::shared_ptr<FileSystem> files_;
+};
+
+class NotesLayer final : public FileLayer {
+ public:
+  NotesLayer(std::shared_ptr<FileSystem> files, std::string notes)
+      : FileLayer(std::move(files)), notes_(std::move(notes)) {}
+
+  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+      const std::string& path, const IoContext& context) override {
+    auto file = FileLayer::Create(path, context);
+    if (file.ok() && context.kind == IoContext::Kind::kInfoLog) {
+      const std::string_view pieces[] = {notes_};
+      // A database opens even if its messages cannot be written.
+      (*file)->Append(pieces, context).IgnoreError();
+    }
+    return file;
+  }
+
+ private:
+  std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
+                                    const std::string&) const override {
+    return std::make_shared<NotesLayer>(std::move(opened), notes_);
+  }
+
+  const std::string notes_;
+};
+
+class MovedLogLayer final : public FileLayer {
+ public:
+  MovedLogLayer(std::shared_ptr<FileSystem> files, std::string log)
+      : FileLayer(std::move(files)), log_(std::move(log)) {}
+
+  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+      const std::string& path, const IoContext& context) override {
+    if (context.kind == IoContext::Kind::kInfoLog) {
+      // There may be no earlier log.
+      RenameFile(log_, log_ + ".old", context).IgnoreError();
+      auto file = FileLayer::Create(log_, context);
+      if (file.ok()) return file;
+    }
+    return FileLayer::Create(path, context);
+  }
+
+ private:
+  std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
+                                    const std::string&) const override {
+    return std::make_shared<MovedLogLayer>(std::move(opened), log_);
+  }
+
+  const std::string log_;
+};
+
+class ModeLayer final : public FileLayer {
+ public:
+  // `directory` is the one that `files` has opened, or empty.
+  ModeLayer(std::shared_ptr<FileSystem> files, mode_t mode,
+            const std::string& directory)
+      : FileLayer(std::move(files)),
+        mode_(mode),
+        prefix_(directory + "/"),
+        descriptor_(directory.empty()
+                        ? -1
+                        : open(directory.c_str(), O_DIRECTORY | O_CLOEXEC)) {}
+  ~ModeLayer() override {
+    if (descriptor_ >= 0) close(descriptor_);
+  }
+
+  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+      const std::string& path, const IoContext& context) override {
+    return Changing(path, mode_, FileLayer::Create(path, context));
+  }
+  absl::Status LinkFile(const std::string& from, const std::string& to,
+                        const IoContext& context) override {
+    return Changing(to, mode_, FileLayer::LinkFile(from, to, context));
+  }
+  absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
+      const std::string& path) override {
+    return Changing(path, mode_, FileLayer::LockFile(path));
+  }
+  // Those who may read the files may also enter the directory.
+  absl::Status CreateDirectory(const std::string& path) override {
+    return Changing(path, mode_ | (mode_ & 0444) >> 2,
+                    FileLayer::CreateDirectory(path));
+  }
+
+ private:
+  std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
+                                    const std::string& path) const override {
+    return std::make_shared<ModeLayer>(std::move(opened), mode_, path);
+  }
+
+  // Errors are ignored, because some file systems have no modes.
+  template <typename Result>
+  Result Changing(const std::string& path, mode_t mode, Result made) const {
+    if (!made.ok()) return made;
+    if (descriptor_ >= 0 && path.starts_with(prefix_)) {
+      fchmodat(descriptor_, path.c_str() + prefix_.size(), mode, 0);
+    } else {
+      chmod(path.c_str(), mode);
+    }
+    return made;
+  }
+
+  const mode_t mode_;
+  const std::string prefix_;
+  const int descriptor_;  // It follows the directory if that is moved.
+};
+
+// Returns `path` from the root on, with underscores for all special characters.
+std::string FlatName(const std::string& path) {
+  std::error_code ignored;  // The name is then empty.
+  std::string name = std::filesystem::absolute(path, ignored).string();
+  name.erase(0, 1);
+  for (char& c : name) {
+    if (!absl::ascii_isalnum(c) && c != '-' && c != '.') c = '_';
+  }
+  return name;
+}
+
+}  // namespace
+
+std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files) {
+  const std::string text = ValueOfVariable(kFileModeVariable);
+  if (text.empty()) return files;
+  const std::shared_ptr<FileSystem> posix = FileSystem::Posix();
+  const FileSystem& given = *files;
+  const FileSystem& of_machine = *posix;
+  if (typeid(given) != typeid(of_machine)) return files;
+  mode_t mode = 0;
+  const char* const end = text.data() + text.size();
+  if (std::from_chars(text.data(), end, mode, 8).ptr != end ||
+      (mode & ~mode_t{0066}) != 0600) {
+    Reject(absl::StrCat(kFileModeVariable, " cannot be '", text,
+                        "': give a mode from 600 to 666, such as 644"));
+  }
+  return std::make_shared<ModeLayer>(std::move(files), mode, "");
+}
+
+void MoveLog(const std::string& path, const std::string& directory,
+             DBOptions& options) {
+  // It may exist. If it cannot, LOG stays in the database's directory.
+  options.file_system->CreateDirectory(directory).IgnoreError();
+  options.file_system = std::make_shared<MovedLogLayer>(
+      options.file_system, directory + "/" + FlatName(path) + "_LOG");
+}
+
+void AddLogNotes(const std::vector<std::string>& lines, DBOptions& options) {
+  if (options.info_log != nullptr) {
+    for (const std::string& line : lines) {
+      options.info_log->Log(LogLevel::kInfo, line);
+    }
+  } else if (!lines.empty()) {
+    options.file_system = std::make_shared<NotesLayer>(
+        options.file_system, absl::StrJoin(lines, "\n") + "\n");
+  }
+}
+
+}  // namespace lissom::rocksdb_c

@@ -1,0 +1,29 @@
+// File systems that change one thing about another one. They wrap no file, so
+// reads and writes cost nothing more.
+#ifndef LISSOM_SRC_ROCKSDB_FILE_LAYERS_H_
+#define LISSOM_SRC_ROCKSDB_FILE_LAYERS_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lissom/options.h"
+
+namespace lissom::rocksdb_c {
+
+// Gives new files and directories the mode that LISSOM_ROCKSDB_FILE_MODE asks
+// for. Returns `files` if it is not set, or if they are not the machine's.
+std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files);
+
+// Moves the file LOG of the database at `path` to `directory`, under the name
+// that RocksDB gives it there. Does nothing if there can be no such directory.
+void MoveLog(const std::string& path, const std::string& directory,
+             DBOptions& options);
+
+// Gives `lines` to options.info_log. Without one, it changes
+// options.file_system so that each new file LOG begins with them.
+void AddLogNotes(const std::vector<std::string>& lines, DBOptions& options);
+
+}  // namespace lissom::rocksdb_c
+
+#endif  // LISSOM_SRC_ROCKSDB_FILE_LAYERS_H_

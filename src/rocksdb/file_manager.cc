@@ -1,0 +1,77 @@
+#include "src/rocksdb/file_manager.h"
+
+#include "absl/strings/str_cat.h"
+#include "src/rocksdb/errors.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::rocksdb_c {
+namespace {
+
+uint64_t FileBytesOf(const DB& db) {
+  const Metrics metrics = db.GetMetrics();
+  return metrics.table_bytes + metrics.blob_file_bytes;
+}
+
+}  // namespace
+
+void FileManager::Add(const DB& db, const std::string& path) {
+  const std::lock_guard lock(mu_);
+  by_path_[path].db = &db;
+  NoteChange();
+}
+
+void FileManager::Remove(const DB& db) {
+  const std::lock_guard lock(mu_);
+  for (auto& [path, database] : by_path_) {
+    if (database.db == &db) database = {nullptr, FileBytesOf(db)};
+  }
+}
+
+void FileManager::Forget(const std::string& path) {
+  const std::lock_guard lock(mu_);
+  by_path_.erase(path);
+}
+
+uint64_t FileManager::TotalBytes() {
+  const std::lock_guard lock(mu_);
+  uint64_t bytes = 0;
+  for (const auto& [path, database] : by_path_) {
+    bytes +=
+        database.db == nullptr ? database.bytes : FileBytesOf(*database.db);
+  }
+  return bytes;
+}
+
+bool FileManager::IsFull() {
+  const uint64_t limit = limit_;
+  return limit != 0 && TotalBytes() >= limit;
+}
+
+void FileManager::CheckRoom() {
+  if (!may_be_full_) return;
+  // The flag stays set while there is no room, because other threads must see
+  // it. The second look finds a change that came just before it was cleared.
+  if (!IsFull()) may_be_full_ = false;
+  if (!IsFull()) return;
+  may_be_full_ = true;
+  throw Error(absl::StrCat(
+      "IO error: Space limit reached: Max allowed space was reached: the "
+      "tables have ",
+      TotalBytes(), " bytes; deletes are still accepted"));
+}
+
+void AfterChange(rocksdb_sst_file_manager_t& handle) noexcept {
+  handle.manager->set_limit(handle.max_allowed_space_usage);
+  handle.manager->NoteChange();
+}
+
+uint64_t SstFileManagerGetTotalSize(rocksdb_sst_file_manager_t* handle) {
+  return handle->manager->TotalBytes();
+}
+
+bool SstFileManagerIsMaxAllowedSpaceReached(
+    rocksdb_sst_file_manager_t* handle) {
+  return handle->manager->IsFull();
+}
+
+}  // namespace lissom::rocksdb_c

@@ -1,0 +1,277 @@
+#include "src/rocksdb/saved_options.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "lissom/db.h"
+#include "src/rocksdb/directories.h"
+#include "src/rocksdb/options_text.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::rocksdb_c {
+namespace {
+
+constexpr const char* kTemporarySuffix = ".tmp";
+constexpr const char* kMayLackPrefixExtractor = "may_lack_prefix_extractor";
+
+std::string ChecksumOf(absl::string_view text) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const char c : text) {
+    hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
+  }
+  return absl::StrCat(absl::Hex(hash, absl::kZeroPad16));
+}
+
+std::string SubjectOfFamily(std::string_view name) {
+  return "family " + std::string(name);
+}
+
+std::string LineOf(const std::string& subject,
+                   const std::vector<Assignment>& assignments) {
+  std::string text = absl::CEscape(subject);
+  for (const auto& [name, value] : assignments) {
+    absl::StrAppend(&text, "\t", name, "=", absl::CEscape(value));
+  }
+  return absl::StrCat(ChecksumOf(text), "\t", text, "\n");
+}
+
+std::string LineOf(const std::string& subject,
+                   const rocksdb_options_t& options) {
+  std::vector<Assignment> assignments = AssignmentsOf(options);
+  // It would keep the database from opening with the loaded options.
+  std::erase_if(assignments, [](const Assignment& assignment) {
+    return assignment.first == "error_if_exists";
+  });
+  if (options.may_lack_prefix_extractor) {
+    assignments.emplace_back(kMayLackPrefixExtractor, "1");
+  }
+  return LineOf(subject, assignments);
+}
+
+// Returns nullopt if there is no file.
+std::optional<std::string> ReadWhole(const SavedOptionsPlace& place) {
+  if (!Exists(place.files, place.path())) return std::nullopt;
+  const auto file = Check(place.files.OpenForRead(place.path(), {}));
+  std::string scratch(Check(file->Size()), '\0');
+  return std::string(Check(file->Read(0, scratch.size(), scratch.data(), {})));
+}
+
+void AppendDurably(WritableFile& file, std::string_view bytes) {
+  Check(file.Append({&bytes, 1}, {}));
+  Check(file.Sync({}));
+}
+
+// Returns the file, to which more can be appended.
+std::unique_ptr<WritableFile> ReplaceWhole(const SavedOptionsPlace& place,
+                                           std::string_view bytes) {
+  const std::string temporary = place.path() + kTemporarySuffix;
+  place.files.RemoveFile(temporary, {}).IgnoreError();  // A crash may leave it.
+  auto file = Check(place.files.Create(temporary, {}));
+  AppendDurably(*file, bytes);
+  Check(place.files.RenameFile(temporary, place.path(), {}));
+  Check(place.files.SyncDirectory(place.directory));
+  return file;
+}
+
+// What the lines of a file say.
+struct Subjects {
+  explicit Subjects(const std::string& bytes) {
+    std::vector<std::string> lines = absl::StrSplit(bytes, '\n');
+    lines.pop_back();  // It is empty, or cut off.
+    for (const std::string& line : lines) {
+      if (!Add(line)) is_damaged = true;
+    }
+    if (!by_name.contains("database")) is_damaged = true;
+  }
+
+  bool Add(const std::string& line) {
+    const Assignment parts = absl::StrSplit(line, absl::MaxSplits('\t', 1));
+    if (parts.first != ChecksumOf(parts.second)) return false;
+    std::vector<std::string> fields = absl::StrSplit(parts.second, '\t');
+    for (std::string& field : fields) {
+      if (!absl::CUnescape(std::string(field), &field)) return false;
+    }
+    std::vector<Assignment>& assignments = by_name[fields[0]];
+    assignments.clear();
+    for (size_t i = 1; i < fields.size(); ++i) {
+      assignments.emplace_back(
+          Assignment(absl::StrSplit(fields[i], absl::MaxSplits('=', 1))));
+    }
+    return true;
+  }
+
+  uint64_t SequenceOffset() const {
+    const auto found = by_name.find("sequence");
+    uint64_t offset = 0;
+    const bool has_it = found != by_name.end() && !found->second.empty() &&
+                        absl::SimpleAtoi(found->second[0].second, &offset);
+    return has_it ? offset : 0;
+  }
+
+  // `lenient` skips the options of later releases.
+  std::unique_ptr<rocksdb_options_t> OptionsOf(const std::string& subject,
+                                               const rocksdb_options_t& base,
+                                               bool lenient) const {
+    auto options = std::make_unique<rocksdb_options_t>(base);
+    const auto found = by_name.find(subject);
+    options->may_lack_prefix_extractor = found == by_name.end();
+    if (found == by_name.end()) return options;
+    for (const Assignment& assignment : found->second) {
+      if (assignment.first == kMayLackPrefixExtractor) {
+        options->may_lack_prefix_extractor = true;
+        continue;
+      }
+      try {
+        AssignOption(assignment, *options);
+      } catch (const Error&) {
+        if (!lenient) throw;
+      }
+    }
+    return options;
+  }
+
+  std::map<std::string, std::vector<Assignment>> by_name;
+  bool is_damaged = false;
+};
+
+}  // namespace
+
+SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
+                           const std::string& directory,
+                           const rocksdb_options_t& database,
+                           std::span<const FamilyRequest> families,
+                           std::optional<uint64_t> new_offset)
+    : files_(std::move(files)), place_{*files_, directory} {
+  const std::string stored = ReadWhole(place_).value_or("");
+  const auto set_offset = [&](uint64_t offset) {
+    sequence_offset_ = offset;
+    lines_["sequence"] =
+        LineOf("sequence", {Assignment("offset", std::to_string(offset))});
+  };
+  set_offset(new_offset.value_or(Subjects(stored).SequenceOffset()));
+  lines_["database"] = LineOf("database", database);
+  for (const FamilyRequest& family : families) {
+    const std::string subject = SubjectOfFamily(family.name);
+    lines_[subject] = LineOf(subject, *family.options);
+  }
+  if (AllLines() != stored) Rewrite();
+  file_.reset();  // Most programs change nothing more.
+  // An offset that the next open would not find must not be used.
+  if (is_behind_) set_offset(ReadSequenceOffset(*files_, directory));
+}
+
+SavedOptions::~SavedOptions() {
+  if (is_behind_) Rewrite();
+}
+
+void SavedOptions::SetFamily(std::string_view name,
+                             const rocksdb_options_t& options) {
+  const std::string subject = SubjectOfFamily(name);
+  const std::string line = LineOf(subject, options);
+  const std::lock_guard lock(mu_);
+  if (std::exchange(lines_[subject], line) == line && !is_behind_) return;
+  if (file_ == nullptr || file_->size() > max_file_bytes_) return Rewrite();
+  try {
+    AppendDurably(*file_, line);
+  } catch (...) {
+    Rewrite();
+  }
+}
+
+// Its line does no harm until the next rewrite.
+void SavedOptions::RemoveFamily(std::string_view name) {
+  const std::lock_guard lock(mu_);
+  lines_.erase(SubjectOfFamily(name));
+}
+
+std::string SavedOptions::AllLines() const {
+  std::string bytes;
+  for (const auto& [subject, line] : lines_) bytes += line;
+  return bytes;
+}
+
+void SavedOptions::Rewrite() noexcept try {
+  constexpr size_t kSlackBytes = 64 << 10;
+  file_.reset();
+  file_ = ReplaceWhole(place_, AllLines());
+  max_file_bytes_ = 2 * file_->size() + kSlackBytes;
+  is_behind_ = false;
+} catch (...) {
+  is_behind_ = true;
+}
+
+uint64_t ReadSequenceOffset(FileSystem& files, const std::string& directory) {
+  return Subjects(ReadWhole({files, directory}).value_or("")).SequenceOffset();
+}
+
+void CopySavedOptions(const SavedOptionsPlace& from,
+                      const SavedOptionsPlace& to) {
+  const std::optional<std::string> bytes = ReadWhole(from);
+  if (bytes.has_value()) Check(ReplaceWhole(to, *bytes)->Close());
+}
+
+bool RemoveSavedOptions(FileSystem& files, const std::string& directory) {
+  if (Check(files.GetFileInfo(directory)).type != FileInfo::Type::kDirectory) {
+    return false;
+  }
+  const std::string path = SavedOptionsPlace{files, directory}.path();
+  bool has_removed = false;
+  for (const std::string& its : {path + kTemporarySuffix, path}) {
+    if (!Exists(files, its)) continue;
+    Check(files.RemoveFile(its, {}));
+    has_removed = true;
+  }
+  return has_removed;
+}
+
+// A family without saved options gets the defaults. As with RocksDB, a program
+// must add its callbacks again.
+void LoadLatestOptions(const char* path, rocksdb_env_t* env, bool lenient,
+                       rocksdb_cache_t* cache, rocksdb_options_t** database,
+                       size_t* count, char*** names,
+                       rocksdb_options_t*** families) {
+  *database = nullptr;
+  *count = 0;
+  *names = nullptr;
+  *families = nullptr;
+  rocksdb_options_t base;
+  OptionsSetEnv(&base, env);
+  BlockBasedOptionsSetBlockCache(&base.table, cache);
+  Options options;
+  options.file_system = base.files;
+  if (LacksDatabase(options, path)) {
+    throw Error(absl::StrCat(
+        "NotFound: No options files found in the DB directory: ", path));
+  }
+  const auto stored = DB::ListColumnFamilies(options, path);
+  CheckOpened(stored.status(), *base.files, path);
+  const SavedOptionsPlace place = {*base.files, path};
+  const std::optional<std::string> bytes = ReadWhole(place);
+  const Subjects subjects(bytes.value_or(""));
+  if (bytes.has_value() && subjects.is_damaged) {
+    throw Error("Corruption: " + place.path() +
+                " is damaged; open the database once with all its options");
+  }
+  auto common = subjects.OptionsOf("database", base, lenient);
+  std::vector<std::unique_ptr<rocksdb_options_t>> each;
+  for (const std::string& name : *stored) {
+    each.push_back(subjects.OptionsOf(SubjectOfFamily(name), base, lenient));
+  }
+  *names = CopyTexts(*stored, count);
+  *families = ReleaseAll(each, count);
+  *database = common.release();
+}
+
+void LoadLatestOptionsDestroy(rocksdb_options_t* database, char** names,
+                              rocksdb_options_t** families, size_t count) {
+  delete database;
+  if (names != nullptr) ListColumnFamiliesDestroy(names, count);
+  for (size_t i = 0; i < count && families != nullptr; ++i) delete families[i];
+  Free(families);
+}
+
+}  // namespace lissom::rocksdb_c

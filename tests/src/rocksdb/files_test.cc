@@ -1,0 +1,149 @@
+// Where files go, who may read them, and how large they may become.
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <string>
+
+#include "tests/src/rocksdb/c_fixture.h"
+
+namespace lissom::files_test {
+namespace {
+
+using c_helpers::ErrorOf;
+using c_helpers::Owned;
+using c_helpers::ReadFile;
+using c_helpers::Variable;
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+class CFiles : public c_helpers::CFixture {
+ protected:
+  auto NewManager() {
+    auto manager = Owned(rocksdb_sst_file_manager_create(nullptr),
+                         rocksdb_sst_file_manager_destroy);
+    rocksdb_options_set_sst_file_manager(options_, manager.get());
+    return manager;
+  }
+};
+
+TEST_F(CFiles, AFileManagerCountsTheTablesOfAllItsDatabases) {
+  const auto manager = NewManager();
+  ASSERT_EQ(OpenWith({"a"}), "");
+  ASSERT_EQ(Flush(), "");
+  const uint64_t first = Property("live-sst-files-size");
+  EXPECT_EQ(rocksdb_sst_file_manager_get_total_size(manager.get()), first);
+  Close();
+  db_ = rocksdb_open(options_, (path_ + "2").c_str(), nullptr);
+  ASSERT_EQ(Put("b", ""), "");
+  ASSERT_EQ(Flush(), "");
+  const uint64_t second = Property("live-sst-files-size");
+  EXPECT_EQ(rocksdb_sst_file_manager_get_total_size(manager.get()),
+            first + second);
+  ASSERT_EQ(ErrorOf(rocksdb_destroy_db, options_, path_.c_str()), "");
+  EXPECT_EQ(rocksdb_sst_file_manager_get_total_size(manager.get()), second);
+}
+
+TEST_F(CFiles, AtItsLimitOnlyDeletesAreAcceptedUntilTheyHaveMadeRoom) {
+  const auto manager = NewManager();
+  rocksdb_sst_file_manager_set_max_allowed_space_usage(manager.get(), 100);
+  auto* const database =
+      rocksdb_optimistictransactiondb_open(options_, path_.c_str(), nullptr);
+  db_ = rocksdb_optimistictransactiondb_get_base_db(database);
+  ASSERT_EQ(Put("a", std::string(1000, 'a')), "");
+  EXPECT_FALSE(
+      rocksdb_sst_file_manager_is_max_allowed_space_reached(manager.get()));
+  ASSERT_EQ(Flush(), "");
+  EXPECT_TRUE(
+      rocksdb_sst_file_manager_is_max_allowed_space_reached(manager.get()));
+  const auto is_full = StartsWith(
+      "IO error: Space limit reached: Max allowed space was reached");
+  EXPECT_THAT(Put("b", ""), is_full);
+  const auto batch =
+      Owned(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
+  rocksdb_writebatch_delete(batch.get(), "a", 1);
+  EXPECT_EQ(ErrorOf(rocksdb_write, db_, write_, batch.get()), "");
+  rocksdb_writebatch_put(batch.get(), "b", 1, "", 0);
+  EXPECT_THAT(ErrorOf(rocksdb_write, db_, write_, batch.get()), is_full);
+  const auto how = Owned(rocksdb_optimistictransaction_options_create(),
+                         rocksdb_optimistictransaction_options_destroy);
+  const auto t = Owned(
+      rocksdb_optimistictransaction_begin(database, write_, how.get(), nullptr),
+      rocksdb_transaction_destroy);
+  ASSERT_EQ(ErrorOf(rocksdb_transaction_put, t.get(), "b", 1, "", 0), "");
+  EXPECT_THAT(ErrorOf(rocksdb_transaction_commit, t.get()), is_full);
+  EXPECT_EQ(Get("b"), "absent");
+  Compact();
+  EXPECT_EQ(Put("c", ""), "");
+}
+
+TEST_F(CFiles, TheLogGoesToItsDirectory) {
+  const std::string logs = directory_.path() + "/logs";
+  rocksdb_options_set_db_log_dir(options_, logs.c_str());
+  rocksdb_options_set_bloom_locality(options_, 7);
+  for (int i = 0; i < 3; ++i) ASSERT_EQ(Open(), "");
+  Close();
+  EXPECT_FALSE(std::filesystem::exists(path_ + "/LOG"));
+  std::map<std::string, std::string> files;
+  for (const auto& entry : std::filesystem::directory_iterator(logs)) {
+    files[entry.path().filename()] = ReadFile(entry.path());
+  }
+  ASSERT_EQ(files.size(), 2u);
+  EXPECT_THAT(files.begin()->first, testing::EndsWith("_db_LOG"));
+  EXPECT_THAT(files.begin()->second,
+              AllOf(HasSubstr("bloom_locality"), HasSubstr("closed")));
+  rocksdb_options_set_db_log_dir(options_, (logs + "/no/parent").c_str());
+  ASSERT_EQ(Open(), "");
+  EXPECT_TRUE(std::filesystem::exists(path_ + "/LOG"));
+}
+
+TEST_F(CFiles, AVariableLetsOtherUsersReadTheFiles) {
+  const auto mode_of = [](const std::filesystem::path& path) {
+    return static_cast<int>(std::filesystem::status(path).permissions()) & 0777;
+  };
+  for (const char* wrong : {"rw", "44", "755"}) {
+    const Variable variable("LISSOM_ROCKSDB_FILE_MODE", wrong);
+    EXPECT_THAT(Open(), HasSubstr("LISSOM_ROCKSDB_FILE_MODE"));
+  }
+  const Variable variable("LISSOM_ROCKSDB_FILE_MODE", "640");
+  ASSERT_EQ(OpenWith({"a"}), "");
+  const auto checkpoint = Owned(rocksdb_checkpoint_object_create(db_, nullptr),
+                                rocksdb_checkpoint_object_destroy);
+  ASSERT_EQ(ErrorOf(rocksdb_checkpoint_create, checkpoint.get(),
+                    (path_ + "2").c_str(), 0),
+            "");
+  Close();
+  for (const auto& entry :
+       std::filesystem::recursive_directory_iterator(directory_.path())) {
+    EXPECT_EQ(mode_of(entry), entry.is_directory() ? 0750 : 0640) << entry;
+  }
+}
+
+TEST_F(CFiles, AnIngestionMovesAFileThatIsNamedLikeATableButNoLiveOne) {
+  ASSERT_EQ(Open(), "");
+  const std::string file = path_ + "/123456789012.sst";
+  const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
+                            rocksdb_sstfilewriter_destroy);
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_open, writer.get(), file.c_str()),
+            "");
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_put, writer.get(), "k", 1, "in", 2),
+            "");
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_finish, writer.get()), "");
+  const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
+                         rocksdb_ingestexternalfileoptions_destroy);
+  rocksdb_ingestexternalfileoptions_set_move_files(how.get(), 1);
+  const auto ingest = [&](const std::string& path) {
+    const char* const name = path.c_str();
+    return ErrorOf(rocksdb_ingest_external_file, db_, &name, 1, how.get());
+  };
+  ASSERT_EQ(ingest(file), "");
+  EXPECT_FALSE(std::filesystem::exists(file));
+  const auto live = Owned(rocksdb_livefiles(db_), rocksdb_livefiles_destroy);
+  EXPECT_THAT(ingest(path_ + rocksdb_livefiles_name(live.get(), 0)),
+              StartsWith("Invalid argument: "));
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Get("k"), "in");
+}
+
+}  // namespace
+}  // namespace lissom::files_test
