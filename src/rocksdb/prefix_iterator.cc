@@ -10,6 +10,14 @@
 namespace lissom::rocksdb_c {
 namespace {
 
+// Returns whether an iterator that is made later for a prefix shows the same
+// keys. A compaction filter changes them even under a snapshot.
+bool MayNarrow(const rocksdb_options_t& options, bool is_tailing) {
+  const bool has_filter =
+      options.filter.has_value() || options.filter_factory != nullptr;
+  return options.order.compare == nullptr && (is_tailing || !has_filter);
+}
+
 class PrefixIterator final : public Iterator {
  public:
   PrefixIterator(DB& db, std::shared_ptr<const Family> family,
@@ -20,7 +28,7 @@ class PrefixIterator final : public Iterator {
         options_(std::move(options)),
         snapshot_(std::move(snapshot)),
         is_tailing_(is_tailing),
-        may_narrow_(family_->options.order.compare == nullptr) {
+        may_narrow_(MayNarrow(family_->options, is_tailing)) {
     if (may_narrow_ && snapshot_ == nullptr && !is_tailing) {
       snapshot_ = db.GetSnapshot();  // After Close, the next call says so.
       may_narrow_ = snapshot_ != nullptr;
@@ -85,9 +93,12 @@ class PrefixIterator final : public Iterator {
   // Takes the prefix of `target`, and the iterator that is best for it. Returns
   // one that is no longer needed, or null.
   std::unique_ptr<Iterator> Choose(std::string_view target) {
-    prefix_ = PrefixOf(target);
+    const std::optional<std::string_view> prefix = PrefixOf(target);
+    prefix_ = prefix;
     current_ = whole_.get();
-    if (!may_narrow_ || !prefix_ || !target.starts_with(*prefix_)) {
+    // If the extractor returns other bytes than the first ones of the key, then
+    // keys may have this prefix without beginning with it.
+    if (!may_narrow_ || !prefix || prefix->data() != target.data()) {
       return nullptr;
     }
     std::unique_ptr<Iterator> other;
@@ -111,12 +122,6 @@ class PrefixIterator final : public Iterator {
   }
   void Settle() {
     is_valid_ = current_->Valid() && (!prefix_ || PrefixOf(key()) == prefix_);
-    // A compaction filter ignores snapshots, so a later iterator might not have
-    // the keys that the program has seen.
-    if (family_->options.filter.has_value() ||
-        family_->options.filter_factory != nullptr) {
-      may_narrow_ = may_narrow_ && is_tailing_;
-    }
   }
 
   DB& db_;

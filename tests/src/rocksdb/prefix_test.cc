@@ -82,6 +82,35 @@ TEST_F(CPrefix, AllSeeksShowTheMomentOfTheIterator) {
   EXPECT_EQ(From(earlier.get(), "bb"), "bb2");
 }
 
+TEST_F(CPrefix, ACompactionFilterTakesNoKeyFromAnEarlierIterator) {
+  const auto filter =
+      Owned(rocksdb_compactionfilter_create(
+                nullptr, c_helpers::Keep,
+                [](void*, int, const char*, size_t, const char*, size_t, char**,
+                   size_t*, unsigned char*) -> unsigned char { return 1; },
+                c_helpers::Name),
+            rocksdb_compactionfilter_destroy);
+  rocksdb_options_set_compaction_filter(options_, filter.get());
+  ASSERT_EQ(OpenWith({"aa1"}), "");
+  const auto it = NewIterator();
+  Compact();
+  ASSERT_EQ(Get("aa1"), "absent");
+  EXPECT_EQ(From(it.get(), "aa"), "aa1");
+}
+
+TEST_F(CPrefix, AKeyNeedNotBeginWithItsPrefix) {
+  const auto second_byte = [](void*, const char* key, size_t, size_t* size) {
+    *size = 1;
+    return const_cast<char*>(key + 1);
+  };
+  rocksdb_options_set_prefix_extractor(
+      options_,
+      rocksdb_slicetransform_create(nullptr, c_helpers::Keep, +second_byte,
+                                    nullptr, c_helpers::Name));
+  ASSERT_EQ(OpenWith({"aa", "ba", "cb"}), "");
+  EXPECT_EQ(From(NewIterator().get(), "aa"), "aaba");
+}
+
 TEST_F(CPrefix, AnIteratorOutlivesItsFamily) {
   ASSERT_EQ(OpenFamilies({options_}), "");
   ASSERT_EQ(ErrorOf(rocksdb_put_cf, db_, write_, families_[1], "aa1", 3, "", 0),
