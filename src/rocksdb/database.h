@@ -88,8 +88,11 @@ struct rocksdb_t {
 
   // Returns the number by which the program knows a sequence number of lissom.
   uint64_t ShownSequence(uint64_t sequence) const {
-    return sequence - std::min(sequence, sequence_offset);
+    return sequence - std::min(sequence, sequence_offset.load());
   }
+  // Returns the offset that the saved options have for this database; nullopt
+  // if damage has destroyed it.
+  std::optional<uint64_t> SavedSequenceOffset() const;
   // Call this when a call has changed the tables of a family.
   void NoteNewTables(const lissom::rocksdb_c::Family& family) const;
 
@@ -108,7 +111,7 @@ struct rocksdb_t {
   bool has_write_rules = false;
   // In lissom the families that were created together with the database have
   // taken so many sequence numbers. In RocksDB they take none.
-  uint64_t sequence_offset = 0;
+  std::atomic<uint64_t> sequence_offset = 0;
   size_t max_memtable_bytes = 0;  // The limit that lissom has fixed at Open.
   lissom::rocksdb_c::ManualCompactions manual_compactions;
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.

@@ -149,17 +149,27 @@ void AddToWatchers(const OpenRequest& request, rocksdb_t& handle) {
   handle.has_write_rules = true;
 }
 
-void SaveOptions(const OpenRequest& request, bool is_new, rocksdb_t& handle) {
-  if (request.read_only) {
-    handle.sequence_offset = ReadSequenceOffset(*handle.directory, handle.path);
-    return;
-  }
+uint64_t SequenceOffsetOf(const OpenRequest& request, bool is_new,
+                          const rocksdb_t& handle) {
+  const size_t families = handle.db->ColumnFamilyNames().size();
   // Another process may have created and filled the database since the look.
-  const uint64_t sequence = handle.db->LatestSequence();
-  const bool is_empty = is_new && sequence + 1 == handle.families.All().size();
+  if (is_new && handle.db->LatestSequence() + 1 == families)
+    return families - 1;
+  const std::optional<uint64_t> offset = handle.SavedSequenceOffset();
+  // With other numbers a replica could skip or repeat writes.
+  if (!offset && families > 1 && request.options->paranoid_checks != 0) {
+    throw Error(
+        "Corruption: " + handle.path + "/" + kSavedOptionsName +
+        " is damaged. If you remove it or turn paranoid_checks off, the "
+        "database opens, but its sequence numbers may be higher");
+  }
+  return offset.value_or(0);
+}
+
+void SaveOptions(const OpenRequest& request, rocksdb_t& handle) {
   handle.saved_options = std::make_unique<SavedOptions>(
       handle.directory, handle.path, *request.options, request.families,
-      is_empty ? std::optional(sequence) : std::nullopt);
+      handle.sequence_offset);
   handle.sequence_offset = handle.saved_options->sequence_offset();
 }
 
@@ -186,7 +196,8 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   handle->max_memtable_bytes = MemtableBytesOf(options);
   AddToWatchers(request, *handle);
   FamilyHandles families = AddFamilies(request, options, *handle);
-  SaveOptions(request, !exists, *handle);
+  handle->sequence_offset = SequenceOffsetOf(request, !exists, *handle);
+  if (!request.read_only) SaveOptions(request, *handle);
   for (size_t i = 0; i < families.size() && request.handles != nullptr; ++i) {
     request.handles[i] = families[i].release();
   }

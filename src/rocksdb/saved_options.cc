@@ -30,17 +30,9 @@ std::string SubjectOfFamily(std::string_view name) {
   return "family " + std::string(name);
 }
 
-std::string LineOf(const std::string& subject,
-                   const std::vector<Assignment>& assignments) {
-  std::string text = absl::CEscape(subject);
-  for (const auto& [name, value] : assignments) {
-    absl::StrAppend(&text, "\t", name, "=", absl::CEscape(value));
-  }
-  return absl::StrCat(ChecksumOf(text), "\t", text, "\n");
-}
-
-std::string LineOf(const std::string& subject,
-                   const rocksdb_options_t& options) {
+// Returns the part of a line from its subject on.
+std::string FieldsOfSubject(const std::string& subject,
+                            const rocksdb_options_t& options) {
   std::vector<Assignment> assignments = AssignmentsOf(options);
   // It would keep the database from opening with the loaded options.
   std::erase_if(assignments, [](const Assignment& assignment) {
@@ -49,7 +41,11 @@ std::string LineOf(const std::string& subject,
   if (options.may_lack_prefix_extractor) {
     assignments.emplace_back(kMayLackPrefixExtractor, "1");
   }
-  return LineOf(subject, assignments);
+  std::string text = absl::CEscape(subject);
+  for (const auto& [name, value] : assignments) {
+    absl::StrAppend(&text, "\t", name, "=", absl::CEscape(value));
+  }
+  return text;
 }
 
 // Returns nullopt if there is no file.
@@ -95,21 +91,17 @@ struct Subjects {
     for (std::string& field : fields) {
       if (!absl::CUnescape(std::string(field), &field)) return false;
     }
-    std::vector<Assignment>& assignments = by_name[fields[0]];
+    uint64_t offset = 0;
+    if (fields.size() < 2 || !absl::SimpleAtoi(fields[0], &offset))
+      return false;
+    sequence_offset = offset;
+    std::vector<Assignment>& assignments = by_name[fields[1]];
     assignments.clear();
-    for (size_t i = 1; i < fields.size(); ++i) {
+    for (size_t i = 2; i < fields.size(); ++i) {
       assignments.emplace_back(
           Assignment(absl::StrSplit(fields[i], absl::MaxSplits('=', 1))));
     }
     return true;
-  }
-
-  uint64_t SequenceOffset() const {
-    const auto found = by_name.find("sequence");
-    uint64_t offset = 0;
-    const bool has_it = found != by_name.end() && !found->second.empty() &&
-                        absl::SimpleAtoi(found->second[0].second, &offset);
-    return has_it ? offset : 0;
   }
 
   // `lenient` skips the options of later releases.
@@ -135,6 +127,7 @@ struct Subjects {
   }
 
   std::map<std::string, std::vector<Assignment>> by_name;
+  std::optional<uint64_t> sequence_offset;
   bool is_damaged = false;
 };
 
@@ -144,24 +137,21 @@ SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
                            const std::string& directory,
                            const rocksdb_options_t& database,
                            std::span<const FamilyRequest> families,
-                           std::optional<uint64_t> new_offset)
-    : files_(std::move(files)), place_{*files_, directory} {
-  const std::string stored = ReadWhole(place_).value_or("");
-  const auto set_offset = [&](uint64_t offset) {
-    sequence_offset_ = offset;
-    lines_["sequence"] =
-        LineOf("sequence", {Assignment("offset", std::to_string(offset))});
-  };
-  set_offset(new_offset.value_or(Subjects(stored).SequenceOffset()));
-  lines_["database"] = LineOf("database", database);
+                           uint64_t sequence_offset)
+    : files_(std::move(files)),
+      place_{*files_, directory},
+      sequence_offset_(sequence_offset) {
+  fields_["database"] = FieldsOfSubject("database", database);
   for (const FamilyRequest& family : families) {
     const std::string subject = SubjectOfFamily(family.name);
-    lines_[subject] = LineOf(subject, *family.options);
+    fields_[subject] = FieldsOfSubject(subject, *family.options);
   }
-  if (AllLines() != stored) Rewrite();
+  if (AllLines() != ReadWhole(place_)) Rewrite();
   file_.reset();  // Most programs change nothing more.
   // An offset that the next open would not find must not be used.
-  if (is_behind_) set_offset(ReadSequenceOffset(*files_, directory));
+  if (is_behind_ && ReadSequenceOffset(*files_, directory) != sequence_offset) {
+    sequence_offset_ = 0;
+  }
 }
 
 SavedOptions::~SavedOptions() {
@@ -171,12 +161,12 @@ SavedOptions::~SavedOptions() {
 void SavedOptions::SetFamily(std::string_view name,
                              const rocksdb_options_t& options) {
   const std::string subject = SubjectOfFamily(name);
-  const std::string line = LineOf(subject, options);
+  const std::string fields = FieldsOfSubject(subject, options);
   const std::lock_guard lock(mu_);
-  if (std::exchange(lines_[subject], line) == line && !is_behind_) return;
+  if (std::exchange(fields_[subject], fields) == fields && !is_behind_) return;
   if (file_ == nullptr || file_->size() > max_file_bytes_) return Rewrite();
   try {
-    AppendDurably(*file_, line);
+    AppendDurably(*file_, LineOf(fields));
   } catch (...) {
     Rewrite();
   }
@@ -185,12 +175,17 @@ void SavedOptions::SetFamily(std::string_view name,
 // Its line does no harm until the next rewrite.
 void SavedOptions::RemoveFamily(std::string_view name) {
   const std::lock_guard lock(mu_);
-  lines_.erase(SubjectOfFamily(name));
+  fields_.erase(SubjectOfFamily(name));
+}
+
+std::string SavedOptions::LineOf(const std::string& fields) const {
+  const std::string text = absl::StrCat(sequence_offset_, "\t", fields);
+  return absl::StrCat(ChecksumOf(text), "\t", text, "\n");
 }
 
 std::string SavedOptions::AllLines() const {
   std::string bytes;
-  for (const auto& [subject, line] : lines_) bytes += line;
+  for (const auto& [subject, fields] : fields_) bytes += LineOf(fields);
   return bytes;
 }
 
@@ -204,8 +199,11 @@ void SavedOptions::Rewrite() noexcept try {
   is_behind_ = true;
 }
 
-uint64_t ReadSequenceOffset(FileSystem& files, const std::string& directory) {
-  return Subjects(ReadWhole({files, directory}).value_or("")).SequenceOffset();
+std::optional<uint64_t> ReadSequenceOffset(FileSystem& files,
+                                           const std::string& directory) {
+  const std::optional<std::string> bytes = ReadWhole({files, directory});
+  if (!bytes.has_value()) return 0;
+  return Subjects(*bytes).sequence_offset;
 }
 
 void CopySavedOptions(const SavedOptionsPlace& from,

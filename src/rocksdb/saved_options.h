@@ -2,11 +2,12 @@
 // database, for rocksdb_load_latest_options. lissom's own file OPTIONS has only
 // the translation.
 //
-//   line = checksum TAB subject (TAB name=value)... NEWLINE
+//   line = checksum TAB offset TAB subject (TAB name=value)... NEWLINE
 //
-// The subject is "sequence", "database", or "family " and a name. The last line
-// of a subject counts. Fields are escaped as in C. The checksum is FNV-1a of
-// what follows its tab, in 16 hexadecimal digits.
+// The subject is "database", or "family " and a name. The last line of a
+// subject counts. Fields are escaped as in C. The checksum is FNV-1a of what
+// follows its tab, in 16 hexadecimal digits. Each line has the sequence offset
+// of the database, because a program cannot set that again after damage.
 //
 // An open replaces the file in one step if it differs. Later changes are
 // appended, so that many families take linear time; a last line that is cut off
@@ -44,14 +45,13 @@ struct SavedOptionsPlace {
 
 class SavedOptions {
  public:
-  // `new_offset` is the sequence offset of a database that was just created.
   SavedOptions(std::shared_ptr<FileSystem> files, const std::string& directory,
                const rocksdb_options_t& database,
                std::span<const FamilyRequest> families,
-               std::optional<uint64_t> new_offset);
+               uint64_t sequence_offset);
   ~SavedOptions();
 
-  // See rocksdb_t::sequence_offset. It is 0 unless the file has it.
+  // See rocksdb_t::sequence_offset. It is 0 unless the file has the given one.
   uint64_t sequence_offset() const { return sequence_offset_; }
 
   void SetFamily(std::string_view name, const rocksdb_options_t& options);
@@ -59,20 +59,23 @@ class SavedOptions {
 
  private:
   // All need mu_, or that no other thread has the object.
+  std::string LineOf(const std::string& fields) const;
   std::string AllLines() const;
   void Rewrite() noexcept;
 
   const std::shared_ptr<FileSystem> files_;
   const SavedOptionsPlace place_;
   uint64_t sequence_offset_ = 0;
-  std::mutex mu_;                             // Guards the rest.
-  std::map<std::string, std::string> lines_;  // By their subjects.
-  std::unique_ptr<WritableFile> file_;        // Null: the next change rewrites.
-  size_t max_file_bytes_ = 0;                 // So does one beyond this size.
+  std::mutex mu_;                              // Guards the rest.
+  std::map<std::string, std::string> fields_;  // By their subjects.
+  std::unique_ptr<WritableFile> file_;  // Null: the next change rewrites.
+  size_t max_file_bytes_ = 0;           // So does one beyond this size.
   bool is_behind_ = false;
 };
 
-uint64_t ReadSequenceOffset(FileSystem& files, const std::string& directory);
+// Returns 0 if there is no file, and nullopt if none of its lines is intact.
+std::optional<uint64_t> ReadSequenceOffset(FileSystem& files,
+                                           const std::string& directory);
 // Makes a durable copy, if there is a file at `from`.
 void CopySavedOptions(const SavedOptionsPlace& from,
                       const SavedOptionsPlace& to);

@@ -1,6 +1,8 @@
 // Statistics, properties and sequence numbers.
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
+#include <string>
 #include <utility>
 
 #include "tests/src/rocksdb/c_fixture.h"
@@ -10,6 +12,7 @@ namespace {
 
 using c_helpers::ErrorOf;
 using c_helpers::Owned;
+using c_helpers::ReadFile;
 using c_helpers::Variable;
 using ::testing::AllOf;
 using ::testing::Ge;
@@ -17,7 +20,10 @@ using ::testing::HasSubstr;
 using ::testing::Le;
 using ::testing::StartsWith;
 
-class CNumbers : public c_helpers::CFixture {};
+class CNumbers : public c_helpers::CFixture {
+ protected:
+  const std::string file_ = path_ + "/rocksdb-options";
+};
 
 TEST_F(CNumbers, ALineOfAHistogramHasSixFields) {
   rocksdb_options_enable_statistics(options_);
@@ -108,9 +114,56 @@ TEST_F(CNumbers, TheFamiliesOfANewDatabaseTakeNoSequenceNumbers) {
 TEST_F(CNumbers, AnOlderDatabaseKeepsItsSequenceNumbers) {
   ASSERT_EQ(OpenFamilies({options_, options_}), "");
   Close();
-  std::filesystem::remove(path_ + "/rocksdb-options");
+  std::filesystem::remove(file_);
   ASSERT_EQ(OpenFamilies({options_, options_}), "");
   EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 2u);
+}
+
+TEST_F(CNumbers, DamageNeverChangesSequenceNumbersWithoutAWord) {
+  ASSERT_EQ(OpenFamilies({options_}), "");
+  ASSERT_EQ(Put("a", ""), "");
+  Close();
+  const std::string bytes = ReadFile(file_);
+  for (size_t at = 0; at < bytes.size(); at += 5) {
+    std::string damaged = bytes;
+    damaged[at] ^= 1;
+    std::ofstream(file_) << damaged;
+    ASSERT_EQ(OpenFamilies({options_}), "");
+    EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 1u) << at;
+    Close();
+  }
+  std::ofstream(file_) << std::string(bytes.size(), '\0');
+  const auto names_it = AllOf(StartsWith("Corruption: "), HasSubstr(file_));
+  EXPECT_THAT(OpenFamilies({options_}), names_it);
+  EXPECT_THAT(ErrorOf(rocksdb_open_for_read_only, options_, path_.c_str(), 0),
+              names_it);
+  rocksdb_options_set_paranoid_checks(options_, 0);
+  ASSERT_EQ(OpenFamilies({options_}), "");
+  EXPECT_EQ(Get("a"), "");
+}
+
+TEST_F(CNumbers, TheOffsetOfAnEarlierDatabaseHidesNoLaterWrite) {
+  ASSERT_EQ(OpenFamilies({options_, options_}), "");
+  Close();
+  const std::string earlier = ReadFile(file_);
+  std::filesystem::remove_all(path_);
+  ASSERT_EQ(Open(), "");
+  Close();
+  std::ofstream(file_) << earlier;
+  ASSERT_EQ(OpenWith({"a", "b", "c"}), "");
+  EXPECT_EQ(Since(0), "1 2 3 ");
+}
+
+TEST_F(CNumbers, ASecondaryThatOpensDuringTheCreationGetsTheSameNumbers) {
+  ASSERT_EQ(OpenFamilies({options_, options_}), "");
+  std::filesystem::rename(file_, file_ + ".tmp");
+  const auto secondary =
+      Owned(rocksdb_open_as_secondary(options_, path_.c_str(), "", nullptr),
+            rocksdb_close);
+  std::filesystem::rename(file_ + ".tmp", file_);
+  ASSERT_EQ(Put("a", ""), "");
+  ASSERT_EQ(ErrorOf(rocksdb_try_catch_up_with_primary, secondary.get()), "");
+  EXPECT_EQ(rocksdb_get_latest_sequence_number(secondary.get()), 1u);
 }
 
 }  // namespace
