@@ -157,9 +157,18 @@ rocksdb_backup_engine_t* BackupEngineOpenOpts(
 void BackupEngineCreateNewBackup(rocksdb_backup_engine_t* handle,
                                  rocksdb_t* database) {
   handle->mark.Check();
-  const uint64_t id = Check(handle->engine->CreateBackup(*database->db)).id;
-  CopySavedOptions({*database->directory, database->path},
-                   {*handle->files, handle->directory, OptionsNameOf(id)});
+  const auto place_of = [&](uint64_t id) {
+    return SavedOptionsPlace{*handle->files, handle->directory,
+                             OptionsNameOf(id)};
+  };
+  const SavedOptionsPlace from = {*database->directory, database->path};
+  // The options go first, so that a crash or a full disk leaves no backup
+  // without them. The id is another one if the newest backup was deleted.
+  const std::vector<BackupInfo> earlier = Check(handle->engine->ListBackups());
+  CopySavedOptions(from, place_of(earlier.empty() ? 1 : earlier.back().id + 1));
+  const SavedOptionsPlace to =
+      place_of(Check(handle->engine->CreateBackup(*database->db)).id);
+  if (!Exists(to.files, to.path())) CopySavedOptions(from, to);
 }
 
 void BackupEnginePurgeOldBackups(rocksdb_backup_engine_t* handle,
@@ -238,8 +247,17 @@ void CheckpointCreate(rocksdb_checkpoint_t* handle, const char* path,
     Reject(absl::StrCat("Directory exists: ", status.message()));
   }
   Check(status);
-  CopySavedOptions({*database.directory, database.path},
-                   {*WithFileMode(database.files), path});
+  try {
+    CopySavedOptions({*database.directory, database.path},
+                     {*WithFileMode(database.files), path});
+  } catch (...) {
+    // It would pass for complete, and keep the next try from succeeding.
+    RemoveSavedOptions(*database.files, path);
+    Options options;
+    options.file_system = database.files;
+    DB::Destroy(options, path).IgnoreError();  // The first error counts.
+    throw;
+  }
 }
 
 }  // namespace lissom::rocksdb_c

@@ -190,6 +190,38 @@ TEST_F(CSavedOptions, CheckpointsAndBackupsHaveThem) {
   }
 }
 
+TEST_F(CSavedOptions, NoCheckpointOrBackupStaysWithoutThem) {
+  ASSERT_EQ(Open(), "");
+  const std::string stored = path_ + ".backups";
+  const auto backups =
+      Owned(rocksdb_backup_engine_open(options_, stored.c_str(), nullptr),
+            rocksdb_backup_engine_close);
+  const auto back_up = [&] {
+    return ErrorOf(rocksdb_backup_engine_create_new_backup, backups.get(), db_);
+  };
+  std::filesystem::create_directory(stored + "/000001.rocksdb-options.tmp");
+  EXPECT_NE(back_up(), "");
+  const auto info = Owned(rocksdb_backup_engine_get_backup_info(backups.get()),
+                          rocksdb_backup_engine_info_destroy);
+  EXPECT_EQ(rocksdb_backup_engine_info_count(info.get()), 0);
+  std::filesystem::remove(stored + "/000001.rocksdb-options.tmp");
+  ASSERT_EQ(back_up(), "");
+  ASSERT_EQ(ErrorOf(rocksdb_backup_engine_purge_old_backups, backups.get(), 0),
+            "");
+  ASSERT_EQ(back_up(), "");
+  EXPECT_EQ(ReadFile(stored + "/000002.rocksdb-options"), ReadFile(file_));
+
+  std::filesystem::remove(file_);
+  std::filesystem::create_directory(file_);
+  const std::string copy = path_ + ".copy";
+  const auto checkpoint = Owned(rocksdb_checkpoint_object_create(db_, nullptr),
+                                rocksdb_checkpoint_object_destroy);
+  EXPECT_NE(
+      ErrorOf(rocksdb_checkpoint_create, checkpoint.get(), copy.c_str(), 0),
+      "");
+  EXPECT_FALSE(std::filesystem::exists(copy));
+}
+
 TEST_F(CSavedOptions, WithoutADatabaseNoneAreFound) {
   EXPECT_THAT(Loaded(path_).error, StartsWith("NotFound: "));
   ASSERT_EQ(Open(), "");
