@@ -5,39 +5,24 @@
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
-namespace {
 
-uint64_t FileBytesOf(const DB& db) {
-  const Metrics metrics = db.GetMetrics();
-  return metrics.table_bytes + metrics.blob_file_bytes;
-}
-
-}  // namespace
-
-void FileManager::Add(const DB& db, const std::string& path) {
+void FileManager::Add(const DB& db) {
   const std::lock_guard lock(mu_);
-  by_path_[path].db = &db;
+  databases_.insert(&db);
   NoteChange();
 }
 
 void FileManager::Remove(const DB& db) {
   const std::lock_guard lock(mu_);
-  for (auto& [path, database] : by_path_) {
-    if (database.db == &db) database = {nullptr, FileBytesOf(db)};
-  }
-}
-
-void FileManager::Forget(const std::string& path) {
-  const std::lock_guard lock(mu_);
-  by_path_.erase(path);
+  databases_.erase(&db);
 }
 
 uint64_t FileManager::TotalBytes() {
   const std::lock_guard lock(mu_);
   uint64_t bytes = 0;
-  for (const auto& [path, database] : by_path_) {
-    bytes +=
-        database.db == nullptr ? database.bytes : FileBytesOf(*database.db);
+  for (const DB* db : databases_) {
+    const Metrics metrics = db->GetMetrics();
+    bytes += metrics.table_bytes + metrics.blob_file_bytes;
   }
   return bytes;
 }

@@ -1,5 +1,5 @@
 // FileManager is RocksDB's SstFileManager: it adds up the tables and blob files
-// of several databases, and ends their growth at a limit. Logs do not count, so
+// of open databases, and ends their growth at a limit. Logs do not count, so
 // it is not lissom's max_space_bytes.
 //
 // Threads: thread-safe.
@@ -10,10 +10,9 @@
 
 #include <atomic>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <mutex>
-#include <string>
+#include <set>
 
 #include "lissom/db.h"
 #include "lissom/event_listener.h"
@@ -25,11 +24,9 @@ class FileManager final : public EventListener {
  public:
   void set_limit(uint64_t bytes) { limit_ = bytes; }  // 0: there is none.
 
-  // `db` must live until it is removed, and have this among its listeners. Its
-  // files count until its path is forgotten.
-  void Add(const DB& db, const std::string& path);
+  // `db` must live until it is removed, and have this among its listeners.
+  void Add(const DB& db);
   void Remove(const DB& db);
-  void Forget(const std::string& path);
 
   uint64_t TotalBytes();
   bool IsFull();
@@ -42,15 +39,10 @@ class FileManager final : public EventListener {
   void OnTableCreated(const TableEvent& /*event*/) override { NoteChange(); }
 
  private:
-  struct Database {
-    const DB* db = nullptr;  // Null: it is closed.
-    uint64_t bytes = 0;
-  };
-
   std::atomic<uint64_t> limit_ = 0;
   std::atomic<bool> may_be_full_ = true;
   std::mutex mu_;
-  std::map<std::string, Database> by_path_;  // Guarded by mu_.
+  std::set<const DB*> databases_;  // Guarded by mu_.
 };
 
 void AfterChange(rocksdb_sst_file_manager_t& handle) noexcept;

@@ -145,7 +145,7 @@ void AddToWatchers(const OpenRequest& request, rocksdb_t& handle) {
   if (given.statistics != nullptr) given.statistics->Add(*handle.db);
   if (given.file_manager == nullptr || request.read_only) return;
   handle.file_manager = given.file_manager;
-  handle.file_manager->Add(*handle.db, handle.path);
+  handle.file_manager->Add(*handle.db);
   handle.has_write_rules = true;
 }
 
@@ -326,7 +326,6 @@ void DestroyDb(const rocksdb_options_t* given, const char* path) {
   const absl::Status status = DB::Destroy(options, path);
   // In RocksDB it is no error if there are only other files.
   if (has_database || !absl::IsInvalidArgument(status)) Check(status);
-  if (given->file_manager != nullptr) given->file_manager->Forget(path);
   // The directory stays if it has other files.
   if (RemoveSavedOptions(*given->files, path)) {
     given->files->RemoveDirectory(path).IgnoreError();

@@ -27,20 +27,20 @@ class CFiles : public c_helpers::CFixture {
   }
 };
 
-TEST_F(CFiles, AFileManagerCountsTheTablesOfAllItsDatabases) {
+TEST_F(CFiles, AFileManagerCountsTheTablesOfAllItsOpenDatabases) {
   const auto manager = NewManager();
   ASSERT_EQ(OpenWith({"a"}), "");
   ASSERT_EQ(Flush(), "");
   const uint64_t first = Property("live-sst-files-size");
   EXPECT_EQ(rocksdb_sst_file_manager_get_total_size(manager.get()), first);
-  Close();
+  auto other = Owned(db_, rocksdb_close);
   db_ = rocksdb_open(options_, (path_ + "2").c_str(), nullptr);
   ASSERT_EQ(Put("b", ""), "");
   ASSERT_EQ(Flush(), "");
   const uint64_t second = Property("live-sst-files-size");
   EXPECT_EQ(rocksdb_sst_file_manager_get_total_size(manager.get()),
             first + second);
-  ASSERT_EQ(ErrorOf(rocksdb_destroy_db, options_, path_.c_str()), "");
+  other.reset();
   EXPECT_EQ(rocksdb_sst_file_manager_get_total_size(manager.get()), second);
 }
 
