@@ -124,6 +124,9 @@ class MovedLogLayer final : public FileLayer {
   absl::StatusOr<std::unique_ptr<WritableFile>> Create(
       const std::string& path, const IoContext& context) override {
     if (context.kind == IoContext::Kind::kInfoLog) {
+      // Only now, because it may be within the directory of a new database. It
+      // may exist. If it cannot, LOG stays in the database's directory.
+      CreateDirectory(log_.substr(0, log_.rfind('/'))).IgnoreError();
       // There may be no earlier log.
       RenameFile(log_, log_ + ".old", context).IgnoreError();
       auto file = FileLayer::Create(log_, context);
@@ -229,8 +232,6 @@ std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files) {
 
 void MoveLog(const std::string& path, const std::string& directory,
              DBOptions& options) {
-  // It may exist. If it cannot, LOG stays in the database's directory.
-  options.file_system->CreateDirectory(directory).IgnoreError();
   options.file_system = std::make_shared<MovedLogLayer>(
       options.file_system, directory + "/" + FlatName(path) + "_LOG");
 }

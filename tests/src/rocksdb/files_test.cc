@@ -97,6 +97,19 @@ TEST_F(CFiles, TheLogGoesToItsDirectory) {
   EXPECT_TRUE(std::filesystem::exists(path_ + "/LOG"));
 }
 
+TEST_F(CFiles, TheDirectoryOfTheLogMayBeWithinANewDatabase) {
+  const std::string logs = path_ + "/logs";
+  rocksdb_options_set_db_log_dir(options_, logs.c_str());
+  for (const bool exists : {false, true}) {
+    if (exists) std::filesystem::create_directory(path_);
+    ASSERT_EQ(Open(), "");
+    Close();
+    EXPECT_TRUE(std::filesystem::exists(logs));
+    EXPECT_FALSE(std::filesystem::exists(path_ + "/LOG"));
+    std::filesystem::remove_all(path_);
+  }
+}
+
 TEST_F(CFiles, AVariableLetsOtherUsersReadTheFiles) {
   const auto mode_of = [](const std::filesystem::path& path) {
     return static_cast<int>(std::filesystem::status(path).permissions()) & 0777;
