@@ -40,9 +40,14 @@ inline bool Found(const absl::Status& status) {
 inline bool Found(const absl::Status& status, const rocksdb_t& handle,
                   const rocksdb_readoptions_t& options,
                   const rocksdb_column_family_handle_t* family) {
-  if (Found(status)) return true;
-  CheckRangeDeletes(handle, options, family);
-  return false;
+  const bool found = Found(status);
+  // A merge may have missed the value or the operands that a range delete
+  // hides.
+  if (options.ignore_range_deletions != 0 &&
+      (!found || handle.FamilyOf(family)->options.merge_operator != nullptr)) {
+    CheckRangeDeletes(handle, options, family);
+  }
+  return found;
 }
 
 // ReadKey for options that are not ready.

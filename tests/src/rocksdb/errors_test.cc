@@ -222,6 +222,17 @@ TEST_F(CErrors, ReadsMayIgnoreRangeDeletesWhereThatMakesNoDifference) {
   EXPECT_EQ(Get("b") + scan(), "absenta");
 }
 
+TEST_F(CErrors, AMergeAboveARangeDeleteCannotIgnoreIt) {
+  ASSERT_EQ(Set(options_, "merge_operator=uint64add"), "");
+  ASSERT_EQ(Open(), "");
+  rocksdb_readoptions_set_ignore_range_deletions(read_, 1);
+  ASSERT_EQ(Put("k", "11111111"), "");
+  EXPECT_EQ(Get("k"), "11111111");
+  ASSERT_EQ(DeleteRange("a", "z"), "");
+  ASSERT_EQ(ErrorOf(rocksdb_merge, db_, write_, "k", 1, "22222222", 8), "");
+  EXPECT_THAT(Get("k"), Refuses("ignore_range_deletions"));
+}
+
 TEST_F(CErrors, ANullTimestampIsNone) {
   ASSERT_EQ(OpenWith({"k"}), "");
   for (const auto set : {rocksdb_readoptions_set_timestamp,
