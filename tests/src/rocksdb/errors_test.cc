@@ -268,5 +268,23 @@ TEST_F(CErrors, TheRecoveryThatSkipsRecordsOpensAnIntactDatabase) {
   EXPECT_EQ(Get("z"), "z");
 }
 
+TEST_F(CErrors, TheRecoveryThatSkipsRecordsReportsADamagedOne) {
+  rocksdb_options_set_wal_recovery_mode(
+      options_, rocksdb_skip_any_corrupted_records_recovery);
+  rocksdb_writeoptions_set_sync(write_, 1);
+  ASSERT_EQ(OpenWith({"first", "second", "third", "fourth"}), "");
+  const std::string crashed = path_ + "2";
+  std::filesystem::copy(path_, crashed);
+  for (const auto& entry : std::filesystem::directory_iterator(crashed)) {
+    if (entry.path().extension() != ".log") continue;
+    std::string bytes = ReadFile(entry.path());
+    const size_t at = bytes.find("second");
+    if (at != std::string::npos) bytes[at] ^= 1;
+    std::ofstream(entry.path()) << bytes;
+  }
+  EXPECT_THAT(ErrorOf(rocksdb_open, options_, crashed.c_str()),
+              StartsWith("Corruption: "));
+}
+
 }  // namespace
 }  // namespace lissom::errors_test
