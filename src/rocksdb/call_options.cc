@@ -74,12 +74,11 @@ void ReadoptionsSetIterateUpperBound(rocksdb_readoptions_t* options,
 }
 
 const rocksdb_snapshot_t* NewSnapshotHandle(
-    const rocksdb_t& database,
     const std::shared_ptr<const Snapshot>& snapshot) {
   auto* const handle =
       new (Allocate(sizeof(rocksdb_snapshot_t))) rocksdb_snapshot_t{};
   if (snapshot != nullptr) {
-    *handle = {&snapshot, database.ShownSequence(snapshot->sequence())};
+    *handle = {&snapshot, snapshot->sequence()};
   }
   return handle;
 }
@@ -88,7 +87,7 @@ const rocksdb_snapshot_t* CreateSnapshot(rocksdb_t* handle) try {
   auto snapshot = std::make_unique<std::shared_ptr<const Snapshot>>(
       handle->db->GetSnapshot());
   if (*snapshot == nullptr) throw std::bad_alloc();
-  const uint64_t sequence = handle->ShownSequence((*snapshot)->sequence());
+  const uint64_t sequence = (*snapshot)->sequence();
   // The allocation comes before the release.
   return new rocksdb_snapshot_t{snapshot.release(), sequence};
 } catch (const std::bad_alloc&) {

@@ -29,7 +29,7 @@ void AfterChange(rocksdb_writeoptions_t& options) noexcept;
 // Returns a handle that the program releases with rocksdb_free. It does not own
 // `snapshot`, which may be null.
 const rocksdb_snapshot_t* NewSnapshotHandle(
-    const rocksdb_t& database, const std::shared_ptr<const Snapshot>& snapshot);
+    const std::shared_ptr<const Snapshot>& snapshot);
 
 }  // namespace lissom::rocksdb_c
 

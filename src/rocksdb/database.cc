@@ -16,13 +16,6 @@ void rocksdb_t::ThrowRefusal(const char* text) {
   throw lissom::rocksdb_c::Error(text);
 }
 
-std::optional<uint64_t> rocksdb_t::SavedSequenceOffset() const {
-  const auto offset = lissom::rocksdb_c::ReadSequenceOffset(*directory, path);
-  // The file of an earlier database must not hide the next writes from feeds.
-  if (offset > db->LatestSequence()) return 0;
-  return offset;
-}
-
 void rocksdb_t::NoteNewTables(const lissom::rocksdb_c::Family& family) const {
   family.deletions->NoteNewTables(*db, family.handle);
   if (file_manager != nullptr) file_manager->NoteChange();
@@ -138,10 +131,6 @@ char* GetDbIdentity(rocksdb_t* handle, size_t* size) {
 
 void TryCatchUpWithPrimary(rocksdb_t* handle) {
   Check(handle->db->CatchUp());
-  // The primary saves its offset a moment after it has created the database.
-  if (handle->sequence_offset == 0) {
-    handle->sequence_offset = handle->SavedSequenceOffset().value_or(0);
-  }
   for (const auto& family : handle->families.All()) {
     family->deletions->ForgetTables();
   }

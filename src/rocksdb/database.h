@@ -7,7 +7,6 @@
 
 #include <rocksdb/c.h>
 
-#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
@@ -86,13 +85,6 @@ struct rocksdb_t {
   }
   [[noreturn]] static void ThrowRefusal(const char* text);
 
-  // Returns the number by which the program knows a sequence number of lissom.
-  uint64_t ShownSequence(uint64_t sequence) const {
-    return sequence - std::min(sequence, sequence_offset.load());
-  }
-  // Returns the offset that the saved options have for this database; nullopt
-  // if damage has destroyed it.
-  std::optional<uint64_t> SavedSequenceOffset() const;
   // Call this when a call has changed the tables of a family.
   void NoteNewTables(const lissom::rocksdb_c::Family& family) const;
 
@@ -109,9 +101,6 @@ struct rocksdb_t {
   std::optional<absl::Duration> lock_timeout;
   // Writes must look at lock_timeout or at file_manager.
   bool has_write_rules = false;
-  // In lissom the families that were created together with the database have
-  // taken so many sequence numbers. In RocksDB they take none.
-  std::atomic<uint64_t> sequence_offset = 0;
   size_t max_memtable_bytes = 0;  // The limit that lissom has fixed at Open.
   lissom::rocksdb_c::ManualCompactions manual_compactions;
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.

@@ -63,18 +63,17 @@ class BatchCopier final : public WriteBatch::Handler {
 }  // namespace
 
 uint64_t GetLatestSequenceNumber(rocksdb_t* handle) {
-  return handle->ShownSequence(handle->db->LatestSequence());
+  return handle->db->LatestSequence();
 }
 
 rocksdb_wal_iterator_t* GetUpdatesSince(rocksdb_t* handle, uint64_t sequence,
                                         const rocksdb_wal_readoptions_t*) {
-  if (sequence > GetLatestSequenceNumber(handle)) {
+  if (sequence > handle->db->LatestSequence()) {
     throw Error("NotFound: this sequence number has not been written yet");
   }
   auto feed = std::make_unique<rocksdb_wal_iterator_t>();
-  feed->sequence_offset = handle->sequence_offset;
-  feed->updates = Check(handle->db->GetUpdatesSince(
-      std::max<uint64_t>(sequence, 1) + feed->sequence_offset));
+  feed->updates =
+      Check(handle->db->GetUpdatesSince(std::max<uint64_t>(sequence, 1)));
   WalIterNext(feed.get());
   return feed.release();
 }
@@ -89,14 +88,14 @@ void WalIterNext(rocksdb_wal_iterator_t* feed) {
       throw Error(
           "NotFound: Gap in sequence numbers: no log has the keys of an "
           "ingestion or of a write with disable_WAL. The logs continue at " +
-          std::to_string(update.next_sequence - feed->sequence_offset));
+          std::to_string(update.next_sequence));
     }
     if (update.kind != Update::Kind::kBatch) continue;
     Batch batch;
     BatchCopier copier(batch);
     Check(update.batch.Iterate(&copier));
-    feed->sequence = update.first_sequence - feed->sequence_offset;
-    batch.set_sequence(feed->sequence);
+    batch.set_sequence(update.first_sequence);
+    feed->sequence = update.first_sequence;
     feed->batch = std::move(batch);
     return;
   }

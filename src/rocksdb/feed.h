@@ -13,7 +13,6 @@ struct rocksdb_wal_iterator_t {
   std::unique_ptr<lissom::UpdateIterator> updates;
   std::optional<lissom::rocksdb_c::Batch> batch;  // nullopt: at the end.
   uint64_t sequence = 0;                          // The first one of `batch`.
-  uint64_t sequence_offset = 0;                   // That of the database.
   lissom::rocksdb_c::Mark mark;
 };
 

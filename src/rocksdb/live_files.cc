@@ -22,13 +22,7 @@ uint64_t BytesOf(const rocksdb_livefiles_t& files) {
 // The callers cannot return an error. There is one only in a database that is
 // closed or has no memory, whose other calls fail, too.
 std::vector<LiveTable> TablesOf(const rocksdb_t& handle) {
-  std::vector<LiveTable> tables =
-      handle.db->GetLiveTables().value_or(std::vector<LiveTable>());
-  for (LiveTable& table : tables) {
-    table.smallest_sequence = handle.ShownSequence(table.smallest_sequence);
-    table.largest_sequence = handle.ShownSequence(table.largest_sequence);
-  }
-  return tables;
+  return handle.db->GetLiveTables().value_or(std::vector<LiveTable>());
 }
 
 }  // namespace

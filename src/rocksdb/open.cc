@@ -1,7 +1,6 @@
 // The functions that open, list, destroy or repair the database in a directory.
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -149,30 +148,6 @@ void AddToWatchers(const OpenRequest& request, rocksdb_t& handle) {
   handle.has_write_rules = true;
 }
 
-uint64_t SequenceOffsetOf(const OpenRequest& request, bool is_new,
-                          const rocksdb_t& handle) {
-  const size_t families = handle.db->ColumnFamilyNames().size();
-  // Another process may have created and filled the database since the look.
-  if (is_new && handle.db->LatestSequence() + 1 == families)
-    return families - 1;
-  const std::optional<uint64_t> offset = handle.SavedSequenceOffset();
-  // With other numbers a replica could skip or repeat writes.
-  if (!offset && families > 1 && request.options->paranoid_checks != 0) {
-    throw Error(
-        "Corruption: " + handle.path + "/" + kSavedOptionsName +
-        " is damaged. If you remove it or turn paranoid_checks off, the "
-        "database opens, but its sequence numbers may be higher");
-  }
-  return offset.value_or(0);
-}
-
-void SaveOptions(const OpenRequest& request, rocksdb_t& handle) {
-  handle.saved_options = std::make_unique<SavedOptions>(
-      handle.directory, handle.path, *request.options, request.families,
-      handle.sequence_offset);
-  handle.sequence_offset = handle.saved_options->sequence_offset();
-}
-
 template <typename Handle = rocksdb_t>
 Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   auto handle = std::make_unique<Handle>();
@@ -196,8 +171,10 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   handle->max_memtable_bytes = MemtableBytesOf(options);
   AddToWatchers(request, *handle);
   FamilyHandles families = AddFamilies(request, options, *handle);
-  handle->sequence_offset = SequenceOffsetOf(request, !exists, *handle);
-  if (!request.read_only) SaveOptions(request, *handle);
+  if (!request.read_only) {
+    handle->saved_options = std::make_unique<SavedOptions>(
+        handle->directory, handle->path, given, request.families);
+  }
   for (size_t i = 0; i < families.size() && request.handles != nullptr; ++i) {
     request.handles[i] = families[i].release();
   }

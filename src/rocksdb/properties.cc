@@ -47,9 +47,6 @@ std::optional<uint64_t> NumberOfProperty(const rocksdb_t& handle,
   }
   const auto number = handle.db->GetIntProperty(family.handle, name);
   if (!number.ok()) return std::nullopt;
-  if (name == "rocksdb.oldest-snapshot-sequence") {
-    return handle.ShownSequence(*number);
-  }
   if (name != "rocksdb.estimate-num-keys") return *number;
   // lissom has counted each of these as a key, and it removes one instead.
   const uint64_t deletes =

@@ -1,10 +1,11 @@
 #include "src/rocksdb/saved_options.h"
 
+#include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "lissom/db.h"
@@ -30,9 +31,8 @@ std::string SubjectOfFamily(std::string_view name) {
   return "family " + std::string(name);
 }
 
-// Returns the part of a line from its subject on.
-std::string FieldsOfSubject(const std::string& subject,
-                            const rocksdb_options_t& options) {
+std::string LineOf(const std::string& subject,
+                   const rocksdb_options_t& options) {
   std::vector<Assignment> assignments = AssignmentsOf(options);
   // It would keep the database from opening with the loaded options.
   std::erase_if(assignments, [](const Assignment& assignment) {
@@ -45,7 +45,7 @@ std::string FieldsOfSubject(const std::string& subject,
   for (const auto& [name, value] : assignments) {
     absl::StrAppend(&text, "\t", name, "=", absl::CEscape(value));
   }
-  return text;
+  return absl::StrCat(ChecksumOf(text), "\t", text, "\n");
 }
 
 // Returns nullopt if there is no file.
@@ -54,6 +54,14 @@ std::optional<std::string> ReadWhole(const SavedOptionsPlace& place) {
   const auto file = Check(place.files.OpenForRead(place.path(), {}));
   std::string scratch(Check(file->Size()), '\0');
   return std::string(Check(file->Read(0, scratch.size(), scratch.data(), {})));
+}
+
+bool IsKnownToHold(const SavedOptionsPlace& place, const std::string& bytes) {
+  try {
+    return ReadWhole(place) == bytes;
+  } catch (...) {
+    return false;
+  }
 }
 
 void AppendDurably(WritableFile& file, std::string_view bytes) {
@@ -77,7 +85,9 @@ std::unique_ptr<WritableFile> ReplaceWhole(const SavedOptionsPlace& place,
 struct Subjects {
   explicit Subjects(const std::string& bytes) {
     std::vector<std::string> lines = absl::StrSplit(bytes, '\n');
-    lines.pop_back();  // It is empty, or cut off.
+    // The last one is empty or cut off, unless only its newline is damaged.
+    is_damaged = Add(lines.back().substr(0, lines.back().size() - 1));
+    lines.pop_back();
     for (const std::string& line : lines) {
       if (!Add(line)) is_damaged = true;
     }
@@ -91,13 +101,9 @@ struct Subjects {
     for (std::string& field : fields) {
       if (!absl::CUnescape(std::string(field), &field)) return false;
     }
-    uint64_t offset = 0;
-    if (fields.size() < 2 || !absl::SimpleAtoi(fields[0], &offset))
-      return false;
-    sequence_offset = offset;
-    std::vector<Assignment>& assignments = by_name[fields[1]];
+    std::vector<Assignment>& assignments = by_name[fields[0]];
     assignments.clear();
-    for (size_t i = 2; i < fields.size(); ++i) {
+    for (size_t i = 1; i < fields.size(); ++i) {
       assignments.emplace_back(
           Assignment(absl::StrSplit(fields[i], absl::MaxSplits('=', 1))));
     }
@@ -127,7 +133,6 @@ struct Subjects {
   }
 
   std::map<std::string, std::vector<Assignment>> by_name;
-  std::optional<uint64_t> sequence_offset;
   bool is_damaged = false;
 };
 
@@ -136,22 +141,16 @@ struct Subjects {
 SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
                            const std::string& directory,
                            const rocksdb_options_t& database,
-                           std::span<const FamilyRequest> families,
-                           uint64_t sequence_offset)
+                           std::span<const FamilyRequest> families)
     : files_(std::move(files)),
       place_{*files_, directory},
-      sequence_offset_(sequence_offset) {
-  fields_["database"] = FieldsOfSubject("database", database);
+      database_line_(LineOf("database", database)) {
   for (const FamilyRequest& family : families) {
     const std::string subject = SubjectOfFamily(family.name);
-    fields_[subject] = FieldsOfSubject(subject, *family.options);
+    family_lines_[subject] = LineOf(subject, *family.options);
   }
-  if (AllLines() != ReadWhole(place_)) Rewrite();
+  if (!IsKnownToHold(place_, AllLines())) Rewrite();
   file_.reset();  // Most programs change nothing more.
-  // An offset that the next open would not find must not be used.
-  if (is_behind_ && ReadSequenceOffset(*files_, directory) != sequence_offset) {
-    sequence_offset_ = 0;
-  }
 }
 
 SavedOptions::~SavedOptions() {
@@ -161,12 +160,14 @@ SavedOptions::~SavedOptions() {
 void SavedOptions::SetFamily(std::string_view name,
                              const rocksdb_options_t& options) {
   const std::string subject = SubjectOfFamily(name);
-  const std::string fields = FieldsOfSubject(subject, options);
+  const std::string line = LineOf(subject, options);
   const std::lock_guard lock(mu_);
-  if (std::exchange(fields_[subject], fields) == fields && !is_behind_) return;
+  if (std::exchange(family_lines_[subject], line) == line && !is_behind_) {
+    return;
+  }
   if (file_ == nullptr || file_->size() > max_file_bytes_) return Rewrite();
   try {
-    AppendDurably(*file_, LineOf(fields));
+    AppendDurably(*file_, line);
   } catch (...) {
     Rewrite();
   }
@@ -175,18 +176,13 @@ void SavedOptions::SetFamily(std::string_view name,
 // Its line does no harm until the next rewrite.
 void SavedOptions::RemoveFamily(std::string_view name) {
   const std::lock_guard lock(mu_);
-  fields_.erase(SubjectOfFamily(name));
-}
-
-std::string SavedOptions::LineOf(const std::string& fields) const {
-  const std::string text = absl::StrCat(sequence_offset_, "\t", fields);
-  return absl::StrCat(ChecksumOf(text), "\t", text, "\n");
+  family_lines_.erase(SubjectOfFamily(name));
 }
 
 std::string SavedOptions::AllLines() const {
   std::string bytes;
-  for (const auto& [subject, fields] : fields_) bytes += LineOf(fields);
-  return bytes;
+  for (const auto& [subject, line] : family_lines_) bytes += line;
+  return bytes + database_line_;
 }
 
 void SavedOptions::Rewrite() noexcept try {
@@ -197,13 +193,6 @@ void SavedOptions::Rewrite() noexcept try {
   is_behind_ = false;
 } catch (...) {
   is_behind_ = true;
-}
-
-std::optional<uint64_t> ReadSequenceOffset(FileSystem& files,
-                                           const std::string& directory) {
-  const std::optional<std::string> bytes = ReadWhole({files, directory});
-  if (!bytes.has_value()) return 0;
-  return Subjects(*bytes).sequence_offset;
 }
 
 void CopySavedOptions(const SavedOptionsPlace& from,

@@ -2,28 +2,26 @@
 // database, for rocksdb_load_latest_options. lissom's own file OPTIONS has only
 // the translation.
 //
-//   line = checksum TAB offset TAB subject (TAB name=value)... NEWLINE
+//   line = checksum TAB subject (TAB name=value)... NEWLINE
 //
 // The subject is "database", or "family " and a name. The last line of a
 // subject counts. Fields are escaped as in C. The checksum is FNV-1a of what
-// follows its tab, in 16 hexadecimal digits. Each line has the sequence offset
-// of the database, because a program cannot set that again after damage.
+// follows its tab, in 16 hexadecimal digits.
 //
-// An open replaces the file in one step if it differs. Later changes are
-// appended, so that many families take linear time; a last line that is cut off
-// does not count. If the file cannot be written, the call that has changed the
-// options still succeeds, and the next change or the close tries again.
+// An open replaces the file in one step if it differs or cannot be read. The
+// line "database" comes last then, so a file without it is damaged. Later
+// changes are appended, so that many families take linear time; one that is cut
+// off does not count. If the file cannot be written, the call that has changed
+// the options still succeeds, and the next change or the close tries again.
 //
 // Threads: thread-safe. The database must be open for writing meanwhile.
 #ifndef LISSOM_SRC_ROCKSDB_SAVED_OPTIONS_H_
 #define LISSOM_SRC_ROCKSDB_SAVED_OPTIONS_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -47,35 +45,27 @@ class SavedOptions {
  public:
   SavedOptions(std::shared_ptr<FileSystem> files, const std::string& directory,
                const rocksdb_options_t& database,
-               std::span<const FamilyRequest> families,
-               uint64_t sequence_offset);
+               std::span<const FamilyRequest> families);
   ~SavedOptions();
-
-  // See rocksdb_t::sequence_offset. It is 0 unless the file has the given one.
-  uint64_t sequence_offset() const { return sequence_offset_; }
 
   void SetFamily(std::string_view name, const rocksdb_options_t& options);
   void RemoveFamily(std::string_view name);
 
  private:
   // All need mu_, or that no other thread has the object.
-  std::string LineOf(const std::string& fields) const;
   std::string AllLines() const;
   void Rewrite() noexcept;
 
   const std::shared_ptr<FileSystem> files_;
   const SavedOptionsPlace place_;
-  uint64_t sequence_offset_ = 0;
-  std::mutex mu_;                              // Guards the rest.
-  std::map<std::string, std::string> fields_;  // By their subjects.
+  const std::string database_line_;
+  std::mutex mu_;                                    // Guards the rest.
+  std::map<std::string, std::string> family_lines_;  // By their subjects.
   std::unique_ptr<WritableFile> file_;  // Null: the next change rewrites.
   size_t max_file_bytes_ = 0;           // So does one beyond this size.
   bool is_behind_ = false;
 };
 
-// Returns 0 if there is no file, and nullopt if none of its lines is intact.
-std::optional<uint64_t> ReadSequenceOffset(FileSystem& files,
-                                           const std::string& directory);
 // Makes a durable copy, if there is a file at `from`.
 void CopySavedOptions(const SavedOptionsPlace& from,
                       const SavedOptionsPlace& to);

@@ -186,7 +186,7 @@ char* TransactionGetName(rocksdb_transaction_t* handle, size_t* size) {
 
 const rocksdb_snapshot_t* TransactionGetSnapshot(
     rocksdb_transaction_t* handle) {
-  return NewSnapshotHandle(*handle->database, handle->snapshot);
+  return NewSnapshotHandle(handle->snapshot);
 }
 
 rocksdb_writebatch_wi_t* TransactionGetWritebatchWi(

@@ -179,7 +179,7 @@ void Write(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
   // lissom does not say which numbers a batch has got. They are known if no
   // other write has got any meanwhile.
   const bool is_alone = handle->db->LatestSequence() == before + batch.Count();
-  given->batch->set_sequence(is_alone ? handle->ShownSequence(before + 1) : 0);
+  given->batch->set_sequence(is_alone ? before + 1 : 0);
   NoteDeletesOf(*given->batch, *handle);
 }
 

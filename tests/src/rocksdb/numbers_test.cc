@@ -1,7 +1,6 @@
 // Statistics, properties and sequence numbers.
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <string>
 #include <utility>
 
@@ -12,7 +11,6 @@ namespace {
 
 using c_helpers::ErrorOf;
 using c_helpers::Owned;
-using c_helpers::ReadFile;
 using c_helpers::Variable;
 using ::testing::AllOf;
 using ::testing::Ge;
@@ -20,10 +18,7 @@ using ::testing::HasSubstr;
 using ::testing::Le;
 using ::testing::StartsWith;
 
-class CNumbers : public c_helpers::CFixture {
- protected:
-  const std::string file_ = path_ + "/rocksdb-options";
-};
+class CNumbers : public c_helpers::CFixture {};
 
 TEST_F(CNumbers, ALineOfAHistogramHasSixFields) {
   rocksdb_options_enable_statistics(options_);
@@ -83,10 +78,10 @@ TEST_F(CNumbers, ADeleteTakesOneFromTheEstimatedKeys) {
   EXPECT_EQ(Property("estimate-num-keys"), flushed - 2);
 }
 
-TEST_F(CNumbers, TheFamiliesOfANewDatabaseTakeNoSequenceNumbers) {
+TEST_F(CNumbers, SequenceNumbersAreThoseOfTheEngine) {
   rocksdb_options_set_WAL_size_limit_MB(options_, 1);
   ASSERT_EQ(OpenFamilies({options_, options_}), "");
-  EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 0u);
+  EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 2u);
   EXPECT_EQ(Since(0), "");
   ASSERT_EQ(Put("a", ""), "");
   const auto batch =
@@ -95,75 +90,22 @@ TEST_F(CNumbers, TheFamiliesOfANewDatabaseTakeNoSequenceNumbers) {
     rocksdb_writebatch_put(batch.get(), key, 1, "", 0);
   ASSERT_EQ(ErrorOf(rocksdb_write, db_, write_, batch.get()), "");
   size_t size = 0;
-  EXPECT_EQ(*rocksdb_writebatch_data(batch.get(), &size), 2);
+  EXPECT_EQ(*rocksdb_writebatch_data(batch.get(), &size), 4);
   for (int session = 0; session < 2; ++session) {
     const rocksdb_snapshot_t* const snapshot = rocksdb_create_snapshot(db_);
-    EXPECT_EQ(rocksdb_snapshot_get_sequence_number(snapshot), 3u);
-    EXPECT_EQ(Property("oldest-snapshot-sequence"), 3u);
+    EXPECT_EQ(rocksdb_snapshot_get_sequence_number(snapshot), 5u);
+    EXPECT_EQ(Property("oldest-snapshot-sequence"), 5u);
     rocksdb_release_snapshot(db_, snapshot);
-    EXPECT_EQ(Since(0) + Since(2), "1 2 2 ");
-    EXPECT_THAT(Since(4), StartsWith("NotFound: "));
+    EXPECT_EQ(Since(0) + Since(4), "3 4 4 ");
+    EXPECT_THAT(Since(6), StartsWith("NotFound: "));
+    Close();
+    std::filesystem::remove(path_ + "/rocksdb-options");  // Copies may lack it.
     ASSERT_EQ(OpenFamilies({options_, options_}), "");
   }
   const auto reader =
       Owned(rocksdb_open_for_read_only(options_, path_.c_str(), 0, nullptr),
             rocksdb_close);
-  EXPECT_EQ(rocksdb_get_latest_sequence_number(reader.get()), 3u);
-}
-
-TEST_F(CNumbers, AnOlderDatabaseKeepsItsSequenceNumbers) {
-  ASSERT_EQ(OpenFamilies({options_, options_}), "");
-  Close();
-  std::filesystem::remove(file_);
-  ASSERT_EQ(OpenFamilies({options_, options_}), "");
-  EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 2u);
-}
-
-TEST_F(CNumbers, DamageNeverChangesSequenceNumbersWithoutAWord) {
-  ASSERT_EQ(OpenFamilies({options_}), "");
-  ASSERT_EQ(Put("a", ""), "");
-  Close();
-  const std::string bytes = ReadFile(file_);
-  for (size_t at = 0; at < bytes.size(); at += 5) {
-    std::string damaged = bytes;
-    damaged[at] ^= 1;
-    std::ofstream(file_) << damaged;
-    ASSERT_EQ(OpenFamilies({options_}), "");
-    EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 1u) << at;
-    Close();
-  }
-  std::ofstream(file_) << std::string(bytes.size(), '\0');
-  const auto names_it = AllOf(StartsWith("Corruption: "), HasSubstr(file_));
-  EXPECT_THAT(OpenFamilies({options_}), names_it);
-  EXPECT_THAT(ErrorOf(rocksdb_open_for_read_only, options_, path_.c_str(), 0),
-              names_it);
-  rocksdb_options_set_paranoid_checks(options_, 0);
-  ASSERT_EQ(OpenFamilies({options_}), "");
-  EXPECT_EQ(Get("a"), "");
-}
-
-TEST_F(CNumbers, TheOffsetOfAnEarlierDatabaseHidesNoLaterWrite) {
-  ASSERT_EQ(OpenFamilies({options_, options_}), "");
-  Close();
-  const std::string earlier = ReadFile(file_);
-  std::filesystem::remove_all(path_);
-  ASSERT_EQ(Open(), "");
-  Close();
-  std::ofstream(file_) << earlier;
-  ASSERT_EQ(OpenWith({"a", "b", "c"}), "");
-  EXPECT_EQ(Since(0), "1 2 3 ");
-}
-
-TEST_F(CNumbers, ASecondaryThatOpensDuringTheCreationGetsTheSameNumbers) {
-  ASSERT_EQ(OpenFamilies({options_, options_}), "");
-  std::filesystem::rename(file_, file_ + ".tmp");
-  const auto secondary =
-      Owned(rocksdb_open_as_secondary(options_, path_.c_str(), "", nullptr),
-            rocksdb_close);
-  std::filesystem::rename(file_ + ".tmp", file_);
-  ASSERT_EQ(Put("a", ""), "");
-  ASSERT_EQ(ErrorOf(rocksdb_try_catch_up_with_primary, secondary.get()), "");
-  EXPECT_EQ(rocksdb_get_latest_sequence_number(secondary.get()), 1u);
+  EXPECT_EQ(rocksdb_get_latest_sequence_number(reader.get()), 5u);
 }
 
 }  // namespace

@@ -144,6 +144,45 @@ TEST_F(CSavedOptions, ATornChangeDoesNotCountAndDamageIsAnError) {
   EXPECT_THAT(Loaded(path_).BufferMebibytes(), ElementsAre(1));
 }
 
+TEST_F(CSavedOptions, AShortenedFileOrADamagedLastByteIsAnError) {
+  ASSERT_EQ(OpenFamilies({options_}), "");
+  const std::string whole = ReadFile(file_);
+  ASSERT_EQ(SetOption(families_[1], "write_buffer_size", "2M"), "");
+  ASSERT_EQ(SetOption(families_[1], "write_buffer_size", "3M"), "");
+  Close();
+  std::string appended = ReadFile(file_);
+  appended.back() ^= 1;
+  std::ofstream(file_) << appended;
+  EXPECT_THAT(Loaded(path_).error, StartsWith("Corruption: "));
+  for (size_t size = 0; size < whole.size(); ++size) {
+    std::ofstream(file_) << whole.substr(0, size);
+    ASSERT_THAT(Loaded(path_).error, StartsWith("Corruption: ")) << size;
+  }
+}
+
+TEST_F(CSavedOptions, NoDamageKeepsTheDatabaseFromOpening) {
+  ASSERT_EQ(OpenFamilies({options_}), "");
+  ASSERT_EQ(Put("a", "1"), "");
+  Close();
+  const auto expect_only_loading_to_fail = [&] {
+    EXPECT_THAT(Loaded(path_).error, HasSubstr("rocksdb-options"));
+    const auto reader =
+        Owned(rocksdb_open_for_read_only(options_, path_.c_str(), 0, nullptr),
+              rocksdb_close);
+    EXPECT_NE(reader.get(), nullptr);
+    ASSERT_EQ(OpenFamilies({options_}), "");
+    EXPECT_EQ(Get("a"), "1");
+    EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 2u);
+    Close();
+  };
+  std::ofstream(file_) << std::string(100, '\0');
+  expect_only_loading_to_fail();
+  EXPECT_EQ(Loaded(path_).error, "");
+  std::filesystem::remove(file_);
+  std::filesystem::create_directory(file_);  // So that reading it fails.
+  expect_only_loading_to_fail();
+}
+
 TEST_F(CSavedOptions, AFailedWriteOfTheFileFailsNoCallAndIsRepeated) {
   ASSERT_EQ(Open(), "");
   std::filesystem::create_directory(file_ + ".tmp");
