@@ -81,7 +81,8 @@ absl::Status Closer::FinishClose() {
   // These steps need the lock of the directory, and throw no exception.
   deps_.owner.LogMetrics(/*closing=*/true);
   deps_.cleaner.DeleteObsoleteFiles();
-  deps_.reserve.Leave(deps_.space.WantedReserve(deps_.writes.wal_bytes()));
+  deps_.reserve.Leave(
+      deps_.space.WantedReserve(needs_logs_ ? deps_.writes.wal_bytes() : 0));
   tuner_.Close();
   Quietly([&] {
     deps_.options.info_log->Log(LogLevel::kInfo,
@@ -95,13 +96,58 @@ absl::Status Closer::FinishClose() {
 }
 
 absl::Status Closer::CloseDurably() {
+  const absl::Status status = CloseLogs();
+  absl::Status flushed;
+  if (status.ok() && flushes_) {
+    flushed = Guarded([this] { return FlushClosedLogs(); });
+  }
+  const absl::Status closed = deps_.versions.Close();
+  if (flushed.ok()) return status.ok() ? closed : status;
+  // If its edit has failed, `closed` is that error, too.
+  Quietly([&] {
+    deps_.options.info_log->Log(
+        LogLevel::kWarning,
+        absl::StrCat("the logs stay, because the last flush has failed: ",
+                     PlainText(flushed)));
+  });
+  return absl::OkStatus();
+}
+
+// The flush does not borrow from the reserve. If it fails, the next open may
+// need all of that to recover on a full disk.
+bool Closer::ShouldFlush() {
+  const uint64_t log_bytes = deps_.writes.wal_bytes();
+  return deps_.options.flush_on_close && log_bytes >= kMinLogBytesToFlush &&
+         deps_.space.MeasureFree().free >= DiskReserve::Wanted(log_bytes);
+}
+
+// Leaves a database without logs, as a checkpoint is. Requires: the logs are
+// closed, so that no other thread can become the leader. No View may be
+// published afterwards: it would show the changes twice.
+absl::Status Closer::FlushClosedLogs() {
   VersionEdit edit;
-  absl::Status status = deps_.writes.RunExclusive([&]() -> absl::Status {
+  LISSOM_RETURN_IF_ERROR(deps_.flushes.FlushAllMemory(edit));
+  edit.min_log_number = deps_.versions.NewFileNumber();
+  edit.flushed_sequence = edit.last_sequence = deps_.writes.last_sequence();
+  LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
+  needs_logs_ = false;
+  return absl::OkStatus();
+}
+
+// Makes all changes durable, and records in the manifest how the logs end.
+absl::Status Closer::CloseLogs() {
+  VersionEdit edit;
+  const absl::Status status = deps_.writes.RunExclusive([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     if (absl::Status flushed = Guarded([this] { return FlushUnlogged(); });
         !flushed.ok()) {
       deps_.writes.Latch(flushed);  // Later writes must not succeed.
       return flushed;
+    }
+    flushes_ = ShouldFlush();
+    // A feed must find every flushed sequence in the logs that are kept.
+    if (flushes_ && deps_.options.keep_wal_bytes != 0) {
+      LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
     }
     const auto visit = [&](const LogWriter& log) {
       edit.logs_closed.push_back({.number = log.header().number,
@@ -115,9 +161,7 @@ absl::Status Closer::CloseDurably() {
     visit(*next);
     return absl::OkStatus();
   });
-  if (status.ok()) status = deps_.output.Apply(edit);
-  const absl::Status closed = deps_.versions.Close();
-  return status.ok() ? closed : status;
+  return status.ok() ? deps_.output.Apply(edit) : status;
 }
 
 }  // namespace lissom

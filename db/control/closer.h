@@ -1,12 +1,14 @@
 // Closer closes a writable database: background work ends, changes that are in
 // no log are flushed, and the logs and the manifest are closed so that the next
-// open can detect damage.
+// open can detect damage. Then the memtables are flushed if the logs are large.
+// All is durable before that, so a failure of this flush is only logged.
 //
 // Threads: thread-safe. The first call of Close does the work, and the others
 // wait for its result. The database's mutex must not be held.
 #ifndef LISSOM_DB_CONTROL_CLOSER_H_
 #define LISSOM_DB_CONTROL_CLOSER_H_
 
+#include <cstdint>
 #include <optional>
 
 #include "absl/status/status.h"
@@ -26,6 +28,9 @@ bool JobsAreIdle(const DbDeps& deps) LISSOM_DB_LOCKED;
 
 class Closer {
  public:
+  // Smaller logs are replayed in a few hundredths of a second.
+  static constexpr uint64_t kMinLogBytesToFlush = uint64_t{4} << 20;
+
   Closer(const DbDeps& deps, Tuner& tuner) : deps_(deps), tuner_(tuner) {}
 
   // DB::Close.
@@ -35,10 +40,16 @@ class Closer {
   bool BeginClose(absl::Status* status);
   absl::Status FinishClose();
   absl::Status CloseDurably();
+  absl::Status CloseLogs();
   absl::Status FlushUnlogged();
+  bool ShouldFlush();
+  absl::Status FlushClosedLogs();
 
   const DbDeps deps_;
   Tuner& tuner_;
+  // Only the call that finishes the close uses these.
+  bool flushes_ = false;    // ShouldFlush has said so.
+  bool needs_logs_ = true;  // The next open will replay them.
   // Set when Close has ended.
   std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(db_mutex);
 };

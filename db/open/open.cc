@@ -34,6 +34,7 @@
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {
@@ -94,7 +95,7 @@ class Opener {
           absl::ResourceExhaustedError("no thread for background work"),
           {.kind = ErrorKind::kNoResources});
     }
-    LISSOM_RETURN_IF_ERROR(EnterDirectory());
+    LISSOM_RETURN_IF_ERROR(EnterWhenUnlocked());
     if (exists_) LISSOM_RETURN_IF_ERROR(TakeSavedOptions());
     source_ = std::make_shared<const TableSource>(
         TableSource{.file_system = FilesForTables(options_, path_),
@@ -141,6 +142,30 @@ class Opener {
     const absl::StatusOr<FileInfo> info = files().GetFileInfo(path);
     if (!info.ok() || info->size == 0) return 0;
     return files().RemoveFile(path, IoContext{}).ok() ? info->size : 0;
+  }
+
+  // A file system cannot wait for a lock, so this tries again after pauses.
+  // Each attempt begins with the path: the holder of the lock may have removed
+  // or replaced the directory.
+  absl::Status EnterWhenUnlocked() {
+    constexpr absl::Duration kMaxPause = absl::Milliseconds(50);
+    if (options_.lock_wait == absl::ZeroDuration()) return EnterDirectory();
+    Clock& clock = *options_.clock;
+    const std::shared_ptr<FileSystem> given_files = options_.file_system;
+    const absl::Duration deadline = clock.Monotonic() + options_.lock_wait;
+    for (absl::Duration pause = absl::Milliseconds(1);;
+         pause = std::min(2 * pause, kMaxPause)) {
+      absl::Status status = EnterDirectory();
+      const ErrorDetail failure = DetailOf(status).value_or(ErrorDetail{});
+      const absl::Duration now = clock.Monotonic();
+      if (failure.kind != ErrorKind::kLocked || now >= deadline) return status;
+      options_.file_system = given_files;
+      Mutex mu;
+      CondVar never_signalled;
+      MutexLock lock(mu);
+      Pause(*options_.executor, clock, std::min(now + pause, deadline), mu,
+            never_signalled, [] { return false; });
+    }
   }
 
   // Finds out what the path leads to, creates the directory if the options say

@@ -270,6 +270,8 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"random_seed", &o.random_seed, kOneOpen},
       {"use_saved_options", &o.use_saved_options, kOneOpen},
       {"reset_expiry_time", &o.reset_expiry_time, kOneOpen},
+      {"lock_wait", &o.lock_wait, kOneOpen},
+      {"flush_on_close", &o.flush_on_close, kOneOpen},
       {"wal_recovery_mode", &o.wal_recovery_mode},
       {"memory_budget", &o.memory_budget},
       {"max_open_files", &o.max_open_files},

@@ -179,6 +179,8 @@ absl::Status Options::Validate() const {
   Faults faults;
   faults.Add(!(error_if_exists && !create_if_missing), "error_if_exists",
              "needs create_if_missing: without it no open can succeed");
+  faults.Add(lock_wait >= absl::ZeroDuration(), "lock_wait",
+             "must not be negative");
   faults.Add(Within<int>(static_cast<int>(wal_recovery_mode), 0, 2),
              "wal_recovery_mode", "is not a mode");
   faults.Add(

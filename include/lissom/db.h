@@ -107,7 +107,7 @@ class LISSOM_EXPORT DB final {
   // options have no operator for them.
   // kAlreadyExists: the database exists, and error_if_exists is on.
   // kFailedPrecondition: the database is already open, in this process or in
-  // another.
+  // another, and Options::lock_wait has passed.
   // kDataLoss: a file of the database is damaged or missing. Nothing was
   // changed.
   // kUnimplemented: a newer lissom has written it. Nothing was changed.
@@ -178,7 +178,8 @@ class LISSOM_EXPORT DB final {
   // files were removed or replaced, and what was written since then is lost.
   // Close may first run a few small compactions. Otherwise a program that opens
   // the database again and again, only for a moment, would leave one more table
-  // each time.
+  // each time. It also flushes large memtables (Options::flush_on_close); if
+  // only that fails, it still returns OK.
   absl::Status Close();
 
   // Sets the value of `key`, and replaces the one that it had. The errors are

@@ -211,6 +211,16 @@ struct DBOptions {
   // end the process with SIGBUS instead of failing a read. Mapped pages belong
   // to the kernel's cache, and do not count for memory_budget.
   bool map_tables = false;
+
+  // How long DB::Open waits while the database is open elsewhere, for example
+  // in a process that is about to end. Then it returns kFailedPrecondition
+  // (ErrorKind::kLocked). Not negative; it may be infinite.
+  absl::Duration lock_wait = absl::ZeroDuration();
+
+  // Close writes the memtables to tables if the write-ahead logs have at least
+  // 4 MiB and the disk has room. The closed database is then smaller, and opens
+  // faster. Off: Close returns sooner, and the next Open does that work.
+  bool flush_on_close = true;
 };
 
 // The options of one column family.
@@ -421,7 +431,8 @@ struct WriteOptions {
   bool disable_wal = false;
 
   // Do not wait for flushes, compactions or the locks of transactions: return
-  // kUnavailable with the cause instead. Nothing was written then.
+  // kUnavailable with the cause instead. Nothing was written then. Such a write
+  // also leaves the syncs for a new write-ahead log to a background task.
   bool no_slowdown = false;
 
   // How long the write may wait until it begins: in the queue, for flushes and

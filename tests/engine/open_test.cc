@@ -16,8 +16,10 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::open_test {
 namespace {
@@ -134,6 +136,37 @@ TEST_F(OpenTest, ASecondOpenerInTheProcessIsRefused) {
   EXPECT_NE(Open(MemoryOptions()), nullptr);
 }
 
+TEST_F(OpenTest, LockWaitEndsWhenTheDatabaseIsClosedOrTheTimeHasPassed) {
+  const std::unique_ptr<DB> holder = Open(MemoryOptions());
+  const auto clock = std::make_shared<ManualClock>();
+  Options options = MemoryOptions();
+  options.clock = clock;
+  options.executor = std::make_shared<SimulatedExecutor>(1, clock);
+  for (const absl::Duration wait : {absl::ZeroDuration(), absl::Seconds(5)}) {
+    options.lock_wait = wait;
+    const absl::Status status = DB::Open(options, "/db").status();
+    EXPECT_EQ(DetailOf(status).value_or(ErrorDetail{}).kind,
+              ErrorKind::kLocked);
+    EXPECT_EQ(clock->Monotonic(), wait);
+  }
+  options.lock_wait = absl::InfiniteDuration();
+  options.executor->ScheduleAfter(absl::Seconds(60), Executor::Priority::kLow,
+                                  [&] {
+                                    EXPECT_OK(holder->Put({}, "last", "word"));
+                                    EXPECT_OK(holder->Close());
+                                    clock->SetNow(absl::UnixEpoch());
+                                  });
+  const std::unique_ptr<DB> db = Open(options);
+  ASSERT_NE(db, nullptr);
+  EXPECT_EQ(db->Get("last").value_or("?"), "word");
+  EXPECT_LE(clock->Monotonic(), absl::Milliseconds(65'050));
+
+  // No other error is waited for.
+  const absl::Duration before = clock->Monotonic();
+  EXPECT_EQ(KindOf(DB::Open(options, "/no/db")), ErrorKind::kMissingFile);
+  EXPECT_EQ(clock->Monotonic(), before);
+}
+
 class PosixOpenTest : public OpenTest {
  protected:
   PosixOpenTest() {
@@ -178,6 +211,28 @@ TEST_F(PosixOpenTest, AnotherProcessIsRefusedAndMayEnterAfterClose) {
   ASSERT_OK(db->Close());
   db.reset();
   EXPECT_EQ(OpenInChild(), static_cast<int>(StatusCode::kOk));
+}
+
+TEST_F(PosixOpenTest, LockWaitFindsTheDirectoryThatIsThereAtItsEnd) {
+  const std::unique_ptr<DB> holder = Open(PosixOptions(), path());
+  ASSERT_OK(holder->Put({}, "old", "value"));
+  const auto clock = std::make_shared<ManualClock>();
+  const auto executor = std::make_shared<HookedExecutor>(
+      std::make_shared<SimulatedExecutor>(1, clock));
+  executor->OnNextWait([&](Wait& wait) {
+    wait.Unlock();
+    EXPECT_OK(holder->Close());
+    EXPECT_OK(DB::Destroy(PosixOptions(), path()));
+    wait.Lock();
+  });
+  Options options = PosixOptions();
+  options.clock = clock;
+  options.executor = executor;
+  options.lock_wait = absl::Seconds(1);
+  const std::unique_ptr<DB> db = Open(options, path());
+  ASSERT_NE(db, nullptr);
+  EXPECT_TRUE(IsNotFound(db->Get("old").status()));
+  EXPECT_TRUE(std::filesystem::exists(path() + "/CURRENT"));
 }
 
 TEST_F(PosixOpenTest, ASymlinkLeadsToTheSameLock) {

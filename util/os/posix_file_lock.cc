@@ -34,6 +34,10 @@ struct Slot {
   // In a forked child: the descriptor is closed, but its FileLock still exists.
   static constexpr int kGivenUp = -2;
   std::atomic<int> fd{kFree};
+  // The file, if `fd` holds its lock. They only serve an error message.
+  std::atomic<bool> holds_lock{false};
+  std::atomic<dev_t> device{0};
+  std::atomic<ino_t> inode{0};
   Slot* next = nullptr;
 };
 constinit std::atomic<Slot*> slots{nullptr};
@@ -50,6 +54,7 @@ void GiveUpInChild() {
     const int fd = slot->fd.load();
     if (fd < 0) continue;
     ::close(fd);
+    slot->holds_lock.store(false);
     slot->fd.store(Slot::kGivenUp);
   }
 }
@@ -77,6 +82,16 @@ Slot& TakeSlot(int fd) {
   while (!slots.compare_exchange_weak(slot->next, slot)) {
   }
   return *slot;
+}
+
+bool ThisProcessHolds(const struct stat& file) {
+  for (Slot* slot = slots.load(); slot != nullptr; slot = slot->next) {
+    if (slot->holds_lock.load() && slot->device.load() == file.st_dev &&
+        slot->inode.load() == file.st_ino) {
+      return true;
+    }
+  }
+  return false;
 }
 
 bool IsSameTime(const timespec& a, const timespec& b) {
@@ -151,11 +166,12 @@ int SetOfdLock(int fd, short type) {
   return result < 0 ? errno : 0;
 }
 
-absl::Status LockedError(const std::string& path) {
-  return WithDetail(
-      absl::FailedPreconditionError(absl::StrCat(
-          path, ": the database is already open, here or in another process")),
-      {.kind = ErrorKind::kLocked, .file = path});
+absl::Status LockedError(const std::string& path, bool by_this_process) {
+  return WithDetail(absl::FailedPreconditionError(absl::StrCat(
+                        path, ": the database is already open in ",
+                        by_this_process ? "this process; close it there first"
+                                        : "another process")),
+                    {.kind = ErrorKind::kLocked, .file = path});
 }
 
 class PosixFileLock final : public FileLock {
@@ -170,6 +186,7 @@ class PosixFileLock final : public FileLock {
   }
 
   ~PosixFileLock() override {
+    slot_.holds_lock.store(false);
     const int fd = slot_.fd.exchange(Slot::kFree);
     if (fd < 0) return;  // The lock belongs to the parent.
     // Closing the descriptor would not be enough: a process that is being
@@ -187,8 +204,13 @@ class PosixFileLock final : public FileLock {
       return CorruptionError(path_, 0, "not a regular file");
     }
     const int error = SetOfdLock(fd, F_WRLCK);
-    if (error == EAGAIN || error == EACCES) return LockedError(path_);
+    if (error == EAGAIN || error == EACCES) {
+      return LockedError(path_, ThisProcessHolds(info));
+    }
     if (error != 0) return ErrnoError(error, "lock", path_);
+    slot_.device.store(info.st_dev);
+    slot_.inode.store(info.st_ino);
+    slot_.holds_lock.store(true);
     MutexLock lock(mu_);
     seen_ = info;
     if (info.st_size == 0) reserved_blocks_ = ReserveBlock(fd);
@@ -295,7 +317,7 @@ absl::StatusOr<std::unique_ptr<FileLock>> LockPosixFile(
     LISSOM_ASSIGN_OR_RETURN(const bool held, lock->Acquire());
     if (held) return lock;
   }
-  return LockedError(path);
+  return LockedError(path, /*by_this_process=*/false);
 }
 
 }  // namespace lissom

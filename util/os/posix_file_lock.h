@@ -20,7 +20,8 @@ namespace lissom {
 // changes the modification time of the file, first when it is taken and then
 // every few seconds in CheckInPlace, and it reserves a block that a truncation
 // frees. So CheckInPlace recognises a copy that was put over the file, and
-// tells that from a `touch`.
+// tells that from a `touch`. If the file is locked, the error says whether this
+// process holds the lock.
 absl::StatusOr<std::unique_ptr<FileLock>> LockPosixFile(
     const std::string& path, const Place& place,
     const std::shared_ptr<Clock>& clock);

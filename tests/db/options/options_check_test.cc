@@ -75,6 +75,14 @@ TEST(OptionsCheck, ErrorIfExistsNeedsCreateIfMissing) {
       "succeed");
 }
 
+TEST(OptionsCheck, LockWaitIsNotNegative) {
+  ExpectTaken({{"for ever",
+                [](Options& o) { o.lock_wait = absl::InfiniteDuration(); }}});
+  ExpectRefused(
+      {{"negative", [](Options& o) { o.lock_wait = -absl::Seconds(1); }}},
+      "lock_wait must not be negative");
+}
+
 TEST(OptionsCheck, WalRecoveryModeIsOneOfThree) {
   ExpectTaken({{"torn tail",
                 [](Options& o) {

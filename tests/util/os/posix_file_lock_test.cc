@@ -89,6 +89,23 @@ TEST_F(PosixFileLockTest, LocksOnceInAProcess) {
   EXPECT_EQ(fs_->GetFileInfo(Path("LOCK"))->type, FileInfo::Type::kFile);
 }
 
+TEST_F(PosixFileLockTest, TheErrorSaysWhetherThisProcessHasTheLock) {
+  const auto names = [this](const char* file, const char* holder) {
+    const absl::Status status = fs_->LockFile(Path(file)).status();
+    return status.message().find(holder) != std::string::npos;
+  };
+  auto lock = *fs_->LockFile(Path("LOCK"));
+  ASSERT_EQ(::link(Path("LOCK").c_str(), Path("hard").c_str()), 0);
+  EXPECT_TRUE(names("LOCK", "in this process"));
+  EXPECT_TRUE(names("hard", "in this process"));
+  EXPECT_EQ(InChild([&] {
+              const auto own = fs_->LockFile(Path("OTHER"));
+              if (!names("OTHER", "in this process")) return 1;
+              return names("LOCK", "in another process") ? 0 : 2;
+            }),
+            0);
+}
+
 TEST_F(PosixFileLockTest, LocksByAnyName) {
   ASSERT_EQ(::symlink(".", Path("here").c_str()), 0);
   auto lock = *fs_->LockFile(Path("LOCK"));
