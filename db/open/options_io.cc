@@ -1,7 +1,10 @@
 #include "db/open/options_io.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
@@ -16,21 +19,70 @@
 namespace lissom {
 namespace {
 
-absl::Status DamagedOptionsError(const std::string& directory) {
+absl::Status DamagedOptionsError(
+    const std::string& directory,
+    const char* what = "is damaged, or was not written by lissom") {
   const std::string path = OptionsFileName(directory);
-  return WithDetail(absl::DataLossError(absl::StrCat(
-                        path,
-                        ": is damaged, or was not written by lissom; remove "
-                        "it, and give all options once")),
-                    {.kind = ErrorKind::kCorruption, .file = path});
+  return WithDetail(
+      absl::DataLossError(absl::StrCat(
+          path, ": ", what, "; remove it, and give all options once")),
+      {.kind = ErrorKind::kCorruption, .file = path});
+}
+
+std::string ChecksumLine(std::string_view text) {
+  return absl::StrCat("# But use_saved_options does apply it. Checksum: ",
+                      absl::Hex(Hash64(text), absl::kZeroPad16), "\n");
+}
+
+// Either half is enough, so that damage does not make a comment of this line.
+bool IsChecksumLine(std::string_view line) {
+  return line.starts_with("# But use_saved_options") ||
+         line.find("apply it. Checksum: ") != line.npos;
+}
+
+// Returns a line without its comment, its end, and the blanks around it.
+std::string_view ContentOfLine(std::string_view line) {
+  constexpr std::string_view kBlanks = " \t\r\n";
+  bool in_quotes = false;
+  for (size_t i = 0; i < line.size(); ++i) {
+    if (line[i] == '"') in_quotes = !in_quotes;
+    if (line[i] == '#' && !in_quotes) line = line.substr(0, i);
+  }
+  line.remove_prefix(std::min(line.find_first_not_of(kBlanks), line.size()));
+  return line.substr(0, line.find_last_not_of(kBlanks) + 1);
+}
+
+// Returns the text that was saved, without the comments and empty lines that a
+// user has added to `body`, the file below its heading. Nullopt: it is damaged.
+std::optional<std::string> SavedTextIn(std::string_view body) {
+  const std::string_view below_first = body.substr(body.find('\n') + 1);
+  if (body.starts_with(ChecksumLine(below_first))) {
+    return std::string(below_first);
+  }
+  std::string text;
+  std::string_view checksum_line;
+  while (!body.empty()) {
+    const std::string_view line =
+        body.substr(0, std::min(body.find('\n'), body.size() - 1) + 1);
+    body.remove_prefix(line.size());
+    if (text.empty() && IsChecksumLine(line)) checksum_line = line;
+    const std::string_view content = ContentOfLine(line);
+    if (content.empty()) continue;
+    if (!line.ends_with('\n')) return std::nullopt;  // It may be cut short.
+    absl::StrAppend(&text, content.starts_with('[') ? "\n" : "",
+                    ToAbsl(content), "\n");
+  }
+  const bool is_whole = checksum_line.empty()
+                            ? text.find("min_blob_size ") != text.npos
+                            : checksum_line == ChecksumLine(text);
+  if (!is_whole) return std::nullopt;
+  return text;
 }
 
 }  // namespace
 
 std::string OptionsFileBytes(std::string_view text) {
-  return absl::StrCat(
-      kOptionsHeading, "# But use_saved_options does apply it. Checksum: ",
-      absl::Hex(Hash64(text), absl::kZeroPad16), "\n", ToAbsl(text));
+  return absl::StrCat(kOptionsHeading, ChecksumLine(text), ToAbsl(text));
 }
 
 absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
@@ -67,17 +119,12 @@ absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
   std::string scratch(size, '\0');
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
                           file->Read(0, scratch.size(), scratch.data(), {}));
+  if (bytes.empty()) return DamagedOptionsError(directory, "is empty");
   const std::string_view heading = kOptionsHeading;
-  if (!bytes.starts_with(heading) || !bytes.ends_with('\n') ||
-      bytes.find("\nmin_blob_size ") == bytes.npos) {
-    return DamagedOptionsError(directory);
-  }
-  std::string_view text = bytes.substr(heading.size());
-  if (text.starts_with('#')) {
-    text.remove_prefix(text.find('\n') + 1);
-    if (bytes != OptionsFileBytes(text)) return DamagedOptionsError(directory);
-  }
-  return std::string(text);
+  if (!bytes.starts_with(heading)) return DamagedOptionsError(directory);
+  std::optional<std::string> text = SavedTextIn(bytes.substr(heading.size()));
+  if (!text.has_value()) return DamagedOptionsError(directory);
+  return *std::move(text);
 }
 
 absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,

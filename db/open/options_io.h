@@ -3,6 +3,8 @@
 //   kOptionsHeading
 //   a comment with the XXH3-64 of the text; version 0.3 did not write it
 //   the text, from Options::ToText
+//
+// A user may add comments and empty lines below the heading.
 #ifndef LISSOM_DB_OPEN_OPTIONS_IO_H_
 #define LISSOM_DB_OPEN_OPTIONS_IO_H_
 

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -138,6 +139,41 @@ TEST_F(UseSavedOptions, DamageIsAnErrorAndAMissingFileIsLogged) {
   Must(memory_->RemoveFile("/db/OPTIONS", {}));
   Open();
   EXPECT_THAT(log_->text, HasSubstr("carts has no saved options"));
+}
+
+TEST_F(UseSavedOptions, CommentsDoNoHarm) {
+  OpenWithCarts();
+  db_.reset();
+  const std::string now = Must(memory_->GetBytes("/db/OPTIONS"));
+  const size_t checksum = now.find("# But");
+  std::string old = now;  // As release 0.3.0 wrote it.
+  old.erase(checksum, now.find('\n', checksum) + 1 - checksum);
+  for (const std::string& good : {old, now}) {
+    for (const auto& [at, comment] :
+         {std::pair(checksum, "# Ask Ada first.\n"),
+          std::pair(good.find("wal_recovery"), "\n  # ttl = 1h\n\n"),
+          std::pair(good.find("= 1h") + 4, "  # Carts are short-lived."),
+          std::pair(good.size(), "# The end")}) {
+      SCOPED_TRACE(comment);
+      const std::string edited = std::string(good).insert(at, comment);
+      db_.reset();
+      Must(memory_->SetBytes("/db/OPTIONS", edited));
+      ASSERT_OK(TryOpen());
+      Open();
+      EXPECT_EQ(HoursOfCarts(*db_), 1);
+    }
+  }
+  // A comment does not switch the checksum off, and hides no option.
+  db_.reset();
+  for (const std::string& bad :
+       {std::string(now).replace(now.find("= 1h"), 4, "= 2h"),
+        std::string(now).insert(now.rfind("expire_after"), "# ")}) {
+    Must(memory_->SetBytes("/db/OPTIONS",
+                           std::string(bad).insert(checksum, "# Mine.\n")));
+    EXPECT_TRUE(absl::IsDataLoss(TryOpen()));
+  }
+  Must(memory_->SetBytes("/db/OPTIONS", ""));
+  EXPECT_THAT(TryOpen().ToString(), HasSubstr("OPTIONS: is empty; remove it"));
 }
 
 TEST_F(UseSavedOptions, NoPowerCutLeavesAFamilyWithoutItsOwnSettings) {
