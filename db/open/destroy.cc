@@ -1,6 +1,5 @@
 #include "db/open/destroy.h"
 
-#include <algorithm>
 #include <cerrno>
 #include <memory>
 #include <optional>
@@ -11,13 +10,14 @@
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
+#include "db/open/directory_state.h"
 #include "db/open/open.h"
 #include "db/open/options_heading.h"
 #include "db/open/paths.h"
-#include "db/open/recovery.h"
 #include "db/version/manifest.h"
 #include "util/error.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 
 namespace lissom {
 namespace {
@@ -27,38 +27,62 @@ absl::Status NoCurrentError(const std::string& path) {
                    "is not a lissom database (there is no CURRENT)");
 }
 
-// Is there a database to destroy, or what is left of one? A creation or a
-// Destroy that was interrupted may leave only the directory. kInvalidArgument:
-// the files are not lissom's.
-absl::StatusOr<bool> MayDestroy(FileSystem& files, const std::string& path) {
+// The file that shows that the directory has a database of lissom, or what is
+// left of one. Nullopt: there is nothing to destroy.
+using Proof = std::optional<std::string>;
+
+// For a directory whose CURRENT is missing or damaged. Other programs use the
+// same names, so only the bytes of a file prove anything.
+absl::StatusOr<Proof> ProofBesideCurrent(FileSystem& files,
+                                         const std::string& path,
+                                         const absl::Status& if_none) {
+  LISSOM_ASSIGN_OR_RETURN(std::string name, FindFileOfLissom(files, path));
+  if (name.empty()) return if_none;
+  return Proof(std::move(name));
+}
+
+// A creation or a Destroy that was interrupted may leave only the directory.
+absl::StatusOr<Proof> ProofWithoutDatabase(FileSystem& files,
+                                           const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files.ListDirectory(path));
+  bool has_files = false;
+  bool has_remains = names.empty();
+  for (const std::string& name : names) {
+    const std::optional<ParsedFileName> file = ParseFileName(name);
+    if (!file.has_value()) continue;
+    if (file->type == FileType::kLock) return Proof(name);
+    // The Destroy of release 0.3.0 leaves such a file.
+    (file->type == FileType::kSyncedEdit ? has_remains : has_files) = true;
+  }
+  // Open creates LOCK first, and Destroy removes it last. So without LOCK, a
+  // file called LOG belongs to another program.
+  if (has_files) return ProofBesideCurrent(files, path, NoCurrentError(path));
+  return has_remains ? Proof("LOCK") : Proof();
+}
+
+// kInvalidArgument: the files are not lissom's.
+absl::StatusOr<Proof> FindProof(FileSystem& files, const std::string& path) {
   const absl::StatusOr<DirectoryState> state = InspectDirectory(files, path);
   if (IsMissingFile(state.status())) {
-    // Other programs use the same file names.
-    return NoCurrentError(path);
+    return ProofBesideCurrent(files, path, NoCurrentError(path));
+  }
+  if (absl::IsInvalidArgument(state.status())) {
+    // A Destroy that was interrupted may have left LOG and the first manifest.
+    const std::string name = FindFileOfLissom(files, path).value_or("");
+    if (!name.empty()) return Proof(name);
   }
   LISSOM_RETURN_IF_ERROR(state.status());
-  if (*state == DirectoryState::kAbsent) return false;
-  if (*state == DirectoryState::kEmpty) {
-    // Open creates LOCK first, and Destroy removes it last. So without LOCK, a
-    // file called LOG belongs to another program.
-    LISSOM_ASSIGN_OR_RETURN(const FileInfo lock,
-                            files.GetFileInfo(LockFileName(path)));
-    if (lock.type != FileInfo::Type::kAbsent) return true;
-    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                            files.ListDirectory(path));
-    const bool has_files =
-        std::any_of(names.begin(), names.end(), [](const std::string& name) {
-          const std::optional<ParsedFileName> file = ParseFileName(name);
-          // The Destroy of release 0.3.0 leaves such a file.
-          return file.has_value() && file->type != FileType::kSyncedEdit;
-        });
-    if (has_files) return NoCurrentError(path);
-    return true;
-  }
+  if (*state == DirectoryState::kAbsent) return Proof();
+  if (*state == DirectoryState::kEmpty)
+    return ProofWithoutDatabase(files, path);
   LISSOM_ASSIGN_OR_RETURN(const bool ours, CurrentIsOurs(files, path));
-  if (ours) return true;
-  return PathError(ErrorKind::kForeignFiles, path,
-                   "is not a lissom database (CURRENT is not lissom's)");
+  if (ours) return Proof("CURRENT");
+  LISSOM_RETURN_IF_ERROR(RefuseOtherEngines(files, path));
+  return ProofBesideCurrent(
+      files, path,
+      PathError(ErrorKind::kForeignFiles, path,
+                "is not a lissom database (CURRENT is not lissom's)"));
 }
 
 // Does this result of RemoveDirectory say that the directory is not ours to
@@ -77,9 +101,8 @@ absl::Status DestroyDb(const Options& given, const std::string& given_path) {
   FillIn(options);
   const std::string path = WithoutTrailingSlashes(given_path);
   LISSOM_RETURN_IF_ERROR(CheckPath(path));
-  LISSOM_ASSIGN_OR_RETURN(const bool present,
-                          MayDestroy(*options.file_system, path));
-  if (!present) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(Proof proof, FindProof(*options.file_system, path));
+  if (!proof.has_value()) return absl::OkStatus();
   // From here on all steps work in this directory, even if another one takes
   // its place.
   LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<FileSystem> opened,
@@ -90,20 +113,18 @@ absl::Status DestroyDb(const Options& given, const std::string& given_path) {
   GuardedDirectory guarded =
       GuardDirectory(std::move(options.file_system), std::move(lock));
   // Look again now that the directory is locked: its content may have changed.
-  LISSOM_RETURN_IF_ERROR(MayDestroy(*guarded.files, path).status());
+  LISSOM_ASSIGN_OR_RETURN(proof, FindProof(*guarded.files, path));
   return RemoveDatabase(*guarded.files, path, std::move(guarded.lock),
-                        /*keep_directory=*/false);
+                        /*keep_directory=*/false, proof.value_or("CURRENT"));
 }
 
 absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
-                            std::unique_ptr<FileLock> lock,
-                            bool keep_directory) {
+                            std::unique_ptr<FileLock> lock, bool keep_directory,
+                            std::string_view proof) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files.ListDirectory(path));
   bool others = false;
-  bool has_current = false;
-  // Remove CURRENT last. As long as it exists the directory counts as a
-  // database, so a Destroy that was interrupted can be repeated.
+  bool has_proof = false;
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> file = ParseFileName(name);
     bool is_foreign = !file.has_value();
@@ -112,17 +133,19 @@ absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
     }
     if (is_foreign) {
       others = true;
-    } else if (file->type == FileType::kCurrent) {
-      has_current = true;
-    } else if (file->type != FileType::kLock) {
+    } else if (file->type == FileType::kLock) {
+      continue;
+    } else if (name == proof) {
+      has_proof = true;
+    } else {
       LISSOM_RETURN_IF_ERROR(
           files.RemoveFile(absl::StrCat(path, "/", name), IoContext{}));
     }
   }
   LISSOM_RETURN_IF_ERROR(files.SyncDirectory(path));
-  if (has_current) {
+  if (has_proof) {
     LISSOM_RETURN_IF_ERROR(
-        files.RemoveFile(CurrentFileName(path), IoContext{}));
+        files.RemoveFile(absl::StrCat(path, "/", ToAbsl(proof)), IoContext{}));
   }
   LISSOM_RETURN_IF_ERROR(files.RemoveFile(LockFileName(path), IoContext{}));
   lock.reset();

@@ -16,6 +16,7 @@
 #include "db/files/kept_logs.h"
 #include "db/files/new_log.h"
 #include "db/open/data_files.h"
+#include "db/open/directory_state.h"
 #include "db/open/mapped_tables.h"
 #include "db/open/obsolete_files.h"
 #include "db/open/options_io.h"

@@ -19,25 +19,6 @@
 namespace lissom {
 namespace {
 
-// Can this file be left by a crash during the creation of a database? CURRENT
-// is written after the first manifest, and logs and tables are created only
-// after CURRENT is durable.
-bool MayBeUnfinishedCreation(const ParsedFileName& file) {
-  switch (file.type) {
-    case FileType::kLock:
-    case FileType::kInfoLog:
-    case FileType::kCurrentTemp:
-    case FileType::kOptions:
-    case FileType::kOptionsTemp:
-    case FileType::kSyncedEdit:  // The Destroy of release 0.3.0 leaves it.
-      return true;
-    case FileType::kManifest:
-      return file.number == kFirstManifestNumber;
-    default:
-      return false;
-  }
-}
-
 // Checks that every data file of the manifest exists and has the right size.
 absl::Status CheckDataFiles(FileSystem& file_system,
                             const std::string& directory,
@@ -129,45 +110,6 @@ class Replayer {
 };
 
 }  // namespace
-
-absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& file_system,
-                                                const std::string& directory) {
-  LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
-                          file_system.GetFileInfo(directory));
-  if (info.type == FileInfo::Type::kAbsent) return DirectoryState::kAbsent;
-  if (info.type != FileInfo::Type::kDirectory) {
-    return PathError(ErrorKind::kForeignFiles, directory,
-                     "exists and is not a directory");
-  }
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                          file_system.ListDirectory(directory));
-  std::string ours;
-  std::string foreign;
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (file.has_value() && file->type == FileType::kCurrent) {
-      return DirectoryState::kDatabase;
-    }
-    if (file.has_value()) {
-      if (!MayBeUnfinishedCreation(*file)) ours = name;
-    } else if (name != "lost+found" && name != "lost") {
-      // Destroy leaves what a repair has put aside in "lost".
-      foreign = name;
-    }
-  }
-  if (!ours.empty()) {
-    return MissingFileError(CurrentFileName(directory),
-                            absl::StrCat("the file is gone, but ", ours,
-                                         " of a database is there"));
-  }
-  if (!foreign.empty()) {
-    return PathError(
-        ErrorKind::kForeignFiles, directory,
-        absl::StrCat("is not a lissom database, and contains other files (",
-                     foreign, ")"));
-  }
-  return DirectoryState::kEmpty;
-}
 
 absl::Status CheckComparator(const ManifestState& manifest,
                              const KeyOrder& order,

@@ -1,7 +1,6 @@
 // Recovery reads the files of a database, and returns the state from which the
-// database continues. It finds out what the directory contains, reads CURRENT
-// and the manifest, checks that every table and blob file exists, and replays
-// the logs into tables.
+// database continues. It reads CURRENT and the manifest, checks that every
+// table and blob file exists, and replays the logs into tables.
 //
 // It writes only tables and their blob files, with new numbers. The old state
 // stays complete until the caller switches CURRENT to a manifest that names
@@ -18,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "db/memtable/memtable.h"
+#include "db/open/directory_state.h"
 #include "db/open/log_replay.h"
 #include "db/open/replay_memtables.h"
 #include "db/version/version_set.h"
@@ -25,24 +25,6 @@
 #include "lissom/options.h"
 
 namespace lissom {
-
-// The number of the first manifest of a new database. A database has no logs
-// until CURRENT is durable. So a directory with a log but without CURRENT has
-// lost a file, and a directory with only this manifest never was a database.
-inline constexpr uint64_t kFirstManifestNumber = 1;
-
-// What a directory contains.
-enum class DirectoryState {
-  kAbsent,  // The path does not exist.
-  kEmpty,   // No file, or only files of a crash during creation.
-  kDatabase,
-};
-
-// kInvalidArgument: the path is not a directory, or the directory has files
-// that do not belong to lissom and no CURRENT. kDataLoss: CURRENT is missing,
-// but other files of a database exist.
-absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& file_system,
-                                                const std::string& directory);
 
 // kInvalidArgument (kComparator): the database was created with another
 // comparator.

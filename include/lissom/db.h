@@ -100,11 +100,11 @@ struct LiveTable {
 class LISSOM_EXPORT DB final {
  public:
   // Opens the database in the directory `path`, and recovers it if it was not
-  // closed.
+  // closed. The directory may contain other files, which are never touched.
   // kInvalidArgument: the options are wrong; there is no database and
-  // create_if_missing is off; the directory contains other files; the database
-  // was created with another comparator; or it has merge operands, and the
-  // options have no operator for them.
+  // create_if_missing is off; the directory has files that look like those of
+  // another database; the database was created with another comparator; or it
+  // has merge operands, and the options have no operator for them.
   // kAlreadyExists: the database exists, and error_if_exists is on.
   // kFailedPrecondition: the database is already open, in this process or in
   // another, and Options::lock_wait has passed.
@@ -150,10 +150,10 @@ class LISSOM_EXPORT DB final {
       const Options& options, const std::string& path);
 
   // Removes the database in `path`, and the directory if it contains nothing
-  // else and the process can remove it. Returns OK if there is nothing at
-  // `path`.
-  // kInvalidArgument: it is not a lissom database. kFailedPrecondition: the
-  // database is open.
+  // else and the process can remove it. The database may be damaged, and may
+  // lack CURRENT. Returns OK if there is no database at `path`.
+  // kInvalidArgument: the files may be those of another database. Nothing was
+  // removed. kFailedPrecondition: the database is open.
   static absl::Status Destroy(const Options& options, const std::string& path);
 
   // Saves what can be saved of a database that does not open, or whose tables

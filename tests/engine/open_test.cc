@@ -84,13 +84,13 @@ TEST_F(OpenTest, AMissingParentIsRefused) {
             ErrorKind::kMissingFile);
 }
 
-TEST_F(OpenTest, AForeignDirectoryIsRefusedUntouched) {
+TEST_F(OpenTest, ADirectoryOfAnotherEngineIsRefusedUntouched) {
   ASSERT_OK(files_->CreateDirectory("/db"));
-  ASSERT_OK(files_->SetBytes("/db/letter.txt", "dear"));
+  ASSERT_OK(files_->SetBytes("/db/data.mdb", "dear"));
   EXPECT_EQ(KindOf(DB::Open(MemoryOptions(), "/db")), ErrorKind::kForeignFiles);
-  EXPECT_EQ(files_->Files(), std::vector<std::string>{"/db/letter.txt"});
   EXPECT_EQ(DB::Destroy(MemoryOptions(), "/db").code(),
             StatusCode::kInvalidArgument);
+  EXPECT_EQ(files_->Files(), std::vector<std::string>{"/db/data.mdb"});
 }
 
 TEST_F(OpenTest, AFileInPlaceOfTheDirectoryIsRefused) {

@@ -175,7 +175,7 @@ TEST_F(LissomBench, JsonFollowsItsSchema) {
 
 TEST_F(LissomBench, JsonSaysWhatEndedTheRun) {
   std::filesystem::create_directory(db_);
-  std::ofstream(db_ + "/precious") << "data";
+  std::ofstream(db_ + "/data.mdb") << "data";
   const Ended ended =
       Bench({"--num=10", "--output_format=json", "--benchmarks=fillseq"});
   EXPECT_EQ(ended.code, 1);

@@ -78,8 +78,20 @@ TEST(InspectDirectory, FilesOfADatabaseWithoutCurrentAreDamage) {
   }
 }
 
+TEST(InspectDirectory, FilesOfAUserLeaveRoomForADatabase) {
+  for (const char* name : {".gitkeep", "settings.json", "current", "server.log",
+                           ".log", "2024", "MANIFEST.in", "lissom-backups"}) {
+    EXPECT_EQ(Inspect({name, "LOCK", "LOG"}).value_or(DirectoryState::kAbsent),
+              DirectoryState::kEmpty)
+        << name;
+  }
+}
+
 TEST(InspectDirectory, RefusesWhatIsNotOurs) {
-  for (const char* name : {"holiday.jpg", "CURRENT.bak", "7.log", "current"}) {
+  for (const char* name :
+       {"CURRENT.bak", "7.log", "000005.ldb", "IDENTITY", "OPTIONS-000007",
+        "data.mdb", "000001.vlog", "WiredTiger.wt", "app.sqlite3", "dump.rdb",
+        "backup-tables", "unfinished-import", "lissom-restoring"}) {
     const absl::Status status = Inspect({name, "LOCK"}).status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << name << ": " << status;
     EXPECT_THAT(std::string(status.message()), HasSubstr(name));
