@@ -82,6 +82,13 @@ void LogSet::Discard(uint64_t number) {
 void LogSet::WantNext(SequenceNumber base) {
   MutexLock lock(mu_);
   next_base_ = base;
+  next_is_needed_ = false;
+}
+
+void LogSet::NeedNext(SequenceNumber base) {
+  MutexLock lock(mu_);
+  next_base_ = base;
+  next_is_needed_ = true;
 }
 
 void LogSet::CancelNext() {
@@ -99,10 +106,12 @@ absl::Status LogSet::CreateNext(const std::atomic<SequenceNumber>& visible) {
   // current log will contain is not known yet. If that log ends right here,
   // this is the sequence that the next one follows.
   SequenceNumber base;
+  bool is_needed;
   {
     MutexLock lock(mu_);
     if (!next_base_.has_value()) return absl::OkStatus();
     base = *std::exchange(next_base_, std::nullopt);
+    is_needed = next_is_needed_;
   }
   absl::StatusOr<std::unique_ptr<LogWriter>> log =
       Guarded([&] { return Create(base); });
@@ -110,7 +119,7 @@ absl::Status LogSet::CreateNext(const std::atomic<SequenceNumber>& visible) {
   // the directory has found no space, a later sync that succeeds does not
   // repair it.
   const ErrorDetail detail = DetailOf(log.status()).value_or(ErrorDetail{});
-  if (absl::IsResourceExhausted(log.status()) &&
+  if (!is_needed && absl::IsResourceExhausted(log.status()) &&
       (detail.kind != ErrorKind::kNoSpace ||
        detail.file != deps_.source.directory)) {
     return absl::OkStatus();

@@ -9,7 +9,7 @@
 //   WantNext --> CreateNext (background job) --> TakeNext (writer)
 //
 // If a writer needs the log before the job has begun, it calls CancelNext and
-// creates the log itself.
+// creates the log itself. One that must not wait for syncs calls NeedNext.
 //
 // When CreateNext runs, nobody knows yet at which sequence the log will begin.
 // So the log's first record says that.
@@ -74,7 +74,10 @@ class LogSet {
   // Asks CreateNext to create the next log. `base`: the last sequence before
   // the current log.
   void WantNext(SequenceNumber base);
-  // Withdraws that, unless CreateNext has begun.
+  // The same for a writer that will not create the log itself. CreateNext then
+  // returns every failure.
+  void NeedNext(SequenceNumber base);
+  // Withdraws either, unless CreateNext has begun.
   void CancelNext();
   bool next_is_wanted() const;
   // Creates and registers the next log if it is wanted. Returns OK also if disk
@@ -121,6 +124,7 @@ class LogSet {
   std::vector<LogFile> restarts_ ABSL_GUARDED_BY(mu_);      // See Listing.
   // The argument of WantNext, as long as the next log is wanted.
   std::optional<SequenceNumber> next_base_ ABSL_GUARDED_BY(mu_);
+  bool next_is_needed_ ABSL_GUARDED_BY(mu_) = false;  // NeedNext has set it.
   std::unique_ptr<LogWriter> next_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -22,6 +22,7 @@ namespace lissom::next_log_test {
 namespace {
 
 constexpr IoContext::Kind kWal = IoContext::Kind::kWal;
+constexpr WriteOptions kHasty = {.no_slowdown = true};
 
 class NextLog : public testing::Test {
  protected:
@@ -55,6 +56,13 @@ class NextLog : public testing::Test {
     for (const uint64_t before = sealed(); sealed() == before; ++written_) {
       ASSERT_OK(db_->Put({}, Key(written_), std::string(100, 'v')));
     }
+  }
+  absl::Status WriteUntilRefused(const ColumnFamily& family) {
+    absl::Status status;
+    for (uint64_t i = 0; i < 100'000 && status.ok(); ++i) {
+      status = db_->Put(kHasty, family, Key(i), std::string(100, 'v'));
+    }
+    return status;
   }
   void RunBackground() {
     while (executor_->RunOne()) {
@@ -104,6 +112,79 @@ TEST_F(NextLog, AWriterThatIsFasterMakesItsOwn) {
   ExpectAllThere();
   Open(WalRecoveryMode::kAbsolute);
   ExpectAllThere();
+}
+
+TEST_F(NextLog, WritersWithNoSlowdownNeverMakeItAndAreNotRefused) {
+  for (int i = 0; i < 5000; ++i) {
+    if (i % 50 == 0) RunBackground();
+    if (i == 2500) {
+      ASSERT_OK(db_->Flush());  // It prepares no further log.
+    }
+    files_->ResetCounters();
+    ASSERT_OK(db_->Put(kHasty, Key(written_++), std::string(100, 'v'))) << i;
+    ASSERT_EQ(Syncs(), 0u) << i;
+    ASSERT_EQ(files_->count(FileOp::kCreate, kWal), 0u) << i;
+  }
+  EXPECT_GT(db_->GetMetrics().tables, 5u);
+  Open(WalRecoveryMode::kAbsolute);
+  ExpectAllThere();
+}
+
+TEST_F(NextLog, UntilItIsMadeAMemtableGrowsByHalfAtMost) {
+  const ColumnFamily other = *db_->CreateColumnFamily({}, "other");
+  for (const ColumnFamily& family : {db_->DefaultColumnFamily(), other}) {
+    ASSERT_OK(db_->Put({}, family, "first", ""));
+    ASSERT_OK(db_->Flush());
+    RunBackground();
+    files_->ResetCounters();
+    EXPECT_TRUE(absl::IsUnavailable(WriteUntilRefused(family)));
+    EXPECT_EQ(Syncs(), 0u);
+    const uint64_t bytes = db_->GetMetrics(family)->active_memtable_bytes;
+    EXPECT_GT(bytes, 80u << 10);
+    EXPECT_LT(bytes, 112u << 10);
+    RunBackground();
+    EXPECT_OK(db_->Put(kHasty, family, "next", ""));
+    EXPECT_LT(db_->GetMetrics(family)->active_memtable_bytes, 32u << 10);
+  }
+}
+
+// Its header must not promise the unsynced writes of the log before it.
+TEST_F(NextLog, OneThatWasMadeOnRequestSurvivesAPowerCut) {
+  ASSERT_OK(db_->Put({.sync = true}, "synced", ""));
+  WriteUntilRefused(db_->DefaultColumnFamily()).IgnoreError();
+  RunBackground();
+  Options options;
+  options.file_system = memory_->CrashImageNow(CrashPolicy::SyncedOnly());
+  options.wal_recovery_mode = WalRecoveryMode::kAbsolute;
+  const auto opened = DB::Open(options, "/db");
+  ASSERT_OK(opened);
+  EXPECT_OK((*opened)->Get("synced"));
+}
+
+// Otherwise they would get kUnavailable for ever, and Resume would not run.
+TEST_F(NextLog, WritersWithNoSlowdownLearnThatThereIsNoRoomForIt) {
+  files_->Arm({.op = FileOp::kCreate,
+               .kind = kWal,
+               .sticky = true,
+               .error_number = ENOSPC});
+  WriteUntilRefused(db_->DefaultColumnFamily()).IgnoreError();
+  RunBackground();
+  EXPECT_TRUE(absl::IsFailedPrecondition(db_->Put(kHasty, "refused", "")));
+  files_->DisarmAll();
+  ASSERT_OK(db_->Resume());
+  EXPECT_OK(db_->Put(kHasty, "resumed", ""));
+}
+
+TEST_F(NextLog, WritersWithNoSlowdownAskAgainIfTheExecutorRefusesTheTask) {
+  const auto hooked = std::make_shared<HookedExecutor>(executor_);
+  Open(WalRecoveryMode::kPointInTime, hooked, nullptr);
+  hooked->set_refuses(true);
+  EXPECT_TRUE(
+      absl::IsUnavailable(WriteUntilRefused(db_->DefaultColumnFamily())));
+  hooked->set_refuses(false);
+  EXPECT_TRUE(absl::IsUnavailable(db_->Put(kHasty, "refused", "")));
+  RunBackground();
+  EXPECT_OK(db_->Put(kHasty, "accepted", ""));
 }
 
 TEST_F(NextLog, AWriterMakesItIfTheExecutorRefusesTheTask) {
