@@ -27,6 +27,7 @@ class LimitsTest : public testing::Test {
     options.file_system = files_;
     options.info_log = std::make_shared<NullLogger>();
     options.write_buffer_size = size_t{1} << 20;
+    options.flush_on_close = false;  // Large entries must survive a replay.
     return options;
   }
   void Reopen() {
