@@ -70,7 +70,6 @@ Keyspaces MemtableSealer::FullKeyspaces(bool seal_default, bool is_crowded) {
     if (active.is_full())
       full.push_back(deps_.families.KeyspaceOf(active.family));
   }
-  AddPostponed(&full);
   if (full.empty() && is_crowded) full = LargestKeyspaces();
   // Sealing the first memtable ends a log, so the current log must be long
   // enough. Further memtables cost no further log.
@@ -145,16 +144,6 @@ void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
   SortById(sealing);
 }
 
-// If it adds any, it leaves `sealing` sorted by id.
-void MemtableSealer::AddPostponed(Keyspaces* sealing) {
-  if (postponed_.empty()) return;
-  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable&) {
-    if (!postponed_.contains(family)) return;
-    sealing->push_back(deps_.families.KeyspaceOf(family));
-  });
-  SortById(sealing);
-}
-
 bool MemtableSealer::RequestNextLog() {
   MutexLock lock(deps_.mu);
   if (deps_.logs.has_next()) return true;
@@ -166,21 +155,6 @@ bool MemtableSealer::RequestNextLog() {
     log_job_.Poke();
   });
   return false;
-}
-
-bool MemtableSealer::Postpone(const Keyspaces& sealing) {
-  constexpr size_t kMaxGrowthBytes = size_t{32} << 20;
-  const size_t max_growth =
-      std::min(deps_.families.default_keyspace().write_buffer_size() / 2,
-               kMaxGrowthBytes);
-  const size_t bytes =
-      deps_.writes.memtable()->memory_bytes() + deps_.writes.family_bytes();
-  if (postponed_.empty()) bytes_when_postponed_ = bytes;
-  for (const Keyspace* keyspace : sealing)
-    postponed_.insert(keyspace->family());
-  deps_.writes.NeedRoom();
-  return bytes < bytes_when_postponed_ + max_growth &&
-         !deps_.memory.IsCrowded();
 }
 
 bool MemtableSealer::HasUnlogged() {
@@ -221,9 +195,9 @@ absl::Status MemtableSealer::SealToFreeSpace(const WaitLimit& wait_limit) {
 
 absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
                                               const WaitLimit& wait_limit) {
-  if (wait_limit.no_slowdown && !RequestNextLog()) {
-    return more && Postpone(sealing) ? absl::OkStatus()
-                                     : StalledError(StallCause::kMemtables);
+  if (wait_limit.no_slowdown && deps_.options.strict_no_slowdown &&
+      !RequestNextLog()) {
+    return StalledError(StallCause::kMemtables);
   }
   // NextLog waits, too. But then a sequence may have been used up, and the log
   // job does not create the log any more.
@@ -241,7 +215,6 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   // Each seal begins a log, however short the last one is. So a limit for the
   // bytes of the logs does not limit their number.
   AddKeepersOfLogsBelow(oldest_allowed, &sealing);
-  AddPostponed(&sealing);
   AddUnlogged(&sealing);
   // The sequence of a seal says which memtables were sealed together, and which
   // logs they need. So no two seals may have the same one, even if nothing was
@@ -289,7 +262,6 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   for (auto it = sealing.rbegin(); it != sealing.rend(); ++it) {
     deps_.writes.ForgetMemtable((*it)->family());
   }
-  postponed_.clear();
   deps_.writes.SwitchTo(std::move(fresh), *std::move(log));
   return absl::OkStatus();
 }

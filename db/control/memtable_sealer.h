@@ -2,9 +2,8 @@
 // the current log, and starts the flush. So that no writer waits for the next
 // log, a background job creates it while the current one fills.
 //
-// A writer with `no_slowdown` never creates a log, because that takes three
-// syncs. If there is no next log, it starts the job and postpones the seal: the
-// memtables take writes for a while longer, and a later leader seals them.
+// If there is no next log, the writer creates it. Under strict_no_slowdown, a
+// writer with `no_slowdown` starts the job instead, and is refused.
 //
 // It says which memtables must be sealed together, but not when. Its callers
 // decide that, and whether to wait for room first.
@@ -16,10 +15,8 @@
 #ifndef LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
 #define LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <set>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -49,7 +46,6 @@ class MemtableSealer {
   // refused. `more`: more memtables will probably be sealed soon, so the next
   // log is created in the background. If `wait_limit` ends while jobs keep the
   // seal from getting its log, nothing is sealed, and writes are not refused.
-  // With `more` and `no_slowdown`, OK may also mean that the seal is postponed.
   absl::Status SealMemtables(const Keyspaces& sealing, bool more,
                              const WaitLimit& wait_limit = {});
   // The same for all memtables that have changes. Without any, it still frees
@@ -65,11 +61,8 @@ class MemtableSealer {
   void AddKeepersOfOldestLog(Keyspaces* sealing);
   void AddKeepersOfLogsBelow(uint64_t number, Keyspaces* sealing);
   void AddUnlogged(Keyspaces* sealing);
-  void AddPostponed(Keyspaces* sealing);
   // Is the next log there? If not, the job will create it.
   bool RequestNextLog();
-  // False: the memtables must not grow any further.
-  bool Postpone(const Keyspaces& sealing);
   absl::Status TrySealMemtables(Keyspaces sealing, bool more,
                                 const WaitLimit& wait_limit);
   // A registered log for the next memtable. Latches a failure to create it.
@@ -81,10 +74,6 @@ class MemtableSealer {
   const DbDeps deps_;
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;
-  // The families that the next seal includes, and the bytes of all active
-  // memtables when the first of them was postponed.
-  std::set<uint32_t> postponed_;
-  size_t bytes_when_postponed_ = 0;
   BackgroundJob log_job_;
 };
 

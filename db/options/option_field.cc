@@ -272,6 +272,7 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"reset_expiry_time", &o.reset_expiry_time, kOneOpen},
       {"lock_wait", &o.lock_wait, kOneOpen},
       {"flush_on_close", &o.flush_on_close, kOneOpen},
+      {"strict_no_slowdown", &o.strict_no_slowdown, kOneOpen},
       {"wal_recovery_mode", &o.wal_recovery_mode},
       {"memory_budget", &o.memory_budget},
       {"max_open_files", &o.max_open_files},

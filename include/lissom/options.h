@@ -221,6 +221,12 @@ struct DBOptions {
   // 4 MiB and the disk has room. The closed database is then smaller, and opens
   // faster. Off: Close returns sooner, and the next Open does that work.
   bool flush_on_close = true;
+
+  // A write that fills a memtable needs a new write-ahead log. If no background
+  // task has prepared one, the write creates it, which takes three syncs. On: a
+  // write with WriteOptions::no_slowdown starts that task instead, and returns
+  // kUnavailable. This is for threads that must not block, as in an event loop.
+  bool strict_no_slowdown = false;
 };
 
 // The options of one column family.
@@ -431,8 +437,7 @@ struct WriteOptions {
   bool disable_wal = false;
 
   // Do not wait for flushes, compactions or the locks of transactions: return
-  // kUnavailable with the cause instead. Nothing was written then. Such a write
-  // also leaves the syncs for a new write-ahead log to a background task.
+  // kUnavailable with the cause instead. Nothing was written then.
   bool no_slowdown = false;
 
   // How long the write may wait until it begins: in the queue, for flushes and

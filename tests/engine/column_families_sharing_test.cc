@@ -327,11 +327,9 @@ TEST_F(ColumnFamiliesTest, WritesSlowDownBeforeTheMemtablesOfAFamilyStopThem) {
     SCOPED_TRACE(family.name());
     absl::Status status;
     for (int i = 0; status.ok(); ++i) {
-      // No write waits, so no flush runs. Only a write without no_slowdown
-      // creates the logs, which no task does here.
-      const bool has_room = db_->GetMetrics(family)->memtables < 3;
-      status = db_->Put({.no_slowdown = !has_room}, family, std::to_string(i),
-                        value);
+      // No write waits, so no flush runs.
+      status =
+          db_->Put({.no_slowdown = true}, family, std::to_string(i), value);
     }
     EXPECT_TRUE(absl::IsUnavailable(status)) << status;
     const Metrics metrics = *db_->GetMetrics(family);

@@ -158,8 +158,7 @@ TEST_F(LeaderWaits, AFlushThatWaitsForRoomStalls) {
 TEST_F(LeaderWaits, ASealThatWaitsForTheManifestStalls) {
   HoldFlush(IoContext::Kind::kManifest);
   ASSERT_OK(db_->Put({}, "full", std::string(70 << 10, 'v')));
-  // These lead, and would seal the memtable. The first postpones that.
-  EXPECT_OK(db_->Put(kHasty, "fuller", std::string(40 << 10, 'v')));
+  // These lead, and would seal the memtable.
   EXPECT_TRUE(IsUnavailable(db_->Put(kHasty, "refused", "")));
   EXPECT_TRUE(IsDeadlineExceeded(db_->Put(kBrief, "refused", "")));
   Begin([&] { return db_->Flush(); });

@@ -40,12 +40,18 @@ class NextLog : public testing::Test {
     options.write_buffer_size = size_t{64} << 10;
     options.max_write_buffer_number = 20;
     options.wal_recovery_mode = mode;
+    options.strict_no_slowdown = is_strict_;
     options.level0_file_num_compaction_trigger = 100;  // No other job.
     options.level0_slowdown_writes_trigger = 200;
     options.level0_stop_writes_trigger = 300;
     auto opened = DB::Open(options, "/db");
     ASSERT_OK(opened);
     db_ = *std::move(opened);
+  }
+
+  void OpenStrict() {
+    is_strict_ = true;
+    Open(WalRecoveryMode::kPointInTime);
   }
 
   // Nothing of the background runs meanwhile.
@@ -86,6 +92,7 @@ class NextLog : public testing::Test {
       std::make_shared<SimulatedExecutor>(TestSeed());
   std::unique_ptr<DB> db_;
   uint64_t written_ = 0;
+  bool is_strict_ = false;
 };
 
 TEST_F(NextLog, NoWriterSyncsAnythingForIt) {
@@ -114,42 +121,58 @@ TEST_F(NextLog, AWriterThatIsFasterMakesItsOwn) {
   ExpectAllThere();
 }
 
-TEST_F(NextLog, WritersWithNoSlowdownNeverMakeItAndAreNotRefused) {
+TEST_F(NextLog, AWriterWithNoSlowdownMakesItsOwnIfNoTaskRuns) {
+  while (db_->GetMetrics().memtables < 6) {
+    ASSERT_OK(db_->Put(kHasty, Key(written_++), std::string(100, 'v')));
+  }
+  Open(WalRecoveryMode::kAbsolute);
+  ExpectAllThere();
+}
+
+TEST_F(NextLog, StrictWritersNeverMakeIt) {
+  OpenStrict();
+  int refusals = 0;
   for (int i = 0; i < 5000; ++i) {
     if (i % 50 == 0) RunBackground();
     if (i == 2500) {
       ASSERT_OK(db_->Flush());  // It prepares no further log.
     }
     files_->ResetCounters();
-    ASSERT_OK(db_->Put(kHasty, Key(written_++), std::string(100, 'v'))) << i;
+    const absl::Status status =
+        db_->Put(kHasty, Key(written_), std::string(100, 'v'));
     ASSERT_EQ(Syncs(), 0u) << i;
     ASSERT_EQ(files_->count(FileOp::kCreate, kWal), 0u) << i;
+    if (absl::IsUnavailable(status)) {
+      ++refusals;
+      RunBackground();
+    } else {
+      ASSERT_OK(status) << i;
+      ++written_;
+    }
   }
+  EXPECT_GE(refusals, 1);
+  EXPECT_LE(refusals, 2) << "only after Open and after Flush";
   EXPECT_GT(db_->GetMetrics().tables, 5u);
   Open(WalRecoveryMode::kAbsolute);
   ExpectAllThere();
 }
 
-TEST_F(NextLog, UntilItIsMadeAMemtableGrowsByHalfAtMost) {
+TEST_F(NextLog, AStrictWriterThatIsRefusedMayRepeatTheWriteAndWait) {
+  OpenStrict();
   const ColumnFamily other = *db_->CreateColumnFamily({}, "other");
   for (const ColumnFamily& family : {db_->DefaultColumnFamily(), other}) {
-    ASSERT_OK(db_->Put({}, family, "first", ""));
-    ASSERT_OK(db_->Flush());
-    RunBackground();
+    ASSERT_OK(db_->Put({}, family, "first", ""));  // It may name a feature.
     files_->ResetCounters();
     EXPECT_TRUE(absl::IsUnavailable(WriteUntilRefused(family)));
     EXPECT_EQ(Syncs(), 0u);
-    const uint64_t bytes = db_->GetMetrics(family)->active_memtable_bytes;
-    EXPECT_GT(bytes, 80u << 10);
-    EXPECT_LT(bytes, 112u << 10);
-    RunBackground();
-    EXPECT_OK(db_->Put(kHasty, family, "next", ""));
+    EXPECT_OK(db_->Put({}, family, "next", ""));
     EXPECT_LT(db_->GetMetrics(family)->active_memtable_bytes, 32u << 10);
   }
 }
 
 // Its header must not promise the unsynced writes of the log before it.
 TEST_F(NextLog, OneThatWasMadeOnRequestSurvivesAPowerCut) {
+  OpenStrict();
   ASSERT_OK(db_->Put({.sync = true}, "synced", ""));
   WriteUntilRefused(db_->DefaultColumnFamily()).IgnoreError();
   RunBackground();
@@ -162,7 +185,8 @@ TEST_F(NextLog, OneThatWasMadeOnRequestSurvivesAPowerCut) {
 }
 
 // Otherwise they would get kUnavailable for ever, and Resume would not run.
-TEST_F(NextLog, WritersWithNoSlowdownLearnThatThereIsNoRoomForIt) {
+TEST_F(NextLog, StrictWritersLearnThatThereIsNoRoomForIt) {
+  OpenStrict();
   files_->Arm({.op = FileOp::kCreate,
                .kind = kWal,
                .sticky = true,
@@ -175,7 +199,8 @@ TEST_F(NextLog, WritersWithNoSlowdownLearnThatThereIsNoRoomForIt) {
   EXPECT_OK(db_->Put(kHasty, "resumed", ""));
 }
 
-TEST_F(NextLog, WritersWithNoSlowdownAskAgainIfTheExecutorRefusesTheTask) {
+TEST_F(NextLog, StrictWritersAskAgainIfTheExecutorRefusesTheTask) {
+  is_strict_ = true;
   const auto hooked = std::make_shared<HookedExecutor>(executor_);
   Open(WalRecoveryMode::kPointInTime, hooked, nullptr);
   hooked->set_refuses(true);
