@@ -87,11 +87,16 @@ absl::StatusOr<Proof> FindProof(FileSystem& files, const std::string& path) {
 
 // Does this result of RemoveDirectory say that the directory is not ours to
 // remove? The process may not change the one above it, or it is a mount point,
-// or its path is a symbolic link.
+// or its path is a symbolic link or ends with ".".
 bool MustStay(const absl::Status& removed) {
   const int error = DetailOf(removed).value_or(ErrorDetail{}).error_number;
   return absl::IsPermissionDenied(removed) || error == EBUSY ||
-         error == ENOTDIR;
+         error == ENOTDIR || error == EINVAL;
+}
+
+// The functions with RocksDB's C names keep the options of a database there.
+bool IsFileOfCFunctions(std::string_view name) {
+  return name == "rocksdb-options" || name == "rocksdb-options.tmp";
 }
 
 }  // namespace
@@ -127,13 +132,13 @@ absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
   bool has_proof = false;
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> file = ParseFileName(name);
-    bool is_foreign = !file.has_value();
+    bool is_foreign = !file.has_value() && !IsFileOfCFunctions(name);
     if (file.has_value() && file->type == FileType::kOptions) {
       LISSOM_ASSIGN_OR_RETURN(is_foreign, HasForeignOptionsFile(files, path));
     }
     if (is_foreign) {
       others = true;
-    } else if (file->type == FileType::kLock) {
+    } else if (name == "LOCK") {
       continue;
     } else if (name == proof) {
       has_proof = true;
@@ -146,6 +151,8 @@ absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
   if (has_proof) {
     LISSOM_RETURN_IF_ERROR(
         files.RemoveFile(absl::StrCat(path, "/", ToAbsl(proof)), IoContext{}));
+    // A table or a log proves nothing without LOCK, so it must not outlast it.
+    if (proof != "CURRENT") LISSOM_RETURN_IF_ERROR(files.SyncDirectory(path));
   }
   LISSOM_RETURN_IF_ERROR(files.RemoveFile(LockFileName(path), IoContext{}));
   lock.reset();

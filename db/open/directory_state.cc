@@ -184,7 +184,8 @@ absl::StatusOr<std::string> FindFileOfLissom(FileSystem& files,
                                              const std::string& directory) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files.ListDirectory(directory));
-  std::string found;
+  std::string manifest;
+  std::string data_file;
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> file = ParseFileName(name);
     if (!file.has_value() ||
@@ -195,13 +196,19 @@ absl::StatusOr<std::string> FindFileOfLissom(FileSystem& files,
     LISSOM_ASSIGN_OR_RETURN(const Author author,
                             AuthorOf(files, absl::StrCat(directory, "/", name),
                                      file->type == FileType::kTable));
-    if (author == Author::kLissom) found = name;
+    if (author == Author::kLissom) {
+      (file->type == FileType::kManifest ? manifest : data_file) = name;
+    }
     if (author != Author::kOther) continue;
     return PathError(
         ErrorKind::kForeignFiles, directory,
         absl::StrCat("is not a lissom database (", name, " is not lissom's)"));
   }
-  return found;
+  // Tables and logs alone may be a user's files for an ingestion, or an
+  // archive.
+  const bool was_opened =
+      std::find(names.begin(), names.end(), "LOCK") != names.end();
+  return manifest.empty() && was_opened ? data_file : manifest;
 }
 
 }  // namespace lissom

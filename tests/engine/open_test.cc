@@ -235,6 +235,15 @@ TEST_F(PosixOpenTest, LockWaitFindsTheDirectoryThatIsThereAtItsEnd) {
   EXPECT_TRUE(std::filesystem::exists(path() + "/CURRENT"));
 }
 
+TEST_F(PosixOpenTest, DestroyEmptiesTheWorkingDirectory) {
+  ASSERT_NE(Open(PosixOptions(), path()), nullptr);
+  const std::filesystem::path before = std::filesystem::current_path();
+  std::filesystem::current_path(path());
+  EXPECT_OK(DB::Destroy(PosixOptions(), "."));
+  std::filesystem::current_path(before);
+  EXPECT_TRUE(std::filesystem::is_empty(path()));
+}
+
 TEST_F(PosixOpenTest, ASymlinkLeadsToTheSameLock) {
   const std::unique_ptr<DB> db = Open(PosixOptions(), path());
   std::filesystem::create_directory_symlink(path(), root_ + "/link");

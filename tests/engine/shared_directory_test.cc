@@ -12,6 +12,7 @@
 #include "lissom/backup.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
@@ -161,6 +162,65 @@ TEST_F(SharedDirectory, APowerCutDuringTheCreationLeavesRoomForAnother) {
          {CrashPolicy::Everything(), CrashPolicy::Torn(seed + n)}) {
       Use(replayer.Image(policy));
       Fill();
+      ExpectDestroyed();
+    }
+  }
+}
+
+TEST_F(SharedDirectory, AFailedCreationLeavesRoomForAnother) {
+  for (const FileOp op : {FileOp::kCreate, FileOp::kAppend, FileOp::kSync,
+                          FileOp::kRename, FileOp::kSyncDirectory}) {
+    for (uint64_t skip = 0; skip < 6; ++skip) {
+      SCOPED_TRACE(testing::Message() << ToString(op) << " " << skip);
+      Reset();
+      const auto faulty = std::make_shared<FaultInjectionFileSystem>(disk_);
+      faulty->Arm({.op = op, .skip = skip});
+      Options options = options_;
+      options.file_system = faulty;
+      DB::Open(options, "/db").status().IgnoreError();  // It may succeed.
+      Fill();
+      ExpectDestroyed();
+    }
+  }
+}
+
+TEST_F(SharedDirectory, DestroyRemovesTheOptionsOfTheCFunctions) {
+  Fill();
+  Write("/db/rocksdb-options", "saved");
+  Write("/db/rocksdb-options.tmp", "half");
+  ExpectDestroyed();
+}
+
+TEST_F(SharedDirectory, DestroyLeavesTablesAndLogsThatWereCopiedThere) {
+  Fill();
+  const Contents database = All();
+  Reset();
+  for (const auto& [path, bytes] : database) {
+    if (path.ends_with(".sst") || path.ends_with(".log")) Write(path, bytes);
+  }
+  const Contents before = All();
+  EXPECT_TRUE(absl::IsInvalidArgument(DB::Destroy(options_, "/db")));
+  EXPECT_EQ(All(), before);
+}
+
+TEST_F(SharedDirectory, DestroyWithoutAManifestCanBeRepeatedAfterAPowerCut) {
+  const uint64_t seed = TestSeed();
+  Fill();
+  for (const std::string& path : disk_->Files()) {
+    if (path.starts_with("/db/MANIFEST-")) {
+      ASSERT_OK(disk_->RemoveFile(path, {}));
+    }
+  }
+  SetCurrent(std::nullopt);
+  const size_t begin = disk_->operation_count();
+  ExpectDestroyed();
+  const size_t end = disk_->operation_count();
+  CrashReplayer replayer(*disk_);
+  for (size_t n = begin; n <= end; ++n) {
+    SCOPED_TRACE(n);
+    replayer.AdvanceTo(n);
+    for (uint64_t i = 0; i < 8; ++i) {
+      Use(replayer.Image(CrashPolicy::RandomSubset(seed + i)));
       ExpectDestroyed();
     }
   }
