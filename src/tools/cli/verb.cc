@@ -194,7 +194,8 @@ absl::Status GiveValues(Arguments verb, std::vector<std::string>& arguments) {
 }
 
 constexpr char kLostSettings[] =
-    "settings such as expire_after may be lost with the file OPTIONS";
+    "settings such as expire_after may be lost with the file OPTIONS; "
+    "restore it, or remove it and give all options once";
 
 }  // namespace
 
