@@ -73,9 +73,9 @@ enum class ErrorKind : uint8_t {
   // A callback of yours threw an exception, or a merge operator failed.
   kCallback = 8,
   kStalled = 9,      // The write would have to wait longer than allowed.
-  kNoDatabase = 10,  // The path is absent or an empty directory.
-  // The path is not a directory, or holds files that are not lissom's: other
-  // files, or a database of RocksDB or LevelDB.
+  kNoDatabase = 10,  // The path is absent, or a directory without a database.
+  // The path is not a directory, or has files that may belong to another
+  // database, such as one of RocksDB or LevelDB.
   kForeignFiles = 11,
   kComparator = 12,  // The database was created with another comparator.
   kForked = 13,      // A forked child used a database that its parent opened.
