@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "db/jobs/manifest_wait.h"
+#include "db/write/write_throttle.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
@@ -143,6 +144,19 @@ void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
   SortById(sealing);
 }
 
+bool MemtableSealer::RequestNextLog() {
+  MutexLock lock(deps_.mu);
+  if (deps_.logs.has_next()) return true;
+  if (log_job_.running() != 0) return false;  // It must not create a second.
+  deps_.logs.NeedNext(deps_.flushes.queue().newest_log().after);
+  // If the job cannot start, the next writer tries again.
+  Quietly([this] {
+    deps_.mu.AssertHeld();
+    log_job_.Poke();
+  });
+  return false;
+}
+
 bool MemtableSealer::HasUnlogged() {
   const auto& others = deps_.writes.family_memtables();
   MutexLock lock(deps_.mu);
@@ -181,6 +195,10 @@ absl::Status MemtableSealer::SealToFreeSpace(const WaitLimit& wait_limit) {
 
 absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
                                               const WaitLimit& wait_limit) {
+  if (wait_limit.no_slowdown && deps_.options.strict_no_slowdown &&
+      !RequestNextLog()) {
+    return StalledError(StallCause::kMemtables);
+  }
   // NextLog waits, too. But then a sequence may have been used up, and the log
   // job does not create the log any more.
   if (!deps_.logs.has_next()) {

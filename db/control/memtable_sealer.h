@@ -2,6 +2,9 @@
 // the current log, and starts the flush. So that no writer waits for the next
 // log, a background job creates it while the current one fills.
 //
+// If there is no next log, the writer creates it. Under strict_no_slowdown, a
+// writer with `no_slowdown` starts the job instead, and is refused.
+//
 // It says which memtables must be sealed together, but not when. Its callers
 // decide that, and whether to wait for room first.
 //
@@ -58,6 +61,8 @@ class MemtableSealer {
   void AddKeepersOfOldestLog(Keyspaces* sealing);
   void AddKeepersOfLogsBelow(uint64_t number, Keyspaces* sealing);
   void AddUnlogged(Keyspaces* sealing);
+  // Is the next log there? If not, the job will create it.
+  bool RequestNextLog();
   absl::Status TrySealMemtables(Keyspaces sealing, bool more,
                                 const WaitLimit& wait_limit);
   // A registered log for the next memtable. Latches a failure to create it.

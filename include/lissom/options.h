@@ -211,6 +211,22 @@ struct DBOptions {
   // end the process with SIGBUS instead of failing a read. Mapped pages belong
   // to the kernel's cache, and do not count for memory_budget.
   bool map_tables = false;
+
+  // How long DB::Open waits while the database is open elsewhere, for example
+  // in a process that is about to end. Then it returns kFailedPrecondition
+  // (ErrorKind::kLocked). Not negative; it may be infinite.
+  absl::Duration lock_wait = absl::ZeroDuration();
+
+  // Close writes the memtables to tables if the write-ahead logs have at least
+  // 4 MiB and the disk has room. The closed database is then smaller, and opens
+  // faster. Off: Close returns sooner, and the next Open does that work.
+  bool flush_on_close = true;
+
+  // A write that fills a memtable needs a new write-ahead log. If no background
+  // task has prepared one, the write creates it, which takes three syncs. On: a
+  // write with WriteOptions::no_slowdown starts that task instead, and returns
+  // kUnavailable. This is for threads that must not block, as in an event loop.
+  bool strict_no_slowdown = false;
 };
 
 // The options of one column family.

@@ -22,6 +22,7 @@ namespace lissom::next_log_test {
 namespace {
 
 constexpr IoContext::Kind kWal = IoContext::Kind::kWal;
+constexpr WriteOptions kHasty = {.no_slowdown = true};
 
 class NextLog : public testing::Test {
  protected:
@@ -39,12 +40,18 @@ class NextLog : public testing::Test {
     options.write_buffer_size = size_t{64} << 10;
     options.max_write_buffer_number = 20;
     options.wal_recovery_mode = mode;
+    options.strict_no_slowdown = is_strict_;
     options.level0_file_num_compaction_trigger = 100;  // No other job.
     options.level0_slowdown_writes_trigger = 200;
     options.level0_stop_writes_trigger = 300;
     auto opened = DB::Open(options, "/db");
     ASSERT_OK(opened);
     db_ = *std::move(opened);
+  }
+
+  void OpenStrict() {
+    is_strict_ = true;
+    Open(WalRecoveryMode::kPointInTime);
   }
 
   // Nothing of the background runs meanwhile.
@@ -55,6 +62,13 @@ class NextLog : public testing::Test {
     for (const uint64_t before = sealed(); sealed() == before; ++written_) {
       ASSERT_OK(db_->Put({}, Key(written_), std::string(100, 'v')));
     }
+  }
+  absl::Status WriteUntilRefused(const ColumnFamily& family) {
+    absl::Status status;
+    for (uint64_t i = 0; i < 100'000 && status.ok(); ++i) {
+      status = db_->Put(kHasty, family, Key(i), std::string(100, 'v'));
+    }
+    return status;
   }
   void RunBackground() {
     while (executor_->RunOne()) {
@@ -78,6 +92,7 @@ class NextLog : public testing::Test {
       std::make_shared<SimulatedExecutor>(TestSeed());
   std::unique_ptr<DB> db_;
   uint64_t written_ = 0;
+  bool is_strict_ = false;
 };
 
 TEST_F(NextLog, NoWriterSyncsAnythingForIt) {
@@ -104,6 +119,97 @@ TEST_F(NextLog, AWriterThatIsFasterMakesItsOwn) {
   ExpectAllThere();
   Open(WalRecoveryMode::kAbsolute);
   ExpectAllThere();
+}
+
+TEST_F(NextLog, AWriterWithNoSlowdownMakesItsOwnIfNoTaskRuns) {
+  while (db_->GetMetrics().memtables < 6) {
+    ASSERT_OK(db_->Put(kHasty, Key(written_++), std::string(100, 'v')));
+  }
+  Open(WalRecoveryMode::kAbsolute);
+  ExpectAllThere();
+}
+
+TEST_F(NextLog, StrictWritersNeverMakeIt) {
+  OpenStrict();
+  int refusals = 0;
+  for (int i = 0; i < 5000; ++i) {
+    if (i % 50 == 0) RunBackground();
+    if (i == 2500) {
+      ASSERT_OK(db_->Flush());  // It prepares no further log.
+    }
+    files_->ResetCounters();
+    const absl::Status status =
+        db_->Put(kHasty, Key(written_), std::string(100, 'v'));
+    ASSERT_EQ(Syncs(), 0u) << i;
+    ASSERT_EQ(files_->count(FileOp::kCreate, kWal), 0u) << i;
+    if (absl::IsUnavailable(status)) {
+      ++refusals;
+      RunBackground();
+    } else {
+      ASSERT_OK(status) << i;
+      ++written_;
+    }
+  }
+  EXPECT_GE(refusals, 1);
+  EXPECT_LE(refusals, 2) << "only after Open and after Flush";
+  EXPECT_GT(db_->GetMetrics().tables, 5u);
+  Open(WalRecoveryMode::kAbsolute);
+  ExpectAllThere();
+}
+
+TEST_F(NextLog, AStrictWriterThatIsRefusedMayRepeatTheWriteAndWait) {
+  OpenStrict();
+  const ColumnFamily other = *db_->CreateColumnFamily({}, "other");
+  for (const ColumnFamily& family : {db_->DefaultColumnFamily(), other}) {
+    ASSERT_OK(db_->Put({}, family, "first", ""));  // It may name a feature.
+    files_->ResetCounters();
+    EXPECT_TRUE(absl::IsUnavailable(WriteUntilRefused(family)));
+    EXPECT_EQ(Syncs(), 0u);
+    EXPECT_OK(db_->Put({}, family, "next", ""));
+    EXPECT_LT(db_->GetMetrics(family)->active_memtable_bytes, 32u << 10);
+  }
+}
+
+// Its header must not promise the unsynced writes of the log before it.
+TEST_F(NextLog, OneThatWasMadeOnRequestSurvivesAPowerCut) {
+  OpenStrict();
+  ASSERT_OK(db_->Put({.sync = true}, "synced", ""));
+  WriteUntilRefused(db_->DefaultColumnFamily()).IgnoreError();
+  RunBackground();
+  Options options;
+  options.file_system = memory_->CrashImageNow(CrashPolicy::SyncedOnly());
+  options.wal_recovery_mode = WalRecoveryMode::kAbsolute;
+  const auto opened = DB::Open(options, "/db");
+  ASSERT_OK(opened);
+  EXPECT_OK((*opened)->Get("synced"));
+}
+
+// Otherwise they would get kUnavailable for ever, and Resume would not run.
+TEST_F(NextLog, StrictWritersLearnThatThereIsNoRoomForIt) {
+  OpenStrict();
+  files_->Arm({.op = FileOp::kCreate,
+               .kind = kWal,
+               .sticky = true,
+               .error_number = ENOSPC});
+  WriteUntilRefused(db_->DefaultColumnFamily()).IgnoreError();
+  RunBackground();
+  EXPECT_TRUE(absl::IsFailedPrecondition(db_->Put(kHasty, "refused", "")));
+  files_->DisarmAll();
+  ASSERT_OK(db_->Resume());
+  EXPECT_OK(db_->Put(kHasty, "resumed", ""));
+}
+
+TEST_F(NextLog, StrictWritersAskAgainIfTheExecutorRefusesTheTask) {
+  is_strict_ = true;
+  const auto hooked = std::make_shared<HookedExecutor>(executor_);
+  Open(WalRecoveryMode::kPointInTime, hooked, nullptr);
+  hooked->set_refuses(true);
+  EXPECT_TRUE(
+      absl::IsUnavailable(WriteUntilRefused(db_->DefaultColumnFamily())));
+  hooked->set_refuses(false);
+  EXPECT_TRUE(absl::IsUnavailable(db_->Put(kHasty, "refused", "")));
+  RunBackground();
+  EXPECT_OK(db_->Put(kHasty, "accepted", ""));
 }
 
 TEST_F(NextLog, AWriterMakesItIfTheExecutorRefusesTheTask) {
