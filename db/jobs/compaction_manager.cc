@@ -306,12 +306,11 @@ void CompactionManager::NoteShape() {
   });
 }
 
-std::function<void()> CompactionManager::NoteShapeCall(absl::Time age_timer) {
-  return [this, age_timer] {
+std::function<void()> CompactionManager::NoteShapeCall() {
+  return [this] {
     Quietly([&] {
       MutexLock lock(deps_.mu);
       if (deps_.state.closing()) return;
-      if (age_timer_ == age_timer) age_timer_ = absl::InfiniteFuture();
       NoteShape();
     });
   };
@@ -335,14 +334,35 @@ void CompactionManager::AwaitWhatMakesDue() {
                                  again.snapshot < kMaxSequence
                                      ? deps_.state.AsTask(NoteShapeCall())
                                      : nullptr);
-  if (again.time >= age_timer_) return;
-  // Without timers these compactions wait for the next flush. The timer that
-  // this one replaces still ends, which does no harm.
+  if (again.time < age_timer_) SetAgeTimer(again.time, moment.wall);
+}
+
+// Timers follow the monotonic clock, which stands still while the machine
+// sleeps and does not jump with the wall clock. So a long wait is divided.
+void CompactionManager::SetAgeTimer(absl::Time time, absl::Time now) {
+  constexpr absl::Duration kMaxWait = absl::Minutes(1);
+  const uint64_t number = age_timers_ + 1;
+  // Without timers these compactions wait for the next flush.
   if (deps_.options.executor->ScheduleAfter(
-          again.time - moment.wall, Executor::Priority::kLow,
-          deps_.state.AsTask(NoteShapeCall(again.time)))) {
-    age_timer_ = again.time;
+          std::min(time - now, kMaxWait), Executor::Priority::kLow,
+          deps_.state.AsTask([this, number] { OnAgeTimer(number); }))) {
+    age_timers_ = number;
+    age_timer_ = time;
   }
+}
+
+void CompactionManager::OnAgeTimer(uint64_t number) {
+  Quietly([&] {
+    MutexLock lock(deps_.mu);
+    if (deps_.state.closing() || number != age_timers_) return;
+    const absl::Time time = std::exchange(age_timer_, absl::InfiniteFuture());
+    const absl::Time now = deps_.options.clock->Now();
+    if (now < time) {
+      SetAgeTimer(time, now);
+    } else {
+      NoteShape();
+    }
+  });
 }
 
 void CompactionManager::RunJob() {

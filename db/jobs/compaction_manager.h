@@ -142,8 +142,9 @@ class CompactionManager {
   void NotePlanEnded() LISSOM_DB_LOCKED;
   void AwaitWhatMakesDue() LISSOM_DB_LOCKED;
   // A function that calls NoteShape if the database is still open then.
-  std::function<void()> NoteShapeCall(
-      absl::Time age_timer = absl::InfinitePast());
+  std::function<void()> NoteShapeCall();
+  void SetAgeTimer(absl::Time time, absl::Time now) LISSOM_DB_LOCKED;
+  void OnAgeTimer(uint64_t number);
 
   void RunJob();
   void NextCompaction(std::shared_ptr<Family>& family,
@@ -185,6 +186,8 @@ class CompactionManager {
   // When a timer will look for tables that have become old enough for a
   // compaction.
   absl::Time age_timer_ ABSL_GUARDED_BY(db_mutex) = absl::InfiniteFuture();
+  // How many such timers were set. Only the last one counts.
+  uint64_t age_timers_ ABSL_GUARDED_BY(db_mutex) = 0;
   BackgroundJob job_;
 };
 

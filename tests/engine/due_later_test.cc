@@ -96,6 +96,7 @@ TEST_F(DueLater, ATableGoesDownWhenItComesOfAge) {
   EXPECT_EQ(executor_->timers(), 1u);
   // A younger table needs no timer of its own yet.
   clock_->Advance(absl::Minutes(40));
+  RunDue();
   ASSERT_OK(db_->Put({}, "other", "value"));
   ASSERT_OK(db_->Flush());
   ASSERT_OK(db_->WaitForIdle());
@@ -167,6 +168,23 @@ TEST_F(SkippedTombstones, StayWhileASnapshotNeedsThem) {
   snapshot.reset();
   RunDue();
   EXPECT_EQ(Tables(), 0u);
+}
+
+// As after a machine has slept: only the wall clock has moved.
+TEST_F(DueLater, ExpiredTablesGoWithinAMinuteAfterTheWallClockHasJumped) {
+  Open();
+  ASSERT_OK(db_->PutWithExpiry({}, "a", "1", clock_->Now() + absl::Hours(48)));
+  CompactAll();
+  for (int minute = 0; minute < 100; ++minute) {
+    clock_->Advance(absl::Minutes(1));
+    RunDue();
+  }
+  EXPECT_EQ(db_->GetMetrics().tables, 1u);
+  EXPECT_EQ(executor_->timers(), 1u);
+  clock_->SetNow(clock_->Now() + absl::Hours(72));
+  clock_->Advance(absl::Minutes(1));
+  RunDue();
+  EXPECT_EQ(db_->GetMetrics().tables, 0u);
 }
 
 // The wall clock was set back: the timer comes too early, and again.
