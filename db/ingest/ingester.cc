@@ -5,6 +5,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -12,9 +13,10 @@
 #include "db/compaction/level_targets.h"
 #include "db/data_files/table_check.h"
 #include "db/family/batch_checker.h"
+#include "db/ingest/held_keys.h"
 #include "db/ingest/placement.h"
 #include "db/ingest/staged_tables.h"
-#include "db/jobs/manifest_wait.h"
+#include "db/read/snapshot_list.h"
 #include "db/write/queue_stay.h"
 #include "lissom/write_batch.h"
 #include "util/error.h"
@@ -137,6 +139,7 @@ class Ingestion {
     std::vector<uint32_t> sequences = {};  // As in OrderTables.
     // The last result of Place.
     std::vector<int> levels = {};
+    bool overlaps_memtable = false;
     bool needs_flush = false;
     bool has_large_memtable = false;
     bool needs_compaction = false;
@@ -245,35 +248,51 @@ class Ingestion {
 
   // If `is_last`, it ends without the tables only if space_ has an error.
   absl::Status AttemptWithHeldWrites(bool is_last) {
-    std::vector<uint32_t> families;
-    families.reserve(targets_.size());
+    // The first attempt seals, and the second installs in the gap.
+    constexpr int kAttemptsWithOtherWrites = 2;
+    HeldKeys held;
     for (const Target& target : targets_) {
-      families.push_back(target.keyspace->family());
+      held.Add(target.keyspace->family(), target.keyspace->order(),
+               target.part->tables);
     }
-    std::sort(families.begin(), families.end());
     const auto attempts = [&]() -> absl::Status {
-      while (true) {
+      for (int attempt = 1;; ++attempt) {
         LISSOM_RETURN_IF_ERROR(Attempt(/*holds_writes=*/true));
         if (is_visible_ || !(is_last ? space_.ok() : IsQuickToClear())) {
           return absl::OkStatus();
         }
+        if (attempt == kAttemptsWithOtherWrites) held.HoldWholeFamilies();
         LISSOM_RETURN_IF_ERROR(ClearWay());
         for (Target& target : targets_) {
           if (target.needs_compaction) target.may_compact = false;
         }
       }
     };
+    const auto is_held = [&held](const WriteRequest& request) {
+      return held.IsChangedBy(request);
+    };
     // Flushes run in order, and no write should wait for the earlier ones.
     LISSOM_RETURN_IF_ERROR(deps_.flushes.WaitForFlush(nullptr));
     // The locks come first, because a transaction whose commit is held would
     // not release its own.
-    return WithLocks(
-        [&] { return deps_.writes.queue().HoldWrites(families, attempts); });
+    absl::Status status = WithLocks(
+        [&] { return deps_.writes.queue().HoldWrites(is_held, attempts); });
+    wants_gap_ = false;
+    return status;
   }
 
   absl::Status Attempt(bool holds_writes) {
+    AwaitEdits();
     // A checkpoint that waits for its flush must not get the new tables.
     return deps_.owner.LeadWithoutPins([&] { return Lead(holds_writes); });
+  }
+
+  // An ingestion waits for the manifest before it leads. So as the leader it
+  // meets only edits that have just begun, which take as long as its own. That
+  // is no stall, which would refuse writes that have nothing to do with it.
+  void AwaitEdits() {
+    MutexLock lock(deps_.mu);
+    deps_.state.AwaitEdits(absl::InfiniteDuration());
   }
 
   // Installs the tables, or seals memtables that are in the way.
@@ -291,9 +310,49 @@ class Ingestion {
     absl::Status status = Guarded([&] {
       return Place(holds_writes) && space_.ok() ? Install() : absl::OkStatus();
     });
+    gap_pause_.reset();
     EndClaims();
+    if (std::exchange(wants_gap_, false)) deps_.writes.WantGap(0);
     if (is_visible_ || !status.ok()) return status;
-    return SealInTheWay(holds_writes);
+    LISSOM_RETURN_IF_ERROR(SealInTheWay(holds_writes));
+    if (holds_writes) WantGap();
+    return absl::OkStatus();
+  }
+
+  // Reads could see the tables of one family before those of another, so an
+  // ingestion into several cannot use a gap.
+  void WantGap() {
+    if (targets_.size() != 1) return;
+    {
+      MutexLock lock(deps_.mu);
+      if (!targets_.front().keyspace->active_is_empty()) return;
+    }
+    deps_.writes.WantGap(sequences_);
+    wants_gap_ = true;
+  }
+
+  // May the tables take the sequences of the gap, which are older than the
+  // active memtable? If so, new snapshots wait until reads see the tables.
+  bool ClaimGap(Keyspace& keyspace) {
+    if (!wants_gap_) return false;
+    const std::optional<SequenceNumber> after = deps_.writes.gap_after();
+    if (!after.has_value()) return false;
+    std::shared_ptr<const Version> version;
+    {
+      MutexLock lock(deps_.mu);
+      if (!keyspace.sealed().empty()) return false;
+      version = keyspace.version();
+    }
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const auto& table : version->level(n)) {
+        if (table->meta().largest_sequence > *after) return false;
+      }
+    }
+    gap_pause_.emplace(deps_.snapshots, *deps_.options.executor);
+    // A later snapshot would change. An earlier one may belong to a transaction
+    // that has looked for conflicts beyond the gap, and will not look again.
+    if (deps_.snapshots.count() != 0) gap_pause_.reset();
+    return gap_pause_.has_value();
   }
 
   // Chooses the levels, and claims them. False: something is in the way.
@@ -302,6 +361,10 @@ class Ingestion {
     for (Target& target : targets_) {
       Place(target,
             /*may_await_room=*/!holds_writes && !target.has_awaited_room);
+      if (target.needs_flush && !target.overlaps_memtable &&
+          ClaimGap(*target.keyspace)) {
+        target.needs_flush = false;
+      }
       if (target.needs_flush || target.needs_compaction || target.needs_room) {
         is_clear = false;
       }
@@ -334,12 +397,13 @@ class Ingestion {
         std::count(target.levels.begin(), target.levels.end(), 0));
     target.needs_compaction =
         target.may_compact && in_level0 > kMaxIngestedInLevel0;
-    target.needs_flush = std::any_of(
-        memtables.begin(), memtables.end(), [&](const auto& memtable) {
-          return !memtable->empty() &&
-                 (in_level0 > 0 ||
-                  MayOverlap(keyspace.order(), *memtable, tables));
+    std::erase_if(memtables, [](const auto& it) { return it->empty(); });
+    target.overlaps_memtable =
+        std::any_of(memtables.begin(), memtables.end(), [&](const auto& it) {
+          return MayOverlap(keyspace.order(), *it, tables);
         });
+    target.needs_flush =
+        target.overlaps_memtable || (in_level0 > 0 && !memtables.empty());
     target.needs_room =
         may_await_room && is_crowded && (in_level0 > 0 || target.needs_flush);
   }
@@ -366,11 +430,12 @@ class Ingestion {
         if (!target.needs_flush || target.keyspace->active_is_empty()) continue;
         const bool is_long =
             target.has_large_memtable || target.needs_compaction;
-        if (holds_writes || (is_long && target.keyspace->MaySeal())) {
+        if ((holds_writes || is_long) && target.keyspace->MaySeal()) {
           changed.push_back(target.keyspace);
         }
       }
     }
+    if (!changed.empty()) AwaitEdits();
     return controller_.Seal(changed);
   }
 
@@ -422,7 +487,11 @@ class Ingestion {
 
   absl::Status Install() {
     LISSOM_SYNC_POINT("Ingester:Placed");
-    const VersionEdit edit = EditAfter(deps_.writes.last_sequence());
+    const SequenceNumber last = deps_.writes.last_sequence();
+    VersionEdit edit = EditAfter(gap_pause_.has_value()
+                                     ? deps_.writes.gap_after().value_or(last)
+                                     : last);
+    edit.last_sequence = last + sequences_;  // That of the marker.
     // An older release must not get as far as the marker.
     if ((deps_.versions.features() & kIngestedTables) == 0) {
       VersionEdit naming;
@@ -440,6 +509,7 @@ class Ingestion {
     }));
     LISSOM_SYNC_POINT("Ingester:BeforeVisible");
     deps_.writes.PublishSequence();
+    gap_pause_.reset();
     is_visible_ = true;
     Quietly([this] { Confirm(); });
     Quietly([&] { Report(edit); });
@@ -455,7 +525,7 @@ class Ingestion {
     deps_.output.Apply(empty).IgnoreError();
   }
 
-  // `last`: the last sequence before the ingestion.
+  // `last`: the last sequence before those of the tables.
   VersionEdit EditAfter(SequenceNumber last) const {
     VersionEdit edit;
     for (const Target& target : targets_) {
@@ -469,17 +539,14 @@ class Ingestion {
             {.level = target.levels[i], .table = std::move(table)});
       }
     }
-    edit.last_sequence = last + sequences_;
     return edit;
   }
 
   absl::Status Apply(const VersionEdit& edit) {
-    return WithManifest(deps_.state, deps_.writes, {}, [&] {
-      // Even if the edit fails, it may be durable. The VersionSet knows when
-      // its tables are obsolete.
-      if (!edit.added.empty()) staged_.Release();
-      return deps_.output.Apply(edit);
-    });
+    // Even if the edit fails, it may be durable. The VersionSet knows when its
+    // tables are obsolete.
+    if (!edit.added.empty()) staged_.Release();
+    return deps_.output.Apply(edit);
   }
 
   // Only Resume or Open can settle a step that has failed in the middle.
@@ -532,6 +599,9 @@ class Ingestion {
   uint32_t sequences_ = 0;  // How many the ingestion takes.
   absl::Status space_;      // Why the last attempt had no space.
   bool is_visible_ = false;
+  // It has asked for a gap, and has held the writes to its keys since then.
+  bool wants_gap_ = false;
+  std::optional<SnapshotList::Pause> gap_pause_;  // Set: it uses the gap.
 };
 
 }  // namespace

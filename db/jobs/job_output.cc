@@ -128,9 +128,7 @@ absl::Status JobOutput::AddTables(FlushResult flushed, VersionEdit& edit) {
 
 // An edit is small, but a full disk has no room for it without the reserve.
 absl::Status JobOutput::Apply(const VersionEdit& edit) {
-  const DbState::Editing editing(
-      deps_.state, edit.removed.empty() ? StallCause::kMemtables
-                                        : StallCause::kPendingCompaction);
+  const DbState::Editing editing(deps_.state, StallCause::kManifest);
   const DiskReserve::Loan loan = deps_.reserve.Lend(0);
   return deps_.versions.Apply(edit);
 }

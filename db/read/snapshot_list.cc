@@ -34,7 +34,16 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
   // The user's clock is not called under the lock.
   const ExpiryTime now = expiry_clock_.Now();
   MutexLock lock(mu_);
-  while (pauses_ > 0) resumed_.Wait(mu_);
+  while (pauses_ > 0) {
+    if (pause_executor_ == nullptr) {
+      resumed_.Wait(mu_);
+      continue;
+    }
+    Await(*pause_executor_, mu_, resumed_, [this] {
+      mu_.AssertHeld();
+      return pauses_ == 0;
+    });
+  }
   // The time comes before the sequence. In the other order, a value that was
   // replaced in between could seem to have expired.
   ExpiryTime time = expiry_clock_.NotBefore(now);
@@ -120,9 +129,18 @@ SnapshotList::Pause::Pause(SnapshotList& list, SequenceNumber sequence)
   }
 }
 
+SnapshotList::Pause::Pause(SnapshotList& list, Executor& executor)
+    : list_(list) {
+  MutexLock lock(list_.mu_);
+  ++list_.pauses_;
+  list_.pause_executor_ = &executor;
+}
+
 SnapshotList::Pause::~Pause() {
   MutexLock lock(list_.mu_);
-  if (--list_.pauses_ == 0) list_.resumed_.SignalAll();
+  if (--list_.pauses_ > 0) return;
+  list_.pause_executor_ = nullptr;
+  list_.resumed_.SignalAll();
 }
 
 bool SnapshotList::Owns(const Snapshot& snapshot) const {

@@ -25,6 +25,7 @@
 #include "db/history/expiry_clock.h"
 #include "db/read/shown_state.h"
 #include "lissom/clock.h"
+#include "lissom/executor.h"
 #include "lissom/snapshot.h"
 #include "table/format/internal_key.h"
 #include "util/threads/fork.h"
@@ -78,12 +79,15 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
     ExpiryTime time_ = 0;
   };
 
-  // While it exists, Take waits. For a job that shows what a compaction filter
-  // has changed: no snapshot may see a value both before and after that.
+  // While it exists, Take waits. For work that changes what reads see at a
+  // sequence that is visible already, as a compaction filter does: no snapshot
+  // may see a value both before and after that.
   class Pause {
    public:
     // Gives the snapshots above `sequence` about 20 ms to end.
     Pause(SnapshotList& list, SequenceNumber sequence);
+    // For an owner that may wait for other work: Take waits through `executor`.
+    Pause(SnapshotList& list, Executor& executor);
     ~Pause();
     Pause(const Pause&) = delete;
     Pause& operator=(const Pause&) = delete;
@@ -124,6 +128,7 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   std::multiset<Point> points_ ABSL_GUARDED_BY(mu_);
   std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);  // Of Expiring.
   int pauses_ ABSL_GUARDED_BY(mu_) = 0;
+  Executor* pause_executor_ ABSL_GUARDED_BY(mu_) = nullptr;
   CondVar resumed_;
   SequenceNumber awaited_ ABSL_GUARDED_BY(mu_) = 0;
   std::function<void()> reached_ ABSL_GUARDED_BY(mu_);  // May be null.

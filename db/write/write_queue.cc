@@ -4,7 +4,6 @@
 #include <new>
 #include <utility>
 
-#include "db/batch/batch_format.h"
 #include "db/write/group_changes.h"
 #include "db/write/queued_writer.h"
 #include "util/check.h"
@@ -29,23 +28,6 @@ absl::Status CopyError(const absl::Status& status) {
 
 WriteOutcome PrepareAgain() {
   return {.status = absl::AbortedError(""), .must_prepare_again = true};
-}
-
-bool ChangesOneOf(std::span<const uint32_t> families,
-                  const WriteRequest& request) {
-  if (request.drops == 0) return request.count != 0 && families.front() == 0;
-  bool changes = false;
-  // Without a memtable nothing is inserted.
-  const auto note = [&](uint32_t family) -> Memtable* {
-    changes =
-        changes || std::binary_search(families.begin(), families.end(), family);
-    return nullptr;
-  };
-  if (request.large_value.empty()) {
-    return !InsertBatch(request.batch, 1, note).ok() || changes;
-  }
-  InsertLargePut(request.batch, request.large_value, 1, note);
-  return changes;
 }
 
 }  // namespace
@@ -83,7 +65,7 @@ WriteOutcome WriteQueue::Write(const WriteRequest& request) {
   Writer writer(request);
   MutexLock lock(mu_);
   if (is_restricted_) {
-    if (!hold_.families.empty()) {
+    if (hold_.is_held != nullptr) {
       absl::Status status = AwaitHold(writer);
       if (!status.ok()) return {std::move(status)};
     }
@@ -467,8 +449,7 @@ void WriteQueue::RequireLocks() {
 }
 
 [[gnu::cold]] absl::Status WriteQueue::HoldWrites(
-    std::span<const uint32_t> families,
-    absl::FunctionRef<absl::Status()> action) {
+    IsHeld is_held, absl::FunctionRef<absl::Status()> action) {
   MutexLock lock(mu_);
   // The writers of the last hold go first, or a series of holds starved them.
   const auto may_begin = [this, turn = hold_.asked++] {
@@ -477,14 +458,14 @@ void WriteQueue::RequireLocks() {
   };
   if (!may_begin()) Await(deps_.executor, mu_, hold_.changed, may_begin);
   CloseGate();
-  hold_.families = families;
+  hold_.is_held = &is_held;
   is_restricted_ = true;
   absl::Status status;
   {
     MutexUnlock unlock(mu_);
     status = Guarded(action);
   }
-  hold_.families = {};
+  hold_.is_held = nullptr;
   is_restricted_ = requires_locks();
   ++hold_.ended;
   hold_.changed.SignalAll();
@@ -492,14 +473,14 @@ void WriteQueue::RequireLocks() {
 }
 
 [[gnu::cold]] absl::Status WriteQueue::AwaitHold(Writer& writer) {
-  constexpr StallCause kCause = StallCause::kMemtables;
-  if (!ChangesOneOf(hold_.families, writer.request)) return absl::OkStatus();
+  constexpr StallCause kCause = StallCause::kIngestion;
+  if (!(*hold_.is_held)(writer.request)) return absl::OkStatus();
   const WaitLimit& wait_limit = writer.request.wait_limit;
   if (wait_limit.no_slowdown) return StalledError(kCause);
   const absl::Duration start = deps_.clock.Monotonic();
   const auto has_ended = [this] {
     mu_.AssertHeld();
-    return hold_.families.empty();
+    return hold_.is_held == nullptr;
   };
   writer.stay.Begin(this);
   ++hold_.writers;

@@ -26,7 +26,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -126,11 +125,13 @@ class WriteQueue {
     return requires_locks_.load(std::memory_order_relaxed);
   }
 
-  // Runs `action`, and returns its status. Meanwhile new writes that change one
-  // of `families` wait outside the queue, as in a stall. So a RunExclusive of
-  // `action` comes after the last of their changes. Calls take turns.
-  // Requires: `families` is sorted and not empty. The caller is not the leader.
-  absl::Status HoldWrites(std::span<const uint32_t> families,
+  // Runs `action`, and returns its status. Meanwhile new writes for which
+  // `is_held` is true wait outside the queue, as in a stall. So a RunExclusive
+  // of `action` comes after the last of their changes. Calls take turns.
+  // `is_held` runs under the mutex of the queue; what it throws fails the
+  // write. Requires: the caller is not the leader.
+  using IsHeld = absl::FunctionRef<bool(const WriteRequest&)>;
+  absl::Status HoldWrites(IsHeld is_held,
                           absl::FunctionRef<absl::Status()> action);
 
   // Before a column family is dropped, new batches for it are refused. Then
@@ -255,8 +256,8 @@ class WriteQueue {
   // Locks are required, or writes are held.
   bool is_restricted_ ABSL_GUARDED_BY(mu_) = false;
   struct Hold {
-    std::span<const uint32_t> families;  // Empty: no writes are held.
-    uint64_t asked = 0;                  // The calls of HoldWrites.
+    const IsHeld* is_held = nullptr;  // Null: no writes are held.
+    uint64_t asked = 0;               // The calls of HoldWrites.
     uint64_t ended = 0;
     uint32_t writers = 0;  // Those that wait.
     CondVar changed;

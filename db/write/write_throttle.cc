@@ -34,6 +34,10 @@ std::string_view Meaning(StallCause cause) {
       return "compactions have too much to do";
     case StallCause::kSpaceLimit:
       return "max_space_bytes is used up, or the disk is full";
+    case StallCause::kManifest:
+      return "another thread is using the manifest";
+    case StallCause::kIngestion:
+      return "an ingestion is flushing a memtable that is in its way";
   }
   return "";
 }

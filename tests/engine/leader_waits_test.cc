@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/executor.h"
+#include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
@@ -92,16 +93,23 @@ class LeaderWaits : public testing::Test {
     calls_.clear();
   }
   // Requires: the leader stalls.
-  void ExpectStall() {
-    const uint64_t before = Stalls();
-    EXPECT_TRUE(IsUnavailable(db_->Put(kHasty, "refused", "")));
+  void ExpectStall(StallCause cause) {
+    const uint64_t before = db_->GetMetrics().stall(cause).count;
+    const absl::Status refused = db_->Put(kHasty, "refused", "");
+    EXPECT_TRUE(IsUnavailable(refused));
+    EXPECT_NE(refused.ToString().find(StallCauseName(cause)), std::string::npos)
+        << refused;
     EXPECT_TRUE(IsDeadlineExceeded(db_->Put(kBrief, "refused", "")));
     Release();
-    EXPECT_GT(Stalls(), before);
+    EXPECT_GT(db_->GetMetrics().stall(cause).count, before);
     EXPECT_TRUE(IsNotFound(db_->Get("refused").status()));
   }
   uint64_t Stalls() const {
-    return db_->GetMetrics().stall(StallCause::kMemtables).count;
+    uint64_t count = 0;
+    for (const StallMetrics& stall : db_->GetMetrics().stalls) {
+      count += stall.count;
+    }
+    return count;
   }
 
   const std::shared_ptr<FaultInjectionFileSystem> files_ =
@@ -152,7 +160,7 @@ TEST_F(LeaderWaits, AFlushThatWaitsForRoomStalls) {
   }
   ASSERT_OK(db_->Put({}, "key", ""));
   Begin([&] { return db_->Flush(); });
-  ExpectStall();
+  ExpectStall(StallCause::kMemtables);
 }
 
 TEST_F(LeaderWaits, ASealThatWaitsForTheManifestStalls) {
@@ -162,7 +170,7 @@ TEST_F(LeaderWaits, ASealThatWaitsForTheManifestStalls) {
   EXPECT_TRUE(IsUnavailable(db_->Put(kHasty, "refused", "")));
   EXPECT_TRUE(IsDeadlineExceeded(db_->Put(kBrief, "refused", "")));
   Begin([&] { return db_->Flush(); });
-  ExpectStall();
+  ExpectStall(StallCause::kManifest);
 }
 
 TEST_F(LeaderWaits, ANewFeatureThatWaitsForTheManifestStalls) {
@@ -170,7 +178,7 @@ TEST_F(LeaderWaits, ANewFeatureThatWaitsForTheManifestStalls) {
   EXPECT_TRUE(IsUnavailable(db_->DeleteRange(kHasty, "a", "b")));
   EXPECT_TRUE(IsDeadlineExceeded(db_->DeleteRange(kBrief, "a", "b")));
   Begin([&] { return db_->DeleteRange({}, "a", "b"); });
-  ExpectStall();
+  ExpectStall(StallCause::kManifest);
 }
 
 // The leader has found the manifest free, and creates the log that it will name
@@ -186,12 +194,26 @@ TEST_F(LeaderWaits, OthersWaitForTheManifestWhileASealCreatesItsLog) {
   Begin([&] { return db_->VerifyChecksums(); });
 }
 
+TEST_F(LeaderWaits, AnIngestionWaitsForTheManifestWhileWritesGoOn) {
+  Options options;
+  options.file_system = files_;
+  const std::vector<std::string> paths = {"/file"};
+  const auto file = *SstFileWriter::Create(options, paths[0]);
+  ASSERT_OK(file->Put("ingested", ""));
+  ASSERT_OK(file->Finish());
+  HoldFlush(IoContext::Kind::kManifest);
+  Begin([&] { return db_->IngestExternalFiles({}, paths); });
+  EXPECT_OK(db_->Put(kHasty, "key", ""));
+  Release();
+  EXPECT_EQ(Stalls(), 0u);
+}
+
 TEST_F(LeaderWaits, AResumeStalls) {
   HoldFlush(IoContext::Kind::kTable);
   files_->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
   ASSERT_FALSE(db_->Put({}, "lost", "").ok());
   Begin([&] { return db_->Resume(); });
-  ExpectStall();
+  ExpectStall(StallCause::kMemtables);
   EXPECT_OK(db_->Put(kHasty, "key", ""));
 }
 

@@ -1,5 +1,6 @@
 // What an ingestion means for reads, and how it meets memtables, compactions
 // and other calls.
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <functional>
@@ -423,12 +424,172 @@ TEST(Ingester, OnlyWritesToItsFamilyWaitAndOnlyForTheLastFlush) {
   }
 }
 
+constexpr WriteOptions kHasty = {.no_slowdown = true};
+
+// Calls `action` in each flush, with its number from 1 on.
+class InFlushes {
+ public:
+  explicit InFlushes(std::function<void(int)> action) {
+    SyncPoints::Set("FlushManager:BeforeFlushInstall",
+                    [this, action = std::move(action)] { action(++count_); });
+  }
+  ~InFlushes() { SyncPoints::ClearAll(); }
+  InFlushes(const InFlushes&) = delete;
+  InFlushes& operator=(const InFlushes&) = delete;
+
+  int count() const { return count_; }
+
+ private:
+  int count_ = 0;
+};
+
+TEST(Ingester, OnlyWritesBetweenTheEndsOfAFileWait) {
+  IngestWorld world;
+  world.options.write_buffer_size = 32 << 20;
+  world.Reopen();
+  world.Must(world.db->DeleteRange({}, "x", "y"));  // Names the feature.
+  world.Put("d", "0");
+  const std::string large(1 << 20, 'v');
+  DB& db = *world.db;
+  {
+    const InFlushes flushes([&](int) {
+      for (const char* key : {"c", "d", "e", "m", "n"}) {
+        for (const std::string& value : {std::string(), large}) {
+          EXPECT_THAT(db.Put(kHasty, key, value).ToString(),
+                      testing::HasSubstr("(ingestion)"));
+          EXPECT_OK(db.Put(kHasty, "z", value));
+        }
+      }
+      EXPECT_TRUE(absl::IsUnavailable(db.DeleteRange(kHasty, "a", "ca")));
+      WriteBatch batch;
+      batch.Put("b", "2");
+      batch.Delete("c");
+      EXPECT_TRUE(absl::IsUnavailable(db.Write(kHasty, batch)));
+      EXPECT_OK(db.DeleteRange(kHasty, "a", "c"));
+      for (const char* key : {"a", "f", "o", "z"}) {
+        EXPECT_OK(db.Put(kHasty, key, "2"));
+      }
+      EXPECT_OK(db.Put(kHasty, world.second, "d", "2"));
+    });
+    world.Must(world.Ingest({{world.first, world.File("c=1 e=1")},
+                             {world.first, world.File("m=1 m..o")}}));
+    EXPECT_EQ(flushes.count(), 1);
+  }
+  EXPECT_EQ(world.State(), "a=2 c=1 d=0 e=1 f=2 m=1 o=2 z=2 |d=2 ");
+}
+
+// Replay puts the writes from before and after the marker into one table.
+TEST(Ingester, ItsPlaceAmongOtherWritesSurvivesEveryPowerCut) {
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  IngestWorld world(disk);
+  world.Put("m", "0");
+  const std::string file = world.File("m=1 n=1");
+  world.Must(world.db->SyncWal());
+  const size_t begin = disk->operation_count();
+  {
+    const InFlushes flushes([&](int) {
+      EXPECT_OK(world.db->Put(kHasty, "a", "2"));
+      EXPECT_OK(world.db->Put(kHasty, "z", "2"));
+    });
+    world.Must(world.Ingest({{world.first, file}}));
+  }
+  world.Must(world.db->Merge({.sync = true}, "m", "3"));
+  const std::vector<std::string> history = {
+      "m=0 |", "a=2 m=0 |", "a=2 m=0 z=2 |", "a=2 m=1 n=1 z=2 |",
+      "a=2 m=1+3 n=1 z=2 |"};
+  auto reached = history.begin();
+  for (size_t cut = begin; cut <= disk->operation_count(); ++cut) {
+    IngestWorld after(disk->CrashImage(cut, CrashPolicy::SyncedOnly()));
+    reached = std::find(reached, history.end(), after.State());
+    ASSERT_NE(reached, history.end()) << cut << ": " << after.State();
+    after.Must(after.db->CompactRange({}, std::nullopt, std::nullopt));
+    EXPECT_EQ(after.State(), *reached);
+  }
+  EXPECT_EQ(*reached, history.back());
+}
+
+TEST(Ingester, ASnapshotAmongOtherWritesNeverSeesIt) {
+  IngestWorld world;
+  world.Put("m", "0");
+  std::unique_ptr<const Snapshot> snapshot;
+  const InFlushes flushes([&](int flush) {
+    EXPECT_EQ(world.db->Put(kHasty, "a", "2").ok(), flush == 1);
+    if (flush == 1) snapshot = world.db->GetSnapshot();
+  });
+  world.Add("m=1");
+  EXPECT_EQ(flushes.count(), 2);
+  EXPECT_EQ(world.StateOf(*world.db, {.snapshot = snapshot.get()}),
+            "a=2 m=0 |");
+  EXPECT_EQ(world.State(), "a=2 m=1 |");
+}
+
+TEST(Ingester, ATransactionAmongOtherWritesConflictsWithIt) {
+  IngestWorld world;
+  world.Put("m", "0");
+  const auto transaction = world.db->BeginTransaction(
+      {.concurrency = TransactionOptions::Concurrency::kOptimistic,
+       .read_latest = true});
+  const InFlushes flushes([&](int flush) {
+    if (flush > 1) return;
+    EXPECT_OK(world.db->Put(kHasty, "a", "2"));
+    EXPECT_OK(transaction->Put("m", "3"));
+  });
+  world.Add("m=1");
+  EXPECT_TRUE(absl::IsAborted(transaction->Commit()));
+}
+
+TEST(Ingester, ThreadsThatWriteOtherKeysAreNeverRefused) {
+  IngestWorld world;
+  world.options.executor = nullptr;
+  world.options.clock = Clock::System();
+  world.options.write_buffer_size = 256 << 20;
+  world.options.level0_slowdown_writes_trigger = 100;
+  world.options.level0_stop_writes_trigger = 200;
+  world.Reopen();
+  std::atomic<bool> done{false};
+  std::thread writer([&] {
+    for (int i = 0; i < 500'000 && !done.load(); ++i) {
+      const std::string key = absl::StrCat(i % 2 == 0 ? "a" : "z", i);
+      ASSERT_OK(world.db->Put(kHasty, key, ""));
+    }
+  });
+  for (int i = 0; i < 20; ++i) {
+    world.Put("m", "old");
+    world.Add(absl::StrCat("m=", i));
+    EXPECT_EQ(world.db->Get("m").value_or("?"), std::to_string(i));
+  }
+  done.store(true);
+  writer.join();
+}
+
+TEST(Ingester, ThreadsThatTakeSnapshotsAmongOtherWritesReadTheSameTwice) {
+  IngestWorld world;
+  world.options.executor = nullptr;
+  world.options.clock = Clock::System();
+  world.Reopen();
+  world.Put("m", "0");
+  std::unique_ptr<const Snapshot> snapshot;
+  std::string seen;
+  std::thread reader;
+  const InFlushes flushes([&](int) { world.Put("a", "2"); });
+  SyncPoints::Set("Ingester:BeforeEdit", [&] {
+    reader = std::thread([&] {
+      snapshot = world.db->GetSnapshot();
+      seen = world.StateOf(*world.db, {.snapshot = snapshot.get()});
+    });
+    for (int i = 0; i < 1000; ++i) std::this_thread::yield();
+  });
+  world.Add("m=1");
+  reader.join();
+  EXPECT_EQ(world.StateOf(*world.db, {.snapshot = snapshot.get()}), seen);
+}
+
 TEST(Ingester, AHeldWriteEndsWithItsTimeout) {
   IngestWorld world;
   world.Put("a", "0");
   const Once once("FlushManager:BeforeFlushInstall", [&] {
     EXPECT_TRUE(absl::IsDeadlineExceeded(
-        world.db->Put({.timeout = absl::Seconds(1)}, "b", "0")));
+        world.db->Put({.timeout = absl::Seconds(1)}, "a", "0")));
   });
   world.Add("a=1");
   world.Put("c", "0");
