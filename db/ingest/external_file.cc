@@ -1,6 +1,8 @@
 #include "db/ingest/external_file.h"
 
 #include <memory>
+#include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -48,26 +50,74 @@ absl::Status CheckEndsLikeTable(FileSystem& file_system,
   return NotExternal(path, "is not a file that SstFileWriter has finished");
 }
 
-absl::Status CopyChanges(const TableReader& from, SstFileWriter& to,
-                         absl::FunctionRef<absl::Status()> may_go_on) {
-  const TableReadOptions read = {.fill_cache = false, .auto_readahead = true};
-  const std::unique_ptr<InternalIterator> entries = from.NewIterator(read);
-  for (entries->SeekToFirst(); entries->Valid(); entries->Next()) {
-    LISSOM_RETURN_IF_ERROR(may_go_on());
-    const InternalKeyView key = entries->key();
-    LISSOM_RETURN_IF_ERROR(key.kind() == EntryKind::kPut
-                               ? to.Put(key.user_key, entries->value())
-                               : to.Delete(key.user_key));
+// Gives each piece of a file its share of the range deletes.
+class RangeDivider {
+ public:
+  // `ranges` are in order, and do not overlap.
+  RangeDivider(const KeyOrder& order, std::span<RangeDelete> ranges)
+      : order_(order), rest_(ranges) {}
+
+  // Writes what is left of them before the key `end`; nullopt: all.
+  absl::Status WriteUpTo(std::optional<std::string_view> end,
+                         SstFileWriter& to) {
+    for (; !rest_.empty(); rest_ = rest_.subspan(1)) {
+      RangeDelete& range = rest_.front();
+      if (end.has_value() && order_.CompareUser(range.keys.end, *end) > 0) {
+        if (order_.CompareUser(range.keys.begin, *end) >= 0) break;
+        LISSOM_RETURN_IF_ERROR(to.DeleteRange(range.keys.begin, *end));
+        cut_ = *end;
+        range.keys.begin = cut_;
+        break;
+      }
+      LISSOM_RETURN_IF_ERROR(to.DeleteRange(range.keys.begin, range.keys.end));
+    }
+    return absl::OkStatus();
   }
-  LISSOM_RETURN_IF_ERROR(entries->status());
+
+ private:
+  const KeyOrder& order_;
+  std::span<RangeDelete> rest_;
+  std::string cut_;  // The new beginning of a range that was divided.
+};
+
+absl::Status CopyChanges(const TableReader& from, const KeyOrder& order,
+                         const RewriteTerms& terms) {
+  const TableReadOptions read = {.fill_cache = false, .auto_readahead = true};
   LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> block,
                           from.range_deletes().FetchAll(read));
   std::vector<RangeDelete> ranges;
   block->set.AppendTo(&ranges);
-  for (const RangeDelete& range : ranges) {
-    LISSOM_RETURN_IF_ERROR(to.DeleteRange(range.keys.begin, range.keys.end));
+  RangeDivider divider(order, ranges);
+  std::unique_ptr<SstFileWriter> to;
+  uint64_t bytes = 0;
+  const auto begin = [&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(
+        to, CreateExternalFile(terms.options, terms.next_path(), terms.expiry));
+    return absl::OkStatus();
+  };
+  const auto finish = [&](std::optional<std::string_view> end) -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(divider.WriteUpTo(end, *to));
+    LISSOM_RETURN_IF_ERROR(to->Finish());
+    bytes += to->FileSize();
+    return bytes <= terms.max_bytes
+               ? absl::OkStatus()
+               : absl::ResourceExhaustedError("the pieces are too large");
+  };
+  LISSOM_RETURN_IF_ERROR(begin());
+  const std::unique_ptr<InternalIterator> entries = from.NewIterator(read);
+  for (entries->SeekToFirst(); entries->Valid(); entries->Next()) {
+    LISSOM_RETURN_IF_ERROR(terms.may_go_on());
+    const InternalKeyView key = entries->key();
+    if (to->FileSize() >= terms.piece_bytes) {
+      LISSOM_RETURN_IF_ERROR(finish(key.user_key));
+      LISSOM_RETURN_IF_ERROR(begin());
+    }
+    LISSOM_RETURN_IF_ERROR(key.kind() == EntryKind::kPut
+                               ? to->Put(key.user_key, entries->value())
+                               : to->Delete(key.user_key));
   }
-  return to.Finish();
+  LISSOM_RETURN_IF_ERROR(entries->status());
+  return finish(std::nullopt);
 }
 
 }  // namespace
@@ -102,14 +152,13 @@ absl::StatusOr<TableMetadata> CheckExternalFile(
   return table;
 }
 
-absl::Status CopyWithExpiry(const Options& options, const std::string& from,
-                            const std::string& to, ExpiryTime expiry,
-                            absl::FunctionRef<absl::Status()> may_go_on) {
-  FileSystem& file_system = *options.file_system;
-  const KeyOrder order(options.comparator);
+absl::StatusOr<TableMetadata> RewriteExternalFile(const std::string& from,
+                                                  const RewriteTerms& terms) {
+  FileSystem& file_system = *terms.options.file_system;
+  const KeyOrder order(terms.options.comparator);
   LISSOM_ASSIGN_OR_RETURN(
-      const TableMetadata checked,
-      CheckExternalFile(file_system, from, order, may_go_on));
+      TableMetadata checked,
+      CheckExternalFile(file_system, from, order, terms.may_go_on));
   LISSOM_ASSIGN_OR_RETURN(
       std::unique_ptr<RandomAccessFile> file,
       file_system.OpenForRead(from, {.kind = IoContext::Kind::kTable}));
@@ -121,9 +170,8 @@ absl::Status CopyWithExpiry(const Options& options, const std::string& from,
                          .id = checked.id,
                          .file_size = checked.size},
                         from, std::move(file)));
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<SstFileWriter> writer,
-                          CreateExternalFile(options, to, expiry));
-  return CopyChanges(*reader, *writer, may_go_on);
+  LISSOM_RETURN_IF_ERROR(CopyChanges(*reader, order, terms));
+  return checked;
 }
 
 }  // namespace lissom

@@ -6,6 +6,7 @@
 #ifndef LISSOM_DB_INGEST_EXTERNAL_FILE_H_
 #define LISSOM_DB_INGEST_EXTERNAL_FILE_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -27,7 +28,7 @@ namespace lissom {
 // kInvalidArgument: there is no such file, it is not a finished table, it is
 // the table of a database, or it has another order. kDataLoss: it is damaged or
 // not sorted. kUnimplemented: it has a newer format. `has_expiry`: it is a
-// result of CopyWithExpiry.
+// result of RewriteExternalFile with an expiry.
 absl::StatusOr<TableMetadata> CheckExternalFile(
     FileSystem& file_system, const std::string& path, const KeyOrder& order,
     absl::FunctionRef<absl::Status()> may_go_on, bool has_expiry = false);
@@ -36,12 +37,23 @@ absl::StatusOr<TableMetadata> CheckExternalFile(
 absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
     const Options& options, const std::string& path, ExpiryTime expiry);
 
-// Checks the external file `from`, and writes its changes to the new one `to`,
-// where the puts expire at `expiry`. The errors are those of both functions
-// above.
-absl::Status CopyWithExpiry(const Options& options, const std::string& from,
-                            const std::string& to, ExpiryTime expiry,
-                            absl::FunctionRef<absl::Status()> may_go_on);
+// How RewriteExternalFile writes.
+struct RewriteTerms {
+  const Options& options;
+  ExpiryTime expiry = 0;  // Of all puts; 0: none.
+  // A new file begins when the last one has this size.
+  uint64_t piece_bytes = UINT64_MAX;
+  // kResourceExhausted if the new files have more together.
+  uint64_t max_bytes = UINT64_MAX;
+  absl::FunctionRef<std::string()> next_path;
+  absl::FunctionRef<absl::Status()> may_go_on;
+};
+
+// Checks the external file `from`, and writes its changes to new ones that do
+// not overlap, in the order of their keys. Returns the result of the check. The
+// errors are those of both functions above; finished files then stay.
+absl::StatusOr<TableMetadata> RewriteExternalFile(const std::string& from,
+                                                  const RewriteTerms& terms);
 
 }  // namespace lissom
 

@@ -95,7 +95,9 @@ class Ingestion {
                  .versions = deps.versions,
                  .reserve = deps.reserve,
                  .remover = deps.cleaner.remover(),
-                 .closed = [&deps] { return deps.families.closed(); }},
+                 .closed = [&deps] { return deps.families.closed(); },
+                 .space = deps.space,
+                 .log_bytes = deps.writes.wal_bytes()},
                 parts, options.move_files),
         options_(options) {
     for (IngestPart& part : parts) {
@@ -136,7 +138,7 @@ class Ingestion {
   struct Target {
     IngestPart* part = nullptr;
     Keyspace* keyspace = nullptr;
-    std::vector<uint32_t> sequences = {};  // As in OrderTables.
+    std::vector<uint32_t> sequences = {};  // Of the files: see OrderTables.
     // The last result of Place.
     std::vector<int> levels = {};
     bool overlaps_memtable = false;
@@ -206,7 +208,7 @@ class Ingestion {
     for (Target& target : targets_) {
       LISSOM_ASSIGN_OR_RETURN(
           target.sequences,
-          OrderTables(target.keyspace->order(), target.part->tables,
+          OrderTables(target.keyspace->order(), target.part->files,
                       /*has_replace=*/!target.part->replace.empty()));
       for (const uint32_t sequence : target.sequences) {
         sequences_ = std::max(sequences_, sequence);
@@ -229,7 +231,7 @@ class Ingestion {
         add({.begin = range.begin, .end = range.end, .end_exclusive = true});
       }
       for (const TableMetadata& table :
-           std::span(part.tables).last(part.paths.size())) {
+           std::span(part.files).last(part.paths.size())) {
         add(SpanOf(table));
       }
     }
@@ -531,7 +533,8 @@ class Ingestion {
     for (const Target& target : targets_) {
       for (size_t i = 0; i < target.levels.size(); ++i) {
         TableMetadata table = target.part->tables[i];
-        AssignSequence(last + target.sequences[i], &table);
+        AssignSequence(last + target.sequences[target.part->file_of_table[i]],
+                       &table);
         for (Cover& cover : table.covers) {
           cover.oldest = cover.newest = table.smallest_sequence;
         }

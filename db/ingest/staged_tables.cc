@@ -66,13 +66,19 @@ StagedTables::StagedTables(StagedTablesDeps deps, std::span<IngestPart> parts,
       move_(move) {}
 
 StagedTables::~StagedTables() {
-  for (const File& file : files_) {
-    if (file.may_exist)
-      deps_.remover.RemoveUnneeded(TableFileName, file.number);
+  for (File& file : files_) RemoveTables(file);
+}
+
+void StagedTables::RemoveTables(File& file) {
+  for (const uint64_t number : file.numbers) {
+    deps_.remover.RemoveUnneeded(TableFileName, number);
   }
+  file.numbers.clear();
 }
 
 absl::StatusOr<uint64_t> StagedTables::Inspect() {
+  deps_.space.MeasureFree();
+  max_table_bytes_ = deps_.space.MaxTableBytes(deps_.log_bytes);
   uint64_t bytes = 0;
   for (IngestPart& part : parts_) {
     for (const std::string& path : part.paths) {
@@ -121,12 +127,10 @@ absl::Status StagedTables::Stage(
   copies_ = std::make_shared<WriteMeter>(deps_.source.file_system, on_written);
   for (IngestPart& part : parts_) {
     const size_t first = part.replace.empty() ? 0 : 1;
-    part.tables.resize(first + part.paths.size());
-    for (size_t i = 0; i < part.tables.size(); ++i) {
+    for (size_t i = 0; i < first + part.paths.size(); ++i) {
       files_.push_back({.part = &part,
                         .source = i < first ? nullptr : &part.paths[i - first],
-                        .table = &part.tables[i],
-                        .number = deps_.versions.NewFileNumber()});
+                        .first_number = deps_.versions.NewFileNumber()});
     }
   }
   std::atomic<size_t> next{0};  // Relaxed: RunParts orders the results.
@@ -144,49 +148,91 @@ absl::Status StagedTables::Stage(
   const auto threads = static_cast<size_t>(deps_.options.max_background_jobs);
   LISSOM_RETURN_IF_ERROR(RunParts(deps_.options.executor.get(),
                                   std::min(threads, files_.size()), work));
+  for (File& file : files_) {
+    IngestPart& part = *file.part;
+    part.files.push_back(file.whole.value_or(file.tables.front()));
+    for (TableMetadata& table : file.tables) {
+      part.tables.push_back(std::move(table));
+      part.file_of_table.push_back(part.files.size() - 1);
+    }
+  }
   return file_system_.SyncDirectory(deps_.source.directory);
 }
 
 absl::Status StagedTables::StageFile(File& file,
                                      const std::function<bool()>& cancelled) {
+  const absl::Status made = MakeTables(file, cancelled);
+  // That file is not ours.
+  if (absl::IsAlreadyExists(made) && !file.numbers.empty()) {
+    file.numbers.pop_back();
+  }
+  LISSOM_RETURN_IF_ERROR(made);
   const Keyspace& keyspace = file.part->family->keyspace();
-  const std::string path = TableFileName(deps_.source.directory, file.number);
   const auto may_go_on = [&] {
     return cancelled() ? ClosedError() : absl::OkStatus();
   };
-  bool adds_expiry = false;
-  if (file.source != nullptr && file.part->expiry != 0) {
-    LISSOM_ASSIGN_OR_RETURN(const uint64_t put_bytes,
-                            InspectFile(*file.source, keyspace.order()));
-    LISSOM_RETURN_IF_ERROR(CheckFits(*file.source, put_bytes));
-    adds_expiry = put_bytes != 0;
+  for (const uint64_t number : file.numbers) {
+    const std::string path = TableFileName(deps_.source.directory, number);
+    absl::StatusOr<TableMetadata> checked =
+        CheckExternalFile(file_system_, path, keyspace.order(), may_go_on,
+                          /*has_expiry=*/file.whole.has_value());
+    if (!checked.ok()) {
+      return NamingSource(checked.status(), path,
+                          file.source == nullptr ? path : *file.source);
+    }
+    TableMetadata& table = file.tables.emplace_back(*std::move(checked));
+    table.number = number;
+    table.family = keyspace.family();
+    table.creation_time = static_cast<uint64_t>(
+        std::max<int64_t>(absl::ToUnixSeconds(deps_.options.clock->Now()), 0));
+    LISSOM_RETURN_IF_ERROR(AddCovers(keyspace, &table));
   }
-  file.may_exist = true;
-  absl::Status made;
-  if (file.source == nullptr) {
-    made = WriteReplace(*file.part, path);
-  } else if (adds_expiry) {
-    made = Rewrite(file, path, may_go_on);
-  } else {
-    const absl::StatusOr<bool> linked =
-        move_ ? Link(*file.source, path) : absl::StatusOr<bool>(false);
-    made = linked.ok() && !*linked ? Copy(*file.source, path, cancelled)
-                                   : linked.status();
+  return absl::OkStatus();
+}
+
+absl::Status StagedTables::MakeTables(File& file,
+                                      const std::function<bool()>& cancelled) {
+  if (file.source == nullptr) return WriteReplace(*file.part, NextPath(file));
+  const bool expires = file.part->expiry != 0;
+  if (expires) {
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t put_bytes, PutBytesOf(file));
+    if (put_bytes != 0) return Rewrite(file, put_bytes, cancelled);
   }
-  if (absl::IsAlreadyExists(made)) file.may_exist = false;  // It is not ours.
-  LISSOM_RETURN_IF_ERROR(made);
-  absl::StatusOr<TableMetadata> checked = CheckExternalFile(
-      file_system_, path, keyspace.order(), may_go_on, adds_expiry);
-  if (!checked.ok()) {
-    return NamingSource(checked.status(), path,
-                        file.source == nullptr ? path : *file.source);
+  if (move_) {
+    LISSOM_ASSIGN_OR_RETURN(const bool linked,
+                            Link(*file.source, NextPath(file)));
+    if (linked) return absl::OkStatus();
+    file.numbers.clear();
   }
-  TableMetadata& table = *file.table = *std::move(checked);
-  table.number = file.number;
-  table.family = keyspace.family();
-  table.creation_time = static_cast<uint64_t>(
-      std::max<int64_t>(absl::ToUnixSeconds(deps_.options.clock->Now()), 0));
-  return AddCovers(keyspace, &table);
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
+                          file_system_.GetFileInfo(*file.source));
+  if (IsHuge(info.size)) {
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t put_bytes, PutBytesOf(file));
+    if (put_bytes != 0) {
+      absl::Status status = Rewrite(file, put_bytes, cancelled);
+      if (!absl::IsResourceExhausted(status)) return status;
+      RemoveTables(file);  // The family may compress less than its writer.
+      file.first_number = deps_.versions.NewFileNumber();
+    }
+  }
+  return Copy(*file.source, NextPath(file), cancelled);
+}
+
+absl::StatusOr<uint64_t> StagedTables::PutBytesOf(const File& file) const {
+  return InspectFile(*file.source, file.part->family->keyspace().order());
+}
+
+std::string StagedTables::NextPath(File& file) {
+  const uint64_t number =
+      file.numbers.empty() ? file.first_number : deps_.versions.NewFileNumber();
+  std::string path = TableFileName(deps_.source.directory, number);
+  file.numbers.push_back(number);
+  return path;
+}
+
+// It is more than a tenth of the available space, as in PickOversized.
+bool StagedTables::IsHuge(uint64_t bytes) const {
+  return bytes / 64 * 10 > max_table_bytes_;
 }
 
 absl::Status StagedTables::WriteReplace(const IngestPart& part,
@@ -204,9 +250,9 @@ absl::Status StagedTables::WriteReplace(const IngestPart& part,
   return writer->Finish();
 }
 
-absl::Status StagedTables::Rewrite(
-    const File& file, const std::string& to,
-    absl::FunctionRef<absl::Status()> may_go_on) {
+absl::Status StagedTables::Rewrite(File& file, uint64_t bytes,
+                                   const std::function<bool()>& cancelled) {
+  LISSOM_RETURN_IF_ERROR(CheckFits(*file.source, bytes));
   const ColumnFamilyOptions its = file.part->family->keyspace().CopyOfOptions();
   Options options;
   options.file_system = copies_;
@@ -215,8 +261,25 @@ absl::Status StagedTables::Rewrite(
   options.compression = its.compression;
   options.filter_policy = its.filter_policy;
   options.prefix_extractor = its.prefix_extractor;
-  return CopyWithExpiry(options, *file.source, to, file.part->expiry,
-                        may_go_on);
+  const auto next_path = [&] { return NextPath(file); };
+  const auto may_go_on = [&] {
+    return cancelled() ? ClosedError() : absl::OkStatus();
+  };
+  const ExpiryTime expiry = file.part->expiry;
+  // With this size, a file that fills the disk does not fill level 0.
+  const uint64_t piece_bytes =
+      IsHuge(bytes) ? 2 * max_table_bytes_ : UINT64_MAX;
+  LISSOM_ASSIGN_OR_RETURN(
+      file.whole,
+      RewriteExternalFile(
+          *file.source,
+          {.options = options,
+           .expiry = expiry,
+           .piece_bytes = piece_bytes,
+           .max_bytes = expiry != 0 ? UINT64_MAX : bytes + bytes / 8,
+           .next_path = next_path,
+           .may_go_on = may_go_on}));
+  return absl::OkStatus();
 }
 
 // A copy that cannot fit must not take the space that writes need meanwhile.

@@ -7,6 +7,9 @@
 // It checks the link or the copy, not the source. So the database gets the
 // bytes that were checked, even if the source is replaced meanwhile.
 //
+// A compaction needs as much free space as its tables take. So a file that is
+// huge for its disk is split while it is copied: later it might not fit twice.
+//
 // Owns: the new files, until Release. The destructor removes them.
 // Threads: thread-compatible. Stage uses free threads of the executor, and each
 //   of them has at most two files open.
@@ -17,6 +20,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -26,6 +30,7 @@
 #include "absl/status/statusor.h"
 #include "db/family/family.h"
 #include "db/files/disk_reserve.h"
+#include "db/files/disk_space.h"
 #include "db/files/file_remover.h"
 #include "db/version/version_set.h"
 #include "lissom/options.h"
@@ -39,9 +44,13 @@ struct IngestPart {
   std::vector<std::string> paths = {};
   bool has_puts = false;  // Set by Inspect.
   ExpiryTime expiry = 0;  // Not 0: the files are rewritten with this expiry.
-  // Set by Stage: a table with the range deletes of `replace`, if there are
-  // any, and then one for each path. They have no sequences yet.
+  // Set by Stage: a file with the range deletes of `replace`, if there are any,
+  // and then one for each path. Only their keys and sequences are of use.
+  std::vector<TableMetadata> files = {};
+  // The new tables: one for each of `files`, or its pieces. They have no
+  // sequences yet.
   std::vector<TableMetadata> tables = {};
+  std::vector<size_t> file_of_table = {};  // Indexes into `files`.
 };
 
 struct StagedTablesDeps {  // Everything that it may touch.
@@ -51,6 +60,8 @@ struct StagedTablesDeps {  // Everything that it may touch.
   DiskReserve& reserve;
   FileRemover& remover;
   std::function<bool()> closed;  // True: Stage ends with kCancelled.
+  DiskSpace& space;
+  uint64_t log_bytes = 0;  // As in DiskSpace::MaxTableBytes.
 };
 
 class StagedTables {
@@ -75,19 +86,27 @@ class StagedTables {
 
  private:
   struct File {
-    const IngestPart* part = nullptr;
+    IngestPart* part = nullptr;
     const std::string* source = nullptr;  // Null: the table of `replace`.
-    TableMetadata* table = nullptr;
-    uint64_t number = 0;
-    bool may_exist = false;
+    uint64_t first_number = 0;  // So that the numbers follow the paths.
+    std::vector<uint64_t> numbers = {};  // Of its tables that may exist.
+    std::optional<TableMetadata> whole = std::nullopt;  // If it was rewritten.
+    std::vector<TableMetadata> tables = {};
   };
 
   absl::StatusOr<uint64_t> InspectFile(const std::string& path,
                                        const KeyOrder& order) const;
   absl::Status StageFile(File& file, const std::function<bool()>& cancelled);
+  absl::Status MakeTables(File& file, const std::function<bool()>& cancelled);
+  absl::StatusOr<uint64_t> PutBytesOf(const File& file) const;
+  // Returns the path of one more table of `file`.
+  std::string NextPath(File& file);
+  void RemoveTables(File& file);
   absl::Status WriteReplace(const IngestPart& part, const std::string& to);
-  absl::Status Rewrite(const File& file, const std::string& to,
-                       absl::FunctionRef<absl::Status()> may_go_on);
+  // `bytes`: the size of the source.
+  absl::Status Rewrite(File& file, uint64_t bytes,
+                       const std::function<bool()>& cancelled);
+  bool IsHuge(uint64_t bytes) const;
   absl::Status CheckFits(const std::string& from, uint64_t size) const;
   // False: this file system cannot do it, and `to` does not exist.
   absl::StatusOr<bool> Link(const std::string& from, const std::string& to);
@@ -100,6 +119,7 @@ class StagedTables {
   const std::span<IngestPart> parts_;
   const bool move_;
   std::vector<File> files_;
+  uint64_t max_table_bytes_ = UINT64_MAX;  // As in DiskSpace.
 };
 
 }  // namespace lissom

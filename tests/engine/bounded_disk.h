@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -127,7 +128,7 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
   // Gives the rows new values with one file.
   absl::Status Ingest(std::span<Row> rows, const IngestOptions& options) {
     const std::pair<ColumnFamily, std::string> files[] = {
-        {db_->DefaultColumnFamily(), path_ + ".sst"}};
+        {db_->DefaultColumnFamily(), source_.value_or(path_ + ".sst")}};
     LISSOM_ASSIGN_OR_RETURN(const auto file,
                             SstFileWriter::Create(options_, files[0].second));
     std::sort(rows.begin(), rows.end(),
@@ -248,6 +249,7 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
   const std::shared_ptr<SimulatedExecutor> executor_ =
       std::make_shared<SimulatedExecutor>(seed_, clock_);
   std::string path_ = "/db";
+  std::optional<std::string> source_;  // Of Ingest, if it is not beside path_.
   uint64_t space_ = 1'000'000'000 / 16;
   Options options_;
   std::string noise_;

@@ -6,11 +6,15 @@
 #include <cerrno>
 #include <cstdio>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "gmock/gmock.h"
 #include "lissom/merge_operator.h"
 #include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
+#include "util/error.h"
+#include "util/os/forwarding_file_system.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::bounded_disk {
@@ -53,6 +57,55 @@ TEST_P(BoundedDisk, OneHugeIngestedFileCanBeOverwritten) {
   ASSERT_EQ(Ingest(rows_, {.move_files = true}), absl::OkStatus());
   ASSERT_EQ(Resize(70), absl::OkStatus());
   ASSERT_EQ(Overwrite(40), absl::OkStatus());
+  CheckRows();
+}
+
+// The file "/outside" is on a second disk, which has room for everything.
+class TwoDisks final : public ForwardingFileSystem {
+ public:
+  using ForwardingFileSystem::ForwardingFileSystem;
+  static constexpr char kOutside[] = "/outside";
+
+  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+      const std::string& path, const IoContext& context) override {
+    return DiskOf(path).Create(path, context);
+  }
+  absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
+      const std::string& path, const IoContext& context) override {
+    return DiskOf(path).OpenForRead(path, context);
+  }
+  absl::StatusOr<FileInfo> GetFileInfo(const std::string& path) override {
+    return DiskOf(path).GetFileInfo(path);
+  }
+  absl::Status RemoveFile(const std::string& path,
+                          const IoContext& context) override {
+    return DiskOf(path).RemoveFile(path, context);
+  }
+  absl::Status LinkFile(const std::string& from, const std::string& to,
+                        const IoContext& context) override {
+    return from == kOutside ? ErrnoError(EXDEV, "link", from)
+                            : base().LinkFile(from, to, context);
+  }
+
+ private:
+  FileSystem& DiskOf(const std::string& path) {
+    return path == kOutside ? second_ : base();
+  }
+
+  MemoryFileSystem second_{{.record_operations = false}};
+};
+
+TEST_P(BoundedDisk, AFileOfMoreThanHalfTheSpaceIsSplitWhileItIsCopied) {
+  options_.file_system = std::make_shared<TwoDisks>(options_.file_system);
+  source_ = TwoDisks::kOutside;
+  Open(/*has_threads=*/real_disk_ != nullptr);
+  const bool moves = std::get<0>(GetParam());
+  while (rows_.size() < Count(moves ? 55 : 69)) {
+    rows_.push_back({.id = next_id_++});
+  }
+  ASSERT_OK(Ingest(rows_, {.move_files = moves}));
+  ASSERT_OK(Resize(70));
+  ASSERT_OK(Overwrite(70));
   CheckRows();
 }
 
@@ -99,6 +152,7 @@ TEST_P(BoundedDisk, PutsGoOnAtTheEndOfALargeCopy) {
   const uint64_t fault = faulty->Arm(
       {.op = FileOp::kSync,
        .path_contains = "/db/0",
+       .skip = 10,  // The copy has about twelve pieces.
        .on_hit = [&](const std::string&) {
          EXPECT_EQ(Overwrite(3, {.no_slowdown = true}), absl::OkStatus());
        }});

@@ -195,6 +195,75 @@ TEST(StagedTables, AfterAnErrorAtAnyStepNothingIsAddedAndTheNextCallSucceeds) {
   }
 }
 
+// Under its limit of 70 MiB, a file with 8 MB of values is huge.
+struct HugeFileWorld : IngestWorld {
+  static constexpr int kKeys = 400;
+
+  HugeFileWorld() {
+    options.max_space_bytes = 70 << 20;
+    options.disable_auto_compactions = true;
+    Reopen();
+  }
+  static std::string Key(int i) { return absl::StrCat("k", 1000 + i); }
+  // The even keys get a value. Most odd ones are deleted by a range.
+  std::string HugeFile() {
+    const auto writer = SstFileWriter::Create(options, "/in/huge").value();
+    for (int i = 0; i < kKeys; i += 2) Must(writer->Put(Key(i), value));
+    Must(writer->DeleteRange("a", Key(250)));
+    Must(writer->DeleteRange(Key(300), "z"));
+    Must(writer->Finish());
+    return "/in/huge";
+  }
+
+  const std::string value = std::string(40'000, 'v');
+};
+
+TEST(StagedTables, ThePiecesOfAHugeFileMeanTheSameAsTheFile) {
+  HugeFileWorld world;
+  for (int i = 0; i < world.kKeys; ++i) world.Put(world.Key(i), "old");
+  // With their pieces, more than 64 files overlap the first one.
+  IngestWorld::Files files(63, {world.first, world.File("b=1 k1299=1")});
+  files.emplace_back(world.first, world.HugeFile());
+  files.emplace_back(world.first, world.File("k1100=last"));
+  ASSERT_OK(world.Ingest(files));
+  const std::vector<LiveTable> tables = world.db->GetLiveTables().value();
+  for (const LiveTable& table : tables) EXPECT_LT(table.bytes, 3'000'000u);
+  for (const bool compacts : {false, true}) {
+    world.Reopen();
+    if (compacts) world.Must(world.db->CompactRange({}, {}, {}));
+    for (int i = 0; i < world.kKeys; ++i) {
+      const std::string expected = i == 100             ? "last"
+                                   : i == 299           ? "1"
+                                   : i % 2 == 0         ? world.value
+                                   : i > 250 && i < 300 ? "old"
+                                                        : "-";
+      EXPECT_TRUE(world.db->Get(world.Key(i)).value_or("-") == expected) << i;
+    }
+    EXPECT_TRUE(absl::IsNotFound(world.db->Get("b").status()));
+  }
+}
+
+TEST(StagedTables, AnErrorInALaterPieceLeavesNone) {
+  HugeFileWorld world;
+  const std::string file = world.HugeFile();
+  world.faults->Arm(
+      {.op = FileOp::kCreate, .path_contains = ".sst", .skip = 2});
+  EXPECT_FALSE(world.Ingest({{world.first, file}}).ok());
+  EXPECT_EQ(world.Count("/db", ".sst"), 0u);
+}
+
+TEST(StagedTables, AHugeFileIsCopiedWholeIfItsPiecesDoNotFit) {
+  HugeFileWorld world;
+  const std::string file = world.HugeFile();
+  world.faults->Arm({.op = FileOp::kCreate,
+                     .path_contains = ".sst",
+                     .skip = 2,
+                     .error_number = ENOSPC});
+  ASSERT_OK(world.Ingest({{world.first, file}}));
+  EXPECT_EQ(world.Count("/db", ".sst"), 1u);
+  EXPECT_TRUE(world.db->Get(world.Key(398)).value_or("-") == world.value);
+}
+
 TEST(StagedTables, WithoutSpaceFilesAreRefusedButDeletesAreNot) {
   const std::string value(600 << 10, 'v');
   for (const bool has_limit : {true, false}) {
