@@ -268,6 +268,7 @@ class Merge {
                                    IsCancelled();
                           },
                       .rules = {.expired_by = input_.expired_by,
+                                .expired_earlier = input_.expired_earlier,
                                 .filter = user_filter ? &guard : nullptr,
                                 .newest_snapshot = NewestSnapshot()}};
     if (index > 0) part.begin = cuts_[index - 1];

@@ -22,6 +22,7 @@
 #include "absl/status/statusor.h"
 #include "db/compaction/compaction.h"
 #include "db/output/table_output.h"
+#include "db/version/expired_times.h"
 #include "db/version/version_edit.h"
 #include "lissom/executor.h"
 #include "lissom/options.h"
@@ -45,6 +46,7 @@ struct CompactionInput {
 
   // From SnapshotList::Expiring and Newest. See ValueRules.
   ExpiryTime expired_by = 0;
+  const ExpiredTimes* expired_earlier = nullptr;
   SequenceNumber newest_snapshot = 0;
 };
 

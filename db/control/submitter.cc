@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "db/batch/batch_format.h"
+#include "db/control/clock_step.h"
 #include "db/family/db_core.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -136,8 +137,8 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
   std::optional<WriteBatch> expiring;
   ExpiryClock::Reading time;
   if (deps_.families.may_expire() && NeedsExpiry(given)) {
-    time = reader_.expiry_clock().Read();
-    const absl::Time now = FromExpiryTime(time.start());
+    time = deps_.snapshots.ReadClock();
+    const absl::Time now = FromExpiryTime(time.wall);
     const auto expiry_of = [&](uint32_t family) -> ExpiryTime {
       const absl::Duration after = ExpireAfterOf(family);
       return after == absl::ZeroDuration() ? 0 : ToExpiryTime(now + after);
@@ -145,14 +146,14 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
     BatchAccess::AddExpiry(given, expiry_of, &expiring.emplace());
     LISSOM_RETURN_IF_ERROR(expiring->Validate());
   } else if ((BatchAccess::FeaturesOf(given) & kExpiry) != 0 &&
-             reader_.expiry_clock().expired_time() != 0) {
-    time = reader_.expiry_clock().Read();
+             deps_.snapshots.ExpiredForWrites() != 0) {
+    time = deps_.snapshots.ReadClock();
   }
   const uint64_t database = BatchAccess::DatabaseOf(given);
   if (database != 0 && database != database_) return ForeignFamilyError();
   const WriteBatch& batch = expiring.has_value() ? *expiring : given;
   if (time.has_gone_back()) [[unlikely]] {
-    LISSOM_RETURN_IF_ERROR(BatchChecker::CheckTimes(batch, time));
+    LISSOM_RETURN_IF_ERROR(StepBackFor(options, batch, time));
   }
   WriteRequest request{.batch = batch.data(),
                        .count = CountInBatch(batch.data()),
@@ -163,6 +164,17 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
     if (terms->check != nullptr) request.features |= kHasCheck;
   }
   return SubmitSpecial(options, batch, request, terms);
+}
+
+[[gnu::cold]] absl::Status Submitter::StepBackFor(const WriteOptions& options,
+                                                  const WriteBatch& batch,
+                                                  ExpiryClock::Reading time) {
+  const ExpiryTime expiry = BatchChecker::FirstEarlyExpiry(batch, time);
+  if (expiry == kNeverExpires) return absl::OkStatus();
+  return StepBackBefore(
+      deps_, expiry,
+      {.no_slowdown = options.no_slowdown,
+       .deadline = deps_.options.clock->Monotonic() + options.timeout});
 }
 
 [[gnu::noinline]] absl::Status Submitter::SubmitSpecial(

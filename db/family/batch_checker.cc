@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/time.h"
 #include "db/batch/batch_format.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -75,28 +74,17 @@ absl::Status BatchChecker::CheckExpiry(const Family& family) {
       " has a merge_operator, so its values cannot have an expiry"));
 }
 
-[[gnu::cold]] absl::Status BatchChecker::CheckTimes(const WriteBatch& batch,
-                                                    ExpiryClock::Reading time) {
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
+[[gnu::cold]] ExpiryTime BatchChecker::FirstEarlyExpiry(
+    const WriteBatch& batch, ExpiryClock::Reading time) {
+  absl::StatusOr<BatchReader> reader = BatchReader::Open(batch.data());
+  ExpiryTime first = kNeverExpires;
   BatchEntry entry;
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-    if (!more) return absl::OkStatus();
+  while (reader.ok() && reader->Next(&entry).value_or(false)) {
     if (entry.kind != EntryKind::kPutWithExpiry) continue;
-    if (time.EndsAtOnce(ExpiryOf(entry.value))) {
-      return WrongClockError("the value of " + Escape(entry.key), time);
-    }
+    const ExpiryTime expiry = ExpiryOf(entry.value);
+    if (time.EndsAtOnce(expiry)) first = std::min(first, expiry);
   }
-}
-
-[[gnu::cold]] absl::Status BatchChecker::WrongClockError(
-    const std::string& what, ExpiryClock::Reading time) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      what, " would be gone at once: the clock is ",
-      absl::FormatDuration(FromExpiryTime(time.expired) -
-                           FromExpiryTime(time.wall)),
-      " behind a time at which values have expired; if it is right now, open "
-      "once with reset_expiry_time, or run 'lissom reset-clock'"));
+  return first;
 }
 
 absl::Status BatchChecker::CheckMerge(const Family& family,

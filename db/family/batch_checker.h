@@ -10,7 +10,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -51,12 +50,10 @@ class BatchChecker {
   // operator. Operands have no time, so a result would depend on when they are
   // folded.
   static absl::Status CheckExpiry(const Family& family);
-  // kFailedPrecondition: a value of the batch would count as expired, although
-  // its time has not come by the wall clock.
-  static absl::Status CheckTimes(const WriteBatch& batch,
-                                 ExpiryClock::Reading time);
-  static absl::Status WrongClockError(const std::string& what,
-                                      ExpiryClock::Reading time);
+  // Returns the first expiry of a value of the valid batch that would count as
+  // expired, although its time has not come; kNeverExpires if there is none.
+  static ExpiryTime FirstEarlyExpiry(const WriteBatch& batch,
+                                     ExpiryClock::Reading time);
   // Returns the number of range deletes in the batch. kInvalidArgument: one of
   // them ends before it begins, or the keys of all of them are too long.
   absl::StatusOr<size_t> CheckRanges(const WriteBatch& batch);

@@ -1,10 +1,10 @@
-// ExpiryClock decides whether a value has expired. A database has one.
+// ExpiryClock decides whether a value has expired.
 //
 // Idea: the wall clock may jump back, but a value that was taken for expired
 //   must not come back. So the clock remembers the latest time that it has
 //   declared to be over, and never shows an earlier one. The manifest keeps
-//   this time over a restart. It stays 0 until a value expires. Only an
-//   Open with reset_expiry_time lowers it.
+//   this time over a restart. It stays 0 until a value expires. Values that
+//   are written after a jump back may get a new clock (db/read/expiry_era.h).
 // Threads: thread-safe.
 #ifndef LISSOM_DB_HISTORY_EXPIRY_CLOCK_H_
 #define LISSOM_DB_HISTORY_EXPIRY_CLOCK_H_
@@ -42,13 +42,6 @@ class ExpiryClock {
     // Would a value count as expired although its time has not come?
     bool EndsAtOnce(ExpiryTime expiry) const {
       return wall < expiry && expiry <= expired;
-    }
-    // The time from which expire_after counts. A small correction of the clock
-    // must not fail a put, and a large one must not make a value live longer.
-    ExpiryTime start() const {
-      constexpr ExpiryTime kSmallStepMicros = 60'000'000;
-      return has_gone_back() && expired - wall <= kSmallStepMicros ? expired
-                                                                   : wall;
     }
   };
   // In this order, or a value that expires in between would look like a step

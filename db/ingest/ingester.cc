@@ -11,8 +11,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/level_targets.h"
+#include "db/control/clock_step.h"
 #include "db/data_files/table_check.h"
-#include "db/family/batch_checker.h"
 #include "db/ingest/held_keys.h"
 #include "db/ingest/placement.h"
 #include "db/ingest/staged_tables.h"
@@ -41,13 +41,16 @@ bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
 }
 
 // The expiry of a value that is put now. 0: it has none.
-absl::StatusOr<ExpiryTime> ExpiryOfPuts(const Family& family) {
+absl::StatusOr<ExpiryTime> ExpiryOfPuts(const DbDeps& deps,
+                                        const Family& family) {
   const absl::Duration after = family.keyspace().options().expire_after;
   if (after == absl::ZeroDuration()) return 0;
-  const ExpiryClock::Reading time = family.reader().expiry_clock().Read();
-  const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.start()) + after);
-  if (!time.EndsAtOnce(expiry)) return expiry;
-  return BatchChecker::WrongClockError("the ingested values", time);
+  const ExpiryClock::Reading time = deps.snapshots.ReadClock();
+  const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.wall) + after);
+  if (time.EndsAtOnce(expiry)) {
+    LISSOM_RETURN_IF_ERROR(StepBackBefore(deps, expiry, {}));
+  }
+  return expiry;
 }
 
 // Checks the arguments, and divides them by column family.
@@ -156,7 +159,7 @@ class Ingestion {
     for (const Target& target : targets_) {
       IngestPart& part = *target.part;
       if (!options_.apply_expire_after || !part.has_puts) continue;
-      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(*part.family));
+      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(deps_, *part.family));
     }
     return absl::OkStatus();
   }

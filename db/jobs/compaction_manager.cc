@@ -546,13 +546,14 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
              .max_parts = settings.max_parts,
              .executor = deps_.options.executor.get(),
              .expired_by = expiring.time(),
+             .expired_earlier = expiring.earlier(),
              .newest_snapshot = newest}));
     const OutputCounts& counts = result.counts;
     // Only to the expiry of a value: the wall clock may be far ahead for a
     // moment.
-    deps_.snapshots.expiry_clock().Raise(step.last_expiry() == kNeverExpires
-                                             ? counts.last_expired
-                                             : expiring.time());
+    expiring.clock().Raise(step.last_expiry() == kNeverExpires
+                               ? counts.last_expired
+                               : expiring.time());
     LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
     const bool changes =
         keeps_snapshots && counts.filter_removed + counts.filter_changed > 0;
@@ -725,9 +726,10 @@ absl::Status CompactionManager::CompactRange(
   {
     MutexLock lock(deps_.mu);
     agenda_.Add(family.id);
-    request = keyspace.compactions().AddManual(owned(begin), owned(end),
-                                               options, keyspace.version(),
-                                               deps_.snapshots.ExpiredForAll());
+    const ExpiryTime expired_by = std::max(
+        deps_.snapshots.ExpiredForAll(), deps_.snapshots.era().before().oldest);
+    request = keyspace.compactions().AddManual(
+        owned(begin), owned(end), options, keyspace.version(), expired_by);
     job_.Poke();
   }
   const OnStop on_stop(options.stop, [&] {

@@ -356,6 +356,10 @@ class Opener {
     if (manifest.expired_time == 0) return;
     const absl::Time now = options_.clock->Now();
     const absl::Duration lead = FromExpiryTime(manifest.expired_time) - now;
+    // Either way one time is then right for all values.
+    if (lead <= absl::ZeroDuration() || options_.reset_expiry_time) {
+      manifest.expiry_steps.clear();
+    }
     if (lead <= absl::ZeroDuration()) return;
     if (options_.reset_expiry_time) manifest.expired_time = ToExpiryTime(now);
     options_.info_log->Log(

@@ -75,6 +75,11 @@ absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
     counts.last_expired = std::max(counts.last_expired, expiry);
     return AddRemoval(key, place, output, counts);
   }
+  if (expiry != 0 && rules.expired_earlier != nullptr &&
+      expiry <= rules.expired_earlier->For(key.sequence())) {
+    ++counts.expired;
+    return AddRemoval(key, place, output, counts);
+  }
   if (rules.filter == nullptr ||
       !(expires || is_apart || ShowsValue(key.kind())) || !place.is_newest) {
     return output.Add(key, value, place.may_cut);

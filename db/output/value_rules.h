@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "db/version/expired_times.h"
 #include "lissom/compaction_filter.h"
 #include "table/format/internal_key.h"
 
@@ -22,11 +23,15 @@ struct ValueRules {
   // Values up to this time have expired for all readers, now and later. 0: none
   // is removed.
   ExpiryTime expired_by = 0;
+  // So have these, by their sequence. May be null.
+  const ExpiredTimes* expired_earlier = nullptr;
   CompactionFilter* filter = nullptr;  // May be null.
   // The filter gets only values that are newer than this sequence.
   SequenceNumber newest_snapshot = 0;
 
-  bool any() const { return expired_by != 0 || filter != nullptr; }
+  bool any() const {
+    return expired_by != 0 || expired_earlier != nullptr || filter != nullptr;
+  }
 };
 
 // Where an entry stands among the versions of its key.

@@ -611,7 +611,7 @@ class DbIterator final : public Iterator {
       return Check(MalformedBlobReferenceError());
     }
     if (blob_.expiry() != kNeverExpires &&
-        core_->expiry_clock->HasExpired(blob_.expiry(), point_.time)) {
+        point_.time.HasExpired(blob_.expiry(), inner_.key().sequence())) {
       return false;
     }
     shown_ = Shown::kBlob;
@@ -649,7 +649,7 @@ class DbIterator final : public Iterator {
   [[gnu::noinline]] bool IsUnexpired() {
     const ExpiryTime expiry = ExpiryOf(inner_.value());
     if (expiry == 0) return Check(MalformedExpiryError());
-    if (core_->expiry_clock->HasExpired(expiry, point_.time)) return false;
+    if (point_.time.HasExpired(expiry, inner_.key().sequence())) return false;
     inner_.mutable_entry()->value = WithoutExpiry(inner_.value());
     return true;
   }

@@ -28,9 +28,9 @@
 #include <functional>
 #include <memory>
 
-#include "db/history/expiry_clock.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/error_iterator.h"  // Callers need both.
+#include "db/read/expiry_era.h"
 #include "db/read/fold_cache.h"
 #include "db/read/view.h"
 #include "lissom/clock.h"
@@ -70,8 +70,7 @@ struct IteratorCore {
   std::function<void(uint64_t log_number)> tombstones_skipped;
   // Null: moves to keys that have merge operands fail.
   std::shared_ptr<const MergeOperator> merge_operator;
-  std::unique_ptr<FoldCache> folds;     // May be null. Get uses it, too.
-  ExpiryClock* expiry_clock = nullptr;  // May be null if no value expires.
+  std::unique_ptr<FoldCache> folds;  // May be null. Get uses it, too.
   // The log number of the newest memtable, and how many of its tombstones were
   // skipped. Relaxed: a lost count only delays a flush.
   std::atomic<uint64_t> newest_log_number{0};
@@ -91,7 +90,7 @@ struct IteratorCore {
 struct ReadPoint {
   Ref<const View> view;
   SequenceNumber sequence = 0;
-  ExpiryTime time = 0;
+  ReadTime time = {};  // May be unknown if no value expires.
 };
 
 // `refresh` returns the read point. The iterator calls it when it is created

@@ -374,10 +374,9 @@ absl::Status PointLookup(ReadView& read_view, const LookupKey& key,
   return LookupInTables<false>(read_view, key, options, result);
 }
 
-absl::Status TakeUnlessExpired(ExpiryClock& clock, ExpiryTime time,
-                               LookupResult* result) {
-  result->operand_sequence = 0;
-  if (clock.HasExpired(PendingExpiry(*result), time)) return NotFound();
+absl::Status TakeUnlessExpired(const ReadTime& time, LookupResult* result) {
+  const SequenceNumber sequence = std::exchange(result->operand_sequence, 0);
+  if (time.HasExpired(PendingExpiry(*result), sequence)) return NotFound();
   if (!result->apart) result->value = WithoutExpiry(result->value);
   return absl::OkStatus();
 }

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "db/history/expiry_clock.h"
+#include "db/read/expiry_era.h"
 #include "db/read/view.h"
 #include "table/format/blob_reference.h"
 #include "table/format/internal_key.h"
@@ -55,8 +55,7 @@ absl::Status PointLookup(ReadView& view, const LookupKey& key,
 // Ends a lookup that has set result->expires, for a reader at `time`. Returns
 // kNotFound, or OK; then result->value is the user's value, unless `apart` is
 // set.
-absl::Status TakeUnlessExpired(ExpiryClock& clock, ExpiryTime time,
-                               LookupResult* result);
+absl::Status TakeUnlessExpired(const ReadTime& time, LookupResult* result);
 // Returns when the value of a lookup that has ended with OK expires. Requires:
 // if it is in a blob file, it was not resolved.
 ExpiryTime ExpiryOfResult(const LookupResult& result);

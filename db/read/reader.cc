@@ -78,7 +78,6 @@ Reader::Reader(ReaderDeps deps)
   core_->released = [this](bool ends) { OnViewReleased(ends); };
   core_->tombstones_skipped = deps_.tombstones_skipped;
   core_->merge_operator = deps_.merge_operator;
-  core_->expiry_clock = &expiry_clock();
   if (deps_.merge_operator != nullptr && deps_.source->cache != nullptr &&
       !deps_.has_compaction_filter) {
     core_->folds = std::make_unique<FoldCache>(deps_.source->cache);
@@ -104,7 +103,7 @@ Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
 
 [[gnu::noinline]] SequenceNumber Reader::Retake(const Snapshot* snapshot,
                                                 ReadView& view,
-                                                ExpiryTime* time) const {
+                                                ReadTime* time) const {
   const ShownState* state = nullptr;
   if (deps_.shown != nullptr) {
     state = snapshot != nullptr ? SnapshotList::StateOf(*snapshot)
@@ -118,9 +117,10 @@ Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
     return snapshot->sequence();
   }
   while (true) {
-    if (time != nullptr) *time = expiry_clock().Now();
+    if (time != nullptr) *time = deps_.snapshots->Now();
     if (state != nullptr) return state->sequence();
     const SequenceNumber sequence = LatestSequence();
+    if (time != nullptr && time->era != &deps_.snapshots->era()) continue;
     if (IsCurrent(*view)) return sequence;
     view.Replace(*views_.current());
   }
@@ -138,7 +138,7 @@ absl::StatusOr<ExpiryTime> Reader::TimeOfRead(
     const ReadOptions& options) const {
   if (options.snapshot == nullptr) return expiry_clock().Now();
   if (!deps_.snapshots->Owns(*options.snapshot)) return ForeignSnapshot();
-  return SnapshotList::TimeOf(*options.snapshot);
+  return SnapshotList::TimeOf(*options.snapshot).time;
 }
 
 void Reader::Publish(Ref<const View> view) {
@@ -158,11 +158,11 @@ void Reader::Settle(absl::Status& status) const {
 [[gnu::noinline]] absl::Status Reader::FinishLookup(
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
     const ReadOptions& read, LookupResult* result, Wanted wanted) const {
-  ExpiryTime time = 0;
+  ReadTime time;
   const auto finish = [&](ReadView& in,
                           const LookupKey& found) -> absl::Status {
     if (result->expires) {
-      LISSOM_RETURN_IF_ERROR(TakeUnlessExpired(expiry_clock(), time, result));
+      LISSOM_RETURN_IF_ERROR(TakeUnlessExpired(time, result));
     } else if (!result->apart) {
       return MergedLookup(in, found, options, deps_.merge_operator.get(),
                           result, (*in).folds(core_->folds.get()),
@@ -173,9 +173,9 @@ void Reader::Settle(absl::Status& status) const {
   };
   if (!result->expires) return finish(view, key);
   time = read.snapshot != nullptr ? SnapshotList::TimeOf(*read.snapshot)
-                                  : expiry_clock().Now();
+                                  : deps_.snapshots->Now();
   if (read.snapshot != nullptr || deps_.shown != nullptr ||
-      PendingExpiry(*result) > time ||
+      PendingExpiry(*result) > time.time ||
       (IsCurrent(*view) && LatestSequence() == key.sequence)) {
     return finish(view, key);
   }
@@ -183,7 +183,7 @@ void Reader::Settle(absl::Status& status) const {
   *result = {};
   return view.OutsideEpoch([&] {
     ReadView newer(views_);
-    const LookupKey again(key.user_key, Retake(nullptr, newer, nullptr));
+    const LookupKey again(key.user_key, Retake(nullptr, newer, &time));
     absl::Status status = PointLookup(newer, again, options, result);
     if (result->operand_sequence != 0) status = finish(newer, again);
     if (status.ok() && !result->pin) {
@@ -283,7 +283,7 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
                                        std::span<absl::Status> statuses,
                                        MetricsRecorder::Local& metrics) const {
   ReadView view(views_);
-  ExpiryTime time = 0;  // Unknown.
+  ReadTime time;
   LISSOM_ASSIGN_OR_RETURN(SequenceNumber sequence, ReadSequence(options, view));
   if (meets_expiry_.load(std::memory_order_relaxed)) [[unlikely]] {
     sequence = Retake(options.snapshot, view, &time);
@@ -313,11 +313,11 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
       } else if (status.ok()) {
         HandOut(requests[i].result, &value);
       } else if (requests[i].result.expires) {
-        if (time == 0) {
+        if (time.era == nullptr) {
           meets_expiry_.store(true, std::memory_order_relaxed);
           return false;
         }
-        status = TakeUnlessExpired(expiry_clock(), time, &requests[i].result);
+        status = TakeUnlessExpired(time, &requests[i].result);
         if (status.ok() && requests[i].result.apart) {
           left |= uint32_t{1} << i;
           continue;

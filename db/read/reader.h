@@ -203,7 +203,7 @@ class Reader {
   // The same without the fast path. Also sets *time, unless that is null.
   // Requires: `snapshot` is null or of this database.
   SequenceNumber Retake(const Snapshot* snapshot, ReadView& view,
-                        ExpiryTime* time) const;
+                        ReadTime* time) const;
   // The same for a reader that keeps its View.
   ReadPoint PointOf(const Snapshot* snapshot) const;
   // Replaces the error of a read by that of a closed database, because after

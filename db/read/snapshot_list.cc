@@ -7,33 +7,38 @@ namespace lissom {
 
 class SnapshotList::Handle final : public Snapshot {
  public:
-  Handle(std::shared_ptr<SnapshotList> list, Point point,
+  Handle(std::shared_ptr<SnapshotList> list, Point point, ExpiryEra* era,
          Ref<const ShownState> state)
       : list_(std::move(list)),
         point_(std::move(point)),
+        era_(era),
         state_(std::move(state)) {}
   ~Handle() override {
     // In a forked child, the locks of its tables may never be released.
     if (state_ && list_->mark_.inherited()) state_->AddRef();
-    list_->Release(point_);
+    list_->Release(point_, era_);
   }
 
   uint64_t sequence() const override { return point_.first; }
-  ExpiryTime time() const { return point_.second; }
+  ReadTime time() const { return {.era = era_, .time = point_.second}; }
   const ShownState* state() const { return state_.get(); }
   const SnapshotList* list() const { return list_.get(); }
 
  private:
   const std::shared_ptr<SnapshotList> list_;
   const Point point_;
+  ExpiryEra* const era_;
   const Ref<const ShownState> state_;
 };
 
-std::unique_ptr<const Snapshot> SnapshotList::Take(
-    Ref<const ShownState> state) {
-  // The user's clock is not called under the lock.
-  const ExpiryTime now = expiry_clock_.Now();
+SnapshotList::SnapshotList(const std::atomic<SequenceNumber>& visible,
+                           OpenMark::Users users, std::shared_ptr<Clock> clock)
+    : visible_(visible), mark_(users), wall_(std::move(clock)) {
   MutexLock lock(mu_);
+  SwitchTo({});
+}
+
+void SnapshotList::AwaitResume() {
   while (pauses_ > 0) {
     if (pause_executor_ == nullptr) {
       resumed_.Wait(mu_);
@@ -44,9 +49,20 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
       return pauses_ == 0;
     });
   }
+}
+
+std::unique_ptr<const Snapshot> SnapshotList::Take(
+    Ref<const ShownState> state) {
+  // The user's clock is not called under the lock.
+  ReadTime now = Now();
+  MutexLock lock(mu_);
+  for (AwaitResume(); now.era != &era(); AwaitResume()) {
+    MutexUnlock unlock(mu_);
+    now = Now();
+  }
   // The time comes before the sequence. In the other order, a value that was
   // replaced in between could seem to have expired.
-  ExpiryTime time = expiry_clock_.NotBefore(now);
+  ExpiryTime time = now.era->clock().NotBefore(now.time);
   for (const ExpiryTime job : job_times_) time = std::max(time, job);
   // Acquire, pairs with the release store of the writer that published it.
   const Point point(
@@ -54,7 +70,7 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
       time);
   const auto entry = points_.insert(point);
   try {
-    return std::make_unique<Handle>(shared_from_this(), point,
+    return std::make_unique<Handle>(shared_from_this(), point, now.era,
                                     std::move(state));
   } catch (...) {
     points_.erase(entry);  // No Handle would do it.
@@ -82,7 +98,7 @@ const ShownState* SnapshotList::StateOf(const Snapshot& snapshot) {
   return static_cast<const Handle&>(snapshot).state();  // See Owns.
 }
 
-ExpiryTime SnapshotList::TimeOf(const Snapshot& snapshot) {
+ReadTime SnapshotList::TimeOf(const Snapshot& snapshot) {
   return static_cast<const Handle&>(snapshot).time();  // See Owns.
 }
 
@@ -93,28 +109,73 @@ ExpiryTime SnapshotList::EarliestTime(ExpiryTime now) const {
 }
 
 ExpiryTime SnapshotList::ExpiredForAll() {
-  const ExpiryTime now = expiry_clock_.Now();
+  const ExpiryTime now = expiry_clock().Now();
   MutexLock lock(mu_);
   return EarliestTime(now);
 }
 
+[[gnu::cold]] void SnapshotList::SwitchTo(ExpiredTimes before) {
+  eras_.push_back(std::make_unique<ExpiryEra>(wall_, std::move(before)));
+  era_.store(eras_.back().get(), std::memory_order_release);
+  of_earlier_eras_ = points_.size();
+  job_times_.clear();
+  NoteJobTimes();
+}
+
+void SnapshotList::NoteJobTimes() {
+  latest_job_time_.store(
+      job_times_.empty()
+          ? 0
+          : *std::max_element(job_times_.begin(), job_times_.end()));
+}
+
+[[gnu::cold]] void SnapshotList::BeginEra(SequenceNumber last) {
+  MutexLock lock(mu_);
+  ExpiredTimes times = era().Expired();
+  times.Raise(latest_job_time_.load());
+  times.Lower({.after = last, .time = 0});
+  SwitchTo(std::move(times));
+}
+
+[[gnu::cold]] void SnapshotList::Follow(const ExpiredTimes& times) {
+  const std::vector<ExpiryStep>& known = era().before().steps;
+  if (times.steps.empty() ||
+      (!known.empty() && known.back().after >= times.steps.back().after)) {
+    return expiry_clock().Raise(times.newest());
+  }
+  // What reads have taken for expired here holds up to the last step.
+  ExpiredTimes both = times;
+  both.steps.pop_back();
+  both.Raise(expiry_clock().expired_time());
+  both.Lower(times.steps.back());
+  MutexLock lock(mu_);
+  SwitchTo(std::move(both));
+}
+
 SnapshotList::Expiring::Expiring(SnapshotList& list, ExpiryTime first,
                                  ExpiryTime last)
-    : list_(list) {
+    : list_(list), era_(&list.era()) {
   if (first == 0) return;
-  const ExpiryTime now = list_.expiry_clock_.Now();
+  const ExpiryTime now = era_->clock().Now();
   MutexLock lock(list_.mu_);
+  if (era_ != &list_.era()) return;  // `now` is out of date.
+  if (list_.of_earlier_eras_ == 0 && !era_->before().steps.empty()) {
+    earlier_ = &era_->before();
+  }
   const ExpiryTime time = std::min(list_.EarliestTime(now), last);
   if (time < first) return;
   list_.job_times_.push_back(time);
+  list_.NoteJobTimes();
   time_ = time;
 }
 
 SnapshotList::Expiring::~Expiring() {
   if (time_ == 0) return;
   MutexLock lock(list_.mu_);
+  if (era_ != &list_.era()) return;
   std::vector<ExpiryTime>& times = list_.job_times_;
   times.erase(std::find(times.begin(), times.end(), time_));
+  list_.NoteJobTimes();
 }
 
 SnapshotList::Pause::Pause(SnapshotList& list, SequenceNumber sequence)
@@ -156,13 +217,14 @@ void SnapshotList::CallWhenOldest(SequenceNumber sequence,
   reached_.swap(reached);
 }
 
-void SnapshotList::Release(Point point) {
+void SnapshotList::Release(Point point, const ExpiryEra* its_era) {
   if (mark_.inherited())
     return;  // In a forked child the lock may never be released.
   std::function<void()> reached;
   {
     MutexLock lock(mu_);
     points_.erase(points_.find(point));
+    if (its_era != &era()) --of_earlier_eras_;
     if (points_.empty() || points_.begin()->first >= awaited_) {
       reached.swap(reached_);
     }

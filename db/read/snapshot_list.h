@@ -15,6 +15,7 @@
 #ifndef LISSOM_DB_READ_SNAPSHOT_LIST_H_
 #define LISSOM_DB_READ_SNAPSHOT_LIST_H_
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -22,7 +23,7 @@
 #include <utility>
 #include <vector>
 
-#include "db/history/expiry_clock.h"
+#include "db/read/expiry_era.h"
 #include "db/read/shown_state.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
@@ -40,8 +41,7 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   // outlive it. `clock`: see ExpiryClock.
   explicit SnapshotList(const std::atomic<SequenceNumber>& visible,
                         OpenMark::Users users = OpenMark::Users::kProcess,
-                        std::shared_ptr<Clock> clock = nullptr)
-      : visible_(visible), mark_(users), expiry_clock_(std::move(clock)) {}
+                        std::shared_ptr<Clock> clock = nullptr);
 
   // With `state`, the snapshot keeps it and has its sequence.
   std::unique_ptr<const Snapshot> Take(Ref<const ShownState> state = nullptr);
@@ -55,9 +55,31 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   // The sequence of the newest snapshot; 0 if there is none.
   SequenceNumber Newest();
 
-  ExpiryClock& expiry_clock() { return expiry_clock_; }
+  ExpiryEra& era() const { return *era_.load(std::memory_order_acquire); }
+  ExpiryClock& expiry_clock() const { return era().clock(); }
+  // The time of a read that begins now. Throws what the wall clock throws.
+  ReadTime Now() const {
+    ExpiryEra& now = era();
+    return {.era = &now, .time = now.clock().Now()};
+  }
   // The time by which reads at this snapshot tell what has expired.
-  static ExpiryTime TimeOf(const Snapshot& snapshot);
+  static ReadTime TimeOf(const Snapshot& snapshot);
+  // A new value that expires by this time would be gone at once, or when a
+  // running job ends.
+  ExpiryTime ExpiredForWrites() const {
+    const ExpiryTime of_jobs = latest_job_time_.load();  // First: see there.
+    return std::max(of_jobs, expiry_clock().expired_time());
+  }
+  // That time, and then the wall clock.
+  ExpiryClock::Reading ReadClock() const {
+    return {.expired = ExpiredForWrites(), .wall = expiry_clock().Read().wall};
+  }
+  // Begins an era for the sequences above `last`. Requires: none of them is
+  // visible.
+  void BeginEra(SequenceNumber last);
+  // Takes for expired what a manifest says, too. Requires: no value after a new
+  // step is visible, and only one thread at a time calls this and BeginEra.
+  void Follow(const ExpiredTimes& times);
   // Returns the time up to which values have expired for all readers. Cost: a
   // look at every snapshot, like ForJob.
   ExpiryTime ExpiredForAll();
@@ -73,10 +95,15 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
     Expiring& operator=(const Expiring&) = delete;
 
     ExpiryTime time() const { return time_; }  // 0: nothing may be dropped.
+    // What has expired for all readers in earlier eras. May be null.
+    const ExpiredTimes* earlier() const { return earlier_; }
+    ExpiryClock& clock() const { return era_->clock(); }
 
    private:
     SnapshotList& list_;
+    ExpiryEra* era_;
     ExpiryTime time_ = 0;
+    const ExpiredTimes* earlier_ = nullptr;
   };
 
   // While it exists, Take waits. For work that changes what reads see at a
@@ -117,16 +144,27 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
 
   using Point = std::pair<SequenceNumber, ExpiryTime>;
 
-  void Release(Point point);
+  void Release(Point point, const ExpiryEra* its_era);
+  void AwaitResume() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void SwitchTo(ExpiredTimes before) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NoteJobTimes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   ExpiryTime EarliestTime(ExpiryTime now) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const std::atomic<SequenceNumber>& visible_;
   const OpenMark mark_;
-  ExpiryClock expiry_clock_;
+  const std::shared_ptr<Clock> wall_;
+  // The last of eras_. It changes under mu_. Release in SwitchTo.
+  std::atomic<ExpiryEra*> era_{nullptr};
+  // Of job_times_. Sequentially consistent: a job raises the clock before its
+  // time leaves.
+  std::atomic<ExpiryTime> latest_job_time_{0};
   Mutex mu_;  // No other lock is taken under it.
   std::multiset<Point> points_ ABSL_GUARDED_BY(mu_);
-  std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);  // Of Expiring.
+  std::vector<std::unique_ptr<ExpiryEra>> eras_ ABSL_GUARDED_BY(mu_);
+  size_t of_earlier_eras_ ABSL_GUARDED_BY(mu_) = 0;  // So many of points_.
+  // Of the Expiring jobs of this era.
+  std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);
   int pauses_ ABSL_GUARDED_BY(mu_) = 0;
   Executor* pause_executor_ ABSL_GUARDED_BY(mu_) = nullptr;
   CondVar resumed_;

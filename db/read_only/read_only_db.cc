@@ -148,6 +148,7 @@ ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
   default_family()->Borrow(reader_);
   Ref<FollowerState> first = follower_.Show();
   first->families = FamiliesOf(*first, nullptr);
+  snapshots_->Follow(ExpiredTimesOf(*first->manifest));
   Show(first);
 }
 
@@ -202,6 +203,8 @@ absl::Status ReadOnlyDb::CatchUp() {
       LISSOM_RETURN_IF_ERROR(CheckMergeOperators(*before, *next));
       next->families = FamiliesOf(*next, before.get());
     }
+    // The writer's compactions may have dropped what expired by these times.
+    snapshots_->Follow(ExpiredTimesOf(*next->manifest));
     // Nothing can fail from here on. A read that no longer finds its family
     // must see why.
     if (next->families != before->families) {
@@ -277,8 +280,6 @@ std::shared_ptr<const ShownFamilies> ReadOnlyDb::FamiliesOf(
 
 // Throws no exception.
 void ReadOnlyDb::Show(const Ref<FollowerState>& next) {
-  // The writer's compactions may have dropped what expired by this time.
-  snapshots_->expiry_clock().Raise(next->manifest->expired_time);
   shown_.Publish(next);
   visible_.store(next->last_sequence, std::memory_order_release);
   if (closing_.fetch_add(0) == 0) return;
@@ -519,8 +520,9 @@ absl::Status ReadOnlyDb::Freeze(
 ReadOnlyState ReadOnlyDb::StateToCopy() const {
   ReadOnlyState state = State()->ToCopy();
   // What reads have taken for expired must not come back in the copy.
-  state.manifest.expired_time = std::max(
-      state.manifest.expired_time, snapshots_->expiry_clock().expired_time());
+  ExpiredTimes times = snapshots_->era().Expired();
+  state.manifest.expired_time = times.oldest;
+  state.manifest.expiry_steps = std::move(times.steps);
   return state;
 }
 

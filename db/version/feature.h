@@ -19,11 +19,13 @@ inline constexpr Features kIngestedTables = 16;
 inline constexpr Features kBlobFiles = 32;
 inline constexpr Features kIngestedExpiry = 64;
 inline constexpr Features kFrames = 128;
+// A new manifest names this one only if it has an ExpiryStep.
+inline constexpr Features kExpirySteps = 256;
 
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures =
     kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
-    kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames;
+    kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpirySteps;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -36,10 +38,15 @@ struct FeatureName {
   std::string_view name;
 };
 inline constexpr FeatureName kFeatureNames[] = {
-    {kMergeOperators, "merge operators"}, {kRangeDeletes, "range deletes"},
-    {kColumnFamilies, "column families"}, {kExpiry, "expiry"},
-    {kIngestedTables, "ingested tables"}, {kBlobFiles, "blob files"},
-    {kIngestedExpiry, "ingested expiry"}, {kFrames, "frames"},
+    {kMergeOperators, "merge operators"},
+    {kRangeDeletes, "range deletes"},
+    {kColumnFamilies, "column families"},
+    {kExpiry, "expiry"},
+    {kIngestedTables, "ingested tables"},
+    {kBlobFiles, "blob files"},
+    {kIngestedExpiry, "ingested expiry"},
+    {kFrames, "frames"},
+    {kExpirySteps, "expiry after the clock went back"},
 };
 
 }  // namespace lissom

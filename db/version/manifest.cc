@@ -83,7 +83,10 @@ std::string MergeOperatorOf(const ManifestState& state, uint32_t id) {
 absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
   common_.features |= edit.needs;
   // Jobs install their edits in any order.
-  common_.expired_time = std::max(common_.expired_time, edit.expired_time);
+  if (edit.expired_time != 0 && edit.expired_time >= common_.expired_time) {
+    common_.expired_time = edit.expired_time;
+    common_.expiry_steps = edit.expiry_steps;
+  }
   LISSOM_RETURN_IF_ERROR(ApplyIdentity(edit));
   LISSOM_RETURN_IF_ERROR(ApplyCounters(edit));
   LISSOM_RETURN_IF_ERROR(ApplyLogs(edit));
@@ -289,6 +292,7 @@ ManifestState ManifestNumbers::ToState() const {
   state.flushed_sequence = common_.flushed_sequence;
   state.last_sequence = common_.last_sequence;
   state.expired_time = common_.expired_time;
+  state.expiry_steps = common_.expiry_steps;
   for (const auto& [number, log] : common_.logs) state.logs.push_back(log);
   for (const auto& [number, log] : common_.closed_logs) {
     state.closed_logs.push_back(log);
@@ -309,7 +313,7 @@ SequenceNumber FlushedSequence(const ManifestState& state, uint32_t family) {
 
 VersionEdit SnapshotOf(const ManifestState& state) {
   VersionEdit edit;
-  edit.needs = state.features;
+  edit.needs = state.features & ~kExpirySteps;
   edit.comparator = state.comparator;
   edit.database_id = state.database_id;
   edit.min_log_number = state.min_log_number;
@@ -327,7 +331,14 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   }
   edit.flushed_families = state.flushed_families;
   edit.added = state.tables;
-  edit.expired_time = state.expired_time;
+  // A checkpoint may end before a step, and uses the later sequences again.
+  ExpiredTimes times = {.oldest = state.expired_time};
+  for (const ExpiryStep& step : state.expiry_steps) {
+    times.Lower({.after = std::min(step.after, state.last_sequence),
+                 .time = step.time});
+  }
+  edit.expired_time = times.oldest;
+  edit.expiry_steps = std::move(times.steps);
   edit.needs |= edit.FeaturesOfFields();
   return edit;
 }

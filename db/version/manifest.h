@@ -46,6 +46,7 @@ struct ManifestState {
   std::vector<VersionEdit::FlushedFamily> flushed_families;
   std::vector<VersionEdit::NewTable> tables;
   ExpiryTime expired_time = 0;  // See VersionEdit.
+  std::vector<ExpiryStep> expiry_steps;
   // Only ReadManifest sets these: the id of the manifest, where its last valid
   // edit ends, and how many edits it has.
   FileId manifest_id = {};
@@ -54,6 +55,9 @@ struct ManifestState {
   bool is_torn = false;  // Invalid bytes follow the last valid edit.
 };
 
+inline ExpiredTimes ExpiredTimesOf(const ManifestState& state) {
+  return {.oldest = state.expired_time, .steps = state.expiry_steps};
+}
 // Returns the sequence up to which the tables of a family contain all its
 // changes.
 SequenceNumber FlushedSequence(const ManifestState& state, uint32_t family);
@@ -87,6 +91,9 @@ class ManifestNumbers {
   SequenceNumber flushed_sequence() const { return common_.flushed_sequence; }
   SequenceNumber last_sequence() const { return common_.last_sequence; }
   ExpiryTime expired_time() const { return common_.expired_time; }
+  const std::vector<ExpiryStep>& expiry_steps() const {
+    return common_.expiry_steps;
+  }
   // Of the families whose tables are, or were, ahead of flushed_sequence.
   const std::map<uint32_t, SequenceNumber>& flushed_families() const {
     return flushed_families_;
@@ -128,6 +135,7 @@ class ManifestNumbers {
     SequenceNumber flushed_sequence = 0;
     SequenceNumber last_sequence = 0;
     ExpiryTime expired_time = 0;
+    std::vector<ExpiryStep> expiry_steps;
     uint32_t last_family = 0;
     // By number, at or above min_log_number.
     std::map<uint64_t, VersionEdit::LogCreated> logs;

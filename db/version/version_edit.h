@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "db/data_files/table_file.h"
+#include "db/version/expired_times.h"
 #include "db/version/feature.h"
 
 namespace lissom {
@@ -98,13 +99,16 @@ struct VersionEdit {
   // The latest time by which something was taken for expired. The largest
   // time of all edits counts. 0: this edit says nothing of it.
   ExpiryTime expired_time = 0;
+  // Earlier times for newer values. Those of the edit that counts replace all
+  // others.
+  std::vector<ExpiryStep> expiry_steps;
   // Not stored. No other file would show the loss of this edit, so VersionSet
   // notes in the directory that it was synced (synced_edit.h).
   bool needs_proof = false;
 
   // The largest sequence in the edit.
   SequenceNumber LargestSequence() const;
-  // The features that a reader needs for expired_time and the new tables.
+  // The features that a reader needs for the times and the new tables.
   Features FeaturesOfFields() const;
 
   std::string Encode() const;

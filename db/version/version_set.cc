@@ -123,7 +123,7 @@ struct VersionSet::Rep {
   std::set<uint32_t> dropped_sources ABSL_GUARDED_BY(apply_mu);
   // When the manifest is larger than this, a new one may be worth writing.
   uint64_t roll_bytes ABSL_GUARDED_BY(apply_mu) = 0;
-  std::function<ExpiryTime()> expired_time ABSL_GUARDED_BY(apply_mu);
+  std::function<ExpiredTimes()> expired_times ABSL_GUARDED_BY(apply_mu);
   bool closed ABSL_GUARDED_BY(apply_mu) = false;
   absl::Status latched ABSL_GUARDED_BY(apply_mu);
 
@@ -345,9 +345,13 @@ absl::Status VersionSet::Rep::Apply(const VersionEdit& edit) {
 VersionEdit VersionSet::Rep::Complete(VersionEdit edit) {
   RaiseTo(next_file_number, edit.next_file_number.value_or(0));
   RaiseTo(last_sequence, edit.LargestSequence());
-  const ExpiryTime expired = expired_time == nullptr ? 0 : expired_time();
-  if (expired > std::max(numbers.expired_time(), edit.expired_time)) {
-    edit.expired_time = expired;
+  ExpiredTimes expired =
+      expired_times == nullptr ? ExpiredTimes() : expired_times();
+  const ExpiryTime known = std::max(numbers.expired_time(), edit.expired_time);
+  if (expired.oldest > known ||
+      (expired.oldest == known && expired.steps != numbers.expiry_steps())) {
+    edit.expired_time = expired.oldest;
+    edit.expiry_steps = std::move(expired.steps);
   }
   edit.needs |= edit.FeaturesOfFields();
   edit.next_file_number = next_file_number.load(std::memory_order_relaxed);
@@ -619,19 +623,22 @@ VersionSet::Pinned VersionSet::PinState() const {
   Pinned pinned{.versions = {}, .state = StateOf(rep_->numbers, trees)};
   for (const auto& [family, tree] : trees) pinned.versions.push_back(tree);
   pinned.state.manifest_number = manifest_number();
-  pinned.state.expired_time =
-      std::max(pinned.state.expired_time, rep_->Complete({}).expired_time);
+  if (VersionEdit news = rep_->Complete({}); news.expired_time != 0) {
+    pinned.state.expired_time = news.expired_time;
+    pinned.state.expiry_steps = std::move(news.expiry_steps);
+  }
   return pinned;
 }
 
-ExpiryTime VersionSet::expired_time() const {
+ExpiredTimes VersionSet::expired_times() const {
   MutexLock lock(rep_->apply_mu);
-  return rep_->numbers.expired_time();
+  return {.oldest = rep_->numbers.expired_time(),
+          .steps = rep_->numbers.expiry_steps()};
 }
 
-void VersionSet::RecordExpiredTimeOf(std::function<ExpiryTime()> now) {
+void VersionSet::RecordExpiredTimesOf(std::function<ExpiredTimes()> now) {
   MutexLock lock(rep_->apply_mu);
-  rep_->expired_time = std::move(now);
+  rep_->expired_times = std::move(now);
 }
 
 FileId VersionSet::NewFileId() { return rep_->NewFileId(); }

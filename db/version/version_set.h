@@ -144,11 +144,11 @@ class VersionSet {
   // are not used again after a crash.
   void RaiseLastSequence(SequenceNumber sequence);
 
-  // The latest time by which the manifest says that something has expired.
-  ExpiryTime expired_time() const;
-  // From now on each edit, and PinState, record what `now` returns, if that is
-  // later. `now` must not call the VersionSet.
-  void RecordExpiredTimeOf(std::function<ExpiryTime()> now);
+  // What the manifest says has expired.
+  ExpiredTimes expired_times() const;
+  // From now on each edit, and PinState, record what `now` returns, if that has
+  // changed. `now` must not call the VersionSet.
+  void RecordExpiredTimesOf(std::function<ExpiredTimes()> now);
 
   // Syncs and closes the manifest. Returns the latched failure, if there is
   // one. After this, Apply returns kCancelled.

@@ -228,10 +228,8 @@ class LISSOM_EXPORT DB final {
   // Puts a value that counts as deleted from `expires_at` on, by
   // Options::clock. A snapshot keeps the time at which it was taken. Once a
   // database has used expiry, versions of lissom without it refuse to open the
-  // database. The errors are those of DB::Write, and these:
+  // database. The errors are those of DB::Write, and this one:
   // kInvalidArgument: the family has a merge operator.
-  // kFailedPrecondition: the clock has gone back, and the value would be gone
-  // at once although its time has not come; see Options::reset_expiry_time.
   absl::Status PutWithExpiry(const WriteOptions& options, std::string_view key,
                              std::string_view value, absl::Time expires_at);
   absl::Status PutWithExpiry(const WriteOptions& options,
@@ -257,8 +255,7 @@ class LISSOM_EXPORT DB final {
   // kInvalidArgument: a file is missing, was not written by SstFileWriter, or
   // has another order of keys than its family; or a range of
   // IngestOptions::replace ends before it begins.
-  // kFailedPrecondition: as for Write; or, with apply_expire_after, as for
-  // PutWithExpiry.
+  // kFailedPrecondition: as for Write.
   // kResourceExhausted: max_space_bytes or the disk has no room.
   // kDeadlineExceeded: a transaction has kept keys of the files locked for 10
   // seconds.

@@ -232,7 +232,7 @@ TEST(Ingester, ValuesExpireOnRequestOrTheLogSaysThatTheyDoNot) {
   }
 }
 
-TEST(Ingester, AfterAClockWasAheadExpiringValuesAreRefusedLikePuts) {
+TEST(Ingester, AfterAClockWasAheadExpiringValuesLiveLikePuts) {
   IngestWorld world;
   world.options.merge_operator = nullptr;
   world.options.expire_after = absl::Hours(1);
@@ -242,10 +242,15 @@ TEST(Ingester, AfterAClockWasAheadExpiringValuesAreRefusedLikePuts) {
   world.clock->Advance(absl::Hours(2));
   EXPECT_EQ(world.State(), "|");
   world.clock->SetNow(absl::FromUnixSeconds(1000));
-  EXPECT_TRUE(absl::IsFailedPrecondition(world.Ingest(
-      {{world.first, world.File("b=2")}}, {.apply_expire_after = true})));
+  world.Must(world.Ingest({{world.first, world.File("b=2 c=2")}},
+                          {.apply_expire_after = true}));
+  EXPECT_EQ(world.State(), "b=2 c=2 |");
   world.Must(world.Ingest({{world.first, world.File("-a b..c")}},
                           {.apply_expire_after = true}));
+  world.Reopen();
+  EXPECT_EQ(world.State(), "c=2 |");
+  world.clock->Advance(absl::Hours(1));
+  EXPECT_EQ(world.State(), "|");
 }
 
 class CountingOrder final : public Comparator {

@@ -2,6 +2,7 @@
 // tests/db/compaction/expired_tables_test.
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "db/version/manifest.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/db/read/expiry_world.h"
@@ -106,40 +108,225 @@ TEST_F(ExpiringReads, ACompactionWhileTheClockIsFarAheadEndsNoLaterValue) {
   EXPECT_EQ(db_->GetMetrics().entries_expired, 1U);
 }
 
-TEST_F(ExpiringReads, AfterAClockWasAheadAPutIsRefusedUntilTheTimeIsReset) {
+TEST_F(ExpiringReads, AfterAClockWasAheadAResetBringsValuesBack) {
   options_.expire_after = absl::Seconds(100);
   Open();
   Put("a", "1", 5000);
+  Put("c", std::string(1000, 'c'), 2'000'000);  // No compaction becomes due.
   time_->SetNow(At(1'000'000));
   EXPECT_EQ(Get("a"), "-");
   time_->SetNow(At(0));
   for (const bool restarts : {false, true}) {
     if (restarts) Open(disk_);
-    EXPECT_TRUE(absl::IsFailedPrecondition(db_->Put({}, "b", "2")));
-    EXPECT_TRUE(
-        absl::IsFailedPrecondition(db_->PutWithExpiry({}, "b", "2", At(5000))));
     Put("past", "3", 0);
+    Put("b", "2", 5000);
     Put("late", "4", 5001);
-    EXPECT_EQ(Scan(), "late=4 ");
+    EXPECT_EQ(Get("a") + Get("b") + Get("past") + Get("late"), "-2-4");
   }
   for (const bool resets : {true, false}) {
     options_.reset_expiry_time = resets;
     Open(disk_);
     Put("b", "2");
     EXPECT_EQ(db_->GetExpiry({}, "b").value_or(At(0)), At(100));
-    EXPECT_EQ(Get("past") + Get("late"), "-4");
+    EXPECT_EQ(Get("a") + Get("past") + Get("late"), "1-4");
   }
 }
 
-TEST_F(ExpiringReads, ASmallStepBackFailsNoPlainPut) {
-  options_.expire_after = absl::Seconds(1);
+// "a" has expired at 200, and then the clock was set back.
+class ClockWentBack : public ExpiryWorld {
+ protected:
+  void Begin(int64_t now = 80) {
+    options_.expire_after = absl::Seconds(60);
+    time_->SetNow(At(140));
+    Open();
+    Put("a", "1");
+    Put("late", "0", 230);
+    time_->SetNow(At(200));
+    EXPECT_EQ(Get("a"), "-");
+    time_->SetNow(At(now));
+  }
+  // As Scan, which all other kinds of reads must agree with.
+  std::string State() {
+    const std::vector<std::string_view> keys = {"a", "b", "c", "late"};
+    std::vector<PinnedValue> values(keys.size());
+    std::vector<absl::Status> statuses(keys.size());
+    db_->MultiGet({}, keys, values, statuses);
+    const auto snapshot = db_->GetSnapshot();
+    std::string state;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const std::string value = Get(keys[i]);
+      EXPECT_EQ(statuses[i].ok(), value != "-") << keys[i];
+      EXPECT_EQ(Get(keys[i], snapshot.get()), value) << keys[i];
+      if (value != "-") state += std::string(keys[i]) + "=" + value + " ";
+    }
+    EXPECT_EQ(Scan(), state);
+    return state;
+  }
+  bool NamesTheFeature() {
+    return (ReadManifest(*disk_, "/db").value().features & kExpirySteps) != 0;
+  }
+};
+
+TEST_F(ClockWentBack, ANewValueLivesItsTimeAndAnExpiredOneStaysAway) {
+  const std::function<void()> events[] = {
+      [] {}, [&] { Flush(); }, [&] { Compact(); }, [&] { Open(disk_); },
+      [&] { Open(disk_->Clone()); }};
+  for (const int64_t now : {-1'000'000, 80, 140, 150}) {
+    for (const std::function<void()>& event : events) {
+      Begin(now);
+      Put("b", "2");
+      EXPECT_EQ(db_->GetExpiry({}, "b").value_or(At(0)), At(now + 60));
+      if (now > 140) Flush();  // Nothing else has saved the time.
+      event();
+      IdleUntil(now + 59);
+      EXPECT_EQ(State(), "b=2 late=0 ");
+      IdleUntil(now + 60);
+      EXPECT_EQ(State(), "late=0 ");
+      event();
+      IdleUntil(229);
+      EXPECT_EQ(State(), "late=0 ");
+    }
+  }
+}
+
+TEST_F(ClockWentBack, ValuesInBlobFilesAreJudgedAlike) {
+  options_.min_blob_size = 16;
+  const std::string value(16, 'v');
   Open();
-  Put("a", "1", 30);
-  time_->SetNow(At(30));
+  Put("a", value, 200);
+  Put("late", "0", 230);
+  Flush();
+  time_->SetNow(At(200));
   EXPECT_EQ(Get("a"), "-");
-  time_->SetNow(At(0));
+  time_->SetNow(At(80));
+  Put("b", value, 140);
+  Flush();
+  EXPECT_EQ(State(), "b=" + value + " late=0 ");
+}
+
+TEST_F(ClockWentBack, TheTimeWhileTheDatabaseIsClosedCounts) {
+  Begin();
   Put("b", "2");
-  EXPECT_EQ(db_->GetExpiry({}, "b").value_or(At(0)), At(31));
+  db_.reset();
+  time_->SetNow(At(140));
+  Open(disk_);
+  EXPECT_EQ(State(), "late=0 ");
+}
+
+TEST_F(ClockWentBack, ItMayGoBackAgain) {
+  Begin();
+  Put("b", "2");
+  Put("c", "3", 150);
+  time_->SetNow(At(140));
+  EXPECT_EQ(Get("b"), "-");
+  time_->SetNow(At(0));
+  EXPECT_EQ(State(), "c=3 late=0 ");
+  Put("late", "4");
+  for (const bool restarts : {false, true}) {
+    if (restarts) Open(disk_);
+    EXPECT_EQ(State(), "c=3 late=4 ");
+  }
+}
+
+TEST_F(ClockWentBack, OlderReadersKeepWhatTheySawAndEndNoNewValue) {
+  options_.expire_after = absl::Seconds(60);
+  Open();
+  Put("a", "1", 200);
+  Put("c", "3", 210);
+  const auto early = db_->GetSnapshot();
+  time_->SetNow(At(200));
+  EXPECT_EQ(Get("a"), "-");
+  time_->SetNow(At(210));
+  const auto late = db_->NewIterator({});
+  time_->SetNow(At(80));
+  Put("b", "2");
+  EXPECT_EQ(Scan(*late), "");
+  Compact();
+  EXPECT_EQ(Scan(early.get()), "a=1 c=3 ");
+  EXPECT_EQ(Get("a") + Get("b"), "-2");
+}
+
+TEST_F(ClockWentBack, ACompactionRemovesOnlyTheOldValues) {
+  Begin();
+  Put("b", "2");
+  Compact();
+  EXPECT_EQ(db_->GetMetrics().entries_expired, 1u);
+  EXPECT_EQ(State(), "b=2 late=0 ");
+}
+
+TEST_F(ClockWentBack, NoPowerCutBringsAValueBackOrEndsOne) {
+  Begin();
+  Flush();
+  Put("unsynced", "", 0);
+  Ok(db_->Delete({.disable_wal = true}, "unlogged"));
+  const size_t begin = disk_->operation_count();
+  Ok(db_->Put({.sync = true}, "b", "2"));
+  const std::shared_ptr<MemoryFileSystem> disk = disk_;
+  const size_t end = disk->operation_count();
+  for (size_t cut = begin; cut <= end; ++cut) {
+    Open(disk->CrashImage(cut, CrashPolicy::SyncedOnly()));
+    Put("c", "3");
+    EXPECT_EQ(State(), cut == end ? "b=2 c=3 late=0 " : "c=3 late=0 ") << cut;
+  }
+}
+
+TEST_F(ClockWentBack, AFailedEditRefusesWritesUntilAManifestHasIt) {
+  Begin();
+  files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kManifest});
+  EXPECT_FALSE(db_->Put({}, "b", "2").ok());
+  EXPECT_FALSE(db_->Put({}, "b", "2").ok());
+  Ok(db_->Resume());
+  Put("c", "3");
+  Open(disk_->Clone());
+  EXPECT_EQ(State(), "c=3 late=0 ");
+}
+
+TEST_F(ClockWentBack, FollowersAndCheckpointsAgree) {
+  Begin();
+  Flush();
+  const auto follower = DB::OpenReadOnly(options_, "/db").value();
+  Put("b", "2");
+  Ok(follower->CatchUp());
+  EXPECT_EQ(Scan(*follower->NewIterator({})), "b=2 late=0 ");
+  Ok(db_->CreateCheckpoint({}, "/copy").status());
+  Ok(follower->CreateCheckpoint({}, "/its_copy").status());
+  for (const char* path : {"/copy", "/its_copy"}) {
+    const auto copy = DB::Open(options_, path).value();
+    Ok(copy->Put({}, "c", "3"));
+    EXPECT_EQ(Scan(*copy->NewIterator({})), "b=2 c=3 late=0 ") << path;
+  }
+}
+
+TEST_F(ClockWentBack, OlderReleasesRefuseTheDatabaseOnlyUntilItHasCaughtUp) {
+  Begin();
+  Put("c", "3", 201);
+  Flush();
+  EXPECT_FALSE(NamesTheFeature());
+  Put("b", "2");
+  Open(disk_);
+  EXPECT_TRUE(NamesTheFeature());
+  time_->SetNow(At(200));
+  Open(disk_);
+  EXPECT_FALSE(NamesTheFeature());
+  EXPECT_EQ(State(), "c=3 late=0 ");
+}
+
+TEST_F(ClockWentBack, ARunningCompactionEndsNoNewValue) {
+  options_.expire_after = absl::Seconds(60);
+  Open();
+  Put("a", "1", 200);
+  Put("late", "0", 230);
+  Flush();
+  time_->SetNow(At(200));
+  files_->Arm({.op = FileOp::kSync,
+               .kind = IoContext::Kind::kTable,
+               .effect = Fault::Effect::kShortRead,  // The call goes well.
+               .on_hit = [&](const std::string&) {
+                 time_->SetNow(At(80));
+                 Put("b", "2");
+               }});
+  Compact();
+  EXPECT_EQ(State(), "b=2 late=0 ");
 }
 
 TEST_F(ExpiringReads, AValueThatIsRenewedInTimeIsNeverMissing) {

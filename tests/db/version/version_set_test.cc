@@ -69,7 +69,7 @@ TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
   const auto file_system = NewFileSystem();
   auto set = CreateNew(file_system, /*roll_bytes=*/1);
   ExpiryTime now = 0;
-  set->RecordExpiredTimeOf([&now] { return now; });
+  set->RecordExpiredTimesOf([&now] { return ExpiredTimes{.oldest = now}; });
   const auto says = [&](ExpiryTime time, Features features) {
     const ManifestState state = *ReadManifest(*file_system, kDirectory);
     return state.expired_time == time && state.features == features;
@@ -94,7 +94,7 @@ TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
   EXPECT_TRUE(says(70, kExpiry));
   set = *VersionSet::Create(DepsOn(file_system),
                             *ReadManifest(*file_system, kDirectory), {});
-  EXPECT_EQ(set->expired_time(), 70);
+  EXPECT_EQ(set->expired_times().oldest, 70);
   EXPECT_TRUE(says(70, kExpiry));
 }
 

@@ -85,8 +85,7 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
   ASSERT_OK(db->Close());
 
   const std::string saved = shell.Run("cat db/OPTIONS");
-  EXPECT_THAT(shell.Run("lissom put db b 2"),
-              ::testing::HasSubstr("reset-clock"));
+  EXPECT_EQ(shell.Run("lissom put db b 1; lissom get db b"), "1\n");
   EXPECT_EQ(
       shell.Run("lissom reset-clock db; lissom put db b 2; lissom get db b"),
       "2\n");

@@ -1,0 +1,40 @@
+#include "db/control/clock_step.h"
+
+#include "db/jobs/job_output.h"
+#include "db/jobs/manifest_wait.h"
+#include "db/read/snapshot_list.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+namespace {
+
+absl::Status BeginAndSaveEra(const DbDeps& deps) {
+  const SequenceNumber last = deps.writes.last_sequence();
+  // After a crash, new values must not get the sequences of the old era.
+  deps.versions.RaiseLastSequence(last);
+  deps.snapshots.BeginEra(last);
+  VersionEdit edit;  // The VersionSet adds the step.
+  edit.needs_proof = true;
+  absl::Status status = Guarded([&] { return deps.output.Apply(edit); });
+  // No write may rely on the era until a manifest has it.
+  if (!status.ok()) deps.writes.Latch(status);
+  return status;
+}
+
+}  // namespace
+
+absl::Status StepBackBefore(const DbDeps& deps, ExpiryTime expiry,
+                            const WaitLimit& wait_limit) {
+  const auto lead = [&]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(deps.writes.latched());
+    // Another write may have done it.
+    if (expiry > deps.snapshots.ExpiredForWrites()) return absl::OkStatus();
+    LISSOM_RETURN_IF_ERROR(deps.writes.SyncLogs());
+    return WithManifest(deps.state, deps.writes, wait_limit,
+                        [&] { return BeginAndSaveEra(deps); });
+  };
+  return deps.writes.RunExclusive(lead, wait_limit);
+}
+
+}  // namespace lissom
