@@ -266,7 +266,7 @@ absl::Status DbImpl::VerifyChecksums() {
   if (closed()) return ClosedError();
   {
     // It holds the manifest's lock while it reads, as an edit does.
-    const DbState::Editing editing(state_, StallCause::kMemtables);
+    const DbState::Editing editing(state_, StallCause::kManifest);
     LISSOM_RETURN_IF_ERROR(parts_.versions->VerifyManifest());
   }
   LISSOM_RETURN_IF_ERROR(families_.default_keyspace().reader().VerifyTables());

@@ -256,7 +256,7 @@ absl::Status MemtableSealer::WaitForLogJob(const WaitLimit& wait_limit) {
     MutexLock lock(deps_.mu);
     if (has_ended() || deps_.logs.has_next()) return absl::OkStatus();
   }
-  return deps_.writes.Stall(StallCause::kMemtables, wait_limit, [&] {
+  return deps_.writes.Stall(StallCause::kManifest, wait_limit, [&] {
     MutexLock lock(deps_.mu);
     return deps_.state.AwaitUntil(wait_limit.deadline, has_ended);
   });
@@ -283,7 +283,7 @@ absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog(
 void MemtableSealer::RunLogJob() {
   absl::Status status;
   {
-    const DbState::Editing editing(deps_.state, StallCause::kMemtables);
+    const DbState::Editing editing(deps_.state, StallCause::kManifest);
     status = deps_.logs.CreateNext(deps_.writes.visible());
   }
   if (status.ok()) return;
