@@ -5,16 +5,18 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/level_targets.h"
+#include "db/control/clock_step.h"
 #include "db/data_files/table_check.h"
-#include "db/family/batch_checker.h"
+#include "db/ingest/held_keys.h"
 #include "db/ingest/placement.h"
 #include "db/ingest/staged_tables.h"
-#include "db/jobs/manifest_wait.h"
+#include "db/read/snapshot_list.h"
 #include "db/write/queue_stay.h"
 #include "lissom/write_batch.h"
 #include "util/error.h"
@@ -39,13 +41,16 @@ bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
 }
 
 // The expiry of a value that is put now. 0: it has none.
-absl::StatusOr<ExpiryTime> ExpiryOfPuts(const Family& family) {
+absl::StatusOr<ExpiryTime> ExpiryOfPuts(const DbDeps& deps,
+                                        const Family& family) {
   const absl::Duration after = family.keyspace().options().expire_after;
   if (after == absl::ZeroDuration()) return 0;
-  const ExpiryClock::Reading time = family.reader().expiry_clock().Read();
-  const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.start()) + after);
-  if (!time.EndsAtOnce(expiry)) return expiry;
-  return BatchChecker::WrongClockError("the ingested values", time);
+  const ExpiryClock::Reading time = deps.snapshots.ReadClock();
+  const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.wall) + after);
+  if (time.EndsAtOnce(expiry)) {
+    LISSOM_RETURN_IF_ERROR(StepBackBefore(deps, expiry, {}));
+  }
+  return expiry;
 }
 
 // Checks the arguments, and divides them by column family.
@@ -93,7 +98,9 @@ class Ingestion {
                  .versions = deps.versions,
                  .reserve = deps.reserve,
                  .remover = deps.cleaner.remover(),
-                 .closed = [&deps] { return deps.families.closed(); }},
+                 .closed = [&deps] { return deps.families.closed(); },
+                 .space = deps.space,
+                 .log_bytes = deps.writes.wal_bytes()},
                 parts, options.move_files),
         options_(options) {
     for (IngestPart& part : parts) {
@@ -134,9 +141,10 @@ class Ingestion {
   struct Target {
     IngestPart* part = nullptr;
     Keyspace* keyspace = nullptr;
-    std::vector<uint32_t> sequences = {};  // As in OrderTables.
+    std::vector<uint32_t> sequences = {};  // Of the files: see OrderTables.
     // The last result of Place.
     std::vector<int> levels = {};
+    bool overlaps_memtable = false;
     bool needs_flush = false;
     bool has_large_memtable = false;
     bool needs_compaction = false;
@@ -151,7 +159,7 @@ class Ingestion {
     for (const Target& target : targets_) {
       IngestPart& part = *target.part;
       if (!options_.apply_expire_after || !part.has_puts) continue;
-      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(*part.family));
+      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(deps_, *part.family));
     }
     return absl::OkStatus();
   }
@@ -203,7 +211,7 @@ class Ingestion {
     for (Target& target : targets_) {
       LISSOM_ASSIGN_OR_RETURN(
           target.sequences,
-          OrderTables(target.keyspace->order(), target.part->tables,
+          OrderTables(target.keyspace->order(), target.part->files,
                       /*has_replace=*/!target.part->replace.empty()));
       for (const uint32_t sequence : target.sequences) {
         sequences_ = std::max(sequences_, sequence);
@@ -226,7 +234,7 @@ class Ingestion {
         add({.begin = range.begin, .end = range.end, .end_exclusive = true});
       }
       for (const TableMetadata& table :
-           std::span(part.tables).last(part.paths.size())) {
+           std::span(part.files).last(part.paths.size())) {
         add(SpanOf(table));
       }
     }
@@ -245,35 +253,51 @@ class Ingestion {
 
   // If `is_last`, it ends without the tables only if space_ has an error.
   absl::Status AttemptWithHeldWrites(bool is_last) {
-    std::vector<uint32_t> families;
-    families.reserve(targets_.size());
+    // The first attempt seals, and the second installs in the gap.
+    constexpr int kAttemptsWithOtherWrites = 2;
+    HeldKeys held;
     for (const Target& target : targets_) {
-      families.push_back(target.keyspace->family());
+      held.Add(target.keyspace->family(), target.keyspace->order(),
+               target.part->tables);
     }
-    std::sort(families.begin(), families.end());
     const auto attempts = [&]() -> absl::Status {
-      while (true) {
+      for (int attempt = 1;; ++attempt) {
         LISSOM_RETURN_IF_ERROR(Attempt(/*holds_writes=*/true));
         if (is_visible_ || !(is_last ? space_.ok() : IsQuickToClear())) {
           return absl::OkStatus();
         }
+        if (attempt == kAttemptsWithOtherWrites) held.HoldWholeFamilies();
         LISSOM_RETURN_IF_ERROR(ClearWay());
         for (Target& target : targets_) {
           if (target.needs_compaction) target.may_compact = false;
         }
       }
     };
+    const auto is_held = [&held](const WriteRequest& request) {
+      return held.IsChangedBy(request);
+    };
     // Flushes run in order, and no write should wait for the earlier ones.
     LISSOM_RETURN_IF_ERROR(deps_.flushes.WaitForFlush(nullptr));
     // The locks come first, because a transaction whose commit is held would
     // not release its own.
-    return WithLocks(
-        [&] { return deps_.writes.queue().HoldWrites(families, attempts); });
+    absl::Status status = WithLocks(
+        [&] { return deps_.writes.queue().HoldWrites(is_held, attempts); });
+    wants_gap_ = false;
+    return status;
   }
 
   absl::Status Attempt(bool holds_writes) {
+    AwaitEdits();
     // A checkpoint that waits for its flush must not get the new tables.
     return deps_.owner.LeadWithoutPins([&] { return Lead(holds_writes); });
+  }
+
+  // An ingestion waits for the manifest before it leads. So as the leader it
+  // meets only edits that have just begun, which take as long as its own. That
+  // is no stall, which would refuse writes that have nothing to do with it.
+  void AwaitEdits() {
+    MutexLock lock(deps_.mu);
+    deps_.state.AwaitEdits(absl::InfiniteDuration());
   }
 
   // Installs the tables, or seals memtables that are in the way.
@@ -291,9 +315,49 @@ class Ingestion {
     absl::Status status = Guarded([&] {
       return Place(holds_writes) && space_.ok() ? Install() : absl::OkStatus();
     });
+    gap_pause_.reset();
     EndClaims();
+    if (std::exchange(wants_gap_, false)) deps_.writes.WantGap(0);
     if (is_visible_ || !status.ok()) return status;
-    return SealInTheWay(holds_writes);
+    LISSOM_RETURN_IF_ERROR(SealInTheWay(holds_writes));
+    if (holds_writes) WantGap();
+    return absl::OkStatus();
+  }
+
+  // Reads could see the tables of one family before those of another, so an
+  // ingestion into several cannot use a gap.
+  void WantGap() {
+    if (targets_.size() != 1) return;
+    {
+      MutexLock lock(deps_.mu);
+      if (!targets_.front().keyspace->active_is_empty()) return;
+    }
+    deps_.writes.WantGap(sequences_);
+    wants_gap_ = true;
+  }
+
+  // May the tables take the sequences of the gap, which are older than the
+  // active memtable? If so, new snapshots wait until reads see the tables.
+  bool ClaimGap(Keyspace& keyspace) {
+    if (!wants_gap_) return false;
+    const std::optional<SequenceNumber> after = deps_.writes.gap_after();
+    if (!after.has_value()) return false;
+    std::shared_ptr<const Version> version;
+    {
+      MutexLock lock(deps_.mu);
+      if (!keyspace.sealed().empty()) return false;
+      version = keyspace.version();
+    }
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const auto& table : version->level(n)) {
+        if (table->meta().largest_sequence > *after) return false;
+      }
+    }
+    gap_pause_.emplace(deps_.snapshots, *deps_.options.executor);
+    // A later snapshot would change. An earlier one may belong to a transaction
+    // that has looked for conflicts beyond the gap, and will not look again.
+    if (deps_.snapshots.count() != 0) gap_pause_.reset();
+    return gap_pause_.has_value();
   }
 
   // Chooses the levels, and claims them. False: something is in the way.
@@ -302,6 +366,10 @@ class Ingestion {
     for (Target& target : targets_) {
       Place(target,
             /*may_await_room=*/!holds_writes && !target.has_awaited_room);
+      if (target.needs_flush && !target.overlaps_memtable &&
+          ClaimGap(*target.keyspace)) {
+        target.needs_flush = false;
+      }
       if (target.needs_flush || target.needs_compaction || target.needs_room) {
         is_clear = false;
       }
@@ -334,12 +402,13 @@ class Ingestion {
         std::count(target.levels.begin(), target.levels.end(), 0));
     target.needs_compaction =
         target.may_compact && in_level0 > kMaxIngestedInLevel0;
-    target.needs_flush = std::any_of(
-        memtables.begin(), memtables.end(), [&](const auto& memtable) {
-          return !memtable->empty() &&
-                 (in_level0 > 0 ||
-                  MayOverlap(keyspace.order(), *memtable, tables));
+    std::erase_if(memtables, [](const auto& it) { return it->empty(); });
+    target.overlaps_memtable =
+        std::any_of(memtables.begin(), memtables.end(), [&](const auto& it) {
+          return MayOverlap(keyspace.order(), *it, tables);
         });
+    target.needs_flush =
+        target.overlaps_memtable || (in_level0 > 0 && !memtables.empty());
     target.needs_room =
         may_await_room && is_crowded && (in_level0 > 0 || target.needs_flush);
   }
@@ -366,11 +435,12 @@ class Ingestion {
         if (!target.needs_flush || target.keyspace->active_is_empty()) continue;
         const bool is_long =
             target.has_large_memtable || target.needs_compaction;
-        if (holds_writes || (is_long && target.keyspace->MaySeal())) {
+        if ((holds_writes || is_long) && target.keyspace->MaySeal()) {
           changed.push_back(target.keyspace);
         }
       }
     }
+    if (!changed.empty()) AwaitEdits();
     return controller_.Seal(changed);
   }
 
@@ -422,7 +492,11 @@ class Ingestion {
 
   absl::Status Install() {
     LISSOM_SYNC_POINT("Ingester:Placed");
-    const VersionEdit edit = EditAfter(deps_.writes.last_sequence());
+    const SequenceNumber last = deps_.writes.last_sequence();
+    VersionEdit edit = EditAfter(gap_pause_.has_value()
+                                     ? deps_.writes.gap_after().value_or(last)
+                                     : last);
+    edit.last_sequence = last + sequences_;  // That of the marker.
     // An older release must not get as far as the marker.
     if ((deps_.versions.features() & kIngestedTables) == 0) {
       VersionEdit naming;
@@ -440,6 +514,7 @@ class Ingestion {
     }));
     LISSOM_SYNC_POINT("Ingester:BeforeVisible");
     deps_.writes.PublishSequence();
+    gap_pause_.reset();
     is_visible_ = true;
     Quietly([this] { Confirm(); });
     Quietly([&] { Report(edit); });
@@ -455,13 +530,14 @@ class Ingestion {
     deps_.output.Apply(empty).IgnoreError();
   }
 
-  // `last`: the last sequence before the ingestion.
+  // `last`: the last sequence before those of the tables.
   VersionEdit EditAfter(SequenceNumber last) const {
     VersionEdit edit;
     for (const Target& target : targets_) {
       for (size_t i = 0; i < target.levels.size(); ++i) {
         TableMetadata table = target.part->tables[i];
-        AssignSequence(last + target.sequences[i], &table);
+        AssignSequence(last + target.sequences[target.part->file_of_table[i]],
+                       &table);
         for (Cover& cover : table.covers) {
           cover.oldest = cover.newest = table.smallest_sequence;
         }
@@ -469,17 +545,14 @@ class Ingestion {
             {.level = target.levels[i], .table = std::move(table)});
       }
     }
-    edit.last_sequence = last + sequences_;
     return edit;
   }
 
   absl::Status Apply(const VersionEdit& edit) {
-    return WithManifest(deps_.state, deps_.writes, {}, [&] {
-      // Even if the edit fails, it may be durable. The VersionSet knows when
-      // its tables are obsolete.
-      if (!edit.added.empty()) staged_.Release();
-      return deps_.output.Apply(edit);
-    });
+    // Even if the edit fails, it may be durable. The VersionSet knows when its
+    // tables are obsolete.
+    if (!edit.added.empty()) staged_.Release();
+    return deps_.output.Apply(edit);
   }
 
   // Only Resume or Open can settle a step that has failed in the middle.
@@ -532,6 +605,9 @@ class Ingestion {
   uint32_t sequences_ = 0;  // How many the ingestion takes.
   absl::Status space_;      // Why the last attempt had no space.
   bool is_visible_ = false;
+  // It has asked for a gap, and has held the writes to its keys since then.
+  bool wants_gap_ = false;
+  std::optional<SnapshotList::Pause> gap_pause_;  // Set: it uses the gap.
 };
 
 }  // namespace

@@ -306,12 +306,11 @@ void CompactionManager::NoteShape() {
   });
 }
 
-std::function<void()> CompactionManager::NoteShapeCall(absl::Time age_timer) {
-  return [this, age_timer] {
+std::function<void()> CompactionManager::NoteShapeCall() {
+  return [this] {
     Quietly([&] {
       MutexLock lock(deps_.mu);
       if (deps_.state.closing()) return;
-      if (age_timer_ == age_timer) age_timer_ = absl::InfiniteFuture();
       NoteShape();
     });
   };
@@ -335,14 +334,35 @@ void CompactionManager::AwaitWhatMakesDue() {
                                  again.snapshot < kMaxSequence
                                      ? deps_.state.AsTask(NoteShapeCall())
                                      : nullptr);
-  if (again.time >= age_timer_) return;
-  // Without timers these compactions wait for the next flush. The timer that
-  // this one replaces still ends, which does no harm.
+  if (again.time < age_timer_) SetAgeTimer(again.time, moment.wall);
+}
+
+// Timers follow the monotonic clock, which stands still while the machine
+// sleeps and does not jump with the wall clock. So a long wait is divided.
+void CompactionManager::SetAgeTimer(absl::Time time, absl::Time now) {
+  constexpr absl::Duration kMaxWait = absl::Minutes(1);
+  const uint64_t number = age_timers_ + 1;
+  // Without timers these compactions wait for the next flush.
   if (deps_.options.executor->ScheduleAfter(
-          again.time - moment.wall, Executor::Priority::kLow,
-          deps_.state.AsTask(NoteShapeCall(again.time)))) {
-    age_timer_ = again.time;
+          std::min(time - now, kMaxWait), Executor::Priority::kLow,
+          deps_.state.AsTask([this, number] { OnAgeTimer(number); }))) {
+    age_timers_ = number;
+    age_timer_ = time;
   }
+}
+
+void CompactionManager::OnAgeTimer(uint64_t number) {
+  Quietly([&] {
+    MutexLock lock(deps_.mu);
+    if (deps_.state.closing() || number != age_timers_) return;
+    const absl::Time time = std::exchange(age_timer_, absl::InfiniteFuture());
+    const absl::Time now = deps_.options.clock->Now();
+    if (now < time) {
+      SetAgeTimer(time, now);
+    } else {
+      NoteShape();
+    }
+  });
 }
 
 void CompactionManager::RunJob() {
@@ -526,13 +546,14 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
              .max_parts = settings.max_parts,
              .executor = deps_.options.executor.get(),
              .expired_by = expiring.time(),
+             .expired_earlier = expiring.earlier(),
              .newest_snapshot = newest}));
     const OutputCounts& counts = result.counts;
     // Only to the expiry of a value: the wall clock may be far ahead for a
     // moment.
-    deps_.snapshots.expiry_clock().Raise(step.last_expiry() == kNeverExpires
-                                             ? counts.last_expired
-                                             : expiring.time());
+    expiring.clock().Raise(step.last_expiry() == kNeverExpires
+                               ? counts.last_expired
+                               : expiring.time());
     LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
     const bool changes =
         keeps_snapshots && counts.filter_removed + counts.filter_changed > 0;
@@ -705,9 +726,10 @@ absl::Status CompactionManager::CompactRange(
   {
     MutexLock lock(deps_.mu);
     agenda_.Add(family.id);
-    request = keyspace.compactions().AddManual(owned(begin), owned(end),
-                                               options, keyspace.version(),
-                                               deps_.snapshots.ExpiredForAll());
+    const ExpiryTime expired_by = std::max(
+        deps_.snapshots.ExpiredForAll(), deps_.snapshots.era().before().oldest);
+    request = keyspace.compactions().AddManual(
+        owned(begin), owned(end), options, keyspace.version(), expired_by);
     job_.Poke();
   }
   const OnStop on_stop(options.stop, [&] {
