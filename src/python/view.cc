@@ -64,8 +64,8 @@ Options WithTexts(const Options& base, PyObject* text, PyObject* families,
   return options;
 }
 
-std::shared_ptr<Store> OpenStore(const Options& options,
-                                 const std::string& path) {
+std::shared_ptr<Store> OpenStore(Options options, const std::string& path) {
+  options.strict_no_slowdown = true;  // A small write holds the GIL.
   return std::make_shared<Store>(
       Check(WithoutGil(Fork::kMayHappen,
                        [&] { return DB::Open(options, path); })),
