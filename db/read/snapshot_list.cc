@@ -139,17 +139,18 @@ void SnapshotList::NoteJobTimes() {
 
 [[gnu::cold]] void SnapshotList::Follow(const ExpiredTimes& times) {
   const std::vector<ExpiryStep>& known = era().before().steps;
-  if (times.steps.empty() ||
-      (!known.empty() && known.back().after >= times.steps.back().after)) {
+  const auto first_new = std::find_if(
+      times.steps.begin(), times.steps.end(), [&](const ExpiryStep& step) {
+        return known.empty() || step.after > known.back().after;
+      });
+  if (first_new == times.steps.end()) {
     return expiry_clock().Raise(times.newest());
   }
-  // What reads have taken for expired here holds up to the last step.
-  ExpiredTimes both = times;
-  both.steps.pop_back();
-  both.Raise(expiry_clock().expired_time());
-  both.Lower(times.steps.back());
+  // Reads here have seen no value after that step.
+  ExpiredTimes own = era().Expired();
+  own.Lower({.after = first_new->after, .time = 0});
   MutexLock lock(mu_);
-  SwitchTo(std::move(both));
+  SwitchTo(ExpiredByEither(own, times));
 }
 
 SnapshotList::Expiring::Expiring(SnapshotList& list, ExpiryTime first,

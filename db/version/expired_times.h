@@ -11,6 +11,7 @@
 #define LISSOM_DB_VERSION_EXPIRED_TIMES_H_
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "table/format/internal_key.h"
@@ -58,6 +59,20 @@ struct ExpiredTimes {
     }
   }
 };
+
+// What has expired by `a` or by `b`.
+inline ExpiredTimes ExpiredByEither(const ExpiredTimes& a,
+                                    const ExpiredTimes& b) {
+  std::set<SequenceNumber> borders;
+  for (const ExpiryStep& step : a.steps) borders.insert(step.after);
+  for (const ExpiryStep& step : b.steps) borders.insert(step.after);
+  ExpiredTimes times = {.oldest = std::max(a.oldest, b.oldest)};
+  for (const SequenceNumber after : borders) {
+    times.Lower(
+        {.after = after, .time = std::max(a.For(after + 1), b.For(after + 1))});
+  }
+  return times;
+}
 
 }  // namespace lissom
 

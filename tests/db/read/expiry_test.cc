@@ -12,7 +12,9 @@
 
 #include "db/version/manifest.h"
 #include "gtest/gtest.h"
+#include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/repair.h"
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -295,6 +297,54 @@ TEST_F(ClockWentBack, FollowersAndCheckpointsAgree) {
     Ok(copy->Put({}, "c", "3"));
     EXPECT_EQ(Scan(*copy->NewIterator({})), "b=2 c=3 late=0 ") << path;
   }
+}
+
+TEST_F(ClockWentBack, AFollowerMayLearnOfTwoStepsAtOnce) {
+  Begin();
+  Flush();
+  const auto follower = DB::OpenReadOnly(options_, "/db").value();
+  Put("b", "2");
+  Put("c", "3", 150);
+  time_->SetNow(At(140));
+  EXPECT_EQ(Get("b"), "-");
+  time_->SetNow(At(0));
+  Put("late", "4");
+  Ok(follower->CatchUp());
+  EXPECT_EQ(Scan(*follower->NewIterator({})), "c=3 late=4 ");
+}
+
+TEST_F(ClockWentBack, WhatHasExpiredOnlyForAFollowerStaysAwayThere) {
+  Begin();
+  Flush();
+  const auto follower = DB::OpenReadOnly(options_, "/db").value();
+  time_->SetNow(At(230));
+  EXPECT_EQ(Scan(*follower->NewIterator({})), "");
+  for (const int64_t now : {80, 0}) {
+    time_->SetNow(At(now));
+    Put("b", "2");
+    Ok(follower->CatchUp());
+    EXPECT_EQ(Scan(*follower->NewIterator({})), "b=2 ");
+    time_->SetNow(At(now + 60));
+    EXPECT_EQ(Get("b"), "-");
+  }
+}
+
+TEST_F(ClockWentBack, ABackupAndARepairKeepTheStep) {
+  Begin();
+  Put("b", "2");
+  const auto backups =
+      BackupEngine::Open({.file_system = files_, .clock = clock_}, "/backups")
+          .value();
+  Ok(backups->RestoreBackup(backups->CreateBackup(*db_).value().id, "/copy"));
+  EXPECT_EQ(Scan(*DB::Open(options_, "/copy").value()->NewIterator({})),
+            "b=2 late=0 ");
+  Put("c", "3");
+  db_.reset();
+  // So the repair must write a manifest.
+  Ok(disk_->RemoveFile("/db/CURRENT", {}));
+  Ok(DB::Repair(options_, "/db").status());
+  Open(disk_);
+  EXPECT_EQ(State(), "b=2 c=3 late=0 ");
 }
 
 TEST_F(ClockWentBack, OlderReleasesRefuseTheDatabaseOnlyUntilItHasCaughtUp) {
