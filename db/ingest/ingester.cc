@@ -172,9 +172,23 @@ class Ingestion {
     return controller_.admission().AdmitTables(put_bytes_, keyspaces);
   }
 
+  // Only the size of the files was admitted, and their pieces may be larger.
+  absl::Status Stage() {
+    const uint64_t admitted = put_bytes_;
+    absl::Status status = StageOnce();
+    if (!staged_.has_split()) return status;
+    if (status.ok() && put_bytes_ > admitted) {
+      status = controller_.admission().CheckLimit(put_bytes_);
+    }
+    if (!absl::IsResourceExhausted(status)) return status;
+    staged_.BeginAgainWithoutSplits();
+    put_bytes_ = admitted;
+    return StageOnce();
+  }
+
   // Like puts, the files must leave room for the next step of a compaction.
   // Those with `replace` only wait for it, because they may free space.
-  absl::Status Stage() {
+  absl::Status StageOnce() {
     const auto ignore = [](uint64_t) {};
     if (put_bytes_ == 0) return staged_.Stage(ignore);
     bool copies = !options_.move_files;
@@ -287,17 +301,8 @@ class Ingestion {
   }
 
   absl::Status Attempt(bool holds_writes) {
-    AwaitEdits();
     // A checkpoint that waits for its flush must not get the new tables.
     return deps_.owner.LeadWithoutPins([&] { return Lead(holds_writes); });
-  }
-
-  // An ingestion waits for the manifest before it leads. So as the leader it
-  // meets only edits that have just begun, which take as long as its own. That
-  // is no stall, which would refuse writes that have nothing to do with it.
-  void AwaitEdits() {
-    MutexLock lock(deps_.mu);
-    deps_.state.AwaitEdits(absl::InfiniteDuration());
   }
 
   // Installs the tables, or seals memtables that are in the way.
@@ -439,8 +444,10 @@ class Ingestion {
           changed.push_back(target.keyspace);
         }
       }
+      // LeadWithoutPins has waited for the manifest, so these edits have just
+      // begun. In Seal the wait would be a stall, which refuses other writes.
+      if (!changed.empty()) deps_.state.AwaitEdits(absl::InfiniteDuration());
     }
-    if (!changed.empty()) AwaitEdits();
     return controller_.Seal(changed);
   }
 

@@ -76,6 +76,23 @@ void StagedTables::RemoveTables(File& file) {
   file.numbers.clear();
 }
 
+bool StagedTables::has_split() const {
+  return std::any_of(files_.begin(), files_.end(), [](const File& file) {
+    return file.whole.has_value() && file.part->expiry == 0;
+  });
+}
+
+void StagedTables::BeginAgainWithoutSplits() {
+  for (File& file : files_) RemoveTables(file);
+  files_.clear();
+  for (IngestPart& part : parts_) {
+    part.files.clear();
+    part.tables.clear();
+    part.file_of_table.clear();
+  }
+  max_table_bytes_ = UINT64_MAX;
+}
+
 absl::StatusOr<uint64_t> StagedTables::Inspect() {
   deps_.space.MeasureFree();
   max_table_bytes_ = deps_.space.MaxTableBytes(deps_.log_bytes);

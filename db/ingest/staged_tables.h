@@ -79,6 +79,10 @@ class StagedTables {
   // Afterwards the tables and their names are durable. Call it once. Several
   // threads may call `on_written` with the bytes that a copy has added.
   absl::Status Stage(absl::FunctionRef<void(uint64_t bytes)> on_written);
+  // Has Stage split a file that it could have copied as it is?
+  bool has_split() const;
+  // Removes the tables. Stage may be called again, and then splits no file.
+  void BeginAgainWithoutSplits();
   // A manifest may name the tables from now on.
   void Release() { files_.clear(); }
   // A failure is only reported in the log. Throws no exception.

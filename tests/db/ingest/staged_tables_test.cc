@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -199,7 +200,9 @@ TEST(StagedTables, AfterAnErrorAtAnyStepNothingIsAddedAndTheNextCallSucceeds) {
 struct HugeFileWorld : IngestWorld {
   static constexpr int kKeys = 400;
 
-  HugeFileWorld() {
+  explicit HugeFileWorld(
+      std::shared_ptr<FileSystem> disk = std::make_shared<MemoryFileSystem>())
+      : IngestWorld(std::move(disk)) {
     options.max_space_bytes = 70 << 20;
     options.disable_auto_compactions = true;
     Reopen();
@@ -243,6 +246,48 @@ TEST(StagedTables, ThePiecesOfAHugeFileMeanTheSameAsTheFile) {
   }
 }
 
+TEST(StagedTables, PiecesReplaceAndExpireTogetherAfterEveryPowerCut) {
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  HugeFileWorld world(disk);
+  world.options.merge_operator = nullptr;
+  world.options.expire_after = absl::Hours(1);
+  world.options.min_blob_size = 1000;
+  world.Reopen();
+  for (int i = 0; i < world.kKeys; ++i) {
+    ASSERT_OK(world.db->PutWithExpiry({}, world.Key(i), std::string(1000, 'o'),
+                                      world.clock->Now() + absl::Hours(9)));
+  }
+  ASSERT_OK(world.db->Flush());
+  const std::string file = world.HugeFile();
+  const size_t begin = disk->operation_count();
+  ASSERT_OK(world.Ingest(
+      {{world.first, file}},
+      {.replace = {{world.first, {world.Key(200), world.Key(290)}}},
+       .apply_expire_after = true}));
+  EXPECT_GT(world.db->GetMetrics().ingested_tables, 3u);
+  const size_t end = disk->operation_count();
+  const auto count = [](DB& db) {
+    int keys = 0;
+    const auto it = db.NewIterator({});
+    for (it->SeekToFirst(); it->Valid(); it->Next()) ++keys;
+    EXPECT_OK(it->status());
+    return keys;
+  };
+  constexpr int kOldKeysLeft = 5;  // The odd ones from 291 to 299.
+  constexpr int kAfter = HugeFileWorld::kKeys / 2 + kOldKeysLeft;
+  int keys = world.kKeys;
+  for (size_t cut = begin; cut <= end; ++cut) {
+    Options options = world.options;
+    options.file_system = disk->CrashImage(cut, CrashPolicy::SyncedOnly());
+    const int found = count(*DB::Open(options, "/db").value());
+    if (found == kAfter) keys = kAfter;
+    ASSERT_EQ(found, keys) << cut;
+  }
+  EXPECT_EQ(keys, kAfter);
+  world.clock->Advance(absl::Minutes(61));
+  EXPECT_EQ(count(*world.db), kOldKeysLeft);
+}
+
 TEST(StagedTables, AnErrorInALaterPieceLeavesNone) {
   HugeFileWorld world;
   const std::string file = world.HugeFile();
@@ -262,6 +307,21 @@ TEST(StagedTables, AHugeFileIsCopiedWholeIfItsPiecesDoNotFit) {
   ASSERT_OK(world.Ingest({{world.first, file}}));
   EXPECT_EQ(world.Count("/db", ".sst"), 1u);
   EXPECT_TRUE(world.db->Get(world.Key(398)).value_or("-") == world.value);
+}
+
+TEST(StagedTables, AHugeFileIsCopiedWholeIfOnlyItsPiecesExceedTheLimit) {
+  IngestWorld world;
+  const auto writer = SstFileWriter::Create(world.options, "/in/huge").value();
+  const std::string value(1000, 'v');
+  for (int i = 10'000; i < 26'000; ++i) {
+    ASSERT_OK(writer->Put(std::to_string(i), value));
+  }
+  ASSERT_OK(writer->Finish());
+  world.options.block_size = 512;  // The pieces need a larger index.
+  world.options.max_space_bytes = writer->FileSize() + 20'000;
+  world.Reopen();
+  ASSERT_OK(world.Ingest({{world.first, "/in/huge"}}));
+  EXPECT_EQ(world.db->Get("25999").value_or("-"), value);
 }
 
 TEST(StagedTables, WithoutSpaceFilesAreRefusedButDeletesAreNot) {
