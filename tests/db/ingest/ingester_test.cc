@@ -17,6 +17,7 @@
 #include "gtest/gtest.h"
 #include "lissom/repair.h"
 #include "lissom/transaction.h"
+#include "lissom/update_iterator.h"
 #include "tests/db/ingest/ingest_world.h"
 #include "tests/support/counting_file_system.h"
 #include "tests/support/expect_ok.h"
@@ -513,6 +514,48 @@ TEST(Ingester, ItsPlaceAmongOtherWritesSurvivesEveryPowerCut) {
   EXPECT_EQ(*reached, history.back());
 }
 
+TEST(Ingester, FollowersFeedsAndCopiesAgreeOnItsPlaceAmongOtherWrites) {
+  IngestWorld world;
+  world.options.keep_wal_bytes = 1 << 20;
+  world.Reopen();
+  world.Put("m", "0");
+  const auto feed =
+      world.db->GetUpdatesSince(world.db->LatestSequence() + 1).value();
+  const auto follower = DB::OpenReadOnly(world.options, "/db").value();
+  std::unique_ptr<const Snapshot> snapshot;
+  {
+    const InFlushes flushes([&](int) {
+      EXPECT_OK(world.db->Put(kHasty, "a", "2"));
+      EXPECT_OK(world.db->Put(kHasty, "z", "2"));
+    });
+    SyncPoints::Set("Ingester:BeforeEdit", [&] {
+      EXPECT_OK(follower->CatchUp());
+      snapshot = follower->GetSnapshot();
+    });
+    world.Add("k..p n=1");
+    EXPECT_EQ(flushes.count(), 1);
+  }
+  const std::string state = "a=2 n=1 z=2 |";
+  ASSERT_OK(follower->CatchUp());
+  EXPECT_EQ(world.StateOf(*follower), state);
+  EXPECT_EQ(world.StateOf(*follower, {.snapshot = snapshot.get()}),
+            "a=2 m=0 z=2 |");
+  std::string updates;
+  for (Update update; feed->Next(&update).value();) {
+    if (update.kind == Update::Kind::kIngestion) updates += "ingestion ";
+    if (update.kind == Update::Kind::kBatch) updates += "batch ";
+    if (update.kind == Update::Kind::kNotLogged) {
+      EXPECT_FALSE(update.may_have_writes);
+    }
+  }
+  EXPECT_EQ(updates, "batch batch ingestion ");
+  ASSERT_OK(follower->CreateCheckpoint({}, "/its_copy").status());
+  ASSERT_OK(world.db->CreateCheckpoint({}, "/copy").status());
+  for (const char* path : {"/copy", "/its_copy"}) {
+    EXPECT_EQ(world.StateOf(*DB::Open(world.options, path).value()), state);
+  }
+}
+
 TEST(Ingester, ASnapshotAmongOtherWritesNeverSeesIt) {
   IngestWorld world;
   world.Put("m", "0");
@@ -587,6 +630,54 @@ TEST(Ingester, ThreadsThatTakeSnapshotsAmongOtherWritesReadTheSameTwice) {
   world.Add("m=1");
   reader.join();
   EXPECT_EQ(world.StateOf(*world.db, {.snapshot = snapshot.get()}), seen);
+}
+
+TEST(Ingester, ThreadsThatReadAmongOtherWritesSeeItWholeAndInOrder) {
+  IngestWorld world;
+  world.options.executor = nullptr;
+  world.options.clock = Clock::System();
+  world.options.write_buffer_size = 64 << 10;
+  world.Reopen();
+  DB& db = *world.db;
+  world.Add("m=1000 o=1000");
+  std::atomic<bool> done{false};
+  std::thread writer([&] {
+    for (int i = 0; !done.load(); ++i) {
+      ASSERT_OK(db.Put({}, absl::StrCat(i % 2 == 0 ? "a" : "z", i % 99), ""));
+      if (i % 16 == 0) std::this_thread::yield();
+    }
+  });
+  std::thread reader([&] {
+    for (std::string last; !done.load(); std::this_thread::yield()) {
+      const std::string got = db.Get("o").value_or("");
+      ASSERT_GE(got, last);
+      const auto snapshot = got.back() < '3' ? db.GetSnapshot() : nullptr;
+      const auto it = db.NewIterator({.snapshot = snapshot.get()});
+      it->Seek("m");
+      ASSERT_TRUE(it->Valid());
+      last = it->value();
+      ASSERT_GE(last, got);
+      std::this_thread::yield();
+      it->Seek("o");
+      ASSERT_TRUE(it->Valid());
+      ASSERT_EQ(it->value(), last);
+      if (snapshot == nullptr) continue;
+      std::string again;
+      ASSERT_OK(db.Get({.snapshot = snapshot.get()}, "m", &again));
+      ASSERT_EQ(again, last);
+    }
+  });
+  for (int i = 1001; i < 1050; ++i) {
+    world.Put("n", "old");
+    world.Add(absl::StrCat("m..p m=", i, " o=", i));
+    EXPECT_TRUE(absl::IsNotFound(db.Get("n").status()));
+  }
+  done.store(true);
+  writer.join();
+  reader.join();
+  const std::string state = world.State();
+  world.Reopen();
+  EXPECT_EQ(world.State(), state);
 }
 
 TEST(Ingester, AHeldWriteEndsWithItsTimeout) {
