@@ -115,6 +115,8 @@ class Reader {
   const ViewHolder& views() const { return views_; }
   const IteratorCore& iterator_core() const { return *core_; }
   ExpiryClock& expiry_clock() const { return deps_.snapshots->expiry_clock(); }
+  // May reads see other keys before the sequence changes? See Pause.
+  bool is_changing() const { return deps_.snapshots->is_paused(); }
 
   // The functions below are for the owner.
   //

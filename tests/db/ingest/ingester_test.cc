@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/indexed_batch.h"
 #include "lissom/repair.h"
 #include "lissom/transaction.h"
 #include "lissom/update_iterator.h"
@@ -554,6 +555,27 @@ TEST(Ingester, FollowersFeedsAndCopiesAgreeOnItsPlaceAmongOtherWrites) {
   for (const char* path : {"/copy", "/its_copy"}) {
     EXPECT_EQ(world.StateOf(*DB::Open(world.options, path).value()), state);
   }
+}
+
+TEST(Ingester, AnIteratorOfABatchSeesAllOfItAmongOtherWritesOrNothing) {
+  IngestWorld world;
+  IndexedBatch batch;
+  for (int i = 10; i < 40; ++i) {
+    world.Put(absl::StrCat("m", i), "0");
+    batch.Delete(absl::StrCat("m", i));
+  }
+  const auto keys = [&] {
+    std::string text;
+    const auto it = batch.NewIterator(*world.db, {});
+    for (it->SeekToFirst(); it->Valid(); it->Next()) text += it->key();
+    EXPECT_OK(it->status());
+    return text;
+  };
+  const InFlushes flushes([&](int) { world.Put("a", "2"); });
+  SyncPoints::Set("Ingester:BeforeEdit", [&] { EXPECT_EQ(keys(), "a"); });
+  SyncPoints::Set("Ingester:BeforeVisible",
+                  [&] { EXPECT_EQ(keys(), "am25xn"); });
+  world.Add("m25x=1 n=1");
 }
 
 TEST(Ingester, ASnapshotAmongOtherWritesNeverSeesIt) {
