@@ -137,9 +137,13 @@ ReadPoint Reader::PointOf(const Snapshot* snapshot) const {
 
 absl::StatusOr<ExpiryTime> Reader::TimeOfRead(
     const ReadOptions& options) const {
-  if (options.snapshot == nullptr) return expiry_clock().Now();
+  if (options.snapshot == nullptr) {
+    return std::min(deps_.snapshots->ReadClock().wall, kNeverExpires - 1);
+  }
   if (!deps_.snapshots->Owns(*options.snapshot)) return ForeignSnapshot();
-  return SnapshotList::TimeOf(*options.snapshot).time;
+  const auto [era, time] = SnapshotList::TimeOf(*options.snapshot);
+  if (time > era->clock().expired_time()) return time;
+  return std::min(time, era->clock().Read().wall);
 }
 
 void Reader::Publish(Ref<const View> view) {

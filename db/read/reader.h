@@ -35,7 +35,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "db/history/expiry_clock.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/db_iterator.h"
 #include "db/read/point_lookup.h"
@@ -109,12 +108,12 @@ class Reader {
     return deps_.visible.load(std::memory_order_acquire);
   }
 
-  // The time by which a read that begins now tells what has expired.
+  // The time by which a read that begins now tells which values of a batch have
+  // expired. Like new values, they are not judged by a time before a jump back.
   // kInvalidArgument: the snapshot is of another database.
   absl::StatusOr<ExpiryTime> TimeOfRead(const ReadOptions& options) const;
   const ViewHolder& views() const { return views_; }
   const IteratorCore& iterator_core() const { return *core_; }
-  ExpiryClock& expiry_clock() const { return deps_.snapshots->expiry_clock(); }
   // May reads see other keys before the sequence changes? See Pause.
   bool is_changing() const { return deps_.snapshots->is_paused(); }
 

@@ -84,7 +84,7 @@ class BatchIterator final : public Iterator {
     runs_.reset();  // The new view may have other keys than they were made for.
     status_ = Guarded([this]() -> absl::Status {
       LISSOM_RETURN_IF_ERROR(stored_->Refresh());
-      if (!has_snapshot_) time_ = reader_->expiry_clock().Now();
+      if (!has_snapshot_) time_ = reader_->TimeOfRead({}).value_or(time_);
       return absl::OkStatus();
     });
     return status();

@@ -16,8 +16,7 @@
 //                        opened read-only; or writes are refused after an
 //                        earlier failure, until Resume; or a forked child used
 //                        a database of its parent. Or the column family or the
-//                        backup does not exist, the transaction has ended, or
-//                        the clock has gone back (DB::PutWithExpiry).
+//                        backup does not exist, or the transaction has ended.
 //   kPermissionDenied    The system reported EROFS, EACCES or EPERM.
 //   kInvalidArgument     An argument or option is wrong, and nothing was
 //                        changed. The functions that open or destroy a database

@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/indexed_batch.h"
 #include "lissom/repair.h"
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/test_env.h"
@@ -359,6 +360,22 @@ TEST_F(ClockWentBack, OlderReleasesRefuseTheDatabaseOnlyUntilItHasCaughtUp) {
   Open(disk_);
   EXPECT_FALSE(NamesTheFeature());
   EXPECT_EQ(State(), "c=3 late=0 ");
+}
+
+TEST_F(ClockWentBack, ABatchShowsItsOwnNewValues) {
+  Begin();
+  IndexedBatch batch;
+  batch.PutWithExpiry("b", "2", At(140));
+  const auto snapshot = db_->GetSnapshot();
+  std::string value;
+  Ok(batch.Get(*db_, {}, "b", &value));
+  Ok(batch.Get(*db_, {.snapshot = snapshot.get()}, "b", &value));
+  const auto it = batch.NewIterator(*db_, {});
+  EXPECT_EQ(Scan(*it), "b=2 late=0 ");
+  Ok(it->Refresh());
+  EXPECT_EQ(Scan(*it), "b=2 late=0 ");
+  time_->SetNow(At(140));
+  EXPECT_TRUE(absl::IsNotFound(batch.Get(*db_, {}, "b", &value)));
 }
 
 TEST_F(ClockWentBack, ARunningCompactionEndsNoNewValue) {
