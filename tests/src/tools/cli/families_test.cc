@@ -95,7 +95,7 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
               ::testing::HasSubstr("filter of the column family same"));
   EXPECT_EQ(shell.Run("lissom get copy b"), "2\n");
 
-  shell.Run("echo >> copy/OPTIONS");
+  shell.Run("echo 'block_size = 8192' >> copy/OPTIONS");
   ASSERT_OK(DB::Open({}, directory + "copy"));
   EXPECT_EQ(shell.Run("grep -c 'options are dropped' copy/LOG"), "1\n");
 }
