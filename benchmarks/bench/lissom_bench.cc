@@ -128,7 +128,7 @@ class Bench {
         progress_.Watch(*engine_, workers, stop);
       };
     }
-    LISSOM_ASSIGN_OR_RETURN(const RunResult result, RunWorkload(request));
+    LISSOM_ASSIGN_OR_RETURN(RunResult result, RunWorkload(request));
     report_.Ran({.number = number,
                  .warmup = warmup,
                  .threads = workload.one_thread ? 1 : flags_.threads},

@@ -84,8 +84,7 @@ class YcsbRun {
     request.value_size = 1000;
     request.threads = threads;
     request.seed = 11 + round_;
-    LISSOM_ASSIGN_OR_RETURN(const Measured measured,
-                            bench_.Measure(child_, request));
+    LISSOM_ASSIGN_OR_RETURN(Measured measured, bench_.Measure(child_, request));
     LISSOM_RETURN_IF_ERROR(bench_.Settle(child_).status());
     return measured;
   }

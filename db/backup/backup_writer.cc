@@ -29,7 +29,7 @@ class BackupWriter {
         db_(db) {}
 
   absl::StatusOr<BackupInfo> Write() {
-    const absl::Status status = Guarded([this] { return Fill(); });
+    absl::Status status = Guarded([this] { return Fill(); });
     if (status.ok()) return content_.info;
     // What cannot be removed now is removed by the next purge.
     Quietly([this] { Undo().IgnoreError(); });

@@ -107,7 +107,7 @@ class Repairer {
       if (last == LostDirectory::Last::kUnreported) return lost_.Report();
       return RepairReport{};
     }
-    const absl::Status status = Guarded([this] { return Rebuild(); });
+    absl::Status status = Guarded([this] { return Rebuild(); });
     if (status.ok()) return lost_.Finish();
     lost_.Abandon();
     return status;

@@ -103,7 +103,7 @@ absl::StatusOr<std::shared_ptr<LogWriter>> WriteLogs::SyncOldest(uint64_t below,
     syncs_older_ = true;
   }
   LISSOM_SYNC_POINT("WritePath:BeforeOlderSync");
-  const absl::Status status = Guarded([&] { return SyncLog(*log, then); });
+  absl::Status status = Guarded([&] { return SyncLog(*log, then); });
   MutexLock lock(mu_);
   syncs_older_ = false;
   older_synced_.SignalAll();

@@ -139,7 +139,8 @@ TEST_F(AutoCompressionTest, TakesZstdWhereAnyBitOfAFrameIsWrong) {
       *FrameDictionary::Decode(compressor_.dictionary()));
   static size_t bit;
   FrameEncoder::tamper = [](std::span<char> frame) {
-    frame[bit / 8 % frame.size()] ^= static_cast<char>(1 << bit % 8);
+    char& byte = frame[bit / 8 % frame.size()];
+    byte = static_cast<char>(byte ^ (1 << bit % 8));
   };
   const absl::Cleanup restore = [] { FrameEncoder::tamper = nullptr; };
   uint64_t with_zstd = 0;

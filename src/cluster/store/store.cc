@@ -255,10 +255,10 @@ void Store::DeleteRun(Run* run) {
     }
     MoveExpiry(key, record.expiry_ms, std::nullopt);
     freed_bytes_ += record.bytes;
-    hash_changes_.emplace_back(
-        are_few ? changes_.try_emplace(key).first->first
-                : keys_in_ranges_.emplace_front(std::move(key)),
-        record.hash);
+    const std::string& kept =
+        are_few ? changes_.try_emplace(std::move(key)).first->first
+                : keys_in_ranges_.emplace_front(std::move(key));
+    hash_changes_.emplace_back(kept, record.hash);
   }
   if (!are_few) AddRange(begin, run->end);
 }

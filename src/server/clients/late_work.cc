@@ -115,7 +115,7 @@ void LateWork::Run() {
       task = std::move(tasks_.front());
       tasks_.pop_front();
     }
-    Quietly([once = std::move(task)] { once(); });
+    Quietly([&task] { task(); });
   }
 }
 

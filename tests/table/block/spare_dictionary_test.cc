@@ -65,7 +65,7 @@ TEST(SpareDictionary, IsRightOrMissingAfterAnyDamage) {
   EXPECT_EQ(SpareDictionaryIn({.high = 1, .low = 3}, frame), std::nullopt);
   for (size_t at = 0; at < frame.size(); ++at) {
     std::string damaged = frame;
-    damaged[at] ^= static_cast<char>(1 + random.Uniform(255));
+    damaged[at] = static_cast<char>(damaged[at] ^ (1 + random.Uniform(255)));
     for (const std::string& bytes : {damaged, frame.substr(0, at)}) {
       EXPECT_EQ(SpareDictionaryIn(kId, bytes).value_or(dictionary), dictionary);
     }
