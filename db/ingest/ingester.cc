@@ -444,11 +444,13 @@ class Ingestion {
           changed.push_back(target.keyspace);
         }
       }
-      // LeadWithoutPins has waited for the manifest, so these edits have just
-      // begun. In Seal the wait would be a stall, which refuses other writes.
-      if (!changed.empty()) deps_.state.AwaitEdits(absl::InfiniteDuration());
     }
-    return controller_.Seal(changed);
+    if (changed.empty()) return absl::OkStatus();
+    LISSOM_SYNC_POINT("Ingester:BeforeSeal");
+    // LeadWithoutPins has waited for the manifest, so an edit that is in the
+    // way has just begun. A stall for it would refuse writes to other keys.
+    return deps_.writes.WithoutManifestStalls(
+        [&] { return controller_.Seal(changed); });
   }
 
   // Tables that come meanwhile do not count, so writes cannot prolong the wait.

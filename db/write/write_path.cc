@@ -379,6 +379,9 @@ absl::Status WritePath::PayThrottle(const WriteRequest& request) {
 absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
                               absl::FunctionRef<bool()> wait) {
   if (wait_limit.no_slowdown) return StalledError(cause);
+  if (cause == StallCause::kManifest && !manifest_stalls_) {
+    return wait() ? absl::OkStatus() : StallTimeoutError(cause);
+  }
   const absl::Duration start = deps_.clock.Monotonic();
   NoteStall(cause);
   const bool in_time = wait();
@@ -387,6 +390,14 @@ absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
     deps_.on_stall(cause, deps_.clock.Monotonic() - start);
   }
   return in_time ? absl::OkStatus() : StallTimeoutError(cause);
+}
+
+[[gnu::cold]] absl::Status WritePath::WithoutManifestStalls(
+    absl::FunctionRef<absl::Status()> action) {
+  manifest_stalls_ = false;
+  absl::Status status = Guarded(action);
+  manifest_stalls_ = true;
+  return status;
 }
 
 void WritePath::TakeSequence() {

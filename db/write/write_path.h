@@ -194,6 +194,9 @@ class WritePath final : private GroupCommitter {
   // `no_slowdown` it is not called. The errors are those of Write.
   absl::Status Stall(StallCause cause, const WaitLimit& wait_limit,
                      absl::FunctionRef<bool()> wait);
+  // The leader runs `action`, whose waits for the manifest are no stalls:
+  // writes with `no_slowdown` stay in the queue, as they do during a sync.
+  absl::Status WithoutManifestStalls(absl::FunctionRef<absl::Status()> action);
   // Syncs, trims and closes every log, oldest first. Calls `visit` for each one
   // when its length and hash are final. Later writes return kCancelled.
   absl::Status CloseLogs(absl::FunctionRef<void(const LogWriter&)> visit);
@@ -293,6 +296,7 @@ class WritePath final : private GroupCommitter {
   // Only the leader uses these, and seldom.
   uint32_t wanted_gap_ = 0;
   std::optional<SequenceNumber> gap_after_;
+  bool manifest_stalls_ = true;
 };
 
 }  // namespace lissom

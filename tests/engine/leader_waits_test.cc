@@ -18,6 +18,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::leader_waits_test {
 namespace {
@@ -64,9 +65,9 @@ class LeaderWaits : public testing::Test {
     ASSERT_OK(db_->Flush({.wait = false}));
     held_.wait();
   }
-  void Hold(IoContext::Kind kind) {
+  void Hold(IoContext::Kind kind, FileOp op = FileOp::kSync) {
     files_->Arm(
-        {.op = FileOp::kSync,
+        {.op = op,
          .kind = kind,
          .sticky = true,
          .effect = Fault::Effect::kShortRead,  // The call goes well.
@@ -206,6 +207,33 @@ TEST_F(LeaderWaits, AnIngestionWaitsForTheManifestWhileWritesGoOn) {
   EXPECT_OK(db_->Put(kHasty, "key", ""));
   Release();
   EXPECT_EQ(Stalls(), 0u);
+}
+
+TEST_F(LeaderWaits, TheSealOfAnIngestionDoesNotStallForTheManifest) {
+  Options options;
+  options.file_system = files_;
+  const std::vector<std::string> paths = {"/file"};
+  const auto file = *SstFileWriter::Create(options, paths[0]);
+  ASSERT_OK(file->Put("key", "ingested"));
+  ASSERT_OK(file->Finish());
+  ASSERT_OK(db_->Put({}, "key", ""));
+  ASSERT_OK(db_->Flush());  // It uses the log that Open may have prepared.
+  ASSERT_OK(db_->WaitForIdle());
+  ASSERT_OK(db_->Put({}, "key", "in the way"));
+  const uint64_t before = Stalls();
+  // Another thread takes the manifest at the last moment.
+  std::jthread verifier;
+  SyncPoints::Set("Ingester:BeforeSeal", [&] {
+    if (verifier.joinable()) return;
+    Hold(IoContext::Kind::kManifest, FileOp::kRead);
+    verifier = std::jthread([&] { db_->VerifyChecksums().IgnoreError(); });
+    held_.wait();
+  });
+  Begin([&] { return db_->IngestExternalFiles({}, paths); });
+  Release();
+  SyncPoints::ClearAll();
+  EXPECT_TRUE(verifier.joinable());
+  EXPECT_EQ(Stalls(), before);
 }
 
 TEST_F(LeaderWaits, AResumeStalls) {
