@@ -141,6 +141,8 @@ TEST(History, IsWhatADatabaseWrites) {
   ASSERT_OK(db);
   ASSERT_OK((*db)->Put({}, "key", std::string(5000, 'v')));
   ASSERT_OK((*db)->Flush());
+  // The flush may log its end after Flush has returned.
+  ASSERT_OK((*db)->WaitForIdle());
   ASSERT_OK((*db)->CompactRange({}, std::nullopt, std::nullopt));
   EXPECT_FALSE((*db)->Get("other").ok());
   ASSERT_OK((*db)->Close());
