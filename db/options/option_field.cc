@@ -273,6 +273,7 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"lock_wait", &o.lock_wait, kOneOpen},
       {"flush_on_close", &o.flush_on_close, kOneOpen},
       {"strict_no_slowdown", &o.strict_no_slowdown, kOneOpen},
+      {"begin_at_sequence_zero", &o.begin_at_sequence_zero, kOneOpen},
       {"wal_recovery_mode", &o.wal_recovery_mode},
       {"memory_budget", &o.memory_budget},
       {"max_open_files", &o.max_open_files},

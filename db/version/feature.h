@@ -5,6 +5,7 @@
 #ifndef LISSOM_DB_VERSION_FEATURE_H_
 #define LISSOM_DB_VERSION_FEATURE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -21,11 +22,16 @@ inline constexpr Features kIngestedExpiry = 64;
 inline constexpr Features kFrames = 128;
 // A new manifest names this one only if it has an ExpiryStep.
 inline constexpr Features kExpirySteps = 256;
+inline constexpr Features kLongKeys = 512;
+
+// A longer key needs kLongKeys.
+inline constexpr size_t kMaxShortKeyBytes = size_t{1} << 20;
 
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures =
     kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
-    kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpirySteps;
+    kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpirySteps |
+    kLongKeys;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -47,6 +53,7 @@ inline constexpr FeatureName kFeatureNames[] = {
     {kIngestedExpiry, "ingested expiry"},
     {kFrames, "frames"},
     {kExpirySteps, "expiry after the clock went back"},
+    {kLongKeys, "keys over 1 MiB"},
 };
 
 }  // namespace lissom

@@ -10,7 +10,7 @@
 // - A read returns the right answer or an error, never a wrong answer.
 // Writes with WriteOptions::disable_wal are safe only after a Flush or Close.
 //
-// Keys are any bytes up to 1 MiB, values any bytes up to 1 GiB. The empty key
+// Keys are any bytes up to 8 MiB, values any bytes up to 1 GiB. The empty key
 // is a valid key. A write with a larger key or value returns kInvalidArgument
 // and changes nothing.
 //
@@ -269,7 +269,7 @@ class LISSOM_EXPORT DB final {
   // Reads the value of `key`. If `value` is null, the call only says whether
   // the key exists. After an error *value is unspecified.
   // kNotFound: there is no such key.
-  // kInvalidArgument: the key is over 1 MiB, or the snapshot is of another
+  // kInvalidArgument: the key is over 8 MiB, or the snapshot is of another
   // database.
   // kDataLoss: a file that the read needs is damaged or missing.
   // kInternal, naming the key: the merge operator has failed.

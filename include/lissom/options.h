@@ -227,6 +227,11 @@ struct DBOptions {
   // write with WriteOptions::no_slowdown starts that task instead, and returns
   // kUnavailable. This is for threads that must not block, as in an event loop.
   bool strict_no_slowdown = false;
+
+  // Creating a column family takes a sequence number. On: it takes none in a
+  // database that has not used any, so that the first write gets the number 1,
+  // as in RocksDB.
+  bool begin_at_sequence_zero = false;
 };
 
 // The options of one column family.
@@ -416,6 +421,11 @@ struct ReadOptions {
   // Iterator::PrepareValue asks for it, and not when it moves. So a walk over
   // keys reads no blob, except for values that have merge operands.
   bool allow_unprepared_value = false;
+
+  // The read does not look at range deletes, which saves time if there are
+  // many. It may then find keys that DeleteRange has removed, until a flush or
+  // a compaction drops them.
+  bool ignore_range_deletes = false;
 };
 
 // The keys k with begin <= k < end.

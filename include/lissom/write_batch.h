@@ -78,9 +78,9 @@ class LISSOM_EXPORT WriteBatch {
                                          absl::Time expires_at);
   };
 
-  // The limit of a key, 1 MiB. A batch that exceeds one of these limits is
+  // The limit of a key, 8 MiB. A batch that exceeds one of these limits is
   // invalid, and DB::Write returns kInvalidArgument.
-  static constexpr size_t kMaxKeyBytes = size_t{1} << 20;
+  static constexpr size_t kMaxKeyBytes = size_t{8} << 20;
   // The limit of a value or a merge operand, 1 GiB.
   static constexpr size_t kMaxValueBytes = size_t{1} << 30;
   // The limit of the whole batch, nearly 4 GiB.
