@@ -11,6 +11,7 @@
 #include "db/open/paths.h"
 #include "db/read_only/update_feed.h"
 #include "db/write/queue_stay.h"
+#include "db/write/write_throttle.h"
 #include "lissom/update_iterator.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -100,6 +101,9 @@ WritePathDeps DbImpl::WriteDeps() {
           },
       .with_manifest =
           [this](const WaitLimit& wait_limit, auto use) {
+            if (wait_limit.no_slowdown && parts_.options.strict_no_slowdown) {
+              return StalledError(StallCause::kManifest);
+            }
             return WithManifest(state_, *writes_, wait_limit, use);
           },
       .begin_memtable =

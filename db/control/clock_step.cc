@@ -3,6 +3,7 @@
 #include "db/jobs/job_output.h"
 #include "db/jobs/manifest_wait.h"
 #include "db/read/snapshot_list.h"
+#include "db/write/write_throttle.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -30,6 +31,9 @@ absl::Status StepBackBefore(const DbDeps& deps, ExpiryTime expiry,
     LISSOM_RETURN_IF_ERROR(deps.writes.latched());
     // Another write may have done it.
     if (expiry > deps.snapshots.ExpiredForWrites()) return absl::OkStatus();
+    if (wait_limit.no_slowdown && deps.options.strict_no_slowdown) {
+      return StalledError(StallCause::kManifest);
+    }
     LISSOM_RETURN_IF_ERROR(deps.writes.SyncLogs());
     return WithManifest(deps.state, deps.writes, wait_limit,
                         [&] { return BeginAndSaveEra(deps); });

@@ -225,7 +225,9 @@ struct DBOptions {
   // A write that fills a memtable needs a new write-ahead log. If no background
   // task has prepared one, the write creates it, which takes three syncs. On: a
   // write with WriteOptions::no_slowdown starts that task instead, and returns
-  // kUnavailable. This is for threads that must not block, as in an event loop.
+  // kUnavailable. So does one that would sync the manifest, such as the first
+  // merge or range delete; repeat it without no_slowdown. This is for threads
+  // that must not block, as in an event loop.
   bool strict_no_slowdown = false;
 
   // Creating a column family takes a sequence number. On: it takes none in a

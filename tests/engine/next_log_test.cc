@@ -170,6 +170,37 @@ TEST_F(NextLog, AStrictWriterThatIsRefusedMayRepeatTheWriteAndWait) {
   }
 }
 
+TEST_F(NextLog, AStrictWriterDoesNotSyncTheManifestForANewFeature) {
+  OpenStrict();
+  files_->ResetCounters();
+  EXPECT_TRUE(absl::IsUnavailable(db_->DeleteRange(kHasty, "a", "b")));
+  EXPECT_EQ(Syncs(), 0u);
+  EXPECT_OK(db_->Put(kHasty, "plain", ""));
+  ASSERT_OK(db_->DeleteRange({}, "a", "b"));
+  EXPECT_OK(db_->DeleteRange(kHasty, "c", "d"));
+}
+
+TEST_F(NextLog, AStrictWriterDoesNotSyncAfterTheClockHasGoneBack) {
+  const auto clock =
+      std::make_shared<ManualClock>(absl::FromUnixSeconds(1'800'000'000));
+  is_strict_ = true;
+  Open(WalRecoveryMode::kPointInTime, executor_, clock);
+  const auto put = [&](const WriteOptions& options) {
+    return db_->PutWithExpiry(options, "key", "",
+                              clock->Now() + absl::Minutes(1));
+  };
+  ASSERT_OK(put({}));
+  clock->Advance(absl::Minutes(2));
+  ASSERT_TRUE(absl::IsNotFound(db_->Get("key").status()));
+  clock->SetNow(clock->Now() - absl::Minutes(5));
+
+  files_->ResetCounters();
+  EXPECT_TRUE(absl::IsUnavailable(put(kHasty)));
+  EXPECT_EQ(Syncs(), 0u);
+  ASSERT_OK(put({}));
+  EXPECT_OK(put(kHasty));
+}
+
 // Its header must not promise the unsynced writes of the log before it.
 TEST_F(NextLog, OneThatWasMadeOnRequestSurvivesAPowerCut) {
   OpenStrict();
