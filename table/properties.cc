@@ -32,6 +32,7 @@ enum Tag : uint64_t {
   kExternal = 36,
   kBlobFiles = 37,
   kFrameDictionary = 39,  // As kDictionary.
+  kHasLongKeys = 41,
 };
 
 constexpr uint64_t kFixedLengthExtractor = 1;
@@ -168,6 +169,7 @@ void TableProperties::AppendTo(std::string* to) const {
     PutBytes(to, kBlobFiles, uses);
   }
   if (codec == Codec::kFrames) PutHandle(to, kFrameDictionary, dictionary);
+  if (has_long_keys) PutNumber(to, kHasLongKeys, 1);
 }
 
 std::optional<BlockHandle> TableProperties::SpareDictionary() const {
@@ -268,6 +270,10 @@ Flaw TableProperties::Decode(std::string_view bytes) {
         break;
       case kBlobFiles:
         good = DecodeBlobUses(field, &blob_files);
+        break;
+      case kHasLongKeys:
+        good = GetNumber(field, &number);
+        has_long_keys = number != 0;
         break;
       default:
         if (tag % 2 == 1) {

@@ -55,7 +55,9 @@ struct TableProperties {
   uint64_t prefix_length = 0;
   // For repairs. TableReader does not keep them.
   std::vector<ReplacedTable> replaces = {};
-  bool external = false;                 // Written by SstFileWriter.
+  bool external = false;  // Written by SstFileWriter.
+  // A key, or a bound of a range delete, has more than kMaxShortKeyBytes.
+  bool has_long_keys = false;
   std::vector<BlobUse> blob_files = {};  // Those that its references name.
 
   void AppendTo(std::string* to) const;

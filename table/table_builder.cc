@@ -210,8 +210,10 @@ absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
     return absl::InternalError(
         absl::StrCat(path_, ": a table cannot hold ", DebugString(key)));
   }
-  if (key.user_key.size() > kMaxEntrySize ||
-      value.size() > kMaxEntrySize - key.user_key.size()) {
+  if (key.user_key.size() > kMaxShortKeyBytes) [[unlikely]] {
+    properties_.has_long_keys = true;
+  }
+  if (key.user_key.size() + value.size() > kMaxEntrySize) {
     return absl::InvalidArgumentError(
         absl::StrCat(path_, ": entry too large: ", key.user_key.size(), " + ",
                      value.size(), " bytes"));
@@ -548,6 +550,9 @@ BlockHandle TableBuilderImpl::WriteBlock(std::string_view raw, Codec codec) {
     return Fail(absl::InternalError(absl::StrCat(
         path_, ": range deletes of ", raw_.size(), " bytes are too large")));
   }
+  if (range_deletes_.MaxBoundaryBytes() > kMaxShortKeyBytes) {
+    properties_.has_long_keys = true;
+  }
   const KeyRange extent = range_deletes_.extent();
   ExtendSmallestEnd(options_.order, extent.begin, options_.smallest_limit,
                     &properties_.smallest);
@@ -650,6 +655,7 @@ TableSummary TableBuilderImpl::Summary(uint64_t tail_at) const {
           .raw_value_bytes = properties_.raw_value_bytes,
           .codec = static_cast<uint8_t>(properties_.codec),
           .filter_id = static_cast<uint8_t>(properties_.filter),
+          .has_long_keys = properties_.has_long_keys,
           .first_expiry = counts_.first_expiry(),
           .last_expiry = counts_.last_expiry(),
           .blob_files = properties_.blob_files};

@@ -46,10 +46,8 @@ bool IsExternalEntry(const TableProperties& properties,
 // The same for the rest of a table whose properties are true.
 bool IsExternalTable(const TableProperties& properties,
                      const RangeDeletes& ranges) {
-  for (size_t i = 0; i < ranges.boundaries(); ++i) {
-    if (!IsWithinKeyLimit(ranges.boundary(i))) return false;
-  }
   if (properties.family != 0 ||
+      ranges.MaxBoundaryBytes() > WriteBatch::kMaxKeyBytes ||
       !IsWithinKeyLimit(properties.smallest.user_key) ||
       !IsWithinKeyLimit(properties.largest.user_key)) {
     return false;
@@ -239,6 +237,7 @@ class Verifier {
     ++entries_;
     if (key.kind() == EntryKind::kDelete) ++tombstones_;
     key_bytes_ += key.user_key.size();
+    max_key_bytes_ = std::max(max_key_bytes_, key.user_key.size());
     value_bytes_ += value.size();
     return absl::OkStatus();
   }
@@ -255,7 +254,11 @@ class Verifier {
       oldest = std::min(oldest, ranges->set.oldest());
       newest = std::max(newest, ranges->set.newest());
     }
+    const bool has_long_keys =
+        std::max(max_key_bytes_, ranges->set.MaxBoundaryBytes()) >
+        kMaxShortKeyBytes;
     if (properties.entries == entries_ &&
+        properties.has_long_keys == has_long_keys &&
         properties.smallest_sequence == oldest &&
         properties.largest_sequence == newest &&
         (!properties.external || IsExternalTable(properties, ranges->set)) &&
@@ -289,6 +292,7 @@ class Verifier {
   uint64_t blocks_ = 0;
   uint64_t key_bytes_ = 0;
   uint64_t value_bytes_ = 0;
+  size_t max_key_bytes_ = 0;
   SequenceNumber oldest_ = kMaxSequence;
   SequenceNumber newest_ = 0;
   EntryCounts counts_;

@@ -38,6 +38,15 @@ bool GrowFor(std::string* rep, size_t bytes) {
   return need <= rep->capacity() || Grow(rep, need);
 }
 
+// Is the key within its limit? A long one adds its feature to *features.
+bool AcceptKey(std::string_view key, Features* features) {
+  if (key.size() <= kMaxShortKeyBytes) [[likely]] {
+    return true;
+  }
+  *features |= kLongKeys;
+  return key.size() <= WriteBatch::kMaxKeyBytes;
+}
+
 void SetCount(std::string* rep, uint32_t count) {
   EncodeFixed32(rep->data() + 1, count);
 }
@@ -179,7 +188,7 @@ bool WriteBatch::NoteDatabase(uint64_t database) {
 
 void WriteBatch::AddPair(Change change, std::string_view key,
                          std::string_view value) {
-  if (key.size() > kMaxKeyBytes || value.size() > kMaxValueBytes ||
+  if (!AcceptKey(key, &features_) || value.size() > kMaxValueBytes ||
       rep_.size() + key.size() + value.size() + kFramingBytes >
           kMaxBatchBytes) {
     flaw_ = Flaw::kOversized;
@@ -200,7 +209,7 @@ void WriteBatch::AddPair(Change change, std::string_view key,
 void WriteBatch::AddExpiring(uint32_t family, std::string_view key,
                              std::string_view value, uint64_t expiry) {
   const size_t bytes = key.size() + value.size() + kExpiryBytes;
-  if (key.size() > kMaxKeyBytes || value.size() > kMaxValueBytes ||
+  if (!AcceptKey(key, &features_) || value.size() > kMaxValueBytes ||
       rep_.size() + bytes + kFramingBytes > kMaxBatchBytes) {
     flaw_ = Flaw::kOversized;
     return;
@@ -227,11 +236,12 @@ void WriteBatch::AddRange(uint32_t family, std::string_view begin,
   // In every order, only keys with the same bytes are equal.
   if (begin == end) return;
   features_ |= kRangeDeletes;
+  if (end.size() > kMaxShortKeyBytes) features_ |= kLongKeys;
   AddPair({kRangeDelete, family}, begin, end);
 }
 
 void WriteBatch::AddDelete(uint32_t family, std::string_view key) {
-  if (key.size() > kMaxKeyBytes ||
+  if (!AcceptKey(key, &features_) ||
       rep_.size() + key.size() + kFramingBytes > kMaxBatchBytes) {
     flaw_ = Flaw::kOversized;
     return;
@@ -393,7 +403,7 @@ absl::Status WriteBatch::Validate() const {
           "write batch: its column families are not all of one open database");
     default:
       return absl::InvalidArgumentError(
-          "write batch: a key is over 1 MiB, a value over 1 GiB, or all "
+          "write batch: a key is over 8 MiB, a value over 1 GiB, or all "
           "together over 4 GiB");
   }
 }

@@ -93,6 +93,7 @@ absl::StatusOr<TableSummary> SummaryOf(const TableReader& table, uint64_t size,
                       .raw_value_bytes = properties.raw_value_bytes,
                       .codec = static_cast<uint8_t>(properties.codec),
                       .filter_id = static_cast<uint8_t>(properties.filter),
+                      .has_long_keys = properties.has_long_keys,
                       .first_expiry = counts.first_expiry(),
                       .last_expiry = counts.last_expiry(),
                       .blob_files = properties.blob_files};

@@ -79,7 +79,8 @@ struct TableMetadata {
   uint64_t raw_value_bytes = 0;
   uint8_t codec = 0;
   uint8_t filter_id = 0;
-  uint8_t temperature = 0;  // Reserved.
+  uint8_t temperature = 0;     // Reserved.
+  bool has_long_keys = false;  // As in its properties.
   // When the oldest entry was flushed, in seconds since 1970. 0: unknown. Only
   // used to choose compactions.
   uint64_t creation_time = 0;

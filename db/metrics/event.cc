@@ -15,7 +15,7 @@ namespace {
 
 using Kind = EventKind;
 
-// Longer messages are cut, because a message may contain a key of 1 MiB.
+// Longer messages are cut, because a message may contain a key of 8 MiB.
 constexpr size_t kMaxStatusBytes = 1000;
 constexpr size_t kMaxTables = 64;
 

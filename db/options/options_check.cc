@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "db/options/family_options.h"
 #include "lissom/options.h"
-#include "lissom/write_batch.h"
 #include "table/format/internal_key.h"
 #include "util/memory/memory_limit.h"
 #include "util/os/file_limit.h"
@@ -121,7 +120,7 @@ void CheckFeatures(const ColumnFamilyOptions& options, Faults& faults) {
   faults.Add(life == absl::ZeroDuration() || options.merge_operator == nullptr,
              "expire_after", "must not be set together with a merge_operator");
   const size_t prefix = options.prefix_extractor.length();
-  faults.Add(prefix <= WriteBatch::kMaxKeyBytes, "prefix_extractor",
+  faults.Add(prefix <= kMiB, "prefix_extractor",
              "must have a length of at most 1 MiB");
   faults.Add(prefix == 0 || options.comparator == nullptr ||
                  KeyOrder(options.comparator).is_stock(),

@@ -22,7 +22,7 @@ namespace lissom {
 namespace {
 
 absl::Status TooLongKey() {
-  return absl::InvalidArgumentError("the key is over 1 MiB");
+  return absl::InvalidArgumentError("the key is over 8 MiB");
 }
 
 absl::Status ForeignSnapshot() {

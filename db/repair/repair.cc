@@ -82,10 +82,13 @@ absl::Status CheckIsToRepair(FileSystem& files, const std::string& path) {
   return RefuseOtherEngines(files, path);
 }
 
-// kInvalidArgument: Open would refuse the batch.
-absl::Status CheckLoggedBatch(std::string_view batch, uint32_t last_family) {
+// Adds the features that the batch needs to `state`, because the edit that
+// named them may be lost. kInvalidArgument: Open would refuse the batch.
+absl::Status NoteLoggedBatch(std::string_view batch, ManifestState& state) {
+  LISSOM_ASSIGN_OR_RETURN(const Features features, FeaturesOfBatch(batch));
+  state.features |= features;
   LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
-  for (BatchEntry change; change.family <= last_family;) {
+  for (BatchEntry change; change.family <= state.last_family;) {
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&change));
     if (!more) return absl::OkStatus();
   }
@@ -187,7 +190,7 @@ class Repairer {
                    [&](std::string_view batch, SequenceNumber first) {
                      lacks_ingestion_ |=
                          first > state.last_sequence && IsIngestMarker(batch);
-                     return CheckLoggedBatch(batch, state.last_family);
+                     return NoteLoggedBatch(batch, job_.state());
                    });
     log_damage_ = replay.status();
     if (replay.ok()) {

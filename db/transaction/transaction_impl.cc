@@ -53,7 +53,7 @@ absl::Status CheckChange(const Family& family, const Change& change) {
   if (change.key.size() > WriteBatch::kMaxKeyBytes ||
       change.value.size() > max_value) {
     return absl::InvalidArgumentError(
-        "a key is over 1 MiB, or a value over 1 GiB");
+        "a key is over 8 MiB, or a value over 1 GiB");
   }
   if (is_range &&
       family.keyspace().order().CompareUser(change.key, change.value) > 0) {
@@ -477,7 +477,7 @@ absl::Status TransactionImpl::Read(const ReadOptions& options,
     LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(handle));
     LISSOM_RETURN_IF_ERROR(CheckReadOptions(options));
     if (key.size() > WriteBatch::kMaxKeyBytes) {
-      return absl::InvalidArgumentError("the key is over 1 MiB");
+      return absl::InvalidArgumentError("the key is over 8 MiB");
     }
     if (!for_update) {
       has_read_ = true;

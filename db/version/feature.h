@@ -5,9 +5,10 @@
 #ifndef LISSOM_DB_VERSION_FEATURE_H_
 #define LISSOM_DB_VERSION_FEATURE_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <string_view>
+
+#include "table/format/internal_key.h"
 
 namespace lissom {
 
@@ -22,10 +23,8 @@ inline constexpr Features kIngestedExpiry = 64;
 inline constexpr Features kFrames = 128;
 // A new manifest names this one only if it has an ExpiryStep.
 inline constexpr Features kExpirySteps = 256;
+// A key, or a bound of a range delete, has more than kMaxShortKeyBytes.
 inline constexpr Features kLongKeys = 512;
-
-// A longer key needs kLongKeys.
-inline constexpr size_t kMaxShortKeyBytes = size_t{1} << 20;
 
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures =

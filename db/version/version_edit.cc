@@ -74,6 +74,7 @@ constexpr uint8_t kTableExpiryDue = May(27);
 constexpr uint8_t kTableOldVersionBytes = May(28);
 constexpr uint8_t kTableUnfilteredSequence = May(29);
 constexpr uint8_t kTableOlderSnapshots = May(30);
+constexpr uint8_t kTableHasLongKeys = May(31);
 
 // The fields of a column family.
 constexpr uint8_t kFamilyName = Must(1);
@@ -165,6 +166,7 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumberUnlessZero(to, kTableUnfilteredSequence,
                          table.unfiltered_sequence);
   AppendNumberUnlessZero(to, kTableOlderSnapshots, table.older_snapshots);
+  AppendNumberUnlessZero(to, kTableHasLongKeys, table.has_long_keys ? 1 : 0);
 }
 
 void AppendFamily(std::string* to, const VersionEdit::Family& family) {
@@ -391,6 +393,8 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->unfiltered_sequence);
     case kTableOlderSnapshots:
       return ReadNumber(value, &to->older_snapshots);
+    case kTableHasLongKeys:
+      return ReadNumber(value, &to->has_long_keys);
     case kTableCover:
       return ReadCover(value, &to->covers.emplace_back());
     default:
@@ -550,6 +554,7 @@ Features VersionEdit::FeaturesOfFields() const {
   for (const NewTable& table : added) {
     if (table.table.first_expiry != 0) features |= kExpiry;
     if (!table.table.blob_files.empty()) features |= kBlobFiles;
+    if (table.table.has_long_keys) features |= kLongKeys;
     if (static_cast<Codec>(table.table.codec) == Codec::kFrames) {
       features |= kFrames;
     }

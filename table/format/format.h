@@ -57,7 +57,7 @@ enum class Codec : uint8_t {
 inline constexpr size_t kBlockTrailerSize = 1 + sizeof(uint64_t);
 
 // The maximum size of a block, compressed or not. A block has room for a key of
-// 1 MiB and a value of 1 GiB, and every offset in a block fits into 31 bits.
+// 8 MiB and a value of 1 GiB, and every offset in a block fits into 31 bits.
 inline constexpr uint64_t kMaxBlockSize = (uint64_t{1} << 30) + (1u << 26);
 
 // The maximum size of the block with the range deletes of a table. Together

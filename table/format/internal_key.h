@@ -28,6 +28,10 @@ namespace lissom {
 using SequenceNumber = uint64_t;
 inline constexpr SequenceNumber kMaxSequence = (uint64_t{1} << 55) - 1;
 
+// The limit of a user key in releases up to 0.4.0. Tables and databases with a
+// longer one say so, and these releases then refuse them.
+inline constexpr size_t kMaxShortKeyBytes = size_t{1} << 20;
+
 // What an entry means. The values are part of the file formats. The reserved
 // kinds are not written yet, and readers refuse them.
 enum class EntryKind : uint8_t {

@@ -131,6 +131,14 @@ SequenceNumber RangeDeletes::Newest(std::string_view key,
   return after == 0 ? 0 : NewestOf(after - 1, sequence);
 }
 
+size_t RangeDeletes::MaxBoundaryBytes() const {
+  size_t bytes = 0;
+  for (size_t i = 0; i < boundaries(); ++i) {
+    bytes = std::max(bytes, KeyOf(i).size());
+  }
+  return bytes;
+}
+
 size_t RangeDeletes::memory_bytes() const {
   return keys_.capacity() + boundaries_.capacity() * sizeof(Boundary) +
          edges_.capacity() * sizeof(RangeEdge) +

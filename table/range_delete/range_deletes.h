@@ -103,6 +103,8 @@ class RangeDeletes {
   size_t boundaries() const { return boundaries_.size(); }
   std::string_view boundary(size_t i) const { return KeyOf(i); }
   std::span<const RangeEdge> edges(size_t i) const;
+  // The size of the longest one; 0: there is none. Cost: it visits all.
+  size_t MaxBoundaryBytes() const;
 
   // Returns the sequence of the newest range delete over `key` that a reader at
   // `sequence` sees; 0: there is none. Cost: a binary search, and a path in

@@ -54,3 +54,4 @@ lissom_test(resume_test DEPS lissom::db lissom::filename TIMEOUT 900 COMPUTES LO
 lissom_test(damage_test DEPS lissom::db lissom::filename TIMEOUT 900)
 lissom_test(limits_test DEPS lissom::db TIMEOUT 900 COMPUTES LONG THREADS)
 lissom_test(long_keys_test DEPS lissom::db THREADS)
+lissom_test(longest_keys_test DEPS lissom::db lissom::version)

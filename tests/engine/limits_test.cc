@@ -131,10 +131,10 @@ TEST_F(LimitsTest, AValueOfOneGibibyteRoundTrips) {
   EXPECT_OK(DB::Destroy(options, root + "/db"));
 }
 
-// A key of the maximum length.
+// A key of 1 MiB.
 std::string LongKey(int number) {
   std::string key = std::to_string(10'000 + number);
-  key.resize(WriteBatch::kMaxKeyBytes, 'k');
+  key.resize(size_t{1} << 20, 'k');
   return key;
 }
 

@@ -116,8 +116,9 @@ TEST_F(MultiGetTest, SpansOfDifferentLengthsAreRefused) {
 
 TEST_F(MultiGetTest, AKeyThatIsTooLongConcernsNoOther) {
   ASSERT_OK(db_->Put({}, "a", "1"));
-  ASSERT_OK(db_->Put({}, std::string(1 << 20, 'k'), "long"));
-  Check({}, {std::string((1 << 20) + 1, 'k'), "a", std::string(1 << 20, 'k')});
+  const std::string longest(WriteBatch::kMaxKeyBytes, 'k');
+  ASSERT_OK(db_->Put({}, longest, "long"));
+  Check({}, {longest + "k", "a", longest});
 }
 
 TEST_F(MultiGetTest, ADamagedTableConcernsOnlyItsKeys) {

@@ -172,6 +172,26 @@ for pair in '0.4.0 main' 'main 0.4.0'; do
   echo "$reader opens frames, settings, a backup and a dump of $writer, and $writer opens them again"
 done
 
+# Keys of 1 MiB suit every release, and so does the delete of a prefix in the reverse order. Longer keys do not.
+with_long_key() {  # with_long_key BYTES prints three records. The last key has so many bytes.
+  records 1 2 100
+  head -c "$1" /dev/zero | tr '\0' z
+  printf '\tlong\n'
+}
+with_long_key 1048576 >short-keys.tsv
+with_long_key 1048577 >long-keys.tsv
+for name in short-keys long-keys; do
+  as main load "$name" "$name.tsv" --create --compression zstd:-1 >/dev/null
+done
+as main create-family short-keys reversed --comparator reverse-bytewise >/dev/null
+as main put short-keys otter urchins --family reversed >/dev/null
+as main delete short-keys --prefix ot --family reversed >/dev/null
+opens_whole 0.4.0 short-keys short-keys.tsv
+is_refused long-keys 'keys over 1 MiB' 0.4.0
+as main compact long-keys >/dev/null
+is_refused long-keys 'keys over 1 MiB' 0.4.0
+opens_whole main long-keys long-keys.tsv
+
 # A release must open a server's database to see its level. So files change, but no entry may.
 start 1
 await_ready 1

@@ -19,6 +19,7 @@
 #include "src/tools/cli/range_flags.h"
 #include "src/tools/formats/expiry_text.h"
 #include "src/tools/formats/record_formats.h"
+#include "table/format/internal_key.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -164,12 +165,12 @@ absl::Status DeleteWithin(DB& db, const ColumnFamily& family,
   const std::string& begin = *bounds.iterate_lower_bound;
   const std::optional<std::string>& end = bounds.iterate_upper_bound;
   if (end.has_value() &&
-      std::max(begin.size(), end->size()) < WriteBatch::kMaxKeyBytes) {
+      std::max(begin.size(), end->size()) <= kMaxShortKeyBytes) {
     return db.DeleteRange(WriteOptions(), family, begin, *end);
   }
   // A prefix of 0xFF has no upper bound, and in the reverse order the bounds of
-  // a prefix have the maximum length of a key. So use the first and the last
-  // existing key as bounds.
+  // a prefix have the maximum length of a key. Older releases refuse a
+  // database with such bounds. So use the first and the last existing key.
   ReadOptions keys = bounds;
   keys.allow_unprepared_value = true;
   const std::unique_ptr<Iterator> it = db.NewIterator(keys, family);

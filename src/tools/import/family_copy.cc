@@ -38,7 +38,7 @@ absl::Status FamilyCopy::Add(std::string_view key, std::string_view value) {
       value.size() > WriteBatch::kMaxValueBytes) {
     return absl::FailedPreconditionError(absl::StrCat(
         "key '", Escape(key), "' has ", key.size(), " bytes and its value ",
-        value.size(), "; lissom allows 1 MiB and 1 GiB"));
+        value.size(), "; lissom allows 8 MiB and 1 GiB"));
   }
   digest_.Add(key, value);
   last_key_ = key;

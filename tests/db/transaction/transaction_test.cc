@@ -253,9 +253,9 @@ TEST(Transaction, RefusesWrongCallsAndEnds) {
   const auto snapshot = db->GetSnapshot();
   const auto t = db->BeginTransaction();
   for (const absl::Status& status :
-       {t->Put(std::string((1 << 20) + 1, 'k'), ""), t->DeleteRange("b", "a"),
-        t->Merge("k", ""), t->Put(ColumnFamily(), "k", ""),
-        t->RollbackToSavePoint(),
+       {t->Put(std::string(WriteBatch::kMaxKeyBytes + 1, 'k'), ""),
+        t->DeleteRange("b", "a"), t->Merge("k", ""),
+        t->Put(ColumnFamily(), "k", ""), t->RollbackToSavePoint(),
         t->GetForUpdate({.snapshot = snapshot.get()}, "k", &scratch)}) {
     Expect(Code::kInvalidArgument, status);
   }

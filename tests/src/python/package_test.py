@@ -88,7 +88,7 @@ class KeysTest(WithDatabase):
         self.assertIsInstance(self.db.snapshot(), Mapping)
         self.assertRaisesRegex(TypeError, "not int", self.db.put, "k", 1)
         self.assertRaises(TypeError, self.db.put, "k", "v", synk=True)
-        self.assertRaises(lissom.InvalidArgument, self.db.get, bytes(2 << 20))
+        self.assertRaises(lissom.InvalidArgument, self.db.get, bytes(9 << 20))
 
     def test_a_scan_finds_text_as_the_database_does(self) -> None:
         self.db.update(aa="1", ab="2", b="3")

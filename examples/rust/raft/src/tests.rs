@@ -163,7 +163,7 @@ async fn a_key_that_is_too_long_for_a_write_is_absent() -> Result<()> {
     let scratch = Scratch::new();
     let (_, mut state) = scratch.open()?;
     state.apply([entry(0, json!({}))]).await?;
-    assert_eq!(state.get(&"k".repeat(3 << 19))?, None);
+    assert_eq!(state.get(&"k".repeat(9 << 20))?, None);
     Ok(())
 }
 

@@ -334,7 +334,8 @@ TEST(Sizes, ALineThatCannotBeARecordIsNotReadWhole) {
     ASSERT_EQ(std::fwrite(text.data(), 1, text.size(), file), text.size());
     std::rewind(file);
     LineReader lines(fileno(file), "in");
-    const auto reader = NewRecordReader({.name = name}, lines);
+    const auto reader =
+        NewRecordReader({.name = name, .max_key_bytes = 1 << 20}, lines);
     Record record;
     EXPECT_TRUE(absl::IsInvalidArgument(reader->Next(&record).status()));
     EXPECT_LT(lines.bytes_read(), 5u << 20);
