@@ -155,11 +155,16 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   return absl::OkStatus();
 }
 
+bool FamilyManager::TakesSequence(const VersionEdit& edit) const {
+  return !deps_.options.begin_at_sequence_zero ||
+         deps_.writes.last_sequence() != 0 || !edit.dropped_families.empty();
+}
+
 // Makes `edit` durable, and then applies `change`.
 absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
                                             FamilyRegistry::Change change) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.SyncLogs());
-  deps_.writes.TakeSequence();
+  if (TakesSequence(edit)) deps_.writes.TakeSequence();
   deps_.versions.RaiseLastSequence(deps_.writes.last_sequence());
   LISSOM_SYNC_POINT("FamilyManager:BeforeFamilies");
   absl::Status applied = deps_.owner.ApplyAsLeader(edit);

@@ -6,6 +6,10 @@
 // Otherwise a power cut could keep the new set of families, and lose earlier
 // changes. If the edit fails, writes are refused.
 //
+// With begin_at_sequence_zero, a creation takes none while the last sequence is
+// 0. No change precedes it then. Recovery, repairs and followers learn of a
+// family only from the manifest, never from a gap in the sequences.
+//
 // Threads: thread-safe, because each change is made as the leader of the
 //   writes. The database's mutex must not be held.
 #ifndef LISSOM_DB_FAMILY_FAMILY_MANAGER_H_
@@ -58,6 +62,7 @@ class FamilyManager {
   std::shared_ptr<Family> MakeFamily(FamilyParts parts);
   absl::Status CreateAsLeader(const std::shared_ptr<Family>& family);
   absl::Status DropAsLeader(Family& family);
+  bool TakesSequence(const VersionEdit& edit) const;
   absl::Status InstallFamilies(const VersionEdit& edit,
                                FamilyRegistry::Change change);
 

@@ -235,6 +235,7 @@ Options TranslateDatabase(const rocksdb_options_t& given,
   }
   options.create_if_missing = given.create_if_missing != 0;
   options.error_if_exists = given.error_if_exists != 0;
+  options.begin_at_sequence_zero = true;
   options.wal_recovery_mode = RecoveryMode(given.wal_recovery_mode);
   options.keep_wal_bytes = KeptLogBytes(given);
   options.map_tables = given.allow_mmap_reads != 0;

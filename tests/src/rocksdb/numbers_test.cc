@@ -81,7 +81,7 @@ TEST_F(CNumbers, ADeleteTakesOneFromTheEstimatedKeys) {
 TEST_F(CNumbers, SequenceNumbersAreThoseOfTheEngine) {
   rocksdb_options_set_WAL_size_limit_MB(options_, 1);
   ASSERT_EQ(OpenFamilies({options_, options_}), "");
-  EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 2u);
+  EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 0u);
   EXPECT_EQ(Since(0), "");
   ASSERT_EQ(Put("a", ""), "");
   const auto batch =
@@ -90,14 +90,14 @@ TEST_F(CNumbers, SequenceNumbersAreThoseOfTheEngine) {
     rocksdb_writebatch_put(batch.get(), key, 1, "", 0);
   ASSERT_EQ(ErrorOf(rocksdb_write, db_, write_, batch.get()), "");
   size_t size = 0;
-  EXPECT_EQ(*rocksdb_writebatch_data(batch.get(), &size), 4);
+  EXPECT_EQ(*rocksdb_writebatch_data(batch.get(), &size), 2);
   for (int session = 0; session < 2; ++session) {
     const rocksdb_snapshot_t* const snapshot = rocksdb_create_snapshot(db_);
-    EXPECT_EQ(rocksdb_snapshot_get_sequence_number(snapshot), 5u);
-    EXPECT_EQ(Property("oldest-snapshot-sequence"), 5u);
+    EXPECT_EQ(rocksdb_snapshot_get_sequence_number(snapshot), 3u);
+    EXPECT_EQ(Property("oldest-snapshot-sequence"), 3u);
     rocksdb_release_snapshot(db_, snapshot);
-    EXPECT_EQ(Since(0) + Since(4), "3 4 4 ");
-    EXPECT_THAT(Since(6), StartsWith("NotFound: "));
+    EXPECT_EQ(Since(0) + Since(2), "1 2 2 ");
+    EXPECT_THAT(Since(4), StartsWith("NotFound: "));
     Close();
     std::filesystem::remove(path_ + "/rocksdb-options");  // Copies may lack it.
     ASSERT_EQ(OpenFamilies({options_, options_}), "");
@@ -105,7 +105,7 @@ TEST_F(CNumbers, SequenceNumbersAreThoseOfTheEngine) {
   const auto reader =
       Owned(rocksdb_open_for_read_only(options_, path_.c_str(), 0, nullptr),
             rocksdb_close);
-  EXPECT_EQ(rocksdb_get_latest_sequence_number(reader.get()), 5u);
+  EXPECT_EQ(rocksdb_get_latest_sequence_number(reader.get()), 3u);
 }
 
 }  // namespace

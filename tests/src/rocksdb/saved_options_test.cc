@@ -172,7 +172,7 @@ TEST_F(CSavedOptions, NoDamageKeepsTheDatabaseFromOpening) {
     EXPECT_NE(reader.get(), nullptr);
     ASSERT_EQ(OpenFamilies({options_}), "");
     EXPECT_EQ(Get("a"), "1");
-    EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 2u);
+    EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 1u);
     Close();
   };
   std::ofstream(file_) << std::string(100, '\0');
