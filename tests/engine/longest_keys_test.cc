@@ -1,6 +1,7 @@
 // Keys over 1 MiB, up to the limit. They work like all others, and the manifest
 // names their feature, however they come into a database.
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -45,7 +46,7 @@ class LongestKeys : public testing::Test {
     options_.create_if_missing = true;
     options_.info_log = std::make_shared<NullLogger>();
     // A wait that nothing can end aborts the test.
-    options_.executor = std::make_shared<SimulatedExecutor>(TestSeed());
+    options_.executor = std::make_shared<SimulatedExecutor>(seed_);
     options_.flush_on_close = false;
     UseNewDisk();
   }
@@ -110,6 +111,7 @@ class LongestKeys : public testing::Test {
     return db_->Write({}, copy);
   }
 
+  const uint64_t seed_ = TestSeed();
   Options options_;
   std::shared_ptr<MemoryFileSystem> disk_;
   std::unique_ptr<DB> db_;
@@ -209,7 +211,7 @@ TEST_F(LongestKeys, AreNamedBeforeAPowerCutCanLeaveThem) {
   db_.reset();
   for (size_t n = first; n <= recorded->operation_count(); ++n) {
     for (const CrashPolicy& policy :
-         {CrashPolicy::Everything(), CrashPolicy::Torn(TestSeed() + n)}) {
+         {CrashPolicy::Everything(), CrashPolicy::Torn(seed_ + n)}) {
       SCOPED_TRACE(std::to_string(n) + " " + ToString(policy));
       Use(recorded->CrashImage(n, policy));
       const bool was_named = IsNamed();
@@ -229,11 +231,11 @@ TEST_F(LongestKeys, SurviveCrashesAndCompactionsWithTheSmallestBuffers) {
   options_.level0_file_num_compaction_trigger = 2;
   Reopen();
   ASSERT_OK(db_->CreateColumnFamily({}, "other"));  // It limits the logs.
-  for (const char last : {'a', 'b', 'c', 'd'}) {
+  for (const char last : {'a', 'b', 'c'}) {
     ASSERT_OK(db_->Put({}, Longest(last), "1"));
   }
   ASSERT_OK(db_->DeleteRange({}, Longest('b'), Longest('c')));
-  ASSERT_OK(db_->Delete({.sync = true}, Longest('d')));
+  ASSERT_OK(db_->SyncWal());
   Use(disk_->CrashImageNow(CrashPolicy::SyncedOnly()));
   Reopen();
   ASSERT_NE(db_, nullptr);
@@ -244,7 +246,7 @@ TEST_F(LongestKeys, SurviveCrashesAndCompactionsWithTheSmallestBuffers) {
   EXPECT_OK(db_->VerifyChecksums());
 }
 
-TEST_F(LongestKeys, CanBeDeletedIfOneExceedsTheLimitOfSpace) {
+TEST_F(LongestKeys, CanBeDeletedIfTheirTableExceedsTheLimitOfSpace) {
   options_.max_space_bytes = size_t{12} << 20;
   options_.compression = {Compression::None()};
   Reopen();

@@ -1,6 +1,7 @@
 // With begin_at_sequence_zero, the first column families take no sequence. So
 // states of a database with different families can have the same one.
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -38,7 +39,7 @@ class SequenceZero : public testing::Test {
     options_.begin_at_sequence_zero = true;
     options_.file_system = disk_;
     options_.info_log = std::make_shared<NullLogger>();
-    options_.executor = std::make_shared<SimulatedExecutor>(TestSeed());
+    options_.executor = std::make_shared<SimulatedExecutor>(seed_);
   }
 
   void Reopen() {
@@ -56,6 +57,7 @@ class SequenceZero : public testing::Test {
 
   const std::shared_ptr<MemoryFileSystem> disk_ =
       std::make_shared<MemoryFileSystem>();
+  const uint64_t seed_ = TestSeed();
   Options options_;
   std::unique_ptr<DB> db_;
 };
@@ -120,7 +122,7 @@ TEST_F(SequenceZero, APowerCutKeepsWhatWasAcknowledged) {
     if (step + 1 < done.size() && n == done[step + 1]) ++step;
     for (const CrashPolicy& policy :
          {CrashPolicy::SyncedOnly(), CrashPolicy::Everything(),
-          CrashPolicy::Torn(TestSeed() + n)}) {
+          CrashPolicy::Torn(seed_ + n)}) {
       SCOPED_TRACE(std::to_string(n) + " " + ToString(policy));
       options_.file_system = disk_->CrashImage(n, policy);
       Reopen();
