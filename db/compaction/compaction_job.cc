@@ -298,7 +298,7 @@ class Merge {
     CompactionResult result;
     std::vector<TableMetadata> tables;
     for (Part& part : parts_) {
-      Add(part.result.counts, result.counts);
+      result.counts.Add(part.result.counts);
       for (TableMetadata& table : part.result.tables) {
         if (!tables.empty() &&
             !tables.back().EndsBefore(deps_.source.order,
@@ -407,22 +407,6 @@ class Merge {
     const auto& flag = input_.plan.cancelled;
     return (flag != nullptr && flag->load(std::memory_order_relaxed)) ||
            (input_.cancelled != nullptr && input_.cancelled());
-  }
-
-  static void Add(const OutputCounts& part, OutputCounts& sum) {
-    sum.entries_in += part.entries_in;
-    sum.entries_out += part.entries_out;
-    sum.shadowed += part.shadowed;
-    sum.obsolete_tombstones += part.obsolete_tombstones;
-    sum.folded += part.folded;
-    sum.bytes_written += part.bytes_written;
-    sum.blob_bytes_written += part.blob_bytes_written;
-    sum.blob_bytes_read += part.blob_bytes_read;
-    sum.expired += part.expired;
-    sum.last_expired = std::max(sum.last_expired, part.last_expired);
-    sum.filter_removed += part.filter_removed;
-    sum.filter_changed += part.filter_changed;
-    sum.not_filtered += part.not_filtered;
   }
 
   const OutputDeps& deps_;

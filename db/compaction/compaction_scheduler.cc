@@ -312,6 +312,7 @@ bool CompactionScheduler::WaitsForPlans(const ManualCompaction& request) const {
 
 Claims CompactionScheduler::AllClaims() const {
   Claims claims = reserved_;
+  if (flushed_ < expected_flush_) claims.mergeable_through = flushed_;
   for (const auto& [id, running] : running_) AddAll(running.claims, claims);
   return claims;
 }

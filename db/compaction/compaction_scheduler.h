@@ -154,6 +154,15 @@ class CompactionScheduler {
   // `claims` reserve, until the next call.
   void Reserve(Claims claims) { reserved_ = std::move(claims); }
 
+  // An ingestion is about to add tables to level 0 while memtables have changes
+  // up to `sequence`. Until these are flushed, no merge within that level takes
+  // a table that is newer than the last flush.
+  void ExpectFlushThrough(SequenceNumber sequence) {
+    expected_flush_ = sequence;
+  }
+  // The tables have all changes up to `sequence`.
+  void NoteFlushedThrough(SequenceNumber sequence) { flushed_ = sequence; }
+
   // For the throttle of writes; see CompactionDebt.
   uint64_t PendingBytes(const Version& version) const;
 
@@ -207,6 +216,8 @@ class CompactionScheduler {
   const ColumnFamilyOptions& options_;
   LeveledPickerState state_;
   Claims reserved_;
+  SequenceNumber expected_flush_ = 0;
+  SequenceNumber flushed_ = 0;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Running> running_;                      // By id.
   std::vector<std::shared_ptr<ManualCompaction>> requests_;  // Not done.

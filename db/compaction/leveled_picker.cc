@@ -223,11 +223,10 @@ class LeveledPicker {
 
   // Merges the newest tables of level 0, at least `least` of them, into one.
   std::optional<CompactionPlan> MergeYoungest(size_t least) const {
-    const Version::Level& tables = version_->level(0);
     Version::Level inputs;
     uint64_t bytes = 0;
     uint64_t range_bytes = 0;
-    for (const auto& table : tables) {
+    for (const auto& table : maker_.MergeableOfLevel0()) {
       range_bytes += MaxRangeBytesOf(table->meta());
       if (!maker_.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes ||
           inputs.size() == kMaxLevel0Inputs) {
@@ -244,7 +243,7 @@ class LeveledPicker {
       bytes = more;
       inputs.push_back(table);
     }
-    KeepFlushesWhole(tables, &inputs);
+    KeepFlushesWhole(version_->level(0), &inputs);
     if (inputs.size() < least) return std::nullopt;
     return IfFree(maker_.Stay(Reason::kLevel0Count, 0, std::move(inputs)));
   }

@@ -187,6 +187,15 @@ void PlanMaker::ExpandInputs(CompactionPlan& plan) const {
   plan.inputs = std::move(wider.inputs);
 }
 
+Version::Tables PlanMaker::MergeableOfLevel0() const {
+  Version::Tables tables = version_->level(0);
+  while (!tables.empty() &&
+         tables.front()->meta().largest_sequence > claims_.mergeable_through) {
+    tables = tables.subspan(1);
+  }
+  return tables;
+}
+
 size_t PlanMaker::EndOfSmallRun(int level, size_t first) const {
   constexpr uint64_t kSmallPartOfTarget = 4;
   const uint64_t limit = options_.target_file_size_base / kSmallPartOfTarget;

@@ -73,6 +73,9 @@ struct Claims {
   std::vector<Output> outputs;  // Ranges that they write below level 0.
   bool level0_down = false;     // A plan takes tables out of level 0.
   bool level0_merge = false;    // A plan merges tables of level 0.
+  // Newer tables of level 0 are not merged within that level, because the
+  // tables of a flush will come between them and the older ones.
+  SequenceNumber mergeable_through = kMaxSequence;
 
   // Adds what `plan` reserves.
   void Add(const KeyOrder& order, const CompactionPlan& plan);
@@ -101,6 +104,9 @@ class PlanMaker {
   void WidenMove(CompactionPlan& plan, uint64_t most_bytes) const;
   // Sets the grandparents of the plan.
   void FindGrandparents(CompactionPlan& plan) const;
+
+  // Returns the tables that a merge within level 0 may choose from.
+  Version::Tables MergeableOfLevel0() const;
 
   // Finds neighbours in `level`, from its table `first` on, that together are
   // much smaller than one table should be. Returns the index after the last of

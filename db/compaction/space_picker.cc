@@ -99,7 +99,7 @@ std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
   Version::Level inputs;
   uint64_t bytes = 0;
   uint64_t range_bytes = 0;
-  for (const auto& table : maker.version().level(0)) {
+  for (const auto& table : maker.MergeableOfLevel0()) {
     range_bytes += MaxRangeBytesOf(table->meta());
     if (!maker.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes ||
         inputs.size() == kMaxLevel0Inputs) {

@@ -172,6 +172,7 @@ void Keyspace::PublishView() {
 }
 
 void Keyspace::Show(VersionSet::Flushed current) {
+  compactions_.NoteFlushedThrough(current.sequence);
   // The family does not exist yet, or was dropped.
   if (current.version == nullptr) current.version = version();
   std::vector<Ref<const Memtable>> memtables;

@@ -33,9 +33,7 @@ void HeldKeys::Add(uint32_t family, const KeyOrder& order,
 
 bool HeldKeys::Overlaps(uint32_t family, const KeySpan& span) const {
   const auto keys = by_family_.find(family);
-  return keys != by_family_.end() &&
-         (holds_all_.load(std::memory_order_relaxed) ||
-          keys->second.Overlaps(span));
+  return keys != by_family_.end() && keys->second.Overlaps(span);
 }
 
 bool HeldKeys::IsChangedBy(const WriteRequest& request) const {

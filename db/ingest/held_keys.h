@@ -1,12 +1,10 @@
 // HeldKeys says which writes must wait for an ingestion: those that change a
-// key between the ends of one of its tables, and as a last resort all writes to
-// its column families.
+// key between the ends of one of its tables.
 //
 // Threads: thread-safe, except for Add.
 #ifndef LISSOM_DB_INGEST_HELD_KEYS_H_
 #define LISSOM_DB_INGEST_HELD_KEYS_H_
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <span>
@@ -22,9 +20,6 @@ class HeldKeys {
   // `order` and `tables` outlive this object.
   void Add(uint32_t family, const KeyOrder& order,
            std::span<const TableMetadata> tables);
-  void HoldWholeFamilies() {
-    holds_all_.store(true, std::memory_order_relaxed);
-  }
 
   // Throws what a comparator throws.
   bool IsChangedBy(const WriteRequest& request) const;
@@ -33,8 +28,6 @@ class HeldKeys {
   bool Overlaps(uint32_t family, const KeySpan& span) const;
 
   std::map<uint32_t, SpanUnion> by_family_;
-  // Relaxed: the mutex of the write queue orders it before later writes.
-  std::atomic<bool> holds_all_{false};
 };
 
 }  // namespace lissom

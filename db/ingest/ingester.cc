@@ -5,7 +5,6 @@
 #include <iterator>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <vector>
 
@@ -32,12 +31,12 @@ namespace {
 // earlier flush would not shorten the wait of the writes that are held.
 constexpr size_t kSmallMemtableBytes = size_t{1} << 20;
 
-// Would a flush and an ingested table beside so many tables of level 0 slow
-// down all writes, while a compaction of that level is due?
+// Would an ingested table and the two tables of a divided flush, beside so many
+// of level 0, slow down all writes while a compaction of that level is due?
 bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
   return !options.disable_auto_compactions &&
          tables >= options.level0_file_num_compaction_trigger &&
-         tables + 2 >= options.level0_slowdown_writes_trigger;
+         tables + 3 >= options.level0_slowdown_writes_trigger;
 }
 
 // The expiry of a value that is put now. 0: it has none.
@@ -144,7 +143,8 @@ class Ingestion {
     std::vector<uint32_t> sequences = {};  // Of the files: see OrderTables.
     // The last result of Place.
     std::vector<int> levels = {};
-    bool overlaps_memtable = false;
+    // The newest change of the memtables, if a table goes to level 0; else 0.
+    SequenceNumber unflushed = 0;
     bool needs_flush = false;
     bool has_large_memtable = false;
     bool needs_compaction = false;
@@ -153,6 +153,9 @@ class Ingestion {
     // False: its range was compacted while writes waited, so another
     // compaction would not help.
     bool may_compact = true;
+    // False: other writes came while it was flushed, and would come again. Then
+    // only memtables that overlap the tables are in the way.
+    bool wants_empty_memtables = true;
   };
 
   absl::Status SetExpiries() {
@@ -267,23 +270,21 @@ class Ingestion {
 
   // If `is_last`, it ends without the tables only if space_ has an error.
   absl::Status AttemptWithHeldWrites(bool is_last) {
-    // The first attempt seals, and the second installs in the gap.
-    constexpr int kAttemptsWithOtherWrites = 2;
     HeldKeys held;
     for (const Target& target : targets_) {
       held.Add(target.keyspace->family(), target.keyspace->order(),
                target.part->tables);
     }
     const auto attempts = [&]() -> absl::Status {
-      for (int attempt = 1;; ++attempt) {
+      while (true) {
         LISSOM_RETURN_IF_ERROR(Attempt(/*holds_writes=*/true));
         if (is_visible_ || !(is_last ? space_.ok() : IsQuickToClear())) {
           return absl::OkStatus();
         }
-        if (attempt == kAttemptsWithOtherWrites) held.HoldWholeFamilies();
         LISSOM_RETURN_IF_ERROR(ClearWay());
         for (Target& target : targets_) {
           if (target.needs_compaction) target.may_compact = false;
+          target.wants_empty_memtables = false;
         }
       }
     };
@@ -294,10 +295,8 @@ class Ingestion {
     LISSOM_RETURN_IF_ERROR(deps_.flushes.WaitForFlush(nullptr));
     // The locks come first, because a transaction whose commit is held would
     // not release its own.
-    absl::Status status = WithLocks(
+    return WithLocks(
         [&] { return deps_.writes.queue().HoldWrites(is_held, attempts); });
-    wants_gap_ = false;
-    return status;
   }
 
   absl::Status Attempt(bool holds_writes) {
@@ -320,49 +319,9 @@ class Ingestion {
     absl::Status status = Guarded([&] {
       return Place(holds_writes) && space_.ok() ? Install() : absl::OkStatus();
     });
-    gap_pause_.reset();
     EndClaims();
-    if (std::exchange(wants_gap_, false)) deps_.writes.WantGap(0);
     if (is_visible_ || !status.ok()) return status;
-    LISSOM_RETURN_IF_ERROR(SealInTheWay(holds_writes));
-    if (holds_writes) WantGap();
-    return absl::OkStatus();
-  }
-
-  // Reads could see the tables of one family before those of another, so an
-  // ingestion into several cannot use a gap.
-  void WantGap() {
-    if (targets_.size() != 1) return;
-    {
-      MutexLock lock(deps_.mu);
-      if (!targets_.front().keyspace->active_is_empty()) return;
-    }
-    deps_.writes.WantGap(sequences_);
-    wants_gap_ = true;
-  }
-
-  // May the tables take the sequences of the gap, which are older than the
-  // active memtable? If so, new snapshots wait until reads see the tables.
-  bool ClaimGap(Keyspace& keyspace) {
-    if (!wants_gap_) return false;
-    const std::optional<SequenceNumber> after = deps_.writes.gap_after();
-    if (!after.has_value()) return false;
-    std::shared_ptr<const Version> version;
-    {
-      MutexLock lock(deps_.mu);
-      if (!keyspace.sealed().empty()) return false;
-      version = keyspace.version();
-    }
-    for (int n = 0; n < Version::kLevels; ++n) {
-      for (const auto& table : version->level(n)) {
-        if (table->meta().largest_sequence > *after) return false;
-      }
-    }
-    gap_pause_.emplace(deps_.snapshots, *deps_.options.executor);
-    // A later snapshot would change. An earlier one may belong to a transaction
-    // that has looked for conflicts beyond the gap, and will not look again.
-    if (deps_.snapshots.count() != 0) gap_pause_.reset();
-    return gap_pause_.has_value();
+    return SealInTheWay(holds_writes);
   }
 
   // Chooses the levels, and claims them. False: something is in the way.
@@ -371,10 +330,6 @@ class Ingestion {
     for (Target& target : targets_) {
       Place(target,
             /*may_await_room=*/!holds_writes && !target.has_awaited_room);
-      if (target.needs_flush && !target.overlaps_memtable &&
-          ClaimGap(*target.keyspace)) {
-        target.needs_flush = false;
-      }
       if (target.needs_flush || target.needs_compaction || target.needs_room) {
         is_clear = false;
       }
@@ -408,12 +363,14 @@ class Ingestion {
     target.needs_compaction =
         target.may_compact && in_level0 > kMaxIngestedInLevel0;
     std::erase_if(memtables, [](const auto& it) { return it->empty(); });
-    target.overlaps_memtable =
+    target.unflushed = in_level0 > 0 && !memtables.empty()
+                           ? memtables.back()->largest_sequence()
+                           : 0;
+    target.needs_flush =
+        (target.unflushed != 0 && target.wants_empty_memtables) ||
         std::any_of(memtables.begin(), memtables.end(), [&](const auto& it) {
           return MayOverlap(keyspace.order(), *it, tables);
         });
-    target.needs_flush =
-        target.overlaps_memtable || (in_level0 > 0 && !memtables.empty());
     target.needs_room =
         may_await_room && is_crowded && (in_level0 > 0 || target.needs_flush);
   }
@@ -436,12 +393,13 @@ class Ingestion {
     Keyspaces changed;
     {
       MutexLock lock(deps_.mu);
-      for (const Target& target : targets_) {
+      for (Target& target : targets_) {
         if (!target.needs_flush || target.keyspace->active_is_empty()) continue;
         const bool is_long =
             target.has_large_memtable || target.needs_compaction;
         if ((holds_writes || is_long) && target.keyspace->MaySeal()) {
           changed.push_back(target.keyspace);
+          target.wants_empty_memtables = false;
         }
       }
     }
@@ -502,10 +460,14 @@ class Ingestion {
   absl::Status Install() {
     LISSOM_SYNC_POINT("Ingester:Placed");
     const SequenceNumber last = deps_.writes.last_sequence();
-    VersionEdit edit = EditAfter(gap_pause_.has_value()
-                                     ? deps_.writes.gap_after().value_or(last)
-                                     : last);
-    edit.last_sequence = last + sequences_;  // That of the marker.
+    VersionEdit edit = EditAfter(last);
+    edit.last_sequence = last + sequences_;
+    for (const Target& target : targets_) {
+      if (target.unflushed == 0) continue;
+      edit.needs |= kIngestedAmidWrites;
+      MutexLock lock(deps_.mu);
+      target.keyspace->compactions().ExpectFlushThrough(target.unflushed);
+    }
     // An older release must not get as far as the marker.
     if ((deps_.versions.features() & kIngestedTables) == 0) {
       VersionEdit naming;
@@ -517,13 +479,13 @@ class Ingestion {
     LISSOM_RETURN_IF_ERROR(OrLatch([&]() -> absl::Status {
       LISSOM_SYNC_POINT("Ingester:BeforeEdit");
       LISSOM_RETURN_IF_ERROR(Apply(edit));
+      LISSOM_SYNC_POINT("Ingester:BeforeViews");
       MutexLock lock(deps_.mu);
       for (const Target& target : targets_) target.keyspace->PublishView();
       return absl::OkStatus();
     }));
     LISSOM_SYNC_POINT("Ingester:BeforeVisible");
     deps_.writes.PublishSequence();
-    gap_pause_.reset();
     is_visible_ = true;
     Quietly([this] { Confirm(); });
     Quietly([&] { Report(edit); });
@@ -614,9 +576,6 @@ class Ingestion {
   uint32_t sequences_ = 0;  // How many the ingestion takes.
   absl::Status space_;      // Why the last attempt had no space.
   bool is_visible_ = false;
-  // It has asked for a gap, and has held the writes to its keys since then.
-  bool wants_gap_ = false;
-  std::optional<SnapshotList::Pause> gap_pause_;  // Set: it uses the gap.
 };
 
 }  // namespace

@@ -7,13 +7,12 @@
 //                          v
 //                        marker in the log, sync --> edit --> views --> visible
 //
-// A memtable is in the way if it overlaps a table, or if a table of its family
-// goes to level 0. Tables are in the way if too many new ones would stay in
-// level 0 above them. Writes go on during long work. While a small memtable is
-// flushed, and in the third attempt, those to the keys of the ingestion are
-// held. The others leave a gap in the sequences, which the tables then take
-// (README.md). If they cannot, all writes to their families are held. So an
-// ingestion ends, whatever is written meanwhile.
+// A memtable is in the way if it overlaps a table. Until the family was flushed
+// once, it also is if a table goes to level 0 (README.md). Tables are in the way
+// if too many new ones would stay in level 0 above them. Writes go on during
+// long work. While a small memtable is flushed, and in the third attempt, those
+// to the keys of the ingestion are held. So an ingestion ends, whatever is
+// written meanwhile.
 //
 // Invariants: the earlier writes are durable before the edit (P3). The views of
 //   all families have the tables before reads see their sequences (P4). From

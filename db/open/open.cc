@@ -343,6 +343,9 @@ class Opener {
                                  .version = version,
                                  // Install does it before it switches CURRENT.
                                  .syncs_directory = false}));
+          if (!flushed.more_tables.empty()) {
+            return absl::InternalError("a batch encloses an ingested table");
+          }
           return std::move(flushed.table);
         },
         .order_of = [this](const VersionEdit::Family& family)

@@ -1,6 +1,7 @@
 #include "db/open/recovery.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -53,9 +54,20 @@ class Replayer {
             std::max(deps.write_buffer_size,
                      state.sources.size() > 1 ? deps.families_bytes : 0),
             kMaxMemtableBytes)),
-        memtables_(state.manifest, state.sources) {}
+        memtables_(state.manifest, state.sources) {
+    for (const auto& [level, table] : state.manifest.tables) {
+      if (level != 0 || table.global_sequence == 0) continue;
+      ingested_.emplace(table.global_sequence, table.family);
+    }
+  }
 
   absl::Status Apply(std::string_view batch, SequenceNumber first) {
+    // No table may have changes from before and after an ingested one.
+    while (!ingested_.empty() && ingested_.begin()->first < first) {
+      LISSOM_RETURN_IF_ERROR(
+          Flush(memtables_.families()[ingested_.begin()->second]));
+      ingested_.erase(ingested_.begin());
+    }
     LISSOM_RETURN_IF_ERROR(memtables_.Add(batch, first, &state_.features));
     if (memtables_.content_bytes() <= max_bytes_) return absl::OkStatus();
     // Free a quarter of the memory. With many families a single one frees
@@ -106,6 +118,8 @@ class Replayer {
   RecoveredState& state_;
   const size_t max_bytes_;  // Of all memtables together.
   ReplayMemtables memtables_;
+  // Sequence and family of the ingested tables of level 0 that are still ahead.
+  std::set<std::pair<SequenceNumber, uint32_t>> ingested_;
   FamilyVersions versions_;  // Empty until one of them is needed.
 };
 

@@ -8,6 +8,9 @@
 // that no snapshot can see are left out. All tombstones and range deletes are
 // kept.
 //
+// Level 0 is ordered by sequence. So if a table was ingested there between two
+// changes of the memtables, these changes go to different tables.
+//
 // Threads: any thread may run a flush, because its memtables are immutable.
 #ifndef LISSOM_DB_OUTPUT_FLUSH_JOB_H_
 #define LISSOM_DB_OUTPUT_FLUSH_JOB_H_
@@ -41,12 +44,12 @@ struct FlushInput {
   // The sequences of the snapshots, ascending. The last element is the sequence
   // of reads without a snapshot.
   std::vector<SequenceNumber> snapshots;
-  // The tables so far. Range deletes may hide them, and if they are cached, the
-  // new table is cached, too. May be null.
+  // The tables so far. Range deletes may hide them, ingested ones may divide the
+  // flush, and if they are cached, the new table is cached, too. May be null.
   std::shared_ptr<const Version> version = nullptr;
   // When the range deletes of a table need this much memory, another table
-  // begins (FlushResult::more_tables). By default there is only one table, and
-  // the flush fails if they do not fit into it.
+  // begins (FlushResult::more_tables). By default the flush fails if they do not
+  // fit into one table.
   size_t max_range_bytes = SIZE_MAX;
   // False: the caller syncs the directory, once for many flushes. Until then
   // the names of the tables are not durable.
@@ -55,7 +58,7 @@ struct FlushInput {
 
 struct FlushResult {
   std::optional<TableMetadata> table;  // None: the memtables were empty.
-  // Must be installed together with `table`. No key is in two of them.
+  // Must be installed together with `table`.
   std::vector<TableMetadata> more_tables;
   OutputCounts counts;
 };

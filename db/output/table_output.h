@@ -146,6 +146,8 @@ struct OutputCounts {
   uint64_t filter_changed = 0;
   uint64_t not_filtered = 0;    // Because a snapshot sees them.
   ExpiryTime last_expired = 0;  // The latest time among the expired ones.
+
+  void Add(const OutputCounts& part);
 };
 
 struct OutputResult {

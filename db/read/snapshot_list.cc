@@ -39,16 +39,7 @@ SnapshotList::SnapshotList(const std::atomic<SequenceNumber>& visible,
 }
 
 void SnapshotList::AwaitResume() {
-  while (pauses_ > 0) {
-    if (pause_executor_ == nullptr) {
-      resumed_.Wait(mu_);
-      continue;
-    }
-    Await(*pause_executor_, mu_, resumed_, [this] {
-      mu_.AssertHeld();
-      return pauses_ == 0;
-    });
-  }
+  while (pauses_ > 0) resumed_.Wait(mu_);
 }
 
 std::unique_ptr<const Snapshot> SnapshotList::Take(
@@ -191,18 +182,9 @@ SnapshotList::Pause::Pause(SnapshotList& list, SequenceNumber sequence)
   }
 }
 
-SnapshotList::Pause::Pause(SnapshotList& list, Executor& executor)
-    : list_(list) {
-  MutexLock lock(list_.mu_);
-  ++list_.pauses_;
-  list_.pause_executor_ = &executor;
-}
-
 SnapshotList::Pause::~Pause() {
   MutexLock lock(list_.mu_);
-  if (--list_.pauses_ > 0) return;
-  list_.pause_executor_ = nullptr;
-  list_.resumed_.SignalAll();
+  if (--list_.pauses_ == 0) list_.resumed_.SignalAll();
 }
 
 bool SnapshotList::Owns(const Snapshot& snapshot) const {

@@ -26,7 +26,6 @@
 #include "db/read/expiry_era.h"
 #include "db/read/shown_state.h"
 #include "lissom/clock.h"
-#include "lissom/executor.h"
 #include "lissom/snapshot.h"
 #include "table/format/internal_key.h"
 #include "util/threads/fork.h"
@@ -113,8 +112,6 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
    public:
     // Gives the snapshots above `sequence` about 20 ms to end.
     Pause(SnapshotList& list, SequenceNumber sequence);
-    // For an owner that may wait for other work: Take waits through `executor`.
-    Pause(SnapshotList& list, Executor& executor);
     ~Pause();
     Pause(const Pause&) = delete;
     Pause& operator=(const Pause&) = delete;
@@ -172,7 +169,6 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   // Of the Expiring jobs of this era.
   std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);
   int pauses_ ABSL_GUARDED_BY(mu_) = 0;
-  Executor* pause_executor_ ABSL_GUARDED_BY(mu_) = nullptr;
   CondVar resumed_;
   SequenceNumber awaited_ ABSL_GUARDED_BY(mu_) = 0;
   std::function<void()> reached_ ABSL_GUARDED_BY(mu_);  // May be null.

@@ -19,6 +19,9 @@ inline constexpr Features kExpiry = 8;
 inline constexpr Features kIngestedTables = 16;
 inline constexpr Features kBlobFiles = 32;
 inline constexpr Features kIngestedExpiry = 64;
+// The logs have changes of a family that are older than a table of its level 0.
+// A new manifest names this one only while that may be so.
+inline constexpr Features kIngestedAmidWrites = 1024;
 inline constexpr Features kFrames = 128;
 // A new manifest names this one only if it has an ExpiryStep.
 inline constexpr Features kExpirySteps = 256;
@@ -31,7 +34,7 @@ inline constexpr size_t kMaxShortKeyBytes = size_t{1} << 20;
 inline constexpr Features kSupportedFeatures =
     kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
     kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpirySteps |
-    kLongKeys;
+    kLongKeys | kIngestedAmidWrites;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -54,6 +57,7 @@ inline constexpr FeatureName kFeatureNames[] = {
     {kFrames, "frames"},
     {kExpirySteps, "expiry after the clock went back"},
     {kLongKeys, "keys over 1 MiB"},
+    {kIngestedAmidWrites, "tables ingested amid writes"},
 };
 
 }  // namespace lissom

@@ -314,6 +314,13 @@ SequenceNumber FlushedSequence(const ManifestState& state, uint32_t family) {
 VersionEdit SnapshotOf(const ManifestState& state) {
   VersionEdit edit;
   edit.needs = state.features & ~kExpirySteps;
+  const auto is_ahead_of_flushes = [&state](const VersionEdit::NewTable& it) {
+    return it.level == 0 &&
+           it.table.global_sequence > FlushedSequence(state, it.table.family);
+  };
+  if (std::none_of(state.tables.begin(), state.tables.end(), is_ahead_of_flushes)) {
+    edit.needs &= ~kIngestedAmidWrites;
+  }
   edit.comparator = state.comparator;
   edit.database_id = state.database_id;
   edit.min_log_number = state.min_log_number;

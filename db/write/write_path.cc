@@ -306,7 +306,6 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   // Acquire, pairs with the release in TryRunExclusive: seal_wanted_ is seen.
   const bool asked = need_room_.exchange(false, std::memory_order_acquire);
   const bool wanted = seal_wanted_.exchange(false, std::memory_order_relaxed);
-  if (wanted_gap_ != 0) LeaveGap();
   // `seal` is for the default column family. If the logs are full and other
   // families have memtables, the RoomMaker chooses a family.
   const bool seal = memtables_.IsFullFor(request) ||
@@ -403,19 +402,6 @@ absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
 void WritePath::TakeSequence() {
   logs_.SkipKeyless(++last_sequence_);
   visible_.store(last_sequence_, std::memory_order_release);
-}
-
-[[gnu::cold]] void WritePath::WantGap(uint32_t sequences) {
-  wanted_gap_ = sequences;
-  gap_after_.reset();
-  if (sequences != 0) NeedRoom();  // So the next write calls Admit.
-}
-
-[[gnu::cold]] void WritePath::LeaveGap() {
-  const uint32_t sequences = std::exchange(wanted_gap_, 0);
-  if (sequences > kMaxSequence - last_sequence_) return;
-  gap_after_ = last_sequence_;
-  for (uint32_t i = 0; i < sequences; ++i) TakeSequence();
 }
 
 // Runs `step`, which uses the logs, and latches its failure.

@@ -19,7 +19,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -154,11 +153,6 @@ class WritePath final : private GroupCommitter {
   void set_max_wal_bytes(uint64_t bytes) { max_wal_bytes_ = bytes; }
   // Uses up a sequence for something that changes no key, and has no record.
   void TakeSequence();
-  // The next write leaves so many sequences unused before its own; 0: none. An
-  // ingestion can then give its tables a place before that write.
-  void WantGap(uint32_t sequences);
-  // The last sequence before the gap; nullopt: none was left since WantGap.
-  std::optional<SequenceNumber> gap_after() const { return gap_after_; }
   // Takes `sequences` for an ingestion, writes its marker, and syncs the logs.
   // Latches a failure. Reads see the sequences after PublishSequence.
   absl::Status LogIngestion(uint32_t sequences);
@@ -263,7 +257,6 @@ class WritePath final : private GroupCommitter {
                               SequenceNumber sequence, bool wakes);
   absl::Status Latching(absl::FunctionRef<absl::Status()> step);
   void UpdateThrottle();
-  void LeaveGap();
 
   const WritePathDeps deps_;
   WriteQueue queue_;
@@ -293,10 +286,7 @@ class WritePath final : private GroupCommitter {
   // Relaxed: the release of visible_ publishes it.
   std::atomic<SequenceNumber> last_unlogged_{0};
 
-  // Only the leader uses these, and seldom.
-  uint32_t wanted_gap_ = 0;
-  std::optional<SequenceNumber> gap_after_;
-  bool manifest_stalls_ = true;
+  bool manifest_stalls_ = true;  // Only the leader uses it, and seldom.
 };
 
 }  // namespace lissom

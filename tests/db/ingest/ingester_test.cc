@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <functional>
 #include <memory>
+#include <new>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/version/manifest.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/indexed_batch.h"
@@ -485,7 +487,6 @@ TEST(Ingester, OnlyWritesBetweenTheEndsOfAFileWait) {
   EXPECT_EQ(world.State(), "a=2 c=1 d=0 e=1 f=2 m=1 o=2 z=2 |d=2 ");
 }
 
-// Replay puts the writes from before and after the marker into one table.
 TEST(Ingester, ItsPlaceAmongOtherWritesSurvivesEveryPowerCut) {
   const auto disk = std::make_shared<MemoryFileSystem>();
   IngestWorld world(disk);
@@ -574,23 +575,165 @@ TEST(Ingester, AnIteratorOfABatchSeesAllOfItAmongOtherWritesOrNothing) {
   const InFlushes flushes([&](int) { world.Put("a", "2"); });
   SyncPoints::Set("Ingester:BeforeEdit", [&] { EXPECT_EQ(keys(), "a"); });
   SyncPoints::Set("Ingester:BeforeVisible",
-                  [&] { EXPECT_EQ(keys(), "am25xn"); });
+                  [&] { EXPECT_EQ(keys(), "a"); });
   world.Add("m25x=1 n=1");
+  EXPECT_EQ(keys(), "am25xn");
 }
 
 TEST(Ingester, ASnapshotAmongOtherWritesNeverSeesIt) {
   IngestWorld world;
   world.Put("m", "0");
   std::unique_ptr<const Snapshot> snapshot;
-  const InFlushes flushes([&](int flush) {
-    EXPECT_EQ(world.db->Put(kHasty, "a", "2").ok(), flush == 1);
-    if (flush == 1) snapshot = world.db->GetSnapshot();
+  const InFlushes flushes([&](int) {
+    EXPECT_OK(world.db->Put(kHasty, "a", "2"));
+    snapshot = world.db->GetSnapshot();
   });
   world.Add("m=1");
-  EXPECT_EQ(flushes.count(), 2);
+  EXPECT_EQ(flushes.count(), 1);
   EXPECT_EQ(world.StateOf(*world.db, {.snapshot = snapshot.get()}),
             "a=2 m=0 |");
   EXPECT_EQ(world.State(), "a=2 m=1 |");
+}
+
+TEST(Ingester, ASnapshotNeverSeesItAfterItsViewsHaveFailed) {
+  IngestWorld world;
+  world.Put("m", "0");
+  {
+    const InFlushes flushes([&](int) { world.Put("a", "2"); });
+    SyncPoints::Set("Ingester:BeforeViews", [] { throw std::bad_alloc(); });
+    EXPECT_FALSE(world.Ingest({{world.first, world.File("m=1")}}).ok());
+  }
+  const auto snapshot = world.db->GetSnapshot();
+  const ReadOptions then = {.snapshot = snapshot.get()};
+  EXPECT_EQ(world.StateOf(*world.db, then), "a=2 m=0 |");
+  ASSERT_OK(world.db->Resume());
+  EXPECT_EQ(world.StateOf(*world.db, then), "a=2 m=0 |");
+  EXPECT_EQ(world.State(), "a=2 m=1 |");
+}
+
+// Ingests into both families beside an open snapshot, while keys on both sides
+// of the files are written. Their memtables then enclose the new tables.
+void IngestAmidWrites(IngestWorld& world) {
+  DB& db = *world.db;
+  const auto each = {world.first, world.second};
+  for (const ColumnFamily& family : each) {
+    EXPECT_OK(db.DeleteRange({}, family, "x", "y"));
+    for (const char* key : {"a", "b", "m"}) {
+      EXPECT_OK(db.Put({.sync = true}, family, key, "0"));
+    }
+  }
+  const auto snapshot = db.GetSnapshot();
+  {
+    const InFlushes flushes([&](int) {
+      for (const ColumnFamily& family : each) {
+        EXPECT_OK(db.Merge(kHasty, family, "a", "1"));
+        EXPECT_OK(db.DeleteRange(kHasty, family, "b", "c"));
+        EXPECT_OK(db.Put(kHasty, family, "z", "1"));
+      }
+    });
+    EXPECT_OK(world.Ingest({{world.first, world.File("m=2 n=2 o=2")},
+                            {world.second, world.File("m=2 n=2 o=2")}},
+                           {.replace = {{world.first, {"l", "p"}}}}));
+    EXPECT_EQ(flushes.count(), 1);
+  }
+  WriteBatch batch;
+  for (const ColumnFamily& family : each) {
+    batch.Merge(family, "a", "3");
+    batch.Merge(family, "m", "3");
+    batch.DeleteRange(family, "n", "o");
+  }
+  EXPECT_OK(db.Write({.sync = true}, batch));
+  EXPECT_EQ(world.StateOf(db, {.snapshot = snapshot.get()}),
+            "a=0 b=0 m=0 |a=0 b=0 m=0 ");
+}
+constexpr char kAmidWrites[] = "a=0+1+3 m=2+3 o=2 z=1 |a=0+1+3 m=2+3 o=2 z=1 ";
+
+TEST(Ingester, WritesAroundItReachTablesOnEveryWay) {
+  for (const std::string_view way : {"flush", "replay", "resume", "copy"}) {
+    SCOPED_TRACE(way);
+    IngestWorld world;
+    world.Must(world.db->Merge({}, world.second, "a", ""));  // Names it.
+    world.Must(world.db->Merge({}, "a", ""));
+    IngestAmidWrites(world);
+    if (way == "flush") world.Must(world.db->Flush());
+    if (way == "replay") world.Reopen();
+    if (way == "resume") {
+      world.faults->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
+      ASSERT_FALSE(world.db->Put({}, "lost", "").ok());
+      ASSERT_OK(world.db->Resume());
+    }
+    if (way == "copy") {
+      const auto reader = DB::OpenReadOnly(world.options, "/db").value();
+      ASSERT_OK(reader->CreateCheckpoint({}, "/copy").status());
+      EXPECT_EQ(world.StateOf(*DB::Open(world.options, "/copy").value()),
+                kAmidWrites);
+    }
+    EXPECT_EQ(world.State(), kAmidWrites);
+    world.Must(world.db->CompactRange({}, {}, {}));
+    EXPECT_EQ(world.State(), kAmidWrites);
+  }
+}
+
+TEST(Ingester, SeveralFamiliesGetItAmongOtherWritesAfterEveryPowerCut) {
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  IngestWorld world(disk);
+  world.Must(world.db->Merge({}, world.second, "a", ""));
+  world.Must(world.db->Merge({}, "a", ""));
+  size_t begin = 0;
+  SyncPoints::Set("Ingester:Placed", [&] { begin = disk->operation_count(); });
+  IngestAmidWrites(world);
+  world.Must(world.db->Flush());
+  const std::vector<std::string> history = {
+      "a=0 b=0 m=0 |a=0 b=0 m=0 ", "a=0+1 m=0 z=1 |a=0+1 m=0 z=1 ",
+      "a=0+1 m=2 n=2 o=2 z=1 |a=0+1 m=2 n=2 o=2 z=1 ", kAmidWrites};
+  auto reached = history.begin();
+  for (size_t cut = begin; cut <= disk->operation_count(); ++cut) {
+    IngestWorld after(disk->CrashImage(cut, CrashPolicy::SyncedOnly()));
+    reached = std::find(reached, history.end(), after.State());
+    ASSERT_NE(reached, history.end()) << cut << ": " << after.State();
+  }
+  EXPECT_EQ(*reached, kAmidWrites);
+}
+
+// Level 0 is due, and much smaller than the table below it.
+TEST(Ingester, NoMergeWithinLevel0EnclosesTheWritesBeforeIt) {
+  IngestWorld world;
+  world.options.level0_file_num_compaction_trigger = 3;
+  world.Reopen();
+  world.Add("a=0 k=" + std::string(100'000, 'v') + " z=0");
+  world.Add("a=1 k=1 m=1");
+  world.Put("m", "2");
+  {
+    const InFlushes flushes([&](int) { world.Put("a", "3"); });
+    world.Add("m=4");
+  }
+  world.Must(world.db->WaitForIdle());
+  ASSERT_OK(world.db->Flush());
+  world.Must(world.db->WaitForIdle());
+  EXPECT_EQ(world.State(), "a=3 k=1 m=4 z=0 |");
+}
+
+TEST(Ingester, OnlyOtherWritesNeedAFeatureAndOnlyUntilTheNextOpen) {
+  IngestWorld world;
+  const auto is_named = [&] {
+    return (ReadManifest(*world.faults, "/db").value().features &
+            kIngestedAmidWrites) != 0;
+  };
+  for (int opens = 0; opens < 2; ++opens) {
+    world.Put("m", "0");
+    world.Add("m=1");
+    world.Put("a", "0");
+    world.Add("m=1");
+    EXPECT_FALSE(is_named());
+    world.Put("m", "0");
+    {
+      const InFlushes flushes([&](int) { world.Put("a", "2"); });
+      world.Add("m=1");
+    }
+    EXPECT_TRUE(is_named());
+    world.Reopen();
+    EXPECT_FALSE(is_named());
+  }
 }
 
 TEST(Ingester, ATransactionAmongOtherWritesConflictsWithIt) {
@@ -616,6 +759,7 @@ TEST(Ingester, ThreadsThatWriteOtherKeysAreNeverRefused) {
   world.options.level0_slowdown_writes_trigger = 100;
   world.options.level0_stop_writes_trigger = 200;
   world.Reopen();
+  const auto snapshot = world.db->GetSnapshot();
   std::atomic<bool> done{false};
   std::thread writer([&] {
     for (int i = 0; i < 500'000 && !done.load(); ++i) {
