@@ -80,7 +80,7 @@ absl::Status ErrorHandler::TryResume(bool automatic) {
   }
   // Writes that come now wait for the jobs, and for a flush of all memtables.
   absl::Status status;
-  LISSOM_RETURN_IF_ERROR(deps_.writes.Stall(StallCause::kMemtables, {}, [&] {
+  LISSOM_RETURN_IF_ERROR(deps_.writes.Stall(StallCause::kResume, {}, [&] {
     status = WaitForJobs();
     if (!status.ok()) return true;
     LISSOM_SYNC_POINT("ErrorHandler:Resuming");

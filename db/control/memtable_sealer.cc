@@ -197,7 +197,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
                                               const WaitLimit& wait_limit) {
   if (wait_limit.no_slowdown && deps_.options.strict_no_slowdown &&
       !RequestNextLog()) {
-    return StalledError(StallCause::kMemtables);
+    return StalledError(StallCause::kManifest);
   }
   // NextLog waits, too. But then a sequence may have been used up, and the log
   // job does not create the log any more.

@@ -34,22 +34,29 @@ absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
     if (deps_.state.closing()) return ClosedError();
   }
   if (!stall.has_value()) return absl::OkStatus();
-  const StallCause cause = stall->cause;
-  if (wait_limit.no_slowdown) return StalledError(cause);
-  deps_.writes.NoteStall(cause);
-  const absl::Duration start = deps_.options.clock->Monotonic();
-  MutexLock lock(deps_.mu);
-  deps_.flushes.PokeWithCompactions();
-  NoteStallCondition(StallCondition::kStopped, *stall);
-  const auto over = [&]() LISSOM_DB_LOCKED {
-    return !Obstacle(sealing, wait_limit.large_bytes).has_value() ||
-           deps_.state.closing() || !deps_.writes.latched().ok();
-  };
-  const bool in_time = deps_.state.AwaitUntil(wait_limit.deadline, over);
-  NoteStallCondition(StallCondition::kNormal, *stall);
-  deps_.metrics.AddStall(cause, deps_.options.clock->Monotonic() - start);
-  if (deps_.state.closing()) return ClosedError();
-  return in_time ? absl::OkStatus() : StallTimeoutError(cause);
+  if (wait_limit.no_slowdown) return StalledError(stall->cause);
+  // One obstacle may follow another, as a full level 0 follows a flush.
+  while (true) {
+    const Stall current = *stall;
+    deps_.writes.NoteStall(current.cause);
+    const absl::Duration start = deps_.options.clock->Monotonic();
+    MutexLock lock(deps_.mu);
+    deps_.flushes.PokeWithCompactions();
+    NoteStallCondition(StallCondition::kStopped, current);
+    const auto over = [&]() LISSOM_DB_LOCKED {
+      stall = deps_.state.closing() || !deps_.writes.latched().ok()
+                  ? std::nullopt
+                  : Obstacle(sealing, wait_limit.large_bytes);
+      return !stall.has_value() || stall->cause != current.cause;
+    };
+    const bool in_time = deps_.state.AwaitUntil(wait_limit.deadline, over);
+    NoteStallCondition(StallCondition::kNormal, current);
+    deps_.metrics.AddStall(current.cause,
+                           deps_.options.clock->Monotonic() - start);
+    if (deps_.state.closing()) return ClosedError();
+    if (!in_time) return StallTimeoutError(current.cause);
+    if (!stall.has_value()) return absl::OkStatus();
+  }
 }
 
 std::optional<WriteController::Stall> WriteController::Obstacle(

@@ -309,6 +309,7 @@ class Ingestion {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     // Like writes, ingestions must not outrun compactions.
     LISSOM_RETURN_IF_ERROR(controller_.MakeRoom(/*seal=*/false, {}));
+    deps_.writes.queue().EndStall();  // Its cause is gone.
     for (const Target& target : targets_) {
       if (target.part->family->leaving.load()) return DroppedFamilyError();
     }

@@ -35,9 +35,11 @@ std::string_view Meaning(StallCause cause) {
     case StallCause::kSpaceLimit:
       return "max_space_bytes is used up, or the disk is full";
     case StallCause::kManifest:
-      return "another thread is using the manifest";
+      return "another thread is using the manifest, or adding the next log";
     case StallCause::kIngestion:
       return "an ingestion is flushing a memtable that is in its way";
+    case StallCause::kResume:
+      return "the database is recovering from an error";
   }
   return "";
 }

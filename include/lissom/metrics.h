@@ -23,18 +23,19 @@ enum class StallCause : uint8_t {
   kLevel0Files,        // Level 0 has too many tables.
   kPendingCompaction,  // Compactions are too far behind.
   kSpaceLimit,         // max_space_bytes is used up, or the disk is full.
-  kManifest,           // Another thread writes to the list of the files.
+  kManifest,           // Another thread changes the list of the files.
   kIngestion,          // An ingestion flushes a memtable that is in its way.
+  kResume,             // The database recovers from an error.
 };
 // The number of values of StallCause.
-inline constexpr size_t kStallCauses = 6;
+inline constexpr size_t kStallCauses = 7;
 
 // Returns the name that messages, properties and events give to a cause, such
 // as "memtables" or "level0_files".
 constexpr std::string_view StallCauseName(StallCause cause) {
   constexpr std::array<std::string_view, kStallCauses> kNames = {
       "memtables",   "level0_files", "pending_compaction",
-      "space_limit", "manifest",     "ingestion"};
+      "space_limit", "manifest",     "ingestion", "resume"};
   const auto index = static_cast<size_t>(cause);
   return index < kNames.size() ? kNames[index] : "unknown";
 }

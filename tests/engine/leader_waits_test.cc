@@ -241,7 +241,7 @@ TEST_F(LeaderWaits, AResumeStalls) {
   files_->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
   ASSERT_FALSE(db_->Put({}, "lost", "").ok());
   Begin([&] { return db_->Resume(); });
-  ExpectStall(StallCause::kMemtables);
+  ExpectStall(StallCause::kResume);
   EXPECT_OK(db_->Put(kHasty, "key", ""));
 }
 

@@ -35,7 +35,7 @@ TEST(MetricsLine, SaysTheNumbersInTheFormOfAnEvent) {
         "\"level_written_bytes\":[199229440,0,0,0,0,293601280,545259520],",
         "\"stall_micros_memtables\":34000,",
         "\"stall_micros_pending_compaction\":2000000,",
-        "\"stall_micros_space_limit\":0,", "\"stall_micros_ingestion\":0}"}) {
+        "\"stall_micros_space_limit\":0,", "\"stall_micros_resume\":0}"}) {
     EXPECT_THAT(line, HasSubstr(member));
   }
 }
