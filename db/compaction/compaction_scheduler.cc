@@ -162,26 +162,21 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
     while (!files.empty() && BytesNeeded(due->plan) > space.wanted)
       files.resize(files.size() / 2);
   }
-  if ((due.has_value() && fit(*due)) || !MayRun(moment)) {
-    return try_it(std::move(due));
+  if (due.has_value() && fit(*due)) return due;
+  const bool level0_is_short =
+      std::ssize(version->level(0)) < options_.level0_slowdown_writes_trigger;
+  if (split_waiters_ > 0 || (MayRun(moment) && level0_is_short)) {
+    std::optional<Choice> split = ChooseSplit(version, claims, moment);
+    if (split.has_value()) return split;
   }
+  if (!MayRun(moment)) return try_it(std::move(due));
   const PlanMaker maker(version, options_,
                         ComputeLevelTargets(*version, options_).base_level,
                         state_.quarantined, claims);
   std::optional<CompactionPlan> plan;
   // If disk space is short, or blob files waste much, a plan that frees space
   // comes before the plan that is due, unless level 0 is long.
-  if (std::ssize(version->level(0)) < options_.level0_slowdown_writes_trigger) {
-    if (moment.now >= split_at_) {
-      plan = PickOversized(maker, space,
-                           std::max(options_.target_file_size_base,
-                                    options_.write_buffer_size.value_or(0)));
-    }
-    if (plan.has_value()) {
-      // Beside a reduced budget, usual tables look huge, too.
-      return Choice{.plan = *std::move(plan),
-                    .splits = moment.space.available != UINT64_MAX};
-    }
+  if (level0_is_short) {
     if (space.shortage > 0) plan = PickForSpace(maker, space);
     if (!plan.has_value() && IsBlobGarbageUrgent(*version)) {
       plan = PickBlobGarbage(maker, space, state_.quarantined);
@@ -214,6 +209,34 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
   }
   if (plan.has_value()) return Choice{.plan = *std::move(plan)};
   return due.has_value() ? try_it(std::move(due)) : ChooseUnmeasured(version);
+}
+
+std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseSplit(
+    const VersionPtr& version, const Claims& claims,
+    const Moment& moment) const {
+  if (moment.now < std::max(split_at_, RetryAt().value_or(moment.now))) {
+    return std::nullopt;
+  }
+  const PlanMaker maker(version, options_,
+                        ComputeLevelTargets(*version, options_).base_level,
+                        state_.quarantined, claims);
+  std::optional<CompactionPlan> plan =
+      PickOversized(maker, SpaceLeft(moment),
+                    std::max(options_.target_file_size_base,
+                             options_.write_buffer_size.value_or(0)));
+  if (!plan.has_value()) return std::nullopt;
+  // Beside a reduced budget, usual tables look huge, too.
+  return Choice{.plan = *std::move(plan),
+                .splits = moment.space.available != UINT64_MAX};
+}
+
+bool CompactionScheduler::Splits(const VersionPtr& version,
+                                 const Moment& moment) const {
+  for (const auto& [id, running] : running_) {
+    if (running.splits) return true;
+  }
+  const std::optional<Choice> split = ChooseSplit(version, {}, moment);
+  return split.has_value() && split->splits;
 }
 
 // Tables of the last level need no estimate: a range delete makes them due.

@@ -163,6 +163,13 @@ class CompactionScheduler {
   // The tables have all changes up to `sequence`.
   void NoteFlushedThrough(SequenceNumber sequence) { flushed_ = sequence; }
 
+  // Between these calls a thread waits for the split of huge tables. That then
+  // comes before other automatic compactions, and runs even during their pause.
+  void BeginAwaitingSplits() { ++split_waiters_; }
+  void EndAwaitingSplits() { --split_waiters_; }
+  // Does such a split run, or is there one that has room on the disk?
+  bool Splits(const VersionPtr& version, const Moment& moment) const;
+
   // For the throttle of writes; see CompactionDebt.
   uint64_t PendingBytes(const Version& version) const;
 
@@ -200,6 +207,9 @@ class CompactionScheduler {
                                LeveledPickerState& state) const;
   std::optional<Choice> ChooseManual(const VersionPtr& version,
                                      Claims& claims) const;
+  std::optional<Choice> ChooseSplit(const VersionPtr& version,
+                                    const Claims& claims,
+                                    const Moment& moment) const;
   std::optional<Choice> ChooseUnmeasured(const VersionPtr& version) const;
   CompactionSpace SpaceLeft(const Moment& moment) const;
   void NoteNoSpace(const Choice& choice, const VersionPtr& version,
@@ -228,6 +238,7 @@ class CompactionScheduler {
   // full.
   uint64_t largest_budget_ = UINT64_MAX;
   int failed_splits_ = 0;  // In a row.
+  int split_waiters_ = 0;
   absl::Duration split_at_ = -absl::InfiniteDuration();
   // The inputs of plans that have ended because a new snapshot saw what a
   // filter had changed. Their next plan skips the filter, so it gets through.

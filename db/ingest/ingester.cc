@@ -13,6 +13,7 @@
 #include "db/control/clock_step.h"
 #include "db/data_files/table_check.h"
 #include "db/ingest/held_keys.h"
+#include "db/ingest/huge_tables.h"
 #include "db/ingest/placement.h"
 #include "db/ingest/staged_tables.h"
 #include "db/read/snapshot_list.h"
@@ -132,6 +133,14 @@ class Ingestion {
     // The last sync may have found that the directory is gone.
     if (deps_.writes.latched().ok()) staged_.RemoveSources();
     Quietly([this] { deps_.families.Reclaim(); });
+    for (const Target& target : targets_) {
+      const std::vector<TableMetadata>& tables = target.part->tables;
+      if (std::any_of(tables.begin(), tables.end(), [this](const auto& table) {
+            return staged_.IsHuge(table.size);
+          })) {
+        Quietly([&] { SplitHugeTables(deps_, *target.keyspace); });
+      }
+    }
     return absl::OkStatus();
   }
 

@@ -8,11 +8,11 @@
 //                        marker in the log, sync --> edit --> views --> visible
 //
 // A memtable is in the way if it overlaps a table. Until the family was flushed
-// once, it also is if a table goes to level 0 (README.md). Tables are in the way
-// if too many new ones would stay in level 0 above them. Writes go on during
-// long work. While a small memtable is flushed, and in the third attempt, those
-// to the keys of the ingestion are held. So an ingestion ends, whatever is
-// written meanwhile.
+// once, it also is if a table goes to level 0 (README.md). Tables are in the
+// way if too many new ones would stay in level 0 above them. Writes go on
+// during long work. While a small memtable is flushed, and in the third
+// attempt, those to the keys of the ingestion are held. So an ingestion ends,
+// whatever is written meanwhile.
 //
 // Invariants: the earlier writes are durable before the edit (P3). The views of
 //   all families have the tables before reads see their sequences (P4). From

@@ -90,7 +90,7 @@ void StagedTables::BeginAgainWithoutSplits() {
     part.tables.clear();
     part.file_of_table.clear();
   }
-  max_table_bytes_ = UINT64_MAX;
+  may_split_ = false;
 }
 
 absl::StatusOr<uint64_t> StagedTables::Inspect() {
@@ -223,7 +223,7 @@ absl::Status StagedTables::MakeTables(File& file,
   }
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                           file_system_.GetFileInfo(*file.source));
-  if (IsHuge(info.size)) {
+  if (may_split_ && IsHuge(info.size)) {
     LISSOM_ASSIGN_OR_RETURN(const uint64_t put_bytes, PutBytesOf(file));
     if (put_bytes != 0) {
       absl::Status status = Rewrite(file, put_bytes, cancelled);
@@ -285,7 +285,7 @@ absl::Status StagedTables::Rewrite(File& file, uint64_t bytes,
   const ExpiryTime expiry = file.part->expiry;
   // With this size, a file that fills the disk does not fill level 0.
   const uint64_t piece_bytes =
-      IsHuge(bytes) ? 2 * max_table_bytes_ : UINT64_MAX;
+      may_split_ && IsHuge(bytes) ? 2 * max_table_bytes_ : UINT64_MAX;
   LISSOM_ASSIGN_OR_RETURN(
       file.whole,
       RewriteExternalFile(

@@ -79,6 +79,8 @@ class StagedTables {
   // Afterwards the tables and their names are durable. Call it once. Several
   // threads may call `on_written` with the bytes that a copy has added.
   absl::Status Stage(absl::FunctionRef<void(uint64_t bytes)> on_written);
+  // Is a table of this size huge for its disk? Requires: Inspect was called.
+  bool IsHuge(uint64_t bytes) const;
   // Has Stage split a file that it could have copied as it is?
   bool has_split() const;
   // Removes the tables. Stage may be called again, and then splits no file.
@@ -110,7 +112,6 @@ class StagedTables {
   // `bytes`: the size of the source.
   absl::Status Rewrite(File& file, uint64_t bytes,
                        const std::function<bool()>& cancelled);
-  bool IsHuge(uint64_t bytes) const;
   absl::Status CheckFits(const std::string& from, uint64_t size) const;
   // False: this file system cannot do it, and `to` does not exist.
   absl::StatusOr<bool> Link(const std::string& from, const std::string& to);
@@ -124,6 +125,7 @@ class StagedTables {
   const bool move_;
   std::vector<File> files_;
   uint64_t max_table_bytes_ = UINT64_MAX;  // As in DiskSpace.
+  bool may_split_ = true;
 };
 
 }  // namespace lissom

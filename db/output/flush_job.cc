@@ -118,7 +118,8 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
         WriteSlice(deps, input, slice, OptionsOfFlush(input, min_blob_size),
                    outputs.emplace_back()));
     result.counts.Add(written.counts);
-    std::move(written.tables.begin(), written.tables.end(), std::back_inserter(tables));
+    std::move(written.tables.begin(), written.tables.end(),
+              std::back_inserter(tables));
   }
   LISSOM_RETURN_IF_ERROR(CheckEntriesRead(result.counts.entries_in, entries));
   if (tables.empty()) return result;

@@ -44,12 +44,13 @@ struct FlushInput {
   // The sequences of the snapshots, ascending. The last element is the sequence
   // of reads without a snapshot.
   std::vector<SequenceNumber> snapshots;
-  // The tables so far. Range deletes may hide them, ingested ones may divide the
-  // flush, and if they are cached, the new table is cached, too. May be null.
+  // The tables so far. Range deletes may hide them, ingested ones may divide
+  // the flush, and if they are cached, the new table is cached, too. May be
+  // null.
   std::shared_ptr<const Version> version = nullptr;
   // When the range deletes of a table need this much memory, another table
-  // begins (FlushResult::more_tables). By default the flush fails if they do not
-  // fit into one table.
+  // begins (FlushResult::more_tables). By default the flush fails if they do
+  // not fit into one table.
   size_t max_range_bytes = SIZE_MAX;
   // False: the caller syncs the directory, once for many flushes. Until then
   // the names of the tables are not durable.

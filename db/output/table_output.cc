@@ -462,20 +462,20 @@ absl::Status CheckEntriesRead(uint64_t read, uint64_t expected) {
 }
 
 [[gnu::cold]] void OutputCounts::Add(const OutputCounts& part) {
-    entries_in += part.entries_in;
-    entries_out += part.entries_out;
-    shadowed += part.shadowed;
-    obsolete_tombstones += part.obsolete_tombstones;
-    folded += part.folded;
-    bytes_written += part.bytes_written;
-    blob_bytes_written += part.blob_bytes_written;
-    blob_bytes_read += part.blob_bytes_read;
-    expired += part.expired;
-    last_expired = std::max(last_expired, part.last_expired);
-    filter_removed += part.filter_removed;
-    filter_changed += part.filter_changed;
-    not_filtered += part.not_filtered;
-  }
+  entries_in += part.entries_in;
+  entries_out += part.entries_out;
+  shadowed += part.shadowed;
+  obsolete_tombstones += part.obsolete_tombstones;
+  folded += part.folded;
+  bytes_written += part.bytes_written;
+  blob_bytes_written += part.blob_bytes_written;
+  blob_bytes_read += part.blob_bytes_read;
+  expired += part.expired;
+  last_expired = std::max(last_expired, part.last_expired);
+  filter_removed += part.filter_removed;
+  filter_changed += part.filter_changed;
+  not_filtered += part.not_filtered;
+}
 
 absl::StatusOr<OutputResult> MergeToTables(const MergeInput& input,
                                            EntryFilter& filter,

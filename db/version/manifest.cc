@@ -318,7 +318,8 @@ VersionEdit SnapshotOf(const ManifestState& state) {
     return it.level == 0 &&
            it.table.global_sequence > FlushedSequence(state, it.table.family);
   };
-  if (std::none_of(state.tables.begin(), state.tables.end(), is_ahead_of_flushes)) {
+  if (std::none_of(state.tables.begin(), state.tables.end(),
+                   is_ahead_of_flushes)) {
     edit.needs &= ~kIngestedAmidWrites;
   }
   edit.comparator = state.comparator;

@@ -35,7 +35,8 @@ inline constexpr size_t kStallCauses = 7;
 constexpr std::string_view StallCauseName(StallCause cause) {
   constexpr std::array<std::string_view, kStallCauses> kNames = {
       "memtables",   "level0_files", "pending_compaction",
-      "space_limit", "manifest",     "ingestion", "resume"};
+      "space_limit", "manifest",     "ingestion",
+      "resume"};
   const auto index = static_cast<size_t>(cause);
   return index < kNames.size() ? kNames[index] : "unknown";
 }

@@ -60,6 +60,20 @@ TEST_P(BoundedDisk, OneHugeIngestedFileCanBeOverwritten) {
   CheckRows();
 }
 
+// After the last file, the disk has no room for a second copy of the first.
+TEST_P(BoundedDisk, AMovedFileIsSplitBeforeTheNextOneTakesTheRoom) {
+  options_.disable_auto_compactions = std::get<0>(GetParam());
+  Open(/*has_threads=*/real_disk_ != nullptr);
+  for (const uint64_t percent : {uint64_t{44}, uint64_t{69}}) {
+    const size_t first = rows_.size();
+    while (rows_.size() < Count(percent)) rows_.push_back({.id = next_id_++});
+    ASSERT_OK(Ingest(std::span(rows_).subspan(first), {.move_files = true}));
+  }
+  ASSERT_OK(db_->SetOptions({{"disable_auto_compactions", "false"}}));
+  ASSERT_OK(Overwrite(70));
+  CheckRows();
+}
+
 // The file "/outside" is on a second disk, which has room for everything.
 class TwoDisks final : public ForwardingFileSystem {
  public:
@@ -115,9 +129,14 @@ TEST_P(BoundedDisk, ASplitThatFindsTheDiskFullIsTriedAgain) {
   options_.file_system = faulty;
   Open(/*has_threads=*/false);
   while (rows_.size() < Count(45)) rows_.push_back({.id = next_id_++});
-  ASSERT_EQ(Ingest(rows_, {.move_files = true}), absl::OkStatus());
-  const uint64_t fault = faulty->Arm(
-      {.op = FileOp::kAppend, .path_contains = ".sst", .error_number = ENOSPC});
+  uint64_t fault = 0;
+  SyncPoints::Set("Ingester:Staged", [&] {
+    fault = faulty->Arm({.op = FileOp::kAppend,
+                         .path_contains = ".sst",
+                         .error_number = ENOSPC});
+  });
+  EXPECT_OK(Ingest(rows_, {.move_files = true}));
+  SyncPoints::ClearAll();
   while (faulty->hits(fault) == 0) ASSERT_TRUE(executor_->RunOne());
   ASSERT_EQ(Resize(70), absl::OkStatus());
   ASSERT_EQ(Overwrite(40), absl::OkStatus());

@@ -87,6 +87,27 @@ TEST(WriteController, Level0SlowsWritesDownAndThenStopsThem) {
                           StallCondition::kNormal));
 }
 
+TEST(WriteController, AStallGetsTheCauseOfEachObstacleInTurn) {
+  Controlled test;
+  DbParts& db = test.db;
+  for (int i = 0; i < 3; ++i) db.FlushTable("a");
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_OK(db.Put("a", ""));
+    ASSERT_OK(db.writes->RunExclusive(
+        [&] { return test.controller.SealChanged(nullptr); }));
+  }
+  // The first flush makes room for a memtable, and fills level 0.
+  ASSERT_OK(db.writes->RunExclusive(
+      [&] { return test.controller.MakeRoom(/*seal=*/true, {}); }));
+  db.events.Close();
+  std::vector<StallCause> causes;
+  for (const StallEvent& event : db.recorded->stalls) {
+    if (event.now == StallCondition::kStopped) causes.push_back(event.cause);
+  }
+  EXPECT_THAT(causes,
+              ElementsAre(StallCause::kMemtables, StallCause::kLevel0Files));
+}
+
 TEST(WriteController, NoWriteWaitsForACompactionThatHasFailed) {
   Controlled test;
   DbParts& db = test.db;

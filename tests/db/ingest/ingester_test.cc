@@ -574,8 +574,7 @@ TEST(Ingester, AnIteratorOfABatchSeesAllOfItAmongOtherWritesOrNothing) {
   };
   const InFlushes flushes([&](int) { world.Put("a", "2"); });
   SyncPoints::Set("Ingester:BeforeEdit", [&] { EXPECT_EQ(keys(), "a"); });
-  SyncPoints::Set("Ingester:BeforeVisible",
-                  [&] { EXPECT_EQ(keys(), "a"); });
+  SyncPoints::Set("Ingester:BeforeVisible", [&] { EXPECT_EQ(keys(), "a"); });
   world.Add("m25x=1 n=1");
   EXPECT_EQ(keys(), "am25xn");
 }

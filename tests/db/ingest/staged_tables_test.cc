@@ -309,6 +309,29 @@ TEST(StagedTables, AHugeFileIsCopiedWholeIfItsPiecesDoNotFit) {
   EXPECT_TRUE(world.db->Get(world.Key(398)).value_or("-") == world.value);
 }
 
+TEST(StagedTables, AMovedHugeFileIsSplitIfThereIsRoomOrTheLogSaysSo) {
+  struct Warnings final : Logger {
+    void Log(LogLevel level, std::string_view message) override {
+      if (level == LogLevel::kWarning) text += message;
+    }
+    std::string text;
+  };
+  for (const bool has_room : {true, false}) {
+    HugeFileWorld world(
+        std::make_shared<SmallDisk>(has_room ? 20'000'000 : 14'500'000));
+    const auto log = std::make_shared<Warnings>();
+    world.options.info_log = log;
+    world.options.target_file_size_base = 1 << 20;
+    world.Reopen();
+    ASSERT_OK(
+        world.Ingest({{world.first, world.HugeFile()}}, {.move_files = true}));
+    EXPECT_EQ(world.Count("/in"), 0u);
+    EXPECT_EQ(world.Count("/db", ".sst") > 1, has_room);
+    EXPECT_EQ(log->text.find("has a table of") == std::string::npos, has_room);
+    EXPECT_TRUE(world.db->Get(world.Key(398)).value_or("-") == world.value);
+  }
+}
+
 TEST(StagedTables, AHugeFileIsCopiedWholeIfOnlyItsPiecesExceedTheLimit) {
   IngestWorld world;
   const auto writer = SstFileWriter::Create(world.options, "/in/huge").value();

@@ -1,0 +1,94 @@
+#include "db/ingest/huge_tables.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "db/compaction/fit_plan.h"
+#include "db/family/family.h"
+#include "db/files/disk_space.h"
+#include "db/jobs/compaction_manager.h"
+#include "db/jobs/db_state.h"
+#include "util/guarded.h"
+#include "util/strings.h"
+
+namespace lissom {
+namespace {
+
+// False: there was no split to wait for, or it has not succeeded.
+bool AwaitSplits(const DbDeps& deps, Keyspace& keyspace) {
+  // Nothing signals a change of the free space.
+  constexpr absl::Duration kMaxWait = absl::Seconds(1);
+  MutexLock lock(deps.mu);
+  CompactionScheduler& compactions = keyspace.compactions();
+  const uint64_t failures = compactions.failures();
+  const auto has_failed = [&]() LISSOM_DB_LOCKED {
+    return deps.state.closing() || !deps.writes.latched().ok() ||
+           compactions.failures() != failures;
+  };
+  const auto over = [&]() LISSOM_DB_LOCKED {
+    return has_failed() ||
+           !compactions.Splits(keyspace.version(), deps.compactions.Moment());
+  };
+  if (over()) return false;
+  bool has_ended = false;
+  compactions.BeginAwaitingSplits();
+  Quietly([&] {
+    deps.mu.AssertHeld();
+    while (!over()) {
+      deps.compactions.LookAgainAt(keyspace.family());
+      if (!deps.compactions.TryPoke()) return;
+      deps.state.AwaitUntil(deps.options.clock->Monotonic() + kMaxWait, over);
+    }
+    has_ended = !has_failed();
+  });
+  compactions.EndAwaitingSplits();
+  return has_ended;
+}
+
+// A job removes the replaced tables after its plan has ended, unless iterators
+// still use them.
+void AwaitRemovals(const DbDeps& deps) {
+  constexpr absl::Duration kMaxWait = absl::Seconds(10);
+  MutexLock lock(deps.mu);
+  deps.state.AwaitUntil(
+      deps.options.clock->Monotonic() + kMaxWait, [&]() LISSOM_DB_LOCKED {
+        return deps.space.obsolete_bytes() == 0 || deps.state.closing() ||
+               deps.compactions.job().running() == 0;
+      });
+}
+
+void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
+  StepSize sizes;
+  sizes.Add(*keyspace.version());
+  const uint64_t bytes = sizes.largest_table();
+  {
+    MutexLock lock(deps.mu);
+    const CompactionScheduler::Moment moment = deps.compactions.Moment();
+    // Running plans give back what they write.
+    if (bytes - std::min(bytes, moment.running_budget) <=
+        moment.space.available) {
+      return;
+    }
+  }
+  deps.options.info_log->Log(
+      LogLevel::kWarning,
+      absl::StrCat("column family ", Escape(FamilyNameOf(keyspace.source())),
+                   " has a table of ", bytes,
+                   " bytes, and the disk has less free. Until it has as much, "
+                   "the space of its overwritten values does not come back"));
+}
+
+}  // namespace
+
+void SplitHugeTables(const DbDeps& deps, Keyspace& keyspace) {
+  deps.space.MeasureFree();
+  while (AwaitSplits(deps, keyspace)) {
+    AwaitRemovals(deps);
+    deps.space.MeasureFree();
+  }
+  WarnIfTooLarge(deps, keyspace);
+}
+
+}  // namespace lissom
