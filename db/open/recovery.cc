@@ -56,17 +56,16 @@ class Replayer {
             kMaxMemtableBytes)),
         memtables_(state.manifest, state.sources) {
     for (const auto& [level, table] : state.manifest.tables) {
-      if (level != 0 || table.global_sequence == 0) continue;
-      ingested_.emplace(table.global_sequence, table.family);
+      if (level == 0) level0_.emplace(table.largest_sequence, table.family);
     }
   }
 
   absl::Status Apply(std::string_view batch, SequenceNumber first) {
-    // No table may have changes from before and after an ingested one.
-    while (!ingested_.empty() && ingested_.begin()->first < first) {
+    // A new table must not enclose one that was ingested into level 0.
+    while (!level0_.empty() && level0_.begin()->first < first) {
       LISSOM_RETURN_IF_ERROR(
-          Flush(memtables_.families()[ingested_.begin()->second]));
-      ingested_.erase(ingested_.begin());
+          Flush(memtables_.families()[level0_.begin()->second]));
+      level0_.erase(level0_.begin());
     }
     LISSOM_RETURN_IF_ERROR(memtables_.Add(batch, first, &state_.features));
     if (memtables_.content_bytes() <= max_bytes_) return absl::OkStatus();
@@ -118,8 +117,9 @@ class Replayer {
   RecoveredState& state_;
   const size_t max_bytes_;  // Of all memtables together.
   ReplayMemtables memtables_;
-  // Sequence and family of the ingested tables of level 0 that are still ahead.
-  std::set<std::pair<SequenceNumber, uint32_t>> ingested_;
+  // Sequence and family of the tables of level 0 that the replay has not
+  // passed.
+  std::set<std::pair<SequenceNumber, uint32_t>> level0_;
   FamilyVersions versions_;  // Empty until one of them is needed.
 };
 

@@ -24,8 +24,11 @@ std::vector<SequenceSlice> SlicesOf(const FlushInput& input) {
   std::map<SequenceNumber, bool> has_changes;  // By the last sequence.
   if (input.version != nullptr) {
     for (const auto& table : input.version->level(0)) {
-      const SequenceNumber sequence = table->meta().global_sequence;
-      if (sequence != 0) has_changes.emplace(sequence, false);
+      // An ingested table has at most two sequences. Its global_sequence does
+      // not tell, because a repair may have rewritten it.
+      const TableMetadata& meta = table->meta();
+      if (meta.largest_sequence - meta.smallest_sequence > 1) continue;
+      has_changes.emplace(meta.largest_sequence, false);
     }
   }
   if (has_changes.empty()) return {SequenceSlice()};

@@ -316,7 +316,7 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   edit.needs = state.features & ~kExpirySteps;
   const auto is_ahead_of_flushes = [&state](const VersionEdit::NewTable& it) {
     return it.level == 0 &&
-           it.table.global_sequence > FlushedSequence(state, it.table.family);
+           it.table.largest_sequence > FlushedSequence(state, it.table.family);
   };
   if (std::none_of(state.tables.begin(), state.tables.end(),
                    is_ahead_of_flushes)) {

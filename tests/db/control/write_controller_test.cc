@@ -8,6 +8,7 @@
 #include "lissom/write_batch.h"
 #include "tests/support/db_parts.h"
 #include "tests/support/expect_ok.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::write_controller_test {
 namespace {
@@ -90,6 +91,14 @@ TEST(WriteController, Level0SlowsWritesDownAndThenStopsThem) {
 TEST(WriteController, AStallGetsTheCauseOfEachObstacleInTurn) {
   Controlled test;
   DbParts& db = test.db;
+  const auto pause_compactions = [&db](bool pauses) {
+    Keyspace& keyspace = db.deps.families.default_keyspace();
+    ColumnFamilyOptions options = keyspace.CopyOfOptions();
+    options.disable_auto_compactions = pauses;
+    MutexLock lock(db.deps.mu);
+    keyspace.SetOptions(std::move(options));
+  };
+  pause_compactions(true);
   for (int i = 0; i < 3; ++i) db.FlushTable("a");
   for (int i = 0; i < 2; ++i) {
     ASSERT_OK(db.Put("a", ""));
@@ -97,15 +106,15 @@ TEST(WriteController, AStallGetsTheCauseOfEachObstacleInTurn) {
         [&] { return test.controller.SealChanged(nullptr); }));
   }
   // The first flush makes room for a memtable, and fills level 0.
-  ASSERT_OK(db.writes->RunExclusive(
+  SyncPoints::Set("FlushManager:BeforeFlushInstall",
+                  [&] { pause_compactions(false); });
+  EXPECT_OK(db.writes->RunExclusive(
       [&] { return test.controller.MakeRoom(/*seal=*/true, {}); }));
-  db.events.Close();
-  std::vector<StallCause> causes;
-  for (const StallEvent& event : db.recorded->stalls) {
-    if (event.now == StallCondition::kStopped) causes.push_back(event.cause);
-  }
-  EXPECT_THAT(causes,
-              ElementsAre(StallCause::kMemtables, StallCause::kLevel0Files));
+  SyncPoints::ClearAll();
+  Metrics metrics;
+  db.metrics.ReadInto(&metrics);
+  EXPECT_EQ(metrics.stall(StallCause::kMemtables).count, 1u);
+  EXPECT_EQ(metrics.stall(StallCause::kLevel0Files).count, 1u);
 }
 
 TEST(WriteController, NoWriteWaitsForACompactionThatHasFailed) {

@@ -648,9 +648,13 @@ void IngestAmidWrites(IngestWorld& world) {
 constexpr char kAmidWrites[] = "a=0+1+3 m=2+3 o=2 z=1 |a=0+1+3 m=2+3 o=2 z=1 ";
 
 TEST(Ingester, WritesAroundItReachTablesOnEveryWay) {
-  for (const std::string_view way : {"flush", "replay", "resume", "copy"}) {
+  for (const std::string_view way :
+       {"flush", "replay", "resume", "copy", "repair"}) {
     SCOPED_TRACE(way);
-    IngestWorld world;
+    const auto disk = std::make_shared<MemoryFileSystem>();
+    IngestWorld world(disk);
+    world.options.disable_auto_compactions = true;
+    world.Reopen();
     world.Must(world.db->Merge({}, world.second, "a", ""));  // Names it.
     world.Must(world.db->Merge({}, "a", ""));
     IngestAmidWrites(world);
@@ -661,12 +665,24 @@ TEST(Ingester, WritesAroundItReachTablesOnEveryWay) {
       ASSERT_FALSE(world.db->Put({}, "lost", "").ok());
       ASSERT_OK(world.db->Resume());
     }
-    if (way == "copy") {
+    if (way == "repair") {  // It rewrites the ingested tables.
+      const std::vector<LiveTable> tables = world.db->GetLiveTables().value();
+      world.db.reset();
+      for (const LiveTable& table : tables) {
+        if (table.smallest_key != "m") continue;
+        std::string bytes = disk->GetBytes("/db/" + table.file_name).value();
+        bytes.back() = '?';
+        ASSERT_OK(disk->SetBytes("/db/" + table.file_name, bytes));
+      }
+      ASSERT_OK(DB::Repair(world.options, "/db").status());
+    }
+    if (way == "copy" || way == "repair") {
       const auto reader = DB::OpenReadOnly(world.options, "/db").value();
       ASSERT_OK(reader->CreateCheckpoint({}, "/copy").status());
       EXPECT_EQ(world.StateOf(*DB::Open(world.options, "/copy").value()),
                 kAmidWrites);
     }
+    if (way == "repair") world.Reopen();
     EXPECT_EQ(world.State(), kAmidWrites);
     world.Must(world.db->CompactRange({}, {}, {}));
     EXPECT_EQ(world.State(), kAmidWrites);
