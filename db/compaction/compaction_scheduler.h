@@ -154,6 +154,22 @@ class CompactionScheduler {
   // `claims` reserve, until the next call.
   void Reserve(Claims claims) { reserved_ = std::move(claims); }
 
+  // An ingestion is about to add tables to level 0 while memtables have changes
+  // up to `sequence`. Until these are flushed, no merge within that level takes
+  // a table that is newer than the last flush.
+  void ExpectFlushThrough(SequenceNumber sequence) {
+    expected_flush_ = sequence;
+  }
+  // The tables have all changes up to `sequence`.
+  void NoteFlushedThrough(SequenceNumber sequence) { flushed_ = sequence; }
+
+  // Between these calls a thread waits for the split of huge tables. That then
+  // comes before other automatic compactions, and runs even during their pause.
+  void BeginAwaitingSplits() { ++split_waiters_; }
+  void EndAwaitingSplits() { --split_waiters_; }
+  // Does such a split run, or is there one that has room on the disk?
+  bool Splits(const VersionPtr& version, const Moment& moment) const;
+
   // For the throttle of writes; see CompactionDebt.
   uint64_t PendingBytes(const Version& version) const;
 
@@ -191,6 +207,9 @@ class CompactionScheduler {
                                LeveledPickerState& state) const;
   std::optional<Choice> ChooseManual(const VersionPtr& version,
                                      Claims& claims) const;
+  std::optional<Choice> ChooseSplit(const VersionPtr& version,
+                                    const Claims& claims,
+                                    const Moment& moment) const;
   std::optional<Choice> ChooseUnmeasured(const VersionPtr& version) const;
   CompactionSpace SpaceLeft(const Moment& moment) const;
   void NoteNoSpace(const Choice& choice, const VersionPtr& version,
@@ -207,6 +226,8 @@ class CompactionScheduler {
   const ColumnFamilyOptions& options_;
   LeveledPickerState state_;
   Claims reserved_;
+  SequenceNumber expected_flush_ = 0;
+  SequenceNumber flushed_ = 0;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Running> running_;                      // By id.
   std::vector<std::shared_ptr<ManualCompaction>> requests_;  // Not done.
@@ -217,6 +238,7 @@ class CompactionScheduler {
   // full.
   uint64_t largest_budget_ = UINT64_MAX;
   int failed_splits_ = 0;  // In a row.
+  int split_waiters_ = 0;
   absl::Duration split_at_ = -absl::InfiniteDuration();
   // The inputs of plans that have ended because a new snapshot saw what a
   // filter had changed. Their next plan skips the filter, so it gets through.

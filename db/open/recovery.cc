@@ -1,6 +1,7 @@
 #include "db/open/recovery.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -53,9 +54,19 @@ class Replayer {
             std::max(deps.write_buffer_size,
                      state.sources.size() > 1 ? deps.families_bytes : 0),
             kMaxMemtableBytes)),
-        memtables_(state.manifest, state.sources) {}
+        memtables_(state.manifest, state.sources) {
+    for (const auto& [level, table] : state.manifest.tables) {
+      if (level == 0) level0_.emplace(table.largest_sequence, table.family);
+    }
+  }
 
   absl::Status Apply(std::string_view batch, SequenceNumber first) {
+    // A new table must not enclose one that was ingested into level 0.
+    while (!level0_.empty() && level0_.begin()->first < first) {
+      LISSOM_RETURN_IF_ERROR(
+          Flush(memtables_.families()[level0_.begin()->second]));
+      level0_.erase(level0_.begin());
+    }
     LISSOM_RETURN_IF_ERROR(memtables_.Add(batch, first, &state_.features));
     if (memtables_.content_bytes() <= max_bytes_) return absl::OkStatus();
     // Free a quarter of the memory. With many families a single one frees
@@ -106,6 +117,9 @@ class Replayer {
   RecoveredState& state_;
   const size_t max_bytes_;  // Of all memtables together.
   ReplayMemtables memtables_;
+  // Sequence and family of the tables of level 0 that the replay has not
+  // passed.
+  std::set<std::pair<SequenceNumber, uint32_t>> level0_;
   FamilyVersions versions_;  // Empty until one of them is needed.
 };
 
