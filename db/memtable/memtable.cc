@@ -284,6 +284,20 @@ uint32_t Memtable::MultiGet(std::span<const LookupKey* const> keys,
   return answered;
 }
 
+bool Memtable::GetWithoutRangeDeletes(const LookupKey& key,
+                                      Entry* entry) const {
+  if (!used_.load(std::memory_order_relaxed) ||
+      !rep_->filter.MayContain(key.hash)) {
+    return false;
+  }
+  const StoredEntry* const found = rep_->list.FindVersion(key.seek_key());
+  if (found == nullptr) return false;
+  *entry = {.kind = TrailerKind(found->trailer),
+            .sequence = TrailerSequence(found->trailer),
+            .value = found->value()};
+  return true;
+}
+
 std::optional<std::string_view> Memtable::FindFalseEqual(
     std::string_view user_key) const {
   EntryList::Cursor cursor(rep_->list);

@@ -110,6 +110,8 @@ class Memtable final : public RefCounted {
   static constexpr size_t kMaxKeys = 32;
   uint32_t MultiGet(std::span<const LookupKey* const> keys,
                     Entry* entries) const;
+  // Does the same as Get, but does not look at range deletes.
+  bool GetWithoutRangeDeletes(const LookupKey& key, Entry* entry) const;
 
   // Returns a key that the comparator calls equal to `user_key` although its
   // bytes differ. No comparator may do that, because such entries would hide

@@ -46,6 +46,7 @@ class DbIterator final : public Iterator {
         table_options_(ScanOptionsOf(options, bounds_, core_->clock.get())),
         has_deadline_(table_options_.clock != nullptr),
         allows_unprepared_(options.allow_unprepared_value),
+        ignores_range_deletes_(options.ignore_range_deletes),
         max_skipped_(options.max_skipped_entries == 0
                          ? std::numeric_limits<uint64_t>::max()
                          : options.max_skipped_entries) {
@@ -265,6 +266,7 @@ class DbIterator final : public Iterator {
     DropInner();
     const View& view = *point_.view;
     const bool range_deletes = ViewRangeDeletes::Exist(view);
+    shows_removed_ = range_deletes && ignores_range_deletes_;
     // If the active memtable is empty, all that it will get is too new for this
     // iterator. Range deletes need the numbers of all sources, though.
     const bool without_active = !range_deletes && !view.memtables().empty() &&
@@ -274,7 +276,7 @@ class DbIterator final : public Iterator {
         NewViewIterator(core_->order, view, bounds_, first_source_,
                         table_options_, &pins_, &status, core_->metrics);
     merged_ = merged.get();
-    if (merged != nullptr && range_deletes) {
+    if (merged != nullptr && range_deletes && !shows_removed_) {
       merged = NewRangeDeleteIterator(
           std::move(merged),
           ViewRangeDeletes(core_->order, SourcesOf(view, bounds_),
@@ -345,6 +347,7 @@ class DbIterator final : public Iterator {
   }
 
   [[gnu::noinline]] void TellOfTombstones() {
+    if (shows_removed_) return;  // Other iterators may never come to them.
     CountSkippedTombstones(*core_, *point_.view, bounds_,
                            first_source_ + SourceOfEntry(*merged_),
                            inner_.key());
@@ -588,7 +591,8 @@ class DbIterator final : public Iterator {
   [[gnu::noinline]] bool TakeMergedValue() {
     shown_ = Shown::kCopy;
     return Check(FoldMergedEntry(
-        {inner_, key_, *core_, *point_.view, table_options_, reverse_},
+        {inner_, key_, *core_, *point_.view, table_options_, reverse_,
+         shows_removed_},
         [this] { return LookAtClock() ? absl::OkStatus() : status_; },
         &value_));
   }
@@ -664,6 +668,7 @@ class DbIterator final : public Iterator {
   const TableReadOptions table_options_;
   const bool has_deadline_;
   const bool allows_unprepared_;
+  const bool ignores_range_deletes_;
   const uint64_t max_skipped_;
 
   ReadPoint point_;
@@ -672,6 +677,7 @@ class DbIterator final : public Iterator {
   const InternalIterator* merged_ = nullptr;  // Owned by inner_.
   size_t first_source_ = 0;     // Of the view's sources, the first in merged_.
   EntryRun run_{core_->order};  // In a block of inner_.
+  bool shows_removed_ = false;  // The View has range deletes that it ignores.
   bool valid_ = false;
   bool reverse_ = false;
   Shown shown_ = Shown::kInner;

@@ -8,7 +8,8 @@
 //   from several has the sequence of the newest. So nothing is ever
 //   invalidated. A reader may use a value when its walk through the versions
 //   has come to an operand with exactly that sequence. After a put, a delete or
-//   a range delete it does not get there.
+//   a range delete it does not get there. So a read that ignores range deletes
+//   must not use the cache if its View has any.
 //
 // The values are in the block cache, which limits their memory and evicts them.
 // A key has a few slots there. A new value replaces not the one that it was

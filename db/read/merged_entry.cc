@@ -14,6 +14,8 @@ namespace {
 // For many operands. `newest` is the first of them.
 absl::Status FoldLongEntry(const MergedEntry& entry, const BlobReader& blobs,
                            SequenceNumber newest, std::string* value) {
+  FoldCache* const folds =
+      entry.shows_removed ? nullptr : entry.view.folds(entry.core.folds.get());
   LISSOM_ASSIGN_OR_RETURN(
       const Ref<const FoldedValue> folded,
       FoldLongChain({.versions = entry.versions.iterator(),
@@ -21,7 +23,7 @@ absl::Status FoldLongEntry(const MergedEntry& entry, const BlobReader& blobs,
                      .key = entry.key,
                      .newest = newest,
                      .merge_operator = entry.core.merge_operator.get(),
-                     .cache = entry.view.folds(entry.core.folds.get())},
+                     .cache = folds},
                     entry.options));
   value->assign(folded->value());
   if (!entry.reverse) entry.versions.Seek({entry.key, kAfterAllVersions});

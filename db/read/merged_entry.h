@@ -29,6 +29,8 @@ struct MergedEntry {
   // If set, the caller seeks afterwards. Otherwise `versions` ends at an older
   // version of the key, or after the key.
   bool reverse = false;
+  // `versions` shows entries that range deletes of the View have removed.
+  bool shows_removed = false;
 };
 
 // Moves forward through the older versions, and sets *value. With a deadline it

@@ -74,14 +74,18 @@ absl::StatusOr<SequenceNumber> NewestRangeDelete(
 absl::StatusOr<Ref<const FoldedValue>> LookupLongChain(
     const View& view, const LookupKey& key, SequenceNumber newest,
     TableReadOptions options, const MergeOperator* merge_operator,
-    FoldCache* cache, const BlobReader& blobs) {
+    FoldCache* cache, const BlobReader& blobs, bool ignore_range_deletes) {
   options.auto_readahead = true;
   std::vector<TablePin> pins;
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<InternalIterator> it,
       NewVersionIterator(view, key.user_key, options, &pins));
-  LISSOM_ASSIGN_OR_RETURN(const SequenceNumber removed_by,
-                          NewestRangeDelete(view, key, options));
+  SequenceNumber removed_by = 0;
+  if (!ignore_range_deletes) {
+    LISSOM_ASSIGN_OR_RETURN(removed_by, NewestRangeDelete(view, key, options));
+  } else if (ViewRangeDeletes::Exist(view)) {
+    cache = nullptr;  // Other reads may have another value.
+  }
   return FoldLongChain({.versions = *it,
                         .blobs = blobs,
                         .key = key.user_key,
@@ -98,7 +102,7 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
                           const TableReadOptions& options,
                           const MergeOperator* merge_operator,
                           LookupResult* result, FoldCache* cache,
-                          MetricsRecorder* metrics) {
+                          MetricsRecorder* metrics, bool ignore_range_deletes) {
   const SequenceNumber newest = result->operand_sequence;
   LISSOM_DCHECK(newest != 0);
   const BlobReader blobs(*view, options, metrics);
@@ -108,7 +112,7 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
   do {
     run.Add(result->operand_sequence, result->value);
     older.sequence = std::exchange(result->operand_sequence, 0) - 1;
-    status = PointLookup(view, older, options, result);
+    status = PointLookup(view, older, options, result, ignore_range_deletes);
     // For operands, a put with expiry is a tombstone (visibility.h).
     if (std::exchange(result->expires, false)) {
       result->operand_sequence = 0;
@@ -121,7 +125,7 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
     LISSOM_ASSIGN_OR_RETURN(
         const Ref<const FoldedValue> folded, view.OutsideEpoch([&] {
           return LookupLongChain(*view, key, newest, options, merge_operator,
-                                 cache, blobs);
+                                 cache, blobs, ignore_range_deletes);
         }));
     SetValue(folded->value(), *folded, result);
     return absl::OkStatus();

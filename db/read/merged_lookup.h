@@ -25,7 +25,8 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
                           const TableReadOptions& options,
                           const MergeOperator* merge_operator,
                           LookupResult* result, FoldCache* cache = nullptr,
-                          MetricsRecorder* metrics = nullptr);
+                          MetricsRecorder* metrics = nullptr,
+                          bool ignore_range_deletes = false);
 
 }  // namespace lissom
 

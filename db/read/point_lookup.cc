@@ -75,11 +75,14 @@ void CountMiss(const PointResult& entry, LookupResult* result) {
   return absl::OkStatus();
 }
 
+// What a lookup does about the range deletes of tables. kIgnored does the same
+// as kNone. It has its own code, so that kNone is inlined in one place only.
+enum class Ranges { kNone, kApplied, kIgnored };
+
 // The tables that may contain a key, newest first. Open tables are searched
 // together. A table that is not open is opened only if the tables before it
-// have no answer, because that needs I/O. kRangeDeletes: some tables may have
-// range deletes.
-template <bool kRangeDeletes>
+// have no answer, because that needs I/O.
+template <Ranges kRanges>
 class Candidates {
  public:
   Candidates(ReadView& view, const LookupKey& key,
@@ -141,6 +144,8 @@ class Candidates {
   absl::Status status() && { return std::move(status_); }
 
  private:
+  static constexpr bool kRangeDeletes = kRanges == Ranges::kApplied;
+
   // Opens `table`. Returns false if that fails; status() then has the error.
   // Not inline, because few lookups need it. Requires: no table is waiting for
   // the search, because the epoch in which it was found ends here.
@@ -204,15 +209,30 @@ Requests AskMemtable(const Memtable& memtable,
   return answered;
 }
 
+// The same without a look at the range deletes of the memtable.
+[[gnu::noinline]] Requests AskEntriesOf(const Memtable& memtable,
+                                        std::span<LookupRequest> requests,
+                                        Requests open) {
+  Requests answered = 0;
+  ForEach(open, [&](size_t i) {
+    Memtable::Entry entry;
+    if (!memtable.GetWithoutRangeDeletes(requests[i].key, &entry)) return;
+    requests[i].status = TakeFrom(memtable, entry, &requests[i].result);
+    answered |= Requests{1} << i;
+  });
+  return answered;
+}
+
 // Searches of tables that are done together, at most one for each request.
 class TableQuestions {
  public:
   TableQuestions(ReadView& view, std::span<LookupRequest> batch,
-                 const TableReadOptions& options)
+                 const TableReadOptions& options, bool ignore_range_deletes)
       : view_(view),
         batch_(batch),
         options_(options),
-        has_range_deletes_((*view).version().has_range_deletes()) {}
+        has_range_deletes_((*view).version().has_range_deletes() &&
+                           !ignore_range_deletes) {}
 
   // Adds a search of `table` for request `i`.
   void Add(const TableFile& table, size_t i) {
@@ -328,13 +348,13 @@ class TableQuestions {
   bool all_open_ = true;
 };
 
-template <bool kRangeDeletes>
+template <Ranges kRanges>
 [[gnu::always_inline]] inline absl::Status LookupInTables(
     ReadView& read_view, const LookupKey& key, const TableReadOptions& options,
     LookupResult* result) {
   const Version& version = (*read_view).version();
   const Version::Target target = version.TargetOf(key.user_key);
-  Candidates<kRangeDeletes> candidates(read_view, key, options, result);
+  Candidates<kRanges> candidates(read_view, key, options, result);
   const Version::Level& newest = version.level(0);
   for (size_t i = 0; i < newest.size(); ++i) {
     if (version.Covers(0, i, target) && candidates.Add(*newest[i], 0)) {
@@ -355,7 +375,7 @@ template <bool kRangeDeletes>
 [[gnu::noinline]] absl::Status LookupWithRangeDeletes(
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
     LookupResult* result) {
-  return LookupInTables<true>(view, key, options, result);
+  return LookupInTables<Ranges::kApplied>(view, key, options, result);
 }
 
 }  // namespace
@@ -371,7 +391,19 @@ absl::Status PointLookup(ReadView& read_view, const LookupKey& key,
   if (view.version().has_range_deletes()) [[unlikely]] {
     return LookupWithRangeDeletes(read_view, key, options, result);
   }
-  return LookupInTables<false>(read_view, key, options, result);
+  return LookupInTables<Ranges::kNone>(read_view, key, options, result);
+}
+
+[[gnu::noinline]] absl::Status PointLookupWithoutRangeDeletes(
+    ReadView& view, const LookupKey& key, const TableReadOptions& options,
+    LookupResult* result) {
+  for (const Ref<const Memtable>& memtable : (*view).memtables()) {
+    Memtable::Entry entry;
+    if (memtable->GetWithoutRangeDeletes(key, &entry)) {
+      return TakeFrom(*memtable, entry, result);
+    }
+  }
+  return LookupInTables<Ranges::kIgnored>(view, key, options, result);
 }
 
 absl::Status TakeUnlessExpired(const ReadTime& time, LookupResult* result) {
@@ -400,20 +432,24 @@ BlobReference ReferenceOfResult(const LookupResult& result) {
 }
 
 void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
-                  const TableReadOptions& options) {
+                  const TableReadOptions& options, bool ignore_range_deletes) {
   LISSOM_DCHECK(requests.size() <= TableReader::kMaxRequests);
   const View& view = *read_view;
   // Requests that have no answer yet.
   auto open = static_cast<Requests>((uint64_t{1} << requests.size()) - 1);
   for (const Ref<const Memtable>& memtable : view.memtables()) {
-    if (!memtable->empty()) open &= ~AskMemtable(*memtable, requests, open);
+    if (memtable->empty()) continue;
+    // A range delete that comes after this look is too new for the requests.
+    open &= ignore_range_deletes && !memtable->range_deletes().empty()
+                ? ~AskEntriesOf(*memtable, requests, open)
+                : ~AskMemtable(*memtable, requests, open);
   }
   const Version& version = view.version();
   std::array<Version::Target, TableReader::kMaxRequests> targets;
   ForEach(open, [&](size_t i) {
     targets[i] = version.TargetOf(requests[i].key.user_key);
   });
-  TableQuestions questions(read_view, requests, options);
+  TableQuestions questions(read_view, requests, options, ignore_range_deletes);
   const Version::Level& newest = version.level(0);
   for (size_t n = 0; n < newest.size() && open != 0; ++n) {
     ForEach(open, [&](size_t i) {

@@ -51,6 +51,20 @@ struct LookupResult {
 // `view`. It allocates nothing if the blocks are cached.
 absl::Status PointLookup(ReadView& view, const LookupKey& key,
                          const TableReadOptions& options, LookupResult* result);
+// The same for ReadOptions::ignore_range_deletes.
+absl::Status PointLookupWithoutRangeDeletes(ReadView& view,
+                                            const LookupKey& key,
+                                            const TableReadOptions& options,
+                                            LookupResult* result);
+// Does one of the two.
+[[gnu::always_inline]] inline absl::Status PointLookup(
+    ReadView& view, const LookupKey& key, const TableReadOptions& options,
+    LookupResult* result, bool ignore_range_deletes) {
+  if (ignore_range_deletes) [[unlikely]] {
+    return PointLookupWithoutRangeDeletes(view, key, options, result);
+  }
+  return PointLookup(view, key, options, result);
+}
 
 // Ends a lookup that has set result->expires, for a reader at `time`. Returns
 // kNotFound, or OK; then result->value is the user's value, unless `apart` is
@@ -75,7 +89,8 @@ struct LookupRequest {
 // than one lookup after the other if the data is not in the processor's cache.
 // Requires: at most TableReader::kMaxRequests requests.
 void PointLookups(ReadView& view, std::span<LookupRequest> requests,
-                  const TableReadOptions& options);
+                  const TableReadOptions& options,
+                  bool ignore_range_deletes = false);
 
 }  // namespace lissom
 

@@ -171,7 +171,7 @@ void Reader::Settle(absl::Status& status) const {
     } else if (!result->apart) {
       return MergedLookup(in, found, options, deps_.merge_operator.get(),
                           result, (*in).folds(core_->folds.get()),
-                          &deps_.metrics);
+                          &deps_.metrics, read.ignore_range_deletes);
     }
     if (!result->apart || wanted == Wanted::kExpiry) return absl::OkStatus();
     return BlobReader(*in, options, &deps_.metrics).Resolve(in, result);
@@ -189,7 +189,8 @@ void Reader::Settle(absl::Status& status) const {
   return view.OutsideEpoch([&] {
     ReadView newer(views_);
     const LookupKey again(key.user_key, Retake(nullptr, newer, &time));
-    absl::Status status = PointLookup(newer, again, options, result);
+    absl::Status status =
+        PointLookup(newer, again, options, result, read.ignore_range_deletes);
     if (result->operand_sequence != 0) status = finish(newer, again);
     if (status.ok() && !result->pin) {
       result->pin = Ref<const RefCounted>(result->owner);
@@ -203,7 +204,8 @@ template <Reader::Wanted kWanted, typename Use>
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
     const ReadOptions& read, MetricsRecorder::Local& metrics, Use use) const {
   LookupResult result;
-  absl::Status status = PointLookup(view, key, options, &result);
+  absl::Status status =
+      PointLookup(view, key, options, &result, read.ignore_range_deletes);
   if (result.operand_sequence != 0) [[unlikely]] {
     status = FinishLookup(view, key, options, read, &result, kWanted);
   }
@@ -307,7 +309,8 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
       requests[i].key = LookupKey(
           keys[begin + i].substr(0, WriteBatch::kMaxKeyBytes + 1), sequence);
     }
-    PointLookups(view, std::span(requests).first(count), table_options);
+    PointLookups(view, std::span(requests).first(count), table_options,
+                 options.ignore_range_deletes);
     uint32_t left = 0;  // Bit i: key i has merge operands, or a blob.
     for (size_t i = 0; i < count; ++i) {
       PinnedValue& value = values[begin + i];

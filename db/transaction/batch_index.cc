@@ -126,8 +126,10 @@ absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(
   std::unique_ptr<Iterator> stored = core.NewIterator(unprepared, handle);
   stored->status().IgnoreError();  // The batch's iterator reports it.
   // A read-only database may get unlogged writes without a new sequence. And
-  // ingested tables may come just before theirs, so that is read last.
+  // ingested tables may come just before theirs, so that is read last. Under
+  // range deletes there are keys that other iterators do not see.
   const bool is_known = core.submitter() != nullptr &&
+                        !options.ignore_range_deletes &&
                         (has_snapshot || !index->has_deletes() ||
                          !family->reader().is_changing()) &&
                         sequence() == read.sequence;

@@ -38,14 +38,14 @@ class SkippedTombstones : public testing::Test {
     version_ = world_.NewVersion();
     core_->tombstones_skipped = [this](uint64_t log) { told_.push_back(log); };
   }
-  std::unique_ptr<Iterator> Over(Ref<const View> view,
-                                 SequenceNumber sequence) const {
+  std::unique_ptr<Iterator> Over(Ref<const View> view, SequenceNumber sequence,
+                                 const ReadOptions& options = {}) const {
     return NewDbIterator(
         core_,
         [view = std::move(view), sequence]() -> absl::StatusOr<ReadPoint> {
           return ReadPoint{view, sequence};
         },
-        {});
+        options);
   }
   uint64_t SkippedIn(int level, size_t index) const {
     return version_->level(level)[index]->skipped_tombstones();
@@ -88,6 +88,17 @@ TEST_F(SkippedTombstones, AreNotCountedIfTheReadPointIsOlder) {
   const auto it = Over(world_.ViewOf(version_), 5);
   EXPECT_EQ(Forward(*it).size(), kKeys + 1u);
   EXPECT_EQ(Backward(*it).size(), kKeys + 1u);
+  EXPECT_EQ(SkippedIn(0, 1), 0u);
+}
+
+TEST_F(SkippedTombstones, AreNotCountedUnderARangeDeleteThatIsIgnored) {
+  const Ref<Memtable> active = Memtable::Create(world_.order(), 1);
+  active->AddRangeDelete({{"a", "z"}, 21});
+  const auto it = Over(
+      MakeRef<const View>(std::vector<Ref<const Memtable>>{active}, version_),
+      25, {.ignore_range_deletes = true});
+  it->SeekToFirst();
+  EXPECT_EQ(Shown(*it), "z=young");
   EXPECT_EQ(SkippedIn(0, 1), 0u);
 }
 
