@@ -1,4 +1,4 @@
-// ExpiryClock decides whether a value has expired.
+// ExpiryClock gives the time that decides whether a value has expired.
 //
 // Idea: the wall clock may jump back, but a value that was taken for expired
 //   must not come back. So the clock remembers the latest time that it has
@@ -44,16 +44,9 @@ class ExpiryClock {
       return wall < expiry && expiry <= expired;
     }
   };
-  // In this order, or a value that expires in between would look like a step
-  // back.
-  Reading Read() const { return {.expired = expired_time(), .wall = Wall()}; }
 
-  // Has a value with this expiry expired for a reader at `time`? If so, it has
-  // for all reads that begin later, too.
-  bool HasExpired(ExpiryTime expiry, ExpiryTime time) {
-    if (expiry > time) return false;
-    Raise(expiry);
-    return true;
+  ExpiryTime Wall() const {
+    return wall_ == nullptr ? 1 : ToExpiryTime(wall_->Now());
   }
 
   // Values up to this time were taken for expired.
@@ -65,10 +58,6 @@ class ExpiryClock {
   }
 
  private:
-  ExpiryTime Wall() const {
-    return wall_ == nullptr ? 1 : ToExpiryTime(wall_->Now());
-  }
-
   const std::shared_ptr<Clock> wall_;
   // Sequentially consistent: it is raised before an answer is returned or a
   // View is published, and read after the View.

@@ -139,18 +139,20 @@ class Attempt {
   // kUnavailable: the column families, or their merge operators, have changed
   // since the manifest was read. The frozen logs may have changes that came
   // after that. Together with the old families these would be a state that
-  // never existed.
+  // never existed. Likewise their values may need a new ExpiryStep.
   absl::Status CheckFamilies(const ManifestState& now) const {
     if (now.last_family == manifest_.last_family &&
-        now.families == manifest_.families) {
+        now.families == manifest_.families &&
+        !HasClockGoneBack(manifest_, now)) {
       return absl::OkStatus();
     }
     const std::string path =
         ManifestFileName(deps_.directory, now.manifest_number);
-    return WithDetail(
-        absl::UnavailableError(absl::StrCat(
-            path, ": the writer has changed the column families; open again")),
-        {.file = path});
+    return WithDetail(absl::UnavailableError(absl::StrCat(
+                          path,
+                          ": the writer has changed the column families, or "
+                          "its clock has gone back; open again")),
+                      {.file = path});
   }
 
   absl::Status Replay(const ManifestState& now) {

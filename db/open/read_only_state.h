@@ -79,6 +79,13 @@ struct ReadOnlyState : ReadOnlyTree {
 // errors are those of ReadManifest and ReplayLogs.
 absl::StatusOr<ReadOnlyState> LoadReadOnlyState(const ReadOnlyDeps& deps);
 
+// Would `before` take values for expired that were written after an edit of
+// `now`, although they are not?
+inline bool HasClockGoneBack(const ManifestState& before,
+                             const ManifestState& now) {
+  return ExpiredTimesOf(now).newest() < ExpiredTimesOf(before).newest();
+}
+
 // Reads only the manifest. The errors are the same.
 absl::StatusOr<ManifestState> LoadManifest(
     const std::shared_ptr<FileSystem>& files, const std::string& directory);

@@ -6,11 +6,15 @@
 //   a new clock. What the old one had reached then holds only for the older
 //   sequences (ExpiredTimes). All expiry times remain times of the wall clock,
 //   so a restart needs to know nothing but those steps.
+// Readers: one from before a jump keeps its later time. So a reader raises the
+//   clock only to a time that the wall clock still shows. Otherwise it begins
+//   an era in which its time holds only up to its own sequence.
 // Invariant: a reader keeps one era, and sees no write of a later one.
 // Threads: thread-safe.
 #ifndef LISSOM_DB_READ_EXPIRY_ERA_H_
 #define LISSOM_DB_READ_EXPIRY_ERA_H_
 
+#include <atomic>
 #include <memory>
 #include <utility>
 
@@ -19,13 +23,17 @@
 
 namespace lissom {
 
+class SnapshotList;
+
 class ExpiryEra {
  public:
-  ExpiryEra(std::shared_ptr<Clock> wall, ExpiredTimes before)
-      : clock_(std::move(wall)), before_(std::move(before)) {
+  ExpiryEra(SnapshotList& list, std::shared_ptr<Clock> wall,
+            ExpiredTimes before)
+      : list_(list), clock_(std::move(wall)), before_(std::move(before)) {
     clock_.Raise(before_.newest());
   }
 
+  SnapshotList& list() const { return list_; }
   ExpiryClock& clock() { return clock_; }
   // What had expired when the era began, and what has by now.
   const ExpiredTimes& before() const { return before_; }
@@ -35,21 +43,52 @@ class ExpiryEra {
     return times;
   }
 
+  // A reader claims a time, reads the wall clock, and only then raises the
+  // clock. A write reads the wall clock and then the claim. So at least one of
+  // them notices a jump that comes between their readings.
+  void Claim(ExpiryTime time) {
+    ExpiryTime known = claimed();
+    while (known < time && !claimed_.compare_exchange_weak(known, time)) {
+    }
+  }
+  ExpiryTime claimed() const { return claimed_.load(); }
+
+  // Returns what the next era must know. It misses nothing that was raised or
+  // claimed before has_ended() returned false.
+  ExpiredTimes End() {
+    has_ended_.store(true);
+    return Expired();
+  }
+  bool has_ended() const { return has_ended_.load(); }
+
  private:
+  SnapshotList& list_;
   ExpiryClock clock_;
   const ExpiredTimes before_;
+  // Both are sequentially consistent.
+  std::atomic<ExpiryTime> claimed_{0};
+  std::atomic<bool> has_ended_{false};
 };
 
 // When a read takes place. Eras live as long as their SnapshotList.
 struct ReadTime {
   ExpiryEra* era = nullptr;  // Null: the time is not known.
   ExpiryTime time = 0;
+  SequenceNumber last = 0;  // The read sees no later sequence.
 
-  // As ExpiryClock::HasExpired, for a value with this sequence.
+  // Has a value with this expiry and sequence expired for the read? If so, it
+  // has for all reads that begin later, too. Throws what allocations and the
+  // wall clock throw.
   bool HasExpired(ExpiryTime expiry, SequenceNumber sequence) const {
-    return era->clock().HasExpired(expiry, time) ||
-           expiry <= era->before().For(sequence);
+    if (expiry > time) return expiry <= era->before().For(sequence);
+    if (expiry > era->clock().expired_time() || era->has_ended()) {
+      NoteExpired(expiry, sequence);
+    }
+    return true;
   }
+
+ private:
+  void NoteExpired(ExpiryTime expiry, SequenceNumber sequence) const;
 };
 
 }  // namespace lissom

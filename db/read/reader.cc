@@ -117,11 +117,14 @@ Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
     if (time != nullptr) *time = SnapshotList::TimeOf(*snapshot);
     return snapshot->sequence();
   }
+  if (state != nullptr) {
+    if (time != nullptr) *time = deps_.snapshots->Now(state->sequence());
+    return state->sequence();
+  }
   while (true) {
-    if (time != nullptr) *time = deps_.snapshots->Now();
-    if (state != nullptr) return state->sequence();
+    if (time != nullptr) *time = deps_.snapshots->Now(LatestSequence());
     const SequenceNumber sequence = LatestSequence();
-    if (time != nullptr && time->era != &deps_.snapshots->era()) continue;
+    if (time != nullptr && !deps_.snapshots->Extend(*time, sequence)) continue;
     if (IsCurrent(*view)) return sequence;
     view.Replace(*views_.current());
   }
@@ -138,12 +141,12 @@ ReadPoint Reader::PointOf(const Snapshot* snapshot) const {
 absl::StatusOr<ExpiryTime> Reader::TimeOfRead(
     const ReadOptions& options) const {
   if (options.snapshot == nullptr) {
-    return std::min(deps_.snapshots->ReadClock().wall, kNeverExpires - 1);
+    return std::min(deps_.snapshots->expiry_clock().Wall(), kNeverExpires - 1);
   }
   if (!deps_.snapshots->Owns(*options.snapshot)) return ForeignSnapshot();
-  const auto [era, time] = SnapshotList::TimeOf(*options.snapshot);
-  if (time > era->clock().expired_time()) return time;
-  return std::min(time, era->clock().Read().wall);
+  const ReadTime then = SnapshotList::TimeOf(*options.snapshot);
+  if (then.time > then.era->clock().expired_time()) return then.time;
+  return std::min(then.time, then.era->clock().Wall());
 }
 
 void Reader::Publish(Ref<const View> view) {
@@ -178,7 +181,7 @@ void Reader::Settle(absl::Status& status) const {
   };
   if (!result->expires) return finish(view, key);
   time = read.snapshot != nullptr ? SnapshotList::TimeOf(*read.snapshot)
-                                  : deps_.snapshots->Now();
+                                  : deps_.snapshots->Now(key.sequence);
   if (read.snapshot != nullptr || deps_.shown != nullptr ||
       PendingExpiry(*result) > time.time ||
       (IsCurrent(*view) && LatestSequence() == key.sequence)) {

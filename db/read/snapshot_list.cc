@@ -20,7 +20,9 @@ class SnapshotList::Handle final : public Snapshot {
   }
 
   uint64_t sequence() const override { return point_.first; }
-  ReadTime time() const { return {.era = era_, .time = point_.second}; }
+  ReadTime time() const {
+    return {.era = era_, .time = point_.second, .last = sequence()};
+  }
   const ShownState* state() const { return state_.get(); }
   const SnapshotList* list() const { return list_.get(); }
 
@@ -53,13 +55,21 @@ void SnapshotList::AwaitResume() {
 
 std::unique_ptr<const Snapshot> SnapshotList::Take(
     Ref<const ShownState> state) {
-  // The user's clock is not called under the lock.
-  ReadTime now = Now();
-  MutexLock lock(mu_);
-  for (AwaitResume(); now.era != &era(); AwaitResume()) {
-    MutexUnlock unlock(mu_);
-    now = Now();
+  while (true) {
+    // The user's clock is not called under the lock.
+    ReadTime now = Now(visible_.load(std::memory_order_acquire));
+    std::unique_ptr<const Snapshot> snapshot = TakeAt(now, state);
+    if (snapshot != nullptr && Extend(now, snapshot->sequence())) {
+      return snapshot;
+    }
   }
+}
+
+std::unique_ptr<const Snapshot> SnapshotList::TakeAt(
+    const ReadTime& now, const Ref<const ShownState>& state) {
+  MutexLock lock(mu_);
+  AwaitResume();
+  if (now.era != &era()) return nullptr;
   // The time comes before the sequence. In the other order, a value that was
   // replaced in between could seem to have expired.
   ExpiryTime time = now.era->clock().NotBefore(now.time);
@@ -70,8 +80,7 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
       time);
   const auto entry = points_.insert(point);
   try {
-    return std::make_unique<Handle>(shared_from_this(), point, now.era,
-                                    std::move(state));
+    return std::make_unique<Handle>(shared_from_this(), point, now.era, state);
   } catch (...) {
     points_.erase(entry);  // No Handle would do it.
     throw;
@@ -114,8 +123,16 @@ ExpiryTime SnapshotList::ExpiredForAll() {
   return EarliestTime(now);
 }
 
-[[gnu::cold]] void SnapshotList::SwitchTo(ExpiredTimes before) {
-  eras_.push_back(std::make_unique<ExpiryEra>(wall_, std::move(before)));
+[[gnu::cold]] ExpiredTimes SnapshotList::EndEra() {
+  ExpiredTimes times = era().End();
+  times.Raise(latest_job_time_.load());
+  return times;
+}
+
+[[gnu::cold]] void SnapshotList::SwitchTo(ExpiredTimes before,
+                                          ExpiryTime claimed) {
+  eras_.push_back(std::make_unique<ExpiryEra>(*this, wall_, std::move(before)));
+  eras_.back()->Claim(claimed);
   era_.store(eras_.back().get(), std::memory_order_release);
   of_earlier_eras_ = points_.size();
   job_times_.clear();
@@ -131,32 +148,78 @@ void SnapshotList::NoteJobTimes() {
 
 [[gnu::cold]] void SnapshotList::BeginEra(SequenceNumber last) {
   MutexLock lock(mu_);
-  ExpiredTimes times = era().Expired();
-  times.Raise(latest_job_time_.load());
+  ExpiredTimes times = EndEra();
   times.Lower({.after = last, .time = 0});
   SwitchTo(std::move(times));
 }
 
-[[gnu::cold]] void SnapshotList::Follow(const ExpiredTimes& times) {
-  const std::vector<ExpiryStep>& known = era().before().steps;
-  const auto first_new = std::find_if(
-      times.steps.begin(), times.steps.end(), [&](const ExpiryStep& step) {
-        return known.empty() || step.after > known.back().after;
-      });
-  if (first_new == times.steps.end()) {
-    return expiry_clock().Raise(times.newest());
-  }
-  // Reads here have seen no value after that step.
-  ExpiredTimes own = era().Expired();
-  own.Lower({.after = first_new->after, .time = 0});
+[[gnu::cold]] void SnapshotList::Follow(const ExpiredTimes& times,
+                                        SequenceNumber shown) {
+  const auto adds_nothing = [&](const ExpiredTimes& own) {
+    return ExpiredByEither(own, times) == own;
+  };
+  const bool has_gone_back =
+      ExpiredForWrites() > times.newest() && ReadClock().has_gone_back();
+  if (!has_gone_back && adds_nothing(era().Expired())) return;
   MutexLock lock(mu_);
+  expiry_clock().Raise(times.newest());
+  if (!has_gone_back && adds_nothing(era().Expired())) return;
+  ExpiredTimes own = EndEra();
+  if (has_gone_back) own.Lower({.after = shown, .time = 0});
   SwitchTo(ExpiredByEither(own, times));
 }
 
+ExpiryClock::Reading SnapshotList::ReadClock() const {
+  // The first look is needed, or a value that expires in between would seem to
+  // be a jump back. For the second one see ExpiryEra::Claim.
+  for (ExpiryTime expired = ExpiredForWrites();;) {
+    const ExpiryTime wall = expiry_clock().Wall();
+    const ExpiryTime before = std::exchange(expired, ExpiredForWrites());
+    if (expired <= std::max(before, wall)) {
+      return {.expired = expired, .wall = wall};
+    }
+  }
+}
+
+void ReadTime::NoteExpired(ExpiryTime expiry, SequenceNumber sequence) const {
+  SnapshotList& list = era->list();
+  while (true) {
+    ExpiryEra& now = list.era();
+    if (expiry <= now.before().For(sequence)) return;
+    if (expiry > now.clock().expired_time()) {
+      now.Claim(expiry);
+      if (now.clock().Wall() < expiry) return list.AdoptTimeOf(*this);
+      now.clock().Raise(expiry);
+    }
+    if (!now.has_ended()) return;
+    MutexLock lock(list.mu_);         // Waits for the next era.
+    if (&list.era() == &now) return;  // There was no memory for it.
+  }
+}
+
+// It takes the time of the read, and not that of one value, so that each read
+// begins at most one era.
+[[gnu::cold]] void SnapshotList::AdoptTimeOf(const ReadTime& read) {
+  const ExpiredTimes of_read = {.oldest = read.time,
+                                .steps = {{.after = read.last, .time = 0}}};
+  MutexLock lock(mu_);
+  const ExpiredTimes times = EndEra();
+  SwitchTo(ExpiredByEither(times, of_read), era().claimed());
+}
+
+// It delegates, so that the destructor runs if the wall clock throws.
 SnapshotList::Expiring::Expiring(SnapshotList& list, ExpiryTime first,
                                  ExpiryTime last)
-    : list_(list), era_(&list.era()) {
+    : Expiring(list) {
   if (first == 0) return;
+  Enter(first, last);
+  // A write may have come after a jump back, and before it could see the job.
+  if (time_ != 0 && clock().Now() < time_) Leave();
+}
+
+SnapshotList::Expiring::~Expiring() { Leave(); }
+
+void SnapshotList::Expiring::Enter(ExpiryTime first, ExpiryTime last) {
   const ExpiryTime now = era_->clock().Now();
   MutexLock lock(list_.mu_);
   if (era_ != &list_.era()) return;  // `now` is out of date.
@@ -170,12 +233,13 @@ SnapshotList::Expiring::Expiring(SnapshotList& list, ExpiryTime first,
   time_ = time;
 }
 
-SnapshotList::Expiring::~Expiring() {
-  if (time_ == 0) return;
+void SnapshotList::Expiring::Leave() {
+  const ExpiryTime time = std::exchange(time_, 0);
+  if (time == 0) return;
   MutexLock lock(list_.mu_);
   if (era_ != &list_.era()) return;
   std::vector<ExpiryTime>& times = list_.job_times_;
-  times.erase(std::find(times.begin(), times.end(), time_));
+  times.erase(std::find(times.begin(), times.end(), time));
   list_.NoteJobTimes();
 }
 

@@ -57,29 +57,36 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
 
   ExpiryEra& era() const { return *era_.load(std::memory_order_acquire); }
   ExpiryClock& expiry_clock() const { return era().clock(); }
-  // The time of a read that begins now. Throws what the wall clock throws.
-  ReadTime Now() const {
+  // The time of a read that begins now, at a sequence that is visible already.
+  // This and the next one throw what the wall clock throws.
+  ReadTime Now(SequenceNumber last) const {
     ExpiryEra& now = era();
-    return {.era = &now, .time = now.clock().Now()};
+    return {.era = &now, .time = now.clock().Now(), .last = last};
+  }
+  // Lets the read see the writes up to `last`, too. False: its time may be
+  // wrong for them, because an era has begun or the wall clock has gone back.
+  bool Extend(ReadTime& read, SequenceNumber last) const {
+    return read.era == &era() && (std::exchange(read.last, last) >= last ||
+                                  read.era->clock().Now() >= read.time);
   }
   // The time by which reads at this snapshot tell what has expired.
   static ReadTime TimeOf(const Snapshot& snapshot);
   // A new value that expires by this time would be gone at once, or when a
-  // running job ends.
+  // running job or read ends.
   ExpiryTime ExpiredForWrites() const {
     const ExpiryTime of_jobs = latest_job_time_.load();  // First: see there.
-    return std::max(of_jobs, expiry_clock().expired_time());
+    ExpiryEra& now = era();
+    return std::max({of_jobs, now.claimed(), now.clock().expired_time()});
   }
-  // That time, and then the wall clock.
-  ExpiryClock::Reading ReadClock() const {
-    return {.expired = ExpiredForWrites(), .wall = expiry_clock().Read().wall};
-  }
+  // That time and the wall clock, as they were at one moment.
+  ExpiryClock::Reading ReadClock() const;
   // Begins an era for the sequences above `last`. Requires: none of them is
   // visible.
   void BeginEra(SequenceNumber last);
-  // Takes for expired what a manifest says, too. Requires: no value after a new
-  // step is visible, and only one thread at a time calls this and BeginEra.
-  void Follow(const ExpiredTimes& times);
+  // Takes for expired what a manifest says, too. If the wall clock has gone
+  // back, what has expired here so far holds only up to the sequence `shown`.
+  // Requires: no later sequence is visible.
+  void Follow(const ExpiredTimes& times, SequenceNumber shown = 0);
   // Returns the time up to which values have expired for all readers. Cost: a
   // look at every snapshot, like ForJob.
   ExpiryTime ExpiredForAll();
@@ -100,6 +107,10 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
     ExpiryClock& clock() const { return era_->clock(); }
 
    private:
+    explicit Expiring(SnapshotList& list) : list_(list), era_(&list.era()) {}
+    void Enter(ExpiryTime first, ExpiryTime last);
+    void Leave();
+
     SnapshotList& list_;
     ExpiryEra* era_;
     ExpiryTime time_ = 0;
@@ -147,12 +158,21 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
 
  private:
   class Handle;
+  friend struct ReadTime;
 
   using Point = std::pair<SequenceNumber, ExpiryTime>;
 
+  // Null: the era of `now` has ended.
+  std::unique_ptr<const Snapshot> TakeAt(const ReadTime& now,
+                                         const Ref<const ShownState>& state);
+  // Begins an era in which all has expired that has for `read`.
+  void AdoptTimeOf(const ReadTime& read);
   void Release(Point point, const ExpiryEra* its_era);
   void AwaitResume() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void SwitchTo(ExpiredTimes before) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Returns what has expired, also for running jobs. Call SwitchTo next.
+  ExpiredTimes EndEra() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void SwitchTo(ExpiredTimes before, ExpiryTime claimed = 0)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void NoteJobTimes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   ExpiryTime EarliestTime(ExpiryTime now) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -204,7 +204,7 @@ absl::Status ReadOnlyDb::CatchUp() {
       next->families = FamiliesOf(*next, before.get());
     }
     // The writer's compactions may have dropped what expired by these times.
-    snapshots_->Follow(ExpiredTimesOf(*next->manifest));
+    snapshots_->Follow(ExpiredTimesOf(*next->manifest), before->last_sequence);
     // Nothing can fail from here on. A read that no longer finds its family
     // must see why.
     if (next->families != before->families) {

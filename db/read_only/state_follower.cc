@@ -21,12 +21,6 @@ bool HaveSameFamilies(const ManifestState& a, const ManifestState& b) {
   return a.last_family == b.last_family && a.families == b.families;
 }
 
-bool HasNewExpiryStep(const ManifestState& now, const ManifestState& before) {
-  return !now.expiry_steps.empty() &&
-         (before.expiry_steps.empty() ||
-          now.expiry_steps.back().after > before.expiry_steps.back().after);
-}
-
 absl::Status RecordError(const LogTail& tail, std::string_view what) {
   return CorruptionError(tail.path(), tail.offset(), what);
 }
@@ -131,7 +125,7 @@ absl::Status StateFollower::RunRound() {
       const std::optional<ManifestNews> later,
       ReadManifestNews(deps_.file_system, deps_.directory, *manifest_));
   // Likewise, their values would seem to have expired without a new step.
-  if (later.has_value() && HasNewExpiryStep(later->state, *manifest_)) {
+  if (later.has_value() && HasClockGoneBack(*manifest_, later->state)) {
     return absl::UnavailableError("the writer's clock has gone back");
   }
   if (!later.has_value() || HaveSameFamilies(later->state, *manifest_)) {

@@ -58,6 +58,8 @@ struct ExpiredTimes {
       steps.push_back(step);
     }
   }
+
+  friend bool operator==(const ExpiredTimes&, const ExpiredTimes&) = default;
 };
 
 // What has expired by `a` or by `b`.

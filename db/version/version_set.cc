@@ -353,6 +353,10 @@ VersionEdit VersionSet::Rep::Complete(VersionEdit edit) {
     edit.expired_time = expired.oldest;
     edit.expiry_steps = std::move(expired.steps);
   }
+  // After a crash, new values must not get the sequences before a step.
+  for (const ExpiryStep& step : edit.expiry_steps) {
+    RaiseTo(last_sequence, step.after);
+  }
   edit.needs |= edit.FeaturesOfFields();
   edit.next_file_number = next_file_number.load(std::memory_order_relaxed);
   edit.last_sequence = last_sequence.load(std::memory_order_relaxed);

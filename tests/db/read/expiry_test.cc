@@ -19,6 +19,7 @@
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::expiry_test {
 namespace {
@@ -246,7 +247,121 @@ TEST_F(ClockWentBack, OlderReadersKeepWhatTheySawAndEndNoNewValue) {
   EXPECT_EQ(Scan(*late), "");
   Compact();
   EXPECT_EQ(Scan(early.get()), "a=1 c=3 ");
-  EXPECT_EQ(Get("a") + Get("b"), "-2");
+  EXPECT_EQ(State(), "b=2 ");
+}
+
+TEST_F(ClockWentBack, AnOlderReaderThatFindsAValueExpiredEndsNoNewOne) {
+  options_.expire_after = absl::Seconds(60);
+  const std::function<void()> events[] = {
+      [] {}, [&] { Compact(); }, [&] { Open(disk_); },
+      [&] { Flush(), Open(disk_->CrashImageNow(CrashPolicy::SyncedOnly())); }};
+  for (const bool scans : {false, true}) {
+    for (const std::function<void()>& event : events) {
+      time_->SetNow(At(140));
+      Open();
+      Put("a", "1");
+      Put("late", "0", 230);
+      time_->SetNow(At(200));
+      auto snapshot = db_->GetSnapshot();
+      auto it = db_->NewIterator({});
+      time_->SetNow(At(80));
+      Put("b", "2");
+      EXPECT_EQ(scans ? Scan(*it) : Get("a", snapshot.get()),
+                scans ? "late=0 " : "-");
+      snapshot.reset();
+      it.reset();
+      event();
+      Put("c", "3");
+      IdleUntil(139);
+      EXPECT_EQ(State(), "b=2 c=3 late=0 ");
+      IdleUntil(140);
+      EXPECT_EQ(State(), "late=0 ");
+    }
+  }
+}
+
+TEST_F(ClockWentBack, NoNewValueGetsASequenceThatAnOlderReaderHasSeen) {
+  Open();
+  const ColumnFamily other = db_->CreateColumnFamily(options_, "other").value();
+  Ok(db_->Put({}, other, "flushed", ""));
+  Flush();
+  Ok(db_->CompactRange({}, other, {}, {}));
+  for (int i = 0; i < 5; ++i) Put("a", "1", 200);
+  time_->SetNow(At(200));
+  auto it = db_->NewIterator({});
+  time_->SetNow(At(80));
+  EXPECT_EQ(Scan(*it), "");
+  it.reset();
+  // This saves the time, but does not sync the log.
+  Ok(db_->CompactRange({.rewrite_last_level = true}, other, {}, {}));
+  Open(disk_->CrashImageNow(CrashPolicy::SyncedOnly()));
+  EXPECT_TRUE(NamesTheFeature());
+  Put("b", "2", 140);
+  EXPECT_EQ(State(), "b=2 ");
+}
+
+TEST_F(ClockWentBack, ItMayDoSoAfterAnyReadingOfIt) {
+  options_.expire_after = absl::Seconds(60);
+  const std::function<void()> reads[] = {
+      [&] { Get("a"); }, [&] { Scan(); },
+      [&] { Scan(db_->GetSnapshot().get()); }};
+  for (const std::function<void()>& read : reads) {
+    for (const int reading : {1, 2}) {
+      time_->SetNow(At(140));
+      Open();
+      Put("a", "1");
+      time_->SetNow(At(200));
+      int left = reading;
+      const std::function<void()> jump = [&] {
+        if (--left > 0) {
+          clock_->after_now = jump;
+          return;
+        }
+        time_->SetNow(At(80));
+        Put("b", "2");
+      };
+      clock_->after_now = jump;
+      read();
+      ASSERT_EQ(left, 0);
+      EXPECT_EQ(Get("b"), "2") << reading;
+    }
+  }
+}
+
+TEST_F(ClockWentBack, AFollowersOwnTimeEndsNoNewValue) {
+  options_.expire_after = absl::Seconds(60);
+  for (const bool reads_late : {false, true}) {
+    time_->SetNow(At(140));
+    Open();
+    Put("a", "1");
+    const auto follower = DB::OpenReadOnly(options_, "/db").value();
+    time_->SetNow(At(200));
+    const auto it = follower->NewIterator({});
+    if (!reads_late) Scan(*it);
+    time_->SetNow(At(80));
+    Put("b", "2");  // The writer has seen no value expire.
+    Ok(follower->CatchUp());
+    EXPECT_EQ(Scan(*it), "");
+    EXPECT_EQ(Scan(*follower->NewIterator({})), "b=2 ");
+    time_->SetNow(At(140));
+    EXPECT_EQ(Scan(*follower->NewIterator({})), "");
+  }
+}
+
+TEST_F(ClockWentBack, NoReadOnlyDatabaseGetsAValueWithoutItsStep) {
+  for (const char* point :
+       {"ReadOnly:ManifestRead", "StateFollower:ManifestRead"}) {
+    Begin();
+    Flush();
+    bool is_written = false;
+    SyncPoints::Set(point, [&] {
+      if (!std::exchange(is_written, true)) Put("b", "2");
+    });
+    const auto follower = DB::OpenReadOnly(options_, "/db").value();
+    if (!is_written) Ok(follower->CatchUp());
+    SyncPoints::ClearAll();
+    EXPECT_EQ(Scan(*follower->NewIterator({})), "b=2 late=0 ") << point;
+  }
 }
 
 TEST_F(ClockWentBack, ACompactionRemovesOnlyTheOldValues) {

@@ -26,12 +26,15 @@ namespace lissom {
 struct InterruptedClock final : Clock {
   absl::Time Now() override {
     if (before_now != nullptr) std::exchange(before_now, nullptr)();
-    return time->Now();
+    const absl::Time now = time->Now();
+    if (after_now != nullptr) std::exchange(after_now, nullptr)();
+    return now;
   }
   absl::Duration Monotonic() override { return time->Monotonic(); }
 
   std::shared_ptr<ManualClock> time;
   std::function<void()> before_now;
+  std::function<void()> after_now;
 };
 
 class ExpiryWorld : public ::testing::Test {
