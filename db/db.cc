@@ -2,6 +2,7 @@
 // exceptions into statuses. In a forked child it refuses every call.
 #include "lissom/db.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -627,6 +628,9 @@ absl::Status DB::DropColumnFamily(const ColumnFamily& family) {
     if (name == kDefaultFamilyName) return impl_->DefaultFamily();
     const std::shared_ptr<Family> family = impl_->FindFamily(name);
     if (family != nullptr) return FamilyAccess::HandleOf(family);
+    for (const auto& [its_name, reason] : impl_->UnreadableFamilies()) {
+      if (its_name == name) return reason;
+    }
     return absl::FailedPreconditionError(
         absl::StrCat("there is no column family ", Escape(name)));
   });
@@ -641,6 +645,10 @@ ColumnFamily DB::DefaultColumnFamily() const { return impl_->DefaultFamily(); }
     names.emplace_back(kDefaultFamilyName);
     for (const std::shared_ptr<Family>& family : impl_->OtherFamilies()) {
       names.push_back(family->name);
+    }
+    for (const auto& [name, reason] : impl_->UnreadableFamilies()) {
+      // A CatchUp may have come in between.
+      if (std::ranges::count(names, name) == 0) names.push_back(name);
     }
   });
   return names;

@@ -82,6 +82,11 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual std::vector<std::shared_ptr<Family>> OtherFamilies() = 0;
   // The one of these that has this name, or null.
   virtual std::shared_ptr<Family> FindFamily(std::string_view name) = 0;
+  // The names of the families that exist besides these, but cannot be read with
+  // the options of a read-only database, and why.
+  virtual std::map<std::string, absl::Status> UnreadableFamilies() {
+    return {};
+  }
   virtual absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name) = 0;
   virtual absl::Status DropColumnFamily(const ColumnFamily& family) = 0;

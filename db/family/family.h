@@ -80,6 +80,8 @@ class Family final : public FamilyAccess::Core {
   // The manifest names the merge operator of the family. A leader sets this
   // before it writes the first merge.
   std::atomic<bool> operator_is_named{false};
+  // A read-only database has handed out a handle. Sequentially consistent.
+  std::atomic<bool> is_handed_out{false};
 
  private:
   friend class DbCore;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -88,19 +89,37 @@ class Attempt {
         .cache = deps_.cache,
         .open_tables =
             std::make_shared<OpenTables>(deps_.limits, deps_.cache)});
+    const ManifestState readable = LeaveOutUnreadable(manifest_);
     LISSOM_ASSIGN_OR_RETURN(
-        sources_, SourcesOfFamilies(manifest_, state_.source, deps_.order_of));
+        sources_, SourcesOfFamilies(readable, state_.source, deps_.order_of));
     for (const auto& [family, source] : sources_) {
       if (family != 0) state_.families.push_back({.source = source});
     }
     LISSOM_ASSIGN_OR_RETURN(FamilyVersions versions,
-                            VersionsOf(manifest_, sources_));
+                            VersionsOf(readable, sources_));
     for (ReadOnlyTree* const tree : Trees()) {
       const uint32_t family = tree->source->family;
       tree->merge_operator = MergeOperatorOf(manifest_, family);
       tree->version = std::move(versions[family]);
     }
     return absl::OkStatus();
+  }
+
+  ManifestState LeaveOutUnreadable(ManifestState manifest) {
+    std::set<uint32_t> ids;
+    for (const VersionEdit::Family& family : manifest.families) {
+      if (family.id == 0 || deps_.order_of == nullptr) continue;
+      absl::Status status = deps_.order_of(family).status();
+      if (status.ok()) continue;
+      ids.insert(family.id);
+      state_.unreadable.push_back({family, std::move(status)});
+    }
+    std::erase_if(manifest.families,
+                  [&](const auto& family) { return ids.contains(family.id); });
+    std::erase_if(manifest.tables, [&](const auto& added) {
+      return ids.contains(added.table.family);
+    });
+    return manifest;
   }
 
   // All column families, the default one first.

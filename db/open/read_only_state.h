@@ -36,7 +36,8 @@ struct ReadOnlyDeps {
   // opened at once and stay open, those of the upper levels first, and blob
   // files last. An open file stays readable when the writer removes it.
   size_t open_tables = 4096;
-  OrderOfFamily order_of = nullptr;  // See SourcesOfFamilies.
+  // See SourcesOfFamilies. An error only makes that family unreadable.
+  OrderOfFamily order_of = nullptr;
 };
 
 class TableKeeper;  // Both are in table_keeper.h.
@@ -51,9 +52,16 @@ struct ReadOnlyTree {
   std::shared_ptr<const KeptVersion> kept = nullptr;  // Its open tables.
 };
 
+// A column family that the options do not fit. It has no tree.
+struct UnreadableFamily {
+  VersionEdit::Family family;
+  absl::Status reason;
+};
+
 // That of the default family, and of the others.
 struct ReadOnlyState : ReadOnlyTree {
   std::vector<ReadOnlyTree> families;  // By id, without the default one.
+  std::vector<UnreadableFamily> unreadable;
   SequenceNumber last_sequence = 0;
   struct Logs {
     uint64_t least = 0;  // Number of the oldest needed log.
@@ -75,8 +83,8 @@ struct ReadOnlyState : ReadOnlyTree {
 // is missing or damaged although the directory has not changed meanwhile.
 // kUnavailable, with the name of a file: in every attempt, the writer removed
 // files before they could be opened, or changed the column families.
-// kInvalidArgument: there is no database, or it has another comparator. Other
-// errors are those of ReadManifest and ReplayLogs.
+// kInvalidArgument: there is no database, or its default family has another
+// comparator. Other errors are those of ReadManifest and ReplayLogs.
 absl::StatusOr<ReadOnlyState> LoadReadOnlyState(const ReadOnlyDeps& deps);
 
 // Would `before` take values for expired that were written after an edit of

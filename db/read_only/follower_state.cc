@@ -45,6 +45,7 @@ ReadOnlyState FollowerState::ToCopy() const {
       kept.push_back(file.PathIn(tree.source->directory));
     }
   }
+  state.unreadable = unreadable;
   state.last_sequence = last_sequence;
   state.logs = logs;
   state.files = BesideWriterFiles::WithKeptTables(files, kept);

@@ -48,6 +48,7 @@ class FollowerState final : public ShownState {
   SequenceNumber last_sequence = 0;
   std::shared_ptr<const ShownTrees> trees;
   std::shared_ptr<const ShownFamilies> families;
+  std::vector<UnreadableFamily> unreadable;
   std::shared_ptr<const ManifestState> manifest;  // As in ReadOnlyState.
   std::shared_ptr<BesideWriterFiles> files;
   ReadOnlyState::Logs logs;

@@ -74,6 +74,11 @@ bool StaysIn(const FollowerState& next, const FollowerState& before,
   return next.ViewOf(*(*before.trees)[index + 1]->source) != nullptr;
 }
 
+// For calls that must not miss a family.
+absl::Status CheckHasAll(const std::vector<UnreadableFamily>& unreadable) {
+  return unreadable.empty() ? absl::OkStatus() : unreadable.front().reason;
+}
+
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
@@ -200,7 +205,7 @@ absl::Status ReadOnlyDb::CatchUp() {
     Ref<FollowerState> next = follower_.Show();
     next->families = before->families;
     if (next->manifest != before->manifest) {
-      LISSOM_RETURN_IF_ERROR(CheckMergeOperators(*before, *next));
+      LISSOM_RETURN_IF_ERROR(CheckMergeOperators(*before, next));
       next->families = FamiliesOf(*next, before.get());
     }
     // The writer's compactions may have dropped what expired by these times.
@@ -224,10 +229,12 @@ absl::Status ReadOnlyDb::CatchUp() {
 }
 
 // A Reader keeps the operator that it was made with. So it must not get the
-// operands of another one.
+// operands of another one. A family that nobody has asked for is left out
+// instead, which replaces `next`.
 absl::Status ReadOnlyDb::CheckMergeOperators(const FollowerState& before,
-                                             const FollowerState& next) const {
-  for (const VersionEdit::Family& family : next.manifest->families) {
+                                             Ref<FollowerState>& next) {
+  bool has_left_out = false;
+  for (const VersionEdit::Family& family : next->manifest->families) {
     const ShownTree* const old = before.TreeOf(family.id);
     if (old == nullptr || old->merge_operator == family.merge_operator)
       continue;
@@ -237,9 +244,16 @@ absl::Status ReadOnlyDb::CheckMergeOperators(const FollowerState& before,
                              !CanMerge(*given, old->merge_operator))) {
       continue;
     }
-    LISSOM_RETURN_IF_ERROR(
-        CheckMergeOperator(family, given, source_->directory));
+    absl::Status status = CheckMergeOperator(family, given, source_->directory);
+    if (status.ok()) continue;
+    const auto is_unused = [&](const std::shared_ptr<Family>& shown) {
+      return shown->id == family.id && !shown->is_handed_out.load();
+    };
+    if (std::ranges::none_of(before.families->by_id, is_unused)) return status;
+    follower_.LeaveOut({family, std::move(status)});
+    has_left_out = true;
   }
+  if (has_left_out) next = follower_.Show();
   return absl::OkStatus();
 }
 
@@ -304,9 +318,18 @@ std::vector<std::shared_ptr<Family>> ReadOnlyDb::OtherFamilies() {
 std::shared_ptr<Family> ReadOnlyDb::FindFamily(std::string_view name) {
   const std::shared_ptr<const ShownFamilies> families = State()->families;
   const auto found = families->index_by_name.find(name);
-  return found == families->index_by_name.end()
-             ? nullptr
-             : families->by_id[found->second];
+  if (found == families->index_by_name.end()) return nullptr;
+  families->by_id[found->second]->is_handed_out.store(true);
+  return families->by_id[found->second];
+}
+
+std::map<std::string, absl::Status> ReadOnlyDb::UnreadableFamilies() {
+  const Ref<const FollowerState> state = State();
+  std::map<std::string, absl::Status> reasons;
+  for (const auto& [family, reason] : state->unreadable) {
+    reasons[family.name] = reason;
+  }
+  return reasons;
 }
 
 Metrics ReadOnlyDb::MetricsOf(const FollowerState& state,
@@ -419,6 +442,7 @@ absl::Status ReadOnlyDb::VerifyFiles() {
   for (const std::shared_ptr<Family>& family : OtherFamilies()) {
     LISSOM_RETURN_IF_ERROR(family->reader().VerifyTables(&gone));
   }
+  LISSOM_RETURN_IF_ERROR(CheckHasAll(State()->unreadable));
   if (gone.empty()) return absl::OkStatus();
   // The writer has read every table that it has replaced, so a replaced table
   // needs no check. But a missing table that the manifest still names was not
@@ -494,6 +518,9 @@ absl::StatusOr<uint64_t> ReadOnlyDb::CreateCheckpoint(
   LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*options_.file_system, path));
   // First, so that it has every family that is not dropped afterwards.
   const ReadOnlyState state = StateToCopy();
+  if (options.families.empty()) {
+    LISSOM_RETURN_IF_ERROR(CheckHasAll(state.unreadable));
+  }
   std::vector<uint32_t> families;
   for (const ColumnFamily& family : options.families) {
     LISSOM_RETURN_IF_ERROR(UseFamily(family).status());
@@ -511,6 +538,7 @@ absl::Status ReadOnlyDb::Freeze(
     absl::FunctionRef<absl::Status(const FrozenDb&)> use) {
   if (closed()) return ClosedError();
   const ReadOnlyState state = StateToCopy();
+  LISSOM_RETURN_IF_ERROR(CheckHasAll(state.unreadable));
   return FreezeReadOnly({.options = options_,
                          .state = state,
                          .cancelled = [this] { return closed(); }},

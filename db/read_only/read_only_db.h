@@ -8,6 +8,9 @@
 // open this one, its reads return kUnavailable until the next CatchUp. The same
 // is true for blob files.
 //
+// It leaves out a column family whose comparator the options lack. There is no
+// handle for such a family, and calls that need all families fail.
+//
 // Threads: thread-safe. CatchUp publishes a new FollowerState in one step. All
 // other calls use one such state, and never wait for a CatchUp.
 #ifndef LISSOM_DB_READ_ONLY_READ_ONLY_DB_H_
@@ -72,6 +75,7 @@ class ReadOnlyDb final : public DbCore {
                                           std::string_view name) override;
   std::vector<std::shared_ptr<Family>> OtherFamilies() override;
   std::shared_ptr<Family> FindFamily(std::string_view name) override;
+  std::map<std::string, absl::Status> UnreadableFamilies() override;
 
   // These do nothing.
   absl::Status Resume() override;
@@ -108,7 +112,8 @@ class ReadOnlyDb final : public DbCore {
   ReadOnlyState StateToCopy() const;
   std::unique_ptr<Reader> NewReader(const ReadOnlyTree& tree);
   absl::Status CheckMergeOperators(const FollowerState& before,
-                                   const FollowerState& next) const;
+                                   Ref<FollowerState>& next)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(catch_up_mu_);
   // `before` is null for the first state.
   std::shared_ptr<const ShownFamilies> FamiliesOf(const FollowerState& next,
                                                   const FollowerState* before);

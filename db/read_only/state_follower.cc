@@ -35,6 +35,7 @@ StateFollower::StateFollower(ReadOnlyDeps deps, ReadOnlyState state,
       keeper_(state.keeper),
       manifest_(
           std::make_shared<const ManifestState>(std::move(state.manifest))),
+      unreadable_(std::move(state.unreadable)),
       position_(state.position),
       log_bytes_(std::move(state.log_bytes)),
       is_torn_(state.is_torn),
@@ -72,12 +73,21 @@ Ref<FollowerState> StateFollower::Show() {
   Ref<FollowerState> state = MakeRef<FollowerState>();
   state->last_sequence = std::max(logged_, families_sequence_);
   state->trees = shown_;
+  state->unreadable = unreadable_;
   state->manifest = manifest_;
   state->files = files_;
   state->logs = {.least = manifest_->min_log_number,
                  .files = log_bytes_.size()};
   for (const auto& [number, bytes] : log_bytes_) state->logs.bytes += bytes;
   return state;
+}
+
+void StateFollower::LeaveOut(UnreadableFamily unreadable) {
+  const uint32_t id = unreadable.family.id;
+  if (!trees_.contains(id)) return;
+  unreadable_.push_back(std::move(unreadable));
+  trees_.erase(id);
+  shown_ = nullptr;
 }
 
 absl::Status StateFollower::Advance() {
@@ -148,8 +158,13 @@ absl::Status StateFollower::Adopt(ManifestNews news) {
   Trees changed;
   LISSOM_RETURN_IF_ERROR(Prepare(news, {}, std::move(changes[0]), &changed));
   std::vector<uint32_t> ids = {0};
+  std::vector<UnreadableFamily> unreadable;
   for (const VersionEdit::Family& family : now.families) {
     if (family.id == 0) continue;
+    if (absl::Status status = CheckReadable(family); !status.ok()) {
+      unreadable.push_back({family, std::move(status)});
+      continue;
+    }
     ids.push_back(family.id);
     LISSOM_RETURN_IF_ERROR(
         Prepare(news, family, std::move(changes[family.id]), &changed));
@@ -158,8 +173,9 @@ absl::Status StateFollower::Adopt(ManifestNews news) {
   for (auto& [id, tree] : changed) to_open.push_back(&tree.tables);
   LISSOM_RETURN_IF_ERROR(keeper_->Keep(to_open));
   // A merge operator that is named takes no sequence.
-  const bool other_families =
-      now.last_family != manifest_->last_family || ids.size() != trees_.size();
+  const bool other_families = now.last_family != manifest_->last_family ||
+                              ids.size() != trees_.size() ||
+                              unreadable.size() != unreadable_.size();
   manifest_ = std::make_shared<const ManifestState>(std::move(news.state));
 
   // Nothing can fail from here on.
@@ -170,6 +186,7 @@ absl::Status StateFollower::Adopt(ManifestNews news) {
   if (other_families) families_sequence_ = manifest_->last_sequence;
   if (other_families || !changed.empty()) shown_ = nullptr;
   trees_.merge(changed);
+  unreadable_ = std::move(unreadable);
   if (leaves_log) {
     position_ = {};
     logged_ = manifest_->flushed_sequence;
@@ -178,6 +195,19 @@ absl::Status StateFollower::Adopt(ManifestNews news) {
                    log_bytes_.lower_bound(manifest_->min_log_number));
   is_torn_ = false;
   return absl::OkStatus();
+}
+
+absl::Status StateFollower::CheckReadable(
+    const VersionEdit::Family& family) const {
+  for (const auto& [known, reason] : unreadable_) {
+    // After a creation that has failed, another family gets the same id.
+    if (known.id == family.id && known.name == family.name &&
+        known.comparator == family.comparator) {
+      return reason;
+    }
+  }
+  return deps_.order_of == nullptr ? absl::OkStatus()
+                                   : deps_.order_of(family).status();
 }
 
 // Adds the next state of the family to *changed, unless it stays as it is.

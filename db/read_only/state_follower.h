@@ -46,6 +46,9 @@ class StateFollower {
   // Returns the present state, without its `families`.
   Ref<FollowerState> Show();
 
+  // Stops following a family other than the default one, for good.
+  void LeaveOut(UnreadableFamily unreadable);
+
  private:
   struct Tree {
     ReadOnlyTree tables = {};  // Without memtables.
@@ -61,6 +64,8 @@ class StateFollower {
   std::string Progress() const;
 
   absl::Status Adopt(ManifestNews news);
+  // OK: the family is to be followed.
+  absl::Status CheckReadable(const VersionEdit::Family& family) const;
   absl::Status Prepare(const ManifestNews& news,
                        const VersionEdit::Family& family, TableChanges changes,
                        Trees* changed) const;
@@ -79,7 +84,8 @@ class StateFollower {
   const std::shared_ptr<TableKeeper> keeper_;
   std::shared_ptr<const ManifestState> manifest_;
   Trees trees_;
-  std::shared_ptr<const ShownTrees> shown_;  // Null: out of date.
+  std::vector<UnreadableFamily> unreadable_;  // The families without a tree.
+  std::shared_ptr<const ShownTrees> shown_;   // Null: out of date.
   LogPosition position_;  // Its number is 0 before the first record.
   std::map<uint64_t, uint64_t> log_bytes_;  // By number.
   // The open has accepted a torn tail, and no edit has come since.

@@ -104,6 +104,7 @@ FamilyHandles AddFamilies(const OpenRequest& request, const Options& options,
     handles.push_back(std::make_unique<rocksdb_column_family_handle_t>());
     std::shared_ptr<const Family>& added = handles.back()->family;
     if (!found.ok()) {
+      if (request.read_only) Check(found.status());
       added = CreateFamily(handle, family);
     } else if (added = handle.families.Find(found->id()); added == nullptr) {
       added = handle.families.Add({*found, its.comparator, *family.options});

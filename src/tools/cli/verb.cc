@@ -648,7 +648,13 @@ std::string Cli::StoredMergeOperator(const std::string& family) const {
 
 absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToRead() const {
   LISSOM_RETURN_IF_ERROR(CheckFamily());
-  return DB::OpenReadOnly(DbOptions(), directory_);
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,
+                          DB::OpenReadOnly(DbOptions(), directory_));
+  // Figures of the whole database must not lack a family.
+  for (const std::string& name : db->ColumnFamilyNames()) {
+    LISSOM_RETURN_IF_ERROR(db->GetColumnFamily(name).status());
+  }
+  return db;
 }
 
 absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {

@@ -243,6 +243,9 @@ void LookInside(const Options& options, ReportData* data) {
   const absl::Status status = RetryUnavailable([&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
                             DB::OpenReadOnly(options, data->directory));
+    for (const std::string& name : db->ColumnFamilyNames()) {
+      LISSOM_RETURN_IF_ERROR(db->GetColumnFamily(name).status());
+    }
     data->inside = LookInto(*db, options, data->directory, drawn, {});
     if (absl::IsUnavailable(data->inside->status)) return data->inside->status;
     return LookIntoOthers(*db, options, data->directory, data->others);

@@ -8,6 +8,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "lissom/backup.h"
+#include "lissom/comparator.h"
+#include "lissom/status.h"
 #include "tests/db/read_only/writer_world.h"
 #include "tests/support/expect_ok.h"
 #include "util/os/forwarding_file_system.h"
@@ -338,6 +341,66 @@ TEST_F(FollowerTest, NeedsTheWritersMergeOperatorOnlyForMergedKeys) {
   Ok(without->CatchUp());
   Ok(without->Get("a").status());
   EXPECT_TRUE(absl::IsInvalidArgument(without->Get("b").status()));
+}
+
+TEST_F(FollowerTest, GoesOnWithoutAFamilyWhoseComparatorItLacks) {
+  ColumnFamilyOptions reverse;
+  reverse.comparator = ReverseBytewiseComparator();
+  const ColumnFamily unknown = *writer_->CreateColumnFamily(reverse, "unknown");
+  const ColumnFamily known = Create("known");
+  const auto backups =
+      BackupEngine::Open({.file_system = files_}, "/backups").value();
+  for (const std::string value : {"1", "2", "3", "4"}) {
+    WriteBatch batch;
+    batch.Put(unknown, value, "");
+    batch.Put(known, "k", value);
+    Ok(writer_->Write({}, batch));
+    if (value == "2") Ok(writer_->Flush());
+    if (value == "3") Follow();
+    if (value == "4") Ok(writer_->CompactRange({}, unknown, {}, {}));
+    Ok(follower_->CatchUp());
+    const ColumnFamily handle = follower_->GetColumnFamily("known").value();
+    EXPECT_EQ(follower_->Get(handle, "k").value_or(""), value);
+    EXPECT_EQ(follower_->ColumnFamilyNames(),
+              (std::vector<std::string>{"default", "known", "unknown"}));
+    for (const absl::Status& status :
+         {follower_->GetColumnFamily("unknown").status(),
+          follower_->VerifyChecksums(),
+          follower_->CreateCheckpoint({}, "/all").status(),
+          backups->CreateBackup(*follower_).status()}) {
+      EXPECT_EQ(DetailOf(status).value_or(ErrorDetail()).kind,
+                ErrorKind::kComparator)
+          << status;
+    }
+    const std::string copy = "/copy" + value;
+    Ok(follower_->CreateCheckpoint({.families = {handle}}, copy).status());
+    EXPECT_EQ(Dump(*DB::Open(options_, copy).value()),
+              "known: k=" + value + " ");
+  }
+  Ok(writer_->DropColumnFamily(unknown));
+  Ok(writer_->Put({}, Create("unknown"), "a", "1"));
+  EXPECT_EQ(CaughtUp(), "known: k=4 unknown: a=1 ");
+  Ok(follower_->VerifyChecksums());
+}
+
+TEST_F(FollowerTest, AnotherMergeOperatorStopsItOnlyInAFamilyThatIsUsed) {
+  ColumnFamilyOptions max;
+  max.merge_operator = MergeOperator::Max();
+  const ColumnFamily unused = *writer_->CreateColumnFamily(max, "unused");
+  const ColumnFamily used = *writer_->CreateColumnFamily(max, "used");
+  Ok(follower_->CatchUp());
+  Ok(follower_->GetColumnFamily("used").status());
+  for (const char* value : {"1", "2"}) {
+    Ok(writer_->Merge({}, unused, "a", value));
+    Put("k", value);
+    Ok(writer_->Flush());
+    Ok(follower_->CatchUp());
+    EXPECT_EQ(follower_->Get("k").value_or(""), value);
+    EXPECT_TRUE(
+        absl::IsInvalidArgument(follower_->GetColumnFamily("unused").status()));
+  }
+  Ok(writer_->Merge({}, used, "a", "1"));
+  EXPECT_TRUE(absl::IsInvalidArgument(follower_->CatchUp()));
 }
 
 TEST_F(FollowerTest, RefusesAnotherDatabaseAndAnOlderState) {
