@@ -24,9 +24,14 @@ absl::Status CheckReadable(const WriteBatch& batch, const Family& family) {
 
 absl::Status GetStored(const Reader& reader, const ReadOptions& options,
                        std::string_view key, ValueOut out) {
-  absl::Status status = out.string != nullptr
-                            ? reader.Get(options, key, out.string)
-                            : reader.Get(options, key, out.pinned);
+  absl::Status status;
+  if (out.string != nullptr) {
+    status = reader.Get(options, key, out.string);
+  } else if (out.pinned != nullptr) {
+    status = reader.Get(options, key, out.pinned);
+  } else {
+    status = reader.GetExpiry(options, key).status();  // It reads no blob.
+  }
   // A dropped family shows nothing, which is no answer.
   return reader.dropped() ? DroppedFamilyError() : status;
 }
@@ -66,7 +71,7 @@ absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
       changes.Apply(key, stored, reader.iterator_core().merge_operator.get(),
                     time, &folded));
   if (!value.has_value()) return absl::NotFoundError("");
-  CopyValue(*value, out);
+  if (out.string != nullptr || out.pinned != nullptr) CopyValue(*value, out);
   return absl::OkStatus();
 }
 
@@ -75,9 +80,6 @@ absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
 absl::Status BatchIndex::Get(WriteBatch& batch, const Family& family,
                              const ReadOptions& options, std::string_view key,
                              ValueOut out) {
-  if (out.string == nullptr && out.pinned == nullptr) {
-    return absl::InvalidArgumentError("the pointer for the value is null");
-  }
   LISSOM_RETURN_IF_ERROR(CheckReadable(batch, family));
   const Reader& reader = family.reader();
   KeyChanges changes;

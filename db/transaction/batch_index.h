@@ -35,7 +35,8 @@
 
 namespace lissom {
 
-// Where a Get puts its value. One of the two is set.
+// Where a Get puts its value. At most one of the two is set. With neither,
+// it only says whether the key exists.
 struct ValueOut {
   std::string* string = nullptr;
   PinnedValue* pinned = nullptr;

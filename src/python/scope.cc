@@ -183,6 +183,14 @@ class TransactionScope final : public Scope {
       return transaction_->Get(options, family, key, &value);
     });
   }
+  absl::Status Find(const ColumnFamily& family, std::string_view key) override {
+    const Exclusive exclusive(&is_busy_);
+    if (has_ended_) return Ended("the transaction");
+    PinnedValue* const no_value = nullptr;
+    return store_->ReadKey([&](const ReadOptions& options) {
+      return transaction_->Get(options, family, key, no_value);
+    });
+  }
   absl::Status GetForUpdate(const ColumnFamily& family, std::string_view key,
                             PinnedValue& value) override {
     const Exclusive exclusive(&is_busy_);

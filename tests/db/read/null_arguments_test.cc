@@ -6,9 +6,11 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/indexed_batch.h"
 #include "lissom/repair.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/transaction.h"
 #include "lissom/update_iterator.h"
 #include "tests/db/backup/db_on_disk.h"
 
@@ -30,6 +32,38 @@ TEST(NullArguments, AGetWithoutAValueSaysWhetherTheKeyExists) {
   };
   check(static_cast<std::string*>(nullptr));
   check(static_cast<PinnedValue*>(nullptr));
+}
+
+TEST(NullArguments, AGetOfABatchWithoutAValueReadsNoBlob) {
+  Options options = OptionsOn(std::make_shared<MemoryFileSystem>());
+  options.min_blob_size = 100;
+  const auto db = Create(options);
+  for (const char* key : {"blob", "deleted"}) {
+    Must(db->Put({}, key, std::string(1000, 'v')));
+  }
+  Must(db->Flush());
+  const auto transaction = db->BeginTransaction();
+  Must(transaction->Put("own", "1"));
+  Must(transaction->Delete("deleted"));
+  IndexedBatch batch;
+  batch.Put("own", "1");
+  batch.Delete("deleted");
+  const auto check = [&](auto* value) {
+    for (const char* key : {"blob", "own"}) {
+      Must(transaction->Get({}, key, value));
+      Must(batch.Get(*db, {}, key, value));
+    }
+    for (const char* key : {"deleted", "absent"}) {
+      EXPECT_TRUE(absl::IsNotFound(transaction->Get({}, key, value)));
+      EXPECT_TRUE(absl::IsNotFound(batch.Get(*db, {}, key, value)));
+    }
+  };
+  check(static_cast<std::string*>(nullptr));
+  check(static_cast<PinnedValue*>(nullptr));
+  EXPECT_EQ(db->GetMetrics().blob_bytes_read, 0u);
+  std::string value;
+  check(&value);
+  EXPECT_GT(db->GetMetrics().blob_bytes_read, 0u);
 }
 
 TEST(NullArguments, AreInvalidWhereTheyHaveNoMeaning) {

@@ -52,7 +52,7 @@ TEST(Transaction, GetForUpdateWithoutAValueOnlyClaimsTheKey) {
     Must(locking->GetForUpdate({}, key, no_value));
     Expect(Code::kDeadlineExceeded, db->Put({}, key, "2"));
   }
-  Expect(Code::kInvalidArgument, locking->Get({}, "a", no_value));
+  Must(locking->Get({}, "a", no_value));
   Must(locking->Commit());
   Must(db->Put({}, "a", "2"));
   Expect(Code::kAborted, optimistic->Commit());

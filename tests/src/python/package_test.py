@@ -107,6 +107,9 @@ class KeysTest(WithDatabase):
         self.reopen()
         self.assertIn("k", self.db)
         self.assertIn("k", self.db.snapshot())
+        with self.db.transaction() as transaction:
+            self.assertIn("k", transaction)
+            self.assertNotIn("other", transaction)
         before = self.db.snapshot()
         del self.db["k"]
         self.assertEqual(self.db.metrics()["blob_bytes_read"], 0)
