@@ -138,6 +138,47 @@ TEST_F(CFunctions, AComparatorThatIgnoresCaseIsRefusedWhenThatShows) {
   Close();
 }
 
+TEST_F(CFunctions, ASecondaryNeedsOnlyTheComparatorsOfItsFamilies) {
+  const auto order =
+      Owned(rocksdb_comparator_create(
+                nullptr, Keep,
+                [](void*, const char* a, size_t a_size, const char* b,
+                   size_t b_size) {
+                  return std::string(b, b_size).compare(std::string(a, a_size));
+                },
+                Name),
+            rocksdb_comparator_destroy);
+  const auto own = c_helpers::NewOptions();
+  rocksdb_options_set_comparator(own.get(), order.get());
+  const auto follow = [&] {
+    return Owned(
+        rocksdb_open_as_secondary(options_, path_.c_str(), "", nullptr),
+        rocksdb_close);
+  };
+  ASSERT_EQ(Open(), "");
+  const auto early = follow();
+  ASSERT_EQ(OpenFamilies({own.get()}), "");
+  rocksdb_put_cf(db_, write_, families_[1], "k", 1, "", 0, nullptr);
+  ASSERT_EQ(OpenFamilies({own.get()}), "");  // This makes a table.
+  const auto late = follow();
+  ASSERT_EQ(Put("a", "1"), "");
+  for (rocksdb_t* secondary : {early.get(), late.get()}) {
+    ASSERT_NE(secondary, nullptr);
+    EXPECT_EQ(ErrorOf(rocksdb_try_catch_up_with_primary, secondary), "");
+    EXPECT_EQ(ValueOf(rocksdb_get, secondary, read_, "a", size_t{1}), Get("a"));
+  }
+  const char* const names[] = {"default", "f1"};
+  const rocksdb_options_t* const wrong[] = {options_, options_};
+  rocksdb_column_family_handle_t* handles[2] = {};
+  EXPECT_THAT(ErrorOf([&](char** error) {
+                rocksdb_open_for_read_only_column_families(
+                    options_, path_.c_str(), 2, names, wrong, handles, 0,
+                    error);
+              }),
+              HasSubstr("does not match existing comparator"));
+  Close();
+}
+
 TEST_F(CFunctions, AComparatorDecidesEvenUnderTheNameOfTheDefault) {
   const auto reverse =
       Owned(rocksdb_comparator_create(
