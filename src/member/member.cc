@@ -45,6 +45,14 @@ absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
   return DB::Open(db, options.directory);
 }
 
+// CheckOptions cannot remove the value that use_saved_options brings back.
+absl::Status RemoveSavedExpiry(DB& db) {
+  const ColumnFamily family = db.DefaultColumnFamily();
+  LISSOM_ASSIGN_OR_RETURN(const ColumnFamilyOptions now, db.GetOptions(family));
+  if (now.expire_after == absl::ZeroDuration()) return absl::OkStatus();
+  return db.SetOptions(family, {{"expire_after", "0"}});
+}
+
 std::string DownText(cluster::ServerNumber server) {
   return absl::StrCat("server ", server,
                       " is down: start it, or use LISSOM REPLACE ", server);
@@ -101,10 +109,16 @@ Member::~Member() {
 }
 
 absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
+  const bool has_expiry = options.db.expire_after != absl::ZeroDuration();
   LISSOM_ASSIGN_OR_RETURN(MemberOptions checked,
                           CheckOptions(std::move(options)));
   std::unique_ptr<Member> member(new Member(std::move(checked)));
   LISSOM_RETURN_IF_ERROR(member->OpenAll());
+  if (has_expiry) {
+    member->options_.log->Log(
+        LogLevel::kWarning,
+        "a server ignores expire_after: give each key its own time to live");
+  }
   return member;
 }
 
@@ -130,6 +144,7 @@ absl::Status Member::OpenAll() {
   }
   if (rejoin.has_value()) options_.directory = rejoin->directory;
   LISSOM_ASSIGN_OR_RETURN(db_, OpenDatabase(options_, rejoin.has_value()));
+  LISSOM_RETURN_IF_ERROR(RemoveSavedExpiry(*db_));
   std::optional<cluster::JoinOptions> join;
   if (rejoin.has_value()) {  // The log may be in the new directory.
     options_.log->Log(LogLevel::kInfo,

@@ -127,6 +127,9 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
         "the database of a server has an order of keys that the cluster "
         "needs: leave the comparator as it is");
   }
+  // The map and the votes would expire, too. And after a jump of the clock the
+  // database would get a feature that no feature level allows.
+  options.db.expire_after = absl::ZeroDuration();
   if (options.rejoin < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the server that is to come back has a number from 1 on, not ",

@@ -113,6 +113,25 @@ TEST(TableFormat, AStartThatFailsHasOnlyUsedTheOldOne) {
   }
 }
 
+// Values with an expiry can give the database features that 0.4.0 lacks.
+TEST(TableFormat, NothingThatAServerStoresHasAnExpiry) {
+  for (const bool is_saved : {false, true}) {
+    Server server;
+    server.options.partitions = 64;
+    Options& options = server.options.db;
+    options.create_if_missing = true;
+    options.expire_after = absl::Hours(1);
+    options.use_saved_options = is_saved;
+    if (is_saved) {
+      ASSERT_OK(DB::Open(options, "/db"));
+      options.expire_after = absl::ZeroDuration();
+    }
+    ASSERT_NE(server.Open(), nullptr);
+    const std::unique_ptr<DB> db = DB::OpenReadOnly(options, "/db").value();
+    EXPECT_EQ(db->GetExpiry({}, "sdirectory").value(), absl::InfiniteFuture());
+  }
+}
+
 TEST(TableFormat, AnOperatorMayKeepTheOldOne) {
   Server server;
   server.options.partitions = 64;
