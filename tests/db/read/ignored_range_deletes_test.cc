@@ -49,11 +49,11 @@ class IgnoredRangeDeletes : public ExpiryWorld {
 };
 
 TEST_F(IgnoredRangeDeletes, HideNothingInMemtablesOrTables) {
-  options_.min_blob_size = 4;
+  options_.min_blob_size = 16;
   for (const int flushes : {0, 1, 2, 3}) {
     Open();
     Put("a", "1");
-    Put("b", "blob", 100);
+    Put("b", "in-a-file-of-blobs", 100);
     Put("c", "3");
     Put("d", "4");
     Put("z", "5");
@@ -63,7 +63,7 @@ TEST_F(IgnoredRangeDeletes, HideNothingInMemtablesOrTables) {
     Ok(db_->DeleteRange({}, "a", "z"));
     Put("d", "new");
     if (flushes >= 2) Flush();
-    ExpectStates("d=new z=5 ", "a=1 b=blob d=new z=5 ");
+    ExpectStates("d=new z=5 ", "a=1 b=in-a-file-of-blobs d=new z=5 ");
   }
 }
 
