@@ -117,11 +117,14 @@ Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
     if (time != nullptr) *time = SnapshotList::TimeOf(*snapshot);
     return snapshot->sequence();
   }
+  if (state != nullptr) {
+    if (time != nullptr) *time = deps_.snapshots->Now(state->sequence());
+    return state->sequence();
+  }
   while (true) {
-    if (time != nullptr) *time = deps_.snapshots->Now();
-    if (state != nullptr) return state->sequence();
+    if (time != nullptr) *time = deps_.snapshots->Now(LatestSequence());
     const SequenceNumber sequence = LatestSequence();
-    if (time != nullptr && time->era != &deps_.snapshots->era()) continue;
+    if (time != nullptr && !deps_.snapshots->Extend(*time, sequence)) continue;
     if (IsCurrent(*view)) return sequence;
     view.Replace(*views_.current());
   }
@@ -138,12 +141,12 @@ ReadPoint Reader::PointOf(const Snapshot* snapshot) const {
 absl::StatusOr<ExpiryTime> Reader::TimeOfRead(
     const ReadOptions& options) const {
   if (options.snapshot == nullptr) {
-    return std::min(deps_.snapshots->ReadClock().wall, kNeverExpires - 1);
+    return std::min(deps_.snapshots->expiry_clock().Wall(), kNeverExpires - 1);
   }
   if (!deps_.snapshots->Owns(*options.snapshot)) return ForeignSnapshot();
-  const auto [era, time] = SnapshotList::TimeOf(*options.snapshot);
-  if (time > era->clock().expired_time()) return time;
-  return std::min(time, era->clock().Read().wall);
+  const ReadTime then = SnapshotList::TimeOf(*options.snapshot);
+  if (then.time > then.era->clock().expired_time()) return then.time;
+  return std::min(then.time, then.era->clock().Wall());
 }
 
 void Reader::Publish(Ref<const View> view) {
@@ -171,14 +174,14 @@ void Reader::Settle(absl::Status& status) const {
     } else if (!result->apart) {
       return MergedLookup(in, found, options, deps_.merge_operator.get(),
                           result, (*in).folds(core_->folds.get()),
-                          &deps_.metrics);
+                          &deps_.metrics, read.ignore_range_deletes);
     }
     if (!result->apart || wanted == Wanted::kExpiry) return absl::OkStatus();
     return BlobReader(*in, options, &deps_.metrics).Resolve(in, result);
   };
   if (!result->expires) return finish(view, key);
   time = read.snapshot != nullptr ? SnapshotList::TimeOf(*read.snapshot)
-                                  : deps_.snapshots->Now();
+                                  : deps_.snapshots->Now(key.sequence);
   if (read.snapshot != nullptr || deps_.shown != nullptr ||
       PendingExpiry(*result) > time.time ||
       (IsCurrent(*view) && LatestSequence() == key.sequence)) {
@@ -189,7 +192,8 @@ void Reader::Settle(absl::Status& status) const {
   return view.OutsideEpoch([&] {
     ReadView newer(views_);
     const LookupKey again(key.user_key, Retake(nullptr, newer, &time));
-    absl::Status status = PointLookup(newer, again, options, result);
+    absl::Status status =
+        PointLookup(newer, again, options, result, read.ignore_range_deletes);
     if (result->operand_sequence != 0) status = finish(newer, again);
     if (status.ok() && !result->pin) {
       result->pin = Ref<const RefCounted>(result->owner);
@@ -203,7 +207,8 @@ template <Reader::Wanted kWanted, typename Use>
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
     const ReadOptions& read, MetricsRecorder::Local& metrics, Use use) const {
   LookupResult result;
-  absl::Status status = PointLookup(view, key, options, &result);
+  absl::Status status =
+      PointLookup(view, key, options, &result, read.ignore_range_deletes);
   if (result.operand_sequence != 0) [[unlikely]] {
     status = FinishLookup(view, key, options, read, &result, kWanted);
   }
@@ -307,7 +312,8 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
       requests[i].key = LookupKey(
           keys[begin + i].substr(0, WriteBatch::kMaxKeyBytes + 1), sequence);
     }
-    PointLookups(view, std::span(requests).first(count), table_options);
+    PointLookups(view, std::span(requests).first(count), table_options,
+                 options.ignore_range_deletes);
     uint32_t left = 0;  // Bit i: key i has merge operands, or a blob.
     for (size_t i = 0; i < count; ++i) {
       PinnedValue& value = values[begin + i];

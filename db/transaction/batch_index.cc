@@ -24,9 +24,14 @@ absl::Status CheckReadable(const WriteBatch& batch, const Family& family) {
 
 absl::Status GetStored(const Reader& reader, const ReadOptions& options,
                        std::string_view key, ValueOut out) {
-  absl::Status status = out.string != nullptr
-                            ? reader.Get(options, key, out.string)
-                            : reader.Get(options, key, out.pinned);
+  absl::Status status;
+  if (out.string != nullptr) {
+    status = reader.Get(options, key, out.string);
+  } else if (out.pinned != nullptr) {
+    status = reader.Get(options, key, out.pinned);
+  } else {
+    status = reader.GetExpiry(options, key).status();  // It reads no blob.
+  }
   // A dropped family shows nothing, which is no answer.
   return reader.dropped() ? DroppedFamilyError() : status;
 }
@@ -66,7 +71,7 @@ absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
       changes.Apply(key, stored, reader.iterator_core().merge_operator.get(),
                     time, &folded));
   if (!value.has_value()) return absl::NotFoundError("");
-  CopyValue(*value, out);
+  if (out.string != nullptr || out.pinned != nullptr) CopyValue(*value, out);
   return absl::OkStatus();
 }
 
@@ -75,9 +80,6 @@ absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
 absl::Status BatchIndex::Get(WriteBatch& batch, const Family& family,
                              const ReadOptions& options, std::string_view key,
                              ValueOut out) {
-  if (out.string == nullptr && out.pinned == nullptr) {
-    return absl::InvalidArgumentError("the pointer for the value is null");
-  }
   LISSOM_RETURN_IF_ERROR(CheckReadable(batch, family));
   const Reader& reader = family.reader();
   KeyChanges changes;
@@ -126,8 +128,10 @@ absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(
   std::unique_ptr<Iterator> stored = core.NewIterator(unprepared, handle);
   stored->status().IgnoreError();  // The batch's iterator reports it.
   // A read-only database may get unlogged writes without a new sequence. And
-  // ingested tables may come just before theirs, so that is read last.
+  // ingested tables may come just before theirs, so that is read last. Under
+  // range deletes there are keys that other iterators do not see.
   const bool is_known = core.submitter() != nullptr &&
+                        !options.ignore_range_deletes &&
                         (has_snapshot || !index->has_deletes() ||
                          !family->reader().is_changing()) &&
                         sequence() == read.sequence;
