@@ -126,7 +126,7 @@ void Batch::Add(const Record& record) {
     throw;
   }
   if (record.kind != Kind::kLogData) set_count(count() + 1);
-  if (record.kind >= Kind::kDeleteRange) may_have_deletes_ = true;
+  if (record.kind >= Kind::kDelete) may_have_deletes_ = true;
   ++version_;
 }
 

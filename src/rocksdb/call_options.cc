@@ -30,9 +30,10 @@ void AfterChange(rocksdb_readoptions_t& options) noexcept {
       options.read_tier == kCacheTier ? ReadTier::kCacheOnly : ReadTier::kAll;
   ready.max_skipped_entries = options.max_skippable_internal_keys;
   ready.readahead_size = std::min(options.readahead_size, size_t{16} << 20);
+  ready.ignore_range_deletes = options.ignore_range_deletions != 0;
   options.is_ready =
-      options.deadline == 0 && options.ignore_range_deletions == 0 &&
-      !options.has_timestamp && !options.has_start_timestamp &&
+      options.deadline == 0 && !options.has_timestamp &&
+      !options.has_start_timestamp &&
       (options.read_tier == kAllTiers || options.read_tier == kCacheTier);
 }
 

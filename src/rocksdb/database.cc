@@ -129,12 +129,7 @@ char* GetDbIdentity(rocksdb_t* handle, size_t* size) {
   return Copy(Check(handle->db->GetProperty("lissom.database-id")), size);
 }
 
-void TryCatchUpWithPrimary(rocksdb_t* handle) {
-  Check(handle->db->CatchUp());
-  for (const auto& family : handle->families.All()) {
-    family->deletions->ForgetTables();
-  }
-}
+void TryCatchUpWithPrimary(rocksdb_t* handle) { Check(handle->db->CatchUp()); }
 
 void Close(rocksdb_t* handle) { delete handle; }
 

@@ -2,18 +2,11 @@
 
 #include <algorithm>
 
-#include "src/rocksdb/errors.h"
-
 namespace lissom::rocksdb_c {
 
 void Deletions::NoteNewTables(const DB& db, const ColumnFamily& family) {
-  ForgetTables();
   const absl::StatusOr<Metrics> metrics = db.GetMetrics(family);
-  if (!metrics.ok()) return;  // The family was dropped.
-  KeysInMemtables(*metrics);
-  if (metrics->memtable_entries == 0 && !metrics->flush_pending) {
-    memtables_have_ranges_ = false;
-  }
+  if (metrics.ok()) KeysInMemtables(*metrics);  // If not, it was dropped.
 }
 
 uint64_t Deletions::KeysInMemtables(const DB& db, const ColumnFamily& family) {
@@ -38,17 +31,6 @@ uint64_t Deletions::KeysInMemtables(const Metrics& metrics) {
     writes_then_ = metrics.keys_written;
   }
   return std::min(keys - flushed_keys_, metrics.memtable_entries);
-}
-
-bool Deletions::MayHaveRanges(const DB& db, const ColumnFamily& family) {
-  if (memtables_have_ranges_) return true;
-  Answer answer = tables_have_ranges_;
-  if (answer == Answer::kUnknown) {
-    answer = Check(db.GetMetrics(family)).range_deletes == 0 ? Answer::kNo
-                                                             : Answer::kYes;
-    tables_have_ranges_ = answer;
-  }
-  return answer == Answer::kYes;
 }
 
 }  // namespace lissom::rocksdb_c

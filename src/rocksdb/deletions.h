@@ -1,6 +1,5 @@
 // Deletions knows what lissom's metrics do not say about the memtables of a
-// column family: how many of their entries are deletes, and whether they have
-// range deletes.
+// column family: how many of their entries are deletes.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_SRC_ROCKSDB_DELETIONS_H_
@@ -16,26 +15,18 @@ namespace lissom::rocksdb_c {
 
 class Deletions {
  public:
-  // Call these after a write.
+  // Call this after a write.
   void NoteKey() { keys_.fetch_add(1, std::memory_order_relaxed); }
-  void NoteRange() { memtables_have_ranges_ = true; }
   // Call this after a flush, a compaction or an ingestion.
   void NoteNewTables(const DB& db, const ColumnFamily& family);
-  // Does the same for a database that is read-only.
-  void ForgetTables() { tables_have_ranges_ = Answer::kUnknown; }
 
   // The result is an estimate if memtables have been flushed unnoticed.
   uint64_t KeysInMemtables(const DB& db, const ColumnFamily& family);
-  bool MayHaveRanges(const DB& db, const ColumnFamily& family);
 
  private:
-  enum class Answer : uint8_t { kUnknown, kNo, kYes };
-
   uint64_t KeysInMemtables(const Metrics& metrics);
 
   std::atomic<uint64_t> keys_ = 0;  // All since the database was opened.
-  std::atomic<bool> memtables_have_ranges_ = false;
-  std::atomic<Answer> tables_have_ranges_ = Answer::kUnknown;
 
   std::mutex mu_;  // Guards the rest, which is from the last flush that it saw.
   uint64_t flushes_ = 0;

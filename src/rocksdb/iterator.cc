@@ -7,7 +7,6 @@
 
 #include "src/rocksdb/iterator_layers.h"
 #include "src/rocksdb/prefix_iterator.h"
-#include "src/rocksdb/reads.h"
 #include "src/rocksdb/written.h"
 
 rocksdb_iterator_t::~rocksdb_iterator_t() {
@@ -57,7 +56,6 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
     handle->options = WithBounds(given);
     handle->given_bounds = given.bounds;
     handle->is_tailing = given.tailing != 0;
-    CheckRangeDeletes(database, given, family);
     std::shared_ptr<const Snapshot> snapshot;
     if (!handle->is_tailing) {
       snapshot =

@@ -31,7 +31,7 @@ void Answer(const ManyKeys& many, size_t i, PinnedValue& value) {
 void ReadManyOfDatabase(const rocksdb_t& handle,
                         const rocksdb_readoptions_t& options,
                         const ManyKeys& many) {
-  ReadMany(handle, options, many, [&](auto families, auto... rest) {
+  ReadMany(handle, many, [&](auto families, auto... rest) {
     if (many.families == nullptr) {
       handle.db->MultiGet(options.Translate(), handle.HandleOf(many.family),
                           rest...);
@@ -42,16 +42,6 @@ void ReadManyOfDatabase(const rocksdb_t& handle,
 }
 
 }  // namespace
-
-void CheckRangeDeletes(const rocksdb_t& handle,
-                       const rocksdb_readoptions_t& options,
-                       const rocksdb_column_family_handle_t* named) {
-  if (options.ignore_range_deletions == 0) return;
-  const Family& family = *handle.FamilyOf(named);
-  if (family.deletions->MayHaveRanges(*handle.db, family.handle)) {
-    Refuse("ignore_range_deletions in a column family that has range deletes");
-  }
-}
 
 [[gnu::noinline]] void CheckFailedRead(const absl::Status& status) {
   if (!absl::IsInvalidArgument(status) ||
@@ -67,11 +57,11 @@ void CheckRangeDeletes(const rocksdb_t& handle,
   const absl::Status status =
       handle.db->Get(options.Translate(), handle.HandleOf(family), key, &value);
   handle.CheckRefusal();
-  return Found(status, handle, options, family);
+  return Found(status);
 }
 
-void ReadMany(const rocksdb_t& handle, const rocksdb_readoptions_t& options,
-              const ManyKeys& many, MultiGet read) try {
+void ReadMany(const rocksdb_t& handle, const ManyKeys& many,
+              MultiGet read) try {
   ClearAnswers(many);
   std::vector<ColumnFamily> families(many.families == nullptr ? 0 : many.count);
   for (size_t i = 0; i < families.size(); ++i) {
@@ -88,12 +78,8 @@ void ReadMany(const rocksdb_t& handle, const rocksdb_readoptions_t& options,
   read(families, keys, values, statuses);
   handle.CheckRefusal();
   for (size_t i = 0; i < many.count; ++i) {
-    const auto* const family =
-        many.families == nullptr ? many.family : many.families[i];
     try {
-      if (Found(statuses[i], handle, options, family)) {
-        Answer(many, i, values[i]);
-      }
+      if (Found(statuses[i])) Answer(many, i, values[i]);
     } catch (...) {
       ReportException(&many.errors[i]);
     }
@@ -167,7 +153,7 @@ unsigned char KeyMayExistCf(rocksdb_t* handle,
       handle->db->Get(read, handle->HandleOf(family), key, &value);
   handle->CheckRefusal();
   if (absl::IsUnavailable(status)) return 1;  // It is not in memory.
-  const bool found = Found(status, *handle, *options, family);
+  const bool found = Found(status);
   // For a missing key RocksDB hands out an empty value, and grocksdb needs it.
   if (has_value != nullptr) {
     *bytes = Copy(found ? value.view() : "", size);
@@ -215,13 +201,13 @@ void BatchedMultiGetCfSlice(rocksdb_t* handle,
                       .pinned = values});
 }
 
-void MultiGetWithTs(rocksdb_t* handle, const rocksdb_readoptions_t* options,
+void MultiGetWithTs(rocksdb_t* handle, const rocksdb_readoptions_t* /*options*/,
                     size_t count, const char* const* keys,
                     const size_t* key_sizes, char** values, size_t* value_sizes,
                     char** timestamps, size_t* timestamp_sizes, char** errors) {
   std::fill_n(timestamps, count, nullptr);
   std::fill_n(timestamp_sizes, count, 0);
-  ReadMany(*handle, *options,
+  ReadMany(*handle,
            {count, nullptr, keys, key_sizes, values, value_sizes, errors},
            [](auto...) { Refuse("rocksdb_multi_get_with_ts"); });
 }

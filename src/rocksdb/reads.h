@@ -23,10 +23,6 @@ struct rocksdb_pinnable_handle_t : rocksdb_pinnableslice_t {};
 
 namespace lissom::rocksdb_c {
 
-// Throws if the options ask for keys that a range delete may have hidden.
-void CheckRangeDeletes(const rocksdb_t& handle,
-                       const rocksdb_readoptions_t& options,
-                       const rocksdb_column_family_handle_t* named);
 // Throws the error of a read, unless its key is too long to be stored.
 void CheckFailedRead(const absl::Status& status);
 
@@ -35,19 +31,6 @@ inline bool Found(const absl::Status& status) {
   if (status.ok()) return true;
   if (!absl::IsNotFound(status)) CheckFailedRead(status);
   return false;
-}
-// Does the same for a read whose options may ignore range deletes.
-inline bool Found(const absl::Status& status, const rocksdb_t& handle,
-                  const rocksdb_readoptions_t& options,
-                  const rocksdb_column_family_handle_t* family) {
-  const bool found = Found(status);
-  // A merge may have missed the value or the operands that a range delete
-  // hides.
-  if (options.ignore_range_deletions != 0 &&
-      (!found || handle.FamilyOf(family)->options.merge_operator != nullptr)) {
-    CheckRangeDeletes(handle, options, family);
-  }
-  return found;
 }
 
 // ReadKey for options that are not ready.
@@ -111,8 +94,7 @@ using MultiGet = absl::FunctionRef<void(
     std::span<PinnedValue>, std::span<absl::Status>)>;
 
 // Sets every value and every error, also if `read` throws.
-void ReadMany(const rocksdb_t& handle, const rocksdb_readoptions_t& options,
-              const ManyKeys& many, MultiGet read);
+void ReadMany(const rocksdb_t& handle, const ManyKeys& many, MultiGet read);
 
 }  // namespace lissom::rocksdb_c
 

@@ -93,7 +93,7 @@ bool ReadInTransaction(rocksdb_transaction_t& handle,
                       : transaction.Get(read, family, key, &value);
   });
   handle.database->CheckRefusal();
-  return Found(status, *handle.database, options, named);
+  return Found(status);
 }
 
 void ReadManyInTransaction(rocksdb_transaction_t& handle,
@@ -111,7 +111,7 @@ void ReadManyInTransaction(rocksdb_transaction_t& handle,
     }
     transaction.MultiGet(options.Translate(), families, keys, values, statuses);
   };
-  ReadMany(*handle.database, options, many, read);
+  ReadMany(*handle.database, many, read);
 }
 
 }  // namespace

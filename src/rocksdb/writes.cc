@@ -114,18 +114,14 @@ void NoteDeletesOf(const Batch& batch, const rocksdb_t& handle) {
   if (!batch.may_have_deletes()) return;
   std::shared_ptr<const Family> family = handle.default_family;
   batch.ForEach([&](const Record& record) {
-    if (record.kind < Record::Kind::kDeleteRange ||
+    if (record.kind < Record::Kind::kDelete ||
         record.kind == Record::Kind::kLogData) {
       return;
     }
     if (family == nullptr || family->handle.id() != record.family) {
       family = handle.families.Find(record.family);
     }
-    if (family == nullptr) return;
-    if (record.kind == Record::Kind::kDeleteRange) {
-      return family->deletions->NoteRange();
-    }
-    family->deletions->NoteKey();
+    if (family != nullptr) family->deletions->NoteKey();
   });
 }
 
@@ -153,7 +149,6 @@ void DeleteRangeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
   WriteTo<false>(*handle, *options, family, [=](const WriteOptions& write) {
     return handle->db->DeleteRange(write, handle->HandleOf(family), begin, end);
   });
-  handle->FamilyOf(family)->deletions->NoteRange();
 }
 
 void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,

@@ -201,7 +201,7 @@ TEST_F(CErrors, AFamilyOpensWithoutItsMergeOperatorAndLosesNoOperand) {
   EXPECT_EQ(get(2), "new12345678");
 }
 
-TEST_F(CErrors, ReadsMayIgnoreRangeDeletesWhereThatMakesNoDifference) {
+TEST_F(CErrors, ReadsMayIgnoreRangeDeletes) {
   ASSERT_EQ(OpenWith({"a", "b"}), "");
   ASSERT_EQ(Flush(), "");
   rocksdb_readoptions_set_ignore_range_deletions(read_, 1);
@@ -215,22 +215,12 @@ TEST_F(CErrors, ReadsMayIgnoreRangeDeletesWhereThatMakesNoDifference) {
       Owned(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
   rocksdb_writebatch_delete_range(batch.get(), "b", 1, "c", 1);
   ASSERT_EQ(ErrorOf(rocksdb_write, db_, write_, batch.get()), "");
-  EXPECT_EQ(Get("a"), "a");
-  EXPECT_THAT(Get("b"), Refuses("ignore_range_deletions"));
-  EXPECT_THAT(scan(), Refuses("ignore_range_deletions"));
+  EXPECT_EQ(Get("b") + Get("c") + scan(), "babsentab");
+  rocksdb_readoptions_set_ignore_range_deletions(read_, 0);
+  EXPECT_EQ(Get("b") + scan(), "absenta");
+  rocksdb_readoptions_set_ignore_range_deletions(read_, 1);
   Compact();
   EXPECT_EQ(Get("b") + scan(), "absenta");
-}
-
-TEST_F(CErrors, AMergeAboveARangeDeleteCannotIgnoreIt) {
-  ASSERT_EQ(Set(options_, "merge_operator=uint64add"), "");
-  ASSERT_EQ(Open(), "");
-  rocksdb_readoptions_set_ignore_range_deletions(read_, 1);
-  ASSERT_EQ(Put("k", "11111111"), "");
-  EXPECT_EQ(Get("k"), "11111111");
-  ASSERT_EQ(DeleteRange("a", "z"), "");
-  ASSERT_EQ(ErrorOf(rocksdb_merge, db_, write_, "k", 1, "22222222", 8), "");
-  EXPECT_THAT(Get("k"), Refuses("ignore_range_deletions"));
 }
 
 TEST_F(CErrors, ANullTimestampIsNone) {

@@ -72,10 +72,6 @@ TEST_F(CFunctions, OptionsThatChangeResultsKeepADatabaseFromOpening) {
 
 TEST_F(CFunctions, RefusedReadOptionsFailEveryKindOfRead) {
   ASSERT_EQ(Open(), "");
-  ASSERT_EQ(DeleteRange("a", "z"), "");
-  rocksdb_readoptions_set_ignore_range_deletions(read_, 1);
-  EXPECT_THAT(Get("k"), Refuses("ignore_range_deletions"));
-  rocksdb_readoptions_set_ignore_range_deletions(read_, 0);
   rocksdb_readoptions_set_read_tier(read_, 3);
   EXPECT_THAT(Get("k"), Refuses("read_tier"));
   rocksdb_readoptions_set_read_tier(read_, 0);
