@@ -148,7 +148,8 @@ absl::Status BackupEngine::RestoreBackup(
                                                           content, files.get(),
                                                           to);
                                 },
-                            .options = content.options},
+                            .options = content.options,
+                            .rocksdb_options = content.rocksdb_options},
                            std::move(without_tables), to);
   };
   return WithBackup(options_, path_, id, restore);

@@ -18,6 +18,7 @@ constexpr std::string_view kBackupMagic = "lissombk";
 constexpr size_t kWord = sizeof(uint64_t);
 constexpr size_t kBackupHeaderBytes = 10 * kWord;
 constexpr char kOptionsTag = 127;
+constexpr char kRocksDbOptionsTag = 126;
 
 struct CheckedBackup {
   BackupInfo info;
@@ -85,6 +86,24 @@ absl::StatusOr<ManifestState> StateOfEdit(std::string_view bytes) {
   return state;
 }
 
+void AppendBackupField(char tag, std::string_view value, std::string& body) {
+  body += tag;
+  AppendVarint64(&body, value.size());
+  body += value;
+}
+
+// Removes the field from the start of `body`, if it is there.
+std::optional<std::string> TakeBackupField(char tag, std::string_view& body) {
+  std::string_view value;
+  if (!body.starts_with(tag) ||
+      !Decoder(body.substr(1)).ReadLengthPrefixed(&value)) {
+    return std::nullopt;
+  }
+  body.remove_prefix(static_cast<size_t>(value.data() - body.data()) +
+                     value.size());
+  return std::string(value);
+}
+
 }  // namespace
 
 std::string StoredFile::Name() const {
@@ -103,9 +122,10 @@ absl::StatusOr<std::string> EncodeBackup(const BackupContent& content) {
   std::string body;
   for (const StoredFile& file : content.files) AppendFixed64(&body, file.hash);
   if (!content.options.empty()) {
-    body += kOptionsTag;
-    AppendVarint64(&body, content.options.size());
-    body += content.options;
+    AppendBackupField(kOptionsTag, content.options, body);
+  }
+  if (content.rocksdb_options.has_value()) {
+    AppendBackupField(kRocksDbOptionsTag, *content.rocksdb_options, body);
   }
   body += record;
   const BackupInfo& info = content.info;
@@ -154,11 +174,8 @@ absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
     content.files.push_back({.data = data, .hash = DecodeFixed64(body.data())});
     body.remove_prefix(kWord);
   }
-  std::string_view options;
-  if (body.starts_with(kOptionsTag) &&
-      Decoder(body.substr(1)).ReadLengthPrefixed(&options)) {
-    content.options = options;
-  }
+  content.options = TakeBackupField(kOptionsTag, body).value_or("");
+  content.rocksdb_options = TakeBackupField(kRocksDbOptionsTag, body);
   content.state = *std::move(state);
   return content;
 }

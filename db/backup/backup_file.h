@@ -5,14 +5,16 @@
 //           time (microseconds since 1970), last sequence, tables, bytes,
 //           copied bytes, size of the body, XXH3-64 of all these
 //   body    HashOfEnds of each file, in the order of DataFilesOf;
-//           perhaps the byte 127, a varint length and the text of the options,
-//           which version 0.3 skips as an unknown field of
+//           perhaps the byte 127, a varint length and the text of the options;
+//           perhaps the byte 126, a varint length and the file rocksdb-options;
+//           older versions skip these two as unknown fields of
 //           the first edit of a manifest (db/FORMAT.md)
 //   end     XXH3-64 of the body, with the checksum of the header as its seed
 #ifndef LISSOM_DB_BACKUP_BACKUP_FILE_H_
 #define LISSOM_DB_BACKUP_BACKUP_FILE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +40,7 @@ struct BackupContent {
   ManifestState state = {};
   std::vector<StoredFile> files = {};  // For DataFilesOf(state.tables).
   std::string options = {};  // The text for the file OPTIONS. Empty: none.
+  std::optional<std::string> rocksdb_options = {};  // See ReadRocksDbOptions.
 };
 
 // kInternal: a reader would refuse the content.

@@ -46,6 +46,7 @@ class BackupWriter {
         .time = absl::FromUnixMicros(absl::ToUnixMicros(options_.clock->Now())),
         .last_sequence = db_.state.flushed_sequence};
     content_.options = db_.options;
+    content_.rocksdb_options = db_.rocksdb_options;
     ManifestState& state = content_.state;
     state = db_.state;
     LISSOM_RETURN_IF_ERROR(StoreAll());

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/backup/rocksdb_options_file.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
 #include "db/open/data_files.h"
@@ -132,6 +133,10 @@ class CheckpointWriter {
     if (!deps_.options.empty()) {
       LISSOM_RETURN_IF_ERROR(WriteSavedText(
           *files_, path_, OptionsOfFamiliesIn(state_, deps_.options)));
+    }
+    if (deps_.rocksdb_options.has_value()) {
+      LISSOM_RETURN_IF_ERROR(
+          WriteRocksDbOptions(*files_, path_, *deps_.rocksdb_options));
     }
     return WriteManifest();
   }

@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,7 @@ struct CheckpointDeps {  // Everything that making a checkpoint may touch.
                              ManifestState&)>
       add_tables = nullptr;
   std::string options = {};  // The text for the file OPTIONS. Empty: none.
+  std::optional<std::string> rocksdb_options = {};  // See ReadRocksDbOptions.
 };
 
 // OK if a checkpoint can be made in `path`: it does not exist, or is an empty

@@ -1,9 +1,11 @@
 #include "db/backup/checkpointer.h"
 
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
+#include "db/backup/rocksdb_options_file.h"
 #include "db/jobs/manifest_wait.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -28,12 +30,17 @@ absl::Status Checkpointer::Freeze(FrozenDbUser use) {
                                 data.PathIn(source.directory), kCheckpointIo));
     return std::shared_ptr<const RandomAccessFile>(std::move(file));
   };
-  const auto lend = [&](ManifestState state, std::string options) {
+  const auto lend = [&](ManifestState state,
+                        std::string options) -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(
+        std::optional<std::string> rocksdb_options,
+        ReadRocksDbOptions(*source.file_system, source.directory));
     return use({.state = std::move(state),
                 .directory = source.directory,
                 .open = open,
                 .cancelled = [this] { return deps_.families.closed(); },
-                .options = std::move(options)});
+                .options = std::move(options),
+                .rocksdb_options = std::move(rocksdb_options)});
   };
   return WithTables({}, lend).status();
 }
@@ -188,12 +195,16 @@ absl::Status Checkpointer::CheckpointTables(ManifestState state,
   LISSOM_RETURN_IF_ERROR(deps_.lock->CheckInPlace());
   const size_t tables = state.tables.size();
   const SequenceNumber sequence = state.flushed_sequence;
+  LISSOM_ASSIGN_OR_RETURN(
+      std::optional<std::string> rocksdb_options,
+      ReadRocksDbOptions(*deps_.source.file_system, deps_.source.directory));
   LISSOM_RETURN_IF_ERROR(
       WriteCheckpoint({.files = deps_.source.file_system,
                        .source = deps_.source.directory,
                        .id = deps_.versions.NewFileId(),
                        .cancelled = [this] { return deps_.families.closed(); },
-                       .options = std::move(options)},
+                       .options = std::move(options),
+                       .rocksdb_options = std::move(rocksdb_options)},
                       std::move(state), path));
   Quietly([&] {
     deps_.options.info_log->Log(

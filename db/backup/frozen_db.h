@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -35,6 +36,7 @@ struct FrozenDb {
   // May another process remove the file before it is opened? Null: never.
   std::function<bool(const DataFile&)> may_vanish = nullptr;
   std::string options = {};  // The text for the file OPTIONS. Empty: none.
+  std::optional<std::string> rocksdb_options = {};  // See ReadRocksDbOptions.
 };
 
 using FrozenDbUser = absl::FunctionRef<absl::Status(const FrozenDb&)>;

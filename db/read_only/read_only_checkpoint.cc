@@ -6,6 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "db/backup/checkpoint.h"
+#include "db/backup/rocksdb_options_file.h"
 #include "db/data_files/blob_format.h"
 #include "db/open/data_files.h"
 #include "db/open/options_io.h"
@@ -67,6 +68,9 @@ class ReadOnlyCheckpoint {
     state.flushed_sequence = deps_.state.last_sequence;
     LISSOM_RETURN_IF_ERROR(KeepFamilies(std::move(families), state));
     LISSOM_ASSIGN_OR_RETURN(std::string options, OptionsOfWriter(deps_));
+    LISSOM_ASSIGN_OR_RETURN(auto rocksdb_options,
+                            ReadRocksDbOptions(*deps_.options.file_system,
+                                               deps_.state.source->directory));
     return WriteCheckpoint(
         {.files = deps_.options.file_system,
          .source = deps_.state.source->directory,
@@ -74,7 +78,8 @@ class ReadOnlyCheckpoint {
          .cancelled = deps_.cancelled,
          .add_tables = [this](const std::shared_ptr<FileSystem>& files,
                               ManifestState& to) { return Fill(files, to); },
-         .options = std::move(options)},
+         .options = std::move(options),
+         .rocksdb_options = std::move(rocksdb_options)},
         std::move(state), path_);
   }
 
@@ -263,6 +268,9 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
     return file;
   };
   LISSOM_ASSIGN_OR_RETURN(std::string options, OptionsOfWriter(deps));
+  LISSOM_ASSIGN_OR_RETURN(
+      auto rocksdb_options,
+      ReadRocksDbOptions(*deps.options.file_system, directory));
   return use(
       {.state = std::move(state),
        .directory = directory,
@@ -277,7 +285,8 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
            [&](const DataFile& data) {
              return source.KeptTable(data.PathIn(directory)) == nullptr;
            },
-       .options = std::move(options)});
+       .options = std::move(options),
+       .rocksdb_options = std::move(rocksdb_options)});
 }
 
 }  // namespace lissom

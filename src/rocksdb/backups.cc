@@ -1,7 +1,6 @@
 #include "src/rocksdb/backups.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -25,7 +24,7 @@ rocksdb_backup_engine_t OpenBackups(
     auto opened = BackupEngine::Open({.file_system = files}, path);
     const auto detail = DetailOf(opened.status());
     if (!detail.has_value() || detail->kind != ErrorKind::kForeignFiles) {
-      return {Check(std::move(opened)), files, path, database_files};
+      return {Check(std::move(opened)), database_files};
     }
     if (Exists(*files, path + "/meta") && Exists(*files, path + "/private")) {
       Reject(path +
@@ -33,32 +32,8 @@ rocksdb_backup_engine_t OpenBackups(
              "with `lissom import NEW OLD`");
     }
   }
-  return {Check(BackupEngine::Open({.file_system = files}, inner)), files,
-          inner, database_files};
-}
-
-// The saved options of a backup lie beside it, under this name.
-std::string OptionsNameOf(uint64_t id) {
-  return absl::StrCat(absl::Dec(id, absl::kZeroPad6), ".", kSavedOptionsName);
-}
-
-void Purge(const rocksdb_backup_engine_t& handle, size_t keep) {
-  // A backup that is made after this listing keeps its options.
-  const std::vector<std::string> names =
-      Check(handle.files->ListDirectory(handle.directory));
-  Check(handle.engine->PurgeOldBackups(keep));
-  std::set<std::string> needed;
-  for (const BackupInfo& backup : Check(handle.engine->ListBackups())) {
-    needed.insert(OptionsNameOf(backup.id));
-  }
-  for (const std::string& name : names) {
-    if (!name.ends_with(absl::StrCat(".", kSavedOptionsName)) ||
-        needed.contains(name)) {
-      continue;
-    }
-    // A file that stays does no harm, because no id is used twice.
-    handle.files->RemoveFile(handle.directory + "/" += name, {}).IgnoreError();
-  }
+  return {Check(BackupEngine::Open({.file_system = files}, inner)),
+          database_files};
 }
 
 // CURRENT goes first: after a crash the directory is a damaged database, which
@@ -96,12 +71,7 @@ void Restore(const rocksdb_backup_engine_t& handle, uint64_t id,
   FileSystem& files = *options.file_system;
   CreateParentsInMemory(*handle.database_files, path);
   const auto restore_to = [&](const std::string& to) {
-    absl::Status status =
-        handle.engine->RestoreBackup(id, to, options.file_system);
-    if (!status.ok()) return status;
-    CopySavedOptions({*handle.files, handle.directory, OptionsNameOf(id)},
-                     {files, to});
-    return status;
+    return handle.engine->RestoreBackup(id, to, options.file_system);
   };
   const absl::Status status = restore_to(path);
   if (!absl::IsAlreadyExists(status)) return Check(status);
@@ -150,31 +120,21 @@ rocksdb_backup_engine_t* BackupEngineOpenOpts(
   auto handle = std::make_unique<rocksdb_backup_engine_t>(
       OpenBackups(options->files ? options->files : env->files,
                   options->directory, env->files));
-  if (options->destroy_old_data != 0) Purge(*handle, 0);
+  if (options->destroy_old_data != 0) Check(handle->engine->PurgeOldBackups(0));
   return handle.release();
 }
 
 void BackupEngineCreateNewBackup(rocksdb_backup_engine_t* handle,
                                  rocksdb_t* database) {
   handle->mark.Check();
-  const auto place_of = [&](uint64_t id) {
-    return SavedOptionsPlace{*handle->files, handle->directory,
-                             OptionsNameOf(id)};
-  };
-  const SavedOptionsPlace from = {*database->directory, database->path};
-  // The options go first, so that a crash or a full disk leaves no backup
-  // without them. The id is another one if the newest backup was deleted.
-  const std::vector<BackupInfo> earlier = Check(handle->engine->ListBackups());
-  CopySavedOptions(from, place_of(earlier.empty() ? 1 : earlier.back().id + 1));
-  const SavedOptionsPlace to =
-      place_of(Check(handle->engine->CreateBackup(*database->db)).id);
-  if (!Exists(to.files, to.path())) CopySavedOptions(from, to);
+  database->SettleSavedOptions();
+  Check(handle->engine->CreateBackup(*database->db));
 }
 
 void BackupEnginePurgeOldBackups(rocksdb_backup_engine_t* handle,
                                  uint32_t keep) {
   handle->mark.Check();
-  Purge(*handle, keep);
+  Check(handle->engine->PurgeOldBackups(keep));
 }
 
 void BackupEngineVerifyBackup(rocksdb_backup_engine_t* handle, uint32_t id) {
@@ -242,22 +202,12 @@ void CheckpointCreate(rocksdb_checkpoint_t* handle, const char* path,
                       uint64_t /*log_bytes_for_flush*/) {
   const rocksdb_t& database = *handle->database;
   CreateParentsInMemory(*database.files, path);
+  database.SettleSavedOptions();
   const absl::Status status = database.db->CreateCheckpoint({}, path).status();
   if (absl::IsAlreadyExists(status)) {
     Reject(absl::StrCat("Directory exists: ", status.message()));
   }
   Check(status);
-  try {
-    CopySavedOptions({*database.directory, database.path},
-                     {*WithFileMode(database.files), path});
-  } catch (...) {
-    // It would pass for complete, and keep the next try from succeeding.
-    RemoveSavedOptions(*database.files, path);
-    Options options;
-    options.file_system = database.files;
-    DB::Destroy(options, path).IgnoreError();  // The first error counts.
-    throw;
-  }
 }
 
 }  // namespace lissom::rocksdb_c

@@ -19,9 +19,6 @@ struct rocksdb_backup_engine_options_t
 
 struct rocksdb_backup_engine_t {
   std::unique_ptr<lissom::BackupEngine> engine;
-  // Where the backups are.
-  std::shared_ptr<lissom::FileSystem> files;
-  std::string directory;
   // Where backups are restored to.
   std::shared_ptr<lissom::FileSystem> database_files;
   lissom::rocksdb_c::Mark mark = {};

@@ -87,12 +87,14 @@ struct rocksdb_t {
 
   // Call this when a call has changed the tables of a family.
   void NoteNewTables(const lissom::rocksdb_c::Family& family) const;
+  // Call this before the database is copied or closed.
+  void SettleSavedOptions() const {
+    if (saved_options != nullptr) saved_options->Settle();
+  }
 
   std::unique_ptr<lissom::DB> db;
   std::string path;
   std::shared_ptr<lissom::FileSystem> files;
-  // It finds the files in `path` even after a change of the working directory.
-  std::shared_ptr<lissom::FileSystem> directory;
   std::shared_ptr<const lissom::rocksdb_c::Family> default_family;
   lissom::rocksdb_c::FamilyList families;
   const std::shared_ptr<lissom::rocksdb_c::Refusal> refusal =

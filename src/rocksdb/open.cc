@@ -167,13 +167,13 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   }
   handle->path = request.path;
   handle->files = given.files;
-  handle->directory = OpenedOrSame(options.file_system, request.path);
   handle->max_memtable_bytes = MemtableBytesOf(options);
   AddToWatchers(request, *handle);
   FamilyHandles families = AddFamilies(request, options, *handle);
   if (!request.read_only) {
     handle->saved_options = std::make_unique<SavedOptions>(
-        handle->directory, handle->path, given, request.families);
+        OpenedOrSame(options.file_system, request.path), handle->path, given,
+        request.families);
   }
   for (size_t i = 0; i < families.size() && request.handles != nullptr; ++i) {
     request.handles[i] = families[i].release();

@@ -153,10 +153,6 @@ SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
   file_.reset();  // Most programs change nothing more.
 }
 
-SavedOptions::~SavedOptions() {
-  if (is_behind_) Rewrite();
-}
-
 void SavedOptions::SetFamily(std::string_view name,
                              const rocksdb_options_t& options) {
   const std::string subject = SubjectOfFamily(name);
@@ -167,6 +163,7 @@ void SavedOptions::SetFamily(std::string_view name,
   }
   if (file_ == nullptr || file_->size() > max_file_bytes_) return Rewrite();
   try {
+    has_appended_ = true;
     AppendDurably(*file_, line);
   } catch (...) {
     Rewrite();
@@ -177,6 +174,11 @@ void SavedOptions::SetFamily(std::string_view name,
 void SavedOptions::RemoveFamily(std::string_view name) {
   const std::lock_guard lock(mu_);
   family_lines_.erase(SubjectOfFamily(name));
+}
+
+void SavedOptions::Settle() noexcept {
+  const std::lock_guard lock(mu_);
+  if (is_behind_ || has_appended_) Rewrite();
 }
 
 std::string SavedOptions::AllLines() const {
@@ -190,15 +192,9 @@ void SavedOptions::Rewrite() noexcept try {
   file_.reset();
   file_ = ReplaceWhole(place_, AllLines());
   max_file_bytes_ = 2 * file_->size() + kSlackBytes;
-  is_behind_ = false;
+  is_behind_ = has_appended_ = false;
 } catch (...) {
   is_behind_ = true;
-}
-
-void CopySavedOptions(const SavedOptionsPlace& from,
-                      const SavedOptionsPlace& to) {
-  const std::optional<std::string> bytes = ReadWhole(from);
-  if (bytes.has_value()) Check(ReplaceWhole(to, *bytes)->Close());
 }
 
 bool RemoveSavedOptions(FileSystem& files, const std::string& directory) {

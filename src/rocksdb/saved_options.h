@@ -10,9 +10,11 @@
 //
 // An open replaces the file in one step if it differs or cannot be read. The
 // line "database" comes last then, so a file without it is damaged. Later
-// changes are appended, so that many families take linear time; one that is cut
-// off does not count. If the file cannot be written, the call that has changed
-// the options still succeeds, and the next change or the close tries again.
+// changes are appended, so that many families take linear time. One that is cut
+// off does not count, because a crash may have interrupted it. So the close
+// replaces such a file again: from then on, every loss of its end shows. If the
+// file cannot be written, the call that has changed the options still succeeds,
+// and the next change or the close tries again.
 //
 // Threads: thread-safe. The database must be open for writing meanwhile.
 #ifndef LISSOM_SRC_ROCKSDB_SAVED_OPTIONS_H_
@@ -31,14 +33,11 @@
 
 namespace lissom::rocksdb_c {
 
-inline constexpr const char* kSavedOptionsName = "rocksdb-options";
-
 struct SavedOptionsPlace {
-  std::string path() const { return directory + "/" + name; }
+  std::string path() const { return directory + "/rocksdb-options"; }
 
   FileSystem& files;
   std::string directory;
-  std::string name = kSavedOptionsName;
 };
 
 class SavedOptions {
@@ -46,10 +45,12 @@ class SavedOptions {
   SavedOptions(std::shared_ptr<FileSystem> files, const std::string& directory,
                const rocksdb_options_t& database,
                std::span<const FamilyRequest> families);
-  ~SavedOptions();
+  ~SavedOptions() { Settle(); }
 
   void SetFamily(std::string_view name, const rocksdb_options_t& options);
   void RemoveFamily(std::string_view name);
+  // Replaces the file if it has appended lines, or lacks a change.
+  void Settle() noexcept;
 
  private:
   // All need mu_, or that no other thread has the object.
@@ -64,11 +65,9 @@ class SavedOptions {
   std::unique_ptr<WritableFile> file_;  // Null: the next change rewrites.
   size_t max_file_bytes_ = 0;           // So does one beyond this size.
   bool is_behind_ = false;
+  bool has_appended_ = false;
 };
 
-// Makes a durable copy, if there is a file at `from`.
-void CopySavedOptions(const SavedOptionsPlace& from,
-                      const SavedOptionsPlace& to);
 // Returns whether there was a file.
 bool RemoveSavedOptions(FileSystem& files, const std::string& directory);
 

@@ -75,7 +75,9 @@ void WaitForCompact(rocksdb_t* handle,
   for (const auto& family : handle->families.All()) {
     handle->NoteNewTables(*family);
   }
-  if (options->close_db != 0) Check(handle->db->Close());
+  if (options->close_db == 0) return;
+  handle->SettleSavedOptions();
+  Check(handle->db->Close());
 }
 
 }  // namespace lissom::rocksdb_c

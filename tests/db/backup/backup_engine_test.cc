@@ -92,6 +92,30 @@ TEST_F(BackupTest, SharesTablesAndDeletesOnlyThoseThatNoOtherBackupHas) {
   EXPECT_EQ(Backup().id, 5u);
 }
 
+TEST_F(BackupTest, EveryCopyHasTheOptionsOfTheCFunctionsDurably) {
+  AddTable();
+  const auto reader = Must(DB::OpenReadOnly(OptionsOn(home_), "/db"));
+  Must(engine_->RestoreBackup(Backup().id, "/without", home_));
+  EXPECT_TRUE(FilesWith(*home_, "rocksdb-options").empty());
+  for (const std::string_view bytes : {"settings\n", ""}) {
+    home_->RemoveFile("/db/rocksdb-options", {}).IgnoreError();
+    Must(Must(home_->Create("/db/rocksdb-options", {}))
+             ->Append({&bytes, 1}, {}));
+    for (DB* const db : {db_.get(), reader.get()}) {
+      const uint64_t id = Must(engine_->CreateBackup(*db)).id;
+      const std::string restored = "/restored" + std::to_string(id);
+      const std::string checkpoint = "/checkpoint" + std::to_string(id);
+      Must(engine_->RestoreBackup(id, restored, home_));
+      Must(db->CreateCheckpoint({}, checkpoint));
+      const auto image = home_->CrashImageNow(CrashPolicy::SyncedOnly());
+      for (const std::string& path : {restored, checkpoint}) {
+        EXPECT_EQ(Must(image->GetBytes(path + "/rocksdb-options")), bytes);
+        EXPECT_EQ(ContentAt(OptionsOn(image), path), ContentOf(*db_));
+      }
+    }
+  }
+}
+
 TEST(Backup, HasAllKindsOfDataAlsoBesideAWriter) {
   for (const bool read_only : {false, true}) {
     Options options = OptionsOn(std::make_shared<MemoryFileSystem>());

@@ -128,8 +128,8 @@ TEST_F(CSavedOptions, ATornChangeDoesNotCountAndDamageIsAnError) {
   ASSERT_EQ(SetOption(families_[0], "write_buffer_size", "2M"), "");
   const size_t whole = std::filesystem::file_size(file_);
   ASSERT_EQ(SetOption(families_[0], "write_buffer_size", "3M"), "");
+  const std::string bytes = ReadFile(file_);  // A crash would leave these.
   Close();
-  const std::string bytes = ReadFile(file_);
   for (size_t size = whole; size < bytes.size(); size += 7) {
     std::ofstream(file_) << bytes.substr(0, size);
     EXPECT_THAT(Loaded(path_).BufferMebibytes(), ElementsAre(2));
@@ -146,11 +146,11 @@ TEST_F(CSavedOptions, ATornChangeDoesNotCountAndDamageIsAnError) {
 
 TEST_F(CSavedOptions, AShortenedFileOrADamagedLastByteIsAnError) {
   ASSERT_EQ(OpenFamilies({options_}), "");
-  const std::string whole = ReadFile(file_);
   ASSERT_EQ(SetOption(families_[1], "write_buffer_size", "2M"), "");
   ASSERT_EQ(SetOption(families_[1], "write_buffer_size", "3M"), "");
-  Close();
   std::string appended = ReadFile(file_);
+  Close();
+  const std::string whole = ReadFile(file_);
   appended.back() ^= 1;
   std::ofstream(file_) << appended;
   EXPECT_THAT(Loaded(path_).error, StartsWith("Corruption: "));
@@ -218,7 +218,6 @@ TEST_F(CSavedOptions, CheckpointsAndBackupsHaveThem) {
   }
   ASSERT_EQ(ErrorOf(rocksdb_backup_engine_purge_old_backups, backups.get(), 1),
             "");
-  EXPECT_FALSE(std::filesystem::exists(stored + "/000001.rocksdb-options"));
   const auto how =
       Owned(rocksdb_restore_options_create(), rocksdb_restore_options_destroy);
   for (const std::string& to : {copy, path_ + ".new"}) {
@@ -229,36 +228,26 @@ TEST_F(CSavedOptions, CheckpointsAndBackupsHaveThem) {
   }
 }
 
-TEST_F(CSavedOptions, NoCheckpointOrBackupStaysWithoutThem) {
-  ASSERT_EQ(Open(), "");
-  const std::string stored = path_ + ".backups";
-  const auto backups =
-      Owned(rocksdb_backup_engine_open(options_, stored.c_str(), nullptr),
-            rocksdb_backup_engine_close);
-  const auto back_up = [&] {
-    return ErrorOf(rocksdb_backup_engine_create_new_backup, backups.get(), db_);
+TEST_F(CSavedOptions, ACheckpointHasNoAppendedLinesAndHidesNoDamage) {
+  ASSERT_EQ(OpenFamilies({}), "");
+  ASSERT_EQ(SetOption(families_[0], "write_buffer_size", "2M"), "");
+  ASSERT_EQ(SetOption(families_[0], "write_buffer_size", "3M"), "");
+  const auto checkpoint = Owned(rocksdb_checkpoint_object_create(db_, nullptr),
+                                rocksdb_checkpoint_object_destroy);
+  const auto copy_to = [&](const std::string& to) {
+    return ErrorOf(rocksdb_checkpoint_create, checkpoint.get(), to.c_str(), 0);
   };
-  std::filesystem::create_directory(stored + "/000001.rocksdb-options.tmp");
-  EXPECT_NE(back_up(), "");
-  const auto info = Owned(rocksdb_backup_engine_get_backup_info(backups.get()),
-                          rocksdb_backup_engine_info_destroy);
-  EXPECT_EQ(rocksdb_backup_engine_info_count(info.get()), 0);
-  std::filesystem::remove(stored + "/000001.rocksdb-options.tmp");
-  ASSERT_EQ(back_up(), "");
-  ASSERT_EQ(ErrorOf(rocksdb_backup_engine_purge_old_backups, backups.get(), 0),
-            "");
-  ASSERT_EQ(back_up(), "");
-  EXPECT_EQ(ReadFile(stored + "/000002.rocksdb-options"), ReadFile(file_));
+  const std::string copy = path_ + ".copy";
+  ASSERT_EQ(copy_to(copy), "");
+  EXPECT_THAT(Loaded(copy).BufferMebibytes(), ElementsAre(3));
+  const std::string its_file = copy + "/rocksdb-options";
+  std::filesystem::resize_file(its_file, ReadFile(its_file).size() - 5);
+  EXPECT_THAT(Loaded(copy).error, StartsWith("Corruption: "));
 
   std::filesystem::remove(file_);
   std::filesystem::create_directory(file_);
-  const std::string copy = path_ + ".copy";
-  const auto checkpoint = Owned(rocksdb_checkpoint_object_create(db_, nullptr),
-                                rocksdb_checkpoint_object_destroy);
-  EXPECT_NE(
-      ErrorOf(rocksdb_checkpoint_create, checkpoint.get(), copy.c_str(), 0),
-      "");
-  EXPECT_FALSE(std::filesystem::exists(copy));
+  ASSERT_EQ(copy_to(copy + "2"), "");
+  EXPECT_THAT(Loaded(copy + "2").error, StartsWith("Corruption: "));
 }
 
 TEST_F(CSavedOptions, WithoutADatabaseNoneAreFound) {
