@@ -153,7 +153,10 @@ std::optional<std::string> Complaint(const std::string& file,
            "tests/layering_test.cc";
   }
   if (from == "src/python/" || from == "src/rocksdb/") {
-    if (to == "include/") return std::nullopt;
+    // That header only derives classes from the public ones.
+    if (to == "include/" || target == "util/os/forwarding_file_system.h") {
+      return std::nullopt;
+    }
     return start + "a binding uses only the public headers";
   }
   if (IsOfEngine(target) && file.starts_with("src/") &&

@@ -19,7 +19,7 @@ rocksdb_backup_engine_t OpenBackups(
     const std::shared_ptr<FileSystem>& files, const std::string& path,
     const std::shared_ptr<FileSystem>& database_files) {
   const std::string inner = path + "/lissom-backups";
-  CreateParentsInMemory(*files, path);
+  CreateParents(*files, path);
   if (!Exists(*files, inner)) {
     auto opened = BackupEngine::Open({.file_system = files}, path);
     const auto detail = DetailOf(opened.status());
@@ -69,7 +69,7 @@ void Restore(const rocksdb_backup_engine_t& handle, uint64_t id,
   Options options;
   options.file_system = WithFileMode(handle.database_files);
   FileSystem& files = *options.file_system;
-  CreateParentsInMemory(*handle.database_files, path);
+  CreateParents(files, path);
   const auto restore_to = [&](const std::string& to) {
     return handle.engine->RestoreBackup(id, to, options.file_system);
   };
@@ -201,7 +201,7 @@ rocksdb_checkpoint_t* CheckpointObjectCreate(rocksdb_t* database) {
 void CheckpointCreate(rocksdb_checkpoint_t* handle, const char* path,
                       uint64_t /*log_bytes_for_flush*/) {
   const rocksdb_t& database = *handle->database;
-  CreateParentsInMemory(*database.files, path);
+  CreateParents(*database.files, path);
   database.SettleSavedOptions();
   const absl::Status status = database.db->CreateCheckpoint({}, path).status();
   if (absl::IsAlreadyExists(status)) {

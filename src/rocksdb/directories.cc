@@ -25,16 +25,23 @@ bool Exists(FileSystem& files, const std::string& path) {
   return Check(files.GetFileInfo(path)).type != FileInfo::Type::kAbsent;
 }
 
-void CreateParentsInMemory(FileSystem& files, const std::string& path) {
-  if (&files == FileSystem::Posix().get()) return;
-  for (size_t end = path.find('/', 1); end != std::string::npos;
+void CreateParents(FileSystem& files, const std::string& path) {
+  std::string above = path.starts_with('/') ? "/" : ".";
+  // `path` itself is not among them, even if it ends with a slash.
+  for (size_t end = path.find('/', 1);
+       end < path.find_last_not_of('/') && end != std::string::npos;
        end = path.find('/', end + 1)) {
-    files.CreateDirectory(path.substr(0, end)).IgnoreError();  // It may exist.
+    const std::string parent = path.substr(0, end);
+    // It may exist. Any other error shows when `path` is used.
+    if (files.CreateDirectory(parent).ok()) {
+      files.SyncDirectory(above).IgnoreError();  // It may not be readable.
+    }
+    above = parent;
   }
 }
 
 void CreateDirectoryIfMissing(FileSystem& files, const std::string& path) {
-  CreateParentsInMemory(files, path);
+  CreateParents(files, path);
   if (Check(files.GetFileInfo(path)).type != FileInfo::Type::kDirectory) {
     Check(files.CreateDirectory(path));
   }

@@ -13,9 +13,11 @@ namespace lissom::rocksdb_c {
 
 bool Exists(FileSystem& files, const std::string& path);
 
-// RocksDB's file system in memory has no directories, so programs do not create
-// them. If `files` is in memory, this creates those above `path`.
-void CreateParentsInMemory(FileSystem& files, const std::string& path);
+// Creates the directories above `path` in `files`, and makes their names
+// durable. RocksDB's file system in memory has no directories, so programs do
+// not create them. On a disk RocksDB fails without them, but programs for
+// lissom 0.4.0 may rely on this.
+void CreateParents(FileSystem& files, const std::string& path);
 void CreateDirectoryIfMissing(FileSystem& files, const std::string& path);
 
 // Returns the result of OpenDirectory, or `files` if there is none.

@@ -18,77 +18,27 @@
 #include "absl/strings/str_join.h"
 #include "src/rocksdb/environment.h"
 #include "src/rocksdb/errors.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom::rocksdb_c {
 namespace {
 
-// Passes all calls on.
-class FileLayer : public FileSystem {
+// It also lies above each directory that it opens.
+class FileLayer : public ForwardingFileSystem {
  public:
-  explicit FileLayer(std::shared_ptr<FileSystem> files)
-      : files_(std::move(files)) {}
+  using ForwardingFileSystem::ForwardingFileSystem;
 
   absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
       const std::string& path) override {
-    auto opened = files_->OpenDirectory(path);
+    auto opened = base().OpenDirectory(path);
     if (!opened.ok() || *opened == nullptr) return opened;
     return Above(*std::move(opened), path);
-  }
-
-  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
-      const std::string& path, const IoContext& context) override {
-    return files_->Create(path, context);
-  }
-  absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
-      const std::string& path, const IoContext& context) override {
-    return files_->OpenForRead(path, context);
-  }
-  absl::Status RemoveFile(const std::string& path,
-                          const IoContext& context) override {
-    return files_->RemoveFile(path, context);
-  }
-  absl::Status RenameFile(const std::string& from, const std::string& to,
-                          const IoContext& context) override {
-    return files_->RenameFile(from, to, context);
-  }
-  absl::Status LinkFile(const std::string& from, const std::string& to,
-                        const IoContext& context) override {
-    return files_->LinkFile(from, to, context);
-  }
-  absl::Status SyncFile(const std::string& path,
-                        const IoContext& context) override {
-    return files_->SyncFile(path, context);
-  }
-  absl::StatusOr<FileInfo> GetFileInfo(const std::string& path) override {
-    return files_->GetFileInfo(path);
-  }
-  absl::StatusOr<std::vector<std::string>> ListDirectory(
-      const std::string& path) override {
-    return files_->ListDirectory(path);
-  }
-  absl::Status CreateDirectory(const std::string& path) override {
-    return files_->CreateDirectory(path);
-  }
-  absl::Status RemoveDirectory(const std::string& path) override {
-    return files_->RemoveDirectory(path);
-  }
-  absl::Status SyncDirectory(const std::string& path) override {
-    return files_->SyncDirectory(path);
-  }
-  absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
-      const std::string& path) override {
-    return files_->LockFile(path);
-  }
-  std::optional<uint64_t> FreeBytes(const std::string& path) override {
-    return files_->FreeBytes(path);
   }
 
  private:
   // Returns a layer like this one above `opened`, which has opened `path`.
   virtual std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
                                             const std::string& path) const = 0;
-
-  const std::shared_ptr<FileSystem> files_;
 };
 
 class NotesLayer final : public FileLayer {

@@ -53,7 +53,7 @@ void SstfilewriterOpen(rocksdb_sstfilewriter_t* handle, const char* path) {
       TranslateFamily({"default", &handle->options}, handle->refusal);
   options.file_system = handle->options.files;
   FileSystem& files = *options.file_system;
-  CreateParentsInMemory(files, path);
+  CreateParents(files, path);
   // RocksDB replaces a file, and programs often create one to get its name.
   if (Exists(files, path)) Check(files.RemoveFile(path, {}));
   handle->file = Check(SstFileWriter::Create(options, path));

@@ -157,7 +157,7 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   if (!exists) CheckMayCreate(request, options);
   CheckFamilies(request, exists, options);
   options.file_system = WithFileMode(given.files);
-  CreateParentsInMemory(*options.file_system, request.path);
+  CreateParents(*options.file_system, request.path);
   handle->memory = std::make_unique<MemoryShare>(given, request.families,
                                                  request.path, options);
   handle->db = OpenEngine(request, options);

@@ -4,6 +4,8 @@
 #include <map>
 #include <string>
 
+#include "lissom/testing/memory_file_system.h"
+#include "src/rocksdb/directories.h"
 #include "tests/src/rocksdb/c_fixture.h"
 
 namespace lissom::files_test {
@@ -75,6 +77,14 @@ TEST_F(CFiles, AtItsLimitOnlyDeletesAreAcceptedUntilTheyHaveMadeRoom) {
   EXPECT_EQ(Get("b"), "absent");
   Compact();
   EXPECT_EQ(Put("c", ""), "");
+}
+
+TEST(CreateParents, MakesThemDurableButNotThePathItself) {
+  MemoryFileSystem files;
+  rocksdb_c::CreateParents(files, "/a/b/db/");
+  const auto image = files.CrashImageNow(CrashPolicy::SyncedOnly());
+  EXPECT_TRUE(rocksdb_c::Exists(*image, "/a/b"));
+  EXPECT_FALSE(rocksdb_c::Exists(files, "/a/b/db"));
 }
 
 TEST_F(CFiles, TheLogGoesToItsDirectory) {

@@ -491,6 +491,11 @@ TEST_F(CFunctions, ADatabaseInMemoryTouchesNoFile) {
   ASSERT_EQ(OpenWith({"k"}), "");
   ASSERT_EQ(Open(), "");
   EXPECT_EQ(Get("k"), "k");
+  const auto checkpoint = Owned(rocksdb_checkpoint_object_create(db_, nullptr),
+                                rocksdb_checkpoint_object_destroy);
+  EXPECT_EQ(ErrorOf(rocksdb_checkpoint_create, checkpoint.get(),
+                    (path_ + "/below/copy").c_str(), 0),
+            "");
   EXPECT_FALSE(std::filesystem::exists(path_));
 }
 
