@@ -19,6 +19,7 @@
 
 #include "lissom/db.h"
 #include "src/rocksdb/deletions.h"
+#include "src/rocksdb/file_hold.h"
 #include "src/rocksdb/memory.h"
 #include "src/rocksdb/saved_options.h"
 #include "src/rocksdb/translate_options.h"
@@ -108,7 +109,8 @@ struct rocksdb_t {
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.
   std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;  // May be null.
   std::unique_ptr<lissom::rocksdb_c::MemoryShare> memory;
-  // Null if the database is read-only.
+  // Both are null if the database is read-only.
+  std::shared_ptr<lissom::rocksdb_c::FileHold> file_hold;
   std::unique_ptr<lissom::rocksdb_c::SavedOptions> saved_options;
 
   std::mutex options_mu;

@@ -150,6 +150,36 @@ class ModeLayer final : public FileLayer {
   const int descriptor_;  // It follows the directory if that is moved.
 };
 
+class HoldLayer final : public FileLayer {
+ public:
+  HoldLayer(std::shared_ptr<FileSystem> files, std::shared_ptr<FileHold> hold)
+      : FileLayer(files), files_(std::move(files)), hold_(std::move(hold)) {}
+
+  absl::Status RemoveFile(const std::string& path,
+                          const IoContext& context) override {
+    return hold_->Remove(files_, path, context);
+  }
+  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+      const std::string& path, const IoContext& context) override {
+    hold_->FreeName(path);
+    return FileLayer::Create(path, context);
+  }
+  absl::Status LinkFile(const std::string& from, const std::string& to,
+                        const IoContext& context) override {
+    hold_->FreeName(to);
+    return FileLayer::LinkFile(from, to, context);
+  }
+
+ private:
+  std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
+                                    const std::string&) const override {
+    return std::make_shared<HoldLayer>(std::move(opened), hold_);
+  }
+
+  const std::shared_ptr<FileSystem> files_;
+  const std::shared_ptr<FileHold> hold_;
+};
+
 // Returns `path` from the root on, with underscores for all special characters.
 std::string FlatName(const std::string& path) {
   std::error_code ignored;  // The name is then empty.
@@ -178,6 +208,11 @@ std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files) {
                         "': give a mode from 600 to 666, such as 644"));
   }
   return std::make_shared<ModeLayer>(std::move(files), mode, "");
+}
+
+std::shared_ptr<FileSystem> WithHold(std::shared_ptr<FileSystem> files,
+                                     std::shared_ptr<FileHold> hold) {
+  return std::make_shared<HoldLayer>(std::move(files), std::move(hold));
 }
 
 void MoveLog(const std::string& path, const std::string& directory,

@@ -8,12 +8,17 @@
 #include <vector>
 
 #include "lissom/options.h"
+#include "src/rocksdb/file_hold.h"
 
 namespace lissom::rocksdb_c {
 
 // Gives new files and directories the mode that LISSOM_ROCKSDB_FILE_MODE asks
 // for. Returns `files` if it is not set, or if they are not the machine's.
 std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files);
+
+// Lets `hold` decide when files are removed.
+std::shared_ptr<FileSystem> WithHold(std::shared_ptr<FileSystem> files,
+                                     std::shared_ptr<FileHold> hold);
 
 // Moves the file LOG of the database at `path` to `directory`, under the name
 // that RocksDB gives it there. Does nothing if there can be no such directory.

@@ -158,6 +158,10 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   CheckFamilies(request, exists, options);
   options.file_system = WithFileMode(given.files);
   CreateParents(*options.file_system, request.path);
+  if (!request.read_only) {
+    handle->file_hold = std::make_shared<FileHold>(request.path);
+    options.file_system = WithHold(options.file_system, handle->file_hold);
+  }
   handle->memory = std::make_unique<MemoryShare>(given, request.families,
                                                  request.path, options);
   handle->db = OpenEngine(request, options);

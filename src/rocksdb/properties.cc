@@ -37,11 +37,12 @@ std::string DatabaseStats(const Metrics& metrics) {
 std::optional<uint64_t> NumberOfProperty(const rocksdb_t& handle,
                                          const Family& family,
                                          std::string_view name) {
-  // lissom does not count pinned blocks, keeps no flushed memtables, and
-  // refuses to hold files.
+  // lissom does not count pinned blocks, and keeps no flushed memtables.
   if (name == "rocksdb.block-cache-pinned-usage") return 0;
   if (name == "rocksdb.num-immutable-mem-table-flushed") return 0;
-  if (name == "rocksdb.is-file-deletions-enabled") return 1;
+  if (name == "rocksdb.is-file-deletions-enabled") {
+    return handle.file_hold == nullptr || !handle.file_hold->is_held() ? 1 : 0;
+  }
   if (name == "rocksdb.total-blob-file-size") {
     name = "rocksdb.live-blob-file-size";
   }

@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 
 #include "lissom/testing/memory_file_system.h"
@@ -85,6 +86,62 @@ TEST(CreateParents, MakesThemDurableButNotThePathItself) {
   const auto image = files.CrashImageNow(CrashPolicy::SyncedOnly());
   EXPECT_TRUE(rocksdb_c::Exists(*image, "/a/b"));
   EXPECT_FALSE(rocksdb_c::Exists(files, "/a/b/db"));
+}
+
+TEST_F(CFiles, NoFileGoesUntilTheLastHoldHasEnded) {
+  const auto paths = [&] {
+    std::set<std::filesystem::path> all;
+    for (const auto& entry : std::filesystem::directory_iterator(path_)) {
+      if (entry.path().extension() != ".tmp") all.insert(entry.path());
+    }
+    return all;
+  };
+  ASSERT_EQ(OpenWith({"a"}), "");
+  ASSERT_EQ(ErrorOf(rocksdb_enable_file_deletions, db_), "");
+  ASSERT_EQ(ErrorOf(rocksdb_disable_file_deletions, db_), "");
+  ASSERT_EQ(ErrorOf(rocksdb_disable_file_deletions, db_), "");
+  ASSERT_EQ(Flush(), "");
+  const auto live = Owned(rocksdb_livefiles(db_), rocksdb_livefiles_destroy);
+  const std::string table = path_ + rocksdb_livefiles_name(live.get(), 0);
+  const auto before = paths();
+  ASSERT_EQ(Put("a", "new"), "");
+  Compact();
+  ASSERT_EQ(ErrorOf(rocksdb_enable_file_deletions, db_), "");
+  EXPECT_EQ(Property("is-file-deletions-enabled"), 0u);
+  EXPECT_THAT(paths(), testing::IsSupersetOf(before));
+  const auto how = Owned(rocksdb_wait_for_compact_options_create(),
+                         rocksdb_wait_for_compact_options_destroy);
+  ASSERT_EQ(ErrorOf(rocksdb_wait_for_compact, db_, how.get()), "");
+  const std::string copy = path_ + ".copy";
+  std::filesystem::create_directory(copy);
+  for (const auto& path : paths()) std::filesystem::copy(path, copy);
+  ASSERT_EQ(ErrorOf(rocksdb_enable_file_deletions, db_), "");
+  EXPECT_EQ(Property("is-file-deletions-enabled"), 1u);
+  Close();
+  EXPECT_FALSE(std::filesystem::exists(table));
+  db_ = rocksdb_open(options_, copy.c_str(), nullptr);
+  ASSERT_NE(db_, nullptr);
+  EXPECT_EQ(Get("a"), "new");
+}
+
+TEST_F(CFiles, TheOldFlagEndsAllHoldsAndAnOpenRemovesWhatWasHeld) {
+  ASSERT_EQ(OpenWith({"a"}), "");
+  ASSERT_EQ(Flush(), "");
+  for (int i = 0; i < 2; ++i) rocksdb_disable_file_deletions(db_, nullptr);
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): it is the flag of RocksDB 8.
+  rocksdb_enable_file_deletions(db_, reinterpret_cast<char**>(uintptr_t{1}));
+  EXPECT_EQ(Property("is-file-deletions-enabled"), 1u);
+  rocksdb_disable_file_deletions(db_, nullptr);
+  const auto live = Owned(rocksdb_livefiles(db_), rocksdb_livefiles_destroy);
+  const std::string table = path_ + rocksdb_livefiles_name(live.get(), 0);
+  ASSERT_EQ(Put("a", "new"), "");
+  Compact();
+  Close();
+  EXPECT_TRUE(std::filesystem::exists(table));
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Get("a"), "new");
+  Close();
+  EXPECT_FALSE(std::filesystem::exists(table));
 }
 
 TEST_F(CFiles, TheLogGoesToItsDirectory) {

@@ -1,0 +1,93 @@
+#include "src/rocksdb/file_hold.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+
+#include "absl/cleanup/cleanup.h"
+#include "src/rocksdb/database.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::rocksdb_c {
+
+FileHold::FileHold(const std::string& directory)
+    : prefix_(directory.substr(0, directory.find_last_not_of('/') + 1) + "/") {}
+
+void FileHold::Begin() {
+  std::unique_lock lock(mu_);
+  ++holds_;
+  is_quiet_.wait(lock, [this] { return removals_ == 0 || holds_ == 0; });
+}
+
+// Removes one file at a time, because a new hold may begin meanwhile.
+void FileHold::End(bool ends_all) {
+  std::unique_lock lock(mu_);
+  holds_ = ends_all ? 0 : std::max(holds_ - 1, 0);
+  is_quiet_.notify_all();
+  while (holds_ == 0 && !held_.empty()) {
+    const auto file = held_.extract(held_.begin());
+    // The next open removes a file that stays.
+    RemoveNow(lock, *file.mapped(), file.key(), {}).IgnoreError();
+  }
+}
+
+bool FileHold::is_held() const {
+  const std::lock_guard lock(mu_);
+  return holds_ > 0;
+}
+
+absl::Status FileHold::Remove(const std::shared_ptr<FileSystem>& files,
+                              const std::string& path,
+                              const IoContext& context) {
+  if (!MayHold(path)) return files->RemoveFile(path, context);
+  std::unique_lock lock(mu_);
+  if (holds_ == 0) return RemoveNow(lock, *files, path, context);
+  held_[path] = files;
+  return absl::OkStatus();
+}
+
+void FileHold::FreeName(const std::string& path) {
+  std::unique_lock lock(mu_);
+  const auto file = held_.extract(path);
+  // If it stays, the caller cannot create its file.
+  if (!file.empty()) RemoveNow(lock, *file.mapped(), path, {}).IgnoreError();
+}
+
+absl::Status FileHold::RemoveNow(std::unique_lock<std::mutex>& lock,
+                                 FileSystem& files, const std::string& path,
+                                 const IoContext& context) {
+  ++removals_;
+  lock.unlock();
+  const absl::Cleanup done = [&] {
+    lock.lock();
+    if (--removals_ == 0) is_quiet_.notify_all();
+  };
+  return files.RemoveFile(path, context);
+}
+
+// Temporary files are not held: one of them is removed to free disk space.
+bool FileHold::MayHold(const std::string& path) const {
+  if (!path.starts_with(prefix_)) return false;
+  const std::string_view name = std::string_view(path).substr(prefix_.size());
+  const std::string_view end =
+      name.substr(std::min(name.find_first_not_of("0123456789"), name.size()));
+  return name.starts_with("MANIFEST-") || name.starts_with("SYNCED-") ||
+         end == ".sst" || end == ".blob" || end == ".log";
+}
+
+void DisableFileDeletions(rocksdb_t* handle) {
+  if (handle->file_hold == nullptr) {
+    Refuse("Not supported operation in read only mode");
+  }
+  handle->file_hold->Begin();
+}
+
+// Until RocksDB 8 the second argument was the flag `force`, which ends all
+// holds. It is an odd number if it is set, and a pointer never is. No error is
+// reported, because its place is not known.
+void EnableFileDeletions(rocksdb_t* handle, char** error_or_force) {
+  if (handle->file_hold == nullptr) return;
+  handle->file_hold->End(reinterpret_cast<uintptr_t>(error_or_force) % 2 != 0);
+}
+
+}  // namespace lissom::rocksdb_c
