@@ -89,6 +89,13 @@ void Restore(const rocksdb_backup_engine_t& handle, uint64_t id,
   MoveDatabase(files, copy, path);
 }
 
+bool HasLogs(FileSystem& files, const std::string& path) {
+  return Exists(files, path) &&
+         std::ranges::any_of(
+             Check(files.ListDirectory(path)),
+             [](const std::string& name) { return name.ends_with(".log"); });
+}
+
 const BackupInfo& At(const rocksdb_backup_engine_info_t* info, int index) {
   return info->backups.at(static_cast<size_t>(index));
 }
@@ -147,7 +154,10 @@ void BackupEngineRestoreDbFromBackup(rocksdb_backup_engine_t* handle,
                                      const rocksdb_restore_options_t* options,
                                      uint32_t id) {
   handle->mark.Check();
-  CheckSettings(*options, kRestoreOptionsSettings);
+  // RocksDB would replay the logs that are there on top of the backup.
+  if (options->keep_log_files != 0 && HasLogs(*handle->database_files, path)) {
+    Refuse("keep_log_files in a directory that has logs");
+  }
   Restore(*handle, id, path);
 }
 

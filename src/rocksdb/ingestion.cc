@@ -39,6 +39,22 @@ bool MistakesForTable(
       [&](const LiveTable& table) { return names.contains(table.file_name); });
 }
 
+// With these options RocksDB fails if the files overlap keys of the family.
+// lissom cannot tell that, unless the family is empty.
+void CheckNeedsNoOverlap(const rocksdb_ingestexternalfileoptions_t& options,
+                         const DB& db, const ColumnFamily& family) {
+  const char* const setting = options.allow_global_seqno == 0
+                                  ? "allow_global_seqno = 0"
+                              : options.fail_if_not_bottommost_level != 0
+                                  ? "fail_if_not_bottommost_level = 1"
+                                  : nullptr;
+  if (setting == nullptr) return;
+  const Metrics metrics = Check(db.GetMetrics(family));
+  if (metrics.memtable_entries != 0 || metrics.table_bytes != 0) {
+    Refuse(std::string(setting) + " in a column family that is not empty");
+  }
+}
+
 }  // namespace
 
 rocksdb_sstfilewriter_t* SstfilewriterCreate(
@@ -94,6 +110,7 @@ void IngestExternalFileCf(rocksdb_t* handle,
   }
   if (handle->file_manager != nullptr) handle->file_manager->CheckRoom();
   DB& db = *handle->db;
+  CheckNeedsNoOverlap(*options, db, handle->HandleOf(family));
   const absl::Status status = db.IngestExternalFiles(
       {.move_files = options->move_files != 0, .apply_expire_after = true},
       files);

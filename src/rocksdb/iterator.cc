@@ -27,9 +27,10 @@ ReadOptions WithBounds(const rocksdb_readoptions_t& given) {
 }
 
 // Gives the handle a new iterator, with the layers that its options ask for.
-// `snapshot` owns that of the options, if they have one.
-void Begin(rocksdb_iterator_t& handle,
-           std::shared_ptr<const Snapshot> snapshot) {
+// `snapshot` owns that of the options, if they have one. Returns the iterator
+// that the handle had, or null.
+std::unique_ptr<Iterator> Begin(rocksdb_iterator_t& handle,
+                                std::shared_ptr<const Snapshot> snapshot) {
   DB& db = *handle.database->db;
   std::unique_ptr<Iterator> iterator;
   if (handle.stays_in_prefix) {
@@ -41,7 +42,7 @@ void Begin(rocksdb_iterator_t& handle,
     if (handle.is_tailing) iterator = WithLaterWrites(std::move(iterator), db);
   }
   if (handle.iterator != nullptr) handle.iterator->status().IgnoreError();
-  handle.iterator = std::move(iterator);
+  return std::exchange(handle.iterator, std::move(iterator));
 }
 
 // `moment` is for options without a snapshot. It may be null.
@@ -65,6 +66,11 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
       }
     }
     handle->options.snapshot = snapshot.get();
+    if (given.bounds != nullptr) {
+      handle->snapshot = snapshot;
+      handle->sequence = snapshot != nullptr ? snapshot->sequence()
+                                             : database.db->LatestSequence();
+    }
     const rocksdb_options_t& options = handle->family->options;
     if (given.prefix_same_as_start != 0 && options.may_lack_prefix_extractor) {
       Refuse(
@@ -96,20 +102,66 @@ void AddBatch(rocksdb_iterator_t& handle, BatchIndex& index,
   handle.mark.SetToException();
 }
 
-// RocksDB's iterators follow later changes of their bounds. lissom's cannot,
-// because they would lose the moment that they show.
-bool MayMove(const rocksdb_iterator_t& handle) {
-  if (handle.mark.is_set()) return false;
+bool HasNewBounds(const rocksdb_iterator_t& handle) {
   const Bounds* const now = handle.given_bounds.get();
   const auto differs = [](const std::optional<std::string>& copy,
                           std::string_view bound) {
     return copy.has_value() && bound.data() != nullptr && *copy != bound;
   };
-  if (now != nullptr &&
-      (differs(handle.options.iterate_lower_bound, now->lower) ||
-       differs(handle.options.iterate_upper_bound, now->upper))) {
-    Refuse("new bounds for an iterator that exists");
+  return now != nullptr &&
+         (differs(handle.options.iterate_lower_bound, now->lower) ||
+          differs(handle.options.iterate_upper_bound, now->upper));
+}
+
+void TakeNewBounds(rocksdb_iterator_t& handle) {
+  const auto take = [](std::optional<std::string>& copy,
+                       std::string_view bound) {
+    if (copy.has_value() && bound.data() != nullptr) copy = bound;
+  };
+  take(handle.options.iterate_lower_bound, handle.given_bounds->lower);
+  take(handle.options.iterate_upper_bound, handle.given_bounds->upper);
+}
+
+// Returns a snapshot with which a new iterator shows what the handle does, or
+// null. A compaction filter changes keys even under a snapshot.
+std::shared_ptr<const Snapshot> MomentOf(const rocksdb_iterator_t& handle) {
+  const rocksdb_options_t& options = handle.family->options;
+  if (options.filter.has_value() || options.filter_factory != nullptr)
+    return nullptr;
+  if (auto snapshot = handle.snapshot.lock()) return snapshot;
+  auto now = handle.database->db->GetSnapshot();
+  return now != nullptr && now->sequence() == handle.sequence ? now : nullptr;
+}
+
+// RocksDB's iterators follow later changes of their bounds, from the next seek
+// on. lissom's cannot, so a new one takes over, if it can show the same moment.
+// Returns the old one, because the target of the seek may be its key.
+[[gnu::noinline]] std::unique_ptr<Iterator> FollowBounds(
+    rocksdb_iterator_t& handle) {
+  if (!handle.is_tailing) handle.kept_snapshot = MomentOf(handle);
+  if (handle.has_batch ||
+      (!handle.is_tailing && handle.kept_snapshot == nullptr)) {
+    Refuse(
+        "new bounds for an iterator that exists, unless it has a snapshot, no "
+        "batch and no compaction filter");
   }
+  handle.snapshot = handle.kept_snapshot;
+  handle.options.snapshot = handle.kept_snapshot.get();
+  TakeNewBounds(handle);
+  return Begin(handle, handle.kept_snapshot);
+}
+
+template <typename Seek>
+void SeekWith(rocksdb_iterator_t& handle, Seek seek) {
+  if (handle.mark.is_set()) return;
+  const std::unique_ptr<Iterator> replaced =
+      HasNewBounds(handle) ? FollowBounds(handle) : nullptr;
+  seek(*handle.iterator);
+}
+
+bool MayStep(const rocksdb_iterator_t& handle) {
+  if (!handle.IsValid()) return false;
+  if (HasNewBounds(handle)) Refuse("new bounds for an iterator without a seek");
   return true;
 }
 
@@ -165,6 +217,10 @@ void IterRefresh(const rocksdb_iterator_t* constant) {
   handle.mark.Check();
   if (handle.has_batch) Refuse("rocksdb_iter_refresh with a batch");
   handle.options.snapshot = nullptr;
+  handle.snapshot.reset();
+  handle.kept_snapshot.reset();
+  handle.sequence = handle.database->db->LatestSequence();
+  if (HasNewBounds(handle)) TakeNewBounds(handle);
   Begin(handle, nullptr);
 }
 
@@ -173,24 +229,24 @@ unsigned char IterValid(const rocksdb_iterator_t* handle) {
 }
 
 void IterSeekToFirst(rocksdb_iterator_t* handle) {
-  if (MayMove(*handle)) handle->iterator->SeekToFirst();
+  SeekWith(*handle, [](Iterator& its) { its.SeekToFirst(); });
 }
 void IterSeekToLast(rocksdb_iterator_t* handle) {
-  if (MayMove(*handle)) handle->iterator->SeekToLast();
+  SeekWith(*handle, [](Iterator& its) { its.SeekToLast(); });
 }
 void IterSeek(rocksdb_iterator_t* handle, std::string_view key) {
-  if (MayMove(*handle)) handle->iterator->Seek(key);
+  SeekWith(*handle, [key](Iterator& its) { its.Seek(key); });
   handle->database->CheckRefusal();
 }
 void IterSeekForPrev(rocksdb_iterator_t* handle, std::string_view key) {
-  if (MayMove(*handle)) handle->iterator->SeekForPrev(key);
+  SeekWith(*handle, [key](Iterator& its) { its.SeekForPrev(key); });
   handle->database->CheckRefusal();
 }
 void IterNext(rocksdb_iterator_t* handle) {
-  if (handle->IsValid() && MayMove(*handle)) handle->iterator->Next();
+  if (MayStep(*handle)) handle->iterator->Next();
 }
 void IterPrev(rocksdb_iterator_t* handle) {
-  if (handle->IsValid() && MayMove(*handle)) handle->iterator->Prev();
+  if (MayStep(*handle)) handle->iterator->Prev();
 }
 
 rocksdb_slice_t IterKeySlice(const rocksdb_iterator_t* handle) {

@@ -8,6 +8,7 @@
 
 #include <rocksdb/c.h>
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <set>
@@ -25,6 +26,11 @@ struct rocksdb_iterator_t {
   std::shared_ptr<const lissom::rocksdb_c::Family> family;
   lissom::ReadOptions options;  // With copies of the bounds.
   std::shared_ptr<const lissom::rocksdb_c::Bounds> given_bounds;  // Or null.
+  // For new bounds: the snapshot that it shows, or else a sequence number from
+  // before it was made. After new bounds it keeps the snapshot.
+  std::weak_ptr<const lissom::Snapshot> snapshot;
+  uint64_t sequence = 0;
+  std::shared_ptr<const lissom::Snapshot> kept_snapshot;
   bool is_tailing = false;
   bool stays_in_prefix = false;
   bool has_batch = false;

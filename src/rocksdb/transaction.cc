@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "lissom/clock.h"
 #include "src/rocksdb/iterator.h"
 #include "src/rocksdb/reads.h"
 #include "src/rocksdb/writes.h"
@@ -48,6 +49,7 @@ rocksdb_transaction_t* BeginTransaction(rocksdb_t& database,
   handle->write_options = write.ready;
   handle->snapshot.reset();
   handle->name.clear();
+  handle->expires_at.reset();
   handle->mark = Mark();
   try {
     if (takes_snapshot) handle->snapshot = database.db->GetSnapshot();
@@ -134,7 +136,8 @@ rocksdb_transaction_t* TransactionBegin(
       BeginTransaction(*database, {.lock_timeout = timeout}, *write,
                        given->set_snapshot != 0, old);
   if (given->expiration >= 0) {
-    handle->mark.SetToRefusal("the expiration of a transaction");
+    handle->expires_at =
+        Clock::System()->Monotonic() + absl::Milliseconds(given->expiration);
   }
   return handle;
 }
@@ -151,6 +154,10 @@ rocksdb_transaction_t* OptimistictransactionBegin(
 
 void TransactionCommit(rocksdb_transaction_t* handle) {
   const WriteOptions& options = handle->write_options;
+  if (handle->expires_at.has_value() &&
+      Clock::System()->Monotonic() >= *handle->expires_at) {
+    throw Error("Operation expired: the transaction has passed its expiration");
+  }
   CheckRoomFor(handle->batch, *handle->database);
   Check(handle->Current().Commit(options));
   NoteDeletesOf(handle->batch, *handle->database);

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "lissom/transaction.h"
@@ -29,6 +30,8 @@ struct rocksdb_transaction_t {
   lissom::WriteOptions write_options;
   std::shared_ptr<const lissom::Snapshot> snapshot;  // May be null.
   std::string name;
+  // By Clock::Monotonic. From then on it cannot be committed.
+  std::optional<absl::Duration> expires_at;
   lissom::rocksdb_c::Mark mark;
 
   std::unique_ptr<lissom::Transaction> current;

@@ -338,20 +338,104 @@ TEST_F(CFunctions, IteratorsTailRefreshAndPin) {
   EXPECT_EQ(Rest(plain.get()), "abcd");
 }
 
-TEST_F(CFunctions, AnIteratorDoesNotOverlookThatItsBoundHasChanged) {
-  ASSERT_EQ(OpenWith({"a", "b"}), "");
+TEST_F(CFunctions, ASeekFollowsNewBoundsIfItCanShowTheSameMoment) {
+  ASSERT_EQ(OpenWith({"a", "b", "d"}), "");
   char bound = 'a';
   rocksdb_readoptions_set_iterate_upper_bound(read_, &bound, 1);
   bound = 'b';
+  const auto all = [](const auto& it) {
+    rocksdb_iter_seek_to_first(it.get());
+    return Rest(it.get());
+  };
   const auto it = NewIterator();
-  rocksdb_iter_seek_to_first(it.get());
-  EXPECT_EQ(Rest(it.get()), "a");
+  const auto late = NewIterator();
   const auto moving = NewIterator();
+  const rocksdb_snapshot_t* const snapshot = rocksdb_create_snapshot(db_);
+  rocksdb_readoptions_set_snapshot(read_, snapshot);
+  const auto at_snapshot = NewIterator();
+  EXPECT_EQ(all(it), "a");
   rocksdb_iter_seek_to_first(moving.get());
-  bound = 'c';
   rocksdb_iter_seek_to_first(it.get());
-  EXPECT_THAT(Rest(it.get()), Refuses("new bounds"));
+  bound = 'c';
+  size_t size = 0;
+  const char* const own_key = rocksdb_iter_key(it.get(), &size);
+  rocksdb_iter_seek(it.get(), own_key, size);
+  EXPECT_EQ(Rest(it.get()), "ab");
   EXPECT_THAT(Rest(moving.get()), HasSubstr("new bounds"));
+  ASSERT_EQ(Put("c", ""), "");
+  bound = 'e';
+  EXPECT_EQ(all(it), "abd");
+  EXPECT_EQ(all(at_snapshot), "abd");
+  EXPECT_THAT(all(late), Refuses("new bounds"));
+  rocksdb_release_snapshot(db_, snapshot);
+  bound = 'd';
+  ASSERT_EQ(ErrorOf(rocksdb_iter_refresh, it.get()), "");
+  ASSERT_EQ(Put("bb", ""), "");
+  EXPECT_EQ(all(it), "abc");
+}
+
+TEST_F(CFunctions, AnExpiredTransactionCannotBeCommitted) {
+  const auto locks = Owned(rocksdb_transactiondb_options_create(),
+                           rocksdb_transactiondb_options_destroy);
+  auto* const database =
+      rocksdb_transactiondb_open(options_, locks.get(), path_.c_str(), nullptr);
+  db_ = rocksdb_transactiondb_get_base_db(database);
+  const auto how = Owned(rocksdb_transaction_options_create(),
+                         rocksdb_transaction_options_destroy);
+  const auto commit = [&](int64_t milliseconds) {
+    rocksdb_transaction_options_set_expiration(how.get(), milliseconds);
+    const auto t =
+        Owned(rocksdb_transaction_begin(database, write_, how.get(), nullptr),
+              rocksdb_transaction_destroy);
+    EXPECT_EQ(ErrorOf(rocksdb_transaction_put, t.get(), "k", 1, "v", 1), "");
+    return ErrorOf(rocksdb_transaction_commit, t.get());
+  };
+  EXPECT_THAT(commit(0), StartsWith("Operation expired: "));
+  EXPECT_EQ(Get("k"), "absent");
+  EXPECT_EQ(commit(INT64_MAX), "");
+  EXPECT_EQ(Get("k"), "v");
+}
+
+TEST_F(CFunctions,
+       OptionsOfIngestionsAndRestoresAreRefusedOnlyWhereTheyMatter) {
+  ASSERT_EQ(Open(), "");
+  const std::string file = path_ + ".table";
+  const char* const name = file.c_str();
+  const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
+                            rocksdb_sstfilewriter_destroy);
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_open, writer.get(), name), "");
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_put, writer.get(), "k", 1, "in", 2),
+            "");
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_finish, writer.get()), "");
+  const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
+                         rocksdb_ingestexternalfileoptions_destroy);
+  const auto ingest = [&] {
+    return ErrorOf(rocksdb_ingest_external_file, db_, &name, 1, how.get());
+  };
+  rocksdb_ingestexternalfileoptions_set_allow_blocking_flush(how.get(), 0);
+  rocksdb_ingestexternalfileoptions_set_allow_global_seqno(how.get(), 0);
+  EXPECT_EQ(ingest(), "");
+  EXPECT_THAT(ingest(), Refuses("allow_global_seqno"));
+
+  const auto backups =
+      Owned(rocksdb_backup_engine_open(options_, (path_ + ".backups").c_str(),
+                                       nullptr),
+            rocksdb_backup_engine_close);
+  ASSERT_EQ(
+      ErrorOf(rocksdb_backup_engine_create_new_backup, backups.get(), db_), "");
+  Close();
+  const auto keeping =
+      Owned(rocksdb_restore_options_create(), rocksdb_restore_options_destroy);
+  rocksdb_restore_options_set_keep_log_files(keeping.get(), 1);
+  const auto restore = [&] {
+    return ErrorOf(rocksdb_backup_engine_restore_db_from_latest_backup,
+                   backups.get(), path_.c_str(), "", keeping.get());
+  };
+  EXPECT_THAT(restore(), Refuses("keep_log_files"));
+  std::filesystem::remove_all(path_);
+  ASSERT_EQ(restore(), "");
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Get("k"), "in");
 }
 
 TEST_F(CFunctions, ADirectoryOfRocksDbIsLeftAloneWithAdvice) {
