@@ -129,7 +129,8 @@ std::shared_ptr<const Snapshot> MomentOf(const rocksdb_iterator_t& handle) {
   if (options.filter.has_value() || options.filter_factory != nullptr)
     return nullptr;
   if (auto snapshot = handle.snapshot.lock()) return snapshot;
-  auto now = handle.database->db->GetSnapshot();
+  const std::shared_ptr<const Snapshot> now =
+      handle.database->db->GetSnapshot();
   return now != nullptr && now->sequence() == handle.sequence ? now : nullptr;
 }
 
