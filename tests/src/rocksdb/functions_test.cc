@@ -92,6 +92,18 @@ TEST_F(CFunctions, RefusedReadOptionsFailEveryKindOfRead) {
       refused);
 }
 
+TEST_F(CFunctions, WideColumnsAreRefusedByName) {
+  ASSERT_EQ(OpenWith({"k"}), "");
+  EXPECT_THAT(ErrorOf(rocksdb_get_entity_cf, db_, read_, nullptr, "k", 1),
+              Refuses("rocksdb_get_entity_cf"));
+  const auto it = NewIterator();
+  rocksdb_iter_seek_to_first(it.get());
+  rocksdb_widecolumns_t* const columns = rocksdb_iter_columns(it.get());
+  EXPECT_EQ(rocksdb_widecolumns_size(columns), 0u);
+  rocksdb_widecolumns_destroy(columns);
+  EXPECT_THAT(Rest(it.get()), Refuses("rocksdb_iter_columns"));
+}
+
 TEST_F(CFunctions, ABatchThatHasLostAChangeIsNotWritten) {
   ASSERT_EQ(Open(), "");
   const auto batch = Owned(rocksdb_writebatch_create_with_params(0, 30, 0, 0),
