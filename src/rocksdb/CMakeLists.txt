@@ -11,10 +11,10 @@ set_source_files_properties(${exported} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
 lissom_library(rocksdb_parts
   SRCS batch.cc batch_index.cc errors.cc iterator.cc iterator_layers.cc prefix_iterator.cc reads.cc
     transaction.cc writes.cc callbacks.cc call_options.cc database.cc ${exported}
-  COLD backups.cc deletions.cc directories.cc feed.cc file_hold.cc file_layers.cc file_manager.cc
-    ingestion.cc live_files.cc memory.cc missing_operator.cc open.cc option_words.cc options.cc
-    options_text.cc properties.cc resources.cc saved_options.cc set_options.cc statistics.cc
-    table_check.cc translate_options.cc upkeep.cc
+  COLD backups.cc base_levels.cc deletions.cc directories.cc feed.cc file_hold.cc file_layers.cc
+    file_manager.cc ingestion.cc live_files.cc memory.cc missing_operator.cc open.cc option_words.cc
+    options.cc options_text.cc properties.cc resources.cc saved_options.cc set_options.cc
+    statistics.cc table_check.cc translate_options.cc upkeep.cc
   DEPS lissom::db lissom::fake_file_systems absl::strings absl::str_format)
 target_include_directories(lissom_rocksdb_parts SYSTEM PUBLIC
   ${CMAKE_CURRENT_BINARY_DIR}/include ${PROJECT_BINARY_DIR})

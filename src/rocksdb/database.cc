@@ -5,6 +5,7 @@
 #include "src/rocksdb/written.h"
 
 rocksdb_t::~rocksdb_t() {
+  if (base_levels != nullptr) base_levels->SetDatabase(nullptr);
   if (statistics != nullptr) statistics->Remove(*db);
   if (file_manager != nullptr) file_manager->Remove(*db);
   memory.reset();
@@ -19,6 +20,7 @@ void rocksdb_t::ThrowRefusal(const char* text) {
 void rocksdb_t::NoteNewTables(const lissom::rocksdb_c::Family& family) const {
   family.deletions->NoteNewTables(*db, family.handle);
   if (file_manager != nullptr) file_manager->NoteChange();
+  if (base_levels != nullptr) base_levels->NoteNewTables(family);
 }
 
 namespace lissom::rocksdb_c {
@@ -83,6 +85,8 @@ rocksdb_column_family_handle_t* CreateColumnFamilyWithTtl(
   auto family = std::make_unique<rocksdb_column_family_handle_t>();
   family->family = CreateFamily(*handle, {name, options, ttl_seconds});
   handle->saved_options->SetFamily(name, *options);
+  if (handle->base_levels != nullptr)
+    handle->base_levels->NoteOptions(*family->family);
   return family.release();
 }
 

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "lissom/db.h"
+#include "src/rocksdb/base_levels.h"
 #include "src/rocksdb/deletions.h"
 #include "src/rocksdb/file_hold.h"
 #include "src/rocksdb/memory.h"
@@ -109,6 +110,8 @@ struct rocksdb_t {
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.
   std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;  // May be null.
   std::unique_ptr<lissom::rocksdb_c::MemoryShare> memory;
+  // Null unless the options at the open have needed it.
+  std::shared_ptr<lissom::rocksdb_c::BaseLevels> base_levels;
   // Both are null if the database is read-only.
   std::shared_ptr<lissom::rocksdb_c::FileHold> file_hold;
   std::unique_ptr<lissom::rocksdb_c::SavedOptions> saved_options;

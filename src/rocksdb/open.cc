@@ -136,6 +136,15 @@ std::unique_ptr<DB> OpenEngine(const OpenRequest& request, Options options) {
   }
 }
 
+// Families that are created later often get the options of the database.
+bool NeedsBaseLevels(const OpenRequest& request) {
+  return !request.read_only &&
+         (DependsOnBaseLevel(*request.options) ||
+          std::ranges::any_of(request.families, [](const FamilyRequest& its) {
+            return DependsOnBaseLevel(*its.options);
+          }));
+}
+
 // Connects the database with the objects that watch it.
 void AddToWatchers(const OpenRequest& request, rocksdb_t& handle) {
   const rocksdb_options_t& given = *request.options;
@@ -164,6 +173,10 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   }
   handle->memory = std::make_unique<MemoryShare>(given, request.families,
                                                  request.path, options);
+  if (NeedsBaseLevels(request)) {
+    handle->base_levels = std::make_shared<BaseLevels>();
+    options.listeners.push_back(handle->base_levels);
+  }
   handle->db = OpenEngine(request, options);
   if (needs_empty_log && handle->db->GetMetrics().memtable_entries != 0) {
     throw Error("Corruption: " + request.path +
@@ -174,6 +187,8 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   handle->max_memtable_bytes = MemtableBytesOf(options);
   AddToWatchers(request, *handle);
   FamilyHandles families = AddFamilies(request, options, *handle);
+  if (handle->base_levels != nullptr)
+    handle->base_levels->SetDatabase(handle.get());
   if (!request.read_only) {
     handle->saved_options = std::make_unique<SavedOptions>(
         OpenedOrSame(options.file_system, request.path), handle->path, given,

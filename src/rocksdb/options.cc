@@ -37,8 +37,9 @@ void OptionsOptimizeLevelStyleCompaction(rocksdb_options_t* options,
   options->level0_file_num_compaction_trigger = 2;
   options->target_file_size_base = memtable_bytes / 8;
   options->max_bytes_for_level_base = memtable_bytes;
-  options->compression_per_level = {
-      rocksdb_no_compression, rocksdb_no_compression, rocksdb_lz4_compression};
+  // RocksDB also leaves the base level uncompressed, and so a small database.
+  options->compression_per_level = {rocksdb_no_compression,
+                                    rocksdb_lz4_compression};
 }
 
 void OptionsPrepareForBulkLoad(rocksdb_options_t* options) {

@@ -34,7 +34,7 @@ void SetOptionsCf(rocksdb_t* handle, rocksdb_column_family_handle_t* named,
                   const char* const* values) {
   if (count <= 0) Reject("there is no option to set");
   const Family& family = *handle->FamilyOf(named);
-  const std::lock_guard lock(handle->options_mu);
+  std::unique_lock lock(handle->options_mu);
   rocksdb_options_t& current =
       handle->changed_options.try_emplace(family.handle.id(), family.options)
           .first->second;
@@ -58,6 +58,10 @@ void SetOptionsCf(rocksdb_t* handle, rocksdb_column_family_handle_t* named,
   current = std::move(changed);
   if (handle->saved_options != nullptr) {
     handle->saved_options->SetFamily(family.handle.name(), current);
+  }
+  lock.unlock();
+  if (handle->base_levels != nullptr && changes.contains("compression")) {
+    handle->base_levels->NoteOptions(family);
   }
 }
 

@@ -32,34 +32,10 @@ Compression CompressionFor(int kind, const rocksdb_options_t& given) {
   return Compression::Zstd(level, dictionary);
 }
 
-std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given) {
-  constexpr int kLevels = 7;
-  constexpr int kNotSet = 0xff;
-  // By default lissom does not compress the two levels that it soon rewrites.
-  const int first =
-      given.min_level_to_compress < 0 ? 2 : given.min_level_to_compress;
-  const std::vector<int>& listed = given.compression_per_level;
-  std::vector<Compression> levels;
-  for (int level = 0; level < kLevels; ++level) {
-    int kind = level < first ? rocksdb_no_compression : given.compression;
-    if (!listed.empty()) {
-      kind = listed[std::min(static_cast<size_t>(level), listed.size() - 1)];
-    }
-    if (level == kLevels - 1 && given.bottommost_compression != kNotSet) {
-      kind = given.bottommost_compression;
-    }
-    levels.push_back(CompressionFor(kind, given));
-  }
-  while (levels.size() > 1 && levels.back() == levels[levels.size() - 2]) {
-    levels.pop_back();
-  }
-  return levels;
-}
-
 void TranslateTables(const rocksdb_options_t& given,
                      ColumnFamilyOptions& options) {
   options.block_size = std::clamp(given.table.block_size, size_t{512}, kMiB);
-  options.compression = CompressionOfLevels(given);
+  options.compression = CompressionOfLevels(given, 1);
   if (given.table.filter != nullptr) {
     const double bits = given.table.filter->bits_per_key;
     options.filter_policy = bits >= 0.5
@@ -196,6 +172,32 @@ void AddIgnored(const rocksdb_options_t& given, std::set<std::string>& names) {
 }
 
 }  // namespace
+
+std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given,
+                                             int base_level) {
+  constexpr int kLevels = 7;
+  constexpr int kNotSet = 0xff;
+  // By default lissom does not compress the two levels that it soon rewrites.
+  const int first =
+      given.min_level_to_compress < 0 ? 2 : given.min_level_to_compress;
+  const std::vector<int>& listed = given.compression_per_level;
+  std::vector<Compression> levels;
+  for (int level = 0; level < kLevels; ++level) {
+    int kind = level < first ? rocksdb_no_compression : given.compression;
+    if (!listed.empty()) {
+      const int index = level == 0 ? 0 : std::max(level - base_level, 0) + 1;
+      kind = listed[std::min(static_cast<size_t>(index), listed.size() - 1)];
+    }
+    if (level == kLevels - 1 && given.bottommost_compression != kNotSet) {
+      kind = given.bottommost_compression;
+    }
+    levels.push_back(CompressionFor(kind, given));
+  }
+  while (levels.size() > 1 && levels.back() == levels[levels.size() - 2]) {
+    levels.pop_back();
+  }
+  return levels;
+}
 
 ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
                                     const std::shared_ptr<Refusal>& refusal) {

@@ -21,6 +21,11 @@ struct FamilyRequest {
   int ttl_seconds = 0;  // 0 or less: values do not expire.
 };
 
+// Returns lissom's list for a family with this base level (base_levels.h).
+// TranslateFamily takes that of the largest families, which is 1.
+std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given,
+                                             int base_level);
+
 // `refusal` is for NewComparator.
 ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
                                     const std::shared_ptr<Refusal>& refusal);

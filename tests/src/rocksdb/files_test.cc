@@ -144,6 +144,28 @@ TEST_F(CFiles, TheOldFlagEndsAllHoldsAndAnOpenRemovesWhatWasHeld) {
   EXPECT_FALSE(std::filesystem::exists(table));
 }
 
+TEST_F(CFiles, TheListOfCompressionsCountsFromTheBaseLevel) {
+  ASSERT_EQ(c_helpers::Set(
+                options_,
+                "compression_per_level=kNoCompression:kNoCompression:kZSTD;"
+                "max_bytes_for_level_base=500K"),
+            "");
+  ASSERT_EQ(Open(), "");
+  const std::string value(100'000, 'v');
+  const auto how =
+      Owned(rocksdb_compactoptions_create(), rocksdb_compactoptions_destroy);
+  rocksdb_compactoptions_set_bottommost_level_compaction(how.get(), 2);
+  const auto compacted_bytes = [&] {
+    rocksdb_compact_range_opt(db_, how.get(), nullptr, 0, nullptr, 0);
+    return Property("live-sst-files-size");
+  };
+  ASSERT_EQ(Put("k", value), "");
+  EXPECT_GT(compacted_bytes(), value.size());
+  for (int i = 0; i < 9; ++i) ASSERT_EQ(Put(std::to_string(i), value), "");
+  ASSERT_EQ(Flush(), "");
+  EXPECT_LT(compacted_bytes(), value.size());
+}
+
 TEST_F(CFiles, TheLogGoesToItsDirectory) {
   const std::string logs = directory_.path() + "/logs";
   rocksdb_options_set_db_log_dir(options_, logs.c_str());
