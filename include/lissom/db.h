@@ -122,8 +122,9 @@ class LISSOM_EXPORT DB final {
   // options.info_log. The write-ahead logs are read into memory.
   // create_if_missing, error_if_exists, wal_recovery_mode and executor are
   // ignored.
-  // kInvalidArgument: the options are wrong, there is no database, or it was
-  // created with another comparator.
+  // kInvalidArgument: the options are wrong, there is no database, or its
+  // default family was created with another comparator. Another family whose
+  // comparator the options lack is left out; see GetColumnFamily.
   // kDataLoss: a file of the database is damaged or missing.
   // kUnavailable, naming a file: the writer removed files faster than they
   // could be opened, or created and dropped column families all the time. Try
@@ -341,7 +342,9 @@ class LISSOM_EXPORT DB final {
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name);
   // Returns the handle of the family `name`. kFailedPrecondition: there is no
-  // family of this name.
+  // family of this name. kInvalidArgument: a read-only database has left it
+  // out, because the options lack its comparator or have another merge
+  // operator.
   absl::StatusOr<ColumnFamily> GetColumnFamily(std::string_view name) const;
   // Removes the family with all its keys. Its disk space is free as soon as no
   // iterator reads it any more. A family that is created later under the same

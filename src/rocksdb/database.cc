@@ -5,6 +5,7 @@
 #include "src/rocksdb/written.h"
 
 rocksdb_t::~rocksdb_t() {
+  if (base_levels != nullptr) base_levels->SetDatabase(nullptr);
   if (statistics != nullptr) statistics->Remove(*db);
   if (file_manager != nullptr) file_manager->Remove(*db);
   memory.reset();
@@ -19,6 +20,7 @@ void rocksdb_t::ThrowRefusal(const char* text) {
 void rocksdb_t::NoteNewTables(const lissom::rocksdb_c::Family& family) const {
   family.deletions->NoteNewTables(*db, family.handle);
   if (file_manager != nullptr) file_manager->NoteChange();
+  if (base_levels != nullptr) base_levels->NoteNewTables(family);
 }
 
 namespace lissom::rocksdb_c {
@@ -83,6 +85,8 @@ rocksdb_column_family_handle_t* CreateColumnFamilyWithTtl(
   auto family = std::make_unique<rocksdb_column_family_handle_t>();
   family->family = CreateFamily(*handle, {name, options, ttl_seconds});
   handle->saved_options->SetFamily(name, *options);
+  if (handle->base_levels != nullptr)
+    handle->base_levels->NoteOptions(*family->family);
   return family.release();
 }
 
@@ -129,12 +133,7 @@ char* GetDbIdentity(rocksdb_t* handle, size_t* size) {
   return Copy(Check(handle->db->GetProperty("lissom.database-id")), size);
 }
 
-void TryCatchUpWithPrimary(rocksdb_t* handle) {
-  Check(handle->db->CatchUp());
-  for (const auto& family : handle->families.All()) {
-    family->deletions->ForgetTables();
-  }
-}
+void TryCatchUpWithPrimary(rocksdb_t* handle) { Check(handle->db->CatchUp()); }
 
 void Close(rocksdb_t* handle) { delete handle; }
 

@@ -18,7 +18,9 @@
 #include <vector>
 
 #include "lissom/db.h"
+#include "src/rocksdb/base_levels.h"
 #include "src/rocksdb/deletions.h"
+#include "src/rocksdb/file_hold.h"
 #include "src/rocksdb/memory.h"
 #include "src/rocksdb/saved_options.h"
 #include "src/rocksdb/translate_options.h"
@@ -87,12 +89,14 @@ struct rocksdb_t {
 
   // Call this when a call has changed the tables of a family.
   void NoteNewTables(const lissom::rocksdb_c::Family& family) const;
+  // Call this before the database is copied or closed.
+  void SettleSavedOptions() const {
+    if (saved_options != nullptr) saved_options->Settle();
+  }
 
   std::unique_ptr<lissom::DB> db;
   std::string path;
   std::shared_ptr<lissom::FileSystem> files;
-  // It finds the files in `path` even after a change of the working directory.
-  std::shared_ptr<lissom::FileSystem> directory;
   std::shared_ptr<const lissom::rocksdb_c::Family> default_family;
   lissom::rocksdb_c::FamilyList families;
   const std::shared_ptr<lissom::rocksdb_c::Refusal> refusal =
@@ -106,7 +110,10 @@ struct rocksdb_t {
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.
   std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;  // May be null.
   std::unique_ptr<lissom::rocksdb_c::MemoryShare> memory;
-  // Null if the database is read-only.
+  // Null unless the options at the open have needed it.
+  std::shared_ptr<lissom::rocksdb_c::BaseLevels> base_levels;
+  // Both are null if the database is read-only.
+  std::shared_ptr<lissom::rocksdb_c::FileHold> file_hold;
   std::unique_ptr<lissom::rocksdb_c::SavedOptions> saved_options;
 
   std::mutex options_mu;
