@@ -45,12 +45,17 @@ absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
   return DB::Open(db, options.directory);
 }
 
-// CheckOptions cannot remove the value that use_saved_options brings back.
-absl::Status RemoveSavedExpiry(DB& db) {
-  const ColumnFamily family = db.DefaultColumnFamily();
-  LISSOM_ASSIGN_OR_RETURN(const ColumnFamilyOptions now, db.GetOptions(family));
-  if (now.expire_after == absl::ZeroDuration()) return absl::OkStatus();
-  return db.SetOptions(family, {{"expire_after", "0"}});
+// CheckOptions cannot remove the value that use_saved_options brings back, and
+// only an Open can change it.
+absl::StatusOr<std::unique_ptr<DB>> WithoutSavedExpiry(
+    std::unique_ptr<DB> db, const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(Options options, db->GetOptions());
+  if (options.expire_after == absl::ZeroDuration()) return db;
+  options.expire_after = absl::ZeroDuration();
+  options.use_saved_options = false;
+  LISSOM_RETURN_IF_ERROR(db->Close());
+  db.reset();
+  return DB::Open(options, directory);
 }
 
 std::string DownText(cluster::ServerNumber server) {
@@ -144,7 +149,8 @@ absl::Status Member::OpenAll() {
   }
   if (rejoin.has_value()) options_.directory = rejoin->directory;
   LISSOM_ASSIGN_OR_RETURN(db_, OpenDatabase(options_, rejoin.has_value()));
-  LISSOM_RETURN_IF_ERROR(RemoveSavedExpiry(*db_));
+  LISSOM_ASSIGN_OR_RETURN(
+      db_, WithoutSavedExpiry(std::move(db_), options_.directory));
   std::optional<cluster::JoinOptions> join;
   if (rejoin.has_value()) {  // The log may be in the new directory.
     options_.log->Log(LogLevel::kInfo,
