@@ -102,7 +102,8 @@ class Ingestion {
                  .space = deps.space,
                  .log_bytes = deps.writes.wal_bytes()},
                 parts, options.move_files),
-        options_(options) {
+        options_(options),
+        began_after_(deps.writes.visible().load()) {
     for (IngestPart& part : parts) {
       targets_.push_back({.part = &part, .keyspace = &part.family->keyspace()});
     }
@@ -293,7 +294,9 @@ class Ingestion {
         LISSOM_RETURN_IF_ERROR(ClearWay());
         for (Target& target : targets_) {
           if (target.needs_compaction) target.may_compact = false;
-          target.wants_empty_memtables = false;
+          if (target.unflushed > began_after_) {
+            target.wants_empty_memtables = false;
+          }
         }
       }
     };
@@ -581,6 +584,7 @@ class Ingestion {
   WriteController& controller_;
   StagedTables staged_;
   const IngestOptions& options_;
+  const SequenceNumber began_after_;  // The last write before the call.
   std::vector<Target> targets_;
   uint64_t put_bytes_ = 0;  // Of the files that contain puts.
   uint32_t sequences_ = 0;  // How many the ingestion takes.
