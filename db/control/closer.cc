@@ -3,12 +3,22 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "db/version/feature.h"
 #include "db/write/lock_table.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
 namespace lissom {
+namespace {
+
+// Release 0.4.0 refuses the database until the memtables are flushed, and a new
+// manifest is written.
+bool HasIngestedAmidWrites(const DbDeps& deps) {
+  return (deps.versions.features() & kIngestedAmidWrites) != 0;
+}
+
+}  // namespace
 
 bool JobsAreIdle(const DbDeps& deps) {
   return deps.sealer.log_job().idle() && deps.flushes.job().idle() &&
@@ -98,8 +108,13 @@ absl::Status Closer::FinishClose() {
 absl::Status Closer::CloseDurably() {
   const absl::Status status = CloseLogs();
   absl::Status flushed;
-  if (status.ok() && flushes_) {
-    flushed = Guarded([this] { return FlushClosedLogs(); });
+  if (status.ok()) {
+    flushed = Guarded([this]() -> absl::Status {
+      if (flushes_) LISSOM_RETURN_IF_ERROR(FlushClosedLogs());
+      // Only a new manifest can leave a feature out.
+      return HasIngestedAmidWrites(deps_) ? deps_.versions.Resume({})
+                                          : absl::OkStatus();
+    });
   }
   const absl::Status closed = deps_.versions.Close();
   if (flushed.ok()) return status.ok() ? closed : status;
@@ -107,7 +122,9 @@ absl::Status Closer::CloseDurably() {
   Quietly([&] {
     deps_.options.info_log->Log(
         LogLevel::kWarning,
-        absl::StrCat("the logs stay, because the last flush has failed: ",
+        absl::StrCat(flushes_ && needs_logs_
+                         ? "the logs stay, because the last flush has failed: "
+                         : "could not write a new manifest: ",
                      PlainText(flushed)));
   });
   return absl::OkStatus();
@@ -117,7 +134,8 @@ absl::Status Closer::CloseDurably() {
 // need all of that to recover on a full disk.
 bool Closer::ShouldFlush() {
   const uint64_t log_bytes = deps_.writes.wal_bytes();
-  return deps_.options.flush_on_close && log_bytes >= kMinLogBytesToFlush &&
+  return deps_.options.flush_on_close &&
+         (log_bytes >= kMinLogBytesToFlush || HasIngestedAmidWrites(deps_)) &&
          deps_.space.MeasureFree().free >= DiskReserve::Wanted(log_bytes);
 }
 

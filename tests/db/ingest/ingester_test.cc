@@ -649,17 +649,28 @@ constexpr char kAmidWrites[] = "a=0+1+3 m=2+3 o=2 z=1 |a=0+1+3 m=2+3 o=2 z=1 ";
 
 TEST(Ingester, WritesAroundItReachTablesOnEveryWay) {
   for (const std::string_view way :
-       {"flush", "replay", "resume", "copy", "repair"}) {
+       {"flush", "replay", "resume", "copy", "repair", "salvage", "close"}) {
     SCOPED_TRACE(way);
     const auto disk = std::make_shared<MemoryFileSystem>();
     IngestWorld world(disk);
     world.options.disable_auto_compactions = true;
+    world.options.flush_on_close = way == "close";
     world.Reopen();
     world.Must(world.db->Merge({}, world.second, "a", ""));  // Names it.
     world.Must(world.db->Merge({}, "a", ""));
     IngestAmidWrites(world);
     if (way == "flush") world.Must(world.db->Flush());
-    if (way == "replay") world.Reopen();
+    if (way == "replay" || way == "close") world.Reopen();
+    if (way == "salvage") {  // A repair writes the logs to tables.
+      world.Put("lost", "this value is damaged");
+      world.db.reset();
+      for (const std::string& path : disk->Files()) {
+        const size_t at = disk->GetBytes(path).value().find("is damaged");
+        if (at != std::string::npos) ASSERT_OK(disk->FlipBit(path, 8 * at));
+      }
+      ASSERT_OK(DB::Repair(world.options, "/db").status());
+      world.Reopen();
+    }
     if (way == "resume") {
       world.faults->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
       ASSERT_FALSE(world.db->Put({}, "lost", "").ok());
@@ -728,27 +739,68 @@ TEST(Ingester, NoMergeWithinLevel0EnclosesTheWritesBeforeIt) {
   EXPECT_EQ(world.State(), "a=3 k=1 m=4 z=0 |");
 }
 
+bool NamesAmidWrites(FileSystem& files, const std::string& path = "/db") {
+  return (ReadManifest(files, path).value().features & kIngestedAmidWrites) !=
+         0;
+}
+
+// Leaves "a=2 m=1", and the put of a in a memtable that is older than m.
+void AddAmidOneWrite(IngestWorld& world) {
+  world.Put("m", "0");
+  const InFlushes flushes([&](int) { world.Put("a", "2"); });
+  world.Add("m=1");
+}
+
 TEST(Ingester, OnlyOtherWritesNeedAFeatureAndOnlyUntilTheNextOpen) {
   IngestWorld world;
-  const auto is_named = [&] {
-    return (ReadManifest(*world.faults, "/db").value().features &
-            kIngestedAmidWrites) != 0;
-  };
+  world.options.disable_auto_compactions = true;
+  world.options.flush_on_close = false;
+  world.Reopen();
   for (int opens = 0; opens < 2; ++opens) {
     world.Put("m", "0");
     world.Add("m=1");
     world.Put("a", "0");
     world.Add("m=1");
-    EXPECT_FALSE(is_named());
-    world.Put("m", "0");
-    {
-      const InFlushes flushes([&](int) { world.Put("a", "2"); });
-      world.Add("m=1");
-    }
-    EXPECT_TRUE(is_named());
+    EXPECT_FALSE(NamesAmidWrites(*world.faults));
+    AddAmidOneWrite(world);
+    ASSERT_OK(world.db->Close());
+    EXPECT_TRUE(NamesAmidWrites(*world.faults));
     world.Reopen();
-    EXPECT_FALSE(is_named());
+    EXPECT_FALSE(NamesAmidWrites(*world.faults));
   }
+}
+
+TEST(Ingester, CloseAndCheckpointsLeaveTheFeatureOut) {
+  for (const bool copies : {false, true}) {
+    const auto disk = std::make_shared<MemoryFileSystem>();
+    IngestWorld world(disk);
+    world.options.disable_auto_compactions = true;
+    world.options.flush_on_close = !copies;  // A checkpoint flushes, too.
+    world.Reopen();
+    AddAmidOneWrite(world);
+    if (copies) {
+      ASSERT_OK(world.db->CreateCheckpoint({}, "/copy").status());
+      EXPECT_FALSE(NamesAmidWrites(*disk, "/copy"));
+    }
+    const size_t begin = disk->operation_count();
+    ASSERT_OK(world.db->Close());
+    EXPECT_FALSE(NamesAmidWrites(*disk));
+    EXPECT_EQ(world.Count("/db", "MANIFEST"), 1u);
+    for (size_t cut = begin; cut <= disk->operation_count(); ++cut) {
+      IngestWorld after(disk->CrashImage(cut, CrashPolicy::SyncedOnly()));
+      ASSERT_EQ(after.State(), "a=2 m=1 |") << cut;
+    }
+  }
+}
+
+TEST(Ingester, CloseSucceedsIfItCannotLeaveTheFeatureOut) {
+  IngestWorld world;
+  AddAmidOneWrite(world);
+  world.faults->Arm({.op = FileOp::kRename});
+  EXPECT_OK(world.db->Close());
+  EXPECT_TRUE(NamesAmidWrites(*world.faults));
+  world.Reopen();
+  EXPECT_EQ(world.State(), "a=2 m=1 |");
 }
 
 TEST(Ingester, ATransactionAmongOtherWritesConflictsWithIt) {
