@@ -114,8 +114,6 @@ class Reader {
   absl::StatusOr<ExpiryTime> TimeOfRead(const ReadOptions& options) const;
   const ViewHolder& views() const { return views_; }
   const IteratorCore& iterator_core() const { return *core_; }
-  // May reads see other keys before the sequence changes? See Pause.
-  bool is_changing() const { return deps_.snapshots->is_paused(); }
 
   // The functions below are for the owner.
   //

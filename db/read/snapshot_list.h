@@ -133,12 +133,6 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
     return points_.size();
   }
 
-  // Does a Pause exist?
-  bool is_paused() {
-    MutexLock lock(mu_);
-    return pauses_ > 0;
-  }
-
   // Was `snapshot` taken from this list?
   bool Owns(const Snapshot& snapshot) const;
 

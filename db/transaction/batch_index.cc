@@ -125,12 +125,9 @@ absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(
   const ReadState read = {sequence(), time, has_snapshot};
   std::unique_ptr<Iterator> stored = core.NewIterator(unprepared, handle);
   stored->status().IgnoreError();  // The batch's iterator reports it.
-  // A read-only database may get unlogged writes without a new sequence. And
-  // ingested tables may come just before theirs, so that is read last.
-  const bool is_known = core.submitter() != nullptr &&
-                        (has_snapshot || !index->has_deletes() ||
-                         !family->reader().is_changing()) &&
-                        sequence() == read.sequence;
+  // A read-only database may get unlogged writes without a new sequence.
+  const bool is_known =
+      core.submitter() != nullptr && sequence() == read.sequence;
   return NewBatchIterator(
       std::move(stored), options,
       {.reader = std::shared_ptr<const Reader>(owners, &family->reader()),
