@@ -302,10 +302,6 @@ TableOutput::FinishTables(uint64_t entries) {
     uint64_t entries) {
   LISSOM_ASSIGN_OR_RETURN(std::vector<TableMetadata> tables,
                           FinishTables(entries));
-  if (!tables.empty() && options_.syncs_directory) {
-    LISSOM_RETURN_IF_ERROR(
-        deps_.source.file_system->SyncDirectory(deps_.source.directory));
-  }
   Release();
   return tables;
 }
@@ -475,24 +471,6 @@ absl::Status CheckEntriesRead(uint64_t read, uint64_t expected) {
   filter_removed += part.filter_removed;
   filter_changed += part.filter_changed;
   not_filtered += part.not_filtered;
-}
-
-absl::StatusOr<OutputResult> MergeToTables(const MergeInput& input,
-                                           EntryFilter& filter,
-                                           TableOutput& output) {
-  OutputResult result;
-  LISSOM_RETURN_IF_ERROR(Feed({.entries = input.entries,
-                               .begin = std::nullopt,
-                               .end = std::nullopt,
-                               .cancelled = input.cancelled},
-                              filter, output, result.counts));
-  LISSOM_RETURN_IF_ERROR(
-      CheckEntriesRead(result.counts.entries_in, input.expected_entries));
-  CountOutput(result.counts);
-  LISSOM_ASSIGN_OR_RETURN(result.tables,
-                          output.Finish(result.counts.entries_out));
-  CountBytes(output, result);
-  return result;
 }
 
 }  // namespace lissom

@@ -1,5 +1,5 @@
 // TableOutput turns a sorted stream of entries into finished, durable tables of
-// one level, which a VersionEdit can then add. MergeToTables does this for the
+// one level, which a VersionEdit can then add. MergePart does this for the
 // entries of an iterator.
 //
 // A table ends only between two user keys, so the versions of a key are never
@@ -16,8 +16,8 @@
 // of a table cover no key of another table. The keys between two tables belong
 // to the first one. A table may have range deletes and no entries.
 //
-// Durability: Finish syncs every file, and the directory once. Before that, and
-//   after any error, the destructor removes every file that was made (P9).
+// Durability: Finish syncs every file, and its caller the directory. Before
+//   that, and after any error, the destructor removes every file made (P9).
 // Checks: before tables are handed out, their order and the number of their
 //   entries are checked, in release builds too. Wrong tables must not be
 //   installed.
@@ -109,8 +109,6 @@ struct OutputOptions {
   const MergeOperator* merge_operator = nullptr;  // Outlives the output.
   // Put the new blocks into the block cache, too (cache_use.h).
   bool fill_cache = false;
-  // False: the caller of Finish syncs the directory, once for many outputs.
-  bool syncs_directory = true;
   PrefixExtractor prefix_extractor = PrefixExtractor::None();
   // The tables that the same edit removes, for repairs. Each new table names
   // all.
@@ -175,16 +173,15 @@ class TableOutput {
     unfiltered_sequence_ = std::max(unfiltered_sequence_, sequence);
   }
 
-  // Finishes the last table and syncs the directory. From now on the caller
-  // owns the files. If a VersionEdit that adds the tables fails, the files must
-  // stay, because the edit may be durable.
+  // Finishes the last table. From now on the caller owns the files, and makes
+  // their names durable. If a VersionEdit that adds the tables fails, the files
+  // must stay, because the edit may be durable.
   // kInternal: the tables are out of order, or do not have `entries` entries
   // together.
   absl::StatusOr<std::vector<TableMetadata>> Finish(uint64_t entries);
 
   // The same in two steps, for several outputs that are installed together or
-  // not at all. FinishTables syncs the files, but does not make their names
-  // durable. The output owns the files until Release.
+  // not at all. The output owns the files until Release.
   absl::StatusOr<std::vector<TableMetadata>> FinishTables(uint64_t entries);
   void Release() { finished_ = true; }
 
@@ -239,36 +236,26 @@ class TableOutput {
   BlobOutput blobs_;
 };
 
-// The input of a merge, and the number of entries that it must have.
-struct MergeInput {
-  InternalIterator& entries;  // Read from its first entry on.
-  uint64_t expected_entries = 0;
-  std::function<bool()> cancelled;  // Called now and then. May be null.
-};
-
 // A part of the input of a merge, with the user keys in [begin, end). nullopt:
 // there is no limit. The caller adds up the entries of all parts.
 struct PartInput {
   InternalIterator& entries;
   std::optional<std::string_view> begin;
   std::optional<std::string_view> end;
-  std::function<bool()> cancelled;
+  std::function<bool()> cancelled;  // Called now and then. May be null.
   ValueRules rules = {};
 };
 
-// Writes the entries that `filter` keeps to `output`, and finishes it. An error
-// of the input is returned, and never makes a table shorter. kCancelled: the
-// job was cancelled. kInternal: entries were lost or out of order.
-absl::StatusOr<OutputResult> MergeToTables(const MergeInput& input,
-                                           EntryFilter& filter,
-                                           TableOutput& output);
-// kInternal: the inputs returned too few or too many entries.
-absl::Status CheckEntriesRead(uint64_t read, uint64_t expected);
-// Like MergeToTables, but the caller checks the number of entries read, syncs
-// the directory, and calls Release of the output.
+// Writes the entries that `filter` keeps to `output`, and finishes its tables.
+// The caller checks the number of entries read, syncs the directory, and calls
+// Release of the output. An error of the input is returned, and never makes a
+// table shorter. kCancelled: the job was cancelled. kInternal: entries were
+// lost or out of order.
 absl::StatusOr<OutputResult> MergePart(const PartInput& input,
                                        EntryFilter& filter,
                                        TableOutput& output);
+// kInternal: the inputs returned too few or too many entries.
+absl::Status CheckEntriesRead(uint64_t read, uint64_t expected);
 
 }  // namespace lissom
 

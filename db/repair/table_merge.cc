@@ -110,7 +110,6 @@ class SavedTableMerger {
   static OutputOptions LastLevelOptions(const ColumnFamilyOptions& family,
                                         const BlobSet& blobs) {
     OutputOptions options = OutputOptionsFor(family, Version::kLevels - 1);
-    options.syncs_directory = false;
     options.blobs.files = &blobs;
     return options;
   }

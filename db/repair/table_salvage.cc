@@ -126,7 +126,6 @@ class TableSalvager {
     options.largest_limit = EndLimit{.user_key = table_.largest.user_key,
                                      .inclusive = !table_.largest_exclusive};
     options.creation_time = table_.creation_time;
-    options.syncs_directory = false;
     options.blobs.files = &blob_files_;
     return options;
   }

@@ -78,10 +78,7 @@ class OperandWriterTest : public testing::Test {
     EntryFilter filter(std::move(snapshots),
                        [=](std::string_view) { return may_lie_deeper; });
     const absl::StatusOr<OutputResult> result =
-        MergeToTables({.entries = input,
-                       .expected_entries = entries.size(),
-                       .cancelled = nullptr},
-                      filter, output);
+        MergeAll(deps.source, input, entries.size(), filter, output);
     EXPECT_OK(result);
     if (!result.ok()) return {};
     counts_ = result->counts;

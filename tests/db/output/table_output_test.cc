@@ -14,6 +14,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/output/failing_file_system.h"
+#include "tests/db/output/table_world.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/table/vector_iterator.h"
@@ -90,10 +91,7 @@ class TableOutputTest : public ::testing::Test {
     }
     TableOutput output(deps_, options);
     EntryFilter filter({kMaxSequence}, nullptr);
-    return MergeToTables({.entries = input,
-                          .expected_entries = entries,
-                          .cancelled = cancelled_},
-                         filter, output);
+    return MergeAll(source_, input, entries, filter, output, cancelled_);
   }
 
   // "a..c d..d": the tables' ends.
@@ -169,9 +167,7 @@ TEST_F(TableOutputTest, NeverSplitsTheVersionsOfAKey) {
   for (SequenceNumber s = 0; s < 200; ++s) snapshots.push_back(s);
   EntryFilter filter(snapshots, nullptr);
   VectorIterator input(source_.order, entries);
-  const auto result = MergeToTables(
-      {.entries = input, .expected_entries = entries.size(), .cancelled = {}},
-      filter, output);
+  const auto result = MergeAll(source_, input, entries.size(), filter, output);
   EXPECT_EQ(Ends(result), "a..b z..z");
   EXPECT_EQ(result->counts.entries_out, entries.size());
 }
@@ -211,9 +207,7 @@ TEST_F(TableOutputTest, CountsWhatItDrops) {
   VectorIterator input(source_.order,
                        {Put("a", 9, ""), Put("a", 8, ""), Tombstone("b", 7),
                         Put("b", 6, ""), Tombstone("c", 5)});
-  const auto result =
-      MergeToTables({.entries = input, .expected_entries = 5, .cancelled = {}},
-                    filter, output);
+  const auto result = MergeAll(source_, input, 5, filter, output);
   ASSERT_OK(result);
   EXPECT_EQ(Ends(result), "a..a");
   EXPECT_EQ(result->counts.entries_in, 5u);

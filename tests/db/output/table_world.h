@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,8 +23,26 @@
 #include "tests/table/vector_iterator.h"
 #include "util/memory/block_cache.h"
 #include "util/random.h"
+#include "util/status_macros.h"
 
 namespace lissom {
+
+// Writes all of `input`, which has so many `entries`, with the steps of a job.
+inline absl::StatusOr<OutputResult> MergeAll(
+    const TableSource& source, InternalIterator& input, uint64_t entries,
+    EntryFilter& filter, TableOutput& output,
+    std::function<bool()> cancelled = nullptr) {
+  LISSOM_ASSIGN_OR_RETURN(OutputResult result,
+                          MergePart({.entries = input,
+                                     .begin = std::nullopt,
+                                     .end = std::nullopt,
+                                     .cancelled = std::move(cancelled)},
+                                    filter, output));
+  LISSOM_RETURN_IF_ERROR(CheckEntriesRead(result.counts.entries_in, entries));
+  LISSOM_RETURN_IF_ERROR(source.file_system->SyncDirectory(source.directory));
+  output.Release();
+  return result;
+}
 
 class TableWorld {
  public:
@@ -85,10 +104,8 @@ class TableWorld {
     const OutputDeps deps = Deps();
     TableOutput output(deps, output_options);
     EntryFilter keep_all({0}, nullptr);  // Everything is above "now".
-    auto result = MergeToTables({.entries = input,
-                                 .expected_entries = entries.size(),
-                                 .cancelled = nullptr},
-                                keep_all, output);
+    auto result =
+        MergeAll(deps.source, input, entries.size(), keep_all, output);
     EXPECT_OK(result);
     Version::Level level_tables;
     for (const TableMetadata& table : result.value().tables) {
