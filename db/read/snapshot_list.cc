@@ -4,6 +4,18 @@
 #include <utility>
 
 namespace lissom {
+namespace {
+
+ExpiryTime LatestOf(const std::vector<ExpiryTime>& times) {
+  return times.empty() ? 0 : *std::max_element(times.begin(), times.end());
+}
+
+// Removes one entry of `time`, unless that is 0.
+void RemoveFrom(std::vector<ExpiryTime>& times, ExpiryTime time) {
+  if (time != 0) times.erase(std::find(times.begin(), times.end(), time));
+}
+
+}  // namespace
 
 class SnapshotList::Handle final : public Snapshot {
  public:
@@ -116,7 +128,7 @@ ExpiryTime SnapshotList::ExpiredForAll() {
 
 [[gnu::cold]] ExpiredTimes SnapshotList::EndEra() {
   ExpiredTimes times = era().End();
-  times.Raise(latest_job_time_.load());
+  times.Raise(LatestOf(job_times_));
   return times;
 }
 
@@ -127,14 +139,12 @@ ExpiryTime SnapshotList::ExpiredForAll() {
   era_.store(eras_.back().get(), std::memory_order_release);
   of_earlier_eras_ = points_.size();
   job_times_.clear();
+  job_claims_.clear();
   NoteJobTimes();
 }
 
 void SnapshotList::NoteJobTimes() {
-  latest_job_time_.store(
-      job_times_.empty()
-          ? 0
-          : *std::max_element(job_times_.begin(), job_times_.end()));
+  latest_job_time_.store(std::max(LatestOf(job_times_), LatestOf(job_claims_)));
 }
 
 [[gnu::cold]] void SnapshotList::BeginEra(SequenceNumber last) {
@@ -203,34 +213,44 @@ SnapshotList::Expiring::Expiring(SnapshotList& list, ExpiryTime first,
                                  ExpiryTime last)
     : Expiring(list) {
   if (first == 0) return;
-  Enter(first, last);
-  // A write may have come after a jump back, and before it could see the job.
-  if (time_ != 0 && clock().Now() < time_) Leave();
+  ExpiryTime time = std::min(clock().Now(), last);
+  if (time >= first) {
+    // A write may have come after a jump back, and before it could see the
+    // claim. See ExpiryEra::Claim.
+    Claim(time);
+    time = std::min(time, clock().Now());
+  }
+  Enter(first, time);
 }
 
-SnapshotList::Expiring::~Expiring() { Leave(); }
-
-void SnapshotList::Expiring::Enter(ExpiryTime first, ExpiryTime last) {
-  const ExpiryTime now = era_->clock().Now();
+SnapshotList::Expiring::~Expiring() {
+  if (claimed_ == 0 && time_ == 0) return;
   MutexLock lock(list_.mu_);
-  if (era_ != &list_.era()) return;  // `now` is out of date.
+  if (era_ != &list_.era()) return;
+  RemoveFrom(list_.job_claims_, claimed_);
+  RemoveFrom(list_.job_times_, time_);
+  list_.NoteJobTimes();
+}
+
+void SnapshotList::Expiring::Claim(ExpiryTime time) {
+  MutexLock lock(list_.mu_);
+  if (era_ != &list_.era()) return;
+  list_.job_claims_.push_back(time);
+  list_.NoteJobTimes();
+  claimed_ = time;
+}
+
+void SnapshotList::Expiring::Enter(ExpiryTime first, ExpiryTime latest) {
+  MutexLock lock(list_.mu_);
+  if (era_ != &list_.era()) return;  // `latest` is out of date.
   if (list_.of_earlier_eras_ == 0 && !era_->before().steps.empty()) {
     earlier_ = &era_->before();
   }
-  const ExpiryTime time = std::min(list_.EarliestTime(now), last);
-  if (time < first) return;
-  list_.job_times_.push_back(time);
-  list_.NoteJobTimes();
-  time_ = time;
-}
-
-void SnapshotList::Expiring::Leave() {
-  const ExpiryTime time = std::exchange(time_, 0);
-  if (time == 0) return;
-  MutexLock lock(list_.mu_);
-  if (era_ != &list_.era()) return;
-  std::vector<ExpiryTime>& times = list_.job_times_;
-  times.erase(std::find(times.begin(), times.end(), time));
+  if (const ExpiryTime time = list_.EarliestTime(latest); time >= first) {
+    list_.job_times_.push_back(time);
+    time_ = time;
+  }
+  RemoveFrom(list_.job_claims_, std::exchange(claimed_, 0));
   list_.NoteJobTimes();
 }
 

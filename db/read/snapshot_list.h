@@ -107,11 +107,12 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
 
    private:
     explicit Expiring(SnapshotList& list) : list_(list), era_(&list.era()) {}
-    void Enter(ExpiryTime first, ExpiryTime last);
-    void Leave();
+    void Claim(ExpiryTime time);
+    void Enter(ExpiryTime first, ExpiryTime latest);
 
     SnapshotList& list_;
     ExpiryEra* era_;
+    ExpiryTime claimed_ = 0;  // Only between Claim and Enter.
     ExpiryTime time_ = 0;
     const ExpiredTimes* earlier_ = nullptr;
   };
@@ -179,8 +180,8 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   const std::shared_ptr<Clock> wall_;
   // The last of eras_. It changes under mu_. Release in SwitchTo.
   std::atomic<ExpiryEra*> era_{nullptr};
-  // Of job_times_. Sequentially consistent: a job raises the clock before its
-  // time leaves.
+  // Of job_times_ and job_claims_. Sequentially consistent: a job raises the
+  // clock before its time leaves.
   std::atomic<ExpiryTime> latest_job_time_{0};
   Mutex mu_;  // No other lock is taken under it.
   std::multiset<Point> points_ ABSL_GUARDED_BY(mu_);
@@ -188,6 +189,8 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   size_t of_earlier_eras_ ABSL_GUARDED_BY(mu_) = 0;  // So many of points_.
   // Of the Expiring jobs of this era.
   std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);
+  // Of those that are about to begin. Only writes heed these times.
+  std::vector<ExpiryTime> job_claims_ ABSL_GUARDED_BY(mu_);
   int pauses_ ABSL_GUARDED_BY(mu_) = 0;
   CondVar resumed_;
   SequenceNumber awaited_ ABSL_GUARDED_BY(mu_) = 0;

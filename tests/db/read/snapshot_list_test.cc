@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <set>
 #include <thread>
@@ -189,6 +190,59 @@ TEST_F(SnapshotListTest, NoSnapshotIsOlderThanAJobThatMissedIt) {
   for (std::thread& thread : threads) thread.join();
   EXPECT_EQ(violations, 0u);
   EXPECT_EQ(list_->ForJob(), Sequences{visible_});
+}
+
+// A test says what happens at each reading. The first one has the number 1.
+struct ScriptedClock final : Clock {
+  absl::Time Now() override { return FromExpiryTime(read(++readings)); }
+  absl::Duration Monotonic() override { return absl::ZeroDuration(); }
+
+  std::function<ExpiryTime(int)> read;
+  int readings = 0;
+};
+
+TEST_F(SnapshotListTest, AJobThatBeginsAsTheClockGoesBackEndsNoNewValue) {
+  for (const bool writes_again : {false, true}) {
+    const auto clock = std::make_shared<ScriptedClock>();
+    visible_ = 1;
+    list_ = std::make_shared<SnapshotList>(visible_, OpenMark::Users::kProcess,
+                                           clock);
+    const auto write = [&] {  // A value that expires at 140.
+      if (list_->ExpiredForWrites() >= 140) list_->BeginEra(visible_);
+      ++visible_;
+    };
+    std::unique_ptr<const Snapshot> snapshot;
+    clock->read = [&](int reading) -> ExpiryTime {
+      if (reading == 1) write();  // The clock has just gone back.
+      if (reading == 2 && writes_again) write();
+      if (reading == 2) snapshot = list_->Take();
+      return reading == 1 ? 200 : 80;
+    };
+    const SnapshotList::Expiring job(*list_, 150, kNeverExpires);
+    EXPECT_EQ(job.time(), 0u);
+    ASSERT_NE(snapshot, nullptr);
+    EXPECT_FALSE(SnapshotList::TimeOf(*snapshot).HasExpired(140, 2));
+    EXPECT_FALSE(list_->Now(visible_).HasExpired(140, 2));
+    EXPECT_EQ(list_->ExpiredForWrites(), 0u);
+  }
+}
+
+TEST_F(SnapshotListTest, WritesHeedAJobFromItsLastLookAtTheClockToItsEnd) {
+  const auto clock = std::make_shared<ScriptedClock>();
+  list_ = std::make_shared<SnapshotList>(visible_, OpenMark::Users::kProcess,
+                                         clock);
+  ExpiryTime at_last_look = 0;
+  clock->read = [&](int) -> ExpiryTime {
+    at_last_look = list_->ExpiredForWrites();
+    return 200;
+  };
+  {
+    const SnapshotList::Expiring job(*list_, 150, kNeverExpires);
+    EXPECT_EQ(job.time(), 200u);
+    EXPECT_EQ(at_last_look, 200u);
+    EXPECT_EQ(list_->ExpiredForWrites(), 200u);
+  }
+  EXPECT_EQ(list_->ExpiredForWrites(), 0u);
 }
 
 }  // namespace
