@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "absl/cleanup/cleanup.h"
 #include "src/rocksdb/database.h"
@@ -21,10 +22,14 @@ void FileHold::Begin() {
 
 // Removes one file at a time, because a new hold may begin meanwhile.
 void FileHold::End(bool ends_all) {
-  std::unique_lock lock(mu_);
-  holds_ = ends_all ? 0 : std::max(holds_ - 1, 0);
-  is_quiet_.notify_all();
-  while (holds_ == 0 && !held_.empty()) {
+  {
+    const std::lock_guard lock(mu_);
+    holds_ = ends_all ? 0 : std::max(holds_ - 1, 0);
+    is_quiet_.notify_all();
+  }
+  while (const auto directory_lock = LockInPlace()) {
+    std::unique_lock lock(mu_);
+    if (holds_ > 0 || held_.empty()) return;
     const auto file = held_.extract(held_.begin());
     // The next open removes a file that stays.
     RemoveNow(lock, *file.mapped(), file.key(), {}).IgnoreError();
@@ -34,6 +39,20 @@ void FileHold::End(bool ends_all) {
 bool FileHold::is_held() const {
   const std::lock_guard lock(mu_);
   return holds_ > 0;
+}
+
+void FileHold::NoteLock(const std::string& path,
+                        std::weak_ptr<const FileLock> taken) {
+  if (path != prefix_ + "LOCK") return;
+  const std::lock_guard lock(mu_);
+  directory_lock_ = std::move(taken);
+}
+
+std::shared_ptr<const FileLock> FileHold::LockInPlace() const {
+  std::unique_lock lock(mu_);
+  const std::shared_ptr<const FileLock> taken = directory_lock_.lock();
+  lock.unlock();
+  return taken != nullptr && taken->CheckInPlace().ok() ? taken : nullptr;
 }
 
 absl::Status FileHold::Remove(const std::shared_ptr<FileSystem>& files,
@@ -65,14 +84,19 @@ absl::Status FileHold::RemoveNow(std::unique_lock<std::mutex>& lock,
   return files.RemoveFile(path, context);
 }
 
-// Temporary files are not held: one of them is removed to free disk space.
+// Temporary files are not held: one of them is removed to free disk space. Nor
+// are the program's own, such as "1.sst": after an ingestion has moved it, that
+// name would still lead to a table of the database.
 bool FileHold::MayHold(const std::string& path) const {
   if (!path.starts_with(prefix_)) return false;
   const std::string_view name = std::string_view(path).substr(prefix_.size());
-  const std::string_view end =
-      name.substr(std::min(name.find_first_not_of("0123456789"), name.size()));
-  return name.starts_with("MANIFEST-") || name.starts_with("SYNCED-") ||
-         end == ".sst" || end == ".blob" || end == ".log";
+  if (name.starts_with("MANIFEST-") || name.starts_with("SYNCED-")) return true;
+  const size_t digits =
+      std::min(name.find_first_not_of("0123456789"), name.size());
+  const bool has_number =
+      digits == 6 || (digits > 6 && digits < 20 && name.front() != '0');
+  const std::string_view end = name.substr(digits);
+  return has_number && (end == ".sst" || end == ".blob" || end == ".log");
 }
 
 void DisableFileDeletions(rocksdb_t* handle) {

@@ -150,6 +150,16 @@ class ModeLayer final : public FileLayer {
   const int descriptor_;  // It follows the directory if that is moved.
 };
 
+class SharedFileLock final : public FileLock {
+ public:
+  explicit SharedFileLock(std::shared_ptr<const FileLock> lock)
+      : lock_(std::move(lock)) {}
+  absl::Status CheckInPlace() const override { return lock_->CheckInPlace(); }
+
+ private:
+  const std::shared_ptr<const FileLock> lock_;
+};
+
 class HoldLayer final : public FileLayer {
  public:
   HoldLayer(std::shared_ptr<FileSystem> files, std::shared_ptr<FileHold> hold)
@@ -168,6 +178,14 @@ class HoldLayer final : public FileLayer {
                         const IoContext& context) override {
     hold_->FreeName(to);
     return FileLayer::LinkFile(from, to, context);
+  }
+  absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
+      const std::string& path) override {
+    auto taken = FileLayer::LockFile(path);
+    if (!taken.ok()) return taken;
+    const std::shared_ptr<const FileLock> lock = *std::move(taken);
+    hold_->NoteLock(path, lock);
+    return std::make_unique<SharedFileLock>(lock);
   }
 
  private:

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/directories.h"
@@ -142,6 +143,56 @@ TEST_F(CFiles, TheOldFlagEndsAllHoldsAndAnOpenRemovesWhatWasHeld) {
   EXPECT_EQ(Get("a"), "new");
   Close();
   EXPECT_FALSE(std::filesystem::exists(table));
+}
+
+TEST_F(CFiles, AHoldDoesNotKeepTheOldNameOfAnIngestedFile) {
+  ASSERT_EQ(Open(), "");
+  const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
+                            rocksdb_sstfilewriter_destroy);
+  const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
+                         rocksdb_ingestexternalfileoptions_destroy);
+  rocksdb_ingestexternalfileoptions_set_move_files(how.get(), 1);
+  ASSERT_EQ(ErrorOf(rocksdb_disable_file_deletions, db_), "");
+  for (const char* const name : {"/1.sst", "/0000001.sst", "/000900.sst"}) {
+    const std::string file = path_ + name;
+    const char* const path = file.c_str();
+    ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_open, writer.get(), path), "");
+    ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_put, writer.get(), "k", 1, "v", 1),
+              "");
+    ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_finish, writer.get()), "");
+    ASSERT_EQ(ErrorOf(rocksdb_ingest_external_file, db_, &path, 1, how.get()),
+              "");
+    EXPECT_FALSE(std::filesystem::exists(file)) << name;
+  }
+}
+
+TEST_F(CFiles, TheEndOfAHoldRemovesNothingFromALaterDatabase) {
+  const auto how = Owned(rocksdb_wait_for_compact_options_create(),
+                         rocksdb_wait_for_compact_options_destroy);
+  for (const bool closes : {false, true}) {
+    ASSERT_EQ(OpenWith({"old"}), "");
+    ASSERT_EQ(ErrorOf(rocksdb_disable_file_deletions, db_), "");
+    ASSERT_EQ(Flush(), "");
+    ASSERT_EQ(Put("old", "again"), "");
+    Compact();
+    rocksdb_wait_for_compact_options_set_close_db(how.get(), closes ? 1 : 0);
+    ASSERT_EQ(ErrorOf(rocksdb_wait_for_compact, db_, how.get()), "");
+    const auto old = Owned(std::exchange(db_, nullptr), rocksdb_close);
+    const auto empty_directory = [&] {
+      for (const auto& entry : std::filesystem::directory_iterator(path_)) {
+        std::filesystem::remove(entry.path());
+      }
+    };
+    empty_directory();
+    ASSERT_EQ(OpenWith({"new"}), "");
+    ASSERT_EQ(Flush(), "");
+    Close();
+    ASSERT_EQ(ErrorOf(rocksdb_enable_file_deletions, old.get()), "");
+    ASSERT_EQ(Open(), "");
+    EXPECT_EQ(Get("new"), "new");
+    Close();
+    empty_directory();
+  }
 }
 
 TEST_F(CFiles, TheListOfCompressionsCountsFromTheBaseLevel) {
