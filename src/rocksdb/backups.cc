@@ -1,6 +1,7 @@
 #include "src/rocksdb/backups.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -96,6 +97,22 @@ bool HasLogs(FileSystem& files, const std::string& path) {
              [](const std::string& name) { return name.ends_with(".log"); });
 }
 
+// With keep_log_files RocksDB replays the logs in `wal_path` on top of the
+// backup. If that is another directory, lissom has never put its logs there.
+void CheckNoLogsToKeep(FileSystem& files, const std::string& path,
+                       const char* wal_path) {
+  const auto trimmed = [](std::string_view its) {
+    return its.substr(0, its.find_last_not_of('/') + 1);
+  };
+  if (wal_path != nullptr && *wal_path != '\0' &&
+      trimmed(wal_path) != trimmed(path)) {
+    Refuse("keep_log_files with a wal_dir other than that of the database");
+  }
+  if (HasLogs(files, path)) {
+    Refuse("keep_log_files in a directory that has logs");
+  }
+}
+
 const BackupInfo& At(const rocksdb_backup_engine_info_t* info, int index) {
   return info->backups.at(static_cast<size_t>(index));
 }
@@ -150,13 +167,12 @@ void BackupEngineVerifyBackup(rocksdb_backup_engine_t* handle, uint32_t id) {
 }
 
 void BackupEngineRestoreDbFromBackup(rocksdb_backup_engine_t* handle,
-                                     const char* path, const char* /*wal_path*/,
+                                     const char* path, const char* wal_path,
                                      const rocksdb_restore_options_t* options,
                                      uint32_t id) {
   handle->mark.Check();
-  // RocksDB would replay the logs that are there on top of the backup.
-  if (options->keep_log_files != 0 && HasLogs(*handle->database_files, path)) {
-    Refuse("keep_log_files in a directory that has logs");
+  if (options->keep_log_files != 0) {
+    CheckNoLogsToKeep(*handle->database_files, path, wal_path);
   }
   Restore(*handle, id, path);
 }

@@ -480,13 +480,14 @@ TEST_F(CFunctions,
   const auto keeping =
       Owned(rocksdb_restore_options_create(), rocksdb_restore_options_destroy);
   rocksdb_restore_options_set_keep_log_files(keeping.get(), 1);
-  const auto restore = [&] {
+  const auto restore = [&](const std::string& logs) {
     return ErrorOf(rocksdb_backup_engine_restore_db_from_latest_backup,
-                   backups.get(), path_.c_str(), "", keeping.get());
+                   backups.get(), path_.c_str(), logs.c_str(), keeping.get());
   };
-  EXPECT_THAT(restore(), Refuses("keep_log_files"));
+  EXPECT_THAT(restore(""), Refuses("keep_log_files"));
   std::filesystem::remove_all(path_);
-  ASSERT_EQ(restore(), "");
+  EXPECT_THAT(restore(path_ + ".logs"), Refuses("wal_dir"));
+  ASSERT_EQ(restore(path_ + "/"), "");
   ASSERT_EQ(Open(), "");
   EXPECT_EQ(Get("k"), "in");
 }
