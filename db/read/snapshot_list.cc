@@ -58,10 +58,11 @@ void SnapshotList::AwaitResume() {
 
 std::unique_ptr<const Snapshot> SnapshotList::Take(
     Ref<const ShownState> state) {
+  const Ref<const ShownState> shown = std::move(state);  // For all attempts.
   while (true) {
     // The user's clock is not called under the lock.
     ReadTime now = Now(visible_.load(std::memory_order_acquire));
-    std::unique_ptr<const Snapshot> snapshot = TakeAt(now, state);
+    std::unique_ptr<const Snapshot> snapshot = TakeAt(now, shown);
     if (snapshot != nullptr && Extend(now, snapshot->sequence())) {
       return snapshot;
     }
