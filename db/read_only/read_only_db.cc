@@ -229,7 +229,7 @@ absl::Status ReadOnlyDb::CatchUp() {
 }
 
 // A Reader keeps the operator that it was made with. So it must not get the
-// operands of another one. A family that nobody has asked for is left out
+// operands of another one. A family without a taken handle is left out
 // instead, which replaces `next`.
 absl::Status ReadOnlyDb::CheckMergeOperators(const FollowerState& before,
                                              Ref<FollowerState>& next) {
