@@ -27,6 +27,10 @@ std::string ChecksumOf(absl::string_view text) {
   return absl::StrCat(absl::Hex(hash, absl::kZeroPad16));
 }
 
+std::string WithChecksum(absl::string_view text) {
+  return absl::StrCat(ChecksumOf(text), "\t", text, "\n");
+}
+
 std::string SubjectOfFamily(std::string_view name) {
   return "family " + std::string(name);
 }
@@ -45,7 +49,7 @@ std::string LineOf(const std::string& subject,
   for (const auto& [name, value] : assignments) {
     absl::StrAppend(&text, "\t", name, "=", absl::CEscape(value));
   }
-  return absl::StrCat(ChecksumOf(text), "\t", text, "\n");
+  return WithChecksum(text);
 }
 
 // Returns nullopt if there is no file.
@@ -69,29 +73,44 @@ void AppendDurably(WritableFile& file, std::string_view bytes) {
   Check(file.Sync({}));
 }
 
-// Returns the file, to which more can be appended.
+// Returns the file if more can be appended to it, up to `length` bytes. Null:
+// `length` is 0, or that space cannot be allocated.
 std::unique_ptr<WritableFile> ReplaceWhole(const SavedOptionsPlace& place,
-                                           std::string_view bytes) {
+                                           std::string bytes, size_t length) {
   const std::string temporary = place.path() + kTemporarySuffix;
   place.files.RemoveFile(temporary, {}).IgnoreError();  // A crash may leave it.
   auto file = Check(place.files.Create(temporary, {}));
+  const bool has_room =
+      length != 0 && file->Allocate(length, {}).ok() &&
+      Check(place.files.GetFileInfo(temporary)).size == length;
+  if (has_room) {
+    bytes.insert(0, WithChecksum(absl::StrCat("length\tbytes=", length)));
+  }
   AppendDurably(*file, bytes);
   Check(place.files.RenameFile(temporary, place.path(), {}));
   Check(place.files.SyncDirectory(place.directory));
-  return file;
+  return has_room ? std::move(file) : nullptr;
 }
 
 // What the lines of a file say.
 struct Subjects {
   explicit Subjects(const std::string& bytes) {
-    std::vector<std::string> lines = absl::StrSplit(bytes, '\n');
+    const std::string text = bytes.substr(0, bytes.find_last_not_of('\0') + 1);
+    std::vector<std::string> lines = absl::StrSplit(text, '\n');
     // The last one is empty or cut off, unless only its newline is damaged.
     is_damaged = Add(lines.back().substr(0, lines.back().size() - 1));
+    // A power cut may keep the end of the last line, and not its start.
+    if (text.ends_with('\n') && lines.end()[-2].find('\0') != text.npos) {
+      lines.pop_back();
+    }
     lines.pop_back();
     for (const std::string& line : lines) {
       if (!Add(line)) is_damaged = true;
     }
     if (!by_name.contains("database")) is_damaged = true;
+    for (const auto& [unit, length] : by_name["length"]) {
+      if (length != std::to_string(bytes.size())) is_damaged = true;
+    }
   }
 
   bool Add(const std::string& line) {
@@ -149,8 +168,7 @@ SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
     const std::string subject = SubjectOfFamily(family.name);
     family_lines_[subject] = LineOf(subject, *family.options);
   }
-  if (!IsKnownToHold(place_, AllLines())) Rewrite();
-  file_.reset();  // Most programs change nothing more.
+  if (!IsKnownToHold(place_, AllLines())) Rewrite(/*with_room=*/false);
 }
 
 void SavedOptions::SetFamily(std::string_view name,
@@ -161,12 +179,13 @@ void SavedOptions::SetFamily(std::string_view name,
   if (std::exchange(family_lines_[subject], line) == line && !is_behind_) {
     return;
   }
-  if (file_ == nullptr || file_->size() > max_file_bytes_) return Rewrite();
+  if (file_ == nullptr || file_->size() + line.size() > max_file_bytes_) {
+    return Rewrite(/*with_room=*/true);
+  }
   try {
-    has_appended_ = true;
     AppendDurably(*file_, line);
   } catch (...) {
-    Rewrite();
+    Rewrite(/*with_room=*/false);
   }
 }
 
@@ -178,7 +197,7 @@ void SavedOptions::RemoveFamily(std::string_view name) {
 
 void SavedOptions::Settle() noexcept {
   const std::lock_guard lock(mu_);
-  if (is_behind_ || has_appended_) Rewrite();
+  if (is_behind_ || file_ != nullptr) Rewrite(/*with_room=*/false);
 }
 
 std::string SavedOptions::AllLines() const {
@@ -187,12 +206,13 @@ std::string SavedOptions::AllLines() const {
   return bytes + database_line_;
 }
 
-void SavedOptions::Rewrite() noexcept try {
+void SavedOptions::Rewrite(bool with_room) noexcept try {
   constexpr size_t kSlackBytes = 64 << 10;
   file_.reset();
-  file_ = ReplaceWhole(place_, AllLines());
-  max_file_bytes_ = 2 * file_->size() + kSlackBytes;
-  is_behind_ = has_appended_ = false;
+  std::string lines = AllLines();
+  max_file_bytes_ = with_room ? 2 * lines.size() + kSlackBytes : 0;
+  file_ = ReplaceWhole(place_, std::move(lines), max_file_bytes_);
+  is_behind_ = false;
 } catch (...) {
   is_behind_ = true;
 }

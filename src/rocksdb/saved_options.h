@@ -10,11 +10,12 @@
 //
 // An open replaces the file in one step if it differs or cannot be read. The
 // line "database" comes last then, so a file without it is damaged. Later
-// changes are appended, so that many families take linear time. One that is cut
-// off does not count, because a crash may have interrupted it. So the close
-// replaces such a file again: from then on, every loss of its end shows. If the
-// file cannot be written, the call that has changed the options still succeeds,
-// and the next change or the close tries again.
+// changes are appended, so that many families take linear time. They go into
+// zeros that were allocated before, and a line "length" has the size of such a
+// file. So a file that has lost its end differs from one in which a crash has
+// interrupted the last line. The close replaces the file again. If it cannot be
+// written, the call that has changed the options still succeeds, and the next
+// change or the close tries again.
 //
 // Threads: thread-safe. The database must be open for writing meanwhile.
 #ifndef LISSOM_SRC_ROCKSDB_SAVED_OPTIONS_H_
@@ -49,13 +50,13 @@ class SavedOptions {
 
   void SetFamily(std::string_view name, const rocksdb_options_t& options);
   void RemoveFamily(std::string_view name);
-  // Replaces the file if it has appended lines, or lacks a change.
+  // Replaces the file if it has room for more lines, or lacks a change.
   void Settle() noexcept;
 
  private:
   // All need mu_, or that no other thread has the object.
   std::string AllLines() const;
-  void Rewrite() noexcept;
+  void Rewrite(bool with_room) noexcept;
 
   const std::shared_ptr<FileSystem> files_;
   const SavedOptionsPlace place_;
@@ -65,7 +66,6 @@ class SavedOptions {
   std::unique_ptr<WritableFile> file_;  // Null: the next change rewrites.
   size_t max_file_bytes_ = 0;           // So does one beyond this size.
   bool is_behind_ = false;
-  bool has_appended_ = false;
 };
 
 // Returns whether there was a file.

@@ -126,13 +126,17 @@ TEST_F(CSavedOptions, ATornChangeDoesNotCountAndDamageIsAnError) {
   rocksdb_options_set_write_buffer_size(options_, 1 << 20);
   ASSERT_EQ(OpenFamilies({}), "");
   ASSERT_EQ(SetOption(families_[0], "write_buffer_size", "2M"), "");
-  const size_t whole = std::filesystem::file_size(file_);
+  const size_t whole = ReadFile(file_).rfind('\n') + 1;
   ASSERT_EQ(SetOption(families_[0], "write_buffer_size", "3M"), "");
   const std::string bytes = ReadFile(file_);  // A crash would leave these.
   Close();
-  for (size_t size = whole; size < bytes.size(); size += 7) {
+  for (size_t size = whole; size < bytes.rfind('\n'); size += 7) {
+    for (const size_t zeros : {size_t{1}, bytes.size() - size}) {
+      std::ofstream(file_) << std::string(bytes).replace(size, zeros, zeros, 0);
+      EXPECT_THAT(Loaded(path_).BufferMebibytes(), ElementsAre(2));
+    }
     std::ofstream(file_) << bytes.substr(0, size);
-    EXPECT_THAT(Loaded(path_).BufferMebibytes(), ElementsAre(2));
+    EXPECT_THAT(Loaded(path_).error, StartsWith("Corruption: ")) << size;
   }
   for (size_t at = 0; at < whole; at += 7) {
     std::string damaged = bytes;
@@ -151,7 +155,7 @@ TEST_F(CSavedOptions, AShortenedFileOrADamagedLastByteIsAnError) {
   std::string appended = ReadFile(file_);
   Close();
   const std::string whole = ReadFile(file_);
-  appended.back() ^= 1;
+  appended[appended.rfind('\n')] ^= 1;
   std::ofstream(file_) << appended;
   EXPECT_THAT(Loaded(path_).error, StartsWith("Corruption: "));
   for (size_t size = 0; size < whole.size(); ++size) {
