@@ -216,7 +216,9 @@ class TransactionImpl final : public Transaction {
   absl::Status SetSnapshot(
       const std::shared_ptr<const Snapshot>& snapshot) override;
   absl::Status Commit(const WriteOptions& options) override {
-    absl::Status status = Run([&] { return TryCommit(options); });
+    absl::Status status = Run([&] {
+      return expiry_.has_value() ? CommitInTime(options) : TryCommit(options);
+    });
     if (status.ok() || !options_.read_latest) End();
     return status;
   }
@@ -264,6 +266,7 @@ class TransactionImpl final : public Transaction {
   absl::Status CheckSetSnapshot(const Family& family,
                                 const KeySpan& span) const;
   absl::Status TryCommit(const WriteOptions& options);
+  absl::Status CommitInTime(const WriteOptions& options);
   bool IsQuickToCheck() const;
   absl::Status CheckSince(SequenceNumber after, bool has_changes,
                           GroupChanges* group = nullptr) const;
@@ -273,6 +276,7 @@ class TransactionImpl final : public Transaction {
   const TransactionOptions options_;
   UsedFamilies families_;
   std::optional<LockTable::Owner> locks_;  // nullopt: it is optimistic.
+  std::optional<absl::Duration> expiry_;   // Of its locks.
   MemoryCharge charge_;
   absl::Status failure_;
   bool is_open_ = false;
@@ -322,6 +326,10 @@ absl::Status TransactionImpl::Begin() {
   charge_.Set(sizeof(*this));
   if (with_locks) {
     locks_.emplace(submitter_->locks(), LockTable::Owner::Kind::kTransaction);
+  }
+  if (with_locks && options_.expiration != absl::InfiniteDuration()) {
+    expiry_ = submitter_->locks().clock().Monotonic() + options_.expiration;
+    locks_->ExpireAt(*expiry_);
   }
   return absl::OkStatus();
 }
@@ -631,6 +639,16 @@ bool TransactionImpl::IsQuickToCheck() const {
          (BatchAccess::FeaturesOf(batch_) & kRangeDeletes) == 0 &&
          batch_.Count() + claimed_.size() + reads_.size() <= kFewKeys &&
          core_->reader().LatestSequence() - ChecksAfter() <= kFewSequences;
+}
+
+// The locks must not expire between the look at the clock and the write.
+absl::Status TransactionImpl::CommitInTime(const WriteOptions& options) {
+  if (!locks_->CancelExpiry()) {
+    return absl::DeadlineExceededError("the transaction has expired");
+  }
+  absl::Status status = Guarded([&] { return TryCommit(options); });
+  if (!status.ok()) locks_->ExpireAt(*expiry_);
+  return status;
 }
 
 absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {

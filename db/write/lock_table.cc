@@ -164,6 +164,10 @@ size_t LockTable::Entry::bytes() const {
          (end.has_value() ? end->size() : 0);
 }
 
+void LockTable::Entry::SignalWaiters() const {
+  for (Waiter* it = first_waiter; it != nullptr; it = it->next) it->cv.Signal();
+}
+
 LockTable::Usage LockTable::usage() const {
   MutexLock lock(mu_);
   return {.locks = locks_.size(), .waiters = waiters_, .bytes = bytes_};
@@ -174,11 +178,7 @@ void LockTable::Close() {
   closed_ = true;
   pass_ended_.SignalAll();
   reservation_ended_.SignalAll();
-  for (const Entry& entry : locks_) {
-    for (Waiter* it = entry.first_waiter; it != nullptr; it = it->next) {
-      it->cv.Signal();
-    }
-  }
+  for (const Entry& entry : locks_) entry.SignalWaiters();
 }
 
 absl::Status LockTable::Owner::Lock(const LockedKeys& keys,
@@ -210,6 +210,31 @@ void LockTable::Owner::Release() {
   const SpinningLock lock(table_.mu_);
   table_.ReleaseAll(*this);
   ticket_ = 0;
+}
+
+void LockTable::Owner::ExpireAt(absl::Duration time) {
+  const SpinningLock lock(table_.mu_);
+  expiry_ = time;
+  for (const Place held : held_) held->SignalWaiters();
+}
+
+bool LockTable::Owner::CancelExpiry() {
+  const SpinningLock lock(table_.mu_);
+  if (table_.HasExpired(*this)) return false;
+  expiry_ = absl::InfiniteDuration();
+  return true;
+}
+
+bool LockTable::HasExpired(const Owner& owner) const {
+  return owner.expiry_ != absl::InfiniteDuration() &&
+         owner.expiry_ <= clock_.Monotonic();
+}
+
+// Releases the locks of an owner that belongs to another thread.
+void LockTable::Revoke(Owner& owner) {
+  owner.expiry_ = -absl::InfiniteDuration();  // Whatever the clock does.
+  for (const Place lock : owner.held_) HandOver(lock, /*to_last=*/false);
+  owner.held_.clear();
 }
 
 absl::Status LockTable::Acquire(const LockedKeys& keys, Request& request) {
@@ -321,6 +346,7 @@ void LockTable::HandOver(Place lock, bool to_last) {
     lock->order = waiter->order;
     lock->place = waiter->owner->held_.size();
     waiter->owner->held_.push_back(lock);  // AwaitLock has made room.
+    if (lock->owner->expiry_ != absl::InfiniteDuration()) lock->SignalWaiters();
     return;
   }
   bytes_ -= lock->bytes();
@@ -331,6 +357,10 @@ void LockTable::HandOver(Place lock, bool to_last) {
 absl::Status LockTable::AwaitLock(const LockedKeys& keys, const Entry& lock,
                                   Request& request) {
   Owner& owner = request.owner;
+  if (HasExpired(*lock.owner)) {
+    Revoke(*lock.owner);
+    return absl::OkStatus();
+  }
   const bool queue_suffices =
       request.keys.size() == 1 && keys.is_one_key() && !lock.end.has_value();
   if (!queue_suffices && lock.owner->ticket_ > request.last_older_ticket &&
@@ -350,10 +380,28 @@ absl::Status LockTable::AwaitLock(const LockedKeys& keys, const Entry& lock,
   waiter.order = keys.order;
   waiter.takes_over = Encloses(*keys.order, keys.span, lock.keys().span);
   waiter.Join(lock);
-  absl::Status status =
-      Wait(waiter.cv, keys, request, [&] { return owner.awaited_ == nullptr; });
+  absl::Status status = AwaitTurn(keys, request, waiter.cv);
   if (owner.awaited_ != nullptr) waiter.Leave();
   return status;
+}
+
+// Waits until the owner has left the queue. Each holder of the lock may have
+// another expiry. Throws no exception.
+absl::Status LockTable::AwaitTurn(const LockedKeys& keys, Request& request,
+                                  CondVar& cv) {
+  const Entry* const& lock = request.owner.awaited_;
+  while (lock != nullptr) {
+    const absl::Duration expiry = lock->owner->expiry_;
+    bool has_expired = false;
+    const auto has_changed = [&] {
+      mu_.AssertHeld();
+      has_expired = lock != nullptr && HasExpired(*lock->owner);
+      return has_expired || lock == nullptr || lock->owner->expiry_ != expiry;
+    };
+    LISSOM_RETURN_IF_ERROR(Wait(cv, keys, request, has_changed, expiry));
+    if (has_expired) Revoke(*lock->owner);
+  }
+  return absl::OkStatus();
 }
 
 // Waits for the reservations of `keys` that are older than the owner.
@@ -419,9 +467,11 @@ absl::Status LockTable::AwaitPasses(const LockedKeys& keys, Request& request) {
   return Wait(pass_ended_, keys, request, have_ended);
 }
 
-// Throws no exception, because the caller may be in a queue.
+// Throws no exception, because the caller may be in a queue. At `done_at`,
+// `done` becomes true without a signal.
 absl::Status LockTable::Wait(CondVar& cv, const LockedKeys& keys,
-                             Request& request, absl::FunctionRef<bool()> done) {
+                             Request& request, absl::FunctionRef<bool()> done,
+                             absl::Duration done_at) {
   ++waiters_;
   LISSOM_SYNC_POINT("LockTable:Waits");
   absl::Status status = Guarded([&]() -> absl::Status {
@@ -431,7 +481,8 @@ absl::Status LockTable::Wait(CondVar& cv, const LockedKeys& keys,
         request.waits_since = clock_.Monotonic();
         request.last_older_ticket = last_ticket_;
       }
-      const absl::Duration deadline = *request.waits_since + request.timeout;
+      const absl::Duration deadline =
+          std::min(*request.waits_since + request.timeout, done_at);
       AwaitUntil(executor_, clock_, deadline, mu_, cv, [&] {
         mu_.AssertHeld();
         return closed_ || done();

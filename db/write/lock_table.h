@@ -17,8 +17,11 @@
 // lock one of these. If that wait is part of a cycle, the owner counts as older
 // than the reservation from then on.
 //
+// An owner may have an expiry. After that, the first request that one of its
+// locks is in the way of releases them all.
+//
 // Invariant: after Lock has returned OK, all earlier writes to these keys are
-//   visible, and until Release only the owner changes them.
+//   visible, and until Release or its expiry only the owner changes them.
 // Errors of waits: kDeadlineExceeded, and kCancelled after Close. What a
 //   comparator, the clock or an allocation throws leaves the table intact.
 // Threads: thread-safe; an Owner and a Pass are thread-compatible. Comparators
@@ -76,6 +79,7 @@ class LockTable {
       return {family, order, {begin, end ? *end : begin, end_exclusive}};
     }
     size_t bytes() const;
+    void SignalWaiters() const;
   };
   struct Before {
     using is_transparent = void;
@@ -113,6 +117,10 @@ class LockTable {
     absl::Status LockAll(std::span<const LockedKeys> all,
                          absl::Duration timeout = kDefaultLockWait);
     void Release();
+    // `time` is one of Clock::Monotonic; at first it is infinite.
+    void ExpireAt(absl::Duration time);
+    // Removes the expiry. False: it has passed, and stays.
+    bool CancelExpiry();
     // The owner cannot use its last lock, because the keys have changed after
     // its snapshot. Release may then give its turn to the newest waiter.
     void NoteConflict() { conflict_time_ = table_.clock_.Monotonic(); }
@@ -133,6 +141,7 @@ class LockTable {
     uint64_t awaited_reservation_ = 0;  // Its ticket, or 0.
     std::vector<Place> held_;
     const Entry* awaited_ = nullptr;
+    absl::Duration expiry_ = absl::InfiniteDuration();
   };
 
   class Pass {
@@ -165,6 +174,7 @@ class LockTable {
   LockTable(Executor& executor, Clock& clock)
       : executor_(executor), clock_(clock) {}
 
+  Clock& clock() const { return clock_; }
   Usage usage() const;
   // Ends all waits, and refuses later ones.
   void Close();
@@ -177,6 +187,10 @@ class LockTable {
   void Unite(const LockedKeys& keys, Place first, Place end)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ReleaseAll(Owner& owner) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool HasExpired(const Owner& owner) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Revoke(Owner& owner) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status AwaitTurn(const LockedKeys& keys, Request& request, CondVar& cv)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void HandOver(Place lock, bool to_last) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status AwaitLock(const LockedKeys& keys, const Entry& lock,
                          Request& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -188,7 +202,8 @@ class LockTable {
   absl::Status AwaitPasses(const LockedKeys& keys, Request& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status Wait(CondVar& cv, const LockedKeys& keys, Request& request,
-                    absl::FunctionRef<bool()> done)
+                    absl::FunctionRef<bool()> done,
+                    absl::Duration done_at = absl::InfiniteDuration())
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::StatusOr<const Entry*> FindObstacle(std::string_view batch,
                                             LockedKeys* keys) const

@@ -508,6 +508,10 @@ struct TransactionOptions {
   // or a failed Commit does not end the transaction. With track_reads, its
   // calls return kInvalidArgument.
   bool read_latest = false;
+  // With kLocks: this long after the transaction began, others may take its
+  // locks, so that it cannot block them if it hangs. From then on its Commit
+  // returns kDeadlineExceeded.
+  absl::Duration expiration = absl::InfiniteDuration();
 };
 
 // The options of DB::IngestExternalFiles.

@@ -19,6 +19,9 @@ lissom::Transaction& rocksdb_transaction_t::Current() {
     c::Refuse("changes through rocksdb_transaction_get_writebatch_wi");
   }
   if (current != nullptr) return *current;
+  if (expires_at.has_value()) {
+    options.expiration = *expires_at - lissom::Clock::System()->Monotonic();
+  }
   auto begun = database->db->BeginTransaction(options);
   if (begun == nullptr) throw std::bad_alloc();
   if (snapshot != nullptr) c::Check(begun->SetSnapshot(snapshot));
@@ -58,6 +61,13 @@ rocksdb_transaction_t* BeginTransaction(rocksdb_t& database,
     handle->mark.SetToException();
   }
   return handle;
+}
+
+void CheckNotExpired(const rocksdb_transaction_t& handle) {
+  if (handle.expires_at.has_value() &&
+      Clock::System()->Monotonic() >= *handle.expires_at) {
+    throw Error("Operation expired: the transaction has passed its expiration");
+  }
 }
 
 absl::Status ApplyTo(Transaction& transaction, const ColumnFamily& family,
@@ -154,12 +164,11 @@ rocksdb_transaction_t* OptimistictransactionBegin(
 
 void TransactionCommit(rocksdb_transaction_t* handle) {
   const WriteOptions& options = handle->write_options;
-  if (handle->expires_at.has_value() &&
-      Clock::System()->Monotonic() >= *handle->expires_at) {
-    throw Error("Operation expired: the transaction has passed its expiration");
-  }
+  CheckNotExpired(*handle);
   CheckRoomFor(handle->batch, *handle->database);
-  Check(handle->Current().Commit(options));
+  const absl::Status status = handle->Current().Commit(options);
+  if (absl::IsDeadlineExceeded(status)) CheckNotExpired(*handle);
+  Check(status);
   NoteDeletesOf(handle->batch, *handle->database);
   // Programs commit nothing with `sync` to make earlier commits durable.
   if (options.sync && handle->batch.count() == 0) {

@@ -441,6 +441,9 @@ TEST_F(CFunctions, AnExpiredTransactionCannotBeCommitted) {
         Owned(rocksdb_transaction_begin(database, write_, how.get(), nullptr),
               rocksdb_transaction_destroy);
     EXPECT_EQ(ErrorOf(rocksdb_transaction_put, t.get(), "k", 1, "v", 1), "");
+    if (milliseconds == 0) {  // Others can take its lock.
+      EXPECT_EQ(ErrorOf(rocksdb_delete, db_, write_, "k", 1), "");
+    }
     return ErrorOf(rocksdb_transaction_commit, t.get());
   };
   EXPECT_THAT(commit(0), StartsWith("Operation expired: "));
