@@ -69,8 +69,21 @@ Flaw TableRangeDeletes::Parse(std::string_view block, uint64_t offset) {
   }
   RangeDeletes set(fetcher_.order());
   if (Flaw flaw = set.Decode(block, fetcher_.sequence_shift())) return flaw;
-  in_tail_ = MakeRef<const RangeDeleteBlock>(std::move(set));
+  in_tail_ = MakeRef<const RangeDeleteBlock>(Trimmed(std::move(set)));
   return {};
+}
+
+RangeDeletes TableRangeDeletes::Trimmed(RangeDeletes set) const {
+  if (!first_key_.has_value()) return set;
+  RangeDeletesBuilder builder(set.order());
+  size_t i = 0;
+  while (i < set.boundaries() &&
+         set.order().CompareUser(set.boundary(i), *first_key_) <= 0) {
+    builder.AddBoundary(set, i++);
+  }
+  builder.Cut(*first_key_);
+  while (i < set.boundaries()) builder.AddBoundary(set, i++);
+  return builder.Finish();
 }
 
 // The blocks must end at or before the offset `limit`.
@@ -156,7 +169,7 @@ absl::StatusOr<RangeDeletes> TableRangeDeletes::Read(
         handle.offset,
         {.what = "range deletes are not where their index says"});
   }
-  return set;
+  return Trimmed(std::move(set));
 }
 
 absl::StatusOr<Ref<const RangeDeleteBlock>> TableRangeDeletes::Fetch(

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -56,6 +57,9 @@ class TableRangeDeletes {
 
   // There are none until Parse is called. `fetcher` outlives the object.
   explicit TableRangeDeletes(const BlockFetcher& fetcher) : fetcher_(fetcher) {}
+  // For a trimmed table: no range delete covers a key before this one, so
+  // blocks may be empty. Call it before Parse.
+  void IgnoreBefore(std::string_view key) { first_key_.emplace(key); }
   // Reads the block in the tail, which begins at `offset`.
   Flaw Parse(std::string_view block, uint64_t offset);
 
@@ -89,6 +93,7 @@ class TableRangeDeletes {
 
  private:
   Flaw ParseIndex(std::string_view index, uint64_t limit);
+  RangeDeletes Trimmed(RangeDeletes set) const;
   std::string_view FirstKeyOf(size_t block) const;
   absl::StatusOr<RangeDeletes> Read(size_t block,
                                     const TableReadOptions& options) const;
@@ -102,6 +107,7 @@ class TableRangeDeletes {
   std::vector<BlockHandle> handles_;
   std::vector<size_t> key_ends_;  // Where the first key of each block ends.
   std::string keys_;
+  std::optional<std::string> first_key_;  // Of IgnoreBefore.
 };
 
 }  // namespace lissom

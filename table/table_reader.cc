@@ -47,8 +47,7 @@ class TableReaderImpl final : public IndexedTable {
     });
   }
 
-  absl::Status Load(const FileId& id, uint64_t tail_size,
-                    SequenceNumber global_sequence);
+  absl::Status Load(const TableReaderOptions& options);
 
   absl::StatusOr<bool> Get(const LookupKey& key,
                            const TableReadOptions& options,
@@ -83,7 +82,8 @@ class TableReaderImpl final : public IndexedTable {
     return VerifyTable({.index = index_,
                         .properties = properties_,
                         .footer = footer_,
-                        .range_deletes = range_deletes_},
+                        .range_deletes = range_deletes_,
+                        .trimmed_bytes = trimmed_bytes_},
                        options, may_go_on);
   }
   void EraseBlocks() const override {
@@ -127,13 +127,16 @@ class TableReaderImpl final : public IndexedTable {
   absl::Status LoadDictionary(Tail* tail);
   absl::StatusOr<std::optional<std::string>> ReadSpareDictionary() const;
   absl::Status LoadRangeDeletes(Tail* tail);
-  absl::Status LoadIndex(Tail* tail);
+  absl::Status LoadIndex(Tail* tail, std::string_view first_key);
+  Flaw DropPartitionsBefore(std::string_view first_key);
+  uint64_t used_bytes() const { return fetcher_.file_size() - trimmed_bytes_; }
 
   FilterPlaces filter_places_;  // First, because each Get reads it.
   const IoContext io_;          // Of Load.
   Footer footer_;
   TableProperties properties_;
   TableRangeDeletes range_deletes_;
+  uint64_t trimmed_bytes_ = 0;
 };
 
 // Reads the last `size` bytes of the file into `tail`.
@@ -249,12 +252,34 @@ absl::Status TableReaderImpl::LoadRangeDeletes(Tail* tail) {
   return absl::OkStatus();
 }
 
-absl::Status TableReaderImpl::LoadIndex(Tail* tail) {
+// Replaces the top index, so that no read needs to know of the trim.
+[[gnu::cold]] Flaw TableReaderImpl::DropPartitionsBefore(
+    std::string_view first_key) {
+  IndexBlockBuilder rest;
+  for (uint32_t p =
+           top_->Find({first_key, kBeforeAllVersions}, fetcher_.order());
+       p < top_->count(); ++p) {
+    rest.Add(top_->separator(p), top_->handle(p));
+  }
+  if (rest.empty()) return {.what = "table trimmed beyond its last key"};
+  std::string bytes;
+  rest.Finish({}, &bytes);
+  top_ = MakeRef<IndexBlock>();
+  return top_->Parse(bytes, fetcher_.order(), FilterId::kNone,
+                     footer_.top.offset);
+}
+
+absl::Status TableReaderImpl::LoadIndex(Tail* tail,
+                                        std::string_view first_key) {
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(TailBlock(footer_.top, tail, &content));
   top_ = MakeRef<IndexBlock>();
   if (Flaw flaw = top_->Parse(content, fetcher_.order(), FilterId::kNone,
                               footer_.top.offset)) {
+    return fetcher_.Error(footer_.top.offset, flaw);
+  }
+  if (Flaw flaw =
+          trimmed_bytes_ == 0 ? Flaw() : DropPartitionsBefore(first_key)) {
     return fetcher_.Error(footer_.top.offset, flaw);
   }
   filter_places_ = FilterPlaces(top_->count());
@@ -276,13 +301,13 @@ absl::Status TableReaderImpl::LoadIndex(Tail* tail) {
   return absl::OkStatus();
 }
 
-absl::Status TableReaderImpl::Load(const FileId& id, uint64_t tail_size,
-                                   SequenceNumber global_sequence) {
+absl::Status TableReaderImpl::Load(const TableReaderOptions& options) {
   const uint64_t file_size = fetcher_.file_size();
   if (file_size < Footer::kSize) {
     return fetcher_.Error(0, {.what = "too short for a table"});
   }
   // The size of the tail is only a hint. If it is wrong, more reads are needed.
+  uint64_t tail_size = options.tail_size;
   if (tail_size == 0 || tail_size > kMaxTail) tail_size = kTailGuess;
   tail_size = std::max<uint64_t>(tail_size, Footer::kSize);
   Tail tail;
@@ -290,24 +315,27 @@ absl::Status TableReaderImpl::Load(const FileId& id, uint64_t tail_size,
 
   const uint64_t footer_at = file_size - Footer::kSize;
   if (Flaw flaw = footer_.Decode(
-          id, footer_at,
+          options.id, footer_at,
           std::string_view(tail.bytes).substr(footer_at - tail.offset))) {
     return fetcher_.Error(footer_at, flaw);
   }
   LISSOM_RETURN_IF_ERROR(LoadProperties(&tail));
-  if (global_sequence != 0) {
-    fetcher_.SetSequenceShift(global_sequence - properties_.largest_sequence);
+  trimmed_bytes_ = options.trimmed_bytes;
+  if (trimmed_bytes_ != 0) range_deletes_.IgnoreBefore(options.first_key);
+  if (options.global_sequence != 0) {
+    fetcher_.SetSequenceShift(options.global_sequence -
+                              properties_.largest_sequence);
     properties_.ShiftSequences(fetcher_.sequence_shift());
   }
   LISSOM_RETURN_IF_ERROR(LoadDictionary(&tail));
   LISSOM_RETURN_IF_ERROR(LoadRangeDeletes(&tail));
-  return LoadIndex(&tail);
+  return LoadIndex(&tail, options.first_key);
 }
 
 [[gnu::cold]] absl::StatusOr<uint64_t> TableReaderImpl::ApproximateOffset(
     const InternalKeyView& target, const TableReadOptions& options) const {
   const uint32_t p = top_->Find(target, fetcher_.order());
-  if (p == top_->count()) return fetcher_.file_size();
+  if (p == top_->count()) return used_bytes();
   Ref<const IndexBlock> partition;
   LISSOM_RETURN_IF_ERROR(index_.Partition(p, options, &partition));
   const uint32_t b = partition->Find(target, fetcher_.order());
@@ -315,19 +343,20 @@ absl::Status TableReaderImpl::Load(const FileId& id, uint64_t tail_size,
   const uint64_t data_end = top_->handle(0).offset;
   const uint64_t offset =
       b < partition->count() ? partition->handle(b).offset : data_end;
-  if (offset > data_end || data_end == 0) {
+  if (offset > data_end || offset < trimmed_bytes_ ||
+      data_end == trimmed_bytes_) {
     return fetcher_.Error(top_->handle(p).offset,
                           {.what = "partition names a block behind the data"});
   }
-  return static_cast<uint64_t>(static_cast<double>(offset) /
-                               static_cast<double>(data_end) *
-                               static_cast<double>(fetcher_.file_size()));
+  return static_cast<uint64_t>(static_cast<double>(offset - trimmed_bytes_) /
+                               static_cast<double>(data_end - trimmed_bytes_) *
+                               static_cast<double>(used_bytes()));
 }
 
 bool TableReaderImpl::IsCachedAt(uint64_t offset) const {
   // Assumes that all partitions have the same size, and all their blocks, too.
   double place =
-      static_cast<double>(offset) / static_cast<double>(fetcher_.file_size());
+      static_cast<double>(offset) / static_cast<double>(used_bytes());
   const auto choose = [&place](const IndexBlock& index) {
     place *= index.count();
     const uint32_t i =
@@ -471,8 +500,7 @@ absl::Status TableReader::GetFirst(std::span<const TableReader* const> tables,
                            .cache = std::move(options.cache),
                            .cache_key = options.cache_key},
       options.io);
-  LISSOM_RETURN_IF_ERROR(
-      reader->Load(options.id, options.tail_size, options.global_sequence));
+  LISSOM_RETURN_IF_ERROR(reader->Load(options));
   return reader;
 }
 

@@ -49,6 +49,10 @@ struct TableReaderOptions {
   // Not 0: the reader moves all sequences so that this is the largest one. It
   // does so when it loads a block, so `cache_key` must be for this sequence.
   SequenceNumber global_sequence = 0;
+  // Not 0: the table was trimmed (table/FORMAT.md). So many bytes at the start
+  // of the file are not read, and it has nothing before `first_key`.
+  uint64_t trimmed_bytes = 0;
+  std::string_view first_key = {};  // Needed only during Open.
 };
 
 // How one call reads.

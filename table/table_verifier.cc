@@ -98,7 +98,7 @@ class Verifier {
       LISSOM_RETURN_IF_ERROR(ExpectAt(block, before_partitions));
       before_partitions = EndOf(block);
     }
-    if (before_partitions != top.handle(0).offset) {
+    if (before_partitions != top.handle(0).offset && !is_trimmed()) {
       return fetcher_.Error(before_partitions,
                             {.what = "bytes that no block covers"});
     }
@@ -116,12 +116,15 @@ class Verifier {
       return fetcher_.Error(EndOf(footer.properties),
                             {.what = "bytes that no block covers"});
     }
-    return CheckProperties();
+    return is_trimmed() ? table_.range_deletes.FetchAll(options_).status()
+                        : CheckProperties();
   }
 
   const EntryCounts& counts() const { return counts_; }
 
  private:
+  bool is_trimmed() const { return table_.trimmed_bytes != 0; }
+
   [[gnu::cold]] absl::Status Flawed(const BlockHandle& block,
                                     const char* what) const {
     return fetcher_.Error(block.offset, {.what = what});
@@ -139,6 +142,7 @@ class Verifier {
     LISSOM_ASSIGN_OR_RETURN(
         const std::string used,
         fetcher_.ReadBlock(*properties.dictionary, options_.io));
+    if (is_trimmed()) return absl::OkStatus();
     std::optional<std::string> copy;
     if (const std::optional<BlockHandle> spare = properties.SpareDictionary()) {
       LISSOM_ASSIGN_OR_RETURN(copy, fetcher_.ReadBlock(*spare, options_.io));
@@ -282,7 +286,8 @@ class Verifier {
   const TableReadOptions& options_;
   ReadaheadBuffer readahead_;
   DataBlockCursor cursor_;
-  uint64_t next_data_ = 0;  // Where the next data block must begin.
+  // Where the next data block must begin.
+  uint64_t next_data_ = table_.trimmed_bytes;
   // The next key must come after this: the last key, or the separator after it.
   InternalKey last_;
   InternalKey smallest_;

@@ -25,6 +25,8 @@ struct OpenedTable {
   const TableProperties& properties;
   const Footer& footer;
   const TableRangeDeletes& range_deletes;
+  // Not 0: the properties count entries that are gone, and are not checked.
+  uint64_t trimmed_bytes = 0;
 };
 
 // See TableReader::Verify.

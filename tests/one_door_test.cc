@@ -31,7 +31,7 @@ const std::vector<Door>& Doors() {
   static const auto* doors = new std::vector<Door>{
       {"files: go through FileSystem",
        {"posix_descriptor.cc", "posix_file.cc", "posix_file_lock.cc",
-        "posix_file_system.cc"},
+        "posix_file_system.cc", "posix_holes.cc"},
        {"open",
         "open64",
         "openat",

@@ -61,6 +61,7 @@ class CheckedCopier {
     if (Flaw flaw = footer.Decode(from_.table.id, footer_at(), end)) {
       return FlawError(from_.path, footer_at(), flaw);
     }
+    LISSOM_RETURN_IF_ERROR(PassTrimmedBytes());
     LISSOM_RETURN_IF_ERROR(PassBlocks(footer));
     if (next_ != footer_at()) {
       return CorruptionError(from_.path, next_, "bytes that no block covers");
@@ -74,6 +75,19 @@ class CheckedCopier {
 
  private:
   uint64_t footer_at() const { return from_.table.size - Footer::kSize; }
+
+  // The copy gets zeros, because checksums depend on the offsets.
+  absl::Status PassTrimmedBytes() {
+    done_ = next_ = from_.table.trimmed_bytes;
+    if (copy_ == nullptr) return absl::OkStatus();
+    const std::string zeros(std::min(next_, kCopyStepBytes), '\0');
+    for (uint64_t at = 0; at < next_; at += zeros.size()) {
+      LISSOM_RETURN_IF_ERROR(may_go_on_());
+      const auto piece = std::string_view(zeros).substr(0, next_ - at);
+      LISSOM_RETURN_IF_ERROR(copy_->Append({&piece, 1}, kCheckpointIo));
+    }
+    return absl::OkStatus();
+  }
 
   absl::Status PassBlocks(const Footer& footer) {
     LISSOM_ASSIGN_OR_RETURN(const std::string_view fields,
@@ -171,6 +185,7 @@ class CheckedCopier {
   }
 
   absl::Status Pass(const BlockHandle& block) {
+    if (block.offset < from_.table.trimmed_bytes) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(CheckPlace(block));
     if (block.offset != next_) {
       return CorruptionError(from_.path, block.offset,
@@ -238,10 +253,11 @@ absl::Status CopyChecked(const TableToCopy& from, WritableFile* copy,
 absl::StatusOr<uint64_t> HashOfEnds(const TableToCopy& from) {
   constexpr uint64_t kEndBytes = 4096;
   LISSOM_RETURN_IF_ERROR(CheckSizeOf(from));
-  const uint64_t size = std::min(from.table.size, kEndBytes);
+  const uint64_t first = from.table.trimmed_bytes;
+  const uint64_t size = std::min(from.table.size - first, kEndBytes);
   std::string buffer;
-  uint64_t hash = 0;
-  for (const uint64_t offset : {uint64_t{0}, from.table.size - size}) {
+  uint64_t hash = first;
+  for (const uint64_t offset : {first, from.table.size - size}) {
     LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
                             ReadExactly(from, offset, size, buffer));
     hash = Hash64(bytes, hash);

@@ -20,5 +20,6 @@ lissom_library(compaction
     plan_parts.cc
     shortcuts.cc
     space_picker.cc
+    table_trim.cc
   DEPS lissom::output lissom::memtable lissom::version lissom::filename
     lissom::table lissom::util)

@@ -137,6 +137,12 @@ absl::Status CheckStay(const CompactionPlan& plan) {
   if (plan.trivial_move || plan.is_step() || !plan.overlapping.empty()) {
     return Broken(plan, "stays in its level, and would move or merge");
   }
+  if (plan.trim_bytes != 0) {
+    return plan.inputs.size() == 1 &&
+                   plan.inputs[0]->meta().global_sequence != 0
+               ? absl::OkStatus()
+               : Broken(plan, "can trim only one ingested table");
+  }
   if (plan.start_level > 0) {
     if (Within(*plan.version, plan.start_level, plan.inputs) != plan.inputs) {
       return Broken(plan, "leaves tables of its range in the start level");
@@ -157,6 +163,7 @@ absl::Status CheckStay(const CompactionPlan& plan) {
 }  // namespace
 
 uint64_t CompactionPlan::input_bytes() const {
+  if (trim_bytes != 0) return trim_bytes;
   uint64_t bytes = 0;
   for (const auto& table : inputs) bytes += table->meta().size;
   for (const auto& table : overlapping) bytes += table->meta().size;
@@ -273,6 +280,7 @@ std::string_view ReasonName(CompactionPlan::Reason reason) {
 std::string DebugString(const CompactionPlan& plan) {
   std::string out = plan.removes_inputs      ? "remove"
                     : plan.measures_inputs   ? "measure"
+                    : plan.trim_bytes != 0   ? "trim"
                     : plan.trivial_move      ? "move"
                     : !plan.stays_in_level() ? "compact"
                     : plan.start_level == 0  ? "merge"

@@ -3,7 +3,7 @@
 // Version for which it was made, so that the files of this Version are not
 // deleted.
 //
-// There are five kinds of plans. CheckPlan checks their invariants.
+// There are six kinds of plans. CheckPlan checks their invariants.
 //   down      From a level to a deeper one.
 //     - `inputs` include every table of the start level that is between two of
 //       them. In level 0, they include every older table that shares keys with
@@ -17,6 +17,8 @@
 //   merge     The start level and the output level are level 0. Tables that are
 //             consecutive in age become one table, so that reads search fewer
 //             tables.
+//   trim      The first keys of one ingested table are written again in its
+//             level, and the others stay in its file (table_trim.h).
 //   remove    Range deletes hide the tables from all readers, or all their
 //             values have expired. They are removed without being read
 //             (hidden_tables.h, expired_tables.h).
@@ -74,6 +76,7 @@ struct CompactionPlan {
   bool removes_inputs = false;  // Only remove them. The output level is theirs.
   bool measures_inputs = false;  // Only measure them. Likewise.
   bool skips_filter = false;     // As if a snapshot saw all values.
+  uint64_t trim_bytes = 0;       // Not 0: trim about so many off the input.
 
   // A step merges only the user keys from `begin` on and before `end`. nullopt:
   // no limit on that side. The last step has no `end`.

@@ -15,6 +15,7 @@
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
 #include "db/compaction/plan_parts.h"
+#include "db/compaction/table_trim.h"
 #include "db/output/cache_use.h"
 #include "db/output/deeper_levels.h"
 #include "db/version/level_iterator.h"
@@ -250,8 +251,21 @@ class Merge {
             options_.target_bytes)),
         parts_(cuts_.size() + 1) {}
 
-  size_t count() const { return parts_.size(); }
+  // Returns the result, which is durable. The merge owns its tables until
+  // Release.
+  absl::StatusOr<CompactionResult> RunAll() {
+    LISSOM_RETURN_IF_ERROR(
+        RunParts(input_.executor, parts_.size(),
+                 [this](size_t part, const std::atomic<bool>& stop) {
+                   return Run(part, stop);
+                 }));
+    return Finish();
+  }
+  void Release() {
+    for (Part& part : parts_) part.output->Release();
+  }
 
+ private:
   // Merges one part. Call it once for each part, from any thread.
   absl::Status Run(size_t index, const std::atomic<bool>& stop) {
     const CompactionPlan& plan = input_.plan;
@@ -317,11 +331,9 @@ class Merge {
           deps_.source.file_system->SyncDirectory(deps_.source.directory));
     }
     result.edit = EditOf(input_.plan, std::move(tables));
-    for (Part& part : parts_) part.output->Release();
     return result;
   }
 
- private:
   // The manifest says how many entries the inputs have. If fewer were read,
   // some were lost. The manifest does not say how many entries of the inputs
   // are in the range of one step. So these are added up, and checked after the
@@ -418,6 +430,29 @@ class Merge {
   uint64_t overlapping_entries_ = 0;  // Only for a step, which has one part.
 };
 
+absl::StatusOr<CompactionResult> RunTrim(const OutputDeps& deps,
+                                         const CompactionInput& input) {
+  TableTrim trim(deps, input.plan);
+  CompactionPlan step = input.plan;
+  LISSOM_ASSIGN_OR_RETURN(step.end, trim.Begin());
+  const CompactionInput of_step = {.plan = step,
+                                   .options = input.options,
+                                   .snapshots = input.snapshots,
+                                   .cancelled = input.cancelled,
+                                   .expired_by = input.expired_by,
+                                   .expired_earlier = input.expired_earlier,
+                                   .newest_snapshot = input.newest_snapshot};
+  Merge merge(deps, of_step);
+  LISSOM_ASSIGN_OR_RETURN(CompactionResult result, merge.RunAll());
+  LISSOM_ASSIGN_OR_RETURN(TableMetadata rest, trim.LinkRest(result.counts));
+  result.edit.removed = EditOf(input.plan, {}).removed;
+  result.edit.added.push_back(
+      {.level = step.output_level, .table = std::move(rest)});
+  merge.Release();
+  trim.Release();
+  return result;
+}
+
 }  // namespace
 
 absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
@@ -436,13 +471,11 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
     result.edit = EditOf(plan, std::move(tables));
     return result;
   }
+  if (plan.trim_bytes != 0) return RunTrim(deps, input);
   Merge merge(deps, input);
-  LISSOM_RETURN_IF_ERROR(
-      RunParts(input.executor, merge.count(),
-               [&](size_t part, const std::atomic<bool>& stop) {
-                 return merge.Run(part, stop);
-               }));
-  return merge.Finish();
+  LISSOM_ASSIGN_OR_RETURN(CompactionResult result, merge.RunAll());
+  merge.Release();
+  return result;
 }
 
 }  // namespace lissom

@@ -220,10 +220,11 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseSplit(
   const PlanMaker maker(version, options_,
                         ComputeLevelTargets(*version, options_).base_level,
                         state_.quarantined, claims);
-  std::optional<CompactionPlan> plan =
-      PickOversized(maker, SpaceLeft(moment),
-                    std::max(options_.target_file_size_base,
-                             options_.write_buffer_size.value_or(0)));
+  std::optional<CompactionPlan> plan = PickOversized(
+      maker, SpaceLeft(moment),
+      std::max(options_.target_file_size_base,
+               options_.write_buffer_size.value_or(0)),
+      moment.now < trim_at_ ? UINT64_MAX : moment.space.available / 8 * 7);
   if (!plan.has_value()) return std::nullopt;
   // Beside a reduced budget, usual tables look huge, too.
   return Choice{.plan = *std::move(plan),
@@ -356,6 +357,9 @@ uint64_t CompactionScheduler::PendingBytes(const Version& version) const {
 
 void CompactionScheduler::NoteSpace() {
   if (absl::IsResourceExhausted(error_)) failures_in_a_row_ = 0;
+  if (std::exchange(waits_to_trim_, false))
+    trim_at_ = -absl::InfiniteDuration();
+  for (auto& [id, running] : running_) running.has_new_space = true;
 }
 
 // --- Ended plans -------------------------------------------------------------
@@ -410,10 +414,13 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   } else if (!absl::IsCancelled(status)) {
     if (absl::IsResourceExhausted(status)) NoteFullDisk(ended, moment.now);
     NoteFailure(status, moment.now);
-  } else if (DetailOf(status).value_or(ErrorDetail{}).kind ==
-             ErrorKind::kConflict) {
+  } else if (const ErrorKind why =
+                 DetailOf(status).value_or(ErrorDetail{}).kind;
+             why == ErrorKind::kConflict) {
     for (const auto& table : plan.inputs)
       unfiltered_.insert(table->meta().number);
+  } else if (plan.trim_bytes != 0) {
+    NoteNoTrim(ended, why, moment.now);
   }
   SettleRequests(version);
 }
@@ -436,6 +443,13 @@ void CompactionScheduler::NoteFullDisk(const Running& ended,
     split_at_ =
         now + absl::Minutes(1 << std::min(failed_splits_ - kQuickSplits, 6));
   }
+}
+
+void CompactionScheduler::NoteNoTrim(const Running& ended, ErrorKind why,
+                                     absl::Duration now) {
+  waits_to_trim_ = why == ErrorKind::kLocked && !ended.has_new_space;
+  if (waits_to_trim_) trim_at_ = now + absl::Seconds(1);
+  if (why == ErrorKind::kNoSpace) trim_at_ = now + absl::Minutes(10);
 }
 
 void CompactionScheduler::NoteFailure(const absl::Status& status,

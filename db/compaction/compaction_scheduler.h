@@ -33,7 +33,9 @@
 // instead. So is a damaged blob file: references to it are then copied unread.
 // Requests for ranges do not wait: their caller gets the error. The split of a
 // huge table cannot be made smaller. If it has filled the disk three times in a
-// row, it waits for 1, 2, 4 ... 64 minutes, and other plans go on.
+// row, it waits for 1, 2, 4 ... 64 minutes, and other plans go on. A trim that
+// is not possible (table_trim.h) waits for a second or until files are removed,
+// or for ten minutes if its obstacle will probably last.
 //
 // Threads: the mutex of the owner protects the scheduler.
 //
@@ -60,6 +62,7 @@
 #include "db/compaction/plan_maker.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
+#include "lissom/status.h"
 
 namespace lissom {
 
@@ -137,6 +140,8 @@ class CompactionScheduler {
            absl::IsResourceExhausted(error_) &&
            !options_.disable_auto_compactions;
   }
+  // Does a trim wait for NoteSpace?
+  bool waits_to_trim() const { return waits_to_trim_; }
   // How many compactions have failed, or had no space to begin.
   uint64_t failures() const { return failures_; }
   // The last failure, with Severity::kJob; OK if a later plan has succeeded.
@@ -195,6 +200,7 @@ class CompactionScheduler {
     uint64_t budget = 0;
     bool measures = false;
     bool splits = false;
+    bool has_new_space = false;  // NoteSpace was called while it ran.
   };
   struct Choice {
     CompactionPlan plan;
@@ -220,6 +226,7 @@ class CompactionScheduler {
   void SettleRequests(const VersionPtr& version);
   void NoteSuccess(const Running& ended);
   void NoteFullDisk(const Running& ended, absl::Duration now);
+  void NoteNoTrim(const Running& ended, ErrorKind why, absl::Duration now);
   void NoteFailure(const absl::Status& status, absl::Duration now);
   bool QuarantineDamaged(const absl::Status& status);
 
@@ -240,6 +247,8 @@ class CompactionScheduler {
   int failed_splits_ = 0;  // In a row.
   int split_waiters_ = 0;
   absl::Duration split_at_ = -absl::InfiniteDuration();
+  absl::Duration trim_at_ = -absl::InfiniteDuration();
+  bool waits_to_trim_ = false;
   // The inputs of plans that have ended because a new snapshot saw what a
   // filter had changed. Their next plan skips the filter, so it gets through.
   std::set<uint64_t> unfiltered_;

@@ -121,7 +121,8 @@ std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
 
 std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
                                             const CompactionSpace& space,
-                                            uint64_t usual_bytes) {
+                                            uint64_t usual_bytes,
+                                            uint64_t trim_above) {
   constexpr auto kReason = CompactionPlan::Reason::kSpace;
   const Version& version = maker.version();
   uint64_t tenth = space.available / 10;
@@ -141,6 +142,12 @@ std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
       if (!maker.IsFree(plan)) continue;
       std::optional<CompactionPlan> fitting = FitPlan(plan, space);
       if (fitting.has_value()) return fitting;
+      if (meta.size <= trim_above || meta.global_sequence == 0) continue;
+      plan = maker.Stay(kReason, n, {table});
+      plan.budget = space.available / 2;
+      // The family may compress less than the writer of the file.
+      plan.trim_bytes = std::max<uint64_t>(plan.budget / 4, 1);
+      if (maker.IsFree(plan)) return plan;
     }
   }
   return std::nullopt;

@@ -27,10 +27,12 @@ std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
 
 // A table can be compacted only while as many bytes are free. So this returns a
 // plan that splits an ingested or flushed table if it has more than a tenth of
-// the space, and is much larger than `usual_bytes`.
+// the space, and is much larger than `usual_bytes`. If that does not fit, it
+// trims an ingested table of more than `trim_above` bytes.
 std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
                                             const CompactionSpace& space,
-                                            uint64_t usual_bytes);
+                                            uint64_t usual_bytes,
+                                            uint64_t trim_above = UINT64_MAX);
 
 }  // namespace lissom
 

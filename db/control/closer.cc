@@ -112,8 +112,10 @@ absl::Status Closer::CloseDurably() {
     flushed = Guarded([this]() -> absl::Status {
       if (flushes_) LISSOM_RETURN_IF_ERROR(FlushClosedLogs());
       // Only a new manifest can leave a feature out.
-      return HasIngestedAmidWrites(deps_) ? deps_.versions.Resume({})
-                                          : absl::OkStatus();
+      constexpr Features kTemporary = kIngestedAmidWrites | kTrimmedTables;
+      return (deps_.versions.features() & kTemporary) != 0
+                 ? deps_.versions.Resume({})
+                 : absl::OkStatus();
     });
   }
   const absl::Status closed = deps_.versions.Close();

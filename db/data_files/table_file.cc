@@ -45,10 +45,12 @@ TableReaderOptions ReaderOptionsOf(const TableSource& source,
           .cache = std::move(cache),
           .cache_key = cache_key,
           .id = table.id,
-          .file_size = table.size,
+          .file_size = table.file_size(),
           .tail_size = table.tail_size,
           .io = io,
-          .global_sequence = table.global_sequence};
+          .global_sequence = table.global_sequence,
+          .trimmed_bytes = table.trimmed_bytes,
+          .first_key = table.smallest.user_key};
 }
 
 [[gnu::cold]] absl::StatusOr<std::unique_ptr<TableReader>>

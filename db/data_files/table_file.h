@@ -56,7 +56,7 @@ struct FilledBlocks {
 
 struct TableMetadata {
   uint64_t number = 0;
-  uint64_t size = 0;
+  uint64_t size = 0;  // Without trimmed_bytes.
   uint64_t tail_size = 0;
   FileId id;
   InternalKey smallest;  // The ends: see table/format/table_ends.h.
@@ -101,7 +101,13 @@ struct TableMetadata {
   // With old versions: how many snapshots were before largest_sequence when a
   // compaction wrote the table. 0: unknown.
   uint64_t older_snapshots = 0;
+  // The start of the file that is no longer a part of the table
+  // (db/compaction/table_trim.h). With any, `entries` is still exact, but the
+  // other counts are estimates.
+  uint64_t trimmed_bytes = 0;
   friend bool operator==(const TableMetadata&, const TableMetadata&) = default;
+
+  uint64_t file_size() const { return size + trimmed_bytes; }
 
   // For choosing compactions: how many entries the table probably hides in
   // deeper levels. A tombstone hides one. How many a range delete hides is not

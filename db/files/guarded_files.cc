@@ -67,6 +67,11 @@ class GuardedFiles final : public ForwardingFileSystem {
     LISSOM_RETURN_IF_ERROR(hold_->Check());
     return base().LinkFile(from, to, context);
   }
+  absl::Status PunchHole(const std::string& path, uint64_t offset,
+                         uint64_t size, const IoContext& context) override {
+    LISSOM_RETURN_IF_ERROR(hold_->Check());
+    return base().PunchHole(path, offset, size, context);
+  }
   absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
       const std::string& path) override {
     LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<FileSystem> opened,

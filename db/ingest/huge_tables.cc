@@ -59,10 +59,14 @@ void AwaitRemovals(const DbDeps& deps) {
       });
 }
 
-void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
+uint64_t LargestTableOf(const Keyspace& keyspace) {
   StepSize sizes;
   sizes.Add(*keyspace.version());
-  const uint64_t bytes = sizes.largest_table();
+  return sizes.largest_table();
+}
+
+void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
+  const uint64_t bytes = LargestTableOf(keyspace);
   {
     MutexLock lock(deps.mu);
     const CompactionScheduler::Moment moment = deps.compactions.Moment();
@@ -76,7 +80,7 @@ void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
       LogLevel::kWarning,
       absl::StrCat("column family ", Escape(FamilyNameOf(keyspace.source())),
                    " has a table of ", bytes,
-                   " bytes, and the disk has less free. Until it has as much, "
+                   " bytes, and the disk has less free. Until it can be split, "
                    "the space of its overwritten values does not come back"));
 }
 
@@ -84,9 +88,16 @@ void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
 
 void SplitHugeTables(const DbDeps& deps, Keyspace& keyspace) {
   deps.space.MeasureFree();
-  while (AwaitSplits(deps, keyspace)) {
+  // An iterator of the caller may keep a trim from going on. A few splits in a
+  // row may be those of other tables.
+  constexpr int kMaxInVain = 10;
+  uint64_t largest = UINT64_MAX;
+  for (int in_vain = 0; in_vain < kMaxInVain && AwaitSplits(deps, keyspace);) {
     AwaitRemovals(deps);
     deps.space.MeasureFree();
+    const uint64_t now = LargestTableOf(keyspace);
+    in_vain = now < largest ? 0 : in_vain + 1;
+    largest = std::min(largest, now);
   }
   WarnIfTooLarge(deps, keyspace);
 }

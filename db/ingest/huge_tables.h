@@ -10,8 +10,8 @@
 
 namespace lissom {
 
-// Waits until compactions have split the huge tables for which the disk has
-// room, or until one fails. Logs a warning if a table is left that is larger
+// Waits until compactions have split the huge tables as far as they can,
+// or until one fails. Logs a warning if a table is left that is larger
 // than the free space. Requires: the database's mutex is not held.
 void SplitHugeTables(const DbDeps& deps, Keyspace& keyspace);
 

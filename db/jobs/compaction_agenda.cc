@@ -29,7 +29,7 @@ int64_t RankInQueue(const Keyspace& keyspace,
 bool IsBusy(const Family& family) LISSOM_DB_LOCKED {
   const CompactionScheduler& compactions = family.keyspace().compactions();
   return compactions.running() > 0 || compactions.waits_for_space() ||
-         !compactions.error().ok();
+         compactions.waits_to_trim() || !compactions.error().ok();
 }
 
 // No range delete of the version has a larger sequence.

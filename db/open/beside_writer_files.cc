@@ -184,6 +184,12 @@ BesideWriterFiles::OpenForRead(const std::string& path,
   }
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> file =
       base().OpenForRead(path, context);
+  // The writer may trim a table as soon as it has removed this name.
+  if (file.ok() && context.kind == IoContext::Kind::kTable &&
+      (*file)->PreventHoles()) {
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo info, base().GetFileInfo(path));
+    if (info.type == FileInfo::Type::kAbsent) file = GoneFileError(path);
+  }
   if (!file.ok()) {
     if (context.kind != IoContext::Kind::kTable ||
         !IsMissingFile(file.status())) {

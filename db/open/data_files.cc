@@ -22,7 +22,10 @@ absl::Status DataFile::SizeError(const std::string& path,
 }
 
 DataFile DataFileOf(const TableMetadata& table) {
-  return {.number = table.number, .size = table.size, .id = table.id};
+  return {.number = table.number,
+          .size = table.file_size(),
+          .id = table.id,
+          .trimmed_bytes = table.trimmed_bytes};
 }
 
 DataFile DataFileOf(const BlobFileInfo& blob) {

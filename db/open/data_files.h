@@ -21,6 +21,7 @@ struct DataFile {
   uint64_t size = 0;
   FileId id = {};
   bool is_blob = false;
+  uint64_t trimmed_bytes = 0;  // At its start. They may be zeros.
 
   std::string PathIn(const std::string& directory) const;
   // kDataLoss: the file at `path` has `found` bytes instead of `size`.

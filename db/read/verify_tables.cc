@@ -35,6 +35,10 @@ absl::Status CompareWithManifest(const std::string& path,
                                  const TableReader& table,
                                  const EntryCounts& counts) {
   const TableProperties& found = table.properties();
+  // The other properties are those of the whole file.
+  if (said.trimmed_bytes != 0 && said.largest == found.largest) {
+    return absl::OkStatus();
+  }
   LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> ranges,
                           table.range_deletes().FetchAll(kVerify));
   const uint64_t range_deletes = TableRangeDeletes::CountOf(

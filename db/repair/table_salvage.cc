@@ -216,6 +216,7 @@ class TableSalvager {
 
   // Saves the blocks after the last one up to `limit`, as far as they are good.
   absl::Status SaveUnindexed(const BlockFetcher& file, uint64_t limit) {
+    next_ = std::max(next_, table_.trimmed_bytes);
     while (next_ < limit && saved_ < table_.entries) {
       const absl::StatusOr<BlockHandle> block =
           GuessBlockAt(file, next_, limit);

@@ -28,12 +28,14 @@ inline constexpr Features kFrames = 128;
 inline constexpr Features kExpirySteps = 256;
 // A key, or a bound of a range delete, has more than kMaxShortKeyBytes.
 inline constexpr Features kLongKeys = 512;
+// A new manifest names this one only if it has such a table.
+inline constexpr Features kTrimmedTables = 2048;
 
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures =
     kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
     kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpirySteps |
-    kLongKeys | kIngestedAmidWrites;
+    kLongKeys | kIngestedAmidWrites | kTrimmedTables;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -57,6 +59,7 @@ inline constexpr FeatureName kFeatureNames[] = {
     {kExpirySteps, "expiry after the clock went back"},
     {kLongKeys, "keys over 1 MiB"},
     {kIngestedAmidWrites, "tables ingested amid writes"},
+    {kTrimmedTables, "trimmed tables"},
 };
 
 }  // namespace lissom

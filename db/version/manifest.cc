@@ -313,7 +313,7 @@ SequenceNumber FlushedSequence(const ManifestState& state, uint32_t family) {
 
 VersionEdit SnapshotOf(const ManifestState& state) {
   VersionEdit edit;
-  edit.needs = state.features & ~kExpirySteps;
+  edit.needs = state.features & ~(kExpirySteps | kTrimmedTables);
   const auto is_ahead_of_flushes = [&state](const VersionEdit::NewTable& it) {
     return it.level == 0 &&
            it.table.largest_sequence > FlushedSequence(state, it.table.family);

@@ -75,6 +75,7 @@ constexpr uint8_t kTableOldVersionBytes = May(28);
 constexpr uint8_t kTableUnfilteredSequence = May(29);
 constexpr uint8_t kTableOlderSnapshots = May(30);
 constexpr uint8_t kTableHasLongKeys = May(31);
+constexpr uint8_t kTableTrimmedBytes = Must(32);
 
 // The fields of a column family.
 constexpr uint8_t kFamilyName = Must(1);
@@ -167,6 +168,7 @@ void AppendTable(std::string* to, const TableMetadata& table) {
                          table.unfiltered_sequence);
   AppendNumberUnlessZero(to, kTableOlderSnapshots, table.older_snapshots);
   AppendNumberUnlessZero(to, kTableHasLongKeys, table.has_long_keys ? 1 : 0);
+  AppendNumberUnlessZero(to, kTableTrimmedBytes, table.trimmed_bytes);
 }
 
 void AppendFamily(std::string* to, const VersionEdit::Family& family) {
@@ -395,6 +397,8 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->older_snapshots);
     case kTableHasLongKeys:
       return ReadNumber(value, &to->has_long_keys);
+    case kTableTrimmedBytes:
+      return ReadNumber(value, &to->trimmed_bytes);
     case kTableCover:
       return ReadCover(value, &to->covers.emplace_back());
     default:
@@ -408,7 +412,7 @@ absl::Status CheckTable(const TableMetadata& table, uint64_t seen) {
   if ((seen & kRequiredTableTags) != kRequiredTableTags) {
     return absl::DataLossError("malformed version edit: a table lacks a field");
   }
-  if (table.tail_size > table.size ||
+  if (table.tail_size > table.size || table.file_size() < table.size ||
       table.smallest_sequence > table.largest_sequence ||
       table.tombstones > table.entries) {
     return absl::DataLossError(
@@ -555,6 +559,7 @@ Features VersionEdit::FeaturesOfFields() const {
     if (table.table.first_expiry != 0) features |= kExpiry;
     if (!table.table.blob_files.empty()) features |= kBlobFiles;
     if (table.table.has_long_keys) features |= kLongKeys;
+    if (table.table.trimmed_bytes != 0) features |= kTrimmedTables;
     if (static_cast<Codec>(table.table.codec) == Codec::kFrames) {
       features |= kFrames;
     }

@@ -96,6 +96,11 @@ class LISSOM_EXPORT RandomAccessFile {
   // that reads may take their bytes from a memory mapping. It is called at most
   // once, before any other thread uses the file. The default does nothing.
   virtual void AllowMapping();
+
+  // Makes FileSystem::PunchHole refuse the file under any other name, in all
+  // processes, until this object is destroyed. False: that is not possible,
+  // which the default says.
+  virtual bool PreventHoles();
 };
 
 // A new file that is written from front to back, by one thread at a time.
@@ -232,6 +237,14 @@ class LISSOM_EXPORT FileSystem {
   // name. The default returns kUnimplemented; the engine then writes a copy.
   virtual absl::Status SyncFile(const std::string& path,
                                 const IoContext& context);
+
+  // Frees the disk space of `size` bytes at `offset`. They read as zeros then,
+  // and the file keeps its length. A power cut may undo this. The engine needs
+  // it only to split a table that is larger than the free space.
+  // kUnavailable: the file has another name, too, or a reader prevents holes.
+  // Nothing was changed then. The default returns kUnimplemented.
+  virtual absl::Status PunchHole(const std::string& path, uint64_t offset,
+                                 uint64_t size, const IoContext& context);
 
   // Returns the file system of the machine.
   static std::shared_ptr<FileSystem> Posix();

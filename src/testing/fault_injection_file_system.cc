@@ -237,6 +237,7 @@ class FaultInjectionFileSystem::ReadHandle final : public RandomAccessFile {
     return injector_->Through(Call{FileOp::kInfo, kind_, path_},
                               [&] { return base_->Size(); });
   }
+  bool PreventHoles() override { return base_->PreventHoles(); }
 
  private:
   static std::string_view Damage(Fault::Effect effect, std::string_view bytes,
@@ -469,6 +470,14 @@ absl::Status FaultInjectionFileSystem::SyncFile(const std::string& path,
                                                 const IoContext& context) {
   return injector_->Through(Call{FileOp::kSync, context.kind, path},
                             [&] { return base_->SyncFile(path, context); });
+}
+
+absl::Status FaultInjectionFileSystem::PunchHole(const std::string& path,
+                                                 uint64_t offset, uint64_t size,
+                                                 const IoContext& context) {
+  return injector_->Through(Call{FileOp::kTrim, context.kind, path}, [&] {
+    return base_->PunchHole(path, offset, size, context);
+  });
 }
 
 absl::Status FaultInjectionFileSystem::LinkFile(const std::string& from,

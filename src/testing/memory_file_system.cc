@@ -347,6 +347,26 @@ absl::Status MemoryFileSystem::Truncate(const std::string& path,
   return SetBytes(path, bytes);
 }
 
+absl::Status MemoryFileSystem::PunchHole(const std::string& path,
+                                         uint64_t offset, uint64_t size,
+                                         const IoContext&) {
+  MutexLock lock(state_->mu);
+  LISSOM_ASSIGN_OR_RETURN(const MemoryNodePtr node,
+                          FindFile(state_->disk, "punch", path));
+  std::vector<std::string> files;
+  CollectFiles(*state_->disk.Find("/")->AsDirectory(), "", files);
+  size_t names = 0;
+  for (const std::string& name : files)
+    names += state_->disk.Find(name) == node;
+  if (names > 1) return absl::UnavailableError(path + ": has another name");
+  if (offset >= node->AsFile()->size()) return absl::OkStatus();
+  std::string bytes = ReadAll(*node->AsFile());
+  size = std::min(size, bytes.size() - offset);
+  bytes.replace(offset, size, size, '\0');
+  return state_->ApplyLocked(
+      OnPath(Kind::kSetBytes, path, {}, std::move(bytes)));
+}
+
 std::vector<std::string> MemoryFileSystem::Files() const {
   MutexLock lock(state_->mu);
   std::vector<std::string> files;

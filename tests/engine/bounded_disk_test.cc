@@ -60,6 +60,19 @@ TEST_P(BoundedDisk, OneHugeIngestedFileCanBeOverwritten) {
   CheckRows();
 }
 
+TEST_P(BoundedDisk, AMovedFileOfMoreThanHalfTheSpaceIsTrimmed) {
+  // With earlier keys the file goes to level 0.
+  const bool overlaps = std::get<0>(GetParam());
+  ASSERT_OK(Resize(overlaps ? 2 : 0));
+  while (rows_.size() < Count(overlaps ? 55 : 69)) {
+    rows_.push_back({.id = next_id_++});
+  }
+  ASSERT_OK(Ingest(rows_, {.move_files = true}));
+  ASSERT_OK(Resize(70));
+  ASSERT_OK(Overwrite(70));
+  CheckRows();
+}
+
 // After the last file, the disk has no room for a second copy of the first.
 TEST_P(BoundedDisk, AMovedFileIsSplitBeforeTheNextOneTakesTheRoom) {
   options_.disable_auto_compactions = std::get<0>(GetParam());

@@ -27,8 +27,12 @@ namespace lissom {
 class SmallDisk final : public ForwardingFileSystem {
  public:
   explicit SmallDisk(uint64_t capacity)
-      : ForwardingFileSystem(std::make_shared<MemoryFileSystem>(
-            MemoryFileSystem::Options{.record_operations = false})),
+      : SmallDisk(capacity,
+                  std::make_shared<MemoryFileSystem>(
+                      MemoryFileSystem::Options{.record_operations = false})) {}
+  // The files that `files` has already do not count.
+  SmallDisk(uint64_t capacity, std::shared_ptr<FileSystem> files)
+      : ForwardingFileSystem(std::move(files)),
         usage_(std::make_shared<Usage>(capacity)) {}
 
   // More or fewer bytes, as if others had files there.
@@ -42,6 +46,10 @@ class SmallDisk final : public ForwardingFileSystem {
   std::optional<uint64_t> FreeBytes(const std::string&) override {
     if (!tells_) return std::nullopt;
     return usage_->free();
+  }
+  absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
+      const std::string&) override {
+    return nullptr;
   }
   absl::StatusOr<std::unique_ptr<WritableFile>> Create(
       const std::string& path, const IoContext& context) override {
@@ -67,6 +75,15 @@ class SmallDisk final : public ForwardingFileSystem {
     if (status.ok()) usage_->Link(from, to);
     return status;
   }
+  // Only holes at the start of a file count.
+  absl::Status PunchHole(const std::string& path, uint64_t offset,
+                         uint64_t size, const IoContext& context) override {
+    absl::Status status = base().PunchHole(path, offset, size, context);
+    if (status.ok() && offset == 0) {
+      usage_->Set(path, GetFileInfo(path).value().size - size);
+    }
+    return status;
+  }
 
  private:
   class Usage {
@@ -86,6 +103,10 @@ class SmallDisk final : public ForwardingFileSystem {
       if (!files_.contains(path)) return;  // It was removed.
       *BytesOf(path) -= bytes;
       used_ -= bytes;
+    }
+    void Set(const std::string& path, uint64_t bytes) {
+      MutexLock lock(mu_);
+      used_ += bytes - std::exchange(*BytesOf(path), bytes);
     }
     void Remove(const std::string& path) {
       MutexLock lock(mu_);

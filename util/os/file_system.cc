@@ -17,6 +17,8 @@ void RandomAccessFile::Prefetch(uint64_t, uint64_t, const IoContext&) const {}
 
 void RandomAccessFile::AllowMapping() {}
 
+bool RandomAccessFile::PreventHoles() { return false; }
+
 void WritableFile::AllowMapping() {}
 
 absl::Status FileLock::CheckInPlace() const { return absl::OkStatus(); }
@@ -37,6 +39,11 @@ absl::Status FileSystem::LinkFile(const std::string&, const std::string&,
 
 absl::Status FileSystem::SyncFile(const std::string&, const IoContext&) {
   return absl::UnimplementedError("this file system cannot sync a closed file");
+}
+
+absl::Status FileSystem::PunchHole(const std::string&, uint64_t, uint64_t,
+                                   const IoContext&) {
+  return absl::UnimplementedError("this file system cannot punch holes");
 }
 
 }  // namespace lissom

@@ -74,6 +74,10 @@ class ForwardingFileSystem : public FileSystem {
                         const IoContext& context) override {
     return base_->SyncFile(path, context);
   }
+  absl::Status PunchHole(const std::string& path, uint64_t offset,
+                         uint64_t size, const IoContext& context) override {
+    return base_->PunchHole(path, offset, size, context);
+  }
 
  protected:
   FileSystem& base() const { return *base_; }
@@ -118,6 +122,10 @@ class ReadOnlyFileSystem : public ForwardingFileSystem {
                         const IoContext&) final {
     return Refused(to);
   }
+  absl::Status PunchHole(const std::string& path, uint64_t, uint64_t,
+                         const IoContext&) final {
+    return Refused(path);
+  }
 
  private:
   absl::Status Refused(const std::string& path) const {
@@ -148,6 +156,7 @@ class ForwardingRandomAccessFile : public RandomAccessFile {
   }
   absl::StatusOr<uint64_t> Size() const override { return base_->Size(); }
   void AllowMapping() override { base_->AllowMapping(); }
+  bool PreventHoles() override { return base_->PreventHoles(); }
 
  protected:
   const RandomAccessFile& base() const { return *base_; }

@@ -18,6 +18,7 @@
 #include "absl/base/attributes.h"
 #include "util/error.h"
 #include "util/os/file_limit.h"
+#include "util/os/posix_holes.h"
 #include "util/os/posix_mapping.h"
 #include "util/os/posix_window.h"
 #include "util/os/unmapped_reads.h"
@@ -98,6 +99,7 @@ class PosixRandomAccessFile final : public RandomAccessFile {
   }
 
   void AllowMapping() override { may_map_ = true; }
+  bool PreventHoles() override { return PreventHolesIn(file_, path_); }
 
  private:
   // If the kernel lacks the pages of a mapping, it reads them one by one. So

@@ -22,6 +22,7 @@
 #include "util/os/posix_descriptor.h"
 #include "util/os/posix_file.h"
 #include "util/os/posix_file_lock.h"
+#include "util/os/posix_holes.h"
 
 namespace lissom {
 namespace {
@@ -190,6 +191,15 @@ class PosixFileSystem final : public FileSystem {
     const Descriptor file = Open(Find(path), O_RDONLY | O_NONBLOCK);
     if (!file.open()) return ErrnoError(errno, "open", path);
     return Result(::fsync(file.get()), "fsync", path);
+  }
+
+  absl::Status PunchHole(const std::string& path, uint64_t offset,
+                         uint64_t size, const IoContext&) override {
+    // The file behind a symbolic link has another name.
+    const Descriptor file =
+        Open(Find(path), O_WRONLY | O_NONBLOCK | O_NOFOLLOW);
+    if (!file.open()) return ErrnoError(errno, "open", path);
+    return PunchHoleIn(file, path, offset, size);
   }
 
   absl::Status LinkFile(const std::string& from, const std::string& to,

@@ -145,6 +145,8 @@ class LISSOM_EXPORT FaultInjectionFileSystem final : public FileSystem {
                         const IoContext& context) override;
   absl::Status SyncFile(const std::string& path,
                         const IoContext& context) override;
+  absl::Status PunchHole(const std::string& path, uint64_t offset,
+                         uint64_t size, const IoContext& context) override;
 
  private:
   class Injector;  // Faults and counters, shared with the open files.

@@ -151,6 +151,9 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
                         const IoContext& context) override;
   absl::Status SyncFile(const std::string& path,
                         const IoContext& context) override;
+  // Is durable at once. The log of operations has it as kSetBytes.
+  absl::Status PunchHole(const std::string& path, uint64_t offset,
+                         uint64_t size, const IoContext& context) override;
 
   // Returns the number of operations that have succeeded. Crash point n lies
   // after the first n operations.

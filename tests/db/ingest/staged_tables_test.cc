@@ -323,6 +323,9 @@ TEST(StagedTables, AMovedHugeFileIsSplitIfThereIsRoomOrTheLogSaysSo) {
     world.options.info_log = log;
     world.options.target_file_size_base = 1 << 20;
     world.Reopen();
+    // With holes, the file would be trimmed.
+    world.faults->Arm(
+        {.op = FileOp::kTrim, .path_contains = ".sst", .error_number = EPERM});
     ASSERT_OK(
         world.Ingest({{world.first, world.HugeFile()}}, {.move_files = true}));
     EXPECT_EQ(world.Count("/in"), 0u);

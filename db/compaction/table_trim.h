@@ -1,0 +1,61 @@
+// A compaction needs as much free space as its tables take. An ingested table
+// may be larger than that, so it is *trimmed* until it fits:
+//
+//   before    7 [a-----------------z]
+//   a trim    8 [a-f]   9 [......g-z]      9 is a hard link of 7
+//   the next  punches the start of 9 out of the file, and then goes on alike
+//
+// To the rest of the engine this is a compaction like others: the edit removes
+// table 7, and its name stays while an iterator uses it. The file system
+// refuses the hole while the file has a second name. So it cannot reach an
+// iterator, a checkpoint, or the manifest from before an edit that has failed.
+//
+// TableTrim does the work on the file, and the compaction job writes table 8.
+//
+// Errors: kCancelled means that no trim is possible, which is no failure. With
+//   ErrorKind::kLocked that may change as soon as files are removed, and with
+//   kNoSpace it will probably last.
+// Owns: the link, until Release. Threads: thread-compatible.
+#ifndef LISSOM_DB_COMPACTION_TABLE_TRIM_H_
+#define LISSOM_DB_COMPACTION_TABLE_TRIM_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/compaction/compaction.h"
+#include "db/data_files/table_file.h"
+#include "db/output/table_output.h"
+
+namespace lissom {
+
+class TableTrim {
+ public:
+  // Both outlive the trim. Requires: the plan has trim_bytes.
+  TableTrim(const OutputDeps& deps, const CompactionPlan& plan);
+  ~TableTrim();
+  TableTrim(const TableTrim&) = delete;
+  TableTrim& operator=(const TableTrim&) = delete;
+
+  // Frees what earlier trims have left, and returns the first key that stays.
+  absl::StatusOr<std::string> Begin();
+  // Returns the table of the keys that stay, whose name is durable then.
+  // `rewritten` counts the keys before them.
+  absl::StatusOr<TableMetadata> LinkRest(const OutputCounts& rewritten);
+  void Release() { link_.clear(); }
+
+ private:
+  absl::Status ChooseRest(const TableReader& reader);
+
+  const OutputDeps& deps_;
+  const CompactionPlan& plan_;
+  const TableMetadata& table_;
+  const std::string path_;
+  TableMetadata rest_;
+  std::string link_;  // Its path. Empty: there is none to remove.
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_COMPACTION_TABLE_TRIM_H_
