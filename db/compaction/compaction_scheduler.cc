@@ -357,8 +357,9 @@ uint64_t CompactionScheduler::PendingBytes(const Version& version) const {
 
 void CompactionScheduler::NoteSpace() {
   if (absl::IsResourceExhausted(error_)) failures_in_a_row_ = 0;
-  if (std::exchange(waits_to_trim_, false))
+  if (std::exchange(waits_to_trim_, false)) {
     trim_at_ = -absl::InfiniteDuration();
+  }
   for (auto& [id, running] : running_) running.has_new_space = true;
 }
 

@@ -88,6 +88,11 @@ void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
 
 void SplitHugeTables(const DbDeps& deps, Keyspace& keyspace) {
   deps.space.MeasureFree();
+  {
+    // A trim may wait for the removal of the file's old name.
+    MutexLock lock(deps.mu);
+    keyspace.compactions().NoteSpace();
+  }
   // An iterator of the caller may keep a trim from going on. A few splits in a
   // row may be those of other tables.
   constexpr int kMaxInVain = 10;

@@ -196,8 +196,10 @@ class ReadOnlyCheckpoint {
     if (IsLinkImpossible(status) || IsMissingFile(status)) return false;
     LISSOM_RETURN_IF_ERROR(status);
     status = check(target);
-    if (status.ok()) return true;
-    if (!absl::IsDataLoss(status)) return status;
+    if (!status.ok() && !absl::IsDataLoss(status)) return status;
+    // The writer may trim a table as soon as it has removed its name.
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo name, files.GetFileInfo(from));
+    if (status.ok() && name.type != FileInfo::Type::kAbsent) return true;
     LISSOM_RETURN_IF_ERROR(files.RemoveFile(to, kCheckpointIo));
     return false;
   }

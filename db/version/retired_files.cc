@@ -9,8 +9,11 @@ std::vector<RetiredFiles::File> RetiredFiles::RemovedBy(
     const FamilyVersions& next, const FamilySources& sources) {
   std::set<uint64_t> gone;
   for (const auto& table : edit.removed) gone.insert(table.number);
+  // The rest of a trimmed table shares its bytes with the table before it.
+  const TableMetadata* rest = nullptr;
   for (const auto& table : edit.added) {
-    gone.erase(table.table.number);  // It only moved.
+    const bool has_moved = gone.erase(table.table.number) != 0;
+    if (!has_moved && table.table.trimmed_bytes != 0) rest = &table.table;
   }
   std::vector<File> files;
   if (gone.empty() && edit.dropped_families.empty()) return files;
@@ -23,7 +26,10 @@ std::vector<RetiredFiles::File> RetiredFiles::RemovedBy(
       for (const auto& table : tree->level(n)) {
         const TableMetadata& meta = table->meta();
         if (!is_dropped && !gone.contains(meta.number)) continue;
-        files.push_back({meta.number, meta.size, false, table, source});
+        const uint64_t shared =
+            rest != nullptr && rest->id == meta.id ? rest->size : 0;
+        files.push_back(
+            {meta.number, meta.size - shared, false, table, source});
       }
     }
     for (const BlobSet::Entry& blob : tree->blobs().files()) {

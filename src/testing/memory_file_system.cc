@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
@@ -47,12 +48,31 @@ struct MemoryFileSystem::State {
   size_t count ABSL_GUARDED_BY(mu) = 0;
   uint64_t last_handle ABSL_GUARDED_BY(mu) = 0;
   absl::flat_hash_set<const MemoryNode*> locked ABSL_GUARDED_BY(mu);
+  std::set<const ReadHandle*> against_holes ABSL_GUARDED_BY(mu);
 };
 
 class MemoryFileSystem::ReadHandle final : public RandomAccessFile {
  public:
-  ReadHandle(std::shared_ptr<State> state, MemoryNodePtr node)
-      : state_(std::move(state)), node_(std::move(node)) {}
+  ReadHandle(std::shared_ptr<State> state, MemoryNodePtr node, std::string path)
+      : state_(std::move(state)),
+        node_(std::move(node)),
+        path_(std::move(path)) {}
+  ~ReadHandle() override {
+    if (!prevents_holes_) return;
+    MutexLock lock(state_->mu);
+    state_->against_holes.erase(this);
+  }
+
+  bool PreventHoles() override {
+    MutexLock lock(state_->mu);
+    state_->against_holes.insert(this);
+    prevents_holes_ = true;
+    return true;
+  }
+  bool HasOtherNameOf(const MemoryNodePtr& node,
+                      const std::string& path) const {
+    return node == node_ && path != path_;
+  }
 
   absl::StatusOr<std::string_view> Read(uint64_t offset, size_t size,
                                         char* scratch,
@@ -69,6 +89,8 @@ class MemoryFileSystem::ReadHandle final : public RandomAccessFile {
  private:
   const std::shared_ptr<State> state_;
   const MemoryNodePtr node_;  // A file, guarded by state_->mu.
+  const std::string path_;
+  bool prevents_holes_ = false;
 };
 
 class MemoryFileSystem::WriteHandle final : public WritableFile {
@@ -193,7 +215,7 @@ absl::StatusOr<std::unique_ptr<RandomAccessFile>> MemoryFileSystem::OpenForRead(
   MutexLock lock(state_->mu);
   LISSOM_ASSIGN_OR_RETURN(MemoryNodePtr node,
                           FindFile(state_->disk, "open", path));
-  return std::make_unique<ReadHandle>(state_, std::move(node));
+  return std::make_unique<ReadHandle>(state_, std::move(node), path);
 }
 
 absl::StatusOr<std::unique_ptr<WritableFile>> MemoryFileSystem::Create(
@@ -356,8 +378,12 @@ absl::Status MemoryFileSystem::PunchHole(const std::string& path,
   std::vector<std::string> files;
   CollectFiles(*state_->disk.Find("/")->AsDirectory(), "", files);
   size_t names = 0;
-  for (const std::string& name : files)
-    names += state_->disk.Find(name) == node;
+  for (const std::string& name : files) {
+    if (state_->disk.Find(name) == node) ++names;
+  }
+  for (const ReadHandle* const reader : state_->against_holes) {
+    if (reader->HasOtherNameOf(node, path)) ++names;
+  }
   if (names > 1) return absl::UnavailableError(path + ": has another name");
   if (offset >= node->AsFile()->size()) return absl::OkStatus();
   std::string bytes = ReadAll(*node->AsFile());

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "db/filename.h"
 #include "gmock/gmock.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/repair.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/support/expect_ok.h"
@@ -108,6 +108,7 @@ class TableTrimTest : public testing::TestWithParam<Ranges> {
   void Ingest() {
     const std::vector<std::string> paths = {root_ + "/in"};
     EXPECT_OK(db_->IngestExternalFiles({.move_files = true}, paths));
+    db_->WaitForIdle().IgnoreError();  // A test injects some.
   }
   // Ingests the file, and calls `hold` during its third trim.
   void IngestUntil(const std::function<void()>& hold) {
@@ -190,17 +191,20 @@ TEST_P(TableTrimTest, WaitsForAnIterator) {
   for (it->SeekToFirst(); it->Valid(); it->Next()) ++count;
   EXPECT_OK(it->status());
   EXPECT_EQ(count, rows_.size());
+  ASSERT_OK(db_->SetOptions({{"max_space_bytes", std::to_string(kDiskBytes)}}));
+  EXPECT_OK(db_->Put({}, "new", rows_["new"] = "both names count once"));
   it.reset();
   ExpectSplitAfterAWrite();
 }
 
 TEST_P(TableTrimTest, WaitsForAReaderThatHasOnlyADescriptor) {
   const TemporaryDirectory directory("table_trim");
-  Start(FileSystem::Posix(), directory.path());
+  std::shared_ptr<FileSystem> files = memory_;
+  if (GetParam() != Ranges::kOne)
+    Start(files = FileSystem::Posix(), directory.path());
   std::unique_ptr<DB> reader;
-  IngestUntil([&] {
-    reader = DB::OpenReadOnly(On(FileSystem::Posix()), root_ + "/db").value();
-  });
+  IngestUntil(
+      [&] { reader = DB::OpenReadOnly(On(files), root_ + "/db").value(); });
   ExpectRows(*reader, rows_);
   reader.reset();
   ExpectSplitAfterAWrite();
@@ -233,8 +237,7 @@ TEST_P(TableTrimTest, ATrimmedTableIsBackedUpCheckpointedAndRepaired) {
   EXPECT_FALSE(DB::Repair(On(other), "/db").value().repaired);
 
   const LiveTable table = Largest(*db_);
-  ASSERT_OK(
-      other->FlipBit(TableFileName("/db", table.number), table.bytes * 4));
+  ASSERT_OK(other->FlipBit("/db/" + table.file_name, table.bytes * 4));
   const RepairReport report = DB::Repair(On(other), "/db").value();
   ASSERT_EQ(report.hurt.size(), 1u);
   const auto repaired = DB::Open(On(other), "/db").value();
@@ -247,7 +250,7 @@ TEST_P(TableTrimTest, ATrimmedTableIsBackedUpCheckpointedAndRepaired) {
             1u);
   ExpectRows(*repaired, saved);
 
-  ASSERT_OK(db_->CreateCheckpoint("/copy"));
+  ASSERT_OK(db_->CreateCheckpoint({}, "/copy"));
   it.reset();
   EXPECT_OK(db_->WaitForIdle());
   ExpectRows(*DB::Open(On(memory_), "/copy").value(), rows_);
