@@ -25,6 +25,7 @@
 #include "util/error.h"
 #include "util/memory/compression.h"
 #include "util/memory/page_buffer.h"
+#include "util/search.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -77,7 +78,8 @@ class TableBuilderImpl final : public TableBuilder {
  private:
   bool filtered() const { return bits_per_key_ > 0; }
   absl::Status Fail(absl::Status status) { return status_ = std::move(status); }
-  absl::Status CheckEntry(const InternalKeyView& key, std::string_view value);
+  absl::Status CheckEntry(const InternalKeyView& key, std::string_view value,
+                          int order);
   void Count(const InternalKeyView& key, std::string_view value);
   void AddPrefixOf(std::string_view user_key);
 
@@ -200,8 +202,9 @@ double FilterBits(const FilterPolicy& policy) {
   properties_.external = options_.external;
 }
 
+// `order` compares the last user key with this one.
 absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
-                                          std::string_view value) {
+                                          std::string_view value, int order) {
   if (finished_) return absl::InternalError("Add after Finish");
   if (!IsStoredKind(key.kind()) || key.sequence() > kMaxSequence ||
       (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0) ||
@@ -218,8 +221,7 @@ absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
         absl::StrCat(path_, ": entry too large: ", key.user_key.size(), " + ",
                      value.size(), " bytes"));
   }
-  if (properties_.entries != 0 &&
-      options_.order.Compare({last_key_, last_trailer_}, key) >= 0) {
+  if (order > 0 || (order == 0 && last_trailer_ <= key.trailer)) {
     return absl::InternalError(
         absl::StrCat(path_, ": ", DebugString(key), " added after ",
                      DebugString({last_key_, last_trailer_})));
@@ -230,7 +232,10 @@ absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
 absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
                                    std::string_view value) {
   if (!status_.ok()) return status_;
-  if (absl::Status status = CheckEntry(key, value); !status.ok()) {
+  const int order = properties_.entries == 0
+                        ? -1
+                        : options_.order.CompareUser(last_key_, key.user_key);
+  if (absl::Status status = CheckEntry(key, value, order); !status.ok()) {
     return Fail(std::move(status));
   }
   if (large_.has_value() ||
@@ -247,7 +252,7 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
     if (!status.ok()) return status;
   }
   const bool new_key =
-      properties_.entries == 0 || std::string_view(last_key_) != key.user_key;
+      order != 0 || std::string_view(last_key_) != key.user_key;
   if (new_key) last_hash_ = KeyHash(key.user_key);
   // A key whose versions continue in the next partition is in both filters.
   if (filtered() && (new_key || hashes_.empty())) {
@@ -261,7 +266,7 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
     block_.Add(key, last_hash_, value);
   }
   Count(key, value);
-  if (new_key) last_key_.assign(key.user_key);
+  if (new_key) CopyBytes(key.user_key, last_key_);
   last_trailer_ = key.trailer;
   return absl::OkStatus();
 }
@@ -292,13 +297,6 @@ void TableBuilderImpl::Count(const InternalKeyView& key,
       std::min(properties_.smallest_sequence, key.sequence());
   properties_.largest_sequence =
       std::max(properties_.largest_sequence, key.sequence());
-}
-
-size_t SharedPrefix(std::string_view a, std::string_view b) {
-  const size_t most = std::min(a.size(), b.size());
-  size_t shared = 0;
-  while (shared < most && a[shared] == b[shared]) ++shared;
-  return shared;
 }
 
 // Returns a separator between the last key and `next` (null: there is none), as

@@ -4,9 +4,12 @@
 #ifndef LISSOM_UTIL_SEARCH_H_
 #define LISSOM_UTIL_SEARCH_H_
 
+#include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <string>
 #include <string_view>
 
 #include "util/coding.h"
@@ -61,6 +64,30 @@ inline bool SameBytes(std::string_view a, std::string_view b) {
 inline bool HasPrefix(std::string_view text, std::string_view prefix) {
   return text.size() >= prefix.size() &&
          SameBytes(text.data(), prefix.data(), prefix.size());
+}
+
+// Returns how many bytes two keys share at their beginning.
+inline uint32_t SharedPrefix(std::string_view a, std::string_view b) {
+  const size_t size = std::min(a.size(), b.size());
+  size_t i = 0;
+  for (; i + 8 <= size; i += 8) {
+    const uint64_t difference =
+        DecodeFixed64(a.data() + i) ^ DecodeFixed64(b.data() + i);
+    if (difference != 0)
+      return static_cast<uint32_t>(i + std::countr_zero(difference) / 8);
+  }
+  while (i < size && a[i] == b[i]) ++i;
+  return static_cast<uint32_t>(i);
+}
+
+// As to.assign(from), but faster if the sizes are equal, as those of
+// neighbouring keys often are. Requires: they do not overlap.
+inline void CopyBytes(std::string_view from, std::string& to) {
+  if (from.size() == to.size()) {
+    from.copy(to.data(), from.size());
+  } else {
+    to.assign(from);
+  }
 }
 
 }  // namespace lissom

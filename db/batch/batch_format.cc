@@ -3,6 +3,7 @@
 #include <limits>
 #include <type_traits>
 
+#include "db/batch/entry_groups.h"
 #include "util/check.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
@@ -231,7 +232,7 @@ template <typename MemtableOfFamily>
                                           SequenceNumber first,
                                           MemtableOfFamily memtable_of) {
   constexpr bool kTakesRanges =
-      std::is_same_v<decltype(memtable_of(uint32_t{0})), Memtable*>;
+      !std::is_same_v<decltype(memtable_of(uint32_t{0})), Memtable::Inserter*>;
   LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(bytes));
   BatchEntry entry;
   SequenceNumber sequence = first;
@@ -261,16 +262,31 @@ template <typename MemtableOfFamily>
   return absl::OkStatus();
 }
 
+template <typename MemtableOfFamily>
+absl::Status InsertAlone(std::string_view bytes, SequenceNumber first,
+                         MemtableOfFamily memtable_of) {
+  constexpr uint32_t kMinForGroups = 6;
+  if (bytes.size() < kBatchHeaderBytes || CountInBatch(bytes) < kMinForGroups) {
+    return InsertInto(bytes, first, memtable_of);
+  }
+  EntryGroups groups;
+  absl::Status status = InsertInto(bytes, first, [&](uint32_t family) {
+    return groups.For(memtable_of(family));
+  });
+  groups.AddAll();
+  return status;
+}
+
 }  // namespace
 
 absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
                          Memtable& memtable) {
-  return InsertInto(bytes, first, [&memtable](uint32_t) { return &memtable; });
+  return InsertAlone(bytes, first, [&memtable](uint32_t) { return &memtable; });
 }
 
 absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
                          MemtableOf memtable_of) {
-  return InsertInto(bytes, first, memtable_of);
+  return InsertAlone(bytes, first, memtable_of);
 }
 
 absl::Status InsertBatchShared(std::string_view bytes, SequenceNumber first,

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "db/memtable/group_search.h"
 #include "util/check.h"
 #include "util/memory/prefetch.h"
 #include "util/search.h"
@@ -191,6 +192,34 @@ void EntryList::InsertAlone(Arena::Ref entry) {
   if (AddToLeaf(path.leaf, entry, /*shared=*/false)) return;
   tree_->CompletePath(&path);
   SplitLeaf(*tree_, entry, path);
+}
+
+void EntryList::InsertGroup(std::span<const Arena::Ref> entries) {
+  constexpr uint32_t kGroupsUntilNextTry = 15;
+  if (close_groups_ > 0 || !tree_.has_value() ||
+      tail_.load(std::memory_order_relaxed) != nullptr) {
+    if (close_groups_ > 0) --close_groups_;
+    for (const Arena::Ref entry : entries) Insert(entry);
+    return;
+  }
+  const GroupSearch places(nodes_, tree_->own_root(), entries);
+  size_t in_vain = 0;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const GroupSearch::Place& place = places[i];
+    SlotNode& leaf = *place.node;
+    // Only a full leaf is split. So one with room still has the same range.
+    if (leaf.own_order().version != place.order.version) {
+      ++in_vain;
+      NodeStore::Place again;
+      again.ref = place.ref;
+      if (!AddToLeaf(again, entries[i], /*shared=*/false)) Insert(entries[i]);
+    } else if (place.order.count() == kSlots) {
+      Insert(entries[i]);
+    } else {
+      leaf.AddOwnSlot(place.order, place.low, place.head, entries[i]);
+    }
+  }
+  if (in_vain > entries.size() * 3 / 4) close_groups_ = kGroupsUntilNextTry;
 }
 
 void EntryList::InsertAny(Arena::Ref entry, Mutex* shared) {

@@ -67,6 +67,11 @@ class EntryList {
     InsertAlone(entry);
   }
 
+  // Inserts up to GroupSearch::kMaxEntries, faster than one by one if they are
+  // far apart. If it throws, some may be in the list. Requires: no other thread
+  // inserts.
+  void InsertGroup(std::span<const Arena::Ref> entries);
+
   // Returns the first entry that is not before `target` if it has the same user
   // key, else nullptr. Cost: O(log n), even if all keys have the same head.
   const StoredEntry* FindVersion(const InternalKeyView& target) const;
@@ -138,6 +143,9 @@ class EntryList {
   // the entries do not come in sorted order. Release in SetTail, acquire in
   // Append.
   std::atomic<SlotNode*> tail_{nullptr};
+  // So many of the next groups are inserted one by one, because the entries of
+  // the last one were close together.
+  uint32_t close_groups_ = 0;
 };
 
 }  // namespace lissom

@@ -63,6 +63,7 @@ class EntryTree {
   // Requires: the order is built in.
   SlotNode* FindOwnPath(const StoredEntry& stored, Path* path) const;
   void CompletePath(Path* path) const;
+  Arena::Ref own_root() const { return root_.load(std::memory_order_relaxed); }
 
   // Returns the most bytes that Add allocates in the arena, without padding.
   // Add throws nothing if there is room for them. `path` is that of `entry`.

@@ -41,6 +41,7 @@ class KeyFilter {
   void Add(uint64_t hash, bool shared) {
     AddAfter(hash, shared, [] {});
   }
+  void Prefetch(uint64_t hash) const { PrefetchLine(&words()[IndexOf(hash)]); }
   // Calls `first` while the word is fetched. If that throws, adds nothing.
   template <typename First>
   void AddAfter(uint64_t hash, bool shared, First first) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "db/memtable/entry_list.h"
+#include "db/memtable/group_search.h"
 #include "db/memtable/key_filter.h"
 #include "db/memtable/memtable_memory.h"
 #include "util/check.h"
@@ -191,6 +192,27 @@ void Memtable::AddEntry(uint64_t trailer, std::string_view user_key,
       StoredEntry::Write(*rep.arena, {user_key, trailer}, value);
   rep.Insert(entry, user_key, /*shared=*/nullptr);
   rep.Note(1, TrailerSequence(trailer));
+  NoteUse();
+}
+
+void Memtable::AddGroup(std::span<const InternalEntry> entries) {
+  static_assert(kMaxGroup <= GroupSearch::kMaxEntries);
+  LISSOM_DCHECK(entries.front().key.sequence() >= largest_sequence());
+  Rep& rep = *rep_;
+  std::array<Arena::Ref, kMaxGroup> stored;
+  std::array<uint64_t, kMaxGroup> hashes;
+  const size_t filtered = rep.filter.begun() ? entries.size() : 0;
+  for (size_t i = 0; i < filtered; ++i) {
+    hashes[i] = KeyHash(entries[i].key.user_key);
+    rep.filter.Prefetch(hashes[i]);
+  }
+  for (size_t i = 0; i < entries.size(); ++i) {
+    stored[i] =
+        StoredEntry::Write(*rep.arena, entries[i].key, entries[i].value);
+  }
+  rep.list.InsertGroup(std::span(stored).first(entries.size()));
+  for (size_t i = 0; i < filtered; ++i) rep.filter.Add(hashes[i], false);
+  rep.Note(entries.size(), entries.back().key.sequence());
   NoteUse();
 }
 

@@ -4,7 +4,7 @@
 // meanwhile, without a lock. Entries are never removed. Their memory is freed
 // with the memtable, which readers keep alive with a Ref.
 //
-// Threads: only one thread at a time may call Add, AddRangeDelete and
+// Threads: only one thread at a time may call Add, AddGroup, AddRangeDelete and
 //   NoteInserted (the leader of the write queue), and no Inserter may be in use
 //   meanwhile. Everything else is thread-safe. A reader sees every entry that
 //   was added before the reader got the sequence that it reads at.
@@ -58,6 +58,12 @@ class Memtable final : public RefCounted {
            std::string_view value) {
     AddEntry(PackTrailer(sequence, kind), user_key, value);
   }
+
+  // Does the same for 1 to kMaxGroup entries, whose waits for memory overlap.
+  // If it throws, some of them may have been added, and must never become
+  // visible.
+  static constexpr size_t kMaxGroup = 16;
+  void AddGroup(std::span<const InternalEntry> entries);
 
   // Adds the entries of one batch while other threads add those of other
   // batches.

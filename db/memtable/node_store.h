@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
@@ -23,6 +22,7 @@
 #include "util/coding.h"
 #include "util/memory/arena.h"
 #include "util/memory/prefetch.h"
+#include "util/search.h"
 
 namespace lissom {
 
@@ -186,20 +186,6 @@ class NodeStore {
   Arena& arena_;
   const uint64_t head_mask_;  // The reverse order inverts the bits of a head.
 };
-
-// Returns how many bytes two keys share at their beginning.
-inline uint32_t SharedPrefix(std::string_view a, std::string_view b) {
-  const size_t size = std::min(a.size(), b.size());
-  size_t i = 0;
-  for (; i + 8 <= size; i += 8) {
-    const uint64_t difference =
-        DecodeFixed64(a.data() + i) ^ DecodeFixed64(b.data() + i);
-    if (difference != 0)
-      return static_cast<uint32_t>(i + std::countr_zero(difference) / 8);
-  }
-  while (i < size && a[i] == b[i]) ++i;
-  return static_cast<uint32_t>(i);
-}
 
 inline NodeStore::Range NodeStore::SearchHeads(
     const SlotNode& node, const Slots& slots, uint32_t from,

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "util/search.h"
+
 namespace lissom {
 
 EntryFilter::EntryFilter(std::vector<SequenceNumber> snapshots,
@@ -14,10 +16,10 @@ EntryFilter::EntryFilter(std::vector<SequenceNumber> snapshots,
 EntryFilter::Verdict EntryFilter::Judge(const InternalKeyView& key) {
   // Compare the bytes: a comparator may call two keys equal only if their bytes
   // are equal.
-  at_new_key_ = !any_ || user_key_ != key.user_key;
+  at_new_key_ = !any_ || !SameBytes(user_key_, key.user_key);
   if (at_new_key_) {
     any_ = true;
-    user_key_.assign(key.user_key);
+    CopyBytes(key.user_key, user_key_);
     retention_.StartKey();
   }
   if (range_deletes_ != nullptr &&

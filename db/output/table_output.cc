@@ -158,7 +158,7 @@ bool TableOutput::ShouldCutBefore(std::string_view user_key) {
     }
     ++grandparent_;
   }
-  if (builder_ == nullptr) return false;
+  if (builder_ == nullptr || options_.target_bytes == UINT64_MAX) return false;
   const uint64_t size =
       builder_->EstimatedFileSize() + BlobWeight(blobs_.table_bytes());
   const bool at_boundary = grandparent_bytes_ != passed_before;

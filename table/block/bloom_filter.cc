@@ -4,6 +4,8 @@
 #include <cmath>
 #include <cstring>
 
+#include "util/coding.h"
+
 namespace lissom {
 namespace {
 
@@ -23,6 +25,14 @@ double Power(double base, int exponent) {
     if (exponent % 2 == 1) result *= base;
   }
   return result;
+}
+
+// Sets the bits that BloomFilterView::AllSet tests.
+void SetBits(char* line, uint64_t fields, int count) {
+  for (int i = 0; i < count; ++i, fields >>= BloomFilterView::kFieldBits) {
+    char* const word = line + (fields >> 6 & 7) * sizeof(uint64_t);
+    EncodeFixed64(word, DecodeFixed64(word) | uint64_t{1} << (fields & 63));
+  }
 }
 
 }  // namespace
@@ -71,18 +81,14 @@ void AppendBloomFilter(std::span<const uint64_t> hashes, double bits_per_key,
   for (uint64_t hash : hashes) {
     char* line =
         data + BloomFilterView::LineIndex(hash, lines) * kBloomLineSize;
-    uint64_t bits = hash;
-    for (int i = 0; i < probes; ++i) {
-      if (i != 0 && i % BloomFilterView::kFieldsPerHash == 0) {
-        hash = BloomFilterView::Remix(hash);
-        bits = hash;
-      }
-      // BloomFilterView reads the line as little-endian words of 64 bits. Bit b
-      // of word w is bit b % 8 of byte 8 w + b / 8.
-      line[(bits >> 3) & 63] =
-          static_cast<char>(line[(bits >> 3) & 63] | 1 << (bits & 7));
-      bits >>= BloomFilterView::kFieldBits;
+    // As in MayContain, the usual six probes need no loop.
+    constexpr int kAtOnce = BloomFilterView::kFieldsPerHash;
+    int left = probes;
+    for (; left >= kAtOnce; left -= kAtOnce) {
+      SetBits(line, hash, kAtOnce);
+      hash = BloomFilterView::Remix(hash);
     }
+    SetBits(line, hash, left);
   }
   to->push_back(static_cast<char>(probes));
 }

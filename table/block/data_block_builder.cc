@@ -7,20 +7,9 @@
 #include "table/block/data_block.h"
 #include "util/check.h"
 #include "util/coding.h"
+#include "util/search.h"
 
 namespace lissom {
-namespace {
-
-size_t CommonPrefix(std::string_view a, std::string_view b) {
-  const size_t shorter = std::min(a.size(), b.size());
-  return static_cast<size_t>(
-      std::mismatch(a.begin(), a.begin() + static_cast<ptrdiff_t>(shorter),
-                    b.begin())
-          .first -
-      a.begin());
-}
-
-}  // namespace
 
 // What Plan() has chosen for a block.
 struct DataBlockBuilder::Layout {
@@ -37,7 +26,7 @@ void DataBlockBuilder::Add(const InternalKeyView& key, uint64_t hash,
     prefix_size_ = share_prefix_ ? key.user_key.size() : 0;
   } else if (prefix_size_ != 0) {
     // The first key begins with the prefix of all keys so far.
-    prefix_size_ = CommonPrefix({data_.data(), prefix_size_}, key.user_key);
+    prefix_size_ = SharedPrefix({data_.data(), prefix_size_}, key.user_key);
   }
   tags_.push_back(static_cast<char>(DataBlockLayout::Tag(hash)));
   starts_.push_back(data_.size());
