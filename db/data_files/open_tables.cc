@@ -68,9 +68,11 @@ void OpenTables::CloseDownToLimits() {
     {
       MutexLock lock(mu_);
       uint64_t bytes = 0;
-      while (count < kBatch && Over(count, bytes)) {
-        closed[count] = TakeVictim();
+      uint64_t descriptors = 0;
+      while (count < kBatch && Over(descriptors, bytes)) {
+        closed[count] = TakeVictim(/*any=*/Over(UINT64_MAX, bytes));
         if (!closed[count]) break;
+        if (closed[count]->has_descriptor()) ++descriptors;
         bytes += closed[count]->bytes();
         ++count;
       }
@@ -90,9 +92,11 @@ bool OpenTables::CloseSome() {
     size_t count = 0;
     {
       MutexLock lock(mu_);
-      if (wanted == 0) wanted = (shown_ + 3) / 4;
+      if (wanted == 0) {
+        wanted = (std::min<size_t>(shown_, this->count()) + 3) / 4;
+      }
       for (; count < kBatch && taken + count < wanted; ++count) {
-        closed[count] = TakeVictim();
+        closed[count] = TakeVictim(/*any=*/false);
         if (!closed[count]) break;
       }
     }
@@ -131,11 +135,12 @@ void OpenTables::Forget(TablePlace& place) {
   if (place.owner) closed = Unlink(place);
 }
 
-Ref<const OpenTable> OpenTables::TakeVictim() {
+Ref<const OpenTable> OpenTables::TakeVictim(bool any) {
   // Go round twice, because the first round may only clear the bits.
   for (size_t left = 2 * shown_; left > 0; --left) {
     TablePlace& place = *hand_;
     hand_ = place.next;
+    if (!any && !place.owner->has_descriptor()) continue;
     if (place.used.load(std::memory_order_relaxed)) {
       place.used.store(false, std::memory_order_relaxed);
     } else if (place.owner->HasOneOwner()) {

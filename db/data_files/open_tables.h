@@ -24,6 +24,11 @@
 // calls use can exceed the limits. If they could use up the descriptors of the
 // process, further ones keep none (LacksDescriptors).
 //
+// With more tables than descriptors, reads would close and open them all the
+// time, even for cached blocks. So a table that comes back while there is no
+// descriptor for it keeps none, and opens its file for each read. It counts
+// only with its memory, and only that limit closes it.
+//
 // Do not open a table inside an EpochGuard: the guard would keep the tables
 // open that are closed for it (ReadView::OutsideEpoch).
 //
@@ -54,13 +59,15 @@ struct OpenTableLimits {
   // of the limit is always left for open tables. Databases that share a cache
   // use together at most twice the limit.
   uint64_t bytes = std::numeric_limits<uint64_t>::max();
+  // No other process removes tables, so they may stay open without descriptors.
+  bool owns_files = false;
 };
 
 // Relaxed: a thread changes a figure before it checks the limits, so it sees at
 // least its own change.
 struct OpenTableFigures {
   std::atomic<uint64_t> opens{0};  // Tables opened so far.
-  std::atomic<uint64_t> count{0};  // Tables that are open or being opened.
+  std::atomic<uint64_t> count{0};  // Tables that have or get a descriptor.
   std::atomic<uint64_t> bytes{0};  // The memory that they use.
 };
 
@@ -76,7 +83,7 @@ class TableSlot {
   TableSlot& operator=(TableSlot&&) = delete;
   ~TableSlot() {
     if (figures_ == nullptr) return;
-    figures_->count.fetch_sub(1, std::memory_order_relaxed);
+    ForgoDescriptor();
     figures_->bytes.fetch_sub(bytes_, std::memory_order_relaxed);
   }
 
@@ -85,10 +92,16 @@ class TableSlot {
     figures_->bytes.fetch_add(bytes - bytes_, std::memory_order_relaxed);
     bytes_ = bytes;
   }
+  bool has_descriptor() const { return has_descriptor_; }
+  void ForgoDescriptor() {
+    if (!std::exchange(has_descriptor_, false)) return;
+    figures_->count.fetch_sub(1, std::memory_order_relaxed);
+  }
 
  private:
   std::shared_ptr<OpenTableFigures> figures_;
   uint64_t bytes_ = 0;
+  bool has_descriptor_ = true;
 };
 
 // An open table with its file. It exists until no reader uses it any more. It
@@ -107,6 +120,7 @@ class OpenTable final : public RefCounted {
   const TableReader* reader() const { return reader_.get(); }
   const RandomAccessFile* blob_file() const { return blob_file_.get(); }
   uint64_t bytes() const { return slot_.bytes(); }
+  bool has_descriptor() const { return slot_.has_descriptor(); }
 
  private:
   const TableSlot slot_;  // Destroyed last.
@@ -182,6 +196,11 @@ class OpenTables {
   // the process may open? Then a new one opens its file for each read.
   // `more` tables are about to be opened.
   bool LacksDescriptors(uint64_t more = 0) const;
+  // Should a table that was open before keep no descriptor? Call it after
+  // MakeRoom, which leaves one free for its reads.
+  bool SparesDescriptors() const {
+    return limits_.owns_files && count() >= limits_.tables;
+  }
   // Puts `table` at `place`, where readers find it, if the limits allow that.
   // Requires: there is no table at `place`.
   void Show(TablePlace& place, const Ref<const OpenTable>& table);
@@ -214,7 +233,8 @@ class OpenTables {
   // Is a limit exceeded even without `tables` and their `bytes`?
   bool Over(uint64_t tables, uint64_t bytes) const;
   void CloseDownToLimits();
-  Ref<const OpenTable> TakeVictim() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // `any`: it need not have a descriptor.
+  Ref<const OpenTable> TakeVictim(bool any) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Ref<const OpenTable> Unlink(TablePlace& place)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 

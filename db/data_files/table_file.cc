@@ -57,9 +57,16 @@ TableReaderOptions ReaderOptionsOf(const TableSource& source,
 OpenWithoutDescriptor(const TableSource& source, const TableMetadata& table,
                       uint64_t cache_key, const IoContext& io) {
   const std::string path = TableFileName(source.directory, table.number);
+  const auto make_room =
+      [weak = std::weak_ptr(source.open_tables)](const absl::Status& failure) {
+        const std::shared_ptr<OpenTables> tables = weak.lock();
+        if (!LacksResources(failure) || tables == nullptr) return false;
+        tables->CloseSome();  // It also frees those that were closed before.
+        return true;
+      };
   return TableReader::Open(
       ReaderOptionsOf(source, table, source.cache, cache_key, io), path,
-      std::make_unique<ReopenedFile>(source.file_system, path));
+      std::make_unique<ReopenedFile>(source.file_system, path, make_room));
 }
 
 }  // namespace
@@ -177,7 +184,10 @@ absl::StatusOr<TablePin> TableFile::Open(
   if (pin.get() != nullptr) return pin;
   OpenTables& open_tables = *source_->open_tables;
   TableSlot slot = open_tables.MakeRoom(metadata_.tail_size);
-  const bool reopens = open_tables.LacksDescriptors();
+  const bool stays =
+      std::exchange(was_open_, true) && open_tables.SparesDescriptors();
+  if (stays) slot.ForgoDescriptor();
+  const bool reopens = stays || open_tables.LacksDescriptors();
   const auto open = [&] {
     if (reopens) {
       return OpenWithoutDescriptor(*source_, metadata_, cache_key_, options.io);
@@ -194,7 +204,7 @@ absl::StatusOr<TablePin> TableFile::Open(
   CacheReservation share(source_->cache, slot.bytes());
   const auto table = MakeRef<const OpenTable>(std::move(slot), std::move(share),
                                               *std::move(reader));
-  if (!reopens) open_tables.Show(place_, table);
+  if (stays || !reopens) open_tables.Show(place_, table);
   return TablePin(table);
 }
 

@@ -257,6 +257,7 @@ class TableFile {
   const CacheReservation share_;
   mutable Mutex mu_;  // Serialises opening. Taken before OpenTables::mu_.
   mutable TablePlace place_;
+  mutable bool was_open_ ABSL_GUARDED_BY(mu_) = false;
   // Relaxed: they are only used to choose compactions.
   mutable std::atomic<uint64_t> skipped_tombstones_{0};
   mutable std::atomic<uint64_t> hidden_bytes_{0};

@@ -98,13 +98,16 @@ class Opener {
     }
     LISSOM_RETURN_IF_ERROR(EnterWhenUnlocked());
     if (exists_) LISSOM_RETURN_IF_ERROR(TakeSavedOptions());
-    source_ = std::make_shared<const TableSource>(
-        TableSource{.file_system = FilesForTables(options_, path_),
-                    .directory = path_,
-                    .order = KeyOrder(options_.comparator),
-                    .cache = resources->cache(),
-                    .open_tables = std::make_shared<OpenTables>(
-                        TableLimits(options_), resources->cache())});
+    OpenTableLimits limits = TableLimits(options_);
+    limits.owns_files = true;
+    --limits.tables;  // For the reads of tables without a descriptor.
+    source_ = std::make_shared<const TableSource>(TableSource{
+        .file_system = FilesForTables(options_, path_),
+        .directory = path_,
+        .order = KeyOrder(options_.comparator),
+        .cache = resources->cache(),
+        .open_tables =
+            std::make_shared<OpenTables>(limits, resources->cache())});
     absl::Status status = Try();
     const ErrorDetail failure = DetailOf(status).value_or(ErrorDetail{});
     if (failure.kind != ErrorKind::kNoSpace || !exists_) return status;

@@ -141,7 +141,7 @@ class Candidates {
     return true;
   }
 
-  absl::Status status() && { return std::move(status_); }
+  const absl::Status& status() const { return status_; }
 
  private:
   static constexpr bool kRangeDeletes = kRanges == Ranges::kApplied;
@@ -223,6 +223,16 @@ Requests AskMemtable(const Memtable& memtable,
   return answered;
 }
 
+// Takes references to the values that were found in the current epoch.
+void PinValues(std::span<LookupRequest> requests) {
+  for (LookupRequest& request : requests) {
+    LookupResult& result = request.result;
+    if (result.owner != nullptr && !result.pin) {
+      result.pin = Ref<const RefCounted>(result.owner);
+    }
+  }
+}
+
 // Searches of tables that are done together, at most one for each request.
 class TableQuestions {
  public:
@@ -250,6 +260,8 @@ class TableQuestions {
     if (count_ == 0) return 0;
     return all_open_ ? AskOpen(level) : OpenAndAsk(level);
   }
+  // The requests for which an open table could not be read.
+  Requests unread() const { return unread_; }
 
  private:
   static constexpr size_t kMax = TableReader::kMaxRequests;
@@ -264,6 +276,7 @@ class TableQuestions {
       LookupRequest& request = batch_[asked_[n]];
       if (!read.status.ok() || read.found) {
         answered |= Requests{1} << asked_[n];
+        if (!read.status.ok()) unread_ |= Requests{1} << asked_[n];
         request.result.found_in = level;
         request.status = read.status.ok() ? Take(read.result, &request.result)
                                           : std::move(read.status);
@@ -292,14 +305,7 @@ class TableQuestions {
 
   // Not inline, because few lookups need it.
   [[gnu::noinline]] Requests OpenAndAsk(int level) {
-    // The epoch ends when tables are opened. Take references to the values that
-    // were found in it.
-    for (LookupRequest& request : batch_) {
-      LookupResult& result = request.result;
-      if (result.owner != nullptr && !result.pin) {
-        result.pin = Ref<const RefCounted>(result.owner);
-      }
-    }
+    PinValues(batch_);  // The epoch ends when tables are opened.
     Pins pins;
     view_.OutsideEpoch([&] { return PinAll(pins), 0; });
     Requests failed = 0;
@@ -345,20 +351,32 @@ class TableQuestions {
   std::array<const TableFile*, kMax> tables_;
   std::array<uint8_t, kMax> asked_;
   size_t count_ = 0;
+  Requests unread_ = 0;
   bool all_open_ = true;
 };
 
-template <Ranges kRanges>
+// Returns `status`, unless a table without a descriptor could not get one. That
+// has closed other tables, which a new epoch frees for a second attempt.
+absl::Status OrAgain(absl::Status status, Ranges ranges, ReadView& view,
+                     const LookupKey& key, const TableReadOptions& options,
+                     LookupResult* result);
+
+template <Ranges kRanges, bool kIsRepeated = false>
 [[gnu::always_inline]] inline absl::Status LookupInTables(
     ReadView& read_view, const LookupKey& key, const TableReadOptions& options,
     LookupResult* result) {
   const Version& version = (*read_view).version();
   const Version::Target target = version.TargetOf(key.user_key);
   Candidates<kRanges> candidates(read_view, key, options, result);
+  const auto answer = [&] {
+    if (kIsRepeated || candidates.status().ok()) return candidates.status();
+    return OrAgain(candidates.status(), kRanges, read_view, key, options,
+                   result);
+  };
   const Version::Level& newest = version.level(0);
   for (size_t i = 0; i < newest.size(); ++i) {
     if (version.Covers(0, i, target) && candidates.Add(*newest[i], 0)) {
-      return std::move(candidates).status();
+      return answer();
     }
   }
   for (uint32_t left = version.used_levels() & ~1u; left != 0;
@@ -366,10 +384,22 @@ template <Ranges kRanges>
     const int level = __builtin_ctz(left);
     const TableFile* const table = version.TableFor(level, target);
     if (table != nullptr && candidates.Add(*table, level)) {
-      return std::move(candidates).status();
+      return answer();
     }
   }
-  return candidates.Ask() ? std::move(candidates).status() : NotFound();
+  return candidates.Ask() ? answer() : NotFound();
+}
+
+[[gnu::noinline]] absl::Status OrAgain(absl::Status status, Ranges ranges,
+                                       ReadView& view, const LookupKey& key,
+                                       const TableReadOptions& options,
+                                       LookupResult* result) {
+  if (absl::IsNotFound(status) || !LacksResources(status)) return status;
+  view.OutsideEpoch([] { return 0; });
+  return ranges == Ranges::kIgnored ? LookupInTables<Ranges::kIgnored, true>(
+                                          view, key, options, result)
+                                    : LookupInTables<Ranges::kApplied, true>(
+                                          view, key, options, result);
 }
 
 [[gnu::noinline]] absl::Status LookupWithRangeDeletes(
@@ -468,6 +498,13 @@ void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
     open &= ~questions.Ask(level);
   }
   ForEach(open, [&](size_t i) { requests[i].status = NotFound(); });
+  ForEach(questions.unread(), [&](size_t i) {
+    PinValues(requests);
+    LookupRequest& it = requests[i];
+    it.status = OrAgain(
+        it.status, ignore_range_deletes ? Ranges::kIgnored : Ranges::kApplied,
+        read_view, it.key, options, &it.result);
+  });
 }
 
 }  // namespace lissom

@@ -197,6 +197,27 @@ TEST(OpenTables, TenThousandTablesAreReadWithinTheBounds) {
   ASSERT_NO_FATAL_FAILURE(CheckEverything(tables, random, 24 * kMiB));
 }
 
+TEST(OpenTables, ATableWithoutADescriptorGetsOneWhenTheProcessHasNone) {
+  Random random(TestSeed());
+  ManyTables tables(std::make_shared<MemoryFileSystem>(), "/db",
+                    200 * kKeysPerTable);
+  ASSERT_NO_FATAL_FAILURE(tables.Make());
+  for (const bool many : {false, true}) {
+    ASSERT_NO_FATAL_FAILURE(tables.OpenSmall(64 * kMiB));
+    // All tables are open afterwards, and their second blocks are not cached.
+    for (size_t i = 0; i < 3 * tables.keys(); i += kKeysPerTable) {
+      tables.CheckGet(i % tables.keys());
+    }
+    const int64_t refusals = tables.files().refusals();
+    tables.files().SetLimit(tables.files().open());
+    if (many) tables.CheckMultiGet(random, 32);
+    for (size_t i = 0; i < tables.keys(); ++i) tables.CheckGet(i);
+    EXPECT_GT(tables.files().refusals(), refusals);
+    tables.files().SetLimit(kMaxOpenFiles);
+    ASSERT_OK(tables.db().Close());
+  }
+}
+
 // The process has little more than what the database may use.
 TEST(OpenTables, SoItIsOnTheMachinesFilesWithFewDescriptors) {
   const uint64_t seed = TestSeed();

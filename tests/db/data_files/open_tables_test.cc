@@ -92,6 +92,33 @@ TEST_F(OpenTablesTest, NoMoreAreOpenThanMayBe) {
   EXPECT_EQ(CountOpen(), 10u);
 }
 
+TEST_F(OpenTablesTest, TablesBeyondTheDescriptorsStayOpenWithoutOne) {
+  MakeTables(60, {.tables = 10, .owns_files = true});
+  for (int round = 0; round < 10; ++round) {
+    for (size_t i = 0; i < tables_.size(); ++i) Use(i);
+  }
+  EXPECT_LE(open_tables().opens(), 120u);
+  EXPECT_EQ(CountOpen(), 60u);
+  EXPECT_EQ(files_->most_open(), 10);
+  tables_.clear();
+  EXPECT_EQ(open_tables().count(), 0u);
+}
+
+TEST_F(OpenTablesTest, TheLimitOnMemoryClosesTablesWithoutADescriptor) {
+  MakeTables(1, {});
+  Use(0);
+  const uint64_t limit = 100 * open_tables().bytes();
+  tables_.clear();
+  MakeTables(200, {.tables = 4, .bytes = limit, .owns_files = true});
+  for (int round = 0; round < 4; ++round) {
+    for (size_t i = 0; i < tables_.size(); ++i) {
+      Use(i);
+      ASSERT_LE(open_tables().bytes(), limit);
+    }
+  }
+  EXPECT_GT(CountOpen(), 4u);
+}
+
 TEST_F(OpenTablesTest, WhoFitsIsOpenedOnce) {
   MakeTables(10, {.tables = 10});
   for (int round = 0; round < 3; ++round) {
