@@ -77,7 +77,30 @@ Keyspaces MemtableSealer::FullKeyspaces(bool seal_default, bool is_crowded) {
                    : deps_.writes.logs_over_limit()) {
     AddKeepersOfOldestLog(&full);
   }
+  if (!full.empty()) AddTinyKeepers(&full);
   return full;
+}
+
+// Adds all other memtables if they would keep logs of many times their size.
+// Those logs would also need a sync, and their share of the reserve.
+void MemtableSealer::AddTinyKeepers(Keyspaces* sealing) {
+  constexpr uint64_t kTimes = 32;
+  constexpr uint64_t kCostOfTable = 256 << 10;  // For its sync, in bytes.
+  const uint64_t max_bytes = deps_.writes.wal_bytes() / kTimes;
+  if (max_bytes < kCostOfTable) return;
+  SortById(sealing);
+  uint64_t bytes = 0;
+  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
+    if (HasFamily(*sealing, family)) return;
+    bytes += kCostOfTable + memtable.memory_bytes();
+  });
+  if (bytes == 0 || bytes > max_bytes) return;
+  Keyspaces all = ChangedKeyspaces();
+  MutexLock lock(deps_.mu);
+  for (Keyspace* const keyspace : all) {
+    if (keyspace->MaySeal()) sealing->push_back(keyspace);  // No write waits.
+  }
+  SortById(sealing);
 }
 
 // Adds the keyspaces that need the oldest log for changes in active memtables.

@@ -59,6 +59,7 @@ class MemtableSealer {
 
  private:
   void AddKeepersOfOldestLog(Keyspaces* sealing);
+  void AddTinyKeepers(Keyspaces* sealing);
   void AddKeepersOfLogsBelow(uint64_t number, Keyspaces* sealing);
   void AddUnlogged(Keyspaces* sealing);
   // Is the next log there? If not, the job will create it.

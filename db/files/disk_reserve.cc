@@ -9,6 +9,8 @@ namespace {
 
 // A smaller change of the file is not worth the two calls that it needs.
 constexpr uint64_t kLeastStep = uint64_t{64} << 10;
+// How much more than it needs the reserve takes when it grows.
+constexpr uint64_t kMaxSurplus = uint64_t{16} << 20;
 
 bool IsNoSpace(const absl::Status& status) {
   return DetailOf(status).value_or(ErrorDetail{}).kind == ErrorKind::kNoSpace;
@@ -108,7 +110,8 @@ bool DiskReserve::Hold(uint64_t bytes) {
   bool holds = true;
   Quietly([&] {
     MutexLock lock(mu_);
-    holds = held() >= bytes || Grow(bytes + bytes / 4) || Grow(bytes);
+    holds = held() >= bytes || Grow(bytes + std::min(bytes / 4, kMaxSurplus)) ||
+            Grow(bytes);
   });
   return holds;
 }

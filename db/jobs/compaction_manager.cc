@@ -372,6 +372,7 @@ void CompactionManager::RunJob() {
     NextCompaction(family, plan);
     return absl::OkStatus();
   });
+  uint64_t number = 0;
   if (plan.has_value()) {
     if (status.ok() && plan->measures_inputs) {
       Measure(*family, *plan);
@@ -387,14 +388,19 @@ void CompactionManager::RunJob() {
       deps_.events.Post(EventKind::kCompactionCompleted, std::move(event));
       deps_.owner.LogMetrics(/*closing=*/false);
     }
-    FinishCompaction(*family, *plan, status);
+    Quietly([&] {
+      MutexLock lock(deps_.mu);
+      cleaning_.insert(number = ++ended_plans_);
+    });
+    Quietly([&] { FinishCompaction(*family, *plan, status); });
   }
   plan.reset();  // It has kept the input files from being deleted.
-  deps_.cleaner.DeleteObsoleteFiles();
-  // More idle compactions would only add to what iterators hold.
-  if (deps_.space.obsolete_bytes() == 0) return;
+  Quietly([&] { deps_.cleaner.DeleteObsoleteFiles(); });
   MutexLock lock(deps_.mu);
-  idle_sequence_ = kMaxSequence;
+  cleaning_.erase(number);
+  deps_.state.SignalAll();
+  // More idle compactions would only add to what iterators hold.
+  if (deps_.space.obsolete_bytes() != 0) idle_sequence_ = kMaxSequence;
 }
 
 // Sets `family` and `plan` if there is one. The caller must call
@@ -742,6 +748,13 @@ absl::Status CompactionManager::CompactRange(
     return request->done() || deps_.state.closing() ||
            !deps_.writes.latched().ok() || family.reader().dropped();
   });
+  // The caller wants the space back.
+  if (request->done() && request->status().ok()) {
+    deps_.state.Await([&, ended = ended_plans_]() LISSOM_DB_LOCKED {
+      return cleaning_.empty() || *cleaning_.begin() > ended ||
+             deps_.state.closing();
+    });
+  }
   if (family.reader().dropped()) return DroppedFamilyError();
   // A compaction whose edit has failed ends as cancelled. The cause is latched.
   const bool is_latched = absl::IsCancelled(request->status()) &&
