@@ -35,6 +35,18 @@ Codec BlockCompressor::WithZstd(std::string_view raw, std::string* out) const {
 
 Codec BlockCompressor::Compress(std::string_view raw, std::string* out) {
   if (!compression_.enabled()) return Codec::kNone;
+  constexpr uint64_t kLongRun = 64;
+  constexpr uint64_t kOneIn = 7;  // Few data have this period.
+  const bool tries = !compression_.automatic() ||
+                     uncompressed_in_a_row_ < kLongRun ||
+                     uncompressed_in_a_row_ % kOneIn == 0;
+  const Codec codec = tries ? WithBestCodec(raw, out) : Codec::kNone;
+  uncompressed_in_a_row_ =
+      codec == Codec::kNone ? uncompressed_in_a_row_ + 1 : 0;
+  return codec;
+}
+
+Codec BlockCompressor::WithBestCodec(std::string_view raw, std::string* out) {
   if (encoder_ == nullptr || !framer_.Build(*encoder_, raw, out) ||
       !MayStore(raw, *out)) {
     return WithZstd(raw, out);
@@ -134,6 +146,7 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
   decoder_ = std::make_unique<const FrameDecoder>(*read);
   dictionary_ = std::move(stored);
   encoder_ = std::move(encoder);
+  uncompressed_in_a_row_ = 0;
 }
 
 }  // namespace lissom

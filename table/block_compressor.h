@@ -6,6 +6,9 @@
 // mistake of the frame encoder. Therefore each framed block is decoded as a
 // reader does it, and is stored another way if the result differs.
 //
+// With Compression::Auto, a long run of blocks that do not shrink makes it try
+// only some of the next ones, until one does.
+//
 // Threads: thread-compatible.
 #ifndef LISSOM_TABLE_BLOCK_COMPRESSOR_H_
 #define LISSOM_TABLE_BLOCK_COMPRESSOR_H_
@@ -50,6 +53,7 @@ class BlockCompressor {
   uint64_t frame_check_failures() const { return frame_check_failures_; }
 
  private:
+  Codec WithBestCodec(std::string_view raw, std::string* out);
   Codec WithZstd(std::string_view raw, std::string* out) const;
   // Leaves *framed as it was.
   bool DecodesTo(std::string_view raw, std::string* framed);
@@ -65,7 +69,8 @@ class BlockCompressor {
   // trial, and zstd may be better.
   double usual_share_ = 0;
   uint64_t frame_check_failures_ = 0;
-  std::string other_;    // Scratch.
+  uint64_t uncompressed_in_a_row_ = 0;  // Blocks.
+  std::string other_;                   // Scratch.
   std::string decoded_;  // Scratch that only grows, so it is filled only once.
 };
 

@@ -17,8 +17,11 @@ inline bool MayWriteFrames(const std::vector<Compression>& levels) {
                      [](Compression level) { return level.automatic(); });
 }
 
-// Replaces Auto() by Zstd(-1), so the default becomes that of 0.3.0.
+// Replaces Auto() by Zstd(-1), and the default by that of 0.3.0.
 inline std::vector<Compression> WithoutFrames(std::vector<Compression> levels) {
+  if (levels == ColumnFamilyOptions().compression) {
+    return {Compression::None(), Compression::None(), Compression::Zstd(-1)};
+  }
   std::replace(levels.begin(), levels.end(), Compression::Auto(),
                Compression::Zstd(-1));
   return levels;

@@ -90,8 +90,8 @@ std::vector<Flag> DatabaseFlags(Flags& f) {
        "filter bits a key; 0 or -1: no filter, as in db_bench; unset: 10", "",
        /*minus_one=*/0},
       {"compression_type", &f.compression_type, 0, 0,
-       "of all levels; default: none for two levels, then auto, or zstd if a "
-       "level or dictionary is given",
+       "of all levels; default: auto, or zstd if a level or dictionary is "
+       "given",
        "none|zstd|default"},
       {"compression_level", &f.compression_level, 0, Flags::kUsualLevel,
        "zstd's; 32767: -1, the fastest that is used"},

@@ -128,7 +128,7 @@ CompactionPlan PlanMaker::Down(CompactionPlan::Reason reason, int level,
   ExpandInputs(plan);
   FindGrandparents(plan);
   plan.trivial_move = plan.inputs.size() == 1 && plan.overlapping.empty() &&
-                      MayMove(plan.inputs[0]->meta(), plan.output_level);
+                      MayMove(plan.inputs[0]->meta(), plan);
   return plan;
 }
 
@@ -272,11 +272,22 @@ std::optional<uint64_t> PlanMaker::QuarantinedIn(
 
 // May the table be moved to `output_level` without rewriting it? Requires: it
 // overlaps no table there.
-bool PlanMaker::MayMove(const TableMetadata& table, int output_level) const {
+bool PlanMaker::MayMove(const TableMetadata& table,
+                        const CompactionPlan& plan) const {
+  const int output_level = plan.output_level;
+  // A table does not say how hard it was compressed, but its level does.
+  const Compression from = CompressionOf(options_, plan.start_level);
+  const Compression to = CompressionOf(options_, output_level);
+  if (from.enabled() && to.enabled() && from != to) return false;
+  // With the default, CompactRange frees what a flush has kept for snapshots.
+  if (plan.reason == CompactionPlan::Reason::kManual && plan.start_level == 0 &&
+      to.automatic()) {
+    return false;
+  }
   const bool is_compressed = table.codec != static_cast<uint8_t>(Codec::kNone);
   const bool has_filter =
       table.filter_id != static_cast<uint8_t>(FilterId::kNone);
-  if (is_compressed != CompressionOf(options_, output_level).enabled() ||
+  if (is_compressed != to.enabled() ||
       has_filter != (options_.filter_policy.bits_per_key() > 0)) {
     return false;
   }
@@ -318,7 +329,7 @@ void PlanMaker::WidenMove(CompactionPlan& plan, uint64_t most_bytes) const {
 
 bool PlanMaker::WidenMoveBy(
     CompactionPlan& plan, const std::shared_ptr<const TableFile>& table) const {
-  if (!MayMove(table->meta(), plan.output_level)) return false;
+  if (!MayMove(table->meta(), plan)) return false;
   CompactionPlan wider = plan;
   wider.inputs.insert(
       plan.start_level == 0 ? wider.inputs.begin() : wider.inputs.end(), table);

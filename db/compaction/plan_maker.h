@@ -129,7 +129,7 @@ class PlanMaker {
   Version::Level Below(int level, const Version::Level& a,
                        const Version::Level& b) const;
   void ExpandInputs(CompactionPlan& plan) const;
-  bool MayMove(const TableMetadata& table, int output_level) const;
+  bool MayMove(const TableMetadata& table, const CompactionPlan& plan) const;
   bool WidenMoveBy(CompactionPlan& plan,
                    const std::shared_ptr<const TableFile>& table) const;
 

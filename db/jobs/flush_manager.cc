@@ -195,7 +195,12 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
   const auto hurry = [this] {
     return deps_.state.stopping() || hurry_.load(std::memory_order_relaxed);
   };
-  const ColumnFamilyOptions options = keyspace.CopyOfOptions();
+  ColumnFamilyOptions options = keyspace.CopyOfOptions();
+  const bool is_paced = !deps_.state.stopping() &&
+                        FlushPace::AppliesTo(options, event.memtable_bytes,
+                                             event.memtable_entries);
+  if (is_paced && pace_.is_behind())
+    options.compression[0] = Compression::None();
   const auto flush = [&] {
     return RunFlush(deps_.output.LimitedOutputs(
                         keyspace.source(), IoContext::Priority::kFlush, hurry),
@@ -214,6 +219,12 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
     result = flush();
   }
   LISSOM_ASSIGN_OR_RETURN(FlushResult flushed, std::move(result));
+  if (is_paced) {
+    MutexLock lock(deps_.mu);
+    pace_.NoteFlush(event.memtable_bytes, keyspace.sealed().size() > 1
+                                              ? event.memtable_bytes
+                                              : keyspace.active_bytes());
+  }
   if (flushed.table.has_value()) {
     event.table = flushed.table->number;
     event.written_bytes = flushed.table->size;

@@ -27,6 +27,7 @@
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
+#include "db/jobs/flush_pace.h"
 #include "db/jobs/flush_queue.h"
 #include "db/jobs/job_output.h"
 
@@ -86,6 +87,7 @@ class FlushManager {
   const DbDeps deps_;
   std::atomic<bool> hurry_{false};  // Relaxed: it guards no data.
   FlushQueue queue_;
+  FlushPace pace_;  // Only the running flush uses it.
   BackgroundJob job_;
 };
 

@@ -124,7 +124,7 @@ struct DBOptions {
   // may have (write_buffer_size times max_write_buffer_number). Set this to a
   // few times write_buffer_size if disk space is short, or if many overwrites
   // keep memtables small and logs long. Whatever the limit, a memtable is also
-  // flushed when it needs 64 logs.
+  // flushed when it needs 64 logs, or is tiny beside the logs that it keeps.
   uint64_t max_total_wal_size = 0;
 
   // The number of files that the database may keep open, 64 to 2^30. 16 of them
@@ -268,7 +268,7 @@ struct ColumnFamilyOptions {
   // Element n is the compression for tables of level n. The last element is
   // also for all deeper levels. At least one element.
   std::vector<Compression> compression = {
-      Compression::None(), Compression::None(), Compression::Auto()};
+      Compression::Auto(), Compression::Auto(), Compression::Auto()};
 
   // The filter of each table.
   FilterPolicy filter_policy = FilterPolicy::Bloom(10);

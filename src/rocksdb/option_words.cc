@@ -69,7 +69,6 @@ constexpr std::string_view kTuningOptions[] = {
     "blob_direct_write_partitions",
     "block_cache_compressed",
     "block_protection_bytes_per_key",
-    "bottommost_compression_opts",
     "bottommost_file_compaction_delay",
     "bottommost_temperature",
     "cf_allow_ingest_behind",

@@ -112,10 +112,15 @@ void OptionsSetCompressionPerLevel(rocksdb_options_t* options, const int* kinds,
 void OptionsSetCompressionOptions(rocksdb_options_t* options,
                                   int /*window_bits*/, int level,
                                   int /*strategy*/, int dictionary_bytes) {
-  constexpr int kDefaultLevel = 32767;
-  options->compression_level.reset();
-  if (level != kDefaultLevel) options->compression_level = level;
-  options->dictionary_bytes = dictionary_bytes;
+  options->of_all_levels = {level, dictionary_bytes};
+}
+
+void OptionsSetBottommostCompressionOptions(rocksdb_options_t* options,
+                                            int /*window_bits*/, int level,
+                                            int /*strategy*/,
+                                            int dictionary_bytes,
+                                            unsigned char enabled) {
+  options->of_last_level = {level, dictionary_bytes, enabled != 0};
 }
 
 void OptionsSetFifoCompactionOptions(rocksdb_options_t* options,

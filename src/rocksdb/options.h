@@ -20,6 +20,16 @@
 #include "src/rocksdb/settings.h"
 #include "src/rocksdb/statistics.h"
 
+namespace lissom::rocksdb_c {
+
+struct CompressionSettings {
+  int level = 32767;  // This one stands for the default of the codec.
+  int dictionary_bytes = 0;
+  bool enabled = false;  // Only those of the last level need it.
+};
+
+}  // namespace lissom::rocksdb_c
+
 struct rocksdb_block_based_table_options_t
     : lissom::rocksdb_c::BlockBasedOptionsSettings {
   std::shared_ptr<lissom::rocksdb_c::Cache> cache;
@@ -37,8 +47,8 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   std::optional<lissom::rocksdb_c::Filter> filter;
   std::shared_ptr<lissom::CompactionFilterFactory> filter_factory;
   std::vector<int> compression_per_level;
-  std::optional<int> compression_level;
-  int dictionary_bytes = 0;
+  lissom::rocksdb_c::CompressionSettings of_all_levels;
+  lissom::rocksdb_c::CompressionSettings of_last_level;
   lissom::rocksdb_c::FifoCompactionOptionsSettings fifo;
 
   // Of a database.

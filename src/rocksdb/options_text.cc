@@ -114,7 +114,9 @@ void AssignTableOption(const Assignment& assignment,
 }
 
 // The value has named fields, or only their values with colons between them.
-void AssignCompression(const std::string& value, rocksdb_options_t& options) {
+// Returns those that `settings` lacks.
+std::vector<Assignment> AssignCompression(const std::string& value,
+                                          CompressionSettings& settings) {
   constexpr const char* kOrder[] = {"window_bits", "level", "strategy",
                                     "max_dict_bytes", "zstd_max_train_bytes"};
   std::vector<Assignment> fields;
@@ -122,21 +124,40 @@ void AssignCompression(const std::string& value, rocksdb_options_t& options) {
     fields = FieldsOf(value);
   } else {
     for (const absl::string_view number : absl::StrSplit(value, ':')) {
-      if (fields.size() == std::size(kOrder)) break;
-      fields.emplace_back(kOrder[fields.size()], number);
+      if (fields.size() < std::size(kOrder)) {
+        fields.emplace_back(kOrder[fields.size()], number);
+      } else if (number == "true" || number == "false") {
+        fields.emplace_back("enabled", number);
+        break;
+      }
     }
   }
+  std::vector<Assignment> others;
   for (const Assignment& field : fields) {
     if (field.first == "level") {
-      OptionsSetCompressionOptions(&options, 0, NumberOf<int>(field), 0,
-                                   options.dictionary_bytes);
+      settings.level = NumberOf<int>(field);
     } else if (field.first == "max_dict_bytes") {
-      options.dictionary_bytes = NumberOf<int>(field);
+      settings.dictionary_bytes = NumberOf<int>(field);
+    } else if (field.first == "enabled") {
+      settings.enabled = field.second == "true" || field.second == "1";
     } else {
-      AssignOption({"compression_options_" + field.first, field.second},
-                   options);
+      others.push_back(field);
     }
   }
+  return others;
+}
+
+void AddCompression(const std::string& name,
+                    const CompressionSettings& settings,
+                    std::vector<Assignment>& all) {
+  if (settings.level != CompressionSettings().level) {
+    all.emplace_back(name + ".level", TextOfNumber(settings.level));
+  }
+  if (settings.dictionary_bytes != 0) {
+    all.emplace_back(name + ".max_dict_bytes",
+                     TextOfNumber(settings.dictionary_bytes));
+  }
+  if (settings.enabled) all.emplace_back(name + ".enabled", "true");
 }
 
 void AssignFifoOption(const Assignment& field, rocksdb_options_t& options) {
@@ -226,7 +247,12 @@ void AssignOption(const Assignment& assignment, rocksdb_options_t& options) {
       AssignFifoOption(field, options);
     }
   } else if (name == "compression_opts") {
-    AssignCompression(value, options);
+    for (const auto& [field, its] :
+         AssignCompression(value, options.of_all_levels)) {
+      AssignOption({"compression_options_" + field, its}, options);
+    }
+  } else if (name == "bottommost_compression_opts") {
+    AssignCompression(value, options.of_last_level);  // The others only tune.
   } else if (name == "compression_per_level") {
     options.compression_per_level.clear();
     for (const absl::string_view kind :
@@ -252,14 +278,8 @@ std::vector<Assignment> AssignmentsOf(const rocksdb_options_t& options) {
     all.emplace_back("compression_per_level",
                      absl::StrJoin(options.compression_per_level, ":"));
   }
-  if (options.compression_level.has_value()) {
-    all.emplace_back("compression_opts.level",
-                     TextOfNumber(*options.compression_level));
-  }
-  if (options.dictionary_bytes != 0) {
-    all.emplace_back("compression_opts.max_dict_bytes",
-                     TextOfNumber(options.dictionary_bytes));
-  }
+  AddCompression("compression_opts", options.of_all_levels, all);
+  AddCompression("bottommost_compression_opts", options.of_last_level, all);
   if (!options.log_directory.empty()) {
     all.emplace_back("db_log_dir", options.log_directory);
   }

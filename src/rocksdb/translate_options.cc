@@ -15,21 +15,23 @@ constexpr size_t kMiB = 1024 * kKiB;
 constexpr size_t kGiB = 1024 * kMiB;
 constexpr OptionsSettings kDefaults;
 
-Compression CompressionFor(int kind, const rocksdb_options_t& given) {
+Compression CompressionFor(int kind, const CompressionSettings& given) {
   if (kind == rocksdb_no_compression) return Compression::None();
   const size_t dictionary =
       given.dictionary_bytes <= 0
           ? 0
           : std::clamp(static_cast<size_t>(given.dictionary_bytes), kKiB,
                        256 * kKiB);
-  const bool is_fast =
-      kind == rocksdb_snappy_compression || kind == rocksdb_lz4_compression;
+  // Programs choose these for the speed of their reads.
+  const bool is_fast = kind == rocksdb_snappy_compression ||
+                       kind == rocksdb_lz4_compression ||
+                       kind == rocksdb_lz4hc_compression;
   if (is_fast && dictionary == 0) return Compression::Auto();
-  const int level =
-      kind == rocksdb_zstd_compression
-          ? std::clamp(given.compression_level.value_or(3), -7, 22)
-          : (is_fast ? -1 : 3);
-  return Compression::Zstd(level, dictionary);
+  const bool has_level = kind == rocksdb_zstd_compression &&
+                         given.level != CompressionSettings().level;
+  const int usual = is_fast ? -1 : 3;
+  return Compression::Zstd(has_level ? std::clamp(given.level, -7, 22) : usual,
+                           dictionary);
 }
 
 void TranslateTables(const rocksdb_options_t& given,
@@ -177,9 +179,7 @@ std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given,
                                              int base_level) {
   constexpr int kLevels = 7;
   constexpr int kNotSet = 0xff;
-  // By default lissom does not compress the two levels that it soon rewrites.
-  const int first =
-      given.min_level_to_compress < 0 ? 2 : given.min_level_to_compress;
+  const int first = given.min_level_to_compress;
   const std::vector<int>& listed = given.compression_per_level;
   std::vector<Compression> levels;
   for (int level = 0; level < kLevels; ++level) {
@@ -188,15 +188,21 @@ std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given,
       const int index = level == 0 ? 0 : std::max(level - base_level, 0) + 1;
       kind = listed[std::min(static_cast<size_t>(index), listed.size() - 1)];
     }
-    if (level == kLevels - 1 && given.bottommost_compression != kNotSet) {
+    const bool is_last = level == kLevels - 1;
+    if (is_last && given.bottommost_compression != kNotSet) {
       kind = given.bottommost_compression;
     }
-    levels.push_back(CompressionFor(kind, given));
+    levels.push_back(CompressionFor(kind, is_last && given.of_last_level.enabled
+                                              ? given.of_last_level
+                                              : given.of_all_levels));
   }
   while (levels.size() > 1 && levels.back() == levels[levels.size() - 2]) {
     levels.pop_back();
   }
-  return levels;
+  // The default lets flushes keep up with the writers.
+  const bool is_usual =
+      listed.empty() && first < 0 && levels == std::vector{Compression::Auto()};
+  return is_usual ? ColumnFamilyOptions().compression : levels;
 }
 
 ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,

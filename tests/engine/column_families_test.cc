@@ -62,6 +62,7 @@ TEST_F(ColumnFamiliesTest, EachHasItsOwnKeys) {
 
 TEST_F(ColumnFamiliesTest, EveryReadKnowsTheFamily) {
   const ColumnFamily users = Create("users");
+  ASSERT_OK(db_->SetOptions(users, {{"compression", "none"}}));
   const std::string large(300 << 10, 'x');  // It is not copied into a batch.
   Put(users, "a", "1");
   Put(users, "b", large);

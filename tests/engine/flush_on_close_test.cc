@@ -204,6 +204,7 @@ TEST_F(FlushOnClose, AFollowerGoesOn) {
 }
 
 TEST_F(FlushOnClose, AFeedGoesOn) {
+  options_.compression = {Compression::None()};
   options_.keep_wal_bytes = 4 * kDataBytes;
   std::unique_ptr<DB> db = Filled();
   ASSERT_OK(db->CreateColumnFamily({}, "has no record"));

@@ -122,7 +122,9 @@ TEST(BufferBytes, DoNotGrowWithLevel0InASmallBudget) {
     CompactionPlan plan;
     plan.inputs = testing::ParseShape(shape)->level(0);
     FitReadahead(plan, cache_bytes);
-    return BufferBytes(plan, {}) >> 20;
+    ColumnFamilyOptions options;
+    options.compression = {Compression::None()};
+    return BufferBytes(plan, options) >> 20;
   };
   EXPECT_EQ(bytes_for(3, size_t{32} << 20), 7u);
   EXPECT_EQ(bytes_for(30, size_t{32} << 20), 7u);

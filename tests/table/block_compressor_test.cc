@@ -80,6 +80,17 @@ class AutoCompressionTest : public testing::Test {
   uint64_t next_key_ = 1'000'000;
 };
 
+TEST_F(AutoCompressionTest, TriesFewBlocksAfterMuchNoiseUntilOneShrinks) {
+  for (int i = 0; i < 100; ++i) ASSERT_EQ(CodecFor(noise_), Codec::kNone);
+  int skipped = 0;
+  while (CodecFor(rows_) == Codec::kNone) ASSERT_LT(++skipped, 7);
+  EXPECT_GT(skipped, 0);
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_EQ(CodecFor(noise_), Codec::kNone);
+    ASSERT_EQ(CodecFor(rows_), Codec::kZstd);
+  }
+}
+
 TEST_F(AutoCompressionTest, GivesRowsFramesThatAreSmallerThanZstd) {
   const std::string raw = BlockOf(rows_);
   ASSERT_EQ(compressor_.Compress(raw, &stored_), Codec::kZstd);

@@ -263,13 +263,13 @@ TEST(BenchFlags, TheDefaultCompressionIsAutoUnlessZstdIsTuned) {
     return DatabaseOf(Parsed({"--compression_type=default", flag}))
         ->options.compression;
   };
-  const auto from_level_2 = [](Compression last) {
-    return std::vector{Compression::None(), Compression::None(), last};
+  const auto all_levels = [](Compression each) {
+    return std::vector{each, each, each};
   };
-  EXPECT_EQ(with("--num=1"), from_level_2(Compression::Auto()));
-  EXPECT_EQ(with("--compression_level=3"), from_level_2(Compression::Zstd(3)));
+  EXPECT_EQ(with("--num=1"), all_levels(Compression::Auto()));
+  EXPECT_EQ(with("--compression_level=3"), all_levels(Compression::Zstd(3)));
   EXPECT_EQ(with("--compression_max_dict_bytes=4096"),
-            from_level_2(Compression::Zstd(-1, 4096)));
+            all_levels(Compression::Zstd(-1, 4096)));
 }
 
 TEST(BenchFlags, AnAgeThatNothingReachesIsNone) {

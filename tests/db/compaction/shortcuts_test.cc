@@ -398,7 +398,8 @@ TEST_F(ShortcutDb, AStepMayHaveNothingToMerge) {
 TEST_F(ShortcutDb, SortedInputIsRewrittenOnlyToCompressIt) {
   options_.disable_auto_compactions = false;
   for (const bool compresses : {false, true}) {
-    if (compresses) options_.compression = ColumnFamilyOptions().compression;
+    options_.compression = ColumnFamilyOptions().compression;
+    if (compresses) options_.compression[0] = Compression::None();
     Open();
     for (int n = 0; n < 4000; ++n) {
       std::string value(100, 0);

@@ -148,7 +148,7 @@ TEST_F(TunerTest, AfterALongPauseLevel0IsCompactedInParts) {
 
 TEST_F(TunerTest, APutIsRefusedAtTheSpaceLimitUntilThatIsRaised) {
   Open();
-  Set({{kPause, "true"}, {"max_space_bytes", "1M"}});
+  Set({{kPause, "true"}, {"max_space_bytes", "1M"}, {"compression", "none"}});
   for (const char* const limit : {"2M", "0"}) {
     EXPECT_TRUE(absl::IsResourceExhausted(Fill(300)));
     Set({{"max_space_bytes", limit}});

@@ -110,7 +110,7 @@ TEST(OptionsText, EachNameSetsItsOwnField) {
 
 TEST(OptionsText, TellsAutoFromTheDefaultOfEarlierReleases) {
   EXPECT_THAT(Options().ToText(),
-              HasSubstr("\ncompression = none, none, auto\n"));
+              HasSubstr("\ncompression = auto, auto, auto\n"));
   const std::string earlier = "\ncompression = none, none, zstd:-1\n";
   EXPECT_THAT(Options::FromText(earlier)->ToText(), HasSubstr(earlier));
 }

@@ -17,7 +17,7 @@ namespace lissom::table_format_test {
 namespace {
 
 constexpr char kOld[] = "compression = none, none, zstd:-1";
-constexpr char kNew[] = "compression = none, none, auto";
+constexpr char kNew[] = "compression = auto, auto, auto";
 
 std::string SavedCompression(const Options& options,
                              const std::string& directory = "/db") {

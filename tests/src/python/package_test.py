@@ -615,6 +615,7 @@ class FilesTest(WithDatabase):
             self.assertFalse(os.path.exists(path))
 
     def test_damage_is_raised_again_and_again_and_repaired(self) -> None:
+        self.reopen(compression=["none"])
         self.db.update((b"%05d" % i, bytes(100)) for i in range(1000))
         self.db.flush()
         table, = Path("db").glob("*.sst")

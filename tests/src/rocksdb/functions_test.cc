@@ -269,7 +269,7 @@ TEST_F(CFunctions, ExtremeTuningIsClampedAndCanChangeLater) {
   ASSERT_EQ(Open(), "");
   EXPECT_THAT(ReadFile(path_ + "/OPTIONS"),
               AllOf(HasSubstr("block_size = 1 MiB\n"), HasSubstr("ttl = 2h\n"),
-                    HasSubstr("compression = none, none, zstd:3\n")));
+                    HasSubstr("compression = zstd:3\n")));
   const auto set = [&](const char* name, const char* value) {
     return ErrorOf(rocksdb_set_options, db_, 1, &name, &value);
   };
@@ -286,11 +286,36 @@ TEST_F(CFunctions, SnappyAndLz4AreAutoUnlessTheyHaveADictionary) {
     Close();
     return ReadFile(path_ + "/OPTIONS");
   };
-  EXPECT_THAT(saved(), HasSubstr("compression = none, none, auto\n"));
+  EXPECT_THAT(saved(), HasSubstr("compression = auto, auto, auto\n"));
   rocksdb_options_set_compression(options_, rocksdb_lz4_compression);
-  EXPECT_THAT(saved(), HasSubstr("compression = none, none, auto\n"));
+  EXPECT_THAT(saved(), HasSubstr("compression = auto, auto, auto\n"));
+  rocksdb_options_set_compression(options_, rocksdb_lz4hc_compression);
+  EXPECT_THAT(saved(), HasSubstr("compression = auto, auto, auto\n"));
   rocksdb_options_set_compression_options(options_, -14, 32767, 0, 4096);
-  EXPECT_THAT(saved(), HasSubstr("compression = none, none, zstd:-1:4 KiB\n"));
+  EXPECT_THAT(saved(), HasSubstr("compression = zstd:-1:4 KiB\n"));
+}
+
+TEST_F(CFunctions, TheLastLevelHasItsOwnCompressionOptionsIfEnabled) {
+  const auto saved = [&] {
+    EXPECT_EQ(Open(), "");
+    Close();
+    return ReadFile(path_ + "/OPTIONS");
+  };
+  rocksdb_options_set_bottommost_compression(options_,
+                                             rocksdb_zstd_compression);
+  rocksdb_options_set_bottommost_compression_options(options_, -14, 9, 0, 8192,
+                                                     0);
+  EXPECT_THAT(saved(), HasSubstr("auto, zstd:3\n"));
+  rocksdb_options_set_bottommost_compression_options(options_, -14, 9, 0, 8192,
+                                                     1);
+  EXPECT_THAT(saved(), HasSubstr("auto, zstd:9:8 KiB\n"));
+  ASSERT_EQ(
+      ErrorOf(rocksdb_get_options_from_string, options_,
+              "bottommost_compression_opts={level=5;enabled=true}", options_),
+      "");
+  EXPECT_THAT(saved(), HasSubstr("auto, zstd:5:8 KiB\n"));
+  EXPECT_THAT(ReadFile(path_ + "/rocksdb-options"),
+              HasSubstr("bottommost_compression_opts.enabled"));
 }
 
 TEST_F(CFunctions, AllowMmapReadsMapsTheTables) {

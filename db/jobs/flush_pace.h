@@ -1,0 +1,44 @@
+// FlushPace decides when a flush leaves out the default compression.
+//
+// Large values can be written several times as fast as one thread compresses
+// them. Once writers have had to wait for such a flush, the next ones store
+// their tables as they are, until there is time to spare again. A compaction
+// compresses them later. With small entries this would gain little.
+//
+// Threads: thread-compatible.
+#ifndef LISSOM_DB_JOBS_FLUSH_PACE_H_
+#define LISSOM_DB_JOBS_FLUSH_PACE_H_
+
+#include <cstdint>
+
+#include "lissom/options.h"
+
+namespace lissom {
+
+class FlushPace {
+ public:
+  // Does it decide about the flush of a memtable of this size?
+  static bool AppliesTo(const ColumnFamilyOptions& options, uint64_t bytes,
+                        uint64_t entries) {
+    constexpr uint64_t kLargeEntry = 256;
+    return bytes >= options.write_buffer_size.value_or(0) / 8 * 7 &&
+           bytes >= kLargeEntry * entries &&
+           options.compression == ColumnFamilyOptions().compression;
+  }
+
+  bool is_behind() const { return is_behind_; }
+  // Such a flush of `flushed` bytes has ended, and newer memtables of the
+  // family have `newer` bytes.
+  void NoteFlush(uint64_t flushed, uint64_t newer) {
+    constexpr uint64_t kSlowdown = 3;  // By compression.
+    // Writes are slowed down from half a memtable on.
+    is_behind_ = (is_behind_ ? kSlowdown * newer : newer) >= flushed / 2;
+  }
+
+ private:
+  bool is_behind_ = false;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_JOBS_FLUSH_PACE_H_

@@ -1,0 +1,90 @@
+// Which flushes compress, and what becomes of their tables.
+#include "db/jobs/flush_pace.h"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/simulated_executor.h"
+
+namespace lissom::flush_pace_test {
+namespace {
+
+TEST(FlushPace, IsBehindUntilThereIsTimeToCompress) {
+  FlushPace pace;
+  pace.NoteFlush(1000, 400);
+  EXPECT_FALSE(pace.is_behind());
+  pace.NoteFlush(1000, 600);
+  EXPECT_TRUE(pace.is_behind());
+  pace.NoteFlush(1000, 400);
+  EXPECT_TRUE(pace.is_behind());
+  pace.NoteFlush(1000, 100);
+  EXPECT_FALSE(pace.is_behind());
+}
+
+// A flush runs only when a call waits for it.
+class FlushPaceTest : public testing::Test {
+ protected:
+  void Load(size_t value_bytes) {
+    options_.create_if_missing = true;
+    options_.file_system = std::make_shared<MemoryFileSystem>();
+    options_.executor = std::make_shared<SimulatedExecutor>(/*seed=*/1);
+    options_.write_buffer_size = 1 << 20;
+    options_.max_write_buffer_number = 2;
+    options_.level0_file_num_compaction_trigger = 16;
+    db_ = DB::Open(options_, "/db").value();
+    const std::string value(value_bytes, 'v');
+    for (size_t i = 0; i < 3'600'000 / (value_bytes + 50); ++i) {
+      ASSERT_OK(db_->Put({}, std::to_string(100'000 + i), value));
+    }
+    ASSERT_OK(db_->Flush());
+  }
+  int UncompressedTables() const {
+    int count = 0;
+    const std::vector<LiveTable> tables = db_->GetLiveTables().value();
+    for (const LiveTable& table : tables)
+      count += table.bytes > 300'000 ? 1 : 0;
+    return count;
+  }
+
+  Options options_;
+  std::unique_ptr<DB> db_;
+};
+
+TEST_F(FlushPaceTest, SmallEntriesAreAlwaysCompressed) {
+  Load(150);
+  EXPECT_EQ(UncompressedTables(), 0);
+}
+
+TEST_F(FlushPaceTest, LargeOnesAreCompressedLaterIfWritersWait) {
+  Load(2000);
+  EXPECT_EQ(UncompressedTables(), 2)
+      << "neither the first, nor the rest at the end";
+  ASSERT_OK(db_->CompactRange({}, {}, {}));
+  EXPECT_EQ(UncompressedTables(), 0);
+}
+
+TEST_F(FlushPaceTest, ACompressionThatWasSetHolds) {
+  options_.compression = {Compression::Auto()};
+  Load(2000);
+  EXPECT_EQ(UncompressedTables(), 0);
+}
+
+TEST_F(FlushPaceTest, ATableIsNotMovedToALevelWithAnotherCompression) {
+  for (const bool differs : {false, true}) {
+    if (differs) options_.compression.back() = Compression::Zstd(3);
+    Load(150);
+    ASSERT_OK(db_->SetOptions({{"level0_file_num_compaction_trigger", "2"}}));
+    ASSERT_OK(db_->WaitForIdle());
+    const std::vector<LiveTable> tables = db_->GetLiveTables().value();
+    EXPECT_GT(tables.back().level, 0);
+    EXPECT_EQ(db_->GetMetrics().levels[6].moves == 0, differs);
+  }
+}
+
+}  // namespace
+}  // namespace lissom::flush_pace_test
