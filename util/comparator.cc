@@ -3,16 +3,10 @@
 #include <algorithm>
 
 #include "util/coding.h"
+#include "util/search.h"
 
 namespace lissom {
 namespace {
-
-size_t SharedPrefix(std::string_view a, std::string_view b) {
-  const size_t most = std::min(a.size(), b.size());
-  size_t shared = 0;
-  while (shared < most && a[shared] == b[shared]) ++shared;
-  return shared;
-}
 
 // Adds one to byte `i` of the key and removes all bytes after it. Returns false
 // and changes nothing if the byte is 0xff.

@@ -28,6 +28,7 @@ absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers,
     found->second.is_listed = true;
   }
   LeaveOutCompacted(blobs);
+  LeaveOutLinksOfTrims();
   return absl::OkStatus();
 }
 
@@ -110,6 +111,23 @@ void TableSurvey::LeaveOutCompacted(const std::vector<uint64_t>& blobs) {
       }
       found->second.is_left_out = true;
     }
+  }
+}
+
+// A trim (table_trim.h) writes outputs, and then gives its input a second name.
+// Until it takes effect, that name is no second ingestion of the file.
+void TableSurvey::LeaveOutLinksOfTrims() {
+  for (const auto& [inputs, outputs] : compactions_) {
+    if (outputs.took_effect || inputs.size() != 1) continue;
+    const Found& input = found_.at(inputs.front());
+    if (!input.is_ingested) continue;
+    const auto link =
+        std::find_if(found_.upper_bound(outputs.numbers.back()), found_.end(),
+                     [&](const auto& entry) {
+                       return !entry.second.is_listed &&
+                              entry.second.meta.id == input.meta.id;
+                     });
+    if (link != found_.end()) link->second.is_left_out = true;
   }
 }
 

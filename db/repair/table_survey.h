@@ -70,6 +70,7 @@ class TableSurvey {
                         const Outputs& outputs,
                         const std::vector<uint64_t>& blobs) const;
   void LeaveOutCompacted(const std::vector<uint64_t>& blobs);
+  void LeaveOutLinksOfTrims();
   bool Fits(const Found& table) const;
   void CheckReplaced(const Found& input);
   void ReportMissing();

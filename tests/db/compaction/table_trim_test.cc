@@ -184,6 +184,36 @@ TEST_P(TableTrimTest, APowerCutLosesNothing) {
   }
 }
 
+TEST_P(TableTrimTest, ARepairTellsTheLinkOfATrimFromASecondIngestion) {
+  WriteFile();
+  std::vector<std::shared_ptr<MemoryFileSystem>> images;
+  SyncPoints::Set("TableTrim:Linked", [&] {
+    images.push_back(memory_->CrashImageNow(CrashPolicy::SyncedOnly()));
+  });
+  Ingest();
+  SyncPoints::ClearAll();
+  ASSERT_GE(images.size(), 3u);
+  // Tears the manifest's end, and counts the ingested files that are reported.
+  const auto repair = [&](const std::shared_ptr<MemoryFileSystem>& image) {
+    for (const std::string& path : image->Files()) {
+      if (!path.starts_with("/db/MANIFEST")) continue;
+      EXPECT_OK(image->SetBytes(path, *image->GetBytes(path) + "torn edit"));
+    }
+    return std::ranges::count_if(
+        DB::Repair(On(image), "/db").value().hurt, [](const HurtRange& hurt) {
+          return hurt.reason.find("was ingested") != std::string::npos;
+        });
+  };
+  EXPECT_EQ(repair(images[2]), 0);
+  ExpectRows(*DB::Open(On(images[2]), "/db").value(), rows_);
+
+  const LiveTable table =
+      Largest(*DB::OpenReadOnly(On(images[0]), "/db").value());
+  ASSERT_OK(
+      images[0]->LinkFile("/db/" + table.file_name, "/db/000900.sst", {}));
+  EXPECT_EQ(repair(images[0]), 1);
+}
+
 TEST_P(TableTrimTest, WaitsForAnIterator) {
   std::unique_ptr<Iterator> it;
   IngestUntil([&] { it = db_->NewIterator(); });
