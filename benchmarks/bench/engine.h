@@ -42,6 +42,11 @@ class Cursor {
   virtual ~Cursor() = default;
   // To the first key that is not below `key`. True if there is one.
   virtual absl::StatusOr<bool> Seek(std::string_view key) = 0;
+  // To the last key that is not above `key`.
+  virtual absl::Status SeekForPrev(std::string_view /*key*/) {
+    return absl::UnimplementedError(
+        "backward seeks are not measured on this engine");
+  }
   // To the first key, or to the last if the direction is backwards.
   virtual absl::Status SeekToEnd(Direction direction) = 0;
   // A view of the key that the cursor is at, until it moves. Requires: the last
@@ -88,6 +93,12 @@ class Session {
       std::span<const std::string_view> keys) = 0;
 
   virtual absl::StatusOr<std::unique_ptr<Cursor>> NewCursor() = 0;
+  // A cursor that may use prefix filters. It is only for seeks to keys that
+  // begin with `prefix`, and may or may not end after the last of them.
+  virtual absl::StatusOr<std::unique_ptr<Cursor>> NewPrefixCursor(
+      std::string_view /*prefix*/) {
+    return NewCursor();
+  }
 
   // One transaction with snapshot isolation: it gets each key for an update and
   // puts `value`. False: it had a conflict, and changed nothing.

@@ -33,6 +33,12 @@ class LissomCursor final : public Cursor {
     return false;
   }
 
+  absl::Status SeekForPrev(std::string_view key) override {
+    GoTo(FamilyOf(key, families_.size()));
+    it_->SeekForPrev(key);
+    return it_->Valid() ? absl::OkStatus() : it_->status();
+  }
+
   absl::Status SeekToEnd(Direction direction) override {
     GoTo(0);
     direction == Direction::kForward ? it_->SeekToFirst() : it_->SeekToLast();
@@ -140,14 +146,14 @@ class LissomSession final : public Session {
   }
 
   absl::StatusOr<std::unique_ptr<Cursor>> NewCursor() override {
-    std::vector<std::unique_ptr<Iterator>> iterators;
-    if (one_family()) {
-      iterators.push_back(db_.NewIterator(read_options_));
-    } else {
-      LISSOM_ASSIGN_OR_RETURN(iterators,
-                              db_.NewIterators(read_options_, families_));
-    }
-    return std::make_unique<LissomCursor>(std::move(iterators));
+    return CursorWith(read_options_);
+  }
+
+  absl::StatusOr<std::unique_ptr<Cursor>> NewPrefixCursor(
+      std::string_view prefix) override {
+    ReadOptions options = read_options_;
+    options.prefix = prefix;
+    return CursorWith(options);
   }
 
   absl::StatusOr<bool> Transact(Transactions kind,
@@ -180,6 +186,17 @@ class LissomSession final : public Session {
   bool one_family() const { return families_.size() == 1; }
   const ColumnFamily& Family(std::string_view key) const {
     return families_[FamilyOf(key, families_.size())];
+  }
+
+  absl::StatusOr<std::unique_ptr<Cursor>> CursorWith(
+      const ReadOptions& options) {
+    std::vector<std::unique_ptr<Iterator>> iterators;
+    if (one_family()) {
+      iterators.push_back(db_.NewIterator(options));
+    } else {
+      LISSOM_ASSIGN_OR_RETURN(iterators, db_.NewIterators(options, families_));
+    }
+    return std::make_unique<LissomCursor>(std::move(iterators));
   }
 
   // What a MultiGet of these keys has found.

@@ -9,7 +9,7 @@ endif()
 # The results, and the pages and charts made from them. Needs no engine.
 lissom_library(compare_result
   COLD charts.cc headline.cc machine.cc markdown.cc page.cc processes.cc protocol.cc
-       result.cc result_json.cc statistics.cc summary.cc svg.cc
+       result.cc result_json.cc shape_summary.cc statistics.cc summary.cc svg.cc
   DEPS lissom::util lissom::markup lissom::terminal absl::status absl::statusor absl::strings
        absl::str_format absl::time)
 
@@ -26,10 +26,10 @@ endif()
 
 # What is measured and when, and the processes that do it.
 lissom_library(compare_driver
-  SRCS host.cc measure.cc offered_load.cc real_data.cc real_workloads.cc
+  SRCS host.cc measure.cc offered_load.cc real_data.cc real_workloads.cc shape_client.cc shapes.cc
   COLD calibrate.cc child.cc compare.cc compare_features.cc compare_flags.cc
-       compare_full.cc compare_reads.cc compare_real.cc compare_uncached.cc
-       compare_writes.cc databases.cc interrupt.cc plan.cc real_sources.cc
+       compare_full.cc compare_reads.cc compare_real.cc compare_shapes.cc compare_uncached.cc
+       compare_writes.cc databases.cc directory_size.cc interrupt.cc plan.cc real_sources.cc
   DEPS lissom::compare_engines lissom::compare_result lissom::bench_workloads lissom::child_process
        lissom::package_index)
 

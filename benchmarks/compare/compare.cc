@@ -43,6 +43,9 @@ absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
   if (plan.real_bytes > 0) {
     LISSOM_RETURN_IF_ERROR(CompareReal(bench, voice, result));
   }
+  if (!plan.shapes.empty()) {
+    LISSOM_RETURN_IF_ERROR(CompareShapes(bench, voice, result));
+  }
   if (plan.ycsb_records > 0) {
     LISSOM_RETURN_IF_ERROR(CompareYcsb(bench, voice, result));
   }

@@ -34,6 +34,9 @@ absl::Status CompareUncached(Bench& bench, Voice& voice, Result* result);
 // The same with real records, and their load and size. A kind of data whose
 // source is missing is left out, with a note.
 absl::Status CompareReal(Bench& bench, Voice& voice, Result* result);
+// The shapes of programs (shapes.h). One whose source is missing is left out,
+// with a note. kInternal: two runs of a phase have read different bytes.
+absl::Status CompareShapes(Bench& bench, Voice& voice, Result* result);
 // Overwriting values of 4 KiB and of 64 KiB.
 absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result);
 // The parts that only a full comparison has.

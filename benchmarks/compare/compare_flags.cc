@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "benchmarks/compare/engines.h"
+#include "benchmarks/compare/shapes.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -48,6 +49,14 @@ Flag Number(std::string name, std::string help, uint64_t least, uint64_t most,
           }};
 }
 
+Flag Factor(std::string name, std::string help, double min, double max,
+            double* to) {
+  return {std::move(name), absl::StrCat("a number from ", min, " to ", max),
+          std::move(help), [=](const std::string& value) {
+            return absl::SimpleAtod(value, to) && *to >= min && *to <= max;
+          }};
+}
+
 bool Has(const std::vector<std::string>& words, const std::string& word) {
   return std::find(words.begin(), words.end(), word) != words.end();
 }
@@ -71,11 +80,11 @@ constexpr uint64_t kMegabyte = 1'000'000;
 // The last five are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write",     "read", "latency", "uncached", "real",
+      "write",     "read", "latency", "uncached", "real",    "shapes",
       "sustained", "ycsb", "large",   "beyond",   "features"};
   return names;
 }
-constexpr size_t kPartsOfAll = 5;
+constexpr size_t kPartsOfAll = 6;
 
 std::vector<Flag> TableOf(CompareFlags& flags) {
   const auto mode = [&flags](Mode mode) {
@@ -107,6 +116,14 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
              &flags.write_keys),
       Number("real_megabytes", "of each kind of real data", 1,
              kMaxRealBytes / kMegabyte, &flags.real_megabytes),
+      List("shapes", "these in the part shapes; default: all", ShapeNames(),
+           &flags.shapes),
+      Factor("shape_scale",
+             "multiplies the counts of the shapes; the standard is 1", 0.001,
+             100, &flags.shape_scale),
+      Text("contents", "a file",
+           "Debian's Contents index, unpacked, for the shape paths",
+           &flags.contents),
       Number("rounds", "of each question", 1, 1'000, &flags.rounds),
       Number("slice_seconds", "of each slice of reads", 1, 3'600,
              &flags.slice_seconds),
@@ -169,9 +186,10 @@ absl::Status CheckTogether(const CompareFlags& flags,
         "--quick, --full and --ci exclude each other");
   }
   const std::vector<std::string> of_a_comparison = {
-      "--quick",         "--full",          "--ci",         "--engines",
-      "--parts",         "--read_keys",     "--write_keys", "--rounds",
-      "--slice_seconds", "--real_megabytes"};
+      "--quick",         "--full",           "--ci",         "--engines",
+      "--parts",         "--read_keys",      "--write_keys", "--rounds",
+      "--slice_seconds", "--real_megabytes", "--shapes",     "--shape_scale",
+      "--contents"};
   if (flags.calibrate) {
     std::vector<std::string> others = of_a_comparison;
     std::erase(others, "--read_keys");  // It is of a size, too.
@@ -208,6 +226,16 @@ absl::Status CheckTogether(const CompareFlags& flags,
     }
   }
   return absl::OkStatus();
+}
+
+void PlanShapes(const CompareFlags& flags, Plan& plan) {
+  if (!flags.shapes.empty()) plan.shapes = flags.shapes;
+  if (flags.shape_scale > 0) plan.shape_scale = flags.shape_scale;
+  if (flags.rounds > 0) plan.shape_rounds = flags.rounds;
+  plan.contents_index = flags.contents;
+  std::erase_if(plan.shape_engines, [&plan](const std::string& engine) {
+    return !Has(plan.engines, engine);
+  });
 }
 
 }  // namespace
@@ -252,7 +280,8 @@ Plan PlanOf(const CompareFlags& flags) {
   }
   plan.altered = flags.read_keys > 0 || flags.write_keys > 0 ||
                  flags.real_megabytes > 0 || flags.rounds > 0 ||
-                 flags.slice_seconds > 0;
+                 flags.slice_seconds > 0 || flags.shape_scale > 0 ||
+                 !flags.shapes.empty();
   if (flags.read_keys > 0) plan.read_keys = flags.read_keys;
   if (flags.write_keys > 0) plan.write_keys = flags.write_keys;
   if (flags.real_megabytes > 0) {
@@ -262,6 +291,7 @@ Plan PlanOf(const CompareFlags& flags) {
   if (flags.slice_seconds > 0) {
     plan.slice_seconds = static_cast<double>(flags.slice_seconds);
   }
+  PlanShapes(flags, plan);
   if (!flags.parts.empty()) {
     const auto has = [&flags](const std::string& part) {
       return Has(flags.parts, part);
@@ -273,6 +303,7 @@ Plan PlanOf(const CompareFlags& flags) {
     plan.latency = has("latency");
     if (!has("uncached")) plan.uncached_keys = 0;
     if (!has("real")) plan.real_bytes = 0;
+    if (!has("shapes")) plan.shapes.clear();
     if (!has("sustained")) plan.sustained_seconds = 0;
     if (!has("ycsb")) plan.ycsb_records = 0;
     if (!has("large")) plan.large_bytes = 0;

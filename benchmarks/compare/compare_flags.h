@@ -36,6 +36,9 @@ struct CompareFlags {
   uint64_t real_megabytes = 0;
   uint64_t rounds = 0;
   uint64_t slice_seconds = 0;
+  std::vector<std::string> shapes;
+  double shape_scale = 0;
+  std::string contents;
 };
 
 // kInvalidArgument: an unknown flag, a bad value, or flags that exclude each

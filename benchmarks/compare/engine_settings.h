@@ -4,9 +4,12 @@
 #ifndef LISSOM_BENCHMARKS_COMPARE_ENGINE_SETTINGS_H_
 #define LISSOM_BENCHMARKS_COMPARE_ENGINE_SETTINGS_H_
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "benchmarks/bench/engine.h"
 
@@ -16,6 +19,23 @@ enum class Codec {
   kNone,
   kFast,  // lissom's default compression; LZ4 for RocksDB.
   kZstd,  // zstd level 1 for all tables.
+};
+
+// Orders keys whose last 8 bytes are a version: by the rest, and then with the
+// highest version first.
+inline int CompareVersionedKeys(std::string_view a, std::string_view b) {
+  const size_t a_row = a.size() - std::min<size_t>(a.size(), 8);
+  const size_t b_row = b.size() - std::min<size_t>(b.size(), 8);
+  const int order = a.substr(0, a_row).compare(b.substr(0, b_row));
+  return order != 0 ? order : b.substr(b_row).compare(a.substr(a_row));
+}
+inline constexpr char kVersionedKeysName[] = "bench.VersionedKeys";
+
+// What the program of a shape (shapes.h) sets.
+struct ShapeSettings {
+  size_t prefix_bytes = 0;  // Of the prefixes in filters; 0: there are none.
+  bool versioned_keys = false;  // The order is that of CompareVersionedKeys.
+  bool disable_wal = false;
 };
 
 struct EngineSettings {
@@ -39,6 +59,9 @@ struct EngineSettings {
   int level0_trigger = 4;      // The tables in level 0 that start a compaction.
   // RocksDB must be opened for one kind.
   std::optional<Transactions> transactions = std::nullopt;
+  // Implies `defaults`, but RocksDB gets LZ4 and filters, as in most programs.
+  // Only lissom and RocksDB use it.
+  std::optional<ShapeSettings> shape = std::nullopt;
 };
 
 }  // namespace lissom::bench

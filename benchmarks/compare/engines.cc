@@ -14,6 +14,7 @@
 #include "benchmarks/compare/lmdb_engine.h"
 #include "benchmarks/compare/null_engine.h"
 #include "benchmarks/compare/rocksdb_engine.h"
+#include "lissom/comparator.h"
 #include "lissom/db.h"
 #include "lissom/version.h"
 #include "util/status_macros.h"
@@ -29,13 +30,35 @@ constexpr std::string_view kMapped = "-mapped";
 constexpr std::string_view kMappedTables = "-mmap";
 constexpr size_t kMinBlobBytes = 1024;  // Below the values of the part `large`.
 
+// Like the comparators of most programs, it has none of the optional functions.
+class VersionedKeysComparator final : public Comparator {
+ public:
+  int Compare(std::string_view a, std::string_view b) const override {
+    return CompareVersionedKeys(a, b);
+  }
+  std::string_view Name() const override { return kVersionedKeysName; }
+};
+
+void SetLissomShape(const ShapeSettings& shape, LissomSettings& lissom) {
+  lissom.disable_wal = shape.disable_wal;
+  if (shape.prefix_bytes > 0) {
+    lissom.options.prefix_extractor =
+        PrefixExtractor::FixedLength(shape.prefix_bytes);
+  }
+  if (shape.versioned_keys) {
+    lissom.options.comparator = std::make_shared<VersionedKeysComparator>();
+  }
+}
+
 absl::StatusOr<std::unique_ptr<Engine>> OpenLissomAlike(
     const EngineSettings& settings) {
   LissomSettings lissom;
   Options& options = lissom.options;
   options.create_if_missing = true;
   options.block_cache_size = settings.cache_size;
-  if (!settings.defaults) {
+  if (settings.shape.has_value()) {
+    SetLissomShape(*settings.shape, lissom);
+  } else if (!settings.defaults) {
     options.write_buffer_size = settings.write_buffer_size;
     options.max_write_buffer_number = static_cast<int>(settings.write_buffers);
     options.block_size = settings.block_size;

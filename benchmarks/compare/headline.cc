@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "benchmarks/compare/charts.h"
 #include "benchmarks/compare/page.h"
+#include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
 #include "benchmarks/compare/svg.h"
 #include "src/tools/terminal.h"
@@ -35,12 +36,6 @@ std::string SizeSentence(const Result& result) {
   return absl::StrFormat(
       "The tables of the JSON rows take %.2f times RocksDB's bytes (%s : %s).",
       SizeRatioOf(result, *ours), SizeText(*ours), SizeText(*theirs));
-}
-
-std::string RangeText(const Spread& ratio) {
-  if (ratio.count == 0) return "";
-  return absl::StrFormat("%.2f (%.2f - %.2f)", ratio.median, ratio.least,
-                         ratio.most);
 }
 
 // The bytes that `engine` wrote for a cell, divided by the anchor's.
@@ -88,6 +83,16 @@ std::string RealText(const Result& result) {
     });
   }
   return table.ToString();
+}
+
+std::string ShapesText(const Result& result) {
+  std::string text;
+  for (const ShapeTable& shapes : ShapeTables(result)) {
+    tools::Table table(shapes.header);
+    for (const std::vector<std::string>& row : shapes.rows) table.AddRow(row);
+    absl::StrAppend(&text, shapes.title, "\n", table.ToString());
+  }
+  return text;
 }
 
 }  // namespace
@@ -180,7 +185,7 @@ std::string ToText(const Result& result) {
     }
     table.AddRow(std::move(row));
   }
-  return table.ToString() + RealText(result);
+  return table.ToString() + RealText(result) + ShapesText(result);
 }
 
 }  // namespace lissom::bench

@@ -24,9 +24,11 @@
 #include "benchmarks/bench/worker.h"
 #include "benchmarks/bench/workload.h"
 #include "benchmarks/compare/child.h"
+#include "benchmarks/compare/directory_size.h"
 #include "benchmarks/compare/engines.h"
 #include "benchmarks/compare/offered_load.h"
 #include "benchmarks/compare/real_workloads.h"
+#include "benchmarks/compare/shapes.h"
 #include "benchmarks/compare/shuffle.h"
 #include "src/tools/child_process.h"
 #include "util/status_macros.h"
@@ -69,20 +71,6 @@ uint64_t PeakMemory() { return NumberIn("/proc/self/status", "VmHWM:") * 1024; }
 void ForgetPeakMemory() {
   malloc_trim(0);
   std::ofstream("/proc/self/clear_refs") << "5";  // See proc(5).
-}
-
-void CountFiles(const std::string& path, Reply* reply) {
-  std::error_code error;  // Files may go while they are counted.
-  std::filesystem::recursive_directory_iterator entry(path, error);
-  for (; !error && entry != std::filesystem::recursive_directory_iterator();
-       entry.increment(error)) {
-    std::error_code gone;
-    const uint64_t bytes =
-        entry->is_regular_file(gone) && !gone ? entry->file_size(gone) : 0;
-    if (gone) continue;
-    reply->disk_bytes += bytes;
-    if (entry->path().extension() == ".sst") reply->table_bytes += bytes;
-  }
 }
 
 Settings SettingsOf(const Request& request) {
@@ -161,7 +149,10 @@ Reply Host::Handle(const Request& request) {
   if (reply.seconds == 0) reply.seconds = SecondsSince(start);
   reply.cpu_seconds = CpuSeconds() - cpu;
   reply.written_bytes = std::max(WrittenBytes(), written) - written;
-  CountFiles(opened_.path, &reply);
+  const DirectorySize size = SizeOfDirectory(opened_.path);
+  reply.disk_bytes = size.file_bytes;
+  reply.table_bytes = size.table_bytes;
+  reply.memory_before_open = memory_before_open_;
   reply.peak_memory = PeakMemory();
   return reply;
 }
@@ -172,6 +163,10 @@ absl::Status Host::Do(const Request& request, Reply* reply) {
   if (engine_ == nullptr) {
     return absl::FailedPreconditionError(
         absl::StrCat("'", request.what, "' without an open engine"));
+  }
+  if (request.what == "phase") {
+    return RunPhase(*engine_, real_data_.has_value() ? &*real_data_ : nullptr,
+                    request, reply);
   }
   if (real_data_.has_value()) {
     const RealData& data = *real_data_;
@@ -233,6 +228,10 @@ absl::Status Host::Open(const Request& request) {
                                 ? Transactions::kLocks
                                 : Transactions::kOptimistic;
   }
+  if (!request.shape.empty()) {
+    LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(request.shape));
+    settings.shape = shape->settings;
+  }
   if (request.cache_size > 0) settings.cache_size = request.cache_size;
   if (request.write_buffer_size > 0) {
     settings.write_buffer_size = request.write_buffer_size;
@@ -242,6 +241,7 @@ absl::Status Host::Open(const Request& request) {
     LISSOM_ASSIGN_OR_RETURN(real_data_, RealData::Read(request.real_data));
   }
   ForgetPeakMemory();
+  memory_before_open_ = NumberIn("/proc/self/status", "VmRSS:") * 1024;
   written_before_open_ = BytesOfWriteCalls();
   LISSOM_ASSIGN_OR_RETURN(engine_, OpenEngine(request.engine, settings));
   opened_ = request;

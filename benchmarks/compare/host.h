@@ -36,6 +36,7 @@ class Host {
   std::optional<RealData> real_data_;  // That the last open has named.
   Request opened_;                     // How the engine was opened last.
   uint64_t written_before_open_ = 0;   // By the write calls of the process.
+  uint64_t memory_before_open_ = 0;
 };
 
 // Handles what comes over `socket` until the other side has gone.

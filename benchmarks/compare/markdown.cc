@@ -9,8 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "benchmarks/compare/charts.h"
 #include "benchmarks/compare/page.h"
+#include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
 #include "src/tools/terminal.h"
 
@@ -248,6 +250,23 @@ std::string MemoryTable(const Result& result) {
   return table.Text("### Memory", "MiB at the peak");
 }
 
+std::string ShapesMarkdown(const Result& result) {
+  std::string text;
+  for (const ShapeTable& shapes : ShapeTables(result)) {
+    MarkdownTable table;
+    for (const std::vector<std::string>& row : shapes.rows) {
+      for (size_t x = 1; x < row.size(); ++x) {
+        table.Set(row[0], shapes.header[x], row[x]);
+      }
+    }
+    text += table.Text("#### " + shapes.title, shapes.header[0].c_str());
+  }
+  if (text.empty()) return "";
+  // These are the signs of the other tables.
+  absl::StrReplaceAll({{"| x ", "| ÷ "}, {" - ", "–"}, {"*", "\\*"}}, &text);
+  return "### Bytes and means of the shapes\n\n" + text;
+}
+
 }  // namespace
 
 std::string ToMarkdown(const Result& result) {
@@ -264,7 +283,7 @@ std::string ToMarkdown(const Result& result) {
                          "for each byte put, with the log"),
       AmplificationTable(result, &AmplificationSummary::space,
                          "### Bytes on disk", "for each live byte"),
-      SizeTable(result), MemoryTable(result));
+      SizeTable(result), MemoryTable(result), ShapesMarkdown(result));
 }
 
 }  // namespace lissom::bench

@@ -23,11 +23,12 @@ std::string Bench::PathOf(const std::string& name) const {
 }
 
 absl::StatusOr<std::unique_ptr<Child>> Bench::Start(const std::string& engine,
-                                                    const std::string& name) {
+                                                    const std::string& name,
+                                                    const Request& from) {
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<Child> child,
                           Child::Start(program_, engine));
   own_.push_back(child->pid());
-  LISSOM_RETURN_IF_ERROR(Open(*child, name, /*fresh=*/true));
+  LISSOM_RETURN_IF_ERROR(Open(*child, name, /*fresh=*/true, from));
   return child;
 }
 

@@ -37,8 +37,10 @@ class Bench {
         directory_(std::move(directory)) {}
 
   // A process with a fresh database of that engine, in a subdirectory `name`.
+  // `from` is as in Open.
   absl::StatusOr<std::unique_ptr<Child>> Start(const std::string& engine,
-                                               const std::string& name);
+                                               const std::string& name,
+                                               const Request& from = {});
   // Ends the process and removes what is in its directory.
   void End(std::unique_ptr<Child> child, const std::string& name);
 

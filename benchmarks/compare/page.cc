@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "benchmarks/compare/charts.h"
+#include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
 #include "src/tools/markup.h"
 #include "src/tools/terminal.h"
@@ -328,6 +329,33 @@ std::string SizeSection(const Result& result) {
                    "")}));
 }
 
+std::string ShapeSection(const Result& result) {
+  std::string html;
+  const auto add_row = [&html](const char* tag,
+                               const std::vector<std::string>& fields) {
+    html += "<tr>";
+    for (const std::string& field : fields) {
+      absl::StrAppend(&html, "<", tag, ">", EscapeMarkup(field), "</", tag,
+                      ">");
+    }
+    html += "</tr>\n";
+  };
+  for (const ShapeTable& table : ShapeTables(result)) {
+    absl::StrAppend(&html, "<h3>", EscapeMarkup(table.title),
+                    "</h3>\n<div class=\"wide\"><table>");
+    add_row("th", table.header);
+    for (const std::vector<std::string>& row : table.rows) add_row("td", row);
+    html += "</table></div>\n";
+  }
+  if (html.empty()) return "";
+  return absl::StrCat(
+      "<h2>Bytes and means of the shapes</h2>\n<p>Less is better, except for "
+      "speed. Files are the whole directory, with logs and reserve, and the "
+      "allocated space is what du shows. Peaks are those of the open "
+      "database.</p>\n",
+      html);
+}
+
 // Processor time of the cells of some groups.
 std::string CpuFigure(const Result& result, std::string_view title,
                       const std::vector<std::string_view>& groups) {
@@ -440,8 +468,8 @@ std::string ToHtml(const Result& result) {
       ToAbsl(kPageStyle), ChartStyle(), "</style>\n</head>\n<body>\n",
       Head(result), Tiles(result), RatioSection(result), TimeSection(result),
       LatencySection(result), BytesSection(result), SizeSection(result),
-      CostSection(result), FigureTable(result), MethodSection(result),
-      "</body>\n</html>\n");
+      ShapeSection(result), CostSection(result), FigureTable(result),
+      MethodSection(result), "</body>\n</html>\n");
 }
 
 }  // namespace lissom::bench

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
+#include "benchmarks/compare/shapes.h"
 #include "src/tools/terminal.h"
 #include "util/strings.h"
 
@@ -16,6 +17,7 @@ std::string_view ModeName(Mode mode) {
 
 Plan PlanFor(Mode mode) {
   Plan plan{.mode = mode, .engines = {"lissom", "rocksdb", "leveldb", "null"}};
+  plan.shapes = ShapeNames();
   switch (mode) {
     case Mode::kCi:
       plan.engines = {"lissom", "rocksdb", "leveldb", "lmdb", "null"};
@@ -23,6 +25,8 @@ Plan PlanFor(Mode mode) {
       plan.uncached_keys = 5'000;
       plan.uncached_cache_size = uint64_t{256} << 10;
       plan.real_bytes = 1'000'000;
+      plan.shape_scale = 0.002;
+      plan.shape_rounds = 1;
       plan.synced_writes = 20;
       plan.rounds = 1;
       plan.slice_operations = 20'000;
@@ -37,6 +41,8 @@ Plan PlanFor(Mode mode) {
       plan.read_keys = plan.write_keys = plan.uncached_keys = 1'000'000;
       plan.uncached_cache_size = uint64_t{8} << 20;
       plan.real_bytes = 40'000'000;
+      plan.shape_scale = 0.1;
+      plan.shape_rounds = 2;
       plan.synced_writes = 2'000;
       plan.rounds = 2;
       plan.slice_seconds = 1;

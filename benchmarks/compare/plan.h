@@ -57,6 +57,11 @@ struct Plan {
   std::string package_index = {};  // A file; empty: what apt knows.
   std::string headers_directory = "/usr/include";
   uint64_t large_bytes = 0;  // Of data, at each size of large values.
+  std::vector<std::string> shapes = {};  // Empty: that part is left out.
+  std::vector<std::string> shape_engines = {"lissom", "rocksdb"};
+  double shape_scale = 1;
+  uint64_t shape_rounds = 3;
+  std::string contents_index = {};  // A file, for the shape `paths`.
   // Those that only a full comparison has.
   double sustained_seconds = 0;
   uint64_t full_rounds = 3;  // Of ycsb, large and beyond.

@@ -17,6 +17,7 @@ void Fields(Request& r, Visit visit) {
   visit("codec", r.codec);
   visit("empty_level0", r.empty_level0);
   visit("real_data", r.real_data);
+  visit("shape", r.shape);
   visit("workload", r.workload);
   visit("keys", r.keys);
   visit("operations", r.operations);
@@ -29,6 +30,7 @@ void Fields(Request& r, Visit visit) {
   visit("seed", r.seed);
   visit("rate", r.rate);
   visit("interval_seconds", r.interval_seconds);
+  visit("scale", r.scale);
 }
 
 template <typename Visit>
@@ -45,6 +47,8 @@ void Fields(Reply& r, Visit visit) {
   visit("peak_memory", r.peak_memory);
   visit("series", r.series);
   visit("percentiles", r.percentiles);
+  visit("memory_before_open", r.memory_before_open);
+  visit("digest", r.digest);
 }
 
 namespace {

@@ -18,6 +18,7 @@ struct Request {
   // "open": the engine, with the settings below.
   // "load": puts all keys, each once, in a random order, in batches.
   // "run": the workload below, once, or again and again for some seconds.
+  // "phase": of a shape; then it waits for background work, without a flush.
   // "offer": gets or puts at a fixed load.
   // "settle": until flushes and compactions are done.
   // "compact": all tables, into the last level.
@@ -39,9 +40,11 @@ struct Request {
   // A file of RealData, which "load" and "run" then use; empty: db_bench's
   // data.
   std::string real_data;
+  std::string shape;  // Also of "phase". The engine gets its settings.
 
-  // --- load, run, offer
+  // --- load, run, offer, phase
   // Of offer: "get" or "put". Of open: the transactions that will run, if any.
+  // Of phase: its name.
   std::string workload;
   uint64_t keys = 0;
   uint64_t operations = 0;  // Of each thread; 0: as many as keys.
@@ -54,6 +57,7 @@ struct Request {
   uint64_t seed = 0;
   double rate = 0;              // Operations a second, of offer.
   double interval_seconds = 0;  // Of the series; 0: none is wanted.
+  double scale = 1;             // Of the counts of a phase.
 };
 
 struct Reply {
@@ -69,6 +73,8 @@ struct Reply {
   uint64_t peak_memory = 0;    // Of the process, since the last open.
   std::vector<double> series;  // Operations a second.
   std::vector<Percentile> percentiles;
+  uint64_t memory_before_open = 0;  // The program and its real data.
+  uint64_t digest = 0;              // Of all that a phase has read.
 };
 
 std::string Encode(const Request& request);

@@ -41,6 +41,8 @@ class RealData {
   // The result is a view of `buffer`.
   std::string_view Key(uint64_t entry, std::string& buffer) const;
   std::string_view Value(uint64_t entry) const;
+  // The key without the number of a copy. Requires: record < records().
+  std::string_view RecordKey(uint64_t record) const;
 
   // The bytes of the keys and values of the first `entries` entries.
   uint64_t BytesOf(uint64_t entries) const;
@@ -55,7 +57,6 @@ class RealData {
 
   RealData() = default;
   void Add(std::string_view key, std::string_view value);
-  std::string_view RecordKey(uint64_t record) const;
 
   // Keys are apart from values, so that a reader who needs only keys takes
   // little of the processor's cache from the engine.

@@ -40,16 +40,34 @@ std::string JsonRowOf(std::string_view stanza) {
   return Dump(row);
 }
 
-absl::Status AddPieces(const std::filesystem::path& path,
-                       const std::string& name, RealData::Records& records) {
-  constexpr size_t kMinPieceBytes = 200;
-  const std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return absl::FailedPreconditionError("cannot read " + path.string());
+// Adds the files below `directory`/`name`, by their paths from `directory`.
+absl::Status ReadHeaders(const std::string& directory, const char* name,
+                         RealData::Records& files) {
+  namespace fs = std::filesystem;
+  const fs::path folder = fs::path(directory) / name;
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(folder, error);
+       !error && entry != fs::recursive_directory_iterator();
+       entry.increment(error)) {
+    std::error_code ignored;  // Then it is not a regular file.
+    if (!fs::is_regular_file(entry->symlink_status(ignored))) continue;
+    const fs::path& path = entry->path();
+    const std::ifstream file(path, std::ios::binary);
+    if (!file) {
+      return absl::FailedPreconditionError("cannot read " + path.string());
+    }
+    std::ostringstream text;
+    text << file.rdbuf();
+    files.emplace(path.lexically_relative(directory).string(), text.str());
   }
-  std::ostringstream stream;
-  stream << file.rdbuf();
-  const std::string text = stream.str();
+  if (!error) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(folder.string(), ": ", error.message()));
+}
+
+void AddPieces(const std::string& name, const std::string& text,
+               RealData::Records& records) {
+  constexpr size_t kMinPieceBytes = 200;
   for (size_t at = 0; at < text.size();) {
     const size_t gap = text.find("\n\n", at + kMinPieceBytes - 2);
     const size_t end = std::min(gap, text.size()) + 2;
@@ -57,7 +75,6 @@ absl::Status AddPieces(const std::filesystem::path& path,
                     text.substr(at, end - at));
     at = end;
   }
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -81,27 +98,47 @@ RealData::Records PackageEntries(const tools::PackageIndex& index) {
 // The other headers differ from machine to machine, and some packages have
 // many copies of a file next to each other.
 absl::StatusOr<RealData::Records> HeaderPieces(const std::string& directory) {
-  namespace fs = std::filesystem;
+  RealData::Records files;
+  LISSOM_RETURN_IF_ERROR(ReadHeaders(directory, "c++", files));
+  LISSOM_RETURN_IF_ERROR(ReadHeaders(directory, "linux", files));
   RealData::Records records;
-  for (const char* name : {"c++", "linux"}) {
-    const fs::path folder = fs::path(directory) / name;
-    std::error_code error;
-    for (fs::recursive_directory_iterator file(folder, error);
-         !error && file != fs::recursive_directory_iterator();
-         file.increment(error)) {
-      std::error_code ignored;  // Then it is not a regular file.
-      if (!fs::is_regular_file(file->symlink_status(ignored))) continue;
-      LISSOM_RETURN_IF_ERROR(AddPieces(
-          file->path(), file->path().lexically_relative(directory).string(),
-          records));
-    }
-    if (error) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(folder.string(), ": ", error.message()));
-    }
-  }
+  for (const auto& [name, text] : files) AddPieces(name, text, records);
   if (records.empty()) {
     return absl::FailedPreconditionError(directory + " has no headers");
+  }
+  return records;
+}
+
+absl::StatusOr<RealData::Records> WholeHeaders(const std::string& directory) {
+  RealData::Records files;
+  LISSOM_RETURN_IF_ERROR(ReadHeaders(directory, "c++", files));
+  std::erase_if(files, [](const auto& file) {
+    return file.second.size() <= 1000 || file.second.size() >= 65536;
+  });
+  if (files.empty()) {
+    return absl::FailedPreconditionError(directory + " has no headers");
+  }
+  return files;
+}
+
+absl::StatusOr<RealData::Records> PackagePaths(const std::string& contents,
+                                               uint64_t max_count) {
+  if (contents.empty()) {
+    return absl::FailedPreconditionError("it needs --contents=FILE");
+  }
+  std::ifstream file(contents);
+  RealData::Records records;
+  std::string line;
+  while (records.size() < max_count && std::getline(file, line)) {
+    // A path may have blanks, too.
+    const size_t blank = line.find_last_of(" \t");
+    const size_t last = line.find_last_not_of(" \t", blank);
+    if (blank == std::string::npos || last == std::string::npos) continue;
+    records.emplace_hint(records.end(), line.substr(0, last + 1),
+                         line.substr(blank + 1));
+  }
+  if (records.empty() || file.bad()) {
+    return absl::FailedPreconditionError("cannot read paths from " + contents);
   }
   return records;
 }

@@ -32,7 +32,8 @@ struct Sample {
   bool busy = false;       // Thrown away: too much of that.
 };
 
-// One question, asked of each engine in turn.
+// One question, asked of each engine in turn. Its unit is operations a second;
+// in the group "shapes" that is a second of processor time.
 struct Cell {
   std::string id;     // "readrandom".
   std::string title;  // "Random reads".
@@ -96,6 +97,18 @@ struct Memory {
   double peak_bytes = 0;
 };
 
+// The bytes of one run of a shape, from its open to its close.
+struct ShapeBytes {
+  std::string engine;
+  std::string shape;
+  uint64_t round = 0;
+  uint64_t written = 0;         // With the log.
+  uint64_t closed_files = 0;    // The lengths of all files after the close.
+  uint64_t peak_files = 0;      // The maximum of that sum while it was open.
+  uint64_t peak_allocated = 0;  // The maximum of what du shows.
+  uint64_t peak_memory = 0;     // Resident, above that before the open.
+};
+
 struct Fact {
   std::string name;
   std::string value;
@@ -125,6 +138,7 @@ struct Result {
   std::vector<Amplification> amplifications;
   std::vector<TableSize> table_sizes;
   std::vector<Memory> memory;
+  std::vector<ShapeBytes> shape_bytes;  // The runs of a shape are together.
   std::vector<std::string> notes;  // What was left out or fell short, and why.
 };
 

@@ -78,6 +78,18 @@ void Fields(Memory& m, Visit visit) {
 }
 
 template <typename Visit>
+void Fields(ShapeBytes& s, Visit visit) {
+  visit("engine", s.engine);
+  visit("shape", s.shape);
+  visit("round", s.round);
+  visit("written", s.written);
+  visit("closed_files", s.closed_files);
+  visit("peak_files", s.peak_files);
+  visit("peak_allocated", s.peak_allocated);
+  visit("peak_memory", s.peak_memory);
+}
+
+template <typename Visit>
 void Fields(Fact& f, Visit visit) {
   visit("name", f.name);
   visit("value", f.value);
@@ -119,6 +131,7 @@ void Fields(Result& r, Visit visit) {
   visit("amplifications", r.amplifications);
   visit("table_sizes", r.table_sizes);
   visit("memory", r.memory);
+  visit("shape_bytes", r.shape_bytes);
   visit("notes", r.notes);
 }
 
@@ -148,6 +161,8 @@ absl::StatusOr<Result> FromJson(std::string_view text) {
   }
   // Results of 0.3.0 and before do not have this member.
   if (!json.contains("table_sizes")) json["table_sizes"] = Json::array();
+  // Nor do those of 0.4.0 have this one.
+  if (!json.contains("shape_bytes")) json["shape_bytes"] = Json::array();
   Result result;
   LISSOM_RETURN_IF_ERROR(ReadFields(json, "result", result));
   return result;

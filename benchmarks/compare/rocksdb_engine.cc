@@ -1,12 +1,14 @@
 #include "benchmarks/compare/rocksdb_engine.h"
 
 #include <dlfcn.h>
+#include <rocksdb/c.h>
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/iterator.h>
 #include <rocksdb/options.h>
 #include <rocksdb/perf_level.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/backup_engine.h>
@@ -104,10 +106,37 @@ rocksdb::BlockBasedTableOptions ParityTable(const EngineSettings& settings) {
   return table;
 }
 
+// A subclass of ours would not link with a RocksDB that is built without RTTI,
+// as its releases are by default. The comparator of the C interface is a
+// subclass inside the library.
+const rocksdb::Comparator* VersionedKeysOrder() {
+  static const rocksdb_comparator_t* const order = rocksdb_comparator_create(
+      nullptr, [](void*) {},
+      [](void*, const char* a, size_t a_size, const char* b, size_t b_size) {
+        return CompareVersionedKeys({a, a_size}, {b, b_size});
+      },
+      [](void*) { return kVersionedKeysName; });
+  return reinterpret_cast<const rocksdb::Comparator*>(order);
+}
+
+rocksdb::Options ShapeOptions(const ShapeSettings& shape) {
+  rocksdb::Options options;
+  options.compression = rocksdb::kLZ4Compression;
+  if (shape.prefix_bytes > 0) {
+    options.prefix_extractor.reset(
+        rocksdb::NewFixedPrefixTransform(shape.prefix_bytes));
+  }
+  if (shape.versioned_keys) options.comparator = VersionedKeysOrder();
+  return options;
+}
+
 rocksdb::Options OptionsFor(const EngineSettings& settings) {
   rocksdb::Options options;
   rocksdb::BlockBasedTableOptions table;
-  if (!settings.defaults) {
+  if (settings.shape.has_value()) {
+    options = ShapeOptions(*settings.shape);
+    table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  } else if (!settings.defaults) {
     options = ParityOptions(settings);
     table = ParityTable(settings);
   }
@@ -137,6 +166,11 @@ class RocksDbCursor final : public Cursor {
     if (it_->Valid()) return true;
     LISSOM_RETURN_IF_ERROR(ToStatus(it_->status()));
     return false;
+  }
+
+  absl::Status SeekForPrev(std::string_view key) override {
+    it_->SeekForPrev(ToSlice(key));
+    return it_->Valid() ? absl::OkStatus() : ToStatus(it_->status());
   }
 
   absl::Status SeekToEnd(Direction direction) override {
@@ -172,8 +206,11 @@ class RocksDbCursor final : public Cursor {
 
 class RocksDbSession final : public Session {
  public:
-  RocksDbSession(rocksdb::DB& db, std::optional<Transactions> transactions)
-      : db_(db), transactions_(transactions) {}
+  RocksDbSession(rocksdb::DB& db, const EngineSettings& settings)
+      : db_(db),
+        transactions_(settings.transactions),
+        disable_wal_(settings.shape.has_value() &&
+                     settings.shape->disable_wal) {}
 
   void Put(std::string_view key, std::string_view value) override {
     Collected(batch_.Put(ToSlice(key), ToSlice(value)));
@@ -191,6 +228,7 @@ class RocksDbSession final : public Session {
     QuietThread();
     rocksdb::WriteOptions options;
     options.sync = sync;
+    options.disableWAL = disable_wal_;
     rocksdb::Status status = std::exchange(collected_, {});
     if (status.ok()) status = db_.Write(options, &batch_);
     batch_.Clear();
@@ -236,6 +274,14 @@ class RocksDbSession final : public Session {
   absl::StatusOr<std::unique_ptr<Cursor>> NewCursor() override {
     QuietThread();
     return std::make_unique<RocksDbCursor>(db_.NewIterator(read_));
+  }
+
+  absl::StatusOr<std::unique_ptr<Cursor>> NewPrefixCursor(
+      std::string_view /*prefix*/) override {
+    QuietThread();
+    rocksdb::ReadOptions options;
+    options.prefix_same_as_start = true;
+    return std::make_unique<RocksDbCursor>(db_.NewIterator(options));
   }
 
   absl::StatusOr<bool> Transact(Transactions kind,
@@ -301,6 +347,7 @@ class RocksDbSession final : public Session {
 
   rocksdb::DB& db_;
   const std::optional<Transactions> transactions_;
+  const bool disable_wal_;
   std::unique_ptr<rocksdb::Transaction> transaction_;
   bool quiet_ = false;
   const rocksdb::ReadOptions read_;  // Checksums are verified by default.
@@ -333,13 +380,13 @@ class RocksDbTableWriter final : public TableWriter {
 
 class RocksDbEngine final : public Engine {
  public:
-  RocksDbEngine(rocksdb::DB* db, std::optional<Transactions> transactions)
-      : db_(db), transactions_(transactions) {}
+  RocksDbEngine(rocksdb::DB* db, EngineSettings settings)
+      : db_(db), settings_(std::move(settings)) {}
 
   std::string_view name() const override { return "rocksdb"; }
 
   std::unique_ptr<Session> NewSession() override {
-    return std::make_unique<RocksDbSession>(*db_, transactions_);
+    return std::make_unique<RocksDbSession>(*db_, settings_);
   }
 
   absl::Status Flush() override {
@@ -352,7 +399,6 @@ class RocksDbEngine final : public Engine {
     constexpr std::string_view kBusy[] = {
         "rocksdb.mem-table-flush-pending", "rocksdb.num-running-flushes",
         "rocksdb.compaction-pending", "rocksdb.num-running-compactions"};
-    LISSOM_RETURN_IF_ERROR(Flush());
     for (int quiet = 0; quiet < 2;) {
       uint64_t busy = 0;
       for (const std::string_view name : kBusy) {
@@ -420,7 +466,7 @@ class RocksDbEngine final : public Engine {
 
  private:
   std::unique_ptr<rocksdb::DB> db_;
-  const std::optional<Transactions> transactions_;
+  const EngineSettings settings_;
 };
 
 rocksdb::Status OpenPlain(const rocksdb::Options& options,
@@ -464,7 +510,7 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenRocksDb(
   }
   rocksdb::DB* db = nullptr;
   LISSOM_RETURN_IF_ERROR(ToStatus(OpenFor(settings, options, &db)));
-  return std::make_unique<RocksDbEngine>(db, settings.transactions);
+  return std::make_unique<RocksDbEngine>(db, settings);
 }
 
 std::string RocksDbVersion() {

@@ -68,6 +68,12 @@ std::vector<RatioRow> RatioRows(const std::vector<const Cell*>& cells,
   return rows;
 }
 
+std::string RangeText(const Spread& ratio) {
+  if (ratio.count == 0) return "";
+  return absl::StrFormat("%.2f (%.2f - %.2f)", ratio.median, ratio.least,
+                         ratio.most);
+}
+
 std::vector<LatencyCurve> CurvesOf(const Result& result,
                                    std::string_view operation) {
   std::vector<std::string> engines;

@@ -51,6 +51,7 @@ inline constexpr CellGroup kCellGroups[] = {
     {"read", "Reading"},
     {"uncached", "Reading more than the cache holds"},
     {"real", "Real data, more than the cache holds"},
+    {"shapes", "Shapes of programs"},
     {"ycsb", "YCSB"},
     {"large", "Large values"},
     {"features", "Transactions, ingestion and backups"},
@@ -66,6 +67,9 @@ std::vector<const Cell*> CellsOf(const Result& result, std::string_view group);
 // One row a cell that both engines took part in.
 std::vector<RatioRow> RatioRows(const std::vector<const Cell*>& cells,
                                 std::string_view other);
+
+// "1.50 (1.25 - 2.00)": median, minimum and maximum. Empty without a ratio.
+std::string RangeText(const Spread& ratio);
 
 // The percentiles of an operation, each the median of its runs: undisturbed
 // ones, unless there are none.

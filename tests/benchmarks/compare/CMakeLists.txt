@@ -14,11 +14,13 @@ lissom_test(real_data_test DEPS lissom::compare_driver THREADS)
 # These tests start the program lissom_compare.
 lissom_test(full_parts_test DEPS lissom::compare_driver THREADS)
 lissom_test(compare_real_test DEPS lissom::compare_driver THREADS)
+lissom_test(compare_shapes_test DEPS lissom::compare_driver THREADS)
 lissom_test(lissom_compare_test DEPS lissom::child_process lissom::compare_result THREADS)
 add_dependencies(benchmarks_compare_full_parts_test lissom_compare)
 add_dependencies(benchmarks_compare_compare_real_test lissom_compare)
+add_dependencies(benchmarks_compare_compare_shapes_test lissom_compare)
 add_dependencies(benchmarks_compare_lissom_compare_test lissom_compare)
-foreach(test result page full_parts compare_real lissom_compare)
+foreach(test result page full_parts compare_real compare_shapes lissom_compare)
   target_compile_definitions(benchmarks_compare_${test}_test PRIVATE
     LISSOM_TESTDATA="${PROJECT_SOURCE_DIR}/tests/testdata/compare"
     LISSOM_COMPARE_PROGRAM="$<TARGET_FILE:lissom_compare>")

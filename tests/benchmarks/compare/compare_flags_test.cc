@@ -33,7 +33,8 @@ TEST(CompareFlags, OtherSizesAreNotToBeQuotedAsTheMode) {
             "standard");
   for (const char* flag :
        {"--read_keys=5000", "--write_keys=5000", "--rounds=3",
-        "--slice_seconds=1", "--real_megabytes=9"}) {
+        "--slice_seconds=1", "--real_megabytes=9", "--shape_scale=2",
+        "--shapes=queue"}) {
     EXPECT_EQ(NameOf(PlanOf(*ParseCompareFlags({flag}))), "custom") << flag;
   }
 }
@@ -70,6 +71,21 @@ TEST(CompareFlags, RealDataRunAloneAtAnySizeOnAnyEngines) {
   }
 }
 
+TEST(CompareFlags, ShapesRunAloneAtAnyScale) {
+  const Plan plan = PlanOf(*ParseCompareFlags(
+      {"--parts=shapes", "--shapes=queue,paths", "--shape_scale=0.5",
+       "--rounds=7", "--contents=file", "--engines=lissom,lmdb"}));
+  EXPECT_EQ(plan.shapes, (Arguments{"queue", "paths"}));
+  EXPECT_EQ(plan.shape_scale, 0.5);
+  EXPECT_EQ(plan.shape_rounds, 7u);
+  EXPECT_EQ(plan.contents_index, "file");
+  EXPECT_EQ(plan.shape_engines, Arguments{"lissom"});
+  EXPECT_FALSE(plan.write || plan.read);
+  EXPECT_EQ(plan.uncached_keys + plan.real_bytes + plan.large_bytes, 0u);
+  EXPECT_EQ(PlanOf({}).shapes.size(), 8u);
+  EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--parts=real"})).shapes.empty());
+}
+
 TEST(CompareFlags, ServingIsSaidAlone) {
   EXPECT_TRUE(ParseCompareFlags({"--serve"})->serve);
   EXPECT_FALSE(ParseCompareFlags({"--serve", "--quick"}).ok());
@@ -86,7 +102,8 @@ TEST(CompareFlags, MistakesAreNamed) {
       "blobs,lissom-mapped,lissom-mmap,rocksdb-mmap,lissom-old,rocksdb-zstd";
   const std::string parts =
       "some of "
-      "write,read,latency,uncached,real,sustained,ycsb,large,beyond,features";
+      "write,read,latency,uncached,real,shapes,sustained,ycsb,large,beyond,"
+      "features";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help shows those there are"},
       {{"quick"}, "unknown flag 'quick'; --help shows those there are"},
@@ -106,6 +123,13 @@ TEST(CompareFlags, MistakesAreNamed) {
       {{"--rounds=1001"}, "--rounds wants a number from 1 to 1000, not '1001'"},
       {{"--rounds=-1"}, "--rounds wants a number from 1 to 1000, not '-1'"},
       {{"--rounds=two"}, "--rounds wants a number from 1 to 1000, not 'two'"},
+      {{"--shape_scale=0"},
+       "--shape_scale wants a number from 0.001 to 100, not '0'"},
+      {{"--shape_scale=nan"},
+       "--shape_scale wants a number from 0.001 to 100, not 'nan'"},
+      {{"--shapes=disk"},
+       "--shapes wants some of "
+       "chain,metrics,paths,edges,queue,state,versions,documents, not 'disk'"},
       {{"--pairs=1.5"}, "--pairs wants a number from 1 to 1000, not '1.5'"},
       {{"--read_keys=10"},
        "--read_keys wants a number from 1000 to 1000000000, not '10'"},

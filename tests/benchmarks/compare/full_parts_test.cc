@@ -139,6 +139,7 @@ TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
   plan_.engines = {"lissom", "rocksdb"};
   plan_.write = plan_.read = false;
   plan_.uncached_keys = plan_.real_bytes = 0;
+  plan_.shapes.clear();
   plan_.large_bytes = 1 << 20;  // "rocksdb-blobs" takes part in that.
   Reply reply;
   reply.operations = 1;

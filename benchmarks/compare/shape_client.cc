@@ -1,0 +1,87 @@
+#include "benchmarks/compare/shape_client.h"
+
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "util/hash.h"
+#include "util/status_macros.h"
+
+namespace lissom::bench {
+
+void ShapeClient::Put(std::string_view key, std::string_view value) {
+  if (!status_.ok()) return;
+  session_.Put(key, value);
+  CountChange();
+}
+
+void ShapeClient::Delete(std::string_view key) {
+  if (!status_.ok()) return;
+  session_.Delete(key);
+  CountChange();
+}
+
+void ShapeClient::CountChange() {
+  ++operations_;
+  if (++uncommitted_ == batch_size_) Commit();
+}
+
+void ShapeClient::Commit() {
+  status_ = session_.Commit(/*sync=*/false);
+  uncommitted_ = 0;
+}
+
+void ShapeClient::AddToDigest(std::string_view bytes) {
+  digest_ = Hash64(bytes, digest_);
+}
+
+std::string_view ShapeClient::Get(std::string_view key) {
+  if (!status_.ok()) return {};
+  const absl::StatusOr<Found> found = session_.Get(key);
+  if (!found.ok()) {
+    status_ = found.status();
+    return {};
+  }
+  ++operations_;
+  found_ += found->entries;
+  const std::string_view value = found->entries > 0 ? session_.value() : "";
+  AddToDigest(value);
+  return value;
+}
+
+void ShapeClient::Scan(const Range& range) {
+  if (!status_.ok()) return;
+  const uint64_t found_before = found_;
+  status_ = ReadRange(range);
+  operations_ += range.prefix.empty() ? found_ - found_before : 1;
+}
+
+absl::Status ShapeClient::ReadRange(const Range& range) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<Cursor> cursor,
+                          range.use_prefix_filter
+                              ? session_.NewPrefixCursor(range.prefix)
+                              : session_.NewCursor());
+  LISSOM_RETURN_IF_ERROR(range.direction == Direction::kForward
+                             ? cursor->Seek(range.from).status()
+                             : cursor->SeekForPrev(range.from));
+  for (uint64_t count = 1; cursor->valid(); ++count) {
+    const std::string_view key = cursor->key();
+    if (!key.starts_with(range.prefix)) break;
+    ++found_;
+    AddToDigest(key);
+    AddToDigest(cursor->value());
+    if (range.last_key != nullptr) *range.last_key = key;
+    if (count == range.max_entries) break;
+    LISSOM_RETURN_IF_ERROR(cursor->Walk(range.direction, 1).status());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ShapeClient::Finish(Reply* reply) {
+  if (status_.ok() && uncommitted_ > 0) Commit();
+  reply->operations = operations_;
+  reply->found = found_;
+  reply->digest = digest_;
+  return status_;
+}
+
+}  // namespace lissom::bench

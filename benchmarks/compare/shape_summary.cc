@@ -1,0 +1,105 @@
+#include "benchmarks/compare/shape_summary.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/strip.h"
+#include "benchmarks/compare/summary.h"
+#include "util/strings.h"
+
+namespace lissom::bench {
+namespace {
+
+struct ShapeFigure {
+  const char* title;
+  uint64_t ShapeBytes::*bytes;
+};
+constexpr ShapeFigure kShapeFigures[] = {
+    {"Bytes written", &ShapeBytes::written},
+    {"Files after the close", &ShapeBytes::closed_files},
+    {"Peak of the files", &ShapeBytes::peak_files},
+    {"Peak of the allocated space", &ShapeBytes::peak_allocated},
+    {"Peak of memory", &ShapeBytes::peak_memory}};
+
+// Returns a cell for each shape, whose values are bytes.
+std::vector<Cell> CellsOfFigure(const Result& result,
+                                const ShapeFigure& figure) {
+  std::vector<Cell> cells;
+  for (const ShapeBytes& run : result.shape_bytes) {
+    if (cells.empty() || cells.back().title != run.shape) {
+      cells.emplace_back().title = run.shape;
+    }
+    cells.back().samples.push_back(
+        {.engine = run.engine,
+         .round = run.round,
+         .value = static_cast<double>(run.*figure.bytes)});
+  }
+  return cells;
+}
+
+std::string MedianBytesText(const Cell& cell, std::string_view engine) {
+  const Spread bytes = ValuesOf(cell, engine);
+  if (bytes.count == 0) return "";
+  return BytesText(static_cast<uint64_t>(bytes.median),
+                   ByteUnits::kPowersOfTen);
+}
+
+enum class Worst { kMin, kMax };
+
+void AddMeanRow(const char* title, const std::vector<const Cell*>& cells,
+                Worst worst_is, ShapeTable& table) {
+  const std::vector<RatioRow> rows = RatioRows(cells, kAnchor);
+  if (rows.empty()) return;
+  double log_sum = 0;
+  bool disturbed = false;
+  for (const RatioRow& row : rows) {
+    log_sum += std::log(row.ratio.median);
+    disturbed = disturbed || row.disturbed;
+  }
+  const double mean = std::exp(log_sum / static_cast<double>(rows.size()));
+  const auto [min, max] = std::minmax_element(
+      rows.begin(), rows.end(), [](const RatioRow& a, const RatioRow& b) {
+        return a.ratio.median < b.ratio.median;
+      });
+  const RatioRow& worst = worst_is == Worst::kMin ? *min : *max;
+  table.rows.push_back(
+      {title, absl::StrCat(rows.size()),
+       absl::StrFormat("%.2f%s", mean, disturbed ? "*" : ""),
+       absl::StrFormat("%.2f%s", worst.ratio.median,
+                       worst.disturbed ? "*" : ""),
+       std::string(absl::StripSuffix(worst.label, kByProcessorTime))});
+}
+
+}  // namespace
+
+std::vector<ShapeTable> ShapeTables(const Result& result) {
+  std::vector<ShapeTable> tables;
+  ShapeTable means{
+      .title = "All shapes",
+      .header = {"x RocksDB", "ratios", "geometric mean", "worst", "worst in"}};
+  AddMeanRow("Speed by processor time", CellsOf(result, "shapes"), Worst::kMin,
+             means);
+  for (const ShapeFigure& figure : kShapeFigures) {
+    ShapeTable table{.title = figure.title,
+                     .header = {"shape", "lissom", "RocksDB", "x RocksDB"}};
+    const std::vector<Cell> cells = CellsOfFigure(result, figure);
+    std::vector<const Cell*> pointers;
+    for (const Cell& cell : cells) {
+      pointers.push_back(&cell);
+      table.rows.push_back({cell.title, MedianBytesText(cell, kOurs),
+                            MedianBytesText(cell, kAnchor),
+                            RangeText(RatiosOf(cell, kOurs, kAnchor))});
+    }
+    AddMeanRow(figure.title, pointers, Worst::kMax, means);
+    if (!table.rows.empty()) tables.push_back(std::move(table));
+  }
+  if (!means.rows.empty()) tables.push_back(std::move(means));
+  return tables;
+}
+
+}  // namespace lissom::bench

@@ -1,0 +1,31 @@
+// What the terminal, the page and the Markdown say of the part `shapes`, beside
+// the speed of each phase, which is a cell like any other.
+//
+// Pure functions.
+#ifndef LISSOM_BENCHMARKS_COMPARE_SHAPE_SUMMARY_H_
+#define LISSOM_BENCHMARKS_COMPARE_SHAPE_SUMMARY_H_
+
+#include <string>
+#include <vector>
+
+#include "benchmarks/compare/result.h"
+
+namespace lissom::bench {
+
+// The title of a phase's cell ends with this.
+inline constexpr char kByProcessorTime[] = " (processor time)";
+
+struct ShapeTable {
+  std::string title;
+  std::vector<std::string> header;
+  std::vector<std::vector<std::string>> rows = {};  // As long as the header.
+};
+
+// Returns a table for each member of ShapeBytes, and last one with the
+// geometric means and the worst of the median ratios. Tables without rows are
+// left out.
+std::vector<ShapeTable> ShapeTables(const Result& result);
+
+}  // namespace lissom::bench
+
+#endif  // LISSOM_BENCHMARKS_COMPARE_SHAPE_SUMMARY_H_

@@ -1,0 +1,408 @@
+#include "benchmarks/compare/shapes.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <cstddef>
+#include <limits>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "benchmarks/compare/shape_client.h"
+#include "benchmarks/compare/shuffle.h"
+#include "util/coding.h"
+#include "util/hash.h"
+#include "util/random.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+
+namespace lissom::bench {
+
+// Builds keys or values in one buffer, because allocations would count as the
+// engine's time.
+class ByteBuilder {
+ public:
+  ByteBuilder& Clear() {
+    bytes_.clear();
+    return *this;
+  }
+  ByteBuilder& Text(std::string_view text) {
+    bytes_ += text;
+    return *this;
+  }
+  ByteBuilder& Decimal(uint64_t number) {
+    absl::StrAppend(&bytes_, number);
+    return *this;
+  }
+  ByteBuilder& BigEndian(uint64_t number) {
+    AppendFixed64(&bytes_, __builtin_bswap64(number));
+    return *this;
+  }
+  // Appends bytes that do not compress. The seed determines them.
+  ByteBuilder& RandomBytes(uint64_t seed, size_t size) {
+    const size_t end = bytes_.size() + size;
+    Random random(seed);
+    while (bytes_.size() < end) AppendFixed64(&bytes_, random.Next());
+    bytes_.resize(end);
+    return *this;
+  }
+  std::string_view view() const { return bytes_; }
+
+ private:
+  std::string bytes_;
+};
+
+// All that a phase works with. Counts in this file are those of scale 1.
+struct PhaseContext {
+  uint64_t Scaled(uint64_t count) const { return ScaledCount(count, scale); }
+  uint64_t AnyOf(uint64_t count) { return random.Uniform(Scaled(count)); }
+  uint64_t AnyRecord() { return random.Uniform(records->records()); }
+  void Put() { db.Put(key.view(), value.view()); }
+
+  ShapeClient db;
+  double scale;
+  const RealData* records;
+  Random random;
+  ByteBuilder key = {};
+  ByteBuilder value = {};
+};
+
+namespace {
+
+constexpr uint64_t kStartSeconds = 1'790'000'000;  // Since 1970.
+
+// A blockchain's state: each transaction spends one entry and adds another.
+namespace chain_shape {
+
+constexpr uint64_t kEntries = 3'000'000;
+constexpr size_t kHashBytes = 32;
+
+void AddEntry(PhaseContext& c, uint64_t entry, size_t value_size) {
+  c.key.Clear().RandomBytes(entry, kHashBytes);
+  c.value.Clear().RandomBytes(c.random.Next(), value_size);
+  c.Put();
+}
+
+void Load(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(kEntries); ++i) AddEntry(c, i, 60 + i % 60);
+}
+
+void Mixed(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(300'000); ++i) {
+    const uint64_t entries = c.Scaled(kEntries) + i;
+    c.key.Clear().RandomBytes(c.random.Uniform(entries), kHashBytes);
+    c.db.Get(c.key.view());
+    c.db.Delete(c.key.view());
+    AddEntry(c, entries, 90);
+  }
+}
+
+}  // namespace chain_shape
+
+// Time series: every 15 seconds each counter gets a point.
+namespace metrics_shape {
+
+constexpr uint64_t kSeries = 10'000;
+constexpr uint64_t kPoints = 600;
+
+uint64_t TimeOf(uint64_t point) { return kStartSeconds + 15 * point; }
+
+std::vector<std::string> SeriesNames() {
+  constexpr const char* kCounters[] = {"node_network_receive_bytes",
+                                       "node_cpu_seconds_total"};
+  std::vector<std::string> names(kSeries);
+  for (uint64_t i = 0; i < kSeries; ++i) {
+    names[i] = absl::StrCat(kCounters[i % 2], "{dc=eu-", i % 3, ",host=web-",
+                            i / 10, ",unit=", i % 10, "}");
+  }
+  return names;
+}
+
+void Load(PhaseContext& c) {
+  constexpr uint64_t kIncrease = 900;
+  const std::vector<std::string> names = SeriesNames();
+  for (uint64_t point = 0; point < c.Scaled(kPoints); ++point) {
+    for (const std::string& name : names) {
+      c.key.Clear().Text(name).BigEndian(TimeOf(point));
+      c.value.Clear().BigEndian(point * kIncrease +
+                                c.random.Uniform(kIncrease));
+      c.Put();
+    }
+  }
+}
+
+void Ranges(PhaseContext& c) {
+  const std::vector<std::string> names = SeriesNames();
+  for (uint64_t i = 0; i < c.Scaled(30'000); ++i) {
+    const std::string& name = names[c.random.Uniform(kSeries)];
+    c.key.Clear().Text(name).BigEndian(TimeOf(c.AnyOf(kPoints)));
+    c.db.Scan({.from = c.key.view(), .prefix = name, .max_entries = 100});
+  }
+}
+
+void Latest(PhaseContext& c) {
+  const std::vector<std::string> names = SeriesNames();
+  for (uint64_t i = 0; i < c.Scaled(100'000); ++i) {
+    const std::string& name = names[c.random.Uniform(kSeries)];
+    c.key.Clear().Text(name).BigEndian(std::numeric_limits<uint64_t>::max());
+    c.db.Scan({.from = c.key.view(),
+               .prefix = name,
+               .max_entries = 1,
+               .direction = Direction::kBackward});
+  }
+}
+
+}  // namespace metrics_shape
+
+// A file system's metadata. The records are paths with their packages.
+namespace paths_shape {
+
+void Load(PhaseContext& c) {
+  const Shuffle shuffle(c.records->records(), c.random.Next());
+  for (uint64_t i = 0; i < c.records->records(); ++i) {
+    const uint64_t record = shuffle(i);
+    c.db.Put(c.records->RecordKey(record), c.records->Value(record));
+  }
+}
+
+void Gets(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(300'000); ++i) {
+    c.db.Get(c.records->RecordKey(c.AnyRecord()));
+  }
+}
+
+void Lists(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(50'000); ++i) {
+    const std::string_view path = c.records->RecordKey(c.AnyRecord());
+    const std::string_view folder = path.substr(0, path.rfind('/') + 1);
+    c.db.Scan({.from = folder, .prefix = folder, .max_entries = 30});
+  }
+}
+
+void Scan(PhaseContext& c) { c.db.Scan({}); }
+
+}  // namespace paths_shape
+
+// A graph. A key is an edge: its source node, its kind and its target.
+namespace edges_shape {
+
+constexpr uint64_t kNodes = 1'000'000;
+constexpr size_t kNodeBytes = 8;
+
+// Each node gets four edges at a time, twice.
+void Load(PhaseContext& c) {
+  const uint64_t nodes = c.Scaled(kNodes);
+  for (uint64_t i = 0; i < 8 * nodes; ++i) {
+    c.key.Clear().RandomBytes(i / 4 % nodes, kNodeBytes);
+    c.key.BigEndian(i % 3).BigEndian(c.AnyOf(kNodes));
+    c.db.Put(c.key.view(), "");
+  }
+}
+
+// Half of these nodes do not exist.
+void Prefixes(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(200'000); ++i) {
+    const std::string_view node =
+        c.key.Clear().RandomBytes(c.AnyOf(2 * kNodes), kNodeBytes).view();
+    c.db.Scan({.from = node, .prefix = node, .use_prefix_filter = true});
+  }
+}
+
+}  // namespace edges_shape
+
+// Queues of messages, whose consumers lag behind. A consumer seeks to the
+// message that it deleted last.
+namespace queue_shape {
+
+void Mixed(PhaseContext& c) {
+  std::array<std::string, 16> positions;
+  ByteBuilder prefix;
+  ByteBuilder common;
+  common.RandomBytes(c.random.Next(), 200);
+  for (uint64_t i = 0; i < c.Scaled(600'000); ++i) {
+    const uint64_t queue = i % positions.size();
+    prefix.Clear().Text("queue/").BigEndian(queue);
+    c.key.Clear().Text(prefix.view()).BigEndian(i);
+    c.value.Clear().RandomBytes(i, 100).Text(common.view());
+    c.Put();
+    if (i < c.Scaled(50'000)) continue;
+    std::string& position = positions[queue];
+    if (position.empty()) position = prefix.view();
+    c.db.Scan({.from = position,
+               .prefix = prefix.view(),
+               .max_entries = 1,
+               .last_key = &position});
+    c.db.Delete(position);
+  }
+}
+
+}  // namespace queue_shape
+
+// A stream processor, which counts the visits of each user.
+namespace state_shape {
+
+constexpr std::string_view kBeforeCount = R"({"count":)";
+
+// The logarithm of the rank is uniform, so a few users make most visits.
+uint64_t AnyUser(PhaseContext& c) {
+  const double fraction = static_cast<double>(c.random.Next()) * 0x1p-64;
+  const double rank =
+      std::pow(static_cast<double>(c.Scaled(5'000'000)), fraction);
+  return Random(static_cast<uint64_t>(rank)).Uniform(1'000'000'000);
+}
+
+uint64_t CountIn(std::string_view value) {
+  uint64_t count = 0;
+  if (value.starts_with(kBeforeCount)) {
+    std::from_chars(value.data() + kBeforeCount.size(),
+                    value.data() + value.size(), count);
+  }
+  return count;
+}
+
+void Mixed(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(2'000'000); ++i) {
+    c.key.Clear().Text("sessions|user-").Decimal(AnyUser(c));
+    const uint64_t count = CountIn(c.db.Get(c.key.view()));
+    c.value.Clear().Text(kBeforeCount).Decimal(count + 1);
+    c.value.Text(R"(,"last_seen":)").Decimal(kStartSeconds * 1000 + i);
+    c.value.Text(R"(,"page":"/products/)").Decimal(c.random.Uniform(9999));
+    c.value.Text(R"(","country":"DE"})");
+    c.Put();
+  }
+}
+
+}  // namespace state_shape
+
+// The rows of four SQL tables, in the order of CompareVersionedKeys.
+namespace versions_shape {
+
+constexpr uint64_t kVersions = 2'500'000;
+
+ByteBuilder& AnyRow(PhaseContext& c) {
+  c.key.Clear().Text("t").BigEndian(c.random.Uniform(4));
+  return c.key.Text("_r").BigEndian(c.AnyOf(200'000));
+}
+
+void Load(PhaseContext& c) {
+  for (uint64_t version = 0; version < c.Scaled(kVersions); ++version) {
+    AnyRow(c).BigEndian(version);
+    c.value.Clear().Text("status=shipped;warehouse=").Decimal(version % 40);
+    c.value.Text(";note=leave at the door;token=").RandomBytes(version, 24);
+    c.Put();
+  }
+}
+
+// Reads rows as they were at some version.
+void Seeks(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(150'000); ++i) {
+    const size_t row_size = AnyRow(c).view().size();
+    const std::string_view key = c.key.BigEndian(c.AnyOf(kVersions)).view();
+    c.db.Scan(
+        {.from = key, .prefix = key.substr(0, row_size), .max_entries = 1});
+  }
+}
+
+}  // namespace versions_shape
+
+// A store of documents. Some ids are written several times, and some never.
+namespace documents_shape {
+
+std::string_view AnyId(PhaseContext& c) {
+  return c.key.Clear().RandomBytes(c.AnyOf(60'000), 16).view();
+}
+
+void Load(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(80'000); ++i) {
+    const std::string_view id = AnyId(c);
+    c.db.Put(id, c.records->Value(c.AnyRecord()));
+  }
+}
+
+void Gets(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(100'000); ++i) c.db.Get(AnyId(c));
+}
+
+}  // namespace documents_shape
+}  // namespace
+
+const std::vector<Shape>& Shapes() {
+  static const std::vector<Shape>& shapes = *new std::vector<Shape>{
+      {.name = "chain",
+       .phases = {{"load", chain_shape::Load}, {"mixed", chain_shape::Mixed}}},
+      {.name = "metrics",
+       .phases = {{"load", metrics_shape::Load},
+                  {"ranges", metrics_shape::Ranges},
+                  {"latest", metrics_shape::Latest}}},
+      {.name = "paths",
+       .phases = {{"load", paths_shape::Load},
+                  {"gets", paths_shape::Gets},
+                  {"lists", paths_shape::Lists},
+                  {"scan", paths_shape::Scan}},
+       .source = Shape::Source::kPaths},
+      {.name = "edges",
+       .phases = {{"load", edges_shape::Load},
+                  {"prefixes", edges_shape::Prefixes}},
+       .settings = {.prefix_bytes = edges_shape::kNodeBytes}},
+      {.name = "queue",
+       .phases = {{"mixed", queue_shape::Mixed}},
+       .batch_size = 1},
+      {.name = "state",
+       .phases = {{"mixed", state_shape::Mixed}},
+       .batch_size = 1,
+       .settings = {.disable_wal = true}},
+      {.name = "versions",
+       .phases = {{"load", versions_shape::Load},
+                  {"seeks", versions_shape::Seeks}},
+       .settings = {.versioned_keys = true}},
+      {.name = "documents",
+       .phases = {{"load", documents_shape::Load},
+                  {"gets", documents_shape::Gets}},
+       .batch_size = 1,
+       .source = Shape::Source::kDocuments},
+  };
+  return shapes;
+}
+
+std::vector<std::string> ShapeNames() {
+  std::vector<std::string> names;
+  for (const Shape& shape : Shapes()) names.push_back(shape.name);
+  return names;
+}
+
+absl::StatusOr<const Shape*> FindShape(std::string_view name) {
+  for (const Shape& shape : Shapes()) {
+    if (shape.name == name) return &shape;
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("unknown shape '", ToAbsl(name), "'"));
+}
+
+uint64_t ScaledCount(uint64_t count, double scale) {
+  return static_cast<uint64_t>(
+      std::max(static_cast<double>(count) * scale, 1.0));
+}
+
+absl::Status RunPhase(Engine& engine, const RealData* records,
+                      const Request& request, Reply* reply) {
+  LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(request.shape));
+  if (shape->source != Shape::Source::kNone && records == nullptr) {
+    return absl::InvalidArgumentError(shape->name + " needs real data");
+  }
+  for (const Shape::Phase& phase : shape->phases) {
+    if (phase.name != request.workload) continue;
+    const std::unique_ptr<Session> session = engine.NewSession();
+    PhaseContext context{.db = ShapeClient(*session, shape->batch_size),
+                         .scale = request.scale,
+                         .records = records,
+                         .random = Random(Hash64(phase.name))};
+    phase.run(context);
+    LISSOM_RETURN_IF_ERROR(context.db.Finish(reply));
+    return engine.Settle();
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("unknown phase '", request.workload, "'"));
+}
+
+}  // namespace lissom::bench

@@ -1,0 +1,53 @@
+// A Shape imitates one kind of program: its keys, values, settings and calls.
+// Its phases run one after the other on one database, in one thread. The same
+// scale and records always give the same calls. README.md describes each shape.
+#ifndef LISSOM_BENCHMARKS_COMPARE_SHAPES_H_
+#define LISSOM_BENCHMARKS_COMPARE_SHAPES_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "benchmarks/bench/engine.h"
+#include "benchmarks/compare/engine_settings.h"
+#include "benchmarks/compare/protocol.h"
+#include "benchmarks/compare/real_data.h"
+
+namespace lissom::bench {
+
+struct PhaseContext;
+
+struct Shape {
+  enum class Source { kNone, kPaths, kDocuments };
+  struct Phase {
+    std::string name;
+    void (*run)(PhaseContext& context);
+  };
+
+  std::string name;
+  std::vector<Phase> phases;
+  uint64_t batch_size = 500;
+  Source source = Source::kNone;  // The real records that it needs.
+  ShapeSettings settings = {};
+};
+
+const std::vector<Shape>& Shapes();
+std::vector<std::string> ShapeNames();
+
+// kInvalidArgument: there is no such shape.
+absl::StatusOr<const Shape*> FindShape(std::string_view name);
+
+// Returns count * scale, but at least 1.
+uint64_t ScaledCount(uint64_t count, double scale);
+
+// Does the request "phase" (protocol.h). `records` is null if there are none.
+// kInvalidArgument: there is no such shape or phase, or it needs records.
+absl::Status RunPhase(Engine& engine, const RealData* records,
+                      const Request& request, Reply* reply);
+
+}  // namespace lissom::bench
+
+#endif  // LISSOM_BENCHMARKS_COMPARE_SHAPES_H_

@@ -1,0 +1,185 @@
+// The part `shapes` at a tiny scale, on sources that the test makes.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "benchmarks/compare/compare.h"
+#include "benchmarks/compare/directory_size.h"
+#include "benchmarks/compare/engines.h"
+#include "benchmarks/compare/page.h"
+#include "benchmarks/compare/real_sources.h"
+#include "benchmarks/compare/shape_client.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/temporary_directory.h"
+
+namespace lissom::bench::compare_shapes_test {
+namespace {
+
+using ::testing::HasSubstr;
+
+class CompareShapesTest : public testing::Test {
+ protected:
+  void MakeSources() {
+    std::string contents;
+    for (int i = 0; i < 400; ++i) {
+      absl::StrAppend(&contents, "usr/", i % 10, "/", i, "   libs/p", i, "\n");
+    }
+    plan_.contents_index = sources_.Write("Contents", contents);
+    std::filesystem::create_directory(sources_.path() + "/c++");
+    sources_.Write("c++/vector", contents);
+  }
+
+  absl::Status Run(const std::string& program = LISSOM_COMPARE_PROGRAM) {
+    plan_.headers_directory = sources_.path();
+    plan_.shape_scale = 0.001;
+    Bench bench(plan_, program, work_.path());
+    Voice voice(/*quiet=*/true);
+    return CompareShapes(bench, voice, &result_);
+  }
+
+  double FoundIn(const std::string& phase) const {
+    return static_cast<double>(
+        FindCell(result_, "shape_" + phase)->samples[0].found);
+  }
+
+  const TemporaryDirectory sources_{"compare_shapes_sources"};
+  const TemporaryDirectory work_{"compare_shapes_work"};
+  Plan plan_ = PlanFor(Mode::kCi);
+  Result result_;
+};
+
+TEST_F(CompareShapesTest, BothEnginesFindWhatEachPhaseLooksFor) {
+  MakeSources();
+  const absl::Status status = Run();
+  ASSERT_OK(status);
+  ASSERT_EQ(result_.cells.size(), 17u);
+  for (const Cell& cell : result_.cells) {
+    ASSERT_EQ(cell.samples.size(), 2u) << cell.id;
+    const Sample& sample = cell.samples[0];
+    EXPECT_EQ(sample.found == 0, cell.id.ends_with("_load")) << cell.id;
+    EXPECT_NEAR(sample.value * sample.cpu_seconds,
+                static_cast<double>(sample.operations), 0.01);
+  }
+  EXPECT_EQ(FoundIn("metrics_latest"), 100);
+  EXPECT_EQ(FoundIn("paths_gets"), 300);
+  EXPECT_EQ(FoundIn("paths_lists"), 50 * 30);
+  EXPECT_EQ(FoundIn("paths_scan"), 400);
+  EXPECT_EQ(FoundIn("queue_mixed"), 550);
+  EXPECT_NEAR(FoundIn("edges_prefixes"), 100 * 8, 200);
+  ASSERT_EQ(result_.shape_bytes.size(), 16u);
+  for (const ShapeBytes& run : result_.shape_bytes) {
+    SCOPED_TRACE(run.engine + " " + run.shape);
+    EXPECT_GT(run.closed_files, 0u);
+    EXPECT_GE(run.peak_files, run.closed_files);
+    EXPECT_GT(run.peak_allocated, 0u);
+    EXPECT_GT(run.peak_memory, 0u);
+    // Every log is larger than this, except that of the few paths.
+    EXPECT_EQ(run.written > 150'000,
+              run.shape != "state" && run.shape != "paths");
+  }
+  EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+}
+
+TEST_F(CompareShapesTest, AShapeWithoutItsSourceIsLeftOutAndNoted) {
+  plan_.shapes = {"paths", "documents", "state"};
+  plan_.shape_rounds = 2;
+  ASSERT_OK(Run());
+  ASSERT_EQ(result_.cells.size(), 1u);
+  EXPECT_EQ(RatiosOf(result_.cells[0], "lissom", "rocksdb").count, 2u);
+  ASSERT_EQ(result_.notes.size(), 3u);
+  EXPECT_THAT(result_.notes[1], HasSubstr("paths was left out"));
+  EXPECT_THAT(result_.notes[2], HasSubstr("documents was left out"));
+}
+
+TEST_F(CompareShapesTest, DifferentDigestsEndTheComparison) {
+  // This program stands in for the engines. Its digest is its process id.
+  std::string reply = Encode(Reply());
+  const std::string name = "\"digest\":";
+  reply.replace(reply.find(name) + name.size(), 1, "'$$'");
+  const std::string program =
+      sources_.Write("stand_in", "#!/bin/sh\nwhile read -r _; do echo '" +
+                                     reply + "'; done <&3 >&3\n");
+  std::filesystem::permissions(program, std::filesystem::perms::owner_all);
+  EXPECT_EQ(Run(program),
+            absl::InternalError("chain: load: rocksdb read other bytes in "
+                                "round 1 than lissom in round 1"));
+  EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+}
+
+TEST_F(CompareShapesTest, TheNewestVersionComesFirstAndItsValueIsInTheDigest) {
+  for (const char* name : {"lissom", "rocksdb"}) {
+    const auto engine =
+        OpenEngine(name, {.path = work_.path() + "/" + name,
+                          .cache_size = 1 << 20,
+                          .shape = ShapeSettings{.versioned_keys = true}});
+    ASSERT_OK(engine);
+    const std::unique_ptr<Session> session = (*engine)->NewSession();
+    const auto digest_of = [&session](const char* newest) {
+      ShapeClient client(*session, /*batch_size=*/2);
+      client.Put("row00000001", "old");
+      client.Put("row00000002", newest);
+      std::string key;
+      client.Scan({.from = "row00000003", .max_entries = 1, .last_key = &key});
+      EXPECT_EQ(key, "row00000002");
+      Reply reply;
+      EXPECT_OK(client.Finish(&reply));
+      return reply.digest;
+    };
+    EXPECT_NE(digest_of("a"), digest_of("b")) << name;
+  }
+}
+
+TEST_F(CompareShapesTest, PathsMayHaveBlanks) {
+  const std::string file =
+      sources_.Write("Contents", "a b/c   x/y\n\nword\n  z\nd\tp,q\ne f\n");
+  EXPECT_EQ(PackagePaths(file, 2).value(),
+            (RealData::Records{{"a b/c", "x/y"}, {"d", "p,q"}}));
+  EXPECT_FALSE(PackagePaths(file + ".absent", 2).ok());
+  EXPECT_FALSE(PackagePaths(sources_.path(), 2).ok());
+}
+
+TEST_F(CompareShapesTest, ThePeakHasFilesThatAreGone) {
+  work_.Write("1.sst", std::string(100, 't'));
+  const std::string log = work_.Write("2.log", std::string(5000, 'l'));
+  DirectoryWatcher watcher(work_.path());
+  std::filesystem::remove(log);
+  EXPECT_EQ(watcher.Stop().file_bytes, 5100u);
+  EXPECT_EQ(SizeOfDirectory(work_.path()).file_bytes, 100u);
+}
+
+TEST_F(CompareShapesTest, EachOutputHasSpreadsMeansAndTheWorst) {
+  const auto add_pair = [this](const char* shape, uint64_t round,
+                               uint64_t ours) {
+    for (const std::string engine : {"lissom", "rocksdb"}) {
+      const uint64_t value = engine == "lissom" ? ours : 10;
+      CellNamed(result_, shape, shape, "shapes")
+          .samples.push_back({.engine = engine,
+                              .round = round,
+                              .value = static_cast<double>(value)});
+      result_.shape_bytes.push_back({.engine = engine,
+                                     .shape = shape,
+                                     .round = round,
+                                     .peak_memory = value});
+    }
+  };
+  add_pair("chain", 0, 10);
+  add_pair("chain", 1, 30);
+  add_pair("queue", 0, 80);
+  const Result result = FromJson(ToJson(result_)).value();
+  for (const char* row :
+       {"| chain | 20 B | 10 B | 2.00 (1.00–3.00) |",
+        "| Speed by processor time | 2 | 4.00 | 2.00 | chain |",
+        "| Peak of memory | 2 | 4.00 | 8.00 | queue |"}) {
+    EXPECT_THAT(ToMarkdown(result), HasSubstr(row));
+  }
+  EXPECT_THAT(ToHtml(result), HasSubstr("<td>4.00</td><td>8.00</td>"));
+  EXPECT_THAT(ToText(result), HasSubstr("geometric mean"));
+}
+
+}  // namespace
+}  // namespace lissom::bench::compare_shapes_test
