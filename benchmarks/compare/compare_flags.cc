@@ -109,8 +109,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
            &flags.render),
       List("engines", "these; the first two in every round", EngineNames(),
            &flags.engines),
-      List("parts", "these; default: all that the mode has", PartNames(),
-           &flags.parts),
+      List("parts", "these, with their extra rows; default: the mode's",
+           PartNames(), &flags.parts),
       Number("read_keys", "that are read", 1'000, kMostKeys, &flags.read_keys),
       Number("write_keys", "that are written", 1'000, kMostKeys,
              &flags.write_keys),
@@ -296,6 +296,7 @@ Plan PlanOf(const CompareFlags& flags) {
     const auto has = [&flags](const std::string& part) {
       return Has(flags.parts, part);
     };
+    plan.extra_rows = true;
     plan.write = has("write");
     // What is asked of the databases that reads have loaded. The peak of which
     // latency takes a part is theirs.

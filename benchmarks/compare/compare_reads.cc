@@ -59,8 +59,9 @@ class ReadRun {
       const bool is_reader = children_.size() > plan_.engines.size();
       LISSOM_RETURN_IF_ERROR(is_reader ? LoadReader(started) : Load(started));
     }
-    voice_.Part("Reading", ReadCells().size() * plan_.rounds);
-    for (const ReadCell& cell : ReadCells()) {
+    const std::vector<ReadCell> cells = PlannedCells(plan_, ReadCells());
+    voice_.Part("Reading", cells.size() * plan_.rounds);
+    for (const ReadCell& cell : cells) {
       for (uint64_t round = 0; round < plan_.rounds; ++round) {
         voice_.Step(absl::StrCat(ToAbsl(cell.title), ", round ", round + 1,
                                  " of ", plan_.rounds));

@@ -217,6 +217,7 @@ absl::Status CompareReal(Bench& bench, Voice& voice, Result* result) {
   };
   LISSOM_RETURN_IF_ERROR(
       measure({"real_rows", std::string(kJsonRows)}, from_index(PackageRows)));
+  if (!plan.extra_rows) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(
       measure({"real_entries", "Package entries"}, from_index(PackageEntries)));
   return measure({"real_headers", "Pieces of headers"},

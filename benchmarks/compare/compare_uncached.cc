@@ -43,7 +43,9 @@ class UncachedRun {
               Databases(bench, "uncached-fast")},
         zstd_{"zstd", {}, Databases(bench, "uncached-zstd")} {
     for (const std::string& engine : fast_.engines) {
-      if (engine == kOurs || engine == kAnchor) zstd_.engines.push_back(engine);
+      if (plan_.extra_rows && (engine == kOurs || engine == kAnchor)) {
+        zstd_.engines.push_back(engine);
+      }
     }
     fast_.engines.insert(fast_.engines.end(), plan_.uncached_readers.begin(),
                          plan_.uncached_readers.end());
@@ -59,12 +61,12 @@ class UncachedRun {
         "Uncached: ", tools::WithCommas(plan_.uncached_keys), " keys and ",
         BytesText(plan_.uncached_cache_size),
         " of cache. Tables with lissom's default compression or LZ4: ", fast,
-        "; with zstd 1: ", zstd, "."));
+        plan_.extra_rows ? "; with zstd 1: " + zstd : "", "."));
     for (uint64_t round = 0; round < plan_.rounds; ++round) {
       voice_.Step(absl::StrCat("round ", round + 1, " of ", plan_.rounds));
       // The first of the other cells is its neighbour, for CrossCodecs.
       LISSOM_RETURN_IF_ERROR(Round(kZstdCell, zstd_, round));
-      for (const ReadCell& cell : UncachedCells()) {
+      for (const ReadCell& cell : PlannedCells(plan_, UncachedCells())) {
         LISSOM_RETURN_IF_ERROR(Round(cell, fast_, round));
       }
     }

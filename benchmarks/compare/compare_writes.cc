@@ -46,11 +46,13 @@ class WriteRun {
     LISSOM_RETURN_IF_ERROR(Synced(child, 1));
     LISSOM_RETURN_IF_ERROR(Anew(child, kManyThreads));
     LISSOM_RETURN_IF_ERROR(Synced(child, kManyThreads));
-    LISSOM_RETURN_IF_ERROR(Anew(child));
-    LISSOM_ASSIGN_OR_RETURN(const Written seq, Write(child, "fillseq"));
-    Add("fillseq", "Sequential writes", seq.run);
     const auto keys = static_cast<double>(bench_.plan().write_keys);
-    AddBytes("fillseq", seq, keys);
+    if (bench_.plan().extra_rows) {
+      LISSOM_RETURN_IF_ERROR(Anew(child));
+      LISSOM_ASSIGN_OR_RETURN(const Written seq, Write(child, "fillseq"));
+      Add("fillseq", "Sequential writes", seq.run);
+      AddBytes("fillseq", seq, keys);
+    }
 
     LISSOM_RETURN_IF_ERROR(Anew(child));
     LISSOM_ASSIGN_OR_RETURN(const Written fill, Write(child, "fillrandom"));
@@ -68,11 +70,13 @@ class WriteRun {
          .phase = "write",
          .peak_bytes = static_cast<double>(over.drain.reply.peak_memory)});
 
-    LISSOM_RETURN_IF_ERROR(Anew(child));
-    LISSOM_ASSIGN_OR_RETURN(const Written batches,
-                            Write(child, "fillrandom", {.batch_size = 100}));
-    AddWithDrain("fillrandom_batches",
-                 "Random writes in batches of 100 until settled", batches);
+    if (bench_.plan().extra_rows) {
+      LISSOM_RETURN_IF_ERROR(Anew(child));
+      LISSOM_ASSIGN_OR_RETURN(const Written batches,
+                              Write(child, "fillrandom", {.batch_size = 100}));
+      AddWithDrain("fillrandom_batches",
+                   "Random writes in batches of 100 until settled", batches);
+    }
 
     LISSOM_RETURN_IF_ERROR(Anew(child, /*threads=*/2));
     LISSOM_ASSIGN_OR_RETURN(const Written two,

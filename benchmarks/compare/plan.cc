@@ -18,6 +18,7 @@ std::string_view ModeName(Mode mode) {
 Plan PlanFor(Mode mode) {
   Plan plan{.mode = mode, .engines = {"lissom", "rocksdb", "leveldb", "null"}};
   plan.shapes = ShapeNames();
+  plan.extra_rows = mode == Mode::kCi || mode == Mode::kFull;
   switch (mode) {
     case Mode::kCi:
       plan.engines = {"lissom", "rocksdb", "leveldb", "lmdb", "null"};
@@ -78,7 +79,7 @@ Plan PlanFor(Mode mode) {
       break;
   }
   if (mode == Mode::kStandard) {
-    // It has all that is published, and spends its time on lissom and RocksDB.
+    // It spends its time on lissom and RocksDB.
     plan.engines = {"lissom", "rocksdb", "leveldb"};
     plan.readers = {"rocksdb-tuned", "lmdb"};
     plan.others_read_every = 3;  // Once in each order.
@@ -133,7 +134,8 @@ const std::vector<ReadCell>& ReadCells() {
       {.id = "readseq", .title = "Forward scan", .workload = "readseq"},
       {.id = "readreverse",
        .title = "Backward scan",
-       .workload = "readreverse"},
+       .workload = "readreverse",
+       .extra = true},
       {.id = "seekrandom",
        .title = "Seeks",
        .workload = "seekrandom",
@@ -142,7 +144,8 @@ const std::vector<ReadCell>& ReadCells() {
        .title = "Seeks with 10 steps each",
        .workload = "seekrandom",
        .seek_nexts = 10,
-       .found_percent = 100},
+       .found_percent = 100,
+       .extra = true},
       {.id = "readwhilewriting",
        .title = "Reads beside a writer of 100 k/s",
        .workload = "readwhilewriting",
@@ -161,7 +164,8 @@ const std::vector<ReadCell>& UncachedCells() {
       {.id = "uncached_readzipfian",
        .title = "Uncached zipfian reads",
        .workload = "readzipfian",
-       .found_percent = 100},
+       .found_percent = 100,
+       .extra = true},
       {.id = "uncached_multireadrandom",
        .title = "Uncached reads in batches of 32",
        .workload = "multireadrandom",
@@ -170,11 +174,21 @@ const std::vector<ReadCell>& UncachedCells() {
       {.id = "uncached_seekrandom",
        .title = "Uncached seeks",
        .workload = "seekrandom",
-       .found_percent = 100},
+       .found_percent = 100,
+       .extra = true},
       {.id = "uncached_readseq",
        .title = "Uncached forward scan",
-       .workload = "readseq"},
+       .workload = "readseq",
+       .extra = true},
   };
+  return cells;
+}
+
+std::vector<ReadCell> PlannedCells(const Plan& plan,
+                                   std::vector<ReadCell> cells) {
+  if (!plan.extra_rows) {
+    std::erase_if(cells, [](const ReadCell& cell) { return cell.extra; });
+  }
   return cells;
 }
 

@@ -46,6 +46,8 @@ struct Plan {
   bool write = true;
   bool read = true;
   bool latency = true;
+  // Also the rows that say little beside the shapes; README.md lists them.
+  bool extra_rows = true;
   uint64_t uncached_keys = 0;        // 0: that part is left out.
   uint64_t uncached_cache_size = 0;  // Also of the part `real`.
   // Further engines that take part only in `uncached`.
@@ -97,9 +99,13 @@ struct ReadCell {
   // known beforehand.
   int found_percent = -1;
   double slice_factor = 1;  // Its slices are so many times the plan's.
+  bool extra = false;       // See Plan::extra_rows.
 };
 const std::vector<ReadCell>& ReadCells();
 const std::vector<ReadCell>& UncachedCells();
+// Those of `cells` that the plan measures.
+std::vector<ReadCell> PlannedCells(const Plan& plan,
+                                   std::vector<ReadCell> cells);
 
 // Engines of a round, in its order: A B C, then C B A. The first two are in
 // every round, null in the first, others in one of `every` rounds.

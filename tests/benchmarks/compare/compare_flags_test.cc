@@ -86,6 +86,14 @@ TEST(CompareFlags, ShapesRunAloneAtAnyScale) {
   EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--parts=real"})).shapes.empty());
 }
 
+TEST(CompareFlags, ANamedPartHasItsExtraRows) {
+  EXPECT_FALSE(PlanOf({}).extra_rows);
+  EXPECT_FALSE(PlanOf(*ParseCompareFlags({"--quick"})).extra_rows);
+  for (const char* flag : {"--parts=real", "--full", "--ci"}) {
+    EXPECT_TRUE(PlanOf(*ParseCompareFlags({flag})).extra_rows) << flag;
+  }
+}
+
 TEST(CompareFlags, ServingIsSaidAlone) {
   EXPECT_TRUE(ParseCompareFlags({"--serve"})->serve);
   EXPECT_FALSE(ParseCompareFlags({"--serve", "--quick"}).ok());

@@ -157,6 +157,25 @@ TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
                                              "rocksdb-blobs", "rocksdb"}));
 }
 
+TEST_F(FullPartsTest, TheHeadlineNeedsNoExtraRows) {
+  plan_.extra_rows = plan_.latency = false;
+  plan_.shapes.clear();
+  plan_.engines = plan_.real_engines = {"lissom", "rocksdb"};
+  plan_.package_index = directory_ + "/Packages";
+  std::ofstream(plan_.package_index) << "Package: zlib\n";
+  plan_.real_bytes = 1;
+  Reply reply;
+  reply.operations = reply.found = plan_.uncached_keys = plan_.read_keys;
+  reply.seconds = 1;
+  const absl::Status status =
+      Compare(plan_, StandIn(reply), directory_, voice_, &result_);
+  ASSERT_OK(status);
+  EXPECT_EQ(result_.cells.size(), 21u);
+  for (const HeadlineCell& headline : kHeadlineCells) {
+    EXPECT_NE(FindCell(result_, headline.cell), nullptr) << headline.cell;
+  }
+}
+
 TEST_F(FullPartsTest, UncachedReadsKeepTheSmallCacheAndTheCodecWhenReopened) {
   Reply reply;
   reply.operations = reply.found = plan_.uncached_keys;
