@@ -1,4 +1,5 @@
 lissom_test(functions_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(transaction_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(durability_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(saved_options_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(errors_test THREADS DEPS lissom::rocksdb_parts)

@@ -1,0 +1,173 @@
+// The C functions of transactions, as far as compare_test does not cover them.
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/src/rocksdb/c_fixture.h"
+
+namespace lissom::transaction_test {
+namespace {
+
+using c_helpers::ErrorOf;
+using c_helpers::Owned;
+using c_helpers::Refuses;
+using c_helpers::ValueOf;
+using ::testing::StartsWith;
+
+class CTransactions : public c_helpers::CFixture {};
+
+TEST_F(CTransactions, AnExpiredTransactionCannotBeCommitted) {
+  const auto locks = Owned(rocksdb_transactiondb_options_create(),
+                           rocksdb_transactiondb_options_destroy);
+  auto* const database =
+      rocksdb_transactiondb_open(options_, locks.get(), path_.c_str(), nullptr);
+  db_ = rocksdb_transactiondb_get_base_db(database);
+  const auto how = Owned(rocksdb_transaction_options_create(),
+                         rocksdb_transaction_options_destroy);
+  const auto commit = [&](int64_t milliseconds) {
+    rocksdb_transaction_options_set_expiration(how.get(), milliseconds);
+    const auto t =
+        Owned(rocksdb_transaction_begin(database, write_, how.get(), nullptr),
+              rocksdb_transaction_destroy);
+    EXPECT_EQ(ErrorOf(rocksdb_transaction_put, t.get(), "k", 1, "v", 1), "");
+    if (milliseconds == 0) {  // Others can take its lock.
+      EXPECT_EQ(ErrorOf(rocksdb_delete, db_, write_, "k", 1), "");
+    }
+    return ErrorOf(rocksdb_transaction_commit, t.get());
+  };
+  EXPECT_THAT(commit(0), StartsWith("Operation expired: "));
+  EXPECT_EQ(Get("k"), "absent");
+  EXPECT_EQ(commit(INT64_MAX), "");
+  EXPECT_EQ(Get("k"), "v");
+}
+
+// The timeout for locks is zero, and a write must still wait for other writes.
+TEST_F(CTransactions, ThreadsCountInTransactionsBesidePlainWrites) {
+  const auto locks = Owned(rocksdb_transactiondb_options_create(),
+                           rocksdb_transactiondb_options_destroy);
+  rocksdb_transactiondb_options_set_default_lock_timeout(locks.get(), 0);
+  rocksdb_transactiondb_options_set_transaction_lock_timeout(locks.get(), -1);
+  auto* const database =
+      rocksdb_transactiondb_open(options_, locks.get(), path_.c_str(), nullptr);
+  db_ = rocksdb_transactiondb_get_base_db(database);
+  ASSERT_EQ(Put("count", ""), "");
+  const auto how = Owned(rocksdb_transaction_options_create(),
+                         rocksdb_transaction_options_destroy);
+  const auto count = [&] {
+    const auto t =
+        Owned(rocksdb_transaction_begin(database, write_, how.get(), nullptr),
+              rocksdb_transaction_destroy);
+    for (int i = 0; i < 200; ++i) {
+      const std::string more =
+          "+" + ValueOf([&](size_t* size, char** error) {
+            return rocksdb_transaction_get_for_update(t.get(), read_, "count",
+                                                      5, size, 1, error);
+          });
+      EXPECT_EQ(ErrorOf(rocksdb_transaction_put, t.get(), "count", 5,
+                        more.data(), more.size()),
+                "");
+      EXPECT_EQ(ErrorOf(rocksdb_transaction_commit, t.get()), "");
+      EXPECT_EQ(Put("other", more), "");
+    }
+  };
+  std::vector<std::thread> threads(3);
+  for (std::thread& thread : threads) thread = std::thread(count);
+  for (std::thread& thread : threads) thread.join();
+  EXPECT_EQ(Get("count"), std::string(600, '+'));
+}
+
+TEST_F(CTransactions, ASyncedCommitOfNothingSyncsEarlierWrites) {
+  rocksdb_options_enable_statistics(options_);
+  auto* const database =
+      rocksdb_optimistictransactiondb_open(options_, path_.c_str(), nullptr);
+  db_ = rocksdb_optimistictransactiondb_get_base_db(database);
+  const auto how = Owned(rocksdb_optimistictransaction_options_create(),
+                         rocksdb_optimistictransaction_options_destroy);
+  ASSERT_EQ(Put("k", ""), "");
+  constexpr uint32_t kWalSyncs = 84;
+  for (const unsigned char sync : {0, 1}) {
+    rocksdb_writeoptions_set_sync(write_, sync);
+    const auto t = Owned(rocksdb_optimistictransaction_begin(
+                             database, write_, how.get(), nullptr),
+                         rocksdb_transaction_destroy);
+    EXPECT_EQ(ErrorOf(rocksdb_transaction_commit, t.get()), "");
+    EXPECT_EQ(rocksdb_options_statistics_get_ticker_count(options_, kWalSyncs),
+              sync);
+  }
+}
+
+// The first read begins lissom's transaction, or sorts the changes.
+TEST_F(CTransactions, ThreadsReadThroughOneTransactionAtOnce) {
+  auto* const database =
+      rocksdb_optimistictransactiondb_open(options_, path_.c_str(), nullptr);
+  db_ = rocksdb_optimistictransactiondb_get_base_db(database);
+  const auto how = Owned(rocksdb_optimistictransaction_options_create(),
+                         rocksdb_optimistictransaction_options_destroy);
+  const auto t = Owned(
+      rocksdb_optimistictransaction_begin(database, write_, how.get(), nullptr),
+      rocksdb_transaction_destroy);
+  ASSERT_EQ(Put("k", "stored"), "");
+  const auto read = [&](const std::string& expected) {
+    const auto it = Owned(rocksdb_transaction_create_iterator(t.get(), read_),
+                          rocksdb_iter_destroy);
+    rocksdb_iter_seek(it.get(), "k", 1);
+    EXPECT_EQ(Rest(it.get()), "k");
+    for (int i = 0; i < 2000; ++i) {
+      const std::string absent = "absent" + std::to_string(i);
+      EXPECT_EQ(ValueOf([&](size_t* size, char** error) {
+                  return rocksdb_transaction_get_for_update(
+                      t.get(), read_, absent.data(), absent.size(), size, 1,
+                      error);
+                }),
+                "absent");
+      EXPECT_EQ(
+          ValueOf(rocksdb_transaction_get, t.get(), read_, "k", size_t{1}),
+          expected);
+      EXPECT_EQ(ValueOf([&](size_t* size, char** error) {
+                  const char* const key = "k";
+                  const size_t key_size = 1;
+                  char* value = nullptr;
+                  rocksdb_transaction_multi_get(t.get(), read_, 1, &key,
+                                                &key_size, &value, size, error);
+                  return value;
+                }),
+                expected);
+    }
+  };
+  const auto read_at_once = [&](const std::string& expected) {
+    std::vector<std::jthread> readers(4);
+    for (std::jthread& reader : readers) reader = std::jthread(read, expected);
+  };
+  read_at_once("stored");
+  for (int i = 0; i <= 20'000; ++i) {
+    const std::string key = i == 20'000 ? "k" : std::to_string(i);
+    rocksdb_transaction_put(t.get(), key.data(), key.size(), "own", 3, nullptr);
+  }
+  read_at_once("own");
+  EXPECT_EQ(ErrorOf(rocksdb_transaction_commit, t.get()), "");
+  EXPECT_EQ(Get("k"), "own");
+}
+
+TEST_F(CTransactions, ATransactionDoesNotCommitLessThanItShows) {
+  auto* const database =
+      rocksdb_optimistictransactiondb_open(options_, path_.c_str(), nullptr);
+  db_ = rocksdb_optimistictransactiondb_get_base_db(database);
+  const auto how = Owned(rocksdb_optimistictransaction_options_create(),
+                         rocksdb_optimistictransaction_options_destroy);
+  const auto t = Owned(
+      rocksdb_optimistictransaction_begin(database, write_, how.get(), nullptr),
+      rocksdb_transaction_destroy);
+  const auto batch =
+      Owned(rocksdb_transaction_get_writebatch_wi(t.get()), rocksdb_free);
+  ASSERT_EQ(ErrorOf(rocksdb_transaction_put, t.get(), "j", 1, "", 0), "");
+  rocksdb_writebatch_wi_clear(batch.get());  // The size stays the same.
+  rocksdb_writebatch_wi_put(batch.get(), "k", 1, "", 0);
+  EXPECT_THAT(ErrorOf(rocksdb_transaction_commit, t.get()),
+              Refuses("rocksdb_transaction_get_writebatch_wi"));
+}
+
+}  // namespace
+}  // namespace lissom::transaction_test
