@@ -1,6 +1,7 @@
 #include "util/memory/block_cache.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <new>
 #include <utility>
@@ -17,6 +18,8 @@ namespace {
 constexpr size_t kRetiredBeforeReclaim = 64;
 // Large blocks take much memory while they wait, so this many bytes are enough.
 constexpr size_t kBytesBeforeReclaim = size_t{2} << 20;
+
+constexpr size_t kEvictedAhead = size_t{32} << 10;
 
 // The maximum number of blocks in a row that eviction spares because they were
 // used. When a cache has just become full, all its blocks may have been used.
@@ -299,8 +302,13 @@ class alignas(64) BlockCache::Shard {
       return there;
     }
     if (charge > capacity_) return nullptr;
-    MakeRoom(charge, evicted);
-    SetSelective(*evicted != nullptr && balance_ < 0);
+    // A large shard evicts several blocks at once: retiring them takes a lock
+    // that all shards share.
+    const size_t ahead = capacity_ >= 64 * kEvictedAhead ? kEvictedAhead : 0;
+    const size_t wanted = small_.bytes() + main_.bytes() + charge;
+    if (wanted > capacity_)
+      MakeRoom(std::min(charge + ahead, capacity_), evicted);
+    SetSelective(wanted + 2 * ahead > capacity_ && balance_ < 0);
     Add(key, hash, block, rank, retired);
     return nullptr;
   }
@@ -515,6 +523,7 @@ size_t BlockCache::Room() const {
 // the two calls.
 void BlockCache::SetRoom() {
   const size_t room = Room();
+  if (room < capacity_ / 2) memory_->FreeSpares();
   for (size_t i = 0; i < shard_count_; ++i) {
     const CachedBlock* evicted = nullptr;
     shards_[i].SetCapacity(room / shard_count_, &evicted);
@@ -535,9 +544,10 @@ void BlockCache::KeepEmptyMemory() {
 void BlockCache::Reclaim() {
   KeepEmptyMemory();
   retired_.Reclaim();
+  memory_->FreeSpares();
 }
 
-BlockCache::~BlockCache() = default;
+BlockCache::~BlockCache() { memory_->EndSpares(); }
 
 BlockCache::Shard& BlockCache::ShardOf(uint64_t hash) const {
   // Uses the highest bits, because the tables use the low and the middle ones.
@@ -637,12 +647,21 @@ void BlockCache::RetireEvicted(const CachedBlock* chain) {
   uint64_t count = 0;
   uint64_t bytes = 0;
   while (chain != nullptr) {
-    bytes += chain->charge();
-    Retire(std::exchange(chain, chain->newer_));
-    ++count;
+    std::array<Ref<const RefCounted>, 16> blocks;
+    size_t size = 0;
+    for (; chain != nullptr && size < blocks.size(); chain = chain->newer_) {
+      bytes += chain->charge();
+      blocks[size++] = Ref<const RefCounted>(chain);
+      chain->Unref();  // The reference of the cache.
+    }
+    retired_.AddAll(std::span(blocks).first(size));
+    count += size;
   }
   counters_.Add(kEvictions, count);
-  if (!has_evicted()) has_evicted_.store(true, std::memory_order_relaxed);
+  if (!has_evicted() &&
+      !has_evicted_.exchange(true, std::memory_order_relaxed)) {
+    memory_->BeginSpares();
+  }
   // A moving average. The blocks that are waiting are assumed to have this
   // size.
   constexpr size_t kWeightOfOlder = 7;

@@ -9,9 +9,11 @@
 #include <new>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "util/check.h"
 #include "util/memory/mapping.h"
 #include "util/threads/sync_point.h"
+#include "util/threads/thread_slot.h"
 
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
@@ -77,16 +79,49 @@ size_t ClassOf(size_t bytes) {
       std::lower_bound(kSizes.begin(), kSizes.end(), bytes) - kSizes.begin());
 }
 
+constexpr size_t kSpareSlots = kThreadSlots + kSharedThreadSlots;
+constexpr size_t kSparesAtOnce = 8;
+
+size_t MaxSpareBytes(size_t most_bytes) {
+  return std::min(most_bytes / 1024, size_t{512} << 10);
+}
+
 // Large objects of all caches in the process. Relaxed: only a count.
 constinit std::atomic<size_t> large_objects{0};
 
 }  // namespace
 
+struct BlockMemory::FreeObject {
+  FreeObject* next;
+};
+
+// No thread waits for its lock: it goes to the slabs instead.
+struct alignas(64) BlockMemory::Spares {
+  bool TryLock() {
+    return !is_locked.exchange(true, std::memory_order_acquire);
+  }
+  void Unlock() { is_locked.store(false, std::memory_order_release); }
+  void Push(size_t which, void* object) {
+    lists[which] = ::new (object) FreeObject{lists[which]};
+    bytes += kSizes[which];
+  }
+  void* Pop(size_t which) {
+    if (lists[which] == nullptr) return nullptr;
+    bytes -= kSizes[which];
+    return std::exchange(lists[which], lists[which]->next);
+  }
+
+  std::atomic<bool> is_locked{false};
+  size_t bytes = 0;
+  std::array<FreeObject*, kClasses> lists = {};
+};
+
 // The header of a slab, at the start of its memory.
 struct BlockMemory::Slab {
-  struct FreeObject {
-    FreeObject* next;
-  };
+  static Slab* Of(void* object) {
+    const size_t offset = reinterpret_cast<uintptr_t>(object) % kSlabBytes;
+    return reinterpret_cast<Slab*>(static_cast<char*>(object) - offset);
+  }
 
   BlockMemory* owner = nullptr;  // Null: the slab is one large object.
   size_t which = 0;              // Index of its class.
@@ -115,6 +150,19 @@ struct BlockMemory::Class {
     if (first != nullptr) first->previous = slab;
     first = slab;
   }
+  // Requires: there is a slab.
+  void* Take() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+    Slab* const slab = first;
+    ++slab->live;
+    void* object = slab->free;
+    if (object != nullptr) {
+      slab->free = slab->free->next;
+    } else {
+      object = slab->object(kRoom / kSizes[slab->which] - slab->fresh--);
+    }
+    if (slab->full()) Remove(slab);
+    return object;
+  }
   void Remove(Slab* slab) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
     (slab->previous == nullptr ? first : slab->previous->next) = slab->next;
     if (slab->next != nullptr) slab->next->previous = slab->previous;
@@ -129,6 +177,7 @@ BlockMemory::BlockMemory(size_t most_bytes)
 
 BlockMemory::~BlockMemory() {
   if (mark_.made_elsewhere()) KeepForever(std::move(pages_ahead_));
+  delete[] spares_.load(std::memory_order_relaxed);
   // No object is left, because it would have held a reference.
   MutexLock lock(empty_mu_);
   while (empty_ != nullptr) {
@@ -230,38 +279,96 @@ void* BlockMemory::Allocate(size_t bytes) {
     return bytes >= kLargeBytes ? MapLarge(bytes) : nullptr;
   }
   const size_t which = ClassOf(bytes);
+  Spares* const spares = LockSpares(which);
+  if (spares == nullptr) return AllocateFromSlabs(which, nullptr);
+  const absl::Cleanup unlock = [spares] { spares->Unlock(); };
+  void* const object = spares->Pop(which);
+  return object != nullptr ? object : AllocateFromSlabs(which, spares);
+}
+
+void* BlockMemory::AllocateFromSlabs(size_t which, Spares* spares) {
   Class& of = classes_[which];
   MutexLock lock(of.mu);
-  Slab* slab = of.first;
-  if (slab == nullptr) {
-    slab = TakeSlab();
+  LISSOM_SYNC_POINT("BlockMemory:ClassLocked");
+  if (of.first == nullptr) {
+    Slab* const slab = TakeSlab();
     if (slab == nullptr) return nullptr;
     *slab = Slab{.owner = this, .which = which, .fresh = kRoom / kSizes[which]};
     of.Prepend(slab);
     AddRef();
   }
-  ++slab->live;
-  void* object = slab->free;
-  if (object != nullptr) {
-    slab->free = slab->free->next;
-  } else {
-    object = slab->object(kRoom / kSizes[which] - slab->fresh--);
+  void* const object = of.Take();
+  for (size_t i = 1;
+       spares != nullptr && i < kSparesAtOnce && of.first != nullptr &&
+       spares->bytes + 2 * kSizes[which] <= MaxSpareBytes(most_bytes_);
+       ++i) {
+    spares->Push(which, of.Take());
   }
-  if (slab->full()) of.Remove(slab);
   return object;
 }
 
 void BlockMemory::Free(void* object) {
-  const size_t offset = reinterpret_cast<uintptr_t>(object) % kSlabBytes;
-  auto* const slab =
-      reinterpret_cast<Slab*>(static_cast<char*>(object) - offset);
+  Slab* const slab = Slab::Of(object);
   if (slab->owner == nullptr) {
     // munmap fails if it has to split a mapping and the process has reached its
     // limit of mappings. Then at least give the pages back.
     if (munmap(slab, slab->live) != 0) madvise(slab, slab->live, MADV_DONTNEED);
     large_objects.fetch_sub(1, std::memory_order_relaxed);
-  } else {
-    slab->owner->FreeFrom(slab, object);
+    return;
+  }
+  BlockMemory& owner = *slab->owner;
+  const size_t which = slab->which;
+  Spares* const spares = owner.LockSpares(which);
+  if (spares == nullptr)
+    return owner.FreeToSlabs(which, ::new (object) FreeObject{nullptr});
+  // The owner lives until the Unlock, for which EndSpares waits.
+  if (spares->bytes + kSizes[which] > MaxSpareBytes(owner.most_bytes_))
+    owner.Empty(*spares);
+  spares->Push(which, object);
+  spares->Unlock();
+}
+
+void BlockMemory::BeginSpares() {
+  constexpr size_t kMinBytes = size_t{16} << 20;
+  if (!kActive || most_bytes_ < kMinBytes) return;
+  spares_.store(new (std::nothrow) Spares[kSpareSlots],
+                std::memory_order_release);
+}
+
+BlockMemory::Spares* BlockMemory::LockSpares(size_t which) {
+  Spares* const all = spares_.load(std::memory_order_acquire);
+  if (all == nullptr || 2 * kSizes[which] > MaxSpareBytes(most_bytes_))
+    return nullptr;
+  Spares& mine = all[ThreadSlot()];
+  return mine.TryLock() ? &mine : nullptr;
+}
+
+void BlockMemory::Empty(Spares& spares) {
+  for (size_t which = 0; spares.bytes != 0 && which < kClasses; ++which) {
+    FreeObject* const list = std::exchange(spares.lists[which], nullptr);
+    if (list != nullptr) FreeToSlabs(which, list);
+  }
+  spares.bytes = 0;
+}
+
+void BlockMemory::FreeSpares() {
+  Spares* const all = spares_.load(std::memory_order_acquire);
+  for (size_t i = 0; all != nullptr && i < kSpareSlots; ++i) {
+    if (!all[i].TryLock()) continue;
+    Empty(all[i]);
+    all[i].Unlock();
+  }
+}
+
+// The spares stay locked. In a forked child, one may never be unlocked.
+void BlockMemory::EndSpares() {
+  Spares* const all = spares_.load(std::memory_order_acquire);
+  for (size_t i = 0; all != nullptr && i < kSpareSlots; ++i) {
+    while (!all[i].TryLock()) {
+      if (mark_.inherited()) return;
+      ::sched_yield();
+    }
+    Empty(all[i]);
   }
 }
 
@@ -281,20 +388,27 @@ bool BlockMemory::Lock(Mutex& mu) {
   return false;
 }
 
-void BlockMemory::FreeFrom(Slab* slab, void* object) {
-  Class& of = classes_[slab->which];
+void BlockMemory::FreeToSlabs(size_t which, FreeObject* list) {
+  Class& of = classes_[which];
   if (!Lock(of.mu)) return;
-  const bool was_full = slab->full();
-  slab->free = ::new (object) Slab::FreeObject{slab->free};
-  // The next object is this one again. If it was used only for a moment, it is
-  // still in the processor's caches.
-  if (was_full) of.Prepend(slab);
-  const bool empty = --slab->live == 0;
-  if (empty) of.Remove(slab);
+  LISSOM_SYNC_POINT("BlockMemory:ClassLocked");
+  Slab* emptied = nullptr;
+  while (list != nullptr) {
+    FreeObject* const object = std::exchange(list, list->next);
+    Slab* const slab = Slab::Of(object);
+    // The next object is this one again. If it was used only for a moment, it
+    // is still in the processor's caches.
+    if (slab->full()) of.Prepend(slab);
+    object->next = std::exchange(slab->free, object);
+    if (--slab->live != 0) continue;
+    of.Remove(slab);
+    slab->next = std::exchange(emptied, slab);
+  }
   of.mu.Unlock();
-  if (!empty) return;
-  GiveBack(slab);
-  Unref();  // Last, because it may delete this.
+  while (emptied != nullptr) {
+    GiveBack(std::exchange(emptied, emptied->next));
+    Unref();  // That of the last slab may delete this.
+  }
 }
 
 }  // namespace lissom

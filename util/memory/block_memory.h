@@ -69,6 +69,13 @@ class BlockMemory final : public RefCounted {
   // object is too large for a slab, because that one cannot use them.
   void KeepEmpty(size_t bytes);
 
+  // Between these calls each thread keeps a few free objects, at most 1/1024 of
+  // `most_bytes`, so that most calls take no lock. Spares keep the BlockMemory
+  // alive. So its owner calls both, each at most once.
+  void BeginSpares();
+  void EndSpares();
+  void FreeSpares();  // Those of the threads that are not in a call.
+
   // Should an object of `bytes` bytes be in a slab? False if it is too large,
   // or so small that it would waste memory even in the smallest class.
   static bool Suits(size_t bytes);
@@ -83,12 +90,20 @@ class BlockMemory final : public RefCounted {
   }
 
  private:
+  struct FreeObject;
   struct Slab;
   struct Class;
+  struct Spares;
 
   static void* MapLarge(size_t bytes);
   bool Lock(Mutex& mu) ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true, mu);
-  void FreeFrom(Slab* slab, void* object);
+  // Returns the spares of this thread, locked. Null: there are none, or objects
+  // of this class are too large for them.
+  Spares* LockSpares(size_t which);
+  void Empty(Spares& spares);
+  // Null: there is no memory. If `spares` is not null, it gets more objects.
+  void* AllocateFromSlabs(size_t which, Spares* spares);
+  void FreeToSlabs(size_t which, FreeObject* list);
   Slab* TakeSlab() ABSL_LOCKS_EXCLUDED(empty_mu_);
   void GiveBack(Slab* slab) ABSL_LOCKS_EXCLUDED(empty_mu_);
   size_t MaxEmpty() const;
@@ -97,6 +112,8 @@ class BlockMemory final : public RefCounted {
   const OpenMark mark_;
   const size_t most_bytes_;
   const std::unique_ptr<Class[]> classes_;
+  // Owned; one for each thread slot. Release in BeginSpares.
+  std::atomic<Spares*> spares_{nullptr};
   std::atomic<size_t> slabs_{0};
   std::atomic<size_t> allowed_empty_{0};  // Slabs. Relaxed: only a limit.
   Mutex empty_mu_;                        // Taken after Class::mu.

@@ -48,4 +48,11 @@ void UnmapPart(void* memory, size_t bytes) {
   munmap(memory, bytes);
 }
 
+void DiscardPages(char* memory, size_t bytes) {
+  const size_t before = -reinterpret_cast<uintptr_t>(memory) % kMaxPageBytes;
+  if (bytes <= before) return;
+  madvise(memory + before, (bytes - before) / kMaxPageBytes * kMaxPageBytes,
+          MADV_DONTNEED);
+}
+
 }  // namespace lissom

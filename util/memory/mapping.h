@@ -26,6 +26,10 @@ void* MapHuge(size_t bytes);
 // part stays charged to the process until the system lacks memory.
 void UnmapPart(void* memory, size_t bytes);
 
+// Gives the whole pages within any memory back to the system. They stay usable,
+// but lose their content.
+void DiscardPages(char* memory, size_t bytes);
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_MEMORY_MAPPING_H_

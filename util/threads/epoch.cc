@@ -33,6 +33,7 @@ struct RetireList::Rep {
 
   mutable Mutex mu;
   std::vector<Retired> retired ABSL_GUARDED_BY(mu);  // Sorted by tag.
+  std::atomic<size_t> size{0};  // Of `retired`. Relaxed: only a number.
   // Guarded by the registry's lock.
   Rep* next_orphan = nullptr;
 };
@@ -165,6 +166,7 @@ bool RetireList::Rep::Take(uint64_t limit, std::vector<Retired>* dropped) {
                            [&](const Retired& r) { return r.tag < limit; });
   if (end == retired.end()) {
     dropped->swap(retired);
+    size.store(0, std::memory_order_relaxed);
     return true;
   }
   if (end == retired.begin()) return false;
@@ -172,6 +174,7 @@ bool RetireList::Rep::Take(uint64_t limit, std::vector<Retired>* dropped) {
     dropped->assign(std::move_iterator(retired.begin()),
                     std::move_iterator(end));
     retired.erase(retired.begin(), end);
+    size.store(retired.size(), std::memory_order_relaxed);
   } catch (const std::bad_alloc&) {
     dropped->clear();  // Nothing was moved. The next call tries again.
   }
@@ -189,23 +192,25 @@ RetireList::~RetireList() {
 }
 
 void RetireList::Add(Ref<const RefCounted> object) {
-  if (!object) return;
-  const RefCounted* raw = object.get();
-  // If push_back throws, this reference lets the object leak instead of
-  // dropping it.
-  raw->AddRef();
-  try {
-    MutexLock lock(rep_->mu);
-    // Release: a guard that reads the new epoch sees that the object is
-    // unlinked. This is done under the lock, so that the list stays sorted by
-    // tag.
-    const uint64_t tag =
-        internal::current_epoch.value.fetch_add(1, std::memory_order_acq_rel);
-    rep_->retired.push_back({tag, std::move(object)});
-  } catch (const std::bad_alloc&) {
-    return;
+  if (object) AddAll({&object, 1});
+}
+
+void RetireList::AddAll(std::span<Ref<const RefCounted>> objects) {
+  MutexLock lock(rep_->mu);
+  // Release: a guard that reads the new epoch sees that the objects are
+  // unlinked. This is done under the lock, so that the list stays sorted by
+  // tag.
+  const uint64_t tag =
+      internal::current_epoch.value.fetch_add(1, std::memory_order_acq_rel);
+  for (Ref<const RefCounted>& object : objects) {
+    try {
+      Rep::Retired& retired = rep_->retired.emplace_back();
+      retired = {tag, std::move(object)};
+    } catch (const std::bad_alloc&) {
+      static_cast<void>(object.Release());
+    }
   }
-  raw->Unref();
+  rep_->size.store(rep_->retired.size(), std::memory_order_relaxed);
 }
 
 bool RetireList::Reclaim() {
@@ -222,8 +227,7 @@ bool RetireList::Reclaim() {
 }
 
 size_t RetireList::size() const {
-  MutexLock lock(rep_->mu);
-  return rep_->retired.size();
+  return rep_->size.load(std::memory_order_relaxed);
 }
 
 namespace internal {

@@ -21,6 +21,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 
 #include "util/check.h"
 #include "util/threads/ref_counted.h"
@@ -126,12 +127,14 @@ class RetireList {
   // ignored. If there is no memory, the object leaks, because a reader may
   // still be using it.
   void Add(Ref<const RefCounted> object);
+  // The same for several, none of them null, at the cost of one.
+  void AddAll(std::span<Ref<const RefCounted>> objects);
 
   // Drops all objects that no reader can be using. Returns true if none is
   // left.
   bool Reclaim();
 
-  size_t size() const;  // Objects in the list.
+  size_t size() const;  // Objects in the list. Takes no lock.
 
  private:
   friend class EpochRegistry;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
@@ -320,6 +321,42 @@ TEST_F(BlockMemoryTest, AnArrayOutlivesItsMemory) {
 }
 
 #ifdef LISSOM_CHECKS
+TEST(BlockMemorySpares, SaveMostLocksAndLeaveNothingBehind) {
+  if (!IsActive()) GTEST_SKIP() << "objects lie elsewhere";
+  constexpr int kThreads = 3;
+  constexpr int kObjects = 64;
+  constexpr int kRounds = 100;
+  const Ref<BlockMemory> memory = MakeRef<BlockMemory>(128 << 20);
+  memory->BeginSpares();
+  std::atomic<int> locks = 0;
+  SyncPoints::Set("BlockMemory:ClassLocked", [&] { ++locks; });
+  const auto work = [&](int mark) {
+    std::vector<char*> objects(kObjects);
+    for (int round = 0; round < kRounds; ++round) {
+      for (char*& object : objects) {
+        object =
+            static_cast<char*>(std::memset(memory->Allocate(4200), mark, 4200));
+      }
+      for (char* object : objects) {
+        EXPECT_TRUE(object[0] == mark && object[4199] == mark);
+        BlockMemory::Free(object);
+      }
+    }
+  };
+  std::vector<std::jthread> threads(kThreads);
+  for (int i = 0; i < kThreads; ++i) threads[i] = std::jthread(work, i);
+  for (std::jthread& thread : threads) thread.join();
+  SyncPoints::ClearAll();
+  EXPECT_LT(locks, kThreads * kObjects * kRounds / 4);
+  EXPECT_FALSE(memory->HasOneOwner());
+  memory->FreeSpares();
+  EXPECT_TRUE(memory->HasOneOwner());
+  for (int i = 0; i < kThreads; ++i) threads[i] = std::jthread(work, i);
+  memory->EndSpares();
+  threads.clear();
+  EXPECT_TRUE(memory->HasOneOwner());
+}
+
 // The thread that holds the lock does not exist in the child.
 TEST_F(BlockMemoryTest, AForkedChildFreesWithoutWaitingForTheParentsThreads) {
   if (!IsActive()) GTEST_SKIP() << "objects lie elsewhere";
