@@ -7,6 +7,7 @@
 
 #include "table/block/block_dictionary.h"
 #include "table/block/spare_dictionary.h"
+#include "table/frames/flat_code.h"
 
 namespace lissom {
 namespace {
@@ -15,8 +16,19 @@ namespace {
 // decompresses faster than frames if a match has more literals than this. Then
 // frames must save a quarter of its bytes. Rows and texts have 2 to 6 literals
 // a match. db_bench's values have 25: frames would save a fifth of their bytes,
-// and make scans a third slower.
+// and make scans a third slower. Literals in the flat code cost little.
 constexpr uint64_t kManyLiterals = 16;
+
+// The search by rows is so much faster that it may leave a twelfth more.
+bool RowsSuit(uint64_t by_rows, uint64_t by_hashes) {
+  return by_rows <= by_hashes + by_hashes / 12;
+}
+
+// After a long run of attempts in vain, only some more are made.
+bool IsTurnToTry(uint64_t in_vain, uint64_t long_run) {
+  constexpr uint64_t kOneIn = 7;  // Few data have this period.
+  return in_vain < long_run || in_vain % kOneIn == 0;
+}
 
 bool MayStore(std::string_view raw, std::string_view compressed) {
   return IsWorthStoring(raw.size(), compressed.size()) &&
@@ -35,25 +47,36 @@ Codec BlockCompressor::WithZstd(std::string_view raw, std::string* out) const {
 
 Codec BlockCompressor::Compress(std::string_view raw, std::string* out) {
   if (!compression_.enabled()) return Codec::kNone;
-  constexpr uint64_t kLongRun = 64;
-  constexpr uint64_t kOneIn = 7;  // Few data have this period.
   const bool tries = !compression_.automatic() ||
-                     uncompressed_in_a_row_ < kLongRun ||
-                     uncompressed_in_a_row_ % kOneIn == 0;
+                     IsTurnToTry(uncompressed_in_a_row_, /*long_run=*/64);
   const Codec codec = tries ? WithBestCodec(raw, out) : Codec::kNone;
   uncompressed_in_a_row_ =
       codec == Codec::kNone ? uncompressed_in_a_row_ + 1 : 0;
   return codec;
 }
 
+// A table may have other data further on, so some blocks get both searches.
+bool BlockCompressor::WithFrames(std::string_view raw, std::string* out) {
+  constexpr uint64_t kOneIn = 37;
+  if (!tries_rows_ || ++framed_blocks_ % kOneIn != 0) {
+    return framer_.Build(*encoder_, raw, out, by_rows_);
+  }
+  if (!framer_.Build(*encoder_, raw, out, /*by_rows=*/true)) return false;
+  framer_.Build(*encoder_, raw, &other_, /*by_rows=*/false);
+  by_rows_ = RowsSuit(out->size(), other_.size());
+  if (other_.size() < out->size()) out->swap(other_);
+  return true;
+}
+
 Codec BlockCompressor::WithBestCodec(std::string_view raw, std::string* out) {
-  if (encoder_ == nullptr || !framer_.Build(*encoder_, raw, out) ||
-      !MayStore(raw, *out)) {
+  if (encoder_ == nullptr || !WithFrames(raw, out) || !MayStore(raw, *out)) {
     return WithZstd(raw, out);
   }
   if (static_cast<double>(out->size()) >
           usual_share_ * static_cast<double>(raw.size()) &&
+      IsTurnToTry(zstd_losses_in_a_row_++, /*long_run=*/8) &&
       WithZstd(raw, &other_) != Codec::kNone && other_.size() < out->size()) {
+    zstd_losses_in_a_row_ = 0;
     out->swap(other_);
     return Codec::kZstd;
   }
@@ -106,34 +129,55 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
   if (for_zstd_ == nullptr) dictionary_.clear();
 }
 
-[[gnu::cold]] void BlockCompressor::TryFrames(
-    std::span<const std::string_view> blocks) {
+[[gnu::cold]] BlockCompressor::Trial BlockCompressor::RunTrial(
+    std::span<const std::string_view> blocks, std::span<const size_t> plain,
+    bool by_rows) {
   std::vector<std::string_view> samples;
+  std::vector<std::vector<uint32_t>> rows;
   for (size_t i = 0; i < blocks.size(); ++i) {
     if (IsForTrial(i) && blocks.size() > 1) continue;
+    size_t first = 0;
     for (const FrameOfBlock& frame : framer_.Divide(blocks[i])) {
       samples.push_back(frame.bytes);
+      const auto sizes = framer_.sizes().subspan(first, frame.entries);
+      if (by_rows) rows.emplace_back(sizes.begin(), sizes.end());
+      first += frame.entries;
     }
   }
-  const FrameDictionary dictionary =
-      TrainFrameDictionary(samples, kMaxHistoryBytes);
-  auto encoder = std::make_unique<FrameEncoder>(dictionary);
-  uint64_t raw = 0;
-  uint64_t with = 0;
-  uint64_t without = 0;
-  for (size_t i = 0; i < blocks.size(); ++i) {
-    if (!IsForTrial(i)) continue;
-    const std::string_view block = blocks[i];
-    const size_t plain =
-        WithZstd(block, &other_) == Codec::kNone ? block.size() : other_.size();
+  Trial trial = {TrainFrameDictionary(samples, kMaxHistoryBytes, rows)};
+  trial.encoder = std::make_unique<FrameEncoder>(trial.dictionary);
+  for (size_t i = 0; i < plain.size(); ++i) {
+    const std::string_view block = blocks[i * kTrialStride];
     const bool framed =
-        framer_.Build(*encoder, block, &other_) && MayStore(block, other_);
-    raw += block.size();
-    with += framed ? other_.size() : plain;
-    without += plain;
+        framer_.Build(*trial.encoder, block, &other_, by_rows) &&
+        MayStore(block, other_);
+    trial.bytes += framed ? other_.size() : plain[i];
   }
+  return trial;
+}
+
+[[gnu::cold]] void BlockCompressor::TryFrames(
+    std::span<const std::string_view> blocks) {
+  uint64_t raw = 0;
+  uint64_t without = 0;
+  std::vector<size_t> plain;
+  for (size_t i = 0; i < blocks.size(); i += kTrialStride) {
+    const std::string_view block = blocks[i];
+    plain.push_back(WithZstd(block, &other_) == Codec::kNone ? block.size()
+                                                             : other_.size());
+    raw += block.size();
+    without += plain.back();
+  }
+  Trial by_hashes = RunTrial(blocks, plain, /*by_rows=*/false);
+  if (by_hashes.bytes == raw) return;
+  Trial by_rows = RunTrial(blocks, plain, /*by_rows=*/true);
+  by_rows_ = tries_rows_ =
+      by_rows.bytes < without && RowsSuit(by_rows.bytes, by_hashes.bytes);
+  const bool has_many_literals = by_hashes.encoder->literals() >
+                                 kManyLiterals * by_hashes.encoder->steps();
+  auto& [dictionary, encoder, with] = by_rows_ ? by_rows : by_hashes;
   const bool zstd_is_quick =
-      encoder->literals() > kManyLiterals * encoder->steps();
+      has_many_literals && dictionary.literals != kFlatCode;
   if (with >= (zstd_is_quick ? without - without / 4 : without)) return;
   usual_share_ = 1.25 * static_cast<double>(with) / static_cast<double>(raw);
   // The decoder gets the dictionary from its stored bytes, as in a reader.

@@ -57,6 +57,17 @@ class BlockCompressor {
   Codec WithZstd(std::string_view raw, std::string* out) const;
   // Leaves *framed as it was.
   bool DecodesTo(std::string_view raw, std::string* framed);
+  bool WithFrames(std::string_view raw, std::string* out);
+
+  // One way to make frames, and what it makes of the blocks for the trial.
+  struct Trial {
+    FrameDictionary dictionary;
+    std::unique_ptr<FrameEncoder> encoder = nullptr;
+    uint64_t bytes = 0;
+  };
+  // `plain` has the size of each block for the trial without frames.
+  Trial RunTrial(std::span<const std::string_view> blocks,
+                 std::span<const size_t> plain, bool by_rows);
   void TryFrames(std::span<const std::string_view> blocks);
 
   const Compression compression_;
@@ -65,9 +76,15 @@ class BlockCompressor {
   std::unique_ptr<FrameEncoder> encoder_;
   std::unique_ptr<const FrameDecoder> decoder_;  // Set together with encoder_.
   FramedBlockBuilder framer_;
+  // Whether the search by rows (MatchFinder) has won the trial, and the last of
+  // the later comparisons.
+  bool tries_rows_ = false;
+  bool by_rows_ = false;
+  uint64_t framed_blocks_ = 0;
   // If frames leave more than this share of a block, it is unlike those of the
   // trial, and zstd may be better.
   double usual_share_ = 0;
+  uint64_t zstd_losses_in_a_row_ = 0;  // With such blocks.
   uint64_t frame_check_failures_ = 0;
   uint64_t uncompressed_in_a_row_ = 0;  // Blocks.
   std::string other_;                   // Scratch.

@@ -16,6 +16,7 @@
 #include "util/error.h"
 #include "util/memory/compression.h"
 #include "util/status_macros.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -24,9 +25,10 @@ std::unique_ptr<char[]> AllocateBytes(size_t size) {
   return std::unique_ptr<char[]>(new (std::nothrow) char[size]);
 }
 
-// To keep a block with frames, a point read must decompress all of it. That
-// costs as much as several misses. So once the cache has been full, only one
-// miss in four offers its block: the blocks that are read often still get in.
+// To keep a block with frames, a point read or a seek must decompress all of
+// it. That costs as much as several misses. So once the cache has been full,
+// only one miss in four offers its block: the blocks that are read often still
+// get in.
 bool IsTurnToKeep() {
   static thread_local uint64_t turn = 0;
   // The top bits of this generator follow no short pattern, as reads may do.
@@ -271,6 +273,37 @@ void BlockFetcher::ReadBatch(std::span<BlockLoad* const> loads,
   }
 }
 
+Flaw BlockFetcher::InflateForSeek(const FramedBlock& framed, BlockLoad& load,
+                                  size_t* size) const {
+  const size_t room = load.handle.raw_size;
+  char* const out = load.data->mutable_data();
+  FramedBlock::Range range;
+  if (Flaw flaw = framed.FindRange(*frames_, order(), load.seek->user_key, room,
+                                   out, &range))
+    return flaw;
+  load.seek->parts = std::make_unique<BlockParts>(
+      BlockParts{load.handle, std::move(load.stored), framed, range});
+  return framed.DecodeRange(*frames_, range, room, out, size);
+}
+
+absl::Status BlockFetcher::FetchRest(BlockParts& parts, bool forward,
+                                     Ref<const DataBlock>* block) const {
+  LISSOM_SYNC_POINT("BlockFetcher:FetchRest");
+  const BlockHandle& handle = parts.handle;
+  Ref<DataBlock> rest = DataBlock::Allocate(handle.raw_size, &memory());
+  if (!rest) return OutOfMemory(handle.offset);
+  parts.range =
+      forward ? FramedBlock::Range{parts.range.end, parts.framed.entries()}
+              : FramedBlock::Range{0, parts.range.begin};
+  size_t size = 0;
+  Flaw flaw = parts.framed.DecodeRange(*frames_, parts.range, handle.raw_size,
+                                       rest->mutable_data(), &size);
+  if (!flaw) flaw = rest->Parse(size, sequence_shift_);
+  if (flaw) return Error(handle.offset, flaw);
+  *block = std::move(rest);
+  return absl::OkStatus();
+}
+
 // Lowers *size if the block lacks entries: see BlockLoad::only_key.
 absl::Status BlockFetcher::Inflate(BlockLoad& load, size_t* size) const {
   const BlockHandle& handle = load.handle;
@@ -286,7 +319,9 @@ absl::Status BlockFetcher::Inflate(BlockLoad& load, size_t* size) const {
     if (load.only_key != nullptr) hash = load.only_key->hash;
     FramedBlock framed;
     Flaw flaw = framed.Parse({load.from(), handle.stored_size});
-    if (!flaw) {
+    if (!flaw && load.seek != nullptr) {
+      flaw = InflateForSeek(framed, load, size);
+    } else if (!flaw) {
       flaw = framed.Decode(*frames_, hash, handle.raw_size,
                            load.data->mutable_data(), size);
     }
@@ -315,13 +350,15 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
   // Only verified blocks enter the cache: later readers do not verify again.
   // A compaction fills the cache only with the successors of hot blocks.
   const BlockKey key = DataKey(key_, handle);
-  const bool is_dear = frames_ != nullptr && load.only_key != nullptr &&
+  const bool is_dear = frames_ != nullptr &&
+                       (load.only_key != nullptr || load.seek != nullptr) &&
                        source_.cache->has_evicted();
   const bool keep =
       options.fill_cache && options.verify_checksums &&
       (IsForCompaction(options) ||
        (source_.cache->Admits(key) && (!is_dear || IsTurnToKeep())));
   if (keep) load.only_key = nullptr;
+  if (keep || !options.verify_checksums) load.seek = nullptr;
   size_t size = handle.raw_size;
   if (compressed) {
     LISSOM_RETURN_IF_ERROR(Inflate(load, &size));
@@ -361,6 +398,7 @@ absl::Status BlockFetcher::FinishIndex(const TableReadOptions& options,
 absl::Status BlockFetcher::LoadData(const IndexBlock& index, uint32_t i,
                                     const TableReadOptions& options,
                                     ReadaheadBuffer* readahead,
+                                    const BlockSeek* seek,
                                     Ref<const DataBlock>* block) const {
   LISSOM_RETURN_IF_ERROR(CheckMayRead(options));
   const BlockHandle& handle = index.handle(i);
@@ -370,6 +408,8 @@ absl::Status BlockFetcher::LoadData(const IndexBlock& index, uint32_t i,
   if (handle.raw_size != handle.stored_size) load.in_window = in_window;
   LISSOM_RETURN_IF_ERROR(BeginData(handle, &load));
   if (in_window == nullptr) {
+    load.seek = seek;
+    if (seek != nullptr && frames_ != nullptr) frames_->FetchCodes();
     LISSOM_RETURN_IF_ERROR(
         Read(handle.offset, load.size, options.io, load.to()));
   } else if (load.in_window == nullptr) {

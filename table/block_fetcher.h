@@ -28,6 +28,7 @@
 #include "table/format/format.h"
 #include "table/format/internal_key.h"
 #include "table/frames/frame_decoder.h"
+#include "table/frames/framed_block.h"
 #include "table/table_reader.h"
 #include "util/file_id.h"
 #include "util/memory/block_cache.h"
@@ -81,6 +82,23 @@ struct ReadaheadBuffer {
   int run_ = 0;
 };
 
+// Of a block with frames that does not enter the cache, a seek decodes only the
+// part with its target. This keeps what is needed for the other parts.
+struct BlockParts {
+  BlockHandle handle;
+  std::unique_ptr<char[]> stored;
+  FramedBlock framed;
+  FramedBlock::Range range;  // Of the last part.
+
+  bool HasMore(bool forward) const {
+    return forward ? range.end < framed.entries() : range.begin > 0;
+  }
+};
+struct BlockSeek {
+  std::string_view user_key;
+  std::unique_ptr<BlockParts>& parts;  // Is set if the block is only a part.
+};
+
 // A block that is being read from the file, and the memory for it.
 struct BlockLoad {
   BlockHandle handle;
@@ -93,6 +111,8 @@ struct BlockLoad {
   // Not null: only this key will be looked up. Then a data block that does not
   // enter the cache may lack other keys.
   const LookupKey* only_key = nullptr;
+  const BlockSeek* seek =
+      nullptr;  // May be null. Requires: there is no window.
 
   char* to() { return stored != nullptr ? stored.get() : data->mutable_data(); }
   const char* from() { return in_window != nullptr ? in_window : to(); }
@@ -187,8 +207,8 @@ class BlockFetcher {
   // hit nor a miss, and does not keep the block in the cache any longer.
   absl::Status Fetch(const IndexBlock& index, uint32_t i,
                      const TableReadOptions& options,
-                     ReadaheadBuffer* readahead,
-                     Ref<const DataBlock>* block) const {
+                     ReadaheadBuffer* readahead, Ref<const DataBlock>* block,
+                     const BlockSeek* seek = nullptr) const {
     {
       const EpochGuard guard;
       *block = Ref<const DataBlock>(IsForCompaction(options)
@@ -196,8 +216,11 @@ class BlockFetcher {
                                         : Find(index, i));
     }
     if (*block) return absl::OkStatus();
-    return LoadData(index, i, options, readahead, block);
+    return LoadData(index, i, options, readahead, seek, block);
   }
+  // Decodes all entries after the last part, or before it. Requires: HasMore.
+  absl::Status FetchRest(BlockParts& parts, bool forward,
+                         Ref<const DataBlock>* block) const;
   absl::Status Fetch(const IndexBlock& top, uint32_t i, FilterId filter,
                      const TableReadOptions& options,
                      Ref<const IndexBlock>* block) const {
@@ -308,7 +331,7 @@ class BlockFetcher {
 
   absl::Status LoadData(const IndexBlock& index, uint32_t i,
                         const TableReadOptions& options,
-                        ReadaheadBuffer* readahead,
+                        ReadaheadBuffer* readahead, const BlockSeek* seek,
                         Ref<const DataBlock>* block) const;
   absl::Status LoadForKey(const BlockHandle& handle, const LookupKey& key,
                           const TableReadOptions& options,
@@ -323,6 +346,8 @@ class BlockFetcher {
   absl::Status FillWindow(uint64_t offset, size_t size, const IoContext& io,
                           ReadaheadBuffer& ahead) const;
   absl::Status Inflate(BlockLoad& load, size_t* size) const;
+  Flaw InflateForSeek(const FramedBlock& framed, BlockLoad& load,
+                      size_t* size) const;
 
   std::unique_ptr<const FrameDecoder> frames_;
   uint64_t sequence_shift_ = 0;

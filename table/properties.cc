@@ -31,6 +31,7 @@ enum Tag : uint64_t {
   kReplaces = 34,         // For each table a varint number, and its id.
   kExternal = 36,
   kBlobFiles = 37,
+  kIsBottommost = 38,
   kFrameDictionary = 39,  // As kDictionary.
   kHasLongKeys = 41,
 };
@@ -168,6 +169,7 @@ void TableProperties::AppendTo(std::string* to) const {
     AppendBlobUses(blob_files, &uses);
     PutBytes(to, kBlobFiles, uses);
   }
+  if (is_bottommost) PutNumber(to, kIsBottommost, 1);
   if (codec == Codec::kFrames) PutHandle(to, kFrameDictionary, dictionary);
   if (has_long_keys) PutNumber(to, kHasLongKeys, 1);
 }
@@ -270,6 +272,10 @@ Flaw TableProperties::Decode(std::string_view bytes) {
         break;
       case kBlobFiles:
         good = DecodeBlobUses(field, &blob_files);
+        break;
+      case kIsBottommost:
+        good = GetNumber(field, &number);
+        is_bottommost = number != 0;
         break;
       case kHasLongKeys:
         good = GetNumber(field, &number);

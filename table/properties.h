@@ -56,6 +56,9 @@ struct TableProperties {
   // For repairs. TableReader does not keep them.
   std::vector<ReplacedTable> replaces = {};
   bool external = false;  // Written by SstFileWriter.
+  // For repairs: no table that counts has older versions of its keys. Set only
+  // if sequences were raised.
+  bool is_bottommost = false;
   // A key, or a bound of a range delete, has more than kMaxShortKeyBytes.
   bool has_long_keys = false;
   std::vector<BlobUse> blob_files = {};  // Those that its references name.

@@ -81,7 +81,10 @@ class TableBuilderImpl final : public TableBuilder {
   absl::Status CheckEntry(const InternalKeyView& key, std::string_view value,
                           int order);
   void Count(const InternalKeyView& key, std::string_view value);
-  void AddPrefixOf(std::string_view user_key);
+  void AddToFilter(std::string_view user_key, size_t shared);
+  std::string_view last_key() const {
+    return block_.empty() ? last_key_ : block_.last_key();
+  }
 
   // Ends the data block. `next` is the first key after it; null: there is none.
   absl::Status CutBlock(const InternalKeyView* next);
@@ -130,7 +133,7 @@ class TableBuilderImpl final : public TableBuilder {
   DataBlockBuilder block_;
   // The block of a large entry that is in the file, but not yet in the index.
   std::optional<BlockHandle> large_;
-  std::string last_key_;  // Of the last entry.
+  std::string last_key_;  // Of the last entry before block_.
   uint64_t last_trailer_ = 0;
   uint64_t last_hash_ = 0;
   std::string separator_;
@@ -200,11 +203,12 @@ double FilterBits(const FilterPolicy& policy) {
   }
   properties_.replaces = options_.replaces;
   properties_.external = options_.external;
+  properties_.is_bottommost = options_.is_bottommost;
 }
 
 // `order` compares the last user key with this one.
-absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
-                                          std::string_view value, int order) {
+[[gnu::noinline]] absl::Status TableBuilderImpl::CheckEntry(
+    const InternalKeyView& key, std::string_view value, int order) {
   if (finished_) return absl::InternalError("Add after Finish");
   if (!IsStoredKind(key.kind()) || key.sequence() > kMaxSequence ||
       (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0) ||
@@ -224,7 +228,7 @@ absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
   if (order > 0 || (order == 0 && last_trailer_ <= key.trailer)) {
     return absl::InternalError(
         absl::StrCat(path_, ": ", DebugString(key), " added after ",
-                     DebugString({last_key_, last_trailer_})));
+                     DebugString({last_key(), last_trailer_})));
   }
   return absl::OkStatus();
 }
@@ -232,54 +236,61 @@ absl::Status TableBuilderImpl::CheckEntry(const InternalKeyView& key,
 absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
                                    std::string_view value) {
   if (!status_.ok()) return status_;
-  const int order = properties_.entries == 0
-                        ? -1
-                        : options_.order.CompareUser(last_key_, key.user_key);
-  if (absl::Status status = CheckEntry(key, value, order); !status.ok()) {
-    return Fail(std::move(status));
+  const std::string_view last = last_key();
+  const size_t shared = SharedPrefix(last, key.user_key);
+  const int order = properties_.entries == 0 ? -1
+                                             : options_.order.CompareUser(
+                                                   last, key.user_key, shared);
+  const bool new_key = order != 0 || last != key.user_key;
+  const size_t bytes = key.user_key.size() + value.size();
+  // Most entries are small puts and deletes of new keys, and need no more
+  // check.
+  static_assert(kLargeEntryBytes <= kMaxShortKeyBytes);
+  if (order >= 0 || key.kind() > EntryKind::kPut ||
+      key.sequence() > kMaxSequence || bytes >= kLargeEntryBytes || finished_) {
+    if (absl::Status status = CheckEntry(key, value, order); !status.ok()) {
+      return Fail(std::move(status));
+    }
   }
   if (large_.has_value() ||
       (!block_.empty() &&
        block_.SizeWith(key.user_key.size(), value.size()) > block_size_)) {
     if (absl::Status status = CutBlock(&key); !status.ok()) return status;
   }
-  const bool large = key.user_key.size() + value.size() >=
-                     std::max(kLargeEntryBytes, block_size_);
+  const bool large = bytes >= std::max(kLargeEntryBytes, block_size_);
   // The blocks in the file must be in the order of their keys, so the held ones
   // are written before the large entry.
   if (large && hold_up_to_ != 0) {
     absl::Status status = ReleaseBlocks(/*is_last=*/false);
     if (!status.ok()) return status;
   }
-  const bool new_key =
-      order != 0 || std::string_view(last_key_) != key.user_key;
   if (new_key) last_hash_ = KeyHash(key.user_key);
   // A key whose versions continue in the next partition is in both filters.
-  if (filtered() && (new_key || hashes_.empty())) {
-    if (properties_.prefix_length != 0) AddPrefixOf(key.user_key);
-    hashes_.push_back(last_hash_);
-  }
+  if (filtered() && (new_key || hashes_.empty()))
+    AddToFilter(key.user_key, shared);
   if (large) {
     absl::Status status = WriteLargeEntry(key, value);
     if (!status.ok()) return status;
+    last_key_ = key.user_key;
   } else {
-    block_.Add(key, last_hash_, value);
+    block_.Add(key, last_hash_, value, shared);
   }
   Count(key, value);
-  if (new_key) CopyBytes(key.user_key, last_key_);
   last_trailer_ = key.trailer;
   return absl::OkStatus();
 }
 
-// Adds the prefix to the filter of the open partition, unless the key before
-// has done so. Without hashes, the key may be the first of a partition.
-[[gnu::noinline]] void TableBuilderImpl::AddPrefixOf(
-    std::string_view user_key) {
-  if (user_key.size() < properties_.prefix_length) return;
-  const std::string_view prefix = user_key.substr(0, properties_.prefix_length);
-  if (hashes_.empty() || !last_key_.starts_with(prefix)) {
-    hashes_.push_back(PrefixHash(prefix));
+// Also adds the prefix, unless the key before has done so, with which this one
+// shares so many bytes. Without hashes, the key may be the first of a
+// partition.
+inline void TableBuilderImpl::AddToFilter(std::string_view user_key,
+                                          size_t shared) {
+  const size_t length = properties_.prefix_length;
+  if (length != 0 && length <= user_key.size() &&
+      (shared < length || hashes_.empty())) {
+    hashes_.push_back(PrefixHash(user_key.substr(0, length)));
   }
+  hashes_.push_back(last_hash_);
 }
 
 void TableBuilderImpl::Count(const InternalKeyView& key,
@@ -345,6 +356,7 @@ absl::Status TableBuilderImpl::CutBlock(const InternalKeyView* next) {
                  next == nullptr);
     return absl::OkStatus();
   }
+  last_key_ = block_.last_key();
   raw_.clear();
   block_.Finish(&raw_);
   if (hold_up_to_ == 0) {

@@ -60,6 +60,7 @@ struct TableBuilderOptions {
   // For the properties, too.
   std::vector<ReplacedTable> replaces = {};
   bool external = false;
+  bool is_bottommost = false;
   // Finish calls it once, if any block has failed. May be null.
   OnFrameCheckFailure on_frame_check_failure = nullptr;
 };

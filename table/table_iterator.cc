@@ -154,22 +154,35 @@ void TableIterator::FetchPartitionsAhead(uint32_t p) const {
   index_.fetcher->Prefetch(handle, options_);
 }
 
-bool TableIterator::LoadBlock(uint32_t b) {
+bool TableIterator::LoadBlock(uint32_t b, const BlockSeek* seek) {
   if (!block_ || block_index_ != b) {
+    parts_.reset();
     cursor_.Detach();
     // Release the old block first, to have only one large block in memory.
     block_.reset();
     with_value_.reset();
     value_left_ = false;
-    absl::Status status =
-        index_.fetcher->Fetch(*partition_, b, options_, &readahead_, &block_);
+    absl::Status status = index_.fetcher->Fetch(*partition_, b, options_,
+                                                &readahead_, &block_, seek);
     if (!status.ok()) return Fail(std::move(status));
     block_index_ = b;
     if (options_.large_values_later &&
         partition_->handle(b).raw_size >= kLargeEntryBytes) {
       LeaveLargeValue();
     }
+  } else if (parts_ != nullptr) {  // More seeks may come to this block.
+    parts_->range = {};
+    if (!LoadRest(/*forward=*/true)) return false;
+    parts_.reset();
   }
+  cursor_.Attach(block_.get());
+  return true;
+}
+
+[[gnu::noinline]] bool TableIterator::LoadRest(bool forward) {
+  cursor_.Detach();
+  absl::Status status = index_.fetcher->FetchRest(*parts_, forward, &block_);
+  if (!status.ok()) return Fail(std::move(status));
   cursor_.Attach(block_.get());
   return true;
 }
@@ -253,7 +266,8 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
 
 [[gnu::noinline]] bool TableIterator::EnterBlock(
     const InternalKeyView& target) {
-  if (!LoadBlock(*sought_)) return false;
+  const BlockSeek seek = {target.user_key, parts_};
+  if (!LoadBlock(*sought_, &seek)) return false;
   cursor_.BeginSeek(target);
   return true;
 }
@@ -294,6 +308,7 @@ void TableIterator::FetchBlockAhead(uint32_t distance, bool forward) const {
 }
 
 bool TableIterator::NextBlock() {
+  if (parts_ != nullptr && parts_->HasMore(true)) return LoadRest(true);
   if (block_index_ + 1 < partition_->count()) {
     return ScanBlock(block_index_ + 1, /*forward=*/true);
   }
@@ -305,6 +320,7 @@ bool TableIterator::NextBlock() {
 }
 
 bool TableIterator::PrevBlock() {
+  if (parts_ != nullptr && parts_->HasMore(false)) return LoadRest(false);
   if (block_index_ > 0) {
     return ScanBlock(block_index_ - 1, /*forward=*/false);
   }

@@ -100,7 +100,9 @@ class TableIterator final : public InternalIterator {
   // iterator is not Valid().
   bool LoadPartition(uint32_t p);
   void FetchPartitionsAhead(uint32_t p) const;
-  bool LoadBlock(uint32_t b);
+  // With `seek`, block_ may be only a part of the block.
+  bool LoadBlock(uint32_t b, const BlockSeek* seek = nullptr);
+  bool LoadRest(bool forward);
   bool NextBlock();
   bool PrevBlock();
   // Like LoadBlock, but also prefetches what a scan in this direction needs
@@ -124,7 +126,8 @@ class TableIterator final : public InternalIterator {
   const TableReadOptions options_;
   Ref<const IndexBlock> partition_;
   Ref<const DataBlock> block_;
-  bool value_left_ = false;  // block_ is without its large value.
+  std::unique_ptr<BlockParts> parts_;  // Null: block_ is a whole block.
+  bool value_left_ = false;            // block_ is without its large value.
   // The block with its large value, if LoadValue has read it.
   Ref<const DataBlock> with_value_;
   uint32_t partition_index_ = 0;  // Of partition_, if not null.

@@ -76,15 +76,43 @@ inline uint32_t SharedPrefix(std::string_view a, std::string_view b) {
     if (difference != 0)
       return static_cast<uint32_t>(i + std::countr_zero(difference) / 8);
   }
+  if (size >= 8) {  // The last eight bytes overlap those before.
+    const uint64_t difference =
+        DecodeFixed64(a.data() + size - 8) ^ DecodeFixed64(b.data() + size - 8);
+    return static_cast<uint32_t>(size - 8 + std::countr_zero(difference) / 8);
+  }
   while (i < size && a[i] == b[i]) ++i;
   return static_cast<uint32_t>(i);
+}
+
+// Copies the first and the last kBytes, which may overlap.
+template <size_t kBytes>
+void CopyEnds(std::string_view from, char* to) {
+  const size_t last = from.size() - kBytes;
+  std::memcpy(to, from.data(), kBytes);
+  std::memcpy(to + last, from.data() + last, kBytes);
+}
+
+// As memcpy, but without a call for 8 to 64 bytes. Returns the end of the copy.
+[[gnu::always_inline]] inline char* CopyShort(std::string_view from, char* to) {
+  const size_t size = from.size();
+  if (size < 8 || size > 64) {
+    if (size != 0) std::memcpy(to, from.data(), size);
+  } else if (size <= 16) {
+    CopyEnds<8>(from, to);
+  } else if (size <= 32) {
+    CopyEnds<16>(from, to);
+  } else {
+    CopyEnds<32>(from, to);
+  }
+  return to + size;
 }
 
 // As to.assign(from), but faster if the sizes are equal, as those of
 // neighbouring keys often are. Requires: they do not overlap.
 inline void CopyBytes(std::string_view from, std::string& to) {
   if (from.size() == to.size()) {
-    from.copy(to.data(), from.size());
+    CopyShort(from, to.data());
   } else {
     to.assign(from);
   }

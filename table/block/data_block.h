@@ -128,13 +128,17 @@ class DataBlock final : public CachedBlock {
   // entries from there on, in its direction. If they are small, this does
   // nothing and returns false, because the processor does it by itself.
   bool FetchLargeEntries(uint32_t from, bool forward) const;
-  // Prefetch an entry of up to 128 bytes, or the heads if they are computed.
+  // Prefetch an entry of up to 128 bytes, its first line, or the heads if they
+  // are computed.
   void FetchEntry(uint32_t i) const {
     const char* const entries = bytes() + entries_at_;
     const char* const begin = entries + offset(i);
     PrefetchLine(begin);
     PrefetchLine(begin, kCacheLine);
     PrefetchLine(std::min(begin + 128, entries + offset(i + 1)));
+  }
+  void FetchKey(uint32_t i) const {
+    PrefetchLine(bytes() + entries_at_ + offset(i));
   }
   void FetchHeads() const;
   // Prefetch the members and the header of the block at `address`, or the line

@@ -21,25 +21,29 @@ struct DataBlockBuilder::Layout {
 };
 
 void DataBlockBuilder::Add(const InternalKeyView& key, uint64_t hash,
-                           std::string_view value) {
+                           std::string_view value, size_t shared) {
+  const std::string_view user_key = key.user_key;
   if (empty()) {
-    prefix_size_ = share_prefix_ ? key.user_key.size() : 0;
-  } else if (prefix_size_ != 0) {
-    // The first key begins with the prefix of all keys so far.
-    prefix_size_ = SharedPrefix({data_.data(), prefix_size_}, key.user_key);
+    prefix_size_ = share_prefix_ ? user_key.size() : 0;
+  } else {
+    prefix_size_ = std::min(prefix_size_, shared);
   }
-  tags_.push_back(static_cast<char>(DataBlockLayout::Tag(hash)));
-  starts_.push_back(data_.size());
-  key_sizes_.push_back(static_cast<uint32_t>(key.user_key.size()));
-  trailers_.push_back(key.trailer);
-  data_.append(key.user_key);
-  data_.append(value);
+  const size_t start = used_;
+  const size_t end = start + user_key.size() + value.size();
+  if (end > data_.size()) data_.resize(end);
+  Entry& entry = entries_.emplace_back();
+  entry.trailer = key.trailer;
+  entry.start = start;
+  entry.key_size = static_cast<uint32_t>(user_key.size());
+  entry.tag = DataBlockLayout::Tag(hash);
+  used_ = end;
+  CopyShort(value, CopyShort(user_key, data_.data() + start));
 }
 
 size_t DataBlockBuilder::SizeWith(size_t key_size, size_t value_size) const {
-  const size_t count = tags_.size() + 1;
+  const size_t count = entries_.size() + 1;
   const size_t payload =
-      data_.size() + key_size + value_size - prefix_size_ * (count - 1);
+      used_ + key_size + value_size - prefix_size_ * (count - 1);
   const bool wide = payload > std::numeric_limits<uint16_t>::max();
   // Each entry has a tag, an offset and a trailer. This assumes trailers of
   // four bytes: 24 bits of sequence and the kind.
@@ -49,27 +53,31 @@ size_t DataBlockBuilder::SizeWith(size_t key_size, size_t value_size) const {
 
 DataBlockBuilder::Layout DataBlockBuilder::Plan() const {
   Layout plan;
-  plan.entries_size = data_.size() - prefix_size_ * tags_.size();
-  const bool equal =
-      std::all_of(key_sizes_.begin(), key_sizes_.end(),
-                  [&](uint32_t size) { return size == key_sizes_.front(); });
-  if (equal) {
+  plan.entries_size = used_ - prefix_size_ * entries_.size();
+  const Entry& first = entries_.front();
+  uint32_t other_sizes = 0;  // The bits that differ from those of the first.
+  uint64_t other_trailers = 0;
+  uint64_t least = first.trailer;
+  uint64_t most = first.trailer;
+  for (const Entry& entry : entries_) {
+    other_sizes |= entry.key_size ^ first.key_size;
+    other_trailers |= entry.trailer ^ first.trailer;
+    least = std::min(least, entry.trailer);
+    most = std::max(most, entry.trailer);
+  }
+  if (other_sizes == 0) {
     plan.flags |= DataBlockLayout::kEqualSuffixes;
   } else {
-    for (uint32_t size : key_sizes_) {
-      plan.entries_size += VarintLength(size - prefix_size_);
+    for (const Entry& entry : entries_) {
+      plan.entries_size += VarintLength(entry.key_size - prefix_size_);
     }
   }
   if (plan.entries_size > std::numeric_limits<uint16_t>::max()) {
     plan.flags |= DataBlockLayout::kWideOffsets;
   }
-  const auto ends = std::minmax_element(trailers_.begin(), trailers_.end());
-  const uint64_t least = *ends.first;
   plan.trailer_base = least;
-  const bool one_kind = std::all_of(
-      trailers_.begin(), trailers_.end(),
-      [&](uint64_t t) { return TrailerKind(t) == TrailerKind(least); });
-  uint64_t range = *ends.second - least;
+  const bool one_kind = (other_trailers & 0xff) == 0;
+  uint64_t range = most - least;
   if (one_kind && range != 0) {
     plan.flags |= DataBlockLayout::kShiftedTrailers;
     plan.trailer_shift = 8;
@@ -84,7 +92,7 @@ void DataBlockBuilder::Finish(std::string* to) {
   const Layout plan = Plan();
   const bool equal = (plan.flags & DataBlockLayout::kEqualSuffixes) != 0;
   const bool wide = (plan.flags & DataBlockLayout::kWideOffsets) != 0;
-  const size_t count = tags_.size();
+  const size_t count = entries_.size();
   const size_t offset_width = wide ? 4 : 2;
   const size_t front = DataBlockLayout::kHeaderSize + count +
                        (count + 1) * offset_width + count * plan.trailer_width +
@@ -103,39 +111,43 @@ void DataBlockBuilder::Finish(std::string* to) {
   EncodeFixed32(block + 16, static_cast<uint32_t>(prefix_size_));
   EncodeFixed32(
       block + 20,
-      equal ? static_cast<uint32_t>(key_sizes_.front() - prefix_size_) : 0);
+      equal ? static_cast<uint32_t>(entries_.front().key_size - prefix_size_)
+            : 0);
   char* at = block + DataBlockLayout::kHeaderSize;
-  std::memcpy(at, tags_.data(), count);
+  char* tag = at;
   char* offsets = at + count;
   at = offsets + (count + 1) * offset_width;
-  for (uint64_t t : trailers_) {
+  for (const Entry& entry : entries_) {
+    *tag++ = static_cast<char>(entry.tag);
     // This always writes eight bytes. The next trailer, the prefix and the
     // entries overwrite those that are not needed.
-    EncodeFixed64(at, (t - plan.trailer_base) >> plan.trailer_shift);
+    EncodeFixed64(at,
+                  (entry.trailer - plan.trailer_base) >> plan.trailer_shift);
     at += plan.trailer_width;
   }
-  std::memcpy(at, data_.data(), prefix_size_);
-  char* const entries = at + prefix_size_;
-  at = entries;
-  starts_.push_back(data_.size());
-  for (size_t i = 0; i <= count; ++i) {
-    const size_t offset = static_cast<size_t>(at - entries);
+  const char* const data = data_.data();
+  const size_t prefix_size = prefix_size_;
+  char* const begin = at = CopyShort({data, prefix_size}, at);
+  const auto add_offset = [&] {
+    const auto offset = static_cast<uint32_t>(at - begin);
     // Little-endian: the low bytes come first. This is right for both widths.
-    std::memcpy(offsets + i * offset_width, &offset, offset_width);
-    if (i == count) break;
-    if (!equal) at = EncodeVarint64(at, key_sizes_[i] - prefix_size_);
-    const size_t from = starts_[i] + prefix_size_;
-    std::memcpy(at, data_.data() + from, starts_[i + 1] - from);
-    at += starts_[i + 1] - from;
+    wide ? std::memcpy(offsets, &offset, 4) : std::memcpy(offsets, &offset, 2);
+    offsets += offset_width;
+  };
+  entries_.emplace_back().start = used_;
+  for (const Entry *entry = entries_.data(), *end = entry + count; entry != end;
+       ++entry) {
+    add_offset();
+    if (!equal) at = EncodeVarint64(at, entry->key_size - prefix_size);
+    at = CopyShort({data + entry->start + prefix_size, data + entry[1].start},
+                   at);
   }
-  LISSOM_DCHECK(at == entries + plan.entries_size);
+  add_offset();
+  LISSOM_DCHECK(at == begin + plan.entries_size);
   to->resize(start + front + plan.entries_size);
 
-  tags_.clear();
-  data_.clear();
-  starts_.clear();
-  key_sizes_.clear();
-  trailers_.clear();
+  entries_.clear();
+  used_ = 0;
   prefix_size_ = 0;
 }
 

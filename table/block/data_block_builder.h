@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "table/format/internal_key.h"
+#include "util/search.h"
 
 namespace lissom {
 
@@ -23,10 +24,19 @@ class DataBlockBuilder {
 
   // Requires: `key` comes after the last key; `hash` is its KeyHash; the block
   // stays smaller than kMaxBlockSize.
-  void Add(const InternalKeyView& key, uint64_t hash, std::string_view value);
+  void Add(const InternalKeyView& key, uint64_t hash, std::string_view value) {
+    Add(key, hash, value, empty() ? 0 : SharedPrefix(last_key(), key.user_key));
+  }
+  // The same for a caller that knows how many first bytes the two keys share.
+  void Add(const InternalKeyView& key, uint64_t hash, std::string_view value,
+           size_t shared);
 
-  bool empty() const { return tags_.empty(); }
-  size_t count() const { return tags_.size(); }
+  bool empty() const { return entries_.empty(); }
+  size_t count() const { return entries_.size(); }
+  // Valid until the next Add. Requires: !empty().
+  std::string_view last_key() const {
+    return {data_.data() + entries_.back().start, entries_.back().key_size};
+  }
 
   // The approximate size of the block with one more entry of these sizes. Only
   // Finish knows the exact prefix and the width of the trailers.
@@ -37,15 +47,20 @@ class DataBlockBuilder {
   void Finish(std::string* to);
 
  private:
+  struct Entry {
+    uint64_t trailer;
+    size_t start;  // In data_.
+    uint32_t key_size;
+    uint8_t tag;
+  };
   struct Layout;
   Layout Plan() const;
 
   bool share_prefix_ = true;
-  std::string tags_;
-  std::string data_;            // Each whole key, followed by its value.
-  std::vector<size_t> starts_;  // Where entries begin in data_.
-  std::vector<uint32_t> key_sizes_;
-  std::vector<uint64_t> trailers_;
+  std::vector<Entry> entries_;
+  // Each whole key, followed by its value, in the first used_ bytes.
+  std::string data_;
+  size_t used_ = 0;
   size_t prefix_size_ = 0;  // Of the prefix that all keys so far share.
 };
 

@@ -88,6 +88,11 @@ uint32_t DataBlockCursor::LowerBound(const InternalKeyView& target,
                                      uint32_t low, uint32_t high) {
   while (low < high) {
     const uint32_t middle = low + (high - low) / 2;
+    // Without heads, each step would wait for memory.
+    if (high - low > 2) {
+      block_->FetchKey(low + (middle - low) / 2);
+      block_->FetchKey(middle + (high - middle + 1) / 2);
+    }
     MoveTo(middle);
     if (order_.Compare(key(), target) < 0) {
       low = middle + 1;

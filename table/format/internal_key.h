@@ -156,6 +156,15 @@ class KeyOrder {
     }
   }
 
+  // The same for keys that have exactly `shared` first bytes in common.
+  int CompareUser(std::string_view a, std::string_view b, size_t shared) const {
+    if (!is_stock()) return comparator_->Compare(a, b);
+    const auto next = [shared](std::string_view key) {
+      return shared < key.size() ? int{static_cast<uint8_t>(key[shared])} : -1;
+    };
+    return form_ == Form::kBytewise ? next(a) - next(b) : next(b) - next(a);
+  }
+
   int Compare(const InternalKeyView& a, const InternalKeyView& b) const {
     const int by_key = CompareUser(a.user_key, b.user_key);
     if (by_key != 0) return by_key;
@@ -178,6 +187,12 @@ class KeyOrder {
     }
   }
 
+  // Returns the same order, which does not keep the comparator alive. Its
+  // copies change no counter that other threads use.
+  KeyOrder Borrowed() const {
+    return KeyOrder({std::shared_ptr<void>(), comparator_.get()}, form_);
+  }
+
   const Comparator& comparator() const { return *comparator_; }
   // True for the two built-in orders, which are known to meet all requirements.
   bool is_stock() const {
@@ -186,6 +201,9 @@ class KeyOrder {
 
  private:
   enum class Form : uint8_t { kBytewise, kReverse, kCustom, kNoHeads };
+
+  KeyOrder(std::shared_ptr<const Comparator> comparator, Form form)
+      : comparator_(std::move(comparator)), form_(form) {}
 
   static Form FormOf(const Comparator& comparator) {
     if (&comparator == BytewiseComparator().get()) return Form::kBytewise;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "table/frames/flat_code.h"
 #include "util/coding.h"
 #include "util/memory/prefetch.h"
 
@@ -95,7 +96,8 @@ size_t ReadSize(const char*& in) {
 }  // namespace
 
 [[gnu::cold]] FrameDecoder::FrameDecoder(const FrameDictionary& dictionary)
-    : history_size_(dictionary.history.size()) {
+    : history_size_(dictionary.history.size()),
+      is_flat_(dictionary.literals == kFlatCode) {
   const auto fill = [](const CodeLengths& lengths, auto bits_after, auto& to) {
     const std::array<uint16_t, kSymbols> codes = CodesOf(lengths);
     for (size_t i = 0; i < kSymbols; ++i) {
@@ -113,13 +115,19 @@ size_t ReadSize(const char*& in) {
 }
 
 void FrameDecoder::FetchCodes() const {
-  PrefetchLines(literals_.data(),
-                sizeof literals_ + sizeof lengths_ + sizeof sources_);
+  if (!is_flat_) PrefetchLines(literals_.data(), sizeof literals_);
+  PrefetchLines(lengths_.data(), sizeof lengths_ + sizeof sources_);
 }
 
 // Decodes whole rounds, so `out` needs room for one more.
 inline bool FrameDecoder::DecodeLiterals(std::string_view in, Streams at,
                                          size_t count, char* out) const {
+  if (is_flat_) {
+    if (at.back() / 8 + count / kLiteralStreams > in.size()) return false;
+    const auto stream = [&](size_t i) { return in.data() + at[i] / 8; };
+    DecodeFlat({stream(0), stream(1), stream(2), stream(3)}, count, out);
+    return true;
+  }
   const size_t end = in.size() * 8;
   for (const char* const stop = out + count; out < stop;) {
     // The highest bit moves down with the others, and so counts them.
@@ -186,7 +194,11 @@ inline bool FrameDecoder::DecodeSteps(std::string_view in,
         Choose(source >> 8 >= kFirstHistorySymbol, reach - number, distance);
     if (distance - 1 >= reach) return false;
     if (distance < kPiece && distance <= done) [[unlikely]] {
-      Repeat(out + done, distance, match);
+      if (match <= distance) {
+        std::memmove(out + done, out + done - distance, kPiece);
+      } else {
+        Repeat(out + done, distance, match);
+      }
     } else {
       const char* const base = Choose(distance > done, history_end, out);
       CopyPieces(out + done, base + static_cast<ptrdiff_t>(done - distance),
@@ -214,7 +226,7 @@ bool FrameDecoder::Decode(std::string_view in, size_t size, size_t wanted,
   in = {from, end};
   std::array<char, kMaxFrameBytes + kOutputSlack> literals;
   return steps_at <= in.size() &&
-         DecodeLiterals(in, at, count, literals.data()) &&
+         DecodeLiterals(in, at, std::min(count, wanted), literals.data()) &&
          DecodeSteps(in.substr(steps_at), {literals.data(), count}, size,
                      wanted, out);
 }

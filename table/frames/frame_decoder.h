@@ -48,6 +48,7 @@ class FrameDecoder {
   Lookup<kLengthsCodeBits> lengths_ = {};
   Lookup<kSourceCodeBits> sources_ = {};
   const size_t history_size_;
+  const bool is_flat_;  // The code of the literals.
   // Zeros follow the history, so that a match that begins there needs no check.
   std::array<char, kMaxHistoryBytes + kMaxMatchBytes + kOutputSlack> history_ =
       {};

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <memory>
 
+#include "table/frames/flat_code.h"
 #include "util/coding.h"
 
 namespace lissom {
@@ -53,10 +54,23 @@ std::string HistoryOf(std::span<const std::string_view> samples, size_t size) {
   return history;
 }
 
+// Another code than the flat one must save a sixteenth.
+CodeLengths CodeOfLiterals(const SymbolCounts& counts) {
+  const auto bits_with = [&counts](const CodeLengths& lengths) {
+    uint64_t bits = 0;
+    for (size_t i = 0; i < kSymbols; ++i)
+      bits += uint64_t{counts[i]} * lengths[i];
+    return bits;
+  };
+  const CodeLengths best = ChooseCodeLengths(counts, kLiteralCodeBits);
+  return 16 * bits_with(best) > 15 * bits_with(kFlatCode) ? kFlatCode : best;
+}
+
 }  // namespace
 
 [[gnu::cold]] FrameDictionary TrainFrameDictionary(
-    std::span<const std::string_view> samples, size_t history_bytes) {
+    std::span<const std::string_view> samples, size_t history_bytes,
+    std::span<const std::vector<uint32_t>> rows) {
   FrameDictionary dictionary;
   dictionary.history =
       HistoryOf(samples, std::min(history_bytes, kMaxHistoryBytes));
@@ -64,22 +78,24 @@ std::string HistoryOf(std::span<const std::string_view> samples, size_t size) {
   SymbolCounts literals = {};
   SymbolCounts lengths = {};
   SymbolCounts sources = {};
-  for (const std::string_view sample : samples) {
-    const MatchFinder::Found found = finder->Find(sample);
+  for (size_t i = 0; i < samples.size(); ++i) {
+    const MatchFinder::Found found = rows.empty()
+                                         ? finder->Find(samples[i])
+                                         : finder->Find(samples[i], rows[i]);
     for (const uint8_t literal : found.literals) ++literals[literal];
     for (const MatchFinder::Step& step : found.steps) {
       ++lengths[step.lengths];
       ++sources[step.source];
     }
   }
-  dictionary.literals = ChooseCodeLengths(literals, kLiteralCodeBits);
+  dictionary.literals = CodeOfLiterals(literals);
   dictionary.lengths = ChooseCodeLengths(lengths, kLengthsCodeBits);
   dictionary.sources = ChooseCodeLengths(sources, kSourceCodeBits);
   return dictionary;
 }
 
 [[gnu::cold]] FrameEncoder::FrameEncoder(const FrameDictionary& dictionary)
-    : finder_(dictionary.history) {
+    : finder_(dictionary.history), is_flat_(dictionary.literals == kFlatCode) {
   const auto fill = [](const CodeLengths& lengths, auto bits_after,
                        std::array<Code, kSymbols>& to) {
     const std::array<uint16_t, kSymbols> codes = CodesOf(lengths);
@@ -126,8 +142,9 @@ inline char* FrameEncoder::EncodeSteps(std::span<const MatchFinder::Step> steps,
   return out.Finish();
 }
 
-std::string_view FrameEncoder::Encode(std::string_view frame) {
-  const MatchFinder::Found found = finder_.Find(frame);
+std::string_view FrameEncoder::Encode(std::string_view frame,
+                                      std::span<const uint32_t> rows) {
+  const MatchFinder::Found found = finder_.Find(frame, rows);
   step_count_ += found.steps.size();
   literal_count_ += found.literals.size();
   // The header is known only at the end, so it gets room before the streams.
@@ -135,9 +152,11 @@ std::string_view FrameEncoder::Encode(std::string_view frame) {
   char* header_end = EncodeVarint64(header.data(), found.literals.size());
   char* const streams = out_.data() + header.size();
   char* end = streams;
+  if (is_flat_) EncodeFlat(found.literals, streams);
   for (size_t stream = 0; stream < kLiteralStreams; ++stream) {
     char* const begin = end;
-    end = EncodeLiterals(found.literals, stream, begin);
+    end = is_flat_ ? begin + FlatStreamBytes(found.literals.size(), stream)
+                   : EncodeLiterals(found.literals, stream, begin);
     header_end = EncodeVarint64(header_end, static_cast<size_t>(end - begin));
   }
   end = EncodeSteps(found.steps, end);

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "table/frames/frame_format.h"
 #include "table/frames/match_finder.h"
@@ -17,17 +18,21 @@
 namespace lissom {
 
 // Returns a dictionary with at most `history_bytes` of history, for frames like
-// `samples`. Requires: each of them has at most kMaxFrameBytes.
-FrameDictionary TrainFrameDictionary(std::span<const std::string_view> samples,
-                                     size_t history_bytes);
+// `samples`. Requires: each of them has at most kMaxFrameBytes. `rows` is
+// empty, or has for each sample what FrameEncoder::Encode would get.
+FrameDictionary TrainFrameDictionary(
+    std::span<const std::string_view> samples, size_t history_bytes,
+    std::span<const std::vector<uint32_t>> rows = {});
 
 class FrameEncoder {
  public:
   explicit FrameEncoder(const FrameDictionary& dictionary);
 
   // Returns the compressed frame, which may be larger than `frame`. It is valid
-  // until the next call. Requires: at most kMaxFrameBytes.
-  std::string_view Encode(std::string_view frame);
+  // until the next call. Requires: at most kMaxFrameBytes. `rows`: as in
+  // MatchFinder.
+  std::string_view Encode(std::string_view frame,
+                          std::span<const uint32_t> rows = {});
 
   // Of all frames so far.
   uint64_t steps() const { return step_count_; }
@@ -52,6 +57,7 @@ class FrameEncoder {
   char* EncodeSteps(std::span<const MatchFinder::Step> steps, char* to) const;
 
   MatchFinder finder_;
+  const bool is_flat_;  // The code of the literals.
   uint64_t step_count_ = 0;
   uint64_t literal_count_ = 0;
   std::array<Code, kSymbols> literals_ = {};

@@ -84,39 +84,53 @@ std::span<const FrameOfBlock> FramedBlockBuilder::Divide(std::string_view raw) {
   const size_t target =
       total /
       std::max<size_t>((total + kFrameTargetBytes / 2) / kFrameTargetBytes, 1);
-  sizes_.clear();
+  sizes_.resize(parts.count);
   frames_.clear();
+  size_t first = 0;  // The first entry of the frame, and its offset.
   size_t begin = 0;
-  for (size_t i = 0; i < parts.count; ++i) {
-    const uint32_t at = parts.Offset(i);
-    const uint32_t size = parts.Offset(i + 1) - at;
-    if (size > kMaxFrameBytes) return {};
-    sizes_.push_back(size);
-    // A short rest does not get a frame of its own.
-    if (i == 0 || at + size - begin > kMaxFrameBytes ||
-        (at + size / 2 - begin > target && at > begin &&
-         total - at > target / 2)) {
-      frames_.emplace_back();
-      begin = at;
+  const auto end_frame = [&](size_t next, size_t end) {
+    frames_.push_back({.entries = static_cast<uint32_t>(next - first),
+                       .bytes = parts.entries.substr(begin, end - begin)});
+    first = next;
+    begin = end;
+  };
+  for (uint32_t i = 0, at = 0; i < parts.count; ++i) {
+    const uint32_t size = sizes_[i] = parts.Offset(i + 1) - at;
+    if (at + size - begin > target) {
+      if (size > kMaxFrameBytes) return {};
+      // A short rest does not get a frame of its own.
+      if (at + size - begin > kMaxFrameBytes ||
+          (at + size / 2 - begin > target && at > begin &&
+           total - at > target / 2)) {
+        end_frame(i, at);
+      }
     }
-    ++frames_.back().entries;
-    frames_.back().bytes = parts.entries.substr(begin, at + size - begin);
+    at += size;
   }
+  end_frame(parts.count, total);
   return frames_;
 }
 
 bool FramedBlockBuilder::Build(FrameEncoder& encoder, std::string_view raw,
-                               std::string* out) {
+                               std::string* out, bool by_rows) {
   if (Divide(raw).empty()) return false;
   compressed_.clear();
+  std::span<const uint32_t> rows = sizes_;
   for (const FrameOfBlock& frame : frames_) {
     AppendVarint64(&compressed_, frame.entries);
-    AppendLengthPrefixed(&compressed_, encoder.Encode(frame.bytes));
+    AppendLengthPrefixed(
+        &compressed_,
+        encoder.Encode(frame.bytes, rows.first(by_rows ? frame.entries : 0)));
+    rows = rows.subspan(frame.entries);
   }
   const RawParts parts(raw);
-  const auto ends = std::minmax_element(sizes_.begin(), sizes_.end());
-  const uint32_t least = *ends.first;
-  const uint32_t spread = *ends.second - least;
+  uint32_t least = UINT32_MAX;
+  uint32_t most = 0;
+  for (const uint32_t size : sizes_) {
+    least = std::min(least, size);
+    most = std::max(most, size);
+  }
+  const uint32_t spread = most - least;
   const int size_width = spread == 0 ? 0 : spread <= UINT8_MAX ? 1 : 2;
   head_.assign(1, static_cast<char>(raw[1] | size_width << 4));
   AppendVarint64(&head_, parts.count);
@@ -125,9 +139,13 @@ bool FramedBlockBuilder::Build(FrameEncoder& encoder, std::string_view raw,
   AppendVarint64(&head_, least);
   AppendVarint64(&head_, DecodeFixed64(raw.data() + kTrailerBaseAt));
   head_ += raw.substr(kHeaderEnd, parts.count);
-  for (const uint32_t size : sizes_) {
-    for (int i = 0; i < size_width; ++i) {
-      head_ += static_cast<char>((size - least) >> 8 * i);
+  const size_t sizes_at = head_.size();
+  head_.resize(sizes_at + parts.count * static_cast<size_t>(size_width));
+  for (int i = 0; i < size_width; ++i) {
+    char* to = head_.data() + sizes_at + i;
+    for (const uint32_t size : sizes_) {
+      *to = static_cast<char>((size - least) >> 8 * i);
+      to += size_width;
     }
   }
   head_ += parts.trailers_and_prefix;
@@ -223,6 +241,54 @@ Flaw FramedBlock::Decode(const FrameDecoder& decoder,
       at = tags_.find(tag, end);
     }
   }
+  if (Flaw flaw = DecodeRange(decoder, {needed, end}, room, out, size))
+    return flaw;
+  return hash.has_value() || *size == room ? Flaw() : kMalformedBlock;
+}
+
+// Decodes the first key of each frame but the first, until one is too late.
+Flaw FramedBlock::FindRange(const FrameDecoder& decoder, const KeyOrder& order,
+                            std::string_view user_key, size_t room,
+                            char* scratch, Range* range) const {
+  *range = {0, entries()};
+  Decoder in(frames_);
+  FrameOfBlock frame;
+  for (size_t first = 0; first < entries(); first += frame.entries) {
+    if (!ReadFrame(in, &frame) || frame.entries == 0 ||
+        frame.entries > entries() - first)
+      return kMalformedBlock;
+    if (first == 0) continue;
+    size_t bytes = size_t{frame.entries} * least_size_;
+    for (size_t i = 0; size_width_ != 0 && i < frame.entries; ++i)
+      bytes += EntrySize(first + i) - least_size_;
+    const bool is_equal = (flags_ & DataBlockLayout::kEqualSuffixes) != 0;
+    const size_t wanted =
+        std::min<size_t>(EntrySize(first), is_equal ? suffix_size_ : SIZE_MAX);
+    if (prefix_.size() + bytes > room) return kMalformedBlock;
+    char* const to = scratch + prefix_.size();
+    Decoder entry({to, wanted});
+    uint32_t suffix_size = suffix_size_;
+    if (!decoder.Decode(frame.bytes, bytes, wanted, to) ||
+        (!is_equal && !entry.ReadVarint32(&suffix_size)) ||
+        suffix_size > entry.rest().size()) {
+      return kMalformedBlock;
+    }
+    char* const key = scratch + (wanted - entry.rest().size());
+    prefix_.copy(key, prefix_.size());
+    const int side =
+        order.CompareUser({key, prefix_.size() + suffix_size}, user_key);
+    if (side < 0) range->begin = first;
+    if (side > 0) {
+      range->end = first;
+      break;
+    }
+  }
+  return {};
+}
+
+Flaw FramedBlock::DecodeRange(const FrameDecoder& decoder, Range range,
+                              size_t room, char* out, size_t* size) const {
+  const auto [needed, end] = range;
   Decoder in(frames_);
   FrameOfBlock frame;
   size_t first = 0;  // Of the first frame that is needed.
@@ -238,6 +304,8 @@ Flaw FramedBlock::Decode(const FrameDecoder& decoder,
   // does not need.
   char* const offsets = out + kHeaderEnd + count;
   char* const entries = out + front;
+  // Stores to `out` cannot change a copy, so its members stay in registers.
+  const FramedBlock self = *this;
   size_t done = 0;  // Bytes of entries.
   for (size_t i = first; i < end;) {
     if (frame.entries > tags_.size() - i) return kMalformedBlock;
@@ -245,7 +313,7 @@ Flaw FramedBlock::Decode(const FrameDecoder& decoder,
     const size_t frame_end = i + frame.entries;
     for (; i < std::min(frame_end, end); ++i) {
       EncodeFixed32(offsets + (i - first) * width, static_cast<uint32_t>(done));
-      done += EntrySize(i);
+      done += self.EntrySize(i);
     }
     size_t bytes = done - begin;
     for (; i < frame_end; ++i) bytes += EntrySize(i);
@@ -260,10 +328,7 @@ Flaw FramedBlock::Decode(const FrameDecoder& decoder,
   std::memcpy(offsets + count * width, &last, width);
   WriteFront(first, count, out);
   *size = front + done;
-  if (!hash.has_value() && (*size != room || !in.empty())) {
-    return kMalformedBlock;
-  }
-  return {};
+  return end < tags_.size() || in.empty() ? Flaw() : kMalformedBlock;
 }
 
 }  // namespace lissom

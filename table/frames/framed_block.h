@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "table/format/format.h"
+#include "table/format/internal_key.h"
 
 namespace lissom {
 
@@ -32,9 +33,13 @@ class FramedBlockBuilder {
   // Returns the frames of `raw`, which DataBlockBuilder has made; none if an
   // entry is too large for a frame. They are valid until the next call.
   std::span<const FrameOfBlock> Divide(std::string_view raw);
+  // The sizes of the entries of that block.
+  std::span<const uint32_t> sizes() const { return sizes_; }
 
   // Replaces *out by the framed block. Returns false if `raw` has no frames.
-  bool Build(FrameEncoder& encoder, std::string_view raw, std::string* out);
+  // `by_rows`: see MatchFinder.
+  bool Build(FrameEncoder& encoder, std::string_view raw, std::string* out,
+             bool by_rows = false);
 
  private:
   std::vector<uint32_t> sizes_;  // Of the entries.
@@ -62,6 +67,21 @@ class FramedBlock {
   // parsed.
   Flaw Decode(const FrameDecoder& decoder, std::optional<uint64_t> hash,
               size_t room, char* out, size_t* size) const;
+
+  // The entries from `begin`, the first of a frame, to before `end`.
+  struct Range {
+    size_t begin = 0;
+    size_t end = 0;
+  };
+  size_t entries() const { return tags_.size(); }
+  // As Decode, for a data block of only these. Requires: it is not empty.
+  Flaw DecodeRange(const FrameDecoder& decoder, Range range, size_t room,
+                   char* out, size_t* size) const;
+  // Sets *range to few frames, so that all keys before them are before
+  // `user_key`, and all others after it. `scratch` is like `out`.
+  Flaw FindRange(const FrameDecoder& decoder, const KeyOrder& order,
+                 std::string_view user_key, size_t room, char* scratch,
+                 Range* range) const;
 
  private:
   uint64_t EntrySize(size_t i) const;

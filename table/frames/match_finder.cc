@@ -28,23 +28,48 @@ constexpr auto RangeOfEach(
 constexpr auto kRangeOfLiterals = RangeOfEach(kLiteralRanges);
 constexpr auto kRangeOfMatch = RangeOfEach(kMatchRanges);
 
-// After each 2^kHasteShift places without a match, the search leaves out one
-// more at a time. Digests and compressed bytes then cost little.
-constexpr int kHasteShift = 5;
+// For SearchByHashes. Digests and compressed bytes then cost little.
+constexpr int kHaste = 5;
+constexpr int kHasteInFirstRow = 3;
 
 // The same distance as before needs fewer bits. That is worth as much as this
 // many bytes of a match.
 constexpr size_t kSameDistanceBonus = 2;
 
-// How many of the first 32 bytes are equal, before one differs.
-size_t EqualBytes(const char* a, const char* b) {
+// Has a bit for each of the first 32 bytes that are equal.
+uint64_t EqualPlaces(const char* a, const char* b) {
 #ifdef __SSE2__
   const auto equal = [&](size_t at) {
     return static_cast<uint64_t>(_mm_movemask_epi8(_mm_cmpeq_epi8(
         _mm_loadu_si128(reinterpret_cast<const __m128i*>(a + at)),
         _mm_loadu_si128(reinterpret_cast<const __m128i*>(b + at)))));
   };
-  return static_cast<size_t>(std::countr_one(equal(0) | equal(16) << 16));
+  return equal(0) | equal(16) << 16;
+#else
+  constexpr uint64_t kLowBits = 0x7f7f7f7f7f7f7f7f;
+  uint64_t places = 0;
+  for (size_t at = 0; at < 32; at += sizeof(uint64_t)) {
+    const uint64_t differ = DecodeFixed64(a + at) ^ DecodeFixed64(b + at);
+    // The highest bit of each equal byte. The product puts them side by side.
+    const uint64_t equal =
+        ~(((differ & kLowBits) + kLowBits) | differ | kLowBits);
+    places |= equal * 0x0002040810204081 >> 56 << at;
+  }
+  return places;
+#endif
+}
+
+// Of such bits, keeps those at which a match can begin.
+uint64_t MatchStarts(uint64_t places) {
+  static_assert(kMinMatchBytes == 4);
+  places &= places >> 1;
+  return places & places >> 2;
+}
+
+// How many of the first 32 bytes are equal, before one differs.
+size_t EqualBytes(const char* a, const char* b) {
+#ifdef __SSE2__
+  return static_cast<size_t>(std::countr_one(EqualPlaces(a, b)));
 #else
   for (size_t at = 0; at < 32; at += sizeof(uint64_t)) {
     const uint64_t differ = DecodeFixed64(a + at) ^ DecodeFixed64(b + at);
@@ -102,50 +127,60 @@ inline MatchFinder::Match MatchFinder::BestMatch(
   return match;
 }
 
-inline MatchFinder::Step MatchFinder::StepOf(size_t literals, size_t at,
-                                             const Match& match,
-                                             size_t last_distance) const {
+[[gnu::always_inline]] inline void MatchFinder::AddLengths(
+    size_t at, size_t size, Progress& progress) const {
+  const char* const from = window_.data() + progress.done;
+  const size_t literals = at - progress.done;
+  std::memcpy(progress.literal, from, kSlack);
+  for (size_t i = kSlack; i < literals; i += kSlack) {
+    std::memcpy(progress.literal + i, from + i, kSlack);
+  }
+  progress.literal += literals;
+  progress.done = at + size;
   const size_t of_literals =
       kRangeOfLiterals[std::min(literals, kLongestListed)];
-  const size_t of_match = kRangeOfMatch[std::min(match.size, kLongestListed)];
+  const size_t of_match = kRangeOfMatch[std::min(size, kLongestListed)];
   const NumberRange range = kLiteralRanges[of_literals];
+  *progress.step++ = {
+      .lengths_rest = static_cast<uint32_t>(
+          (literals - range.first) | (size - kMatchRanges[of_match].first)
+                                         << range.bits),
+      .source_rest = 0,
+      .lengths = static_cast<uint8_t>(of_literals * kLengthRanges + of_match),
+      .source = kSameDistance};
+}
+
+[[gnu::always_inline]] inline void MatchFinder::SetSource(
+    size_t at, const Match& match, Progress& progress) const {
   const size_t distance = at - match.from;
   const auto width = static_cast<size_t>(std::bit_width(distance));
   const size_t bits = Choose(distance < kExactDistances, size_t{0}, width - 3);
   const size_t in_frame =
       Choose(bits == 0, distance, 4 * (bits + 1) + (distance >> bits));
   const bool is_history = match.from < history_size_;
-  const bool is_same = distance == last_distance;
+  const bool is_same = distance == progress.distance;
   const size_t source =
       Choose(is_history,
              kFirstHistorySymbol + (match.from >> kHistoryPlaceBits), in_frame);
   const size_t source_rest =
       Choose(is_history, match.from % (size_t{1} << kHistoryPlaceBits),
              distance % (size_t{1} << bits));
-  return {
-      .lengths_rest = static_cast<uint32_t>(
-          (literals - range.first) | (match.size - kMatchRanges[of_match].first)
-                                         << range.bits),
-      .source_rest =
-          static_cast<uint16_t>(Choose(is_same, size_t{0}, source_rest)),
-      .lengths = static_cast<uint8_t>(of_literals * kLengthRanges + of_match),
-      .source = static_cast<uint8_t>(Choose(is_same, kSameDistance, source))};
+  Step& step = progress.step[-1];
+  step.source_rest =
+      static_cast<uint16_t>(Choose(is_same, size_t{0}, source_rest));
+  step.source = static_cast<uint8_t>(Choose(is_same, kSameDistance, source));
+  progress.distance = distance;
 }
 
-MatchFinder::Found MatchFinder::Find(std::string_view frame) {
-  LISSOM_DCHECK(frame.size() <= kMaxFrameBytes);
-  char* const window = window_.data();
+[[gnu::always_inline]] inline void MatchFinder::SearchByHashes(
+    size_t stop, size_t end, int haste, Progress& progress) {
+  const char* const window = window_.data();
   const size_t begin = history_size_;
-  const size_t end = begin + frame.size();
-  std::copy(frame.begin(), frame.end(), window + begin);
-  Step* step = steps_.data();
-  uint8_t* literal = literals_.data();
-  size_t done = begin;  // The steps so far reach up to here.
-  size_t distance = history_size_;
-  for (size_t at = begin; at + kMinMatchBytes <= end;) {
+  const size_t& done = progress.done;
+  for (size_t at = begin; at + kMinMatchBytes <= stop;) {
     Places& places = places_[Hash(window + at)];
     const std::array<size_t, 3> sources = {places.in_history, places.in_frame,
-                                           at - distance};
+                                           at - progress.distance};
     places.in_frame = static_cast<uint16_t>(at);
     const uint32_t word = DecodeFixed32(window + at);
     Match match;
@@ -155,7 +190,7 @@ MatchFinder::Found MatchFinder::Find(std::string_view frame) {
       match = BestMatch(sources, at, end);
     }
     if (match.size < kMinMatchBytes) {
-      at += 1 + ((at - done) >> kHasteShift);
+      at += 1 + ((at - done) >> haste);
       continue;
     }
     const size_t lowest = match.from < begin ? 0 : begin;
@@ -165,23 +200,114 @@ MatchFinder::Found MatchFinder::Find(std::string_view frame) {
       --match.from;
       ++match.size;
     }
-    std::memcpy(literal, window + done, kSlack);
-    for (size_t i = kSlack; i < at - done; i += kSlack) {
-      std::memcpy(literal + i, window + done + i, kSlack);
-    }
-    literal += at - done;
-    *step++ = StepOf(at - done, at, match, distance);
-    distance = at - match.from;
-    done = at + match.size;
+    AddLengths(at, match.size, progress);
+    SetSource(at, match, progress);
     for (const size_t inside : {at + 1, at + 2, done - 2, done - 1}) {
       places_[Hash(window + inside)].in_frame = static_cast<uint16_t>(inside);
     }
     at = done;
   }
-  std::memcpy(literal, window + done, end - done);
-  literal += end - done;
-  return {.steps = {steps_.data(), step},
-          .literals = {literals_.data(), literal}};
+}
+
+inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
+  const size_t most = std::min(end - at, kMaxMatchBytes);
+  for (size_t more = kSlack; more == kSlack && match.size < most;
+       match.size += more) {
+    more = EqualBytes(&window_[match.from + match.size],
+                      &window_[at + match.size]);
+  }
+  match.size = std::min(match.size, most);
+}
+
+// With only one distance, one comparison serves all matches in 64 bytes.
+[[gnu::always_inline]] inline void MatchFinder::SearchEqualRows(
+    size_t row, size_t end, Progress& progress) const {
+  constexpr size_t kWidth = 2 * kSlack;
+  for (size_t base = std::max(progress.done, history_size_ + row);
+       base + kMinMatchBytes <= end;
+       base = std::max(progress.done, base + kWidth - kMinMatchBytes + 1)) {
+    const char* const here = &window_[base];
+    uint64_t places = EqualPlaces(here - row, here) |
+                      EqualPlaces(here + kSlack - row, here + kSlack) << kSlack;
+    if (end - base < kWidth) places &= (uint64_t{1} << (end - base)) - 1;
+    const uint64_t starts = MatchStarts(places);
+    // The first and the last bit of each run of starts.
+    uint64_t lasts = starts & ~(starts >> 1);
+    for (uint64_t firsts = starts & ~(starts << 1); firsts != 0;
+         firsts &= firsts - 1, lasts &= lasts - 1) {
+      const auto first = static_cast<size_t>(__builtin_ctzll(firsts));
+      const size_t stop =
+          static_cast<size_t>(__builtin_ctzll(lasts)) + kMinMatchBytes;
+      const size_t at = base + first;
+      Match match = {.from = at - row, .size = stop - first};
+      if (stop == kWidth) Extend(at, end, match);
+      AddLengths(at, match.size, progress);
+      if (progress.distance != row) SetSource(at, match, progress);
+    }
+  }
+}
+
+// The size of an entry is the distance for its end, and for the beginning of
+// the next one.
+[[gnu::always_inline]] inline void MatchFinder::SearchRows(
+    std::span<const uint32_t> rows, size_t end, Progress& progress) const {
+  const char* const window = window_.data();
+  const uint32_t* row = rows.data();
+  size_t row_end = history_size_ + *row;
+  for (size_t at = std::max(progress.done, row_end);
+       at + kMinMatchBytes <= end;) {
+    while (at >= row_end) row_end += *++row;
+    const auto equal_at = [&](size_t distance) {
+      return distance - 1 < at - history_size_
+                 ? EqualPlaces(window + at - distance, window + at)
+                 : 0;
+    };
+    const uint64_t of_front = equal_at(row[-1]);
+    const uint64_t of_back = equal_at(row[0]);
+    const uint64_t starts = MatchStarts(of_front) | MatchStarts(of_back);
+    if (starts == 0) {
+      at += kSlack - kMinMatchBytes + 1;
+      continue;
+    }
+    const auto skipped = static_cast<size_t>(__builtin_ctzll(starts));
+    at += skipped;
+    if (at + kMinMatchBytes > end) return;
+    const int front = __builtin_ctzll(~of_front >> skipped);
+    const int back = __builtin_ctzll(~of_back >> skipped);
+    Match match = {.from = at - Choose(front >= back, row[-1], row[0]),
+                   .size = static_cast<size_t>(std::max(front, back))};
+    if (skipped + match.size == kSlack) Extend(at, end, match);
+    match.size = std::min(match.size, end - at);
+    AddLengths(at, match.size, progress);
+    SetSource(at, match, progress);
+    at = progress.done;
+  }
+}
+
+MatchFinder::Found MatchFinder::Find(std::string_view frame,
+                                     std::span<const uint32_t> rows) {
+  LISSOM_DCHECK(frame.size() <= kMaxFrameBytes);
+  const size_t begin = history_size_;
+  const size_t end = begin + frame.size();
+  std::copy(frame.begin(), frame.end(), window_.data() + begin);
+  Progress progress = {.step = steps_.data(),
+                       .literal = literals_.data(),
+                       .done = begin,
+                       .distance = history_size_};
+  if (rows.size() < 2) {
+    SearchByHashes(end, end, kHaste, progress);
+  } else {
+    SearchByHashes(begin + rows.front(), end, kHasteInFirstRow, progress);
+    if (std::equal(rows.begin() + 1, rows.end(), rows.begin())) {
+      SearchEqualRows(rows.front(), end, progress);
+    } else {
+      SearchRows(rows, end, progress);
+    }
+  }
+  const size_t rest = end - progress.done;
+  std::memcpy(progress.literal, window_.data() + progress.done, rest);
+  return {.steps = {steps_.data(), progress.step},
+          .literals = {literals_.data(), progress.literal + rest}};
 }
 
 }  // namespace lissom

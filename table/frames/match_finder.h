@@ -3,6 +3,11 @@
 // the frame with the same hash, one in the history, and the distance of the
 // match before.
 //
+// In many tables an entry is like the one before it. Then a search *by rows* is
+// as good, and several times as fast: it lays each entry over its neighbour,
+// once from the beginning and once from the end, and compares 32 places at
+// once.
+//
 // The result depends only on the history and on the frames so far.
 // Threads: thread-compatible.
 #ifndef LISSOM_TABLE_FRAMES_MATCH_FINDER_H_
@@ -27,7 +32,7 @@ class MatchFinder {
     uint8_t lengths;
     uint8_t source;
   };
-  // Valid until the next Find.
+  // Valid until the next Find. 64 bytes behind the literals are readable.
   struct Found {
     std::span<const Step> steps;
     std::span<const uint8_t> literals;
@@ -36,8 +41,9 @@ class MatchFinder {
   // Requires: at most kMaxHistoryBytes.
   explicit MatchFinder(std::string_view history);
 
+  // With `rows`, the sizes of the frame's entries, it searches by rows.
   // Requires: at most kMaxFrameBytes.
-  Found Find(std::string_view frame);
+  Found Find(std::string_view frame, std::span<const uint32_t> rows = {});
 
  private:
   static constexpr int kHashBits = 12;
@@ -49,15 +55,34 @@ class MatchFinder {
     size_t size = 0;
   };
 
+  // How far the steps of a frame have come.
+  struct Progress {
+    Step* step;
+    uint8_t* literal;
+    size_t done;      // The place up to which they reach.
+    size_t distance;  // Of the last match.
+  };
+
   static size_t Hash(const char* at);
+  // Adds the matches that begin before `stop`. The frame ends at `end`. After
+  // each 2^haste places without a match, it leaves out one more at a time.
+  void SearchByHashes(size_t stop, size_t end, int haste, Progress& progress);
+  // These add the matches of all entries but the first.
+  void SearchRows(std::span<const uint32_t> rows, size_t end,
+                  Progress& progress) const;
+  void SearchEqualRows(size_t row, size_t end, Progress& progress) const;
+  // Follows a match whose end is not known yet.
+  void Extend(size_t at, size_t end, Match& match) const;
+  // Adds a step for a match of `size` bytes, at the same distance as before.
+  void AddLengths(size_t at, size_t size, Progress& progress) const;
+  // Gives the last step its source.
+  void SetSource(size_t at, const Match& match, Progress& progress) const;
   Match BestMatch(const std::array<size_t, 3>& sources, size_t at,
                   size_t end) const;
-  Step StepOf(size_t literals, size_t at, const Match& match,
-              size_t last_distance) const;
 
   const size_t history_size_;
   // The history, and then the frame.
-  std::array<char, kMaxHistoryBytes + kMaxFrameBytes + kSlack> window_ = {};
+  std::array<char, kMaxHistoryBytes + kMaxFrameBytes + 2 * kSlack> window_ = {};
   // By hash. Places of earlier frames are only wrong guesses, so they stay.
   struct Places {
     uint16_t in_frame;
@@ -65,7 +90,7 @@ class MatchFinder {
   };
   std::array<Places, size_t{1} << kHashBits> places_ = {};
   std::array<Step, kMaxFrameBytes / kMinMatchBytes> steps_ = {};
-  std::array<uint8_t, kMaxFrameBytes + kSlack> literals_ = {};
+  std::array<uint8_t, kMaxFrameBytes + 2 * kSlack> literals_ = {};
 };
 
 }  // namespace lissom

@@ -21,6 +21,7 @@
 #include "table/frames/frame_encoder.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/rows.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::frames_test {
 namespace {
@@ -111,6 +112,48 @@ TEST_F(FramesTest, AreSmallerAndNamedOnlyWhenATableHasThem) {
   EXPECT_GT(db_->GetMetrics().CompressionRatio(), 1.2 * old_ratio);
   ExpectContent(*db_);
   ExpectContent(*db_, {.verify_checksums = false});
+}
+
+// Some keys have versions in several frames.
+TEST_F(FramesTest, ASeekDecodesAPartOfABlockAndGoesOnInBothDirections) {
+  db_ = Create(options_);
+  for (int i = 0; i < kKeys; ++i) Put(i, RandomRow(random_));
+  const Content old = content_;
+  std::vector<std::unique_ptr<const Snapshot>> snapshots(12);
+  for (auto& snapshot : snapshots) {
+    snapshot = db_->GetSnapshot();
+    for (int i = 0; i < kKeys; i += 20) Put(i, RandomRow(random_));
+  }
+  Must(db_->Flush());
+  ASSERT_TRUE(NamesFrames("/db"));
+  uint64_t rests = 0;
+  SyncPoints::Set("BlockFetcher:FetchRest", [&] { ++rests; });
+  const absl::Cleanup clear = [] { SyncPoints::ClearAll(); };
+  for (const bool is_old : {false, true}) {
+    const Content& rows = is_old ? old : content_;
+    const auto it =
+        db_->NewIterator({.snapshot = is_old ? snapshots[0].get() : nullptr,
+                          .fill_cache = is_old});
+    for (int round = 0, i = 100; round < 3000; ++round) {
+      i = random_.OneIn(4)
+              ? i ^ 7
+              : 100 + static_cast<int>(random_.Uniform(kKeys - 200));
+      const std::string key = Key(i) + (random_.OneIn(2) ? "" : "+");
+      bool forward = random_.OneIn(2);
+      forward ? it->Seek(key) : it->SeekForPrev(key);
+      auto row = forward ? rows.lower_bound({"default", key})
+                         : --rows.upper_bound({"default", key});
+      for (uint64_t steps = 1 + random_.Uniform(30); steps > 0; --steps) {
+        ASSERT_TRUE(it->Valid() && it->key() == row->first.second &&
+                    it->value() == row->second)
+            << key << it->status();
+        forward ^= random_.OneIn(10);
+        forward ? it->Next() : it->Prev();
+        std::advance(row, forward ? 1 : -1);
+      }
+    }
+  }
+  EXPECT_GT(rests, 1000u);
 }
 
 #ifdef LISSOM_CHECKS  // The test makes the encoder err.

@@ -10,6 +10,7 @@
 
 #include "table/block/data_block.h"
 #include "table/block/data_block_builder.h"
+#include "table/frames/flat_code.h"
 #include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
 #include "table/frames/framed_block.h"
@@ -33,14 +34,16 @@ const FrameDictionary& Dictionary() {
   return dictionary;
 }
 
-FrameEncoder& TheEncoder() {
-  static FrameEncoder encoder(Dictionary());
-  return encoder;
-}
+// Each input is tried with the usual code of the literals, and the flat one.
+bool is_flat = false;
 
-const FrameDecoder& TheDecoder() {
-  static const FrameDecoder decoder(Dictionary());
-  return decoder;
+template <typename Coder>
+Coder& The() {
+  static Coder usual(Dictionary());
+  static Coder flat(FrameDictionary{kFlatCode, Dictionary().lengths,
+                                    Dictionary().sources,
+                                    Dictionary().history});
+  return is_flat ? flat : usual;
 }
 
 std::vector<char> WithSlack(std::string_view bytes) {
@@ -54,7 +57,8 @@ Ref<DataBlock> Decoded(const FramedBlock& framed, std::optional<uint64_t> hash,
                        size_t room) {
   Ref<DataBlock> block = DataBlock::Allocate(room);
   size_t size = 0;
-  if (framed.Decode(TheDecoder(), hash, room, block->mutable_data(), &size) ||
+  if (framed.Decode(The<FrameDecoder>(), hash, room, block->mutable_data(),
+                    &size) ||
       block->Parse(size)) {
     return nullptr;
   }
@@ -67,6 +71,16 @@ void ReadAsBlock(std::string_view input) {
   if (framed.Parse({stored.data(), input.size()})) return;
   const size_t room = std::min<uint64_t>(framed.RawSize(), kMaxRawBytes);
   Decoded(framed, KeyHash(input), room / 2);
+  std::vector<char> out(room + FrameDecoder::kOutputSlack);
+  if (FramedBlock::Range range;
+      !framed.FindRange(The<FrameDecoder>(), KeyOrder(BytewiseComparator()),
+                        "key105", room, out.data(), &range)) {
+    Require(range.begin < range.end && range.end <= framed.entries(),
+            "a seek gets entries");
+    size_t size = 0;
+    static_cast<void>(framed.DecodeRange(The<FrameDecoder>(), range, room,
+                                         out.data(), &size));
+  }
   const Ref<DataBlock> whole = Decoded(framed, std::nullopt, room);
   if (!whole) return;
   std::string user_key(whole->prefix());
@@ -82,13 +96,18 @@ void ReadAsBlock(std::string_view input) {
           "a part has the answer of the whole");
 }
 
-void CompressAndDecompress(std::string_view input) {
+void CompressAndDecompress(std::string_view input, bool by_rows) {
   input = input.substr(0, kMaxFrameBytes);
-  const std::string_view frame = TheEncoder().Encode(input);
+  std::vector<uint32_t> rows;  // Each begins with its size.
+  for (size_t at = 0; by_rows && at < input.size(); at += rows.back()) {
+    rows.push_back(std::min<uint32_t>(1 + static_cast<uint8_t>(input[at]),
+                                      input.size() - at));
+  }
+  const std::string_view frame = The<FrameEncoder>().Encode(input, rows);
   const std::vector<char> stored = WithSlack(frame);
   std::vector<char> out(input.size() + FrameDecoder::kOutputSlack);
-  Require(TheDecoder().Decode({stored.data(), frame.size()}, input.size(),
-                              input.size(), out.data()) &&
+  Require(The<FrameDecoder>().Decode({stored.data(), frame.size()},
+                                     input.size(), input.size(), out.data()) &&
               std::string_view(out.data(), input.size()) == input,
           "a frame comes back");
 }
@@ -107,14 +126,17 @@ std::vector<std::string> Seeds() {
     }
     std::string raw;
     builder.Finish(&raw);
-    FramedBlockBuilder().Build(TheEncoder(), raw, &seeds.emplace_back());
+    FramedBlockBuilder().Build(The<FrameEncoder>(), raw, &seeds.emplace_back());
   }
   return seeds;
 }
 
 void Fuzz(std::string_view input) {
-  ReadAsBlock(input);
-  CompressAndDecompress(input);
+  for (const bool flat : {true, false}) {
+    is_flat = flat;
+    ReadAsBlock(input);
+    CompressAndDecompress(input, /*by_rows=*/flat);
+  }
 }
 
 }  // namespace lissom::fuzz

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "table/block/block_dictionary.h"
 #include "table/block/data_block_builder.h"
+#include "table/frames/flat_code.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/rows.h"
 #include "util/hash.h"
@@ -126,6 +127,30 @@ TEST_F(AutoCompressionTest, TakesFramesWhereZstdIsQuickerButMuchLarger) {
   const Values digits = [this] { return Noise(random_, 100, 16); };
   Train(digits);
   EXPECT_EQ(CodecFor(digits), Codec::kFrames);
+}
+
+TEST_F(AutoCompressionTest, GivesRowsWithDigestsTheFlatCode) {
+  const Values signed_rows = [this] {
+    return "state=shipped;channel=web;signature=" + Noise(random_, 100, 256);
+  };
+  Train(signed_rows);
+  ASSERT_EQ(CodecFor(signed_rows), Codec::kFrames);
+  EXPECT_EQ(FrameDictionary::Decode(compressor_.dictionary())->literals,
+            kFlatCode);
+}
+
+TEST_F(AutoCompressionTest, EndsTheSearchByRowsWhenNeighboursDiffer) {
+  const auto row_of = [](uint64_t kind) {
+    Random of_kind(kind);
+    return Noise(of_kind, 60, 256);
+  };
+  const std::string common = row_of(9).substr(0, 40);
+  Train([&] { return common + Noise(random_, 60, 256); });
+  const Values in_turn = [&] { return common + row_of(next_key_ % 2); };
+  ASSERT_EQ(CodecFor(in_turn), Codec::kFrames);
+  const size_t by_rows = stored_.size();
+  for (int i = 0; i < 40; ++i) CodecFor(in_turn);
+  EXPECT_LT(stored_.size(), by_rows / 2);
 }
 
 TEST_F(AutoCompressionTest, LeavesNoiseAlone) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "table/frames/flat_code.h"
 #include "table/frames/frame_encoder.h"
 #include "tests/support/flip_bit.h"
 #include "tests/support/test_env.h"
@@ -62,7 +63,10 @@ Coder RandomCoder(Random& random) {
     text = RandomBytes(random, 1 + random.Uniform(600));
   }
   const std::vector<std::string_view> samples(texts.begin(), texts.end());
-  return Coder(TrainFrameDictionary(samples, random.Uniform(20'000)));
+  FrameDictionary dictionary =
+      TrainFrameDictionary(samples, random.Uniform(20'000));
+  if (random.OneIn(3)) dictionary.literals = kFlatCode;
+  return Coder(dictionary);
 }
 
 TEST(Frames, ComeBackWholeAndInPart) {
@@ -79,6 +83,54 @@ TEST(Frames, ComeBackWholeAndInPart) {
            {frame.size(), random.Uniform(frame.size() + 1)}) {
         ASSERT_EQ(Decoded(*coder.decoder, stored, frame.size(), wanted),
                   frame.substr(0, wanted));
+      }
+    }
+  }
+}
+
+// Each row is the one before it, with a few changes.
+TEST(Frames, ComeBackFromTheSearchByRows) {
+  Random random(TestSeed());
+  for (uint64_t round = 0; round < Scaled(100); ++round) {
+    const Coder coder = RandomCoder(random);
+    for (int i = 0; i < 30; ++i) {
+      const size_t limit = kMaxFrameBytes >> random.Uniform(8);
+      const bool are_equal = random.OneIn(2);
+      std::string row =
+          RandomBytes(random, random.Uniform(2 << random.Uniform(11)),
+                      coder.dictionary.history);
+      std::string frame;
+      std::vector<uint32_t> rows;
+      while (frame.size() + row.size() <= limit && rows.size() < 500) {
+        frame += row;
+        rows.push_back(static_cast<uint32_t>(row.size()));
+        for (uint64_t n = random.Uniform(3); n > 0; --n) {
+          const size_t at = random.Uniform(row.size() + 1);
+          const size_t gone = std::min(random.Uniform(4), row.size() - at);
+          row.replace(at, gone, are_equal ? gone : random.Uniform(4),
+                      static_cast<char>(random.Next()));
+        }
+      }
+      ASSERT_EQ(Decoded(*coder.decoder, coder.encoder->Encode(frame, rows),
+                        frame.size(), frame.size()),
+                frame);
+    }
+  }
+}
+
+// Release 0.4.0 reads them like any other code.
+TEST(Frames, HaveFlatLiteralsAsTheirPrefixCodeSays) {
+  Random random(TestSeed());
+  const auto codes = CodesOf(kFlatCode);
+  for (size_t count = 0; count < 200; ++count) {
+    std::vector<uint8_t> literals(count + 64);
+    for (uint8_t& literal : literals)
+      literal = static_cast<uint8_t>(random.Next());
+    std::vector<char> streams(count + 16);
+    EncodeFlat({literals.data(), count}, streams.data());
+    for (size_t stream = 0, at = 0; stream < kLiteralStreams; ++stream) {
+      for (size_t i = stream; i < count; i += kLiteralStreams) {
+        ASSERT_EQ(static_cast<uint8_t>(streams[at++]), codes[literals[i]]);
       }
     }
   }
