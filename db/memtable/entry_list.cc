@@ -13,7 +13,7 @@
 namespace lissom {
 
 EntryList::EntryList(const KeyOrder& order, Arena& arena, MemtableRep rep)
-    : nodes_(order, arena),
+    : nodes_(order, arena, /*may_guess=*/rep != MemtableRep::kSkipList),
       has_stock_tree_(order.is_stock() && rep != MemtableRep::kSkipList) {
   const Arena::Ref leaf = nodes_.NewNode();
   if (rep == MemtableRep::kSkipList) {
@@ -29,6 +29,16 @@ inline const SlotNode* EntryList::FindLeaf(const InternalKeyView& key) const {
 
 inline const SlotNode* EntryList::EdgeLeaf(bool last) const {
   return tree_.has_value() ? tree_->EdgeLeaf(last) : towers_->EdgeLeaf(last);
+}
+
+inline NodeStore::Range EntryList::BeginSearch(
+    const SlotNode& leaf, const Slots& slots,
+    const InternalKeyView& target) const {
+  const NodeStore::Range range = nodes_.SearchHeads(leaf, slots, 0, target);
+  if (range.high - range.low > 1 && !nodes_.HasVersionsOnly(leaf, target)) {
+    nodes_.PrefetchKeys(leaf, slots, range, target.user_key.size());
+  }
+  return range;
 }
 
 [[gnu::always_inline]] inline const StoredEntry* EntryList::VersionIn(
@@ -57,11 +67,7 @@ inline const SlotNode* EntryList::EdgeLeaf(bool last) const {
     const InternalKeyView& target) const {
   const SlotNode& leaf = *FindLeaf(target);
   const Slots slots = leaf.ReadSlots();
-  const NodeStore::Range range = nodes_.SearchHeads(leaf, slots, 0, target);
-  if (range.high - range.low > 1) {
-    nodes_.PrefetchKeys(leaf, slots, range, target.user_key.size());
-  }
-  return VersionIn(leaf, slots, range, target);
+  return VersionIn(leaf, slots, BeginSearch(leaf, slots, target), target);
 }
 
 // Each loop prefetches what the next one reads.
@@ -202,21 +208,21 @@ void EntryList::InsertGroup(std::span<const Arena::Ref> entries) {
     for (const Arena::Ref entry : entries) Insert(entry);
     return;
   }
-  const GroupSearch places(nodes_, tree_->own_root(), entries);
+  const GroupSearch places(nodes_, tree_->own_root(), entries, appends_);
+  appends_ = places.appends();
   size_t in_vain = 0;
   for (size_t i = 0; i < entries.size(); ++i) {
     const GroupSearch::Place& place = places[i];
     SlotNode& leaf = *place.node;
     // Only a full leaf is split. So one with room still has the same range.
-    if (leaf.own_order().version != place.order.version) {
-      ++in_vain;
-      NodeStore::Place again;
-      again.ref = place.ref;
-      if (!AddToLeaf(again, entries[i], /*shared=*/false)) Insert(entries[i]);
-    } else if (place.order.count() == kSlots) {
+    const SlotNode::OwnOrder own = leaf.own_order();
+    const bool has_changed = own.version != place.order.version;
+    in_vain += has_changed || !place.is_certain ? 1 : 0;
+    if (own.count() == kSlots || !place.is_certain) {
       Insert(entries[i]);
     } else {
-      leaf.AddOwnSlot(place.order, place.low, place.head, entries[i]);
+      leaf.AddOwnSlot(own, has_changed ? places.PositionNow(place) : place.low,
+                      place.head, entries[i]);
     }
   }
   if (in_vain > entries.size() * 3 / 4) close_groups_ = kGroupsUntilNextTry;
@@ -352,7 +358,8 @@ void EntryList::Cursor::SeekToLast() {
 
 void EntryList::Cursor::Seek(const InternalKeyView& target) {
   Enter(list_->FindLeaf(target));
-  const uint32_t index = list_->nodes_.Search<false>(*leaf_, slots_, 0, target);
+  const uint32_t index = list_->nodes_.SearchKeys<false>(
+      *leaf_, slots_, list_->BeginSearch(*leaf_, slots_, target), target);
   if (index < slots_.count) return Show(index);
   EnterNext();
   // If the leaf was the last one, the list may have grown at its end since the
@@ -363,7 +370,8 @@ void EntryList::Cursor::Seek(const InternalKeyView& target) {
 
 void EntryList::Cursor::SeekForPrev(const InternalKeyView& target) {
   Enter(list_->FindLeaf(target));
-  const uint32_t index = list_->nodes_.Search<true>(*leaf_, slots_, 0, target);
+  const uint32_t index = list_->nodes_.SearchKeys<true>(
+      *leaf_, slots_, list_->BeginSearch(*leaf_, slots_, target), target);
   if (index > 0) {
     Show(index - 1);
   } else {

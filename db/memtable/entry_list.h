@@ -117,6 +117,9 @@ class EntryList {
 
   const SlotNode* FindLeaf(const InternalKeyView& key) const;
   const SlotNode* EdgeLeaf(bool last) const;
+  // SearchHeads, and prefetches the keys that are left.
+  NodeStore::Range BeginSearch(const SlotNode& leaf, const Slots& slots,
+                               const InternalKeyView& target) const;
   const StoredEntry* VersionIn(const SlotNode& leaf, const Slots& slots,
                                NodeStore::Range range,
                                const InternalKeyView& target) const;
@@ -146,6 +149,7 @@ class EntryList {
   // So many of the next groups are inserted one by one, because the entries of
   // the last one were close together.
   uint32_t close_groups_ = 0;
+  bool appends_ = false;  // GroupSearch::appends of the last group.
 };
 
 }  // namespace lissom

@@ -35,22 +35,34 @@ class GroupSearch {
     Arena::Ref ref;  // Of the node.
     uint32_t low;    // The positions from here to before `high` are undecided.
     uint32_t high;
-    Arena::Ref probe;  // What it compares with next.
+    Arena::Ref probe;           // What it compares with next.
+    uint32_t middle;            // The position of the probe.
+    NodeStore::Range searched;  // `low` and `high` before the first probe.
+    bool is_certain;  // False: guesses have led to a wrong place, perhaps.
   };
 
-  // Requires: the tree has none of the entries.
+  // Requires: the tree has none of the entries. `appends` is expected to be the
+  // result of appends().
   GroupSearch(const NodeStore& nodes, Arena::Ref root,
-              std::span<const Arena::Ref> entries);
+              std::span<const Arena::Ref> entries, bool appends);
+
+  // Do most entries come after all that have their head in their leaf, as the
+  // points of time series do?
+  bool appends() const { return appends_; }
 
   const Place& operator[](size_t i) const { return places_[i]; }
+  // The position in a leaf that has got more entries since the search.
+  uint32_t PositionNow(const Place& place) const;
 
  private:
   void SearchHeads(Place& place, Arena::Ref entry, uint32_t from) const;
   // Ends the searches of `open` in their nodes.
   void SearchKeys(std::span<Place*> open, bool in_leaves) const;
   void Descend(Place& place) const;
+  bool IsConfirmed(const Place& place) const;
 
   const NodeStore& nodes_;
+  bool appends_;
   std::array<Place, kMaxEntries> places_;
 };
 

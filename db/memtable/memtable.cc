@@ -339,6 +339,10 @@ std::unique_ptr<InternalIterator> Memtable::NewIterator() const {
                                             rep_->list);
 }
 
+std::unique_ptr<InternalIterator> Memtable::NewBorrowingIterator() const {
+  return std::make_unique<MemtableIterator>(nullptr, rep_->list);
+}
+
 size_t Memtable::memory_bytes() const {
   return sizeof(Memtable) + sizeof(Rep) + sizeof(Arena) +
          rep_->arena->used_bytes();

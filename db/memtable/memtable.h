@@ -127,6 +127,8 @@ class Memtable final : public RefCounted {
 
   // Shows the entries, without range deletes. Keeps the memtable alive.
   std::unique_ptr<InternalIterator> NewIterator() const;
+  // The same, but the memtable must outlive it.
+  std::unique_ptr<InternalIterator> NewBorrowingIterator() const;
 
   size_t memory_bytes() const;  // Including the nodes of the list.
   // Tells the MemtableMemory how many bytes this memtable has now, and returns

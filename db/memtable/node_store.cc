@@ -22,6 +22,32 @@ Arena::Ref NodeStore::NewNode() {
   return ref;
 }
 
+NodeStore::Range NodeStore::CheckGuess(const SlotNode& node, const Slots& slots,
+                                       uint32_t from,
+                                       const InternalKeyView& target) const {
+  const uint64_t head = GuessedHead(target.user_key, node.prefix_size);
+  Range guess = {from, from};
+  for (uint32_t i = from; i < slots.count; ++i) {
+    guess.low += node.heads[slots.at[i]] < head;
+    guess.high += node.heads[slots.at[i]] <= head;
+  }
+  const auto entry_at = [&](uint32_t i) -> const StoredEntry* {
+    if (i < from || i >= slots.count) return nullptr;
+    const StoredEntry* const entry =
+        EntryAt(FenceOf(node, node.RefOf(slots.at[i])));
+    PrefetchLine(entry);
+    PrefetchLine(entry, sizeof *entry + target.user_key.size());
+    return entry;
+  };
+  const StoredEntry* const before = entry_at(guess.low - 1);  // This may wrap.
+  const StoredEntry* const after = entry_at(guess.high);
+  if (before != nullptr && order_.Compare(before->key(), target) >= 0)
+    return {from, guess.low};
+  if (after != nullptr && order_.Compare(after->key(), target) <= 0)
+    return {guess.high, slots.count};
+  return guess;
+}
+
 // Returns the contents of a node with the changes that SplitNode describes, in
 // sorted order.
 NodeStore::Items NodeStore::ItemsWith(const Place& place, const Item& added,
@@ -112,7 +138,8 @@ uint32_t NodeStore::ChoosePrefix(const SlotNode& node, Arena::Ref lower,
                                  std::span<const Item> items) const {
   // Only in the two built-in orders do all keys between two keys begin with
   // their common prefix.
-  if (!order_.is_stock() || lower == Arena::kNull || upper == Arena::kNull) {
+  if (!(order_.is_stock() || guesses_) || lower == Arena::kNull ||
+      upper == Arena::kNull) {
     return 0;
   }
   // The prefix of a node on an edge may be too long for the fences of its half.
@@ -140,12 +167,23 @@ Arena::Ref NodeStore::MakeNode(const SlotNode& old, Arena::Ref lower,
   slots.at.fill(SlotNode::kPadding);
   const bool same_heads =
       prefix_size == old.prefix_size && old.edge_sample == Arena::kNull;
+  // After a long prefix, the head is in another cache line than the key's size.
+  constexpr uint32_t kLongPrefix = 16;
+  if (!same_heads && prefix_size > kLongPrefix) {
+    for (const Item& item : items) {
+      if (item.fence == Arena::kNull) continue;
+      PrefetchLine(EntryAt(item.fence));
+      PrefetchLine(EntryAt(item.fence), sizeof(StoredEntry) + prefix_size);
+    }
+  }
   for (size_t i = 0; i < items.size(); ++i) {
     slots.at[i] = static_cast<uint8_t>(i);
     node->heads[i] =
         same_heads ? items[i].head : HeadOf(items[i].fence, prefix_size);
     node->refs[i].store(items[i].ref, std::memory_order_relaxed);
   }
+  node->has_guesses =
+      guesses_ && std::is_sorted(node->heads, node->heads + items.size());
   node->WriteSlots(slots);
   return ref;
 }
@@ -174,7 +212,7 @@ bool NodeStore::CheckSlots(const SlotNode& node) const {
         order_.Compare(EntryAt(previous)->key(), EntryAt(fence)->key()) >= 0) {
       return false;
     }
-    if (fence != Arena::kNull && node.prefix_size > 0 &&
+    if (fence != Arena::kNull && node.prefix_size > 0 && !guesses_ &&
         SharedPrefix(EntryAt(fence)->user_key(), EntryAt(sample)->user_key()) <
             node.prefix_size) {
       return false;

@@ -54,16 +54,18 @@ class NodeStore {
     Arena::Ref right;
   };
 
-  // `arena` must outlive the store.
-  NodeStore(const KeyOrder& order, Arena& arena)
+  // `arena` must outlive the store. `may_guess`: see slot_node.h.
+  NodeStore(const KeyOrder& order, Arena& arena, bool may_guess = false)
       : order_(order),
         arena_(arena),
-        head_mask_(order.is_stock() ? order.Head({}) : 0) {}
+        head_mask_(order.is_stock() ? order.Head({}) : 0),
+        guesses_(may_guess && !order.has_heads()) {}
   NodeStore(const NodeStore&) = delete;
   NodeStore& operator=(const NodeStore&) = delete;
 
   const KeyOrder& order() const { return order_; }
   Arena& arena() const { return arena_; }
+  bool guesses() const { return guesses_; }
 
   SlotNode* NodeAt(Arena::Ref ref) const {
     return reinterpret_cast<SlotNode*>(arena_.Resolve(ref));
@@ -78,8 +80,9 @@ class NodeStore {
   uint64_t HeadOf(Arena::Ref entry, uint32_t prefix_size) const {
     if (entry == Arena::kNull) return 0;
     std::string_view key = EntryAt(entry)->user_key();
-    LISSOM_DCHECK(key.size() >= prefix_size);
     if (order_.is_stock()) return StockHead(key, prefix_size);
+    if (guesses_) return GuessedHead(key, prefix_size);
+    LISSOM_DCHECK(key.size() >= prefix_size);
     key.remove_prefix(prefix_size);
     return order_.Head(key);
   }
@@ -133,13 +136,19 @@ class NodeStore {
     return SearchKeys<kAfterEqual>(
         node, slots, SearchHeads(node, slots, from, target), target);
   }
-  // The two steps of Search. The first reads only the node, and returns the
-  // indexes that its heads leave undecided.
+  // The two steps of Search. The first returns the indexes that the heads leave
+  // undecided.
   Range SearchHeads(const SlotNode& node, const Slots& slots, uint32_t from,
                     const InternalKeyView& target) const;
   template <bool kAfterEqual>
   uint32_t SearchKeys(const SlotNode& node, const Slots& slots, Range range,
                       const InternalKeyView& target) const;
+  // Are the slots with the head of `target` likely to be versions of its key?
+  bool HasVersionsOnly(const SlotNode& node,
+                       const InternalKeyView& target) const {
+    return order_.is_stock() &&
+           target.user_key.size() - node.prefix_size <= sizeof(uint64_t);
+  }
   // Prefetches what SearchKeys may read in a leaf, so that its steps do not
   // wait for memory one after the other. If the heads have decided nothing, the
   // order has none or the leaf has one hot key, and most would be wasted.
@@ -175,6 +184,13 @@ class NodeStore {
  private:
   using Items = std::array<Item, kSlots + 1>;
 
+  static uint64_t GuessedHead(std::string_view key, size_t prefix_size) {
+    return BigEndianHead(key.substr(std::min(prefix_size, key.size())));
+  }
+  // SearchHeads for a node with guesses. It also compares two keys.
+  [[gnu::noinline]] Range CheckGuess(const SlotNode& node, const Slots& slots,
+                                     uint32_t from,
+                                     const InternalKeyView& target) const;
   Items ItemsWith(const Place& place, const Item& added,
                   Arena::Ref replaced) const;
   uint32_t ChoosePrefix(const SlotNode& node, Arena::Ref lower,
@@ -185,6 +201,7 @@ class NodeStore {
   const KeyOrder order_;
   Arena& arena_;
   const uint64_t head_mask_;  // The reverse order inverts the bits of a head.
+  const bool guesses_;
 };
 
 inline NodeStore::Range NodeStore::SearchHeads(
@@ -193,7 +210,10 @@ inline NodeStore::Range NodeStore::SearchHeads(
   uint32_t low = from;
   uint32_t high = slots.count;
   if (low >= high) return {low, low};
-  if (!order_.has_heads()) return {low, high};
+  if (!order_.has_heads()) {
+    return node.has_guesses ? CheckGuess(node, slots, from, target)
+                            : Range{low, high};
+  }
   LISSOM_DCHECK(target.user_key.size() >= node.prefix_size);
   std::string_view suffix = target.user_key;
   suffix.remove_prefix(node.prefix_size);
@@ -224,6 +244,8 @@ inline uint32_t NodeStore::SearchKeys(const SlotNode& node, const Slots& slots,
   // On the right edge, keys often come in sorted order and have equal heads. So
   // the last slot is compared first there.
   uint32_t middle = node.Upper() == Arena::kNull ? high - 1 : (low + high) / 2;
+  // Most searches are for the newest version, which comes first.
+  if (middle != low && HasVersionsOnly(node, target)) middle = low;
   for (; low < high; middle = (low + high) / 2) {
     const Arena::Ref ref = node.RefOf(slots.at[middle]);
     const int order =

@@ -29,6 +29,9 @@
 //   between them. The prefix of a node never changes. A head is an integer made
 //   from the part of a key after the prefix. If two heads are equal, the
 //   internal keys are compared in full.
+// Guesses: most orders without heads still sort most keys by their bytes. So a
+//   tree gives them the heads of the bytewise order, after a prefix that keys
+//   need not have. These only say where the comparator should look first.
 // Edges: a node on an edge of the tree lacks a fence, so any key may come to
 //   it. Such a leaf has no prefix. Such an inner node may have the prefix of
 //   the fences of its children. A search first checks that its key begins
@@ -77,6 +80,7 @@ struct alignas(64) SlotNode {
   std::atomic<Arena::Ref> previous;
   // An entry that has the prefix, if a search must check it; otherwise kNull.
   Arena::Ref edge_sample;
+  bool has_guesses;  // Its heads are guesses, and were sorted when it was made.
 
   alignas(64) std::atomic<uint64_t> order[2][4];
 

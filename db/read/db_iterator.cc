@@ -248,7 +248,7 @@ class DbIterator final : public Iterator {
     }
   }
 
-  // Gets a new read point and creates the inner iterators for it.
+  // Gets a new read point.
   void Open() {
     DropInner();
     status_ = absl::OkStatus();
@@ -258,7 +258,13 @@ class DbIterator final : public Iterator {
       return;
     }
     point_ = *std::move(point);
-    BuildInner();
+    // The first seek builds the inner iterators, unless that may fail: for a
+    // prefix, or because a table must be opened.
+    if (!bounds_.prefix.empty() || table_options_.cache_only)
+      return BuildInner();
+    for (const auto& table : point_.view->version().level(0)) {
+      if (table->Peek() == nullptr) return BuildInner();
+    }
   }
 
   void BuildInner() {
@@ -273,7 +279,7 @@ class DbIterator final : public Iterator {
                                 view.memtables().front()->empty();
     first_source_ = without_active ? 1 : 0;
     auto merged =
-        NewViewIterator(core_->order, view, bounds_, first_source_,
+        NewViewIterator(core_->order.Borrowed(), view, bounds_, first_source_,
                         table_options_, &pins_, &status, core_->metrics);
     merged_ = merged.get();
     if (merged != nullptr && range_deletes && !shows_removed_) {
@@ -369,11 +375,8 @@ class DbIterator final : public Iterator {
     blob_.EndScan();
     status_ = absl::OkStatus();
     if (!inner_.has_iterator()) {
-      if (point_.view) {
-        BuildInner();
-      } else {
-        Open();
-      }
+      if (!point_.view) Open();
+      if (status_.ok() && !inner_.has_iterator()) BuildInner();
     }
     return inner_.has_iterator();
   }

@@ -406,7 +406,7 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
                                               std::shared_ptr<Reader> self) {
   // This pointer also keeps `self` alive, because an iterator still calls the
   // Reader and its metrics when it is destroyed.
-  const std::shared_ptr<IteratorCore> core(self, core_.get());
+  std::shared_ptr<IteratorCore> core(std::move(self), core_.get());
   if (closed()) return NewErrorIterator(ClosedError(), core);
   if (options.snapshot != nullptr &&
       !deps_.snapshots->Owns(*options.snapshot)) {
@@ -416,21 +416,20 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
   // refreshed. It keeps its View, too, because the snapshot may be released
   // before the iterator. Compactions may then drop entries that only this View
   // still has.
-  ReadPoint fixed;
+  std::function<absl::StatusOr<ReadPoint>()> refresh =
+      [this]() -> absl::StatusOr<ReadPoint> {
+    ReadPoint point = PointOf(nullptr);
+    if (IsGoneIn(*point.view)) return DroppedFamilyError();
+    return point;
+  };
   if (options.snapshot != nullptr) {
-    fixed = PointOf(options.snapshot);
+    ReadPoint fixed = PointOf(options.snapshot);
     if (IsGoneIn(*fixed.view)) {
       return NewErrorIterator(DroppedFamilyError(), core);
     }
+    refresh = [fixed = std::move(fixed)] { return fixed; };
   }
-  auto refresh = [self = std::move(self),
-                  fixed = std::move(fixed)]() -> absl::StatusOr<ReadPoint> {
-    if (fixed.view) return fixed;
-    ReadPoint point = self->PointOf(nullptr);
-    if (self->IsGoneIn(*point.view)) return DroppedFamilyError();
-    return point;
-  };
-  auto iterator = NewDbIterator(core, std::move(refresh), options);
+  auto iterator = NewDbIterator(std::move(core), std::move(refresh), options);
   iterators_.fetch_add(1, std::memory_order_relaxed);
   if (deps_.iterator_count != nullptr) {
     deps_.iterator_count->fetch_add(1, std::memory_order_relaxed);
@@ -494,7 +493,7 @@ void Reader::OnViewReleased(bool iterator_ends) {
   if (iterator_ends && deps_.iterator_count != nullptr) {
     deps_.iterator_count->fetch_sub(1, std::memory_order_relaxed);
   }
-  if (!purge_wanted_.exchange(false)) return;
+  if (!purge_wanted_.load() || !purge_wanted_.exchange(false)) return;
   if (deps_.delete_obsolete_files) deps_.delete_obsolete_files();
 }
 

@@ -112,7 +112,7 @@ std::unique_ptr<InternalIterator> NewViewIterator(
   pins->reserve(level0);
   children.reserve(view.memtables().size() + level0 + Version::kLevels - 1);
   for (size_t i = first_source; i < view.memtables().size(); ++i) {
-    children.push_back(view.memtables()[i]->NewIterator());
+    children.push_back(view.memtables()[i]->NewBorrowingIterator());
   }
   for (const auto& table : view.version().level(0)) {
     if (!bounds.MayHold(order, table->meta())) continue;
@@ -130,6 +130,7 @@ std::unique_ptr<InternalIterator> NewViewIterator(
     children.push_back(pins->back()->NewIterator(options));
   }
   for (int level = 1; level < Version::kLevels; ++level) {
+    if ((view.version().used_levels() >> level & 1) == 0) continue;
     const Version::Tables tables =
         view.version().TablesIn(level, bounds.lower, bounds.upper);
     if (tables.empty()) continue;

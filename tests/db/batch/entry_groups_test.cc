@@ -13,6 +13,7 @@
 #include "lissom/comparator.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
+#include "util/search.h"
 
 namespace lissom::entry_groups_test {
 namespace {
@@ -25,6 +26,19 @@ class ShortestFirst final : public Comparator {
     if (a.size() != b.size()) return a.size() < b.size() ? -1 : 1;
     return a.compare(b);
   }
+};
+
+// Mostly the order of the bytes, so that guesses are made, and some are wrong.
+class SevenFirst final : public Comparator {
+ public:
+  std::string_view Name() const override { return "seven first"; }
+  int Compare(std::string_view a, std::string_view b) const override {
+    ++calls;
+    const size_t at = SharedPrefix(a, b);
+    if (at < 2 || at == a.size() || at == b.size()) return a.compare(b);
+    return a[at] == '7' ? -1 : b[at] == '7' ? 1 : a.compare(b);
+  }
+  mutable uint64_t calls = 0;
 };
 
 void ExpectSame(const Memtable& expected, const Memtable& actual) {
@@ -53,7 +67,7 @@ void Compare(const KeyOrder& order, MemtableRep rep, size_t families,
   std::vector<Ref<Memtable>> expected(families);
   std::vector<Ref<Memtable>> actual(families);
   for (size_t i = 0; i < families; ++i) {
-    expected[i] = Memtable::Create(order, 1);
+    expected[i] = Memtable::Create(order, 1, 0, MemtableRep::kSkipList);
     actual[i] = Memtable::Create(order, 1, memory, rep, 1 << 20);
   }
   for (SequenceNumber sequence = 1; sequence < 8000;) {
@@ -93,12 +107,29 @@ TEST(EntryGroups, GiveTheSameMemtablesAsSingleInserts) {
       }};
   for (const KeyOrder& order :
        {KeyOrder(BytewiseComparator()), KeyOrder(ReverseBytewiseComparator()),
-        KeyOrder(std::make_shared<ShortestFirst>())}) {
+        KeyOrder(std::make_shared<ShortestFirst>()),
+        KeyOrder(std::make_shared<SevenFirst>())}) {
     for (const auto& kind : kinds)
       Compare(order, MemtableRep::kTree, 1, random, kind);
     Compare(order, MemtableRep::kTree, 6, random, kinds[0]);
     Compare(order, MemtableRep::kSkipList, 2, random, kinds[0]);
   }
+}
+
+TEST(EntryGroups, NeedFewComparisonsIfAnOrderFollowsTheBytes) {
+  constexpr uint64_t kEntries = 50'000;  // A binary search would need 14 each.
+  Random random(TestSeed());
+  const auto comparator = std::make_shared<SevenFirst>();
+  const Ref<Memtable> memtable = Memtable::Create(KeyOrder(comparator), 1);
+  std::vector<std::string> keys(kEntries, std::string(12, ' '));
+  EntryGroups groups;
+  SequenceNumber sequence = 0;
+  for (std::string& key : keys) {
+    for (char& byte : key) byte = static_cast<char>('a' + random.Uniform(26));
+    groups.For(memtable.get())->Add(++sequence, EntryKind::kPut, key, "");
+  }
+  groups.AddAll();
+  EXPECT_LT(comparator->calls, 8 * kEntries);
 }
 
 }  // namespace
