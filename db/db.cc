@@ -249,6 +249,17 @@ absl::Status DB::Write(const WriteOptions& options, const WriteBatch& batch) {
   return Forward(*impl_, [&] { return impl_->Write(options, batch); });
 }
 
+absl::Status DB::WriteAndClear(const WriteOptions& options, WriteBatch& batch) {
+  absl::Status status = Forward(*impl_, [&] {
+    return batch.ByteSize() < 4 * kReleasedBatchBytes ||
+                   impl_->submitter() == nullptr
+               ? impl_->Write(options, batch)
+               : impl_->submitter()->WriteAndRelease(options, batch);
+  });
+  batch.Clear();
+  return status;
+}
+
 absl::Status DB::PutWithExpiry(const WriteOptions& options,
                                std::string_view key, std::string_view value,
                                absl::Time expires_at) {
@@ -526,7 +537,16 @@ absl::StatusOr<ColumnFamilyOptions> DB::GetOptions(
 }
 
 absl::StatusOr<std::vector<LiveTable>> DB::GetLiveTables() const {
-  return Forward(*impl_, [&] { return impl_->GetLiveTables(); });
+  return Forward(*impl_, [&] { return impl_->GetLiveTables(nullptr); });
+}
+
+absl::StatusOr<std::vector<LiveTable>> DB::GetLiveTablesOf(
+    const ColumnFamily& handle) const {
+  return Forward(*impl_, [&]() -> absl::StatusOr<std::vector<LiveTable>> {
+    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
+                            impl_->UseFamily(handle));
+    return impl_->GetLiveTables(family.get());
+  });
 }
 
 absl::Status DB::CatchUp() {

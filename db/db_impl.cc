@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
+#include "db/control/live_tables.h"
 #include "db/jobs/manifest_wait.h"
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
@@ -349,9 +350,13 @@ absl::StatusOr<ColumnFamilyOptions> DbImpl::GetOptions(
   return tuner_.GetOptions(*family);
 }
 
-absl::StatusOr<std::vector<LiveTable>> DbImpl::GetLiveTables() {
+absl::StatusOr<std::vector<LiveTable>> DbImpl::GetLiveTables(
+    const Family* only) {
   if (closed()) return ClosedError();
-  return tuner_.GetLiveTables();
+  if (only == nullptr) return tuner_.GetLiveTables();
+  std::vector<LiveTable> tables;
+  AddLiveTables(*only->keyspace().version(), only->name, &tables);
+  return tables;
 }
 
 absl::Status DbImpl::CatchUp() {

@@ -106,7 +106,8 @@ class DbImpl final : public DbCore,
   absl::StatusOr<Options> GetOptions() override;
   absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) override;
-  absl::StatusOr<std::vector<LiveTable>> GetLiveTables() override;
+  absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
+      const Family* only) override;
   absl::Status CatchUp() override;
   absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
       uint64_t sequence) override;

@@ -6,6 +6,7 @@
 #include "db/batch/entry_groups.h"
 #include "util/check.h"
 #include "util/coding.h"
+#include "util/memory/mapping.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -277,6 +278,26 @@ absl::Status InsertAlone(std::string_view bytes, SequenceNumber first,
   return status;
 }
 
+// Stands for the memtables of a batch whose pages are released.
+struct ReleasingGroups {
+  void Add(SequenceNumber sequence, EntryKind kind, std::string_view key,
+           std::string_view value) {
+    if (const auto passed = static_cast<size_t>(key.data() - kept);
+        passed >= kReleasedBatchBytes) {
+      all.AddAll();
+      DiscardPages(const_cast<char*>(std::exchange(kept, key.data())), passed);
+    }
+    current->Add(sequence, kind, key, value);
+  }
+  void AddRangeDelete(const RangeDelete& range) const {
+    current->AddRangeDelete(range);
+  }
+
+  const char* kept;  // The first byte that is not released.
+  EntryGroups all = {};
+  EntryGroups::Group* current = nullptr;
+};
+
 }  // namespace
 
 absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
@@ -287,6 +308,17 @@ absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
 absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
                          MemtableOf memtable_of) {
   return InsertAlone(bytes, first, memtable_of);
+}
+
+absl::Status InsertBatchAndRelease(std::string_view bytes, SequenceNumber first,
+                                   MemtableOf memtable_of) {
+  ReleasingGroups groups = {.kept = bytes.data() + kBatchHeaderBytes};
+  absl::Status status = InsertInto(bytes, first, [&](uint32_t family) {
+    groups.current = groups.all.For(memtable_of(family));
+    return groups.current == nullptr ? nullptr : &groups;
+  });
+  groups.all.AddAll();
+  return status;
 }
 
 absl::Status InsertBatchShared(std::string_view bytes, SequenceNumber first,

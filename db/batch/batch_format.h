@@ -245,6 +245,11 @@ absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
 // The same for changes of several families.
 absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
                          MemtableOf memtable_of);
+// The same, but gives the pages of `bytes` back to the system whenever it has
+// passed kReleasedBatchBytes of them. Requires: nothing reads them afterwards.
+inline constexpr size_t kReleasedBatchBytes = size_t{4} << 20;
+absl::Status InsertBatchAndRelease(std::string_view bytes, SequenceNumber first,
+                                   MemtableOf memtable_of);
 // The same as the first one, while other threads call this for other batches
 // and the same memtable. Requires: the batch has at most 1 MiB and no range
 // deletes. Call Memtable::NoteInserted afterwards.

@@ -7,6 +7,7 @@
 #include "db/batch/batch_format.h"
 #include "util/coding.h"
 #include "util/guarded.h"
+#include "util/search.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -198,11 +199,22 @@ void WriteBatch::AddPair(Change change, std::string_view key,
     flaw_ = Flaw::kNoMemory;
     return;
   }
-  AppendEntryTag(&rep_, static_cast<EntryKind>(change.kind), change.family,
-                 VarintLength(key.size()) + key.size() + value.size());
-  if (change.family != 0) features_ |= kColumnFamilies;
-  AppendLengthPrefixed(&rep_, key);
-  rep_.append(value);
+  const size_t body = VarintLength(key.size()) + key.size() + value.size();
+  if (change.family == 0 && body < 0x80) {
+    // For a small entry one call of the string is faster than five.
+    const size_t at = rep_.size();
+    char* const to = rep_.append(2 + body, '\0').data() + at;
+    to[0] = static_cast<char>(change.kind);
+    to[1] = static_cast<char>(body);
+    to[2] = static_cast<char>(key.size());
+    CopyShort(value, CopyShort(key, to + 3));
+  } else {
+    AppendEntryTag(&rep_, static_cast<EntryKind>(change.kind), change.family,
+                   body);
+    if (change.family != 0) features_ |= kColumnFamilies;
+    AppendLengthPrefixed(&rep_, key);
+    rep_.append(value);
+  }
   SetCount(&rep_, CountInBatch(rep_) + 1);
 }
 

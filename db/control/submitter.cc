@@ -100,6 +100,15 @@ absl::Status Submitter::Write(const WriteOptions& options,
   return Submit(options, batch, request, nullptr);
 }
 
+absl::Status Submitter::WriteAndRelease(const WriteOptions& options,
+                                        WriteBatch& batch) {
+  const bool has_timeout = options.timeout != absl::InfiniteDuration();
+  return Commit(
+      options, batch,
+      {.lock_timeout = has_timeout ? options.timeout : kDefaultLockWait,
+       .releases_batch = true});
+}
+
 absl::Status Submitter::Commit(const WriteOptions& options,
                                const WriteBatch& batch,
                                const CommitTerms& terms) {
@@ -161,6 +170,9 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
   if (terms != nullptr) {
     request.honours_locks = terms->holds_locks;
     request.check = terms->check;
+    // Range deletes are looked at after the write.
+    request.releases_batch =
+        terms->releases_batch && (request.features & kRangeDeletes) == 0;
     if (terms->check != nullptr) request.features |= kHasCheck;
   }
   return SubmitSpecial(options, batch, request, terms);
@@ -247,6 +259,7 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
       LISSOM_RETURN_IF_ERROR(AwaitPass(batch, request.wait_limit, terms,
                                        pass.emplace(deps_.locks)));
       request.honours_locks = true;
+      request.releases_batch = false;  // The pass shows its keys to others.
       LISSOM_SYNC_POINT("Submitter:Passed");
     }
     WriteOutcome outcome = deps_.writes.Write(request);

@@ -27,11 +27,12 @@
 
 namespace lissom {
 
-// How the commit of a transaction differs from another write.
+// How a write, such as the commit of a transaction, differs from a plain one.
 struct CommitTerms {
   const WriteCheck* check = nullptr;  // See WriteRequest. Null: none.
   bool holds_locks = false;           // Of all keys that it changes.
   absl::Duration lock_timeout = absl::InfiniteDuration();  // Otherwise.
+  bool releases_batch = false;  // If it can: see WriteRequest.
 };
 
 // The padding keeps what transactions change away from plain writes.
@@ -44,6 +45,8 @@ class Submitter {
 
   // As in DbCore.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
+  // The same, but the batch must be cleared afterwards.
+  absl::Status WriteAndRelease(const WriteOptions& options, WriteBatch& batch);
   absl::Status PutLarge(const WriteOptions& options, const ColumnFamily& family,
                         std::string_view key, std::string_view value);
 

@@ -412,11 +412,13 @@ absl::StatusOr<ColumnFamilyOptions> ReadOnlyDb::GetOptions(
   return SizedFamilyOptions(options_, family->options, family->name);
 }
 
-absl::StatusOr<std::vector<LiveTable>> ReadOnlyDb::GetLiveTables() {
+absl::StatusOr<std::vector<LiveTable>> ReadOnlyDb::GetLiveTables(
+    const Family* only) {
   if (closed()) return ClosedError();
   const Ref<const FollowerState> state = State();
   std::vector<LiveTable> tables;
   for (const std::shared_ptr<const ShownTree>& tree : *state->trees) {
+    if (only != nullptr && only->id != tree->source->family) continue;
     AddLiveTables(*tree->version, FamilyNameOf(*tree->source), &tables);
   }
   return tables;

@@ -65,7 +65,8 @@ class ReadOnlyDb final : public DbCore {
   absl::StatusOr<Options> GetOptions() override;
   absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) override;
-  absl::StatusOr<std::vector<LiveTable>> GetLiveTables() override;
+  absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
+      const Family* only) override;
   absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
                                             const std::string& path) override;
   Metrics GetMetrics(const Family* family) override;

@@ -70,6 +70,10 @@ bool ActiveMemtables::NoteGrowth() {
 absl::Status ActiveMemtables::Insert(const WriteRequest& request,
                                      SequenceNumber first) {
   if (request.drops != 0) return InsertIntoFamilies(request, first);
+  if (request.releases_batch) [[unlikely]] {
+    return InsertBatchAndRelease(request.batch, first,
+                                 [this](uint32_t) { return memtable_.get(); });
+  }
   if (request.large_value.empty()) {
     return InsertBatch(request.batch, first, *memtable_);
   }
@@ -94,7 +98,10 @@ absl::Status ActiveMemtables::InsertIntoFamilies(const WriteRequest& request,
     to->has_unlogged = to->has_unlogged || request.disable_wal;
     return to->memtable.get();
   };
-  if (request.large_value.empty()) {
+  if (request.releases_batch) {
+    LISSOM_RETURN_IF_ERROR(
+        InsertBatchAndRelease(request.batch, first, memtable_of));
+  } else if (request.large_value.empty()) {
     LISSOM_RETURN_IF_ERROR(InsertBatch(request.batch, first, memtable_of));
   } else {
     InsertLargePut(request.batch, request.large_value, first, memtable_of);

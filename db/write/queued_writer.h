@@ -13,6 +13,7 @@
 #include "db/write/batch_insert.h"
 #include "db/write/queue_stay.h"
 #include "db/write/write_request.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 
@@ -33,6 +34,7 @@ struct QueuedWriter {
   // It leads, or it is done. Release in Call, acquire in Watch.
   std::atomic<bool> called{false};
   BatchInsert insert;
+  CondVar* sleeps_on = nullptr;  // Its own, while it sleeps in the queue.
 
   // Returns how many writers there are from this one to `last`.
   uint32_t CountUpTo(const QueuedWriter& last) const {
@@ -40,7 +42,13 @@ struct QueuedWriter {
     for (const QueuedWriter* at = this; at != &last; at = at->next) ++count;
     return count;
   }
-  void Call() { called.store(true, std::memory_order_release); }
+  void Wake() const {
+    if (sleeps_on != nullptr) sleeps_on->Signal();
+  }
+  void Call() {
+    called.store(true, std::memory_order_release);
+    Wake();
+  }
 };
 
 }  // namespace lissom

@@ -4,6 +4,7 @@
 #include <new>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "db/write/group_changes.h"
 #include "db/write/queued_writer.h"
 #include "util/check.h"
@@ -225,17 +226,21 @@ void WriteQueue::Watch(Writer& writer) {
 void WriteQueue::AwaitCall(Writer& writer) {
   const auto over = [&]() {
     mu_.AssertHeld();
+    LISSOM_SYNC_POINT("WriteQueue:WriterLooks");
     return writer.done || front_ == &writer || writer.must_insert ||
            WillNotWait(writer);
   };
+  CondVar cv;
+  writer.sleeps_on = &cv;
+  const absl::Cleanup awake = [&writer] { writer.sleeps_on = nullptr; };
   const absl::Duration deadline = writer.request.wait_limit.deadline;
   if (deadline == absl::InfiniteDuration()) {
-    return Await(deps_.executor, mu_, cv_, over);
+    return Await(deps_.executor, mu_, cv, over);
   }
-  AwaitUntil(deps_.executor, deps_.clock, deadline, mu_, cv_, over);
+  AwaitUntil(deps_.executor, deps_.clock, deadline, mu_, cv, over);
   // It must wait as long as it is in a group, however long that takes.
   if (writer.taken) {
-    Await(deps_.executor, mu_, cv_, [&] { return over() || !writer.taken; });
+    Await(deps_.executor, mu_, cv, [&] { return over() || !writer.taken; });
   }
 }
 
@@ -260,7 +265,6 @@ void WriteQueue::Unlink(Writer& writer) {
 }
 
 void WriteQueue::Leave(Writer& last, const absl::Status& status) {
-  bool alone = true;
   while (true) {
     Writer* writer = front_;
     front_ = writer->next;
@@ -269,7 +273,6 @@ void WriteQueue::Leave(Writer& last, const absl::Status& status) {
     writer->Call();
     LISSOM_SYNC_POINT("WritePath:Left");
     if (writer == &last) break;
-    alone = false;
   }
   if (front_ == nullptr) {
     back_ = nullptr;
@@ -279,7 +282,6 @@ void WriteQueue::Leave(Writer& last, const absl::Status& status) {
   } else {
     front_->Call();
   }
-  if (!alone || front_ != nullptr) cv_.SignalAll();
 }
 
 QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
@@ -347,6 +349,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
   for (Writer* writer = last.next; writer != rest; writer = writer->next) {
     if (std::exchange(writer->failed_check, false)) {
       writer->taken = false;
+      writer->Wake();  // Its wait limit may have ended.
       (last_failed == nullptr ? first_failed : last_failed->next) = writer;
       last_failed = writer;
     } else {
@@ -358,7 +361,6 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
   last_passed->next = first_failed;
   last_failed->next = rest;
   if (rest == nullptr) back_ = last_failed;
-  cv_.SignalAll();  // Their wait limit may have ended.
   return *last_passed;
 }
 
@@ -379,8 +381,8 @@ void WriteQueue::WakeInserters(Writer& first, Writer& last) {
   for (Writer* writer = &first; writer != &last;) {
     writer = writer->next;
     writer->must_insert = true;
+    writer->Wake();
   }
-  cv_.SignalAll();
 }
 
 // Inserts the batch of `writer`, unless another thread has begun to.
@@ -404,7 +406,9 @@ void WriteQueue::AwaitInsert(Writer& leader, Writer& writer) {
 void WriteQueue::NoteStall(StallCause cause) {
   MutexLock lock(mu_);
   stalled_ = cause;
-  cv_.SignalAll();
+  for (Writer* writer = front_; writer != nullptr; writer = writer->next) {
+    writer->Wake();
+  }
 }
 
 void WriteQueue::EndStall() {

@@ -226,7 +226,7 @@ class WriteQueue {
   // No other lock is taken under it, except in Await. The short wait of
   // gathering_ reads the clock under it, and runs no tasks.
   mutable Mutex mu_;
-  CondVar cv_;
+  CondVar cv_;  // For the leader and AwaitLog. Other writers have their own.
   // The way past the queue.
   //
   //   open <--TryTakeGate, ReleaseGate--> taken

@@ -48,6 +48,8 @@ struct WriteRequest {
   bool disable_wal = false;
   // The writer holds the locks of its keys, or has waited for them.
   bool honours_locks = false;
+  // Nothing reads the batch after its insert, which may free its pages.
+  bool releases_batch = false;
   WaitLimit wait_limit = {};
   // If the batch changes other column families than the default one: what
   // drops() returned before it was checked that these families exist.

@@ -89,8 +89,8 @@ struct LiveTable {
   // be shortened, so that the span is a little wider.
   std::string smallest_key;
   std::string largest_key;  // The other end of that span, which includes it.
-  uint64_t smallest_sequence = 0;  // The sequence number of its oldest change.
-  uint64_t largest_sequence = 0;   // That of its newest change.
+  uint64_t smallest_sequence = 0;  // Of its entries. Jobs may renumber them.
+  uint64_t largest_sequence = 0;   // The other end of that range.
   // The blob files that have values of this table (min_blob_size). Several
   // tables may name the same file.
   std::vector<std::string> blob_files = {};
@@ -227,6 +227,10 @@ class LISSOM_EXPORT DB final {
   // kUnavailable, kDeadlineExceeded: the write would have had to wait longer
   // than WriteOptions allow. Nothing was written.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
+  // The same, but clears the batch, also after an error. A batch of many
+  // megabytes gives its memory back while the memtables grow, unless it has
+  // range deletes or transactions have taken locks in this database.
+  absl::Status WriteAndClear(const WriteOptions& options, WriteBatch& batch);
   // Puts a value that counts as deleted from `expires_at` on, by
   // Options::clock. A snapshot keeps the time at which it was taken. Once a
   // database has used expiry, versions of lissom without it refuse to open the
@@ -441,6 +445,9 @@ class LISSOM_EXPORT DB final {
   // Returns the tables of all column families, ordered by family, level and
   // position.
   absl::StatusOr<std::vector<LiveTable>> GetLiveTables() const;
+  // The same for one column family.
+  absl::StatusOr<std::vector<LiveTable>> GetLiveTablesOf(
+      const ColumnFamily& family) const;
 
   // Makes a database that was opened read-only show what its writer has
   // acknowledged since. Iterators and snapshots keep their state. After an

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <cstring>
 #include <memory>
 #include <utility>
 
@@ -13,6 +15,7 @@ namespace {
 
 using Kind = Record::Kind;
 
+static_assert(std::endian::native == std::endian::little);
 constexpr size_t kCountOffset = 8;
 constexpr char kPaddingTag = 13;  // A record without content.
 
@@ -28,10 +31,6 @@ bool HasValue(Kind kind) { return kind <= Kind::kDeleteRange; }
 
 [[noreturn]] void ThrowMalformed() {
   throw Error("Corruption: the bytes are not a batch");
-}
-
-void PutFixed(uint64_t number, size_t bytes, char* to) {
-  for (size_t i = 0; i < bytes; ++i) to[i] = static_cast<char>(number >> 8 * i);
 }
 
 void AppendVarint(size_t number, std::string& to) {
@@ -60,6 +59,22 @@ uint32_t TakeVarint(std::string_view& rest) {
     if (byte < 0x80) return number;
   }
   ThrowMalformed();
+}
+
+// A quick Batch::Read for most records: puts into the default family, with
+// sizes of one byte. False: this is none.
+bool ReadSmallPut(std::string_view bytes, size_t& offset, Record& record) {
+  const char* const at = bytes.data() + offset;
+  const size_t room = bytes.size() - offset;
+  if (room < 3 || at[0] != kTags[0].of_default_family) return false;
+  const size_t key_size = static_cast<uint8_t>(at[1]);
+  if (key_size >= 0x80 || 3 + key_size > room) return false;
+  const size_t value_size = static_cast<uint8_t>(at[2 + key_size]);
+  if (value_size >= 0x80 || 3 + key_size + value_size > room) return false;
+  record.key = {at + 2, key_size};
+  record.value = {at + 3 + key_size, value_size};
+  offset += 3 + key_size + value_size;
+  return true;
 }
 
 uint32_t IdOf(const rocksdb_column_family_handle_t* family) {
@@ -94,18 +109,16 @@ Batch::Batch(std::string_view bytes) : may_have_deletes_(true) {
 
 uint32_t Batch::count() const {
   uint32_t count = 0;
-  for (size_t i = kHeaderBytes; i-- > kCountOffset;) {
-    count = count << 8 | static_cast<uint8_t>(bytes_[i]);
-  }
+  std::memcpy(&count, &bytes_[kCountOffset], sizeof(count));
   return count;
 }
 
 void Batch::set_count(uint32_t count) {
-  PutFixed(count, sizeof(count), &bytes_[kCountOffset]);
+  std::memcpy(&bytes_[kCountOffset], &count, sizeof(count));
 }
 
 void Batch::set_sequence(uint64_t sequence) {
-  PutFixed(sequence, sizeof(sequence), bytes_.data());
+  std::memcpy(bytes_.data(), &sequence, sizeof(sequence));
 }
 
 void Batch::Add(const Record& record) {
@@ -185,11 +198,12 @@ Record Batch::Read(size_t& offset) const {
 void Batch::ForEach(absl::FunctionRef<void(const Record&)> visit) const {
   mark_.Check();
   uint32_t changes = 0;
-  Walk(*this, [&](const Record& record) {
+  for (size_t offset = kHeaderBytes; offset < bytes_.size();) {
+    Record record;
+    if (!ReadSmallPut(bytes_, offset, record)) record = Read(offset);
     visit(record);
     changes += record.kind == Kind::kLogData ? 0 : 1;
-    return true;
-  });
+  }
   if (changes != count()) ThrowMalformed();
 }
 

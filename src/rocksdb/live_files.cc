@@ -21,14 +21,16 @@ uint64_t BytesOf(const rocksdb_livefiles_t& files) {
 
 // The callers cannot return an error. There is one only in a database that is
 // closed or has no memory, whose other calls fail, too.
-std::vector<LiveTable> TablesOf(const rocksdb_t& handle) {
-  return handle.db->GetLiveTables().value_or(std::vector<LiveTable>());
+std::vector<LiveTable> OrNoTables(
+    absl::StatusOr<std::vector<LiveTable>> tables) {
+  return std::move(tables).value_or(std::vector<LiveTable>());
 }
 
 }  // namespace
 
 const rocksdb_livefiles_t* Livefiles(rocksdb_t* handle) {
-  rocksdb_livefiles_t files = {handle->path, TablesOf(*handle)};
+  rocksdb_livefiles_t files = {handle->path,
+                               OrNoTables(handle->db->GetLiveTables())};
   // In this list RocksDB's names begin with a slash.
   for (LiveTable& table : files.tables) table.file_name.insert(0, "/");
   return new rocksdb_livefiles_t(std::move(files));
@@ -77,12 +79,10 @@ uint64_t LivefilesDeletions(const rocksdb_livefiles_t* files, int i) {
 
 rocksdb_column_family_metadata_t* GetColumnFamilyMetadataCf(
     rocksdb_t* handle, rocksdb_column_family_handle_t* family) {
+  const ColumnFamily& its = handle->HandleOf(family);
   rocksdb_column_family_metadata_t metadata = {
-      {handle->path, TablesOf(*handle)},
-      std::string(handle->HandleOf(family).name())};
-  std::erase_if(metadata.tables, [&](const LiveTable& table) {
-    return table.family != metadata.name;
-  });
+      {handle->path, OrNoTables(handle->db->GetLiveTablesOf(its))},
+      std::string(its.name())};
   return new rocksdb_column_family_metadata_t(std::move(metadata));
 }
 

@@ -164,16 +164,20 @@ void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
 
 void Write(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
            rocksdb_writebatch_t* given) {
-  const WriteBatch batch = Translate(
-      *given->batch, *handle, options->ignore_missing_column_families != 0);
+  WriteBatch batch = Translate(*given->batch, *handle,
+                               options->ignore_missing_column_families != 0);
   CheckRoomFor(*given->batch, *handle);
+  const size_t count = batch.Count();
   const uint64_t before = handle->db->LatestSequence();
   WriteTo<false>(*handle, *options, nullptr, [&](const WriteOptions& write) {
-    return handle->db->Write(write, batch);
+    // Beside locks, the write may be tried again.
+    return handle->lock_timeout.has_value()
+               ? handle->db->Write(write, batch)
+               : handle->db->WriteAndClear(write, batch);
   });
   // lissom does not say which numbers a batch has got. They are known if no
   // other write has got any meanwhile.
-  const bool is_alone = handle->db->LatestSequence() == before + batch.Count();
+  const bool is_alone = handle->db->LatestSequence() == before + count;
   given->batch->set_sequence(is_alone ? before + 1 : 0);
   NoteDeletesOf(*given->batch, *handle);
 }
