@@ -2,10 +2,12 @@
 lissom_library(compaction
   COLD
     blob_picker.cc
+    common_sequence.cc
     compaction.cc
     compaction_job.cc
     compaction_memory.cc
     compaction_scheduler.cc
+    copy_guard.cc
     dead_data_picker.cc
     expired_tables.cc
     fit_plan.cc

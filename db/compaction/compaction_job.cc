@@ -10,12 +10,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/copy_guard.h"
 #include "db/compaction/dead_data_picker.h"
 #include "db/compaction/input_range_deletes.h"
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
 #include "db/compaction/plan_parts.h"
 #include "db/compaction/table_trim.h"
+#include "db/history/raised_sequences.h"
 #include "db/output/cache_use.h"
 #include "db/output/deeper_levels.h"
 #include "db/version/level_iterator.h"
@@ -52,6 +54,10 @@ class CountingIterator final : public InternalIterator {
     base_->SeekForPrev(target);
   }
   void Prev() override { base_->Prev(); }
+  bool NextEntry(InternalEntry* entry) override {
+    Next();
+    return base_->Current(entry);
+  }
   bool Valid() const override { return base_->Valid(); }
   InternalKeyView key() const override { return base_->key(); }
   std::string_view value() const override { return base_->value(); }
@@ -164,6 +170,14 @@ std::vector<ReplacedTable> ReplacedBy(const CompactionPlan& plan) {
   return replaced;
 }
 
+bool IsBottommost(const CompactionPlan& plan) {
+  const Version& version = *plan.version;
+  return plan.output_level > 0 &&
+         !version.OverlapsBelow(
+             plan.output_level + 1,
+             *RangeOf(version.order(), plan.inputs, plan.overlapping));
+}
+
 OutputOptions OutputOptionsOf(const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   OutputOptions options = OutputOptionsFor(input.options, plan.output_level);
@@ -178,6 +192,11 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   if (!starts_anew) options.creation_time = OldestCreationTime(plan);
   options.version = plan.version;
   options.replaces = ReplacedBy(plan);
+  options.common_sequence =
+      std::min(input.common_sequence, input.snapshots.front());
+  options.is_bottommost =
+      (options.common_sequence != 0 || MayHaveRaised(input.snapshots.back())) &&
+      IsBottommost(plan);
   options.blobs.files = &plan.version->blobs();
   options.blobs.emptied = plan.emptied_blob_files;
   options.blobs.damaged = plan.damaged_blob_files;
@@ -196,45 +215,6 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   }
   return options;
 }
-
-// Keeps values from the user's filter if a table below the output level may
-// have the same entry. A plan that ended between two steps leaves such copies.
-// If the filter removed only the upper one, a scan would show the lower one.
-// The filter gets the value when it is merged with that table.
-class CopyGuard final : public CompactionFilter {
- public:
-  // `filter` may be null. Then this object must not be used.
-  CopyGuard(const CompactionPlan& plan, const InternalIterator& entries,
-            CompactionFilter* filter)
-      : plan_(plan), entries_(entries), filter_(filter) {}
-
-  // The input is at the entry of this value, unless the value was folded from
-  // operands. Such a value has no copy, so both answers are right for it.
-  Decision Filter(std::string_view key, std::string_view value,
-                  std::string* new_value) override {
-    return entries_.Valid() && entries_.key().user_key == key &&
-                   MayLieDeeper(key, entries_.key().sequence())
-               ? Decision::kKeep
-               : filter_->Filter(key, value, new_value);
-  }
-
- private:
-  bool MayLieDeeper(std::string_view key, SequenceNumber sequence) const {
-    const Version& version = *plan_.version;
-    const Version::Target target = version.TargetOf(key);
-    for (int n = plan_.output_level + 1; n < Version::kLevels; ++n) {
-      const TableFile* const table = version.TableFor(n, target);
-      if (table != nullptr && sequence <= table->meta().largest_sequence) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  const CompactionPlan& plan_;
-  const InternalIterator& entries_;
-  CompactionFilter* const filter_;
-};
 
 // Merges the parts of one plan.
 class Merge {
@@ -402,9 +382,7 @@ class Merge {
         {.family = source.family == 0 ? std::string_view("default")
                                       : std::string_view(source.family_name),
          .output_level = plan.output_level,
-         .bottommost =
-             plan.output_level > 0 &&
-             !plan.version->OverlapsBelow(plan.output_level + 1, range_),
+         .bottommost = IsBottommost(plan),
          // Only the plans of a request have a flag that cancels them.
          .manual = plan.cancelled != nullptr});
   }

@@ -48,6 +48,8 @@ struct CompactionInput {
   ExpiryTime expired_by = 0;
   const ExpiredTimes* expired_earlier = nullptr;
   SequenceNumber newest_snapshot = 0;
+
+  SequenceNumber common_sequence = 0;  // From CommonSequenceOf.
 };
 
 struct CompactionResult {

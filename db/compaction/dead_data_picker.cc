@@ -12,18 +12,13 @@ using Reason = CompactionPlan::Reason;
 
 bool Level0DeletesMuch(const Version& version) {
   constexpr uint64_t kMinBytes = uint64_t{16} << 20;
-  uint64_t tombstones = 0;
-  for (const auto& table : version.level(0)) {
-    tombstones += table->meta().tombstones;
-  }
+  const uint64_t tombstones = version.summary(0).tombstones;
   if (tombstones == 0) return false;
   uint64_t values = 0;
   uint64_t bytes = 0;
-  for (int n = 0; n <= kLastLevel; ++n) {
-    for (const auto& table : version.level(n)) {
-      values += table->meta().entries - table->meta().tombstones;
-      bytes += table->meta().size + table->meta().blob_bytes;
-    }
+  for (const auto& level : version.summaries()) {
+    values += level->entries - level->tombstones;
+    bytes += std::max(level->bytes, level->raw_bytes) + level->blob_bytes;
   }
   return bytes >= kMinBytes && tombstones >= values / 4;
 }
@@ -67,7 +62,7 @@ std::optional<CompactionPlan> PickDeadData(const PlanMaker& maker,
   const Version& version = maker.version();
   const bool level0_deletes_much = Level0DeletesMuch(version);
   for (int n = 0; n <= kLastLevel; ++n) {
-    for (const auto& table : version.level(n)) {
+    for (const auto& table : version.summary(n).with_removable) {
       const TableMetadata& meta = table->meta();
       const std::optional<Reason> reason =
           n == 0 && level0_deletes_much && meta.tombstones > 0
@@ -98,7 +93,7 @@ size_t SnapshotsBefore(SequenceNumber sequence,
 void AwaitDeadData(const Version& version, const PickContext& context,
                    PickAgain& again) {
   for (int n = 0; n <= kLastLevel; ++n) {
-    for (const auto& table : version.level(n)) {
+    for (const auto& table : version.summary(n).with_removable) {
       const TableMetadata& meta = table->meta();
       if (meta.largest_sequence > context.oldest_snapshot &&
           HasManyOldVersions(meta)) {

@@ -3,7 +3,7 @@
 //
 // A table is compacted if
 // - it is in level 0, whose tombstones are a quarter of all values of a tree of
-//   at least 16 MiB;
+//   at least 16 MiB before compression;
 // - a quarter of it, and at least 1 MiB, was kept for snapshots that are gone;
 // - it has values that a compaction kept from its filter, and no snapshot sees
 //   them any more.

@@ -48,7 +48,7 @@ std::optional<CompactionPlan> PickExpiredWhole(
   };
   for (int n = kLastLevel; n >= 0; --n) {
     // Without expired tables the search allocates nothing.
-    const Version::Level& tables = version->level(n);
+    const Version::Level& tables = version->summary(n).with_removable;
     if (std::none_of(tables.begin(), tables.end(), [&](const auto& table) {
           return table->meta().last_expiry != 0 && has_expired(table->meta());
         })) {

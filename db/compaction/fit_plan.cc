@@ -87,28 +87,39 @@ CompactionPlan WithInputs(CompactionPlan plan, size_t count) {
   return plan;
 }
 
+// The most that a table of `level` needs to go to the level `next`. An input
+// counts twice: a plan that ends between two steps leaves a copy of it, and
+// must fit again.
+uint64_t MaxInputBytes(const Version& version, const LevelSummary& level,
+                       int next) {
+  if (level.merge_operands == 0) return 2 * level.max_bytes;
+  uint64_t bytes = 0;
+  for (const auto& table : level.tables) {
+    const TableMetadata& meta = table->meta();
+    // With merge operands the plan has no steps.
+    const uint64_t more =
+        meta.merge_operands == 0
+            ? meta.size
+            : TotalBytes(version.Overlapping(next, SpanOf(meta)));
+    bytes = std::max(bytes, meta.size + more);
+  }
+  return bytes;
+}
+
 }  // namespace
 
-// An input counts twice: a plan that ends between two steps leaves a copy of
-// it, and must fit again.
 void StepSize::Add(const Version& version) {
   for (const BlobSet::Entry& file : version.blobs().files()) {
     input_bytes_ = std::max(input_bytes_, file.live_bytes);
   }
   int next = kLastLevel;  // The first deeper level that has tables.
   for (int n = kLastLevel; n >= 0; --n) {
-    for (const auto& table : version.level(n)) {
-      const TableMetadata& meta = table->meta();
-      largest_table_ = std::max(largest_table_, meta.size);
-      if (n > 0) table_bytes_ = std::max(table_bytes_, meta.size);
-      if (n == kLastLevel) continue;
-      // With merge operands the plan has no steps.
-      const uint64_t more =
-          meta.merge_operands == 0
-              ? meta.size
-              : TotalBytes(version.Overlapping(next, SpanOf(meta)));
-      input_bytes_ = std::max(input_bytes_, meta.size + more);
-    }
+    const LevelSummary& level = version.summary(n);
+    largest_table_ = std::max(largest_table_, level.max_bytes);
+    if (n > 0) table_bytes_ = std::max(table_bytes_, level.max_bytes);
+    if (n < kLastLevel)
+      input_bytes_ =
+          std::max(input_bytes_, MaxInputBytes(version, level, next));
     if (!version.level(n).empty()) next = n;
   }
 }

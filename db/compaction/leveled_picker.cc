@@ -14,7 +14,7 @@ namespace {
 
 using Reason = CompactionPlan::Reason;
 
-constexpr size_t kLeastMerged = 4;
+constexpr size_t kLeastMerged = LevelSummary::kRunTables;
 
 // If the tables of level 0 overlap more than this many times their own bytes in
 // the output level, they are merged within level 0 instead.
@@ -88,6 +88,37 @@ int LastLevelThatAges(const ColumnFamilyOptions& options) {
 absl::Time AgeTime(int level, const PickContext& context) {
   return level == kLastLevel ? std::min(context.now, context.rewrites_until)
                              : context.now;
+}
+
+// Returns when the first table of the level becomes old.
+absl::Time OldFrom(const LevelSummary& level,
+                   const ColumnFamilyOptions& options) {
+  return level.oldest == nullptr ? absl::InfiniteFuture()
+                                 : OldFrom(*level.oldest, options);
+}
+
+// Returns the tables of a level in which reads may have to skip entries.
+Version::Tables MayHaveSkips(const Version& version, int level) {
+  return version.has_range_deletes() ? version.level(level)
+                                     : version.summary(level).with_removable;
+}
+
+// Returns when the next table of the level will be due for its age.
+absl::Time NextOldIn(const Version& version, int level,
+                     const ColumnFamilyOptions& options,
+                     const PickContext& context) {
+  absl::Time next = OldFrom(version.summary(level), options);
+  if (next > context.now) return next;
+  next = absl::InfiniteFuture();
+  for (const auto& table : version.level(level)) {
+    const absl::Time old_from = OldFrom(table->meta(), options);
+    if (old_from <= AgeTime(level, context)) continue;
+    // Nothing tells when rewrites_until is lifted, so look again soon.
+    next =
+        std::min(next, old_from > context.now ? old_from
+                                              : context.now + absl::Seconds(1));
+  }
+  return next;
 }
 
 class LeveledPicker {
@@ -164,7 +195,12 @@ class LeveledPicker {
     Amount amount = {.count = tables.size(),
                      .bytes = version_->LevelWeight(level)};
     const std::set<uint64_t>& leaving = context_.claims.leaving;
-    if (leaving.empty()) return amount;
+    if (std::ranges::none_of(leaving, [&](uint64_t number) {
+          return std::ranges::binary_search(version_->summary(level).numbers,
+                                            number);
+        })) {
+      return amount;
+    }
     for (const auto& table : tables) {
       if (!leaving.contains(table->meta().number)) continue;
       --amount.count;
@@ -313,10 +349,7 @@ class LeveledPicker {
 
   // Returns the average size of an entry of `level`.
   double EntryBytes(int level) const {
-    uint64_t entries = 0;
-    for (const auto& table : version_->level(level)) {
-      entries += table->meta().entries;
-    }
+    const uint64_t entries = version_->summary(level).entries;
     return static_cast<double>(version_->LevelBytes(level)) /
            static_cast<double>(std::max<uint64_t>(entries, 1));
   }
@@ -358,7 +391,7 @@ class LeveledPicker {
   std::optional<CompactionPlan> PickSkipped(double least_score) const {
     std::vector<std::pair<double, Found>> found;
     for (int n = 0; n <= kLastLevel; ++n) {
-      for (const auto& table : version_->level(n)) {
+      for (const auto& table : MayHaveSkips(*version_, n)) {
         if (table->skipped_tombstones() == 0) continue;
         const double score = SkipScore(*table, table->meta().entries);
         if (score < least_score ||
@@ -410,7 +443,7 @@ class LeveledPicker {
   std::optional<CompactionPlan> PickTombstones() const {
     std::vector<Found> found;
     for (int n = 1; n <= kLastLevel; ++n) {
-      for (const auto& table : version_->level(n)) {
+      for (const auto& table : version_->summary(n).with_removable) {
         const TableMetadata& meta = table->meta();
         if (!HidesMuch(n, meta)) continue;
         if (MustOutliveSnapshots(n, meta) &&
@@ -436,7 +469,7 @@ class LeveledPicker {
 
   std::optional<CompactionPlan> PickExpired() const {
     for (int n = kLastLevel; n >= 0; --n) {
-      const Version::Level& tables = version_->level(n);
+      const Version::Level& tables = version_->summary(n).with_removable;
       // In level 0 the oldest table is the last one.
       for (auto table = tables.rbegin(); table != tables.rend(); ++table) {
         if (ExpiryDueAt((*table)->meta()) > context_.expired_by) continue;
@@ -454,6 +487,8 @@ class LeveledPicker {
     if (options_.ttl <= absl::ZeroDuration()) return std::nullopt;
     std::vector<Found> found;
     for (int n = 0; n <= LastLevelThatAges(options_); ++n) {
+      if (OldFrom(version_->summary(n), options_) > AgeTime(n, context_))
+        continue;
       for (const auto& table : version_->level(n)) {
         if (OldFrom(table->meta(), options_) > AgeTime(n, context_)) continue;
         found.push_back({.level = n, .table = table});
@@ -476,6 +511,9 @@ class LeveledPicker {
   // Merges neighbours that are much smaller than a table should be.
   std::optional<CompactionPlan> PickSmall() const {
     for (int n = kLastLevel; n > 0; --n) {
+      if (version_->summary(n).min_run_weight >
+          options_.target_file_size_base / PlanMaker::kSmallPartOfTarget)
+        continue;
       const Version::Tables tables = version_->level(n);
       for (size_t first = 0; first < tables.size();) {
         const size_t end = maker_.EndOfSmallRun(n, first);
@@ -518,7 +556,7 @@ PickAgain WhenToPickAgain(const Version& version,
                           const PickContext& context) {
   PickAgain again;
   for (int n = 0; n <= kLastLevel; ++n) {
-    for (const auto& table : version.level(n)) {
+    for (const auto& table : MayHaveSkips(version, n)) {
       const TableMetadata& meta = table->meta();
       if (meta.largest_sequence > context.oldest_snapshot &&
           ((n > 0 && MustOutliveSnapshots(n, meta) && HidesMuch(n, meta)) ||
@@ -526,14 +564,9 @@ PickAgain WhenToPickAgain(const Version& version,
         again.snapshot = std::min(again.snapshot, meta.largest_sequence);
       }
       again.time = std::min(again.time, WhenExpiryIsDue(meta, context));
-      if (n > LastLevelThatAges(options)) continue;
-      const absl::Time old_from = OldFrom(meta, options);
-      if (old_from <= AgeTime(n, context)) continue;
-      // Nothing tells when rewrites_until is lifted, so look again soon.
-      again.time = std::min(again.time, old_from > context.now
-                                            ? old_from
-                                            : context.now + absl::Seconds(1));
     }
+    if (n > LastLevelThatAges(options)) continue;
+    again.time = std::min(again.time, NextOldIn(version, n, options, context));
   }
   return again;
 }

@@ -197,7 +197,6 @@ Version::Tables PlanMaker::MergeableOfLevel0() const {
 }
 
 size_t PlanMaker::EndOfSmallRun(int level, size_t first) const {
-  constexpr uint64_t kSmallPartOfTarget = 4;
   const uint64_t limit = options_.target_file_size_base / kSmallPartOfTarget;
   const uint64_t below_limit =
       MaxGrandparentBytes(options_.target_file_size_base);

@@ -112,6 +112,7 @@ class PlanMaker {
   // much smaller than one table should be. Returns the index after the last of
   // them, or `first` if that table itself is not small. A plan of Stay with
   // Reason::kSmallTables merges them into one table.
+  static constexpr uint64_t kSmallPartOfTarget = 4;
   size_t EndOfSmallRun(int level, size_t first) const;
 
   // May the plan run at the same time as the running plans?

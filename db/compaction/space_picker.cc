@@ -129,7 +129,7 @@ std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
   for (int n = 0; n <= kLastLevel; ++n) tenth += version.LevelBytes(n) / 10;
   const uint64_t max_bytes = std::max(tenth, usual_bytes / 2 * 3);
   for (int n = 0; n <= kLastLevel; ++n) {
-    if (version.LevelBytes(n) <= max_bytes) continue;
+    if (version.summary(n).max_bytes <= max_bytes) continue;
     for (const auto& table : version.level(n)) {
       const TableMetadata& meta = table->meta();
       // What a compaction has not split, the next one would not split either.

@@ -58,8 +58,7 @@ bool IdleWatch::FlushMayFreeMuch() {
     const std::shared_ptr<const Version> version = keyspace.version();
     uint64_t entries = 1;
     for (int n = 0; n < Version::kLevels; ++n) {
-      for (const auto& table : version->level(n))
-        entries += table->meta().entries;
+      entries += version->summary(n).entries;
     }
     bytes += (version->TableBytes() + version->blobs().live_bytes()) / entries *
              keyspace.active()->entries();

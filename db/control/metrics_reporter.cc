@@ -33,8 +33,7 @@ void AddMemtables(Keyspace& keyspace, Metrics* metrics) LISSOM_DB_LOCKED {
 }  // namespace
 
 void MetricsReporter::AddGauges(Metrics* metrics) {
-  metrics->running_flushes =
-      static_cast<uint64_t>(deps_.flushes.job().running());
+  metrics->running_flushes = static_cast<uint64_t>(deps_.flushes.running());
   metrics->compaction_pending = deps_.compactions.job().scheduled();
   metrics->writes_stopped = controller_.writes_stopped();
   metrics->wal_files = deps_.logs.count();

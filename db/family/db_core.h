@@ -142,7 +142,8 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual absl::StatusOr<Options> GetOptions() = 0;
   virtual absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) = 0;
-  virtual absl::StatusOr<std::vector<LiveTable>> GetLiveTables() = 0;
+  virtual absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
+      const Family* only) = 0;
   virtual absl::Status CatchUp() = 0;
   virtual absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
       uint64_t sequence) = 0;

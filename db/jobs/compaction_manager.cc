@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/common_sequence.h"
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_memory.h"
 #include "db/compaction/hidden_bytes.h"
@@ -539,6 +540,13 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
                                         step.last_expiry());
   SequenceNumber newest =
       step.skips_filter ? kMaxSequence : deps_.snapshots.Newest();
+  SequenceNumber common = 0;
+  if (const auto [version, flushed] = deps_.versions.flushed(keyspace.family());
+      version != nullptr) {
+    common = CommonSequenceOf(step, settings.options, *version, flushed,
+                              deps_.versions.RetiredTablesAbove(
+                                  keyspace.family(), step.output_level));
+  }
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(
         CompactionResult result,
@@ -553,7 +561,8 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
              .executor = deps_.options.executor.get(),
              .expired_by = expiring.time(),
              .expired_earlier = expiring.earlier(),
-             .newest_snapshot = newest}));
+             .newest_snapshot = newest,
+             .common_sequence = common}));
     const OutputCounts& counts = result.counts;
     // Only to the expiry of a value: the wall clock may be far ahead for a
     // moment.

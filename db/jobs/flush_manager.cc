@@ -1,7 +1,10 @@
 #include "db/jobs/flush_manager.h"
 
+#include <set>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
+#include "db/compaction/part_runner.h"
 #include "db/output/flush_job.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -14,6 +17,8 @@ FlushManager::FlushManager(const DbDeps& deps)
     : deps_(deps),
       queue_(deps_.families, {.number = deps_.writes.log_number(),
                               .after = deps_.writes.last_sequence()}),
+      max_threads_(static_cast<size_t>(
+          std::max(1, deps_.options.max_background_jobs / 2))),
       job_(
           deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
           deps_.state.cv(),
@@ -35,7 +40,20 @@ void FlushManager::PokeWithCompactions() {
 }
 
 void FlushManager::RunJob() {
-  const absl::Status status = Guarded([this] { return FlushOldest(); });
+  std::vector<Group> groups;
+  const absl::Status status = Guarded([&] {
+    const LatencyTimer timer(deps_.metrics, Operation::kFlush);
+    groups = NextGroups();
+    absl::Status result = Guarded([&] { return WriteTables(groups); });
+    for (Group& group : groups) {
+      if (!group.is_finished) result = Finish(group, std::move(result));
+    }
+    return result;
+  });
+  for (const Group& group : std::exchange(groups, {})) {
+    for (const Flushing& left : group.memtables)
+      deps_.output.RemoveTables(left.tables);
+  }
   if (!status.ok()) {
     deps_.metrics.Add(Counter::kBackgroundErrors);
     deps_.writes.Latch(status);
@@ -47,67 +65,103 @@ void FlushManager::RunJob() {
   deps_.compactions.CompactAfterTask();
 }
 
-std::vector<FlushManager::Flushing> FlushManager::OldestSealed() {
-  std::vector<Flushing> oldest;
-  const FlushQueue::Seal& seal = queue_.oldest();
-  for (const uint32_t id : seal.families) {
-    std::shared_ptr<Family> family = deps_.families.FindShared(id);
-    if (family == nullptr) continue;
-    const auto& sealed = family->keyspace().sealed();
-    // An exception may have ended the sealing early. Writes are refused then.
-    if (sealed.empty()) continue;
-    oldest.push_back(
-        {.family = std::move(family), .sealed = sealed.back(), .event = {}});
+// Takes the oldest seal, and the next ones while there are threads for them. It
+// takes no family twice: a repair trusts that a table follows all older changes
+// of its family.
+std::vector<FlushManager::Group> FlushManager::NextGroups() {
+  std::vector<Group> groups;
+  std::set<uint32_t> taken;
+  MutexLock lock(deps_.mu);
+  for (const FlushQueue::Seal& seal : queue_.seals()) {
+    const size_t count = taken.size() + seal.families.size();
+    taken.insert(seal.families.begin(), seal.families.end());
+    if (!groups.empty() && (taken.size() != count || count > max_threads_ ||
+                            seal.families.empty()))
+      break;
+    Group& group = groups.emplace_back(Group{seal.next_log});
+    for (const uint32_t id : seal.families) {
+      std::shared_ptr<Family> family = deps_.families.FindShared(id);
+      if (family == nullptr) continue;
+      const auto& sealed = family->keyspace().sealed();
+      // An exception may have ended the sealing early. Writes are refused then.
+      if (sealed.empty()) continue;
+      group.memtables.push_back(
+          {.family = std::move(family), .sealed = sealed.back(), .event = {}});
+    }
+    if (max_threads_ == 1) break;
   }
-  return oldest;
+  return groups;
 }
 
-absl::Status FlushManager::FlushOldest() {
-  const LatencyTimer timer(deps_.metrics, Operation::kFlush);
-  std::vector<Flushing> group;  // If it is empty, the edit only releases logs.
-  FlushQueue::LogBegin next_log;
-  {
-    MutexLock lock(deps_.mu);
-    if (queue_.empty()) return absl::OkStatus();
-    group = OldestSealed();
-    next_log = queue_.oldest().next_log;
+// Other threads may be too busy to help. So the first part finishes the groups
+// that are complete before it begins another table.
+absl::Status FlushManager::WriteTables(std::vector<Group>& groups) {
+  std::vector<std::pair<size_t, Flushing*>>
+      all;  // With the index of the group.
+  for (size_t g = 0; g < groups.size(); ++g) {
+    for (Flushing& flushing : groups[g].memtables)
+      all.emplace_back(g, &flushing);
   }
-  const SequenceNumber last_sequence = next_log.after;
+  std::vector<std::atomic<size_t>> written(groups.size());
+  std::atomic<size_t> next{0};
+  const auto write = [&](size_t part,
+                         const std::atomic<bool>& stop) -> absl::Status {
+    ++writing_;
+    const absl::Cleanup end = [this] { --writing_; };
+    for (size_t i = next++, oldest = 0; i < all.size() && !stop; i = next++) {
+      LISSOM_RETURN_IF_ERROR(FlushToTable(*all[i].second));
+      ++written[all[i].first];
+      while (part == 0 && oldest + 1 < groups.size() &&
+             written[oldest] == groups[oldest].memtables.size()) {
+        LISSOM_RETURN_IF_ERROR(Finish(groups[oldest++], absl::OkStatus()));
+      }
+    }
+    return absl::OkStatus();
+  };
+  return RunParts(deps_.options.executor.get(),
+                  std::min(max_threads_, all.size()), write);
+}
+
+void FlushManager::DropFlushed(const Group& group, const VersionEdit& edit) {
+  const SequenceNumber last_sequence = group.next_log.after;
+  for (const VersionEdit::NewTable& added : edit.added) {
+    deps_.metrics.Add(Counter::kBlobBytesWritten, added.table.own_blob_bytes());
+  }
+  deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
+  MutexLock lock(deps_.mu);
+  queue_.NoteFlushed(last_sequence);
+  for (const Flushing& flushed : group.memtables) {
+    Keyspace& keyspace = flushed.family->keyspace();
+    deps_.metrics.AddFlush(flushed.event.written_bytes, flushed.event.time);
+    // From here on nothing may make the flush fail. If there is no memory for
+    // a View without the memtable, reads use the memtable until the next
+    // View. If the family was dropped meanwhile, it has no sealed memtable
+    // any more.
+    Quietly([&] {
+      deps_.mu.AssertHeld();
+      if (keyspace.IsFlushedThrough(last_sequence)) return;
+      keyspace.DropFlushed();
+    });
+    keyspace.compactions().NoteSpace();
+  }
+  deps_.writes.SetLastMemtable(false);
+  deps_.compactions.NoteShape();
+}
+
+absl::Status FlushManager::Finish(Group& group, absl::Status status) {
+  group.is_finished = true;
   VersionEdit edit;
-  absl::Status status = FlushTogether(next_log, group, edit);
+  if (status.ok()) status = Guarded([&] { return Install(group, edit); });
   const absl::Duration end = deps_.metrics.Now();
-  for (Flushing& flushed : group) flushed.event.time = end - flushed.start;
-  if (status.ok()) {
-    for (const VersionEdit::NewTable& added : edit.added) {
-      deps_.metrics.Add(Counter::kBlobBytesWritten,
-                        added.table.own_blob_bytes());
-    }
-    deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
-    MutexLock lock(deps_.mu);
-    queue_.NoteFlushed(last_sequence);
-    for (const Flushing& flushed : group) {
-      Keyspace& keyspace = flushed.family->keyspace();
-      deps_.metrics.AddFlush(flushed.event.written_bytes, flushed.event.time);
-      // From here on nothing may make the flush fail. If there is no memory for
-      // a View without the memtable, reads use the memtable until the next
-      // View. If the family was dropped meanwhile, it has no sealed memtable
-      // any more.
-      Quietly([&] {
-        deps_.mu.AssertHeld();
-        if (keyspace.IsFlushedThrough(last_sequence)) return;
-        keyspace.DropFlushed();
-      });
-      keyspace.compactions().NoteSpace();
-    }
-    deps_.writes.SetLastMemtable(false);
-    deps_.compactions.NoteShape();
-  }
+  for (Flushing& flushed : group.memtables)
+    flushed.event.time = end - flushed.start;
+  if (status.ok()) DropFlushed(group, edit);
   LISSOM_SYNC_POINT("FlushManager:BeforePinTables");
   deps_.owner.PinTables();
   auto table = edit.added.begin();
-  for (Flushing& flushed : group) {
+  for (Flushing& flushed : group.memtables) {
     FlushEvent& event = flushed.event;
-    if (event.job == 0) break;  // The flush before it has failed.
+    if (event.job == 0) continue;  // Another flush has failed before it began.
     event.status = status;
     const uint64_t job = event.job;
     deps_.events.Post(EventKind::kFlushCompleted, std::move(event));
@@ -119,7 +173,7 @@ absl::Status FlushManager::FlushOldest() {
   }
   // Frees the memory now: the memtable that a waiting writer begins will use
   // it.
-  for (Flushing& flushed : group) {
+  for (Flushing& flushed : group.memtables) {
     flushed.sealed.memtable.reset();
     Quietly([&] { flushed.family->reader().Reclaim(); });
   }
@@ -135,41 +189,36 @@ absl::Status FlushManager::FlushOldest() {
   return status;
 }
 
-absl::Status FlushManager::FlushTogether(const FlushQueue::LogBegin& next_log,
-                                         std::vector<Flushing>& group,
-                                         VersionEdit& edit) {
-  bool may_be_installed = false;
-  absl::Status status = Guarded([&]() -> absl::Status {
-    for (Flushing& flushing : group) {
-      LISSOM_RETURN_IF_ERROR(FlushToTable(flushing, edit));
-      if (flushing.sealed.has_unlogged) edit.needs_proof = true;
+absl::Status FlushManager::Install(Group& group, VersionEdit& edit) {
+  const FlushQueue::LogBegin& next_log = group.next_log;
+  for (const Flushing& flushing : group.memtables) {
+    edit.added.insert(edit.added.end(), flushing.tables.added.begin(),
+                      flushing.tables.added.end());
+    if (flushing.sealed.has_unlogged) edit.needs_proof = true;
+  }
+  LISSOM_RETURN_IF_ERROR(SyncNames(edit));
+  {
+    MutexLock lock(deps_.mu);
+    const FlushQueue::LogBegin needed = queue_.OldestLogNeeded(next_log);
+    edit.min_log_number = needed.number;
+    edit.flushed_sequence = needed.after;
+  }
+  if (next_log.after > *edit.flushed_sequence) {
+    for (const Flushing& flushing : group.memtables) {
+      edit.flushed_families.push_back(
+          {.id = flushing.family->id, .sequence = next_log.after});
     }
-    LISSOM_RETURN_IF_ERROR(SyncNames(edit));
-    {
-      MutexLock lock(deps_.mu);
-      const FlushQueue::LogBegin needed = queue_.OldestLogNeeded(next_log);
-      edit.min_log_number = needed.number;
-      edit.flushed_sequence = needed.after;
-    }
-    if (next_log.after > *edit.flushed_sequence) {
-      for (const Flushing& flushing : group) {
-        edit.flushed_families.push_back(
-            {.id = flushing.family->id, .sequence = next_log.after});
-      }
-    }
-    // Memtables are flushed oldest first. So if no other family needs these
-    // logs, all changes up to the last one of the new tables are in durable
-    // tables. Otherwise a power cut could keep the new tables, and lose older
-    // changes of the other families.
-    if (*edit.min_log_number < next_log.number) {
-      LISSOM_RETURN_IF_ERROR(deps_.writes.SyncEndedLogs(next_log.number));
-    }
-    LISSOM_SYNC_POINT("FlushManager:BeforeFlushInstall");
-    may_be_installed = true;
-    return deps_.output.Apply(edit);
-  });
-  if (!status.ok() && !may_be_installed) deps_.output.RemoveTables(edit);
-  return status;
+  }
+  // Memtables are flushed oldest first. So if no other family needs these
+  // logs, all changes up to the last one of the new tables are in durable
+  // tables. Otherwise a power cut could keep the new tables, and lose older
+  // changes of the other families.
+  if (*edit.min_log_number < next_log.number) {
+    LISSOM_RETURN_IF_ERROR(deps_.writes.SyncEndedLogs(next_log.number));
+  }
+  LISSOM_SYNC_POINT("FlushManager:BeforeFlushInstall");
+  for (Flushing& flushing : group.memtables) flushing.tables.added.clear();
+  return deps_.output.Apply(edit);
 }
 
 absl::Status FlushManager::SyncNames(const VersionEdit& edit) {
@@ -179,7 +228,7 @@ absl::Status FlushManager::SyncNames(const VersionEdit& edit) {
   return source.file_system->SyncDirectory(source.directory);
 }
 
-absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
+absl::Status FlushManager::FlushToTable(Flushing& flushing) {
   flushing.start = deps_.metrics.Now();
   const Keyspace& keyspace = flushing.family->keyspace();
   const Keyspace::Sealed& sealed = flushing.sealed;
@@ -190,6 +239,7 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
            .memtable_entries = sealed.memtable->entries(),
            .family = flushing.family->name};
   deps_.events.Post(EventKind::kFlushBegin, event);
+  LISSOM_SYNC_POINT("FlushManager:Writes");
   const DiskReserve::Loan loan =
       deps_.reserve.Lend(deps_.space.LoanFor(event.memtable_bytes));
   const auto hurry = [this] {
@@ -199,8 +249,10 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
   const bool is_paced = !deps_.state.stopping() &&
                         FlushPace::AppliesTo(options, event.memtable_bytes,
                                              event.memtable_entries);
-  if (is_paced && pace_.is_behind())
-    options.compression[0] = Compression::None();
+  if (is_paced) {
+    MutexLock lock(deps_.mu);
+    if (pace_.is_behind()) options.compression[0] = Compression::None();
+  }
   const auto flush = [&] {
     return RunFlush(deps_.output.LimitedOutputs(
                         keyspace.source(), IoContext::Priority::kFlush, hurry),
@@ -209,7 +261,9 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
                      .snapshots = deps_.snapshots.ForJob(),
                      .version = keyspace.version(),
                      .max_range_bytes = kMaxRangeBytes,
-                     .syncs_directory = false});
+                     .syncs_directory = false,
+                     .flushed_sequence =
+                         deps_.versions.flushed(keyspace.family()).sequence});
   };
   absl::StatusOr<FlushResult> result = flush();
   const ErrorDetail failure = DetailOf(result.status()).value_or(ErrorDetail{});
@@ -234,7 +288,7 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing, VersionEdit& edit) {
     event.written_bytes += table.size;
     event.entries_written += table.entries;
   }
-  return deps_.output.AddTables(std::move(flushed), edit);
+  return deps_.output.AddTables(std::move(flushed), flushing.tables);
 }
 
 absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
@@ -248,14 +302,17 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
   absl::Status status = Guarded([&]() -> absl::Status {
     for (auto& [keyspace, memtables] : all) {
       const ColumnFamilyOptions options = keyspace->CopyOfOptions();
-      LISSOM_ASSIGN_OR_RETURN(FlushResult flushed,
-                              RunFlush(deps_.output.Outputs(keyspace->source()),
-                                       {.options = options,
-                                        .memtables = std::move(memtables),
-                                        .snapshots = deps_.snapshots.ForJob(),
-                                        .version = keyspace->version(),
-                                        .max_range_bytes = kMaxRangeBytes,
-                                        .syncs_directory = false}));
+      LISSOM_ASSIGN_OR_RETURN(
+          FlushResult flushed,
+          RunFlush(deps_.output.Outputs(keyspace->source()),
+                   {.options = options,
+                    .memtables = std::move(memtables),
+                    .snapshots = deps_.snapshots.ForJob(),
+                    .version = keyspace->version(),
+                    .max_range_bytes = kMaxRangeBytes,
+                    .syncs_directory = false,
+                    .flushed_sequence =
+                        deps_.versions.flushed(keyspace->family()).sequence}));
       LISSOM_RETURN_IF_ERROR(deps_.output.AddTables(std::move(flushed), edit));
     }
     return SyncNames(edit);

@@ -6,15 +6,19 @@
 // directory is synced once, and one edit adds their tables. So after a crash a
 // batch that no log has is there in all its column families, or in none.
 //
+// With enough background jobs, the tables of several families are written side
+// by side, also those of different seals. They are installed in their order.
+//
 // If a flush fails, writes are refused, and no other flush begins until
 // ErrorHandler has resumed them.
 //
 // Invariant: a log is released only when the changes of all families in it are
 //   in durable tables.
-// Threads: thread-safe. One flush runs at a time, without the database's mutex.
+// Threads: thread-safe. One job runs at a time, without the database's mutex.
 #ifndef LISSOM_DB_JOBS_FLUSH_MANAGER_H_
 #define LISSOM_DB_JOBS_FLUSH_MANAGER_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -51,6 +55,10 @@ class FlushManager {
   // timers.
   void PokeWithCompactions() LISSOM_DB_LOCKED;
   BackgroundJob& job() { return job_; }
+  // How many flushes are running.
+  int running() const LISSOM_DB_LOCKED {
+    return std::max(job_.running(), writing_.load(std::memory_order_relaxed));
+  }
 
   // Waits until the memtables are flushed that are sealed now: all, or those of
   // one family.
@@ -70,24 +78,34 @@ class FlushManager {
     Keyspace::Sealed sealed;
     FlushEvent event;  // Its job is 0 until the flush begins.
     absl::Duration start = absl::ZeroDuration();
+    VersionEdit tables = {};  // Until they may have been installed.
+  };
+  // The memtables of one seal, without those of dropped families. If there are
+  // none, its edit only releases logs.
+  struct Group {
+    FlushQueue::LogBegin next_log;
+    std::vector<Flushing> memtables = {};
+    bool is_finished = false;
   };
 
   void RunJob();
-  // The memtables of the oldest seal, without those of dropped families.
-  std::vector<Flushing> OldestSealed() LISSOM_DB_LOCKED;
-  absl::Status FlushOldest();
-  // Flushes the memtables of the oldest seal to tables and installs these.
-  absl::Status FlushTogether(const FlushQueue::LogBegin& next_log,
-                             std::vector<Flushing>& group, VersionEdit& edit);
-  // Adds the table to `edit`.
-  absl::Status FlushToTable(Flushing& flushing, VersionEdit& edit);
+  std::vector<Group> NextGroups() LISSOM_DB_UNLOCKED;
+  absl::Status WriteTables(std::vector<Group>& groups);
+  absl::Status FlushToTable(Flushing& flushing);
+  // Installs the tables if `status` is OK, and tells everyone how that went.
+  // Requires: the group is that of the oldest seal, unless there is an error.
+  absl::Status Finish(Group& group, absl::Status status);
+  absl::Status Install(Group& group, VersionEdit& edit);
+  void DropFlushed(const Group& group, const VersionEdit& edit);
   // Makes the names of the tables of `edit` durable.
   absl::Status SyncNames(const VersionEdit& edit);
 
   const DbDeps deps_;
   std::atomic<bool> hurry_{false};  // Relaxed: it guards no data.
   FlushQueue queue_;
-  FlushPace pace_;  // Only the running flush uses it.
+  const size_t max_threads_;
+  std::atomic<int> writing_{0};  // Threads. Relaxed: only a number.
+  FlushPace pace_ ABSL_GUARDED_BY(db_mutex);
   BackgroundJob job_;
 };
 

@@ -72,6 +72,7 @@ class FlushQueue {
   bool is_full() const LISSOM_DB_LOCKED { return seals_.size() >= kMaxLogs; }
   // The next one to flush. Requires: !empty().
   const Seal& oldest() const LISSOM_DB_LOCKED { return seals_.front(); }
+  const std::vector<Seal>& seals() const LISSOM_DB_LOCKED { return seals_; }
   // Are all memtables flushed that were sealed at `sequence` or before?
   bool IsFlushedThrough(SequenceNumber sequence) const LISSOM_DB_LOCKED {
     return empty() || oldest().next_log.after > sequence;

@@ -32,6 +32,7 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/os/info_log.h"
+#include "util/os/processors.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -87,6 +88,9 @@ class Opener {
     const auto resources = SharedResources::For(options_);
     options_.resources = resources;
     FillIn(options_);
+    options_.max_background_jobs =
+        JobsWithin(resources->memory_budget(), options_.max_background_jobs,
+                   DefaultBackgroundJobs());
     if (options_.executor == nullptr) {
       options_.executor =
           Executor::NewThreadPool(options_.max_background_jobs - 1);
@@ -99,6 +103,11 @@ class Opener {
     LISSOM_RETURN_IF_ERROR(EnterWhenUnlocked());
     if (exists_) LISSOM_RETURN_IF_ERROR(TakeSavedOptions());
     OpenTableLimits limits = TableLimits(options_);
+    // Each further job writes a table, and perhaps a blob file.
+    limits.tables -=
+        std::min<uint64_t>(2 * static_cast<uint64_t>(std::max(
+                                   options_.max_background_jobs - 2, 0)),
+                           limits.tables / 2);
     limits.owns_files = true;
     --limits.tables;  // For the reads of tables without a descriptor.
     source_ = std::make_shared<const TableSource>(TableSource{

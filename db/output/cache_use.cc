@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "table/hot_blocks.h"
@@ -15,27 +16,27 @@ namespace {
 
 constexpr uint64_t kSamples = 256;
 
-bool SampleIsMuchCached(std::span<const Version::Tables> lists) {
+bool SampleIsMuchCached(
+    std::span<const std::shared_ptr<const LevelSummary>> lists) {
   uint64_t bytes = 0;
-  for (const Version::Tables tables : lists) {
-    for (const auto& table : tables) bytes += table->meta().size;
-  }
+  for (const auto& list : lists) bytes += list->bytes;
   // The samples are evenly spaced in the bytes of all tables.
   const uint64_t distance = bytes / kSamples + 1;
-  uint64_t next = distance / 2;  // From the beginning of the current table.
+  uint64_t next = distance / 2;  // From the beginning of the current list.
   uint64_t samples = 0;
   uint64_t cached = 0;
   const EpochGuard guard;
-  for (const Version::Tables tables : lists) {
-    for (const auto& table : tables) {
-      const uint64_t size = table->meta().size;
-      for (; next < size; next += distance) {
-        const TableReader* const reader = table->Peek();
-        ++samples;
-        if (reader != nullptr && reader->IsCachedAt(next)) ++cached;
-      }
-      next -= size;
+  for (const auto& list : lists) {
+    const std::vector<uint64_t>& ends = list->ends;
+    for (; next < list->bytes; next += distance) {
+      const auto i = static_cast<size_t>(std::ranges::upper_bound(ends, next) -
+                                         ends.begin());
+      const TableReader* const reader = list->tables[i]->Peek();
+      const uint64_t offset = next - (i == 0 ? 0 : ends[i - 1]);
+      ++samples;
+      if (reader != nullptr && reader->IsCachedAt(offset)) ++cached;
     }
+    next -= list->bytes;
   }
   return cached > 0 && 8 * cached >= samples;
 }
@@ -75,15 +76,14 @@ absl::Status CacheSuccessorsIn(std::span<const TableFile* const> tables,
 }  // namespace
 
 bool IsMuchCached(std::initializer_list<Version::Tables> lists) {
-  return SampleIsMuchCached({lists.begin(), lists.size()});
+  Version::Level all;
+  for (const Version::Tables tables : lists)
+    all.insert(all.end(), tables.begin(), tables.end());
+  return SampleIsMuchCached(std::array{LevelSummary::Of(std::move(all))});
 }
 
 bool IsMuchCached(const Version& version) {
-  std::array<Version::Tables, Version::kLevels> levels;
-  for (size_t n = 0; n < levels.size(); ++n) {
-    levels[n] = version.level(static_cast<int>(n));
-  }
-  return SampleIsMuchCached(levels);
+  return SampleIsMuchCached(version.summaries());
 }
 
 void MoveHotBlocks(const Version& before, const VersionEdit& edit,

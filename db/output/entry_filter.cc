@@ -5,6 +5,18 @@
 #include "util/search.h"
 
 namespace lissom {
+namespace {
+
+// Neighbours mostly differ at their ends.
+bool IsSameKey(std::string_view a, std::string_view b) {
+  const size_t size = a.size();
+  return size == b.size() &&
+         (size < 8 ||
+          DecodeFixed64(&a[size - 8]) == DecodeFixed64(&b[size - 8])) &&
+         SameBytes(a, b);
+}
+
+}  // namespace
 
 EntryFilter::EntryFilter(std::vector<SequenceNumber> snapshots,
                          MayLieDeeper may_lie_deeper,
@@ -16,7 +28,7 @@ EntryFilter::EntryFilter(std::vector<SequenceNumber> snapshots,
 EntryFilter::Verdict EntryFilter::Judge(const InternalKeyView& key) {
   // Compare the bytes: a comparator may call two keys equal only if their bytes
   // are equal.
-  at_new_key_ = !any_ || !SameBytes(user_key_, key.user_key);
+  at_new_key_ = !any_ || !IsSameKey(user_key_, key.user_key);
   if (at_new_key_) {
     any_ = true;
     CopyBytes(key.user_key, user_key_);

@@ -1,8 +1,7 @@
 // EntryFilter decides for each entry of a sorted stream whether a read may
 // still need it. It divides the stream into the versions of each user key, and
 // asks db/history which of them to keep. It does not know the
-// tables. Sequences are never changed, so the place of an entry in the history
-// stays known.
+// tables.
 // Threads: thread-compatible.
 #ifndef LISSOM_DB_OUTPUT_ENTRY_FILTER_H_
 #define LISSOM_DB_OUTPUT_ENTRY_FILTER_H_

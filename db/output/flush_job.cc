@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "db/history/raised_sequences.h"
 #include "db/output/cache_use.h"
 #include "db/output/sequence_slice.h"
 #include "lissom/status.h"
@@ -27,7 +28,10 @@ std::vector<SequenceSlice> SlicesOf(const FlushInput& input) {
       // An ingested table has at most two sequences. Its global_sequence does
       // not tell, because a repair may have rewritten it.
       const TableMetadata& meta = table->meta();
-      if (meta.largest_sequence - meta.smallest_sequence > 1) continue;
+      if (meta.largest_sequence - meta.smallest_sequence > 1 ||
+          meta.largest_sequence <= input.flushed_sequence.value_or(0)) {
+        continue;
+      }
       has_changes.emplace(meta.largest_sequence, false);
     }
   }
@@ -106,20 +110,27 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
                                       const FlushInput& input,
                                       size_t min_blob_size) {
   uint64_t entries = 0;
+  SequenceNumber newest = 0;
   bool is_empty = true;
   for (const Ref<const Memtable>& memtable : input.memtables) {
     entries += memtable->entries();
+    newest = std::max(newest, memtable->largest_sequence());
     is_empty = is_empty && memtable->empty();
   }
   FlushResult result;
   if (is_empty) return result;
   std::vector<TableMetadata>& tables = result.more_tables;
   std::vector<std::unique_ptr<TableOutput>> outputs;
-  for (const SequenceSlice slice : SlicesOf(input)) {
+  const std::vector<SequenceSlice> slices = SlicesOf(input);
+  OutputOptions options = OptionsOfFlush(input, min_blob_size);
+  if (input.flushed_sequence.has_value() && slices.size() == 1 &&
+      IsWorthRaising(entries)) {
+    options.common_sequence = std::min(newest, input.snapshots.front());
+  }
+  for (const SequenceSlice slice : slices) {
     LISSOM_ASSIGN_OR_RETURN(
         OutputResult written,
-        WriteSlice(deps, input, slice, OptionsOfFlush(input, min_blob_size),
-                   outputs.emplace_back()));
+        WriteSlice(deps, input, slice, options, outputs.emplace_back()));
     result.counts.Add(written.counts);
     std::move(written.tables.begin(), written.tables.end(),
               std::back_inserter(tables));

@@ -55,6 +55,9 @@ struct FlushInput {
   // False: the caller syncs the directory, once for many flushes. Until then
   // the names of the tables are not durable.
   bool syncs_directory = true;
+  // `version` has all changes up to here, and the memtables have the next ones.
+  // If this is known, sequences may be raised (db/history/raised_sequences.h).
+  std::optional<SequenceNumber> flushed_sequence = std::nullopt;
 };
 
 struct FlushResult {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
+#include "db/history/raised_sequences.h"
 #include "db/history/visibility.h"
 #include "db/output/covers.h"
 #include "db/output/operand_writer.h"
@@ -77,7 +78,9 @@ TableOutput::TableOutput(const OutputDeps& deps, OutputOptions options)
 
 absl::Status TableOutput::Add(const InternalKeyView& key,
                               std::string_view value, bool may_cut) {
+  uint64_t trailer = key.trailer;
   if (may_cut) {
+    trailer = RaisedTrailer(key, options_.common_sequence);
     if (options_.range_deletes != nullptr) {
       LISSOM_RETURN_IF_ERROR(PassRangeDeletes(key.user_key));
     }
@@ -88,9 +91,12 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
   if (builder_ == nullptr) LISSOM_RETURN_IF_ERROR(StartTable());
   if (Expires(key.kind()) || IsApart(key.kind()) ||
       value.size() >= large_bytes_) [[unlikely]] {
-    return AddUnusual(key, value);
+    bytes_until_measured_ = 0;
+    return AddUnusual({key.user_key, trailer}, value);
   }
-  return builder_->Add(key, value);
+  bytes_until_measured_ -=
+      std::ssize(key.user_key) + std::ssize(value) + int64_t{sizeof trailer};
+  return builder_->Add({key.user_key, trailer}, value);
 }
 
 [[gnu::noinline]] absl::Status TableOutput::AddUnusual(
@@ -145,7 +151,7 @@ absl::Status TableOutput::PassRangeDeletes(
 
 // Moves the cursor in the grandparents to `user_key`. Returns true if there is
 // a current table and it must end before this key.
-bool TableOutput::ShouldCutBefore(std::string_view user_key) {
+inline bool TableOutput::ShouldCutBefore(std::string_view user_key) {
   const uint64_t passed_before = grandparent_bytes_;
   const Version::Level& grandparents = options_.grandparents;
   while (grandparent_ < grandparents.size() &&
@@ -159,9 +165,17 @@ bool TableOutput::ShouldCutBefore(std::string_view user_key) {
     ++grandparent_;
   }
   if (builder_ == nullptr || options_.target_bytes == UINT64_MAX) return false;
+  const bool at_boundary = grandparent_bytes_ != passed_before;
+  return (at_boundary || bytes_until_measured_ <= 0) &&
+         IsLargeEnough(at_boundary);
+}
+
+bool TableOutput::IsLargeEnough(bool at_boundary) {
+  constexpr int64_t kStride = 32 << 10;
   const uint64_t size =
       builder_->EstimatedFileSize() + BlobWeight(blobs_.table_bytes());
-  const bool at_boundary = grandparent_bytes_ != passed_before;
+  bytes_until_measured_ =
+      size + 8 * kStride < options_.target_bytes ? kStride : 0;
   return size >= options_.target_bytes ||
          (at_boundary &&
           size >= options_.target_bytes / options_.boundary_divisor) ||
@@ -220,6 +234,7 @@ TableOutput::StartBlobFile() {
        .filler = filler_.get(),
        .prefix_extractor = options_.prefix_extractor,
        .replaces = options_.replaces,
+       .is_bottommost = options_.is_bottommost,
        .on_frame_check_failure = deps_.on_frame_check_failure},
       std::move(path), std::move(file));
   grandparent_bytes_ = 0;
@@ -332,10 +347,9 @@ absl::Status TableOutput::Check(uint64_t entries) const {
 
 namespace {
 
-// Sets *value to that of the current entry, which has this kind.
+// Completes *value, that of the current entry, which has this kind.
 absl::Status ReadValue(InternalIterator& it, EntryKind kind,
                        std::string_view* value) {
-  *value = it.value();
   if (!value->empty() || kind == EntryKind::kDelete) return absl::OkStatus();
   return it.LoadValue(value);
 }
@@ -355,16 +369,18 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
   } else {
     it.SeekToFirst();
   }
-  for (; it.Valid(); it.Next()) {
+  InternalEntry entry;
+  const InternalKeyView& key = entry.key;
+  std::string_view& value = entry.value;
+  for (bool valid = it.Current(&entry); valid; valid = it.NextEntry(&entry)) {
     if (input.end.has_value() &&
-        output.order().CompareUser(it.key().user_key, *input.end) >= 0) {
+        output.order().CompareUser(key.user_key, *input.end) >= 0) {
       break;
     }
     if (counts.entries_in++ % kEntriesBetweenPolls == 0 &&
         input.cancelled != nullptr && input.cancelled()) {
       return absl::CancelledError("the job was cancelled");
     }
-    InternalKeyView key = it.key();
     const EntryFilter::Verdict verdict = filter.Judge(key);
     if (operands.pending() && verdict != EntryFilter::Verdict::kFold) {
       // An obsolete tombstone says that the key has no older version. So does a
@@ -372,7 +388,7 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
       LISSOM_RETURN_IF_ERROR(
           operands.End(/*has_older=*/!filter.at_new_key() &&
                        verdict == EntryFilter::Verdict::kKeep));
-      key = it.key();  // The input may have moved away and back.
+      it.Current(&entry);  // The input may have moved away and back.
     }
     if (filter.at_new_key()) {
       key_has_output = false;
@@ -383,7 +399,6 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
           absl::StrCat("versions out of order at ", DebugString(key)));
     }
     newer_trailer = key.trailer;
-    std::string_view value;
     switch (verdict) {
       case EntryFilter::Verdict::kKeep:
         LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));

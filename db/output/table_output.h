@@ -114,6 +114,8 @@ struct OutputOptions {
   // all.
   std::vector<ReplacedTable> replaces = {};
   BlobOutputOptions blobs = {};
+  SequenceNumber common_sequence = 0;  // See raised_sequences.h. 0: none.
+  bool is_bottommost = false;          // As in TableProperties.
 };
 
 // Returns the options for tables of `level`.
@@ -211,6 +213,7 @@ class TableOutput {
   // Ends the current table before `user_key`. nullopt: it is the last one.
   absl::Status FinishTable(std::optional<std::string_view> user_key);
   bool ShouldCutBefore(std::string_view user_key);
+  bool IsLargeEnough(bool at_boundary);
   uint64_t CreationTime() const;
   absl::Status Check(uint64_t entries) const;
 
@@ -229,6 +232,8 @@ class TableOutput {
   uint64_t markers_ = 0;    // Entries that StartWithoutEntries has added.
   size_t grandparent_ = 0;  // The first that does not end before the last key.
   uint64_t grandparent_bytes_ = 0;  // Of those that the current table passed.
+  // Until so many more bytes are added, the table is far from its target size.
+  int64_t bytes_until_measured_ = 0;
   bool finished_ = false;
   // Smaller values of plain puts go right into the table.
   const size_t large_bytes_;

@@ -42,6 +42,8 @@ struct SavedTable {
   From from = From::kTable;
   bool is_new = false;    // This repair has written it.
   uint64_t original = 0;  // The number of the table that it was saved from.
+  bool is_bottommost =
+      false;  // As in its properties, if the levels are unknown.
 };
 
 // Returns the order whose comparator has this name: that of the options for the

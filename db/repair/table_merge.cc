@@ -148,6 +148,10 @@ class SavedTableMerger {
     if (key_.last_run != nullptr && key.sequence() == key_.last_sequence) {
       if (!Supersedes(key, run)) return absl::OkStatus();
       key_.has_operand = false;
+    } else if (key_.last_run != nullptr && key_.last_run != &run &&
+               run.from() == From::kTable &&
+               key_.last_run->TableWith(order_, user_key_).is_bottommost) {
+      ReportOutdated(run.TableWith(order_, user_key_));
     }
     LISSOM_RETURN_IF_ERROR(WriteOperand());
     key_.last_run = &run;

@@ -1,16 +1,17 @@
 // Merges the tables of a column family whose levels are not known.
 //
 // No order of such tables is right for all keys: a deep table may have newer
-// changes than one above it, for other keys. But sequences never change. So the
-// versions of each key are ordered by them, and what a reader sees is written
-// to tables of the last level. Range deletes and tombstones are applied and
-// dropped. Merge operands are not folded, so no operator is needed. Values in
-// blob files stay there. Operands that apply to a lost value are dropped: alone
-// they would give a value that the key never had.
+// changes than one above it, for other keys. But the versions of one key keep
+// the order of their sequences. So what a reader sees is written to tables of
+// the last level. Range deletes and tombstones are applied and dropped. Merge
+// operands are not folded, so no operator is needed. Values in blob files stay
+// there. Operands that apply to a lost value are dropped: alone they would give
+// a value that the key never had.
 //
 // Unlike a compaction it may meet one change twice. It takes it once, and
-// reports the older table: that should have been removed.
-// Cost: as many tables are open as overlap at one key.
+// reports the older table: that should have been removed. If the newer one has
+// raised the sequence, this is noticed only below a bottommost table. Cost: as
+// many tables are open as overlap at one key.
 #ifndef LISSOM_DB_REPAIR_TABLE_MERGE_H_
 #define LISSOM_DB_REPAIR_TABLE_MERGE_H_
 

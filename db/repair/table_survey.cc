@@ -58,6 +58,7 @@ absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
   found.family_name = properties.family_name;
   found.comparator = properties.comparator;
   found.is_ingested = properties.external;
+  found.is_bottommost = properties.is_bottommost;
   if (properties.replaces.empty()) return absl::OkStatus();
   std::vector<uint64_t> inputs;
   inputs.reserve(properties.replaces.size());
@@ -114,20 +115,26 @@ void TableSurvey::LeaveOutCompacted(const std::vector<uint64_t>& blobs) {
   }
 }
 
-// A trim (table_trim.h) writes outputs, and then gives its input a second name.
-// Until it takes effect, that name is no second ingestion of the file.
+// A trim (table_trim.h) copies the first entries of an ingested table, and then
+// gives its file a second name. That name is no second ingestion.
 void TableSurvey::LeaveOutLinksOfTrims() {
-  for (const auto& [inputs, outputs] : compactions_) {
-    if (outputs.took_effect || inputs.size() != 1) continue;
-    const Found& input = found_.at(inputs.front());
-    if (!input.is_ingested) continue;
-    const auto link =
-        std::find_if(found_.upper_bound(outputs.numbers.back()), found_.end(),
-                     [&](const auto& entry) {
-                       return !entry.second.is_listed &&
-                              entry.second.meta.id == input.meta.id;
-                     });
-    if (link != found_.end()) link->second.is_left_out = true;
+  std::vector<Found*> unlisted;
+  for (auto& [number, table] : found_) {
+    if (table.damage.ok() && !table.is_listed && !table.is_left_out)
+      unlisted.push_back(&table);
+  }
+  for (const auto& [number, table] : found_) {
+    const TableMetadata& input = table.meta;
+    if (input.global_sequence == 0 || table.is_left_out) continue;
+    const auto copy = std::ranges::find_if(unlisted, [&](const Found* other) {
+      return !other->is_ingested && other->meta.number > input.number &&
+             other->meta.smallest_sequence >= input.smallest_sequence &&
+             other->meta.largest_sequence <= input.largest_sequence;
+    });
+    const auto link = std::find_if(
+        copy, unlisted.end(),
+        [&](const Found* other) { return other->meta.id == input.id; });
+    if (link != unlisted.end()) (*link)->is_left_out = true;
   }
 }
 
@@ -197,7 +204,9 @@ std::vector<SavedTable> TableSurvey::Choose() {
     if (table.replaced_by != nullptr) CheckReplaced(table);
     if (table.is_left_out) continue;
     const std::string path = TableFileName(job_.directory(), number);
-    SavedTable saved = {.meta = table.meta, .original = number};
+    SavedTable saved = {.meta = table.meta,
+                        .original = number,
+                        .is_bottommost = table.is_bottommost};
     if (table.is_listed) {
       chosen.push_back(std::move(saved));
     } else if (!table.damage.ok()) {

@@ -60,6 +60,7 @@ class TableSurvey {
     std::string family_name;
     std::string comparator;
     bool is_ingested = false;
+    bool is_bottommost = false;
     bool is_listed = false;  // `meta` is that of the manifest.
     bool is_left_out = false;
     const Outputs* replaced_by = nullptr;

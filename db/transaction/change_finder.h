@@ -3,9 +3,10 @@
 // Idea: while a snapshot lives, a key that was written after it keeps an entry
 //   or a range delete that is newer than the snapshot. Compactions may replace
 //   it by a newer one, or turn it into a tombstone if it expires or is
-//   filtered, but they never drop the last one and never change a sequence. So
-//   the answer is in the memtables and tables that have newer sequences. All of
-//   these are searched, because an ingested table may lie below older ones.
+//   filtered, but they never drop the last one and raise no sequence beyond a
+//   snapshot. So the answer is in the memtables and tables that have newer
+//   sequences. All of these are searched, because an ingested table may lie
+//   below older ones.
 //
 // It also finds changes that are not visible yet.
 // Errors: those of reading a table. Threads: immutable.

@@ -23,13 +23,15 @@ std::vector<RetiredFiles::File> RetiredFiles::RemovedBy(
     const bool is_dropped = dropped.contains(family);
     const std::shared_ptr<const TableSource>& source = sources.at(family);
     for (int n = 0; n < Version::kLevels; ++n) {
+      if (!is_dropped && &next.at(family)->summary(n) == &tree->summary(n))
+        continue;
       for (const auto& table : tree->level(n)) {
         const TableMetadata& meta = table->meta();
         if (!is_dropped && !gone.contains(meta.number)) continue;
         const uint64_t shared =
             rest != nullptr && rest->id == meta.id ? rest->size : 0;
         files.push_back(
-            {meta.number, meta.size - shared, false, table, source});
+            {meta.number, meta.size - shared, false, table, source, n});
       }
     }
     for (const BlobSet::Entry& blob : tree->blobs().files()) {
@@ -63,6 +65,19 @@ void RetiredFiles::AddOrphans(const VersionEdit& edit,
       orphans_.push_back({.number = blob->number, .is_blob = true});
     }
   }
+}
+
+Version::Level RetiredFiles::TablesInUseAbove(uint32_t family,
+                                              int level) const {
+  Version::Level tables;
+  tables.reserve(removed_.size());  // No table may be destroyed here.
+  for (const File& file : removed_) {
+    if (file.is_blob || file.level >= level || file.source->family != family)
+      continue;
+    auto table = std::static_pointer_cast<const TableFile>(file.object.lock());
+    if (table != nullptr) tables.push_back(std::move(table));
+  }
+  return tables;
 }
 
 void RetiredFiles::AppendInUse(std::vector<uint64_t>* numbers) const {

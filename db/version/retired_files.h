@@ -28,6 +28,7 @@ class RetiredFiles {
     std::weak_ptr<const void> object = {};
     // Null: the family was dropped before the file was finished.
     std::shared_ptr<const TableSource> source = nullptr;
+    int level = 0;  // Of a table.
   };
 
   // Returns the files of `old` that `edit` removes, or whose family it drops.
@@ -42,7 +43,8 @@ class RetiredFiles {
   // only moved are still in the current Version, and are not obsolete.
   void AddOrphans(const VersionEdit& edit, const FamilySources& sources);
 
-  // These three are about removed files, without orphans.
+  // These four are about removed files, without orphans.
+  Version::Level TablesInUseAbove(uint32_t family, int level) const;
   void AppendInUse(std::vector<uint64_t>* numbers) const;
   uint64_t bytes() const;
   std::set<uint32_t> families() const;

@@ -1,6 +1,7 @@
 #include "db/version/version.h"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 #include <utility>
 
@@ -120,20 +121,30 @@ bool IsNewer(const TableMetadata& a, const TableMetadata& b) {
   return absl::OkStatus();
 }
 
-[[gnu::cold]] absl::Status CheckNumbers(
-    const std::array<Version::Level, Version::kLevels>& levels, size_t count) {
-  std::vector<uint64_t> numbers;
-  numbers.reserve(count);
-  for (const Version::Level& tables : levels) {
-    for (const TablePtr& table : tables) {
-      numbers.push_back(table->meta().number);
-    }
+// Looks for the tables of level `n` in all levels.
+[[gnu::cold]] absl::Status CheckNumbers(const Version& version, int n) {
+  for (int other = 0; other < Version::kLevels; ++other) {
+    std::span<const uint64_t> few = version.summary(n).numbers;
+    std::span<const uint64_t> many = version.summary(other).numbers;
+    if (few.size() > many.size()) std::swap(few, many);
+    const auto twice = other == n
+                           ? std::ranges::adjacent_find(few)
+                           : std::ranges::find_if(few, [many](uint64_t number) {
+                               return std::ranges::binary_search(many, number);
+                             });
+    if (twice == few.end()) continue;
+    return absl::InternalError(
+        absl::StrCat("table ", *twice, " stands in two places"));
   }
-  std::sort(numbers.begin(), numbers.end());
-  const auto twice = std::adjacent_find(numbers.begin(), numbers.end());
-  if (twice == numbers.end()) return absl::OkStatus();
-  return absl::InternalError(
-      absl::StrCat("table ", *twice, " stands in two places"));
+  return absl::OkStatus();
+}
+
+Version::Summaries SummariesOf(
+    std::array<Version::Level, Version::kLevels> levels) {
+  Version::Summaries summaries;
+  for (size_t n = 0; n < levels.size(); ++n)
+    summaries[n] = LevelSummary::Of(std::move(levels[n]));
+  return summaries;
 }
 
 }  // namespace
@@ -156,67 +167,86 @@ void Extend(const KeyOrder& order, const TableMetadata& table, KeySpan* span) {
 
 Version::Version(KeyOrder order, std::array<Level, kLevels> levels,
                  BlobSet blobs)
+    : Version(nullptr, std::move(order), SummariesOf(std::move(levels)),
+              std::move(blobs)) {}
+
+Version::Version(const Version* base, KeyOrder order, Summaries levels,
+                 BlobSet blobs)
     : order_(std::move(order)),
       levels_(std::move(levels)),
       blobs_(std::move(blobs)) {
-  for (size_t n = 0; n < levels_.size(); ++n) {
-    if (!levels_[n].empty()) used_levels_ |= uint32_t{1} << n;
-    for (const TablePtr& table : levels_[n]) {
-      level_bytes_[n] += table->meta().size;
-      level_weights_[n] += table->meta().weight();
-      if (table->meta().range_deletes == 0) continue;
-      range_delete_tables_.resize(kLevels);
-      range_delete_tables_[n].push_back(table);
-      has_range_deletes_ = true;
-    }
+  for (int n = 0; n < kLevels; ++n) {
+    if (!level(n).empty()) used_levels_ |= uint32_t{1} << n;
+    if (!range_delete_tables(n).empty()) has_range_deletes_ = true;
   }
-  if (order_.has_heads() && TableCount() > 0) MakeHeads();
+  has_heads_ = order_.has_heads() && used_levels_ != 0;
+  if (has_heads_) MakeHeads(base);
+  if (base != nullptr && std::equal(levels_.begin() + 1, levels_.end(),
+                                    base->levels_.begin() + 1)) {
+    bottommost_bytes_ = base->bottommost_bytes_.load(std::memory_order_relaxed);
+  }
 }
 
-[[gnu::cold]] void Version::MakeHeads() {
-  std::optional<std::string_view> prefix;
-  const auto shorten = [&prefix](std::string_view key) {
-    if (!prefix.has_value()) prefix = key;
-    const auto end =
-        std::mismatch(key.begin(), key.end(), prefix->begin(), prefix->end());
-    prefix = key.substr(0, static_cast<size_t>(end.first - key.begin()));
-  };
-  for (const Level& tables : levels_) {
-    for (const TablePtr& table : tables) {
-      shorten(table->meta().smallest.user_key);
-      shorten(table->meta().largest.user_key);
-    }
+[[gnu::cold]] void Version::MakeHeads(const Version* base) {
+  std::string_view prefix = summary(std::countr_zero(used_levels_)).prefix;
+  for (const auto& level : levels_) {
+    if (!level->tables.empty())
+      prefix = prefix.substr(0, SharedPrefix(prefix, level->prefix));
   }
-  prefix_ = prefix.value_or("");
-  heads_.resize(kLevels);
+  prefix_ = prefix;
   const auto head = [this](const InternalKey& end) {
     return order_.Head(std::string_view(end.user_key).substr(prefix_.size()));
   };
+  const bool may_share =
+      base != nullptr && base->has_heads_ && base->prefix_ == prefix_;
   for (size_t n = 0; n < levels_.size(); ++n) {
-    heads_[n].smallest.reserve(levels_[n].size());
-    heads_[n].largest.reserve(levels_[n].size());
-    for (const TablePtr& table : levels_[n]) {
-      heads_[n].smallest.push_back(head(table->meta().smallest));
-      heads_[n].largest.push_back(head(table->meta().largest));
+    if (may_share && base->levels_[n] == levels_[n]) {
+      heads_[n] = base->heads_[n];
+    } else if (n > 0 && levels_[n] == levels_[n - 1]) {  // Both are empty.
+      heads_[n] = heads_[n - 1];
+    } else {
+      Heads heads;
+      heads.smallest.reserve(levels_[n]->tables.size());
+      heads.largest.reserve(levels_[n]->tables.size());
+      for (const TablePtr& table : levels_[n]->tables) {
+        heads.smallest.push_back(head(table->meta().smallest));
+        heads.largest.push_back(head(table->meta().largest));
+      }
+      heads_[n] = std::make_shared<const Heads>(std::move(heads));
     }
   }
 }
 
 size_t Version::TableCount() const {
   size_t count = 0;
-  for (const Level& tables : levels_) count += tables.size();
+  for (const auto& level : levels_) count += level->tables.size();
   return count;
 }
 
 uint64_t Version::TableBytes() const {
   uint64_t bytes = 0;
-  for (const uint64_t level : level_bytes_) bytes += level;
+  for (const auto& level : levels_) bytes += level->bytes;
+  return bytes;
+}
+
+[[gnu::cold]] uint64_t Version::BottommostBytes() const {
+  uint64_t bytes = bottommost_bytes_.load(std::memory_order_relaxed);
+  if (bytes != UINT64_MAX) return bytes;
+  bytes = levels_.back()->bytes + levels_.back()->blob_bytes;
+  for (int n = 1; n + 1 < kLevels; ++n) {
+    for (const TablePtr& table : level(n)) {
+      const TableMetadata& meta = table->meta();
+      if (!OverlapsBelow(n + 1, SpanOf(meta)))
+        bytes += meta.size + meta.blob_bytes;
+    }
+  }
+  bottommost_bytes_.store(bytes, std::memory_order_relaxed);
   return bytes;
 }
 
 bool Version::BeginsBy(int level, size_t i, const Target& target) const {
   if (target.has_head) {
-    const uint64_t head = heads_[static_cast<size_t>(level)].smallest[i];
+    const uint64_t head = heads_[static_cast<size_t>(level)]->smallest[i];
     if (head != target.head) return head < target.head;
   }
   return order_.CompareUser(this->level(level)[i]->meta().smallest.user_key,
@@ -225,7 +255,7 @@ bool Version::BeginsBy(int level, size_t i, const Target& target) const {
 
 bool Version::EndsBefore(int level, size_t i, const Target& target) const {
   if (target.has_head) {
-    const uint64_t head = heads_[static_cast<size_t>(level)].largest[i];
+    const uint64_t head = heads_[static_cast<size_t>(level)]->largest[i];
     if (head != target.head) return head < target.head;
   }
   return order_.CompareUser(this->level(level)[i]->meta().largest.user_key,
@@ -239,7 +269,7 @@ size_t Version::FindTable(int level, const Target& target) const {
   size_t end = tables.size();
   if (target.has_head) {
     const std::vector<uint64_t>& heads =
-        heads_[static_cast<size_t>(level)].largest;
+        heads_[static_cast<size_t>(level)]->largest;
     first = CountLess(heads.data(), end, target.head);
     if (first == end || heads[first] != target.head) return first;
   }
@@ -354,8 +384,10 @@ Version::Tables Version::TablesIn(int level,
   return false;
 }
 
-[[gnu::cold]] absl::Status Version::CheckInvariants() const {
+[[gnu::cold]] absl::Status Version::CheckInvariants(
+    const Version* checked) const {
   for (int n = 0; n < kLevels; ++n) {
+    if (checked != nullptr && &checked->summary(n) == &summary(n)) continue;
     const Level& tables = level(n);
     for (size_t i = 0; i < tables.size(); ++i) {
       const TableMetadata& table = tables[i]->meta();
@@ -371,9 +403,10 @@ Version::Tables Version::TablesIn(int level,
                                    Describe(previous)));
       }
     }
+    if (n == 0) LISSOM_RETURN_IF_ERROR(CheckLevel0Sequences(order_, tables));
+    LISSOM_RETURN_IF_ERROR(CheckNumbers(*this, n));
   }
-  LISSOM_RETURN_IF_ERROR(CheckLevel0Sequences(order_, level(0)));
-  return CheckNumbers(levels_, TableCount());
+  return absl::OkStatus();
 }
 
 [[gnu::cold]] std::string Version::DebugString() const {

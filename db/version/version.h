@@ -11,6 +11,7 @@
 #define LISSOM_DB_VERSION_VERSION_H_
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -22,6 +23,7 @@
 #include "absl/status/status.h"
 #include "db/data_files/blob_set.h"
 #include "db/data_files/table_file.h"
+#include "db/version/level_summary.h"
 #include "util/search.h"
 
 namespace lissom {
@@ -47,15 +49,22 @@ class Version {
   // `blobs` has the files that the tables refer to.
   Version(KeyOrder order, std::array<Level, kLevels> levels,
           BlobSet blobs = {});
+  // It shares with `base`, which may be null, what it can of their common
+  // levels.
+  using Summaries = std::array<std::shared_ptr<const LevelSummary>, kLevels>;
+  Version(const Version* base, KeyOrder order, Summaries levels, BlobSet blobs);
 
-  const Level& level(int n) const { return levels_[static_cast<size_t>(n)]; }
-  uint64_t LevelBytes(int n) const {
-    return level_bytes_[static_cast<size_t>(n)];
+  const Summaries& summaries() const { return levels_; }
+  const LevelSummary& summary(int n) const {
+    return *levels_[static_cast<size_t>(n)];
   }
+  const Level& level(int n) const { return summary(n).tables; }
+  uint64_t LevelBytes(int n) const { return summary(n).bytes; }
   // The sum of TableMetadata::weight, by which a level becomes due.
-  uint64_t LevelWeight(int n) const {
-    return level_weights_[static_cast<size_t>(n)];
-  }
+  uint64_t LevelWeight(int n) const { return summary(n).weight; }
+  // The bytes, with blobs, of the tables below level 0 that no deeper table
+  // overlaps. The first call computes them.
+  uint64_t BottommostBytes() const;
   const BlobSet& blobs() const { return blobs_; }
   size_t TableCount() const;
   uint64_t TableBytes() const;
@@ -63,8 +72,7 @@ class Version {
 
   // The tables of a level that have range deletes, in the order of the level.
   Tables range_delete_tables(int n) const {
-    if (!has_range_deletes_) return {};
-    return range_delete_tables_[static_cast<size_t>(n)];
+    return summary(n).with_range_deletes;
   }
   bool has_range_deletes() const { return has_range_deletes_; }
 
@@ -115,8 +123,9 @@ class Version {
 
   // Checks the order of the tables, their overlap, their ranges and their
   // sequences. kInternal: the message says what is wrong. This is cheap enough
-  // to run at every install, in release builds too.
-  absl::Status CheckInvariants() const;
+  // to run at every install, in release builds too. It trusts the levels that
+  // it shares with `checked`.
+  absl::Status CheckInvariants(const Version* checked = nullptr) const;
 
   // "L0: 7[a..c] 5[a..b]\nL1: ..." for messages and tests.
   std::string DebugString() const;
@@ -128,7 +137,7 @@ class Version {
     std::vector<uint64_t> largest;
   };
 
-  void MakeHeads();
+  void MakeHeads(const Version* base);
   const TableFile* TableByKeys(int level, const Target& target) const;
   // Is the smallest key of the table at or before the target?
   bool BeginsBy(int level, size_t i, const Target& target) const;
@@ -139,22 +148,21 @@ class Version {
                     bool end_exclusive) const;
 
   const KeyOrder order_;
-  const std::array<Level, kLevels> levels_;
-  // Of each level. Empty if no table has range deletes.
-  std::vector<Level> range_delete_tables_;
+  const Summaries levels_;
   bool has_range_deletes_ = false;
-  std::array<uint64_t, kLevels> level_bytes_{};
-  std::string prefix_;  // Of the ends of all tables.
+  bool has_heads_ = false;  // There are tables, and the order has heads.
+  std::string prefix_;      // Of the ends of all tables.
   uint32_t used_levels_ = 0;
-  // Of each level. Empty if there are no tables, or the order has no heads.
-  std::vector<Heads> heads_;
-  std::array<uint64_t, kLevels> level_weights_{};
+  // With has_heads_, of each level.
+  std::array<std::shared_ptr<const Heads>, kLevels> heads_;
+  // UINT64_MAX: not computed yet. Relaxed: all threads compute the same.
+  mutable std::atomic<uint64_t> bottommost_bytes_{UINT64_MAX};
   const BlobSet blobs_;
 };
 
 // Each Get calls these two, so they are inline.
 inline Version::Target Version::TargetOf(std::string_view user_key) const {
-  if (heads_.empty() || !HasPrefix(user_key, prefix_)) {
+  if (!has_heads_ || !HasPrefix(user_key, prefix_)) {
     return {.user_key = user_key};
   }
   std::string_view suffix = user_key;
@@ -165,7 +173,7 @@ inline Version::Target Version::TargetOf(std::string_view user_key) const {
 inline const TableFile* Version::TableFor(int level,
                                           const Target& target) const {
   if (target.has_head) {
-    const Heads& heads = heads_[static_cast<size_t>(level)];
+    const Heads& heads = *heads_[static_cast<size_t>(level)];
     const size_t count = heads.largest.size();
     const size_t i = CountLess(heads.largest.data(), count, target.head);
     if (i == count || target.head < heads.smallest[i]) return nullptr;

@@ -35,19 +35,23 @@ void TakeOut(Version::Level* tables, RemovedTables* removed) {
   });
 }
 
-void SortLevel(int level, const KeyOrder& order, Version::Level* tables) {
-  std::sort(tables->begin(), tables->end(),
-            [&](const TablePtr& left, const TablePtr& right) {
-              const TableMetadata& a = left->meta();
-              const TableMetadata& b = right->meta();
-              if (level > 0) {
-                return order.Compare(a.smallest.view(), b.smallest.view()) < 0;
-              }
-              if (a.largest_sequence != b.largest_sequence) {
-                return a.largest_sequence > b.largest_sequence;
-              }
-              return a.number > b.number;
-            });
+// Sorts the last `added` tables into the others.
+void SortLevel(size_t level, const KeyOrder& order, ptrdiff_t added,
+               Version::Level& tables) {
+  const auto is_before = [&](const TablePtr& left, const TablePtr& right) {
+    const TableMetadata& a = left->meta();
+    const TableMetadata& b = right->meta();
+    if (level > 0) {
+      return order.Compare(a.smallest.view(), b.smallest.view()) < 0;
+    }
+    if (a.largest_sequence != b.largest_sequence) {
+      return a.largest_sequence > b.largest_sequence;
+    }
+    return a.number > b.number;
+  };
+  std::sort(tables.end() - added, tables.end(), is_before);
+  std::inplace_merge(tables.begin(), tables.end() - added, tables.end(),
+                     is_before);
 }
 
 }  // namespace
@@ -69,12 +73,14 @@ FamilyChanges ChangesByFamily(
 
 VersionBuilder::VersionBuilder(std::shared_ptr<const TableSource> source,
                                const Version* base)
-    : source_(std::move(source)) {
-  if (base == nullptr) return;
-  blobs_ = base->blobs();
-  for (size_t n = 0; n < levels_.size(); ++n) {
-    levels_[n] = base->level(static_cast<int>(n));
-  }
+    : source_(std::move(source)), base_(base) {
+  if (base != nullptr) blobs_ = base->blobs();
+}
+
+Version::Level& VersionBuilder::MutableLevel(size_t n) {
+  if (levels_[n].has_value()) return *levels_[n];
+  return base_ == nullptr ? levels_[n].emplace()
+                          : levels_[n].emplace(base_->summaries()[n]->tables);
 }
 
 absl::Status VersionBuilder::Apply(const VersionEdit& edit) {
@@ -91,7 +97,7 @@ absl::Status VersionBuilder::Apply(const TableChanges& changes) {
   RemovedTables all_removed;
   for (size_t n = 0; n < levels_.size(); ++n) {
     if (removed[n].empty()) continue;
-    TakeOut(&levels_[n], &removed[n]);
+    TakeOut(&MutableLevel(n), &removed[n]);
     for (auto& [number, table] : removed[n]) {
       if (table == nullptr) {
         return absl::InternalError(absl::StrCat("table ", number,
@@ -101,7 +107,7 @@ absl::Status VersionBuilder::Apply(const TableChanges& changes) {
       all_removed[number] = std::move(table);
     }
   }
-  std::array<bool, Version::kLevels> grew{};
+  std::array<ptrdiff_t, Version::kLevels> growth{};
   for (const VersionEdit::NewTable* const added : changes.added) {
     LISSOM_SYNC_POINT("VersionBuilder:LookAtTable");
     const TableMetadata& table = added->table;
@@ -109,17 +115,17 @@ absl::Status VersionBuilder::Apply(const TableChanges& changes) {
     const size_t n = static_cast<size_t>(added->level);
     const auto moved = all_removed.find(table.number);
     if (moved == all_removed.end()) {
-      levels_[n].push_back(std::make_shared<TableFile>(source_, table));
+      MutableLevel(n).push_back(std::make_shared<TableFile>(source_, table));
     } else if (moved->second->meta() == table) {
-      levels_[n].push_back(moved->second);
+      MutableLevel(n).push_back(moved->second);
     } else {
       return absl::InternalError(absl::StrCat(
           "table ", table.number, " is moved and not the same any more"));
     }
-    grew[n] = true;
+    ++growth[n];
   }
   for (size_t n = 0; n < levels_.size(); ++n) {
-    if (grew[n]) SortLevel(static_cast<int>(n), source_->order, &levels_[n]);
+    if (growth[n] > 0) SortLevel(n, source_->order, growth[n], MutableLevel(n));
   }
   return ApplyToBlobs(all_removed, changes);
 }
@@ -140,9 +146,15 @@ absl::Status VersionBuilder::ApplyToBlobs(const RemovedTables& removed,
 }
 
 absl::StatusOr<std::shared_ptr<const Version>> VersionBuilder::Finish() {
+  Version::Summaries summaries;
+  for (size_t n = 0; n < summaries.size(); ++n) {
+    summaries[n] = base_ != nullptr && !levels_[n].has_value()
+                       ? base_->summaries()[n]
+                       : LevelSummary::Of(std::move(MutableLevel(n)));
+  }
   auto version = std::make_shared<const Version>(
-      source_->order, std::move(levels_), std::move(blobs_));
-  LISSOM_RETURN_IF_ERROR(version->CheckInvariants());
+      base_, source_->order, std::move(summaries), std::move(blobs_));
+  LISSOM_RETURN_IF_ERROR(version->CheckInvariants(base_));
   return version;
 }
 

@@ -3,8 +3,9 @@
 //
 //   VersionBuilder builder(source, base); Apply(changes)...; Finish()
 //
-// The new Version shares the unchanged tables with the base. A table that only
-// moves to another level keeps its TableFile, so its reader remains open.
+// The new Version shares the unchanged levels and tables with the base. A table
+// that only moves to another level keeps its TableFile, so its reader remains
+// open.
 //
 // An edit may have tables of thousands of families. ChangesByFamily divides
 // them among the families, so that each builder sees only its own.
@@ -16,6 +17,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -48,7 +50,8 @@ FamilyChanges ChangesByFamily(
 
 class VersionBuilder {
  public:
-  // `source` says which family this is. `base` is null for an empty tree.
+  // `source` says which family this is. `base` is null for an empty tree, and
+  // outlives the builder.
   VersionBuilder(std::shared_ptr<const TableSource> source,
                  const Version* base);
 
@@ -64,12 +67,15 @@ class VersionBuilder {
   absl::StatusOr<std::shared_ptr<const Version>> Finish();
 
  private:
+  Version::Level& MutableLevel(size_t n);
   absl::Status ApplyToBlobs(
       const std::map<uint64_t, std::shared_ptr<const TableFile>>& removed,
       const TableChanges& changes);
 
   const std::shared_ptr<const TableSource> source_;
-  std::array<Version::Level, Version::kLevels> levels_;
+  const Version* const base_;
+  // nullopt: the level of the base.
+  std::array<std::optional<Version::Level>, Version::kLevels> levels_;
   BlobSet blobs_;
 };
 

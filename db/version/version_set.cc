@@ -620,6 +620,12 @@ VersionSet::Flushed VersionSet::flushed(uint32_t family) const {
   return {.version = tree->second, .sequence = sequence};
 }
 
+Version::Level VersionSet::RetiredTablesAbove(uint32_t family,
+                                              int level) const {
+  MutexLock lock(rep_->mu);
+  return rep_->retired.TablesInUseAbove(family, level);
+}
+
 VersionSet::Pinned VersionSet::PinState() const {
   // Between two calls of Apply the numbers and the Versions belong together.
   MutexLock lock(rep_->apply_mu);

@@ -92,6 +92,8 @@ class VersionSet {
     SequenceNumber sequence = 0;
   };
   Flushed flushed(uint32_t family = 0) const;
+  // The tables that were removed from above `level`, and are still in use.
+  Version::Level RetiredTablesAbove(uint32_t family, int level) const;
   // The sizes of all tables in the current Versions.
   uint64_t TableBytes() const;
   size_t TableCount() const;

@@ -76,6 +76,10 @@ enum class MemtableRep : uint8_t {
 class CompactionFilterFactory;  // lissom/compaction_filter.h
 class EventListener;            // lissom/event_listener.h
 
+// Returns a quarter of the processors that the process may run on, at least 2
+// and at most 16. Open lowers this default for a small memory budget.
+LISSOM_EXPORT int DefaultBackgroundJobs();
+
 // The options of a whole database, which all its column families share.
 struct DBOptions {
   // Create the database if it does not exist. Its parent directory must exist.
@@ -146,7 +150,8 @@ struct DBOptions {
   // as 2. The database's own thread pool has as many threads, and may start
   // more while listeners wait for the database. If you set an executor, that
   // decides how many threads there are.
-  int max_background_jobs = 2;
+  // Up to half as many column families are flushed side by side.
+  int max_background_jobs = DefaultBackgroundJobs();
   // Into how many parts a large compaction is divided, 1 to 64. The parts run
   // at the same time if the executor has free threads. With more parts, level 0
   // is compacted sooner, but there are a few more small tables.

@@ -39,6 +39,7 @@
 #include "tests/support/operations/prefix_read.h"
 #include "tests/support/operations/wall_clock.h"
 #include "tests/support/operations/write_ways.h"
+#include "tests/support/raising_small_jobs.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -643,6 +644,7 @@ class CrashTest : public testing::Test {
 };
 
 TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
+  const RaisingSmallJobs raising;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
   script_ = std::make_unique<Script>(seed_);
   const uint64_t writes = Scaled(600, 200);

@@ -15,6 +15,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
+#include "tests/support/raising_small_jobs.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -262,6 +263,7 @@ class DamageTest : public testing::TestWithParam<bool> {
 };
 
 TEST_P(DamageTest, IsSeenOrHarmless) {
+  const RaisingSmallJobs raising;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
   victim_ = std::make_unique<Victim>(seed_, GetParam());
   ASSERT_FALSE(HasFailure());

@@ -35,6 +35,7 @@
 #include "tests/support/operations/operation_counts.h"
 #include "tests/support/operations/prefix_read.h"
 #include "tests/support/operations/write_ways.h"
+#include "tests/support/raising_small_jobs.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
@@ -444,6 +445,7 @@ void FailEachOperation(const Plan& plan, Script script, uint64_t offset,
 }
 
 TEST_P(FaultTest, AtEveryOperation) {
+  const RaisingSmallJobs raising;
   const uint64_t offset = TestSeed();
   OperationCounts counts;
   for (const Script script : {Script::kWrites, Script::kUpkeep}) {
@@ -481,6 +483,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Plan{FileOp::kLock, Fault::Effect::kNothing, EIO}));
 
 TEST(BackgroundFault, AFailedCompactionIsAJobThatIsDoneAgain) {
+  const RaisingSmallJobs raising;
   auto files = std::make_shared<FaultInjectionFileSystem>(
       std::make_shared<MemoryFileSystem>(
           MemoryFileSystem::Options{.record_operations = false}));
@@ -528,6 +531,7 @@ class WithoutTimers final : public Executor {
 
 // A writer that waits for level 0 has to begin its compaction.
 TEST(BackgroundFault, AWriterBeginsTheCompactionThatItWaitsFor) {
+  const RaisingSmallJobs raising;
   auto files = std::make_shared<FaultInjectionFileSystem>(
       std::make_shared<MemoryFileSystem>(
           MemoryFileSystem::Options{.record_operations = false}));

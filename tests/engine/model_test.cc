@@ -41,6 +41,7 @@
 #include "tests/support/operations/copy_ways.h"
 #include "tests/support/operations/new_options.h"
 #include "tests/support/operations/operation_counts.h"
+#include "tests/support/raising_small_jobs.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/strings.h"
@@ -497,6 +498,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 };
 
 TEST_P(ModelTest, AnswersLikeTheModel) {
+  const RaisingSmallJobs raising;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << Seed());
   Run(Steps());
   if (!HasFailure()) CompareWithOtherRuns();

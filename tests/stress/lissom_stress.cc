@@ -31,6 +31,7 @@
 #include "tests/stress/stress_flags.h"
 #include "tests/stress/tally.h"
 #include "tests/stress/violation.h"
+#include "tests/support/raising_small_jobs.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 
@@ -200,4 +201,7 @@ int Main(int argc, char** argv) {
 }  // namespace lissom::stress
 
 // NOLINTNEXTLINE(bugprone-exception-escape): a flag always has a value.
-int main(int argc, char** argv) { return lissom::stress::Main(argc, argv); }
+int main(int argc, char** argv) {
+  const lissom::RaisingSmallJobs raising;
+  return lissom::stress::Main(argc, argv);
+}

@@ -162,6 +162,20 @@ TEST_F(CompactionJob, FiltersNoEntryOfWhichAStepMayHaveLeftACopy) {
   }
 }
 
+TEST_F(CompactionJob, FiltersNoCopyWhoseSequenceAStepHasRaised) {
+  options_.compaction_filter_factory = std::make_shared<RemovesAll>();
+  level(5) = {world_.Make(
+      {Put("a", 8, "v"), Put("b", 8, "v"), Put("c", 8, "v")}, options_)};
+  for (const int above : {0, 4}) {
+    level(above) = {
+        world_.Make({Put("a", 3, "v"), Put("c", 9, "new")}, options_)};
+    const auto result = Run(PlanOf(5, 6, level(5)), {10});
+    ASSERT_OK(result);
+    EXPECT_THAT(SortedOutput(*result), ElementsAre(Put("a", 8, "v")));
+    level(above).clear();
+  }
+}
+
 // For a CompactRange of "a" or "z" this would be the last compaction.
 TEST_F(CompactionJob, FiltersOldEntriesBesideANewerTableBelow) {
   options_.compaction_filter_factory = std::make_shared<RemovesAll>();

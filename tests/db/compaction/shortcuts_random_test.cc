@@ -21,6 +21,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/raising_small_jobs.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -237,6 +238,7 @@ class RandomShortcuts : public ExpiryWorld {
 };
 
 TEST_F(RandomShortcuts, AgreeWithAMapAlsoAfterErrorsAndPowerCuts) {
+  const RaisingSmallJobs raising;
   constexpr uint64_t kRoundsOfATree = 40;
   const uint64_t rounds = Scaled(400);
   for (uint64_t round = 0;

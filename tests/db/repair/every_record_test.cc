@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "lissom/repair.h"
 #include "tests/db/repair/random_history.h"
+#include "tests/support/raising_small_jobs.h"
 
 namespace lissom::every_record_test {
 namespace {
@@ -205,6 +206,7 @@ class EveryRecordTest : public testing::TestWithParam<int> {
 
 // The last records are the hardest, so each kind of step comes last in turn.
 TEST_P(EveryRecordTest, DamageIsHarmlessOrReported) {
+  const RaisingSmallJobs raising;
   for (uint64_t round = 0; round < Scaled(3) && !HasFailure(); ++round) {
     history_ = std::make_unique<RandomHistory>(random_.Next());
     for (uint64_t n = 2 + random_.Uniform(12); n > 0; --n) history_->RunAny();

@@ -1,0 +1,149 @@
+// What decides the speed on many processors and with many tables, in counts.
+#include <atomic>
+#include <cerrno>
+#include <latch>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "tests/db/backup/db_on_disk.h"
+#include "util/threads/sync_point.h"
+
+namespace lissom::large_server_test {
+namespace {
+
+using namespace db_on_disk;  // NOLINT(google-build-using-namespace): helpers.
+
+class LargeServerTest : public testing::Test {
+ protected:
+  static constexpr int kFamilies = 8;
+
+  ~LargeServerTest() override {
+    db_.reset();
+    SyncPoints::ClearAll();
+  }
+
+  // Family i gets a key, and then a flush that nobody waits for.
+  void SealFamilies(const std::latch& first_begun) {
+    options_.max_background_jobs = 32;
+    db_ = Create(options_);
+    std::vector<ColumnFamily> families(kFamilies);
+    for (int i = 0; i < kFamilies; ++i)
+      families[i] = Must(db_->CreateColumnFamily(options_, Key(i)));
+    for (const ColumnFamily& family : families) {
+      Must(db_->Put({}, family, "key", "value"));
+      Must(db_->Flush({.wait = false}, family));
+      first_begun.wait();
+    }
+  }
+
+  const std::shared_ptr<MemoryFileSystem> disk_ =
+      std::make_shared<MemoryFileSystem>();
+  Options options_ = OptionsOn(disk_);
+  std::unique_ptr<DB> db_;
+};
+
+TEST_F(LargeServerTest, FamiliesAreFlushedSideBySideAndRecoverAsAPrefix) {
+  options_.executor = nullptr;
+  std::atomic<int> begun = 0;
+  std::latch all_sealed(1);
+  std::latch others_begun(kFamilies - 1);
+  std::latch first_begun(1);
+  SyncPoints::Set("FlushManager:Writes", [&] {
+    if (begun++ > 0) return others_begun.arrive_and_wait();
+    first_begun.count_down();
+    all_sealed.wait();
+  });
+  std::vector<std::shared_ptr<MemoryFileSystem>> images;
+  SyncPoints::Set("FlushManager:BeforeFlushInstall", [&] {
+    for (const CrashPolicy& cut : PowerCuts(images.size()))
+      images.push_back(disk_->CrashImageNow(cut));
+  });
+  SealFamilies(first_begun);
+  all_sealed.count_down();
+  Must(db_->WaitForIdle());
+  SyncPoints::ClearAll();
+  EXPECT_EQ(
+      Must(db_->GetLiveTablesOf(Must(db_->GetColumnFamily(Key(3))))).size(),
+      1u);
+  ASSERT_EQ(images.size(), size_t{3} * kFamilies);
+  for (size_t i = 0; i < images.size(); ++i) {
+    const Content content = ContentAt(OptionsOn(images[i]), "/db");
+    EXPECT_GE(content.size(), i / 3);
+    int next = 0;
+    for (const auto& [place, value] : content)
+      EXPECT_EQ(place.first, Key(next++));
+  }
+}
+
+TEST_F(LargeServerTest, OneFailedFlushAmongSeveralLosesNothingAndLeavesNoFile) {
+  const auto faults = std::make_shared<FaultInjectionFileSystem>(disk_);
+  options_.file_system = faults;
+  options_.executor = nullptr;
+  const uint64_t fault = faults->Arm({.op = FileOp::kSync,
+                                      .path_contains = ".sst",
+                                      .skip = 4,
+                                      .error_number = EACCES});
+  std::atomic<int> begun = 0;
+  std::latch all_sealed(1);
+  std::latch first_begun(1);
+  SyncPoints::Set("FlushManager:Writes", [&] {
+    if (begun++ == 0) first_begun.count_down();
+    all_sealed.wait();
+  });
+  SealFamilies(first_begun);
+  all_sealed.count_down();
+  EXPECT_FALSE(db_->WaitForIdle().ok());
+  EXPECT_EQ(faults->hits(fault), 1u);
+  Must(db_->Resume());
+  db_.reset();
+  EXPECT_EQ(FilesWith(*disk_, ".sst").size(), size_t{kFamilies});
+  EXPECT_EQ(ContentAt(OptionsOn(disk_), "/db").size(), size_t{kFamilies});
+}
+
+TEST_F(LargeServerTest, AFlushLooksOnlyAtTheTablesOfLevel0) {
+  options_.target_file_size_base = 16 << 10;
+  options_.write_buffer_size = 8 << 20;
+  db_ = Create(options_);
+  PutKeys(*db_, 0, 200, std::string(16 << 10, 'v'));
+  Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
+  ASSERT_GE(db_->GetMetrics().tables, 100u);
+  int looks = 0;
+  SyncPoints::Set("LevelSummary:LookAtTable", [&] { ++looks; });
+  PutKeys(*db_, 7, 8, "new");
+  Must(db_->Flush());
+  EXPECT_EQ(looks, 1);
+  SyncPoints::ClearAll();
+}
+
+TEST_F(LargeServerTest, ACommitWakesOnlyItsOwnWritersAndTheNextLeader) {
+  constexpr int kWriters = 24;
+  options_.executor = nullptr;
+  options_.write_buffer_size = 64 << 20;
+  db_ = Create(options_);
+  std::atomic<int> looks = 0;
+  std::latch queued(kWriters);
+  std::atomic<int> joined = 0;
+  SyncPoints::Set("WritePath:Joined", [&] {
+    if (joined++ < kWriters) queued.count_down();
+  });
+  SyncPoints::Set("WritePath:Logged", [&] { queued.wait(); });
+  SyncPoints::Set("WriteQueue:WriterLooks", [&] { ++looks; });
+  // No two of these fit into a group.
+  const std::string value(600 << 10, 'v');
+  std::vector<std::jthread> writers(kWriters);
+  for (std::jthread& writer : writers) {
+    writer =
+        std::jthread([&] { Must(db_->Put({.sync = true}, "key", value)); });
+  }
+  writers.clear();
+  SyncPoints::ClearAll();
+  EXPECT_GE(looks, kWriters - 1);
+  EXPECT_LE(looks, 8 * kWriters);
+}
+
+}  // namespace
+}  // namespace lissom::large_server_test
