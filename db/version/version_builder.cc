@@ -148,9 +148,11 @@ absl::Status VersionBuilder::ApplyToBlobs(const RemovedTables& removed,
 absl::StatusOr<std::shared_ptr<const Version>> VersionBuilder::Finish() {
   Version::Summaries summaries;
   for (size_t n = 0; n < summaries.size(); ++n) {
-    summaries[n] = base_ != nullptr && !levels_[n].has_value()
-                       ? base_->summaries()[n]
-                       : LevelSummary::Of(std::move(MutableLevel(n)));
+    if (base_ != nullptr && !levels_[n].has_value()) {
+      summaries[n] = base_->summaries()[n];
+    } else {
+      summaries[n] = LevelSummary::Of(std::move(MutableLevel(n)));
+    }
   }
   auto version = std::make_shared<const Version>(
       base_, source_->order, std::move(summaries), std::move(blobs_));
