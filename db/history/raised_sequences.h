@@ -26,7 +26,7 @@ namespace lissom {
 inline std::atomic<bool> small_jobs_raise_sequences{false};
 #endif
 
-// A small job would save little, and exact sequences help whoever inspects it.
+// A small job would save little, and exact sequences help with debugging.
 inline constexpr uint64_t kMinRaisedEntries = 10'000;
 inline bool IsWorthRaising(uint64_t entries) {
 #ifdef LISSOM_CHECKS

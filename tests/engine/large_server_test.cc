@@ -26,7 +26,7 @@ class LargeServerTest : public testing::Test {
     SyncPoints::ClearAll();
   }
 
-  // Family i gets a key, and then a flush that nobody waits for.
+  // Family i gets a key, and then a flush without a wait.
   void SealFamilies(const std::latch& first_begun) {
     options_.max_background_jobs = 32;
     db_ = Create(options_);
