@@ -8,8 +8,7 @@
 //   order the versions of a key.
 //
 // Requires, of the common sequence: no snapshot is older, and all changes of
-// the
-//   job's keys up to it are in the job's inputs or below them.
+//   the job's keys up to it are in the job's inputs or below them.
 #ifndef LISSOM_DB_HISTORY_RAISED_SEQUENCES_H_
 #define LISSOM_DB_HISTORY_RAISED_SEQUENCES_H_
 

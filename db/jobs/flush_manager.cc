@@ -96,8 +96,8 @@ std::vector<FlushManager::Group> FlushManager::NextGroups() {
 // Other threads may be too busy to help. So the first part finishes the groups
 // that are complete before it begins another table.
 absl::Status FlushManager::WriteTables(std::vector<Group>& groups) {
-  std::vector<std::pair<size_t, Flushing*>>
-      all;  // With the index of the group.
+  // Each memtable, with the index of its group.
+  std::vector<std::pair<size_t, Flushing*>> all;
   for (size_t g = 0; g < groups.size(); ++g) {
     for (Flushing& flushing : groups[g].memtables)
       all.emplace_back(g, &flushing);
