@@ -1,7 +1,7 @@
 # Tables (immutable sorted files), and the iterator that merges several of them.
 lissom_library(table
-  SRCS block_compressor.cc block_fetcher.cc merging_iterator.cc multi_get.cc table_builder.cc
-    table_iterator.cc table_reader.cc table_verifier.cc
+  SRCS block_compressor.cc block_fetcher.cc compression_queue.cc merging_iterator.cc multi_get.cc
+    split_block.cc table_builder.cc table_iterator.cc table_reader.cc table_verifier.cc
     block/bloom_filter.cc block/cache_filler.cc block/data_block.cc block/data_block_builder.cc
     block/data_block_cursor.cc block/index_block.cc
     format/blob_reference.cc format/format.cc format/internal_key.cc

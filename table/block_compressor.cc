@@ -19,6 +19,8 @@ namespace {
 // and make scans a third slower. Literals in the flat code cost little.
 constexpr uint64_t kManyLiterals = 16;
 
+constexpr uint64_t kLongUncompressedRun = 64;  // Blocks.
+
 // The search by rows is so much faster that it may leave a twelfth more.
 bool RowsSuit(uint64_t by_rows, uint64_t by_hashes) {
   return by_rows <= by_hashes + by_hashes / 12;
@@ -37,7 +39,29 @@ bool MayStore(std::string_view raw, std::string_view compressed) {
 
 }  // namespace
 
+[[gnu::cold]] BlockCompressor BlockCompressor::Twin() const {
+  BlockCompressor twin(compression_, splitting_);
+  twin.for_zstd_ = for_zstd_;
+  if (encoder_ != nullptr)
+    twin.encoder_ = std::make_unique<FrameEncoder>(*encoder_);
+  twin.decoder_ = decoder_;
+  twin.tries_rows_ = tries_rows_;
+  twin.by_rows_ = by_rows_;
+  twin.usual_share_ = usual_share_;
+  return twin;
+}
+
+bool BlockCompressor::has_work() const {
+  return compression_.enabled() &&
+         (!compression_.automatic() ||
+          uncompressed_in_a_row_ < kLongUncompressedRun);
+}
+
 Codec BlockCompressor::WithZstd(std::string_view raw, std::string* out) const {
+  if (splitting_ != Splitting::kNever &&
+      SplitBlock::Compress(compression_.level(), raw, out)) {
+    return MayStore(raw, *out) ? Codec::kZstd : Codec::kNone;
+  }
   const bool fine = for_zstd_ != nullptr
                         ? lissom::Compress(*for_zstd_, raw, out)
                         : lissom::Compress(compression_.level(), raw, out);
@@ -48,7 +72,7 @@ Codec BlockCompressor::WithZstd(std::string_view raw, std::string* out) const {
 Codec BlockCompressor::Compress(std::string_view raw, std::string* out) {
   if (!compression_.enabled()) return Codec::kNone;
   const bool tries = !compression_.automatic() ||
-                     IsTurnToTry(uncompressed_in_a_row_, /*long_run=*/64);
+                     IsTurnToTry(uncompressed_in_a_row_, kLongUncompressedRun);
   const Codec codec = tries ? WithBestCodec(raw, out) : Codec::kNone;
   uncompressed_in_a_row_ =
       codec == Codec::kNone ? uncompressed_in_a_row_ + 1 : 0;
@@ -68,7 +92,32 @@ bool BlockCompressor::WithFrames(std::string_view raw, std::string* out) {
   return true;
 }
 
+// Values may resemble each other much more than themselves. So some get both
+// ways, and frames stay if they save more than half.
+bool BlockCompressor::SplitsInsteadOfFrames(std::string_view raw,
+                                            std::string* out) {
+  constexpr uint64_t kOneIn = 29;
+  if (splitting_ != Splitting::kPreferred || encoder_ == nullptr ||
+      raw.size() < SplitBlock::kMinValueBytes || raw.size() > kMaxFrameBytes) {
+    return false;
+  }
+  const auto pays = [this] { return split_bytes_ <= 2 * framed_bytes_; };
+  const bool compares = large_blocks_ % kOneIn == 0;
+  if (!compares && !pays()) {
+    ++large_blocks_;
+    return false;
+  }
+  if (!SplitBlock::Compress(compression_.level(), raw, out)) return false;
+  ++large_blocks_;
+  if (compares && framer_.Build(*encoder_, raw, &other_, by_rows_)) {
+    split_bytes_ += out->size() - split_bytes_ / 8;
+    framed_bytes_ += other_.size() - framed_bytes_ / 8;
+  }
+  return pays() && MayStore(raw, *out);
+}
+
 Codec BlockCompressor::WithBestCodec(std::string_view raw, std::string* out) {
+  if (SplitsInsteadOfFrames(raw, out)) return Codec::kZstd;
   if (encoder_ == nullptr || !WithFrames(raw, out) || !MayStore(raw, *out)) {
     return WithZstd(raw, out);
   }
@@ -187,7 +236,7 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
     ++frame_check_failures_;
     return;
   }
-  decoder_ = std::make_unique<const FrameDecoder>(*read);
+  decoder_ = std::make_shared<const FrameDecoder>(*read);
   dictionary_ = std::move(stored);
   encoder_ = std::move(encoder);
   uncompressed_in_a_row_ = 0;

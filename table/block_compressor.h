@@ -24,6 +24,7 @@
 #include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
 #include "table/frames/framed_block.h"
+#include "table/split_block.h"
 #include "util/file_id.h"
 #include "util/memory/compression.h"
 
@@ -31,8 +32,10 @@ namespace lissom {
 
 class BlockCompressor {
  public:
-  explicit BlockCompressor(const Compression& compression)
-      : compression_(compression) {}
+  // Splitting is only for Compression::Auto.
+  explicit BlockCompressor(const Compression& compression,
+                           Splitting splitting = Splitting::kNever)
+      : compression_(compression), splitting_(splitting) {}
 
   // Returns how `raw` should be stored. Unless that is kNone, *out has the
   // stored bytes.
@@ -46,6 +49,13 @@ class BlockCompressor {
   // `blocks`. `is_all`: the table has no others. Call it at most once.
   void Train(std::span<const std::string_view> blocks, bool is_all);
 
+  // Returns a compressor with the same dictionary, for another thread.
+  BlockCompressor Twin() const;
+  // False: most blocks are stored as they are, without an attempt.
+  bool has_work() const;
+  // Does a block take ten times as long as by default, or more?
+  bool is_slow() const { return compression_.level() > 6; }
+
   // For the table. Empty: there is none.
   const std::string& dictionary() const { return dictionary_; }
   bool has_frames() const { return encoder_ != nullptr; }
@@ -55,6 +65,7 @@ class BlockCompressor {
  private:
   Codec WithBestCodec(std::string_view raw, std::string* out);
   Codec WithZstd(std::string_view raw, std::string* out) const;
+  bool SplitsInsteadOfFrames(std::string_view raw, std::string* out);
   // Leaves *framed as it was.
   bool DecodesTo(std::string_view raw, std::string* framed);
   bool WithFrames(std::string_view raw, std::string* out);
@@ -71,10 +82,11 @@ class BlockCompressor {
   void TryFrames(std::span<const std::string_view> blocks);
 
   const Compression compression_;
+  const Splitting splitting_;
   std::string dictionary_;
-  std::unique_ptr<CompressionDictionary> for_zstd_;
+  std::shared_ptr<const CompressionDictionary> for_zstd_;
   std::unique_ptr<FrameEncoder> encoder_;
-  std::unique_ptr<const FrameDecoder> decoder_;  // Set together with encoder_.
+  std::shared_ptr<const FrameDecoder> decoder_;  // Set together with encoder_.
   FramedBlockBuilder framer_;
   // Whether the search by rows (MatchFinder) has won the trial, and the last of
   // the later comparisons.
@@ -85,6 +97,10 @@ class BlockCompressor {
   // trial, and zstd may be better.
   double usual_share_ = 0;
   uint64_t zstd_losses_in_a_row_ = 0;  // With such blocks.
+  uint64_t large_blocks_ = 0;          // That could be split, or have frames.
+  // What the last few of them took in both ways.
+  uint64_t split_bytes_ = 0;
+  uint64_t framed_bytes_ = 0;
   uint64_t frame_check_failures_ = 0;
   uint64_t uncompressed_in_a_row_ = 0;  // Blocks.
   std::string other_;                   // Scratch.

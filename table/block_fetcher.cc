@@ -418,6 +418,29 @@ absl::Status BlockFetcher::LoadData(const IndexBlock& index, uint32_t i,
   return FinishData(options, load, block);
 }
 
+std::optional<SplitBlock> BlockFetcher::FetchSplit(
+    const BlockHandle& handle, const TableReadOptions& options,
+    ReadaheadBuffer& readahead) const {
+  if (handle.raw_size < SplitBlock::kMinValueBytes ||
+      handle.raw_size >= kLargeEntryBytes ||
+      handle.raw_size == handle.stored_size) {
+    return std::nullopt;
+  }
+  const char* const stored = InWindow(handle, options.io, readahead);
+  if (stored == nullptr ||
+      static_cast<Codec>(stored[handle.stored_size]) != Codec::kZstd)
+    return std::nullopt;
+  std::optional<SplitBlock> block =
+      SplitBlock::Parse({stored, handle.stored_size});
+  if (!block.has_value() ||
+      !BlockChecksumHolds(source_.id, handle.offset,
+                          {stored, handle.stored_size + kBlockTrailerSize})) {
+    return std::nullopt;
+  }
+  block->key.trailer += sequence_shift_ << 8;
+  return block;
+}
+
 absl::Status BlockFetcher::LoadForKey(const BlockHandle& handle,
                                       const LookupKey& key,
                                       const TableReadOptions& options,

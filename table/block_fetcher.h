@@ -29,6 +29,7 @@
 #include "table/format/internal_key.h"
 #include "table/frames/frame_decoder.h"
 #include "table/frames/framed_block.h"
+#include "table/split_block.h"
 #include "table/table_reader.h"
 #include "util/file_id.h"
 #include "util/memory/block_cache.h"
@@ -218,6 +219,11 @@ class BlockFetcher {
     if (*block) return absl::OkStatus();
     return LoadData(index, i, options, readahead, seek, block);
   }
+  // Returns a verified block in the window of `readahead`, past the cache.
+  // nullopt: it is no split block, or cannot be read in this way.
+  std::optional<SplitBlock> FetchSplit(const BlockHandle& handle,
+                                       const TableReadOptions& options,
+                                       ReadaheadBuffer& readahead) const;
   // Decodes all entries after the last part, or before it. Requires: HasMore.
   absl::Status FetchRest(BlockParts& parts, bool forward,
                          Ref<const DataBlock>* block) const;

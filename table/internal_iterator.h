@@ -14,6 +14,7 @@
 #ifndef LISSOM_TABLE_INTERNAL_ITERATOR_H_
 #define LISSOM_TABLE_INTERNAL_ITERATOR_H_
 
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -27,6 +28,12 @@ namespace lissom {
 struct InternalEntry {
   InternalKeyView key;
   std::string_view value;
+};
+
+// The value of a SplitBlock.
+struct CompressedValue {
+  size_t size = 0;  // After decompression. 0: there is none.
+  std::string_view bytes = {};
 };
 
 class DataBlockCursor;
@@ -74,6 +81,9 @@ class InternalIterator {
   virtual absl::Status LoadValue(std::string_view* /*value*/) {
     return absl::OkStatus();
   }
+  // With TableReadOptions::keeps_compressed, the same holds for a value that
+  // this function returns. It is valid until the next move. Requires: Valid().
+  virtual CompressedValue compressed_value() const { return {}; }
 
   // Current returns key() and value() with one call. NextEntry and PrevEntry
   // move first. If there is an entry, they set *entry and return true;
@@ -171,6 +181,9 @@ class EntryCursor {
   absl::Status status() const { return iterator_->status(); }
   absl::Status LoadValue(std::string_view* value) {
     return iterator_->LoadValue(value);
+  }
+  CompressedValue compressed_value() const {
+    return iterator_->compressed_value();
   }
 
  private:

@@ -90,6 +90,9 @@ class MergingIterator final : public InternalIterator {
   absl::Status LoadValue(std::string_view* value) override {
     return heap_[0]->cursor.LoadValue(value);
   }
+  CompressedValue compressed_value() const override {
+    return heap_[0]->cursor.compressed_value();
+  }
 
   bool Current(InternalEntry* entry) const override {
     if (heap_.empty()) return false;

@@ -15,6 +15,7 @@
 #include "table/block/index_block.h"
 #include "table/block/lone_entry.h"
 #include "table/block_compressor.h"
+#include "table/compression_queue.h"
 #include "table/format/entry_counts.h"
 #include "table/format/format.h"
 #include "table/format/table_ends.h"
@@ -64,6 +65,12 @@ class TableBuilderImpl final : public TableBuilder {
                    std::unique_ptr<WritableFile> file);
 
   absl::Status Add(const InternalKeyView& key, std::string_view value) override;
+  bool TakesCompressed() const override {
+    return options_.splitting != Splitting::kNever &&
+           options_.filler == nullptr && hold_up_to_ == 0 && entries() > 0;
+  }
+  absl::Status AddCompressed(const InternalKeyView& key,
+                             const CompressedValue& value) override;
   [[gnu::cold]] void SetRangeDeletes(RangeDeletes range_deletes) override {
     range_deletes_ = std::move(range_deletes);
   }
@@ -76,7 +83,11 @@ class TableBuilderImpl final : public TableBuilder {
   uint64_t entries() const override { return properties_.entries; }
 
  private:
+  using Block = CompressionQueue::Block;
+
   bool filtered() const { return bits_per_key_ > 0; }
+  // May the next key be the first of a partition?
+  bool may_begin_partition() const { return hashes_.size() == queue_end_; }
   absl::Status Fail(absl::Status status) { return status_ = std::move(status); }
   absl::Status CheckEntry(const InternalKeyView& key, std::string_view value,
                           int order);
@@ -86,13 +97,17 @@ class TableBuilderImpl final : public TableBuilder {
     return block_.empty() ? last_key_ : block_.last_key();
   }
 
+  // Ends the block of the entries before `next`, and writes all that wait, so
+  // that this entry can have a block of its own.
+  absl::Status PlaceAllBefore(const InternalKeyView& next);
   // Ends the data block. `next` is the first key after it; null: there is none.
   absl::Status CutBlock(const InternalKeyView* next);
   InternalKeyView Separator(const InternalKeyView* next);
   // Appends a data block to the file and adds it to the open partition. The
-  // hashes of its keys must already be in hashes_. `codec`: as for WriteBlock.
-  absl::Status PlaceBlock(std::string_view raw, Codec codec,
-                          const InternalKeyView& separator, bool is_last);
+  // hashes of its keys must already be in hashes_.
+  absl::Status PlaceBlock(const Block& block);
+  absl::Status CompressBlock(Block block);
+  absl::Status PlaceQueued(bool all);
   void IndexBlockAt(const BlockHandle& handle, const InternalKeyView& separator,
                     bool is_last);
   absl::Status WriteDirectly(const BlockHandle& handle, Codec codec,
@@ -106,8 +121,9 @@ class TableBuilderImpl final : public TableBuilder {
   void HoldBlock(const InternalKeyView& separator);
   absl::Status ReleaseBlocks(bool is_last);
   // Appends `raw` to the file as a block, and returns its handle. With a codec,
-  // compressed_ has the bytes to store.
-  BlockHandle WriteBlock(std::string_view raw, Codec codec = Codec::kNone);
+  // `compressed` is stored instead.
+  BlockHandle WriteBlock(std::string_view raw, Codec codec = Codec::kNone,
+                         std::string_view compressed = {});
   absl::Status DivideRangeDeletes();
   absl::Status WriteRangeDeletes(const std::optional<EndLimit>& largest_limit);
   absl::Status WriteOut();
@@ -131,7 +147,7 @@ class TableBuilderImpl final : public TableBuilder {
   std::string range_delete_index_;  // Empty: they are not divided into blocks.
   uint64_t range_delete_bytes_ = 0;
   DataBlockBuilder block_;
-  // The block of a large entry that is in the file, but not yet in the index.
+  // The block of a lone entry that is in the file, but not yet in the index.
   std::optional<BlockHandle> large_;
   std::string last_key_;  // Of the last entry before block_.
   uint64_t last_trailer_ = 0;
@@ -139,7 +155,10 @@ class TableBuilderImpl final : public TableBuilder {
   std::string separator_;
 
   IndexBlockBuilder partition_;
-  std::vector<uint64_t> hashes_;  // Of the keys in the open partition.
+  // Of the keys in the open partition, in queue_, and in block_.
+  std::vector<uint64_t> hashes_;
+  size_t queued_hashes_ = 0;  // They count when their blocks leave the queue.
+  size_t queue_end_ = 0;      // In hashes_. 0: the queue is empty.
 
   // Finished partitions stay in memory until all data blocks are written, so
   // that they are together in the file. They are about a fiftieth of the table.
@@ -166,7 +185,9 @@ class TableBuilderImpl final : public TableBuilder {
   size_t held_bytes_ = 0;
   uint64_t held_stored_bytes_ = 0;  // As far as they are known.
   uint64_t held_hashes_ = 0;
-  BlockCompressor compressor_{options_.compression};
+  BlockCompressor compressor_{options_.compression, options_.splitting};
+  CompressionQueue queue_{compressor_, options_.spare_thread, block_size_};
+  uint64_t placed_raw_bytes_ = 0;
 
   // Bytes that are not written to the file yet.
   std::string out_;
@@ -252,21 +273,17 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
       return Fail(std::move(status));
     }
   }
-  if (large_.has_value() ||
-      (!block_.empty() &&
-       block_.SizeWith(key.user_key.size(), value.size()) > block_size_)) {
-    if (absl::Status status = CutBlock(&key); !status.ok()) return status;
-  }
   const bool large = bytes >= std::max(kLargeEntryBytes, block_size_);
-  // The blocks in the file must be in the order of their keys, so the held ones
-  // are written before the large entry.
-  if (large && hold_up_to_ != 0) {
-    absl::Status status = ReleaseBlocks(/*is_last=*/false);
-    if (!status.ok()) return status;
+  if (large) {
+    LISSOM_RETURN_IF_ERROR(PlaceAllBefore(key));
+  } else if (large_.has_value() ||
+             (!block_.empty() && block_.SizeWith(key.user_key.size(),
+                                                 value.size()) > block_size_)) {
+    LISSOM_RETURN_IF_ERROR(CutBlock(&key));
   }
   if (new_key) last_hash_ = KeyHash(key.user_key);
   // A key whose versions continue in the next partition is in both filters.
-  if (filtered() && (new_key || hashes_.empty()))
+  if (filtered() && (new_key || may_begin_partition()))
     AddToFilter(key.user_key, shared);
   if (large) {
     absl::Status status = WriteLargeEntry(key, value);
@@ -280,21 +297,47 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
   return absl::OkStatus();
 }
 
+absl::Status TableBuilderImpl::AddCompressed(const InternalKeyView& key,
+                                             const CompressedValue& value) {
+  if (!status_.ok()) return status_;
+  const size_t shared = SharedPrefix(last_key(), key.user_key);
+  const int order = options_.order.CompareUser(last_key(), key.user_key);
+  if (absl::Status status = CheckEntry(key, {}, order); !status.ok())
+    return Fail(std::move(status));
+  LISSOM_RETURN_IF_ERROR(PlaceAllBefore(key));
+  last_hash_ = KeyHash(key.user_key);
+  if (filtered()) AddToFilter(key.user_key, shared);
+  const size_t raw_size = SplitBlock{key, value}.Encode(&compressed_);
+  large_ = WriteBlock({}, Codec::kZstd, compressed_);
+  large_->raw_size = static_cast<uint32_t>(raw_size);
+  last_key_ = key.user_key;
+  last_trailer_ = key.trailer;
+  Count(key, {});
+  properties_.raw_value_bytes += value.size;
+  return out_.size() >= kWriteSize ? WriteOut() : absl::OkStatus();
+}
+
+absl::Status TableBuilderImpl::PlaceAllBefore(const InternalKeyView& next) {
+  if (large_.has_value() || !block_.empty())
+    LISSOM_RETURN_IF_ERROR(CutBlock(&next));
+  return hold_up_to_ != 0 ? ReleaseBlocks(/*is_last=*/false)
+                          : PlaceQueued(/*all=*/true);
+}
+
 // Also adds the prefix, unless the key before has done so, with which this one
-// shares so many bytes. Without hashes, the key may be the first of a
-// partition.
-inline void TableBuilderImpl::AddToFilter(std::string_view user_key,
-                                          size_t shared) {
+// shares so many bytes.
+[[gnu::always_inline]] inline void TableBuilderImpl::AddToFilter(
+    std::string_view user_key, size_t shared) {
   const size_t length = properties_.prefix_length;
   if (length != 0 && length <= user_key.size() &&
-      (shared < length || hashes_.empty())) {
+      (shared < length || may_begin_partition())) {
     hashes_.push_back(PrefixHash(user_key.substr(0, length)));
   }
   hashes_.push_back(last_hash_);
 }
 
-void TableBuilderImpl::Count(const InternalKeyView& key,
-                             std::string_view value) {
+[[gnu::always_inline]] inline void TableBuilderImpl::Count(
+    const InternalKeyView& key, std::string_view value) {
   if (properties_.entries == 0) {
     properties_.smallest =
         SmallestEnd(options_.order, key, options_.smallest_limit);
@@ -360,30 +403,56 @@ absl::Status TableBuilderImpl::CutBlock(const InternalKeyView* next) {
   raw_.clear();
   block_.Finish(&raw_);
   if (hold_up_to_ == 0) {
-    return PlaceBlock(raw_, compressor_.Compress(raw_, &compressed_),
-                      Separator(next), next == nullptr);
+    return CompressBlock({.raw = raw_,
+                          .separator = Separator(next),
+                          .is_last = next == nullptr});
   }
   HoldBlock(Separator(next));
   if (held_bytes_ < hold_up_to_ && next != nullptr) return absl::OkStatus();
   return ReleaseBlocks(next == nullptr);
 }
 
-absl::Status TableBuilderImpl::PlaceBlock(std::string_view raw, Codec codec,
-                                          const InternalKeyView& separator,
-                                          bool is_last) {
-  const BlockHandle handle = WriteBlock(raw, codec);
-  if (options_.filler != nullptr) options_.filler->AddData(handle, raw);
-  IndexBlockAt(handle, separator, is_last);
-  return out_.size() >= kWriteSize && !is_last ? WriteOut() : absl::OkStatus();
+absl::Status TableBuilderImpl::CompressBlock(Block block) {
+  if (queue_.Takes(block.raw.size())) {
+    block.hashes = hashes_.size() - queue_end_;
+    queued_hashes_ += block.hashes;
+    queue_.Add(block);
+    return PlaceQueued(/*all=*/block.is_last);
+  }
+  block.codec = compressor_.Compress(block.raw, &compressed_);
+  block.compressed = compressed_;
+  return PlaceBlock(block);
+}
+
+// Requires: block_ is empty.
+absl::Status TableBuilderImpl::PlaceQueued(bool all) {
+  LISSOM_RETURN_IF_ERROR(queue_.Deliver(all, [this](const Block& block) {
+    queued_hashes_ -= block.hashes;
+    return PlaceBlock(block);
+  }));
+  queue_end_ = queue_.raw_bytes() == 0 ? 0 : hashes_.size();
+  return absl::OkStatus();
+}
+
+absl::Status TableBuilderImpl::PlaceBlock(const Block& block) {
+  const BlockHandle handle =
+      WriteBlock(block.raw, block.codec, block.compressed);
+  if (options_.filler != nullptr) options_.filler->AddData(handle, block.raw);
+  IndexBlockAt(handle, block.separator, block.is_last);
+  return out_.size() >= kWriteSize && !block.is_last ? WriteOut()
+                                                     : absl::OkStatus();
 }
 
 void TableBuilderImpl::IndexBlockAt(const BlockHandle& handle,
                                     const InternalKeyView& separator,
                                     bool is_last) {
   ++properties_.data_blocks;
+  placed_raw_bytes_ += handle.raw_size;
   partition_.Add(separator, handle);
   const size_t filter_size =
-      filtered() ? BloomFilterSize(hashes_.size(), bits_per_key_) : 0;
+      filtered()
+          ? BloomFilterSize(hashes_.size() - queued_hashes_, bits_per_key_)
+          : 0;
   const size_t size = partition_.size() + filter_size;
   const bool full =
       size >= kPartitionSize && partition_.count() >= kLeastBlocks;
@@ -501,8 +570,11 @@ void TableBuilderImpl::HoldBlock(const InternalKeyView& separator) {
       block.codec = compressor_.Compress(block.raw, &compressed_);
     }
     absl::Status status =
-        PlaceBlock(block.raw, *block.codec, block.separator.view(),
-                   is_last && i + 1 == held.size());
+        PlaceBlock({.raw = block.raw,
+                    .codec = *block.codec,
+                    .compressed = compressed_,
+                    .separator = block.separator.view(),
+                    .is_last = is_last && i + 1 == held.size()});
     if (!status.ok()) return status;
   }
   return absl::OkStatus();
@@ -513,15 +585,17 @@ void TableBuilderImpl::CutPartition() {
   done.last = InternalKey(partition_.last());
   std::string filter;
   if (filtered()) {
-    AppendBloomFilter(hashes_, bits_per_key_, probes_, &filter);
-    hashes_.clear();
+    const auto end = hashes_.end() - static_cast<ptrdiff_t>(queued_hashes_);
+    AppendBloomFilter({hashes_.begin(), end}, bits_per_key_, probes_, &filter);
+    hashes_.erase(hashes_.begin(), end);
   }
   partition_.Finish(filter, &done.bytes);
   partition_bytes_ += done.bytes.size() + kBlockTrailerSize;
 }
 
-BlockHandle TableBuilderImpl::WriteBlock(std::string_view raw, Codec codec) {
-  const std::string_view stored = codec != Codec::kNone ? compressed_ : raw;
+BlockHandle TableBuilderImpl::WriteBlock(std::string_view raw, Codec codec,
+                                         std::string_view compressed) {
+  const std::string_view stored = codec != Codec::kNone ? compressed : raw;
   const BlockHandle handle = {
       .offset = offset(),
       .stored_size = static_cast<uint32_t>(stored.size()),
@@ -590,7 +664,8 @@ absl::Status TableBuilderImpl::WriteOut() {
 }
 
 [[gnu::cold]] void TableBuilderImpl::ReportFrameCheckFailures() const {
-  const uint64_t blocks = compressor_.frame_check_failures();
+  const uint64_t blocks =
+      compressor_.frame_check_failures() + queue_.frame_check_failures();
   if (blocks == 0 || options_.on_frame_check_failure == nullptr) return;
   options_.on_frame_check_failure(
       blocks,
@@ -675,9 +750,11 @@ uint64_t TableBuilderImpl::EstimatedFileSize() const {
   if (finished_) return written_;
   const auto filter = static_cast<uint64_t>(
       static_cast<double>(hashes_.size() + held_hashes_) * bits_per_key_ / 8);
-  return offset() + held_stored_bytes_ + block_.size() + partition_.size() +
-         filter + partition_bytes_ + compressor_.dictionary().size() +
-         Footer::kSize;
+  const uint64_t queued =
+      queue_.raw_bytes() * offset() / (placed_raw_bytes_ + 1);
+  return offset() + queued + held_stored_bytes_ + block_.size() +
+         partition_.size() + filter + partition_bytes_ +
+         compressor_.dictionary().size() + Footer::kSize;
 }
 
 }  // namespace

@@ -25,8 +25,11 @@
 #include "lissom/prefix_extractor.h"
 #include "table/format/internal_key.h"
 #include "table/format/table_ends.h"
+#include "table/internal_iterator.h"
 #include "table/properties.h"
 #include "table/range_delete/range_deletes.h"
+#include "table/spare_thread.h"
+#include "table/split_block.h"
 #include "util/file_id.h"
 
 namespace lissom {
@@ -63,6 +66,8 @@ struct TableBuilderOptions {
   bool is_bottommost = false;
   // Finish calls it once, if any block has failed. May be null.
   OnFrameCheckFailure on_frame_check_failure = nullptr;
+  SpareThread spare_thread = {};  // It may compress some of the blocks.
+  Splitting splitting = Splitting::kNever;  // Only with Compression::Auto.
 };
 
 // What the manifest stores about a finished table.
@@ -103,6 +108,15 @@ class TableBuilder {
   // returned, too. After an error every later call returns the same error.
   virtual absl::Status Add(const InternalKeyView& key,
                            std::string_view value) = 0;
+
+  // Can it take a compressed value at this moment?
+  virtual bool TakesCompressed() const { return false; }
+  // Like Add, with the value that a SplitBlock has for this user key.
+  // Requires: TakesCompressed.
+  virtual absl::Status AddCompressed(const InternalKeyView& /*key*/,
+                                     const CompressedValue& /*value*/) {
+    return absl::InternalError("this builder takes no compressed values");
+  }
 
   // Adds range deletes to the table. Call it at most once, before Finish.
   virtual void SetRangeDeletes(RangeDeletes range_deletes) = 0;

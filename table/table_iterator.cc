@@ -1,7 +1,6 @@
 #include "table/table_iterator.h"
 
 #include <algorithm>
-#include <cstring>
 #include <optional>
 #include <string>
 #include <utility>
@@ -21,6 +20,21 @@ constexpr uint32_t kLargeBlocksAhead = 2;
 // A scan that has not come to a window of this size is likely to end soon, so
 // it does not request the next one.
 constexpr size_t kWindowOfLongScan = 2 * ReadaheadBuffer::kFirstWindow;
+
+// Returns a block with this key and an empty value. Null: there is no memory,
+// or the key is invalid.
+Ref<const DataBlock> BlockOfKey(const InternalKeyView& key,
+                                BlockMemory& memory) {
+  std::string front;
+  AppendLoneEntry(key, /*hash=*/0, /*value_size=*/0, &front);
+  const size_t size = front.size() + key.user_key.size();
+  Ref<DataBlock> block = DataBlock::Allocate(size, &memory);
+  if (!block) return nullptr;
+  std::ranges::copy(key.user_key,
+                    std::ranges::copy(front, block->mutable_data()).out);
+  if (block->Parse(size)) return nullptr;
+  return block;
+}
 
 }  // namespace
 
@@ -162,6 +176,7 @@ bool TableIterator::LoadBlock(uint32_t b, const BlockSeek* seek) {
     block_.reset();
     with_value_.reset();
     value_left_ = false;
+    if (options_.keeps_compressed && LoadWithoutValue(b)) return true;
     absl::Status status = index_.fetcher->Fetch(*partition_, b, options_,
                                                 &readahead_, &block_, seek);
     if (!status.ok()) return Fail(std::move(status));
@@ -194,27 +209,36 @@ void TableIterator::LeaveLargeValue() {
   cursor_.Attach(block_.get());
   cursor_.SeekToFirst();
   if (cursor_.value().size() < kLargeEntryBytes) return;
-  std::string front;
-  AppendLoneEntry(cursor_.key(), /*hash=*/0, /*value_size=*/0, &front);
-  const std::string_view user_key = cursor_.key().user_key;
-  const size_t size = front.size() + user_key.size();
-  Ref<DataBlock> rest = DataBlock::Allocate(size, &index_.fetcher->memory());
+  Ref<const DataBlock> rest =
+      BlockOfKey(cursor_.key(), index_.fetcher->memory());
   if (!rest) return;
-  std::memcpy(rest->mutable_data(), front.data(), front.size());
-  std::memcpy(rest->mutable_data() + front.size(), user_key.data(),
-              user_key.size());
-  if (rest->Parse(size)) return;
   cursor_.Detach();
   block_ = std::move(rest);
   value_left_ = true;
 }
 
+// Does the work of LoadBlock for a split block. False: it must be read as any
+// other, which also finds errors.
+[[gnu::noinline]] bool TableIterator::LoadWithoutValue(uint32_t b) {
+  compressed_ = {};
+  const std::optional<SplitBlock> split =
+      index_.fetcher->FetchSplit(partition_->handle(b), options_, readahead_);
+  if (!split.has_value()) return false;
+  block_ = BlockOfKey(split->key, index_.fetcher->memory());
+  if (!block_) return false;
+  compressed_ = split->value;
+  value_left_ = true;
+  block_index_ = b;
+  cursor_.Attach(block_.get());
+  return true;
+}
+
 absl::Status TableIterator::LoadValue(std::string_view* value) {
   if (!value_left_) return absl::OkStatus();
   if (!with_value_) {
-    LISSOM_RETURN_IF_ERROR(
-        index_.fetcher->Fetch(*partition_, block_index_, options_,
-                              /*readahead=*/nullptr, &with_value_));
+    LISSOM_RETURN_IF_ERROR(index_.fetcher->Fetch(
+        *partition_, block_index_, options_,
+        compressed_.size != 0 ? &readahead_ : nullptr, &with_value_));
   }
   *value = with_value_->entry(0).value;
   return absl::OkStatus();

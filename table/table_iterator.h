@@ -68,6 +68,7 @@ class TableIterator final : public InternalIterator {
   std::string_view value() const override { return cursor_.value(); }
   absl::Status status() const override { return status_; }
   absl::Status LoadValue(std::string_view* value) override;
+  CompressedValue compressed_value() const override { return compressed_; }
 
   bool Current(InternalEntry* entry) const override {
     if (!cursor_.Valid()) return false;
@@ -111,6 +112,7 @@ class TableIterator final : public InternalIterator {
   void BeginScan(bool forward) const;
   void FetchBlockAhead(uint32_t distance, bool forward) const;
   void LeaveLargeValue();
+  bool LoadWithoutValue(uint32_t b);
 
   // These ask the file to begin reading what will be needed soon.
   void RequestNextWindow(bool forward);
@@ -128,6 +130,7 @@ class TableIterator final : public InternalIterator {
   Ref<const DataBlock> block_;
   std::unique_ptr<BlockParts> parts_;  // Null: block_ is a whole block.
   bool value_left_ = false;            // block_ is without its large value.
+  CompressedValue compressed_;  // That value, in readahead_, if it is there.
   // The block with its large value, if LoadValue has read it.
   Ref<const DataBlock> with_value_;
   uint32_t partition_index_ = 0;  // Of partition_, if not null.

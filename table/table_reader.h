@@ -69,6 +69,9 @@ struct TableReadOptions {
   // iterator comes to a large value, it verifies the value, releases its
   // memory, and shows an empty value. LoadValue reads the value again.
   bool large_values_later = false;
+  // With large_values_later and readahead_bytes: the values of split blocks are
+  // left compressed (InternalIterator::compressed_value).
+  bool keeps_compressed = false;
   // The clock of io.deadline. After the deadline a read returns
   // kDeadlineExceeded instead of doing I/O. Null: there is no deadline. The
   // clock must outlive the iterators.

@@ -28,13 +28,14 @@
 namespace lissom {
 namespace {
 
-// Counts the entries that a forward scan visits. If the scan seeks back, for
-// merge operands, it counts no entry twice.
+// Counts the entries before `end` that a forward scan visits. If the scan seeks
+// back, for merge operands, it counts no entry twice.
 class CountingIterator final : public InternalIterator {
  public:
   CountingIterator(const KeyOrder& order,
-                   std::unique_ptr<InternalIterator> base, uint64_t& count)
-      : order_(order), base_(std::move(base)), count_(count) {}
+                   std::unique_ptr<InternalIterator> base,
+                   std::optional<std::string_view> end, uint64_t& count)
+      : order_(order), base_(std::move(base)), end_(end), count_(count) {}
 
   void SeekToFirst() override {
     base_->SeekToFirst();
@@ -65,10 +66,17 @@ class CountingIterator final : public InternalIterator {
   absl::Status LoadValue(std::string_view* value) override {
     return base_->LoadValue(value);
   }
+  CompressedValue compressed_value() const override {
+    return base_->compressed_value();
+  }
 
  private:
   void Count() {
-    if (!base_->Valid()) has_ended_ = true;
+    if (!base_->Valid() ||
+        (end_.has_value() &&
+         order_.CompareUser(base_->key().user_key, *end_) >= 0)) {
+      has_ended_ = true;
+    }
     if (has_ended_ || (counted_.has_value() &&
                        order_.Compare(base_->key(), counted_->view()) <= 0)) {
       return;
@@ -79,6 +87,7 @@ class CountingIterator final : public InternalIterator {
 
   const KeyOrder& order_;
   const std::unique_ptr<InternalIterator> base_;
+  const std::optional<std::string_view> end_;
   uint64_t& count_;
   std::optional<InternalKey> counted_;  // After a seek back: the last one.
   bool has_ended_ = false;              // All entries are counted.
@@ -87,14 +96,16 @@ class CountingIterator final : public InternalIterator {
 // Returns an iterator over all entries of the plan's tables, in order. Tables
 // of level 0 overlap, so each of them is a source of its own. The tables of a
 // deeper level are one source. If the plan is a step, `overlapping_entries`
-// counts the entries that come from `overlapping`.
+// counts the entries before `cut` that come from `overlapping`.
 std::unique_ptr<InternalIterator> NewInputIterator(
-    const CompactionPlan& plan, uint64_t& overlapping_entries) {
+    const CompactionPlan& plan, bool keeps_compressed,
+    std::optional<std::string_view> cut, uint64_t& overlapping_entries) {
   const TableReadOptions options = {
       .verify_checksums = true,
       .fill_cache = false,
       .readahead_bytes = plan.readahead_bytes,
       .large_values_later = true,
+      .keeps_compressed = keeps_compressed,
       .io = {.kind = IoContext::Kind::kTable,
              .priority = IoContext::Priority::kCompaction}};
   const KeyOrder& order = plan.version->order();
@@ -114,7 +125,7 @@ std::unique_ptr<InternalIterator> NewInputIterator(
     sources.push_back(NewLevelIterator(order, tables, options));
     if (plan.is_step()) {
       sources.back() = std::make_unique<CountingIterator>(
-          order, std::move(sources.back()), overlapping_entries);
+          order, std::move(sources.back()), cut, overlapping_entries);
     }
   }
   return NewMergingIterator(order, std::move(sources));
@@ -178,6 +189,22 @@ bool IsBottommost(const CompactionPlan& plan) {
              *RangeOf(version.order(), plan.inputs, plan.overlapping));
 }
 
+// Should split blocks be copied? CompactRange, whose plans can be cancelled,
+// takes the time to make smaller tables.
+bool CopiesValues(const CompactionPlan& plan, const OutputOptions& options) {
+  if (options.splitting == Splitting::kNever || options.fill_cache ||
+      plan.cancelled != nullptr)
+    return false;
+  // If values are tiny on average, looking for large ones does not pay.
+  constexpr uint64_t kMinMeanBytes = 128;
+  const auto has = [](const auto& table) {
+    return table->meta().raw_value_bytes >=
+           kMinMeanBytes * table->meta().entries;
+  };
+  return std::ranges::any_of(plan.inputs, has) ||
+         std::ranges::any_of(plan.overlapping, has);
+}
+
 OutputOptions OutputOptionsOf(const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   OutputOptions options = OutputOptionsFor(input.options, plan.output_level);
@@ -202,6 +229,8 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   options.blobs.damaged = plan.damaged_blob_files;
   if (plan.limits_blob_files) options.blobs.max_files = kMaxBlobFilesOfTable;
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
+  if (SplitsBlocks(input.options))
+    options.splitting = Splitting::kInsteadOfZstd;
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the
   // result could be divided and merged again forever: while a table is written,
@@ -225,10 +254,8 @@ class Merge {
         options_(OutputOptionsOf(input)),
         range_(*RangeOf(input.plan.version->order(), input.plan.inputs,
                         input.plan.overlapping)),
-        cuts_(CutPlan(
-            input.plan,
-            input.plan.is_step() ? 1 : static_cast<size_t>(input.max_parts),
-            options_.target_bytes)),
+        cuts_(CutPlan(input.plan, static_cast<size_t>(input.max_parts),
+                      options_.target_bytes)),
         parts_(cuts_.size() + 1) {}
 
   // Returns the result, which is durable. The merge owns its tables until
@@ -249,8 +276,11 @@ class Merge {
   // Merges one part. Call it once for each part, from any thread.
   absl::Status Run(size_t index, const std::atomic<bool>& stop) {
     const CompactionPlan& plan = input_.plan;
+    std::optional<std::string_view> cut;
+    if (index < cuts_.size()) cut = cuts_[index];
+    const bool copies = CopiesValues(plan, options_);
     const std::unique_ptr<InternalIterator> entries =
-        NewInputIterator(plan, overlapping_entries_);
+        NewInputIterator(plan, copies, cut, parts_[index].overlapping_entries);
     const std::unique_ptr<CompactionFilter> user_filter = NewUserFilter();
     CopyGuard guard(plan, *entries, user_filter.get());
     PartInput part = {.entries = *entries,
@@ -264,9 +294,10 @@ class Merge {
                       .rules = {.expired_by = input_.expired_by,
                                 .expired_earlier = input_.expired_earlier,
                                 .filter = user_filter ? &guard : nullptr,
-                                .newest_snapshot = NewestSnapshot()}};
+                                .newest_snapshot = NewestSnapshot()},
+                      .keeps_compressed = copies};
     if (index > 0) part.begin = cuts_[index - 1];
-    if (index < cuts_.size()) part.end = cuts_[index];
+    if (cut.has_value()) part.end = cut;
     InputRangeDeletes ranges(plan, input_.snapshots, part.begin, part.end);
     DeeperLevels deeper(plan.version, plan.output_level);
     // A merge within level 0 does not include all older tables, so it must keep
@@ -322,9 +353,11 @@ class Merge {
     const CompactionPlan& plan = input_.plan;
     const uint64_t read = result.counts.entries_in;
     if (!plan.is_step()) return CheckEntriesRead(read, plan.input_entries());
+    uint64_t overlapping = 0;
+    for (const Part& part : parts_) overlapping += part.overlapping_entries;
     LISSOM_RETURN_IF_ERROR(
-        CheckEntriesRead(overlapping_entries_, EntriesOf(plan.overlapping)));
-    result.merged_entries = read - overlapping_entries_;
+        CheckEntriesRead(overlapping, EntriesOf(plan.overlapping)));
+    result.merged_entries = read - overlapping;
     if (plan.end.has_value()) return absl::OkStatus();
     return CheckEntriesRead(plan.merged_entries + result.merged_entries,
                             EntriesOf(plan.inputs));
@@ -335,9 +368,10 @@ class Merge {
     return entries;
   }
 
-  struct Part {
+  struct alignas(64) Part {  // Each thread counts in its own cache line.
     std::unique_ptr<TableOutput> output;  // Null until the part begins.
     OutputResult result;                  // Set if the part succeeded.
+    uint64_t overlapping_entries = 0;     // Only in a step.
   };
 
   // The range of a new table must not extend beyond the range of the part or of
@@ -405,7 +439,6 @@ class Merge {
   const KeySpan range_;  // Of all tables of the plan.
   const std::vector<std::string> cuts_;
   std::vector<Part> parts_;
-  uint64_t overlapping_entries_ = 0;  // Only for a step, which has one part.
 };
 
 absl::StatusOr<CompactionResult> RunTrim(const OutputDeps& deps,

@@ -6,6 +6,7 @@
 #include "db/compaction/plan_maker.h"
 #include "db/output/table_output.h"
 #include "table/block/block_dictionary.h"
+#include "table/compression_queue.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -49,6 +50,12 @@ size_t BufferBytes(const CompactionPlan& plan,
                                     options, plan.output_level + 1)));
   }
   // A builder holds the samples, and copies them once to make the dictionary.
+  // Afterwards it may have a CompressionQueue.
+  const bool compresses = CompressionOf(options, plan.output_level).enabled();
+  const size_t queue = compresses
+                           ? std::min<uint64_t>(plan.input_bytes(),
+                                                CompressionQueue::kMemoryBytes)
+                           : 0;
   return std::min(SourcesInStartLevel(plan) * readahead,
                   TotalBytes(plan.inputs)) +
          std::min(readahead, TotalBytes(plan.overlapping)) +
@@ -56,7 +63,7 @@ size_t BufferBytes(const CompactionPlan& plan,
          std::clamp(plan.input_bytes() + deeper, kMinOutputBytes,
                     kMaxOutputBytes) +
          (options.min_blob_size == 0 ? 0 : 2 * BlobWriter::kWriteBytes) +
-         2 * samples;
+         std::max(2 * samples, queue);
 }
 
 CompactionMemory::Request::Request(CompactionMemory& memory, size_t bytes,

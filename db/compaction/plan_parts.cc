@@ -7,15 +7,21 @@
 namespace lissom {
 namespace {
 
+// The inputs of a step reach beyond it, so only its other tables count.
+Version::Level TablesToDivide(const CompactionPlan& plan) {
+  Version::Level tables = plan.overlapping;
+  if (!plan.is_step())
+    tables.insert(tables.begin(), plan.inputs.begin(), plan.inputs.end());
+  return tables;
+}
+
 // Returns the keys at which tables of the plan begin, ascending and without
 // repeats. The first one is left out.
 std::vector<std::string_view> PossibleCuts(const CompactionPlan& plan) {
   const KeyOrder& order = plan.version->order();
   std::vector<std::string_view> keys;
-  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-    for (const auto& table : *tables) {
-      keys.push_back(table->meta().smallest.user_key);
-    }
+  for (const auto& table : TablesToDivide(plan)) {
+    keys.push_back(table->meta().smallest.user_key);
   }
   std::sort(keys.begin(), keys.end(),
             [&](auto a, auto b) { return order.CompareUser(a, b) < 0; });
@@ -38,15 +44,13 @@ std::vector<double> BytesBetween(const CompactionPlan& plan,
         cuts.begin());
   };
   std::vector<double> bytes(cuts.size() + 1, 0);
-  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-    for (const auto& table : *tables) {
-      const TableMetadata& meta = table->meta();
-      const size_t first = piece_of(meta.smallest.user_key);
-      const size_t last = piece_of(meta.largest.user_key);
-      for (size_t i = first; i <= last; ++i) {
-        bytes[i] += static_cast<double>(meta.size) /
-                    static_cast<double>(last - first + 1);
-      }
+  for (const auto& table : TablesToDivide(plan)) {
+    const TableMetadata& meta = table->meta();
+    const size_t first = piece_of(meta.smallest.user_key);
+    const size_t last = piece_of(meta.largest.user_key);
+    for (size_t i = first; i <= last; ++i) {
+      bytes[i] += static_cast<double>(meta.size) /
+                  static_cast<double>(last - first + 1);
     }
   }
   return bytes;
@@ -56,7 +60,7 @@ std::vector<double> BytesBetween(const CompactionPlan& plan,
 
 std::vector<std::string> CutPlan(const CompactionPlan& plan, size_t most_parts,
                                  uint64_t least_bytes) {
-  const uint64_t total = plan.input_bytes();
+  const uint64_t total = TotalBytes(TablesToDivide(plan));
   const size_t parts = std::min<uint64_t>(
       most_parts, total / std::max<uint64_t>(least_bytes, 1));
   if (parts < 2 || plan.output_level == 0) return {};

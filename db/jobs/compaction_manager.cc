@@ -136,9 +136,8 @@ CompactionScheduler::Moment CompactionManager::Moment() {
       .running = copies_,
       .running_budget = copy_bytes_,
       .expired_by = deps_.snapshots.ExpiredForAll(),
-      // Steps have no parts, and Close waits only for small compactions.
-      .allows_shortcuts =
-          max_parts_ == 1 && !ending_.load(std::memory_order_relaxed),
+      // Close waits only for small compactions.
+      .allows_shortcuts = !ending_.load(std::memory_order_relaxed),
       .newest_snapshot = deps_.snapshots.Newest()};
   if (idle_sequence_ == moment.snapshots.back()) {
     moment.idle_shortage = DiskSpace::kHighShortage;

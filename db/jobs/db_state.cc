@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/statusor.h"
 #include "util/guarded.h"
 
@@ -52,6 +53,8 @@ bool DbState::AwaitEdits(absl::Duration deadline) {
 }
 
 void DbState::Await(absl::FunctionRef<bool()> done) {
+  ++waiters_;
+  const absl::Cleanup end = [this] { --waiters_; };
   lissom::Await(executor_, mu_, cv_, done);
 }
 

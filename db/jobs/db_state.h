@@ -95,6 +95,10 @@ class DbState {
                   absl::FunctionRef<bool()> done) LISSOM_DB_LOCKED;
   bool PauseUntil(absl::Duration deadline,
                   absl::FunctionRef<bool()> called_off) LISSOM_DB_LOCKED;
+  // Is a thread in Await? Most of them wait for background work.
+  bool has_waiters() const {
+    return waiters_.load(std::memory_order_relaxed) > 0;
+  }
 
   // A checkpoint, a backup or an ingestion writes files between these calls.
   // Close waits for it, because it must remove them after an error. False: the
@@ -125,6 +129,7 @@ class DbState {
   Clock& clock_;
   std::weak_ptr<const void> owner_;
   std::atomic<bool> stopping_{false};
+  std::atomic<int> waiters_{0};  // Only a hint.
   DbMutex mu_;
   CondVar cv_;
   bool closing_ ABSL_GUARDED_BY(db_mutex) = false;

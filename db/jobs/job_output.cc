@@ -7,6 +7,7 @@
 #include "db/jobs/file_cleaner.h"
 #include "lissom/rate_limiter.h"
 #include "util/guarded.h"
+#include "util/memory/compression.h"
 
 namespace lissom {
 namespace {
@@ -71,12 +72,37 @@ OutputDeps JobOutput::LimitedOutputs(const TableSource& source,
                                      IoContext::Priority priority,
                                      std::function<bool()> cancelled) {
   OutputDeps deps = Outputs(source);
-  if (deps_.options.rate_limiter == nullptr) return deps;
+  if (deps_.options.rate_limiter == nullptr) {
+    deps.spare_thread = SpareThreadFor(priority);
+    return deps;
+  }
   deps.may_append = [this, priority,
                      cancelled = std::move(cancelled)](uint64_t bytes) {
     return MayAppend(bytes, priority, cancelled);
   };
   return deps;
+}
+
+// With two jobs, the threads for flushes and for compactions help each other.
+SpareThread JobOutput::SpareThreadFor(IoContext::Priority job) {
+  const int jobs = deps_.options.max_background_jobs;
+  const Executor::Priority priority =
+      jobs <= 2 && job == IoContext::Priority::kCompaction
+          ? Executor::Priority::kHigh
+          : Executor::Priority::kLow;
+  return {.is_wanted =
+              [this] {
+                return deps_.writes.throttle().active() ||
+                       deps_.state.has_waiters();
+              },
+          .run =
+              [this, priority](std::function<void()> task) {
+                deps_.options.executor->Schedule(priority,
+                                                 [task = std::move(task)] {
+                                                   task();
+                                                   FreeCompressionContexts();
+                                                 });
+              }};
 }
 
 absl::StatusOr<uint64_t> JobOutput::MayAppend(

@@ -28,7 +28,7 @@ class JobOutput {
   OutputDeps Outputs(const TableSource& source);
   // The same, but the rate limiter, if there is one, limits what is written
   // until cancelled(). From then on a compaction fails with kCancelled, and a
-  // flush has no limit.
+  // flush has no limit. Without a limiter, an idle thread may help the job.
   OutputDeps LimitedOutputs(const TableSource& source,
                             IoContext::Priority priority,
                             std::function<bool()> cancelled);
@@ -45,6 +45,7 @@ class JobOutput {
   void RemoveTables(const VersionEdit& edit);
 
  private:
+  SpareThread SpareThreadFor(IoContext::Priority job);
   void RemoveFilesOf(const TableMetadata& table);
   // A merge operator has failed in a flush or a compaction.
   void ReportMergeFailure(const absl::Status& failure,

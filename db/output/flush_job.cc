@@ -64,6 +64,7 @@ OutputOptions OptionsOfFlush(const FlushInput& input, size_t min_blob_size) {
   options.target_bytes = std::numeric_limits<uint64_t>::max();
   options.max_range_bytes = input.max_range_bytes;
   options.blobs.min_size = min_blob_size;
+  if (SplitsBlocks(input.options)) options.splitting = Splitting::kPreferred;
   options.priority = IoContext::Priority::kFlush;
   options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
   return options;

@@ -13,6 +13,7 @@
 #include "util/check.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 
@@ -27,6 +28,12 @@ Compression CompressionOf(const ColumnFamilyOptions& options, int level) {
   return wanted.automatic() && options.target_file_size_base < kLeastForFrames
              ? Compression::Zstd(wanted.level())
              : wanted;
+}
+
+bool SplitsBlocks(const ColumnFamilyOptions& options) {
+  return std::ranges::all_of(options.compression, &Compression::automatic) &&
+         options.compaction_filter_factory == nullptr &&
+         options.min_blob_size == 0;
 }
 
 OutputOptions OutputOptionsFor(const ColumnFamilyOptions& options, int level) {
@@ -76,17 +83,21 @@ TableOutput::TableOutput(const OutputDeps& deps, OutputOptions options)
   }
 }
 
+// Ends the current table if `user_key` should not be in it.
+[[gnu::always_inline]] inline absl::Status TableOutput::MoveOnTo(
+    std::string_view user_key) {
+  if (options_.range_deletes != nullptr) {
+    LISSOM_RETURN_IF_ERROR(PassRangeDeletes(user_key));
+  }
+  return ShouldCutBefore(user_key) ? FinishTable(user_key) : absl::OkStatus();
+}
+
 absl::Status TableOutput::Add(const InternalKeyView& key,
                               std::string_view value, bool may_cut) {
   uint64_t trailer = key.trailer;
   if (may_cut) {
     trailer = RaisedTrailer(key, options_.common_sequence);
-    if (options_.range_deletes != nullptr) {
-      LISSOM_RETURN_IF_ERROR(PassRangeDeletes(key.user_key));
-    }
-    if (ShouldCutBefore(key.user_key)) {
-      LISSOM_RETURN_IF_ERROR(FinishTable(key.user_key));
-    }
+    LISSOM_RETURN_IF_ERROR(MoveOnTo(key.user_key));
   }
   if (builder_ == nullptr) LISSOM_RETURN_IF_ERROR(StartTable());
   if (Expires(key.kind()) || IsApart(key.kind()) ||
@@ -97,6 +108,20 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
   bytes_until_measured_ -=
       std::ssize(key.user_key) + std::ssize(value) + int64_t{sizeof trailer};
   return builder_->Add({key.user_key, trailer}, value);
+}
+
+absl::Status TableOutput::AddCompressed(InternalIterator& input) {
+  InternalKeyView key = input.key();
+  key.trailer = RaisedTrailer(key, options_.common_sequence);
+  LISSOM_RETURN_IF_ERROR(MoveOnTo(key.user_key));
+  if (builder_ != nullptr && builder_->TakesCompressed()) {
+    LISSOM_SYNC_POINT("TableOutput:CopiesValue");
+    bytes_until_measured_ = 0;
+    return builder_->AddCompressed(key, input.compressed_value());
+  }
+  std::string_view value;
+  LISSOM_RETURN_IF_ERROR(input.LoadValue(&value));
+  return Add(key, value, /*may_cut=*/false);
 }
 
 [[gnu::noinline]] absl::Status TableOutput::AddUnusual(
@@ -151,7 +176,8 @@ absl::Status TableOutput::PassRangeDeletes(
 
 // Moves the cursor in the grandparents to `user_key`. Returns true if there is
 // a current table and it must end before this key.
-inline bool TableOutput::ShouldCutBefore(std::string_view user_key) {
+[[gnu::always_inline]] inline bool TableOutput::ShouldCutBefore(
+    std::string_view user_key) {
   const uint64_t passed_before = grandparent_bytes_;
   const Version::Level& grandparents = options_.grandparents;
   while (grandparent_ < grandparents.size() &&
@@ -221,22 +247,24 @@ TableOutput::StartBlobFile() {
   if (options_.fill_cache) {
     filler_ = std::make_shared<CacheFiller>(deps_.source.cache);
   }
-  builder_ = deps_.new_builder(
-      {.order = deps_.source.order,
-       .id = id_,
-       .block_size = options_.block_size,
-       .compression = options_.compression,
-       .filter_policy = options_.filter_policy,
-       .io = io(),
-       .smallest_limit = smallest_limit,
-       .family = deps_.source.family,
-       .family_name = deps_.source.family_name,
-       .filler = filler_.get(),
-       .prefix_extractor = options_.prefix_extractor,
-       .replaces = options_.replaces,
-       .is_bottommost = options_.is_bottommost,
-       .on_frame_check_failure = deps_.on_frame_check_failure},
-      std::move(path), std::move(file));
+  builder_ =
+      deps_.new_builder({.order = deps_.source.order,
+                         .id = id_,
+                         .block_size = options_.block_size,
+                         .compression = options_.compression,
+                         .filter_policy = options_.filter_policy,
+                         .io = io(),
+                         .smallest_limit = smallest_limit,
+                         .family = deps_.source.family,
+                         .family_name = deps_.source.family_name,
+                         .filler = filler_.get(),
+                         .prefix_extractor = options_.prefix_extractor,
+                         .replaces = options_.replaces,
+                         .is_bottommost = options_.is_bottommost,
+                         .on_frame_check_failure = deps_.on_frame_check_failure,
+                         .spare_thread = deps_.spare_thread,
+                         .splitting = options_.splitting},
+                        std::move(path), std::move(file));
   grandparent_bytes_ = 0;
   return absl::OkStatus();
 }
@@ -401,6 +429,12 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
     newer_trailer = key.trailer;
     switch (verdict) {
       case EntryFilter::Verdict::kKeep:
+        if (value.empty() && input.keeps_compressed && !key_has_output &&
+            it.compressed_value().size != 0) {
+          LISSOM_RETURN_IF_ERROR(output.AddCompressed(it));
+          key_has_output = true;
+          break;
+        }
         LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
         if (key_has_output) output.NoteOldVersion(key, value);
         if (NeedsOlder(key.kind())) {

@@ -72,6 +72,7 @@ struct OutputDeps {
   // kept. May be null.
   std::function<void(const absl::Status&)> on_merge_failure = nullptr;
   OnFrameCheckFailure on_frame_check_failure = nullptr;  // May be null.
+  SpareThread spare_thread = {};
   // Replaced by tests.
   std::function<std::unique_ptr<TableBuilder>(TableBuilderOptions, std::string,
                                               std::unique_ptr<WritableFile>)>
@@ -116,12 +117,16 @@ struct OutputOptions {
   BlobOutputOptions blobs = {};
   SequenceNumber common_sequence = 0;  // See raised_sequences.h. 0: none.
   bool is_bottommost = false;          // As in TableProperties.
+  Splitting splitting = Splitting::kNever;
 };
 
 // Returns the options for tables of `level`.
 OutputOptions OutputOptionsFor(const ColumnFamilyOptions& options, int level);
 // Returns the compression for tables of `level`.
 Compression CompressionOf(const ColumnFamilyOptions& options, int level);
+// Should tables have split blocks? Only if compactions can copy them: no level
+// asks for a certain compression, and nothing else needs the values.
+bool SplitsBlocks(const ColumnFamilyOptions& options);
 
 // The maximum size of all grandparents that a table overlaps, together.
 constexpr uint64_t MaxGrandparentBytes(uint64_t target_bytes) {
@@ -168,6 +173,9 @@ class TableOutput {
   // (blob_output.h). After an error the output must be destroyed.
   absl::Status Add(const InternalKeyView& key, std::string_view value,
                    bool may_cut);
+  // The same for the current entry of `input`, whose value is still compressed.
+  // Requires: no entry of its user key came before.
+  absl::Status AddCompressed(InternalIterator& input);
   // Say that a snapshot is why an entry of the current key was kept, or was not
   // filtered.
   void NoteOldVersion(const InternalKeyView& key, std::string_view value);
@@ -197,6 +205,7 @@ class TableOutput {
   }
 
  private:
+  absl::Status MoveOnTo(std::string_view user_key);
   absl::Status StartTable();
   absl::StatusOr<std::unique_ptr<WritableFile>> CreateFile(
       const std::string& path, uint64_t number, std::vector<uint64_t>& made);
@@ -249,6 +258,7 @@ struct PartInput {
   std::optional<std::string_view> end;
   std::function<bool()> cancelled;  // Called now and then. May be null.
   ValueRules rules = {};
+  bool keeps_compressed = false;  // As in the TableReadOptions of `entries`.
 };
 
 // Writes the entries that `filter` keeps to `output`, and finishes its tables.

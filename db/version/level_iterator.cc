@@ -89,6 +89,9 @@ class LevelIterator final : public InternalIterator {
   absl::Status LoadValue(std::string_view* value) override {
     return iterator_->LoadValue(value);
   }
+  CompressedValue compressed_value() const override {
+    return iterator_->compressed_value();
+  }
 
  private:
   void Close() {

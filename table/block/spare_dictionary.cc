@@ -1,7 +1,6 @@
 #include "table/block/spare_dictionary.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <new>
 
@@ -21,20 +20,6 @@ constexpr size_t kEmptyRunBytes = kEmptyRun.size() + 1;
 
 // Each byte of the copy takes a run, so it is compressed first.
 constexpr int kSpareLevel = 3;
-
-// Where the blocks of a zstd frame begin (RFC 8878, 3.1.1.1), or its end if it
-// is too short.
-size_t ZstdHeaderBytes(std::string_view frame) {
-  constexpr size_t kDescriptorAt = 4;
-  if (frame.size() <= kDescriptorAt) return frame.size();
-  const auto descriptor = static_cast<uint8_t>(frame[kDescriptorAt]);
-  const bool has_window = (descriptor & 0x20) == 0;
-  const std::array<size_t, 4> id_bytes = {0, 1, 2, 4};
-  const std::array<size_t, 4> size_bytes = {has_window ? 0u : 1u, 2, 4, 8};
-  return std::min(frame.size(), kDescriptorAt + 1 + (has_window ? 1 : 0) +
-                                    id_bytes[descriptor & 3] +
-                                    size_bytes[descriptor >> 6]);
-}
 
 }  // namespace
 

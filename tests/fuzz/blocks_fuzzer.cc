@@ -14,6 +14,7 @@
 #include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
 #include "table/frames/framed_block.h"
+#include "table/split_block.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/support/rows.h"
 #include "util/hash.h"
@@ -112,6 +113,14 @@ void CompressAndDecompress(std::string_view input, bool by_rows) {
           "a frame comes back");
 }
 
+void ReadAsSplitBlock(std::string_view input) {
+  const std::optional<SplitBlock> block = SplitBlock::Parse(input);
+  if (!block.has_value()) return;
+  std::string copy;
+  block->Encode(&copy);
+  Require(copy == input, "the copy of a split block is the same");
+}
+
 }  // namespace
 
 std::vector<std::string> Seeds() {
@@ -128,10 +137,13 @@ std::vector<std::string> Seeds() {
     builder.Finish(&raw);
     FramedBlockBuilder().Build(The<FrameEncoder>(), raw, &seeds.emplace_back());
   }
+  SplitBlock{{"key", PackTrailer(1, EntryKind::kPut)}, {5000, "value"}}.Encode(
+      &seeds.emplace_back());
   return seeds;
 }
 
 void Fuzz(std::string_view input) {
+  ReadAsSplitBlock(input);
   for (const bool flat : {true, false}) {
     is_flat = flat;
     ReadAsBlock(input);

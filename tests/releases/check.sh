@@ -120,6 +120,11 @@ is_refused rows-auto frames 0.3.0
 opens_whole main rows-auto rows.tsv
 opens_whole 0.3.0 rows-zstd:-1 rows.tsv
 
+# These values get split blocks, which need no new feature.
+records 1 500 20000 >split.tsv
+as main load split split.tsv --create >/dev/null
+opens_whole 0.4.0 split split.tsv
+
 # The features of 0.3.0. `load` ingests what comes after the first 16 MiB.
 records 1 2200 8000 >ingested.tsv
 records 1 300 2000 >blobs.tsv

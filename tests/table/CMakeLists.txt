@@ -15,3 +15,5 @@ lissom_test(table_format_test DEPS lissom::table)
 target_compile_definitions(table_table_format_test PRIVATE
   LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 lissom_test(table_dictionary_test DEPS lissom::table)
+lissom_test(compression_queue_test DEPS lissom::table THREADS)
+lissom_test(split_block_test DEPS lissom::table)

@@ -4,6 +4,7 @@
 #include <zstd.h>
 
 #include <algorithm>
+#include <array>
 #include <new>
 #include <utility>
 
@@ -98,6 +99,18 @@ bool IsOneFrame(std::string_view in) {
 }
 
 }  // namespace
+
+size_t ZstdHeaderBytes(std::string_view frame) {
+  constexpr size_t kDescriptorAt = 4;
+  if (frame.size() <= kDescriptorAt) return frame.size();
+  const auto descriptor = static_cast<uint8_t>(frame[kDescriptorAt]);
+  const bool has_window = (descriptor & 0x20) == 0;
+  const std::array<size_t, 4> id_bytes = {0, 1, 2, 4};
+  const std::array<size_t, 4> size_bytes = {has_window ? 0u : 1u, 2, 4, 8};
+  return std::min(frame.size(), kDescriptorAt + 1 + (has_window ? 1 : 0) +
+                                    id_bytes[descriptor & 3] +
+                                    size_bytes[descriptor >> 6]);
+}
 
 void FreeCompressionContexts() {
   Free(std::exchange(SlotOfThread<ZSTD_CCtx>().context, nullptr));

@@ -106,6 +106,10 @@ std::string TrainDictionary(int level, size_t max_bytes,
                             std::string_view content, std::string_view samples,
                             std::span<const size_t> sizes);
 
+// Where the blocks of a zstd frame begin (RFC 8878, 3.1.1.1), or its end if it
+// is too short.
+size_t ZstdHeaderBytes(std::string_view frame);
+
 // Frees the zstd contexts that this thread keeps between calls. The next call
 // makes a new one.
 void FreeCompressionContexts();

@@ -105,6 +105,7 @@ class RandomShortcuts : public ExpiryWorld {
   // The tree gets two or three levels below level 0.
   void Begin(bool is_deep) {
     options_.max_bytes_for_level_base = is_deep ? 24 << 10 : 48 << 10;
+    options_.max_subcompactions = random_.OneIn(2) ? 1 : 3;
     pasts_.clear();
     Open();
     ASSERT_NE(db_, nullptr);

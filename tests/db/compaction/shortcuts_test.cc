@@ -288,9 +288,14 @@ class ShortcutDb : public ExpiryWorld {
 };
 
 TEST_F(ShortcutDb, WritesLessAndKeepsWhatSnapshotsSee) {
-  uint64_t written[2] = {};
-  for (const int parts : {2, 1}) {  // With parts there are no shortcuts.
-    options_.max_subcompactions = parts;
+  uint64_t written[3] = {};
+  const int slowdown = options_.level0_slowdown_writes_trigger;
+  for (const int parts : {0, 1, 2}) {
+    options_.max_subcompactions = std::max(parts, 1);
+    // The first run is always near the slowdown, and so has no shortcuts.
+    options_.level0_slowdown_writes_trigger =
+        parts == 0 ? options_.level0_file_num_compaction_trigger : slowdown;
+    seen_->count = 0;
     Begin();
     for (int round = 0; round < 30; ++round) {
       const std::string before = Expected();
@@ -300,10 +305,11 @@ TEST_F(ShortcutDb, WritesLessAndKeepsWhatSnapshotsSee) {
       ASSERT_TRUE(IsRight()) << round;
       ASSERT_TRUE(snapshot == nullptr || Scan(snapshot.get()) == before);
     }
-    EXPECT_EQ(seen_->count > 0, parts == 1);
-    written[parts - 1] = CompactedBytes();
+    EXPECT_EQ(seen_->count > 0, parts > 0);
+    written[parts] = CompactedBytes();
   }
-  EXPECT_LT(written[0], written[1] * 9 / 10);
+  EXPECT_LT(written[1], written[0] * 9 / 10);
+  EXPECT_LT(written[2], written[0]);
 }
 
 TEST_F(ShortcutDb, SurvivesAPowerCutAfterEachOperation) {

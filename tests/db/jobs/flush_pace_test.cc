@@ -68,6 +68,11 @@ TEST_F(FlushPaceTest, LargeOnesAreCompressedLaterIfWritersWait) {
   EXPECT_EQ(UncompressedTables(), 0);
 }
 
+TEST_F(FlushPaceTest, ValuesThatCompactionsCopyAreAlwaysCompressed) {
+  Load(10'000);
+  EXPECT_EQ(UncompressedTables(), 0);
+}
+
 TEST_F(FlushPaceTest, ACompressionThatWasSetHolds) {
   options_.compression = {Compression::Auto()};
   Load(2000);
