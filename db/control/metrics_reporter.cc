@@ -67,8 +67,7 @@ Metrics MetricsReporter::GetMetrics(const Family* only) {
   AddTreeMetrics(trees, deps_.source, &metrics);
   AddReaderMetrics(deps_.snapshots, deps_.families.default_keyspace().reader(),
                    &metrics);
-  metrics.open_iterators +=
-      deps_.families.other_iterators().load(std::memory_order_relaxed);
+  metrics.open_iterators += deps_.families.other_iterators().Get();
   metrics.obsolete_bytes = deps_.versions.ObsoleteBytes();
   metrics.live_versions = deps_.versions.LiveVersions();
   metrics.min_log_number = deps_.versions.min_log_number();

@@ -135,6 +135,17 @@ void OpenTables::Forget(TablePlace& place) {
   if (place.owner) closed = Unlink(place);
 }
 
+void OpenTables::CloseIfWithoutDescriptor(TablePlace& place) {
+  Ref<const OpenTable> closed;
+  {
+    MutexLock lock(mu_);
+    if (!place.owner || place.owner->has_descriptor()) return;
+    closed = Unlink(place);
+  }
+  retired_.Add(std::move(closed));
+  retired_.Reclaim();
+}
+
 Ref<const OpenTable> OpenTables::TakeVictim(bool any) {
   // Go round twice, because the first round may only clear the bits.
   for (size_t left = 2 * shown_; left > 0; --left) {
@@ -143,7 +154,7 @@ Ref<const OpenTable> OpenTables::TakeVictim(bool any) {
     if (!any && !place.owner->has_descriptor()) continue;
     if (place.used.load(std::memory_order_relaxed)) {
       place.used.store(false, std::memory_order_relaxed);
-    } else if (place.owner->HasOneOwner()) {
+    } else if (!place.owner->IsPinned()) {
       return Unlink(place);
     }
   }

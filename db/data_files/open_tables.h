@@ -48,6 +48,7 @@
 #include "util/memory/block_cache.h"
 #include "util/threads/epoch.h"
 #include "util/threads/mutex.h"
+#include "util/threads/per_thread.h"
 #include "util/threads/ref_counted.h"
 
 namespace lissom {
@@ -59,8 +60,8 @@ struct OpenTableLimits {
   // of the limit is always left for open tables. Databases that share a cache
   // use together at most twice the limit.
   uint64_t bytes = std::numeric_limits<uint64_t>::max();
-  // No other process removes tables, so they may stay open without descriptors.
-  bool owns_files = false;
+  // May tables stay open without descriptors?
+  bool spares_descriptors = false;
 };
 
 // Relaxed: a thread changes a figure before it checks the limits, so it sees at
@@ -69,15 +70,16 @@ struct OpenTableFigures {
   std::atomic<uint64_t> opens{0};  // Tables opened so far.
   std::atomic<uint64_t> count{0};  // Tables that have or get a descriptor.
   std::atomic<uint64_t> bytes{0};  // The memory that they use.
+  std::atomic<uint64_t> bytes_with_descriptor{0};
 };
 
 // Counts one table in the figures, as long as it exists. Move-only.
 class TableSlot {
  public:
   TableSlot(std::shared_ptr<OpenTableFigures> figures, uint64_t bytes)
-      : figures_(std::move(figures)), bytes_(bytes) {
+      : figures_(std::move(figures)) {
     figures_->count.fetch_add(1, std::memory_order_relaxed);
-    figures_->bytes.fetch_add(bytes_, std::memory_order_relaxed);
+    SetBytes(bytes);
   }
   TableSlot(TableSlot&& other) noexcept = default;
   TableSlot& operator=(TableSlot&&) = delete;
@@ -90,12 +92,14 @@ class TableSlot {
   uint64_t bytes() const { return bytes_; }
   void SetBytes(uint64_t bytes) {
     figures_->bytes.fetch_add(bytes - bytes_, std::memory_order_relaxed);
+    if (has_descriptor_) figures_->bytes_with_descriptor += bytes - bytes_;
     bytes_ = bytes;
   }
   bool has_descriptor() const { return has_descriptor_; }
   void ForgoDescriptor() {
     if (!std::exchange(has_descriptor_, false)) return;
     figures_->count.fetch_sub(1, std::memory_order_relaxed);
+    figures_->bytes_with_descriptor -= bytes_;
   }
 
  private:
@@ -110,24 +114,41 @@ class OpenTable final : public RefCounted {
  public:
   OpenTable(TableSlot slot, CacheReservation share,
             std::unique_ptr<const TableReader> reader)
-      : slot_(std::move(slot)),
-        share_(std::move(share)),
-        reader_(std::move(reader)) {}
+      : OpenTable(std::make_shared<Parts>(Parts{
+            std::move(slot), std::move(share), std::move(reader), nullptr})) {}
   // An open blob file counts as a table, and has no reader.
   OpenTable(TableSlot slot, std::unique_ptr<RandomAccessFile> blob_file)
-      : slot_(std::move(slot)), blob_file_(std::move(blob_file)) {}
+      : OpenTable(std::make_shared<Parts>(
+            Parts{std::move(slot), {}, nullptr, std::move(blob_file)})) {}
 
-  const TableReader* reader() const { return reader_.get(); }
-  const RandomAccessFile* blob_file() const { return blob_file_.get(); }
-  uint64_t bytes() const { return slot_.bytes(); }
-  bool has_descriptor() const { return slot_.has_descriptor(); }
+  const TableReader* reader() const { return reader_; }
+  const RandomAccessFile* blob_file() const { return parts_->blob_file.get(); }
+  uint64_t bytes() const { return parts_->slot.bytes(); }
+  bool has_descriptor() const { return parts_->slot.has_descriptor(); }
+
+  // Returns this object or an equal one, whose count other threads seldom
+  // change.
+  Ref<const OpenTable> ForThread() const {
+    return copies_.Choose(
+        *this, [this] { return Ref<const OpenTable>(new OpenTable(parts_)); });
+  }
+  // A hint, for the owner at its place.
+  bool IsPinned() const { return !HasOneOwner() || copies_.AreInUse(); }
 
  private:
-  const TableSlot slot_;  // Destroyed last.
-  const CacheReservation share_ =
-      {};  // Reserves its memory in the block cache.
-  const std::unique_ptr<const TableReader> reader_;
-  const std::unique_ptr<RandomAccessFile> blob_file_;
+  struct Parts {
+    TableSlot slot;          // Destroyed last.
+    CacheReservation share;  // Reserves its memory in the block cache.
+    std::unique_ptr<const TableReader> reader;
+    std::unique_ptr<RandomAccessFile> blob_file;
+  };
+
+  explicit OpenTable(std::shared_ptr<const Parts> parts)
+      : parts_(std::move(parts)), reader_(parts_->reader.get()) {}
+
+  const std::shared_ptr<const Parts> parts_;
+  const TableReader* const reader_;
+  mutable ThreadCopies<OpenTable> copies_;
 };
 
 // Keeps a table open. Thread-compatible.
@@ -186,6 +207,9 @@ class OpenTables {
   uint64_t opens() const { return Get(figures_->opens); }
   uint64_t count() const { return Get(figures_->count); }
   uint64_t bytes() const { return Get(figures_->bytes); }
+  uint64_t bytes_with_descriptor() const {
+    return Get(figures_->bytes_with_descriptor);
+  }
   uint64_t metadata_bytes() const { return Get(metadata_bytes_); }
   const OpenTableLimits& limits() const { return limits_; }
 
@@ -199,7 +223,7 @@ class OpenTables {
   // Should a table that was open before keep no descriptor? Call it after
   // MakeRoom, which leaves one free for its reads.
   bool SparesDescriptors() const {
-    return limits_.owns_files && count() >= limits_.tables;
+    return limits_.spares_descriptors && count() >= limits_.tables;
   }
   // Puts `table` at `place`, where readers find it, if the limits allow that.
   // Requires: there is no table at `place`.
@@ -207,6 +231,8 @@ class OpenTables {
   // Removes the table at `place`, which is about to be destroyed. Requires: no
   // reader can use `place` any more.
   void Forget(TablePlace& place);
+  // Closes the table at `place` if it has no descriptor.
+  void CloseIfWithoutDescriptor(TablePlace& place);
 
   // Closes a quarter of the tables. Called when there are not enough
   // descriptors or not enough memory. False: no table could be closed.

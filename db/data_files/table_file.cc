@@ -164,22 +164,34 @@ absl::StatusOr<std::unique_ptr<TableReader>> OpenTableReader(
 TablePin TableFile::PinOpen() const {
   const EpochGuard guard;
   const OpenTable* table = place_.table.load(std::memory_order_acquire);
-  if (table != nullptr) place_.Touch();
-  return TablePin(Ref<const OpenTable>(table));
+  if (table == nullptr) return {};
+  place_.Touch();
+  // Copies for all threads take 5 KiB, which is much beside a small table.
+  constexpr uint64_t kMinBytesForCopies = uint64_t{256} << 10;
+  return TablePin(metadata_.size < kMinBytesForCopies
+                      ? Ref<const OpenTable>(table)
+                      : table->ForThread());
 }
 
 absl::StatusOr<TablePin> TableFile::Pin(const TableReadOptions& options) const {
   TablePin pin = PinOpen();
   if (pin.get() != nullptr) return pin;
-  return Open(options);
-}
-
-absl::StatusOr<TablePin> TableFile::Open(
-    const TableReadOptions& options) const {
   LISSOM_RETURN_IF_ERROR(CheckMayRead(options));
   // The file is read under the lock. Other threads that need the table must
   // wait for its tail anyway, and so it is read only once.
   MutexLock lock(mu_);
+  return Open(options);
+}
+
+absl::StatusOr<TablePin> TableFile::PinWithDescriptor() const {
+  MutexLock lock(mu_);
+  source_->open_tables->CloseIfWithoutDescriptor(place_);
+  was_open_ = false;
+  return Open({});
+}
+
+absl::StatusOr<TablePin> TableFile::Open(
+    const TableReadOptions& options) const {
   TablePin pin = PinOpen();
   if (pin.get() != nullptr) return pin;
   OpenTables& open_tables = *source_->open_tables;

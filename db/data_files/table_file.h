@@ -213,6 +213,9 @@ class TableFile {
   // allow that. Call this outside of any EpochGuard: the guard would keep the
   // tables open that are closed to make room.
   absl::StatusOr<TablePin> Pin(const TableReadOptions& options = {}) const;
+  // The same, but the table stays readable if another process removes it.
+  // Requires: OpenTables::LacksDescriptors is false.
+  absl::StatusOr<TablePin> PinWithDescriptor() const;
 
   // How many times iterators have skipped a tombstone of this table. The count
   // is only in memory. It stays when the table moves to another level.
@@ -244,7 +247,8 @@ class TableFile {
   }
 
  private:
-  absl::StatusOr<TablePin> Open(const TableReadOptions& options) const;
+  absl::StatusOr<TablePin> Open(const TableReadOptions& options) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   TablePin PinOpen() const;
 
   const std::shared_ptr<const TableSource> source_;

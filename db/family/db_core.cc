@@ -16,6 +16,28 @@ uint64_t NextNumber() {
   return last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
+absl::Status WasDroppedError(const Family& family) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("the column family ", Escape(family.name), " was dropped"));
+}
+
+std::unique_ptr<Iterator> NewIteratorOf(
+    DbCore& core, Reader& reader,
+    const std::shared_ptr<FamilyAccess::Core>& family,
+    const ReadOptions& options) {
+  // The iterator keeps both alive. The family is destroyed first.
+  struct Owners {
+    std::shared_ptr<DbCore> core;
+    std::shared_ptr<FamilyAccess::Core> family;  // Null: the default one.
+  };
+  const auto make = [&] {
+    return std::shared_ptr<Reader>(
+        std::make_shared<Owners>(Owners{core.shared_from_this(), family}),
+        &reader);
+  };
+  return reader.NewIterator(options, reader.selves().Get(make));
+}
+
 }  // namespace
 
 absl::Status ForeignFamilyError() {
@@ -45,32 +67,27 @@ absl::StatusOr<std::shared_ptr<Family>> DbCore::UseFamily(
   Family* const family = FamilyOf(handle);
   if (family == nullptr) return ForeignFamilyError();
   if (family->leaving.load(std::memory_order_acquire)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the column family ", Escape(family->name), " was dropped"));
+    return WasDroppedError(*family);
   }
   return std::static_pointer_cast<Family>(FamilyAccess::CoreOf(handle));
 }
 
+std::unique_ptr<Iterator> DbCore::NewIterator(const ReadOptions& options) {
+  return NewIteratorOf(*this, *reader_, nullptr, options);
+}
+
 std::unique_ptr<Iterator> DbCore::NewIterator(const ReadOptions& options,
                                               const ColumnFamily& handle) {
-  absl::StatusOr<std::shared_ptr<Family>> family = UseFamily(handle);
-  if (absl::IsFailedPrecondition(family.status()) &&
-      options.snapshot != nullptr) {
-    // It was dropped. The Reader knows whether the snapshot still has it.
-    family = std::static_pointer_cast<Family>(FamilyAccess::CoreOf(handle));
+  Family* const family = FamilyOf(handle);
+  if (family == nullptr) return NewErrorIterator(ForeignFamilyError());
+  if (family->id == 0) return NewIterator(options);
+  // The Reader knows whether a snapshot still has a family that was dropped.
+  if (options.snapshot == nullptr &&
+      family->leaving.load(std::memory_order_acquire)) {
+    return NewErrorIterator(WasDroppedError(*family));
   }
-  if (!family.ok()) return NewErrorIterator(family.status());
-  if ((*family)->id == 0) return NewIterator(options);
-  // The iterator keeps both alive. The family is destroyed first.
-  struct Owners {
-    std::shared_ptr<DbCore> core;
-    std::shared_ptr<Family> family;
-  };
-  Reader& reader = (*family)->reader();
-  auto owners =
-      std::make_shared<Owners>(Owners{shared_from_this(), *std::move(family)});
-  return reader.NewIterator(
-      options, std::shared_ptr<Reader>(std::move(owners), &reader));
+  return NewIteratorOf(*this, family->reader(), FamilyAccess::CoreOf(handle),
+                       options);
 }
 
 }  // namespace lissom

@@ -93,11 +93,7 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
 
   // Get, MultiGet, ... of lissom/db.h, for the default family.
   Reader& reader() const { return *reader_; }
-  std::unique_ptr<Iterator> NewIterator(const ReadOptions& options) {
-    // The iterator keeps this object alive, and with it the reader.
-    return reader_->NewIterator(
-        options, std::shared_ptr<Reader>(shared_from_this(), reader_));
-  }
+  std::unique_ptr<Iterator> NewIterator(const ReadOptions& options);
 
   // As in lissom/db.h.
   virtual absl::Status Close() = 0;

@@ -111,7 +111,7 @@ class FamilyRegistry {
   void CloseReaders() LISSOM_DB_LOCKED;
 
   // For ReaderDeps::iterator_count of the families but the default one.
-  std::atomic<uint64_t>& other_iterators() { return other_iterators_; }
+  SpreadCount& other_iterators() { return other_iterators_; }
 
   // All families, and dropped ones that are still used.
   FamilySet::Families InUse() const LISSOM_DB_UNLOCKED;
@@ -134,7 +134,7 @@ class FamilyRegistry {
   // call of NoteReplacedView.
   std::map<uint32_t, uint64_t> unreclaimed_ ABSL_GUARDED_BY(db_mutex);
   uint64_t replaced_views_ ABSL_GUARDED_BY(db_mutex) = 0;
-  std::atomic<uint64_t> other_iterators_{0};
+  SpreadCount other_iterators_;
 };
 
 }  // namespace lissom

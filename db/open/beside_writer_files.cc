@@ -145,8 +145,10 @@ void BesideWriterFiles::Forget() { frozen_.clear(); }
 std::shared_ptr<const RandomAccessFile> BesideWriterFiles::KeptTable(
     const std::string& path) const {
   MutexLock lock(mu_);
-  const auto found = kept_.find(path);
-  return found == kept_.end() ? nullptr : found->second.lock();
+  for (auto [kept, end] = kept_.equal_range(path); kept != end; ++kept) {
+    if (auto table = kept->second.lock()) return table;
+  }
+  return nullptr;
 }
 
 void BesideWriterFiles::NoteTable(
@@ -158,9 +160,8 @@ void BesideWriterFiles::NoteTable(
                   [](const auto& kept) { return kept.second.expired(); });
     max_kept_ = 2 * kept_.size();
   }
-  // A table that is kept open may be opened again for a moment, to check it.
-  std::weak_ptr<const RandomAccessFile>& kept = kept_[path];
-  if (kept.expired()) kept = table;
+  // A table that is kept open may also be open for a moment, for one read.
+  kept_.emplace(path, table);
 }
 
 std::shared_ptr<BesideWriterFiles> BesideWriterFiles::WithKeptTables(

@@ -73,7 +73,7 @@ class BesideWriterFiles final : public ReadOnlyFileSystem {
   bool notes_tables_ = true;
   std::vector<std::shared_ptr<const RandomAccessFile>> held_;
   mutable Mutex mu_;  // No other lock is taken under it.
-  std::map<std::string, std::weak_ptr<const RandomAccessFile>> kept_
+  std::multimap<std::string, std::weak_ptr<const RandomAccessFile>> kept_
       ABSL_GUARDED_BY(mu_);
   // At this size the closed tables are removed from kept_.
   size_t max_kept_ ABSL_GUARDED_BY(mu_) = 0;

@@ -108,7 +108,7 @@ class Opener {
         std::min<uint64_t>(2 * static_cast<uint64_t>(std::max(
                                    options_.max_background_jobs - 2, 0)),
                            limits.tables / 2);
-    limits.owns_files = true;
+    limits.spares_descriptors = true;
     --limits.tables;  // For the reads of tables without a descriptor.
     source_ = std::make_shared<const TableSource>(TableSource{
         .file_system = FilesForTables(options_, path_),

@@ -24,7 +24,7 @@ absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees) const {
             kept[i].pins[table->meta().number],
             PinOf(
                 *trees[i], DataFileOf(table->meta()),
-                [&table] { return table->Pin(); }, &may_open));
+                [&table] { return table->PinWithDescriptor(); }, &may_open));
       }
     }
   }
@@ -60,7 +60,7 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
   if (pin != nullptr) return pin;
   const TableSource& source = *tree.source;
   if (*may_open && static_cast<size_t>(ticket_.use_count()) <= max_tables_ &&
-      source.open_tables->bytes() <= max_bytes_ &&
+      source.open_tables->bytes_with_descriptor() <= max_bytes_ &&
       !source.open_tables->LacksDescriptors(1)) {
     absl::StatusOr<TablePin> opened = open();
     if (absl::IsUnavailable(opened.status())) return opened.status();

@@ -130,11 +130,12 @@ Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
   }
 }
 
-ReadPoint Reader::PointOf(const Snapshot* snapshot) const {
+absl::StatusOr<ReadPoint> Reader::PointOf(const Snapshot* snapshot) const {
   ReadView view(views_);
   ReadPoint point;
   point.sequence = Retake(snapshot, view, &point.time);
-  point.view = Ref<const View>(&*view);
+  if (IsGoneIn(*view)) return DroppedFamilyError();
+  point.view = (*view).ForThread();
   return point;
 }
 
@@ -416,24 +417,17 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
   // refreshed. It keeps its View, too, because the snapshot may be released
   // before the iterator. Compactions may then drop entries that only this View
   // still has.
-  std::function<absl::StatusOr<ReadPoint>()> refresh =
-      [this]() -> absl::StatusOr<ReadPoint> {
-    ReadPoint point = PointOf(nullptr);
-    if (IsGoneIn(*point.view)) return DroppedFamilyError();
-    return point;
+  std::function<absl::StatusOr<ReadPoint>()> refresh = [this] {
+    return PointOf(nullptr);
   };
   if (options.snapshot != nullptr) {
-    ReadPoint fixed = PointOf(options.snapshot);
-    if (IsGoneIn(*fixed.view)) {
-      return NewErrorIterator(DroppedFamilyError(), core);
-    }
-    refresh = [fixed = std::move(fixed)] { return fixed; };
+    absl::StatusOr<ReadPoint> fixed = PointOf(options.snapshot);
+    if (!fixed.ok()) return NewErrorIterator(fixed.status(), core);
+    refresh = [fixed = *std::move(fixed)] { return fixed; };
   }
   auto iterator = NewDbIterator(std::move(core), std::move(refresh), options);
-  iterators_.fetch_add(1, std::memory_order_relaxed);
-  if (deps_.iterator_count != nullptr) {
-    deps_.iterator_count->fetch_add(1, std::memory_order_relaxed);
-  }
+  iterators_.NoteBegin();
+  if (deps_.iterator_count != nullptr) deps_.iterator_count->NoteBegin();
   deps_.metrics.Add(Counter::kIteratorsCreated);
   return iterator;
 }
@@ -461,8 +455,7 @@ std::unique_ptr<const Snapshot> Reader::GetSnapshot() {
 absl::StatusOr<std::vector<uint64_t>> Reader::ApproximateSizes(
     std::span<const KeyRange> ranges) const {
   if (closed()) return ClosedError();
-  const ReadPoint point = PointOf(nullptr);
-  if (IsGoneIn(*point.view)) return DroppedFamilyError();
+  LISSOM_ASSIGN_OR_RETURN(const ReadPoint point, PointOf(nullptr));
   std::vector<uint64_t> sizes;
   sizes.reserve(ranges.size());
   for (const KeyRange& range : ranges) {
@@ -476,22 +469,23 @@ absl::StatusOr<std::vector<uint64_t>> Reader::ApproximateSizes(
 
 absl::Status Reader::VerifyTables(std::set<uint64_t>* gone) const {
   if (closed()) return ClosedError();
-  const Ref<const View> view = PointOf(nullptr).view;
+  const absl::StatusOr<ReadPoint> point = PointOf(nullptr);
+  if (!point.ok()) return absl::OkStatus();  // The family has no tables now.
   absl::Status status = lissom::VerifyTables(
-      *deps_.source, view->version(),
+      *deps_.source, point->view->version(),
       [this] { return closed() ? ClosedError() : absl::OkStatus(); }, gone);
   if (closed()) Settle(status);
   return status;
 }
 
 void Reader::DeleteAfterIterators() {
-  if (iterators_.load() > 0) purge_wanted_.store(true);
+  if (iterators_.Get() > 0) purge_wanted_.store(true);
 }
 
 void Reader::OnViewReleased(bool iterator_ends) {
-  if (iterator_ends) iterators_.fetch_sub(1);
+  if (iterator_ends) iterators_.NoteEnd();
   if (iterator_ends && deps_.iterator_count != nullptr) {
-    deps_.iterator_count->fetch_sub(1, std::memory_order_relaxed);
+    deps_.iterator_count->NoteEnd();
   }
   if (!purge_wanted_.load() || !purge_wanted_.exchange(false)) return;
   if (deps_.delete_obsolete_files) deps_.delete_obsolete_files();

@@ -43,6 +43,7 @@
 #include "db/read/view.h"
 #include "lissom/options.h"
 #include "lissom/pinned_value.h"
+#include "util/threads/per_thread.h"
 
 namespace lissom {
 
@@ -64,8 +65,8 @@ struct ReaderDeps {  // Everything that reads may touch.
   // Null: reads of keys that have merge operands fail.
   std::shared_ptr<const MergeOperator> merge_operator = nullptr;
   // The number of open iterators of several Readers. Outlives the iterators.
-  // May be null. Relaxed: only a count.
-  std::atomic<uint64_t>* iterator_count = nullptr;
+  // May be null.
+  SpreadCount* iterator_count = nullptr;
   // A filter may change the value under merge operands, and its sequence stays
   // the same. So the results of merges are not cached then.
   bool has_compaction_filter = false;
@@ -98,6 +99,9 @@ class Reader {
   // refers to.
   std::unique_ptr<Iterator> NewIterator(const ReadOptions& options,
                                         std::shared_ptr<Reader> self);
+  // A place for such pointers, so that threads need not share one count. Close
+  // and Drop empty it.
+  ThreadPointers<Reader>& selves() { return selves_; }
   std::unique_ptr<const Snapshot> GetSnapshot();
   absl::StatusOr<std::vector<uint64_t>> ApproximateSizes(
       std::span<const KeyRange> ranges) const;
@@ -121,7 +125,10 @@ class Reader {
   // comparator considers equal to `key` although its bytes differ.
   absl::Status CheckOrder(std::string_view key) const;
   bool closed() const { return !core_->mark.open(); }
-  void Close() { core_->mark.Close(); }
+  void Close() {
+    core_->mark.Close();
+    selves_.End();
+  }
   // Makes `view` the one that reads see. One thread at a time may call this.
   void Publish(Ref<const View> view);
   // The column family was dropped. Call this before an empty View is published,
@@ -130,6 +137,7 @@ class Reader {
   void Drop() {
     (deps_.shown != nullptr ? left_ : dropped_)
         .store(true, std::memory_order_release);
+    selves_.End();
   }
   // True: the result of a read is no answer. Never in a read-only database: its
   // snapshots keep the family, so each read finds out itself whether it fails.
@@ -141,9 +149,7 @@ class Reader {
   // calls delete_obsolete_files. If other iterators need files then, the owner
   // calls this function again.
   void DeleteAfterIterators();
-  uint64_t open_iterators() const {
-    return static_cast<uint64_t>(iterators_.load());
-  }
+  uint64_t open_iterators() const { return iterators_.Get(); }
 
  private:
   // With kExpiry a value in a blob file is not read.
@@ -203,8 +209,8 @@ class Reader {
   // Requires: `snapshot` is null or of this database.
   SequenceNumber Retake(const Snapshot* snapshot, ReadView& view,
                         ReadTime* time) const;
-  // The same for a reader that keeps its View.
-  ReadPoint PointOf(const Snapshot* snapshot) const;
+  // The same for a reader that keeps its View. Fails if the family is gone.
+  absl::StatusOr<ReadPoint> PointOf(const Snapshot* snapshot) const;
   // Replaces the error of a read by that of a closed database, because after
   // Close the error says nothing about the database. OK and kNotFound are
   // answers and stay. Requires: closed().
@@ -229,8 +235,9 @@ class Reader {
   // the owner calls DeleteAfterIterators and then open_iterators; the last
   // iterator subtracts itself and then looks at purge_wanted_. So one of them
   // sees the other.
-  std::atomic<int> iterators_{0};
+  SpreadCount iterators_;
   std::atomic<bool> purge_wanted_{false};
+  ThreadPointers<Reader> selves_;
 };
 
 }  // namespace lissom

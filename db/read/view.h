@@ -22,6 +22,7 @@
 #include "db/memtable/memtable.h"
 #include "db/version/version.h"
 #include "util/threads/epoch.h"
+#include "util/threads/per_thread.h"
 #include "util/threads/published.h"
 #include "util/threads/ref_counted.h"
 
@@ -50,10 +51,18 @@ class View final : public RefCounted {
     return folds_ != nullptr ? folds_.get() : shared;
   }
 
+  // Returns this View or an equal one, whose count other threads seldom change.
+  Ref<const View> ForThread() const {
+    return copies_.Choose(*this, [this] {
+      return MakeRef<const View>(memtables_, version_, folds_);
+    });
+  }
+
  private:
   const std::vector<Ref<const Memtable>> memtables_;
   const std::shared_ptr<const Version> version_;
   const std::shared_ptr<FoldCache> folds_;
+  mutable ThreadCopies<View> copies_;
 };
 
 using ViewHolder = Published<View>;

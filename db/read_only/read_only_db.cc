@@ -110,6 +110,7 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
       .order_of = [options, path](const VersionEdit::Family& family) {
         return OrderOfSavedFamily(options, path, family);
       }};
+  deps.limits.spares_descriptors = true;
   LISSOM_ASSIGN_OR_RETURN(ReadOnlyState state, LoadReadOnlyState(deps));
   Quietly([&] {
     options.info_log->Log(
@@ -304,7 +305,15 @@ void ReadOnlyDb::Show(const Ref<FollowerState>& next) {
 absl::Status ReadOnlyDb::Close() {
   reader_->Close();
   closing_.exchange(1);
-  ForEachHandle(*State()->families,
+  // Open readers may own this object, so they must be closed even without
+  // memory.
+  Ref<const ShownState> state;
+  Quietly([&] { state = State(); });
+  if (!state) {
+    MutexLock lock(catch_up_mu_);
+    state = shown_.owner();
+  }
+  ForEachHandle(*static_cast<const FollowerState&>(*state).families,
                 [](Family& family) { family.reader().Close(); });
   return absl::OkStatus();
 }

@@ -136,11 +136,11 @@ class LISSOM_EXPORT DB final {
   // operands, reads of keys that have merge operands return kInvalidArgument;
   // all others work.
   //
-  // A table that is open stays readable after the writer has removed it. This
-  // call opens up to 4,096 tables, fewer if max_open_files or the block cache
-  // is small. If the database has more, a table may be gone when it is first
-  // read: the read returns kUnavailable until you call CatchUp. VerifyChecksums
-  // skips tables that the writer has replaced.
+  // This call opens up to 4,096 tables, fewer if max_open_files or the block
+  // cache is small. They stay readable after the writer has removed them. If
+  // the database has more, one of those may be gone when it is read: the read
+  // returns kUnavailable until you call CatchUp. VerifyChecksums skips tables
+  // that the writer has replaced.
   static absl::StatusOr<std::unique_ptr<DB>> OpenReadOnly(
       const Options& options, const std::string& path);
 

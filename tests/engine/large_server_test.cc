@@ -145,5 +145,22 @@ TEST_F(LargeServerTest, ACommitWakesOnlyItsOwnWritersAndTheNextLeader) {
   EXPECT_LE(looks, 8 * kWriters);
 }
 
+TEST_F(LargeServerTest, AReadOnlyDatabaseOpensNoFileForACachedBlock) {
+  options_.target_file_size_base = 16 << 10;
+  options_.write_buffer_size = 8 << 20;
+  db_ = Create(options_);
+  PutKeys(*db_, 0, 200, std::string(16 << 10, 'v'));
+  Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
+  const auto faults = std::make_shared<FaultInjectionFileSystem>(disk_);
+  options_.file_system = faults;
+  options_.max_open_files = 64;
+  db_ = Must(DB::OpenReadOnly(options_, "/db"));
+  std::string value;
+  for (int round = 0; round < 5; ++round) {
+    if (round == 4) faults->Arm({.path_contains = ".sst", .error_number = EIO});
+    for (int i = 0; i < 200; ++i) Must(db_->Get({}, Key(i), &value));
+  }
+}
+
 }  // namespace
 }  // namespace lissom::large_server_test

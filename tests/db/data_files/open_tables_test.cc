@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "db/filename.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
 #include "tests/db/output/table_world.h"
@@ -93,7 +94,7 @@ TEST_F(OpenTablesTest, NoMoreAreOpenThanMayBe) {
 }
 
 TEST_F(OpenTablesTest, TablesBeyondTheDescriptorsStayOpenWithoutOne) {
-  MakeTables(60, {.tables = 10, .owns_files = true});
+  MakeTables(60, {.tables = 10, .spares_descriptors = true});
   for (int round = 0; round < 10; ++round) {
     for (size_t i = 0; i < tables_.size(); ++i) Use(i);
   }
@@ -109,7 +110,7 @@ TEST_F(OpenTablesTest, TheLimitOnMemoryClosesTablesWithoutADescriptor) {
   Use(0);
   const uint64_t limit = 100 * open_tables().bytes();
   tables_.clear();
-  MakeTables(200, {.tables = 4, .bytes = limit, .owns_files = true});
+  MakeTables(200, {.tables = 4, .bytes = limit, .spares_descriptors = true});
   for (int round = 0; round < 4; ++round) {
     for (size_t i = 0; i < tables_.size(); ++i) {
       Use(i);
@@ -353,6 +354,35 @@ TEST_F(OpenTablesTest, ReadersAreSafeWhileTablesAreClosed) {
   tables_.clear();
   open_tables().CloseSome();
   EXPECT_EQ(files_->open(), 0);
+}
+
+TEST_F(OpenTablesTest, ATableGetsItsDescriptorBackOnRequest) {
+  MakeTables(30, {.tables = 10, .spares_descriptors = true});
+  for (size_t i = 0; i < 90; ++i) Use(i % 30);
+  EXPECT_LT(open_tables().bytes_with_descriptor(), open_tables().bytes() / 2);
+  const TablePin pin = tables_[3]->PinWithDescriptor().value();
+  ASSERT_OK(files_->RemoveFile(
+      TableFileName(source_.directory, tables_[3]->meta().number), {}));
+  pin->EraseBlocks();
+  Read(3, *pin.get());
+}
+
+TEST_F(OpenTablesTest, ALargeTableIsOpenAsLongAsTheCopyOfAThreadIsPinned) {
+  MakeTables(30, {.tables = 4});
+  ColumnFamilyOptions plain;
+  plain.compression = {Compression::None()};
+  tables_[0] = std::make_shared<TableFile>(
+      std::make_shared<TableSource>(source_),
+      world_.Make({Put(Key(0), 1, std::string(300 << 10, 'v'))}, plain)
+          ->meta());
+  TablePin pin = Pin(0);
+  pin = Pin(0);  // The second user at a time gets a copy.
+  for (const bool is_pinned : {true, false}) {
+    for (size_t i = 1; i < tables_.size(); ++i) Use(i);
+    EXPECT_EQ(IsOpen(0), is_pinned);
+    pin = {};
+  }
+  EXPECT_EQ(files_->open(), 4);
 }
 
 }  // namespace

@@ -1,2 +1,3 @@
+lissom_test(db_core_test DEPS lissom::db)
 lissom_test(family_manager_test DEPS lissom::db_parts)
 lissom_test(keyspace_test DEPS lissom::family lissom::test_support)
