@@ -251,7 +251,7 @@ absl::Status DB::Write(const WriteOptions& options, const WriteBatch& batch) {
 
 absl::Status DB::WriteAndClear(const WriteOptions& options, WriteBatch& batch) {
   absl::Status status = Forward(*impl_, [&] {
-    return batch.ByteSize() < 4 * kReleasedBatchBytes ||
+    return batch.ByteSize() < kMinBytesToRelease ||
                    impl_->submitter() == nullptr
                ? impl_->Write(options, batch)
                : impl_->submitter()->WriteAndRelease(options, batch);

@@ -8,6 +8,7 @@
 #include "util/coding.h"
 #include "util/memory/mapping.h"
 #include "util/status_macros.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -285,6 +286,7 @@ struct ReleasingGroups {
     if (const auto passed = static_cast<size_t>(key.data() - kept);
         passed >= kReleasedBatchBytes) {
       all.AddAll();
+      LISSOM_SYNC_POINT("InsertBatch:ReleasesPages");
       DiscardPages(const_cast<char*>(std::exchange(kept, key.data())), passed);
     }
     current->Add(sequence, kind, key, value);

@@ -248,6 +248,7 @@ absl::Status InsertBatch(std::string_view bytes, SequenceNumber first,
 // The same, but gives the pages of `bytes` back to the system whenever it has
 // passed kReleasedBatchBytes of them. Requires: nothing reads them afterwards.
 inline constexpr size_t kReleasedBatchBytes = size_t{4} << 20;
+inline constexpr size_t kMinBytesToRelease = 4 * kReleasedBatchBytes;
 absl::Status InsertBatchAndRelease(std::string_view bytes, SequenceNumber first,
                                    MemtableOf memtable_of);
 // The same as the first one, while other threads call this for other batches

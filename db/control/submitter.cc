@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "db/batch/batch_format.h"
 #include "db/control/clock_step.h"
 #include "db/family/db_core.h"
@@ -175,6 +176,11 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
         terms->releases_batch && (request.features & kRangeDeletes) == 0;
     if (terms->check != nullptr) request.features |= kHasCheck;
   }
+  const absl::Cleanup tell = [&] {
+    if (terms == nullptr || terms->has_released_batch == nullptr) return;
+    *terms->has_released_batch =
+        request.has_released_batch && !expiring.has_value();
+  };
   return SubmitSpecial(options, batch, request, terms);
 }
 

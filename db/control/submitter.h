@@ -32,7 +32,8 @@ struct CommitTerms {
   const WriteCheck* check = nullptr;  // See WriteRequest. Null: none.
   bool holds_locks = false;           // Of all keys that it changes.
   absl::Duration lock_timeout = absl::InfiniteDuration();  // Otherwise.
-  bool releases_batch = false;  // If it can: see WriteRequest.
+  bool releases_batch = false;         // If it can: see WriteRequest.
+  bool* has_released_batch = nullptr;  // Gets whether it did. May be null.
 };
 
 // The padding keeps what transactions change away from plain writes.

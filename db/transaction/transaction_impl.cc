@@ -220,7 +220,7 @@ class TransactionImpl final : public Transaction {
       return expiry_.has_value() ? CommitInTime(options) : TryCommit(options);
     });
     if (status.ok() || !options_.read_latest) End();
-    return status;
+    return is_open_ && has_released_batch_ ? Fail(std::move(status)) : status;
   }
   absl::Status Rollback() override {
     absl::Status status = Guarded([this] { return CheckNotEnded(); });
@@ -288,6 +288,7 @@ class TransactionImpl final : public Transaction {
   // The oldest of SetSnapshot, if it is older than snapshot_. Otherwise null.
   std::shared_ptr<const Snapshot> older_snapshot_;
   WriteBatch batch_;
+  bool has_released_batch_ = false;  // A commit has begun to free its bytes.
   // The batch keeps the save points that were popped. So each of the others
   // notes how many the batch has below it.
   size_t batch_save_points_ = 0;
@@ -670,10 +671,14 @@ absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
       return CheckSince(checked, true, group);
     };
     const WriteCheck check = check_rest;
+    const bool is_large = batch_.ByteSize() >= kMinBytesToRelease;
+    if (is_large) index_.Clear();  // It has copies, and can be made again.
     status = submitter_->Commit(options, batch_,
                                 {.check = needs_check ? &check : nullptr,
                                  .holds_locks = takes_locks(),
-                                 .lock_timeout = options_.lock_timeout});
+                                 .lock_timeout = options_.lock_timeout,
+                                 .releases_batch = is_large,
+                                 .has_released_batch = &has_released_batch_});
   }
   if (absl::IsAborted(status)) return NoteConflict(std::move(status));
   if (status.ok()) submitter_->metrics().Add(Counter::kTransactionsCommitted);

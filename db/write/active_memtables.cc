@@ -71,6 +71,7 @@ absl::Status ActiveMemtables::Insert(const WriteRequest& request,
                                      SequenceNumber first) {
   if (request.drops != 0) return InsertIntoFamilies(request, first);
   if (request.releases_batch) [[unlikely]] {
+    request.has_released_batch = true;
     return InsertBatchAndRelease(request.batch, first,
                                  [this](uint32_t) { return memtable_.get(); });
   }
@@ -99,6 +100,7 @@ absl::Status ActiveMemtables::InsertIntoFamilies(const WriteRequest& request,
     return to->memtable.get();
   };
   if (request.releases_batch) {
+    request.has_released_batch = true;
     LISSOM_RETURN_IF_ERROR(
         InsertBatchAndRelease(request.batch, first, memtable_of));
   } else if (request.large_value.empty()) {

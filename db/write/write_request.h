@@ -50,6 +50,7 @@ struct WriteRequest {
   bool honours_locks = false;
   // Nothing reads the batch after its insert, which may free its pages.
   bool releases_batch = false;
+  mutable bool has_released_batch = false;  // Such an insert has begun.
   WaitLimit wait_limit = {};
   // If the batch changes other column families than the default one: what
   // drops() returned before it was checked that these families exist.

@@ -169,6 +169,8 @@ class LISSOM_EXPORT Transaction {
   // ends it if it fails, except with read_latest: then the transaction keeps
   // its changes and locks until a Commit succeeds or it is rolled back. Without
   // changes it writes nothing, and checks only the keys of GetForUpdate.
+  // Changes of 16 MiB or more are freed while they are applied, so they are
+  // not kept if memory runs out then.
   virtual absl::Status Commit(const WriteOptions& options) = 0;
   absl::Status Commit() { return Commit(WriteOptions()); }
   // Drops the changes, releases the locks, and ends the transaction.

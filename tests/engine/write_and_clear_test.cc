@@ -1,11 +1,14 @@
-// DB::WriteAndClear, which frees a large batch while it is inserted.
+// DB::WriteAndClear and commits, which free a large batch while it is inserted.
 #include <cstdint>
 #include <memory>
+#include <new>
 #include <string>
 #include <string_view>
 
 #include "gtest/gtest.h"
+#include "lissom/transaction.h"
 #include "tests/db/backup/db_on_disk.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::write_and_clear_test {
 namespace {
@@ -50,6 +53,49 @@ TEST_P(WriteAndClearTest, WritesAllAndReleasesWhatNothingReadsAgain) {
 INSTANTIATE_TEST_SUITE_P(, WriteAndClearTest,
                          testing::Values(Also::kNothing, Also::kFamily,
                                          Also::kRangeDelete));
+
+class LargeCommitTest : public testing::Test {
+ protected:
+  LargeCommitTest() {
+    for (int i = 0; i < 4000; ++i) {
+      Must(transaction_->Put(Key(i), content_[{"default", Key(i)}] =
+                                         std::string(5000, 'v') + Key(i)));
+    }
+    Must(transaction_->Get({}, Key(1), &value_));
+  }
+  ~LargeCommitTest() override { SyncPoints::ClearAll(); }
+
+  const std::unique_ptr<DB> db_ =
+      Create(OptionsOn(std::make_shared<MemoryFileSystem>()));
+  const std::unique_ptr<Transaction> transaction_ =
+      db_->BeginTransaction({.read_latest = true});
+  Content content_;
+  std::string value_;
+};
+
+TEST_F(LargeCommitTest, KeepsItsChangesIfItIsRefusedAndReleasesThemOtherwise) {
+  int releases = 0;
+  SyncPoints::Set("InsertBatch:ReleasesPages", [&] { ++releases; });
+  EXPECT_FALSE(transaction_->Commit({.sync = true, .disable_wal = true}).ok());
+  Must(transaction_->Get({}, Key(7), &value_));
+  EXPECT_TRUE(value_.ends_with(Key(7)));
+  Must(transaction_->Commit({}));
+  EXPECT_EQ(releases, 4);
+  EXPECT_TRUE(ContentOf(*db_) == content_);
+}
+
+TEST_F(LargeCommitTest, NeverUsesABatchThatWasReleasedInPart) {
+  int releases = 0;
+  SyncPoints::Set("InsertBatch:ReleasesPages", [&] {
+    if (++releases == 3) throw std::bad_alloc();
+  });
+  const absl::Status failure = transaction_->Commit({});
+  ASSERT_FALSE(failure.ok());
+  EXPECT_EQ(transaction_->Get({}, Key(7), &value_), failure);
+  EXPECT_EQ(transaction_->Commit({}), failure);
+  Must(transaction_->Rollback());
+  EXPECT_TRUE(ContentOf(*db_).empty());
+}
 
 }  // namespace
 }  // namespace lissom::write_and_clear_test
