@@ -19,6 +19,14 @@ namespace {
 
 constexpr size_t kFewFamilies = 16;
 
+absl::Status CheckMayReplace(FileSystem& files, const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,
+                          HasForeignOptionsFile(files, directory));
+  if (!is_foreign) return absl::OkStatus();
+  return absl::AlreadyExistsError(
+      "OPTIONS was not written by lissom, or is damaged; remove or rename it");
+}
+
 }  // namespace
 
 void OptionsFile::Start() {
@@ -45,15 +53,21 @@ void OptionsFile::Close() {
   Save(When::kAtClose);
 }
 
-absl::Status OptionsFile::SaveNow() {
+absl::Status OptionsFile::SaveFamily(absl::FunctionRef<Options()> alone) {
+  bool appends;
+  bool are_many;
   {
     MutexLock lock(deps_.mu);
     AwaitIdle();
     if (deps_.state.closing()) return ClosedError();
+    appends = has_grown_ = is_open_ && unsaved_ == 0;
+    are_many = deps_.families.others().size() > kFewFamilies;
     is_saving_ = true;
     unsaved_ = 0;
   }
-  absl::Status status = FinishSave();
+  absl::Status status = FinishSave([&] {
+    return appends ? Append(alone()) : Replace(/*stays_open=*/are_many);
+  });
   SetTimer();
   return status;
 }
@@ -62,7 +76,7 @@ void OptionsFile::Save(When when) {
   bool is_due;
   {
     MutexLock lock(deps_.mu);
-    if (is_saving_ || (unsaved_ == 0 && !has_failed_) ||
+    if (is_saving_ || (unsaved_ == 0 && !has_failed_ && !is_open_) ||
         (deps_.state.closing() && when != When::kAtClose)) {
       return;
     }
@@ -71,16 +85,14 @@ void OptionsFile::Save(When when) {
     is_saving_ = is_due;
     if (is_due) unsaved_ = 0;
   }
-  if (is_due) FinishSave().IgnoreError();  // It is in the log.
+  const auto replace = [this] { return Replace(/*stays_open=*/false); };
+  if (is_due) FinishSave(replace).IgnoreError();  // It is in the log.
   SetTimer();
 }
 
-absl::Status OptionsFile::FinishSave() {
-  absl::Status status = Guarded([this]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(Write(options_().ToText()));
-    return deps_.options.use_saved_options ? files_.SyncDirectory(deps_.path)
-                                           : absl::OkStatus();
-  });
+absl::Status OptionsFile::FinishSave(absl::FunctionRef<absl::Status()> write) {
+  absl::Status status = Guarded(write);
+  if (!status.ok()) file_.reset();
   Quietly([&] {
     if (status.ok()) return;
     deps_.options.info_log->Log(
@@ -89,6 +101,7 @@ absl::Status OptionsFile::FinishSave() {
   });
   MutexLock lock(deps_.mu);
   has_failed_ = !status.ok();
+  is_open_ = file_ != nullptr;
   is_saving_ = false;
   deps_.state.SignalAll();
   return status;
@@ -97,33 +110,55 @@ absl::Status OptionsFile::FinishSave() {
 void OptionsFile::SetTimer() {
   {
     MutexLock lock(deps_.mu);
-    if (unsaved_ == 0 || std::exchange(has_timer_, true)) return;
+    if ((unsaved_ == 0 && !is_open_) || std::exchange(has_timer_, true)) return;
   }
-  const auto end_timer = [this] {
-    MutexLock lock(deps_.mu);
-    has_timer_ = false;
-  };
   bool is_set = false;
   Quietly([&] {
     is_set = deps_.state.CallLater(absl::Seconds(1), Executor::Priority::kLow,
-                                   [this, end_timer] {
-                                     end_timer();
-                                     Save(When::kNow);
-                                   });
+                                   [this] { OnTimer(); });
   });
-  if (!is_set) end_timer();
+  if (is_set) return;
+  MutexLock lock(deps_.mu);
+  has_timer_ = false;
 }
 
-absl::Status OptionsFile::Write(const std::string& text) {
-  if (FileHas(OptionsFileBytes(text))) return absl::OkStatus();
-  LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,
-                          HasForeignOptionsFile(files_, deps_.path));
-  if (is_foreign) {
-    return absl::AlreadyExistsError(
-        "OPTIONS was not written by lissom, or is damaged; remove or rename "
-        "it");
+void OptionsFile::OnTimer() {
+  bool can_wait;
+  {
+    MutexLock lock(deps_.mu);
+    has_timer_ = false;
+    can_wait = std::exchange(has_grown_, false) && is_open_ && unsaved_ == 0;
   }
-  return WriteSavedText(files_, deps_.path, text);
+  can_wait ? SetTimer() : Save(When::kNow);
+}
+
+absl::Status OptionsFile::Append(const Options& alone) {
+  bool has_changed;  // A section has only what differs from the default family.
+  {
+    MutexLock lock(deps_.mu);
+    has_changed = unsaved_ != 0;
+  }
+  const std::string text = alone.ToText();
+  if (!has_changed &&
+      AddSavedSection(*file_, text.substr(text.find("\n["))).ok())
+    return absl::OkStatus();
+  return Replace(/*stays_open=*/false);
+}
+
+absl::Status OptionsFile::Replace(bool stays_open) {
+  if (const auto file = std::move(file_))
+    file->Close().IgnoreError();  // It is replaced.
+  const std::string text = options_().ToText();
+  if (!FileHas(OptionsFileBytes(text))) {
+    LISSOM_RETURN_IF_ERROR(CheckMayReplace(files_, deps_.path));
+    // A user's file system may be unable to rename an open file.
+    if (stays_open)
+      file_ = BeginSavedText(files_, deps_.path, text).value_or(nullptr);
+    if (file_ == nullptr)
+      LISSOM_RETURN_IF_ERROR(WriteSavedText(files_, deps_.path, text));
+  }
+  return deps_.options.use_saved_options ? files_.SyncDirectory(deps_.path)
+                                         : absl::OkStatus();
 }
 
 // Most opens have the same options as the one before, and need no sync.

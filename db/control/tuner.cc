@@ -80,18 +80,25 @@ absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
   };
   if (!deps_.options.use_saved_options) return create();
   LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
-  LISSOM_ASSIGN_OR_RETURN(ColumnFamilyOptions sized,
+  LISSOM_ASSIGN_OR_RETURN(const ColumnFamilyOptions sized,
                           SizedFamilyOptions(deps_.options, options, name));
   const std::string key(name);
-  LISSOM_ASSIGN_OR_RETURN(const bool must_save,
-                          Announce(key, std::move(sized)));
+  LISSOM_ASSIGN_OR_RETURN(const bool must_save, Announce(key, sized));
   const absl::Cleanup end = [&] {
     MutexLock lock(deps_.mu);
     announced_.erase(key);
     deps_.state.SignalAll();
   };
-  if (must_save) LISSOM_RETURN_IF_ERROR(file_.SaveNow());
-  return create();
+  if (!must_save) return create();
+  LISSOM_RETURN_IF_ERROR(file_.SaveFamily([&] {
+    Options alone = OptionsOfDatabase();
+    alone.column_families.emplace(key, sized);
+    return WithGivenSizes(std::move(alone));
+  }));
+  absl::StatusOr<ColumnFamily> family = family_manager_.Create(options, name);
+  // Another attempt must not append a second section of this name.
+  if (!family.ok()) NoteFamilies();
+  return family;
 }
 
 absl::StatusOr<bool> Tuner::Announce(const std::string& name,
@@ -186,12 +193,18 @@ void Tuner::Apply(const Family& family, Options options) {
   deps_.state.SignalAll();  // Writers may wait at a limit that is gone.
 }
 
-Options Tuner::GetOptions() {
+Options Tuner::OptionsOfDatabase() {
   Options options = given_.WithSizesOf(deps_.options);
   MutexLock lock(deps_.mu);
   ReadLimits(options);
   static_cast<ColumnFamilyOptions&>(options) =
       deps_.families.default_keyspace().current_options();
+  return options;
+}
+
+Options Tuner::GetOptions() {
+  Options options = OptionsOfDatabase();
+  MutexLock lock(deps_.mu);
   for (const std::shared_ptr<Family>& family : deps_.families.others()) {
     options.column_families.emplace(family->name,
                                     family->keyspace().current_options());
@@ -199,10 +212,7 @@ Options Tuner::GetOptions() {
   return options;
 }
 
-// Sizes that Open has derived stay unset, so that the text also suits another
-// machine.
 Options Tuner::OptionsToSave() {
-  const Options given = given_.Get();
   std::map<std::string, ColumnFamilyOptions> announced;
   {
     MutexLock lock(deps_.mu);
@@ -210,6 +220,13 @@ Options Tuner::OptionsToSave() {
   }
   Options options = GetOptions();
   options.column_families.merge(announced);
+  return WithGivenSizes(std::move(options));
+}
+
+// Sizes that Open has derived stay unset, so that the text also suits another
+// machine.
+Options Tuner::WithGivenSizes(Options options) const {
+  const Options given = given_.Get();
   const ColumnFamilyOptions sized = static_cast<ColumnFamilyOptions&>(options);
   options.memory_budget = given.memory_budget;
   options.max_open_files = given.max_open_files;

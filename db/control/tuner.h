@@ -56,6 +56,8 @@ class Tuner {
   void Close() { file_.Close(); }
 
  private:
+  Options OptionsOfDatabase();  // With those of only the default family.
+  Options WithGivenSizes(Options options) const;
   // Sets the current values of the DBOptions that can change.
   void ReadLimits(DBOptions& options) const LISSOM_DB_LOCKED;
   // Returns the current options of the family with the changes, if it may have

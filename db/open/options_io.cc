@@ -10,6 +10,7 @@
 #include "db/filename.h"
 #include "db/open/options_heading.h"
 #include "db/open/paths.h"
+#include "db/version/manifest.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/hash.h"
@@ -18,6 +19,15 @@
 
 namespace lissom {
 namespace {
+
+constexpr std::string_view kAdditionsLine =
+    "# New column families may follow.\n";
+constexpr std::string_view kAdditionEnd = "\n# Checksum of this family: ";
+
+std::string EndOfAddition(std::string_view section) {
+  return absl::StrCat(ToAbsl(kAdditionEnd),
+                      absl::Hex(Hash64(section), absl::kZeroPad16), "\n");
+}
 
 absl::Status DamagedOptionsError(
     const std::string& directory,
@@ -54,7 +64,9 @@ std::string_view ContentOfLine(std::string_view line) {
 
 // Returns the text that was saved, without the comments and empty lines that a
 // user has added to `body`, the file below its heading. Nullopt: it is damaged.
-std::optional<std::string> SavedTextIn(std::string_view body) {
+// The checksum also covers `last_line`, which follows `body`.
+std::optional<std::string> SavedTextIn(std::string_view body,
+                                       std::string_view last_line) {
   const std::string_view below_first = body.substr(body.find('\n') + 1);
   if (body.starts_with(ChecksumLine(below_first))) {
     return std::string(below_first);
@@ -72,39 +84,59 @@ std::optional<std::string> SavedTextIn(std::string_view body) {
     absl::StrAppend(&text, content.starts_with('[') ? "\n" : "",
                     ToAbsl(content), "\n");
   }
-  const bool is_whole = checksum_line.empty()
-                            ? text.find("min_blob_size ") != text.npos
-                            : checksum_line == ChecksumLine(text);
+  const bool is_whole =
+      checksum_line.empty()
+          ? text.find("min_blob_size ") != text.npos
+          : checksum_line == ChecksumLine(text + std::string(last_line));
   if (!is_whole) return std::nullopt;
   return text;
 }
 
-}  // namespace
-
-std::string OptionsFileBytes(std::string_view text) {
-  return absl::StrCat(kOptionsHeading, ChecksumLine(text), ToAbsl(text));
+// The same with the sections of its additions, as far as these are valid.
+std::optional<std::string> WholeTextIn(std::string_view body) {
+  const size_t found = body.find(kAdditionsLine);
+  if (found == body.npos) return SavedTextIn(body, "");
+  std::optional<std::string> text =
+      SavedTextIn(body.substr(0, found), kAdditionsLine);
+  body.remove_prefix(found + kAdditionsLine.size());
+  for (size_t end = 0;
+       text.has_value() && (end = body.find(kAdditionEnd)) != body.npos;) {
+    const std::string_view section = body.substr(0, end);
+    const std::string line = EndOfAddition(section);
+    if (!body.substr(end).starts_with(line)) break;
+    *text += section;
+    body.remove_prefix(end + line.size());
+  }
+  return text;
 }
 
-absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
-                            std::string_view text) {
+absl::Status AppendDurably(WritableFile& file, std::string_view bytes) {
+  LISSOM_RETURN_IF_ERROR(file.Append({&bytes, 1}, {}));
+  return file.Sync({});
+}
+
+absl::StatusOr<std::unique_ptr<WritableFile>> ReplaceOptionsFile(
+    FileSystem& files, const std::string& directory, std::string_view text,
+    bool stays_open) {
   const std::string temp = OptionsTempFileName(directory);
-  absl::Status status = Guarded([&]() -> absl::Status {
+  auto result = Guarded([&]() -> absl::StatusOr<std::unique_ptr<WritableFile>> {
     const std::string bytes = OptionsFileBytes(text);
-    const std::string_view piece = bytes;
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
+    LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
                             files.Create(temp, {}));
-    LISSOM_RETURN_IF_ERROR(file->Append({&piece, 1}, {}));
-    LISSOM_RETURN_IF_ERROR(file->Sync({}));
-    LISSOM_RETURN_IF_ERROR(file->Close());
-    return files.RenameFile(temp, OptionsFileName(directory), {});
+    LISSOM_RETURN_IF_ERROR(AppendDurably(*file, bytes));
+    if (!stays_open) LISSOM_RETURN_IF_ERROR(file->Close());
+    LISSOM_RETURN_IF_ERROR(
+        files.RenameFile(temp, OptionsFileName(directory), {}));
+    return file;
   });
   // If this fails, too, the next attempt or the next Open removes the file.
-  if (!status.ok()) files.RemoveFile(temp, {}).IgnoreError();
-  return status;
+  if (!result.ok()) files.RemoveFile(temp, {}).IgnoreError();
+  return result;
 }
 
-absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
-                                          const std::string& directory) {
+// Empty: there is no file.
+absl::StatusOr<std::string> ReadOptionsFile(FileSystem& files,
+                                            const std::string& directory) {
   constexpr uint64_t kMaxBytes = uint64_t{256} << 20;
   const std::string path = OptionsFileName(directory);
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
@@ -120,10 +152,62 @@ absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
                           file->Read(0, scratch.size(), scratch.data(), {}));
   if (bytes.empty()) return DamagedOptionsError(directory, "is empty");
+  return std::string(bytes);
+}
+
+// An addition is durable before its family is created. So the manifest tells
+// damage from one that was never synced.
+bool LacksFamily(FileSystem& files, const std::string& directory,
+                 std::string_view text) {
+  const absl::StatusOr<SavedOptions> saved = SavedOptions::Parse(text);
+  if (!saved.ok()) return true;
+  const absl::StatusOr<ManifestState> manifest = ReadManifest(files, directory);
+  // One with a single edit may be of a repair that has revived a dropped
+  // family.
+  if (!manifest.ok() || manifest->manifest_edits == 1) return false;
+  return std::ranges::any_of(manifest->families, [&](const auto& family) {
+    return family.id != 0 && !saved->Has(family.name);
+  });
+}
+
+}  // namespace
+
+std::string OptionsFileBytes(std::string_view text) {
+  return absl::StrCat(kOptionsHeading, ChecksumLine(text), ToAbsl(text));
+}
+
+absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
+                            std::string_view text) {
+  return ReplaceOptionsFile(files, directory, text, /*stays_open=*/false)
+      .status();
+}
+
+absl::StatusOr<std::unique_ptr<WritableFile>> BeginSavedText(
+    FileSystem& files, const std::string& directory, std::string_view text) {
+  return ReplaceOptionsFile(files, directory,
+                            std::string(text).append(kAdditionsLine),
+                            /*stays_open=*/true);
+}
+
+absl::Status AddSavedSection(WritableFile& file, std::string_view section) {
+  return AppendDurably(file, std::string(section) + EndOfAddition(section));
+}
+
+absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
+                                          const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const std::string all,
+                          ReadOptionsFile(files, directory));
+  if (all.empty()) return std::string();
+  const std::string_view bytes = all;
   const std::string_view heading = kOptionsHeading;
   if (!bytes.starts_with(heading)) return DamagedOptionsError(directory);
-  std::optional<std::string> text = SavedTextIn(bytes.substr(heading.size()));
+  std::optional<std::string> text = WholeTextIn(bytes.substr(heading.size()));
   if (!text.has_value()) return DamagedOptionsError(directory);
+  if (bytes.find(kAdditionsLine) == bytes.npos) return *std::move(text);
+  // A writer may have added the family meanwhile.
+  if (LacksFamily(files, directory, *text) &&
+      ReadOptionsFile(files, directory).value_or(all) == all)
+    return DamagedOptionsError(directory);
   return *std::move(text);
 }
 

@@ -60,6 +60,8 @@ absl::StatusOr<SavedOptions> SavedOptions::Parse(std::string_view text) {
     const size_t equals = line.find('=');
     if (const std::optional<std::string> family = FamilyOfSection(line)) {
       section = &saved.lines_[*family];
+      // An earlier section is of an earlier family with this name.
+      if (*family != kTopFamily) section->clear();
     } else if (equals != line.npos) {
       (*section)[std::string(WithoutBlanks(line.substr(0, equals)))] =
           WithoutBlanks(line.substr(equals + 1));

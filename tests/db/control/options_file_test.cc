@@ -31,7 +31,7 @@ class OptionsFileTest : public TunedDb {
     uint64_t bytes = 0;
     for (size_t i = first; i < memory_->operation_count(); ++i) {
       const MemoryOperation operation = memory_->operation(i);
-      if (operation.path == kTemp) bytes += operation.bytes.size();
+      if (operation.path.starts_with(kFile)) bytes += operation.bytes.size();
     }
     return bytes;
   }
@@ -175,6 +175,87 @@ TEST_F(OptionsFileTest, ChangingManyFamiliesWritesLittleForEach) {
   EXPECT_EQ(Saved().ttl, absl::Hours(1));
   ASSERT_OK(db_->Close());
   EXPECT_EQ(Saved().ttl, absl::Hours(2));
+}
+
+// Family n is called n, and its values expire after n hours.
+class AddedFamiliesTest : public OptionsFileTest {
+ protected:
+  AddedFamiliesTest() {
+    options_.use_saved_options = true;
+    Open();
+  }
+  void Create(int count) {
+    for (int i = 0; i < count; ++i) {
+      ColumnFamilyOptions its;
+      its.expire_after = absl::Hours(++created_);
+      ASSERT_OK(db_->CreateColumnFamily(its, std::to_string(created_)));
+      clock_->Advance(absl::Milliseconds(100));
+      RunTasks();
+    }
+  }
+  // Returns the result of opening it, and checks the families that it has.
+  absl::Status Check(const std::shared_ptr<MemoryFileSystem>& image) const {
+    Options options = options_;
+    options.file_system = image;
+    const auto db = DB::Open(options, "/db");
+    if (!db.ok()) return db.status();
+    const Options found = (*db)->GetOptions().value();
+    for (const auto& [name, its] : found.column_families) {
+      EXPECT_EQ(its.expire_after, absl::Hours(std::stoi(name)));
+    }
+    return absl::OkStatus();
+  }
+  bool HasAdditions() const {
+    return memory_->GetBytes(kFile)->find("of this family") !=
+           std::string::npos;
+  }
+
+  int created_ = 0;
+};
+
+TEST_F(AddedFamiliesTest, EachCostsItsOwnBytesUntilAPauseOrTheClose) {
+  Create(20);
+  const size_t before = memory_->operation_count();
+  Create(200);
+  EXPECT_LT(BytesSince(before), 200u * 300);
+  EXPECT_TRUE(HasAdditions());
+  for (int seconds = 0; seconds < 2; ++seconds) {
+    clock_->Advance(absl::Seconds(1));
+    RunTasks();
+  }
+  EXPECT_FALSE(HasAdditions());
+  Create(3);
+  EXPECT_TRUE(HasAdditions());
+  db_.reset();
+  EXPECT_FALSE(HasAdditions());
+  EXPECT_EQ(Saved().column_families.size(), 223u);
+}
+
+TEST_F(AddedFamiliesTest, NoPowerCutOrFailureLeavesAFamilyWithoutItsOptions) {
+  Create(17);
+  const size_t first = memory_->operation_count();
+  Create(3);
+  const uint64_t fault = files_->Arm(
+      {.op = FileOp::kSync, .path_contains = "OPTIONS", .error_number = EIO});
+  Create(3);
+  EXPECT_EQ(files_->hits(fault), 1u);
+  for (size_t i = first; i <= memory_->operation_count(); ++i) {
+    for (const CrashPolicy& cut :
+         {CrashPolicy::SyncedOnly(), CrashPolicy::Torn(i)}) {
+      ASSERT_OK(Check(memory_->CrashImage(i, cut))) << i;
+    }
+  }
+}
+
+TEST_F(AddedFamiliesTest, DamageIsNotTakenForATornEnd) {
+  Create(20);
+  const size_t size = memory_->GetBytes(kFile)->size();
+  for (size_t at = size - 700; at < size; at += 7) {
+    const auto image = memory_->CrashImageNow(CrashPolicy::Everything());
+    ASSERT_OK(at % 2 == 0 ? image->Truncate(kFile, at)
+                          : image->FlipBit(kFile, 8 * at));
+    EXPECT_TRUE(absl::IsDataLoss(Check(image))) << at;
+  }
 }
 
 }  // namespace
