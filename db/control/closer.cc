@@ -118,7 +118,8 @@ absl::Status Closer::CloseDurably() {
                  : absl::OkStatus();
     });
   }
-  const absl::Status closed = deps_.versions.Close();
+  const absl::Status closed = deps_.versions.Close(
+      /*last_edit_matters=*/!status.ok() || flushes_ || has_records_);
   if (flushed.ok()) return status.ok() ? closed : status;
   // If its edit has failed, `closed` is that error, too.
   Quietly([&] {
@@ -170,6 +171,7 @@ absl::Status Closer::CloseLogs() {
       LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
     }
     const auto visit = [&](const LogWriter& log) {
+      if (log.size() > kLogHeaderBytes) has_records_ = true;
       edit.logs_closed.push_back({.number = log.header().number,
                                   .length = log.size(),
                                   .chain_hash = log.chain_hash()});

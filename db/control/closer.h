@@ -48,8 +48,9 @@ class Closer {
   const DbDeps deps_;
   Tuner& tuner_;
   // Only the call that finishes the close uses these.
-  bool flushes_ = false;    // ShouldFlush has said so.
-  bool needs_logs_ = true;  // The next open will replay them.
+  bool flushes_ = false;      // ShouldFlush has said so.
+  bool needs_logs_ = true;    // The next open will replay them.
+  bool has_records_ = false;  // In a log that was closed.
   // Set when Close has ended.
   std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(db_mutex);
 };

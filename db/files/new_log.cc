@@ -8,14 +8,20 @@
 #include "util/status_macros.h"
 
 namespace lissom {
+namespace {
+
+// A log is about as large as its memtable, and smaller if the entries are
+// small.
+uint64_t ExpectedLogBytes(size_t write_buffer_size) {
+  return std::min<uint64_t>(write_buffer_size, uint64_t{64} << 20);
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
     const TableSource& source, VersionSet& versions,
     SequenceNumber last_sequence, size_t write_buffer_size,
     uint64_t abandoned) {
-  // A log is about as large as its memtable, and smaller if the entries are
-  // small.
-  constexpr uint64_t kMaxExpected = uint64_t{64} << 20;
   const LogHeader header{.kind = LogKind::kWal,
                          .number = versions.NewFileNumber(),
                          .id = versions.NewFileId(),
@@ -26,7 +32,7 @@ absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
   LISSOM_ASSIGN_OR_RETURN(
       std::unique_ptr<LogWriter> log,
       LogWriter::Create(files, path, header,
-                        std::min<uint64_t>(write_buffer_size, kMaxExpected)));
+                        ExpectedLogBytes(write_buffer_size)));
   absl::Status status = log->Sync();
   if (status.ok()) status = files.SyncDirectory(source.directory);
   if (status.ok()) return log;
@@ -35,6 +41,19 @@ absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
   // disk.
   files.RemoveFile(path, LogIoContext(LogKind::kWal)).IgnoreError();
   return status;
+}
+
+absl::StatusOr<std::unique_ptr<LogWriter>> CreateLogBeforeManifest(
+    const TableSource& source, const LogHeader& header,
+    size_t write_buffer_size) {
+  LISSOM_ASSIGN_OR_RETURN(
+      std::unique_ptr<LogWriter> log,
+      LogWriter::Create(*source.file_system,
+                        WalFileName(source.directory, header.number), header,
+                        0));
+  log->ExpectSize(ExpectedLogBytes(write_buffer_size));
+  LISSOM_RETURN_IF_ERROR(log->Sync());
+  return log;
 }
 
 absl::Status RegisterLog(VersionSet& versions, const LogWriter& log,

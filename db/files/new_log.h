@@ -21,11 +21,18 @@ absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
     SequenceNumber last_sequence, size_t write_buffer_size,
     uint64_t abandoned = 0);
 
+// Creates a WAL for a new manifest to name. Its header is durable, but its name
+// only with that of the manifest. It has reserved no space, so closing it needs
+// no sync while it is empty. After an error the caller removes the file.
+absl::StatusOr<std::unique_ptr<LogWriter>> CreateLogBeforeManifest(
+    const TableSource& source, const LogHeader& header,
+    size_t write_buffer_size);
+
 // Makes the manifest name `log`: from then on its absence is damage.
 absl::Status RegisterLog(VersionSet& versions, const LogWriter& log,
                          SequenceNumber last_sequence);
 
-// Does both.
+// Calls CreateLog and RegisterLog.
 absl::StatusOr<std::unique_ptr<LogWriter>> CreateRegisteredLog(
     const TableSource& source, VersionSet& versions,
     SequenceNumber last_sequence, size_t write_buffer_size,

@@ -124,9 +124,9 @@ class Replay {
     return JudgeMarks();
   }
 
-  // Open creates a manifest and then one log, and registers it before any other
-  // exists. Without that edit no missing log would show the loss of all later
-  // ones, and their tables would be removed.
+  // If its manifest names no log, Open creates one and registers it before any
+  // other exists. Without that edit no missing log would show the loss of all
+  // later ones, and their tables would be removed.
   absl::Status CheckMayBeUnregistered(uint64_t number) const {
     const ManifestState& manifest = input_.manifest;
     if (manifest.manifest_edits != 1 || !manifest.logs.empty() ||

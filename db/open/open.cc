@@ -69,9 +69,16 @@ class QuietLogger final : public Logger {
   const std::shared_ptr<Logger> base_;
 };
 
-// Recovery and VersionSet draw random file ids from the same seed. This makes
-// the ids differ.
+// Recovery, the first log and VersionSet draw random file ids from the same
+// seed. These make the ids differ.
 constexpr uint64_t kRecoveryIds = 0x7265636f76657279u;
+constexpr uint64_t kFirstLogId = 0x66697273746c6f67u;
+
+// A manifest with only its first edit may be of an open that has not ended.
+bool WasClosedCleanly(const ManifestState& manifest) {
+  return manifest.manifest_edits > 1 &&
+         manifest.logs.size() == manifest.closed_logs.size();
+}
 
 class Opener {
  public:
@@ -134,7 +141,7 @@ class Opener {
     absl::StatusOr<RecoveredState> state =
         Guarded([this] { return Prepare(); });
     if (!state.ok()) {
-      RemoveMadeTables();
+      RemoveMadeFiles();
       return std::move(state).status();
     }
     bool switched = false;
@@ -142,8 +149,9 @@ class Opener {
         Guarded([&] { return Install(*std::move(state), &switched); });
     if (switched) {
       made_tables_.clear();  // The manifest names them.
+      made_log_.clear();
     } else if (!status.ok()) {
-      RemoveMadeTables();
+      RemoveMadeFiles();
     }
     return status;
   }
@@ -417,7 +425,7 @@ class Opener {
 
   // A failed open leaves the database as it was. If a file cannot be removed,
   // the next successful open removes it.
-  void RemoveMadeTables() {
+  void RemoveMadeFiles() {
     for (const uint64_t number : made_tables_) {
       // The number may be that of a blob file instead.
       if (IsMissingFile(files().RemoveFile(TableFileName(path_, number), {}))) {
@@ -425,6 +433,8 @@ class Opener {
       }
     }
     made_tables_.clear();
+    if (made_log_.empty()) return;
+    files().RemoveFile(std::exchange(made_log_, ""), {}).IgnoreError();
   }
 
   absl::Status OpenInfoLogFile() {
@@ -474,6 +484,51 @@ class Opener {
     return absl::OkStatus();
   }
 
+  struct Session {
+    std::unique_ptr<VersionSet> versions;
+    std::unique_ptr<LogWriter> log;
+  };
+
+  // Writes the new manifest with `edit`, and creates the first log.
+  absl::StatusOr<Session> BeginSession(
+      const RecoveredState& state,
+      std::vector<std::shared_ptr<const TableSource>> families,
+      VersionEdit& edit, bool* switched) {
+    const ManifestState& manifest = state.manifest;
+    const SequenceNumber last = state.replay.last_seen;
+    const uint64_t abandoned =
+        options_.keep_wal_bytes == 0 ? 0 : last - state.replay.last_applied;
+    // Each session has other file ids, even with a fixed seed.
+    const uint64_t seed = options_.random_seed + manifest.next_file_number;
+    const LogHeader first = {.number = manifest.next_file_number + 1,
+                             .id = Random(seed ^ kFirstLogId).NextFileId(),
+                             .base_sequence = last};
+    Session session;
+    // If the log comes first, the manifest can name it at once, which saves two
+    // syncs. After a clean close, recovery ignores it if a crash follows.
+    if (abandoned == 0 && WasClosedCleanly(manifest)) {
+      made_log_ = WalFileName(path_, first.number);
+      LISSOM_ASSIGN_OR_RETURN(
+          session.log, CreateLogBeforeManifest(*source_, first,
+                                               *options_.write_buffer_size));
+      edit.logs_created.push_back({.number = first.number, .id = first.id});
+      edit.next_file_number = first.number + 1;
+    }
+    // With this switch of CURRENT the replayed logs are not needed any more. So
+    // the bytes of a torn log are never read again.
+    LISSOM_ASSIGN_OR_RETURN(session.versions,
+                            VersionSet::Create({.source = source_,
+                                                .families = std::move(families),
+                                                .random_seed = seed},
+                                               manifest, edit, switched));
+    if (session.log != nullptr) return session;
+    LISSOM_ASSIGN_OR_RETURN(
+        session.log,
+        CreateRegisteredLog(*source_, *session.versions, last,
+                            *options_.write_buffer_size, abandoned));
+    return session;
+  }
+
   // Makes the recovered state durable with a new manifest, and begins a log.
   // *switched: the new manifest may be valid, even if this fails.
   absl::Status Install(RecoveredState state, bool* switched) {
@@ -516,23 +571,10 @@ class Opener {
                           .source = source,
                           .has_operands = merged.contains(id)});
     }
-    // With this switch of CURRENT the replayed logs are not needed any more. So
-    // the bytes of a torn log are never read again.
     LISSOM_ASSIGN_OR_RETURN(
-        std::unique_ptr<VersionSet> versions,
-        VersionSet::Create(
-            {.source = source_,
-             .families = std::move(sources),
-             // Each session has other file ids, even with a fixed seed.
-             .random_seed =
-                 options_.random_seed + state.manifest.next_file_number},
-            state.manifest, edit, switched));
-    const uint64_t abandoned =
-        options_.keep_wal_bytes == 0 ? 0 : last - state.replay.last_applied;
-    LISSOM_ASSIGN_OR_RETURN(
-        std::unique_ptr<LogWriter> log,
-        CreateRegisteredLog(*source_, *versions, last,
-                            *options_.write_buffer_size, abandoned));
+        Session session,
+        BeginSession(state, std::move(sources), edit, switched));
+    auto& [versions, log] = session;
     std::vector<LogFile> kept_logs;
     std::vector<std::string> unremoved = RemoveObsolete(
         *versions, {state.manifest.tables, edit.added}, &kept_logs);
@@ -607,6 +649,7 @@ class Opener {
   std::shared_ptr<const TableSource> source_;
   DeferredLog deferred_log_;
   std::vector<uint64_t> made_tables_;  // Of the recovery, with blob files.
+  std::string made_log_;  // The path of one that no manifest names, or empty.
 };
 
 }  // namespace

@@ -124,6 +124,7 @@ struct VersionSet::Rep {
   // When the manifest is larger than this, a new one may be worth writing.
   uint64_t roll_bytes ABSL_GUARDED_BY(apply_mu) = 0;
   std::function<ExpiredTimes()> expired_times ABSL_GUARDED_BY(apply_mu);
+  bool last_edit_had_time ABSL_GUARDED_BY(apply_mu) = false;  // Of expiry.
   bool closed ABSL_GUARDED_BY(apply_mu) = false;
   absl::Status latched ABSL_GUARDED_BY(apply_mu);
 
@@ -399,6 +400,7 @@ VersionEdit VersionSet::Rep::SnapshotAfter(const Step& step) {
 
 absl::Status VersionSet::Rep::Write(Step& step) {
   const bool needs_proof = std::exchange(step.edit.needs_proof, false);
+  last_edit_had_time = step.edit.expired_time != 0;
   if (manifest->size() > roll_bytes) {
     const uint64_t fresh_bytes = SnapshotAfter(step).Encode().size();
     if (manifest->size() > 2 * fresh_bytes) return Roll(step);
@@ -518,13 +520,15 @@ absl::Status VersionSet::VerifyManifest() {
   return absl::OkStatus();
 }
 
-absl::Status VersionSet::Close() {
+absl::Status VersionSet::Close(bool last_edit_matters) {
   Rep& rep = *rep_;
   MutexLock lock(rep.apply_mu);
   if (rep.latched.ok() && !rep.closed) {
     const absl::Status status = Guarded([&] {
       rep.apply_mu.AssertHeld();
-      return rep.Close();
+      return last_edit_matters || rep.last_edit_had_time
+                 ? rep.Close()
+                 : rep.manifest->Close();
     });
     if (!status.ok()) rep.Latch(status);
   }

@@ -153,8 +153,9 @@ class VersionSet {
   void RecordExpiredTimesOf(std::function<ExpiredTimes()> now);
 
   // Syncs and closes the manifest. Returns the latched failure, if there is
-  // one. After this, Apply returns kCancelled.
-  absl::Status Close();
+  // one. After this, Apply returns kCancelled. Unless `last_edit_matters`,
+  // damage to that edit will pass for a torn tail, which saves a sync.
+  absl::Status Close(bool last_edit_matters = true);
 
  private:
   struct Rep;

@@ -71,6 +71,7 @@ struct LogWriter::Rep {
   // file longer.
   uint64_t allocated = 0;
   uint64_t expected_size = 0;  // 0: no space is reserved.
+  bool has_reserved = false;   // Or has tried to.
   FreeSpace free_space;
 
   // The collected records. The buffer and the vectors keep their capacity.
@@ -150,6 +151,7 @@ absl::Status LogWriter::Rep::WriteHeader() {
 
 // Reserves disk space for the bytes up to `end` and for later ones.
 [[gnu::noinline]] void LogWriter::Rep::AllocateFor(uint64_t end) {
+  has_reserved = true;
   uint64_t target =
       end + std::clamp(end, kMinAllocationStep,
                        std::max(expected_size / 4, kMinAllocationStep));
@@ -255,10 +257,10 @@ uint64_t LogWriter::Rep::Borrow(std::string_view own, std::string_view a,
 }
 
 absl::Status LogWriter::Rep::CloseFile() {
-  if (expected_size > 0) {
-    LISSOM_RETURN_IF_ERROR(file->TrimToSize(context));
+  if (has_reserved) LISSOM_RETURN_IF_ERROR(file->TrimToSize(context));
+  if (has_reserved || synced_size != size) {
+    LISSOM_RETURN_IF_ERROR(file->Sync(context));
   }
-  LISSOM_RETURN_IF_ERROR(file->Sync(context));
   if (synced_size != size) synced_size = size;  // Others may be reading it.
   LISSOM_RETURN_IF_ERROR(file->Close());
   file.reset();
@@ -286,6 +288,8 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogWriter::Create(
   }
   return std::unique_ptr<LogWriter>(new LogWriter(std::move(rep)));
 }
+
+void LogWriter::ExpectSize(uint64_t bytes) { rep_->expected_size = bytes; }
 
 void LogWriter::AllowMapping() { rep_->file->AllowMapping(); }
 

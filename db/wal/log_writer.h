@@ -34,6 +34,9 @@ class LogWriter {
       uint64_t expected_size);
   ~LogWriter();
 
+  // Sets `expected_size`, but reserves nothing before the next Write.
+  void ExpectSize(uint64_t bytes);
+
   // Frees disk space for a log that needs `bytes`. When they are free, it calls
   // `take`, which reserves them for the log. It returns the result of `take`,
   // or an error if it cannot free enough.
@@ -63,7 +66,7 @@ class LogWriter {
   // Makes everything written durable, but not the file's name.
   absl::Status Sync();
 
-  // Removes the reserved space after the records, then syncs and closes the
+  // Removes the reserved space after the records, makes all durable, closes the
   // file, and frees the buffer. If all records are durable already, other
   // threads may ask for the header and the sizes meanwhile.
   absl::Status Close();
