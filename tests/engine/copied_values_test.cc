@@ -125,6 +125,7 @@ TEST_F(CopiedValuesTest, ValuesThatNeedADictionaryKeepTheirFrames) {
 }
 
 TEST_F(CopiedValuesTest, DamageGetsNoNewChecksum) {
+  options_.target_file_size_base = 8 << 20;  // No table begins at the damage.
   MakeTwoTables();
   const std::string table = FilesWith(*disk_, ".sst").at(0);
   Must(disk_->FlipBit(table, Must(disk_->GetBytes(table)).size() / 2 * 8));
