@@ -62,6 +62,7 @@ struct OpenTableLimits {
   uint64_t bytes = std::numeric_limits<uint64_t>::max();
   // May tables stay open without descriptors?
   bool spares_descriptors = false;
+  bool others_remove_files = false;  // Another process is the writer.
 };
 
 // Relaxed: a thread changes a figure before it checks the limits, so it sees at
@@ -161,6 +162,7 @@ class TablePin {
   const RandomAccessFile* blob_file() const {
     return table_ ? table_->blob_file() : nullptr;
   }
+  bool has_descriptor() const { return table_ && table_->has_descriptor(); }
   const TableReader* operator->() const { return get(); }
 
  private:

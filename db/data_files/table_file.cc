@@ -183,11 +183,21 @@ absl::StatusOr<TablePin> TableFile::Pin(const TableReadOptions& options) const {
   return Open(options);
 }
 
-absl::StatusOr<TablePin> TableFile::PinWithDescriptor() const {
+absl::StatusOr<TablePin> TableFile::PinWithDescriptor(
+    const TableReadOptions& options) const {
   MutexLock lock(mu_);
   source_->open_tables->CloseIfWithoutDescriptor(place_);
   was_open_ = false;
-  return Open({});
+  return Open(options);
+}
+
+absl::StatusOr<TablePin> TableFile::PinForIterator(
+    const TableReadOptions& options) const {
+  if (TablePin pin = PinOpen(); pin.has_descriptor()) return pin;
+  const bool needs_descriptor =
+      source_->open_tables->limits().others_remove_files &&
+      CheckMayRead(options).ok();
+  return needs_descriptor ? PinWithDescriptor(options) : Pin(options);
 }
 
 absl::StatusOr<TablePin> TableFile::Open(

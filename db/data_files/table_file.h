@@ -213,9 +213,13 @@ class TableFile {
   // allow that. Call this outside of any EpochGuard: the guard would keep the
   // tables open that are closed to make room.
   absl::StatusOr<TablePin> Pin(const TableReadOptions& options = {}) const;
-  // The same, but the table stays readable if another process removes it.
-  // Requires: OpenTables::LacksDescriptors is false.
-  absl::StatusOr<TablePin> PinWithDescriptor() const;
+  // The same, but the table stays readable if another process removes it,
+  // unless OpenTables::LacksDescriptors.
+  absl::StatusOr<TablePin> PinWithDescriptor(
+      const TableReadOptions& options = {}) const;
+  // One of these two, so that no writer takes the table from an iterator.
+  absl::StatusOr<TablePin> PinForIterator(
+      const TableReadOptions& options) const;
 
   // How many times iterators have skipped a tombstone of this table. The count
   // is only in memory. It stays when the table moves to another level.

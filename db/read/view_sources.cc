@@ -116,7 +116,7 @@ std::unique_ptr<InternalIterator> NewViewIterator(
   }
   for (const auto& table : view.version().level(0)) {
     if (!bounds.MayHold(order, table->meta())) continue;
-    absl::StatusOr<TablePin> open = table->Pin(options);
+    absl::StatusOr<TablePin> open = table->PinForIterator(options);
     if (!open.ok()) {
       *status = std::move(open).status();
       return nullptr;

@@ -111,6 +111,7 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
         return OrderOfSavedFamily(options, path, family);
       }};
   deps.limits.spares_descriptors = true;
+  deps.limits.others_remove_files = true;
   LISSOM_ASSIGN_OR_RETURN(ReadOnlyState state, LoadReadOnlyState(deps));
   Quietly([&] {
     options.info_log->Log(

@@ -108,7 +108,7 @@ class LevelIterator final : public InternalIterator {
       return true;
     Close();
     if (index >= tables_.size()) return false;
-    absl::StatusOr<TablePin> table = tables_[index]->Pin(options_);
+    absl::StatusOr<TablePin> table = tables_[index]->PinForIterator(options_);
     if (!table.ok()) {
       open_error_ = std::move(table).status();
       return false;

@@ -162,5 +162,26 @@ TEST_F(LargeServerTest, AReadOnlyDatabaseOpensNoFileForACachedBlock) {
   }
 }
 
+TEST_F(LargeServerTest, AReadOnlyIteratorKeepsTheTableThatItIsIn) {
+  options_.target_file_size_base = 16 << 10;
+  options_.write_buffer_size = 8 << 20;
+  db_ = Create(options_);
+  PutKeys(*db_, 0, 400, std::string(5 << 10, 'v'));  // Four in a table.
+  Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
+  options_.max_open_files = 64;
+  db_ = Must(DB::OpenReadOnly(options_, "/db"));
+  std::string value;
+  for (int i = 0; i < 1200; ++i)
+    Must(db_->Get({.fill_cache = false}, Key(i % 400), &value));
+  const auto it = db_->NewIterator({});
+  it->Seek(Key(200));
+  ASSERT_TRUE(it->Valid());
+  for (const std::string& table : FilesWith(*disk_, ".sst"))
+    Must(disk_->RemoveFile(table, {}));
+  it->Next();
+  Must(it->status());
+  EXPECT_TRUE(it->Valid());
+}
+
 }  // namespace
 }  // namespace lissom::large_server_test
