@@ -76,9 +76,11 @@ std::optional<double> DiskSpace::LimitPressure() const {
 }
 
 void DiskSpace::RefillReserve(uint64_t log_bytes) {
-  const uint64_t usual = WantedReserve(log_bytes + write_buffer_size_);
   reserve_.Hold(WantedReserve(log_bytes));
-  // After a burst of writes, when there were many logs.
+  if (!disk_is_tight()) return TrimReserve(log_bytes);
+  // Space that it gives back may be gone when the next log needs it. So it
+  // shrinks only after a burst of writes, when there were many logs.
+  const uint64_t usual = WantedReserve(log_bytes + write_buffer_size_);
   if (reserve_.file_bytes() / 2 > usual) reserve_.Fit(usual);
 }
 

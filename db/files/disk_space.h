@@ -86,7 +86,7 @@ class DiskSpace {
     return DiskReserve::Wanted(log_bytes, table_bytes());
   }
   // Fills the reserve again after a flush, which may have borrowed from it, and
-  // makes it smaller if it was only needed for a burst of writes. Call it after
+  // makes it smaller if the remaining logs need much less. Call it after
   // the removal of the logs that the flush made obsolete: the reserve may need
   // their space. If there is too little space, the next write tries again.
   void RefillReserve(uint64_t log_bytes);

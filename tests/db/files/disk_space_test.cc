@@ -112,8 +112,19 @@ TEST_F(DiskSpaceTest, SpaceIsShortestWhenPutsWaitForTheLimit) {
   EXPECT_EQ(space.LeftForCompactions({.puts_wait = true}).shortage, 1);
 }
 
-TEST_F(DiskSpaceTest, TheReserveShrinksAfterABurst) {
+TEST_F(DiskSpaceTest, TheReserveShrinksWithTheLogs) {
   DiskSpace space = SpaceWithLimit(0);
+  space.RefillReserve(100 * kMiB);
+  space.RefillReserve(70 * kMiB);
+  EXPECT_EQ(reserve_.held(), space.WantedReserve(70 * kMiB));
+}
+
+TEST_F(DiskSpaceTest, OnATightDiskTheReserveShrinksOnlyAfterABurst) {
+  DiskSpace space = SpaceWithLimit(0);
+  reserve_.Hold(999 * kMiB);
+  space.MeasureFree();
+  ASSERT_TRUE(space.disk_is_tight());
+  reserve_.Fit(0);
   space.RefillReserve(100 * kMiB);
   EXPECT_GE(reserve_.held(), space.WantedReserve(100 * kMiB));
   space.RefillReserve(90 * kMiB);
