@@ -216,11 +216,10 @@ class TransactionImpl final : public Transaction {
   absl::Status SetSnapshot(
       const std::shared_ptr<const Snapshot>& snapshot) override;
   absl::Status Commit(const WriteOptions& options) override {
-    absl::Status status = Run([&] {
-      return expiry_.has_value() ? CommitInTime(options) : TryCommit(options);
-    });
-    if (status.ok() || !options_.read_latest) End();
-    return is_open_ && has_released_batch_ ? Fail(std::move(status)) : status;
+    return Finish(options, /*frees_changes=*/!options_.read_latest);
+  }
+  absl::Status CommitAndFree(const WriteOptions& options) override {
+    return Finish(options, /*frees_changes=*/true);
   }
   absl::Status Rollback() override {
     absl::Status status = Guarded([this] { return CheckNotEnded(); });
@@ -265,8 +264,9 @@ class TransactionImpl final : public Transaction {
                          std::unique_ptr<CheckedRange>& checked) const;
   absl::Status CheckSetSnapshot(const Family& family,
                                 const KeySpan& span) const;
-  absl::Status TryCommit(const WriteOptions& options);
-  absl::Status CommitInTime(const WriteOptions& options);
+  absl::Status Finish(const WriteOptions& options, bool frees_changes);
+  absl::Status TryCommit(const WriteOptions& options, bool frees_changes);
+  absl::Status CommitInTime(const WriteOptions& options, bool frees_changes);
   bool IsQuickToCheck() const;
   absl::Status CheckSince(SequenceNumber after, bool has_changes,
                           GroupChanges* group = nullptr) const;
@@ -642,17 +642,30 @@ bool TransactionImpl::IsQuickToCheck() const {
          core_->reader().LatestSequence() - ChecksAfter() <= kFewSequences;
 }
 
+absl::Status TransactionImpl::Finish(const WriteOptions& options,
+                                     bool frees_changes) {
+  absl::Status status = Run([&] {
+    return expiry_.has_value() ? CommitInTime(options, frees_changes)
+                               : TryCommit(options, frees_changes);
+  });
+  if (status.ok() || !options_.read_latest) End();
+  return is_open_ && has_released_batch_ ? Fail(std::move(status)) : status;
+}
+
 // The locks must not expire between the look at the clock and the write.
-absl::Status TransactionImpl::CommitInTime(const WriteOptions& options) {
+absl::Status TransactionImpl::CommitInTime(const WriteOptions& options,
+                                           bool frees_changes) {
   if (!locks_->CancelExpiry()) {
     return absl::DeadlineExceededError("the transaction has expired");
   }
-  absl::Status status = Guarded([&] { return TryCommit(options); });
+  absl::Status status =
+      Guarded([&] { return TryCommit(options, frees_changes); });
   if (!status.ok()) locks_->ExpireAt(*expiry_);
   return status;
 }
 
-absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
+absl::Status TransactionImpl::TryCommit(const WriteOptions& options,
+                                        bool frees_changes) {
   if (scans_ != nullptr) LISSOM_RETURN_IF_ERROR(scans_->failure);
   const bool has_changes = batch_.ByteSize() > kBatchHeaderBytes;
   const bool needs_check =
@@ -677,7 +690,7 @@ absl::Status TransactionImpl::TryCommit(const WriteOptions& options) {
                                 {.check = needs_check ? &check : nullptr,
                                  .holds_locks = takes_locks(),
                                  .lock_timeout = options_.lock_timeout,
-                                 .releases_batch = is_large,
+                                 .releases_batch = is_large && frees_changes,
                                  .has_released_batch = &has_released_batch_});
   }
   if (absl::IsAborted(status)) return NoteConflict(std::move(status));
@@ -695,6 +708,10 @@ void Transaction::MultiGet(const ReadOptions&, std::span<const ColumnFamily>,
                            std::span<absl::Status> statuses) {
   std::fill(statuses.begin(), statuses.end(),
             absl::UnimplementedError("this transaction has no MultiGet"));
+}
+
+absl::Status Transaction::CommitAndFree(const WriteOptions& options) {
+  return Commit(options);
 }
 
 absl::Status Transaction::PopSavePoint() {

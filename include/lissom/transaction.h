@@ -169,10 +169,12 @@ class LISSOM_EXPORT Transaction {
   // ends it if it fails, except with read_latest: then the transaction keeps
   // its changes and locks until a Commit succeeds or it is rolled back. Without
   // changes it writes nothing, and checks only the keys of GetForUpdate.
-  // Changes of 16 MiB or more are freed while they are applied, so they are
-  // not kept if memory runs out then.
   virtual absl::Status Commit(const WriteOptions& options) = 0;
   absl::Status Commit() { return Commit(WriteOptions()); }
+  // The same with less memory, for a transaction with read_latest: changes of
+  // 16 MiB or more are freed while they are applied, as they always are without
+  // read_latest. If memory runs out then, every later call but Rollback fails.
+  virtual absl::Status CommitAndFree(const WriteOptions& options);
   // Drops the changes, releases the locks, and ends the transaction.
   virtual absl::Status Rollback() = 0;
 

@@ -168,6 +168,13 @@ void Batch::RollbackToSavePoint() {
   PopSavePoint();
 }
 
+std::vector<size_t> Batch::SavePointOffsets() const {
+  std::vector<size_t> offsets;
+  offsets.reserve(save_points_.size());
+  for (const SavePoint& point : save_points_) offsets.push_back(point.size);
+  return offsets;
+}
+
 void Batch::PopSavePoint() {
   if (save_points_.empty()) throw Error("NotFound: there is no save point");
   save_points_.pop_back();

@@ -62,6 +62,7 @@ class Batch {
   // Both throw NotFound if there is no save point.
   void RollbackToSavePoint();
   void PopSavePoint();
+  std::vector<size_t> SavePointOffsets() const;  // Oldest first.
 
   // Returns the record at `offset`, and moves `offset` behind it. Its views are
   // valid until the next change. Throws Corruption if there is no record.

@@ -31,6 +31,7 @@ lissom::Transaction& rocksdb_transaction_t::Current() {
 
 void rocksdb_transaction_t::End() {
   current.reset();
+  lasting_failure = absl::OkStatus();
   batch.Clear();
   batch_version = batch.version();
 }
@@ -90,6 +91,43 @@ void Change(rocksdb_transaction_t& handle, const ColumnFamily& family,
   Check(ApplyTo(handle.Current(), family, record));
   handle.batch.Add(record);
   handle.batch_version = handle.batch.version();
+}
+
+// An open transaction refuses the argument; any other returns its failure.
+bool HasFailedForGood(Transaction& transaction) {
+  return !absl::IsInvalidArgument(transaction.SetSnapshot(nullptr));
+}
+
+ColumnFamily FamilyOf(const Record& record, rocksdb_t& database) {
+  const auto family = database.families.Find(record.family);
+  if (family == nullptr) {
+    Reject("the batch changes a column family that does not exist");
+  }
+  return family->handle;
+}
+
+// A commit has run out of memory after it has freed changes, but the program
+// may still read them. They need no locks any more, because they
+// cannot be committed.
+void RestoreChanges(rocksdb_transaction_t& handle) {
+  auto restored = handle.database->db->BeginTransaction(
+      {.concurrency = TransactionOptions::Concurrency::kOptimistic,
+       .read_latest = true});
+  if (restored == nullptr) throw std::bad_alloc();
+  size_t offset = Batch::kHeaderBytes;
+  const auto apply_up_to = [&](size_t end) {
+    while (offset < end) {
+      const Record record = handle.batch.Read(offset);
+      if (record.kind == Record::Kind::kLogData) continue;
+      Check(ApplyTo(*restored, FamilyOf(record, *handle.database), record));
+    }
+  };
+  for (const size_t save_point : handle.batch.SavePointOffsets()) {
+    apply_up_to(save_point);
+    Check(restored->SetSavePoint());
+  }
+  apply_up_to(handle.batch.bytes().size());
+  handle.current = std::move(restored);
 }
 
 bool ReadInTransaction(rocksdb_transaction_t& handle,
@@ -166,7 +204,12 @@ void TransactionCommit(rocksdb_transaction_t* handle) {
   const WriteOptions& options = handle->write_options;
   CheckNotExpired(*handle);
   CheckRoomFor(handle->batch, *handle->database);
-  const absl::Status status = handle->Current().Commit(options);
+  Check(handle->lasting_failure);
+  const absl::Status status = handle->Current().CommitAndFree(options);
+  if (absl::IsResourceExhausted(status) && HasFailedForGood(*handle->current)) {
+    handle->lasting_failure = status;
+    RestoreChanges(*handle);
+  }
   if (absl::IsDeadlineExceeded(status)) CheckNotExpired(*handle);
   Check(status);
   NoteDeletesOf(handle->batch, *handle->database);
@@ -216,11 +259,7 @@ void TransactionRebuildFromWritebatch(rocksdb_transaction_t* handle,
   const Batch batch = *given->batch;  // It may be the transaction's own.
   batch.ForEach([&](const Record& record) {
     if (record.kind == Record::Kind::kLogData) return;
-    const auto family = handle->database->families.Find(record.family);
-    if (family == nullptr) {
-      Reject("the batch changes a column family that does not exist");
-    }
-    Change(*handle, family->handle, record);
+    Change(*handle, FamilyOf(record, *handle->database), record);
   });
 }
 

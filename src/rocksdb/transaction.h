@@ -35,6 +35,7 @@ struct rocksdb_transaction_t {
   lissom::rocksdb_c::Mark mark;
 
   std::unique_ptr<lissom::Transaction> current;
+  absl::Status lasting_failure;  // Of a commit that cannot be repeated.
   lissom::rocksdb_c::Batch batch;
   lissom::rocksdb_c::BatchIndex index = lissom::rocksdb_c::BatchIndex(batch);
   // The version of `batch` after the last change that `current` has, too.

@@ -76,10 +76,23 @@ class LargeCommitTest : public testing::Test {
 TEST_F(LargeCommitTest, KeepsItsChangesIfItIsRefusedAndReleasesThemOtherwise) {
   int releases = 0;
   SyncPoints::Set("InsertBatch:ReleasesPages", [&] { ++releases; });
-  EXPECT_FALSE(transaction_->Commit({.sync = true, .disable_wal = true}).ok());
+  EXPECT_FALSE(
+      transaction_->CommitAndFree({.sync = true, .disable_wal = true}).ok());
   Must(transaction_->Get({}, Key(7), &value_));
   EXPECT_TRUE(value_.ends_with(Key(7)));
+  Must(transaction_->CommitAndFree({}));
+  EXPECT_EQ(releases, 4);
+  EXPECT_TRUE(ContentOf(*db_) == content_);
+}
+
+TEST_F(LargeCommitTest, CommitReleasesNothingThatItMustKeepAfterAFailure) {
+  int releases = 0;
+  SyncPoints::Set("InsertBatch:ReleasesPages", [&] { ++releases; });
   Must(transaction_->Commit({}));
+  EXPECT_EQ(releases, 0);
+  const auto plain = db_->BeginTransaction();
+  for (const auto& [key, value] : content_) Must(plain->Put(key.second, value));
+  Must(plain->Commit({}));
   EXPECT_EQ(releases, 4);
   EXPECT_TRUE(ContentOf(*db_) == content_);
 }
@@ -89,10 +102,10 @@ TEST_F(LargeCommitTest, NeverUsesABatchThatWasReleasedInPart) {
   SyncPoints::Set("InsertBatch:ReleasesPages", [&] {
     if (++releases == 3) throw std::bad_alloc();
   });
-  const absl::Status failure = transaction_->Commit({});
+  const absl::Status failure = transaction_->CommitAndFree({});
   ASSERT_FALSE(failure.ok());
   EXPECT_EQ(transaction_->Get({}, Key(7), &value_), failure);
-  EXPECT_EQ(transaction_->Commit({}), failure);
+  EXPECT_EQ(transaction_->CommitAndFree({}), failure);
   Must(transaction_->Rollback());
   EXPECT_TRUE(ContentOf(*db_).empty());
 }

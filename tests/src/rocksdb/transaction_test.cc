@@ -1,4 +1,5 @@
 // The C functions of transactions, as far as compare_test does not cover them.
+#include <new>
 #include <string>
 #include <thread>
 #include <utility>
@@ -7,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/src/rocksdb/c_fixture.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::transaction_test {
 namespace {
@@ -97,6 +99,41 @@ TEST_F(CTransactions, ASyncedCommitOfNothingSyncsEarlierWrites) {
     EXPECT_EQ(rocksdb_options_statistics_get_ticker_count(options_, kWalSyncs),
               sync);
   }
+}
+
+TEST_F(CTransactions, ALargeCommitWithoutMemoryKeepsChangesAndSavePoints) {
+  auto* const database =
+      rocksdb_optimistictransactiondb_open(options_, path_.c_str(), nullptr);
+  db_ = rocksdb_optimistictransactiondb_get_base_db(database);
+  const auto how = Owned(rocksdb_optimistictransaction_options_create(),
+                         rocksdb_optimistictransaction_options_destroy);
+  const auto t = Owned(
+      rocksdb_optimistictransaction_begin(database, write_, how.get(), nullptr),
+      rocksdb_transaction_destroy);
+  const std::string value(1 << 20, 'v');
+  for (char key = 'a'; key <= 't'; ++key) {
+    if (key == 'c') rocksdb_transaction_set_savepoint(t.get());
+    rocksdb_transaction_put(t.get(), &key, 1, value.data(), value.size(),
+                            nullptr);
+  }
+  const auto has = [&](char key) {
+    return value == ValueOf([&](size_t* size, char** error) {
+             return rocksdb_transaction_get(t.get(), read_, &key, 1, size,
+                                            error);
+           });
+  };
+  int releases = 0;
+  SyncPoints::Set("InsertBatch:ReleasesPages", [&] {
+    if (++releases == 3) throw std::bad_alloc();
+  });
+  const std::string failure = ErrorOf(rocksdb_transaction_commit, t.get());
+  SyncPoints::ClearAll();
+  ASSERT_NE(failure, "");
+  EXPECT_TRUE(has('b') && has('c') && has('t'));
+  EXPECT_EQ(ErrorOf(rocksdb_transaction_rollback_to_savepoint, t.get()), "");
+  EXPECT_TRUE(has('b') && !has('c'));
+  EXPECT_EQ(ErrorOf(rocksdb_transaction_commit, t.get()), failure);
+  EXPECT_EQ(Get("b"), "absent");
 }
 
 // The first read begins lissom's transaction, or sorts the changes.
