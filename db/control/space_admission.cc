@@ -49,7 +49,7 @@ absl::Status Level0Error(const absl::Status& cause) {
 
 }  // namespace
 
-absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
+absl::Status SpaceAdmission::AdmitPut(const WriteBatch* batch, uint64_t bytes,
                                       const WaitLimit& wait_limit,
                                       bool level0_is_full,
                                       DiskAllowance::Claim* claim) {
@@ -58,7 +58,7 @@ absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
       allowance_.Take(bytes) && deps_.reserve.held() >= ReserveWith(bytes);
   if (!level0_is_full && has_room && !IsOverLimit(bytes))
     return absl::OkStatus();
-  if (!HoldsPut(batch)) {
+  if (batch == nullptr || !HoldsPut(*batch)) {
     if (!has_room) AdmitDeletes(bytes, wait_limit);
     return absl::OkStatus();
   }
@@ -66,7 +66,7 @@ absl::Status SpaceAdmission::AdmitPut(const WriteBatch& batch, uint64_t bytes,
     LISSOM_RETURN_IF_ERROR(
         AdmitToDisk({.bytes = bytes, .claim = claim}, wait_limit));
   LISSOM_RETURN_IF_ERROR(WaitUnderLimit(bytes, wait_limit));
-  return level0_is_full ? WaitForLevel0(batch, wait_limit) : absl::OkStatus();
+  return level0_is_full ? WaitForLevel0(*batch, wait_limit) : absl::OkStatus();
 }
 
 void SpaceAdmission::AdmitDeletes(uint64_t bytes, WaitLimit wait_limit) {

@@ -33,11 +33,12 @@ class SpaceAdmission {
  public:
   explicit SpaceAdmission(const DbDeps& deps) : deps_(deps), allowance_(deps) {}
 
+  // `batch` is null if the write counts as one of deletes.
   // `bytes`: the size of the whole write. `level0_is_full`: that of some column
   // family may be. kResourceExhausted: waiting does not help. If the database
   // closes or refuses writes, this returns OK and leaves the error to the
   // queue. Requires: no lock is held.
-  absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
+  absl::Status AdmitPut(const WriteBatch* batch, uint64_t bytes,
                         const WaitLimit& wait_limit, bool level0_is_full,
                         DiskAllowance::Claim* claim);
   // The same for tables of `bytes` that these families are about to ingest.

@@ -47,7 +47,7 @@ class WriteController {
     return level0_is_full_.load(std::memory_order_relaxed);
   }
   // As in SpaceAdmission.
-  absl::Status AdmitPut(const WriteBatch& batch, uint64_t bytes,
+  absl::Status AdmitPut(const WriteBatch* batch, uint64_t bytes,
                         const WaitLimit& wait_limit,
                         DiskAllowance::Claim* claim = nullptr) {
     return admission_.AdmitPut(batch, bytes, wait_limit, level0_is_full(),

@@ -462,6 +462,11 @@ struct WriteOptions {
   // and nothing was written. A write also waits for keys that a transaction has
   // locked: for this time, or for 10 seconds if it is infinite.
   absl::Duration timeout = absl::InfiniteDuration();
+
+  // Accept the write like a delete when space is short, even if it has puts.
+  // This is for small writes on which a cleanup depends, such as tombstones of
+  // your own. Too many of them can use up the room that compactions need.
+  bool frees_space = false;
 };
 
 // The options of DB::Flush.
