@@ -132,13 +132,17 @@ void AddNoLink(const ClusterStatus& status, Alarms* alarms) {
 
 void AddRefusedWrites(const ClusterStatus& status, Alarms* alarms) {
   for (const auto& [server, report] : LiveReports(status)) {
-    if (!report.refuses_writes) continue;
+    if (!report.refuses_writes && !report.is_disk_full) continue;
     if (report.is_disk_full) {
       alarms->push_back(
           {.name = "disk_full",
            .server = server,
            .text = absl::StrCat("the disk of server ", server, " is full"),
-           .advice = "free some space there, or raise its --max-disk"});
+           .advice = absl::StrCat(
+               "free some space there, or raise its --max-disk",
+               report.refuses_writes
+                   ? ""
+                   : ". Or delete keys, or let another server join")});
     } else {
       alarms->push_back(
           {.name = "writes_refused",
@@ -165,6 +169,12 @@ void AddSlowServers(const ClusterStatus& status, Alarms* alarms) {
     constexpr char kOfDisk[] =
         "check the disk and what else uses it. If it stays so, stop the server "
         "and replace it";
+    // Its writes wait for compactions, and another alarm says why.
+    const ServerReport report = status.ReportOf(server);
+    if (health.slowness == Slowness::kDisk &&
+        (report.is_disk_full || report.data_percent >= kNearlyFullPercent)) {
+      continue;
+    }
     if (health.slowness == Slowness::kDiskHangs) {
       add("disk", "has not finished a write for 5 seconds", kOfDisk);
     } else if (health.slowness == Slowness::kDisk) {

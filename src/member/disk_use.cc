@@ -40,7 +40,8 @@ cluster::DiskUse DiskUseOf(const DiskBytes& bytes) {
 cluster::DiskUse MeasureDisk(const DB& db, const Options& options,
                              const std::string& directory) {
   const Metrics metrics = db.GetMetrics();
-  const uint64_t data = metrics.table_bytes + metrics.wal_file_bytes;
+  const uint64_t data =
+      metrics.table_bytes + metrics.blob_file_bytes + metrics.wal_file_bytes;
   DiskBytes bytes = {
       .data = data, .limit = options.max_space_bytes, .used = data};
   bytes.free = (options.file_system != nullptr ? options.file_system
@@ -51,7 +52,9 @@ cluster::DiskUse MeasureDisk(const DB& db, const Options& options,
   const std::filesystem::space_info space =
       std::filesystem::space(directory, error);
   if (!error) bytes.used = space.capacity - space.free;
-  return DiskUseOf(bytes);
+  cluster::DiskUse use = DiskUseOf(bytes);
+  use.free_bytes = *bytes.free;
+  return use;
 }
 
 }  // namespace lissom

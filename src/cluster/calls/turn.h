@@ -106,6 +106,10 @@ class Turn {
     }
     return MajorityCounts(partition(number), answering);
   }
+  bool IsDiskFull() const {
+    return !full.empty() && full.Contains(options.self);
+  }
+
   // Rule P1: while a backup is being made, the server deletes no records.
   bool IsPausedForBackup() const {
     return !map->backup.empty() && options.left_out != Rule::kP1;
@@ -178,6 +182,8 @@ class Turn {
   Time learned_time =
       -absl::InfiniteDuration();  // When knows_time became true.
   ServerSet slow;                 // They have said so; this server may be one.
+  ServerSet full;                 // Their disks are; see growth.h.
+  size_t stored_while_full = 0;   // Bytes, beyond what the disk has room for.
   Output* output = nullptr;       // Of the present step.
   bool retires = false;           // The server is about to stop.
   std::deque<Event> local;

@@ -186,7 +186,8 @@ void MapKeeper::Plan(Time now, const std::vector<ServerNumber>& down,
                     IsCaughtUp(partition, server);
            },
        .is_empty =
-           [this](ServerNumber server) { return empty_.contains(server); }});
+           [this](ServerNumber server) { return empty_.contains(server); },
+       .without_room = without_room_});
   if (!next.has_value()) return;
   const absl::Status status = consensus_.Propose(*next, now, output);
   LISSOM_DCHECK(status.ok());

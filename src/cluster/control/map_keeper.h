@@ -91,6 +91,11 @@ class MapKeeper {
   // happen: see MapConsensus::Withdraw. Does not allocate memory.
   void Withdraw(uint64_t request);
 
+  // See Reports.
+  void SetWithoutRoom(std::vector<ServerNumber> servers) {
+    without_room_ = std::move(servers);
+  }
+
   // Does the work that is due. Call it at NextTimer(), and soon after Request
   // and NoteOwnCaughtUp.
   // `down` are the servers that have sent no heartbeat for some seconds, or
@@ -132,6 +137,7 @@ class MapKeeper {
   uint64_t last_request_ = 0;
 
   std::map<ServerNumber, Time> down_since_;  // Includes unreachable servers.
+  std::vector<ServerNumber> without_room_;
   Time next_plan_ = -absl::InfiniteDuration();
 };
 

@@ -55,8 +55,9 @@ ServerReport ReportTable::Of(ServerNumber server, absl::Duration now) const {
   const auto it = rows_.find(server);
   if (it == rows_.end()) return {};
   const Row& row = it->second;
-  const bool counts =
-      row.newest.heartbeat > row.outdated || row.newest.report.refuses_writes;
+  const bool counts = row.newest.heartbeat > row.outdated ||
+                      row.newest.report.refuses_writes ||
+                      row.newest.report.is_disk_full;
   return counts && now - row.arrived <= HeartbeatTable::kSilence
              ? row.newest.report
              : ServerReport();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/control/disk_reports.h"
 #include "src/cluster/map/majority.h"
 #include "src/cluster/map/plan.h"
 
@@ -77,6 +78,7 @@ const Server* ChooseSpare(const Scaler::View& view, const Server* lost,
                           ? report.disk_percent < max_disk
                           : server.IsSpare() && lost != nullptr;
     if (fits && report.is_known && !report.refuses_writes &&
+        !report.is_disk_full &&
         (best == nullptr || rank(server) < rank(*best))) {
       best = &server;
     }
@@ -226,7 +228,10 @@ void Scaler::NoteFacts(const View& view, absl::Duration now) {
   }
   down_since_ = std::move(since);
 
-  if (!is_settled_) last_move_ = now;
+  // Copies that wait for room do not move.
+  if (!is_settled_ &&
+      (HasMoves(view.map) || FindWithoutRoom(view.reports).empty()))
+    last_move_ = now;
   high_load_.Note(is_settled_ && SharedLoad(view) > options_.up_load, now);
   low_load_.Note(is_settled_ && MayRelease(view), now);
   too_few_servers_.Note(lacks_servers_, now);
@@ -246,7 +251,7 @@ bool Scaler::MayRelease(const View& view) const {
     if (!server.KeepsData()) continue;
     const ServerReport report = ReportOf(view, server);
     const double disk = report.disk_percent + report.data_percent * growth;
-    if (!report.is_known || report.refuses_writes ||
+    if (!report.is_known || report.refuses_writes || report.is_disk_full ||
         (&server != spare && disk > options_.up_disk - kScalingMargin)) {
       return false;
     }
@@ -320,7 +325,8 @@ std::string Scaler::WhyGrow(const View& view, absl::Duration now) const {
   if (now - last_move_ < options_.up_after) return "";
   for (const Server& server : view.map.servers) {
     const int disk = ReportOf(view, server).disk_percent;
-    if (server.KeepsData() && disk >= options_.up_disk) {
+    if (server.KeepsData() &&
+        (disk >= options_.up_disk || ReportOf(view, server).is_disk_full)) {
       return absl::StrCat("the disk of server ", server.number, " is ", disk,
                           " % full");
     }

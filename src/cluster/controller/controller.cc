@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/logger.h"
+#include "src/cluster/control/disk_reports.h"
 #include "src/cluster/controller/node_place.h"
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/store/stored_map.h"
@@ -246,6 +247,7 @@ absl::Status Controller::StartWorkers() {
   const std::shared_ptr<const Map> map = this->map();
   const ServerNumber self = this->self();
   health_.Adopt(map, self);
+  room_.WriteTrial().IgnoreError();  // The workers meet the same error.
   LISSOM_RETURN_IF_ERROR(parts_.workers.StartWorkers(map, self));
   has_workers_ = true;
   backups_.Adopt(map);
@@ -294,6 +296,7 @@ absl::Status Controller::UpdateMap() {
     MutexLock lock(mu_);
     LISSOM_RETURN_IF_ERROR(standing_->NoteFailure(std::move(status)));
   }
+  updates_.SetWithoutRoom(without_room_);
   return updates_.Run(down, unreachable);
 }
 
@@ -309,7 +312,9 @@ void Controller::RunSweeps() {
   sweeps_.Step({.map = *now,
                 .down = down,
                 .now = options_.clock->Monotonic(),
-                .refused_writes = down.empty() ? "" : DescribeRefusedWrites()},
+                .refused_writes =
+                    down.empty() ? "" : DescribeRefusedWrites(*now, Reports()),
+                .lacks_room = !without_room_.empty()},
                self(), *transport_);
 }
 
@@ -324,13 +329,18 @@ void Controller::Scale() {
 // heartbeat.
 absl::Status Controller::Heartbeat() {
   const absl::Duration now = parts_.heartbeat_clock->Monotonic();
-  if (now < next_heartbeat_) return heartbeat_write_;
+  // Leaders must learn of a full disk before they have begun many writes.
+  const std::vector<ServerNumber> full = room_.FullServers(self()).all();
+  if (std::exchange(told_full_, full) == full && now < next_heartbeat_) {
+    return heartbeat_write_;
+  }
   // The process was paused, and the others may have dropped messages to it.
   if (now - next_heartbeat_ > absl::Seconds(1)) vitals_.Doubt();
   next_heartbeat_ = now + options_.heartbeat_interval;
-  vitals_.Sample(options_.clock->Monotonic(), options_.measure_disk == nullptr
-                                                  ? DiskUse()
-                                                  : options_.measure_disk());
+  if (room_.Check(now)) vitals_.Doubt();  // It has missed writes.
+  NoteFullOthers();
+  vitals_.Sample(options_.clock->Monotonic(), room_.Measure());
+  without_room_ = FindWithoutRoom(Reports());
   vitals_.HasCaughtUp();  // It stays true, even if a new check begins.
   heartbeat_write_ = absl::OkStatus();
   HeartbeatTable::Heartbeat heartbeat;
@@ -355,7 +365,9 @@ absl::Status Controller::Heartbeat() {
 absl::Status Controller::StoreAndSend(
     const HeartbeatTable::Heartbeat& heartbeat) {
   heartbeat_write_ = Timed([&] {
-    return db_.Put({.sync = true}, Standing::kHeartbeatsKey, heartbeat.stored);
+    WriteBatch batch;
+    batch.Put(Standing::kHeartbeatsKey, heartbeat.stored);
+    return room_.Write(batch, /*sync=*/true);
   });
   vitals_.NoteWrite(heartbeat_write_);
   if (IsDiskFull(heartbeat_write_)) {
@@ -462,6 +474,7 @@ std::vector<ServerNumber> Controller::UnheardServers() const {
 // A server that is alone has nothing to check, also before its first turn.
 ServerReport Controller::OwnReport(const Map& map) const {
   ServerReport report = vitals_.Report();
+  if (room_.is_full()) report.is_disk_full = true;
   if (map.servers.size() == 1) report.partitions_to_repair = 0;
   return report;
 }
@@ -481,18 +494,18 @@ std::vector<ServerReport> Controller::Reports() const {
   return reports;
 }
 
-std::string Controller::DescribeRefusedWrites() const {
-  const std::vector<ServerReport> reports = Reports();
-  for (ServerNumber server = 1; server <= reports.size(); ++server) {
-    const ServerReport& report = reports[server - 1];
-    if (!report.refuses_writes || map()->Find(server) == nullptr) continue;
-    return report.is_disk_full
-               ? absl::StrCat("the disk of server ", server,
-                              " is full: free some space there")
-               : absl::StrCat("the database of server ", server,
-                              " refuses writes: its log names the cause");
+void Controller::NoteFullOthers() {
+  MutexLock lock(mu_);
+  if (standing_->map() == nullptr) return;
+  const absl::Duration now = options_.clock->Monotonic();
+  ServerSet full;
+  for (const Server& server : standing_->map()->servers) {
+    if (server.number != standing_->self() &&
+        reports_.Of(server.number, now).is_disk_full) {
+      full.Insert(server.number);
+    }
   }
-  return "";
+  if (room_.SetFullOthers(std::move(full))) parts_.wake();
 }
 
 std::vector<ServerNumber> Controller::LevelHeldBackBy() const {
@@ -585,6 +598,7 @@ bool Controller::IsControlMessage(const Body& body) {
 void Controller::Receive(ServerNumber from, Body body) {
   if (const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body)) {
     TakeHeartbeats(from, *heartbeats);
+    NoteFullOthers();
   } else if (const HealthCheck* const check = std::get_if<HealthCheck>(&body)) {
     health_.Take(from, *check);
   } else if (std::holds_alternative<SweepPoll>(body) ||
@@ -634,7 +648,7 @@ void Controller::Sweep(absl::Duration timeout, Sweeps::Done done) {
   absl::Status refusal = Guarded([&]() -> absl::Status {
     if (!ready()) return NotReadyError();
     LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
-    const std::string why = DescribeRefusedWrites();
+    const std::string why = DescribeRefusedWrites(*map(), Reports());
     if (why.empty()) return absl::OkStatus();
     return absl::UnavailableError("there is no sweep while " + why);
   });
@@ -649,14 +663,16 @@ void Controller::Backup(const BackupRequest& request, Backups::Done done) {
   absl::Status refusal = Guarded([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
     absent = DownServers();
-    const std::vector<ServerReport> reports = Reports();
+    std::vector<ServerReport> reports = Reports();
     for (ServerNumber server = 1; server <= reports.size(); ++server) {
-      if (reports[server - 1].refuses_writes && now->Find(server) != nullptr &&
+      ServerReport& report = reports[server - 1];
+      if (report.is_disk_full) report.refuses_writes = true;
+      if (report.refuses_writes && now->Find(server) != nullptr &&
           !Contains(absent, server)) {
         absent.push_back(server);
       }
     }
-    const std::string why = DescribeRefusedWrites();
+    const std::string why = DescribeRefusedWrites(*now, reports);
     if (Contains(absent, self()) ||
         (!why.empty() &&
          !CheckMayLeaveOut(*now, absent, request.majority, parts_.left_out)
@@ -675,6 +691,12 @@ void Controller::Backup(const BackupRequest& request, Backups::Done done) {
 
 absl::Status Controller::CheckChange(const MapChange& change) const {
   LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
+  if (ready()) {
+    LISSOM_RETURN_IF_ERROR(CheckRoomFor(change, *map(), Reports()));
+    // A server with a full disk can be replaced while it runs.
+    if (room_.FullServers(self()).Contains(change.server))
+      return absl::OkStatus();
+  }
   MutexLock lock(mu_);
   return standing_->CheckChange(change, options_.clock->Monotonic());
 }

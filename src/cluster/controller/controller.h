@@ -47,6 +47,7 @@
 #include "src/cluster/map/rules.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/sweep/sweep_ledger.h"
+#include "src/cluster/threads/disk_room.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/transport.h"
 #include "src/cluster/threads/vitals.h"
@@ -72,8 +73,8 @@ class Controller {
     // the workers have started.
     virtual void AdoptMap(const std::shared_ptr<const Map>& map) = 0;
     virtual void FailWorkers(const absl::Status& why) = 0;
-    // The disk is full. Workers that go on would fail at their next write, and
-    // leave its outcome unknown.
+    // The disk takes no write. Workers that go on would fail at their next
+    // write, and leave its outcome unknown.
     virtual void InterruptWorkers(const absl::Status& /*why*/) {}
   };
 
@@ -153,6 +154,7 @@ class Controller {
   HealthChecks& health() { return health_; }
   const HealthChecks& health() const { return health_; }
   Vitals& vitals() { return vitals_; }
+  DiskRoom& room() { return room_; }
   std::vector<ServerReport> Reports() const;
   std::vector<ServerNumber> SweepBlockers() const {
     return sweeps_.OverdueBlockers();
@@ -208,9 +210,7 @@ class Controller {
   absl::Status StoreAndSend(const HeartbeatTable::Heartbeat& heartbeat);
   absl::Status Timed(absl::FunctionRef<absl::Status()> write);
   ServerReport OwnReport(const Map& map) const;
-  // Names a server that runs but refuses writes, and says what to do. Empty:
-  // there is none.
-  std::string DescribeRefusedWrites() const;
+  void NoteFullOthers();
   void TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats);
   // Returns the answer to a server that wants to join. It is never OK.
   absl::Status PassOnJoin(const Hello& hello);
@@ -236,6 +236,7 @@ class Controller {
   LevelRise level_rise_{options_, db_, updates_};
   std::atomic<uint64_t> newest_link_{0};
   Vitals vitals_;
+  DiskRoom room_{db_, options_.measure_disk, parts_.wake};
   HealthChecks health_{options_.clock, parts_.heartbeat_clock,
                        parts_.wake_health, parts_.left_out};
   Stopwatch& heartbeat_watch_ = health_.NewStopwatch();
@@ -249,7 +250,9 @@ class Controller {
   uint64_t address_changes_ = 0;  // Those that the transport knows.
   // By Parts::heartbeat_clock.
   absl::Duration next_heartbeat_ = absl::ZeroDuration();
-  absl::Status heartbeat_write_;  // The result of the last one.
+  std::vector<ServerNumber> told_full_;     // By the last one.
+  absl::Status heartbeat_write_;            // The result of the last one.
+  std::vector<ServerNumber> without_room_;  // FindWithoutRoom.
   absl::Duration next_ask_ = -absl::InfiniteDuration();
   size_t asked_ = 0;  // How many servers it has asked to let it join.
   absl::Duration next_resume_ = -absl::InfiniteDuration();

@@ -60,7 +60,7 @@ struct NodeOptions {
   // Not 0: the server is a spare, which has this weight when it is needed.
   uint32_t spare_weight = 0;
   ScalingOptions scaling = {};  // CheckScaling accepts them.
-  // The control thread calls it for each heartbeat. May be null.
+  // Any thread may call it. May be null.
   std::function<DiskUse()> measure_disk = nullptr;
 
   // Where it writes its parts of backups, in the file system of its database.

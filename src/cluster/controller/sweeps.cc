@@ -212,6 +212,10 @@ void Sweeps::BeginRun(const View& view, ServerNumber self) {
       return coordinator_.Begin(SweepCoordinator::Scope::kAll);
     }
   }
+  // The tombstones of small values are as large as those were.
+  constexpr absl::Duration kIntervalWithoutRoom = absl::Seconds(15);
+  if (view.lacks_room)
+    next_run_ = std::min(next_run_, view.now + kIntervalWithoutRoom);
   if (view.now < next_run_) return;
   next_run_ = view.now + interval;
   if (view.map.level >= kSecondLevel &&

@@ -7,16 +7,22 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/eventual_rules.h"
+#include "src/cluster/calls/growth.h"
 #include "src/cluster/map/sweep_step.h"
 
 namespace lissom::cluster {
 namespace {
 
-ServerSet PreferFit(const ServerSet& servers, const ServerSet& slow) {
-  ServerSet fit;
+ServerSet AllExcept(const ServerSet& servers, const ServerSet& unwanted) {
+  ServerSet rest;
   for (const ServerNumber server : servers.all()) {
-    if (!slow.Contains(server)) fit.Insert(server);
+    if (!unwanted.Contains(server)) rest.Insert(server);
   }
+  return rest;
+}
+
+ServerSet PreferFit(const ServerSet& servers, const ServerSet& unfit) {
+  const ServerSet fit = AllExcept(servers, unfit);
   return fit.empty() ? servers : fit;
 }
 
@@ -31,13 +37,14 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
   Destination to;
   to.server = turn_.options.self;
   if (call.kind == Call::Kind::kGet || !IsAllowed(call.level) ||
-      (refusals == 0 && partition.HasCopy(to.server))) {
+      (refusals == 0 && partition.HasCopy(to.server) && !turn_.IsDiskFull())) {
     return to;
   }
   ServerSet awake = Awake(number, partition.owners());
   if (awake.empty() && !call.level.strict) {
     awake = Awake(number, PreferenceList(*turn_.map, number));
   }
+  if (!turn_.full.empty()) awake = PreferFit(awake, turn_.full);
   if (call.level.write == Consistency::kLocalQuorum) {
     awake = Nearest(awake, refusals);
   }
@@ -96,6 +103,7 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
       (pending.call.level.strict || !request.take_over)) {
     return End(id, Refused());
   }
+  if (!turn_.full.empty() && EndsWithoutRoom(id)) return;
   if (pending.call.context == kDamagedContext) {
     pending.seen = Context();
     return Write(id, VersionedRecord());  // A read may get too few answers.
@@ -107,6 +115,30 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
     pending.seen = *std::move(seen);
   }
   BeginWrite(id);
+}
+
+bool VersionCalls::EndsWithoutRoom(CallId id) {
+  const VersionCall& pending = calls_.at(id);
+  if (pending.call.kind != Call::Kind::kSet) return false;
+  const PartitionNumber partition = pending.partition;
+  const std::vector<ServerNumber>& owners = turn_.partition(partition).owners();
+  const auto is_full = [this](ServerNumber server) {
+    return turn_.full.Contains(server);
+  };
+  const auto full = std::find_if(owners.begin(), owners.end(), is_full);
+  const ServerSet with_room =
+      AllExcept(Awake(partition, pending.call.level.strict
+                                     ? owners
+                                     : PreferenceList(*turn_.map, partition)),
+                turn_.full);
+  if (full != owners.end() &&
+      (Missing(partition, with_room, WriteQuorum(pending)) > 0 ||
+       AllExcept(Awake(partition, owners), turn_.full).empty())) {
+    End(id, ClientAnswer{FullDiskRefusal(*full)});
+    return true;
+  }
+  if (turn_.IsDiskFull()) End(id, Refused());  // Another server can do it.
+  return turn_.IsDiskFull();
 }
 
 void VersionCalls::Adopt(const Map& before) {
@@ -156,7 +188,16 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
     }
   }
   if (behind.empty()) return End(id, ClientAnswer{std::move(pending.reply)});
-  Repair(id, record, behind);
+  if (std::none_of(behind.begin(), behind.end(), [this](ServerNumber owner) {
+        return turn_.full.Contains(owner);
+      })) {
+    return Repair(id, record, behind);
+  }
+  // Other owners may have room for it.
+  Ask(id, record, CopyAnswers(turn_.partition(pending.partition)),
+      ReadQuorum(pending), [this, id](const CopyAnswers&) {
+        End(id, ClientAnswer{std::move(calls_.at(id).reply)});
+      });
 }
 
 // The client waits for the read repair. Otherwise its next read, which other
@@ -401,6 +442,8 @@ void VersionCalls::EndFailedWrite(CallId id, const absl::Status& status) {
 void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
                        const Quorum& quorum, Listener listener) {
   VersionCall& pending = calls_.at(id);
+  const bool needs_room =
+      pending.has_written && pending.call.kind == Call::Kind::kSet;
   pending.asked = copies_.Ask(
       pending.partition,
       MergeRequest{.key = pending.call.key, .record = std::move(record)},
@@ -412,27 +455,29 @@ void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
         return true;
       });
   if (!pending.call.level.strict) {
-    AskFallbacks(pending.partition, pending.asked, quorum);
+    AskFallbacks(pending.partition, pending.asked, quorum, needs_room);
   }
 }
 
 // Asks one fallback for each copy that is missing because owners are silent.
 // Checks again periodically until the request has enough answers.
 void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
-                                const Quorum& quorum) {
+                                const Quorum& quorum, bool needs_room) {
   constexpr absl::Duration kInterval = absl::Milliseconds(25);
   const CopyAnswers* const answers = copies_.Find(asked);
   if (answers == nullptr) return;
+  const auto is_out = [&](ServerNumber server) {
+    return turn_.IsSilent(server, partition) ||
+           (needs_room && turn_.full.Contains(server));
+  };
   ServerSet expected = answers->answered();
   for (const ServerNumber server : answers->servers()) {
-    if (!turn_.IsSilent(server, partition)) expected.Insert(server);
+    if (!is_out(server)) expected.Insert(server);
   }
   if (size_t missing = Missing(partition, expected, quorum); missing > 0) {
     for (const ServerNumber server : PreferenceList(*turn_.map, partition)) {
       if (missing == 0) break;
-      if (answers->Asks(server) || turn_.IsSilent(server, partition)) {
-        continue;
-      }
+      if (answers->Asks(server) || is_out(server)) continue;
       expected.Insert(server);
       const size_t before =
           std::exchange(missing, Missing(partition, expected, quorum));
@@ -440,11 +485,12 @@ void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
       if (missing < before) copies_.AlsoAsk(asked, server);
     }
   }
-  turn_.timers.At(turn_.now + kInterval, [this, partition, asked, quorum] {
-    if (copies_.Find(asked) == nullptr) return;
-    copies_.Tell(asked);  // More of the answers may count by now.
-    AskFallbacks(partition, asked, quorum);
-  });
+  turn_.timers.At(
+      turn_.now + kInterval, [this, partition, asked, quorum, needs_room] {
+        if (copies_.Find(asked) == nullptr) return;
+        copies_.Tell(asked);  // More of the answers may count by now.
+        AskFallbacks(partition, asked, quorum, needs_room);
+      });
 }
 
 // An empty answer from a fallback does not prove that the key is missing: an

@@ -94,6 +94,8 @@ class VersionCalls {
   void Repair(CallId id, const VersionedRecord& record,
               const std::vector<ServerNumber>& behind);
 
+  // Ends a SET for which disks are too full, and returns whether it has.
+  bool EndsWithoutRoom(CallId id);
   void BeginWrite(CallId id);
   bool IsOwnCopyEnough(const VersionCall& pending) const;
   bool MustReadFirst(const VersionCall& pending);
@@ -116,7 +118,7 @@ class VersionCalls {
   void Ask(CallId id, VersionedRecord record, CopyAnswers answers,
            const Quorum& quorum, Listener listener);
   void AskFallbacks(PartitionNumber partition, CallId asked,
-                    const Quorum& quorum);
+                    const Quorum& quorum, bool needs_room);
   // Whether those of the answers that count for the call are a quorum.
   bool HasQuorum(const VersionCall& pending, const CopyAnswers& answers,
                  const Quorum& quorum) const;

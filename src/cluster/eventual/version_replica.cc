@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/cluster/calls/growth.h"
 #include "src/cluster/store/stored_keys.h"
 #include "util/status_macros.h"
 
@@ -26,8 +27,7 @@ bool ReplacesValue(const VersionedRecord& record,
 
 // If rule V1 is left out, the server keeps counting under the same actor, even
 // if it has forgotten earlier versions.
-VersionReplica::VersionReplica(Store& store, OnStored on_stored,
-                               const Turn& turn)
+VersionReplica::VersionReplica(Store& store, OnStored on_stored, Turn& turn)
     : store_(store),
       on_stored_(std::move(on_stored)),
       turn_(turn),
@@ -49,6 +49,15 @@ std::optional<Merged> VersionReplica::Take(PartitionNumber partition,
   }
   if (copy->record == request.record) return Merged();
   return Merged{.other = std::move(copy->record)};
+}
+
+bool VersionReplica::HasRoomFor(PartitionNumber partition,
+                                const MergeRequest& request) {
+  if (!turn_.IsDiskFull() || request.record.versions.empty()) return true;
+  const VersionedRecord before = CopyOf(request.key);
+  VersionedRecord after = before;
+  Merge(&after, request.record);
+  return MayStoreWithoutRoom(turn_, partition, before, after);
 }
 
 bool VersionReplica::Knows(std::string_view key, const EventId& event) {

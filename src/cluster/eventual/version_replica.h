@@ -27,7 +27,7 @@ class VersionReplica {
   using OnStored = std::function<void(PartitionNumber, std::string_view key)>;
 
   // `store` and `turn` must outlive this object.
-  VersionReplica(Store& store, OnStored on_stored, const Turn& turn);
+  VersionReplica(Store& store, OnStored on_stored, Turn& turn);
 
   // Merges the request into the copy and returns the answer, which may be sent
   // only after the turn is committed. Returns nullopt if the store failed, or
@@ -35,6 +35,9 @@ class VersionReplica {
   // request then counts as lost.
   std::optional<Merged> Take(PartitionNumber partition,
                              const MergeRequest& request);
+
+  // Whether the disk allows that: see growth.h.
+  bool HasRoomFor(PartitionNumber partition, const MergeRequest& request);
 
   // Whether the copy's clock covers `event`. Also false if the store failed.
   bool Knows(std::string_view key, const EventId& event);
@@ -72,7 +75,7 @@ class VersionReplica {
 
   Store& store_;
   const OnStored on_stored_;
-  const Turn& turn_;
+  Turn& turn_;
   const Actors actors_;
 };
 

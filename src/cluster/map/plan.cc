@@ -80,6 +80,12 @@ class Planner {
   };
 
   bool IsUp(ServerNumber server) const { return !reports_.is_down(server); }
+  bool HasRoom(ServerNumber server) const {
+    return !Contains(reports_.without_room, server);
+  }
+  bool CanTake(ServerNumber server) const {
+    return IsUp(server) && HasRoom(server);
+  }
   bool IsReady(const Draft& draft, ServerNumber server) const {
     return IsUp(server) && reports_.is_caught_up(draft.number, server);
   }
@@ -97,7 +103,7 @@ class Planner {
     size_t count = 0;
     for (PartitionNumber p = 0; p < map_.partitions.size(); ++p) {
       const auto is_getting = [&](ServerNumber server) {
-        return IsUp(server) && !reports_.is_caught_up(p, server);
+        return CanTake(server) && !reports_.is_caught_up(p, server);
       };
       const std::vector<Replica>& replicas = map_.partitions[p].replicas();
       const auto is_down = [this](const Replica& replica) {
@@ -133,14 +139,14 @@ class Planner {
   }
 
   // Ends each move whose new copy is complete. Cancels a move if the receiving
-  // server is silent, or should no longer own the partition.
+  // server is silent, has no room, or should no longer own the partition.
   bool EndMoves(Draft* draft) const {
     bool has_ended = false;
     for (Replica& replica : draft->replicas) {
       if (replica.next == 0) continue;
       if (IsReady(*draft, replica.next)) {
         replica = {.server = replica.next};
-      } else if (reports_.is_silent(replica.next) ||
+      } else if (reports_.is_silent(replica.next) || !HasRoom(replica.next) ||
                  !Contains(draft->wanted, replica.next)) {
         replica.next = 0;
       } else {
@@ -199,7 +205,7 @@ class Planner {
       if (Contains(draft.wanted, learner)) takers.push_back(learner);
     }
     for (const ServerNumber server : draft.wanted) {
-      if (server != 0 && IsUp(server) &&
+      if (server != 0 && CanTake(server) &&
           !map_.partitions[draft.number].IsOwner(server)) {
         takers.push_back(server);
       }
@@ -212,7 +218,7 @@ class Planner {
   ServerNumber TakeFirst(std::vector<ServerNumber>* takers) {
     const auto taker =
         std::find_if(takers->begin(), takers->end(),
-                     [this](ServerNumber server) { return IsUp(server); });
+                     [this](ServerNumber server) { return CanTake(server); });
     if (taker == takers->end() || moves_ >= kMaxMoves) return 0;
     ++moves_;
     const ServerNumber server = *taker;
@@ -280,6 +286,22 @@ class Planner {
 
 std::optional<Map> NextMap(const Map& map, const Reports& reports) {
   return Planner(map, reports).Plan();
+}
+
+std::vector<size_t> CountWantedCopies(const Map& map) {
+  std::vector<size_t> copies(map.servers.size() + 1);
+  for (const std::vector<ServerNumber>& owners : PlaceCopies(map)) {
+    for (const ServerNumber owner : owners) ++copies[owner];
+  }
+  return copies;
+}
+
+bool HasMoves(const Map& map) {
+  return std::ranges::any_of(map.partitions, [](const PartitionMap& each) {
+    return std::ranges::any_of(each.replicas(), [](const Replica& replica) {
+      return replica.next != 0;
+    });
+  });
 }
 
 size_t CountOpenMoves(const Map& map) {

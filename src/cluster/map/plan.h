@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "src/cluster/map/map.h"
 
@@ -25,6 +26,8 @@ struct Reports {
   // Whether a leaving server has reported that it has no records left, not even
   // those that it stored as a fallback for other servers.
   std::function<bool(ServerNumber)> is_empty;
+  // No copy moves to these servers, because their disks are too full.
+  std::vector<ServerNumber> without_room = {};
 };
 
 // Returns the next map, which passes CheckStep, or nullopt if nothing needs to
@@ -51,6 +54,11 @@ inline constexpr size_t kMaxMoves = 256;
 // settled. Learners that have to stay learners do not count, although their
 // copies may be incomplete: the map does not record that.
 size_t CountOpenMoves(const Map& map);
+// Whether some of them are moving now.
+bool HasMoves(const Map& map);
+
+// Returns how many copies each server has in the end, by its number.
+std::vector<size_t> CountWantedCopies(const Map& map);
 
 }  // namespace lissom::cluster
 

@@ -227,8 +227,10 @@ void Transfer::ReadDifferent(Jobs::iterator it, const Listed& listed) {
   Ask(it);
 }
 
-// Returns false if the store has failed.
+// Returns false if the store has failed, or the disk is too full.
 bool Transfer::StoreRecords(PartitionNumber partition, const Listed& listed) {
+  const auto& has_room = turn_.options.has_room_for_copies;
+  if (turn_.IsDiskFull() || (has_room != nullptr && !has_room())) return false;
   return std::all_of(
              listed.stamps.begin(), listed.stamps.end(),
              [&](const Write& each) {

@@ -287,7 +287,15 @@ size_t Exchange::RepairStrong(std::string_view stored_key) {
   const absl::StatusOr<StrongRecord> own = store_.Get(key, database);
   // The key was written after the request, and that write goes to all owners.
   if (own.ok() && own->stamp != stamp_of(sides_.front())) return 0;
-  again_ = true;
+  // A server with a full disk wants only what may free space.
+  const bool has_value = own.ok() && own->value.has_value();
+  const auto wants_it = [&](const Side& side) {
+    return !have.Contains(side.server) &&
+           (!turn_.full.Contains(side.server) ||
+            has_value == (side.server == turn_.options.self));
+  };
+  if (std::none_of(sides_.begin(), sides_.end(), wants_it)) return 0;
+  if (!turn_.IsDiskFull()) again_ = true;
   if (!has_majority_) return 0;
   const bool finished = MajorityCounts(turn_.partition(partition_), have) ||
                         turn_.options.left_out == Rule::kB5;
@@ -296,7 +304,7 @@ size_t Exchange::RepairStrong(std::string_view stored_key) {
     return kReadRepairBytes;
   }
   for (const Side& side : sides_) {
-    if (have.Contains(side.server)) continue;
+    if (!wants_it(side)) continue;
     copies_[side.server].records.push_back(
         {.key = key, .record = *own, .database = database});
   }
@@ -309,11 +317,13 @@ size_t Exchange::RepairStrong(std::string_view stored_key) {
 size_t Exchange::RepairVersions(std::string_view stored_key) {
   const std::string key(KeyOfRecord(stored_key));
   const uint64_t own = sides_.front().MarkOf(stored_key).hash;
+  if (own == 0 && turn_.IsDiskFull()) return 0;
   std::set<uint64_t> seen = {own};
   size_t bytes = 0;
   for (const Side& side : std::span(sides_).subspan(1)) {
     const Mark mark = side.MarkOf(stored_key);
     const bool has_none = mark.hash == 0 && own != 0;
+    if (has_none && turn_.full.Contains(side.server)) continue;
     if (!seen.insert(mark.hash).second && !has_none) continue;
     bytes += SendVersions(side.server, key) + mark.size;  // Plus the answer.
   }
@@ -321,7 +331,7 @@ size_t Exchange::RepairVersions(std::string_view stored_key) {
 }
 
 size_t Exchange::SendVersions(ServerNumber to, const std::string& key) {
-  again_ = true;
+  if (!turn_.IsDiskFull() && !turn_.full.Contains(to)) again_ = true;
   absl::StatusOr<StoredVersions> own = store_.GetVersions(key);
   if (!own.ok()) return 0;
   const MergeRequest request = {.key = key, .record = std::move(own->record)};

@@ -187,6 +187,10 @@ void ReplicaCheck::TakeHashes(const Pair& pair, const Listed& listed) {
   blocked_.erase(pair);
   if (!listed.known) return;
   if (slots.empty()) return Finish(pair);
+  if (job.rounds > 0 && turn_.IsDiskFull()) {  // It cannot catch up now.
+    blocked_.insert(pair);
+    return;
+  }
   if (job.rounds > 0 && *slots.begin() != *job.slots.begin()) {
     job.from.reset();
     job.page.reset();

@@ -75,7 +75,8 @@ absl::Status DbStore::Write(const Ranges& deleted, const Changes& changes) {
       batch_.Delete(key);
     }
   }
-  absl::Status status = db_.Write({.sync = sync_}, batch_);
+  absl::Status status = writer_ == nullptr ? db_.Write({.sync = sync_}, batch_)
+                                           : writer_(batch_, sync_);
   if (batch_.ByteSize() > kMaxKeptBytes) {
     const WriteBatch freed = std::exchange(batch_, WriteBatch());
   }

@@ -3,10 +3,12 @@
 #ifndef LISSOM_SRC_CLUSTER_STORE_DB_STORE_H_
 #define LISSOM_SRC_CLUSTER_STORE_DB_STORE_H_
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -25,6 +27,10 @@ class DbStore : public Store {
   explicit DbStore(DB& db, bool sync = true, LargeKeys* large_keys = nullptr)
       : db_(db), sync_(sync), large_keys_(large_keys) {}
 
+  // From now on the batches go through this function.
+  using Writer = std::function<absl::Status(const WriteBatch&, bool sync)>;
+  void set_writer(Writer writer) { writer_ = std::move(writer); }
+
  protected:
   absl::StatusOr<std::optional<std::string>> Read(
       const std::string& key) override;
@@ -42,6 +48,7 @@ class DbStore : public Store {
   DB& db_;
   const bool sync_;
   LargeKeys* const large_keys_;
+  Writer writer_;     // Null: DB::Write.
   WriteBatch batch_;  // It is kept for its memory.
 };
 

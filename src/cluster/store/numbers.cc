@@ -62,7 +62,8 @@ uint64_t Numbers::Between() {
 
 absl::Status Numbers::Reserve() {
   const uint64_t end = next_ + kReserved;
-  absl::Status status = db_.Put({.sync = true}, kKey, Encode(end));
+  absl::Status status =
+      db_.Put({.sync = true, .frees_space = true}, kKey, Encode(end));
   if (status.ok()) end_ = stored_ = end;
   return status;
 }

@@ -78,7 +78,7 @@ absl::Status StoreDatabaseId(DB& db) {
   if (!absl::IsNotFound(read)) return read;
   LISSOM_ASSIGN_OR_RETURN(const std::string id,
                           db.GetProperty(kDatabaseIdProperty));
-  return db.Put({.sync = true}, kDatabaseIdKey, id);
+  return db.Put({.sync = true, .frees_space = true}, kDatabaseIdKey, id);
 }
 
 }  // namespace lissom::cluster

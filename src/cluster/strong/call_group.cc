@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "src/cluster/calls/call_rules.h"
+#include "src/cluster/calls/growth.h"
 #include "src/cluster/wire/body_size.h"
 
 namespace lissom::cluster {
@@ -24,6 +25,11 @@ bool IsTokenMet(const Call& call, KeyState& key, const Token& before,
   // Rule W1: an earlier call of the group, or the expiry, has no stamp yet.
   if (key.changed() && options.left_out != Rule::kW1) return false;
   return IsUntouched(*token, before);
+}
+
+ServerNumber FullOwnerFor(const Call& call, const Turn& turn) {
+  if (turn.full.empty()) return 0;
+  return FindNeededFullOwner(turn, turn.map->PartitionOf(call.slot()));
 }
 
 size_t WorkOf(const LeaderCall& queued, const KeyState& key) {
@@ -81,7 +87,8 @@ void CallGroup::Run(const StrongRecord& present, const Token::Era& era,
 
 bool CallGroup::RunBlind(Turn& turn, LeaderCalls* waiting) {
   LeaderCall& first = calls_.front();
-  if (needs_value_ || first.call.only_reads() || HasToken(first.call)) {
+  if (needs_value_ || first.call.only_reads() || HasToken(first.call) ||
+      FullOwnerFor(first.call, turn) != 0) {
     return false;
   }
   KeyState key = KeyState::Unknown(turn.KeyContext());
@@ -98,6 +105,7 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
                         const Token& before, Turn& turn, LeaderCalls* waiting) {
   const WorkerOptions& options = turn.options;
   size_t work = next == calls_.begin() ? 0 : WorkOf(calls_.front(), key);
+  const ServerNumber full = FullOwnerFor(calls_.front().call, turn);
   LeaderCalls fetches;
   while (next != calls_.end() && work < kMaxWorkBytes) {
     LeaderCall& queued = *next;
@@ -107,13 +115,18 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
       continue;
     }
     const size_t together =
-        RunWritesTogether(&next, calls_.end(), key, options.run_request);
+        full != 0
+            ? 0
+            : RunWritesTogether(&next, calls_.end(), key, options.run_request);
     work += together;
     if (together != 0) continue;
     work += key.size();
     if (HasToken(queued.call) &&
         !IsTokenMet(queued.call, key, before, options)) {
       queued.reply = Reply();
+    } else if (full != 0 && !queued.call.only_reads()) {
+      queued.reply =
+          ApplyWithoutRoom(queued.call, key, options.run_request, full);
     } else {
       queued.reply = Apply(queued.call, key, options.run_request);
     }

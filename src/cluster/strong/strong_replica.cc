@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "src/cluster/calls/growth.h"
 #include "src/cluster/calls/listing.h"
 #include "src/cluster/store/stored_keys.h"
 
@@ -43,6 +44,7 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
   if (auto refusal = Refusal(partition, write.record.stamp.ballot)) {
     return *refusal;
   }
+  if (!HasRoomFor(partition, write)) return Refused{Promised(partition)};
   // A late copy of an older write of this ballot changes nothing.
   const absl::Status status =
       store_.Put(write.key, write.record, write.database);
@@ -65,6 +67,14 @@ bool StrongReplica::NoteStamp(PartitionNumber partition, const Stamp& stamp) {
   if (stamp <= newest) return false;
   newest = stamp;
   return true;
+}
+
+bool StrongReplica::HasRoomFor(PartitionNumber partition, const Write& write) {
+  return !turn_.IsDiskFull() ||
+         MayStoreWithoutRoom(
+             turn_, partition,
+             store_.Get(write.key, write.database).value_or(StrongRecord()),
+             write.record);
 }
 
 bool StrongReplica::IsDamaged(const Write& write) {
@@ -90,6 +100,8 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
   if (auto refusal = Refusal(partition, copy.ballot)) return *refusal;
   bool has_all = true;
   for (const Write& each : copy.records) {
+    // No majority depends on a copy, and a check follows when there is room.
+    if (turn_.IsDiskFull() && each.record.value.has_value()) continue;
     NoteStamp(partition, each.record.stamp);
     if (store_.Put(each.key, each.record, each.database).ok()) continue;
     has_all = false;

@@ -15,7 +15,7 @@ namespace lissom::cluster {
 class StrongReplica {
  public:
   // Both outlive it.
-  StrongReplica(Store& store, const Turn& turn) : store_(store), turn_(turn) {}
+  StrongReplica(Store& store, Turn& turn) : store_(store), turn_(turn) {}
 
   // The answer to a request. It may be sent once the turn is committed.
   // nullopt: the store failed, and the request counts as lost.
@@ -38,9 +38,10 @@ class StrongReplica {
   bool NoteStamp(PartitionNumber partition, const Stamp& stamp);
   // Reads the present record, so that the store remembers it if it is damaged.
   bool IsDamaged(const Write& write);
+  bool HasRoomFor(PartitionNumber partition, const Write& write);
 
   Store& store_;
-  const Turn& turn_;
+  Turn& turn_;
   absl::flat_hash_map<PartitionNumber, Ballot> promised_;  // As in the store.
   absl::flat_hash_map<PartitionNumber, Stamp> newest_;     // Of Write and Copy.
 };

@@ -51,7 +51,11 @@ absl::Status CheckClusterForSweep(const SweepCoordinator::View& view) {
                                     "REPLACE ",
                                     view.down.front()));
   }
-  if (CountOpenMoves(view.map) == 0) return absl::OkStatus();
+  // The moves may wait for the room that a sweep would make.
+  const bool moves_wait =
+      view.lacks_room &&
+      std::ranges::none_of(view.map.partitions, &PartitionMap::IsChanging);
+  if (moves_wait || CountOpenMoves(view.map) == 0) return absl::OkStatus();
   return absl::UnavailableError(
       "there is no sweep while copies of partitions have to move");
 }

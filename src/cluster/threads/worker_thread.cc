@@ -292,19 +292,22 @@ void WorkerThread::Run() {
 absl::Status WorkerThread::RunWorker() {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.numbers.Next());
   TimedStore store(parts_.db, parts_.sync, parts_.large_keys, stopwatch_);
-  Worker worker(store,
-                {.self = parts_.self,
-                 .map = TakeMap(),
-                 .start = start,
-                 .has_links = had_worker_,
-                 .worker = parts_.worker,
-                 .workers = parts_.workers,
-                 .hash_seed = parts_.hash_seed,
-                 .next_number = [this] { return parts_.numbers.Next(); },
-                 .run_request = parts_.run_request,
-                 .on_leader = parts_.on_leader,
-                 .large_keys = parts_.large_keys},
-                seed_ ^ start, parts_.ledger);
+  store.set_writer(std::bind_front(&DiskRoom::Write, &room_));
+  Worker worker(
+      store,
+      {.self = parts_.self,
+       .map = TakeMap(),
+       .start = start,
+       .has_links = had_worker_,
+       .worker = parts_.worker,
+       .workers = parts_.workers,
+       .hash_seed = parts_.hash_seed,
+       .next_number = [this] { return parts_.numbers.Next(); },
+       .run_request = parts_.run_request,
+       .on_leader = parts_.on_leader,
+       .large_keys = parts_.large_keys,
+       .has_room_for_copies = [this] { return room_.HasRoomForCopies(); }},
+      seed_ ^ start, parts_.ledger);
   had_worker_ = true;
   const auto send_early = [this](std::vector<Outgoing> answers) {
     Send(std::move(answers));
@@ -319,6 +322,7 @@ absl::Status WorkerThread::RunWorker() {
     const Time now = parts_.clock.Monotonic();
     Output output;
     store.BeginTurn();
+    worker.SetFullServers(room_.FullServers(parts_.self));
     if (parts_.health == nullptr) {
       worker.SetWallClock(WallClockMs());
     } else {
@@ -330,11 +334,7 @@ absl::Status WorkerThread::RunWorker() {
                    &output);
     Send(std::move(output.requests));
     if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
-    if (absl::Status status = Commit(store); !status.ok()) {
-      for (const Event& event : work->events)
-        failed_bytes_ += Inbox::SizeOf(event);
-      return status;
-    }
+    LISSOM_RETURN_IF_ERROR(Commit(store));
     store.EndTurn();
     ordered_.Deliver();
     Send(std::move(output.answers));
@@ -506,14 +506,7 @@ bool WorkerThread::ForwardCalls(const absl::Status& cause) {
   return AwaitDatabase(cause);
 }
 
-// The next worker needs room for what this one could not write. Otherwise a
-// nearly full disk would restart it every second, and each restart breaks all
-// links of the server. That write may never come again, so the demand shrinks.
 bool WorkerThread::RunForwarder(Forwarder& forwarder) {
-  constexpr size_t kMinRoom = size_t{1} << 20;
-  constexpr int kTriesPerHalving = 60;
-  size_t room = std::max(kMinRoom, 2 * std::exchange(failed_bytes_, 0));
-  int tries = 0;
   Time next_try = parts_.clock.Monotonic() + kRetryWait;
   while (!forwarder.done()) {
     std::optional<Work> work =
@@ -528,9 +521,7 @@ bool WorkerThread::RunForwarder(Forwarder& forwarder) {
     Send(std::move(output.requests));
     Send(std::move(output.answers));
     if (now < next_try) continue;
-    if (++tries % kTriesPerHalving == 0)
-      room = std::max(room / 2, kMinRoom / 16);
-    const bool accepts = AcceptsWrites(room);
+    const bool accepts = AcceptsWrites();
     if (accepts) forwarder.Close(parts_.clock.Monotonic());
     next_try = accepts ? absl::InfiniteDuration()
                        : parts_.clock.Monotonic() + kRetryWait;
@@ -554,14 +545,8 @@ void WorkerThread::ServeOwnReads(std::vector<Event>* events) {
   });
 }
 
-bool WorkerThread::AcceptsWrites(size_t bytes) {
-  const auto probe = [this, bytes] {
-    WriteBatch batch;
-    if (bytes != 0) batch.Put("scheck", std::string(bytes, '\0'));
-    batch.Put("scheck", "");
-    return parts_.db.Write({.sync = true}, batch);
-  };
-  return Guarded(probe).ok();
+bool WorkerThread::AcceptsWrites() {
+  return Guarded([this] { return room_.WriteTrial(); }).ok();
 }
 
 bool WorkerThread::AwaitDatabase(const absl::Status& cause) {
@@ -572,8 +557,7 @@ bool WorkerThread::AwaitDatabase(const absl::Status& cause) {
       for (const Item& call : taken_) ServeWithoutWorker(call, cause);
       taken_.clear();
     }
-    if (!AcceptsWrites(0)) continue;
-    failed_bytes_ = 0;
+    if (!AcceptsWrites()) continue;
     MutexLock lock(mu_);
     failure_ = absl::OkStatus();
     return true;

@@ -35,6 +35,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/threads/bypass.h"
+#include "src/cluster/threads/disk_room.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/inbox.h"
 #include "src/cluster/threads/key_access.h"
@@ -82,6 +83,7 @@ class WorkerThread {
     HealthChecks* health = nullptr;
     Bypass* bypass = nullptr;
     LargeKeys* large_keys = nullptr;
+    DiskRoom* room = nullptr;  // Null: a disk that has become full stays so.
   };
 
   // `seed` is for waits of random length. Throws what std::thread does.
@@ -178,8 +180,7 @@ class WorkerThread {
   bool RunForwarder(Forwarder& forwarder);
   // Answers the reads that need no other server, and removes them.
   void ServeOwnReads(std::vector<Event>* events);
-  // Whether the database accepts a write of about this size.
-  bool AcceptsWrites(size_t bytes);
+  bool AcceptsWrites();
   // Waits until something is to be done, at the latest until `end`. Takes the
   // inbox. False: it is stopped.
   bool TakeCalls(Time end);
@@ -196,13 +197,14 @@ class WorkerThread {
   Vitals::Gauge* const gauge_;  // Null without Parts::vitals.
   Stopwatch unwatched_{parts_.clock};
   Stopwatch& stopwatch_;  // `unwatched_` without Parts::health.
-  OpenCalls clients_;     // Those that the worker has begun.
+  DiskRoom own_room_{parts_.db, nullptr, [] {}};
+  DiskRoom& room_ = parts_.room == nullptr ? own_room_ : *parts_.room;
+  OpenCalls clients_;  // Those that the worker has begun.
   std::atomic<std::thread::id> thread_id_;
 
   // Used by the thread only.
   uint64_t reads_here_ = 0;
-  size_t failed_bytes_ = 0;  // Of the turn whose commit has just failed.
-  Work left_;                // What a forwarder has left for the next worker.
+  Work left_;  // What a forwarder has left for the next worker.
   absl::StatusCode logged_ = absl::StatusCode::kOk;  // By LogUnreadable.
   bool is_empty_ = false;  // What on_caught_up was told last.
   bool had_worker_ = false;

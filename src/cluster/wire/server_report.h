@@ -21,7 +21,7 @@ struct ServerReport {
   uint8_t data_percent = 0;
 
   bool refuses_writes = false;  // Its database does.
-  bool is_disk_full = false;    // That is the reason.
+  bool is_disk_full = false;    // If that is all, it still takes deletes.
 
   // Partitions of which it may lack writes that other servers have.
   uint32_t partitions_to_repair = 0;
@@ -39,7 +39,14 @@ struct ServerReport {
 struct DiskUse {
   uint8_t disk_percent = 0;
   uint8_t data_percent = 0;
+  uint64_t free_bytes = UINT64_MAX;  // Of the file system.
 };
+
+// Whether a disk should get no more copies. The files of other programs matter
+// only if they leave too little for compactions.
+inline bool IsTooFullForCopies(double disk_percent, double data_percent) {
+  return 100 - disk_percent < data_percent / 16;
+}
 
 }  // namespace lissom::cluster
 

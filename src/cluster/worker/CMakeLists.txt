@@ -11,7 +11,7 @@ lissom_library(cluster_worker
     ../strong/call_group.cc ../strong/key_queue.cc ../strong/leader.cc ../strong/lone_tombstones.cc
     ../strong/strong_replica.cc ../strong/succession.cc
   COLD forwarder.cc
-    ../calls/listing.cc
+    ../calls/growth.cc ../calls/listing.cc
     ../eventual/hinted_handoff.cc
     ../keyspace/key_names.cc ../keyspace/key_pages.cc ../keyspace/key_walk.cc
     ../keyspace/lone_flush.cc

@@ -129,7 +129,7 @@ void Worker::TakeMessages(Time now, std::span<const Event> messages,
 }
 
 Leader* Worker::LoneLeaderOf(PartitionNumber partition, const Call& call) {
-  if (next_map_ != nullptr || !IsStrong(call.database) ||
+  if (next_map_ != nullptr || turn_.IsDiskFull() || !IsStrong(call.database) ||
       call.kind >= Call::Kind::kFetch || HasToken(call)) {
     return nullptr;
   }
@@ -393,6 +393,9 @@ void Worker::Handle(const Event& event, const Found& found) {
 
 void Worker::Handle(const Event& event, const MergeRequest& request) {
   const PartitionNumber partition = event.message.partition;
+  if (!version_replica_.HasRoomFor(partition, request)) {
+    return turn_.AnswerAtOnce(event, Refused());  // It must not seem silent.
+  }
   std::optional<Merged> merged = version_replica_.Take(partition, request);
   if (!merged.has_value()) return anti_entropy_.Want(partition);
   turn_.AnswerAtOnce(event, *std::move(merged));

@@ -109,14 +109,19 @@ class Worker {
   }
   // These servers are too slow to lead, for the following steps.
   void SetSlowServers(ServerSet slow) { turn_.slow = std::move(slow); }
+  // The same for those whose disks are full.
+  void SetFullServers(ServerSet full) {
+    turn_.full = std::move(full);
+    if (!turn_.IsDiskFull()) turn_.stored_while_full = 0;
+  }
 
   // The short path of a server that is alone: runs a strong call at once,
   // with one read of the store and without a message. It is called outside
   // Step, and the reply may leave after Store::Commit. Returns nullopt and does
   // nothing if the call needs the usual path: the server is not alone or has a
-  // new map, the call is a kFetch or kList or has a token, the partition has
-  // no ballot yet, the key has calls or is reserved, or its record is
-  // unreadable.
+  // new map or a full disk, the call is a kFetch or kList or has a token, the
+  // partition has no ballot yet, the key has calls or is reserved, or its
+  // record is unreadable.
   std::optional<absl::StatusOr<Reply>> RunAlone(Time now,
                                                 PartitionNumber partition,
                                                 const Call& call);

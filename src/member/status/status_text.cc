@@ -18,7 +18,7 @@ std::string StateText(const ClusterStatus& status,
   std::string text = "up";
   if (cluster::Contains(status.down, server.number)) {
     text = "down";
-  } else if (report.refuses_writes) {
+  } else if (report.refuses_writes || report.is_disk_full) {
     text = report.is_disk_full ? "disk full" : "refuses writes";
   } else if (status.SlownessOf(server.number) != cluster::Slowness::kNone) {
     text = "slow";

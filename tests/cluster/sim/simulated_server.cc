@@ -112,6 +112,7 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
       absl::Milliseconds(absl::ToInt64Seconds(wall_clock) % kMaxClockErrorMs);
   health_ = nullptr;
   vitals_ = nullptr;
+  room_ = nullptr;
   LISSOM_ASSIGN_OR_RETURN(
       db_, DB::Open(SmallDatabase(world_, faulty_files_), "/db"));
   LISSOM_RETURN_IF_ERROR(FaultyStore(*db_, world_, disk_).ReplayLog());
@@ -125,6 +126,7 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
     map_ = std::make_shared<const Map>(given);
     LISSOM_RETURN_IF_ERROR(StorePlace(*db_, {.map = map_}));
   }
+  if (max_space_bytes_ != 0) BoundDisk(max_space_bytes_);
   swept_before_ = CountSwept();
   ledger_ = std::make_shared<SweepLedger>();
   ++process_;
@@ -167,6 +169,8 @@ absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
   LISSOM_ASSIGN_OR_RETURN(worker.start, numbers_->Next());
   if (vitals_ != nullptr) vitals_->GaugeOf(index);
   worker.store = std::make_unique<FaultyStore>(*db_, world_, disk_);
+  if (room_ != nullptr)
+    worker.store->set_writer(std::bind_front(&DiskRoom::Write, room_));
   worker.worker = std::make_unique<Worker>(
       *worker.store,
       WorkerOptions{.self = options_.number,
@@ -218,6 +222,22 @@ void SimulatedServer::FillDisk() {
                       .error_number = ENOSPC});
 }
 
+void SimulatedServer::BoundDisk(uint64_t bytes) {
+  max_space_bytes_ = bytes;
+  if (!is_up()) return;
+  const absl::Status status =
+      db_->SetOptions({{"max_space_bytes", std::to_string(bytes)}});
+  if (status.ok()) return;
+  if (!had_full_disk_) return world_.Fail(status.ToString());
+  After(absl::Seconds(1), [this] { BoundDisk(max_space_bytes_); });
+}
+
+uint64_t SimulatedServer::UsedBytes() const {
+  if (!is_up()) return 0;
+  const Metrics metrics = db_->GetMetrics();
+  return metrics.table_bytes + metrics.wal_file_bytes;
+}
+
 void SimulatedServer::FreeDisk() {
   if (is_up()) faulty_files_->DisarmAll();
 }
@@ -252,7 +272,7 @@ void SimulatedServer::BeginForwarder(size_t index) {
 
 void SimulatedServer::AwaitRoom(size_t index) {
   After(absl::Seconds(1), [this, index] {
-    if (!db_->Put({.sync = true}, "scheck", "").ok()) return AwaitRoom(index);
+    if (!room_->WriteTrial().ok()) return AwaitRoom(index);
     workers_[index].forwarder->Close(world_.now());
     WakeAt(index, world_.now());
   });
@@ -500,6 +520,7 @@ void SimulatedServer::BeginTurn(size_t index) {
   } else {
     worker.worker->SetWallClock(health_->clock()->KnownMs());
     worker.worker->SetSlowServers(health_->SlowServers());
+    worker.worker->SetFullServers(room_->FullServers(options_.number));
     stopwatches_[index]->Start();
   }
   if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());

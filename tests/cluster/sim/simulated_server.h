@@ -28,6 +28,7 @@
 #include "src/cluster/controller/node_options.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/threads/bypass.h"
+#include "src/cluster/threads/disk_room.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/inbox.h"
 #include "src/cluster/threads/ordered_calls.h"
@@ -155,6 +156,11 @@ class SimulatedServer {
   // start. Requires: is_up(), and it has a control part.
   void FillDisk();
   void FreeDisk();
+  // Sets max_space_bytes, also for later starts. 0: there is no bound.
+  // Requires: it has a control part.
+  void BoundDisk(uint64_t bytes);
+  uint64_t UsedBytes() const;                     // 0 if it is down.
+  void SetRoom(DiskRoom* room) { room_ = room; }  // For this process.
   // Whether writes of this process may fail because of that.
   bool had_full_disk() const { return had_full_disk_; }
   void InterruptWorkers();  // See Controller::Workers.
@@ -257,6 +263,8 @@ class SimulatedServer {
   Slowdown slow_disk_;
   Slowdown slow_links_;
   Vitals* vitals_ = nullptr;
+  DiskRoom* room_ = nullptr;
+  uint64_t max_space_bytes_ = 0;
   std::unique_ptr<DB> db_;
   std::unique_ptr<Numbers> numbers_;
   std::shared_ptr<SweepLedger> ledger_ = std::make_shared<SweepLedger>();

@@ -1,0 +1,87 @@
+#include "src/cluster/calls/growth.h"
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "src/cluster/calls/call_rules.h"
+
+namespace lissom::cluster {
+
+namespace {
+
+size_t WeightOfValue(const std::optional<std::string>& value) {
+  constexpr size_t kForKeyAndStamp = 100;
+  return value.has_value() ? kForKeyAndStamp + value->size() : 0;
+}
+
+bool MayExceed(Turn& turn, PartitionNumber partition, size_t bytes) {
+  constexpr size_t kMaxBytes = size_t{1} << 20;
+  if (FindNeededFullOwner(turn, partition) == 0 ||
+      (bytes != 0 && turn.stored_while_full >= kMaxBytes)) {
+    return false;
+  }
+  turn.stored_while_full += bytes;
+  return true;
+}
+
+}  // namespace
+
+ServerNumber FindNeededFullOwner(const Turn& turn, PartitionNumber partition) {
+  if (turn.full.empty()) return 0;
+  ServerNumber full = 0;
+  ServerSet others;
+  for (const ServerNumber owner : turn.partition(partition).owners()) {
+    if (turn.full.Contains(owner)) {
+      full = owner;
+    } else if (!turn.IsSilent(owner, partition)) {
+      others.Insert(owner);
+    }
+  }
+  return MajorityCounts(turn.partition(partition), others) ? 0 : full;
+}
+
+absl::Status FullDiskRefusal(ServerNumber server) {
+  return absl::UnavailableError(
+      absl::StrCat("nothing was written: the disk of server ", server,
+                   " is full. Reads and deletes go on"));
+}
+
+absl::StatusOr<Reply> ApplyWithoutRoom(const Call& call, KeyState& key,
+                                       RunRequest run_request,
+                                       ServerNumber full) {
+  StrongRecordView before = {.expiry_ms = key.expiry_ms(), .type = key.type()};
+  if (key.exists()) before.value = key.bytes();
+  KeyState after(before,
+                 {.now_ms = key.now_ms(), .seed = KeyState(key).NextSeed()});
+  // The second run has the same seed, and so the same result.
+  const bool changes = Apply(call, after, run_request).ok() && after.changed();
+  const bool keeps_value =
+      before.value == after.bytes() && before.expiry_ms != after.expiry_ms();
+  if (changes && after.exists() && after.size() >= key.size() && !keeps_value) {
+    return FullDiskRefusal(full);
+  }
+  return Apply(call, key, run_request);
+}
+
+bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
+                         const StrongRecord& before,
+                         const StrongRecord& after) {
+  const size_t bytes = WeightOfValue(after.value);
+  return bytes == 0 || bytes < WeightOfValue(before.value) ||
+         after.stamp <= before.stamp ||
+         MayExceed(turn, partition, after.value == before.value ? 0 : bytes);
+}
+
+bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
+                         const VersionedRecord& before,
+                         const VersionedRecord& after) {
+  size_t added = 0;
+  for (const Version& version : after.versions) {
+    if (before.Find(version.event) == nullptr)
+      added += WeightOfValue(version.value);
+  }
+  return added == 0 || MayExceed(turn, partition, added);
+}
+
+}  // namespace lissom::cluster

@@ -1,0 +1,48 @@
+// These functions decide what a worker may store while disks are full.
+//
+// A server with a full disk goes on as a leader and as a replica, but stores
+// only what makes a key smaller. It misses the other writes, and gets them from
+// anti-entropy later. A call that does not make its key smaller is refused if
+// the servers with room are too few for it.
+//
+// Some writes are under way when a disk becomes full. Their keys can be read
+// only once a majority has them, so a server that is needed for that majority
+// still stores a few.
+#ifndef LISSOM_SRC_CLUSTER_CALLS_GROWTH_H_
+#define LISSOM_SRC_CLUSTER_CALLS_GROWTH_H_
+
+#include <cstddef>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/cluster/calls/turn.h"
+#include "src/cluster/record/key_state.h"
+#include "src/cluster/record/strong_record.h"
+#include "src/cluster/record/versions.h"
+
+namespace lissom::cluster {
+
+// Returns an owner with a full disk if the other owners that answer are no
+// majority, and otherwise 0.
+ServerNumber FindNeededFullOwner(const Turn& turn, PartitionNumber partition);
+
+absl::Status FullDiskRefusal(ServerNumber server);
+
+// Like Apply, if the call deletes the value, makes it smaller, changes only its
+// expiry or changes nothing. Otherwise it leaves `key` as it is, and returns
+// the refusal for the server `full`.
+absl::StatusOr<Reply> ApplyWithoutRoom(const Call& call, KeyState& key,
+                                       RunRequest run_request,
+                                       ServerNumber full);
+
+// Whether this server may replace the record `before` by `after`, although its
+// disk is full.
+bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
+                         const StrongRecord& before, const StrongRecord& after);
+bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
+                         const VersionedRecord& before,
+                         const VersionedRecord& after);
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_CALLS_GROWTH_H_

@@ -1,0 +1,33 @@
+// What follows from the reports of the servers about their disks. `reports` are
+// by server, from server 1 on, and may be too few.
+#ifndef LISSOM_SRC_CLUSTER_CONTROL_DISK_REPORTS_H_
+#define LISSOM_SRC_CLUSTER_CONTROL_DISK_REPORTS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "src/cluster/map/change.h"
+#include "src/cluster/map/map.h"
+#include "src/cluster/wire/server_report.h"
+
+namespace lissom::cluster {
+
+// Names a server that runs but refuses writes, and says what to do. Empty:
+// there is none.
+std::string DescribeRefusedWrites(const Map& map,
+                                  const std::vector<ServerReport>& reports);
+
+// Returns the servers to which no copy should move.
+std::vector<ServerNumber> FindWithoutRoom(
+    const std::vector<ServerReport>& reports);
+
+// kFailedPrecondition: `change` lets a server leave or sets a weight, and the
+// copies that would move do not fit on a disk. All partitions count as equally
+// large, and nothing is known of a server that has none.
+absl::Status CheckRoomFor(const MapChange& change, const Map& map,
+                          const std::vector<ServerReport>& reports);
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_CONTROL_DISK_REPORTS_H_

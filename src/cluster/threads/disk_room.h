@@ -1,0 +1,72 @@
+// DiskRoom knows which servers have a full disk, and finds that out for this
+// one. The database decides: the disk is full from the first write that it
+// refuses for lack of space, until it accepts a trial write.
+//
+// Meanwhile all writes pass as deletes do (WriteOptions::frees_space), because
+// tombstones, promises and heartbeats are puts for the database. So the workers
+// must store nothing that makes the data grow: see growth.h.
+//
+// Threads: thread-safe. Check is for the control thread.
+#ifndef LISSOM_SRC_CLUSTER_THREADS_DISK_ROOM_H_
+#define LISSOM_SRC_CLUSTER_THREADS_DISK_ROOM_H_
+
+#include <atomic>
+#include <functional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "lissom/db.h"
+#include "src/cluster/map/map.h"
+#include "src/cluster/wire/server_report.h"
+#include "util/threads/mutex.h"
+
+namespace lissom::cluster {
+
+class DiskRoom {
+ public:
+  // `measure` may be null. `on_full` is called when this server's disk has
+  // become full. Any thread may call them.
+  DiskRoom(DB& db, std::function<DiskUse()> measure,
+           std::function<void()> on_full)
+      : db_(db), measure_(std::move(measure)), on_full_(std::move(on_full)) {}
+
+  // As DB::Write. The write that finds the disk full succeeds, too, unless it
+  // would take much of the space that is left.
+  absl::Status Write(const WriteBatch& batch, bool sync);
+  // The same for a write without a meaning.
+  absl::Status WriteTrial();
+
+  // Call it about once a second. Returns true if the disk has room again.
+  bool Check(absl::Duration now);
+
+  bool is_full() const { return is_full_.load(); }
+  DiskUse Measure() const {
+    return measure_ == nullptr ? DiskUse() : measure_();
+  }
+  bool HasRoomForCopies() const {
+    const DiskUse use = Measure();
+    return !IsTooFullForCopies(use.disk_percent, use.data_percent);
+  }
+
+  // Takes what the other servers have reported. Returns whether that is news.
+  bool SetFullOthers(ServerSet others);
+  // It costs two loads if there is none.
+  ServerSet FullServers(ServerNumber self) const;
+
+ private:
+  void NoteFull();
+
+  DB& db_;
+  const std::function<DiskUse()> measure_;
+  const std::function<void()> on_full_;
+  std::atomic<bool> is_full_{false};
+  std::atomic<bool> is_other_full_{false};  // It repeats what others_ says.
+  absl::Duration next_check_ = -absl::InfiniteDuration();
+  mutable Mutex mu_;  // No other lock is taken under it.
+  ServerSet others_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace lissom::cluster
+
+#endif  // LISSOM_SRC_CLUSTER_THREADS_DISK_ROOM_H_
