@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "src/cluster/map/change.h"
+#include "src/cluster/map/check_step.h"
 #include "src/cluster/map/majority.h"
 
 namespace lissom {
@@ -243,6 +244,18 @@ void AddDamage(const ClusterStatus& status, Alarms* alarms) {
   }
 }
 
+// Returns a further remedy for a lack of servers, or nothing.
+std::string OrCallOffLeave(const ClusterStatus& status) {
+  for (const auto& [server, report] : LiveReports(status)) {
+    if (status.map->Find(server)->state == cluster::Server::State::kLeaving &&
+        cluster::MayCallOffLeave(*status.map, server)) {
+      return absl::StrCat(", or keep the leaving server with LISSOM WEIGHT ",
+                          server, " 1");
+    }
+  }
+  return "";
+}
+
 void AddLostReplicas(const ClusterStatus& status, Alarms* alarms) {
   size_t lost = 0;
   for (const cluster::PartitionMap& partition : status.map->partitions) {
@@ -255,7 +268,8 @@ void AddLostReplicas(const ClusterStatus& status, Alarms* alarms) {
       {.name = "lost_replicas",
        .text = absl::StrCat(lost, " copies of partitions are lost"),
        .advice = "the cluster makes them again if it has a server for each "
-                 "copy; let one join if it has not"});
+                 "copy; let one join if it has not" +
+                 OrCallOffLeave(status)});
 }
 
 // If copies are lost, their alarm says the same.
@@ -268,7 +282,8 @@ void AddTooFewServers(const ClusterStatus& status, Alarms* alarms) {
   alarms->push_back(
       {.name = "too_few_servers",
        .text = "too few servers keep data, so some copies have no place to go",
-       .advice = absl::StrCat("let ", missing, " more join")});
+       .advice = absl::StrCat("let ", missing, " more join",
+                              OrCallOffLeave(status))});
 }
 
 void AddNearlyFull(const ClusterStatus& status, Alarms* alarms) {

@@ -200,19 +200,19 @@ opens_whole main long-keys long-keys.tsv
 # A release must open a server's database to see its level. So files change, but no entry may.
 start 1
 await_ready 1
-await prints '"level": 3' redis-cli -p 7101 LISSOM STATUS
+await prints '"level": 4' redis-cli -p 7101 LISSOM STATUS
 await prints 1 redis-cli -p 7101 HSET otter eats urchins
 stop 1
 as main dump server1 --format ldb >server.before
-for release in 0.2.0 0.3.0; do
+for release in 0.2.0 0.3.0 0.4.0; do
   expect 'written by a later version' timeout 60 "$work/$release/lissomd" --dir server1 --listen "$host:7101"
 done
 as main dump server1 --format ldb >server.after
-cmp server.before server.after || fail "a release has changed the entries of a server at level 3"
+cmp server.before server.after || fail "a release has changed the entries of a server at level 4"
 start 1
 await prints urchins redis-cli -p 7101 HGET otter eats
 stop 1
-echo "0.2.0 and 0.3.0 refuse the directory of a server at level 3, and change no entry"
+echo "the releases refuse the directory of a server at level 4, and change no entry"
 
 "$work/0.4.0/lissomd" --dir server1 --listen "$host:7101" 2>release.log &
 pid_of[1]=$!

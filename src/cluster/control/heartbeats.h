@@ -94,6 +94,11 @@ class HeartbeatTable {
   // server for kSilence. Their heartbeats may still arrive through other
   // servers, but this server cannot send them anything.
   std::vector<ServerNumber> Unreachable(absl::Duration now) const;
+  // Whether this server has a link to `server`, or has ever sent it a
+  // heartbeat.
+  bool HasReached(ServerNumber server) const {
+    return !IsOther(server) || RowOf(server).linked || RowOf(server).told != 0;
+  }
   // Restarts the timeouts of Down and Unreachable. Call it when heartbeats and
   // links become possible: the time before `now` does not count.
   void BeginToListen(absl::Duration now);

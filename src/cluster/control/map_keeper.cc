@@ -4,6 +4,7 @@
 #include <optional>
 #include <variant>
 
+#include "src/cluster/map/check_step.h"
 #include "src/cluster/map/plan.h"
 #include "src/cluster/map/voters.h"
 #include "util/check.h"
@@ -29,9 +30,13 @@ bool IsFilling(const PartitionMap& partition, ServerNumber server) {
 }
 
 // Whether a later map could make this final answer to an operator untrue. A
-// server that leaves or is gone never comes back. Other refusals only say what
+// server that is gone never comes back. Other refusals only say what
 // is impossible now, and their advice is needed most when there is no majority.
-bool NeedsNewestMap(const MapChange& change, const absl::Status& result) {
+bool NeedsNewestMap(const Map& map, const MapChange& change,
+                    const absl::Status& result) {
+  if (result.ok() && change.kind == MapChange::Kind::kLeave) {
+    return MayCallOffLeave(map, change.server);
+  }
   return change.kind == MapChange::Kind::kConfirm || absl::IsNotFound(result) ||
          (result.ok() && change.kind == MapChange::Kind::kSetWeight);
 }
@@ -143,7 +148,7 @@ void MapKeeper::ServeRequests(Time now, Output* output) {
     if (next.ok() && next->version != map()->version) {
       result = consensus_.Propose(*next, now, output);
       if (result.ok()) break;
-    } else if (NeedsNewestMap(request.change, result) &&
+    } else if (NeedsNewestMap(*map(), request.change, result) &&
                request.confirmations == consensus_.confirmations()) {
       consensus_.Confirm(now, output);
       break;
@@ -162,6 +167,8 @@ void MapKeeper::NoteDown(Time now, const std::vector<ServerNumber>& down) {
     const auto before = down_since_.find(server);
     since[server] = before != down_since_.end() ? before->second : now;
   }
+  if (since.size() < down_since_.size())
+    next_plan_ = std::min(next_plan_, now + kPlanPause);
   down_since_ = std::move(since);
 }
 

@@ -158,9 +158,20 @@ std::vector<ServerNumber> Standing::Down(absl::Duration now) const {
   return is_ready_ ? heartbeats_->Down(now) : std::vector<ServerNumber>();
 }
 
+// A server may have joined with a wrong address. If it became a voter, the map
+// could lose its majority for good.
 std::vector<ServerNumber> Standing::Unreachable(absl::Duration now) const {
-  return is_ready_ ? heartbeats_->Unreachable(now)
-                   : std::vector<ServerNumber>();
+  if (!is_ready_) return {};
+  std::vector<ServerNumber> servers = heartbeats_->Unreachable(now);
+  for (const Server& server : map()->servers) {
+    if (server.state != Server::State::kGone &&
+        !heartbeats_->HasReached(server.number) &&
+        !Contains(map()->voters, server.number) &&
+        !Contains(servers, server.number)) {
+      servers.push_back(server.number);
+    }
+  }
+  return servers;
 }
 
 absl::Status Standing::CheckChange(const MapChange& change,

@@ -140,11 +140,14 @@ absl::StatusOr<Map> SetWeight(const Map& map, ServerNumber number,
                               uint32_t weight) {
   const Server& server = map.servers[number - 1];
   LISSOM_RETURN_IF_ERROR(CheckWeight(weight));
-  if (server.state != Server::State::kMember) {
+  if (server.state != Server::State::kMember && !MayCallOffLeave(map, number)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "server ", number,
         " is leaving the cluster, or has left it. So it gets no data, "
-        "whatever its weight is"));
+        "whatever its weight is",
+        map.OwnsAPartition(number)
+            ? ". To call a leave off needs feature level 4"
+            : ""));
   }
   if (weight == 0) {
     if (const std::string why = WhyNeeded(map, server); !why.empty()) {
@@ -154,6 +157,7 @@ absl::StatusOr<Map> SetWeight(const Map& map, ServerNumber number,
     }
   }
   Map next = map;
+  next.servers[number - 1].state = Server::State::kMember;
   next.servers[number - 1].weight = weight;
   next.servers[number - 1].spare_weight = 0;
   return next;

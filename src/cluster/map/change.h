@@ -35,6 +35,7 @@ struct MapChange {
     // have no majority without it, it keeps those and is only leaving.
     kReplace,
     // `server` gets a different share of the data, and is no spare any more.
+    // If it is leaving, it stays: see MayCallOffLeave.
     kSetWeight,
     // `server`, which has no weight, becomes a spare that can have `weight`.
     kMakeSpare,

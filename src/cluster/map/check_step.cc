@@ -28,6 +28,10 @@ absl::Status CheckServers(const Map& from, const Map& to) {
       expected.data_center = server.data_center;
     }
     expected.state = std::max(expected.state, server.state);
+    if (expected.state == Server::State::kLeaving &&
+        MayCallOffLeave(from, server.number)) {
+      expected.state = server.state;
+    }
     if (server != expected) {
       return absl::InvalidArgumentError(
           absl::StrCat("server ", i + 1, " cannot change like this"));

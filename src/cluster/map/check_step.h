@@ -35,6 +35,13 @@ namespace lissom::cluster {
 // planner uses those reports.
 absl::Status CheckStep(const Map& from, const Map& to);
 
+// Whether a leaving server may become a member again. One that owns nothing may
+// have reported that it is empty, and the voters would still believe that when
+// it leaves the next time.
+inline bool MayCallOffLeave(const Map& map, ServerNumber server) {
+  return map.level >= kFourthLevel && map.OwnsAPartition(server);
+}
+
 // Whether enough replicas have a server to rebuild the other copies: more than
 // half of them. If the number of replicas is even, the last one does not count.
 bool HasMajority(const PartitionMap& partition);

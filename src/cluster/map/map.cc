@@ -200,6 +200,12 @@ bool PartitionMap::IsChanging() const {
                                            });
 }
 
+bool Map::OwnsAPartition(ServerNumber server) const {
+  return std::ranges::any_of(partitions, [server](const PartitionMap& each) {
+    return each.IsOwner(server);
+  });
+}
+
 const Server* Map::Find(ServerNumber server) const {
   if (server == 0 || server > servers.size()) return nullptr;
   const Server& found = servers[server - 1];

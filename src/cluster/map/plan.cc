@@ -266,10 +266,7 @@ class Planner {
           !Contains(map_.voters, server.number) &&
           !Contains(next_.voters, server.number) &&
           reports_.is_empty(server.number) &&
-          std::none_of(map_.partitions.begin(), map_.partitions.end(),
-                       [&](const PartitionMap& partition) {
-                         return partition.IsOwner(server.number);
-                       })) {
+          !map_.OwnsAPartition(server.number)) {
         server.state = Server::State::kGone;
       }
     }

@@ -12,12 +12,6 @@ namespace {
 
 using IsDown = std::function<bool(ServerNumber)>;
 
-bool OwnsAPartition(const Map& map, ServerNumber server) {
-  return std::ranges::any_of(map.partitions, [&](const PartitionMap& each) {
-    return each.IsOwner(server);
-  });
-}
-
 // Servers of release 0.2.0 would plan more voters away again, so the first
 // level keeps their number.
 size_t CountWantedVoters(const Map& map) {
@@ -28,11 +22,15 @@ size_t CountWantedVoters(const Map& map) {
     if (server.state == Server::State::kMember) ++members;
     if (server.IsIdleSpare()) ++spares;
     if (server.state == Server::State::kLeaving &&
-        OwnsAPartition(map, server.number)) {
+        map.OwnsAPartition(server.number)) {
       ++leaving_owners;
     }
   }
-  if (map.level == kFirstLevel || members == 0) return VoterCount(members);
+  // A single voter is only for a cluster of one or two servers.
+  const size_t usual = std::max(
+      VoterCount(members - spares),
+      VoterCount(std::min<size_t>(members - spares + leaving_owners, 3)));
+  if (map.level == kFirstLevel || members == 0) return usual;
   const auto odd_up_to = [](size_t max) {
     return max == 0 ? 1 : (max - 1) | 1;
   };
@@ -41,8 +39,7 @@ size_t CountWantedVoters(const Map& map) {
   for (const PartitionMap& partition : map.partitions) {
     copies = std::max(copies, partition.replicas().size() | 1);
   }
-  return std::max(VoterCount(members - spares),
-                  std::min(copies, odd_up_to(members + leaving_owners)));
+  return std::max(usual, std::min(copies, odd_up_to(members + leaving_owners)));
 }
 
 // Chooses the voters one by one. It prefers a server that stays in the cluster,
@@ -108,7 +105,7 @@ Map StartAtLevel(Map first, FeatureLevel level) {
   first.level = level;
   for (Server& server : first.servers) {
     server.never_had_data = level >= kThirdLevel && server.weight == 0 &&
-                            !OwnsAPartition(first, server.number);
+                            !first.OwnsAPartition(server.number);
   }
   first.voters.resize(CountWantedVoters(first));
   std::iota(first.voters.begin(), first.voters.end(), ServerNumber{1});

@@ -184,11 +184,7 @@ WorkerHealth Worker::health() const {
 }
 
 bool Worker::IsAboutToLeave() const {
-  const std::vector<PartitionMap>& all = turn_.map->partitions;
-  return turn_.IsLeaving() &&
-         std::none_of(all.begin(), all.end(), [this](const PartitionMap& each) {
-           return each.IsOwner(turn_.options.self);
-         });
+  return turn_.IsLeaving() && !turn_.map->OwnsAPartition(turn_.options.self);
 }
 
 bool Worker::HasCalls() const {

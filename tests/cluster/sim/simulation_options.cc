@@ -16,7 +16,7 @@ SimulationOptions DrawOptions(uint64_t seed, absl::Duration length) {
   options.voters = !random.OneIn(8);
   options.spares = options.voters && !random.OneIn(4);
   options.upgrades = options.voters && random.OneIn(2);
-  if (options.upgrades) options.level = kFirstLevel + seed % 2;
+  if (options.upgrades) options.level = kFirstLevel + seed % (kMaxLevel - 1);
   options.backups = random.OneIn(2);
   options.alone = random.OneIn(6);
   if (options.alone) options.servers = 1;

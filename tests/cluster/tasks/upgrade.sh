@@ -4,9 +4,8 @@
 #
 #   tests/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_AN_EARLIER_RELEASE]
 #
-# One server goes back and forth while --keep-level is set, and release 0.3.0 joins the mixed
-# cluster. Then the level rises, and the old program is refused. Release 0.4.0 has today's level,
-# so it can come back and join at any time.
+# One server goes back and forth while --keep-level is set, and a release from 0.3.0 on joins the
+# mixed cluster. Then the level rises, and the old program is refused.
 #
 # ctest gives no old program, and the new one with --keep-level stands for it. That tests the
 # manual's commands and the rise of the level, but not that two releases understand each
@@ -95,7 +94,7 @@ upgrade_to_a_higher_level() {
   expect "\"level\":$old_level" status_of 3
 
   upgrade 1
-  for n in 1 2 3; do await prints '"level":3' status_of "$n"; done
+  for n in 1 2 3; do await prints '"level":4' status_of "$n"; done
   await_writes
 
   if ((has_old)); then
@@ -111,18 +110,6 @@ upgrade_to_a_higher_level() {
   fi
 }
 
-upgrade_at_the_same_level() {
-  for n in 1 2 3; do await prints '"level":3' status_of "$n"; done
-  for n in 1 2 3; do
-    upgrade "$n"
-    await_writes
-  done
-  go_back 2
-  join_with_the_old_program
-  upgrade 2
-  await_writes
-}
-
 for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
 await_ready 1 2 3
 touch keys counts
@@ -135,11 +122,8 @@ await_writes
 
 old_level=1
 if ((has_old)) && prints --keep-level "${old[@]}" --help; then old_level=2; fi
-if ((has_old)) && prints 0.4.0 "${old[@]}" --version; then
-  upgrade_at_the_same_level
-else
-  upgrade_to_a_higher_level
-fi
+if ((has_old)) && prints 0.4.0 "${old[@]}" --version; then old_level=3; fi
+upgrade_to_a_higher_level
 
 touch enough
 wait "${writing[@]}"

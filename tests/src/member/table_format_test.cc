@@ -93,7 +93,7 @@ TEST(TableFormat, AServerThatJoinsKeepsTheOldOneUntilTheLevelRises) {
   keeper = first.Open();
   EXPECT_TRUE(first.AwaitSaved(kNew));
   EXPECT_TRUE(second.AwaitSaved(kNew));
-  EXPECT_EQ(joiner->map()->level, cluster::kThirdLevel);
+  EXPECT_EQ(joiner->map()->level, cluster::kMaxLevel);
 }
 
 // Both open the database before they are refused.
@@ -138,7 +138,7 @@ TEST(TableFormat, AnOperatorMayKeepTheOldOne) {
   server.options.db = WithoutFrames(server.options.db);
   const std::unique_ptr<Member> member = server.Open();
   ASSERT_NE(member, nullptr);
-  EXPECT_EQ(member->map()->level, cluster::kThirdLevel);
+  EXPECT_EQ(member->map()->level, cluster::kMaxLevel);
   EXPECT_EQ(server.Saved(), kOld);
 }
 
