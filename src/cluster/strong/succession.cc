@@ -5,6 +5,13 @@
 #include <utility>
 
 namespace lissom::cluster {
+namespace {
+
+// A server that keeps failing must not get its leads back each time.
+constexpr absl::Duration kBetweenReturnRounds = absl::Seconds(5);
+constexpr int kRoundsUntilReturn = 5;
+
+}  // namespace
 
 // The first owner leads if there was no leader yet. At the first level it also
 // follows a leader whose copy has moved, because that may nominate no server.
@@ -20,7 +27,44 @@ ServerNumber Succession::LeaderOf(PartitionNumber partition) const {
 bool Succession::MayLead(PartitionNumber partition) const {
   return turn_.partition(partition).HasCopy(turn_.options.self) &&
          !turn_.IsAvoided(turn_.options.self, partition) &&
+         !IsReturning(partition) &&
          (!turn_.retires || SuccessorOf(partition) == 0);
+}
+
+bool Succession::IsReturning(PartitionNumber partition) const {
+  if (!passing_.contains(partition)) return false;
+  const auto rounds = fit_rounds_.find(partition);
+  const ServerNumber first = turn_.partition(partition).owners().front();
+  return rounds != fit_rounds_.end() && rounds->second >= kRoundsUntilReturn &&
+         first != turn_.options.self && turn_.IsFit(first, partition);
+}
+
+// A nomination is not stored. So after a restart a server may not know that the
+// others take it for the leader, and they tell it.
+void Succession::ReturnLeads() {
+  is_timed_ = false;
+  std::map<PartitionNumber, int> before = std::exchange(fit_rounds_, {});
+  const WorkerOptions& options = turn_.options;
+  for (size_t p = options.worker; p < turn_.map->partitions.size();
+       p += options.workers) {
+    const auto partition = static_cast<PartitionNumber>(p);
+    const ServerNumber first = turn_.partition(partition).owners().front();
+    const ServerNumber leader = LeaderOf(partition);
+    if (leader == first || !turn_.peers.HasLink(first) ||
+        !turn_.peers.HasLink(leader))
+      continue;
+    if (leader != options.self) {
+      turn_.Answer(leader, partition, CallId(),
+                   Refused{parts_.highest(partition)});
+      turn_.Ping(leader, partition);
+      continue;
+    }
+    if (turn_.IsFit(first, partition)) {
+      const int rounds = fit_rounds_[partition] = before[partition] + 1;
+      if (rounds >= kRoundsUntilReturn) passing_.insert(partition);
+    }
+    turn_.Ping(first, partition);
+  }
 }
 
 ServerNumber Succession::SuccessorOf(PartitionNumber partition) const {
@@ -50,6 +94,7 @@ bool Succession::PassOn(PartitionNumber partition) {
     next.round = last.round + 1;
   }
   parts_.learn(partition, next);
+  fit_rounds_.erase(partition);
   for (const Server& server : turn_.map->servers) {
     if (server.number == self || server.state == Server::State::kGone) continue;
     turn_.Answer(server.number, partition, CallId(), Refused{next});
@@ -92,6 +137,11 @@ void Succession::Retire() {
 }
 
 void Succession::EndStep(bool has_calls) {
+  if (!is_timed_ && turn_.HasProbes() && turn_.map->servers.size() > 1) {
+    turn_.timers.At(turn_.now + kBetweenReturnRounds,
+                    [this] { ReturnLeads(); });
+    is_timed_ = true;
+  }
   for (auto it = passing_.begin(); it != passing_.end();) {
     it = PassOn(*it) ? passing_.erase(it) : std::next(it);
   }

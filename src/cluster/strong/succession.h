@@ -1,6 +1,7 @@
 // Succession passes the lead of partitions on when no server has failed: after
 // the leader's copy has moved away, while its server is slow, and before that
-// stops.
+// stops. It also returns each lead to the partition's first owner once that has
+// answered for a while, so that all servers have their shares.
 //
 // A write that loses its ballot may end as "unknown" (rule B6). So the leader
 // refuses new calls, finishes those that it has, and only then nominates
@@ -24,6 +25,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -43,6 +45,8 @@ class Succession {
   };
 
   Succession(Turn& turn, Parts parts) : turn_(turn), parts_(std::move(parts)) {}
+  Succession(const Succession&) = delete;
+  Succession& operator=(const Succession&) = delete;
 
   // Returns the server that has the lead, whether it answers or not.
   ServerNumber LeaderOf(PartitionNumber partition) const;
@@ -77,6 +81,8 @@ class Succession {
   // Returns the first other owner with a copy that is not silent, and if
   // possible not slow; 0: none.
   ServerNumber SuccessorOf(PartitionNumber partition) const;
+  bool IsReturning(PartitionNumber partition) const;
+  void ReturnLeads();
   void BeginToTell(Stage stage);
   void Tell();
 
@@ -87,6 +93,10 @@ class Succession {
   CallId telling_;                     // Of all messages of the stage.
   std::set<std::pair<PartitionNumber, ServerNumber>> unanswered_;
   Timers::Id tell_again_;
+  bool is_timed_ = false;  // ReturnLeads is.
+  // For the partitions whose first owner does not lead: how often in a row
+  // ReturnLeads has found it fit.
+  std::map<PartitionNumber, int> fit_rounds_;
 };
 
 }  // namespace lissom::cluster
