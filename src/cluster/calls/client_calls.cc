@@ -44,15 +44,16 @@ void ClientCalls::AwaitTime(CallId id, Time begin) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
   constexpr absl::Duration kRetry = absl::Milliseconds(10);
-  if (!turn_.knows_time && turn_.now + kRetry < it->second.deadline) {
+  const bool has_time = turn_.knows_time || turn_.latest_ms != 0;
+  if (!has_time && turn_.now + kRetry < it->second.deadline) {
     turn_.timers.At(turn_.now + kRetry,
                     [this, id, begin] { AwaitTime(id, begin); });
     return;
   }
   const absl::Duration error = absl::Milliseconds(static_cast<int64_t>(
-                                   it->second.call.time_ms - turn_.wall_ms)) +
+                                   it->second.call.time_ms - turn_.latest_ms)) +
                                (turn_.now - begin);
-  if (turn_.knows_time && error <= kMaxClockError &&
+  if (has_time && error <= kMaxClockError &&
       -error <= kMaxClockError + kTimeInQueues) {
     return Forward(id);
   }

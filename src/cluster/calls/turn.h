@@ -132,7 +132,8 @@ class Turn {
   }
   // For commands that run now.
   KeyState::Context KeyContext() {
-    return {.now_ms = wall_ms, .seed = key_seeds_.Next()};
+    return {.now_ms = knows_time ? wall_ms : latest_ms,
+            .seed = key_seeds_.Next()};
   }
   CallId NextCall() { return {options.start, ++calls_}; }
 
@@ -179,6 +180,8 @@ class Turn {
   Time now;
   uint64_t wall_ms = 0;    // The wall clock, since 1970. It may jump.
   bool knows_time = true;  // If not, wall_ms is 0.
+  uint64_t latest_ms =
+      0;  // It is certainly not later. 0: not even that is known.
   Time learned_time =
       -absl::InfiniteDuration();  // When knows_time became true.
   ServerSet slow;                 // They have said so; this server may be one.

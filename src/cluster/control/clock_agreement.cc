@@ -1,6 +1,7 @@
 #include "src/cluster/control/clock_agreement.h"
 
 #include <algorithm>
+#include <span>
 
 namespace lissom::cluster {
 
@@ -8,7 +9,9 @@ namespace lissom::cluster {
 void ClockAgreement::Take(ServerNumber server, const HealthCheck& answer,
                           absl::Duration now) {
   const absl::Duration error = (now - answer.clock_asked) / 2;
-  if (error < absl::ZeroDuration() || error > kMaxClockError) return;
+  if (error < absl::ZeroDuration() || error > kMaxClockError ||
+      answer.clock_asked < jumped_)
+    return;
   const absl::Duration answered = now - error;
   Reading& reading = readings_[server];
   reading = {.offset = absl::Milliseconds(answer.wall_ms) - answered,
@@ -22,6 +25,12 @@ void ClockAgreement::Take(ServerNumber server, const HealthCheck& answer,
 void ClockAgreement::Judge(const Moment& moment) {
   constexpr absl::Duration kReadingLife = absl::Seconds(3);
   constexpr absl::Duration kTimeToHearAll = absl::Seconds(1);
+  const absl::Duration own = moment.own_offset;
+  if (own - last_own_offset_.value_or(own) > kMaxClockError) {
+    jumped_ = moment.now;
+    readings_.clear();  // They are relative to the monotonic clock.
+  }
+  last_own_offset_ = own;
   std::erase_if(readings_, [&](const auto& each) {
     return moment.now - each.second.arrived > kReadingLife;
   });
@@ -30,16 +39,51 @@ void ClockAgreement::Judge(const Moment& moment) {
   std::stable_sort(
       clocks.begin() + 1, clocks.end(),
       [](const Reading& a, const Reading& b) { return a.error < b.error; });
-  if (FollowMajority(clocks, moment.servers / 2 + 1)) return;
+  if (FollowMajority(clocks, moment.servers / 2 + 1)) return Confirm(own);
+  doubt_.reset();
+  if (offset_.has_value() && !is_guess_ &&
+      own - checked_offset_ <= kMaxClockError) {
+    checked_offset_ = std::min(checked_offset_, std::max(own, *offset_));
+    return;
+  }
+  if (FollowOthers(clocks)) return Confirm(own);
+  if (!offset_.has_value()) {
+    if (!hears_others() && !moment.works_alone) return;
+    waits_since_ = std::min(waits_since_, moment.now);
+    if (moment.now - waits_since_ < kTimeToHearAll) return;
+    if (hears_others() && FollowMajority(clocks, clocks.size() / 2 + 1))
+      return Confirm(own);
+    if (!moment.works_alone) return;
+    offset_ = checked_offset_ = own;
+    is_guess_ = true;
+  }
+  const bool is_alone =
+      moment.works_alone && moment.now - jumped_ >= kTimeToHearAll / 2;
   for (const Reading& clock : clocks) {
-    if (!offset_.has_value()) offset_ = clock.agreed;
+    if (Agree(clock, *offset_)) continue;
+    if (!doubt_.has_value()) doubt_ = {*offset_, is_alone};
+    if (is_alone) doubt_->offset = std::max(doubt_->offset, clock.offset);
   }
-  if (offset_.has_value() || (!hears_others() && !moment.works_alone)) return;
-  waits_since_ = std::min(waits_since_, moment.now);
-  if (moment.now - waits_since_ < kTimeToHearAll) return;
-  if (!FollowMajority(clocks, clocks.size() / 2 + 1) && moment.works_alone) {
-    offset_ = moment.own_offset;
+}
+
+bool ClockAgreement::FollowOthers(const std::vector<Reading>& clocks) {
+  const auto others = std::span(clocks).subspan(1);
+  if (offset_.has_value() &&
+      std::ranges::any_of(others, [this](const Reading& clock) {
+        return Agree(clock, *offset_);
+      })) {
+    return true;
   }
+  const auto knows = std::ranges::find_if(
+      others, [](const Reading& clock) { return clock.agreed.has_value(); });
+  if (knows != others.end()) offset_ = knows->agreed;
+  return knows != others.end();
+}
+
+void ClockAgreement::Confirm(absl::Duration own_offset) {
+  checked_offset_ = std::max(own_offset, offset_.value_or(own_offset));
+  is_guess_ = false;
+  doubt_.reset();
 }
 
 // Another server's clock is read with a new error each time. Following each

@@ -5,13 +5,19 @@
 // The agreed time comes from the first of these that exists:
 //
 //   1. the wall clocks of a majority: this server's, if it is one of them
-//   2. the time that was agreed before
+//   2. the time that was agreed before, unless it is in doubt
 //   3. the time that another server has agreed to before
 //   4. shortly after the start, most of the clocks that are known, if that is
-//      more than one, or if the server needs no other for a majority
+//      more than one
+//   5. its own clock, if the server needs no other for a majority. That is only
+//      a guess, which it tells no other server.
 //
 // So a server with a wrong clock takes the right time from one other server,
 // even if the third is down.
+//
+// When the wall clock jumps ahead, the machine may have slept, and then the
+// monotonic clock is the wrong one. So the time is in doubt until another
+// server has confirmed it. A guess is in doubt when any clock differs from it.
 //
 // Thread-compatible. The caller supplies the time.
 #ifndef LISSOM_SRC_CLUSTER_CONTROL_CLOCK_AGREEMENT_H_
@@ -42,10 +48,25 @@ class ClockAgreement {
   // Call it after Take, and several times a second.
   void Judge(const Moment& moment);
   // For a server that compares no clocks.
-  void TrustOwn(absl::Duration own_offset) { offset_ = own_offset; }
+  void TrustOwn(absl::Duration own_offset) {
+    offset_ = own_offset;
+    Confirm(own_offset);
+  }
 
   // The agreed time since 1970, less the monotonic clock. nullopt: not known.
-  std::optional<absl::Duration> offset() const { return offset_; }
+  std::optional<absl::Duration> offset() const {
+    return doubt_.has_value() ? std::nullopt : offset_;
+  }
+  bool is_guess() const { return is_guess_; }
+  // A Moment::own_offset that is well beyond this one puts the time in doubt.
+  absl::Duration checked_offset() const { return checked_offset_; }
+  // The offset by which to go while the time is in doubt. If `is_latest`, no
+  // help is to be expected, and it is the latest one that may be right.
+  struct Doubt {
+    absl::Duration offset;
+    bool is_latest = false;
+  };
+  const std::optional<Doubt>& doubt() const { return doubt_; }
   bool hears_others() const { return !readings_.empty(); }
 
  private:
@@ -56,12 +77,24 @@ class ClockAgreement {
     std::optional<absl::Duration> agreed = std::nullopt;
   };
 
+  static bool Agree(const Reading& clock, absl::Duration offset) {
+    return absl::AbsDuration(clock.offset - offset) <=
+           kMaxClockError + clock.error;
+  }
   // Follows a clock that agrees with at least `needed` of `clocks`, the first
   // of which is its own. False: there is none.
   bool FollowMajority(const std::vector<Reading>& clocks, size_t needed);
+  // False: no other server helps with a time that is unknown or in doubt.
+  bool FollowOthers(const std::vector<Reading>& clocks);
+  void Confirm(absl::Duration own_offset);
 
   std::map<ServerNumber, Reading> readings_;  // The last one, if it is recent.
   std::optional<absl::Duration> offset_;
+  bool is_guess_ = false;
+  std::optional<Doubt> doubt_;
+  absl::Duration checked_offset_;
+  std::optional<absl::Duration> last_own_offset_;
+  absl::Duration jumped_ = -absl::InfiniteDuration();  // The wall clock, ahead.
   // Since when it has heard others, or could work without them.
   absl::Duration waits_since_ = absl::InfiniteDuration();
 };

@@ -47,7 +47,7 @@ class KeyState {
   KeyState(const StrongRecordView& record, const Context& context)
       : context_(context) {
     if (!record.value.has_value()) return;
-    changed_ = HasExpired(record.expiry_ms, context.now_ms);
+    changed_ = has_expired_ = HasExpired(record.expiry_ms, context.now_ms);
     if (changed_) return;
     exists_ = true;
     type_ = record.type;
@@ -84,7 +84,10 @@ class KeyState {
   }
   // An expiry that is not after now deletes the key. Requires: it exists.
   void SetExpiry(std::optional<uint64_t> expiry_ms) {
-    if (expiry_ms.has_value() && *expiry_ms <= now_ms()) return Delete();
+    if (expiry_ms.has_value() && *expiry_ms <= now_ms()) {
+      has_expired_ = true;
+      return Delete();
+    }
     expiry_ms_ = expiry_ms;
     changed_ = true;
   }
@@ -104,6 +107,7 @@ class KeyState {
   }
 
   bool changed() const { return changed_; }
+  bool has_expired() const { return has_expired_; }  // Some value has.
   bool needs_value() const { return needs_value_; }
   // The size of the value, without a look at it.
   size_t size() const { return owns_ ? owned_.size() : borrowed_.size(); }
@@ -130,6 +134,7 @@ class KeyState {
   bool exists_ = false;
   bool owns_ = false;  // The value is owned_, not borrowed_.
   bool changed_ = false;
+  bool has_expired_ = false;
   bool is_unknown_ = false;
   bool needs_value_ = false;
   ValueType type_ = ValueType::kString;

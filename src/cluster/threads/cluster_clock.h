@@ -18,6 +18,7 @@
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
+#include "src/cluster/control/clock_agreement.h"
 #include "src/cluster/wire/health_check.h"
 
 namespace lissom::cluster {
@@ -26,24 +27,48 @@ class ClusterClock final : public Clock {
  public:
   explicit ClusterClock(std::shared_ptr<Clock> own) : own_(std::move(own)) {}
 
-  // While the time is not known, this is the server's wall clock.
+  // While the time is not known, this is a guess.
   absl::Time Now() override { return Read(offset_ms_.load()); }
   absl::Duration Monotonic() override { return own_->Monotonic(); }
 
-  // The time since 1970. nullopt: the server has started, and has not found a
-  // majority of clocks yet.
+  // The time since 1970. nullopt: the server has not found a majority of clocks
+  // since its start, or the time is in doubt.
   std::optional<uint64_t> KnownMs() {
+    const int64_t max_own_ms = max_own_offset_ms_.load();
     const int64_t offset_ms = offset_ms_.load();
-    if (offset_ms == kUnknown) return std::nullopt;
-    return std::max<int64_t>(0, absl::ToUnixMillis(Read(offset_ms)));
+    const absl::Time now = Read(offset_ms);
+    if (offset_ms != kOwn &&
+        (absl::ToUnixMillis(own_->Now() - Monotonic()) > max_own_ms ||
+         max_own_offset_ms_.load() == kUnknown)) {
+      return std::nullopt;
+    }
+    return std::max<int64_t>(0, absl::ToUnixMillis(now));
+  }
+  // Instead of that: the latest time that may be right, if the server must do
+  // without a better one. Otherwise 0.
+  uint64_t LatestMs() {
+    return has_latest_.load() ? std::max<int64_t>(0, absl::ToUnixMillis(Now()))
+                              : 0;
   }
 
   // The server compares no clocks, and believes its own.
   void TrustOwn() { offset_ms_.store(kOwn); }
-  // Takes ClockAgreement::offset.
-  void Follow(std::optional<absl::Duration> offset) {
-    offset_ms_.store(offset.has_value() ? absl::ToInt64Milliseconds(*offset)
-                                        : kUnknown);
+  // The order of the stores keeps KnownMs from returning a guess.
+  void Follow(const ClockAgreement& agreement) {
+    const std::optional<ClockAgreement::Doubt>& doubt = agreement.doubt();
+    const bool has_latest = doubt.has_value() && doubt->is_latest;
+    if (!has_latest) has_latest_.store(false);
+    if (const std::optional<absl::Duration> offset = agreement.offset()) {
+      offset_ms_.store(absl::ToInt64Milliseconds(*offset));
+      max_own_offset_ms_.store(absl::ToInt64Milliseconds(
+          agreement.checked_offset() + kMaxClockError));
+      return;
+    }
+    max_own_offset_ms_.store(kUnknown);
+    offset_ms_.store(doubt.has_value()
+                         ? absl::ToInt64Milliseconds(doubt->offset)
+                         : kUnknown);
+    has_latest_.store(has_latest);
   }
 
  private:
@@ -60,6 +85,8 @@ class ClusterClock final : public Clock {
 
   const std::shared_ptr<Clock> own_;
   std::atomic<int64_t> offset_ms_{kUnknown};
+  std::atomic<int64_t> max_own_offset_ms_{kUnknown};
+  std::atomic<bool> has_latest_{false};
 };
 
 }  // namespace lissom::cluster

@@ -102,8 +102,8 @@ void HealthChecks::Take(ServerNumber from, const HealthCheck& check) {
                  .delays = check.delays,
                  .is_near = sender->data_center == self->data_center});
       agreement_.Take(from, check, own_clock_->Monotonic());
-      JudgeClocks();
     }
+    JudgeClocks();
     Conclude(now);
     if (check.kind == HealthCheck::Kind::kRequest) {
       outbox_.emplace_back(from, AnswerTo(check));
@@ -130,7 +130,7 @@ void HealthChecks::JudgeClocks() {
        .servers = std::min(servers_, kMaxReferences + 1),
        .works_alone = map_->copies == 1 ||
                       map_->voters == std::vector<ServerNumber>{self_}});
-  clock_->Follow(agreement_.offset());
+  clock_->Follow(agreement_);
   const absl::Duration error = own - agreement_.offset().value_or(own);
   if (absl::AbsDuration(error) > kMaxClockError) {
     own_.clock_error_ms = absl::ToInt64Milliseconds(error);
@@ -141,7 +141,8 @@ void HealthChecks::Conclude(absl::Duration now) {
   constexpr absl::Duration kBetweenRequests = absl::Milliseconds(500);
   constexpr absl::Duration kTimeToAgree = absl::Seconds(2);
   const bool has_time = agreement_.offset().has_value();
-  without_time_since_ = has_time || !agreement_.hears_others()
+  without_time_since_ = has_time || (!agreement_.hears_others() &&
+                                     !agreement_.doubt().has_value())
                             ? absl::InfiniteDuration()
                             : std::min(without_time_since_, now);
   own_.lacks_time = now - without_time_since_ > kTimeToAgree;
@@ -185,7 +186,8 @@ HealthCheck HealthChecks::AnswerTo(HealthCheck request) const {
   answer.delays.disk = std::max(answer.delays.disk, heartbeat_write_);
   answer.wall_ms = absl::ToUnixMillis(own_clock_->Now());
   answer.agreed_ms = std::nullopt;
-  if (const std::optional<absl::Duration> offset = agreement_.offset()) {
+  if (const std::optional<absl::Duration> offset = agreement_.offset();
+      offset.has_value() && !agreement_.is_guess()) {
     answer.agreed_ms =
         absl::ToInt64Milliseconds(own_clock_->Monotonic() + *offset);
   }

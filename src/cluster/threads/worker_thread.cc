@@ -326,7 +326,8 @@ absl::Status WorkerThread::RunWorker() {
     if (parts_.health == nullptr) {
       worker.SetWallClock(WallClockMs());
     } else {
-      worker.SetWallClock(parts_.health->clock()->KnownMs());
+      worker.SetWallClock(parts_.health->clock()->KnownMs(),
+                          parts_.health->clock()->LatestMs());
       worker.SetSlowServers(parts_.health->SlowServers());
     }
     RunUntilCommit(turn,

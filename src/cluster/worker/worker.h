@@ -101,8 +101,9 @@ class Worker {
   void TakeMessages(Time now, std::span<const Event> messages, Output* output);
 
   // Sets the time since 1970 by which keys expire, for the following steps.
-  // nullopt: it is not known yet.
-  void SetWallClock(std::optional<uint64_t> ms) {
+  // nullopt: it is not known. See ClusterClock::LatestMs for that case.
+  void SetWallClock(std::optional<uint64_t> ms, uint64_t latest_ms = 0) {
+    turn_.latest_ms = ms.value_or(latest_ms);
     if (!turn_.knows_time) turn_.learned_time = absl::InfiniteDuration();
     turn_.knows_time = ms.has_value();
     turn_.wall_ms = ms.value_or(0);

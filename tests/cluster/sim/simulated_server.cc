@@ -518,7 +518,8 @@ void SimulatedServer::BeginTurn(size_t index) {
   if (health_ == nullptr) {
     worker.worker->SetWallClock(wall_ms());
   } else {
-    worker.worker->SetWallClock(health_->clock()->KnownMs());
+    worker.worker->SetWallClock(health_->clock()->KnownMs(),
+                                health_->clock()->LatestMs());
     worker.worker->SetSlowServers(health_->SlowServers());
     worker.worker->SetFullServers(room_->FullServers(options_.number));
     stopwatches_[index]->Start();
