@@ -337,6 +337,17 @@ void AddLoneStart(const ClusterStatus& status, Alarms* alarms) {
                                "start it without --join"});
 }
 
+void AddFailedCalls(const ClusterStatus& status, Alarms* alarms) {
+  if (status.lasting_error.empty()) return;
+  alarms->push_back(
+      {.name = "calls_fail",
+       .server = status.self,
+       .text = absl::StrCat("calls at server ", status.self,
+                            " keep failing: ", status.lasting_error),
+       .advice = "unless another alarm names the cause, check the disks, the "
+                 "links and the load of all servers"});
+}
+
 using AddAlarms = void (*)(const ClusterStatus&, Alarms*);
 constexpr AddAlarms kAlarmKinds[] = {
     AddNoMajority,     //
@@ -355,6 +366,7 @@ constexpr AddAlarms kAlarmKinds[] = {
     AddNoSpare,        //
     AddNoSweeps,       //
     AddLoneStart,      //
+    AddFailedCalls,    //
 };
 
 // --- Servers that catch up ---------------------------------------------------

@@ -130,6 +130,7 @@ ClusterStatus FactsOf(Member& member) {
     status.problem += "; " + status.link_problems.at(0);
   }
   status.sick = member.SickServers();
+  status.lasting_error = member.LastingError();
   status.level_held_back_by = member.LevelHeldBackBy();
   status.sweep_blockers = member.SweepBlockers();
   status.certificate_alarms = member.CertificateAlarms();

@@ -65,6 +65,8 @@ struct ClusterStatus {
   std::map<cluster::ServerNumber, std::string> link_problems = {};
   // About this server's own certificates. FindAlarms includes them.
   std::vector<Alarm> certificate_alarms = {};
+  std::string lasting_error =
+      {};  // Of the calls at this server: see FailedCalls.
 };
 
 ClusterStatus StatusOf(Member& member);

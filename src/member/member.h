@@ -129,7 +129,7 @@ class Member final {
   // Node::caught_up.
   bool caught_up() const { return node_->caught_up(); }
   // See Node.
-  bool is_slow() const { return node_->is_slow(); }
+  std::string LastingError() const { return node_->LastingError(); }
   std::map<cluster::ServerNumber, cluster::ServerHealth> SickServers() const {
     return node_->SickServers();
   }

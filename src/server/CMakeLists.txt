@@ -27,7 +27,8 @@ target_link_libraries(lissom_server PUBLIC Threads::Threads)
 # The program lissomd. All but its main function is a library, for the tests.
 lissom_library(lissomd_parts
   COLD configuration.cc http_routes.cc lissomd_addresses.cc lissomd_flags.cc lissomd_options.cc
-    lissomd_server.cc monitor.cc process.cc server_metrics.cc slow_disk.cc tls_flags.cc
+    lissomd_server.cc monitor.cc process.cc readiness_probe.cc server_metrics.cc slow_disk.cc
+    tls_flags.cc
   DEPS lissom::http lissom::member lissom::server)
 target_link_libraries(lissom_lissomd_parts PRIVATE lissom::arguments)
 add_executable(lissomd)

@@ -8,6 +8,7 @@
 #include "src/member/status/status_page.h"
 #include "src/server/http_routes.h"
 #include "src/server/server_metrics.h"
+#include "util/guarded.h"
 #include "util/status_macros.h"
 
 namespace lissom::server {
@@ -22,22 +23,29 @@ absl::StatusOr<std::unique_ptr<Monitor>> Monitor::Bind(
 
 absl::Status Monitor::Serve(const LissomdOptions& options, Member& member,
                             const std::shared_ptr<const CommandStats>& stats) {
-  const auto routes = std::make_shared<HttpRoutes>(HttpRoutes::Deps{
-      .is_live = [&member] { return member.failure().ok(); },
-      .is_ready = [&member] { return member.caught_up() && !member.is_slow(); },
-      .metrics =
-          [&member, stats] {
-            PrometheusText text;
-            WriteMemberMetrics(member, text);
-            WriteServerMetrics(stats->Read(), text);
-            return text.text();
-          },
-      .page =
-          [&member, clock = options.member.clock] {
-            return StatusPage(StatusOf(member), clock->Now());
-          },
-      .users = options.users,
-      .clock = options.member.clock});
+  LISSOM_RETURN_IF_ERROR(Guarded([&] {
+    probe_.emplace(member, options.timeout);
+    return absl::OkStatus();
+  }));
+  const auto routes = std::make_shared<HttpRoutes>(
+      HttpRoutes::Deps{.is_live = [&member] { return member.failure().ok(); },
+                       .is_ready =
+                           [this, &member] {
+                             return member.caught_up() && probe_->is_answered();
+                           },
+                       .metrics =
+                           [&member, stats] {
+                             PrometheusText text;
+                             WriteMemberMetrics(member, text);
+                             WriteServerMetrics(stats->Read(), text);
+                             return text.text();
+                           },
+                       .page =
+                           [&member, clock = options.member.clock] {
+                             return StatusPage(StatusOf(member), clock->Now());
+                           },
+                       .users = options.users,
+                       .clock = options.member.clock});
   LISSOM_RETURN_IF_ERROR(port_->Serve(
       {.handler =
            [routes](const HttpRequest& in) { return routes->Answer(in); },

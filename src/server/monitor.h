@@ -7,6 +7,7 @@
 #define LISSOM_SRC_SERVER_MONITOR_H_
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -15,6 +16,7 @@
 #include "src/net/http/http_port.h"
 #include "src/server/context/command_stats.h"
 #include "src/server/lissomd_options.h"
+#include "src/server/readiness_probe.h"
 
 namespace lissom::server {
 
@@ -33,6 +35,7 @@ class Monitor {
  private:
   explicit Monitor(std::unique_ptr<HttpPort> port) : port_(std::move(port)) {}
 
+  std::optional<ReadinessProbe> probe_;
   const std::unique_ptr<HttpPort> port_;
 };
 

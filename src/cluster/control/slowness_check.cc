@@ -52,14 +52,26 @@ void SlownessCheck::Take(ServerNumber server, const Answer& answer) {
   const auto [it, is_new] = answers_.try_emplace(server, answer);
   if (answer.asked < it->second.asked) return;  // A late duplicate.
   it->second = answer;
+  const absl::Duration trip = answer.arrived - answer.asked;
+  absl::Duration& best = best_trips_.try_emplace(server, trip).first->second;
+  best = std::min(best, trip);
   Judge(answer.arrived);
+}
+
+bool SlownessCheck::HasNearServer() const {
+  return std::ranges::any_of(
+      answers_, [](const auto& each) { return each.second.is_near; });
 }
 
 absl::Duration SlownessCheck::FastestRoundTrip() const {
   absl::Duration fastest = absl::InfiniteDuration();
   for (const auto& [server, answer] : answers_) {
-    if (answer.is_near)
-      fastest = std::min(fastest, answer.arrived - answer.asked);
+    const absl::Duration trip = answer.arrived - answer.asked;
+    if (answer.is_near) {
+      fastest = std::min(fastest, trip);
+    } else if (!HasNearServer()) {
+      fastest = std::min(fastest, trip - best_trips_.at(server));
+    }
   }
   return fastest == absl::InfiniteDuration() ? absl::ZeroDuration() : fastest;
 }
@@ -73,7 +85,8 @@ bool SlownessCheck::AreOthersFaster(const Cause& cause) const {
   size_t all = 0;
   size_t faster = 0;
   for (const auto& [server, answer] : answers_) {
-    if (cause.name == Slowness::kLinks && !answer.is_near) continue;
+    if (cause.name == Slowness::kLinks && !answer.is_near && HasNearServer())
+      continue;
     ++all;
     absl::Duration delay = answer.delays.*cause.delay;
     // A server that is starved makes the round trips to it long.
@@ -81,7 +94,9 @@ bool SlownessCheck::AreOthersFaster(const Cause& cause) const {
     if (answer.asked >= cause.since && delay <= cause.median / kFactor)
       ++faster;
   }
-  return 2 * faster > all;
+  const bool is_far_above =
+      cause.name == Slowness::kDisk && cause.median >= 3 * cause.limit;
+  return 2 * faster > (is_far_above ? 0 : all);
 }
 
 void SlownessCheck::Judge(absl::Duration now) {

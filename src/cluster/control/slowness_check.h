@@ -4,7 +4,8 @@
 // how old the oldest unfinished write is, and the round trip to the nearest
 // server. The server is slow if the median of a delay over two seconds exceeds
 // a limit, and is ten times that of most servers that answer. So a single late
-// write changes nothing, and neither do servers that are slow alike.
+// write changes nothing, and neither do servers that are slow alike. If a disk
+// is far above the limit, one such server is enough.
 //
 // The others name a high value of their samples, and count only if they were
 // asked after the delay began. So if all become slow together, the first one to
@@ -37,7 +38,9 @@ class SlownessCheck {
     absl::Duration asked;
     absl::Duration arrived;
     Delays delays;
-    // It is in the same data centre. Links to others may be slow by design.
+    // It is in the same data centre. Links to others may be slow by design, so
+    // they count only if there is no near one, and only by how much slower they
+    // have become.
     bool is_near = true;
   };
 
@@ -75,6 +78,7 @@ class SlownessCheck {
     absl::Duration since = absl::InfiniteDuration();
   };
 
+  bool HasNearServer() const;
   absl::Duration FastestRoundTrip() const;
   bool AreOthersFaster(const Cause& cause) const;
   void Judge(absl::Duration now);
@@ -85,6 +89,7 @@ class SlownessCheck {
       Cause{Slowness::kDisk, &Delays::disk, absl::Milliseconds(40)},
       Cause{Slowness::kLinks, &Delays::links, absl::Milliseconds(200)}};
   std::map<ServerNumber, Answer> answers_;  // The last one, if it is recent.
+  std::map<ServerNumber, absl::Duration> best_trips_;  // Since the start.
   std::optional<absl::Duration> sampled_;
   absl::Duration awake_since_;  // The end of the process's last pause.
   bool hangs_ = false;

@@ -140,9 +140,9 @@ class Node final : public Receiver, private Controller::Workers {
   // Whether it is ready, and has got the writes that it missed before its start
   // from all servers that answer. Later faults of links do not make it false.
   bool caught_up() const { return controller_.caught_up(); }
-  // Whether other servers had better serve its clients; see SlownessCheck.
-  bool is_slow() const {
-    return controller_.health().slowness() != Slowness::kNone;
+  // See FailedCalls.
+  std::string LastingError() const {
+    return controller_.health().failed_calls().LastingError();
   }
   std::map<ServerNumber, ServerHealth> SickServers() const {
     return controller_.health().SickServers();

@@ -79,7 +79,7 @@ class Bypass {
   void EndCalls();
 
   const Parts parts_;
-  OpenCalls calls_;
+  OpenCalls calls_{&parts_.health.failed_calls()};
   std::atomic<bool> retires_{false};
   // Used by the driver.
   std::optional<Forwarder> forwarder_;

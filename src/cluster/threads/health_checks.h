@@ -29,6 +29,7 @@
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/rules.h"
 #include "src/cluster/threads/cluster_clock.h"
+#include "src/cluster/threads/failed_calls.h"
 #include "src/cluster/threads/stopwatch.h"
 #include "src/cluster/threads/transport.h"
 #include "src/cluster/wire/health_check.h"
@@ -63,6 +64,7 @@ class HealthChecks {
   void NoteHeartbeatWrite(absl::Duration time);
 
   const std::shared_ptr<ClusterClock>& clock() const { return clock_; }
+  FailedCalls& failed_calls() const { return failed_calls_; }
   Slowness slowness() const { return slowness_.load(); }
   // The servers that are not healthy, perhaps with this one.
   std::map<ServerNumber, ServerHealth> SickServers() const;
@@ -91,6 +93,7 @@ class HealthChecks {
   const std::function<void()> wake_;
   const LeftOutRule left_out_;
   const std::shared_ptr<ClusterClock> clock_;
+  mutable FailedCalls failed_calls_{*own_clock_};
   // These two repeat what the fields below say, for readers without the lock.
   std::atomic<Slowness> slowness_{Slowness::kNone};
   std::atomic<bool> is_any_slow_{false};

@@ -15,6 +15,7 @@ void OpenCalls::Add(const Message& message, absl::Duration now, Done* done) {
   OpenCall& added = calls_[message.call.number];
   added.done = std::exchange(*done, nullptr);
   added.only_reads = request.call.only_reads();
+  added.begin = now;
   added.deadline = now + request.timeout;
 }
 
@@ -26,9 +27,10 @@ void OpenCalls::Answer(Message answer) {
     call = calls_.extract(answer.call.number);
   }
   if (call.empty()) return;
-  Quietly([&] {
-    call.mapped().done(std::move(std::get<ClientAnswer>(answer.body).reply));
-  });
+  absl::StatusOr<Reply>& reply = std::get<ClientAnswer>(answer.body).reply;
+  if (!reply.ok() && failed_ != nullptr)
+    failed_->Note(reply.status(), call.mapped().begin);
+  Quietly([&] { call.mapped().done(std::move(reply)); });
 }
 
 void OpenCalls::EndOverdue(absl::Duration now,

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "src/cluster/threads/failed_calls.h"
 #include "src/cluster/wire/message.h"
 #include "util/threads/mutex.h"
 
@@ -20,6 +21,9 @@ namespace lissom::cluster {
 class OpenCalls {
  public:
   using Done = std::function<void(absl::StatusOr<Reply>)>;
+
+  // `failed` is told the results, unless it is null.
+  explicit OpenCalls(FailedCalls* failed = nullptr) : failed_(failed) {}
 
   // Takes `*done`, unless it throws. `call` holds a ClientCall, whose timeout
   // counts from `now`.
@@ -40,10 +44,12 @@ class OpenCalls {
   struct OpenCall {
     Done done;
     bool only_reads = false;
+    absl::Duration begin;
     absl::Duration deadline;
   };
   using Calls = std::unordered_map<uint64_t, OpenCall>;  // By CallId::number.
 
+  FailedCalls* const failed_;
   Mutex mu_;
   Calls calls_ ABSL_GUARDED_BY(mu_);
 };

@@ -199,7 +199,9 @@ class WorkerThread {
   Stopwatch& stopwatch_;  // `unwatched_` without Parts::health.
   DiskRoom own_room_{parts_.db, nullptr, [] {}};
   DiskRoom& room_ = parts_.room == nullptr ? own_room_ : *parts_.room;
-  OpenCalls clients_;  // Those that the worker has begun.
+  // Those that the worker has begun.
+  OpenCalls clients_{parts_.health == nullptr ? nullptr
+                                              : &parts_.health->failed_calls()};
   std::atomic<std::thread::id> thread_id_;
 
   // Used by the thread only.

@@ -1,0 +1,55 @@
+#include "src/server/readiness_probe.h"
+
+#include "absl/strings/str_cat.h"
+#include "util/guarded.h"
+#include "util/threads/background_thread.h"
+
+namespace lissom::server {
+
+namespace {
+
+constexpr absl::Duration kBetweenProbes = absl::Milliseconds(250);
+
+}  // namespace
+
+ReadinessProbe::ReadinessProbe(Member& member, absl::Duration timeout)
+    : member_(member),
+      timeout_(timeout),
+      thread_(StartBackgroundThread("lissom-ready", [this] { Run(); })) {}
+
+ReadinessProbe::~ReadinessProbe() {
+  {
+    MutexLock lock(mu_);
+    is_stopped_ = true;
+    stops_.Signal();
+  }
+  thread_.join();
+}
+
+bool ReadinessProbe::is_answered() const {
+  return (results_->unanswered.load() - 1) * kBetweenProbes < timeout_;
+}
+
+void ReadinessProbe::Run() {
+  while (true) {
+    if (member_.ready()) Quietly([this] { Read(); });
+    MutexLock lock(mu_);
+    if (!is_stopped_) stops_.WaitFor(mu_, kBetweenProbes);
+    if (is_stopped_) return;
+  }
+}
+
+// It keeps to a key that works. Partitions without a majority fail at all
+// servers alike, and must not take them all out of service.
+void ReadinessProbe::Read() {
+  const int64_t key = results_->good_key.load() + results_->unanswered++;
+  member_.Submit(
+      {.key = absl::StrCat("lissom:ready:", key), .value = ""}, timeout_,
+      [results = results_, key](const absl::StatusOr<cluster::Reply>& reply) {
+        if (!reply.ok()) return;
+        results->good_key.store(key);
+        results->unanswered.store(0);
+      });
+}
+
+}  // namespace lissom::server

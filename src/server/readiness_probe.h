@@ -1,0 +1,52 @@
+// ReadinessProbe finds out whether a server would answer a client. It does what
+// a client does: several times a second it reads a strong key.
+//
+// Threads: thread-safe. It has a thread of its own.
+#ifndef LISSOM_SRC_SERVER_READINESS_PROBE_H_
+#define LISSOM_SRC_SERVER_READINESS_PROBE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <thread>
+
+#include "absl/time/time.h"
+#include "src/member/member.h"
+#include "util/threads/mutex.h"
+
+namespace lissom::server {
+
+class ReadinessProbe {
+ public:
+  // `member` outlives it. `timeout` is that of the clients' calls. Throws what
+  // std::thread does.
+  ReadinessProbe(Member& member, absl::Duration timeout);
+  ~ReadinessProbe();
+  ReadinessProbe(const ReadinessProbe&) = delete;
+  ReadinessProbe& operator=(const ReadinessProbe&) = delete;
+
+  // False if no read has succeeded for as long as the timeout.
+  bool is_answered() const;
+
+ private:
+  // The reads may outlive the probe.
+  struct Results {
+    std::atomic<int64_t> unanswered{0};  // The reads since the last success.
+    std::atomic<int64_t> good_key{0};
+  };
+
+  void Run();
+  void Read();
+
+  Member& member_;
+  const absl::Duration timeout_;
+  const std::shared_ptr<Results> results_ = std::make_shared<Results>();
+  Mutex mu_;
+  CondVar stops_;
+  bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
+  std::thread thread_;  // Last: it uses all of the above.
+};
+
+}  // namespace lissom::server
+
+#endif  // LISSOM_SRC_SERVER_READINESS_PROBE_H_
