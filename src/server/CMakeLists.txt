@@ -16,7 +16,8 @@ lissom_library(server
     commands/map_commands.cc commands/scan_commands.cc commands/script_commands.cc
     commands/server_commands.cc commands/settled_waits.cc commands/slow_log_commands.cc
     commands/transaction_run.cc commands/usage_info.cc
-    context/client_address.cc context/scan_cursors.cc context/settings_file.cc context/users.cc
+    context/client_address.cc context/scan_cursors.cc context/scan_share.cc
+    context/settings_file.cc context/users.cc
     routing/fetch_and_read.cc routing/redirect.cc
   DEPS lissom::cluster_worker lissom::types lissom::resp lissom::sockets lissom::util
     absl::flat_hash_map absl::strings)

@@ -46,6 +46,7 @@ class ClientPort::Impl final : private Logger {
       : loop_(*this, "lissom-clients"),
         drain_timer_(loop_, [this] { CheckDrained(); }),
         large_calls_timer_(loop_, [] {}),
+        scan_share_timer_(loop_, [this] { UpdateScanShare(); }),
         finished_(std::make_shared<FinishedCalls>(
             [this] { loop_.Post([this] { TakeFinishedCalls(); }); })) {}
 
@@ -71,6 +72,7 @@ class ClientPort::Impl final : private Logger {
   void AbandonLargeCalls(const absl::Status& why);
   bool EndTurn();
   void MakeCalls();
+  void UpdateScanShare();
   void BeginDraining();
   void CheckDrained();
 
@@ -92,6 +94,7 @@ class ClientPort::Impl final : private Logger {
   FinishedCalls::Groups results_;
   net::Timer drain_timer_;
   net::Timer large_calls_timer_;  // It only causes a turn.
+  net::Timer scan_share_timer_;
   const std::shared_ptr<FinishedCalls> finished_;
 
   Mutex mu_;
@@ -131,6 +134,7 @@ absl::Status ClientPort::Impl::Start(ClientPortOptions options) {
   loop_.AfterEachTurn([this] { return EndTurn(); });
   refusals_.emplace(*options_.log, *options_.facts.clock);
   port_->Accept([this](auto socket) { Accept(std::move(socket)); });
+  if (options_.facts.redirect) UpdateScanShare();
   LISSOM_RETURN_IF_ERROR(loop_.Start());
   serves_ = true;
   return absl::OkStatus();
@@ -320,6 +324,11 @@ void ClientPort::Impl::MakeCalls() {
   for (const Client& client : ending_turn_) {
     Quietly([&] { client->Close(status); });
   }
+}
+
+void ClientPort::Impl::UpdateScanShare() {
+  Quietly([this] { options_.facts.scan_share->Update(options_.facts); });
+  scan_share_timer_.Start(ScanShare::kUpdateInterval);
 }
 
 // --- ClientPort --------------------------------------------------------------

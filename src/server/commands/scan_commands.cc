@@ -17,6 +17,7 @@
 #include "src/cluster/keyspace/key_walk.h"
 #include "src/server/commands/command_functions.h"
 #include "src/server/context/scan_cursors.h"
+#include "src/server/context/scan_share.h"
 #include "src/types/glob.h"
 #include "src/types/replies.h"
 #include "util/guarded.h"
@@ -51,9 +52,8 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
  public:
   virtual ~WalkCommand() = default;
 
-  // Makes it the answer to `call`. With --redirect the clients ask every
-  // server, so a command that `is_shared` covers only this one's partitions.
-  void AnswerLate(Invocation& call, bool is_shared) {
+  // Makes it the answer to `call`.
+  void AnswerLate(Invocation& call) {
     const ServerFacts& server = call.server;
     const std::shared_ptr<const cluster::Map> map = server.map();
     if (map == nullptr) {
@@ -66,12 +66,12 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
     walk_.compute = server.compute;
     walk_.partitions = map->partitions.size();
     walk_.model.database = call.session.database;
-    if (is_shared && server.redirect) {
-      const cluster::ServerNumber self = server.self();
-      for (const cluster::ServerNumber leader : server.leaders()) {
-        walk_.covers.push_back(leader == self);
+    if (server.redirect) {
+      server.scan_share->Update(server);
+      if (!LimitTo(*server.scan_share)) {
+        return call.reply.Error(
+            "TRYAGAIN nothing was written: the leaders are changing");
       }
-      walk_.covers.resize(walk_.partitions);
     }
     call.answer.late = [self = shared_from_this(), clock = server.clock](
                            absl::Duration timeout, const TakeReply& take) {
@@ -84,6 +84,9 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
   }
 
  protected:
+  // With --redirect the clients ask every server, so a command may leave
+  // partitions to the others. Returns false if it cannot run now.
+  virtual bool LimitTo(const ScanShare&) { return true; }
   virtual void Begin() { Walk(walk_); }
   virtual bool deletes() const { return false; }
   virtual absl::Status Take(std::vector<ListedKey>&) {
@@ -161,12 +164,23 @@ class ListCommand final : public WalkCommand {
     constexpr size_t kCountAfterUnknownHandle = 10'000;
     cursors_ = std::move(cursors);
     cluster::KeyPosition from = cursors_->PositionOf(cursor);
-    const bool is_unknown = from.key.empty() && cursor != from.slot;
+    if (cursor != 0) share_ = cursors_->ShareOf(cursor);
+    const bool is_unknown =
+        from.key.empty() && cursor != from.slot && share_.value_or(0) == 0;
     walk_.count = std::max(count, is_unknown ? kCountAfterUnknownHandle : 0);
     if (from.slot >= walk_.from.slot) walk_.from = std::move(from);
   }
 
  private:
+  // If the share may have shrunk during the scan, it goes on with all
+  // partitions.
+  bool LimitTo(const ScanShare& share) override {
+    const bool is_same = share_.value_or(share.version()) == share.version();
+    share_ = is_same ? share.version() : 0;
+    if (is_same) walk_.covers = share.listed();
+    return true;
+  }
+
   absl::Status Take(std::vector<ListedKey>& keys) override {
     constexpr size_t kMaxBytes = size_t{64} << 20;
     constexpr size_t kMaxBytesOfAll = size_t{256} << 20;
@@ -203,7 +217,9 @@ class ListCommand final : public WalkCommand {
     if (cursors_ != nullptr) {
       out.Array(2);
       out.String(absl::StrCat(
-          result.next.has_value() ? cursors_->CursorOf(*result.next) : 0));
+          result.next.has_value()
+              ? cursors_->CursorOf(*result.next, share_.value_or(0))
+              : 0));
     }
     out.Array(count_);
     out.Raw(elements_);
@@ -213,6 +229,7 @@ class ListCommand final : public WalkCommand {
   commands::Glob glob_{pattern_};
   const std::optional<std::string> type_;
   std::shared_ptr<ScanCursors> cursors_;  // Null: it is KEYS.
+  std::optional<uint64_t> share_;  // As in ScanCursors. nullopt: none yet.
   std::string elements_;
   size_t count_ = 0;
   const std::shared_ptr<std::atomic<size_t>> all_bytes_;
@@ -220,6 +237,12 @@ class ListCommand final : public WalkCommand {
 };
 
 class SizeCommand final : public WalkCommand {
+  // The client adds the counts, so they must not overlap. A new leader may have
+  // answered just before it took the lead.
+  bool LimitTo(const ScanShare& share) override {
+    walk_.covers = share.led();
+    return !share.has_lost_lead();
+  }
   absl::Status Take(std::vector<ListedKey>& keys) override {
     count_ += static_cast<int64_t>(keys.size());
     return absl::OkStatus();
@@ -336,20 +359,20 @@ void RunScan(Invocation& call) {
   const auto command = std::make_shared<ListCommand>(
       call.server, std::string(pattern), std::move(type));
   command->ScanFrom(call.server.scan_cursors, *cursor, count);
-  command->AnswerLate(call, /*is_shared=*/true);
+  command->AnswerLate(call);
 }
 
 void RunKeys(Invocation& call) {
   std::make_shared<ListCommand>(call.server, call.arguments[1], std::nullopt)
-      ->AnswerLate(call, /*is_shared=*/true);
+      ->AnswerLate(call);
 }
 
 void RunDbSize(Invocation& call) {
-  std::make_shared<SizeCommand>()->AnswerLate(call, /*is_shared=*/true);
+  std::make_shared<SizeCommand>()->AnswerLate(call);
 }
 
 void RunRandomKey(Invocation& call) {
-  std::make_shared<RandomKeyCommand>()->AnswerLate(call, /*is_shared=*/false);
+  std::make_shared<RandomKeyCommand>()->AnswerLate(call);
 }
 
 void RunFlush(Invocation& call) {
@@ -360,7 +383,7 @@ void RunFlush(Invocation& call) {
     return call.reply.Error(commands::kSyntaxError);
   }
   std::make_shared<FlushCommand>(call.info.name == "flushall")
-      ->AnswerLate(call, /*is_shared=*/false);
+      ->AnswerLate(call);
 }
 
 constexpr CommandInfo kScanCommands[] = {

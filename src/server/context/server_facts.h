@@ -23,6 +23,7 @@
 #include "src/server/context/command_stats.h"
 #include "src/server/context/link_faults.h"
 #include "src/server/context/scan_cursors.h"
+#include "src/server/context/scan_share.h"
 #include "src/server/context/slow_log.h"
 #include "src/server/context/users.h"
 
@@ -112,6 +113,7 @@ struct ServerFacts {
   std::shared_ptr<SlowLog> slow_log = std::make_shared<SlowLog>();
 
   std::shared_ptr<ScanCursors> scan_cursors = std::make_shared<ScanCursors>();
+  std::shared_ptr<ScanShare> scan_share = std::make_shared<ScanShare>();
   std::shared_ptr<KeyspaceInfo> keyspace = nullptr;  // Null: INFO has none.
   // The size of the replies that KEYS and SCAN are collecting.
   std::shared_ptr<std::atomic<size_t>> listed_bytes =

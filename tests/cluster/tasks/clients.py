@@ -66,9 +66,7 @@ def check_types(client: Client, key: str) -> None:
     keys = set(client.scan_iter(key + "*", count=1000))
     for each in keys:
         expect(client.delete(each), 1)
-    # With --redirect a change of leaders may hide keys from a scan.
-    if not IS_CLUSTER:
-        expect(len(keys), 5)
+    expect(len(keys), 5)
 
 
 def check_pipeline(client: Client, key: str) -> None:

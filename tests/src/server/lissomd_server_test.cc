@@ -2,11 +2,14 @@
 
 #include <sys/resource.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
+#include <set>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
@@ -84,6 +87,66 @@ TEST(LissomdServer, ClientsLeaveDescriptorsForOthers) {
   client.Send("config get maxclients\r\n");
   const std::string expected = "*2\r\n$10\r\nmaxclients\r\n$3\r\n384\r\n";
   EXPECT_EQ(client.Read(expected.size()), expected);
+}
+
+TestClient ClientOf(const LissomdServer& server) {
+  const std::string banner = server.Banner();
+  const int port = std::stoi(banner.substr(banner.rfind(':') + 1));
+  return {OwnAddress(), static_cast<uint16_t>(port)};
+}
+
+void ScanInto(const LissomdServer& server, std::set<std::string>& keys) {
+  TestClient client = ClientOf(server);
+  const auto read_string = [&client] {
+    client.ReadTo("\r\n");  // Its length.
+    const std::string line = client.ReadTo("\r\n");
+    return line.substr(0, line.find('\r'));
+  };
+  std::string cursor = "0";
+  do {
+    ASSERT_EQ(AskUntil(client, "scan " + cursor, "*2"), "*2\r\n");
+    cursor = read_string();
+    const int count = std::stoi(client.ReadTo("\r\n").substr(1));
+    for (int i = 0; i < count; ++i) keys.insert(read_string());
+  } while (cursor != "0");
+}
+
+// The last server passes its leads to those that were scanned already.
+TEST(LissomdServer, AScanOfAllServersFindsEachKeyThoughOneRestarts) {
+  constexpr size_t kKeys = 100;
+  const ReservedPort ports[] = {ReservedPort("127.0.0.1"),
+                                ReservedPort("127.0.0.2"),
+                                ReservedPort("127.0.0.3")};
+  LissomdOptions options;
+  std::unique_ptr<LissomdServer> servers[3];
+  for (size_t i = 0; i < 3; ++i) {
+    options = OptionsInMemory();
+    options.redirect = true;
+    options.member.address = ports[i].address();
+    options.member.servers = {ports[0].address(), ports[1].address(),
+                              ports[2].address()};
+    options.member.partitions = 64;
+    options.member.workers = 2;
+    servers[i] = Open(options);
+    ASSERT_NE(servers[i], nullptr);
+  }
+  std::string set_all = "mset";
+  for (size_t i = 0; i < kKeys; ++i) absl::StrAppend(&set_all, " k", i, " v");
+  const auto write_at = [&](const LissomdServer& server) {
+    TestClient client = ClientOf(server);
+    EXPECT_EQ(AskUntil(client, "lissom wait 1000", "+OK"), "+OK\r\n");
+    EXPECT_EQ(AskUntil(client, set_all, "+OK"), "+OK\r\n");
+  };
+  write_at(*servers[0]);
+  std::set<std::string> keys;
+  ScanInto(*servers[0], keys);
+  ScanInto(*servers[1], keys);
+  servers[2].reset();
+  servers[2] = Open(options);
+  ASSERT_NE(servers[2], nullptr);
+  write_at(*servers[2]);  // So it learns who leads now.
+  ScanInto(*servers[2], keys);
+  EXPECT_EQ(keys.size(), kKeys);
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "src/server/context/scan_cursors.h"
 #include "tests/cluster/store/map_store.h"
 #include "tests/support/expect_ok.h"
+#include "util/os/manual_clock.h"
 
 namespace lissom::server::scan_commands_test {
 namespace {
@@ -176,17 +177,74 @@ TEST_F(AllKeys, AScanReturnsEachKeyOnce) {
   EXPECT_EQ(calls_, before + 1);
 }
 
-TEST_F(AllKeys, WithRedirectOnlyTheOwnPartitionsAreListed) {
-  Set("a");
-  Set("b");
-  facts_.redirect = true;
-  facts_.leaders = [] {
-    std::vector<cluster::ServerNumber> leaders(32, 1);
-    leaders.resize(64, 2);
-    return leaders;
-  };
+// This is server 1 of two. It has "b", and the other one has "a".
+class SharedKeys : public AllKeys {
+ protected:
+  SharedKeys() {
+    Set("a");
+    Set("b");
+    shown_.servers.push_back({.number = 2, .address = "two:17102"});
+    for (size_t p = 32; p < 64; ++p) {
+      shown_.partitions[p] = cluster::PartitionMap::Of(1, {2, 1});
+    }
+    facts_.redirect = true;
+    facts_.port = 7101;
+    facts_.clock = clock_;
+    facts_.map = [this] {
+      return std::make_shared<const cluster::Map>(shown_);
+    };
+    Lead(32);
+    clock_->Advance(absl::Minutes(1));
+    Lead(32);
+  }
+  // The server leads the first `count` partitions from now on.
+  void Lead(size_t count) {
+    facts_.leaders = [count] {
+      std::vector<cluster::ServerNumber> leaders(count, 1);
+      leaders.resize(64, 2);
+      return leaders;
+    };
+    facts_.scan_share->Update(facts_);
+  }
+
+  cluster::Map shown_ = *map_;
+  const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
+};
+
+TEST_F(SharedKeys, OnlyTheOwnPartitionsAreListed) {
   EXPECT_EQ(Ask("scan 0"), "0 b");
+  EXPECT_EQ(Ask("scan " + Lines("scan 0 count 1").at(0)), "0");
   EXPECT_EQ(Ask("dbsize"), ":1");
+}
+
+TEST_F(SharedKeys, TheFirstOwnerListsWhatAnotherServerLeads) {
+  Lead(0);
+  EXPECT_TRUE(Ask("dbsize").starts_with("-TRYAGAIN"));
+  clock_->Advance(absl::Hours(1));
+  EXPECT_EQ(Ask("scan 0"), "0 b");
+  EXPECT_EQ(Ask("dbsize"), ":0");
+}
+
+TEST_F(SharedKeys, ALostLeadIsListedForAWhileAndUntilTheScanEnds) {
+  Lead(64);
+  Lead(32);
+  EXPECT_EQ(Ask("keys *"), "b a");
+  const std::string cursor = Lines("scan 0 count 1").at(0);
+  clock_->Advance(ScanShare::kKeepTime);
+  EXPECT_EQ(Ask("keys *"), "b");
+  EXPECT_EQ(Ask("scan " + cursor), "0 a");
+}
+
+TEST_F(SharedKeys, AfterARestartAScanGoesOnWithAllPartitions) {
+  const std::string cursor = Lines("scan 0 count 1").at(0);
+  facts_.scan_cursors = std::make_shared<ScanCursors>();
+  EXPECT_EQ(Ask("scan " + cursor), "0 a");
+}
+
+TEST_F(SharedKeys, TheKeysOfAServerWithoutClientsAreListed) {
+  shown_.servers[1].address = "two:7102";
+  EXPECT_EQ(Ask("keys *"), "b a");
+  EXPECT_EQ(Ask("dbsize"), ":2");
 }
 
 TEST_F(AllKeys, FlushAllDeletesAllDatabasesOrSaysThatItHasNot) {

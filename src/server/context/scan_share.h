@@ -1,0 +1,58 @@
+// With --redirect a client scans all servers that it knows, one after the
+// other. ScanShare says which partitions this server lists, so that none is
+// left out. Any server can list any partition. Its share has:
+//
+// - those of which it is the first owner that is up. They do not depend on who
+//   leads, so leads may move at any moment of a scan.
+// - those that it leads, because clients do not know a server without leads.
+// - those that it had for one of these reasons within kKeepTime, because copies
+//   move, and clients learn late of a server that has joined or returned.
+//
+// So shares overlap after a change, and otherwise they do not.
+//
+// Threads: thread-compatible. Only the thread of the clients uses it.
+#ifndef LISSOM_SRC_SERVER_CONTEXT_SCAN_SHARE_H_
+#define LISSOM_SRC_SERVER_CONTEXT_SCAN_SHARE_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/time/time.h"
+
+namespace lissom::server {
+
+struct ServerFacts;
+
+class ScanShare {
+ public:
+  static constexpr absl::Duration kKeepTime = absl::Minutes(5);
+  static constexpr absl::Duration kUpdateInterval = absl::Milliseconds(250);
+
+  // Call it at this interval, and before the functions below.
+  void Update(const ServerFacts& server);
+
+  // By partition. They are empty while the server has no map.
+  const std::vector<bool>& listed() const { return listed_; }
+  const std::vector<bool>& led() const { return led_; }
+  // It changes when a partition leaves listed(), and is never 0.
+  uint64_t version() const { return version_; }
+  // Whether a partition has left led() in the last two seconds.
+  bool has_lost_lead() const { return has_lost_lead_; }
+
+ private:
+  struct LastSeen {
+    absl::Duration owned = -absl::InfiniteDuration();
+    absl::Duration led = -absl::InfiniteDuration();
+  };
+
+  std::vector<LastSeen> last_;
+  std::vector<bool> listed_;
+  std::vector<bool> led_;
+  absl::Duration ready_since_ = absl::InfiniteDuration();
+  uint64_t version_ = 1;
+  bool has_lost_lead_ = false;
+};
+
+}  // namespace lissom::server
+
+#endif  // LISSOM_SRC_SERVER_CONTEXT_SCAN_SHARE_H_
