@@ -232,8 +232,8 @@ struct ClusterOptions {
 
   // The options of the database in this server's directory. It is created if it
   // is missing, whatever create_if_missing says. The comparator must be the
-  // default, and expire_after is ignored. The messages of the cluster go to
-  // info_log, too.
+  // default; expire_after and compaction_filter_factory are ignored. The
+  // messages of the cluster go to info_log, too.
   Options db = {};
 
   // Joins as a spare: it keeps no data until the cluster needs it, and then has

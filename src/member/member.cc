@@ -18,6 +18,7 @@
 #include "src/member/disk_use.h"
 #include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
+#include "src/member/own_records.h"
 #include "src/member/rejoin.h"
 #include "src/member/table_format.h"
 #include "src/net/sockets/numeric_address.h"
@@ -115,14 +116,15 @@ Member::~Member() {
 
 absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
   const bool has_expiry = options.db.expire_after != absl::ZeroDuration();
+  const bool has_filter = options.db.compaction_filter_factory != nullptr;
   LISSOM_ASSIGN_OR_RETURN(MemberOptions checked,
                           CheckOptions(std::move(options)));
   std::unique_ptr<Member> member(new Member(std::move(checked)));
   LISSOM_RETURN_IF_ERROR(member->OpenAll());
-  if (has_expiry) {
-    member->options_.log->Log(
-        LogLevel::kWarning,
-        "a server ignores expire_after: give each key its own time to live");
+  if (has_expiry || has_filter) {
+    member->options_.log->Log(LogLevel::kWarning,
+                              "a server ignores expire_after and compaction "
+                              "filters: give each key its own time to live");
   }
   return member;
 }
@@ -160,6 +162,7 @@ absl::Status Member::OpenAll() {
     join = std::move(rejoin->join);
   }
   LISSOM_RETURN_IF_ERROR(CheckIsUnchanged(*db_, *files, options_.directory));
+  RemoveExpiryOfRecords(*db_, *options_.log);
   if (has_any_port)
     LISSOM_RETURN_IF_ERROR(CheckIsAlone(*db_, options_.address));
   LISSOM_RETURN_IF_ERROR(OpenNode(std::move(join)));

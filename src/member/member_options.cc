@@ -10,6 +10,7 @@
 #include "lissom/comparator.h"
 #include "src/cluster/control/scaler.h"
 #include "src/member/member_place.h"
+#include "src/member/own_records.h"
 #include "src/net/sockets/host_address.h"
 #include "src/net/sockets/numeric_address.h"
 #include "util/status_macros.h"
@@ -127,9 +128,7 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
         "the database of a server has an order of keys that the cluster "
         "needs: leave the comparator as it is");
   }
-  // The map and the votes would expire, too. And after a jump of the clock the
-  // database would get a feature that no feature level allows.
-  options.db.expire_after = absl::ZeroDuration();
+  ProtectRecords(options.db);
   if (options.rejoin < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the server that is to come back has a number from 1 on, not ",

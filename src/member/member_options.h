@@ -102,7 +102,7 @@ struct MemberOptions {
 };
 
 // Returns the options with all addresses in canonical form, so that equal
-// addresses are equal strings, and without db.expire_after.
+// addresses are equal strings, and after ProtectRecords.
 // kInvalidArgument: the options are invalid, whatever the directory contains.
 absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options);
 
