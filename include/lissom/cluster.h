@@ -310,7 +310,8 @@ struct CallOptions {
   bool strict = false;
 
   // How long the call may wait for other servers. It may take longer only while
-  // this server's own disk does not answer.
+  // this server's own disk does not answer, or in the queue of asynchronous
+  // calls (see Cluster::Callback).
   absl::Duration timeout = absl::Seconds(2);
 };
 
@@ -378,6 +379,7 @@ class LISSOM_EXPORT Cluster final {
   // its partitions on. Calls that need more than 3 seconds end with kCancelled,
   // or with kUnknown if they had begun to write. All later calls return
   // kCancelled; only Close can be called again, and returns the first result.
+  // Queued calls first get 3 seconds to begin, or else end with kCancelled.
   // It returns when the callbacks of all calls have returned.
   // kFailedPrecondition: it was called by a callback, and has done nothing.
   // Errors: those of DB::Close.
@@ -456,8 +458,13 @@ class LISSOM_EXPORT Cluster final {
   // begin a call and return at once, so that one thread can keep many calls
   // under way. They copy their arguments. Calls that are under way together may
   // take effect in any order, even on one key. They do not wait until the
-  // server is ready, and end with kUnavailable if it is not, or if it has too
-  // many calls.
+  // server is ready, and end with kUnavailable if it is not.
+  //
+  // Up to 256 calls run at a time, or fewer if they are large. The others wait
+  // in a queue of 256 MiB, where each takes 1 KiB more than its key and values.
+  // If that is full, a call ends with kUnavailable. Waiting behind calls that
+  // are answered does not count towards the timeout. If the cluster does not
+  // answer, all waiting calls end after about their timeout.
   //
   // `done` gets the result exactly once, also if the cluster is closed. One
   // thread of the library runs all callbacks, and the functions of UpdateAsync.

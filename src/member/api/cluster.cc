@@ -123,6 +123,7 @@ absl::Status Cluster::Impl::Close() {
   }
   opened_.Close();
   MutexLock lock(closing_);
+  queue_.Close(/*limit=*/absl::Seconds(3));
   absl::Status status = Guarded([this] { return member_->Close(); });
   callbacks_.Close();
   return status;

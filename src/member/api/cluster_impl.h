@@ -23,6 +23,7 @@
 #include "src/cluster/map/change.h"
 #include "src/cluster/wire/message.h"
 #include "src/member/api/call_counts.h"
+#include "src/member/api/call_queue.h"
 #include "src/member/api/callback_thread.h"
 #include "src/member/member.h"
 #include "src/types/update_groups.h"
@@ -140,6 +141,7 @@ class Cluster::Impl {
   const std::shared_ptr<commands::UpdateGroups> updates_ =
       std::make_shared<commands::UpdateGroups>();
   CallbackThread callbacks_;
+  CallQueue queue_{*clock_, callbacks_};
   Mutex closing_;  // Held by Close, so that a second one waits for the first.
 };
 

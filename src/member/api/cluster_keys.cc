@@ -142,17 +142,13 @@ absl::Status Cluster::Impl::Update(std::string_view key,
 absl::Status Cluster::Impl::BeginCall(Call call, const CallOptions& options,
                                       CallbackThread::Callback done) {
   LISSOM_RETURN_IF_ERROR(CheckStrongCall(call, options));
-  LISSOM_ASSIGN_OR_RETURN(const CallbackThread::Place place,
-                          callbacks_.Begin(std::move(done)));
-  try {
-    member_->Submit(std::move(call), options.timeout,
-                    [this, place](absl::StatusOr<Reply> reply) {
-                      callbacks_.Finish(place, std::move(reply));
-                    });
-  } catch (...) {
-    callbacks_.Finish(place, StatusOfException());
-  }
-  return absl::OkStatus();
+  const size_t bytes =
+      call.key.size() + call.value.size() + call.expected.size();
+  auto start = [this, call = std::move(call)](absl::Duration timeout,
+                                              CallQueue::Done finish) mutable {
+    member_->Submit(std::move(call), timeout, std::move(finish));
+  };
+  return queue_.Add(bytes, options.timeout, std::move(start), std::move(done));
 }
 
 absl::Status Cluster::Impl::BeginUpdate(std::string_view key,
@@ -161,9 +157,17 @@ absl::Status Cluster::Impl::BeginUpdate(std::string_view key,
                                         CallbackThread::Callback done) {
   LISSOM_RETURN_IF_ERROR(
       CheckStrongCall(CallOf(Call::Kind::kFetch, key), options));
-  LISSOM_ASSIGN_OR_RETURN(const CallbackThread::Place place,
-                          callbacks_.Begin(std::move(done)));
-  try {
+  commands::UpdateCall::Task update = {
+      .key = std::string(key),
+      .function = [function = std::move(function)](cluster::KeyState& state) {
+        return ApplyUpdate(function, state);
+      }};
+  auto start = [this, update = std::move(update)](
+                   absl::Duration time, CallQueue::Done finish) mutable {
+    update.done = [finish = std::move(finish)](absl::Status status) {
+      if (status.ok()) return finish(Reply());
+      finish(std::move(status));
+    };
     updates_->Start(
         {.call =
              [this](Call call, absl::Duration timeout, Member::Done take) {
@@ -174,21 +178,10 @@ absl::Status Cluster::Impl::BeginUpdate(std::string_view key,
                callbacks_.Post(std::move(task));
              },
          .clock = clock_},
-        {.key = std::string(key),
-         .function =
-             [function = std::move(function)](cluster::KeyState& state) {
-               return ApplyUpdate(function, state);
-             },
-         .done =
-             [this, place](absl::Status status) {
-               if (status.ok()) return callbacks_.Finish(place, Reply());
-               callbacks_.Finish(place, std::move(status));
-             }},
-        options.timeout);
-  } catch (...) {
-    callbacks_.Finish(place, StatusOfException());
-  }
-  return absl::OkStatus();
+        std::move(update), time);
+  };
+  return queue_.Add(key.size(), options.timeout, std::move(start),
+                    std::move(done));
 }
 
 template <typename Result>
