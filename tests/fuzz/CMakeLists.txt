@@ -3,10 +3,10 @@
 if("address" IN_LIST LISSOM_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(can_fuzz ON)
   # The other tests use the same libraries, so that nothing is compiled twice. Tracing the
-  # comparisons would slow the simulator down, so its libraries get only counters. So does
-  # resp, whose few special bytes are in the seeds.
+  # comparisons would slow the simulator down, so its libraries get only counters. So do
+  # http and resp, whose few special bytes are in the seeds.
   set(counters -fsanitize-coverage=inline-8bit-counters,pc-table)
-  foreach(library cluster_map cluster_record resp table)
+  foreach(library cluster_map cluster_record http resp table)
     target_compile_options(lissom_${library} PRIVATE ${counters})
   endforeach()
   foreach(library cluster_frames cluster_proto)
@@ -29,4 +29,5 @@ endfunction()
 
 lissom_fuzzer(blocks_fuzzer 20000 lissom::table)
 lissom_fuzzer(frames_fuzzer 20000 lissom::cluster_frames)
+lissom_fuzzer(http_fuzzer 20000 lissom::http)
 lissom_fuzzer(resp_fuzzer 20000 lissom::resp)

@@ -138,6 +138,8 @@ std::string AnswerHttp(std::string_view head, const HttpHandler& handler) {
     bytes += "WWW-Authenticate: Basic realm=\"lissom\", charset=\"UTF-8\"\r\n";
   }
   bytes += "X-Content-Type-Options: nosniff\r\n\r\n";
+  // The parser skips spaces before the method, too.
+  head.remove_prefix(std::min(head.find_first_not_of(' '), head.size()));
   if (!head.starts_with("HEAD ")) bytes += response.body;
   return bytes;
 }

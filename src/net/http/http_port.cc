@@ -38,8 +38,10 @@ class HttpPort::Connection final : public net::Stream {
 
  private:
   absl::Status Received(std::string_view bytes) override {
+    // Search only the new bytes, because a client may send them one by one.
+    const size_t from = request_.size() < 3 ? 0 : request_.size() - 3;
     request_ += bytes.substr(0, kMaxRequestBytes - request_.size());
-    if (const size_t end = request_.find("\r\n\r\n");
+    if (const size_t end = request_.find("\r\n\r\n", from);
         end != std::string::npos) {
       request_.resize(end + 4);
       Respond(AnswerHttp(request_, port_.options_.handler));

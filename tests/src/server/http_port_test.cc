@@ -132,6 +132,7 @@ TEST_F(HttpTest, AResponseHasTheseBytes) {
       "X-Content-Type-Options: nosniff\r\n\r\n";
   EXPECT_EQ(Answer(Get("/live")), head + "live\n");
   EXPECT_EQ(Answer("HEAD /live HTTP/1.1\r\n\r\n"), head);
+  EXPECT_EQ(Answer(" HEAD /live HTTP/1.1\r\n\r\n"), head);
 }
 
 TEST_F(HttpTest, APathIsDecodedOnce) {
