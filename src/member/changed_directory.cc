@@ -78,15 +78,22 @@ bool HasStartedSinceRepairs(DB& db, FileSystem& files,
 
 }  // namespace
 
-absl::Status CheckIsUnchanged(DB& db, FileSystem& files,
-                              const std::string& directory) {
-  LISSOM_ASSIGN_OR_RETURN(const cluster::StoredPlace place,
-                          cluster::ReadPlace(db));
+absl::StatusOr<cluster::OutsideTraces> FindChanges(
+    DB& db, FileSystem& files, const std::string& directory) {
   LISSOM_ASSIGN_OR_RETURN(cluster::OutsideTraces traces,
                           cluster::FindOutsideTraces(db, files, directory));
   if (traces.was_repaired && !traces.is_marked) {
     traces.was_repaired = !HasStartedSinceRepairs(db, files, directory);
   }
+  return traces;
+}
+
+absl::Status CheckIsUnchanged(DB& db, FileSystem& files,
+                              const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const cluster::StoredPlace place,
+                          cluster::ReadPlace(db));
+  LISSOM_ASSIGN_OR_RETURN(const cluster::OutsideTraces traces,
+                          FindChanges(db, files, directory));
   const std::string change = traces.Describe();
   if (change.empty()) return absl::OkStatus();
   std::string text = absl::StrCat(

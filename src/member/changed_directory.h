@@ -12,10 +12,16 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "lissom/db.h"
 #include "lissom/file_system.h"
+#include "src/cluster/store/outside_change.h"
 
 namespace lissom {
+
+// As FindOutsideTraces, without the repairs after which a server has started.
+absl::StatusOr<cluster::OutsideTraces> FindChanges(
+    DB& db, FileSystem& files, const std::string& directory);
 
 // `db` is the database in `directory`. kDataLoss: it was changed from outside;
 // the message says what to do. Others: those of ReadPlace and of `files`.

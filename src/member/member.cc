@@ -16,6 +16,7 @@
 #include "src/member/certificate_alarms.h"
 #include "src/member/changed_directory.h"
 #include "src/member/disk_use.h"
+#include "src/member/hand_over.h"
 #include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
 #include "src/member/own_records.h"
@@ -149,7 +150,11 @@ absl::Status Member::OpenAll() {
   if (options_.rejoin != 0) {
     LISSOM_ASSIGN_OR_RETURN(rejoin, PutDirectoryAside(options_));
   }
-  if (rejoin.has_value()) options_.directory = rejoin->directory;
+  if (rejoin.has_value()) {
+    options_.directory = rejoin->directory;
+    LISSOM_RETURN_IF_ERROR(
+        HandOver::MarkPending(*files, rejoin->old_directory));
+  }
   LISSOM_ASSIGN_OR_RETURN(db_, OpenDatabase(options_, rejoin.has_value()));
   LISSOM_ASSIGN_OR_RETURN(
       db_, WithoutSavedExpiry(std::move(db_), options_.directory));
@@ -169,6 +174,11 @@ absl::Status Member::OpenAll() {
   // A server must start with a full disk, too. The next start tries again.
   cluster::StoreDatabaseId(*db_).IgnoreError();
   LISSOM_RETURN_IF_ERROR(node_->Start(transport_));
+  hand_over_ = std::make_unique<HandOver>(
+      HandOver::Parts{.options = options_,
+                      .map = [this] { return map(); },
+                      .submit = std::bind_front(&Member::Submit, this)});
+  hand_over_->Start();
   alarm_log_ = std::make_unique<AlarmLog>([this] { return AlarmsOf(*this); },
                                           *options_.clock, *options_.log);
   alarm_log_->Start();
@@ -299,6 +309,9 @@ std::string Member::DescribeAbsent() const {
                     "the new location of server ", self(),
                     " is not in the map yet");
   }
+  if (const std::string left = hand_over_->Describe(); !left.empty()) {
+    absl::StrAppend(&text, text.empty() ? "" : "; ", left);
+  }
   return text;
 }
 
@@ -343,6 +356,7 @@ absl::Status Member::Close() {
   if (node_ != nullptr) node_->Retire(kTimeToFinish);
   transport_.Stop();
   if (node_ != nullptr) node_->Stop();
+  if (hand_over_ != nullptr) hand_over_->Stop();
   return db_ == nullptr ? absl::OkStatus() : db_->Close();
 }
 

@@ -42,6 +42,7 @@ namespace lissom {
 
 struct Alarm;
 class AlarmLog;
+class HandOver;
 
 class Member final {
  public:
@@ -94,6 +95,7 @@ class Member final {
   }
   // Waits until it is safe to lose or stop one more server: Node::AwaitSettled
   // succeeds, and all servers work and have the writes that they missed.
+  // This server has also finished its HandOver.
   // Before it returns OK it asks the voters for a newer map, and gives them 2
   // seconds even if `timeout` is shorter.
   // kUnavailable: not yet; the message says what is left and why.
@@ -203,6 +205,7 @@ class Member final {
   links::TcpTransport transport_;
   std::unique_ptr<cluster::Node> node_;
   std::optional<LinkWatch> watch_;
+  std::unique_ptr<HandOver> hand_over_;
   std::unique_ptr<AlarmLog> alarm_log_;
 };
 

@@ -66,9 +66,11 @@ std::string NameOfOld(const std::string& directory, int number) {
 }
 
 // Returns the numbers of the directories that earlier starts have renamed, the
-// highest first. Some may have been deleted.
+// highest first. Some may have been deleted. With a `suffix` it looks for the
+// files beside them instead.
 absl::StatusOr<std::vector<int>> FindOld(FileSystem& files,
-                                         const std::string& directory) {
+                                         const std::string& directory,
+                                         std::string_view suffix = "") {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files.ListDirectory(ParentOf(directory)));
   const std::string begin =
@@ -76,8 +78,10 @@ absl::StatusOr<std::vector<int>> FindOld(FileSystem& files,
   std::vector<int> numbers;
   for (const std::string& name : names) {
     int number = 0;
-    if (name.starts_with(begin) &&
-        absl::SimpleAtoi(name.substr(begin.size()), &number)) {
+    if (name.starts_with(begin) && name.ends_with(suffix) &&
+        absl::SimpleAtoi(name.substr(begin.size(), name.size() - begin.size() -
+                                                       suffix.size()),
+                         &number)) {
       numbers.push_back(number);
     }
   }
@@ -86,22 +90,6 @@ absl::StatusOr<std::vector<int>> FindOld(FileSystem& files,
 }
 
 // --- Directories -------------------------------------------------------------
-
-// Returns null if there is no database. `open` is either DB::Open, which makes
-// sure that the directory is not in use, or DB::OpenReadOnly.
-absl::StatusOr<std::unique_ptr<DB>> OpenExisting(const MemberOptions& options,
-                                                 const std::string& directory,
-                                                 decltype(&DB::Open) open) {
-  Options db = WithoutFrames(options.db);  // See table_format.h.
-  db.create_if_missing = false;
-  db.info_log = nullptr;  // That log belongs to the new directory.
-  absl::StatusOr<std::unique_ptr<DB>> opened = open(db, directory);
-  const std::optional<ErrorDetail> detail = DetailOf(opened.status());
-  if (detail.has_value() && detail->kind == ErrorKind::kNoDatabase) {
-    return nullptr;
-  }
-  return opened;
-}
 
 ServerNumber WantedServer(const MemberOptions& options) {
   return static_cast<ServerNumber>(options.rejoin);
@@ -169,14 +157,15 @@ absl::Status Rename(FileSystem& files, const std::string& from,
                     const std::string& to, int server) {
   const absl::Status renamed =
       files.RenameFile(from, to, {.kind = IoContext::Kind::kDirectory});
-  if (renamed.ok()) return files.SyncDirectory(ParentOf(from));
+  if (renamed.ok()) return SyncParent(files, from);
   return absl::FailedPreconditionError(absl::StrCat(
       renamed.message(), ". Is ", from,
       " a mount point, or may this program not write to ", ParentOf(from),
       "? Then move the files in ", from,
       " to another place yourself, use LISSOM REPLACE ", server,
       " at another server, and start this one with --join and without "
-      "--rejoin"));
+      "--rejoin. Eventual writes that only those files have are then not "
+      "handed over"));
 }
 
 }  // namespace
@@ -222,6 +211,35 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
   LISSOM_RETURN_IF_ERROR(Rename(*files, directory, name, options.rejoin));
   return Rejoin{
       .join = std::move(join), .directory = directory, .old_directory = name};
+}
+
+absl::StatusOr<std::vector<std::string>> FindOldWithFile(
+    FileSystem& files, const std::string& directory, std::string_view suffix) {
+  const std::string target = FollowLinks(files, WithoutSlashes(directory));
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<int> numbers,
+                          FindOld(files, target, suffix));
+  std::vector<std::string> paths;
+  paths.reserve(numbers.size());
+  for (const int number : numbers) paths.push_back(NameOfOld(target, number));
+  return paths;
+}
+
+absl::Status SyncParent(FileSystem& files, const std::string& path) {
+  return files.SyncDirectory(ParentOf(path));
+}
+
+absl::StatusOr<std::unique_ptr<DB>> OpenExisting(const MemberOptions& options,
+                                                 const std::string& directory,
+                                                 decltype(&DB::Open) open) {
+  Options db = WithoutFrames(options.db);  // See table_format.h.
+  db.create_if_missing = false;
+  db.info_log = nullptr;  // That log belongs to the new directory.
+  absl::StatusOr<std::unique_ptr<DB>> opened = open(db, directory);
+  const std::optional<ErrorDetail> detail = DetailOf(opened.status());
+  if (detail.has_value() && detail->kind == ErrorKind::kNoDatabase) {
+    return nullptr;
+  }
+  return opened;
 }
 
 }  // namespace lissom

@@ -1,6 +1,6 @@
 // Rejoin brings back a server whose data its cluster can no longer use: the
 // data are old, or the server was replaced or has left. It comes back as a new
-// server, with a new directory. No old data are deleted or merged:
+// server, with a new directory. The old one is kept for HandOver:
 //
 //   DIRECTORY, of server 3   --> DIRECTORY.old-1
 //   a new directory          --> DIRECTORY, which becomes that of server 4
@@ -12,11 +12,16 @@
 #define LISSOM_SRC_MEMBER_REJOIN_H_
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "lissom/db.h"
+#include "lissom/file_system.h"
 #include "src/cluster/controller/node_options.h"
 #include "src/member/ask_others.h"
 #include "src/member/member_options.h"
@@ -43,6 +48,20 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
     const MemberOptions& options,
     const std::function<absl::Status(const ReplaceQuestion&)>& ask =
         [](const ReplaceQuestion& question) { return AskOthers(question); });
+
+// Returns each path DIRECTORY.old-N for which there is a file of that name with
+// `suffix` added.
+absl::StatusOr<std::vector<std::string>> FindOldWithFile(
+    FileSystem& files, const std::string& directory, std::string_view suffix);
+
+// Syncs the directory that contains `path`.
+absl::Status SyncParent(FileSystem& files, const std::string& path);
+
+// Returns null if there is no database. `open` is either DB::Open, which makes
+// sure that the directory is not in use, or DB::OpenReadOnly.
+absl::StatusOr<std::unique_ptr<DB>> OpenExisting(const MemberOptions& options,
+                                                 const std::string& directory,
+                                                 decltype(&DB::Open) open);
 
 }  // namespace lissom
 

@@ -75,7 +75,8 @@ void AddFlags(tools::Arguments app, Flags& flags) {
   app.AddOption("--rejoin", flags.rejoin,
                 "Brings server N back as a new one, without data: it was "
                 "replaced, has left, or has an old copy of its directory. "
-                "That gets another name, such as DIR.old-1. Without effect "
+                "That gets another name, such as DIR.old-1, and its eventual "
+                "writes are handed over. Without effect "
                 "when the directory is that of another server, so the option "
                 "can stay at later starts.")
       .ValueName("N");

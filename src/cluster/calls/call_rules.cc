@@ -198,6 +198,8 @@ absl::StatusOr<Reply> Apply(const Call& call, KeyState& key,
       return ApplyRequest(call, key, run_request);
     case Call::Kind::kList:
       return CannotListError();
+    case Call::Kind::kOffer:
+      break;
   }
   return absl::InternalError("unknown command");
 }

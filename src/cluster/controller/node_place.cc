@@ -181,7 +181,9 @@ absl::Status GoneError(const Map& before, ServerNumber server) {
       absl::StrCat("server ", server,
                    " was replaced, and is no server of the cluster any more. "
                    "The others make new copies of its data.",
-                   come_back));
+                   come_back,
+                   ": that also hands over the eventual writes that only this "
+                   "directory has, so do not delete it"));
 }
 
 }  // namespace lissom::cluster

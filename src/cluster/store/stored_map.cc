@@ -17,6 +17,7 @@ constexpr char kDirectoryKey[] = "sdirectory";
 constexpr char kMapKey[] = "smap";
 constexpr char kVoteKey[] = "svote";
 constexpr char kFailureKey[] = "sfailure";
+constexpr char kLastOwnMapKey[] = "slastmap";
 
 // nullopt: there is no such key.
 absl::StatusOr<std::optional<std::string>> Read(DB& db, const char* key) {
@@ -78,6 +79,23 @@ absl::Status DecodeFailure(std::string_view bytes) {
                       ToAbsl(decoder.rest()));
 }
 
+// See ReadLastOwnMap. `batch` is about to store `next`.
+absl::Status NoteLastOwnMap(DB& db, const Map& next, WriteBatch* batch) {
+  StoredPlace stored;
+  LISSOM_ASSIGN_OR_RETURN(const auto directory, Read(db, kDirectoryKey));
+  if (!directory.has_value() || !DecodeDirectory(*directory, &stored).ok() ||
+      !IsGone(next, stored.directory)) {
+    return absl::OkStatus();
+  }
+  LISSOM_ASSIGN_OR_RETURN(stored, ReadPlace(db));
+  if (stored.map != nullptr && !IsGone(*stored.map, stored.directory)) {
+    std::string version;
+    AppendVarint64(&version, stored.map->version);
+    batch->Put(kLastOwnMapKey, version);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<StoredPlace> ReadPlace(DB& db) {
@@ -102,7 +120,12 @@ absl::Status StorePlace(DB& db, const StoredPlace& place) {
   if (place.directory != 0) {
     batch.Put(kDirectoryKey, EncodeDirectory(place.directory, place.accepted));
   }
-  if (place.map != nullptr) batch.Put(kMapKey, EncodeMap(*place.map));
+  if (place.map != nullptr) {
+    // An unreadable table must not keep a server from storing maps. Without the
+    // note, a hand-over only trusts no sweep.
+    NoteLastOwnMap(db, *place.map, &batch).IgnoreError();
+    batch.Put(kMapKey, EncodeMap(*place.map));
+  }
   if (place.vote.has_value()) batch.Put(kVoteKey, *place.vote);
   if (!place.failure.ok()) batch.Put(kFailureKey, EncodeFailure(place.failure));
   return db.Write({.sync = true}, batch);
@@ -117,6 +140,18 @@ ServerNumber FindDirectory(const Map& map, uint64_t directory) {
       map.servers.begin(), map.servers.end(),
       [&](const Server& server) { return server.directory == directory; });
   return found == map.servers.end() ? 0 : found->number;
+}
+
+bool IsGone(const Map& map, uint64_t directory) {
+  const ServerNumber server = FindDirectory(map, directory);
+  return server != 0 && map.Find(server) == nullptr;
+}
+
+absl::StatusOr<uint64_t> ReadLastOwnMap(DB& db) {
+  LISSOM_ASSIGN_OR_RETURN(const auto bytes, Read(db, kLastOwnMapKey));
+  uint64_t version = 0;
+  return bytes.has_value() && Decoder(*bytes).ReadVarint64(&version) ? version
+                                                                     : 0;
 }
 
 }  // namespace lissom::cluster

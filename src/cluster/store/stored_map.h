@@ -46,6 +46,12 @@ absl::Status ForgetFailure(DB& db);
 // Returns the number of the server that has this directory, or 0 if the map has
 // no such server.
 ServerNumber FindDirectory(const Map& map, uint64_t directory);
+// Whether the map says that the server with this directory is gone.
+bool IsGone(const Map& map, uint64_t directory);
+
+// For a server that is gone in its stored map, returns the version of the last
+// map that it stored before that. 0: a release up to 0.4.0 has not noted it.
+absl::StatusOr<uint64_t> ReadLastOwnMap(DB& db);
 
 }  // namespace lissom::cluster
 

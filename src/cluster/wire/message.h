@@ -100,6 +100,8 @@ struct Call {
     // `all_versions` it also has those that only expired or hidden values keep.
     // It is never forwarded.
     kList,
+    // See OfferCall in eventual/record_offers.h. It is never forwarded.
+    kOffer,
   };
   enum class Condition : uint8_t {
     kNone,

@@ -12,7 +12,7 @@ lissom_library(cluster_worker
     ../strong/strong_replica.cc ../strong/succession.cc
   COLD forwarder.cc
     ../calls/growth.cc ../calls/listing.cc
-    ../eventual/hinted_handoff.cc
+    ../eventual/hinted_handoff.cc ../eventual/record_offers.cc
     ../keyspace/key_names.cc ../keyspace/key_pages.cc ../keyspace/key_walk.cc
     ../keyspace/lone_flush.cc
     ../rebalance/removal.cc ../rebalance/transfer.cc

@@ -216,6 +216,7 @@ void Worker::TakeMap() {
   succession_.Adopt(*before);
   removal_.Adopt(*before);  // Before anything is written under the new map.
   version_calls_.Adopt(*before);
+  offers_.Adopt(*before);
   quorum_calls_.Adopt(*before);
   copy_calls_.Adopt(*before);
   key_pages_.Adopt(*before);
@@ -565,6 +566,9 @@ void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
         return;
       }
       return key_pages_.Begin(message.partition, message.call, request);
+    }
+    if (request.call.kind == Call::Kind::kOffer) {
+      return offers_.Begin(message.partition, message.call, request);
     }
     return client_calls_.Begin(message.partition, message.call, request);
   }

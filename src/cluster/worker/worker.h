@@ -53,6 +53,7 @@
 #include "src/cluster/calls/worker_options.h"
 #include "src/cluster/eventual/copy_calls.h"
 #include "src/cluster/eventual/hinted_handoff.h"
+#include "src/cluster/eventual/record_offers.h"
 #include "src/cluster/eventual/version_calls.h"
 #include "src/cluster/eventual/version_replica.h"
 #include "src/cluster/keyspace/expirer.h"
@@ -274,6 +275,7 @@ class Worker {
       [this](PartitionNumber partition) { return Highest(partition); },
       [this](PartitionNumber partition) { anti_entropy_.Want(partition); }};
   KeyPages key_pages_{store_, turn_};
+  RecordOffers offers_{copy_calls_, turn_};
   Expirer expirer_{Expirer::Parts{
       .store = store_,
       .turn = turn_,

@@ -1,0 +1,224 @@
+#include "src/member/hand_over.h"
+
+#include <cstddef>
+#include <future>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "src/cluster/eventual/record_offers.h"
+#include "src/cluster/store/stored_keys.h"
+#include "src/member/rejoin.h"
+#include "util/guarded.h"
+#include "util/status_macros.h"
+#include "util/strings.h"
+#include "util/threads/background_thread.h"
+
+namespace lissom {
+namespace {
+
+constexpr char kPendingSuffix[] = ".pending";
+constexpr char kKeptSuffix[] = ".kept";
+constexpr absl::Duration kBetweenOffers = absl::Milliseconds(100);
+
+absl::Status RemoveIfPresent(FileSystem& files, const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+  if (info.type == FileInfo::Type::kAbsent) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(files.RemoveFile(path, {}));
+  return SyncParent(files, path);
+}
+
+absl::Status AppendKept(WritableFile& list, std::string_view line) {
+  const std::string_view pieces[] = {line, "\n"};
+  return list.Append(pieces, {});
+}
+
+}  // namespace
+
+absl::Status HandOver::MarkPending(FileSystem& files, const std::string& path) {
+  const auto file = files.Create(path + kPendingSuffix, {});
+  if (!absl::IsAlreadyExists(file.status())) {
+    LISSOM_RETURN_IF_ERROR(file.ok() ? (*file)->Close() : file.status());
+  }
+  return SyncParent(files, path);
+}
+
+void HandOver::Start() {
+  // Only a rejoin needs the permission to list the parent directory.
+  const absl::StatusOr<std::vector<std::string>> found = FindOldWithFile(
+      *parts_.options.db.file_system, parts_.options.directory, kPendingSuffix);
+  if (!found.ok() || found->empty()) return;
+  MutexLock lock(mu_);
+  is_pending_ = true;
+  thread_ = StartBackgroundThread("lissom-handover", [this, paths = *found] {
+    Quietly([&] { Run(paths); });
+  });
+}
+
+void HandOver::Stop() {
+  {
+    MutexLock lock(mu_);
+    is_stopped_ = true;
+    stops_.Signal();
+  }
+  if (thread_.joinable()) thread_.join();
+}
+
+std::string HandOver::Describe() const {
+  MutexLock lock(mu_);
+  if (!is_pending_) return "";
+  return absl::StrCat(
+      "this server still hands over the eventual writes of its old directory",
+      obstacle_.empty() ? "" : ": ", obstacle_);
+}
+
+absl::Status HandOver::Pause(absl::Duration time, std::string obstacle) {
+  MutexLock lock(mu_);
+  obstacle_ = std::move(obstacle);
+  if (!is_stopped_ && time > absl::ZeroDuration()) stops_.WaitFor(mu_, time);
+  return is_stopped_ ? absl::CancelledError("the server has stopped")
+                     : absl::OkStatus();
+}
+
+void HandOver::Run(const std::vector<std::string>& paths) {
+  while (parts_.map() == nullptr || parts_.map()->cluster == 0) {
+    if (!Pause(kBetweenOffers).ok()) return;
+  }
+  for (const std::string& path : paths) {
+    while (true) {
+      const absl::Status status = Guarded([&] { return Attempt(path); });
+      if (status.ok()) break;
+      if (absl::IsCancelled(status)) return;
+      parts_.options.log->Log(
+          LogLevel::kError,
+          absl::StrCat(
+              "the hand-over of ", path,
+              " has failed, and begins again in a minute: ", status.message()));
+      if (!Pause(absl::Minutes(1), std::string(status.message())).ok()) return;
+    }
+  }
+  MutexLock lock(mu_);
+  is_pending_ = false;
+}
+
+absl::Status HandOver::Attempt(const std::string& path) {
+  FileSystem& files = *parts_.options.db.file_system;
+  const absl::StatusOr<OldDirectory> old =
+      OldDirectory::Open(parts_.options, path, *parts_.map());
+  if (absl::IsDataLoss(old.status())) {
+    parts_.options.log->Log(
+        LogLevel::kError,
+        absl::StrCat(path,
+                     " cannot be used, so the cluster lacks any eventual "
+                     "writes that only it has: ",
+                     old.status().message()));
+    return RemoveIfPresent(files, path + kPendingSuffix);
+  }
+  LISSOM_RETURN_IF_ERROR(old.status());
+  const std::string list = path + kKeptSuffix;
+  LISSOM_RETURN_IF_ERROR(RemoveIfPresent(files, list));
+  Outcome outcome;
+  LISSOM_ASSIGN_OR_RETURN(outcome.list, files.Create(list, {}));
+  LISSOM_RETURN_IF_ERROR(OfferAll(*old, &outcome));
+  // The list must be durable before the hand-over counts as finished.
+  const bool is_empty = outcome.list->size() == 0;
+  LISSOM_RETURN_IF_ERROR(outcome.list->Sync({}));
+  LISSOM_RETURN_IF_ERROR(outcome.list->Close());
+  LISSOM_RETURN_IF_ERROR(is_empty ? RemoveIfPresent(files, list)
+                                  : SyncParent(files, list));
+  LogOutcome(path, *old, outcome);
+  return RemoveIfPresent(files, path + kPendingSuffix);
+}
+
+absl::Status HandOver::OfferAll(const OldDirectory& old, Outcome* outcome) {
+  constexpr size_t kMaxOffers = 256;
+  constexpr size_t kMaxOfferedBytes = size_t{1} << 20;
+  std::vector<cluster::Call> calls;
+  size_t bytes = 0;
+  for (uint32_t slot = 0; slot < cluster::kHashSlotCount; ++slot) {
+    LISSOM_RETURN_IF_ERROR(Pause());
+    const std::unique_ptr<Iterator> it = old.EventualRecords(slot);
+    for (; it->Valid(); it->Next()) {
+      calls.push_back(cluster::OfferCall(cluster::KeyOfRecord(it->key()),
+                                         it->value(), old.last_epoch));
+      bytes += it->key().size() + it->value().size();
+      if (calls.size() < kMaxOffers && bytes < kMaxOfferedBytes) continue;
+      LISSOM_RETURN_IF_ERROR(Offer(std::exchange(calls, {}), outcome));
+      bytes = 0;
+    }
+    if (it->status().ok()) continue;
+    if (!absl::IsDataLoss(it->status())) return it->status();
+    ++outcome->unreadable_slots;
+    LISSOM_RETURN_IF_ERROR(
+        AppendKept(*outcome->list, absl::StrCat("unreadable slot ", slot)));
+  }
+  return Offer(std::move(calls), outcome);
+}
+
+absl::Status HandOver::Offer(std::vector<cluster::Call> calls,
+                             Outcome* outcome) {
+  using Answer = absl::StatusOr<cluster::Reply>;
+  constexpr absl::Duration kTimeForOffer = absl::Seconds(30);
+  while (true) {
+    std::vector<std::future<Answer>> answers;
+    for (const cluster::Call& call : calls) {
+      const auto promise = std::make_shared<std::promise<Answer>>();
+      answers.push_back(promise->get_future());
+      parts_.submit(call, kTimeForOffer, [promise](Answer answer) {
+        promise->set_value(std::move(answer));
+      });
+    }
+    std::vector<cluster::Call> failed;
+    for (size_t i = 0; i < calls.size(); ++i) {
+      const Answer answer = answers[i].get();
+      if (!answer.ok()) {
+        failed.push_back(std::move(calls[i]));
+        continue;
+      }
+      const auto result = static_cast<cluster::OfferResult>(answer->number);
+      if (result == cluster::OfferResult::kTaken) ++outcome->taken;
+      if (result != cluster::OfferResult::kRefused) continue;
+      ++outcome->kept;
+      LISSOM_RETURN_IF_ERROR(AppendKept(
+          *outcome->list, "key " + Escape(calls[i].key, calls[i].key.size())));
+    }
+    if (failed.empty()) return Pause();
+    calls = std::move(failed);
+    LISSOM_RETURN_IF_ERROR(Pause(
+        kBetweenOffers, absl::StrCat("it waits for the servers of hash slot ",
+                                     calls[0].slot())));
+  }
+}
+
+void HandOver::LogOutcome(const std::string& path, const OldDirectory& old,
+                          const Outcome& outcome) const {
+  std::string text =
+      old.flaw.empty()
+          ? absl::StrCat(
+                "the hand-over of ", path,
+                " has finished. Eventual keys handed over: ", outcome.taken)
+          : absl::StrCat(path, " ", old.flaw,
+                         ", so its eventual writes are not handed over, and it "
+                         "may lack some that only its server had");
+  if (outcome.kept > 0) {
+    absl::StrAppend(
+        &text, ". Keys kept there with a write that the cluster may lack: ",
+        outcome.kept,
+        old.flaw.empty()
+            ? ". They may have been deleted or overwritten, and swept since"
+            : "");
+  }
+  if (outcome.unreadable_slots > 0) {
+    absl::StrAppend(
+        &text,
+        ". It is damaged. Hash slots whose eventual writes may be missing: ",
+        outcome.unreadable_slots);
+  }
+  const bool has_list = outcome.kept + outcome.unreadable_slots > 0;
+  if (has_list) absl::StrAppend(&text, ". See ", path, kKeptSuffix);
+  parts_.options.log->Log(
+      has_list || !old.flaw.empty() ? LogLevel::kWarning : LogLevel::kInfo,
+      text);
+}
+
+}  // namespace lissom

@@ -1,0 +1,90 @@
+// HandOver offers the eventual records of old directories (rejoin.h) to the
+// cluster, which takes those that it lacks (record_offers.h). It only reads an
+// old directory, and has two files beside it:
+//
+//   DIRECTORY.old-1.pending   The hand-over has not finished. Each start offers
+//                             all records again, with or without --rejoin.
+//   DIRECTORY.old-1.kept      What was not handed over, if there is any: lines
+//                             "key KEY" and "unreadable slot NUMBER".
+//
+// It holds a few MiB of records at a time.
+// Threads: thread-safe, but only the owner may call Start and Stop.
+#ifndef LISSOM_SRC_MEMBER_HAND_OVER_H_
+#define LISSOM_SRC_MEMBER_HAND_OVER_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "lissom/file_system.h"
+#include "src/cluster/node/node.h"
+#include "src/member/member_options.h"
+#include "src/member/old_directory.h"
+#include "util/threads/mutex.h"
+
+namespace lissom {
+
+class HandOver {
+ public:
+  struct Parts {
+    const MemberOptions& options;  // With a file system.
+    // As in Node.
+    std::function<std::shared_ptr<const cluster::Map>()> map;
+    std::function<void(cluster::Call, absl::Duration, cluster::Node::Done)>
+        submit;
+  };
+
+  // Notes durably that the old directory `path` needs a hand-over.
+  static absl::Status MarkPending(FileSystem& files, const std::string& path);
+
+  explicit HandOver(Parts parts) : parts_(std::move(parts)) {}
+  ~HandOver() { Stop(); }
+  HandOver(const HandOver&) = delete;
+  HandOver& operator=(const HandOver&) = delete;
+
+  // Starts a thread if a hand-over is pending.
+  void Start();
+  // Waits for the calls under way, so stop the node first.
+  void Stop();
+
+  // Says what is left to do. Empty: nothing.
+  std::string Describe() const;
+
+ private:
+  struct Outcome {
+    std::unique_ptr<WritableFile> list;  // The file *.kept.
+    uint64_t taken = 0;
+    uint64_t kept = 0;
+    uint64_t unreadable_slots = 0;
+  };
+
+  void Run(const std::vector<std::string>& paths);
+  // Returns OK when another attempt would achieve no more.
+  absl::Status Attempt(const std::string& path);
+  absl::Status OfferAll(const OldDirectory& old, Outcome* outcome);
+  // Repeats each call until it succeeds. kCancelled: stopped.
+  absl::Status Offer(std::vector<cluster::Call> calls, Outcome* outcome);
+  void LogOutcome(const std::string& path, const OldDirectory& old,
+                  const Outcome& outcome) const;
+  // Waits for `time` because of `obstacle`. kCancelled: stopped.
+  absl::Status Pause(absl::Duration time = absl::ZeroDuration(),
+                     std::string obstacle = "");
+
+  const Parts parts_;
+  mutable Mutex mu_;
+  CondVar stops_;
+  bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
+  bool is_pending_ ABSL_GUARDED_BY(mu_) = false;
+  std::string obstacle_ ABSL_GUARDED_BY(mu_);
+  std::thread thread_;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_SRC_MEMBER_HAND_OVER_H_

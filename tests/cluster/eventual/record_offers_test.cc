@@ -1,0 +1,83 @@
+#include "src/cluster/eventual/record_offers.h"
+
+#include <memory>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "gtest/gtest.h"
+#include "src/cluster/calls/call_rules.h"
+#include "src/cluster/map/sweep_step.h"
+#include "tests/cluster/worker/several_workers.h"
+
+namespace lissom::cluster::record_offers_test {
+namespace {
+
+class RecordOffersTest : public SeveralWorkers {
+ protected:
+  RecordOffersTest() {
+    Map map = *map_;
+    map.level = kSecondLevel;
+    Adopt(std::move(map));
+    Run(absl::Seconds(1));
+  }
+
+  // Server 1 gets an offer, and reads the copies of the others. Their answers
+  // are in its inbox afterwards.
+  void BeginOffer() {
+    const EventId event = {.actor = {.server = 3, .number = 1}, .count = 1};
+    StoredVersions copy;
+    copy.record.clock = VectorClock(event);
+    copy.record.versions.push_back({.event = event, .value = "v"});
+    servers_[1].inbox.push_back(
+        {.from = 0,
+         .message = {
+             .partition = partition_,
+             .call = {0, ++calls_},
+             .body = ClientCall{
+                 .call = OfferCall("k", EncodeVersions(copy), map_->version),
+                 .timeout = absl::Seconds(10)}}});
+    StepAll();
+    StepAll();
+  }
+
+  const PartitionNumber partition_ = map_->PartitionOf(HashSlotOf("k"));
+};
+
+TEST_F(RecordOffersTest, AllOwnersGetARecordThatTheyLack) {
+  BeginOffer();
+  Run(absl::Seconds(1));
+  EXPECT_EQ(answered_, 1u);
+  EXPECT_EQ(Stored(2, 'd').size(), 1u);
+  EXPECT_TRUE(AllEqual());
+}
+
+TEST_F(RecordOffersTest, ASweepThatBeginsStopsARecordThatIsUnderWay) {
+  // Server 1 is no owner, so the record is only in its messages.
+  Map map = *map_;
+  map.partitions[partition_] = PartitionMap::Of(map.version + 1, {2});
+  Adopt(std::move(map));
+  Run(absl::Seconds(1));
+  BeginOffer();
+  StepAll();
+  bool is_under_way = false;
+  for (const Event& event : servers_[2].inbox) {
+    const auto* const request = std::get_if<MergeRequest>(&event.message.body);
+    if (request != nullptr && !request->record.versions.empty())
+      is_under_way = true;
+  }
+  ASSERT_TRUE(is_under_way);
+
+  Adopt(BeginSweeps(*map_, {partition_}, map_->version + 1).value());
+  Run(absl::Seconds(1));
+  EXPECT_EQ(answered_, 1u);
+  EXPECT_TRUE(Stored(2, 'd').empty());
+}
+
+// A Forwarder sends only calls that pass this check.
+TEST_F(RecordOffersTest, AnOfferIsNeverForwarded) {
+  EXPECT_FALSE(CheckCall(OfferCall("k", "", std::nullopt), *map_).ok());
+}
+
+}  // namespace
+}  // namespace lissom::cluster::record_offers_test
