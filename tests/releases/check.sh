@@ -214,15 +214,21 @@ await prints urchins redis-cli -p 7101 HGET otter eats
 stop 1
 echo "the releases refuse the directory of a server at level 4, and change no entry"
 
-"$work/0.4.0/lissomd" --dir server1 --listen "$host:7101" 2>release.log &
-pid_of[1]=$!
-await prints urchins redis-cli -p 7101 HGET otter eats
-await prints 1 redis-cli -p 7101 HSET otter lives sea
-stop 1
-start 1
-await prints sea redis-cli -p 7101 HGET otter lives
-stop 1
-echo "0.4.0 serves with that directory, and today's server does so again"
+serve_with_0_4_0() {
+  "$work/0.4.0/lissomd" --dir server2 --listen "$host:7102" 2>release.log &
+  pid_of[2]=$!
+}
+serve_with_0_4_0
+await prints 1 redis-cli -p 7102 HSET otter lives sea
+stop 2
+start 2 --keep-level
+await prints sea redis-cli -p 7102 HGET otter lives
+await prints 1 redis-cli -p 7102 HSET otter eats urchins
+stop 2
+serve_with_0_4_0
+await prints urchins redis-cli -p 7102 HGET otter eats
+stop 2
+echo "with --keep-level, today's server uses a directory of 0.4.0, and 0.4.0 does so again"
 
 for release in 0.2.0 0.3.0 0.4.0; do
   printf 'upgrade from %s: ' "$release"

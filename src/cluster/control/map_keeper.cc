@@ -143,6 +143,9 @@ void MapKeeper::ServeRequests(Time now, Output* output) {
     if (!request.confirmations.has_value()) {
       request.confirmations = consensus_.confirmations();
     }
+    request.change.unreachable.clear();
+    for (const auto& [server, since] : down_since_)
+      request.change.unreachable.push_back(server);
     const absl::StatusOr<Map> next = Apply(*map(), request.change);
     absl::Status result = next.status();
     if (next.ok() && next->version != map()->version) {

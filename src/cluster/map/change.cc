@@ -243,8 +243,8 @@ absl::StatusOr<Map> ReplacePartly(const Map& map, ServerNumber number,
   return next;
 }
 
-absl::StatusOr<Map> Replace(const Map& map, ServerNumber number,
-                            bool only_whole) {
+absl::StatusOr<Map> Replace(const Map& map, const MapChange& change) {
+  const ServerNumber number = change.server;
   if (map.Find(number) == nullptr) return map;
   Map next = map;
   next.servers[number - 1].state = Server::State::kGone;
@@ -256,7 +256,8 @@ absl::StatusOr<Map> Replace(const Map& map, ServerNumber number,
     if (!HasMajority(partition)) needed.push_back(p);
   }
   if (!needed.empty()) {
-    if (only_whole) return TooFewCopies(map, number, needed);
+    if (change.only_whole || change.successor != 0)
+      return TooFewCopies(map, number, needed);
     return ReplacePartly(map, number, needed);
   }
   // If it is lost, no map can be decided. If it is not, it could learn that it
@@ -269,24 +270,31 @@ absl::StatusOr<Map> Replace(const Map& map, ServerNumber number,
         "lissomd --restore"));
   }
   if (Contains(map.voters, number)) {
-    // It is not known here which servers are down. If a new voter is down, the
-    // next plan exchanges it.
-    next.voters = NextVoters(next, [](ServerNumber) { return false; });
+    // A server without copies may never have been reached. If another new voter
+    // is down, the next plan exchanges it.
+    Map choice = next;
+    for (const ServerNumber server : change.unreachable) {
+      if (map.Find(server) != nullptr && !map.OwnsAPartition(server) &&
+          !Contains(map.voters, server)) {
+        choice.servers[server - 1].state = Server::State::kGone;
+      }
+    }
+    next.voters = NextVoters(choice, [](ServerNumber) { return false; });
   }
   return next;
 }
 
 // The successor stays a spare only if the lost server was one.
-absl::StatusOr<Map> ReplaceBy(const Map& map, ServerNumber number,
-                              ServerNumber successor) {
-  const Server* const lost = map.Find(number);
+absl::StatusOr<Map> ReplaceBy(const Map& map, const MapChange& change) {
+  const ServerNumber successor = change.successor;
+  const Server* const lost = map.Find(change.server);
   if (lost == nullptr) return map;
   const Server* const spare = map.Find(successor);
   if (spare == nullptr || spare == lost || !spare->IsSpare()) {
     return absl::FailedPreconditionError(
         absl::StrCat("server ", successor, " is no spare"));
   }
-  LISSOM_ASSIGN_OR_RETURN(Map next, Replace(map, number, /*only_whole=*/true));
+  LISSOM_ASSIGN_OR_RETURN(Map next, Replace(map, change));
   next.servers[successor - 1].weight = lost->weight;
   next.servers[successor - 1].spare_weight = lost->spare_weight;
   return next;
@@ -338,9 +346,8 @@ absl::StatusOr<Map> Change(const Map& map, const MapChange& change) {
     case MapChange::Kind::kLeave:
       return Leave(map, change.server);
     case MapChange::Kind::kReplace:
-      return change.successor == 0
-                 ? Replace(map, change.server, change.only_whole)
-                 : ReplaceBy(map, change.server, change.successor);
+      return change.successor == 0 ? Replace(map, change)
+                                   : ReplaceBy(map, change);
     case MapChange::Kind::kSetWeight:
       return SetWeight(map, change.server, change.weight);
     case MapChange::Kind::kRelocate:

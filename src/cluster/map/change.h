@@ -76,6 +76,8 @@ struct MapChange {
   Epoch min_epoch = 0;
   // kReplace: refuse the change unless the server is gone afterwards.
   bool only_whole = false;
+  // kReplace: MapKeeper names the servers that it cannot reach.
+  std::vector<ServerNumber> unreachable = {};
 };
 
 // Returns the next map, with `change` applied. Returns the same map, with the

@@ -128,7 +128,7 @@ absl::Status StorePlace(DB& db, const StoredPlace& place) {
   }
   if (place.vote.has_value()) batch.Put(kVoteKey, *place.vote);
   if (!place.failure.ok()) batch.Put(kFailureKey, EncodeFailure(place.failure));
-  return db.Write({.sync = true}, batch);
+  return db.Write({.sync = true, .frees_space = true}, batch);
 }
 
 absl::Status ForgetFailure(DB& db) {

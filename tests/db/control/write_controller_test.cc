@@ -135,6 +135,7 @@ TEST(WriteController, NoWriteWaitsForACompactionThatHasFailed) {
   batch.Put("a", "1");
   EXPECT_TRUE(
       absl::IsResourceExhausted(test.controller.AdmitPut(&batch, 20, {})));
+  EXPECT_OK(test.controller.AdmitPut(/*batch=*/nullptr, 20, {}));
 }
 
 TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
