@@ -275,5 +275,47 @@ TEST(DeadServer, StopsNothingForGoodWithoutAnAlarm) {
   }
 }
 
+TEST(OperatorsSlip, ServersWithWrongAddressesDoNotVoteAndCanBeReplaced) {
+  Scene scene(TestSeed(), /*servers=*/1, /*spares=*/0, /*replaces=*/false);
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_OK(scene.cluster().JoinUnreachable());
+    scene.RunFor(absl::Seconds(1));
+  }
+  scene.Kill(1);  // A restart must not give them a second chance.
+  scene.cluster().Start(1);
+  scene.RunFor(absl::Seconds(10));
+  for (const ServerNumber server : {2, 3}) scene.Kill(server);
+  for (const ServerNumber server : {2, 3}) scene.Change(Kind::kReplace, server);
+  scene.Join();
+  scene.Join();
+  EXPECT_TRUE(scene.Heals());
+  EXPECT_THAT(scene.map().voters, ElementsAre(1, 4, 5));
+}
+
+TEST(OperatorsSlip, AWeightCallsALeaveOff) {
+  Scene scene(TestSeed(), /*servers=*/4, /*spares=*/0, /*replaces=*/false);
+  scene.Kill(3);
+  scene.Change(Kind::kLeave, 4);
+  scene.RunFor(absl::Seconds(6));
+  scene.Change(Kind::kReplace, 3);
+  scene.RunFor(absl::Seconds(10));
+  ASSERT_FALSE(scene.IsHealed());
+  EXPECT_THAT(FindAlarms({.map = scene.controller().map()}).at(0).advice,
+              testing::HasSubstr("LISSOM WEIGHT 4"));
+  scene.Change(Kind::kSetWeight, 4);
+  EXPECT_TRUE(scene.Heals());
+}
+
+TEST(OperatorsSlip, ThreeServersHaveThreeVotersAtEveryLevel) {
+  for (FeatureLevel level = kFirstLevel; level <= kMaxLevel; ++level) {
+    const SimulatedCluster cluster({.servers = 4, .level = level});
+    Map map = Apply(cluster.map(), {.kind = Kind::kLeave, .server = 4}).value();
+    map = Apply(map, {.kind = Kind::kReplace, .server = 3}).value();
+    EXPECT_THAT(map.voters, ElementsAre(1, 2, 4));
+    EXPECT_EQ(Apply(map, {.kind = Kind::kSetWeight, .server = 4}).ok(),
+              level >= kFourthLevel);
+  }
+}
+
 }  // namespace
 }  // namespace lissom::cluster::dead_server_test

@@ -251,5 +251,25 @@ TEST(Succession, NoCallFailsWhileTheLeaderLeaves) {
   EXPECT_EQ(scene.cluster.world().error, "");
 }
 
+TEST(Succession, NoCallFailsWhileALeadReturnsToARestartedServer) {
+  Scene scene({.seed = TestSeed(), .servers = 5});
+  const auto leader = [&] {
+    const Store::Changes records =
+        scene.cluster.server(scene.servers[2]).Records();
+    return DecodeStrongRecord(*records.begin()->second)->stamp.ballot.server;
+  };
+  scene.cluster.network().latency = absl::Milliseconds(15);
+  scene.cluster.Kill(scene.servers[0], /*power_cut=*/false);
+  scene.Wait(absl::Seconds(1));
+  for (size_t i = 1; i < 5; ++i) scene.AddClient(scene.servers[i]);
+  scene.Wait(absl::Seconds(1));
+  scene.cluster.Start(scene.servers[0]);
+  scene.Wait(absl::Seconds(10));
+  EXPECT_EQ(leader(), scene.servers[1]);
+  scene.Wait(absl::Seconds(25));
+  EXPECT_EQ(leader(), scene.servers[0]);
+  EXPECT_EQ(scene.failed, 0u);
+}
+
 }  // namespace
 }  // namespace lissom::cluster::failover_test

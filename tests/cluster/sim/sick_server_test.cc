@@ -6,8 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/cluster/controller/relocation.h"
 #include "tests/cluster/sim/lasting_fault.h"
 #include "tests/cluster/sim/run_and_check.h"
 #include "tests/cluster/sim/simulated_cluster.h"
@@ -50,13 +52,15 @@ class SickTest : public testing::Test {
     cluster_.RunUntil(now() + absl::Seconds(seconds));
   }
   // Sets the key ten times a second, whatever became of the last call.
-  void AddClient(ServerNumber number) {
-    cluster_.Submit(number, {.kind = Call::Kind::kSet, .key = "k", .value = ""},
+  void AddClient(ServerNumber number, Call::Kind kind = Call::Kind::kSet) {
+    cluster_.Submit(number, {.kind = kind, .key = "k", .value = ""},
                     [this, begin = now()](const absl::StatusOr<Reply>& reply) {
-                      if (reply.ok()) written_ = std::max(written_, begin);
+                      if (!reply.ok()) return;
+                      written_ = std::max(written_, begin);
+                      answered_ = now();
                     });
     cluster_.world().After(absl::Milliseconds(100),
-                           [this, number] { AddClient(number); });
+                           [this, number, kind] { AddClient(number, kind); });
   }
   Ballot NewestBallot() {
     Ballot newest;
@@ -85,7 +89,8 @@ class SickTest : public testing::Test {
       cluster_.map()
           .partitions[cluster_.map().PartitionOf(HashSlotOf("k"))]
           .owners();
-  Time written_;  // When the last write that has succeeded began.
+  Time written_;   // When the last write that has succeeded began.
+  Time answered_;  // When one has last succeeded.
 };
 
 TEST_F(SickTest, LeadersStayIfAllAreSlowAlike) {
@@ -115,7 +120,7 @@ TEST_F(SickTest, APauseOfAllServersMakesNoneSlow) {
   }
 }
 
-TEST_F(SickTest, AServerThatRecoversLeavesTheLeadWhereItIs) {
+TEST_F(SickTest, AServerThatRecoversGetsItsLeadBackOnlyAfterAWhile) {
   AddClient(owners_[0]);
   Wait(3);
   Strike(owners_[0], Slowness::kDisk, 10);
@@ -129,6 +134,8 @@ TEST_F(SickTest, AServerThatRecoversLeavesTheLeadWhereItIs) {
   // Its workers forward the calls again, and their numbers are lower.
   EXPECT_LT(now() - written_, absl::Milliseconds(200));
   EXPECT_EQ(NewestBallot(), ballot);
+  Wait(30);
+  EXPECT_EQ(NewestBallot().server, owners_[0]);
 }
 
 TEST_F(SickTest, ASlowServerStillMakesAMajority) {
@@ -174,6 +181,57 @@ TEST_F(SickTest, APauseDoesNotHideTheNextOne) {
   cluster_.server(owners_[1]).PauseUntil(stopped + absl::Seconds(3));
   Wait(1);
   EXPECT_GT(written_, stopped);
+}
+
+TEST_F(SickTest, WritesGoOnWhileEachSuccessorPausesAsItsLeaderContinues) {
+  for (const ServerNumber number : owners_)
+    AddClient(number, Call::Kind::kIncrement);
+  Wait(3);
+  const auto run = [this](int tenths) {
+    for (int i = 0; i < tenths && !HasFailure(); ++i) {
+      Wait(0.1);
+      EXPECT_LE(now() - answered_, absl::Milliseconds(900)) << now();
+    }
+  };
+  for (int round = 0; round < 6; ++round) {
+    for (const int tenths : {35, 10}) {
+      cluster_.server(NewestBallot().server)
+          .PauseUntil(now() + absl::Milliseconds(100 * tenths));
+      run(tenths);
+    }
+    run(10);
+  }
+}
+
+TEST_F(SickTest, LinksBetweenDataCentersAreSlowIfTheyHaveBecomeSo) {
+  for (const ServerNumber number : owners_) {
+    ASSERT_OK(
+        cluster_.Change(FindRelocation(cluster_.map(), number,
+                                       {.data_center = absl::StrCat(number)})
+                            .value()));
+    Wait(1);
+  }
+  AddClient(owners_[2]);
+  Wait(3);
+  const ServerNumber leader = NewestBallot().server;
+  Strike(leader, Slowness::kLinks, 100);
+  Wait(6);
+  EXPECT_THAT(SlowAt(owners_[2]), testing::ElementsAre(leader));
+  EXPECT_NE(NewestBallot().server, leader);
+  // It has never known faster ones, so it is far away on purpose.
+  cluster_.Kill(leader, /*power_cut=*/false);
+  cluster_.Start(leader);
+  Wait(10);
+  EXPECT_THAT(SlowAt(owners_[2]), testing::IsEmpty());
+}
+
+TEST_F(SickTest, TwoSlowDisksOfThreeAreBothNamed) {
+  AddClient(owners_[2]);
+  Wait(3);
+  for (const int i : {0, 1}) Strike(owners_[i], Slowness::kDisk, 100);
+  Wait(8);
+  EXPECT_THAT(SlowAt(owners_[2]),
+              testing::UnorderedElementsAre(owners_[0], owners_[1]));
 }
 
 }  // namespace

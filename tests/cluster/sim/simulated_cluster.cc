@@ -172,6 +172,9 @@ void SimulatedCluster::NoteMap(ServerNumber number,
     if (!status.ok()) return world_.Fail(status.ToString());
     if (map->level != map_->level) CheckRise(*map);
     map_ = map;
+    for (const ServerNumber voter : map->voters) {
+      if (IsUnreachable(voter)) world_.Fail("a voter was never reached");
+    }
     while (size() < map_->servers.size()) AddServer();
   }
   ChangeLinks(number, server(number).map(), *map);
@@ -242,6 +245,17 @@ absl::Status SimulatedCluster::Join(uint32_t weight) {
       .joining = {.address = AddressOf(number), .directory = number}};
   change.joining.weight = weight;
   return Change(change);
+}
+
+absl::Status SimulatedCluster::JoinUnreachable() {
+  const ServerNumber number = size() + 1;
+  return Change({.kind = MapChange::Kind::kJoin,
+                 .joining = {.address = absl::StrCat("nowhere", number),
+                             .directory = number}});
+}
+
+bool SimulatedCluster::IsUnreachable(ServerNumber number) const {
+  return map_->servers[number - 1].address.starts_with("nowhere");
 }
 
 void SimulatedCluster::Decide(Map next) {
@@ -541,7 +555,8 @@ bool SimulatedCluster::IsWanted(const Link& link) const {
 
 bool SimulatedCluster::CanOpen(const Link& link) const {
   const auto [from, to] = link;
-  if (!is_up(from) || !is_up(to) || IsCut(link) || IsCut({to, from})) {
+  if (!is_up(from) || !is_up(to) || IsCut(link) || IsCut({to, from}) ||
+      IsUnreachable(to)) {
     return false;
   }
   return !options_.voters ||

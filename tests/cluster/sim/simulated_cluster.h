@@ -97,6 +97,9 @@ class SimulatedCluster {
   absl::Status Change(const MapChange& change);
   // Adds a server like the others. With voters, the weight 0 makes it a spare.
   absl::Status Join(uint32_t weight = Server::kUsualWeight);
+  // With voters: adds a server with a wrong address. Only its own links open.
+  absl::Status JoinUnreachable();
+  bool IsUnreachable(ServerNumber number) const;
   // Whether no copy is to move, and every server that is up knows that.
   bool has_settled() const { return FindOpenMove().empty(); }
   // What is not so yet; empty: nothing.

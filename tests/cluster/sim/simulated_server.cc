@@ -126,7 +126,7 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
     map_ = std::make_shared<const Map>(given);
     LISSOM_RETURN_IF_ERROR(StorePlace(*db_, {.map = map_}));
   }
-  if (max_space_bytes_ != 0) BoundDisk(max_space_bytes_);
+  if (max_space_bytes_ != 0) SetMaxSpace();
   swept_before_ = CountSwept();
   ledger_ = std::make_shared<SweepLedger>();
   ++process_;
@@ -223,13 +223,15 @@ void SimulatedServer::FillDisk() {
 }
 
 void SimulatedServer::BoundDisk(uint64_t bytes) {
-  max_space_bytes_ = bytes;
-  if (!is_up()) return;
+  if (std::exchange(max_space_bytes_, bytes) != bytes && is_up()) SetMaxSpace();
+}
+
+void SimulatedServer::SetMaxSpace() {
   const absl::Status status =
-      db_->SetOptions({{"max_space_bytes", std::to_string(bytes)}});
+      db_->SetOptions({{"max_space_bytes", std::to_string(max_space_bytes_)}});
   if (status.ok()) return;
   if (!had_full_disk_) return world_.Fail(status.ToString());
-  After(absl::Seconds(1), [this] { BoundDisk(max_space_bytes_); });
+  After(absl::Seconds(1), [this] { SetMaxSpace(); });
 }
 
 uint64_t SimulatedServer::UsedBytes() const {

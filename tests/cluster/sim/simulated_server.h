@@ -232,6 +232,7 @@ class SimulatedServer {
   };
 
   absl::Status OpenAll(absl::Duration wall_clock, const Map& given);
+  void SetMaxSpace();
   void WakeAt(size_t index, Time when);
   template <typename Change>
   void ChangeLinks(Change change);

@@ -28,6 +28,7 @@ constexpr int kStopFault = -3;
 constexpr int kFullDiskFault = -4;
 constexpr int kSlowServerFault = -5;
 constexpr int kWrongClockFault = -6;
+constexpr int kBoundedDisksFault = -7;
 
 // Its end would break the connections of its clients.
 bool MayBeGoneSoon(const SimulatedServer& server) {
@@ -145,6 +146,8 @@ SimulationResult Simulation::Run() {
     backups_.emplace(cluster_, options_.voters, options_.length);
   }
   if (options_.changes) ChangeMapLater();
+  if (options_.voters) waits_.emplace(cluster_, options_.length);
+  if (options_.voters && options_.changes) RemoveUnreachableLater();
   if (options_.upgrades) upgrade_.emplace(cluster_, options_.length);
   for (size_t i = 0; i < options_.clients; ++i) CallLater();
   RunAndCountServers();
@@ -159,7 +162,8 @@ SimulationResult Simulation::Run() {
   for (const auto check :
        {&Simulation::AwaitOwners, &Simulation::AwaitLevel,
         &Simulation::FinishSpares, &Simulation::AwaitEqualCopies,
-        &Simulation::FinishSweeps, &Simulation::CallEveryServer}) {
+        &Simulation::FinishWaits, &Simulation::FinishSweeps,
+        &Simulation::CallEveryServer}) {
     if (!world.error.empty()) break;
     world.Fail((this->*check)());
   }
@@ -204,7 +208,8 @@ void Simulation::DrawNetwork() {
   for (const int kind : {kOneLinkFault, kPausesFault, kStopFault}) {
     if (random_.OneIn(4)) fault_kinds_.push_back(kind);
   }
-  for (const int kind : {kFullDiskFault, kSlowServerFault, kWrongClockFault}) {
+  for (const int kind : {kFullDiskFault, kSlowServerFault, kWrongClockFault,
+                         kBoundedDisksFault}) {
     if (options_.voters && random_.OneIn(4)) fault_kinds_.push_back(kind);
   }
   between_faults_ = absl::Milliseconds(200 << random_.Uniform(5));
@@ -233,6 +238,8 @@ void Simulation::Disturb() {
   switch (fault_kinds_[random_.Uniform(fault_kinds_.size())]) {
     case kFullDiskFault:
       return FillDiskUntil(number, end);
+    case kBoundedDisksFault:
+      return BoundDisksUntil(number, end);
     case kSlowServerFault:
       return SickServer::Strike(cluster_, number,
                                 static_cast<Slowness>(1 + random_.Uniform(4)),
@@ -303,7 +310,11 @@ void Simulation::ChangeMap() {
       change.weight = static_cast<uint32_t>(50 << random_.Uniform(3));
       break;
     default:
-      if (CountDataServers() < kMostServers) cluster_.Join().IgnoreError();
+      if (CountDataServers() >= kMostServers) return;
+      (options_.voters && options_.faults && random_.OneIn(5)
+           ? cluster_.JoinUnreachable()
+           : cluster_.Join())
+          .IgnoreError();
       return;
   }
   cluster_.Change(change).IgnoreError();
@@ -346,6 +357,21 @@ void Simulation::ReplaceLater(ServerNumber number) {
     cluster_.Change({.kind = MapChange::Kind::kReplace, .server = number})
         .IgnoreError();
     ReplaceLater(number);
+  });
+}
+
+// As a person does who notices the wrong address.
+void Simulation::RemoveUnreachableLater() {
+  cluster_.world().After(absl::Seconds(15), [this] {
+    for (ServerNumber number = 1; number <= cluster_.size(); ++number) {
+      if (!cluster_.IsUnreachable(number) || number == cluster_.restored())
+        continue;
+      cluster_.Kill(number, /*power_cut=*/false);
+      if (cluster_.map().Find(number) == nullptr) continue;
+      cluster_.Change({.kind = MapChange::Kind::kReplace, .server = number})
+          .IgnoreError();
+    }
+    RemoveUnreachableLater();
   });
 }
 
@@ -432,6 +458,19 @@ void Simulation::FillDiskUntil(ServerNumber number, Time end) {
               [this, number] { cluster_.server(number).FreeDisk(); });
 }
 
+// The disk of one server, or those of all, have a little room left or none.
+void Simulation::BoundDisksUntil(ServerNumber number, Time end) {
+  const bool bounds_all = random_.OneIn(3);
+  World& world = cluster_.world();
+  for (ServerNumber each = 1; each <= cluster_.size(); ++each) {
+    if (each != number && !bounds_all) continue;
+    SimulatedServer& server = cluster_.server(each);
+    server.BoundDisk(1 + random_.Uniform(1 + server.UsedBytes()) /
+                             (random_.OneIn(2) ? 1 : 100));
+    world.After(end - world.now(), [&server] { server.BoundDisk(0); });
+  }
+}
+
 // Always the same server, so that the right clocks are a majority.
 void Simulation::SetClockWrongUntil(Time end) {
   if (options_.values || cluster_.map().level < kThirdLevel) return;
@@ -451,6 +490,7 @@ void Simulation::EndFaults() {
     server.PauseBeforeCommit(absl::ZeroDuration());
     server.PauseAfterCommit(absl::ZeroDuration());
     server.FreeDisk();
+    server.BoundDisk(0);
     server.disk().fail_next_write = false;
     server.disk().reads_fail_until = absl::ZeroDuration();
     if (cluster_.map().Find(number) != nullptr) cluster_.Start(number);

@@ -7,8 +7,8 @@
 //
 // Faults: messages are lost, late and doubled; links are cut in one direction
 // or in both; servers pause, are killed between any two of their steps, and
-// lose power; disks fail to read and to write; clocks are wrong. If it is
-// wanted, the map changes, and copies move meanwhile. Then, with voters,
+// lose power; disks fill, and fail to read and to write; clocks are wrong. If
+// it is wanted, the map changes, and copies move meanwhile. Then, with voters,
 // servers are also started with old copies of their directories, which the
 // others must refuse.
 //
@@ -33,6 +33,7 @@
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/cluster/sim/simulated_spares.h"
 #include "tests/cluster/sim/simulated_sweeps.h"
+#include "tests/cluster/sim/simulated_waits.h"
 #include "tests/cluster/sim/simulation_options.h"
 #include "tests/cluster/sim/value_clients.h"
 #include "tests/cluster/sim/version_clients.h"
@@ -81,6 +82,7 @@ class Simulation {
   bool NeedsServer() const;
   void UseOldDirectory(ServerNumber number);
   void ReplaceLater(ServerNumber number);
+  void RemoveUnreachableLater();
   void KillForAWhile(ServerNumber number);
   void KillNearCommit(ServerNumber number);
   void CutForAWhile(ServerNumber number, Time end);
@@ -88,6 +90,7 @@ class Simulation {
   void PauseAgainAndAgain(ServerNumber number, int times);
   void StopForAWhile(ServerNumber number);
   void FillDiskUntil(ServerNumber number, Time end);
+  void BoundDisksUntil(ServerNumber number, Time end);
   void SetClockWrongUntil(Time end);
   void EndFaults();
 
@@ -104,6 +107,9 @@ class Simulation {
   std::string AwaitLevel();
   std::string FinishSpares();
   std::string AwaitEqualCopies();
+  std::string FinishWaits() {
+    return waits_.has_value() ? waits_->Finish() : "";
+  }
   std::string FinishSweeps();
   std::string CallEveryServer();
   std::string FindWrongHistory() const;
@@ -132,6 +138,7 @@ class Simulation {
   std::optional<SimulatedSweeps> sweeps_;
   std::optional<SimulatedSpares> spares_;
   std::optional<SimulatedBackups> backups_;
+  std::optional<SimulatedWaits> waits_;
   std::optional<RollingUpgrade> upgrade_;
   uint64_t moments_ = 0;
   SimulationResult result_;

@@ -17,10 +17,11 @@ class SkewedClock final : public Clock {
       : world_(std::move(world)) {}
 
   absl::Time Now() override { return world_->Now() + skew + jump; }
-  absl::Duration Monotonic() override { return world_->Monotonic(); }
+  absl::Duration Monotonic() override { return world_->Monotonic() - slept; }
 
-  absl::Duration skew;  // Small. Each start of the server draws another.
-  absl::Duration jump;  // A fault. It outlasts restarts.
+  absl::Duration skew;   // Small. Each start of the server draws another.
+  absl::Duration jump;   // A fault. It outlasts restarts.
+  absl::Duration slept;  // The monotonic clock has not counted this time.
 
  private:
   const std::shared_ptr<Clock> world_;

@@ -175,5 +175,57 @@ TEST(WrongClock, ALoneServerBelievesItsOwn) {
   EXPECT_EQ(scene.Count(1), 0);
 }
 
+// The first of two servers starts alone, with this error of its clock.
+void StartFirstAlone(Scene& scene, absl::Duration error) {
+  ASSERT_OK(scene.cluster.Join());
+  scene.Wait(5);
+  for (const ServerNumber number : {1, 2})
+    scene.cluster.Kill(number, /*power_cut=*/false);
+  scene.SetClock(1, error);
+  scene.cluster.Start(1);
+  scene.Wait(10);
+}
+
+TEST(WrongClock, OneThatIsCorrectedWithoutAMajorityCostsNoNewKey) {
+  Scene scene(Rule::kNone, /*servers=*/1);
+  StartFirstAlone(scene, -kDay);
+  scene.SetClock(1, absl::ZeroDuration());
+  scene.Wait(3);
+  scene.SetAll(1, absl::Hours(1));
+  EXPECT_EQ(scene.Count(1), kKeys);
+  EXPECT_TRUE(scene.HealthOf(1).SickServers()[1].lacks_time);
+  scene.cluster.Start(2);
+  scene.Wait(5);
+  EXPECT_EQ(scene.Count(2), kKeys);
+  EXPECT_TRUE(scene.HealthOf(1).SickServers().empty());
+}
+
+TEST(WrongClock, AJumpWithoutAMajorityDeletesNothing) {
+  Scene scene(Rule::kNone, /*servers=*/1);
+  StartFirstAlone(scene, absl::ZeroDuration());
+  scene.SetAll(1, absl::Hours(1));
+  scene.SetClock(1, kDay);
+  EXPECT_TRUE(absl::IsUnavailable(scene.Get(1, 0).status()));
+  scene.Wait(10);
+  scene.cluster.Start(2);
+  scene.Wait(5);
+  EXPECT_EQ(scene.Count(1), kKeys);
+}
+
+TEST(WrongClock, AfterASleepTheRememberedTimeIsNeverUsed) {
+  Scene scene;
+  const absl::Duration sleep = absl::Seconds(30);
+  scene.cluster.server(2).PauseUntil(scene.cluster.world().now() + sleep);
+  scene.Wait(29.999);
+  scene.cluster.server(2).clock()->slept = sleep - absl::Milliseconds(1);
+  ClusterClock& clock = *scene.HealthOf(2).clock();
+  for (int i = 0; i < 500; ++i) {
+    const uint64_t right_ms = scene.cluster.server(1).wall_ms();
+    ASSERT_GT(clock.KnownMs().value_or(right_ms) + 2000, right_ms);
+    scene.Wait(0.001);
+  }
+  EXPECT_TRUE(clock.KnownMs().has_value());
+}
+
 }  // namespace
 }  // namespace lissom::cluster::wrong_clock_test

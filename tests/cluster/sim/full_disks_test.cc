@@ -1,0 +1,157 @@
+// A full disk stops only the writes that need room, on one server or on all.
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "src/cluster/map/plan.h"
+#include "src/member/alarms.h"
+#include "tests/cluster/sim/simulated_waits.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/test_env.h"
+
+namespace lissom::cluster::full_disks_test {
+namespace {
+
+using ::testing::HasSubstr;
+using Kind = Call::Kind;
+
+class Scene {
+ public:
+  Scene(size_t servers, Database database)
+      : cluster({.seed = TestSeed(), .servers = servers, .voters = true}),
+        database_(database) {
+    Wait(3);
+  }
+  ~Scene() { EXPECT_EQ(cluster.world().error, ""); }
+  Scene(const Scene&) = delete;
+  Scene& operator=(const Scene&) = delete;
+
+  void Wait(int seconds) {
+    cluster.RunUntil(cluster.world().now() + absl::Seconds(seconds));
+  }
+  Controller& controller() { return cluster.control_of(1)->controller(); }
+
+  // The keys go through the servers in turn.
+  absl::StatusOr<Reply> Do(Kind kind, size_t key, size_t bytes = 0) {
+    Call call = {.kind = kind,
+                 .key = absl::StrCat(key),
+                 .value = std::string(bytes, 0),
+                 .database = database_};
+    for (char& c : call.value)
+      c = static_cast<char>(cluster.world().random.Next());
+    return cluster.CallAndWait(1 + key % cluster.size(), call);
+  }
+  size_t SizeOf(size_t key) {
+    const absl::StatusOr<Reply> reply = Do(Kind::kGet, key);
+    EXPECT_OK(reply);
+    return reply.ok() ? reply->value.value_or("").size() : 1;
+  }
+  // Returns how many keys have fit.
+  size_t FillAll() {
+    for (ServerNumber n = 1; n <= cluster.size(); ++n)
+      cluster.server(n).BoundDisk(200'000);
+    size_t keys = 0;
+    while (keys < 200 && Do(Kind::kSet, keys, 4000).ok()) ++keys;
+    Wait(8);
+    EXPECT_THAT(keys, testing::AllOf(testing::Gt(30u), testing::Lt(60u)));
+    return keys;
+  }
+
+  SimulatedCluster cluster;
+
+ private:
+  const Database database_;
+};
+
+class FullDisks : public testing::TestWithParam<Database> {};
+INSTANTIATE_TEST_SUITE_P(Both, FullDisks,
+                         testing::Values(Database::kStrong,
+                                         Database::kEventual));
+
+TEST_P(FullDisks, ReadsAndDeletesGoOnAndWritesResume) {
+  for (const size_t servers : {1, 3}) {
+    Scene scene(servers, GetParam());
+    const size_t keys = scene.FillAll();
+    scene.cluster.Kill(1, /*power_cut=*/true);
+    scene.cluster.Start(1);
+    scene.Wait(3);
+    for (const size_t key : {0, 1, 2, 1000}) {
+      const absl::Status refusal = scene.Do(Kind::kSet, key, 4000).status();
+      EXPECT_TRUE(absl::IsUnavailable(refusal));
+      EXPECT_THAT(refusal.ToString(), HasSubstr("is full"));
+    }
+    const std::vector<Alarm> alarms =
+        FindAlarms(SimulatedStatus(scene.controller()));
+    EXPECT_EQ(alarms.size(), servers);
+    for (const Alarm& alarm : alarms) EXPECT_EQ(alarm.name, "disk_full");
+    for (size_t key = 0; key < keys; ++key) EXPECT_EQ(scene.SizeOf(key), 4000u);
+    for (size_t key = 0; key < keys / 3; ++key)
+      ASSERT_OK(scene.Do(Kind::kDelete, key));
+    scene.Wait(10);
+    EXPECT_EQ(scene.SizeOf(0), 0u);
+    for (const size_t key : {0, 1, 2})
+      EXPECT_OK(scene.Do(Kind::kSet, key, 4000));
+  }
+}
+
+TEST_P(FullDisks, OneServerMissesWritesUntilDeletesHaveMadeRoom) {
+  Scene scene(3, GetParam());
+  SimulatedServer& small = scene.cluster.server(2);
+  small.BoundDisk(100'000);
+  for (size_t key = 0; key < 60; ++key)
+    ASSERT_OK(scene.Do(Kind::kSet, key, 4000));
+  scene.Wait(10);
+  for (size_t key = 0; key < 60; ++key) EXPECT_EQ(scene.SizeOf(key), 4000u);
+  EXPECT_LT(small.UsedBytes(), 120'000u);
+  EXPECT_TRUE(scene.controller().DownServers().empty());
+  for (size_t key = 0; key < 50; ++key) ASSERT_OK(scene.Do(Kind::kDelete, key));
+  scene.Wait(30);
+  EXPECT_EQ(DescribeUnhealthy(SimulatedStatus(scene.controller())), "");
+  EXPECT_EQ(scene.cluster.FindUnequalCopy(), "");
+}
+
+TEST_P(FullDisks, AServerThatJoinsMakesRoom) {
+  Scene scene(3, GetParam());
+  scene.FillAll();
+  ASSERT_OK(scene.cluster.Join());
+  scene.Wait(30);
+  EXPECT_EQ(DescribeUnhealthy(SimulatedStatus(scene.controller())), "");
+  EXPECT_OK(scene.Do(Kind::kSet, 1000, 4000));
+}
+
+TEST(FullDisksOfStrongKeys, AValueMayBecomeSmaller) {
+  Scene scene(3, Database::kStrong);
+  scene.FillAll();
+  EXPECT_OK(scene.Do(Kind::kSet, 0, 3999));
+  EXPECT_EQ(scene.SizeOf(0), 3999u);
+}
+
+TEST(NearlyFullDisks, ALeaveIsRefusedWithTheFiguresAndMovesWaitForRoom) {
+  Scene scene(4, Database::kStrong);
+  const auto set_use = [&](DiskUse use) {
+    for (ServerNumber n = 1; n <= 4; ++n)
+      scene.cluster.server(n).disk_use() = use;
+    scene.Wait(3);
+  };
+  const MapChange leave = {.kind = MapChange::Kind::kLeave, .server = 4};
+  set_use({93, 93});
+  EXPECT_THAT(
+      scene.controller().CheckChange(leave).ToString(),
+      HasSubstr(
+          "93 % full with 48 partitions, and would be 124 % full with 64"));
+  set_use({97, 1});  // Other programs use the disk.
+  EXPECT_OK(scene.controller().CheckChange(leave));
+  set_use({96, 96});
+  ASSERT_OK(scene.cluster.Change(leave));
+  scene.Wait(10);
+  EXPECT_EQ(CountOpenMoves(scene.cluster.map()), 48u);
+  set_use({50, 50});
+  scene.Wait(20);
+  EXPECT_EQ(scene.cluster.map().Find(4), nullptr);
+}
+
+}  // namespace
+}  // namespace lissom::cluster::full_disks_test

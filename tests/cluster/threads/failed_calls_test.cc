@@ -1,0 +1,28 @@
+#include "src/cluster/threads/failed_calls.h"
+
+#include "gtest/gtest.h"
+#include "util/os/manual_clock.h"
+
+namespace lissom::cluster::failed_calls_test {
+namespace {
+
+TEST(FailedCalls, RaiseAnAlarmOnlyWhileTheyLast) {
+  ManualClock clock;
+  FailedCalls failed(clock);
+  const auto call = [&](const absl::Status& result, int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      clock.Advance(absl::Seconds(1));
+      failed.Note(result, clock.Monotonic());
+    }
+    return failed.LastingError();
+  };
+  EXPECT_EQ(call(absl::UnknownError("silent"), 6), "");
+  EXPECT_EQ(call(absl::InvalidArgumentError("the client's fault"), 20), "");
+  EXPECT_EQ(call(absl::UnknownError("silent"), 6), "");
+  EXPECT_EQ(call(absl::OkStatus(), 2), "");
+  EXPECT_EQ(call(absl::UnavailableError("too few"), 2), "too few");
+  EXPECT_EQ(call(absl::OkStatus(), 5), "");
+}
+
+}  // namespace
+}  // namespace lissom::cluster::failed_calls_test
