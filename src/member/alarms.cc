@@ -198,9 +198,10 @@ void AddWrongClocks(const ClusterStatus& status, Alarms* alarms) {
       alarms->push_back(
           {.name = "wrong_clock",
            .server = server,
-           .text = absl::StrCat("server ", server,
-                                " finds no majority of clocks, so it refuses "
-                                "calls on keys with an expiry"),
+           .text =
+               absl::StrCat("server ", server,
+                            " finds no majority of clocks, so it may refuse "
+                            "calls on keys with an expiry"),
            .advice = "set the clocks of all servers, or start those that are "
                      "down"});
     } else if (health.clock_error_ms != 0) {

@@ -4,7 +4,6 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/map/plan.h"
 
 namespace lissom::cluster {
 
@@ -22,17 +21,17 @@ std::string DescribeRefusedWrites(const Map& map,
   return "";
 }
 
-std::vector<ServerNumber> FindWithoutRoom(
-    const std::vector<ServerReport>& reports) {
-  std::vector<ServerNumber> servers;
+DiskShortage FindDiskShortage(const std::vector<ServerReport>& reports) {
+  DiskShortage disks;
   for (ServerNumber server = 1; server <= reports.size(); ++server) {
     const ServerReport& report = reports[server - 1];
     if (report.is_disk_full ||
         IsTooFullForCopies(report.disk_percent, report.data_percent)) {
-      servers.push_back(server);
+      disks.nearly_full.push_back(server);
     }
+    if (report.is_disk_full) disks.full.push_back(server);
   }
-  return servers;
+  return disks;
 }
 
 absl::Status CheckRoomFor(const MapChange& change, const Map& map,

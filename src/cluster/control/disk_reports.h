@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/map/plan.h"
 #include "src/cluster/wire/server_report.h"
 
 namespace lissom::cluster {
@@ -18,9 +19,7 @@ namespace lissom::cluster {
 std::string DescribeRefusedWrites(const Map& map,
                                   const std::vector<ServerReport>& reports);
 
-// Returns the servers to which no copy should move.
-std::vector<ServerNumber> FindWithoutRoom(
-    const std::vector<ServerReport>& reports);
+DiskShortage FindDiskShortage(const std::vector<ServerReport>& reports);
 
 // kFailedPrecondition: `change` lets a server leave or sets a weight, and the
 // copies that would move do not fit on a disk. All partitions count as equally

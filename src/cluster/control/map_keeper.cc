@@ -197,7 +197,7 @@ void MapKeeper::Plan(Time now, const std::vector<ServerNumber>& down,
            },
        .is_empty =
            [this](ServerNumber server) { return empty_.contains(server); },
-       .without_room = without_room_});
+       .disks = disks_});
   if (!next.has_value()) return;
   const absl::Status status = consensus_.Propose(*next, now, output);
   LISSOM_DCHECK(status.ok());

@@ -35,6 +35,7 @@
 #include "src/cluster/control/map_consensus.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/map/plan.h"
 #include "src/cluster/map/rules.h"
 #include "src/cluster/wire/message.h"
 
@@ -91,10 +92,7 @@ class MapKeeper {
   // happen: see MapConsensus::Withdraw. Does not allocate memory.
   void Withdraw(uint64_t request);
 
-  // See Reports.
-  void SetWithoutRoom(std::vector<ServerNumber> servers) {
-    without_room_ = std::move(servers);
-  }
+  void SetDiskShortage(const DiskShortage& disks) { disks_ = disks; }
 
   // Does the work that is due. Call it at NextTimer(), and soon after Request
   // and NoteOwnCaughtUp.
@@ -137,7 +135,7 @@ class MapKeeper {
   uint64_t last_request_ = 0;
 
   std::map<ServerNumber, Time> down_since_;  // Includes unreachable servers.
-  std::vector<ServerNumber> without_room_;
+  DiskShortage disks_;
   Time next_plan_ = -absl::InfiniteDuration();
 };
 

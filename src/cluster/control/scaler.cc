@@ -228,9 +228,8 @@ void Scaler::NoteFacts(const View& view, absl::Duration now) {
   }
   down_since_ = std::move(since);
 
-  // Copies that wait for room do not move.
   if (!is_settled_ &&
-      (HasMoves(view.map) || FindWithoutRoom(view.reports).empty()))
+      !MovesWaitForRoom(view.map, FindDiskShortage(view.reports)))
     last_move_ = now;
   high_load_.Note(is_settled_ && SharedLoad(view) > options_.up_load, now);
   low_load_.Note(is_settled_ && MayRelease(view), now);

@@ -296,7 +296,7 @@ absl::Status Controller::UpdateMap() {
     MutexLock lock(mu_);
     LISSOM_RETURN_IF_ERROR(standing_->NoteFailure(std::move(status)));
   }
-  updates_.SetWithoutRoom(without_room_);
+  updates_.SetDiskShortage(disks_);
   return updates_.Run(down, unreachable);
 }
 
@@ -314,7 +314,7 @@ void Controller::RunSweeps() {
                 .now = options_.clock->Monotonic(),
                 .refused_writes =
                     down.empty() ? "" : DescribeRefusedWrites(*now, Reports()),
-                .lacks_room = !without_room_.empty()},
+                .lacks_room = MovesWaitForRoom(*now, disks_)},
                self(), *transport_);
 }
 
@@ -340,7 +340,7 @@ absl::Status Controller::Heartbeat() {
   if (room_.Check(now)) vitals_.Doubt();  // It has missed writes.
   NoteFullOthers();
   vitals_.Sample(options_.clock->Monotonic(), room_.Measure());
-  without_room_ = FindWithoutRoom(Reports());
+  disks_ = FindDiskShortage(Reports());
   vitals_.HasCaughtUp();  // It stays true, even if a new check begins.
   heartbeat_write_ = absl::OkStatus();
   HeartbeatTable::Heartbeat heartbeat;

@@ -250,9 +250,9 @@ class Controller {
   uint64_t address_changes_ = 0;  // Those that the transport knows.
   // By Parts::heartbeat_clock.
   absl::Duration next_heartbeat_ = absl::ZeroDuration();
-  std::vector<ServerNumber> told_full_;     // By the last one.
-  absl::Status heartbeat_write_;            // The result of the last one.
-  std::vector<ServerNumber> without_room_;  // FindWithoutRoom.
+  std::vector<ServerNumber> told_full_;  // By the last one.
+  absl::Status heartbeat_write_;         // The result of the last one.
+  DiskShortage disks_;                   // At the last heartbeat.
   absl::Duration next_ask_ = -absl::InfiniteDuration();
   size_t asked_ = 0;  // How many servers it has asked to let it join.
   absl::Duration next_resume_ = -absl::InfiniteDuration();

@@ -85,9 +85,9 @@ class MapUpdates {
   // database; the next Run first retries what could not be stored.
   absl::Status Run(const std::optional<std::vector<ServerNumber>>& down,
                    const std::vector<ServerNumber>& unreachable = {});
-  // See Reports. Requires: has_begun().
-  void SetWithoutRoom(const std::vector<ServerNumber>& servers) {
-    keeper_->SetWithoutRoom(servers);
+  // Requires: has_begun().
+  void SetDiskShortage(const DiskShortage& disks) {
+    keeper_->SetDiskShortage(disks);
   }
   // Run should be called then, at the latest.
   absl::Duration NextTimer() const;

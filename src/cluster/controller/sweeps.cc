@@ -214,7 +214,7 @@ void Sweeps::BeginRun(const View& view, ServerNumber self) {
   }
   // The tombstones of small values are as large as those were.
   constexpr absl::Duration kIntervalWithoutRoom = absl::Seconds(15);
-  if (view.lacks_room)
+  if (view.lacks_room && interval != absl::InfiniteDuration())
     next_run_ = std::min(next_run_, view.now + kIntervalWithoutRoom);
   if (view.now < next_run_) return;
   next_run_ = view.now + interval;

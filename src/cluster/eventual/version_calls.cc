@@ -131,9 +131,14 @@ bool VersionCalls::EndsWithoutRoom(CallId id) {
                                      ? owners
                                      : PreferenceList(*turn_.map, partition)),
                 turn_.full);
+  // Full owners answer reads, so fallbacks cannot stand in for them.
+  ServerSet owners_with_room;
+  for (const ServerNumber owner : owners) {
+    if (!is_full(owner)) owners_with_room.Insert(owner);
+  }
   if (full != owners.end() &&
       (Missing(partition, with_room, WriteQuorum(pending)) > 0 ||
-       AllExcept(Awake(partition, owners), turn_.full).empty())) {
+       Missing(partition, owners_with_room, WriteQuorum(pending)) > 0)) {
     End(id, ClientAnswer{FullDiskRefusal(*full)});
     return true;
   }
@@ -176,6 +181,13 @@ void VersionCalls::Read(CallId id) {
 void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
   VersionCall& pending = calls_.at(id);
   const VersionedRecord record = answers.MergeAll();
+  if (!turn_.knows_time && turn_.latest_ms != 0 &&
+      NewestFirst(record, pending.call.time_ms).size() <
+          record.versions.size()) {
+    return End(id, ClientAnswer{absl::UnavailableError(
+                       "the value may have expired, but the server has not "
+                       "compared its clock with the others")});
+  }
   if (record.versions.size() > 1) ++turn_.output->conflicts;
   pending.reply = ReplyToGet(pending.call, record, turn_.options.hash_seed);
   NoteFallbacks(&pending, answers, ReadQuorum(pending));
@@ -187,17 +199,20 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
       behind.push_back(answer.from);
     }
   }
-  if (behind.empty()) return End(id, ClientAnswer{std::move(pending.reply)});
-  if (std::none_of(behind.begin(), behind.end(), [this](ServerNumber owner) {
-        return turn_.full.Contains(owner);
-      })) {
-    return Repair(id, record, behind);
+  const auto is_full = [this](ServerNumber owner) {
+    return turn_.full.Contains(owner);
+  };
+  if (std::erase_if(behind, is_full) != 0) {  // Other owners get it instead.
+    for (const ServerNumber owner :
+         turn_.partition(pending.partition).owners()) {
+      if (!is_full(owner) && !answers.HasAnswerOf(owner) &&
+          !turn_.IsSilent(owner, pending.partition)) {
+        behind.push_back(owner);
+      }
+    }
   }
-  // Other owners may have room for it.
-  Ask(id, record, CopyAnswers(turn_.partition(pending.partition)),
-      ReadQuorum(pending), [this, id](const CopyAnswers&) {
-        End(id, ClientAnswer{std::move(calls_.at(id).reply)});
-      });
+  if (behind.empty()) return End(id, ClientAnswer{std::move(pending.reply)});
+  Repair(id, record, behind);
 }
 
 // The client waits for the read repair. Otherwise its next read, which other

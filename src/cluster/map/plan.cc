@@ -81,7 +81,7 @@ class Planner {
 
   bool IsUp(ServerNumber server) const { return !reports_.is_down(server); }
   bool HasRoom(ServerNumber server) const {
-    return !Contains(reports_.without_room, server);
+    return !Contains(reports_.disks.nearly_full, server);
   }
   bool CanTake(ServerNumber server) const {
     return IsUp(server) && HasRoom(server);
@@ -139,14 +139,15 @@ class Planner {
   }
 
   // Ends each move whose new copy is complete. Cancels a move if the receiving
-  // server is silent, has no room, or should no longer own the partition.
+  // server is silent, has a full disk, or should no longer own the partition.
   bool EndMoves(Draft* draft) const {
     bool has_ended = false;
     for (Replica& replica : draft->replicas) {
       if (replica.next == 0) continue;
       if (IsReady(*draft, replica.next)) {
         replica = {.server = replica.next};
-      } else if (reports_.is_silent(replica.next) || !HasRoom(replica.next) ||
+      } else if (reports_.is_silent(replica.next) ||
+                 Contains(reports_.disks.full, replica.next) ||
                  !Contains(draft->wanted, replica.next)) {
         replica.next = 0;
       } else {
@@ -293,12 +294,15 @@ std::vector<size_t> CountWantedCopies(const Map& map) {
   return copies;
 }
 
-bool HasMoves(const Map& map) {
-  return std::ranges::any_of(map.partitions, [](const PartitionMap& each) {
-    return std::ranges::any_of(each.replicas(), [](const Replica& replica) {
-      return replica.next != 0;
-    });
-  });
+bool MovesWaitForRoom(const Map& map, const DiskShortage& disks) {
+  if (disks.nearly_full.empty()) return false;
+  for (const PartitionMap& partition : map.partitions) {
+    for (const Replica& replica : partition.replicas()) {
+      if (replica.next != 0 && !Contains(disks.nearly_full, replica.next))
+        return false;
+    }
+  }
+  return true;
 }
 
 size_t CountOpenMoves(const Map& map) {

@@ -12,6 +12,13 @@
 
 namespace lissom::cluster {
 
+struct DiskShortage {
+  // No move to these servers begins, and they pause those under way.
+  std::vector<ServerNumber> nearly_full = {};
+  // Some of those. Moves to them are cancelled, which frees a little space.
+  std::vector<ServerNumber> full = {};
+};
+
 // What the planner knows of the servers.
 struct Reports {
   // Whether the server has sent no heartbeat for a while, or cannot be reached.
@@ -26,8 +33,7 @@ struct Reports {
   // Whether a leaving server has reported that it has no records left, not even
   // those that it stored as a fallback for other servers.
   std::function<bool(ServerNumber)> is_empty;
-  // No copy moves to these servers, because their disks are too full.
-  std::vector<ServerNumber> without_room = {};
+  DiskShortage disks = {};
 };
 
 // Returns the next map, which passes CheckStep, or nullopt if nothing needs to
@@ -54,8 +60,8 @@ inline constexpr size_t kMaxMoves = 256;
 // settled. Learners that have to stay learners do not count, although their
 // copies may be incomplete: the map does not record that.
 size_t CountOpenMoves(const Map& map);
-// Whether some of them are moving now.
-bool HasMoves(const Map& map);
+// Whether disks are nearly full, and no copy is moving to a server with room.
+bool MovesWaitForRoom(const Map& map, const DiskShortage& disks);
 
 // Returns how many copies each server has in the end, by its number.
 std::vector<size_t> CountWantedCopies(const Map& map);

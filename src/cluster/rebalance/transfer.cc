@@ -227,10 +227,8 @@ void Transfer::ReadDifferent(Jobs::iterator it, const Listed& listed) {
   Ask(it);
 }
 
-// Returns false if the store has failed, or the disk is too full.
+// Returns false if the store has failed.
 bool Transfer::StoreRecords(PartitionNumber partition, const Listed& listed) {
-  const auto& has_room = turn_.options.has_room_for_copies;
-  if (turn_.IsDiskFull() || (has_room != nullptr && !has_room())) return false;
   return std::all_of(
              listed.stamps.begin(), listed.stamps.end(),
              [&](const Write& each) {
@@ -244,6 +242,10 @@ bool Transfer::StoreRecords(PartitionNumber partition, const Listed& listed) {
 
 void Transfer::TakeRecords(Jobs::iterator it, const Listed& listed) {
   constexpr absl::Duration kWaitAfterError = absl::Seconds(1);
+  constexpr absl::Duration kWaitForRoom = absl::Seconds(5);
+  const auto& has_room = turn_.options.has_room_for_copies;
+  if (turn_.IsDiskFull() || (has_room != nullptr && !has_room()))
+    return AskLater(it, kWaitForRoom);
   List& question = it->second.question;
   const std::optional<std::string>& next = listed.next;
   if (!StoreRecords(it->first, listed) ||

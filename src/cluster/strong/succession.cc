@@ -31,10 +31,19 @@ bool Succession::MayLead(PartitionNumber partition) const {
          (!turn_.retires || SuccessorOf(partition) == 0);
 }
 
+// Anti-entropy passes records on through the leader's copy, which needs room.
+ServerNumber Succession::PreferredLeader(PartitionNumber partition) const {
+  const PartitionMap& place = turn_.partition(partition);
+  for (const ServerNumber owner : place.owners()) {
+    if (place.HasCopy(owner) && !turn_.full.Contains(owner)) return owner;
+  }
+  return place.owners().front();
+}
+
 bool Succession::IsReturning(PartitionNumber partition) const {
   if (!passing_.contains(partition)) return false;
   const auto rounds = fit_rounds_.find(partition);
-  const ServerNumber first = turn_.partition(partition).owners().front();
+  const ServerNumber first = PreferredLeader(partition);
   return rounds != fit_rounds_.end() && rounds->second >= kRoundsUntilReturn &&
          first != turn_.options.self && turn_.IsFit(first, partition);
 }
@@ -48,7 +57,7 @@ void Succession::ReturnLeads() {
   for (size_t p = options.worker; p < turn_.map->partitions.size();
        p += options.workers) {
     const auto partition = static_cast<PartitionNumber>(p);
-    const ServerNumber first = turn_.partition(partition).owners().front();
+    const ServerNumber first = PreferredLeader(partition);
     const ServerNumber leader = LeaderOf(partition);
     if (leader == first || !turn_.peers.HasLink(first) ||
         !turn_.peers.HasLink(leader))
@@ -68,6 +77,7 @@ void Succession::ReturnLeads() {
 }
 
 ServerNumber Succession::SuccessorOf(PartitionNumber partition) const {
+  if (IsReturning(partition)) return PreferredLeader(partition);
   const PartitionMap& place = turn_.partition(partition);
   ServerNumber slow = 0;
   for (const ServerNumber owner : place.owners()) {

@@ -81,6 +81,7 @@ class Succession {
   // Returns the first other owner with a copy that is not silent, and if
   // possible not slow; 0: none.
   ServerNumber SuccessorOf(PartitionNumber partition) const;
+  ServerNumber PreferredLeader(PartitionNumber partition) const;
   bool IsReturning(PartitionNumber partition) const;
   void ReturnLeads();
   void BeginToTell(Stage stage);
@@ -94,7 +95,7 @@ class Succession {
   std::set<std::pair<PartitionNumber, ServerNumber>> unanswered_;
   Timers::Id tell_again_;
   bool is_timed_ = false;  // ReturnLeads is.
-  // For the partitions whose first owner does not lead: how often in a row
+  // For the partitions whose preferred leader does not lead: how often in a row
   // ReturnLeads has found it fit.
   std::map<PartitionNumber, int> fit_rounds_;
 };

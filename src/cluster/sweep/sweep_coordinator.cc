@@ -52,10 +52,7 @@ absl::Status CheckClusterForSweep(const SweepCoordinator::View& view) {
                                     view.down.front()));
   }
   // The moves may wait for the room that a sweep would make.
-  const bool moves_wait =
-      view.lacks_room &&
-      std::ranges::none_of(view.map.partitions, &PartitionMap::IsChanging);
-  if (moves_wait || CountOpenMoves(view.map) == 0) return absl::OkStatus();
+  if (view.lacks_room || CountOpenMoves(view.map) == 0) return absl::OkStatus();
   return absl::UnavailableError(
       "there is no sweep while copies of partitions have to move");
 }
@@ -122,9 +119,16 @@ absl::Status SweepCoordinator::BeginBatch(const View& view, Output* output) {
   LISSOM_RETURN_IF_ERROR(CheckClusterForSweep(view));
   poll_ = {.epoch = view.map.version + 1};
   while (!to_do_.empty() && poll_.partitions.size() < batch_size_) {
-    poll_.partitions.push_back(to_do_.front());
+    if (std::ranges::all_of(view.map.partitions[to_do_.front()].replicas(),
+                            IsWhole)) {
+      poll_.partitions.push_back(to_do_.front());
+    } else if (scope_ == Scope::kAll) {
+      return absl::UnavailableError(
+          "there is no sweep while copies of partitions wait for room");
+    }
     to_do_.pop_front();
   }
+  if (poll_.partitions.empty()) return absl::OkStatus();
   output->change = MapChange{.kind = MapChange::Kind::kSweep,
                              .partitions = poll_.partitions,
                              .min_epoch = poll_.epoch};

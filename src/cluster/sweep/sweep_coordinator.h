@@ -44,7 +44,7 @@ class SweepCoordinator {
     Time now;
     // Names a server that runs but refuses writes. Empty: there is none.
     std::string refused_writes = {};
-    bool lacks_room = false;  // The disk of some server does.
+    bool lacks_room = false;  // MovesWaitForRoom.
   };
   struct Output {
     SweepPoll poll = {};

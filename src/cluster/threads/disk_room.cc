@@ -40,6 +40,7 @@ absl::Status DiskRoom::Write(const WriteBatch& batch, bool sync) {
     const bool fits =
         batch.ByteSize() <= std::max(kSmallBytes, Measure().free_bytes / 8);
     if (fits) status = db_.Write(like_delete, batch);
+    failed_bytes_.store(fits ? 0 : batch.ByteSize());
     // Otherwise the database accepts no writes at all.
     if (status.ok() || !fits) NoteFull();
     return status;
@@ -65,7 +66,10 @@ bool DiskRoom::Check(absl::Duration now) {
   if (!is_full() || now < next_check_) return false;
   next_check_ = now + kInterval;
   const uint64_t bytes =
-      std::min(kMaxTrialBytes, db_.GetMetrics().table_bytes / 32);
+      std::min(kMaxTrialBytes, db_.GetMetrics().table_bytes / 32) +
+      failed_bytes_.load();
+  // A write that fails restarts its worker. But it may never come again.
+  failed_bytes_.store(failed_bytes_.load() / 16 * 15);
   WriteBatch batch;
   batch.Put(kTrialKey, std::string(bytes, '\0'));
   batch.Put(kTrialKey, "");

@@ -11,6 +11,7 @@
 #define LISSOM_SRC_CLUSTER_THREADS_DISK_ROOM_H_
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <utility>
 
@@ -62,6 +63,7 @@ class DiskRoom {
   const std::function<void()> on_full_;
   std::atomic<bool> is_full_{false};
   std::atomic<bool> is_other_full_{false};  // It repeats what others_ says.
+  std::atomic<uint64_t> failed_bytes_{0};   // Of the write that did not fit.
   absl::Duration next_check_ = -absl::InfiniteDuration();
   mutable Mutex mu_;  // No other lock is taken under it.
   ServerSet others_ ABSL_GUARDED_BY(mu_);

@@ -141,10 +141,11 @@ void HealthChecks::Conclude(absl::Duration now) {
   constexpr absl::Duration kBetweenRequests = absl::Milliseconds(500);
   constexpr absl::Duration kTimeToAgree = absl::Seconds(2);
   const bool has_time = agreement_.offset().has_value();
-  without_time_since_ = has_time || (!agreement_.hears_others() &&
-                                     !agreement_.doubt().has_value())
-                            ? absl::InfiniteDuration()
-                            : std::min(without_time_since_, now);
+  const bool lacks_majority = agreement_.is_guess() ||
+                              agreement_.doubt().has_value() ||
+                              (!has_time && agreement_.hears_others());
+  without_time_since_ = !lacks_majority ? absl::InfiniteDuration()
+                                        : std::min(without_time_since_, now);
   own_.lacks_time = now - without_time_since_ > kTimeToAgree;
   own_.slowness = slowness_check_.slowness();
   slowness_.store(own_.slowness);

@@ -26,7 +26,7 @@ struct ServerHealth {
   Slowness slowness = Slowness::kNone;
   // How far its clock is ahead of the majority's. 0: it is close enough.
   int64_t clock_error_ms = 0;
-  // It hears other servers, and their clocks and its own have no majority.
+  // It has no majority of clocks, and no time that was agreed before.
   bool lacks_time = false;
 
   bool operator==(const ServerHealth&) const = default;

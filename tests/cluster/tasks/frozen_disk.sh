@@ -37,7 +37,7 @@ check_frozen() {  # check_frozen VALUE
   for n in 1 2 3; do
     await prints 'slow_server: the disk of server 3' ask "$n" LISSOM STATUS TEXT
   done
-  expect ' 503 ' http 3 /ready
+  await prints ' 200 ' http 3 /ready
   expect ' 200 ' http 3 /live
   expect lissom_engine_wal_syncs_total http 3 /metrics
   expect 'disk of server 3' http 3 /

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A server with a full disk forwards calls, every STATUS says so, and it recovers. The disk is a
+# A server with a full disk serves its clients, every STATUS says so, and it recovers. The disk is a
 # small tmpfs, so this needs a mount namespace:
 #
 #   unshare -m tests/cluster/tasks/full_disk.sh LISSOMD

@@ -97,3 +97,10 @@ stop() {  # stop N [SIGNAL]
   kill "-${2:-TERM}" "${pid_of[$1]}"
   wait "${pid_of[$1]}" || [[ ${2:-} == KILL ]] || fail "server $1 ended with an error"
 }
+
+# For a server that was started with --http "$host:810N".
+readiness() {  # readiness N
+  exec 3<>"/dev/tcp/$host/810$1"
+  printf 'GET /ready HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$host" >&3
+  head -n 1 <&3
+}
