@@ -626,7 +626,7 @@ class LISSOM_EXPORT Cluster final {
 
   // Moves the data of a server to the others, and then removes it from the
   // cluster. It is refused if the server is down, or if there would be too few
-  // servers for the copies.
+  // servers or too little room for the copies.
   // Leave, Replace and SetWeight can be called at any server. They return when
   // the change is decided, after 2 seconds at most. The data move later: see
   // WaitUntilSettled. They also return OK if the change was already made.
@@ -650,9 +650,10 @@ class LISSOM_EXPORT Cluster final {
   // of Cluster::Leave.
   absl::Status Replace(int server);
 
-  // Gives a server another share of the data: see ClusterOptions::weight. The
-  // errors are those of Cluster::Leave, and this one:
-  // kInvalidArgument: `weight` is not a valid weight.
+  // Gives a server another share of the data: see ClusterOptions::weight. This
+  // calls its leave off, if it still has copies. The errors are those of
+  // Cluster::Leave, and this one: kInvalidArgument: `weight` is not a valid
+  // weight.
   absl::Status SetWeight(int server, double weight);
 
   // Has each server write its part of a backup to NAME/server-N in its
