@@ -161,6 +161,9 @@ class Member final {
     return node_->DownServers();
   }
   // See Node.
+  std::vector<cluster::ServerNumber> AbsentServers() const {
+    return node_->AbsentServers();
+  }
   std::vector<cluster::ServerNumber> Leaders() const {
     return node_->Leaders();
   }

@@ -132,6 +132,7 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
           .copies = [&member] { return member.copies(); },
           .ready = [&member] { return member.ready(); },
           .down = [&member] { return member.DownServers(); },
+          .absent = [&member] { return member.AbsentServers(); },
           .leaders = [&member] { return member.Leaders(); },
           .leader_of =
               [&member](cluster::PartitionNumber partition) {

@@ -47,7 +47,7 @@ class LeaderBoard {
                       [&](ServerNumber owner) { return Answers(owner, down); });
   }
 
- private:
+  // Whether the server is not `down`, and its link is not broken.
   bool Answers(ServerNumber server,
                const std::vector<ServerNumber>& down) const {
     return !Contains(down, server) &&
@@ -55,6 +55,7 @@ class LeaderBoard {
             !is_cut_off_[server].load(std::memory_order_relaxed));
   }
 
+ private:
   // The first owner that has a copy and `fits`; or else the first of all.
   template <typename Fits>
   static ServerNumber FirstOwner(const PartitionMap& place, Fits fits) {

@@ -322,6 +322,18 @@ std::vector<ServerNumber> Node::UnfitServers() const {
   return unfit;
 }
 
+std::vector<ServerNumber> Node::AbsentServers() const {
+  const std::shared_ptr<const Map> now = map();
+  if (now == nullptr) return {};
+  const std::vector<ServerNumber> unfit = UnfitServers();
+  std::vector<ServerNumber> absent;
+  for (const Server& server : now->servers) {
+    if (!leaders_.Answers(server.number, unfit))
+      absent.push_back(server.number);
+  }
+  return absent;
+}
+
 std::vector<ServerNumber> Node::Leaders() const {
   const std::shared_ptr<const Map> now = map();
   const std::vector<ServerNumber> down = UnfitServers();

@@ -159,6 +159,8 @@ class Node final : public Receiver, private Controller::Workers {
   // The servers that no server has heard for some seconds:
   // Controller::UnheardServers.
   std::vector<ServerNumber> DownServers() const;
+  // Those that Leaders avoids: they are down or slow, or their link is broken.
+  std::vector<ServerNumber> AbsentServers() const;
   // LeaderBoard::Find for all partitions, and FindPresent for one. Without a
   // map there are none, and the leader is 0.
   std::vector<ServerNumber> Leaders() const;

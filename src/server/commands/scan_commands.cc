@@ -68,10 +68,7 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
     walk_.model.database = call.session.database;
     if (server.redirect) {
       server.scan_share->Update(server);
-      if (!LimitTo(*server.scan_share)) {
-        return call.reply.Error(
-            "TRYAGAIN nothing was written: the leaders are changing");
-      }
+      LimitTo(*server.scan_share);
     }
     call.answer.late = [self = shared_from_this(), clock = server.clock](
                            absl::Duration timeout, const TakeReply& take) {
@@ -85,8 +82,8 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
 
  protected:
   // With --redirect the clients ask every server, so a command may leave
-  // partitions to the others. Returns false if it cannot run now.
-  virtual bool LimitTo(const ScanShare&) { return true; }
+  // partitions to the others.
+  virtual void LimitTo(const ScanShare&) {}
   virtual void Begin() { Walk(walk_); }
   virtual bool deletes() const { return false; }
   virtual absl::Status Take(std::vector<ListedKey>&) {
@@ -174,11 +171,10 @@ class ListCommand final : public WalkCommand {
  private:
   // If the share may have shrunk during the scan, it goes on with all
   // partitions.
-  bool LimitTo(const ScanShare& share) override {
+  void LimitTo(const ScanShare& share) override {
     const bool is_same = share_.value_or(share.version()) == share.version();
     share_ = is_same ? share.version() : 0;
     if (is_same) walk_.covers = share.listed();
-    return true;
   }
 
   absl::Status Take(std::vector<ListedKey>& keys) override {
@@ -237,12 +233,8 @@ class ListCommand final : public WalkCommand {
 };
 
 class SizeCommand final : public WalkCommand {
-  // The client adds the counts, so they must not overlap. A new leader may have
-  // answered just before it took the lead.
-  bool LimitTo(const ScanShare& share) override {
-    walk_.covers = share.led();
-    return !share.has_lost_lead();
-  }
+  // The client adds the counts, so they must not overlap.
+  void LimitTo(const ScanShare& share) override { walk_.covers = share.led(); }
   absl::Status Take(std::vector<ListedKey>& keys) override {
     count_ += static_cast<int64_t>(keys.size());
     return absl::OkStatus();

@@ -30,46 +30,37 @@ std::vector<cluster::ServerNumber> ServersListedBy(
   return servers;
 }
 
-cluster::ServerNumber FirstOwnerThatIsUp(
-    const cluster::PartitionMap& partition,
-    const std::vector<cluster::ServerNumber>& down) {
-  for (const cluster::ServerNumber owner : partition.owners()) {
-    if (!cluster::Contains(down, owner)) return owner;
-  }
-  return 0;
-}
-
 }  // namespace
 
 void ScanShare::Update(const ServerFacts& server) {
   constexpr absl::Duration kTimeToAgree = absl::Seconds(2);
+  constexpr absl::Duration kTimeToCreate = absl::Seconds(10);
   const std::shared_ptr<const cluster::Map> map = server.map();
   if (map == nullptr) return;
   const size_t count = map->partitions.size();
   std::vector<cluster::ServerNumber> leaders = server.leaders();
   leaders.resize(count);
-  last_.resize(count);
+  kept_until_.resize(count, -absl::InfiniteDuration());
   listed_.resize(count);
   led_.resize(count);
-  const std::vector<cluster::ServerNumber> down = server.down();
+  const std::vector<cluster::ServerNumber> absent = server.absent();
   const std::vector<cluster::ServerNumber> own =
       ServersListedBy(server, *map, leaders);
   const absl::Duration now = server.clock->Monotonic();
-  if (server.ready()) ready_since_ = std::min(ready_since_, now);
-  // Until its links are open, a server takes itself for the leader of too much.
-  const bool remembers = now - ready_since_ >= kTimeToAgree;
-  has_lost_lead_ = false;
+  // Until its links are open, a server takes too much for its share. In a new
+  // cluster the others may become ready seconds later.
+  if (map->cluster == 0) is_new_ = true;
+  const absl::Duration wait =
+      is_new_ && !absent.empty() ? kTimeToCreate : kTimeToAgree;
+  if (server.ready()) remembers_from_ = std::min(remembers_from_, now + wait);
   for (size_t p = 0; p < count; ++p) {
+    const cluster::ServerNumber first = map->partitions[p].owners().front();
     const bool leads = cluster::Contains(own, leaders[p]);
-    const bool owns =
-        cluster::Contains(own, FirstOwnerThatIsUp(map->partitions[p], down));
-    LastSeen& last = last_[p];
-    if (remembers && leads) last.led = now;
-    if (remembers && owns) last.owned = now;
-    const bool lists =
-        leads || owns || now - std::max(last.led, last.owned) < kKeepTime;
+    const bool has_reason = leads || cluster::Contains(own, first) ||
+                            cluster::Contains(absent, first);
+    if (has_reason && now >= remembers_from_) kept_until_[p] = now + kKeepTime;
+    const bool lists = has_reason || now < kept_until_[p];
     if (listed_[p] && !lists) ++version_;
-    if (!leads && now - last.led < kTimeToAgree) has_lost_lead_ = true;
     listed_[p] = lists;
     led_[p] = leads;
   }

@@ -2,8 +2,10 @@
 // other. ScanShare says which partitions this server lists, so that none is
 // left out. Any server can list any partition. Its share has:
 //
-// - those of which it is the first owner that is up. They do not depend on who
-//   leads, so leads may move at any moment of a scan.
+// - those of which it is the first owner. They do not depend on who leads, so
+//   leads may move at any moment of a scan.
+// - those whose first owner it finds absent. Its CLUSTER SLOTS omits that
+//   server, and the others may not know that.
 // - those that it leads, because clients do not know a server without leads.
 // - those that it had for one of these reasons within kKeepTime, because copies
 //   move, and clients learn late of a server that has joined or returned.
@@ -36,21 +38,14 @@ class ScanShare {
   const std::vector<bool>& led() const { return led_; }
   // It changes when a partition leaves listed(), and is never 0.
   uint64_t version() const { return version_; }
-  // Whether a partition has left led() in the last two seconds.
-  bool has_lost_lead() const { return has_lost_lead_; }
 
  private:
-  struct LastSeen {
-    absl::Duration owned = -absl::InfiniteDuration();
-    absl::Duration led = -absl::InfiniteDuration();
-  };
-
-  std::vector<LastSeen> last_;
+  std::vector<absl::Duration> kept_until_;
   std::vector<bool> listed_;
   std::vector<bool> led_;
-  absl::Duration ready_since_ = absl::InfiniteDuration();
+  absl::Duration remembers_from_ = absl::InfiniteDuration();
   uint64_t version_ = 1;
-  bool has_lost_lead_ = false;
+  bool is_new_ = false;  // The cluster was created while this server ran.
 };
 
 }  // namespace lissom::server

@@ -57,6 +57,9 @@ struct ServerFacts {
   std::function<std::vector<cluster::ServerNumber>()> down = [] {
     return std::vector<cluster::ServerNumber>();
   };
+  std::function<std::vector<cluster::ServerNumber>()> absent = [] {
+    return std::vector<cluster::ServerNumber>();
+  };
   std::function<std::vector<cluster::ServerNumber>()> leaders = [] {
     return std::vector<cluster::ServerNumber>();
   };

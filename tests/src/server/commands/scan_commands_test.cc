@@ -206,6 +206,10 @@ class SharedKeys : public AllKeys {
     };
     facts_.scan_share->Update(facts_);
   }
+  void SetAbsent(const std::vector<cluster::ServerNumber>& servers) {
+    facts_.absent = [servers] { return servers; };
+    facts_.scan_share->Update(facts_);
+  }
 
   cluster::Map shown_ = *map_;
   const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
@@ -219,10 +223,30 @@ TEST_F(SharedKeys, OnlyTheOwnPartitionsAreListed) {
 
 TEST_F(SharedKeys, TheFirstOwnerListsWhatAnotherServerLeads) {
   Lead(0);
-  EXPECT_TRUE(Ask("dbsize").starts_with("-TRYAGAIN"));
+  EXPECT_EQ(Ask("dbsize"), ":0");
   clock_->Advance(absl::Hours(1));
   EXPECT_EQ(Ask("scan 0"), "0 b");
   EXPECT_EQ(Ask("dbsize"), ":0");
+}
+
+TEST_F(SharedKeys, TheKeysOfAnAbsentFirstOwnerAreListedForAWhile) {
+  SetAbsent({2});
+  EXPECT_EQ(Ask("dbsize"), ":1");
+  SetAbsent({});
+  EXPECT_EQ(Ask("keys *"), "b a");
+  clock_->Advance(ScanShare::kKeepTime);
+  EXPECT_EQ(Ask("keys *"), "b");
+}
+
+TEST_F(SharedKeys, ALateLinkInANewClusterRepeatsNoKeys) {
+  facts_.scan_share = std::make_shared<ScanShare>();
+  shown_.cluster = 0;
+  SetAbsent({2});
+  shown_.cluster = 7;
+  clock_->Advance(absl::Seconds(5));
+  EXPECT_EQ(Ask("keys *"), "b a");
+  SetAbsent({});
+  EXPECT_EQ(Ask("keys *"), "b");
 }
 
 TEST_F(SharedKeys, ALostLeadIsListedForAWhileAndUntilTheScanEnds) {
