@@ -1,6 +1,7 @@
 #include "src/member/api/call_queue.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "util/error.h"
@@ -21,7 +22,8 @@ absl::Status CallQueue::Add(size_t bytes, absl::Duration timeout, Start start,
          .place = place,
          .bytes = kBytesOfEntry + bytes,
          .weight = std::clamp(bytes, kWindowBytes / kWindowCalls, kWindowBytes),
-         .timeout = timeout});
+         .timeout = timeout,
+         .node = RunningCalls(1)});
   });
   if (!status.ok()) callbacks_.Finish(place, std::move(status));
   return absl::OkStatus();
@@ -43,24 +45,36 @@ absl::Status CallQueue::BeginOrQueue(Entry call) {
       min_timeout_ = waiting_.empty() ? call.timeout
                                       : std::min(min_timeout_, call.timeout);
       call.added = clock_.Monotonic();
-      call.wasted_before = wasted_;
       waiting_.push_back(std::move(call));
       waiting_bytes_ += waiting_.back().bytes;
       return absl::OkStatus();
     }
-    under_way_ += call.weight;
+    Admit(call, absl::ZeroDuration());
   }
   Begin(call);
   return absl::OkStatus();
 }
 
+void CallQueue::Admit(Entry& call, absl::Duration used) {
+  // Round it, because only updates with equal timeouts form a group.
+  if (used > absl::ZeroDuration()) {
+    call.timeout -= absl::Trunc(used, call.timeout / 4);
+  }
+  window_.splice(window_.end(), call.node);
+  call.running = std::prev(window_.end());
+  *call.running = {.number = ++last_number_,
+                   .weight = call.weight,
+                   .begun = clock_.Monotonic()};
+  under_way_ += call.weight;
+}
+
 void CallQueue::Begin(const Entry& call) noexcept {
-  const auto finish =
-      [this, place = call.place, weight = call.weight,
-       begun = clock_.Monotonic()](absl::StatusOr<cluster::Reply> reply) {
-        Release(weight, begun, reply.status());
-        callbacks_.Finish(place, std::move(reply));
-      };
+  const auto finish = [this, place = call.place, running = call.running,
+                       timeout =
+                           call.timeout](absl::StatusOr<cluster::Reply> reply) {
+    Release(running, timeout, reply.status());
+    callbacks_.Finish(place, std::move(reply));
+  };
   try {
     call.start(call.timeout, finish);
   } catch (...) {
@@ -68,23 +82,33 @@ void CallQueue::Begin(const Entry& call) noexcept {
   }
 }
 
-void CallQueue::Release(size_t weight, absl::Duration begun,
+void CallQueue::Release(RunningCalls::iterator call, absl::Duration timeout,
                         const absl::Status& result) {
   MutexLock lock(mu_);
   const absl::Duration now = clock_.Monotonic();
-  if (absl::IsUnavailable(result) || absl::IsUnknown(result)) {
-    wasted_ += (now - begun) * (static_cast<double>(weight) / kWindowBytes);
-  } else {
+  const bool is_answer = absl::IsUnavailable(result)
+                             ? now - call->begun < timeout / 4
+                             : !absl::IsUnknown(result);
+  if (is_answer) {
     last_answer_ = now;
+    max_answered_number_ = std::max(max_answered_number_, call->number);
   }
-  under_way_ -= weight;
+  under_way_ -= call->weight;
+  (call->weight == 0 ? overtaken_ : window_).erase(call);
   if (!waiting_.empty()) changed_.Signal();
+}
+
+void CallQueue::ReleaseOvertaken(absl::Duration now) {
+  while (!window_.empty() && window_.front().number < max_answered_number_ &&
+         now - window_.front().begun >= kShortWait) {
+    under_way_ -= std::exchange(window_.front().weight, 0);
+    overtaken_.splice(overtaken_.end(), window_, window_.begin());
+  }
 }
 
 absl::Duration CallQueue::TimeUsed(const Entry& call,
                                    absl::Duration now) const {
-  return std::max(now - std::max(call.added, last_answer_),
-                  wasted_ - call.wasted_before);
+  return now - std::max(call.added, last_answer_);
 }
 
 // Calls are destroyed without the lock, because they have functions of the
@@ -116,15 +140,14 @@ std::list<CallQueue::Entry> CallQueue::AwaitCalls() {
     const absl::Duration now = clock_.Monotonic();
     const bool checks = now >= next_check_;
     if (checks) next_check_ = now + kCheckInterval;
+    ReleaseOvertaken(now);
     for (auto next = waiting_.begin(); next != waiting_.end();) {
       const auto call = next++;
       const absl::Duration used = TimeUsed(*call, now);
       if (used >= call->timeout) {
         call->timeout = absl::ZeroDuration();
       } else if (under_way_ < kWindowBytes) {
-        under_way_ += call->weight;
-        // Round it, because only updates with equal timeouts form a group.
-        call->timeout -= absl::Trunc(used, call->timeout / 4);
+        Admit(*call, used);
       } else if (checks && used >= min_timeout_) {
         continue;  // A later call with a shorter timeout may be overdue.
       } else {
@@ -132,6 +155,15 @@ std::list<CallQueue::Entry> CallQueue::AwaitCalls() {
       }
       waiting_bytes_ -= call->bytes;
       calls.splice(calls.end(), waiting_, call);
+    }
+    // After a check, calls wait only if the window is full, and none is
+    // overdue.
+    if (checks && !waiting_.empty() && under_way_ < 2 * kWindowBytes &&
+        now - window_.back().begun >= kShortWait) {
+      calls.splice(calls.end(), waiting_, std::prev(waiting_.end()));
+      Entry& probe = calls.back();
+      waiting_bytes_ -= probe.bytes;
+      Admit(probe, TimeUsed(probe, now));
     }
     if (!calls.empty()) break;
     if (waiting_.empty()) emptied_.Signal();

@@ -2,11 +2,13 @@
 // a time, the *window*, so that they do not use up their timeouts in the
 // workers. The others wait in the order of their arrival.
 //
-// Waiting behind calls that succeed does not count towards a timeout. The
-// longer of these two times does: that since the last answer, and that which
-// the window has spent on calls without an answer. So a burst may take as long
-// as it needs, but ends in about its timeout if all or some partitions do not
-// answer.
+// Some partitions may not answer, and their calls must not hold up the others.
+// So a call leaves the window after kShortWait if a later one was answered. If
+// no call could begin for that long, the newest one begins as a probe.
+//
+// Only the wait since the last answer counts towards a timeout. A quick refusal
+// is an answer, too. So a burst may take as long as it needs, but ends in about
+// its timeout if nothing is answered.
 //
 // Threads: thread-safe, but only one thread at a time may call Close. Its own
 // thread starts when the first call has to wait.
@@ -14,6 +16,7 @@
 #define LISSOM_SRC_MEMBER_API_CALL_QUEUE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -33,6 +36,7 @@ class CallQueue {
   static constexpr size_t kWindowCalls = 256;
   static constexpr size_t kWindowBytes = size_t{16} << 20;
   static constexpr size_t kMaxWaitingBytes = size_t{256} << 20;
+  static constexpr absl::Duration kShortWait = absl::Milliseconds(100);
 
   using Done = CallbackThread::Callback;
   // Begins a call. Unless it throws, it has `done` called once, in any thread.
@@ -56,6 +60,13 @@ class CallQueue {
   void Close(absl::Duration limit);
 
  private:
+  struct RunningCall {
+    uint64_t number = 0;  // In the order in which they begin.
+    size_t weight = 0;    // 0: it has left the window.
+    absl::Duration begun = {};
+  };
+  using RunningCalls = std::list<RunningCall>;
+
   struct Entry {
     Start start;
     CallbackThread::Place place;
@@ -63,13 +74,20 @@ class CallQueue {
     size_t weight = 0;  // Its part of kWindowBytes.
     absl::Duration timeout;
     absl::Duration added = {};
-    absl::Duration wasted_before = {};  // wasted_ at that time.
+    // Admit moves this node to the window, so that it needs no memory.
+    RunningCalls node = {};
+    RunningCalls::iterator running = {};
   };
 
   absl::Status BeginOrQueue(Entry call);
-  // Requires: its weight is in under_way_.
+  // Adds the call to the window, and takes `used` from its timeout.
+  void Admit(Entry& call, absl::Duration used)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Requires: it was admitted.
   void Begin(const Entry& call) noexcept;
-  void Release(size_t weight, absl::Duration begun, const absl::Status& result);
+  void Release(RunningCalls::iterator call, absl::Duration timeout,
+               const absl::Status& result);
+  void ReleaseOvertaken(absl::Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Run();
   // Waits for calls that may begin or are overdue, and returns them with the
   // rest of their timeouts. Empty: the queue is closed.
@@ -89,9 +107,12 @@ class CallQueue {
   // No waiting call has a shorter timeout.
   absl::Duration min_timeout_ ABSL_GUARDED_BY(mu_);
   absl::Duration next_check_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
+  RunningCalls overtaken_ ABSL_GUARDED_BY(mu_);
+  RunningCalls window_ ABSL_GUARDED_BY(mu_);   // The oldest is first.
   size_t under_way_ ABSL_GUARDED_BY(mu_) = 0;  // The sum of their weights.
+  uint64_t last_number_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t max_answered_number_ ABSL_GUARDED_BY(mu_) = 0;
   absl::Duration last_answer_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
-  absl::Duration wasted_ ABSL_GUARDED_BY(mu_);  // On calls without an answer.
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   std::thread thread_ ABSL_GUARDED_BY(mu_);
 };

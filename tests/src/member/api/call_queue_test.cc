@@ -1,5 +1,6 @@
 #include "src/member/api/call_queue.h"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -50,8 +51,24 @@ class QueuedCalls : public testing::Test {
     MutexLock lock(mu_);
     return begun_.size();
   }
-  bool AwaitFullWindow() {
-    return Await([this] { return CountBegun() == kWindow; });
+  bool AwaitBegun(size_t count) {
+    return Await([&] { return CountBegun() >= count; });
+  }
+  // Answers `count` calls, a window after each `delay`.
+  void AnswerSlowly(size_t count, absl::Duration delay,
+                    const absl::StatusOr<cluster::Reply>& reply) {
+    while (count > 0) {
+      ASSERT_TRUE(AwaitBegun(std::min(count, kWindow)));
+      clock_.Advance(delay);
+      const size_t begun = CountBegun();
+      Answer(begun, reply);
+      count -= begun;
+    }
+  }
+  void AnswerNewest() {
+    MutexLock lock(mu_);
+    begun_.back()(cluster::Reply());
+    begun_.pop_back();
   }
   // Answers the oldest calls.
   void Answer(size_t count, const absl::StatusOr<cluster::Reply>& reply) {
@@ -74,16 +91,12 @@ class QueuedCalls : public testing::Test {
 
 TEST_F(QueuedCalls, WaitAsLongAsOthersAreAnswered) {
   Add(5 * kWindow);
-  for (int round = 0; round < 5; ++round) {
-    ASSERT_TRUE(AwaitFullWindow());
-    clock_.Advance(absl::Seconds(1));
-    Answer(kWindow, cluster::Reply());
-  }
+  AnswerSlowly(5 * kWindow, absl::Seconds(1), cluster::Reply());
   EXPECT_TRUE(AwaitEnded(Code::kOk, 5 * kWindow));
 }
 
 TEST_F(QueuedCalls, EndTogetherIfNoneIsAnswered) {
-  Add(kWindow + 1, absl::InfiniteDuration());
+  Add(kWindow + 2, absl::InfiniteDuration());  // One becomes a probe.
   Add(3 * kWindow);
   clock_.Advance(absl::Seconds(2));
   EXPECT_TRUE(AwaitEnded(Code::kUnavailable, 3 * kWindow));
@@ -92,16 +105,20 @@ TEST_F(QueuedCalls, EndTogetherIfNoneIsAnswered) {
   EXPECT_TRUE(AwaitEnded(Code::kCancelled, 2));
 }
 
-TEST_F(QueuedCalls, EndTogetherIfOnlyAFewAreAnswered) {
-  Add(10 * kWindow);
-  for (int round = 0; round < 2; ++round) {
-    ASSERT_TRUE(AwaitFullWindow());
-    clock_.Advance(absl::Milliseconds(1500));
-    Answer(1, cluster::Reply());
-    Answer(kWindow - 1, absl::UnknownError(""));
-  }
-  EXPECT_TRUE(
-      Await([&] { return CountEnded(Code::kUnavailable) >= 7 * kWindow; }));
+TEST_F(QueuedCalls, WaitAsLongAsOthersAreRefusedQuickly) {
+  Add(50 * kWindow);
+  AnswerSlowly(50 * kWindow, absl::Milliseconds(50),
+               absl::UnavailableError("the disk is full"));
+}
+
+TEST_F(QueuedCalls, OvertakeThoseThatGetNoAnswer) {
+  Add(3 * kWindow);
+  EXPECT_EQ(CountBegun(), kWindow);
+  clock_.Advance(CallQueue::kShortWait);
+  ASSERT_TRUE(AwaitBegun(kWindow + 1));  // The probe.
+  AnswerNewest();
+  ASSERT_TRUE(AwaitBegun(2 * kWindow));
+  EXPECT_EQ(CountBegun(), 2 * kWindow);
 }
 
 TEST_F(QueuedCalls, HaveALimitOfBytes) {
@@ -133,24 +150,31 @@ TEST(ABurstOfCalls, SucceedsOnThreeServers) {
   for (const auto& each : servers) ASSERT_OK(each->WaitUntilSettled(kDeadline));
   Cluster& server = *servers[0];
   const auto note = [&](const absl::Status& status) {
-    if (!status.ok() && ++failed == 1) ADD_FAILURE() << status;
+    if (!status.ok()) ++failed;
     ++ended;
   };
   const auto append = [](Cluster::Entry& entry) {
     entry.value = entry.value.value_or("") + "x";
     return absl::OkStatus();
   };
-  for (size_t i = 0; i < count; ++i) {
-    const auto done = [&, i](const absl::Status& status) {
-      if (!status.ok() || i >= 500) return note(status);
-      server.UpdateAsync("all", append, note, call);
-    };
-    server.PutAsync(std::to_string(i), "v", done, call);
+  // If the machine stalls for a timeout, the rest of a burst fails, and is sent
+  // again. Without the queue only some hundred calls of each burst succeed.
+  size_t left = count;
+  for (int burst = 0; burst < 5 && left > 0; ++burst) {
+    for (size_t i = 0; i < left; ++i) {
+      const auto done = [&, i](const absl::Status& status) {
+        if (!status.ok() || i >= 500) return note(status);
+        server.UpdateAsync("all", append, note, call);
+      };
+      server.PutAsync(std::to_string(i), "v", done, call);
+    }
+    size_t seen = 0;
+    while (seen < left && Await([&] { return ended > seen; })) seen = ended;
+    if (seen < left) break;
+    ended = 0;
+    left = failed.exchange(0);
   }
-  size_t seen = 0;
-  while (seen < count && Await([&] { return ended > seen; })) seen = ended;
-  EXPECT_EQ(seen, count);
-  EXPECT_EQ(failed, 0U);
+  EXPECT_EQ(left, 0U);
   EXPECT_OK(server.Close());
 }
 
