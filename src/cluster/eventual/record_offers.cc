@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
+#include "src/cluster/calls/growth.h"
 #include "src/cluster/map/sweep_step.h"
 #include "src/cluster/record/key_state.h"
 
@@ -20,6 +21,12 @@ bool CoversAllVersions(const VectorClock& clock,
   return std::all_of(
       record.versions.begin(), record.versions.end(),
       [&](const Version& each) { return clock.Covers(each.event); });
+}
+
+bool HasAnyValue(const VersionedRecord& record) {
+  return std::any_of(
+      record.versions.begin(), record.versions.end(),
+      [](const Version& each) { return each.value.has_value(); });
 }
 
 bool HasUnexpiredValue(const VersionedRecord& record, uint64_t now_ms) {
@@ -82,6 +89,8 @@ void RecordOffers::Adopt(const Map& before) {
 
 void RecordOffers::Send(CallId id, VersionedRecord record) {
   Offer& offer = offers_.at(id);
+  const ServerNumber full = FindNeededFullOwner(turn_, offer.partition);
+  if (full != 0 && HasAnyValue(record)) return End(id, FullDiskRefusal(full));
   const bool reads = record == VersionedRecord();
   offer.asked = copies_.Ask(
       offer.partition,

@@ -52,6 +52,7 @@ class Bypass {
   bool Wants(const Call& call, PartitionNumber partition) const {
     return IsOfDisk(parts_.health.slowness()) && parts_.start != 0 &&
            !retires_.load() && call.kind != Call::Kind::kList &&
+           call.kind != Call::Kind::kOffer &&
            parts_.health.HasFitCopy(partition) &&
            parts_.health.clock()->KnownMs().has_value();
   }

@@ -15,6 +15,7 @@ void OpenCalls::Add(const Message& message, absl::Duration now, Done* done) {
   OpenCall& added = calls_[message.call.number];
   added.done = std::exchange(*done, nullptr);
   added.only_reads = request.call.only_reads();
+  added.is_offer = request.call.kind == Call::Kind::kOffer;
   added.begin = now;
   added.deadline = now + request.timeout;
 }
@@ -28,7 +29,7 @@ void OpenCalls::Answer(Message answer) {
   }
   if (call.empty()) return;
   absl::StatusOr<Reply>& reply = std::get<ClientAnswer>(answer.body).reply;
-  if (!reply.ok() && failed_ != nullptr)
+  if (!reply.ok() && failed_ != nullptr && !call.mapped().is_offer)
     failed_->Note(reply.status(), call.mapped().begin);
   Quietly([&] { call.mapped().done(std::move(reply)); });
 }

@@ -22,7 +22,8 @@ class OpenCalls {
  public:
   using Done = std::function<void(absl::StatusOr<Reply>)>;
 
-  // `failed` is told the results, unless it is null.
+  // `failed` is told the results, unless it is null. It is not told those of
+  // offers, for which no client waits.
   explicit OpenCalls(FailedCalls* failed = nullptr) : failed_(failed) {}
 
   // Takes `*done`, unless it throws. `call` holds a ClientCall, whose timeout
@@ -44,6 +45,7 @@ class OpenCalls {
   struct OpenCall {
     Done done;
     bool only_reads = false;
+    bool is_offer = false;
     absl::Duration begin;
     absl::Duration deadline;
   };

@@ -52,6 +52,17 @@ TEST_F(RecordOffersTest, AllOwnersGetARecordThatTheyLack) {
   EXPECT_TRUE(AllEqual());
 }
 
+TEST_F(RecordOffersTest, NoValueIsSentIfAMajorityHasFullDisks) {
+  ServerSet full;
+  full.Insert(2);
+  full.Insert(3);
+  servers_[1].worker->SetFullServers(full);
+  BeginOffer();
+  Run(absl::Seconds(1));
+  EXPECT_EQ(answered_, 0u);
+  EXPECT_TRUE(Stored(2, 'd').empty());
+}
+
 TEST_F(RecordOffersTest, ASweepThatBeginsStopsARecordThatIsUnderWay) {
   // Server 1 is no owner, so the record is only in its messages.
   Map map = *map_;

@@ -1,6 +1,7 @@
 #include "src/cluster/threads/failed_calls.h"
 
 #include "gtest/gtest.h"
+#include "src/cluster/threads/open_calls.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::cluster::failed_calls_test {
@@ -22,6 +23,25 @@ TEST(FailedCalls, RaiseAnAlarmOnlyWhileTheyLast) {
   EXPECT_EQ(call(absl::OkStatus(), 2), "");
   EXPECT_EQ(call(absl::UnavailableError("too few"), 2), "too few");
   EXPECT_EQ(call(absl::OkStatus(), 5), "");
+}
+
+TEST(FailedCalls, AreNotToldOfOffers) {
+  ManualClock clock;
+  FailedCalls failed(clock);
+  OpenCalls calls(&failed);
+  const auto fail = [&](Call::Kind kind) {
+    ClientCall request;
+    request.call.kind = kind;
+    request.timeout = FailedCalls::kAlarmAfter;
+    OpenCalls::Done done = [](const absl::StatusOr<Reply>&) {};
+    calls.Add({.call = {0, 1}, .body = request}, clock.Monotonic(), &done);
+    clock.Advance(request.timeout);
+    const absl::Status error = absl::UnknownError("silent");
+    calls.EndOverdue(clock.Monotonic(), error, error);
+    return failed.LastingError();
+  };
+  EXPECT_EQ(fail(Call::Kind::kOffer), "");
+  EXPECT_EQ(fail(Call::Kind::kSet), "silent");
 }
 
 }  // namespace
