@@ -189,6 +189,8 @@ struct ClusterOptions {
   // to PATH.old-1, and the new name is logged. Then the server joins its
   // cluster with a new directory, and gets a new number. So later starts with
   // the same options use the new directory.
+  // In the background it hands over the eventual writes that only the old
+  // directory has. The file PATH.old-1.kept names those that it must leave out.
   // The directory stays as it is if no other server answers, or if the cluster
   // needs its data: then Open fails, and says why.
   int rejoin = 0;

@@ -1,7 +1,9 @@
 #include "src/member/hand_over.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <future>
+#include <map>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -19,7 +21,6 @@ namespace {
 
 constexpr char kPendingSuffix[] = ".pending";
 constexpr char kKeptSuffix[] = ".kept";
-constexpr absl::Duration kBetweenOffers = absl::Milliseconds(100);
 
 absl::Status RemoveIfPresent(FileSystem& files, const std::string& path) {
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
@@ -43,16 +44,23 @@ absl::Status HandOver::MarkPending(FileSystem& files, const std::string& path) {
   return SyncParent(files, path);
 }
 
-void HandOver::Start() {
-  // Only a rejoin needs the permission to list the parent directory.
-  const absl::StatusOr<std::vector<std::string>> found = FindOldWithFile(
+absl::StatusOr<std::vector<std::string>> HandOver::FindPending() const {
+  absl::StatusOr<std::vector<std::string>> found = FindOldWithFile(
       *parts_.options.db.file_system, parts_.options.directory, kPendingSuffix);
-  if (!found.ok() || found->empty()) return;
+  // Only a rejoin needs the permission to list the parent directory.
+  if (absl::IsPermissionDenied(found.status()) && parts_.options.rejoin == 0) {
+    return std::vector<std::string>();
+  }
+  return found;
+}
+
+void HandOver::Start() {
+  const absl::StatusOr<std::vector<std::string>> found = FindPending();
+  if (found.ok() && found->empty()) return;
   MutexLock lock(mu_);
   is_pending_ = true;
-  thread_ = StartBackgroundThread("lissom-handover", [this, paths = *found] {
-    Quietly([&] { Run(paths); });
-  });
+  thread_ = StartBackgroundThread("lissom-handover",
+                                  [this] { Quietly([this] { Run(); }); });
 }
 
 void HandOver::Stop() {
@@ -69,39 +77,55 @@ std::string HandOver::Describe() const {
   if (!is_pending_) return "";
   return absl::StrCat(
       "this server still hands over the eventual writes of its old directory",
-      obstacle_.empty() ? "" : ": ", obstacle_);
+      obstacle_.empty() ? "" : ". The last error: ", obstacle_);
 }
 
-absl::Status HandOver::Pause(absl::Duration time, std::string obstacle) {
+void HandOver::NoteObstacle(const absl::Status& error) {
+  const std::string text(error.message());
+  {
+    MutexLock lock(mu_);
+    if (std::exchange(obstacle_, text) == text) return;
+  }
+  parts_.options.log->Log(
+      LogLevel::kWarning,
+      "the hand-over of eventual writes will try again later: " + text);
+}
+
+absl::Status HandOver::Pause(absl::Duration time) {
   MutexLock lock(mu_);
-  obstacle_ = std::move(obstacle);
   if (!is_stopped_ && time > absl::ZeroDuration()) stops_.WaitFor(mu_, time);
   return is_stopped_ ? absl::CancelledError("the server has stopped")
                      : absl::OkStatus();
 }
 
-void HandOver::Run(const std::vector<std::string>& paths) {
-  while (parts_.map() == nullptr || parts_.map()->cluster == 0) {
-    if (!Pause(kBetweenOffers).ok()) return;
+void HandOver::Run() {
+  constexpr absl::Duration kMaxPause = absl::Seconds(30);
+  absl::Duration pause = absl::Milliseconds(100);
+  while (!parts_.ready()) {
+    if (!Pause(pause).ok()) return;
   }
-  for (const std::string& path : paths) {
-    while (true) {
-      const absl::Status status = Guarded([&] { return Attempt(path); });
-      if (status.ok()) break;
+  std::map<std::string, Progress> progress;  // By path.
+  while (true) {
+    const absl::StatusOr<std::vector<std::string>> paths = FindPending();
+    if (!paths.ok()) NoteObstacle(paths.status());
+    bool is_finished = paths.ok();
+    for (const std::string& path : paths.value_or(std::vector<std::string>())) {
+      const absl::Status status =
+          Guarded([&] { return Attempt(path, progress[path]); });
+      if (status.ok()) continue;
       if (absl::IsCancelled(status)) return;
-      parts_.options.log->Log(
-          LogLevel::kError,
-          absl::StrCat(
-              "the hand-over of ", path,
-              " has failed, and begins again in a minute: ", status.message()));
-      if (!Pause(absl::Minutes(1), std::string(status.message())).ok()) return;
+      NoteObstacle(status);
+      is_finished = false;
     }
+    if (is_finished) break;
+    if (!Pause(pause).ok()) return;
+    pause = std::min(2 * pause, kMaxPause);
   }
   MutexLock lock(mu_);
   is_pending_ = false;
 }
 
-absl::Status HandOver::Attempt(const std::string& path) {
+absl::Status HandOver::Attempt(const std::string& path, Progress& progress) {
   FileSystem& files = *parts_.options.db.file_system;
   const absl::StatusOr<OldDirectory> old =
       OldDirectory::Open(parts_.options, path, *parts_.map());
@@ -117,9 +141,12 @@ absl::Status HandOver::Attempt(const std::string& path) {
   LISSOM_RETURN_IF_ERROR(old.status());
   const std::string list = path + kKeptSuffix;
   LISSOM_RETURN_IF_ERROR(RemoveIfPresent(files, list));
-  Outcome outcome;
+  Outcome outcome = {.progress = progress};
   LISSOM_ASSIGN_OR_RETURN(outcome.list, files.Create(list, {}));
   LISSOM_RETURN_IF_ERROR(OfferAll(*old, &outcome));
+  progress.is_first_attempt = false;
+  progress.finished = ~outcome.unfinished;
+  if (!outcome.error.ok()) return outcome.error;
   // The list must be durable before the hand-over counts as finished.
   const bool is_empty = outcome.list->size() == 0;
   LISSOM_RETURN_IF_ERROR(outcome.list->Sync({}));
@@ -133,12 +160,19 @@ absl::Status HandOver::Attempt(const std::string& path) {
 absl::Status HandOver::OfferAll(const OldDirectory& old, Outcome* outcome) {
   constexpr size_t kMaxOffers = 256;
   constexpr size_t kMaxOfferedBytes = size_t{1} << 20;
+  const std::shared_ptr<const cluster::Map> map = parts_.map();
   std::vector<cluster::Call> calls;
   size_t bytes = 0;
   for (uint32_t slot = 0; slot < cluster::kHashSlotCount; ++slot) {
+    if (outcome->progress.finished[slot]) continue;
     LISSOM_RETURN_IF_ERROR(Pause());
     const std::unique_ptr<Iterator> it = old.EventualRecords(slot);
     for (; it->Valid(); it->Next()) {
+      if (outcome->skipped ==
+          map->PartitionOf(static_cast<cluster::HashSlot>(slot))) {
+        outcome->unfinished.set(slot);
+        break;
+      }
       calls.push_back(cluster::OfferCall(cluster::KeyOfRecord(it->key()),
                                          it->value(), old.last_epoch));
       bytes += it->key().size() + it->value().size();
@@ -149,54 +183,59 @@ absl::Status HandOver::OfferAll(const OldDirectory& old, Outcome* outcome) {
     if (it->status().ok()) continue;
     if (!absl::IsDataLoss(it->status())) return it->status();
     ++outcome->unreadable_slots;
+    outcome->unfinished.set(slot);
     LISSOM_RETURN_IF_ERROR(
         AppendKept(*outcome->list, absl::StrCat("unreadable slot ", slot)));
   }
-  return Offer(std::move(calls), outcome);
+  return Offer(calls, outcome);
 }
 
-absl::Status HandOver::Offer(std::vector<cluster::Call> calls,
+// The first attempt should reach all partitions soon. So it has a short
+// timeout, and skips the rest of a partition if no call is answered.
+absl::Status HandOver::Offer(const std::vector<cluster::Call>& calls,
                              Outcome* outcome) {
   using Answer = absl::StatusOr<cluster::Reply>;
-  constexpr absl::Duration kTimeForOffer = absl::Seconds(30);
-  while (true) {
-    std::vector<std::future<Answer>> answers;
-    for (const cluster::Call& call : calls) {
-      const auto promise = std::make_shared<std::promise<Answer>>();
-      answers.push_back(promise->get_future());
-      parts_.submit(call, kTimeForOffer, [promise](Answer answer) {
-        promise->set_value(std::move(answer));
-      });
-    }
-    std::vector<cluster::Call> failed;
-    for (size_t i = 0; i < calls.size(); ++i) {
-      const Answer answer = answers[i].get();
-      if (!answer.ok()) {
-        failed.push_back(std::move(calls[i]));
-        continue;
-      }
-      const auto result = static_cast<cluster::OfferResult>(answer->number);
-      if (result == cluster::OfferResult::kTaken) ++outcome->taken;
-      if (result != cluster::OfferResult::kRefused) continue;
-      ++outcome->kept;
-      LISSOM_RETURN_IF_ERROR(AppendKept(
-          *outcome->list, "key " + Escape(calls[i].key, calls[i].key.size())));
-    }
-    if (failed.empty()) return Pause();
-    calls = std::move(failed);
-    LISSOM_RETURN_IF_ERROR(Pause(
-        kBetweenOffers, absl::StrCat("it waits for the servers of hash slot ",
-                                     calls[0].slot())));
+  const bool is_first = outcome->progress.is_first_attempt;
+  const absl::Duration timeout = absl::Seconds(is_first ? 5 : 30);
+  std::vector<std::future<Answer>> answers;
+  for (const cluster::Call& call : calls) {
+    const auto promise = std::make_shared<std::promise<Answer>>();
+    answers.push_back(promise->get_future());
+    parts_.submit(call, timeout, [promise](Answer answer) {
+      promise->set_value(std::move(answer));
+    });
   }
+  bool skips = is_first && !calls.empty();
+  for (size_t i = 0; i < calls.size(); ++i) {
+    const Answer answer = answers[i].get();
+    if (absl::IsCancelled(answer.status())) return answer.status();
+    if (!absl::IsUnknown(answer.status())) skips = false;
+    if (!answer.ok()) {
+      outcome->unfinished.set(calls[i].slot());
+      outcome->error.Update(absl::UnavailableError(absl::StrCat(
+          "hash slot ", calls[i].slot(), ": ", answer.status().message())));
+      continue;
+    }
+    const auto result = static_cast<cluster::OfferResult>(answer->number);
+    if (result == cluster::OfferResult::kTaken) ++outcome->progress.taken;
+    if (result != cluster::OfferResult::kRefused) continue;
+    ++outcome->kept;
+    outcome->unfinished.set(calls[i].slot());
+    LISSOM_RETURN_IF_ERROR(AppendKept(
+        *outcome->list, "key " + Escape(calls[i].key, calls[i].key.size())));
+  }
+  if (skips) outcome->skipped = parts_.map()->PartitionOf(calls.back().slot());
+  if (!outcome->error.ok()) NoteObstacle(outcome->error);
+  return Pause();
 }
 
 void HandOver::LogOutcome(const std::string& path, const OldDirectory& old,
                           const Outcome& outcome) const {
   std::string text =
       old.flaw.empty()
-          ? absl::StrCat(
-                "the hand-over of ", path,
-                " has finished. Eventual keys handed over: ", outcome.taken)
+          ? absl::StrCat("the hand-over of ", path,
+                         " has finished. Eventual keys handed over: ",
+                         outcome.progress.taken)
           : absl::StrCat(path, " ", old.flaw,
                          ", so its eventual writes are not handed over, and it "
                          "may lack some that only its server had");

@@ -7,22 +7,27 @@
 //   DIRECTORY.old-1.kept      What was not handed over, if there is any: lines
 //                             "key KEY" and "unreadable slot NUMBER".
 //
-// It holds a few MiB of records at a time.
-// Threads: thread-safe, but only the owner may call Start and Stop.
+// An offer that fails holds up no others: a later attempt repeats its hash
+// slot. It holds a few MiB of records at a time. Threads: thread-safe, but only
+// the owner may call Start and Stop.
 #ifndef LISSOM_SRC_MEMBER_HAND_OVER_H_
 #define LISSOM_SRC_MEMBER_HAND_OVER_H_
 
+#include <bitset>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/file_system.h"
+#include "src/cluster/map/hash_slot.h"
 #include "src/cluster/node/node.h"
 #include "src/member/member_options.h"
 #include "src/member/old_directory.h"
@@ -38,6 +43,7 @@ class HandOver {
     std::function<std::shared_ptr<const cluster::Map>()> map;
     std::function<void(cluster::Call, absl::Duration, cluster::Node::Done)>
         submit;
+    std::function<bool()> ready = [] { return true; };
   };
 
   // Notes durably that the old directory `path` needs a hand-over.
@@ -48,7 +54,7 @@ class HandOver {
   HandOver(const HandOver&) = delete;
   HandOver& operator=(const HandOver&) = delete;
 
-  // Starts a thread if a hand-over is pending.
+  // Starts a thread if a hand-over is pending, or if that cannot be told yet.
   void Start();
   // Waits for the calls under way, so stop the node first.
   void Stop();
@@ -57,24 +63,40 @@ class HandOver {
   std::string Describe() const;
 
  private:
-  struct Outcome {
-    std::unique_ptr<WritableFile> list;  // The file *.kept.
+  using Slots = std::bitset<cluster::kHashSlotCount>;
+
+  // What the attempts on one directory have achieved.
+  struct Progress {
+    bool is_first_attempt = true;
+    Slots finished;
     uint64_t taken = 0;
+  };
+  // The result of one attempt.
+  struct Outcome {
+    Progress& progress;
+    std::unique_ptr<WritableFile> list = nullptr;  // The file *.kept.
     uint64_t kept = 0;
     uint64_t unreadable_slots = 0;
+    // The slots in the list are among them, because each attempt writes it
+    // anew.
+    Slots unfinished = {};
+    absl::Status error = {};  // Of the first offer that has failed.
+    std::optional<cluster::PartitionNumber> skipped = std::nullopt;
   };
 
-  void Run(const std::vector<std::string>& paths);
+  absl::StatusOr<std::vector<std::string>> FindPending() const;
+  void Run();
   // Returns OK when another attempt would achieve no more.
-  absl::Status Attempt(const std::string& path);
+  absl::Status Attempt(const std::string& path, Progress& progress);
   absl::Status OfferAll(const OldDirectory& old, Outcome* outcome);
-  // Repeats each call until it succeeds. kCancelled: stopped.
-  absl::Status Offer(std::vector<cluster::Call> calls, Outcome* outcome);
+  // Makes each call once, and notes the results. kCancelled: stopped.
+  absl::Status Offer(const std::vector<cluster::Call>& calls, Outcome* outcome);
   void LogOutcome(const std::string& path, const OldDirectory& old,
                   const Outcome& outcome) const;
-  // Waits for `time` because of `obstacle`. kCancelled: stopped.
-  absl::Status Pause(absl::Duration time = absl::ZeroDuration(),
-                     std::string obstacle = "");
+  // Gives it to Describe, and logs it unless it repeats the last one.
+  void NoteObstacle(const absl::Status& error);
+  // kCancelled: stopped.
+  absl::Status Pause(absl::Duration time = absl::ZeroDuration());
 
   const Parts parts_;
   mutable Mutex mu_;

@@ -177,7 +177,8 @@ absl::Status Member::OpenAll() {
   hand_over_ = std::make_unique<HandOver>(
       HandOver::Parts{.options = options_,
                       .map = [this] { return map(); },
-                      .submit = std::bind_front(&Member::Submit, this)});
+                      .submit = std::bind_front(&Member::Submit, this),
+                      .ready = [this] { return ready(); }});
   hand_over_->Start();
   alarm_log_ = std::make_unique<AlarmLog>([this] { return AlarmsOf(*this); },
                                           *options_.clock, *options_.log);

@@ -1,6 +1,7 @@
 #include "src/member/hand_over.h"
 
 #include <atomic>
+#include <cerrno>
 #include <future>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
 #include "tests/src/member/reserved_port.h"
@@ -259,7 +261,7 @@ TEST_F(OldDirectoryTest, TheNextStartFinishesAnInterruptedHandOver) {
            }});
   interrupted.Start();
   ASSERT_TRUE(Await(
-      [&] { return absl::StrContains(interrupted.Describe(), "it waits"); }));
+      [&] { return absl::StrContains(interrupted.Describe(), "cut off"); }));
   interrupted.Stop();
   const int before = server_.CountKeys();
   EXPECT_GT(before, 0);
@@ -271,6 +273,50 @@ TEST_F(OldDirectoryTest, TheNextStartFinishesAnInterruptedHandOver) {
               HasSubstr(absl::StrCat("handed over: ", kKeys - before, "\n")));
   EXPECT_EQ(server_.Kept(), kNoList);
   EXPECT_FALSE(server_.files().GetBytes("/db.old-1.pending").ok());
+}
+
+TEST_F(OldDirectoryTest, AnOfferThatFailsHoldsUpNoOther) {
+  old_.reset();
+  std::atomic<bool> is_full = true;
+  std::string first_key;
+  const auto submit = [&](Call call, absl::Duration timeout,
+                          Member::Done done) {
+    if (first_key.empty() && call.key != "same") first_key = call.key;
+    if (is_full && call.key == first_key) {
+      return done(absl::UnavailableError("the disk is full"));
+    }
+    server_.member->Submit(std::move(call), timeout, std::move(done));
+  };
+  HandOver hand_over({.options = server_.options,
+                      .map = [this] { return server_.member->map(); },
+                      .submit = submit});
+  hand_over.Start();
+  ASSERT_TRUE(Await([&] { return server_.CountKeys() == kKeys - 1; }));
+  EXPECT_THAT(hand_over.Describe(), HasSubstr("the disk is full"));
+  EXPECT_THAT(server_.log->text(), HasSubstr("the disk is full"));
+  is_full = false;
+  ASSERT_TRUE(Await([&] { return hand_over.Describe().empty(); }));
+  EXPECT_EQ(server_.CountKeys(), kKeys);
+}
+
+TEST(HandOver, OnlyAMissingPermissionWithoutRejoinCountsAsNothingPending) {
+  const auto is_pending = [](int error, int rejoin) {
+    MemberOptions options = Directory("").options;
+    const auto files =
+        std::make_shared<FaultInjectionFileSystem>(options.db.file_system);
+    files->Arm({.op = FileOp::kList, .sticky = true, .error_number = error});
+    options.db.file_system = files;
+    options.rejoin = rejoin;
+    HandOver hand_over({.options = options, .map = nullptr, .submit = nullptr});
+    hand_over.Start();
+    const bool waits = !hand_over.Describe().empty();
+    files->DisarmAll();
+    EXPECT_TRUE(Await([&] { return hand_over.Describe().empty(); }));
+    return waits;
+  };
+  EXPECT_TRUE(is_pending(EIO, 0));
+  EXPECT_TRUE(is_pending(EACCES, 3));
+  EXPECT_FALSE(is_pending(EACCES, 0));
 }
 
 TEST_F(OldDirectoryTest, APendingHandOverSurvivesAPowerCut) {
