@@ -15,6 +15,8 @@
 namespace lissom {
 namespace {
 
+constexpr char kExpiringMarkKey[] = "sexpiring";
+
 class KeepAllRecords final : public CompactionFilterFactory {
   std::unique_ptr<CompactionFilter> Create(
       const CompactionFilter::Context& /*context*/) override {
@@ -36,8 +38,8 @@ absl::Status VisitExpiring(DB& db, const Snapshot& snapshot, KeyRange range,
 }
 
 // Each run of a server writes some of the few keys that begin with "s"
-// (record/FORMAT.md), so they show whether there is work. They are written
-// last, so that the next start goes on after a crash.
+// (record/FORMAT.md), so they show whether there is work. They are rewritten
+// first, with a mark that lets the next start go on after a failure or a crash.
 absl::Status RewriteExpiring(DB& db, Logger& log) {
   // Nothing expires for a snapshot, however long this takes.
   const std::unique_ptr<const Snapshot> snapshot = db.GetSnapshot();
@@ -45,15 +47,19 @@ absl::Status RewriteExpiring(DB& db, Logger& log) {
   LISSOM_ASSIGN_OR_RETURN(const cluster::StoredPlace place,
                           cluster::ReadPlace(db));
   if (place.directory == 0) return absl::OkStatus();
-  WriteBatch last;
-  bool has_expiry = false;
+  const absl::Status mark = db.Get(kExpiringMarkKey).status();
+  if (!absl::IsNotFound(mark)) LISSOM_RETURN_IF_ERROR(mark);
+  WriteBatch first;
+  bool has_expiry = mark.ok();
   LISSOM_RETURN_IF_ERROR(
       VisitExpiring(db, *snapshot, {"s", "t"}, [&](Iterator& it) {
         has_expiry = true;
-        last.Put(it.key(), it.value());
+        first.Put(it.key(), it.value());
         return absl::OkStatus();
       }));
   if (!has_expiry) return absl::OkStatus();
+  first.Put(kExpiringMarkKey, "");
+  LISSOM_RETURN_IF_ERROR(db.Write({.sync = true, .frees_space = true}, first));
   log.Log(LogLevel::kWarning,
           "the records were written with expire_after; writing them again "
           "without it");
@@ -62,7 +68,7 @@ absl::Status RewriteExpiring(DB& db, Logger& log) {
   };
   LISSOM_RETURN_IF_ERROR(VisitExpiring(db, *snapshot, {"a", "s"}, put));
   LISSOM_RETURN_IF_ERROR(VisitExpiring(db, *snapshot, {"t", "z"}, put));
-  return db.Write({.sync = true}, last);
+  return db.Delete({.sync = true}, kExpiringMarkKey);
 }
 
 }  // namespace

@@ -16,6 +16,7 @@ void ProtectRecords(Options& options);
 // Release 0.4.0 applied expire_after to the records. If `db` belongs to a
 // server and has such records, this writes them again without an expiry. A
 // failure is only logged, because a server must start with a full disk, too.
+// The next start then tries again.
 // Requires: `db` has no expire_after, and no other thread writes to it.
 void RemoveExpiryOfRecords(DB& db, Logger& log);
 

@@ -7,6 +7,7 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "lissom/compaction_filter.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
 #include "tests/support/expect_ok.h"
@@ -56,16 +57,17 @@ TEST(OwnRecords, NoCompactionFilterSeesThem) {
   }
 }
 
-TEST(OwnRecords, AStartRemovesTheirExpiry) {
-  Server server;
+// Writes all records as release 0.4.0 did.
+void WriteWithExpiry(Server& server) {
   server.options.db.expire_after = absl::Hours(1);
-  {  // Write all records as release 0.4.0 did.
-    const std::unique_ptr<DB> db = DB::Open(server.options.db, "/db").value();
-    const std::unique_ptr<Iterator> it = db->NewIterator();
-    for (it->SeekToFirst(); it->Valid(); it->Next()) {
-      ASSERT_OK(db->Put({}, it->key(), it->value()));
-    }
+  const auto db = DB::Open(server.options.db, "/db").value();
+  const std::unique_ptr<Iterator> it = db->NewIterator();
+  for (it->SeekToFirst(); it->Valid(); it->Next()) {
+    ASSERT_OK(db->Put({}, it->key(), it->value()));
   }
+}
+
+void ExpectStartToRemoveExpiry(const Server& server) {
   server.ExpectKey();
   const std::unique_ptr<DB> db = DB::Open(server.options.db, "/db").value();
   const std::unique_ptr<Iterator> it = db->NewIterator();
@@ -73,6 +75,36 @@ TEST(OwnRecords, AStartRemovesTheirExpiry) {
     EXPECT_EQ(db->GetExpiry({}, it->key()).value(), absl::InfiniteFuture())
         << it->key();
   }
+  EXPECT_FALSE(db->Get("sexpiring").ok());
+}
+
+TEST(OwnRecords, AStartRemovesTheirExpiry) {
+  Server server;
+  WriteWithExpiry(server);
+  ExpectStartToRemoveExpiry(server);
+}
+
+// It makes all writes fail once the rewrite is announced.
+struct DiskBreaker final : Logger {
+  void Log(LogLevel, std::string_view) override {
+    files->Arm({.op = FileOp::kAppend, .sticky = true});
+  }
+  std::shared_ptr<FaultInjectionFileSystem> files;
+};
+
+TEST(OwnRecords, TheNextStartFinishesARewriteThatHasFailed) {
+  Server server;
+  WriteWithExpiry(server);
+  {
+    Options options = CheckOptions(server.options).value().db;
+    DiskBreaker log;
+    log.files = std::make_shared<FaultInjectionFileSystem>(options.file_system);
+    options.file_system = log.files;
+    const std::unique_ptr<DB> db = DB::Open(options, "/db").value();
+    RemoveExpiryOfRecords(*db, log);
+    EXPECT_EQ(db->GetExpiry({}, "smap").value(), absl::InfiniteFuture());
+  }
+  ExpectStartToRemoveExpiry(server);
 }
 
 TEST(OwnRecords, TheDatabaseOfAnotherProgramKeepsItsExpiry) {
