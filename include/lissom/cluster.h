@@ -462,7 +462,7 @@ class LISSOM_EXPORT Cluster final {
   // take effect in any order, even on one key. They do not wait until the
   // server is ready, and end with kUnavailable if it is not.
   //
-  // Up to 256 calls run at a time, or fewer if they are large. The others wait
+  // About 256 calls run at a time, or fewer if they are large. The others wait
   // in a queue of 256 MiB, where each takes 1 KiB more than its key and values.
   // If that is full, a call ends with kUnavailable. Waiting behind calls that
   // are answered does not count towards the timeout. If the cluster does not
