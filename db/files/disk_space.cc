@@ -85,7 +85,7 @@ void DiskSpace::RefillReserve(uint64_t log_bytes) {
 }
 
 void DiskSpace::TrimReserve(uint64_t log_bytes) {
-  constexpr uint64_t kMinSaving = uint64_t{1} << 20;
+  constexpr uint64_t kMinSaving = uint64_t{512} << 10;
   const uint64_t wanted = WantedReserve(log_bytes);
   if (reserve_.file_bytes() > wanted + wanted / 4 + kMinSaving)
     reserve_.Fit(wanted);
