@@ -277,7 +277,8 @@ TEST(DeadServer, StopsNothingForGoodWithoutAnAlarm) {
 
 TEST(OperatorsSlip, ServersWithWrongAddressesDoNotVoteAndCanBeReplaced) {
   Scene scene(TestSeed(), /*servers=*/1, /*spares=*/0, /*replaces=*/false);
-  for (int i = 0; i < 2; ++i) {
+  // A request at an unreachable server comes to nothing.
+  while (scene.cluster().size() < 3 && !HasFailure()) {
     ASSERT_OK(scene.cluster().JoinUnreachable());
     scene.RunFor(absl::Seconds(1));
   }

@@ -17,6 +17,7 @@ namespace {
 
 using ::testing::HasSubstr;
 using Kind = Call::Kind;
+constexpr size_t kBytes = 40'000;
 
 class Scene {
  public:
@@ -52,9 +53,9 @@ class Scene {
   // Returns how many keys have fit.
   size_t FillAll() {
     for (ServerNumber n = 1; n <= cluster.size(); ++n)
-      cluster.server(n).BoundDisk(200'000);
+      cluster.server(n).LimitSpace(2'000'000);
     size_t keys = 0;
-    while (keys < 200 && Do(Kind::kSet, keys, 4000).ok()) ++keys;
+    while (keys < 200 && Do(Kind::kSet, keys, kBytes).ok()) ++keys;
     Wait(8);
     EXPECT_THAT(keys, testing::AllOf(testing::Gt(30u), testing::Lt(60u)));
     return keys;
@@ -79,7 +80,7 @@ TEST_P(FullDisks, ReadsAndDeletesGoOnAndWritesResume) {
     scene.cluster.Start(1);
     scene.Wait(3);
     for (const size_t key : {0, 1, 2, 1000}) {
-      const absl::Status refusal = scene.Do(Kind::kSet, key, 4000).status();
+      const absl::Status refusal = scene.Do(Kind::kSet, key, kBytes).status();
       EXPECT_TRUE(absl::IsUnavailable(refusal));
       EXPECT_THAT(refusal.ToString(), HasSubstr("is full"));
     }
@@ -87,25 +88,26 @@ TEST_P(FullDisks, ReadsAndDeletesGoOnAndWritesResume) {
         FindAlarms(SimulatedStatus(scene.controller()));
     EXPECT_EQ(alarms.size(), servers);
     for (const Alarm& alarm : alarms) EXPECT_EQ(alarm.name, "disk_full");
-    for (size_t key = 0; key < keys; ++key) EXPECT_EQ(scene.SizeOf(key), 4000u);
+    for (size_t key = 0; key < keys; ++key)
+      EXPECT_EQ(scene.SizeOf(key), kBytes);
     for (size_t key = 0; key < keys / 3; ++key)
       ASSERT_OK(scene.Do(Kind::kDelete, key));
     scene.Wait(10);
     EXPECT_EQ(scene.SizeOf(0), 0u);
     for (const size_t key : {0, 1, 2})
-      EXPECT_OK(scene.Do(Kind::kSet, key, 4000));
+      EXPECT_OK(scene.Do(Kind::kSet, key, kBytes));
   }
 }
 
 TEST_P(FullDisks, OneServerMissesWritesUntilDeletesHaveMadeRoom) {
   Scene scene(3, GetParam());
   SimulatedServer& small = scene.cluster.server(2);
-  small.BoundDisk(100'000);
+  small.LimitSpace(1'100'000);
   for (size_t key = 0; key < 60; ++key)
-    ASSERT_OK(scene.Do(Kind::kSet, key, 4000));
+    ASSERT_OK(scene.Do(Kind::kSet, key, kBytes));
   scene.Wait(10);
-  for (size_t key = 0; key < 60; ++key) EXPECT_EQ(scene.SizeOf(key), 4000u);
-  EXPECT_LT(small.UsedBytes(), 120'000u);
+  for (size_t key = 0; key < 60; ++key) EXPECT_EQ(scene.SizeOf(key), kBytes);
+  EXPECT_LT(small.db().GetMetrics().table_bytes, 1'200'000u);
   EXPECT_TRUE(scene.controller().DownServers().empty());
   for (size_t key = 0; key < 50; ++key) ASSERT_OK(scene.Do(Kind::kDelete, key));
   scene.Wait(30);
@@ -119,14 +121,14 @@ TEST_P(FullDisks, AServerThatJoinsMakesRoom) {
   ASSERT_OK(scene.cluster.Join());
   scene.Wait(30);
   EXPECT_EQ(DescribeUnhealthy(SimulatedStatus(scene.controller())), "");
-  EXPECT_OK(scene.Do(Kind::kSet, 1000, 4000));
+  EXPECT_OK(scene.Do(Kind::kSet, 1000, kBytes));
 }
 
 TEST(FullDisksOfStrongKeys, AValueMayBecomeSmaller) {
   Scene scene(3, Database::kStrong);
   scene.FillAll();
-  EXPECT_OK(scene.Do(Kind::kSet, 0, 3999));
-  EXPECT_EQ(scene.SizeOf(0), 3999u);
+  EXPECT_OK(scene.Do(Kind::kSet, 0, kBytes - 1));
+  EXPECT_EQ(scene.SizeOf(0), kBytes - 1);
 }
 
 TEST(NearlyFullDisks, ALeaveIsRefusedWithTheFiguresAndMovesWaitForRoom) {

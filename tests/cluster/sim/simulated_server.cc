@@ -19,6 +19,8 @@
 namespace lissom::cluster {
 namespace {
 
+constexpr uint64_t kLargeDiskBytes = uint64_t{1} << 40;
+
 lissom::Options SmallDatabase(World& world, std::shared_ptr<FileSystem> files) {
   lissom::Options options;
   options.create_if_missing = true;
@@ -106,7 +108,8 @@ absl::Status SimulatedServer::Start(absl::Duration wall_clock,
 
 absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
                                       const Map& given) {
-  faulty_files_ = std::make_shared<FaultInjectionFileSystem>(files_);
+  bounded_files_ = std::make_shared<SmallDisk>(kLargeDiskBytes, files_);
+  faulty_files_ = std::make_shared<FaultInjectionFileSystem>(bounded_files_);
   had_full_disk_ = false;
   clock_->skew =
       absl::Milliseconds(absl::ToInt64Seconds(wall_clock) % kMaxClockErrorMs);
@@ -126,7 +129,7 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
     map_ = std::make_shared<const Map>(given);
     LISSOM_RETURN_IF_ERROR(StorePlace(*db_, {.map = map_}));
   }
-  if (max_space_bytes_ != 0) SetMaxSpace();
+  if (max_space_bytes_ != 0) LimitSpace(max_space_bytes_);
   swept_before_ = CountSwept();
   ledger_ = std::make_shared<SweepLedger>();
   ++process_;
@@ -222,26 +225,22 @@ void SimulatedServer::FillDisk() {
                       .error_number = ENOSPC});
 }
 
-void SimulatedServer::BoundDisk(uint64_t bytes) {
-  if (std::exchange(max_space_bytes_, bytes) != bytes && is_up()) SetMaxSpace();
+void SimulatedServer::BoundDisk(uint64_t free_bytes) {
+  had_full_disk_ = true;
+  bounded_files_->set_capacity(bounded_files_->used() + free_bytes);
 }
 
-void SimulatedServer::SetMaxSpace() {
+void SimulatedServer::LimitSpace(uint64_t bytes) {
+  max_space_bytes_ = bytes;
   const absl::Status status =
-      db_->SetOptions({{"max_space_bytes", std::to_string(max_space_bytes_)}});
-  if (status.ok()) return;
-  if (!had_full_disk_) return world_.Fail(status.ToString());
-  After(absl::Seconds(1), [this] { SetMaxSpace(); });
-}
-
-uint64_t SimulatedServer::UsedBytes() const {
-  if (!is_up()) return 0;
-  const Metrics metrics = db_->GetMetrics();
-  return metrics.table_bytes + metrics.wal_file_bytes;
+      db_->SetOptions({{"max_space_bytes", std::to_string(bytes)}});
+  if (!status.ok()) world_.Fail(status.ToString());
 }
 
 void SimulatedServer::FreeDisk() {
-  if (is_up()) faulty_files_->DisarmAll();
+  if (!is_up()) return;
+  faulty_files_->DisarmAll();
+  bounded_files_->set_capacity(kLargeDiskBytes);
 }
 
 // The health of a worker is not known before its turn has ended.

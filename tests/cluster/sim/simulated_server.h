@@ -39,6 +39,7 @@
 #include "tests/cluster/sim/faulty_store.h"
 #include "tests/cluster/sim/skewed_clock.h"
 #include "tests/cluster/sim/world.h"
+#include "tests/support/small_disk.h"
 
 namespace lissom::cluster {
 
@@ -156,10 +157,10 @@ class SimulatedServer {
   // start. Requires: is_up(), and it has a control part.
   void FillDisk();
   void FreeDisk();
-  // Sets max_space_bytes, also for later starts. 0: there is no bound.
-  // Requires: it has a control part.
-  void BoundDisk(uint64_t bytes);
-  uint64_t UsedBytes() const;                     // 0 if it is down.
+  // The same, but the disk has so many bytes left beyond its present files.
+  void BoundDisk(uint64_t free_bytes);
+  // Sets max_space_bytes, also for later starts. Requires: is_up().
+  void LimitSpace(uint64_t bytes);
   void SetRoom(DiskRoom* room) { room_ = room; }  // For this process.
   // Whether writes of this process may fail because of that.
   bool had_full_disk() const { return had_full_disk_; }
@@ -232,7 +233,6 @@ class SimulatedServer {
   };
 
   absl::Status OpenAll(absl::Duration wall_clock, const Map& given);
-  void SetMaxSpace();
   void WakeAt(size_t index, Time when);
   template <typename Change>
   void ChangeLinks(Change change);
@@ -255,7 +255,8 @@ class SimulatedServer {
   const Options options_;
   const Send send_;
   std::shared_ptr<MemoryFileSystem> files_;
-  std::shared_ptr<FaultInjectionFileSystem> faulty_files_;  // Over files_.
+  std::shared_ptr<SmallDisk> bounded_files_;                // Over files_.
+  std::shared_ptr<FaultInjectionFileSystem> faulty_files_;  // Over that.
   bool had_full_disk_ = false;
   const std::shared_ptr<SkewedClock> clock_ =
       std::make_shared<SkewedClock>(world_.clock);

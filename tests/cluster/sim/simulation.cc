@@ -465,9 +465,10 @@ void Simulation::BoundDisksUntil(ServerNumber number, Time end) {
   for (ServerNumber each = 1; each <= cluster_.size(); ++each) {
     if (each != number && !bounds_all) continue;
     SimulatedServer& server = cluster_.server(each);
-    server.BoundDisk(1 + random_.Uniform(1 + server.UsedBytes()) /
-                             (random_.OneIn(2) ? 1 : 100));
-    world.After(end - world.now(), [&server] { server.BoundDisk(0); });
+    const SimulatedControl* const control = cluster_.control_of(each);
+    if (control == nullptr || !control->is_ready()) continue;
+    server.BoundDisk(random_.OneIn(2) ? 0 : random_.Uniform(30'000));
+    world.After(5 * (end - world.now()), [&server] { server.FreeDisk(); });
   }
 }
 
@@ -490,7 +491,6 @@ void Simulation::EndFaults() {
     server.PauseBeforeCommit(absl::ZeroDuration());
     server.PauseAfterCommit(absl::ZeroDuration());
     server.FreeDisk();
-    server.BoundDisk(0);
     server.disk().fail_next_write = false;
     server.disk().reads_fail_until = absl::ZeroDuration();
     if (cluster_.map().Find(number) != nullptr) cluster_.Start(number);
