@@ -199,20 +199,19 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
       behind.push_back(answer.from);
     }
   }
+  if (behind.empty()) return End(id, ClientAnswer{std::move(pending.reply)});
   const auto is_full = [this](ServerNumber owner) {
     return turn_.full.Contains(owner);
   };
-  if (std::erase_if(behind, is_full) != 0) {  // Other owners get it instead.
-    for (const ServerNumber owner :
-         turn_.partition(pending.partition).owners()) {
-      if (!is_full(owner) && !answers.HasAnswerOf(owner) &&
-          !turn_.IsSilent(owner, pending.partition)) {
-        behind.push_back(owner);
-      }
-    }
-  }
-  if (behind.empty()) return End(id, ClientAnswer{std::move(pending.reply)});
-  Repair(id, record, behind);
+  if (std::none_of(behind.begin(), behind.end(), is_full))
+    return Repair(id, record, behind);
+  // Any R copies will do, and other owners may have room.
+  Ask(id, record, CopyAnswers(turn_.partition(pending.partition)),
+      ReadQuorum(pending), [this, id](const CopyAnswers& repaired) {
+        VersionCall& read = calls_.at(id);
+        NoteFallbacks(&read, repaired, ReadQuorum(read));
+        End(id, ClientAnswer{std::move(read.reply)});
+      });
 }
 
 // The client waits for the read repair. Otherwise its next read, which other

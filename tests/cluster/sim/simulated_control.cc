@@ -121,7 +121,7 @@ void SimulatedControl::DeferHeartbeat(
     std::function<absl::Status()> store_and_send) {
   const absl::Duration slowdown = parts_.server.slow_disk().At(now());
   const absl::Duration time = slowdown + DrawTime();
-  if (slowdown > absl::ZeroDuration()) waits_for_disk_until_ = now() + time;
+  waits_for_disk_until_ = now() + time;
   heartbeat_watch_.Start();
   parts_.server.After(time, [this, time, task = std::move(store_and_send)] {
     ExpectStored(task());
