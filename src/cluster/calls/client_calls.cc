@@ -183,6 +183,17 @@ void ClientCalls::Forward(CallId id) {
     TrySilentServer(to.server, pending);
     return Postpone(it);
   }
+  if (to.server != turn_.options.self && turn_.HasProbes() &&
+      IsStrong(pending.call.database) && !MayRepeat(pending)) {
+    // The others may wait for a write with a token.
+    if (!pending.was_held && !HasToken(pending.call) &&
+        watch_.HoldsBack(pending.partition, to.server, id)) {
+      pending.was_held = true;
+      return;
+    }
+    watch_.NoteSent(pending.partition, to.server);
+    pending.is_watched = true;
+  }
   pending.forwarded_as = turn_.NextCall();
   pending.away = true;
   forwarded_[pending.forwarded_as] = id;
@@ -203,6 +214,11 @@ void ClientCalls::Forward(CallId id) {
   if (MayRepeat(pending) && !pending.call.reserves) {
     ForwardAt(turn_.now + 2 * Peers::kMinTimeout, id);
   }
+}
+
+void ClientCalls::EndWatch(PendingCall& pending) {
+  if (std::exchange(pending.is_watched, false))
+    watch_.NoteEnded(pending.partition, pending.leader);
 }
 
 // No server can take the call now, so it is tried again soon. If it is never
@@ -291,6 +307,7 @@ void ClientCalls::TakeRefusal(CallId forwarded_as) {
   if (it == calls_.end()) return;
   PendingCall& pending = it->second;
   pending.away = false;
+  EndWatch(pending);
   // The first refusals name the leader. Further refusals mean that the servers
   // disagree about the leader and need time.
   pending.refusals = std::min(pending.refusals + 1, 6);
@@ -312,6 +329,7 @@ void ClientCalls::Expire(CallId id) {
 }
 
 void ClientCalls::Finish(Calls::iterator it, absl::StatusOr<Reply> reply) {
+  EndWatch(it->second);
   quorum_calls_.Cancel(it->second.read);
   turn_.timers.Cancel(it->second.expiry);
   forwarded_.erase(it->second.forwarded_as);

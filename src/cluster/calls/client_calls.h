@@ -25,6 +25,7 @@
 #include <set>
 #include <utility>
 
+#include "src/cluster/calls/leader_watch.h"
 #include "src/cluster/calls/quorum_calls.h"
 #include "src/cluster/calls/turn.h"
 #include "src/cluster/wire/message.h"
@@ -86,6 +87,8 @@ class ClientCalls {
     CallId forwarded_as;      // A new id each time it is forwarded.
     ServerNumber leader = 0;  // The server that it was forwarded to.
     bool away = false;        // It was forwarded and not refused since.
+    bool is_watched = false;  // By watch_, while it is away.
+    bool was_held = false;
     ServerNumber relay_to = 0;
     int refusals = 0;
     Timers::Id retry;  // Set while it is in waiting_.
@@ -100,6 +103,7 @@ class ClientCalls {
   ServerNumber NearestReplica(PartitionNumber partition) const;
   void RunRead(Calls::iterator it, const StrongRecord& record);
   void Forward(CallId id);
+  void EndWatch(PendingCall& pending);
   void Postpone(Calls::iterator it);
   // Forwards the call at `when`, unless it was answered or forwarded by then.
   void ForwardAt(Time when, CallId id);
@@ -117,6 +121,7 @@ class ClientCalls {
   Turn& turn_;
   const FindLeader find_leader_;
   const FindCoordinator find_coordinator_;
+  LeaderWatch watch_{turn_, [this](CallId id) { Forward(id); }};
   Calls calls_;
   std::map<CallId, CallId> forwarded_;  // From forwarded_as to the client's id.
   // The calls that no server can take at present.

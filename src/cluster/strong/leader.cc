@@ -203,7 +203,6 @@ void Leader::TakeOver() {
 
 void Leader::Lead() {
   state_ = State::kLeading;
-  losses_ = 0;
   // A group may finish at once and erase its key.
   for (auto it = keys_.begin(); it != keys_.end();) {
     if (it->second.group.empty()) {
@@ -435,6 +434,7 @@ void Leader::TakeWritten(Keys::iterator it, Stamp stamp) {
 }
 
 void Leader::Finish(Keys::iterator it, const Stamp& stamp) {
+  losses_ = 0;
   for (LeaderCall& queued : it->second.group.calls()) {
     if (queued.call.kind == Call::Kind::kFetch) {
       queued.reply->context = GiveToken(it, queued.call, stamp);

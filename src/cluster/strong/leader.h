@@ -156,7 +156,7 @@ class Leader {
   // others are enough for a majority when its own store fails.
   bool has_own_writes_ = true;
   CallId asked_;    // The request for promises.
-  int losses_ = 0;  // Ballots lost in a row.
+  int losses_ = 0;  // Ballots lost since it has finished a group.
   Keys keys_;       // The keys that have calls, or are reserved.
 };
 

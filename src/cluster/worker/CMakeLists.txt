@@ -4,7 +4,7 @@ lissom_library(cluster_worker
   SRCS message_check.cc worker.cc
     ../calls/call_rules.cc ../calls/client_calls.cc ../calls/eventual_rules.cc
     ../calls/leader_routes.cc ../calls/peers.cc ../calls/quorum_calls.cc ../calls/relay.cc
-    ../calls/token.cc
+    ../calls/leader_watch.cc ../calls/token.cc
     ../eventual/copy_calls.cc ../eventual/quorum.cc ../eventual/version_calls.cc
     ../eventual/version_replica.cc
     ../keyspace/expirer.cc

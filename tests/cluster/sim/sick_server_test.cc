@@ -52,15 +52,23 @@ class SickTest : public testing::Test {
     cluster_.RunUntil(now() + absl::Seconds(seconds));
   }
   // Sets the key ten times a second, whatever became of the last call.
-  void AddClient(ServerNumber number, Call::Kind kind = Call::Kind::kSet) {
-    cluster_.Submit(number, {.kind = kind, .key = "k", .value = ""},
+  void AddClient(ServerNumber number) {
+    cluster_.Submit(number, {.kind = Call::Kind::kSet, .key = "k", .value = ""},
                     [this, begin = now()](const absl::StatusOr<Reply>& reply) {
-                      if (!reply.ok()) return;
-                      written_ = std::max(written_, begin);
-                      answered_ = now();
+                      if (reply.ok()) written_ = std::max(written_, begin);
                     });
     cluster_.world().After(absl::Milliseconds(100),
-                           [this, number, kind] { AddClient(number, kind); });
+                           [this, number] { AddClient(number); });
+  }
+  // Increments the key as soon as the last call has ended.
+  void AddWaitingClient(ServerNumber number) {
+    cluster_.Submit(number,
+                    {.kind = Call::Kind::kIncrement, .key = "k", .value = ""},
+                    [this, number](const absl::StatusOr<Reply>& reply) {
+                      if (reply.ok()) answered_ = now();
+                      cluster_.world().After(
+                          {}, [this, number] { AddWaitingClient(number); });
+                    });
   }
   Ballot NewestBallot() {
     Ballot newest;
@@ -184,8 +192,8 @@ TEST_F(SickTest, APauseDoesNotHideTheNextOne) {
 }
 
 TEST_F(SickTest, WritesGoOnWhileEachSuccessorPausesAsItsLeaderContinues) {
-  for (const ServerNumber number : owners_)
-    AddClient(number, Call::Kind::kIncrement);
+  cluster_.network().latency = absl::Milliseconds(10);
+  for (size_t i = 0; i < 42; ++i) AddWaitingClient(owners_[i % 3]);
   Wait(3);
   const auto run = [this](int tenths) {
     for (int i = 0; i < tenths && !HasFailure(); ++i) {
