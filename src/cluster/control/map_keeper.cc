@@ -144,8 +144,10 @@ void MapKeeper::ServeRequests(Time now, Output* output) {
       request.confirmations = consensus_.confirmations();
     }
     request.change.unreachable.clear();
-    for (const auto& [server, since] : down_since_)
-      request.change.unreachable.push_back(server);
+    for (const Server& server : map()->servers) {
+      if (IsOutOfReach(server.number))
+        request.change.unreachable.push_back(server.number);
+    }
     const absl::StatusOr<Map> next = Apply(*map(), request.change);
     absl::Status result = next.status();
     if (next.ok() && next->version != map()->version) {
@@ -182,8 +184,7 @@ void MapKeeper::Plan(Time now, const std::vector<ServerNumber>& down,
   if (FindPlanner(*map(), down) != options_.self) return;
   const std::optional<Map> next = NextMap(
       *map(),
-      {.is_down =
-           [this](ServerNumber server) { return down_since_.contains(server); },
+      {.is_down = [this](ServerNumber server) { return IsOutOfReach(server); },
        .is_silent =
            [&](ServerNumber server) {
              const auto since = down_since_.find(server);
@@ -223,6 +224,10 @@ void MapKeeper::Tick(Time now, const std::vector<ServerNumber>& down,
   SendCaughtUp(now, output);
   ServeRequests(now, output);
   Plan(now, down, output);
+  if (judged_servers_ < map()->servers.size()) {
+    judged_servers_ = map()->servers.size();
+    next_plan_ = std::min(next_plan_, now + kPlanPause);
+  }
 }
 
 Time MapKeeper::NextTimer() const {

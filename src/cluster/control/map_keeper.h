@@ -117,6 +117,9 @@ class MapKeeper {
   bool IsCaughtUp(PartitionNumber partition, ServerNumber server) const;
   void SendCaughtUp(Time now, Output* output);
   void ServeRequests(Time now, Output* output);
+  bool IsOutOfReach(ServerNumber server) const {
+    return server > judged_servers_ || down_since_.contains(server);
+  }
   void NoteDown(Time now, const std::vector<ServerNumber>& down);
   void Plan(Time now, const std::vector<ServerNumber>& down, Output* output);
 
@@ -135,6 +138,8 @@ class MapKeeper {
   uint64_t last_request_ = 0;
 
   std::map<ServerNumber, Time> down_since_;  // Includes unreachable servers.
+  // The caller of Tick may not know the later ones yet.
+  size_t judged_servers_ = map()->servers.size();
   DiskShortage disks_;
   Time next_plan_ = -absl::InfiniteDuration();
 };

@@ -35,6 +35,9 @@ TEST(Voters, TheirNumberFollowsThatOfTheServers) {
   EXPECT_EQ(Next(map, {3}), Voters({2}));  // Both would be needed.
   map.voters = {1, 2, 3};
   map.servers[0].state = Server::State::kLeaving;
+  EXPECT_EQ(Next(map), Voters({1, 2, 3}));  // It still has copies.
+  for (PartitionMap& partition : map.partitions)
+    partition = PartitionMap::Of(1, {2});
   EXPECT_EQ(Next(map), Voters({2}));
 }
 

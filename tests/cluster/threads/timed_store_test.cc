@@ -6,6 +6,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
+#include "src/cluster/store/stored_keys.h"
 #include "tests/support/expect_ok.h"
 #include "util/os/manual_clock.h"
 

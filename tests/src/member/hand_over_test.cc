@@ -190,9 +190,16 @@ TEST_F(ReplacedServerTest, BringsNoKeyBackThatWasDeletedAndSwept) {
   fourth.options.join = ports_[0].address();
   fourth.options.data_center = "c";
   fourth.RestartAndSettle();
-  ASSERT_TRUE(Await([this] {
-    return Sweep() &&
-           !first_.Records().contains(cluster::VersionsKey("deleted here"));
+  const auto is_swept = [](const Server& server) {
+    const auto records = server.Records();
+    const cluster::StoredVersions set =
+        cluster::DecodeVersions(records.at(cluster::VersionsKey("set here")))
+            .value();
+    return !records.contains(cluster::VersionsKey("deleted here")) &&
+           !set.record.clock.LastEventOf(3).has_value();
+  };
+  ASSERT_TRUE(Await([&] {
+    return Sweep() && is_swept(first_) && is_swept(second_) && is_swept(fourth);
   }));
   HealAndAwaitFailure();  // Its last map names that sweep.
   RejoinAndExpectBothSides();
