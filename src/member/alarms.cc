@@ -170,13 +170,15 @@ void AddSlowServers(const ClusterStatus& status, Alarms* alarms) {
     constexpr char kOfDisk[] =
         "check the disk and what else uses it. If it stays so, stop the server "
         "and replace it";
-    // Its writes wait for compactions, and another alarm says why.
+    // From here on, writes may wait for compactions to make room.
+    constexpr int kTightPercent = 70;
     const ServerReport report = status.ReportOf(server);
-    if (health.slowness == Slowness::kDisk &&
-        (report.is_disk_full || report.data_percent >= kNearlyFullPercent)) {
-      continue;
-    }
-    if (health.slowness == Slowness::kDiskHangs) {
+    if (IsOfDisk(health.slowness) &&
+        (report.is_disk_full || report.data_percent >= kTightPercent)) {
+      add("disk", "is too slow",
+          "its writes may wait for space, so make some room. If that does not "
+          "help, check the disk");
+    } else if (health.slowness == Slowness::kDiskHangs) {
       add("disk", "has not finished a write for 5 seconds", kOfDisk);
     } else if (health.slowness == Slowness::kDisk) {
       add("disk", "is too slow", kOfDisk);

@@ -59,8 +59,12 @@ void HandOver::Start() {
   if (found.ok() && found->empty()) return;
   MutexLock lock(mu_);
   is_pending_ = true;
-  thread_ = StartBackgroundThread("lissom-handover",
-                                  [this] { Quietly([this] { Run(); }); });
+  thread_ = StartBackgroundThread("lissom-handover", [this] {
+    // Without memory it begins again.
+    do {
+      Quietly([this] { Run(); });
+    } while (IsPending() && Pause(absl::Seconds(1)).ok());
+  });
 }
 
 void HandOver::Stop() {
@@ -70,6 +74,11 @@ void HandOver::Stop() {
     stops_.Signal();
   }
   if (thread_.joinable()) thread_.join();
+}
+
+bool HandOver::IsPending() const {
+  MutexLock lock(mu_);
+  return is_pending_;
 }
 
 std::string HandOver::Describe() const {
@@ -129,21 +138,14 @@ absl::Status HandOver::Attempt(const std::string& path, Progress& progress) {
   FileSystem& files = *parts_.options.db.file_system;
   const absl::StatusOr<OldDirectory> old =
       OldDirectory::Open(parts_.options, path, *parts_.map());
-  if (absl::IsDataLoss(old.status())) {
-    parts_.options.log->Log(
-        LogLevel::kError,
-        absl::StrCat(path,
-                     " cannot be used, so the cluster lacks any eventual "
-                     "writes that only it has: ",
-                     old.status().message()));
-    return RemoveIfPresent(files, path + kPendingSuffix);
-  }
-  LISSOM_RETURN_IF_ERROR(old.status());
+  if (!absl::IsDataLoss(old.status())) LISSOM_RETURN_IF_ERROR(old.status());
   const std::string list = path + kKeptSuffix;
   LISSOM_RETURN_IF_ERROR(RemoveIfPresent(files, list));
   Outcome outcome = {.progress = progress};
   LISSOM_ASSIGN_OR_RETURN(outcome.list, files.Create(list, {}));
-  LISSOM_RETURN_IF_ERROR(OfferAll(*old, &outcome));
+  LISSOM_RETURN_IF_ERROR(
+      old.ok() ? OfferAll(*old, &outcome)
+               : AppendKept(*outcome.list, "unreadable directory"));
   progress.is_first_attempt = false;
   progress.finished = ~outcome.unfinished;
   if (!outcome.error.ok()) return outcome.error;
@@ -153,7 +155,16 @@ absl::Status HandOver::Attempt(const std::string& path, Progress& progress) {
   LISSOM_RETURN_IF_ERROR(outcome.list->Close());
   LISSOM_RETURN_IF_ERROR(is_empty ? RemoveIfPresent(files, list)
                                   : SyncParent(files, list));
-  LogOutcome(path, *old, outcome);
+  if (old.ok()) {
+    LogOutcome(path, *old, outcome);
+  } else {
+    parts_.options.log->Log(
+        LogLevel::kError,
+        absl::StrCat(path,
+                     " cannot be used, so the cluster lacks any eventual "
+                     "writes that only it has: ",
+                     old.status().message()));
+  }
   return RemoveIfPresent(files, path + kPendingSuffix);
 }
 
@@ -191,7 +202,7 @@ absl::Status HandOver::OfferAll(const OldDirectory& old, Outcome* outcome) {
 }
 
 // The first attempt should reach all partitions soon. So it has a short
-// timeout, and skips the rest of a partition if no call is answered.
+// timeout. Each skips the rest of a partition if no call is answered.
 absl::Status HandOver::Offer(const std::vector<cluster::Call>& calls,
                              Outcome* outcome) {
   using Answer = absl::StatusOr<cluster::Reply>;
@@ -205,7 +216,7 @@ absl::Status HandOver::Offer(const std::vector<cluster::Call>& calls,
       promise->set_value(std::move(answer));
     });
   }
-  bool skips = is_first && !calls.empty();
+  bool skips = !calls.empty();
   for (size_t i = 0; i < calls.size(); ++i) {
     const Answer answer = answers[i].get();
     if (absl::IsCancelled(answer.status())) return answer.status();

@@ -85,6 +85,7 @@ class HandOver {
   };
 
   absl::StatusOr<std::vector<std::string>> FindPending() const;
+  bool IsPending() const;
   void Run();
   // Returns OK when another attempt would achieve no more.
   absl::Status Attempt(const std::string& path, Progress& progress);

@@ -57,6 +57,8 @@ void ClockAgreement::Judge(const Moment& moment) {
     offset_ = checked_offset_ = own;
     is_guess_ = true;
   }
+  if (hears_others()) dissent_ = clocks.back();
+  if (dissent_.has_value()) clocks.push_back(*dissent_);
   const bool is_alone =
       moment.works_alone && moment.now - jumped_ >= kTimeToHearAll / 2;
   for (const Reading& clock : clocks) {
@@ -83,6 +85,7 @@ bool ClockAgreement::FollowOthers(const std::vector<Reading>& clocks) {
 void ClockAgreement::Confirm(absl::Duration own_offset) {
   checked_offset_ = std::max(own_offset, offset_.value_or(own_offset));
   is_guess_ = false;
+  dissent_.reset();
   doubt_.reset();
 }
 

@@ -92,6 +92,7 @@ class ClockAgreement {
   std::optional<absl::Duration> offset_;
   bool is_guess_ = false;
   std::optional<Doubt> doubt_;
+  std::optional<Reading> dissent_;  // It counts after its server has stopped.
   absl::Duration checked_offset_;
   std::optional<absl::Duration> last_own_offset_;
   absl::Duration jumped_ = -absl::InfiniteDuration();  // The wall clock, ahead.

@@ -74,6 +74,11 @@ SweepCoordinator::Output SweepCoordinator::Step(const View& view) {
     return output;
   }
   absl::Status status = Advance(view, &output);
+  if (status.ok() && has_left_out_ && phase_ == Phase::kPause &&
+      to_do_.empty()) {
+    status = absl::UnavailableError(
+        "the sweep has left out the partitions whose copies wait for room");
+  }
   if (!status.ok()) {
     phase_ = Phase::kIdle;
     output.result.emplace(std::move(status));
@@ -122,9 +127,8 @@ absl::Status SweepCoordinator::BeginBatch(const View& view, Output* output) {
     if (std::ranges::all_of(view.map.partitions[to_do_.front()].replicas(),
                             IsWhole)) {
       poll_.partitions.push_back(to_do_.front());
-    } else if (scope_ == Scope::kAll) {
-      return absl::UnavailableError(
-          "there is no sweep while copies of partitions wait for room");
+    } else {
+      has_left_out_ = true;
     }
     to_do_.pop_front();
   }

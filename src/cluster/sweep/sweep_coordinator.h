@@ -95,6 +95,7 @@ class SweepCoordinator {
   std::deque<PartitionNumber> to_do_;
   size_t batch_size_ = kMaxBatch;
   int failed_batches_ = 0;  // In a row.
+  bool has_left_out_ = false;
   uint64_t removed_ = 0;
   ServerNumber silent_ = 0;
 

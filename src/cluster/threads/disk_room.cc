@@ -40,7 +40,7 @@ absl::Status DiskRoom::Write(const WriteBatch& batch, bool sync) {
     const bool fits =
         batch.ByteSize() <= std::max(kSmallBytes, Measure().free_bytes / 8);
     if (fits) status = db_.Write(like_delete, batch);
-    failed_bytes_.store(fits ? 0 : batch.ByteSize());
+    if (!fits) failed_bytes_.store(batch.ByteSize());
     // Otherwise the database accepts no writes at all.
     if (status.ok() || !fits) NoteFull();
     return status;
@@ -75,6 +75,7 @@ bool DiskRoom::Check(absl::Duration now) {
   batch.Put(kTrialKey, "");
   if (!db_.Write({.timeout = absl::Milliseconds(250)}, batch).ok())
     return false;
+  failed_bytes_.store(0);
   is_full_.store(false);
   return true;
 }

@@ -29,7 +29,7 @@ class FailedCalls {
     if (!absl::IsUnavailable(result) && !absl::IsUnknown(result)) return;
     const absl::Duration now = clock_.Monotonic();
     MutexLock lock(mu_);
-    if (begin - last_ > kMaxGap) first_ = begin;
+    if (begin - last_ > kMaxGap) first_ = now;
     last_ = now;
     // The next call may take as long to fail, but a pause makes any call long.
     over_ = now + kMaxGap + std::min(now - begin, kAlarmAfter);

@@ -676,7 +676,8 @@ bool SimulatedCluster::MustBeRefused(const OldDirectory& old) const {
         const Server* const member = map_->Find(other);
         const SimulatedControl* const control = controls_[other - 1].get();
         return member != nullptr && member->state == Server::State::kMember &&
-               control != nullptr && control->is_ready() &&
+               !IsUnreachable(other) && control != nullptr &&
+               control->is_ready() &&
                control->controller()
                        .OwnHello()
                        .heartbeats.newest[old.server - 1] > old.heartbeat &&
