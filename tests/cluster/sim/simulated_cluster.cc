@@ -678,6 +678,7 @@ bool SimulatedCluster::MustBeRefused(const OldDirectory& old) const {
         return member != nullptr && member->state == Server::State::kMember &&
                !IsUnreachable(other) && control != nullptr &&
                control->is_ready() &&
+               control->controller().map()->servers.size() >= old.server &&
                control->controller()
                        .OwnHello()
                        .heartbeats.newest[old.server - 1] > old.heartbeat &&
