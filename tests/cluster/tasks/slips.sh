@@ -15,7 +15,7 @@ for n in 2 3; do
 done
 await prints 'no_link: server 3' ask 1 LISSOM STATUS TEXT
 for n in 2 3; do stop "$n"; done
-for n in 2 3; do await prints OK ask 1 LISSOM REPLACE "$n"; done
+for n in 2 3; do await ask 1 -e LISSOM REPLACE "$n"; done
 for n in 4 5 6; do
   start "$n" --join "$host:7101" --redirect
   await_ready "$n"
@@ -23,10 +23,10 @@ done
 settles 1
 
 stop 5 KILL
-await prints OK ask 1 LISSOM LEAVE 6
-await prints OK ask 1 LISSOM REPLACE 5
+await ask 1 -e LISSOM LEAVE 6
+await ask 1 -e LISSOM REPLACE 5
 await prints 'LISSOM WEIGHT 6 1' ask 1 LISSOM STATUS TEXT
-expect OK ask 1 LISSOM WEIGHT 6 1
+expect 'has the weight 1' ask 1 LISSOM WEIGHT 6 1
 settles 1
 
 leads_its_share() {  # leads_its_share N ASKED
