@@ -217,6 +217,7 @@ echo "the releases refuse the directory of a server at level 4, and change no en
 serve_with_0_4_0() {
   "$work/0.4.0/lissomd" --dir server2 --listen "$host:7102" 2>release.log &
   pid_of[2]=$!
+  await prints PONG redis-cli -p 7102 PING
 }
 serve_with_0_4_0
 await prints 1 redis-cli -p 7102 HSET otter lives sea
