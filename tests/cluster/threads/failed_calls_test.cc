@@ -41,6 +41,8 @@ TEST(FailedCalls, AreNotToldOfOffers) {
     return failed.LastingError();
   };
   EXPECT_EQ(fail(Call::Kind::kOffer), "");
+  EXPECT_EQ(fail(Call::Kind::kOffer), "");
+  EXPECT_EQ(fail(Call::Kind::kSet), "") << "one call may have met a pause";
   EXPECT_EQ(fail(Call::Kind::kSet), "silent");
 }
 
