@@ -39,11 +39,28 @@ struct ShownCluster {
   std::map<cluster::ServerNumber, ShownNode> nodes = {};
 };
 
+// A router that cannot reach a leader guesses a successor, which may know
+// nothing of that. So it shows itself for one such partition, and clients
+// include it in their scans: see ScanShare.
+std::vector<cluster::ServerNumber> LeadersToShow(const ServerFacts& server,
+                                                 const ShownCluster& shown) {
+  std::vector<cluster::ServerNumber> leaders = server.leaders();
+  if (shown.map == nullptr || shown.map->OwnsAPartition(shown.self))
+    return leaders;
+  for (cluster::PartitionNumber p = 0; p < leaders.size(); ++p) {
+    if (server.leader_of(p) != 0) continue;
+    leaders[p] = shown.self;
+    break;
+  }
+  return leaders;
+}
+
 // Returns nullopt, and writes the error, while the server has no cluster.
 std::optional<ShownCluster> ShowCluster(Invocation& call) {
   const ServerFacts& server = call.server;
   ShownCluster shown = {.map = server.map(), .self = server.self()};
-  const std::vector<cluster::ServerNumber> leaders = server.leaders();
+  const std::vector<cluster::ServerNumber> leaders =
+      LeadersToShow(server, shown);
   const std::vector<cluster::ServerNumber> down = server.down();
   if (shown.map != nullptr) {
     for (const cluster::Server& each : shown.map->servers) {
@@ -76,8 +93,19 @@ std::optional<ShownCluster> ShowCluster(Invocation& call) {
   return shown;
 }
 
+// For the commands from which a client learns the servers.
+std::optional<ShownCluster> ShowServers(Invocation& call) {
+  std::optional<ShownCluster> shown = ShowCluster(call);
+  if (!shown.has_value()) return std::nullopt;
+  call.session.shown_leaders.clear();
+  for (const auto& [number, node] : shown->nodes) {
+    if (!node.slots.empty()) call.session.shown_leaders.push_back(number);
+  }
+  return shown;
+}
+
 void RunClusterSlots(Invocation& call) {
-  const std::optional<ShownCluster> shown = ShowCluster(call);
+  const std::optional<ShownCluster> shown = ShowServers(call);
   if (!shown.has_value()) return;
   std::map<std::pair<uint32_t, uint32_t>, const ShownNode*> ranges;
   for (const auto& [number, node] : shown->nodes) {
@@ -126,14 +154,14 @@ void WriteShard(const ShownNode& node, resp::Writer& out) {
 }
 
 void RunClusterShards(Invocation& call) {
-  const std::optional<ShownCluster> shown = ShowCluster(call);
+  const std::optional<ShownCluster> shown = ShowServers(call);
   if (!shown.has_value()) return;
   call.reply.Array(shown->nodes.size());
   for (const auto& [number, node] : shown->nodes) WriteShard(node, call.reply);
 }
 
 void RunClusterNodes(Invocation& call) {
-  const std::optional<ShownCluster> shown = ShowCluster(call);
+  const std::optional<ShownCluster> shown = ShowServers(call);
   if (!shown.has_value()) return;
   std::string text;
   for (const auto& [number, node] : shown->nodes) {

@@ -68,7 +68,7 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
     walk_.model.database = call.session.database;
     if (server.redirect) {
       server.scan_share->Update(server);
-      LimitTo(*server.scan_share);
+      LimitTo(*server.scan_share, call);
     }
     call.answer.late = [self = shared_from_this(), clock = server.clock](
                            absl::Duration timeout, const TakeReply& take) {
@@ -83,7 +83,7 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
  protected:
   // With --redirect the clients ask every server, so a command may leave
   // partitions to the others.
-  virtual void LimitTo(const ScanShare&) {}
+  virtual void LimitTo(const ScanShare&, const Invocation&) {}
   virtual void Begin() { Walk(walk_); }
   virtual bool deletes() const { return false; }
   virtual absl::Status Take(std::vector<ListedKey>&) {
@@ -149,7 +149,7 @@ class ListCommand final : public WalkCommand {
         all_bytes_(server.listed_bytes) {
     const std::optional<cluster::HashSlot> slot = SlotOfPattern(pattern_);
     if (!slot.has_value()) return;
-    walk_.from.slot = *slot;
+    walk_.from.slot = first_slot_ = *slot;
     walk_.end_slot = uint32_t{*slot} + 1;
   }
   ~ListCommand() override { *all_bytes_ -= counted_bytes_; }
@@ -161,20 +161,31 @@ class ListCommand final : public WalkCommand {
     constexpr size_t kCountAfterUnknownHandle = 10'000;
     cursors_ = std::move(cursors);
     cluster::KeyPosition from = cursors_->PositionOf(cursor);
-    if (cursor != 0) share_ = cursors_->ShareOf(cursor);
+    cursor_ = cursor;
+    share_ = cursors_->ShareOf(cursor);
     const bool is_unknown =
-        from.key.empty() && cursor != from.slot && share_.value_or(0) == 0;
+        from.key.empty() && cursor != from.slot && share_ == nullptr;
     walk_.count = std::max(count, is_unknown ? kCountAfterUnknownHandle : 0);
     if (from.slot >= walk_.from.slot) walk_.from = std::move(from);
   }
 
  private:
-  // If the share may have shrunk during the scan, it goes on with all
-  // partitions.
-  void LimitTo(const ScanShare& share) override {
-    const bool is_same = share_.value_or(share.version()) == share.version();
-    share_ = is_same ? share.version() : 0;
-    if (is_same) walk_.covers = share.listed();
+  // If copies may have moved since a scan began, perhaps to a server that the
+  // client has scanned already, it begins again with all partitions.
+  void LimitTo(const ScanShare& share, const Invocation& call) override {
+    if (cursor_ == 0) {
+      walk_.covers = share.listed();
+      if (cursors_ == nullptr) return;
+      AddPartitionsOfUnknownOwners(call.server, call.sessions, call.session,
+                                   &walk_.covers);
+      share_ = std::make_shared<const ScanCursors::Share>(
+          ScanCursors::Share{share.version(), walk_.covers});
+    } else if (share_ != nullptr && share_->version == share.version()) {
+      walk_.covers = share_->covers;
+    } else if (ScanCursors::IsOfAShare(cursor_)) {
+      share_ = nullptr;
+      walk_.from = {.slot = first_slot_};
+    }
   }
 
   absl::Status Take(std::vector<ListedKey>& keys) override {
@@ -212,10 +223,9 @@ class ListCommand final : public WalkCommand {
   void End(KeyWalkResult& result, resp::Writer& out) override {
     if (cursors_ != nullptr) {
       out.Array(2);
-      out.String(absl::StrCat(
-          result.next.has_value()
-              ? cursors_->CursorOf(*result.next, share_.value_or(0))
-              : 0));
+      out.String(absl::StrCat(result.next.has_value()
+                                  ? cursors_->CursorOf(*result.next, share_)
+                                  : 0));
     }
     out.Array(count_);
     out.Raw(elements_);
@@ -225,7 +235,9 @@ class ListCommand final : public WalkCommand {
   commands::Glob glob_{pattern_};
   const std::optional<std::string> type_;
   std::shared_ptr<ScanCursors> cursors_;  // Null: it is KEYS.
-  std::optional<uint64_t> share_;  // As in ScanCursors. nullopt: none yet.
+  uint64_t cursor_ = 0;
+  cluster::HashSlot first_slot_ = 0;  // Of the keys that may match.
+  std::shared_ptr<const ScanCursors::Share> share_;  // Null: all partitions.
   std::string elements_;
   size_t count_ = 0;
   const std::shared_ptr<std::atomic<size_t>> all_bytes_;
@@ -234,7 +246,9 @@ class ListCommand final : public WalkCommand {
 
 class SizeCommand final : public WalkCommand {
   // The client adds the counts, so they must not overlap.
-  void LimitTo(const ScanShare& share) override { walk_.covers = share.led(); }
+  void LimitTo(const ScanShare& share, const Invocation&) override {
+    walk_.covers = share.led();
+  }
   absl::Status Take(std::vector<ListedKey>& keys) override {
     count_ += static_cast<int64_t>(keys.size());
     return absl::OkStatus();

@@ -1,21 +1,29 @@
 #include "src/server/context/scan_cursors.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "util/hash.h"
 #include "util/random.h"
 
 namespace lissom::server {
 
+size_t ScanCursors::Entry::bytes() const {
+  constexpr size_t kBytesOfEntry = 128;
+  return kBytesOfEntry + key.size() +
+         (share != nullptr ? share->covers.size() / 8 : 0);
+}
+
 // If two keys have one handle, the lower one is right for both. The seed is
 // secret, so that clients cannot choose such keys.
 uint64_t ScanCursors::CursorOf(const cluster::KeyPosition& position,
-                               uint64_t share) {
-  constexpr size_t kBytesOfEntry = 128;
+                               const std::shared_ptr<const Share>& share) {
   static const uint64_t kSeed = SystemSeed();
-  if (position.key.empty() && share == 0) return position.slot;
+  if (position.key.empty() && share == nullptr) return position.slot;
+  const uint64_t hash =
+      Hash64(position.key, kSeed + std::hash<const Share*>()(share.get()));
   const uint64_t handle =
-      std::max(Hash64(position.key, kSeed + share) >> 25, uint64_t{1});
+      2 * std::max(hash >> 26, uint64_t{1}) + (share != nullptr ? 1 : 0);
   const uint64_t cursor = handle * cluster::kHashSlotCount + position.slot;
   MutexLock lock(mu_);
   const auto known = keys_.find(cursor);
@@ -25,12 +33,12 @@ uint64_t ScanCursors::CursorOf(const cluster::KeyPosition& position,
                                                              : position.slot;
   }
   oldest_first_.push_back(cursor);
-  keys_.emplace(cursor, Entry{position.key, share});
-  bytes_ += kBytesOfEntry + position.key.size();
+  bytes_ +=
+      keys_.emplace(cursor, Entry{position.key, share}).first->second.bytes();
   while (bytes_ > kMaxBytes) {
     const auto oldest = keys_.extract(oldest_first_.front());
     oldest_first_.pop_front();
-    if (!oldest.empty()) bytes_ -= kBytesOfEntry + oldest.mapped().key.size();
+    if (!oldest.empty()) bytes_ -= oldest.mapped().bytes();
   }
   return cursor;
 }
@@ -44,10 +52,11 @@ cluster::KeyPosition ScanCursors::PositionOf(uint64_t cursor) const {
   return position;
 }
 
-uint64_t ScanCursors::ShareOf(uint64_t cursor) const {
+std::shared_ptr<const ScanCursors::Share> ScanCursors::ShareOf(
+    uint64_t cursor) const {
   MutexLock lock(mu_);
   const auto known = keys_.find(cursor);
-  return known == keys_.end() ? 0 : known->second.share;
+  return known == keys_.end() ? nullptr : known->second.share;
 }
 
 }  // namespace lissom::server

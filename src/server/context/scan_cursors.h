@@ -8,8 +8,8 @@
 // server. An unknown handle begins its hash slot again, so keys may be repeated
 // but none is missed.
 //
-// With --redirect a handle also stands for the ScanShare::version under which
-// the scan began, so it is needed even where a hash slot begins.
+// With --redirect a handle also stands for the partitions that the scan covers,
+// so it is needed even where a hash slot begins. Only such handles are odd.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_SRC_SERVER_CONTEXT_SCAN_CURSORS_H_
@@ -19,7 +19,9 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "src/cluster/wire/key_page.h"
@@ -31,17 +33,27 @@ class ScanCursors {
  public:
   static constexpr size_t kMaxBytes = size_t{8} << 20;
 
-  // Returns 0 only for the place before all keys. `share` is 0 if the scan
+  struct Share {
+    uint64_t version = 0;  // That of ScanShare when the scan began.
+    std::vector<bool> covers;
+  };
+
+  // Returns 0 only for the place before all keys. `share` is null if the scan
   // covers all partitions.
-  uint64_t CursorOf(const cluster::KeyPosition& position, uint64_t share = 0);
-  // These take any number. The share of an unknown handle is 0.
+  uint64_t CursorOf(const cluster::KeyPosition& position,
+                    const std::shared_ptr<const Share>& share = nullptr);
+  // These take any number. The share of an unknown handle is null.
   cluster::KeyPosition PositionOf(uint64_t cursor) const;
-  uint64_t ShareOf(uint64_t cursor) const;
+  std::shared_ptr<const Share> ShareOf(uint64_t cursor) const;
+  static bool IsOfAShare(uint64_t cursor) {
+    return cursor / cluster::kHashSlotCount % 2 == 1;
+  }
 
  private:
   struct Entry {
     std::string key;
-    uint64_t share = 0;
+    std::shared_ptr<const Share> share;
+    size_t bytes() const;
   };
 
   mutable Mutex mu_;

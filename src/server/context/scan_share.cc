@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <set>
+#include <string>
 
 #include "src/cluster/map/map.h"
 #include "src/server/context/client_address.h"
 #include "src/server/context/server_facts.h"
+#include "src/server/context/sessions.h"
 
 namespace lissom::server {
 namespace {
@@ -41,6 +44,7 @@ void ScanShare::Update(const ServerFacts& server) {
   std::vector<cluster::ServerNumber> leaders = server.leaders();
   leaders.resize(count);
   kept_until_.resize(count, -absl::InfiniteDuration());
+  first_owners_.resize(count);
   listed_.resize(count);
   led_.resize(count);
   const std::vector<cluster::ServerNumber> absent = server.absent();
@@ -58,11 +62,39 @@ void ScanShare::Update(const ServerFacts& server) {
     const bool leads = cluster::Contains(own, leaders[p]);
     const bool has_reason = leads || cluster::Contains(own, first) ||
                             cluster::Contains(absent, first);
-    if (has_reason && now >= remembers_from_) kept_until_[p] = now + kKeepTime;
-    const bool lists = has_reason || now < kept_until_[p];
-    if (listed_[p] && !lists) ++version_;
-    listed_[p] = lists;
+    const bool has_moved = first_owners_[p] != 0 && first_owners_[p] != first;
+    if (map->cluster != 0) first_owners_[p] = first;
+    if (has_moved) ++version_;
+    if (has_moved || (has_reason && now >= remembers_from_)) {
+      kept_until_[p] = now + kKeepTime;
+    }
+    listed_[p] = has_reason || now < kept_until_[p];
     led_[p] = leads;
+  }
+}
+
+void AddPartitionsOfUnknownOwners(const ServerFacts& server,
+                                  const Sessions& sessions,
+                                  const Session& client,
+                                  std::vector<bool>* covers) {
+  const std::shared_ptr<const cluster::Map> map = server.map();
+  if (map == nullptr) return;
+  const std::string host =
+      client.address.substr(0, client.address.rfind(':') + 1);
+  std::set<std::vector<cluster::ServerNumber>> lists;
+  for (const auto& [id, session] : sessions.all()) {
+    if (!session.shown_leaders.empty() && session.address.starts_with(host)) {
+      lists.insert(session.shown_leaders);
+    }
+  }
+  for (const std::vector<cluster::ServerNumber>& known : lists) {
+    for (size_t p = 0; p < covers->size(); ++p) {
+      const cluster::ServerNumber first = map->partitions[p].owners().front();
+      if (!cluster::Contains(known, first) &&
+          ClientAddressOf(server, *map, first).has_value()) {
+        (*covers)[p] = true;
+      }
+    }
   }
 }
 

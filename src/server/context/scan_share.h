@@ -7,8 +7,9 @@
 // - those whose first owner it finds absent. Its CLUSTER SLOTS omits that
 //   server, and the others may not know that.
 // - those that it leads, because clients do not know a server without leads.
-// - those that it had for one of these reasons within kKeepTime, because copies
-//   move, and clients learn late of a server that has joined or returned.
+// - those that it had for one of these reasons within kKeepTime, or whose first
+//   owner has changed in that time. The client may have scanned the new owner
+//   before, or may not know it yet.
 //
 // So shares overlap after a change, and otherwise they do not.
 //
@@ -20,10 +21,13 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "src/cluster/map/map.h"
 
 namespace lissom::server {
 
 struct ServerFacts;
+struct Session;
+class Sessions;
 
 class ScanShare {
  public:
@@ -36,17 +40,26 @@ class ScanShare {
   // By partition. They are empty while the server has no map.
   const std::vector<bool>& listed() const { return listed_; }
   const std::vector<bool>& led() const { return led_; }
-  // It changes when a partition leaves listed(), and is never 0.
+  // It changes when a partition gets another first owner.
   uint64_t version() const { return version_; }
 
  private:
   std::vector<absl::Duration> kept_until_;
+  std::vector<cluster::ServerNumber> first_owners_;
   std::vector<bool> listed_;
   std::vector<bool> led_;
   absl::Duration remembers_from_ = absl::InfiniteDuration();
   uint64_t version_ = 1;
   bool is_new_ = false;  // The cluster was created while this server ran.
 };
+
+// Adds the partitions whose first owner `client` may not know, however old its
+// list of servers is. Clients have pools of connections, so every list counts
+// that this server has sent on an open connection from the same host.
+void AddPartitionsOfUnknownOwners(const ServerFacts& server,
+                                  const Sessions& sessions,
+                                  const Session& client,
+                                  std::vector<bool>* covers);
 
 }  // namespace lissom::server
 

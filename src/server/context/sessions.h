@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "src/cluster/wire/message.h"
@@ -40,6 +41,8 @@ struct Session {
   bool any_replica = false;                          // READONLY.
   std::shared_ptr<CommandQueue> queue = nullptr;     // MULTI.
   std::shared_ptr<WatchedKey> watched = nullptr;     // WATCH.
+  // The servers with hash slots in the last CLUSTER SLOTS, SHARDS or NODES.
+  std::vector<cluster::ServerNumber> shown_leaders = {};
 };
 
 // Threads: thread-compatible.

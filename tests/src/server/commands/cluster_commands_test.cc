@@ -63,6 +63,20 @@ TEST(ClusterCommands, ShowEachHashSlotAtOneServerThatHasClients) {
   EXPECT_EQ(client.AskLine("CLUSTER KEYSLOT {foo}x"), ":12182\r\n");
 }
 
+TEST(ClusterCommands, ARouterShowsItselfIfItCannotReachALeader) {
+  ServerFacts facts = Facts(true);
+  auto map = std::make_shared<cluster::Map>(*facts.map());
+  map->servers.push_back({.number = 4, .address = "router:17101", .weight = 0});
+  facts.map = [map] { return map; };
+  facts.self = [] { return 4; };
+  facts.leaders = [] { return std::vector<cluster::ServerNumber>(64, 1); };
+  EXPECT_THAT(TestConnection(facts).AskLine("CLUSTER NODES"),
+              HasSubstr("myself,master - 0 0 4 connected\n"));
+  facts.leader_of = [](cluster::PartitionNumber p) { return p < 32 ? 1 : 0; };
+  EXPECT_THAT(TestConnection(facts).AskLine("CLUSTER NODES"),
+              HasSubstr("myself,master - 0 0 4 connected 8192-8447\n"));
+}
+
 TEST(ClusterCommands, NeedACluster) {
   EXPECT_THAT(TestConnection().AskLine("CLUSTER SLOTS"),
               StartsWith("-CLUSTERDOWN"));

@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "src/cluster/worker/worker.h"
+#include "src/server/commands/command_functions.h"
 #include "src/server/context/command_info.h"
 #include "src/server/context/scan_cursors.h"
 #include "tests/cluster/store/map_store.h"
@@ -187,6 +188,7 @@ class SharedKeys : public AllKeys {
     for (size_t p = 32; p < 64; ++p) {
       shown_.partitions[p] = cluster::PartitionMap::Of(1, {2, 1});
     }
+    shown_.cluster = 7;
     facts_.redirect = true;
     facts_.port = 7101;
     facts_.clock = clock_;
@@ -259,10 +261,51 @@ TEST_F(SharedKeys, ALostLeadIsListedForAWhileAndUntilTheScanEnds) {
   EXPECT_EQ(Ask("scan " + cursor), "0 a");
 }
 
-TEST_F(SharedKeys, AfterARestartAScanGoesOnWithAllPartitions) {
-  const std::string cursor = Lines("scan 0 count 1").at(0);
+TEST_F(SharedKeys, AfterARestartAScanBeginsAgainOnceWithAllPartitions) {
+  std::string cursor = Lines("scan 0 count 1").at(0);
   facts_.scan_cursors = std::make_shared<ScanCursors>();
+  EXPECT_EQ(Ask("scan " + cursor), "0 b a");
+  cursor = absl::StrCat(ScanCursors().CursorOf({8192, "forgotten"}));
   EXPECT_EQ(Ask("scan " + cursor), "0 a");
+}
+
+TEST_F(SharedKeys, ALongScanFindsKeysThatMoveBetweenOtherServers) {
+  const std::string cursor = Lines("scan 0 count 1").at(0);
+  shown_.servers.push_back({.number = 3, .address = "three:17103"});
+  shown_.partitions[shown_.PartitionOf(cluster::HashSlotOf("a"))] =
+      cluster::PartitionMap::Of(2, {3, 1});
+  EXPECT_EQ(Ask("scan 0"), "0 b a");
+  clock_->Advance(absl::Hours(1));
+  EXPECT_EQ(Ask("scan 0"), "0 b");
+  EXPECT_EQ(Ask("scan " + cursor), "0 b a");
+}
+
+TEST_F(SharedKeys, AClientWithAnOldListOfServersFindsAllKeys) {
+  Session& pooled = sessions_.Open("here:1", "", absl::ZeroDuration());
+  const auto ask_for_slots = [&] {
+    std::vector<std::string> words = {"cluster", "slots"};
+    Answer answer;
+    Invocation call = {*std::ranges::find(ClusterCommands(), "cluster|slots",
+                                          &CommandInfo::name),
+                       words,
+                       pooled,
+                       sessions_,
+                       facts_,
+                       resp::Writer(&answer.reply),
+                       answer};
+    call.info.run(call);
+  };
+  Lead(64);
+  ask_for_slots();
+  Lead(32);
+  clock_->Advance(absl::Hours(1));
+  session_.address = "elsewhere:2";
+  EXPECT_EQ(Ask("scan 0"), "0 b");
+  session_.address = "here:2";
+  const std::string cursor = Lines("scan 0 count 1").at(0);
+  ask_for_slots();
+  EXPECT_EQ(Ask("scan " + cursor), "0 a");
+  EXPECT_EQ(Ask("scan 0"), "0 b");
 }
 
 TEST_F(SharedKeys, TheKeysOfAServerWithoutClientsAreListed) {
