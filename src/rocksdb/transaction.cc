@@ -10,32 +10,6 @@
 #include "src/rocksdb/writes.h"
 #include "src/rocksdb/written.h"
 
-lissom::Transaction& rocksdb_transaction_t::Current() {
-  namespace c = lissom::rocksdb_c;
-  mark.Check();
-  batch.mark().Check();
-  database->CheckRefusal();
-  if (batch.version() != batch_version) {
-    c::Refuse("changes through rocksdb_transaction_get_writebatch_wi");
-  }
-  if (current != nullptr) return *current;
-  if (expires_at.has_value()) {
-    options.expiration = *expires_at - lissom::Clock::System()->Monotonic();
-  }
-  auto begun = database->db->BeginTransaction(options);
-  if (begun == nullptr) throw std::bad_alloc();
-  if (snapshot != nullptr) c::Check(begun->SetSnapshot(snapshot));
-  current = std::move(begun);
-  return *current;
-}
-
-void rocksdb_transaction_t::End() {
-  current.reset();
-  lasting_failure = absl::OkStatus();
-  batch.Clear();
-  batch_version = batch.version();
-}
-
 namespace lissom::rocksdb_c {
 namespace {
 
@@ -208,7 +182,7 @@ void TransactionCommit(rocksdb_transaction_t* handle) {
   const absl::Status status = handle->Current().CommitAndFree(options);
   if (absl::IsResourceExhausted(status) && HasFailedForGood(*handle->current)) {
     handle->lasting_failure = status;
-    RestoreChanges(*handle);
+    handle->current.reset();  // The next read restores it.
   }
   if (absl::IsDeadlineExceeded(status)) CheckNotExpired(*handle);
   Check(status);
@@ -351,3 +325,33 @@ rocksdb_iterator_t* TransactionCreateIteratorCf(
 }
 
 }  // namespace lissom::rocksdb_c
+
+lissom::Transaction& rocksdb_transaction_t::Current() {
+  namespace c = lissom::rocksdb_c;
+  mark.Check();
+  batch.mark().Check();
+  database->CheckRefusal();
+  if (batch.version() != batch_version) {
+    c::Refuse("changes through rocksdb_transaction_get_writebatch_wi");
+  }
+  if (current != nullptr) return *current;
+  if (!lasting_failure.ok()) {
+    c::RestoreChanges(*this);
+    return *current;
+  }
+  if (expires_at.has_value()) {
+    options.expiration = *expires_at - lissom::Clock::System()->Monotonic();
+  }
+  auto begun = database->db->BeginTransaction(options);
+  if (begun == nullptr) throw std::bad_alloc();
+  if (snapshot != nullptr) c::Check(begun->SetSnapshot(snapshot));
+  current = std::move(begun);
+  return *current;
+}
+
+void rocksdb_transaction_t::End() {
+  current.reset();
+  lasting_failure = absl::OkStatus();
+  batch.Clear();
+  batch_version = batch.version();
+}
