@@ -79,7 +79,7 @@ Excerpt::Excerpt(Key& whole, std::vector<Entry> taken, const Entry& marker)
       marker_(marker),
       bytes_(Encode()),
       key_({.value = bytes_, .expiry_ms = whole.expiry_ms(), .type = type_},
-           {.now_ms = whole.now_ms()}) {}
+           whole.context()) {}
 
 std::string Excerpt::Encode() const {
   std::string error;

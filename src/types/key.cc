@@ -1,4 +1,5 @@
 // The commands for keys of any type, and for expiry.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -79,7 +80,7 @@ void ExpireWith(int64_t unit_ms, uint64_t from_ms, Key& key, Arguments args,
   }
   if (!key.exists() || !conditions.AreMet(key.expiry_ms(), when))
     return out.Integer(0);
-  key.SetExpiry(when < 0 ? 0 : static_cast<uint64_t>(when));
+  key.SetExpiry(*time <= 0 ? 0 : static_cast<uint64_t>(when));
   out.Integer(1);
 }
 
@@ -108,8 +109,8 @@ void Persist(Key& key, Arguments /*args*/, Writer& out) {
 void WriteExpiry(uint64_t unit_ms, uint64_t from_ms, Key& key, Writer& out) {
   const std::optional<uint64_t> expiry_ms = key.expiry_ms();
   if (!expiry_ms.has_value()) return out.Integer(key.exists() ? -1 : -2);
-  out.Integer(
-      static_cast<int64_t>((*expiry_ms - from_ms + unit_ms / 2) / unit_ms));
+  const uint64_t left_ms = *expiry_ms - std::min(*expiry_ms, from_ms);
+  out.Integer(static_cast<int64_t>((left_ms + unit_ms / 2) / unit_ms));
 }
 
 void Ttl(Key& key, Arguments /*args*/, Writer& out) {

@@ -56,10 +56,13 @@ std::optional<absl::Status> UpdateCall::TakeValue() {
 }
 
 std::optional<absl::Status> UpdateCall::Compute() {
-  cluster::KeyState key({.value = result_->value,
-                         .expiry_ms = result_->expiry_ms,
-                         .type = result_->type},
-                        {.now_ms = result_->time_ms, .seed = task_.seed});
+  cluster::KeyState key(
+      {.value = result_->value,
+       .expiry_ms = result_->expiry_ms,
+       .type = result_->type},
+      {.now_ms = result_->time_ms,
+       .seed = task_.seed,
+       .unconfirmed = cluster::UnconfirmedTimes::Only(result_->expiry_ms)});
   absl::Status status = IsTooLate()
                             ? TooLateError()
                             : Guarded([&] { return task_.function(key); });

@@ -100,7 +100,8 @@ absl::StatusOr<Reply> ApplyRequest(const Call& call, KeyState& key,
   }
   StrongRecordView record = {.expiry_ms = key.expiry_ms(), .type = key.type()};
   if (key.exists()) record.value = key.bytes();
-  KeyState view(record, {.now_ms = key.now_ms(), .seed = key.NextSeed()});
+  KeyState view(record, key.context());
+  key.NextSeed();  // The view has taken this one.
   run_request({&request, 1}, view, {bytes, 1});
   return reply;
 }

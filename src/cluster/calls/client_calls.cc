@@ -44,15 +44,25 @@ void ClientCalls::AwaitTime(CallId id, Time begin) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
   constexpr absl::Duration kRetry = absl::Milliseconds(10);
-  const bool has_time = turn_.knows_time || turn_.latest_ms != 0;
+  const bool has_time = turn_.knows_time || turn_.doubt.has_value();
   if (!has_time && turn_.now + kRetry < it->second.deadline) {
     turn_.timers.At(turn_.now + kRetry,
                     [this, id, begin] { AwaitTime(id, begin); });
     return;
   }
-  const absl::Duration error = absl::Milliseconds(static_cast<int64_t>(
-                                   it->second.call.time_ms - turn_.latest_ms)) +
-                               (turn_.now - begin);
+  Call& call = it->second.call;
+  const uint64_t latest_ms =
+      turn_.doubt.has_value() ? turn_.doubt->latest_ms : turn_.wall_ms;
+  const absl::Duration error =
+      absl::Milliseconds(static_cast<int64_t>(call.time_ms - latest_ms)) +
+      (turn_.now - begin);
+  if (turn_.doubt.has_value() && -error > kMaxClockError) {
+    const auto more_ms =
+        static_cast<uint64_t>(absl::ToInt64Milliseconds(-error));
+    call.expiry_ms =
+        std::min<uint64_t>(call.expiry_ms.value_or(0) + more_ms, INT64_MAX);
+    return Forward(id);
+  }
   if (has_time && error <= kMaxClockError &&
       -error <= kMaxClockError + kTimeInQueues) {
     return Forward(id);
@@ -105,8 +115,11 @@ void ClientCalls::RunRead(Calls::iterator it, const StrongRecord& record) {
     const Call& call = it->second.call;
     large_keys->Note(call.database, call.key, key.size());
   }
+  const bool awaits_time =
+      turn_.AwaitsTime() &&
+      !(it->second.call.any_replica && turn_.doubt.has_value());
   if ((key.changed() && turn_.options.left_out != Rule::kE1) ||
-      (!turn_.knows_time && record.expiry_ms.has_value())) {
+      (awaits_time && record.expiry_ms.has_value())) {
     return Forward(it->first);
   }
   Finish(it, Apply(it->second.call, key, turn_.options.run_request));

@@ -51,9 +51,9 @@ ContextScope ScopeOf(const Call& call, uint64_t hash_seed) {
 }
 
 Reply ReplyToGet(const Call& call, const VersionedRecord& record,
-                 uint64_t hash_seed) {
+                 uint64_t hash_seed, const UnconfirmedTimes& unconfirmed) {
   const std::vector<const Version*> versions =
-      NewestFirst(record, call.time_ms);
+      NewestFirst(record, call.time_ms, unconfirmed);
   Reply reply;
   if (!call.all_versions) {
     // An expired version hides older siblings, as a tombstone does. They would

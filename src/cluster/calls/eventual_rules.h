@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/record/context.h"
+#include "src/cluster/record/key_state.h"
 #include "src/cluster/record/versions.h"
 #include "src/cluster/wire/message.h"
 
@@ -28,9 +29,9 @@ size_t CopiesOf(int wanted, size_t copies);
 ContextScope ScopeOf(const Call& call, uint64_t hash_seed);
 
 // Returns the reply to a kGet whose key has `record`. Versions expire by
-// Call::time_ms.
+// Call::time_ms, unless their expiry is unconfirmed.
 Reply ReplyToGet(const Call& call, const VersionedRecord& record,
-                 uint64_t hash_seed);
+                 uint64_t hash_seed, const UnconfirmedTimes& unconfirmed = {});
 
 }  // namespace lissom::cluster
 

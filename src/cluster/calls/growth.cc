@@ -52,8 +52,7 @@ absl::StatusOr<Reply> ApplyWithoutRoom(const Call& call, KeyState& key,
                                        ServerNumber full) {
   StrongRecordView before = {.expiry_ms = key.expiry_ms(), .type = key.type()};
   if (key.exists()) before.value = key.bytes();
-  KeyState after(before,
-                 {.now_ms = key.now_ms(), .seed = KeyState(key).NextSeed()});
+  KeyState after(before, key.context());
   // The second run has the same seed, and so the same result.
   const bool changes = Apply(call, after, run_request).ok() && after.changed();
   const bool keeps_value =

@@ -22,6 +22,7 @@
 #include "src/cluster/calls/peers.h"
 #include "src/cluster/calls/timers.h"
 #include "src/cluster/calls/worker_options.h"
+#include "src/cluster/record/time_in_doubt.h"
 #include "src/cluster/wire/body_size.h"
 #include "src/cluster/wire/message.h"
 #include "util/random.h"
@@ -132,8 +133,19 @@ class Turn {
   }
   // For commands that run now.
   KeyState::Context KeyContext() {
-    return {.now_ms = knows_time ? wall_ms : latest_ms,
-            .seed = key_seeds_.Next()};
+    return {.now_ms = now_ms(),
+            .seed = key_seeds_.Next(),
+            .unconfirmed = unconfirmed()};
+  }
+  uint64_t now_ms() const {
+    return doubt.has_value() ? doubt->now_ms : wall_ms;
+  }
+  UnconfirmedTimes unconfirmed() const {
+    return doubt.has_value() ? doubt->unconfirmed : UnconfirmedTimes();
+  }
+  // Rule E4: calls that need a majority and the time wait while this is true.
+  bool AwaitsTime() const {
+    return !knows_time && !(doubt.has_value() && doubt->works_alone);
   }
   CallId NextCall() { return {options.start, ++calls_}; }
 
@@ -179,9 +191,8 @@ class Turn {
   Peers peers;
   Time now;
   uint64_t wall_ms = 0;    // The wall clock, since 1970. It may jump.
-  bool knows_time = true;  // If not, wall_ms is 0.
-  uint64_t latest_ms =
-      0;  // It is certainly not later. 0: not even that is known.
+  bool knows_time = true;  // If not, wall_ms is the earliest possible time.
+  std::optional<TimeInDoubt> doubt;
   Time learned_time =
       -absl::InfiniteDuration();  // When knows_time became true.
   ServerSet slow;                 // They have said so; this server may be one.

@@ -4,6 +4,11 @@
 #include <span>
 
 namespace lissom::cluster {
+namespace {
+
+constexpr absl::Duration kTimeToHearAll = absl::Seconds(1);
+
+}  // namespace
 
 // A very late answer would agree with almost any clock.
 void ClockAgreement::Take(ServerNumber server, const HealthCheck& answer,
@@ -24,7 +29,6 @@ void ClockAgreement::Take(ServerNumber server, const HealthCheck& answer,
 
 void ClockAgreement::Judge(const Moment& moment) {
   constexpr absl::Duration kReadingLife = absl::Seconds(3);
-  constexpr absl::Duration kTimeToHearAll = absl::Seconds(1);
   const absl::Duration own = moment.own_offset;
   if (own - last_own_offset_.value_or(own) > kMaxClockError) {
     jumped_ = moment.now;
@@ -54,18 +58,42 @@ void ClockAgreement::Judge(const Moment& moment) {
     if (hears_others() && FollowMajority(clocks, clocks.size() / 2 + 1))
       return Confirm(own);
     if (!moment.works_alone) return;
-    offset_ = checked_offset_ = own;
+    offset_ = absl::InfiniteDuration();
     is_guess_ = true;
+    guessed_ = moment.now;
   }
+  // A guess follows a clock that is set back, but not into the known past.
+  const absl::Duration guess = std::max(own, min_offset_.value_or(own));
+  if (is_guess_ && *offset_ - guess > kMaxClockError)
+    offset_ = checked_offset_ = guess;
   if (hears_others()) dissent_ = clocks.back();
-  if (dissent_.has_value()) clocks.push_back(*dissent_);
-  const bool is_alone =
-      moment.works_alone && moment.now - jumped_ >= kTimeToHearAll / 2;
-  for (const Reading& clock : clocks) {
-    if (Agree(clock, *offset_)) continue;
-    if (!doubt_.has_value()) doubt_ = {*offset_, is_alone};
-    if (is_alone) doubt_->offset = std::max(doubt_->offset, clock.offset);
+  doubt_ = FindDoubt(moment, *offset_);
+}
+
+// After a start, a clock that is ahead looks like a long stop. Only the time
+// before the guess is unconfirmed then, so that new values expire in time.
+std::optional<ClockAgreement::Doubt> ClockAgreement::FindDoubt(
+    const Moment& moment, absl::Duration offset) const {
+  constexpr absl::Duration kTimeOfRestart = absl::Seconds(30);
+  Doubt doubt = {.shown = offset,
+                 .earliest = offset,
+                 .latest = offset,
+                 .awaits_answers = moment.now - jumped_ < kTimeToHearAll / 2,
+                 .works_alone = moment.works_alone};
+  if (moment.own_offset - offset > kMaxClockError)
+    doubt.latest = moment.own_offset;
+  if (dissent_.has_value() && !Agree(*dissent_, offset)) {
+    doubt.earliest = std::min(doubt.earliest, dissent_->offset);
+    doubt.latest = std::max(doubt.latest, dissent_->offset);
   }
+  if (is_guess_ && offset - min_offset_.value_or(offset) > kTimeOfRestart) {
+    if (doubt.earliest == doubt.latest)
+      doubt.unconfirmed_until = guessed_ + offset;
+    doubt.earliest = min_offset_.value_or(offset);
+  }
+  if (doubt.earliest == doubt.latest) return std::nullopt;
+  if (doubt.works_alone && !doubt.awaits_answers) doubt.shown = doubt.latest;
+  return doubt;
 }
 
 bool ClockAgreement::FollowOthers(const std::vector<Reading>& clocks) {

@@ -17,7 +17,8 @@
 //
 // When the wall clock jumps ahead, the machine may have slept, and then the
 // monotonic clock is the wrong one. So the time is in doubt until another
-// server has confirmed it. A guess is in doubt when any clock differs from it.
+// server has confirmed it. A guess is in doubt when any clock differs from it,
+// and when it is far beyond the time at which the server last ran.
 //
 // Thread-compatible. The caller supplies the time.
 #ifndef LISSOM_SRC_CLUSTER_CONTROL_CLOCK_AGREEMENT_H_
@@ -43,6 +44,8 @@ class ClockAgreement {
     bool works_alone = false;   // Its own copies are a majority.
   };
 
+  // The offset cannot be lower: the server has seen this time before its start.
+  void SetMinOffset(absl::Duration offset) { min_offset_ = offset; }
   // `answer` has arrived at `now`.
   void Take(ServerNumber server, const HealthCheck& answer, absl::Duration now);
   // Call it after Take, and several times a second.
@@ -60,11 +63,15 @@ class ClockAgreement {
   bool is_guess() const { return is_guess_; }
   // A Moment::own_offset that is well beyond this one puts the time in doubt.
   absl::Duration checked_offset() const { return checked_offset_; }
-  // The offset by which to go while the time is in doubt. If `is_latest`, no
-  // help is to be expected, and it is the latest one that may be right.
+  // See TimeInDoubt. The first three are offsets.
   struct Doubt {
-    absl::Duration offset;
-    bool is_latest = false;
+    absl::Duration shown;
+    absl::Duration earliest;
+    absl::Duration latest;
+    // Since 1970. Later times count as passed when `latest` says so.
+    absl::Duration unconfirmed_until = absl::InfiniteDuration();
+    bool awaits_answers = false;  // They may end the doubt at any moment.
+    bool works_alone = false;
   };
   const std::optional<Doubt>& doubt() const { return doubt_; }
   bool hears_others() const { return !readings_.empty(); }
@@ -87,10 +94,14 @@ class ClockAgreement {
   // False: no other server helps with a time that is unknown or in doubt.
   bool FollowOthers(const std::vector<Reading>& clocks);
   void Confirm(absl::Duration own_offset);
+  std::optional<Doubt> FindDoubt(const Moment& moment,
+                                 absl::Duration offset) const;
 
   std::map<ServerNumber, Reading> readings_;  // The last one, if it is recent.
   std::optional<absl::Duration> offset_;
   bool is_guess_ = false;
+  absl::Duration guessed_;  // When it became one.
+  std::optional<absl::Duration> min_offset_;
   std::optional<Doubt> doubt_;
   std::optional<Reading> dissent_;  // It counts after its server has stopped.
   absl::Duration checked_offset_;

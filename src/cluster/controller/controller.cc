@@ -9,6 +9,7 @@
 #include "src/cluster/control/disk_reports.h"
 #include "src/cluster/controller/node_place.h"
 #include "src/cluster/map/map_bytes.h"
+#include "src/cluster/store/last_time.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -102,6 +103,7 @@ absl::Status Controller::OpenAt(const Membership::Options& membership,
 
 absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
   transport_ = &transport;
+  if (const auto ms = ReadLastTime(db_)) health_.SetLastTime(*ms);
   numbers_ = &numbers;
   if (map() != nullptr) SetLinks();
   return StartWorkersWhenMet();
@@ -367,6 +369,7 @@ absl::Status Controller::StoreAndSend(
   heartbeat_write_ = Timed([&] {
     WriteBatch batch;
     batch.Put(Standing::kHeartbeatsKey, heartbeat.stored);
+    if (const auto ms = health_.clock()->EarliestMs()) PutLastTime(*ms, batch);
     return room_.Write(batch, /*sync=*/true);
   });
   vitals_.NoteWrite(heartbeat_write_);

@@ -181,15 +181,9 @@ void VersionCalls::Read(CallId id) {
 void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
   VersionCall& pending = calls_.at(id);
   const VersionedRecord record = answers.MergeAll();
-  if (!turn_.knows_time && turn_.latest_ms != 0 &&
-      NewestFirst(record, pending.call.time_ms).size() <
-          record.versions.size()) {
-    return End(id, ClientAnswer{absl::UnavailableError(
-                       "the value may have expired, but the server has not "
-                       "compared its clock with the others")});
-  }
   if (record.versions.size() > 1) ++turn_.output->conflicts;
-  pending.reply = ReplyToGet(pending.call, record, turn_.options.hash_seed);
+  pending.reply = ReplyToGet(pending.call, record, turn_.options.hash_seed,
+                             turn_.unconfirmed());
   NoteFallbacks(&pending, answers, ReadQuorum(pending));
   std::vector<ServerNumber> behind;  // Owners that lack a part of `record`.
   for (const CopyAnswers::Answer& answer : answers.all()) {

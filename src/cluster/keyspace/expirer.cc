@@ -41,7 +41,7 @@ Time Expirer::NextTimer() const {
   if (!unsearched_.empty()) return rests_until_;
   const uint64_t next_ms = store_.expiries().next_ms();
   if (next_ms == ExpirySchedule::kNever) return absl::InfiniteDuration();
-  if (!turn_.knows_time) return turn_.now + absl::Seconds(1);
+  if (turn_.AwaitsTime()) return turn_.now + absl::Seconds(1);
   const uint64_t wait_ms =
       std::min(next_ms - std::min(next_ms, turn_.wall_ms), kHorizonMs);
   return std::max(rests_until_, turn_.now + absl::Milliseconds(wait_ms));

@@ -56,7 +56,8 @@ struct NameOfOwner {
 };
 using NamesOfKey = std::span<const NameOfOwner>;
 
-std::optional<ListedKey> JudgeVersions(NamesOfKey names, uint64_t now_ms) {
+std::optional<ListedKey> JudgeVersions(NamesOfKey names, uint64_t now_ms,
+                                       const UnconfirmedTimes& unconfirmed) {
   VersionedRecord merged;
   for (const NameOfOwner& name : names) {
     if (name.versions != nullptr) Merge(&merged, *name.versions);
@@ -64,7 +65,8 @@ std::optional<ListedKey> JudgeVersions(NamesOfKey names, uint64_t now_ms) {
   Call read;
   read.time_ms = now_ms;
   const bool exists =
-      now_ms != 0 ? ReplyToGet(read, merged, /*hash_seed=*/0).value.has_value()
+      now_ms != 0 ? ReplyToGet(read, merged, /*hash_seed=*/0, unconfirmed)
+                        .value.has_value()
                   : std::any_of(merged.versions.begin(), merged.versions.end(),
                                 [](const Version& each) {
                                   return each.value.has_value();
@@ -90,12 +92,15 @@ bool IsStampOfMajority(const Stamp& stamp, NamesOfKey names,
 
 // A key whose record is damaged counts as present, unless others know better.
 std::optional<ListedKey> JudgeStrong(NamesOfKey names, uint64_t now_ms,
+                                     const UnconfirmedTimes& unconfirmed,
                                      const PartitionMap& partition,
                                      const ServerSet& answered) {
-  const auto is_present = [now_ms](const NameOfOwner& name) {
+  const auto is_present = [&](const NameOfOwner& name) {
     const StrongRecord& record = *name.strong;
     return record.stamp.count == kCountOfDamagedName ||
-           (record.value.has_value() && !HasExpired(record.expiry_ms, now_ms));
+           (record.value.has_value() &&
+            (!HasExpired(record.expiry_ms, now_ms) ||
+             unconfirmed.Contain(record.expiry_ms)));
   };
   const auto listed = [](const NameOfOwner& name, bool is_unsure) {
     return ListedKey{.key = std::string(name.key),
@@ -182,7 +187,8 @@ void NameLists::Add(ServerNumber from, const Listed& listed) {
   lists_.emplace_back(from, listed);
 }
 
-KeyPage NameLists::MakePage(uint64_t now_ms) const {
+KeyPage NameLists::MakePage(uint64_t now_ms,
+                            const UnconfirmedTimes& unconfirmed) const {
   KeyPage page;
   std::optional<std::string> next;
   std::vector<NameOfOwner> names;
@@ -217,8 +223,9 @@ KeyPage NameLists::MakePage(uint64_t now_ms) const {
     }
     const NamesOfKey of_key = NamesOfKey(names).subspan(first, count);
     std::optional<ListedKey> key =
-        is_strong ? JudgeStrong(of_key, now_ms, *partition_, answered_)
-                  : JudgeVersions(of_key, now_ms);
+        is_strong
+            ? JudgeStrong(of_key, now_ms, unconfirmed, *partition_, answered_)
+            : JudgeVersions(of_key, now_ms, unconfirmed);
     if (key.has_value()) page.keys.push_back(*std::move(key));
     ++page.records;
     first += count;

@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "src/cluster/map/map.h"
+#include "src/cluster/record/key_state.h"
 #include "src/cluster/store/store.h"
 #include "src/cluster/wire/key_page.h"
 #include "src/cluster/wire/message.h"
@@ -45,7 +46,8 @@ class NameLists {
 
   // Returns the keys that exist at `now_ms`. With 0 it also returns those that
   // have an expired value, or a value behind a newer tombstone.
-  KeyPage MakePage(uint64_t now_ms) const;
+  KeyPage MakePage(uint64_t now_ms,
+                   const UnconfirmedTimes& unconfirmed = {}) const;
 
  private:
   const PartitionMap* partition_;

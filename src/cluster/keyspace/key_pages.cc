@@ -57,9 +57,11 @@ bool KeyPages::TakeLists(CallId id, const NameLists& lists, bool may_wait) {
     });
     return false;
   };
-  if (!turn_.knows_time && !pending.has_all_values) return look_again();  // E4.
+  if (turn_.AwaitsTime() && !pending.has_all_values)
+    return look_again();  // E4.
   KeyPage page = lists.MakePage(
-      pending.has_all_values ? 0 : std::max(turn_.wall_ms, uint64_t{1}));
+      pending.has_all_values ? 0 : std::max(turn_.now_ms(), uint64_t{1}),
+      turn_.unconfirmed());
   const auto may_answer = [&](ServerNumber owner) {
     return !lists.HasAnswerOf(owner) &&
            !turn_.IsSilent(owner, pending.partition);

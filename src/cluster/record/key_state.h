@@ -35,19 +35,35 @@ inline bool HasExpired(const std::optional<uint64_t>& expiry_ms,
   return expiry_ms.has_value() && *expiry_ms < now_ms;
 }
 
+// The times that have passed only if a clock is right which no majority has
+// confirmed. Values with such an expiry stay.
+struct UnconfirmedTimes {
+  uint64_t from_ms = 0;
+  uint64_t until_ms = 0;
+
+  static UnconfirmedTimes Only(std::optional<uint64_t> ms) {
+    return ms.has_value() ? UnconfirmedTimes{*ms, *ms + 1} : UnconfirmedTimes();
+  }
+  bool Contain(const std::optional<uint64_t>& ms) const {
+    return ms.has_value() && from_ms <= *ms && *ms < until_ms;
+  }
+};
+
 class KeyState {
  public:
   // What commands know of the world.
   struct Context {
     uint64_t now_ms = 0;  // Since 1970.
     uint64_t seed = 0;    // For commands that choose at random.
+    UnconfirmedTimes unconfirmed = {};
   };
 
   // The value of `record` outlives this object.
   KeyState(const StrongRecordView& record, const Context& context)
       : context_(context) {
     if (!record.value.has_value()) return;
-    changed_ = has_expired_ = HasExpired(record.expiry_ms, context.now_ms);
+    changed_ = HasExpired(record.expiry_ms, context.now_ms) &&
+               !context.unconfirmed.Contain(record.expiry_ms);
     if (changed_) return;
     exists_ = true;
     type_ = record.type;
@@ -60,6 +76,7 @@ class KeyState {
     return key;
   }
 
+  const Context& context() const { return context_; }
   uint64_t now_ms() const { return context_.now_ms; }
   // Returns another seed for a random generator each time.
   uint64_t NextSeed() { return context_.seed++; }
@@ -84,8 +101,8 @@ class KeyState {
   }
   // An expiry that is not after now deletes the key. Requires: it exists.
   void SetExpiry(std::optional<uint64_t> expiry_ms) {
-    if (expiry_ms.has_value() && *expiry_ms <= now_ms()) {
-      has_expired_ = true;
+    if (expiry_ms.has_value() && *expiry_ms <= now_ms() &&
+        !context_.unconfirmed.Contain(expiry_ms)) {
       return Delete();
     }
     expiry_ms_ = expiry_ms;
@@ -107,7 +124,6 @@ class KeyState {
   }
 
   bool changed() const { return changed_; }
-  bool has_expired() const { return has_expired_; }  // Some value has.
   bool needs_value() const { return needs_value_; }
   // The size of the value, without a look at it.
   size_t size() const { return owns_ ? owned_.size() : borrowed_.size(); }
@@ -134,7 +150,6 @@ class KeyState {
   bool exists_ = false;
   bool owns_ = false;  // The value is owned_, not borrowed_.
   bool changed_ = false;
-  bool has_expired_ = false;
   bool is_unknown_ = false;
   bool needs_value_ = false;
   ValueType type_ = ValueType::kString;

@@ -65,10 +65,12 @@ const Version* VersionedRecord::Find(const EventId& event) const {
 }
 
 std::vector<const Version*> NewestFirst(const VersionedRecord& record,
-                                        uint64_t now_ms) {
+                                        uint64_t now_ms,
+                                        const UnconfirmedTimes& unconfirmed) {
   std::vector<const Version*> versions;
   for (const Version& version : record.versions) {
-    if (version.expiry_ms.value_or(now_ms + 1) > now_ms) {
+    if (version.expiry_ms.value_or(now_ms + 1) > now_ms ||
+        unconfirmed.Contain(version.expiry_ms)) {
       versions.push_back(&version);
     }
   }

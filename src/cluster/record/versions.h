@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "src/cluster/record/key_state.h"
 #include "src/cluster/record/vector_clock.h"
 
 namespace lissom::cluster {
@@ -53,8 +54,9 @@ struct VersionedRecord {
 
 // Returns the versions that have not expired at `now_ms`, including tombstones,
 // sorted by time, newest first. The results point into `record`.
-std::vector<const Version*> NewestFirst(const VersionedRecord& record,
-                                        uint64_t now_ms);
+std::vector<const Version*> NewestFirst(
+    const VersionedRecord& record, uint64_t now_ms,
+    const UnconfirmedTimes& unconfirmed = {});
 
 // Merges `other` into `into`. The order in which servers merge their records
 // does not matter, nor how often: they all end up with the same one.

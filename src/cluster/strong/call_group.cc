@@ -144,7 +144,6 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
   }
   waiting->splice(waiting->begin(), fetches);
   has_changed_ = key.changed();
-  has_expired_ = key.has_expired();
   leaves_value_ = key.exists();
   result_ = has_changed_ ? std::move(key).ToRecord() : StrongRecord();
 }

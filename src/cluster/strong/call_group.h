@@ -61,7 +61,6 @@ class CallGroup {
   // or the value has expired.
   bool has_changed() const { return has_changed_; }
   const StrongRecord& result() const { return result_; }  // If has_changed().
-  bool has_expired() const { return has_expired_; }
   bool leaves_value() const { return leaves_value_; }
   const Hash128Value& contents() const { return contents_; }  // For a kFetch.
 
@@ -81,7 +80,6 @@ class CallGroup {
   bool needs_value_ = false;  // RunBlind has failed.
   bool is_blind_ = false;
   bool has_changed_ = false;
-  bool has_expired_ = false;
   bool leaves_value_ = false;
   StrongRecord result_;
   Hash128Value contents_;

@@ -372,9 +372,7 @@ void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
     key.waiting.MoveNextGroup(&group.calls());
   }
   if (!group.RunBlind(turn_, &key.waiting.calls())) Run(key, highest);
-  if (!turn_.knows_time &&  // Rule E4.
-      (turn_.latest_ms == 0 ? NeedsTime(group, highest)
-                            : group.has_expired())) {
+  if (turn_.AwaitsTime() && NeedsTime(group, highest)) {  // Rule E4.
     for (const LeaderCall& call : group.calls())
       Answer(call, Refused{highest_});
     return Continue(it);

@@ -22,8 +22,7 @@
 // Rule E2: a value expires by this server's clock, and only by a write. So no
 // leader whose clock is behind can bring it back. Rule E4: until the server
 // knows the time, it refuses the calls that depend on it, and they come again.
-// If it knows the latest time that may be right, it goes by that, and refuses
-// only to let a value expire.
+// A server that is a majority by itself goes by its TimeInDoubt instead.
 //
 // Invariant: while it has a ballot, a key with a write in flight takes no other
 //   call. So a copy with a stamp of this ballot comes from a finished write,

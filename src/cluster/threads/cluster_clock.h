@@ -5,7 +5,7 @@
 // time. Each reading checks that, so not even the first one after a jump is
 // wrong.
 //
-// Threads: thread-safe. No function blocks.
+// Threads: thread-safe. Only a time in doubt needs a lock.
 #ifndef LISSOM_SRC_CLUSTER_THREADS_CLUSTER_CLOCK_H_
 #define LISSOM_SRC_CLUSTER_THREADS_CLUSTER_CLOCK_H_
 
@@ -19,7 +19,9 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "src/cluster/control/clock_agreement.h"
+#include "src/cluster/record/time_in_doubt.h"
 #include "src/cluster/wire/health_check.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 
@@ -44,20 +46,37 @@ class ClusterClock final : public Clock {
     }
     return std::max<int64_t>(0, absl::ToUnixMillis(now));
   }
-  // Instead of that: the latest time that may be right, if the server must do
-  // without a better one. Otherwise 0.
-  uint64_t LatestMs() {
-    return has_latest_.load() ? std::max<int64_t>(0, absl::ToUnixMillis(Now()))
-                              : 0;
+  // Instead of that, if no better time is to be expected soon.
+  std::optional<TimeInDoubt> Doubt() {
+    if (!has_doubt_.load()) return std::nullopt;
+    const absl::Duration now = Monotonic();
+    const auto ms = [](absl::Duration time) {
+      return static_cast<uint64_t>(
+          std::max<int64_t>(1, absl::ToInt64Milliseconds(time)));
+    };
+    MutexLock lock(mu_);
+    return TimeInDoubt{.now_ms = ms(now + doubt_.shown),
+                       .latest_ms = ms(now + doubt_.latest),
+                       .unconfirmed = {ms(now + doubt_.earliest),
+                                       ms(doubt_.unconfirmed_until)},
+                       .works_alone = doubt_.works_alone};
+  }
+  // A time that has certainly passed. nullopt: none is known.
+  std::optional<uint64_t> EarliestMs() {
+    const std::optional<TimeInDoubt> doubt = Doubt();
+    return doubt.has_value() ? doubt->unconfirmed.from_ms : KnownMs();
   }
 
   // The server compares no clocks, and believes its own.
-  void TrustOwn() { offset_ms_.store(kOwn); }
+  void TrustOwn() {
+    offset_ms_.store(kOwn);
+    has_doubt_.store(false);
+  }
   // The order of the stores keeps KnownMs from returning a guess.
   void Follow(const ClockAgreement& agreement) {
     const std::optional<ClockAgreement::Doubt>& doubt = agreement.doubt();
-    const bool has_latest = doubt.has_value() && doubt->is_latest;
-    if (!has_latest) has_latest_.store(false);
+    const bool has_doubt = doubt.has_value() && !doubt->awaits_answers;
+    if (!has_doubt) has_doubt_.store(false);
     if (const std::optional<absl::Duration> offset = agreement.offset()) {
       offset_ms_.store(absl::ToInt64Milliseconds(*offset));
       max_own_offset_ms_.store(absl::ToInt64Milliseconds(
@@ -65,10 +84,12 @@ class ClusterClock final : public Clock {
       return;
     }
     max_own_offset_ms_.store(kUnknown);
-    offset_ms_.store(doubt.has_value()
-                         ? absl::ToInt64Milliseconds(doubt->offset)
-                         : kUnknown);
-    has_latest_.store(has_latest);
+    offset_ms_.store(doubt.has_value() ? absl::ToInt64Milliseconds(doubt->shown)
+                                       : kUnknown);
+    if (!has_doubt) return;
+    MutexLock lock(mu_);
+    doubt_ = *doubt;
+    has_doubt_.store(true);
   }
 
  private:
@@ -86,7 +107,9 @@ class ClusterClock final : public Clock {
   const std::shared_ptr<Clock> own_;
   std::atomic<int64_t> offset_ms_{kUnknown};
   std::atomic<int64_t> max_own_offset_ms_{kUnknown};
-  std::atomic<bool> has_latest_{false};
+  std::atomic<bool> has_doubt_{false};
+  Mutex mu_;
+  ClockAgreement::Doubt doubt_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace lissom::cluster

@@ -18,6 +18,11 @@ bool IsNews(const ServerHealth& a, const ServerHealth& b) {
 
 }  // namespace
 
+void HealthChecks::SetLastTime(uint64_t ms) {
+  MutexLock lock(mu_);
+  agreement_.SetMinOffset(absl::Milliseconds(ms) - own_clock_->Monotonic());
+}
+
 void HealthChecks::Adopt(std::shared_ptr<const Map> map, ServerNumber self) {
   MutexLock lock(mu_);
   map_ = std::move(map);

@@ -50,6 +50,8 @@ class HealthChecks {
         left_out_(left_out),
         clock_(std::make_shared<ClusterClock>(own_clock)) {}
 
+  // ClusterClock::EarliestMs has had this value before the start.
+  void SetLastTime(uint64_t ms);
   // The server acts under this map. Nothing is checked before the first call.
   void Adopt(std::shared_ptr<const Map> map, ServerNumber self);
   void SetLinked(ServerNumber server, bool linked);
@@ -98,7 +100,7 @@ class HealthChecks {
   std::atomic<Slowness> slowness_{Slowness::kNone};
   std::atomic<bool> is_any_slow_{false};
 
-  mutable Mutex mu_;  // No other lock is taken under it.
+  mutable Mutex mu_;  // Only that of the clock is taken under it.
   std::shared_ptr<const Map> map_ ABSL_GUARDED_BY(mu_);
   ServerNumber self_ ABSL_GUARDED_BY(mu_) = 0;
   size_t servers_ ABSL_GUARDED_BY(mu_) =

@@ -327,7 +327,7 @@ absl::Status WorkerThread::RunWorker() {
       worker.SetWallClock(WallClockMs());
     } else {
       worker.SetWallClock(parts_.health->clock()->KnownMs(),
-                          parts_.health->clock()->LatestMs());
+                          parts_.health->clock()->Doubt());
       worker.SetSlowServers(parts_.health->SlowServers());
     }
     RunUntilCommit(turn,

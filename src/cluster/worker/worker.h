@@ -102,12 +102,14 @@ class Worker {
   void TakeMessages(Time now, std::span<const Event> messages, Output* output);
 
   // Sets the time since 1970 by which keys expire, for the following steps.
-  // nullopt: it is not known. See ClusterClock::LatestMs for that case.
-  void SetWallClock(std::optional<uint64_t> ms, uint64_t latest_ms = 0) {
-    turn_.latest_ms = ms.value_or(latest_ms);
+  // nullopt: it is not known, and `doubt` may say what is.
+  void SetWallClock(std::optional<uint64_t> ms,
+                    const std::optional<TimeInDoubt>& doubt = std::nullopt) {
+    turn_.doubt = ms.has_value() ? std::nullopt : doubt;
     if (!turn_.knows_time) turn_.learned_time = absl::InfiniteDuration();
     turn_.knows_time = ms.has_value();
-    turn_.wall_ms = ms.value_or(0);
+    turn_.wall_ms =
+        ms.value_or(turn_.AwaitsTime() ? 0 : turn_.unconfirmed().from_ms);
   }
   // These servers are too slow to lead, for the following steps.
   void SetSlowServers(ServerSet slow) { turn_.slow = std::move(slow); }

@@ -1,5 +1,6 @@
 #include "src/member/api/key_operations.h"
 
+#include <algorithm>
 #include <initializer_list>
 #include <utility>
 
@@ -153,8 +154,8 @@ absl::Status ApplyUpdate(const Cluster::UpdateFunction& function,
   Cluster::Entry entry;
   if (key.exists()) entry.value.emplace(key.bytes());
   if (const std::optional<uint64_t> expiry_ms = key.expiry_ms()) {
-    entry.time_to_live =
-        absl::Milliseconds(static_cast<int64_t>(*expiry_ms - key.now_ms()));
+    entry.time_to_live = absl::Milliseconds(
+        static_cast<int64_t>(*expiry_ms - std::min(*expiry_ms, key.now_ms())));
   }
   const absl::Duration time_before = entry.time_to_live;
   LISSOM_RETURN_IF_ERROR(function(entry));

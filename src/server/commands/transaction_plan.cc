@@ -196,7 +196,7 @@ absl::Status TransactionPlan::RunStep(Step& step, commands::Key* key,
   }
   if (step.command == nullptr) {
     step.value = commands::Key(*key).ToRecord();
-    step.now_ms = key->now_ms();
+    step.context = key->context();
     return absl::OkStatus();
   }
   step.reply.clear();
@@ -287,8 +287,7 @@ void TransactionPlan::WriteFromValues(const Entry& entry, resp::Writer& out) {
   for (size_t i = 0; i < entry.steps; ++i) {
     const Step& step = steps_[entry.first_step + i];
     pointers.push_back(
-        &keys.emplace_back(cluster::ViewOf(step.value),
-                           commands::Key::Context{.now_ms = step.now_ms}));
+        &keys.emplace_back(cluster::ViewOf(step.value), step.context));
   }
   const std::vector<std::string_view> args(entry.arguments.begin(),
                                            entry.arguments.end());

@@ -85,7 +85,7 @@ class TransactionPlan final : public KeyCalls {
     std::unique_ptr<ScriptCall> script = nullptr;
     // With neither a command nor a script, the step copies the value.
     cluster::StrongRecord value = {};
-    uint64_t now_ms = 0;
+    commands::Key::Context context = {};
     std::string reply = {};
 
     size_t ResultBytes() const {

@@ -520,7 +520,7 @@ void SimulatedServer::BeginTurn(size_t index) {
     worker.worker->SetWallClock(wall_ms());
   } else {
     worker.worker->SetWallClock(health_->clock()->KnownMs(),
-                                health_->clock()->LatestMs());
+                                health_->clock()->Doubt());
     worker.worker->SetSlowServers(health_->SlowServers());
     worker.worker->SetFullServers(room_->FullServers(options_.number));
     stopwatches_[index]->Start();

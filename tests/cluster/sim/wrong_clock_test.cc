@@ -46,13 +46,24 @@ class Scene {
     const absl::Time now = HealthOf(number).clock()->Now();
     set.time_ms = static_cast<uint64_t>(absl::ToUnixMillis(now));
     set.expiry_ms = static_cast<uint64_t>(absl::ToUnixMillis(now + life));
+    set.level = level;
     return cluster.CallAndWait(number, set).status();
   }
   void SetAll(ServerNumber number, absl::Duration life) {
     for (int key = 0; key < kKeys; ++key) ASSERT_OK(Set(number, key, life));
   }
-  absl::StatusOr<Reply> Get(ServerNumber number, int key) {
-    return cluster.CallAndWait(number, {.key = absl::StrCat(key), .value = ""});
+  absl::StatusOr<Reply> Get(ServerNumber number, int key,
+                            Database database = Database::kStrong) {
+    Call get = {.key = absl::StrCat(key), .value = "", .database = database};
+    get.time_ms = static_cast<uint64_t>(
+        absl::ToUnixMillis(HealthOf(number).clock()->Now()));
+    get.level = level;
+    return cluster.CallAndWait(number, get);
+  }
+  bool Has(ServerNumber number, int key, Database database) {
+    const absl::StatusOr<Reply> reply = Get(number, key, database);
+    EXPECT_OK(reply);
+    return reply.ok() && reply->value.has_value();
   }
   int Count(ServerNumber number) {
     int count = 0;
@@ -70,6 +81,7 @@ class Scene {
   }
 
   SimulatedCluster cluster;
+  Consistency level = {};
 };
 
 TEST(WrongClock, AJumpAheadDeletesNothing) {
@@ -205,11 +217,64 @@ TEST(WrongClock, AJumpWithoutAMajorityDeletesNothing) {
   StartFirstAlone(scene, absl::ZeroDuration());
   scene.SetAll(1, absl::Hours(1));
   scene.SetClock(1, kDay);
-  EXPECT_TRUE(absl::IsUnavailable(scene.Get(1, 0).status()));
+  EXPECT_EQ(scene.Count(1), kKeys);
   scene.Wait(10);
   scene.cluster.Start(2);
   scene.Wait(5);
   EXPECT_EQ(scene.Count(1), kKeys);
+}
+
+TEST(WrongClock, OneThatIsAheadAtAStartWithoutAMajorityDeletesNothing) {
+  for (const Database database : {Database::kStrong, Database::kEventual}) {
+    Scene scene(Rule::kNone, /*servers=*/1);
+    ASSERT_OK(scene.Set(1, 0, absl::Hours(1), database));
+    ASSERT_OK(scene.Set(1, 1, absl::Seconds(25), database));
+    StartFirstAlone(scene, kDay);
+    ASSERT_OK(scene.Set(1, 2, absl::Seconds(5), database));
+    for (const int key : {0, 1, 2}) EXPECT_TRUE(scene.Has(1, key, database));
+    EXPECT_TRUE(scene.HealthOf(1).SickServers()[1].lacks_time);
+    scene.Wait(20);  // The time that passes now is certain.
+    for (const int key : {1, 2}) EXPECT_FALSE(scene.Has(1, key, database));
+    scene.Restart(1);
+    scene.Wait(10);
+    EXPECT_TRUE(scene.Has(1, 0, database));
+    scene.cluster.Start(2);
+    scene.Wait(5);
+    scene.SetClock(1, absl::ZeroDuration());
+    scene.Wait(5);
+    EXPECT_TRUE(scene.Has(2, 0, database));
+    EXPECT_TRUE(scene.HealthOf(1).SickServers().empty());
+  }
+}
+
+TEST(WrongClock, OneThatIsBehindAtAStartWithoutAMajorityCostsNoNewKey) {
+  Scene scene(Rule::kNone, /*servers=*/1);
+  StartFirstAlone(scene, -kDay);
+  scene.SetAll(1, absl::Hours(1));
+  scene.SetClock(1, absl::ZeroDuration());
+  scene.cluster.Start(2);
+  scene.Wait(5);
+  EXPECT_EQ(scene.Count(2), kKeys);
+}
+
+TEST(WrongClock, AfterAJumpAServerWithoutTheOthersStillSetsExpiries) {
+  Scene scene;
+  scene.level = {.read = 1, .write = 1};
+  ASSERT_OK(scene.Set(2, 0, absl::Hours(1), Database::kEventual));
+  for (const ServerNumber number : {1, 3})
+    scene.cluster.Kill(number, /*power_cut=*/false);
+  scene.SetClock(2, kDay);
+  scene.Wait(5);
+  ASSERT_OK(scene.Set(2, 1, absl::Hours(1), Database::kEventual));
+  EXPECT_TRUE(scene.Has(2, 0, Database::kEventual));
+  // The later time turns out to be right.
+  for (const ServerNumber number : {1, 3}) {
+    scene.SetClock(number, kDay);
+    scene.cluster.Start(number);
+  }
+  scene.Wait(10);
+  EXPECT_FALSE(scene.Has(2, 0, Database::kEventual));
+  EXPECT_TRUE(scene.Has(2, 1, Database::kEventual));
 }
 
 TEST(WrongClock, AfterASleepTheRememberedTimeIsNeverUsed) {
