@@ -31,13 +31,13 @@ struct HeadlineCell {
   std::string_view words;
 };
 inline constexpr HeadlineCell kHeadlineCells[] = {
-    {"readrandom", "random reads"},
-    {"uncached_readrandom", "uncached random reads"},
+    {"readrandom", "cached random reads"},
+    {"uncached_multireadrandom", "uncached reads in batches"},
     {"real_rows_readrandom", "uncached reads of JSON rows"},
-    {"multireadrandom", "reads in batches of 32"},
-    {"fillrandom", "random writes"},
-    {"seekrandom", "seeks"},
-    {"readseq", "forward scan"}};
+    {"multireadrandom", "cached reads in batches"},
+    {"fillrandom_settled", "writes with compactions"},
+    {"seekrandom", "cached seeks"},
+    {"readseq", "cached forward scan"}};
 // The TableSize::data whose size is in the headline.
 inline constexpr std::string_view kJsonRows = "JSON rows";
 
