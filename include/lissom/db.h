@@ -22,7 +22,9 @@
 // a handle of another DB, and kFailedPrecondition for a family that was
 // dropped.
 //
-// Threads: thread-safe. The library throws no exceptions.
+// Errors: calls of the DB throw no exceptions. But copying a WriteBatch, or
+// calling its SetSavePoint, can throw std::bad_alloc.
+// Threads: thread-safe.
 // Lifetime: iterators, snapshots and pinned values may outlive the DB.
 //
 // Forks: a child process cannot use a database that its parent has opened with

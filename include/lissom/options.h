@@ -304,7 +304,9 @@ struct ColumnFamilyOptions {
   // Entries that are older than this are compacted into the last level. So
   // deleted and overwritten data leaves the disk even if nothing is written any
   // more. (If the executor has no timers, this happens after the next flush.)
-  // Zero: off.
+  // With a compaction filter, tables of the last level are also rewritten each
+  // time they reach this age. No key expires by this option; for that, see
+  // expire_after. Zero: off.
   absl::Duration ttl = absl::ZeroDuration();
 
   // Computes values from the operands of DB::Merge (lissom/merge_operator.h).
