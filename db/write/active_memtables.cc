@@ -69,7 +69,8 @@ bool ActiveMemtables::NoteGrowth() {
 
 absl::Status ActiveMemtables::Insert(const WriteRequest& request,
                                      SequenceNumber first) {
-  if (request.drops != 0) return InsertIntoFamilies(request, first);
+  if (!request.changes_only_default_family())
+    return InsertIntoFamilies(request, first);
   if (request.releases_batch) [[unlikely]] {
     request.has_released_batch = true;
     return InsertBatchAndRelease(request.batch, first,

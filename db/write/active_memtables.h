@@ -79,7 +79,7 @@ class ActiveMemtables {
     const size_t filled = memtable_->memory_bytes();
     return filled >= write_buffer_size_ ||
            (request.memtable_bytes() > most_filled_ - filled &&
-            request.drops == 0 && !memtable_->empty());
+            request.changes_only_default_family() && !memtable_->empty());
   }
   // Is the request larger than a memtable should be?
   bool IsLarge(const WriteRequest& request) const {

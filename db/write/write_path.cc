@@ -30,7 +30,7 @@ constexpr size_t kMuchToInsert = size_t{32} << 10;
 
 // Can the batch be inserted while other threads insert?
 bool IsShareable(const WriteRequest& request) {
-  return request.drops == 0 && request.large_value.empty() &&
+  return request.changes_only_default_family() && request.large_value.empty() &&
          (request.features & kRangeDeletes) == 0;
 }
 
@@ -141,7 +141,7 @@ inline void WritePath::AddToLog(const WriteRequest& request) {
   const uint64_t count = request.count;
   logs_.Skip(count);
   // Of other batches, only the insert knows which families they change.
-  if (request.drops == 0) memtables_.NoteUnlogged();
+  if (request.changes_only_default_family()) memtables_.NoteUnlogged();
   last_sequence_ += count;
   // Last, because the compiler reloads members after an atomic store.
   if (count != 0)
@@ -152,7 +152,7 @@ inline void WritePath::AddToLog(const WriteRequest& request) {
     const WriteRequest& request, SequenceNumber first) {
   std::string_view key;
   std::string_view value;
-  if (request.drops != 0 || !request.large_value.empty() ||
+  if (!request.changes_only_default_family() || !request.large_value.empty() ||
       !IsOneSmallPut(request.batch, &key, &value)) [[unlikely]] {
     return memtables_.Insert(request, first);
   }

@@ -27,6 +27,11 @@ absl::Status CopyError(const absl::Status& status) {
   return status.ok() ? absl::OkStatus() : CopyForThread(status);
 }
 
+// Lets a few microseconds pass without giving up the processor.
+void PauseBriefly() {
+  for (int left = SpinTries(); left > 0; --left) PauseProcessor();
+}
+
 WriteOutcome PrepareAgain() {
   return {.status = absl::AbortedError(""), .must_prepare_again = true};
 }
@@ -55,7 +60,7 @@ bool WriteQueue::AwaitGate(const WriteRequest& request) {
   LISSOM_SYNC_POINT("WriteQueue:WatchesGate");
   bool has_gate = false;
   for (int look = 0; look < kLooks && !has_gate; ++look) {
-    SpinUntil([] { return false; });
+    PauseBriefly();
     has_gate = TryTakeGate(request);
   }
   is_gate_watched_.store(false, std::memory_order_relaxed);

@@ -140,7 +140,7 @@ class WriteQueue {
   uint64_t drops() const { return drops_.load(std::memory_order_acquire); }
   void NoteDrop();
   bool IsOutOfDate(const WriteRequest& request) const {
-    return request.drops != 0 &&
+    return !request.changes_only_default_family() &&
            request.drops != drops_.load(std::memory_order_relaxed);
   }
 

@@ -53,7 +53,8 @@ struct WriteRequest {
   mutable bool has_released_batch = false;  // Such an insert has begun.
   WaitLimit wait_limit = {};
   // If the batch changes other column families than the default one: what
-  // drops() returned before it was checked that these families exist.
+  // WriteQueue::drops returned before it was checked that these families exist.
+  // That is never 0.
   uint64_t drops = 0;
   // With kNewMergeOperator: the column families into which the batch merges,
   // and whose merge operators the manifest does not name yet.
@@ -63,6 +64,7 @@ struct WriteRequest {
   // With kHasCheck: the batch is written only if this returns OK.
   const WriteCheck* check = nullptr;
 
+  bool changes_only_default_family() const { return drops == 0; }
   size_t bytes() const { return batch.size() + large_value.size(); }
   // An estimate of what the batch adds to the memtables.
   size_t memtable_bytes() const { return bytes() + range_tree_bytes; }
