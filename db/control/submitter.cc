@@ -171,11 +171,10 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
                        .features = BatchAccess::FeaturesOf(batch)};
   if (terms != nullptr) {
     request.honours_locks = terms->holds_locks;
-    request.check = terms->check;
     // Range deletes are looked at after the write.
     request.releases_batch =
         terms->releases_batch && (request.features & kRangeDeletes) == 0;
-    if (terms->check != nullptr) request.features |= kHasCheck;
+    request.SetCheck(terms->check);
   }
   const absl::Cleanup tell = [&] {
     if (terms == nullptr || terms->has_released_batch == nullptr) return;

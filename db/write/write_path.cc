@@ -76,7 +76,7 @@ WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
              .lock = deps_.lock,
              .metrics = deps_.metrics},
             std::move(log)),
-      unnamed_features_(~deps_.features | kHasCheck),
+      unnamed_features_(deps_.features),
       last_sequence_(last_sequence),
       max_wal_bytes_(deps_.max_wal_bytes),
       visible_(last_sequence) {}
@@ -89,7 +89,7 @@ WritePath::~WritePath() = default;
          need_room_.load(std::memory_order_relaxed) ||
          last_memtable_.load(std::memory_order_relaxed) || throttle_.active() ||
          (logs_over_limit() && logs_are_full()) ||
-         (request.features & unnamed_features_) != 0;
+         unnamed_features_.NeedsNamingOrCheck(request);
 }
 
 template <typename Append, typename Insert>
@@ -328,9 +328,7 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   if (request.check != nullptr) {
     LISSOM_RETURN_IF_ERROR((*request.check)(nullptr));
   }
-  if ((request.features & unnamed_features_ & ~kHasCheck) == 0) {
-    return absl::OkStatus();
-  }
+  if (unnamed_features_.Of(request) == 0) return absl::OkStatus();
   const auto name = [&] { return NameFeatures(request); };
   return deps_.with_manifest == nullptr
              ? name()
@@ -338,10 +336,10 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
 }
 
 absl::Status WritePath::NameFeatures(const WriteRequest& request) {
-  absl::Status status = deps_.name_features(
-      request.features & unnamed_features_ & ~kHasCheck, request.merged);
+  absl::Status status =
+      deps_.name_features(unnamed_features_.Of(request), request.merged);
   if (status.ok()) {
-    unnamed_features_ &= ~request.features | kNewMergeOperator | kHasCheck;
+    unnamed_features_.NoteNamed(request);
   } else {
     Latch(status);  // The edit may be in the manifest, completely or in part.
   }

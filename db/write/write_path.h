@@ -29,6 +29,7 @@
 #include "db/version/feature.h"
 #include "db/wal/log_writer.h"
 #include "db/write/active_memtables.h"
+#include "db/write/unnamed_features.h"
 #include "db/write/write_logs.h"
 #include "db/write/write_queue.h"
 #include "db/write/write_request.h"
@@ -265,7 +266,7 @@ class WritePath final : private GroupCommitter {
   // of their functions that allow other threads.
   ActiveMemtables memtables_;
   WriteLogs logs_;
-  Features unnamed_features_;     // Those that the manifest does not name yet.
+  UnnamedFeatures unnamed_features_;
   SequenceNumber last_sequence_;  // The last one that was used.
   uint64_t max_wal_bytes_;
   WriteThrottle throttle_;

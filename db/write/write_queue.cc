@@ -298,7 +298,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
   while (last->next != nullptr && !last->next->exclusive) {
     // A write with a new feature must lead: only Admit names it. So does one
     // with a check, unless it can share a sync.
-    if ((last->next->request.features & deps_.unnamed_features) != 0) {
+    if (deps_.unnamed_features.NeedsNamingOrCheck(last->next->request)) {
       if (!leader.request.sync || bytes > limit) break;
       return ExtendGroup(leader, *last, limit - bytes);
     }
@@ -315,7 +315,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
   Writer* end = &last;
   for (; end->next != nullptr && !end->next->exclusive; end = end->next) {
     const WriteRequest& request = end->next->request;
-    if ((request.features & deps_.unnamed_features & ~kHasCheck) != 0 ||
+    if (deps_.unnamed_features.Of(request) != 0 ||
         request.memtable_bytes() > room) {
       break;
     }

@@ -31,6 +31,7 @@
 #include "absl/status/status.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/write/sync_gathering.h"
+#include "db/write/unnamed_features.h"
 #include "db/write/write_request.h"
 #include "db/write/write_throttle.h"
 #include "lissom/clock.h"
@@ -60,8 +61,7 @@ struct WriteQueueDeps {
   MetricsRecorder* metrics;  // Null: nothing is counted.
   GroupCommitter& committer;
   const WriteThrottle& throttle;
-  // A write with one of these must lead. Only the leader uses the value.
-  const Features& unnamed_features;
+  const UnnamedFeatures& unnamed_features;
 };
 
 class WriteQueue {

@@ -24,10 +24,6 @@ struct WaitLimit {
   size_t large_bytes = 0;
 };
 
-// Not a feature of the database: the request has a check. No manifest names it,
-// so such a request leaves the path of plain writes.
-inline constexpr Features kHasCheck = Features{1} << 30;
-
 class GroupChanges;
 // Every write before the checked one is visible, or in `earlier`. If that is
 // null, the writer leads, and an error fails only its own write. Otherwise the
@@ -61,13 +57,27 @@ struct WriteRequest {
   std::span<const uint32_t> merged = {};
   // What a memtable needs for the range deletes, besides their keys.
   size_t range_tree_bytes = 0;
-  // With kHasCheck: the batch is written only if this returns OK.
-  const WriteCheck* check = nullptr;
+  const WriteCheck* check = nullptr;  // Only SetCheck sets it.
+
+  // The batch is written only if `condition` returns OK. It must outlive the
+  // write; null: there is none. Requires: `features` is not assigned
+  // afterwards.
+  void SetCheck(const WriteCheck* condition) {
+    check = condition;
+    if (condition != nullptr) features |= kCheckBit;
+  }
 
   bool changes_only_default_family() const { return drops == 0; }
   size_t bytes() const { return batch.size() + large_value.size(); }
   // An estimate of what the batch adds to the memtables.
   size_t memtable_bytes() const { return bytes() + range_tree_bytes; }
+
+ private:
+  friend class UnnamedFeatures;
+  // A spare bit of `features` repeats that there is a check. So a plain write
+  // finds with one test that it has neither a check nor a new feature.
+  static constexpr Features kCheckBit = Features{1} << 30;
+  static_assert((kCheckBit & (kSupportedFeatures | kNewMergeOperator)) == 0);
 };
 
 struct [[nodiscard]] WriteOutcome {

@@ -104,8 +104,7 @@ TEST_F(WriteCommitTest, WritesThatFailTheirChecksDoNotDivideASyncedGroup) {
       };
       const WriteCheck check = answer;
       WriteRequest request = RequestOf(batch, /*sync=*/true);
-      request.check = &check;
-      request.features = kHasCheck;
+      request.SetCheck(&check);
       return Write(request);
     };
   };
@@ -139,10 +138,7 @@ TEST_F(WriteCommitTest, ASyncedWriteWithACheckWaitsForOtherWritersToo) {
     Queued({synced, synced});
     Queued({synced, synced});
     WriteRequest request = RequestOf(batch, /*sync=*/true);
-    if (has_check) {
-      request.check = &check;
-      request.features = kHasCheck;
-    }
+    if (has_check) request.SetCheck(&check);
     int waits = 0;
     SyncPoints::Set("SyncGathering:Wait", [&] { ++waits; });
     EXPECT_OK(Write(request));
