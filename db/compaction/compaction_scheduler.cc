@@ -1,6 +1,7 @@
 #include "db/compaction/compaction_scheduler.h"
 
 #include <algorithm>
+#include <initializer_list>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -131,84 +132,184 @@ PickAgain CompactionScheduler::WhenToPickAgain(const Version& version,
   return again;
 }
 
+// One search for the next plan. Each rule returns a plan, or leaves the choice
+// to the rules after it.
+class CompactionScheduler::Search {
+ public:
+  Search(const CompactionScheduler& scheduler, const VersionPtr& version,
+         const Moment& moment, LeveledPickerState& state)
+      : scheduler_(scheduler),
+        version_(version),
+        moment_(moment),
+        state_(state),
+        space_(scheduler.SpaceLeft(moment)),
+        claims_(scheduler.AllClaims()) {}
+
+  std::optional<Choice> Run() {
+    if (!scheduler_.MayRun(moment_)) {  // Only what a caller waits for.
+      return FirstOf({
+          &Search::CompactRequestedRange,
+          &Search::SplitHugeTable,
+          &Search::TryTooLargePlan,
+      });
+    }
+    return FirstOf({
+        &Search::RemoveWholeTables,
+        &Search::CompactRequestedRange,
+        &Search::SplitHugeTable,
+        &Search::FreeSpaceUrgently,
+        &Search::CollectBlobGarbageUrgently,
+        &Search::CompactDueLevel,  // Most plans come from this one.
+        &Search::CollectBlobGarbage,
+        &Search::FreeSpace,
+        &Search::RemoveDeadData,
+        &Search::MergeStuckLevel0,
+        &Search::TryTooLargePlan,
+        &Search::MeasureRangeDeletes,
+    });
+  }
+
+ private:
+  using Rule = std::optional<Choice> (Search::*)();
+
+  std::optional<Choice> FirstOf(std::initializer_list<Rule> rules) {
+    for (const Rule rule : rules) {
+      std::optional<Choice> choice = (this->*rule)();
+      if (choice.has_value()) return choice;
+    }
+    return std::nullopt;
+  }
+
+  std::optional<Choice> RemoveWholeTables() {
+    return ChoiceOf(PickRemoval(version_, claims_, moment_));
+  }
+
+  std::optional<Choice> CompactRequestedRange() {
+    std::optional<Choice> choice = scheduler_.ChooseManual(version_, claims_);
+    if (choice.has_value() && options().min_blob_size != 0) {
+      // A blob file stays until its last value has moved. So a part of the plan
+      // would only use space up.
+      std::vector<uint64_t>& files = choice->plan.emptied_blob_files;
+      while (!files.empty() && BytesNeeded(choice->plan) > space_.wanted)
+        files.resize(files.size() / 2);
+    }
+    return FitOrSetAside(std::move(choice));
+  }
+
+  std::optional<Choice> SplitHugeTable() {
+    const bool may_split = scheduler_.split_waiters_ > 0 ||
+                           (scheduler_.MayRun(moment_) && !Level0IsLong());
+    if (!may_split) return std::nullopt;
+    return scheduler_.ChooseSplit(version_, claims_, moment_);
+  }
+
+  std::optional<Choice> FreeSpaceUrgently() {
+    if (Level0IsLong() || !SpaceIsShort()) return std::nullopt;
+    return ChoiceOf(PickForSpace(Maker(), space_));
+  }
+
+  std::optional<Choice> CollectBlobGarbageUrgently() {
+    if (Level0IsLong() || !IsBlobGarbageUrgent(*version_)) return std::nullopt;
+    return CollectBlobGarbage();
+  }
+
+  std::optional<Choice> CompactDueLevel() {
+    std::optional<Choice> choice = FitOrSetAside(ChoiceOf(PickLeveledCompaction(
+        version_, options(), ContextOf(moment_, claims_), state_)));
+    // If a plan waits for space, the later rules free as much as they can.
+    if (too_large_.has_value()) space_.shortage = 1;
+    return choice;
+  }
+
+  std::optional<Choice> CollectBlobGarbage() {
+    return ChoiceOf(
+        PickBlobGarbage(Maker(), space_, scheduler_.state_.quarantined));
+  }
+
+  std::optional<Choice> FreeSpace() {
+    if (!SpaceIsShort() && !Level0IsStuck()) return std::nullopt;
+    return ChoiceOf(PickForSpace(Maker(), space_));
+  }
+
+  std::optional<Choice> RemoveDeadData() {
+    // Beside other plans it could take the tables that a due level needs next.
+    if (scheduler_.running() > 0) return std::nullopt;
+    return ChoiceOf(PickDeadData(Maker(), ContextOf(moment_, {}), space_));
+  }
+
+  std::optional<Choice> MergeStuckLevel0() {
+    if (!Level0IsStuck()) return std::nullopt;
+    return ChoiceOf(PickLevel0Merge(Maker(), space_));
+  }
+
+  // Returns the plan even if it is not worth a try, so that Next can report the
+  // lack of space.
+  std::optional<Choice> TryTooLargePlan() {
+    if (!too_large_.has_value()) return std::nullopt;
+    std::optional<CompactionPlan> plan = TryPlan(too_large_->plan, space_);
+    too_large_->fits = plan.has_value();
+    if (plan.has_value()) too_large_->plan = *std::move(plan);
+    return std::move(too_large_);
+  }
+
+  std::optional<Choice> MeasureRangeDeletes() {
+    return scheduler_.ChooseUnmeasured(version_);
+  }
+
+  static std::optional<Choice> ChoiceOf(std::optional<CompactionPlan> plan) {
+    if (!plan.has_value()) return std::nullopt;
+    return Choice{.plan = *std::move(plan)};
+  }
+
+  // Reduces the plan to the disk space. nullopt: it is too large even so.
+  std::optional<Choice> FitOrSetAside(std::optional<Choice> choice) {
+    if (!choice.has_value()) return std::nullopt;
+    std::optional<CompactionPlan> plan = FitPlan(choice->plan, space_);
+    if (plan.has_value()) {
+      choice->plan = *std::move(plan);
+      return choice;
+    }
+    if (!too_large_.has_value()) too_large_ = std::move(choice);
+    return std::nullopt;
+  }
+
+  bool SpaceIsShort() const { return space_.shortage > 0; }
+  bool Level0IsLong() const {
+    return std::ssize(version_->level(0)) >=
+           options().level0_slowdown_writes_trigger;
+  }
+  // Has level 0 been due for several flushes, although no plan runs?
+  bool Level0IsStuck() const {
+    return scheduler_.running() == 0 &&
+           std::ssize(version_->level(0)) >=
+               options().level0_file_num_compaction_trigger + kLevel0Patience;
+  }
+
+  const PlanMaker& Maker() {
+    if (!maker_.has_value()) {
+      maker_.emplace(version_, options(),
+                     ComputeLevelTargets(*version_, options()).base_level,
+                     scheduler_.state_.quarantined, claims_);
+    }
+    return *maker_;
+  }
+  const ColumnFamilyOptions& options() const { return scheduler_.options_; }
+
+  const CompactionScheduler& scheduler_;
+  const VersionPtr& version_;
+  const Moment& moment_;
+  LeveledPickerState& state_;
+  CompactionSpace space_;
+  Claims claims_;  // CompactRequestedRange adds what requests wait for.
+  std::optional<PlanMaker> maker_;
+  // The first requested or due plan that does not fit on the disk.
+  std::optional<Choice> too_large_;
+};
+
 std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
     const VersionPtr& version, const Moment& moment,
     LeveledPickerState& state) const {
-  CompactionSpace space = SpaceLeft(moment);
-  const auto fit = [&space](Choice& choice) {
-    std::optional<CompactionPlan> plan = FitPlan(choice.plan, space);
-    choice.fits = plan.has_value();
-    if (choice.fits) choice.plan = *std::move(plan);
-    return choice.fits;
-  };
-  const auto try_it = [&space](std::optional<Choice> choice) {
-    if (!choice.has_value() || choice->fits) return choice;
-    std::optional<CompactionPlan> plan = TryPlan(choice->plan, space);
-    choice->fits = plan.has_value();
-    if (choice->fits) choice->plan = *std::move(plan);
-    return choice;
-  };
-  Claims claims = AllClaims();
-  if (MayRun(moment)) {
-    std::optional<CompactionPlan> removal =
-        PickRemoval(version, claims, moment);
-    if (removal.has_value()) return Choice{.plan = *std::move(removal)};
-  }
-  std::optional<Choice> due = ChooseManual(version, claims);
-  if (due.has_value() && options_.min_blob_size != 0) {
-    // A blob file stays until its last value has moved. So a part of the plan
-    // would only use space up.
-    std::vector<uint64_t>& files = due->plan.emptied_blob_files;
-    while (!files.empty() && BytesNeeded(due->plan) > space.wanted)
-      files.resize(files.size() / 2);
-  }
-  if (due.has_value() && fit(*due)) return due;
-  const bool level0_is_short =
-      std::ssize(version->level(0)) < options_.level0_slowdown_writes_trigger;
-  if (split_waiters_ > 0 || (MayRun(moment) && level0_is_short)) {
-    std::optional<Choice> split = ChooseSplit(version, claims, moment);
-    if (split.has_value()) return split;
-  }
-  if (!MayRun(moment)) return try_it(std::move(due));
-  const PlanMaker maker(version, options_,
-                        ComputeLevelTargets(*version, options_).base_level,
-                        state_.quarantined, claims);
-  std::optional<CompactionPlan> plan;
-  // If disk space is short, or blob files waste much, a plan that frees space
-  // comes before the plan that is due, unless level 0 is long.
-  if (level0_is_short) {
-    if (space.shortage > 0) plan = PickForSpace(maker, space);
-    if (!plan.has_value() && IsBlobGarbageUrgent(*version)) {
-      plan = PickBlobGarbage(maker, space, state_.quarantined);
-    }
-    if (plan.has_value()) return Choice{.plan = *std::move(plan)};
-  }
-  plan = PickLeveledCompaction(version, options_, ContextOf(moment, claims),
-                               state);
-  if (plan.has_value()) {
-    Choice choice = {.plan = *std::move(plan)};
-    if (fit(choice)) return choice;
-    if (!due.has_value()) due = std::move(choice);
-  }
-  // Usually the search ends here. The rest is for a due plan that does not fit,
-  // for dead values in blob files, for short disk space, and for a long level 0
-  // that nothing else makes shorter.
-  const bool level0_is_stuck =
-      running_.empty() &&
-      std::ssize(version->level(0)) >=
-          options_.level0_file_num_compaction_trigger + kLevel0Patience;
-  if (due.has_value()) space.shortage = 1;
-  plan = PickBlobGarbage(maker, space, state_.quarantined);
-  if (plan.has_value()) return Choice{.plan = *std::move(plan)};
-  if (space.shortage > 0 || level0_is_stuck) plan = PickForSpace(maker, space);
-  // Beside other plans it could take the tables that a due level needs next.
-  if (!plan.has_value() && running_.empty())
-    plan = PickDeadData(maker, ContextOf(moment, {}), space);
-  if (!plan.has_value() && level0_is_stuck) {
-    plan = PickLevel0Merge(maker, space);
-  }
-  if (plan.has_value()) return Choice{.plan = *std::move(plan)};
-  return due.has_value() ? try_it(std::move(due)) : ChooseUnmeasured(version);
+  return Search(*this, version, moment, state).Run();
 }
 
 std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseSplit(

@@ -208,6 +208,7 @@ class CompactionScheduler {
     bool fits = true;     // False: the disk has no room for the plan.
     bool splits = false;  // It is a plan of PickOversized.
   };
+  class Search;  // Its Run lists the kinds of plans by priority.
 
   std::optional<Choice> Choose(const VersionPtr& version, const Moment& moment,
                                LeveledPickerState& state) const;
