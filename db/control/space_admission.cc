@@ -65,7 +65,7 @@ absl::Status SpaceAdmission::AdmitPut(const WriteBatch* batch, uint64_t bytes,
   if (!has_room)
     LISSOM_RETURN_IF_ERROR(
         AdmitToDisk({.bytes = bytes, .claim = claim}, wait_limit));
-  LISSOM_RETURN_IF_ERROR(WaitUnderLimit(bytes, wait_limit));
+  LISSOM_RETURN_IF_ERROR(AdmitUnderLimit(bytes, wait_limit));
   return level0_is_full ? WaitForLevel0(*batch, wait_limit) : absl::OkStatus();
 }
 
@@ -98,7 +98,7 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
   LISSOM_RETURN_IF_ERROR(AdmitToDisk({}, {}));
   if (IsOverLimit(bytes)) {
     if (bytes > deps_.space.limit()) return SpaceLimitError(bytes);
-    const absl::Status status = WaitUnderLimit(bytes, IngestWaitLimit());
+    const absl::Status status = AdmitUnderLimit(bytes, IngestWaitLimit());
     LISSOM_RETURN_IF_ERROR(absl::IsDeadlineExceeded(status) ? CheckLimit(bytes)
                                                             : status);
   }
@@ -138,7 +138,7 @@ absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
     return deps_.state.closing() || deps_.compactions.LeavesRoomForCopy(bytes);
   };
   while (true) {
-    absl::Status room = WaitForTables(bytes, wait_limit);
+    absl::Status room = AdmitTablesToDisk(bytes, wait_limit);
     MutexLock lock(deps_.mu);
     if (room.ok() && !may_begin()) {
       if (deps_.state.AwaitUntil(wait_limit.deadline, may_begin)) continue;
@@ -154,8 +154,8 @@ absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
   }
 }
 
-absl::Status SpaceAdmission::WaitForTables(uint64_t bytes,
-                                           const WaitLimit& wait_limit) {
+absl::Status SpaceAdmission::AdmitTablesToDisk(uint64_t bytes,
+                                               const WaitLimit& wait_limit) {
   const DiskAllowance::Write write = {.table_bytes = bytes,
                                       .is_ingestion = true};
   // Puts give way to a larger write, so it must not wait without hope.
@@ -169,10 +169,10 @@ absl::Status SpaceAdmission::WaitForTables(uint64_t bytes,
   return lacking == 0 ? absl::OkStatus() : FullDiskError(write, lacking);
 }
 
-absl::Status SpaceAdmission::WaitUnderLimit(uint64_t bytes,
-                                            const WaitLimit& wait_limit) {
+absl::Status SpaceAdmission::AdmitUnderLimit(uint64_t bytes,
+                                             const WaitLimit& wait_limit) {
   if (!IsOverLimit(bytes)) return absl::OkStatus();
-  return CountAsWaiting([&] { return WaitForSpace(bytes, wait_limit); });
+  return CountAsWaiting([&] { return WaitUntilUnderLimit(bytes, wait_limit); });
 }
 
 absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
@@ -184,15 +184,15 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
   Waiters::iterator place;
   {
     MutexLock lock(deps_.mu);
-    place = waiters_.emplace(write.size(), false);
+    place = waiters_.emplace(write.size(), Waiter{});
   }
-  absl::Status status =
-      CountAsWaiting([&] { return WaitForDisk(write, place, wait_limit); });
+  absl::Status status = CountAsWaiting(
+      [&] { return WaitUntilDiskHasSpace(write, place, wait_limit); });
   MutexLock lock(deps_.mu);
   waiters_.erase(place);
   if (!status.ok() || !write.has_put) return status;
-  for (auto& [bytes, was_overtaken] : waiters_) {
-    was_overtaken |= bytes <= write.size() + kSameSizeBytes;
+  for (auto& [bytes, waiter] : waiters_) {
+    waiter.was_overtaken |= bytes <= write.size() + kSameSizeBytes;
   }
   return status;
 }
@@ -224,8 +224,8 @@ bool SpaceAdmission::FlushMayFreeSpace() {
                  LISSOM_DB_LOCKED { return !keyspace.active_is_empty(); });
 }
 
-absl::Status SpaceAdmission::WaitForSpace(uint64_t bytes,
-                                          const WaitLimit& wait_limit) {
+absl::Status SpaceAdmission::WaitUntilUnderLimit(uint64_t bytes,
+                                                 const WaitLimit& wait_limit) {
   bool includes_expired = false;
   while (IsOverLimit(bytes)) {
     bool may_flush;
@@ -340,9 +340,9 @@ std::string SpaceAdmission::WhatHoldsSpace() {
 
 // Waits until flushes and compactions have made room, or until they can free
 // nothing more.
-absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
-                                         Waiters::iterator place,
-                                         const WaitLimit& wait_limit) {
+absl::Status SpaceAdmission::WaitUntilDiskHasSpace(
+    const DiskAllowance::Write& write, Waiters::iterator place,
+    const WaitLimit& wait_limit) {
   // Other writes may take the room that an attempt has made.
   constexpr int kMaxAttempts = 4;
   for (int attempts = 0;;) {
@@ -362,7 +362,7 @@ absl::Status SpaceAdmission::WaitForDisk(const DiskAllowance::Write& write,
       is_busy = MayFreeSpace();
       gives_way = is_busy && write.has_put && deps_.space.disk_is_tight() &&
                   waiters_.rbegin()->first > write.size() + kSameSizeBytes;
-      if (std::exchange(place->second, false)) attempts = 0;
+      if (std::exchange(place->second.was_overtaken, false)) attempts = 0;
       may_flush = FlushMayFreeSpace();
       found_disk_full =
           absl::IsResourceExhausted(deps_.compactions.LastError());

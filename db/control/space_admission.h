@@ -7,6 +7,7 @@
 // may free space, do not queue behind it. It waits only as long as background
 // work may free space. Then it has the memtables flushed, and at last it fails.
 // Deletes wait in the same way before they fill the disk, but never fail here.
+// docs/internals/engine.md ("Disk space") says why each wait ends.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_DB_CONTROL_SPACE_ADMISSION_H_
@@ -52,7 +53,7 @@ class SpaceAdmission {
                            absl::FunctionRef<absl::Status(OnWritten)> copy);
   // Waits until the disk has room for the next step beside the copied or linked
   // files of an ingestion. kResourceExhausted: it has not.
-  absl::Status AdmitStaged() { return WaitForTables(0, IngestWaitLimit()); }
+  absl::Status AdmitStaged() { return AdmitTablesToDisk(0, IngestWaitLimit()); }
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
   // wait.
   absl::Status CheckLimit(uint64_t bytes) LISSOM_DB_UNLOCKED;
@@ -64,20 +65,25 @@ class SpaceAdmission {
   }
 
  private:
-  // The value: a put that is as large was admitted, so there is hope.
-  using Waiters = std::multimap<uint64_t, bool>;
+  struct Waiter {
+    // Another put, about as large or larger, has got the space that was freed.
+    // So attempts to free space still succeed, and their count begins again.
+    bool was_overtaken = false;
+  };
+  using Waiters = std::multimap<uint64_t, Waiter>;
 
   void AdmitDeletes(uint64_t bytes, WaitLimit wait_limit);
   WaitLimit IngestWaitLimit() const;
-  absl::Status WaitForTables(uint64_t bytes, const WaitLimit& wait_limit);
+  absl::Status AdmitTablesToDisk(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status BeginCopies(uint64_t bytes, bool frees_space);
-  absl::Status WaitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
-  absl::Status WaitForSpace(uint64_t bytes, const WaitLimit& wait_limit);
+  // These two are for max_space_bytes, and the next three for the disk.
+  absl::Status AdmitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
+  absl::Status WaitUntilUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status AdmitToDisk(const DiskAllowance::Write& write,
                            const WaitLimit& wait_limit);
-  absl::Status WaitForDisk(const DiskAllowance::Write& write,
-                           Waiters::iterator place,
-                           const WaitLimit& wait_limit);
+  absl::Status WaitUntilDiskHasSpace(const DiskAllowance::Write& write,
+                                     Waiters::iterator place,
+                                     const WaitLimit& wait_limit);
   absl::Status WaitForDeletion(uint64_t deletions, const WaitLimit& wait_limit);
   absl::Status CountAsWaiting(absl::FunctionRef<absl::Status()> wait);
   absl::Status WaitForLevel0(const WriteBatch& batch,
