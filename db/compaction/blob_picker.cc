@@ -52,7 +52,7 @@ std::set<uint64_t> StuckFiles(const Version& version,
 // Returns the indexes of the files to empty next, the deadest first. Together
 // they free a quarter of the dead bytes, and at least what rewriting all tables
 // would cost. None is deleted before its last value has moved, so the disk must
-// have room for all their live values.
+// have space for all their live values.
 std::vector<size_t> DeadestFiles(const Version& version, double least_ratio,
                                  const CompactionSpace& space,
                                  const std::set<uint64_t>& stuck) {

@@ -41,7 +41,7 @@ bool IsBlobGarbageUrgent(const Version& version);
 
 // Lets a plan that fits move values so that its tables refer to at most
 // kMaxBlobFilesOfTable files, and adds these to its budget. It does so only if
-// its tables have that many, and the disk has ample room: a longer list costs
+// its tables have that many, and the disk has ample space: a longer list costs
 // only memory.
 void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space);
 

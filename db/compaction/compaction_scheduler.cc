@@ -394,7 +394,7 @@ CompactionSpace CompactionScheduler::SpaceLeft(const Moment& moment) const {
 }
 
 // Returns the next plan of a request. If that plan is not free, what it needs
-// is added to `claims`, so that it is reserved for the request. Otherwise other
+// is added to `claims`, so that it is kept for the request. Otherwise other
 // plans could use these tables again and again.
 std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseManual(
     const VersionPtr& version, Claims& claims) const {
@@ -436,7 +436,7 @@ bool CompactionScheduler::WaitsForPlans(const ManualCompaction& request) const {
 }
 
 Claims CompactionScheduler::AllClaims() const {
-  Claims claims = reserved_;
+  Claims claims = ingestion_claims_;
   if (flushed_ < expected_flush_) claims.mergeable_through = flushed_;
   for (const auto& [id, running] : running_) AddAll(running.claims, claims);
   return claims;

@@ -21,7 +21,7 @@
 // collected after the plans of the leveled policy, or before them if there are
 // very many (blob_picker.h). Other dead data come last (dead_data_picker.h).
 //
-// A plan for level 0 gets shortcuts (shortcuts.h) if the disk has room for
+// A plan for level 0 gets shortcuts (shortcuts.h) if the disk has space for
 // them.
 //
 // While `disable_auto_compactions` is set, only requests for ranges run.
@@ -153,11 +153,13 @@ class CompactionScheduler {
     return state_.quarantined.contains(number);
   }
 
-  // What the running plans and Reserve have reserved.
+  // Those of the running plans and of an ingestion.
   Claims AllClaims() const;
-  // An ingestion is about to add tables: no plan begins that needs what
-  // `claims` reserve, until the next call.
-  void Reserve(Claims claims) { reserved_ = std::move(claims); }
+  // An ingestion is about to add tables: no plan begins that conflicts with
+  // `claims`, until the next call.
+  void SetIngestionClaims(Claims claims) {
+    ingestion_claims_ = std::move(claims);
+  }
 
   // An ingestion is about to add tables to level 0 while memtables have changes
   // up to `sequence`. Until these are flushed, no merge within that level takes
@@ -172,7 +174,7 @@ class CompactionScheduler {
   // comes before other automatic compactions, and runs even during their pause.
   void BeginAwaitingSplits() { ++split_waiters_; }
   void EndAwaitingSplits() { --split_waiters_; }
-  // Does such a split run, or is there one that has room on the disk?
+  // Does such a split run, or is there one that has space on the disk?
   bool Splits(const VersionPtr& version, const Moment& moment) const;
 
   // For the throttle of writes; see CompactionDebt.
@@ -205,7 +207,7 @@ class CompactionScheduler {
   struct Choice {
     CompactionPlan plan;
     std::shared_ptr<ManualCompaction> request = nullptr;  // May be null.
-    bool fits = true;     // False: the disk has no room for the plan.
+    bool fits = true;     // False: the disk has no space for the plan.
     bool splits = false;  // It is a plan of PickOversized.
   };
   class Search;  // Its Run lists the kinds of plans by priority.
@@ -233,7 +235,7 @@ class CompactionScheduler {
 
   const ColumnFamilyOptions& options_;
   LeveledPickerState state_;
-  Claims reserved_;
+  Claims ingestion_claims_;
   SequenceNumber expected_flush_ = 0;
   SequenceNumber flushed_ = 0;
   uint64_t last_id_ = 0;

@@ -97,8 +97,8 @@ struct PickContext {
   // Values up to this time have expired for all readers. 0: unknown.
   ExpiryTime expired_by = 0;
   SequenceNumber newest_snapshot = kMaxSequence;  // 0: there is none.
-  // A merge within level 0 writes at most this much: the disk must have room to
-  // compact its table later.
+  // A merge within level 0 writes at most this much: the disk must have space
+  // to compact its table later.
   uint64_t max_merged_bytes = UINT64_MAX;
   std::span<const SequenceNumber> snapshots = {};  // Ascending.
   // Tables of the last level that become old after this time are not due yet.

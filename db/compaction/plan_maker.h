@@ -1,14 +1,14 @@
 // PlanMaker makes a complete plan for tables that should be compacted. It adds
 // the tables that must be merged with them and those that may be added at no
 // extra cost, and finds out whether a move is enough. Claims say which tables
-// and ranges of keys the running plans have reserved. Nothing here does I/O.
+// and ranges of keys the running plans have claimed. Nothing here does I/O.
 //
 // Why claims make plans independent: two running plans share no table, and
 // never write the same keys of one level. While a plan runs, the tables below
 // its output level can only move deeper, and those above it can move no deeper
 // than to this level. Another plan that writes into its range would need one of
 // its tables. Level 0 has no ranges. Only one plan at a time takes tables out
-// of it, and only one merges tables within it. A plan with shortcuts reserves
+// of it, and only one merges tables within it. A plan with shortcuts claims
 // its whole range in both levels into which it writes.
 #ifndef LISSOM_DB_COMPACTION_PLAN_MAKER_H_
 #define LISSOM_DB_COMPACTION_PLAN_MAKER_H_
@@ -60,7 +60,7 @@ inline uint64_t MaxRangeBytesOf(const TableMetadata& table) {
 // Requires: the inputs follow each other in `level0`, newest first.
 void KeepFlushesWhole(const Version::Level& level0, Version::Level* inputs);
 
-// What the running plans have reserved.
+// What the running plans have claimed.
 struct Claims {
   struct Output {
     int level = 0;
@@ -77,7 +77,7 @@ struct Claims {
   // tables of a flush will come between them and the older ones.
   SequenceNumber mergeable_through = kMaxSequence;
 
-  // Adds what `plan` reserves.
+  // Adds what `plan` claims.
   void Add(const KeyOrder& order, const CompactionPlan& plan);
 };
 

@@ -12,8 +12,8 @@ namespace {
 uint64_t Excess(uint64_t a, uint64_t b) { return a - std::min(a, b); }
 
 // A write takes its size in the log, with a header, and one and a half times
-// that in the reserve. So this uses about half of the room.
-int64_t AllowedOf(uint64_t room) { return static_cast<int64_t>(room / 8); }
+// that in the reserve. So this uses about half of the spare space.
+int64_t AllowanceOf(uint64_t spare) { return static_cast<int64_t>(spare / 8); }
 
 }  // namespace
 
@@ -27,7 +27,7 @@ DiskAllowance::Needs DiskAllowance::NeedsOfCompactions(uint64_t free_bytes) {
     step.Add(*family->keyspace().version());
     retries_split |= family->keyspace().compactions().retries_split();
   });
-  // The logs and their reserve make room for the table that replaces them.
+  // The logs and their reserve free the space for the table that replaces them.
   const uint64_t unlogged =
       Excess(std::min(deps_.compactions.MemtableBytes(), buffer), logs / 4 * 3);
   Needs needs = {
@@ -43,25 +43,25 @@ DiskAllowance::Needs DiskAllowance::NeedsOfCompactions(uint64_t free_bytes) {
   return needs;
 }
 
-DiskAllowance::Room DiskAllowance::Measure(const Write& write) {
-  Claim claim;
-  claim.sum_ = &claimed_;
-  claim.bytes_ = write.bytes;
+DiskAllowance::Fit DiskAllowance::Measure(const Write& write) {
+  PendingPut pending;
+  pending.sum_ = &pending_bytes_;
+  pending.bytes_ = write.bytes;
   const uint64_t others =
-      claimed_.fetch_add(write.bytes, std::memory_order_relaxed);
-  Room room = RoomFor(write, others);
-  room.is_claimed = room.lacking <= others / 2 * 5;
-  if (room.lacking == 0 && write.claim != nullptr) {
-    std::swap(write.claim->sum_, claim.sum_);
-    std::swap(write.claim->bytes_, claim.bytes_);
+      pending_bytes_.fetch_add(write.bytes, std::memory_order_relaxed);
+  Fit fit = FitBeside(write, others);
+  fit.fits_alone = fit.lacking <= others / 2 * 5;
+  if (fit.lacking == 0 && write.pending != nullptr) {
+    std::swap(write.pending->sum_, pending.sum_);
+    std::swap(write.pending->bytes_, pending.bytes_);
   }
-  return room;
+  return fit;
 }
 
-DiskAllowance::Room DiskAllowance::RoomFor(const Write& write,
-                                           uint64_t claimed) {
+DiskAllowance::Fit DiskAllowance::FitBeside(const Write& write,
+                                            uint64_t pending_bytes) {
   constexpr uint64_t kMaxForDeletes = uint64_t{128} << 20;
-  const uint64_t bytes = claimed + write.bytes;
+  const uint64_t bytes = pending_bytes + write.bytes;
   const bool has_put = write.has_put;
   const uint64_t logs = deps_.writes.wal_bytes();
   const uint64_t buffer = deps_.families.default_keyspace().write_buffer_size();
@@ -71,17 +71,17 @@ DiskAllowance::Room DiskAllowance::RoomFor(const Write& write,
     disk = deps_.space.MeasureFree();
   }
   const uint64_t wanted = deps_.space.WantedReserve(logs + bytes);
-  Room room;
+  Fit fit;
   uint64_t spare = UINT64_MAX;
   const auto need = [&](uint64_t needed, uint64_t there) {
-    room.lacking = std::max(room.lacking, Excess(needed, there));
+    fit.lacking = std::max(fit.lacking, Excess(needed, there));
     spare = std::min(spare, Excess(there, needed));
   };
   if (deps_.space.disk_is_tight() || write.table_bytes > disk.free / 2) {
     const Needs needs = NeedsOfCompactions(disk.free);
     const uint64_t for_deletes =
         has_put ? std::min(deps_.space.table_bytes() / 32, kMaxForDeletes) : 0;
-    room.step_fits = needs.available >= needs.step;
+    fit.step_fits = needs.available >= needs.step;
     need(needs.step + for_deletes + bytes / 2 * 5 + write.table_bytes,
          needs.available);
     // Unlike a compaction, a copy cannot borrow from the reserve.
@@ -96,19 +96,20 @@ DiskAllowance::Room DiskAllowance::RoomFor(const Write& write,
            disk.free);
     }
   }
-  if (room.lacking == 0 && !deps_.reserve.Hold(wanted) && has_put) {
+  if (fit.lacking == 0 && !deps_.reserve.Hold(wanted) && has_put) {
     need(wanted, deps_.reserve.held());
   }
   // A job that begins meanwhile does not know of these bytes, so they are few.
   (has_put ? for_any_ : for_deletes_)
-      .store(AllowedOf(std::min(spare, buffer / 4)), std::memory_order_relaxed);
-  return room;
+      .store(AllowanceOf(std::min(spare, buffer / 4)),
+             std::memory_order_relaxed);
+  return fit;
 }
 
 void DiskAllowance::AllowDeletes() {
   MutexLock lock(deps_.mu);
   const uint64_t available = deps_.compactions.SpaceForCompactions().available;
-  for_deletes_.store(std::max(AllowedOf(available), kFewBytes),
+  for_deletes_.store(std::max(AllowanceOf(available), kFewBytes),
                      std::memory_order_relaxed);
 }
 

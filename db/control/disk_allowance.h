@@ -1,12 +1,12 @@
-// DiskAllowance says whether a nearly full disk has room for a write. It has if
-// the next step of a compaction still fits afterwards, and the running flushes
-// and compactions keep their space. Puts also leave room for deletes.
+// DiskAllowance says whether a nearly full disk has space for a write. It has
+// if the next step of a compaction still fits afterwards, and the running
+// flushes and compactions keep their space. Puts also leave space for deletes.
 //
 //   | tables | logs | their flush | next step | for deletes | for any write |
 //
 // The step counts with at most a fifth of the space, so that one huge table
 // does not stop all puts. To save system calls, each look at the disk allows a
-// part of the room in advance.
+// part of the spare space in advance: the allowance.
 //
 // Threads: thread-safe. The database's mutex must not be held.
 #ifndef LISSOM_DB_CONTROL_DISK_ALLOWANCE_H_
@@ -31,15 +31,15 @@ class DiskAllowance {
   }
   bool TakeForDeletes(uint64_t bytes) { return Take(for_deletes_, bytes); }
 
-  // Keeps the room that Measure has given to a put, until that is written.
-  class Claim {
+  // Counts a put that Measure has admitted, until that is in the log.
+  class PendingPut {
    public:
-    Claim() = default;
-    ~Claim() {
+    PendingPut() = default;
+    ~PendingPut() {
       if (sum_ != nullptr) sum_->fetch_sub(bytes_, std::memory_order_relaxed);
     }
-    Claim(const Claim&) = delete;
-    Claim& operator=(const Claim&) = delete;
+    PendingPut(const PendingPut&) = delete;
+    PendingPut& operator=(const PendingPut&) = delete;
 
    private:
     friend class DiskAllowance;
@@ -49,22 +49,23 @@ class DiskAllowance {
   struct Write {
     uint64_t bytes = 0;
     bool has_put = true;
-    Claim* claim = nullptr;    // May be null. Set if the write lacks nothing.
+    // May be null. Set if the write lacks nothing.
+    PendingPut* pending = nullptr;
     uint64_t table_bytes = 0;  // Of files that an ingestion will copy.
     bool is_ingestion = false;
 
     uint64_t size() const { return bytes + table_bytes; }
   };
-  struct Room {
+  struct Fit {
     uint64_t lacking = 0;  // So many more bytes must be free for the write.
     bool step_fits = false;
-    bool is_claimed = false;  // It would fit without the claims of others.
+    bool fits_alone = false;  // It would fit without the pending puts.
   };
-  Room Measure(const Write& write);
+  Fit Measure(const Write& write);
 
-  // Waiting has made no room. Lets enough deletes pass to be worth a flush.
+  // Waiting has freed no space. Lets enough deletes pass to be worth a flush.
   void AllowDeletes();
-  // Compactions are still making room. Lets a few pass meanwhile.
+  // Compactions are still freeing space. Lets a few pass meanwhile.
   void AllowFewDeletes() {
     for_deletes_.store(kFewBytes, std::memory_order_relaxed);
   }
@@ -72,7 +73,7 @@ class DiskAllowance {
  private:
   static constexpr int64_t kFewBytes = int64_t{64} << 10;
 
-  Room RoomFor(const Write& write, uint64_t claimed);
+  Fit FitBeside(const Write& write, uint64_t pending_bytes);
   struct Needs {
     uint64_t available = 0;  // For compactions.
     uint64_t step = 0;
@@ -87,7 +88,7 @@ class DiskAllowance {
   // The bytes that are allowed in advance. Relaxed: they guard no other data.
   std::atomic<int64_t> for_any_{0};
   std::atomic<int64_t> for_deletes_{0};
-  std::atomic<uint64_t> claimed_{0};
+  std::atomic<uint64_t> pending_bytes_{0};
 };
 
 }  // namespace lissom

@@ -52,19 +52,19 @@ absl::Status Level0Error(const absl::Status& cause) {
 absl::Status SpaceAdmission::AdmitPut(const WriteBatch* batch, uint64_t bytes,
                                       const WaitLimit& wait_limit,
                                       bool level0_is_full,
-                                      DiskAllowance::Claim* claim) {
+                                      DiskAllowance::PendingPut* pending) {
   // Deletes also need a reserve, because they make the logs longer.
-  const bool has_room =
+  const bool has_space =
       allowance_.Take(bytes) && deps_.reserve.held() >= ReserveWith(bytes);
-  if (!level0_is_full && has_room && !IsOverLimit(bytes))
+  if (!level0_is_full && has_space && !IsOverLimit(bytes))
     return absl::OkStatus();
   if (batch == nullptr || !HoldsPut(*batch)) {
-    if (!has_room) AdmitDeletes(bytes, wait_limit);
+    if (!has_space) AdmitDeletes(bytes, wait_limit);
     return absl::OkStatus();
   }
-  if (!has_room)
+  if (!has_space)
     LISSOM_RETURN_IF_ERROR(
-        AdmitToDisk({.bytes = bytes, .claim = claim}, wait_limit));
+        AdmitToDisk({.bytes = bytes, .pending = pending}, wait_limit));
   LISSOM_RETURN_IF_ERROR(AdmitUnderLimit(bytes, wait_limit));
   return level0_is_full ? WaitForLevel0(*batch, wait_limit) : absl::OkStatus();
 }
@@ -135,20 +135,20 @@ absl::Status SpaceAdmission::AdmitCopies(
 absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
   const WaitLimit wait_limit = IngestWaitLimit();
   const auto may_begin = [&]() LISSOM_DB_LOCKED {
-    return deps_.state.closing() || deps_.compactions.LeavesRoomForCopy(bytes);
+    return deps_.state.closing() || deps_.compactions.LeavesSpaceForCopy(bytes);
   };
   while (true) {
-    absl::Status room = AdmitTablesToDisk(bytes, wait_limit);
+    absl::Status status = AdmitTablesToDisk(bytes, wait_limit);
     MutexLock lock(deps_.mu);
-    if (room.ok() && !may_begin()) {
+    if (status.ok() && !may_begin()) {
       if (deps_.state.AwaitUntil(wait_limit.deadline, may_begin)) continue;
-      room = WithDetail(absl::ResourceExhaustedError(absl::StrCat(
-                            deps_.path,
-                            ": compactions or other ingestions need the free "
-                            "space of the disk; try again later")),
-                        {.kind = ErrorKind::kNoSpace, .file = deps_.path});
+      status = WithDetail(absl::ResourceExhaustedError(absl::StrCat(
+                              deps_.path,
+                              ": compactions or other ingestions need the free "
+                              "space of the disk; try again later")),
+                          {.kind = ErrorKind::kNoSpace, .file = deps_.path});
     }
-    if (!room.ok() && !frees_space) return room;
+    if (!status.ok() && !frees_space) return status;
     deps_.compactions.BeginCopy(bytes);
     return absl::OkStatus();
   }
@@ -251,7 +251,7 @@ absl::Status SpaceAdmission::WaitUntilUnderLimit(uint64_t bytes,
       may_flush = FlushMayFreeSpace();
     }
     if (may_flush) {
-      LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(wait_limit));
+      LISSOM_RETURN_IF_ERROR(FlushToFreeSpace(wait_limit));
     } else if (!RetryRemovals()) {
       if (std::exchange(includes_expired, true)) break;
       MutexLock lock(deps_.mu);
@@ -338,12 +338,12 @@ std::string SpaceAdmission::WhatHoldsSpace() {
   return text;
 }
 
-// Waits until flushes and compactions have made room, or until they can free
+// Waits until flushes and compactions have freed enough, or until they can free
 // nothing more.
 absl::Status SpaceAdmission::WaitUntilDiskHasSpace(
     const DiskAllowance::Write& write, Waiters::iterator place,
     const WaitLimit& wait_limit) {
-  // Other writes may take the room that an attempt has made.
+  // Other writes may take the space that an attempt has freed.
   constexpr int kMaxAttempts = 4;
   for (int attempts = 0;;) {
     // The write waits until this number changes, not until there is another
@@ -352,7 +352,7 @@ absl::Status SpaceAdmission::WaitUntilDiskHasSpace(
     bool is_busy;
     bool may_flush;
     bool found_disk_full;
-    bool gives_way;  // Small puts would take all room from a large one.
+    bool gives_way;  // Small puts would take all space from a large one.
     {
       MutexLock lock(deps_.mu);
       // In both cases the write queue returns the error.
@@ -369,20 +369,19 @@ absl::Status SpaceAdmission::WaitUntilDiskHasSpace(
     }
     // This comes after the look at the jobs: if one has ended since then, the
     // space that it has freed counts here.
-    const DiskAllowance::Room room = gives_way
-                                         ? DiskAllowance::Room{.lacking = 1}
-                                         : allowance_.Measure(write);
-    if (room.lacking == 0) return absl::OkStatus();
+    const DiskAllowance::Fit fit = gives_way ? DiskAllowance::Fit{.lacking = 1}
+                                             : allowance_.Measure(write);
+    if (fit.lacking == 0) return absl::OkStatus();
     if (is_busy || (wait_limit.no_slowdown && deps_.writes.stopped())) {
       LISSOM_RETURN_IF_ERROR(WaitForDeletion(deletions, wait_limit));
       continue;
     }
-    const bool may_compact = found_disk_full && room.step_fits;
-    if (!room.is_claimed &&
+    const bool may_compact = found_disk_full && fit.step_fits;
+    if (!fit.fits_alone &&
         attempts++ >= (may_flush || may_compact ? kMaxAttempts : 1))
-      return FullDiskError(write, room.lacking);
+      return FullDiskError(write, fit.lacking);
     RetryRemovals();
-    LISSOM_RETURN_IF_ERROR(FlushToMakeRoom(wait_limit));
+    LISSOM_RETURN_IF_ERROR(FlushToFreeSpace(wait_limit));
     MutexLock lock(deps_.mu);
     if (attempts == 1) deps_.compactions.IncludeExpiredValues();
     if (may_compact) deps_.compactions.NoteSpace();
@@ -481,7 +480,7 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
 // table than in the log, and deletes free space when they are compacted. While
 // puts are refused, no memtable becomes full, so no write would start the
 // flush. Returns an error if the put cannot wait until it is the leader.
-absl::Status SpaceAdmission::FlushToMakeRoom(const WaitLimit& wait_limit) {
+absl::Status SpaceAdmission::FlushToFreeSpace(const WaitLimit& wait_limit) {
   const auto flushing = [this] {
     MutexLock lock(deps_.mu);
     return deps_.state.closing() || !deps_.flushes.queue().empty();

@@ -1,6 +1,6 @@
 // SpaceAdmission makes a batch that contains a put or a merge wait while there
 // is no space for it: while max_space_bytes is used up, while the disk has no
-// room for it (disk_allowance.h), and while level 0 is full and its compaction
+// space for it (disk_allowance.h), and while level 0 is full and its compaction
 // has failed.
 //
 // The batch waits before it joins the queue of writes, so that deletes, which
@@ -41,24 +41,24 @@ class SpaceAdmission {
   // queue. Requires: no lock is held.
   absl::Status AdmitPut(const WriteBatch* batch, uint64_t bytes,
                         const WaitLimit& wait_limit, bool level0_is_full,
-                        DiskAllowance::Claim* claim);
+                        DiskAllowance::PendingPut* pending);
   // The same for tables of `bytes` that these families are about to ingest.
   absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
   using OnWritten = absl::FunctionRef<void(uint64_t bytes)>;
-  // Waits until the disk has room for copies of `bytes` and for the next step
+  // Waits until the disk has space for copies of `bytes` and for the next step
   // of a compaction, and calls `copy`. Meanwhile puts, compactions and other
-  // copies leave it room for the bytes that it has not reported as written.
-  // kResourceExhausted: there is no room, and `frees_space` is false.
+  // copies leave it space for the bytes that it has not reported as written.
+  // kResourceExhausted: there is no space, and `frees_space` is false.
   absl::Status AdmitCopies(uint64_t bytes, bool frees_space,
                            absl::FunctionRef<absl::Status(OnWritten)> copy);
-  // Waits until the disk has room for the next step beside the copied or linked
-  // files of an ingestion. kResourceExhausted: it has not.
+  // Waits until the disk has space for the next step beside the copied or
+  // linked files of an ingestion. kResourceExhausted: it has not.
   absl::Status AdmitStaged() { return AdmitTablesToDisk(0, IngestWaitLimit()); }
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
   // wait.
   absl::Status CheckLimit(uint64_t bytes) LISSOM_DB_UNLOCKED;
   // Does a write wait for space? One that could not wait counts until the next
-  // job has ended, so that a later one finds room.
+  // job has ended, so that a later one finds space.
   bool puts_wait() const LISSOM_DB_LOCKED {
     return puts_waiting_.load(std::memory_order_relaxed) > 0 ||
            gave_up_at_ == deps_.cleaner.deletions();
@@ -93,7 +93,7 @@ class SpaceAdmission {
   bool MayFreeSpace() LISSOM_DB_LOCKED;
   // The same for a flush.
   bool FlushMayFreeSpace() LISSOM_DB_LOCKED;
-  absl::Status FlushToMakeRoom(const WaitLimit& wait_limit);
+  absl::Status FlushToFreeSpace(const WaitLimit& wait_limit);
   bool RetryRemovals();
   absl::Status SpaceLimitError(uint64_t bytes);
   absl::Status FullDiskError(const DiskAllowance::Write& write,

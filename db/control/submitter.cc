@@ -65,13 +65,13 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
     request.wait_limit.deadline =
         deps_.options.clock->Monotonic() + options.timeout;
   }
-  DiskAllowance::Claim claim;
+  DiskAllowance::PendingPut pending;
   if (deps_.space.checks_writes() || controller_.level0_is_full() ||
       deps_.reserve.held() < deps_.space.WantedReserve(
                                  deps_.writes.wal_bytes() + request.bytes())) {
     LISSOM_RETURN_IF_ERROR(
         controller_.AdmitPut(options.frees_space ? nullptr : &batch,
-                             request.bytes(), request.wait_limit, &claim));
+                             request.bytes(), request.wait_limit, &pending));
   }
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite);

@@ -49,9 +49,9 @@ class WriteController {
   // As in SpaceAdmission.
   absl::Status AdmitPut(const WriteBatch* batch, uint64_t bytes,
                         const WaitLimit& wait_limit,
-                        DiskAllowance::Claim* claim = nullptr) {
+                        DiskAllowance::PendingPut* pending = nullptr) {
     return admission_.AdmitPut(batch, bytes, wait_limit, level0_is_full(),
-                               claim);
+                               pending);
   }
   bool puts_wait() const LISSOM_DB_LOCKED { return admission_.puts_wait(); }
 

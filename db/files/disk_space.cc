@@ -91,23 +91,23 @@ void DiskSpace::TrimReserve(uint64_t log_bytes) {
     reserve_.Fit(wanted);
 }
 
-uint64_t DiskSpace::RoomForKeptLogs(const VersionSet& versions,
-                                    uint64_t log_bytes, uint64_t kept_bytes) {
+uint64_t DiskSpace::SpaceForKeptLogs(const VersionSet& versions,
+                                     uint64_t log_bytes, uint64_t kept_bytes) {
   if (kept_bytes == 0) return 0;
   MeasureFree();
   const uint64_t tables = DataFileBytes(versions);
-  uint64_t room = UINT64_MAX;
+  uint64_t space = UINT64_MAX;
   if (const uint64_t free = free_bytes_.load(std::memory_order_relaxed);
       free < UINT64_MAX - kept_bytes) {
     // Half of what the disk has beyond the needs of the database.
-    room =
+    space =
         Without(free + kept_bytes, tables / 8 + WantedReserve(log_bytes)) / 2;
   }
   const uint64_t max_bytes = limit();
-  if (max_bytes == 0) return room;
+  if (max_bytes == 0) return space;
   // From three quarters of the limit on, compactions work as if space were
   // short.
-  return std::min(room, Without(max_bytes / 4 * 3, tables + log_bytes));
+  return std::min(space, Without(max_bytes / 4 * 3, tables + log_bytes));
 }
 
 DiskSpace::ForCompactions DiskSpace::LeftForCompactions(

@@ -6,7 +6,7 @@
 // size of the logs get it as `log_bytes`: the bytes of all logs that are still
 // needed.
 //
-// Threads: thread-safe. Only MeasureFree, RoomForKeptLogs and the functions
+// Threads: thread-safe. Only MeasureFree, SpaceForKeptLogs and the functions
 // that change the reserve do I/O. The numbers may be out of date as soon as
 // they are returned, because writes and background work change them.
 #ifndef LISSOM_DB_FILES_DISK_SPACE_H_
@@ -101,8 +101,8 @@ class DiskSpace {
 
   // How many bytes kept logs (kept_logs.h) may have, so that they neither slow
   // writes down nor take the space of compactions. They have `kept_bytes` now.
-  uint64_t RoomForKeptLogs(const VersionSet& versions, uint64_t log_bytes,
-                           uint64_t kept_bytes);
+  uint64_t SpaceForKeptLogs(const VersionSet& versions, uint64_t log_bytes,
+                            uint64_t kept_bytes);
 
   struct Demand {
     uint64_t log_bytes = 0;

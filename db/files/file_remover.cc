@@ -45,9 +45,9 @@ void FileRemover::RemoveLogsAndManifests() {
   const uint64_t needed = deps_.versions.min_log_number();
   if (deps_.logs.kept().is_on()) {
     deps_.logs.KeepBelow(needed);
-    TrimKeptLogs(deps_.room_for_logs == nullptr
+    TrimKeptLogs(deps_.space_for_logs == nullptr
                      ? UINT64_MAX
-                     : deps_.room_for_logs(deps_.logs.kept().bytes()));
+                     : deps_.space_for_logs(deps_.logs.kept().bytes()));
   } else {
     for (const uint64_t number : deps_.logs.TakeBelow(needed)) {
       RemoveUnneeded(WalFileName, number);
@@ -58,9 +58,9 @@ void FileRemover::RemoveLogsAndManifests() {
   }
 }
 
-bool FileRemover::TrimKeptLogs(uint64_t room) {
+bool FileRemover::TrimKeptLogs(uint64_t space) {
   bool any = false;
-  while (const uint64_t number = deps_.logs.kept().TakeSurplus(room)) {
+  while (const uint64_t number = deps_.logs.kept().TakeSurplus(space)) {
     RemoveUnneeded(WalFileName, number);
     any = true;
   }

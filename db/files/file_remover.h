@@ -59,7 +59,7 @@ struct FileRemoverDeps {  // Everything that removing files may touch.
   std::function<void()> on_due;
   // Returns how many bytes the kept logs may have; the argument is what they
   // have now. Null: any number.
-  std::function<uint64_t(uint64_t)> room_for_logs = nullptr;
+  std::function<uint64_t(uint64_t)> space_for_logs = nullptr;
 };
 
 class FileRemover {
@@ -103,7 +103,7 @@ class FileRemover {
 
   absl::Status Remove(const std::string& path, IoContext::Kind kind);
   absl::Status TryRemove(const std::string& path, IoContext::Kind kind);
-  bool TrimKeptLogs(uint64_t room);
+  bool TrimKeptLogs(uint64_t space);
   bool RetryRemovals();
   std::optional<Unremoved> TakeUnremoved();
   void OnTimer();

@@ -93,11 +93,11 @@ void KeptLogs::Adopt(const std::vector<LogFile>& logs) {
   }
 }
 
-uint64_t KeptLogs::TakeSurplus(uint64_t room) {
+uint64_t KeptLogs::TakeSurplus(uint64_t space) {
   MutexLock lock(mu_);
   if (logs_.empty()) return 0;
   const LogFile oldest = logs_.begin()->second;
-  if (bytes_ <= room && bytes_ - oldest.bytes < keep_bytes_) return 0;
+  if (bytes_ <= space && bytes_ - oldest.bytes < keep_bytes_) return 0;
   logs_.erase(logs_.begin());
   bytes_ -= oldest.bytes;
   return oldest.number;

@@ -55,9 +55,9 @@ class KeptLogs {
   // Adds logs. One that is in the list already is ignored.
   void Adopt(const std::vector<LogFile>& logs);
   // Takes the oldest log out of the list if the others have enough bytes, or if
-  // all have more than `room`. Returns its number, or 0. The caller removes the
-  // file.
-  uint64_t TakeSurplus(uint64_t room);
+  // all have more than `space`. Returns its number, or 0. The caller removes
+  // the file.
+  uint64_t TakeSurplus(uint64_t space);
   // Appends the logs from this number on, in order.
   void AppendFrom(uint64_t number, std::vector<LogFile>* logs) const;
 

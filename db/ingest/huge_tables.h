@@ -1,5 +1,5 @@
 // A compaction needs as much free space as its tables take. So a table that is
-// huge for its disk must be split while there is room. After a file was linked
+// huge for its disk must be split while there is space. After a file was linked
 // or copied whole, that is right after its ingestion: the caller may be about
 // to fill the disk with the next file, and may have paused the compactions.
 #ifndef LISSOM_DB_INGEST_HUGE_TABLES_H_

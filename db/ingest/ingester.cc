@@ -177,7 +177,7 @@ class Ingestion {
     return absl::OkStatus();
   }
 
-  // Files that only delete need no room, like other deletes.
+  // Files that only delete need no space, like other deletes.
   absl::Status Admit() {
     if (put_bytes_ == 0) return absl::OkStatus();
     Keyspaces keyspaces;
@@ -199,7 +199,7 @@ class Ingestion {
     return StageOnce();
   }
 
-  // Like puts, the files must leave room for the next step of a compaction.
+  // Like puts, the files must leave space for the next step of a compaction.
   // Those with `replace` only wait for it, because they may free space.
   absl::Status StageOnce() {
     const auto ignore = [](uint64_t) {};
@@ -368,7 +368,7 @@ class Ingestion {
           *version, compactions.AllClaims(),
           ComputeLevelTargets(*version, keyspace.current_options()).base_level,
           tables);
-      compactions.Reserve(
+      compactions.SetIngestionClaims(
           ClaimsOfTables(keyspace.order(), tables, target.levels));
     }
     const auto in_level0 = static_cast<size_t>(
@@ -393,7 +393,7 @@ class Ingestion {
   void EndClaims() {
     MutexLock lock(deps_.mu);
     for (const Target& target : targets_) {
-      target.keyspace->compactions().Reserve({});
+      target.keyspace->compactions().SetIngestionClaims({});
       deps_.compactions.LookAgainAt(target.keyspace->family());
     }
     deps_.compactions.NoteShape();

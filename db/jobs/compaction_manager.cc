@@ -181,7 +181,7 @@ void CompactionManager::IncludeExpiredValues() {
   included_expiry_ = deps_.snapshots.ExpiredForAll();
 }
 
-bool CompactionManager::LeavesRoomForCopy(uint64_t bytes) {
+bool CompactionManager::LeavesSpaceForCopy(uint64_t bytes) {
   const CompactionScheduler::Moment moment = Moment();
   const uint64_t available = moment.space.available;
   return moment.running == 0 ||

@@ -95,7 +95,7 @@ class CompactionManager {
   // An ingestion shares the disk with the compactions. From BeginCopy to
   // EndCopy its copy counts as a running plan, with the bytes that it has still
   // to write as its budget. Only the first function may throw an exception.
-  bool LeavesRoomForCopy(uint64_t bytes) LISSOM_DB_LOCKED;
+  bool LeavesSpaceForCopy(uint64_t bytes) LISSOM_DB_LOCKED;
   void BeginCopy(uint64_t bytes) LISSOM_DB_LOCKED;
   void NoteCopied(uint64_t bytes) LISSOM_DB_LOCKED;
   void EndCopy(uint64_t unwritten_bytes) LISSOM_DB_LOCKED;

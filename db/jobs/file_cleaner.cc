@@ -31,9 +31,9 @@ FileCleaner::FileCleaner(const DbDeps& deps)
                           delay, Executor::Priority::kHigh, std::move(call));
                     },
                 .on_due = [this] { job_.RunHere(); },
-                .room_for_logs =
+                .space_for_logs =
                     [this](uint64_t kept) {
-                      return deps_.space.RoomForKeptLogs(
+                      return deps_.space.SpaceForKeptLogs(
                           deps_.versions, deps_.writes.wal_bytes(), kept);
                     }}),
       job_(

@@ -60,7 +60,7 @@ void FlushManager::RunJob() {
     return;
   }
   deps_.cleaner.DeleteObsoleteFiles();
-  // Only now the disk has room again for what the flush has borrowed.
+  // Only now the disk has space again for what the flush has borrowed.
   deps_.space.RefillReserve(deps_.writes.wal_bytes());
   deps_.compactions.CompactAfterTask();
 }

@@ -215,7 +215,7 @@ absl::Status LostDirectory::LinkIfThere(const std::string& from,
   return absl::IsAlreadyExists(linked) ? absl::OkStatus() : linked;
 }
 
-// If the file cannot be read or has no room, a rename is all that is left.
+// If the file cannot be read or has no space, a rename is all that is left.
 absl::Status LostDirectory::Copy(const std::string& from,
                                  const std::string& to) {
   LISSOM_ASSIGN_OR_RETURN(const bool is_done, Exists(to));
@@ -227,7 +227,7 @@ absl::Status LostDirectory::Copy(const std::string& from,
     LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
     return CopyTable(*file, from, size, files_, temp, [] { return false; });
   };
-  // Leaves room for the small files that complete the repair.
+  // Leaves space for the small files that complete the repair.
   constexpr uint64_t kSlackBytes = uint64_t{1} << 20;
   absl::Status copied = copy();
   if (copied.ok() &&

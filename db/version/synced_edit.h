@@ -18,7 +18,7 @@ namespace lissom {
 class SyncedEditWriter {
  public:
   // Makes the name durable, and removes that of the last call. Requires: the
-  // edit with this ordinal is durable. False: there is no room for a file.
+  // edit with this ordinal is durable. False: there is no space for a file.
   absl::StatusOr<bool> Write(FileSystem& file_system,
                              const std::string& directory, uint64_t manifest,
                              uint64_t edit);

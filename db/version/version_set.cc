@@ -416,7 +416,7 @@ absl::Status VersionSet::Rep::Write(Step& step) {
       synced_edit.Write(*deps.source->file_system, deps.source->directory,
                         manifest->number(), manifest->edits()));
   if (is_noted) return absl::OkStatus();
-  // The edit may be the drop that makes room. A later one is a weaker proof.
+  // The edit may be the drop that frees space. A later one is a weaker proof.
   VersionEdit empty;
   empty.next_file_number = step.edit.next_file_number;
   empty.last_sequence = step.edit.last_sequence;

@@ -1,4 +1,4 @@
-// Which ranges get shortcuts, what their plans reserve, and what a database
+// Which ranges get shortcuts, what their plans claim, and what a database
 // reads and writes with them.
 #include "db/compaction/shortcuts.h"
 
@@ -134,12 +134,12 @@ TEST(Shortcuts, YieldToSpaceStallsFiltersAndOtherPlans) {
       [](Planner& p) {
         Claims claims;
         claims.tables.insert(2);
-        p.scheduler.Reserve(claims);
+        p.scheduler.SetIngestionClaims(claims);
       },
       [](Planner& p) {
         Claims claims;
         claims.outputs.push_back({.level = 6, .begin = "m0", .end = "m1"});
-        p.scheduler.Reserve(claims);
+        p.scheduler.SetIngestionClaims(claims);
       },
   };
   for (const auto& reason : reasons) {
@@ -149,7 +149,7 @@ TEST(Shortcuts, YieldToSpaceStallsFiltersAndOtherPlans) {
   }
 }
 
-TEST(Shortcuts, ReserveTheirTablesTheirSpaceAndBothLevels) {
+TEST(Shortcuts, ClaimTheirTablesTheirSpaceAndBothLevels) {
   Planner planner;
   planner.moment.space.wanted = 28 * kMiB;
   const CompactionPlan plan = planner.Next();
