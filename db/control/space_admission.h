@@ -1,12 +1,13 @@
 // SpaceAdmission makes a batch that contains a put or a merge wait while there
 // is no space for it: while max_space_bytes is used up, while the disk has no
-// room for it (disk_allowance.h), and while level 0 is full and its compaction
+// space for it (disk_allowance.h), and while level 0 is full and its compaction
 // has failed.
 //
 // The batch waits before it joins the queue of writes, so that deletes, which
 // may free space, do not queue behind it. It waits only as long as background
 // work may free space. Then it has the memtables flushed, and at last it fails.
 // Deletes wait in the same way before they fill the disk, but never fail here.
+// docs/internals/engine.md ("Disk space") says why each wait ends.
 //
 // Threads: thread-safe.
 #ifndef LISSOM_DB_CONTROL_SPACE_ADMISSION_H_
@@ -40,44 +41,49 @@ class SpaceAdmission {
   // queue. Requires: no lock is held.
   absl::Status AdmitPut(const WriteBatch* batch, uint64_t bytes,
                         const WaitLimit& wait_limit, bool level0_is_full,
-                        DiskAllowance::Claim* claim);
+                        DiskAllowance::PendingPut* pending);
   // The same for tables of `bytes` that these families are about to ingest.
   absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
   using OnWritten = absl::FunctionRef<void(uint64_t bytes)>;
-  // Waits until the disk has room for copies of `bytes` and for the next step
+  // Waits until the disk has space for copies of `bytes` and for the next step
   // of a compaction, and calls `copy`. Meanwhile puts, compactions and other
-  // copies leave it room for the bytes that it has not reported as written.
-  // kResourceExhausted: there is no room, and `frees_space` is false.
+  // copies leave it space for the bytes that it has not reported as written.
+  // kResourceExhausted: there is no space, and `frees_space` is false.
   absl::Status AdmitCopies(uint64_t bytes, bool frees_space,
                            absl::FunctionRef<absl::Status(OnWritten)> copy);
-  // Waits until the disk has room for the next step beside the copied or linked
-  // files of an ingestion. kResourceExhausted: it has not.
-  absl::Status AdmitStaged() { return WaitForTables(0, IngestWaitLimit()); }
+  // Waits until the disk has space for the next step beside the copied or
+  // linked files of an ingestion. kResourceExhausted: it has not.
+  absl::Status AdmitStaged() { return AdmitTablesToDisk(0, IngestWaitLimit()); }
   // kResourceExhausted: `bytes` more would exceed max_space_bytes. Does not
   // wait.
   absl::Status CheckLimit(uint64_t bytes) LISSOM_DB_UNLOCKED;
   // Does a write wait for space? One that could not wait counts until the next
-  // job has ended, so that a later one finds room.
+  // job has ended, so that a later one finds space.
   bool puts_wait() const LISSOM_DB_LOCKED {
     return puts_waiting_.load(std::memory_order_relaxed) > 0 ||
            gave_up_at_ == deps_.cleaner.deletions();
   }
 
  private:
-  // The value: a put that is as large was admitted, so there is hope.
-  using Waiters = std::multimap<uint64_t, bool>;
+  struct Waiter {
+    // Another put, about as large or larger, has got the space that was freed.
+    // So attempts to free space still succeed, and their count begins again.
+    bool was_overtaken = false;
+  };
+  using Waiters = std::multimap<uint64_t, Waiter>;
 
   void AdmitDeletes(uint64_t bytes, WaitLimit wait_limit);
   WaitLimit IngestWaitLimit() const;
-  absl::Status WaitForTables(uint64_t bytes, const WaitLimit& wait_limit);
+  absl::Status AdmitTablesToDisk(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status BeginCopies(uint64_t bytes, bool frees_space);
-  absl::Status WaitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
-  absl::Status WaitForSpace(uint64_t bytes, const WaitLimit& wait_limit);
+  // These two are for max_space_bytes, and the next three for the disk.
+  absl::Status AdmitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
+  absl::Status WaitUntilUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status AdmitToDisk(const DiskAllowance::Write& write,
                            const WaitLimit& wait_limit);
-  absl::Status WaitForDisk(const DiskAllowance::Write& write,
-                           Waiters::iterator place,
-                           const WaitLimit& wait_limit);
+  absl::Status WaitUntilDiskHasSpace(const DiskAllowance::Write& write,
+                                     Waiters::iterator place,
+                                     const WaitLimit& wait_limit);
   absl::Status WaitForDeletion(uint64_t deletions, const WaitLimit& wait_limit);
   absl::Status CountAsWaiting(absl::FunctionRef<absl::Status()> wait);
   absl::Status WaitForLevel0(const WriteBatch& batch,
@@ -87,7 +93,7 @@ class SpaceAdmission {
   bool MayFreeSpace() LISSOM_DB_LOCKED;
   // The same for a flush.
   bool FlushMayFreeSpace() LISSOM_DB_LOCKED;
-  absl::Status FlushToMakeRoom(const WaitLimit& wait_limit);
+  absl::Status FlushToFreeSpace(const WaitLimit& wait_limit);
   bool RetryRemovals();
   absl::Status SpaceLimitError(uint64_t bytes);
   absl::Status FullDiskError(const DiskAllowance::Write& write,

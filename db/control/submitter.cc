@@ -65,13 +65,13 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
     request.wait_limit.deadline =
         deps_.options.clock->Monotonic() + options.timeout;
   }
-  DiskAllowance::Claim claim;
+  DiskAllowance::PendingPut pending;
   if (deps_.space.checks_writes() || controller_.level0_is_full() ||
       deps_.reserve.held() < deps_.space.WantedReserve(
                                  deps_.writes.wal_bytes() + request.bytes())) {
     LISSOM_RETURN_IF_ERROR(
         controller_.AdmitPut(options.frees_space ? nullptr : &batch,
-                             request.bytes(), request.wait_limit, &claim));
+                             request.bytes(), request.wait_limit, &pending));
   }
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite);
@@ -171,11 +171,10 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
                        .features = BatchAccess::FeaturesOf(batch)};
   if (terms != nullptr) {
     request.honours_locks = terms->holds_locks;
-    request.check = terms->check;
     // Range deletes are looked at after the write.
     request.releases_batch =
         terms->releases_batch && (request.features & kRangeDeletes) == 0;
-    if (terms->check != nullptr) request.features |= kHasCheck;
+    request.SetCheck(terms->check);
   }
   const absl::Cleanup tell = [&] {
     if (terms == nullptr || terms->has_released_batch == nullptr) return;

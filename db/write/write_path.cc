@@ -30,7 +30,7 @@ constexpr size_t kMuchToInsert = size_t{32} << 10;
 
 // Can the batch be inserted while other threads insert?
 bool IsShareable(const WriteRequest& request) {
-  return request.drops == 0 && request.large_value.empty() &&
+  return request.changes_only_default_family() && request.large_value.empty() &&
          (request.features & kRangeDeletes) == 0;
 }
 
@@ -76,7 +76,7 @@ WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
              .lock = deps_.lock,
              .metrics = deps_.metrics},
             std::move(log)),
-      unnamed_features_(~deps_.features | kHasCheck),
+      unnamed_features_(deps_.features),
       last_sequence_(last_sequence),
       max_wal_bytes_(deps_.max_wal_bytes),
       visible_(last_sequence) {}
@@ -89,7 +89,7 @@ WritePath::~WritePath() = default;
          need_room_.load(std::memory_order_relaxed) ||
          last_memtable_.load(std::memory_order_relaxed) || throttle_.active() ||
          (logs_over_limit() && logs_are_full()) ||
-         (request.features & unnamed_features_) != 0;
+         unnamed_features_.NeedsNamingOrCheck(request);
 }
 
 template <typename Append, typename Insert>
@@ -141,7 +141,7 @@ inline void WritePath::AddToLog(const WriteRequest& request) {
   const uint64_t count = request.count;
   logs_.Skip(count);
   // Of other batches, only the insert knows which families they change.
-  if (request.drops == 0) memtables_.NoteUnlogged();
+  if (request.changes_only_default_family()) memtables_.NoteUnlogged();
   last_sequence_ += count;
   // Last, because the compiler reloads members after an atomic store.
   if (count != 0)
@@ -152,7 +152,7 @@ inline void WritePath::AddToLog(const WriteRequest& request) {
     const WriteRequest& request, SequenceNumber first) {
   std::string_view key;
   std::string_view value;
-  if (request.drops != 0 || !request.large_value.empty() ||
+  if (!request.changes_only_default_family() || !request.large_value.empty() ||
       !IsOneSmallPut(request.batch, &key, &value)) [[unlikely]] {
     return memtables_.Insert(request, first);
   }
@@ -328,9 +328,7 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   if (request.check != nullptr) {
     LISSOM_RETURN_IF_ERROR((*request.check)(nullptr));
   }
-  if ((request.features & unnamed_features_ & ~kHasCheck) == 0) {
-    return absl::OkStatus();
-  }
+  if (unnamed_features_.Of(request) == 0) return absl::OkStatus();
   const auto name = [&] { return NameFeatures(request); };
   return deps_.with_manifest == nullptr
              ? name()
@@ -338,10 +336,10 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
 }
 
 absl::Status WritePath::NameFeatures(const WriteRequest& request) {
-  absl::Status status = deps_.name_features(
-      request.features & unnamed_features_ & ~kHasCheck, request.merged);
+  absl::Status status =
+      deps_.name_features(unnamed_features_.Of(request), request.merged);
   if (status.ok()) {
-    unnamed_features_ &= ~request.features | kNewMergeOperator | kHasCheck;
+    unnamed_features_.NoteNamed(request);
   } else {
     Latch(status);  // The edit may be in the manifest, completely or in part.
   }

@@ -27,6 +27,11 @@ absl::Status CopyError(const absl::Status& status) {
   return status.ok() ? absl::OkStatus() : CopyForThread(status);
 }
 
+// Lets a few microseconds pass without giving up the processor.
+void PauseBriefly() {
+  for (int left = SpinTries(); left > 0; --left) PauseProcessor();
+}
+
 WriteOutcome PrepareAgain() {
   return {.status = absl::AbortedError(""), .must_prepare_again = true};
 }
@@ -55,7 +60,7 @@ bool WriteQueue::AwaitGate(const WriteRequest& request) {
   LISSOM_SYNC_POINT("WriteQueue:WatchesGate");
   bool has_gate = false;
   for (int look = 0; look < kLooks && !has_gate; ++look) {
-    SpinUntil([] { return false; });
+    PauseBriefly();
     has_gate = TryTakeGate(request);
   }
   is_gate_watched_.store(false, std::memory_order_relaxed);
@@ -293,7 +298,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
   while (last->next != nullptr && !last->next->exclusive) {
     // A write with a new feature must lead: only Admit names it. So does one
     // with a check, unless it can share a sync.
-    if ((last->next->request.features & deps_.unnamed_features) != 0) {
+    if (deps_.unnamed_features.NeedsNamingOrCheck(last->next->request)) {
       if (!leader.request.sync || bytes > limit) break;
       return ExtendGroup(leader, *last, limit - bytes);
     }
@@ -310,7 +315,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
   Writer* end = &last;
   for (; end->next != nullptr && !end->next->exclusive; end = end->next) {
     const WriteRequest& request = end->next->request;
-    if ((request.features & deps_.unnamed_features & ~kHasCheck) != 0 ||
+    if (deps_.unnamed_features.Of(request) != 0 ||
         request.memtable_bytes() > room) {
       break;
     }
