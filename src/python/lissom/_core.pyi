@@ -1,4 +1,8 @@
-"""The types of the compiled module. Names with an underscore are private."""
+"""The types of the compiled module. Names with an underscore are private.
+
+The docstrings repeat those in C++, for editors and for the reference, which is
+built without the module. manual_test.py compares them.
+"""
 from __future__ import annotations
 
 from collections import abc
@@ -16,52 +20,67 @@ version: str
 
 
 class Error(OSError):
+    """A call has failed. If `transient` is true, it may succeed later."""
+
     offset: int | None
     transient: bool
 
 
 class InvalidArgument(Error, ValueError):
-    ...
+    """An argument or an option is wrong. Nothing was changed."""
 
 
 class Conflict(Error):
-    ...
+    """The transaction cannot commit. Begin it again."""
 
 
 class Timeout(Error):
-    ...
+    """The time to wait for a lock has passed."""
 
 
 class Damage(Error):
-    ...
+    """The file `filename` is damaged or missing."""
 
 
 class Locked(Error):
-    ...
+    """The database is open for writing elsewhere."""
 
 
 class Forked(Error):
-    ...
+    """The database belongs to the parent process."""
 
 
 class Closed(Error):
-    ...
+    """The database, or another object of lissom, has ended."""
 
 
 class Scan(abc.Iterator[_T_co]):
+    """The iterator that `keys`, `values` and `items` return."""
+
     def __next__(self) -> _T_co: ...
     def __contains__(self, entry: object, /) -> bool: ...
-    def close(self) -> None: ...
+
+    def close(self) -> None:
+        """Ends the scan early, and releases the memory and files it keeps."""
 
 
 class Iterator(abc.Iterator[tuple[bytes, bytes]]):
+    """An iterator over keys and values that can also seek and turn around."""
+
     def __next__(self) -> tuple[bytes, bytes]: ...
     def __contains__(self, entry: object, /) -> bool: ...
 
     def seek(self, key: _Data | None = None, *,
-             reverse: bool | None = None) -> Iterator: ...
+             reverse: bool | None = None) -> Iterator:
+        """Goes on at `key`, or at the next key in its direction, and returns
+        itself.
 
-    def close(self) -> None: ...
+        Without a key it begins again. `reverse` sets the direction.
+        """
+
+    def close(self) -> None:
+        """Ends the scan early, and releases the memory and files it keeps."""
+
     def __enter__(self) -> Iterator: ...
     def __exit__(self, *exception: object) -> None: ...
 
@@ -110,8 +129,11 @@ class View:
 class Reader(View):
     @overload
     def get(self, key: _Data) -> bytes | None: ...
+
     @overload
-    def get(self, key: _Data, default: _T) -> bytes | _T: ...
+    def get(self, key: _Data, default: _T) -> bytes | _T:
+        """Returns the value of a key, or `default` if there is no such key."""
+
     def __getitem__(self, key: _Data, /) -> bytes: ...
     def __contains__(self, key: object, /) -> bool: ...
     def _get_for_update(self, key: _Data, default: _T, /) -> bytes | _T: ...
@@ -131,15 +153,24 @@ class Reader(View):
 
 class Writer(View):
     def put(self, key: _Data, value: _Data | int, *, sync: bool = False,
-            expire_after: float | timedelta | None = None) -> None: ...
+            expire_after: float | timedelta | None = None) -> None:
+        """Sets the value of a key. With `sync` it survives a power cut.
+
+        It is gone after `expire_after`, in seconds or as a timedelta.
+        """
 
     def merge(self, key: _Data, operand: _Data | int, *,
-              sync: bool = False) -> None: ...
+              sync: bool = False) -> None:
+        """Changes a value with the family's merge operator, without reading
+        it.
+        """
 
-    def delete(self, key: _Data, *, sync: bool = False) -> None: ...
+    def delete(self, key: _Data, *, sync: bool = False) -> None:
+        """Deletes a key, which need not exist."""
 
     def delete_range(self, start: _Data, stop: _Data, *,
-                     sync: bool = False) -> None: ...
+                     sync: bool = False) -> None:
+        """Deletes all keys from `start` on and before `stop`, in one step."""
 
     def __setitem__(self, key: _Data, value: _Data | int, /) -> None: ...
     def __delitem__(self, key: _Data, /) -> None: ...
@@ -147,9 +178,19 @@ class Writer(View):
 
 
 class FileWriter:
-    def put(self, key: _Data, value: _Data | int) -> None: ...
-    def delete(self, key: _Data) -> None: ...
-    def delete_range(self, start: _Data, stop: _Data) -> None: ...
+    def put(self, key: _Data, value: _Data | int) -> None:
+        """Adds a value. Its key must come after the last one."""
+
+    def delete(self, key: _Data) -> None:
+        """Adds the deletion of a key, which must come after the last one."""
+
+    def delete_range(self, start: _Data, stop: _Data) -> None:
+        """Deletes the keys from `start` on and before `stop` that the database
+        has.
+
+        The file's own values stay. Ranges may come in any order.
+        """
+
     def __setitem__(self, key: _Data, value: _Data | int, /) -> None: ...
     def __delitem__(self, key: _Data, /) -> None: ...
     def _create(self, path: bytes, options: str, /) -> None: ...
