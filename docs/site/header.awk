@@ -1,5 +1,5 @@
 # Doxygen reads each public header through this filter, which turns the plain comments
-# into Doxygen's. It needs text.awk.
+# into Doxygen's.
 #
 # - The first comment describes the file, and the class that it or the file is named for.
 # - A comment describes the declaration on the next line, and the overloads that follow it
@@ -11,6 +11,17 @@
 # - Private parts are left out. So are destructors, assignments, and deleted or defaulted
 #   functions, unless they have a comment. Any other declaration must have one.
 
+# Returns `text`, which is HTML, in a form in which Doxygen finds no command.
+function without_commands(text) {
+  gsub(/[\\@%#$]/, "\\\\&", text)
+  gsub(/"|&quot;/, "\\\"", text)
+  gsub(/ ::/, " \\::", text)
+  gsub(/--/, "\\\\&", text)  # Doxygen would print one dash.
+  gsub(/\*\//, "*<b></b>/", text)  # These two would end or begin a comment.
+  gsub(/\/\*/, "/<b></b>*", text)
+  return text
+}
+
 function html(text) {
   gsub(/&/, "\\&amp;", text)
   gsub(/</, "\\&lt;", text)
@@ -21,12 +32,13 @@ function html(text) {
 }
 
 # Turns the paths of Markdown files into links.
-function with_links(text,    path, before, after) {
+function with_links(text,    path, page, before, after) {
   if (!match(text, /[a-z_\/]+\/[A-Za-z_-]+\.md/)) return text
   before = substr(text, 1, RSTART - 1)
   path = substr(text, RSTART, RLENGTH)
   after = substr(text, RSTART + RLENGTH)
-  return before "<a href=\"" page_name(path) ".html\">" path "</a>" with_links(after)
+  page = "../../" substr(path, 1, length(path) - length(".md")) ".html"
+  return before "<a href=\"" page "\">" path "</a>" with_links(after)
 }
 
 # Whether the author has begun a new line on purpose, as for each kind of error.

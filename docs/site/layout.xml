@@ -2,8 +2,23 @@
 <doxygenlayout version="1.0">
   <navindex>
     <tab type="mainpage" title=""/>
-    <!-- build.sh inserts the navigation here. -->
   </navindex>
+  <namespace>
+    <detaileddescription title="Description"/>
+    <memberdecl>
+      <classes title=""/>
+      <typedefs title=""/>
+      <enums title=""/>
+      <functions title=""/>
+      <variables title=""/>
+    </memberdecl>
+    <memberdef>
+      <typedefs title=""/>
+      <enums title=""/>
+      <functions title=""/>
+      <variables title=""/>
+    </memberdef>
+  </namespace>
   <class>
     <includes/>
     <detaileddescription title="Description"/>

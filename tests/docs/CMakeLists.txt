@@ -26,7 +26,8 @@ target_include_directories(docs_guide_test PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 lissom_test(pages_test)
 target_compile_definitions(docs_pages_test PRIVATE LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
-# The awk programs that build the site. They are no C++, so a sanitizer has nothing to look at.
+# The filter for Doxygen. It is no C++, so a sanitizer has nothing to look at.
+# site_test.py needs the finished site, so `./dev docs --check` runs it.
 if(NOT LISSOM_SANITIZE)
   add_test(NAME docs/filters_test
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/filters_test.py)
