@@ -41,7 +41,10 @@ absl::Status CallQueue::BeginOrQueue(Entry call) {
       if (!thread_.joinable()) {
         thread_ = StartBackgroundThread("lissom-calls", [this] { Run(); });
       }
-      if (waiting_.empty()) changed_.Signal();
+      if (waiting_.empty()) {
+        last_look_ = real_clock_->Monotonic();
+        changed_.Signal();
+      }
       min_timeout_ = waiting_.empty() ? call.timeout
                                       : std::min(min_timeout_, call.timeout);
       call.added = clock_.Monotonic();
@@ -86,12 +89,16 @@ void CallQueue::Release(RunningCalls::iterator call, absl::Duration timeout,
                         const absl::Status& result) {
   MutexLock lock(mu_);
   const absl::Duration now = clock_.Monotonic();
-  const bool is_answer = absl::IsUnavailable(result)
-                             ? now - call->begun < timeout / 4
-                             : !absl::IsUnknown(result);
+  const absl::Duration took = now - call->begun;
+  const bool is_answer = absl::IsUnavailable(result) ? took < timeout / 4
+                                                     : !absl::IsUnknown(result);
   if (is_answer) {
-    last_answer_ = now;
+    counts_from_ = now;
     max_answered_number_ = std::max(max_answered_number_, call->number);
+    if (took >= slowest_answer_ || now >= slowest_answer_expiry_) {
+      slowest_answer_ = took;
+      slowest_answer_expiry_ = now + absl::Seconds(1);
+    }
   }
   under_way_ -= call->weight;
   (call->weight == 0 ? overtaken_ : window_).erase(call);
@@ -99,16 +106,26 @@ void CallQueue::Release(RunningCalls::iterator call, absl::Duration timeout,
 }
 
 void CallQueue::ReleaseOvertaken(absl::Duration now) {
+  const absl::Duration wait = std::max(kShortWait, 2 * slowest_answer_);
   while (!window_.empty() && window_.front().number < max_answered_number_ &&
-         now - window_.front().begun >= kShortWait) {
+         now - window_.front().begun >= wait) {
     under_way_ -= std::exchange(window_.front().weight, 0);
     overtaken_.splice(overtaken_.end(), window_, window_.begin());
   }
 }
 
+// While calls wait, the thread comes here many times a second.
+void CallQueue::IgnorePause() {
+  constexpr absl::Duration kMinPause = absl::Milliseconds(500);
+  const absl::Duration now = real_clock_->Monotonic();
+  if (now - std::exchange(last_look_, now) >= kMinPause) {
+    counts_from_ = clock_.Monotonic();
+  }
+}
+
 absl::Duration CallQueue::TimeUsed(const Entry& call,
                                    absl::Duration now) const {
-  return now - std::max(call.added, last_answer_);
+  return now - std::max(call.added, counts_from_);
 }
 
 // Calls are destroyed without the lock, because they have functions of the
@@ -138,6 +155,7 @@ std::list<CallQueue::Entry> CallQueue::AwaitCalls() {
   MutexLock lock(mu_);
   while (!closed_) {
     const absl::Duration now = clock_.Monotonic();
+    IgnorePause();
     const bool checks = now >= next_check_;
     if (checks) next_check_ = now + kCheckInterval;
     ReleaseOvertaken(now);

@@ -4,11 +4,14 @@
 //
 // Some partitions may not answer, and their calls must not hold up the others.
 // So a call leaves the window after kShortWait if a later one was answered. If
-// no call could begin for that long, the newest one begins as a probe.
+// no call could begin for that long, the newest one begins as a probe. But
+// calls must not pile up at a server that is only slow, so a call also stays
+// twice as long as the slowest recent answer took.
 //
 // Only the wait since the last answer counts towards a timeout. A quick refusal
 // is an answer, too. So a burst may take as long as it needs, but ends in about
-// its timeout if nothing is answered.
+// its timeout if nothing is answered. After a pause of the whole process, in
+// which no answer could arrive, the count begins again.
 //
 // Threads: thread-safe, but only one thread at a time may call Close. Its own
 // thread starts when the first call has to wait.
@@ -21,6 +24,7 @@
 #include <list>
 #include <memory>
 #include <thread>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -42,9 +46,13 @@ class CallQueue {
   // Begins a call. Unless it throws, it has `done` called once, in any thread.
   using Start = std::function<void(absl::Duration timeout, Done done)>;
 
-  // Both outlive it, and it outlives the calls that it has begun.
-  CallQueue(Clock& clock, CallbackThread& callbacks)
-      : clock_(clock), callbacks_(callbacks) {}
+  // `clock` and `callbacks` outlive it, and it outlives the calls that it has
+  // begun. Only a pause makes `real_clock` jump.
+  CallQueue(Clock& clock, CallbackThread& callbacks,
+            std::shared_ptr<Clock> real_clock = Clock::System())
+      : clock_(clock),
+        callbacks_(callbacks),
+        real_clock_(std::move(real_clock)) {}
   ~CallQueue() { Close(absl::ZeroDuration()); }
   CallQueue(const CallQueue&) = delete;
   CallQueue& operator=(const CallQueue&) = delete;
@@ -88,6 +96,7 @@ class CallQueue {
   void Release(RunningCalls::iterator call, absl::Duration timeout,
                const absl::Status& result);
   void ReleaseOvertaken(absl::Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void IgnorePause() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Run();
   // Waits for calls that may begin or are overdue, and returns them with the
   // rest of their timeouts. Empty: the queue is closed.
@@ -98,7 +107,7 @@ class CallQueue {
 
   Clock& clock_;
   CallbackThread& callbacks_;
-  const std::shared_ptr<Clock> real_clock_ = Clock::System();
+  const std::shared_ptr<Clock> real_clock_;
   Mutex mu_;
   CondVar changed_;  // For the thread.
   CondVar emptied_;  // For Close.
@@ -112,7 +121,11 @@ class CallQueue {
   size_t under_way_ ABSL_GUARDED_BY(mu_) = 0;  // The sum of their weights.
   uint64_t last_number_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t max_answered_number_ ABSL_GUARDED_BY(mu_) = 0;
-  absl::Duration last_answer_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
+  absl::Duration slowest_answer_ ABSL_GUARDED_BY(mu_);
+  absl::Duration slowest_answer_expiry_ ABSL_GUARDED_BY(mu_);
+  absl::Duration last_look_ ABSL_GUARDED_BY(mu_);  // By real_clock_.
+  // The last answer, or the end of the last pause.
+  absl::Duration counts_from_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   std::thread thread_ ABSL_GUARDED_BY(mu_);
 };

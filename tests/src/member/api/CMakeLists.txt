@@ -1,3 +1,4 @@
+lissom_test(burst_test DEPS lissom::member THREADS)
 lissom_test(call_queue_test DEPS lissom::member THREADS)
 lissom_test(cluster_test DEPS lissom::member ALONE THREADS)
 lissom_test(cluster_tls_test DEPS lissom::member THREADS)

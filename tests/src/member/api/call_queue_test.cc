@@ -6,17 +6,11 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "gtest/gtest.h"
-#include "lissom/cluster.h"
-#include "lissom/testing/memory_file_system.h"
 #include "tests/src/member/await.h"
-#include "tests/src/member/reserved_port.h"
 #include "tests/support/expect_ok.h"
-#include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::call_queue_test {
@@ -28,6 +22,10 @@ constexpr size_t kWindow = CallQueue::kWindowCalls;
 // The test answers the calls itself.
 class QueuedCalls : public testing::Test {
  protected:
+  explicit QueuedCalls(bool jumps_are_pauses = false)
+      : queue_(*clock_, callbacks_,
+               jumps_are_pauses ? clock_ : std::make_shared<ManualClock>()) {}
+
   void TearDown() override {
     queue_.Close(absl::ZeroDuration());
     Answer(CountBegun(), cluster::Reply());
@@ -59,7 +57,7 @@ class QueuedCalls : public testing::Test {
                     const absl::StatusOr<cluster::Reply>& reply) {
     while (count > 0) {
       ASSERT_TRUE(AwaitBegun(std::min(count, kWindow)));
-      clock_.Advance(delay);
+      clock_->Advance(delay);
       const size_t begun = CountBegun();
       Answer(begun, reply);
       count -= begun;
@@ -84,9 +82,9 @@ class QueuedCalls : public testing::Test {
   Mutex mu_;
   std::deque<CallQueue::Done> begun_ ABSL_GUARDED_BY(mu_);
   std::array<std::atomic<size_t>, 17> ended_ = {};  // By their code.
-  ManualClock clock_;
+  const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
   CallbackThread callbacks_;
-  CallQueue queue_{clock_, callbacks_};
+  CallQueue queue_;
 };
 
 TEST_F(QueuedCalls, WaitAsLongAsOthersAreAnswered) {
@@ -98,7 +96,7 @@ TEST_F(QueuedCalls, WaitAsLongAsOthersAreAnswered) {
 TEST_F(QueuedCalls, EndTogetherIfNoneIsAnswered) {
   Add(kWindow + 2, absl::InfiniteDuration());  // One becomes a probe.
   Add(3 * kWindow);
-  clock_.Advance(absl::Seconds(2));
+  clock_->Advance(absl::Seconds(2));
   EXPECT_TRUE(AwaitEnded(Code::kUnavailable, 3 * kWindow));
   queue_.Close(absl::ZeroDuration());
   Add(1);
@@ -114,7 +112,7 @@ TEST_F(QueuedCalls, WaitAsLongAsOthersAreRefusedQuickly) {
 TEST_F(QueuedCalls, OvertakeThoseThatGetNoAnswer) {
   Add(3 * kWindow);
   EXPECT_EQ(CountBegun(), kWindow);
-  clock_.Advance(CallQueue::kShortWait);
+  clock_->Advance(CallQueue::kShortWait);
   ASSERT_TRUE(AwaitBegun(kWindow + 1));  // The probe.
   AnswerNewest();
   ASSERT_TRUE(AwaitBegun(2 * kWindow));
@@ -127,55 +125,29 @@ TEST_F(QueuedCalls, HaveALimitOfBytes) {
   EXPECT_TRUE(AwaitEnded(Code::kUnavailable, 4));
 }
 
-TEST(ABurstOfCalls, SucceedsOnThreeServers) {
-  const auto count = static_cast<size_t>(Scaled(100'000));
-  // The whole burst takes longer than the usual timeout.
-  const CallOptions call = {.timeout = count < 100'000 ? kDeadline
-                                                       : CallOptions().timeout};
-  std::atomic<size_t> ended = 0;
-  std::atomic<size_t> failed = 0;
-  const ReservedPort ports[] = {ReservedPort("127.0.0.1"),
-                                ReservedPort("127.0.0.2"),
-                                ReservedPort("127.0.0.3")};
-  std::vector<std::unique_ptr<Cluster>> servers;
-  for (const ReservedPort& port : ports) {
-    ClusterOptions options;
-    options.address = port.address();
-    options.servers = {ports[0].address(), ports[1].address(),
-                       ports[2].address()};
-    options.partitions = 64;
-    options.db.file_system = std::make_shared<MemoryFileSystem>();
-    servers.push_back(Cluster::Open(options, "/db").value());
-  }
-  for (const auto& each : servers) ASSERT_OK(each->WaitUntilSettled(kDeadline));
-  Cluster& server = *servers[0];
-  const auto note = [&](const absl::Status& status) {
-    if (!status.ok()) ++failed;
-    ++ended;
-  };
-  const auto append = [](Cluster::Entry& entry) {
-    entry.value = entry.value.value_or("") + "x";
-    return absl::OkStatus();
-  };
-  // If the machine stalls for a timeout, the rest of a burst fails, and is sent
-  // again. Without the queue only some hundred calls of each burst succeed.
-  size_t left = count;
-  for (int burst = 0; burst < 5 && left > 0; ++burst) {
-    for (size_t i = 0; i < left; ++i) {
-      const auto done = [&, i](const absl::Status& status) {
-        if (!status.ok() || i >= 500) return note(status);
-        server.UpdateAsync("all", append, note, call);
-      };
-      server.PutAsync(std::to_string(i), "v", done, call);
-    }
-    size_t seen = 0;
-    while (seen < left && Await([&] { return ended > seen; })) seen = ended;
-    if (seen < left) break;
-    ended = 0;
-    left = failed.exchange(0);
-  }
-  EXPECT_EQ(left, 0U);
-  EXPECT_OK(server.Close());
+TEST_F(QueuedCalls, DoNotOvertakeThoseThatAreOnlySlow) {
+  Add(kWindow);
+  clock_->Advance(3 * CallQueue::kShortWait);
+  AnswerNewest();
+  Add(kWindow);
+  // When this call has ended, the queue has looked at all before it.
+  Add(1, CallQueue::kShortWait / 2);
+  clock_->Advance(CallQueue::kShortWait / 2);
+  ASSERT_TRUE(AwaitEnded(Code::kUnavailable, 1));
+  EXPECT_EQ(CountBegun(), kWindow);
+}
+
+class PausedCalls : public QueuedCalls {
+ protected:
+  PausedCalls() : QueuedCalls(/*jumps_are_pauses=*/true) {}
+};
+
+TEST_F(PausedCalls, KeepTheirTimeouts) {
+  Add(3 * kWindow);
+  clock_->Advance(absl::Seconds(10));
+  ASSERT_TRUE(AwaitBegun(kWindow + 1));  // The probe.
+  AnswerSlowly(3 * kWindow, absl::ZeroDuration(), cluster::Reply());
+  EXPECT_TRUE(AwaitEnded(Code::kOk, 3 * kWindow));
 }
 
 }  // namespace
