@@ -19,7 +19,6 @@
 namespace lissom {
 namespace {
 
-constexpr char kPendingSuffix[] = ".pending";
 constexpr char kKeptSuffix[] = ".kept";
 
 absl::Status RemoveIfPresent(FileSystem& files, const std::string& path) {
@@ -35,14 +34,6 @@ absl::Status AppendKept(WritableFile& list, std::string_view line) {
 }
 
 }  // namespace
-
-absl::Status HandOver::MarkPending(FileSystem& files, const std::string& path) {
-  const auto file = files.Create(path + kPendingSuffix, {});
-  if (!absl::IsAlreadyExists(file.status())) {
-    LISSOM_RETURN_IF_ERROR(file.ok() ? (*file)->Close() : file.status());
-  }
-  return SyncParent(files, path);
-}
 
 absl::StatusOr<std::vector<std::string>> HandOver::FindPending() const {
   absl::StatusOr<std::vector<std::string>> found = FindOldWithFile(
@@ -64,6 +55,7 @@ void HandOver::Start() {
     do {
       Quietly([this] { Run(); });
     } while (IsPending() && Pause(absl::Seconds(1)).ok());
+    if (IsPending()) Quietly([this] { LogUnfinished(); });
   });
 }
 
@@ -238,6 +230,20 @@ absl::Status HandOver::Offer(const std::vector<cluster::Call>& calls,
   if (skips) outcome->skipped = parts_.map()->PartitionOf(calls.back().slot());
   if (!outcome->error.ok()) NoteObstacle(outcome->error);
   return Pause();
+}
+
+// A server that has left or was replaced may never start again.
+void HandOver::LogUnfinished() const {
+  for (const std::string& path :
+       FindPending().value_or(std::vector<std::string>())) {
+    parts_.options.log->Log(
+        LogLevel::kWarning,
+        absl::StrCat(
+            "the hand-over of ", path,
+            " has not finished, so the cluster may lack eventual writes that "
+            "only it has. Keep it: the next server that runs in ",
+            parts_.options.directory, " goes on with it"));
+  }
 }
 
 void HandOver::LogOutcome(const std::string& path, const OldDirectory& old,

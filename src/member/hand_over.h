@@ -46,9 +46,6 @@ class HandOver {
     std::function<bool()> ready = [] { return true; };
   };
 
-  // Notes durably that the old directory `path` needs a hand-over.
-  static absl::Status MarkPending(FileSystem& files, const std::string& path);
-
   explicit HandOver(Parts parts) : parts_(std::move(parts)) {}
   ~HandOver() { Stop(); }
   HandOver(const HandOver&) = delete;
@@ -56,7 +53,8 @@ class HandOver {
 
   // Starts a thread if a hand-over is pending, or if that cannot be told yet.
   void Start();
-  // Waits for the calls under way, so stop the node first.
+  // Waits for the calls under way, so stop the node first. Logs a warning if
+  // the hand-over has not finished.
   void Stop();
 
   // Says what is left to do. Empty: nothing.
@@ -92,6 +90,7 @@ class HandOver {
   absl::Status OfferAll(const OldDirectory& old, Outcome* outcome);
   // Makes each call once, and notes the results. kCancelled: stopped.
   absl::Status Offer(const std::vector<cluster::Call>& calls, Outcome* outcome);
+  void LogUnfinished() const;
   void LogOutcome(const std::string& path, const OldDirectory& old,
                   const Outcome& outcome) const;
   // Gives it to Describe, and logs it unless it repeats the last one.

@@ -150,11 +150,7 @@ absl::Status Member::OpenAll() {
   if (options_.rejoin != 0) {
     LISSOM_ASSIGN_OR_RETURN(rejoin, PutDirectoryAside(options_));
   }
-  if (rejoin.has_value()) {
-    options_.directory = rejoin->directory;
-    LISSOM_RETURN_IF_ERROR(
-        HandOver::MarkPending(*files, rejoin->old_directory));
-  }
+  if (rejoin.has_value()) options_.directory = rejoin->directory;
   LISSOM_ASSIGN_OR_RETURN(db_, OpenDatabase(options_, rejoin.has_value()));
   LISSOM_ASSIGN_OR_RETURN(
       db_, WithoutSavedExpiry(std::move(db_), options_.directory));

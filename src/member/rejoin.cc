@@ -133,7 +133,8 @@ absl::StatusOr<cluster::JoinOptions> JoinInPlaceOf(
 
 // Handles a new directory. An earlier start may have renamed the old directory
 // and stopped before it joined the cluster.
-absl::StatusOr<std::optional<Rejoin>> GoOn(const MemberOptions& options,
+absl::StatusOr<std::optional<Rejoin>> GoOn(FileSystem& files,
+                                           const MemberOptions& options,
                                            const std::string& directory,
                                            const std::vector<int>& old) {
   for (const int number : old) {
@@ -144,6 +145,8 @@ absl::StatusOr<std::optional<Rejoin>> GoOn(const MemberOptions& options,
     if (!place.ok() || !IsOfWantedServer(*place, options)) continue;
     LISSOM_ASSIGN_OR_RETURN(cluster::JoinOptions join,
                             JoinInPlaceOf(*place->map, options));
+    // Releases up to 0.4.0 have renamed it without the mark.
+    LISSOM_RETURN_IF_ERROR(MarkPending(files, name));
     return Rejoin{
         .join = std::move(join), .directory = directory, .old_directory = name};
   }
@@ -155,9 +158,14 @@ absl::StatusOr<std::optional<Rejoin>> GoOn(const MemberOptions& options,
 
 absl::Status Rename(FileSystem& files, const std::string& from,
                     const std::string& to, int server) {
-  const absl::Status renamed =
-      files.RenameFile(from, to, {.kind = IoContext::Kind::kDirectory});
+  // The mark comes first, because the start after a crash may lack --rejoin.
+  absl::Status renamed = MarkPending(files, to);
+  if (renamed.ok()) {
+    renamed = files.RenameFile(from, to, {.kind = IoContext::Kind::kDirectory});
+  }
   if (renamed.ok()) return SyncParent(files, from);
+  // A mark without a directory only causes a needless error in the log.
+  files.RemoveFile(to + kPendingSuffix, {}).IgnoreError();
   return absl::FailedPreconditionError(absl::StrCat(
       renamed.message(), ". Is ", from,
       " a mount point, or may this program not write to ", ParentOf(from),
@@ -188,7 +196,7 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
     LISSOM_ASSIGN_OR_RETURN(place, cluster::ReadPlace(*db));
   }
   if (place.map == nullptr || place.map->cluster == 0) {
-    return GoOn(options, directory, old);
+    return GoOn(*files, options, directory, old);
   }
   if (!IsOfWantedServer(place, options)) return std::nullopt;
 
@@ -211,6 +219,14 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
   LISSOM_RETURN_IF_ERROR(Rename(*files, directory, name, options.rejoin));
   return Rejoin{
       .join = std::move(join), .directory = directory, .old_directory = name};
+}
+
+absl::Status MarkPending(FileSystem& files, const std::string& path) {
+  const auto file = files.Create(path + kPendingSuffix, {});
+  if (!absl::IsAlreadyExists(file.status())) {
+    LISSOM_RETURN_IF_ERROR(file.ok() ? (*file)->Close() : file.status());
+  }
+  return SyncParent(files, path);
 }
 
 absl::StatusOr<std::vector<std::string>> FindOldWithFile(

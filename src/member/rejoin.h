@@ -49,6 +49,11 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
     const std::function<absl::Status(const ReplaceQuestion&)>& ask =
         [](const ReplaceQuestion& question) { return AskOthers(question); });
 
+// Notes durably that the old directory `path` needs a hand-over, in a file with
+// this suffix. PutDirectoryAside does so before the directory gets that name.
+inline constexpr char kPendingSuffix[] = ".pending";
+absl::Status MarkPending(FileSystem& files, const std::string& path);
+
 // Returns each path DIRECTORY.old-N for which there is a file of that name with
 // `suffix` added.
 absl::StatusOr<std::vector<std::string>> FindOldWithFile(

@@ -17,6 +17,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/store/stored_map.h"
+#include "src/member/rejoin.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
 #include "tests/support/expect_ok.h"
@@ -212,7 +213,7 @@ TEST_F(ReplacedServerTest, BringsNoKeyBackThatWasDeletedAndSwept) {
 
 // A single server. The test makes its old directory, which saves the seconds
 // until a server can be replaced. That server was never told.
-class OldDirectoryTest : public testing::Test {
+class PendingHandOverTest : public testing::Test {
  protected:
   void SetUp() override {
     server_.RestartAndSettle();
@@ -237,7 +238,7 @@ class OldDirectoryTest : public testing::Test {
       ASSERT_OK(old_->Put({}, cluster::VersionsKey(absl::StrCat(i)),
                           cluster::EncodeVersions(copy)));
     }
-    ASSERT_OK(HandOver::MarkPending(server_.files(), kOld));
+    ASSERT_OK(MarkPending(server_.files(), kOld));
   }
   void ExpectOnlyNamed(const std::string& flaw) {
     old_.reset();
@@ -255,7 +256,7 @@ class OldDirectoryTest : public testing::Test {
   std::unique_ptr<DB> old_;
 };
 
-TEST_F(OldDirectoryTest, TheNextStartFinishesAnInterruptedHandOver) {
+TEST_F(PendingHandOverTest, TheNextStartFinishesAnInterruptedHandOver) {
   old_.reset();
   std::atomic<int> offers = 0;
   HandOver interrupted(
@@ -270,6 +271,7 @@ TEST_F(OldDirectoryTest, TheNextStartFinishesAnInterruptedHandOver) {
   ASSERT_TRUE(Await(
       [&] { return absl::StrContains(interrupted.Describe(), "cut off"); }));
   interrupted.Stop();
+  EXPECT_THAT(server_.log->text(), HasSubstr("/db.old-1 has not finished"));
   const int before = server_.CountKeys();
   EXPECT_GT(before, 0);
   EXPECT_LE(before, 10);
@@ -282,7 +284,7 @@ TEST_F(OldDirectoryTest, TheNextStartFinishesAnInterruptedHandOver) {
   EXPECT_FALSE(server_.files().GetBytes("/db.old-1.pending").ok());
 }
 
-TEST_F(OldDirectoryTest, AnOfferThatFailsHoldsUpNoOther) {
+TEST_F(PendingHandOverTest, AnOfferThatFailsHoldsUpNoOther) {
   old_.reset();
   std::atomic<bool> is_full = true;
   std::string first_key;
@@ -326,7 +328,7 @@ TEST(HandOver, OnlyAMissingPermissionWithoutRejoinCountsAsNothingPending) {
   EXPECT_FALSE(is_pending(EACCES, 0));
 }
 
-TEST_F(OldDirectoryTest, APendingHandOverSurvivesAPowerCut) {
+TEST_F(PendingHandOverTest, APendingHandOverSurvivesAPowerCut) {
   ASSERT_OK(old_->Flush());
   server_.options.db.file_system =
       server_.files().CrashImageNow(CrashPolicy::SyncedOnly());
@@ -334,18 +336,18 @@ TEST_F(OldDirectoryTest, APendingHandOverSurvivesAPowerCut) {
   EXPECT_EQ(server_.CountKeys(), kKeys);
 }
 
-TEST_F(OldDirectoryTest, TheKeysOfAChangedDirectoryAreOnlyNamed) {
+TEST_F(PendingHandOverTest, TheKeysOfAChangedDirectoryAreOnlyNamed) {
   ASSERT_OK(old_->Put({}, "schanged", ""));
   ExpectOnlyNamed("was written with --force");
 }
 
-TEST_F(OldDirectoryTest, TheKeysOfAnOldCopyAreOnlyNamed) {
+TEST_F(PendingHandOverTest, TheKeysOfAnOldCopyAreOnlyNamed) {
   ASSERT_OK(
       cluster::StorePlace(*old_, {.failure = absl::DataLossError("old")}));
   ExpectOnlyNamed("is an old copy, or has lost writes");
 }
 
-TEST_F(OldDirectoryTest, DamageCostsOnlyItsHashSlots) {
+TEST_F(PendingHandOverTest, DamageCostsOnlyItsHashSlots) {
   ASSERT_OK(old_->Flush());
   old_.reset();
   for (const std::string& file : server_.files().Files()) {
@@ -362,9 +364,9 @@ TEST_F(OldDirectoryTest, DamageCostsOnlyItsHashSlots) {
   EXPECT_THAT(server_.log->text(), HasSubstr("It is damaged"));
 }
 
-TEST_F(OldDirectoryTest, AMissingDirectoryHoldsUpNoOther) {
+TEST_F(PendingHandOverTest, AMissingDirectoryHoldsUpNoOther) {
   old_.reset();
-  ASSERT_OK(HandOver::MarkPending(server_.files(), "/db.old-2"));
+  ASSERT_OK(MarkPending(server_.files(), "/db.old-2"));
   server_.RestartAndSettle();
   EXPECT_EQ(server_.CountKeys(), kKeys);
   EXPECT_THAT(server_.log->text(), HasSubstr("/db.old-2 cannot be used"));

@@ -184,6 +184,32 @@ TEST_F(RejoinTest, AMountPointCannotBeRenamed) {
   EXPECT_THAT(refusal, HasSubstr("Device or resource busy"));
   EXPECT_THAT(refusal, HasSubstr("a mount point"));
   EXPECT_THAT(refusal, HasSubstr("use LISSOM REPLACE 2"));
+  EXPECT_FALSE(Exists("/data/db.old-1.pending"));
+}
+
+// It notes what a power cut would leave just before the directory is renamed.
+class RenameWatch final : public ForwardingFileSystem {
+ public:
+  using ForwardingFileSystem::ForwardingFileSystem;
+  absl::Status RenameFile(const std::string& from, const std::string& to,
+                          const IoContext& context) override {
+    if (from == "/data/db") {
+      image = dynamic_cast<MemoryFileSystem&>(base()).CrashImageNow(
+          CrashPolicy::SyncedOnly());
+    }
+    return base().RenameFile(from, to, context);
+  }
+  std::shared_ptr<FileSystem> image;
+};
+
+TEST_F(RejoinTest, TheMarkForTheHandOverIsDurableBeforeTheRename) {
+  const auto watch = std::make_shared<RenameWatch>(files_);
+  options_.db.file_system = watch;
+  ASSERT_OK(files_->SyncDirectory("/"));
+  StoreServer();
+  ASSERT_OK(PutAside());
+  options_.db.file_system = watch->image;
+  EXPECT_TRUE(Exists("/data/db.old-1.pending"));
 }
 
 // Otherwise the new directory would be on the disk that has the link.
