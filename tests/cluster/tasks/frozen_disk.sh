@@ -12,11 +12,6 @@ run() {  # run N
 }
 # The disk never answers, so any reply shows that the server did not wait for it.
 ask() { timeout 5 redis-cli -h "$host" -p "710$1" "${@:2}"; }
-http() {  # http N PATH
-  exec 3<>"/dev/tcp/$host/810$1"
-  printf 'GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$2" "$host" >&3
-  timeout 2 cat <&3
-}
 answers() { [[ $(ask "$@") =~ ^(OK|UNKNOWN|TRYAGAIN) ]] || fail "no reply from server $*"; }
 # all_write VALUE writes through each server. A call may fail while leads move, but not hang.
 all_write() {

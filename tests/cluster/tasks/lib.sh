@@ -99,8 +99,32 @@ stop() {  # stop N [SIGNAL]
 }
 
 # For a server that was started with --http "$host:810N".
-readiness() {  # readiness N
+http() {  # http N PATH
   exec 3<>"/dev/tcp/$host/810$1"
-  printf 'GET /ready HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$host" >&3
-  head -n 1 <&3
+  printf 'GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$2" "$host" >&3
+  timeout 2 cat <&3
+}
+readiness() { http "$1" /ready | sed -n 1p; }
+
+# start_with_faults N [OPTION...] is start, with the clock and the disk of faults.c.
+start_with_faults() {
+  [[ -e faults.so ]] || cc -shared -fPIC -o faults.so "$source_dir/tests/cluster/tasks/faults.c"
+  LISSOM_FAULTS=$scratch/faults$1 LD_PRELOAD=$scratch/faults.so start "$@"
+}
+set_fault() { ln -sfn -- "$3" "faults$1.$2"; }  # set_fault N NAME NUMBER
+
+# for_keys COUNT COMMAND prints the command COUNT times, with 1, 2 and so on for each &.
+for_keys() { seq "$1" | sed "s/.*/$2/"; }
+
+# all_reply REPLY COUNT COMMAND ARGUMENT... sends those commands with redis-cli and its arguments.
+all_reply() { (($(for_keys "$2" "$3" | redis-cli "${@:4}" | grep -cx "$1") == $2)); }
+
+# write_keys N COUNT sets key1, key2 and so on, in groups of 30. Even with --redirect the server
+# forwards these commands, and so learns who leads.
+write_keys() {
+  local first pairs
+  for ((first = 1; first <= $2; first += 30)); do
+    mapfile -t pairs < <(seq -f $'key%g\nvalue' "$first" $((first + 29)))
+    await prints OK redis-cli -p "710$1" MSET "${pairs[@]}"
+  done
 }
