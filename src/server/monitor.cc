@@ -1,5 +1,6 @@
 #include "src/server/monitor.h"
 
+#include <functional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -24,19 +25,23 @@ absl::StatusOr<std::unique_ptr<Monitor>> Monitor::Bind(
 absl::Status Monitor::Serve(const LissomdOptions& options, Member& member,
                             const std::shared_ptr<const CommandStats>& stats) {
   LISSOM_RETURN_IF_ERROR(Guarded([&] {
-    probe_.emplace(member, options.timeout);
+    probe_.emplace(
+        ReadinessProbe::Deps{
+            .ready = [&member] { return member.ready(); },
+            .submit = std::bind_front(&Member::Submit, &member)},
+        options.timeout);
     return absl::OkStatus();
   }));
+  const auto is_ready = [this, &member] {
+    return member.caught_up() && probe_->is_answered();
+  };
   const auto routes = std::make_shared<HttpRoutes>(
       HttpRoutes::Deps{.is_live = [&member] { return member.failure().ok(); },
-                       .is_ready =
-                           [this, &member] {
-                             return member.caught_up() && probe_->is_answered();
-                           },
+                       .is_ready = is_ready,
                        .metrics =
-                           [&member, stats] {
+                           [&member, stats, is_ready] {
                              PrometheusText text;
-                             WriteMemberMetrics(member, text);
+                             WriteMemberMetrics(member, text, is_ready());
                              WriteServerMetrics(stats->Read(), text);
                              return text.text();
                            },

@@ -1,5 +1,7 @@
 #include "src/server/readiness_probe.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "util/guarded.h"
 #include "util/threads/background_thread.h"
@@ -12,8 +14,8 @@ constexpr absl::Duration kBetweenProbes = absl::Milliseconds(250);
 
 }  // namespace
 
-ReadinessProbe::ReadinessProbe(Member& member, absl::Duration timeout)
-    : member_(member),
+ReadinessProbe::ReadinessProbe(Deps deps, absl::Duration timeout)
+    : deps_(std::move(deps)),
       timeout_(timeout),
       thread_(StartBackgroundThread("lissom-ready", [this] { Run(); })) {}
 
@@ -32,7 +34,7 @@ bool ReadinessProbe::is_answered() const {
 
 void ReadinessProbe::Run() {
   while (true) {
-    if (member_.ready()) Quietly([this] { Read(); });
+    if (deps_.ready()) Quietly([this] { Read(); });
     MutexLock lock(mu_);
     if (!is_stopped_) stops_.WaitFor(mu_, kBetweenProbes);
     if (is_stopped_) return;
@@ -43,7 +45,7 @@ void ReadinessProbe::Run() {
 // servers alike, and must not take them all out of service.
 void ReadinessProbe::Read() {
   const int64_t key = results_->good_key.load() + results_->unanswered++;
-  member_.Submit(
+  deps_.submit(
       {.key = absl::StrCat("lissom:ready:", key), .value = ""}, timeout_,
       [results = results_, key](const absl::StatusOr<cluster::Reply>& reply) {
         if (!reply.ok()) return;

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <thread>
 
@@ -18,9 +19,13 @@ namespace lissom::server {
 
 class ReadinessProbe {
  public:
-  // `member` outlives it. `timeout` is that of the clients' calls. Throws what
-  // std::thread does.
-  ReadinessProbe(Member& member, absl::Duration timeout);
+  struct Deps {  // As in Member.
+    std::function<bool()> ready;
+    std::function<void(cluster::Call, absl::Duration, Member::Done)> submit;
+  };
+
+  // `timeout` is that of the clients' calls. Throws what std::thread does.
+  ReadinessProbe(Deps deps, absl::Duration timeout);
   ~ReadinessProbe();
   ReadinessProbe(const ReadinessProbe&) = delete;
   ReadinessProbe& operator=(const ReadinessProbe&) = delete;
@@ -38,7 +43,7 @@ class ReadinessProbe {
   void Run();
   void Read();
 
-  Member& member_;
+  const Deps deps_;
   const absl::Duration timeout_;
   const std::shared_ptr<Results> results_ = std::make_shared<Results>();
   Mutex mu_;

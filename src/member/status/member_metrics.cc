@@ -124,8 +124,9 @@ void WriteEngineCounters(const Metrics& engine, PrometheusText& out) {
 
 }  // namespace
 
-void WriteMemberMetrics(Member& member, PrometheusText& out) {
-  WriteClusterMetrics(StatusOf(member), out);
+void WriteMemberMetrics(Member& member, PrometheusText& out,
+                        bool passes_probe) {
+  WriteClusterMetrics(StatusOf(member), out, passes_probe);
   out.Gauge("lissom_caught_up", "1 if it has the writes from before its start.",
             member.caught_up() ? 1 : 0);
   if (member.tls() != nullptr) {
@@ -137,9 +138,10 @@ void WriteMemberMetrics(Member& member, PrometheusText& out) {
   WriteEngineMetrics(member.EngineMetrics(), out);
 }
 
-void WriteClusterMetrics(const ClusterStatus& status, PrometheusText& out) {
+void WriteClusterMetrics(const ClusterStatus& status, PrometheusText& out,
+                         bool passes_probe) {
   out.Gauge("lissom_ready", "1 if this server can answer calls.",
-            status.problem.empty() ? 1 : 0);
+            status.problem.empty() && passes_probe ? 1 : 0);
   out.Gauge("lissom_settled", "1 if one more server may fail or be stopped.",
             status.problem.empty() && status.to_do.empty() ? 1 : 0);
   WriteAlarmMetrics(status, out);

@@ -11,11 +11,14 @@
 
 namespace lissom {
 
-// Writes all of them.
-void WriteMemberMetrics(Member& member, PrometheusText& out);
+// Writes all of them. `passes_probe` is false while the caller's own check
+// finds the server not ready.
+void WriteMemberMetrics(Member& member, PrometheusText& out,
+                        bool passes_probe = true);
 
 // Its parts, for tests.
-void WriteClusterMetrics(const ClusterStatus& status, PrometheusText& out);
+void WriteClusterMetrics(const ClusterStatus& status, PrometheusText& out,
+                         bool passes_probe = true);
 void WriteEngineMetrics(const Metrics& engine, PrometheusText& out);
 
 }  // namespace lissom

@@ -12,8 +12,10 @@ await prints ' 200 ' readiness 3
 
 for n in 1 2; do expect OK redis-cli -p 7103 DEBUG LINK "$n" DROP; done
 await prints ' 503 ' readiness 3
+await prints $'\nlissom_ready 0' http 3 /metrics
 await prints ' 200 ' readiness 1
 await prints 'ALARM calls_fail' redis-cli -p 7103 LISSOM STATUS TEXT
 
 for n in 1 2; do expect OK redis-cli -p 7103 DEBUG LINK "$n" CLEAR; done
 await prints ' 200 ' readiness 3
+await prints $'\nlissom_ready 1' http 3 /metrics

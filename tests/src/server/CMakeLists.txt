@@ -12,6 +12,7 @@ lissom_test(lissomd_test DEPS lissom::child_process lissom::util THREADS)
 target_compile_definitions(src_server_lissomd_test PRIVATE LISSOMD_PROGRAM="$<TARGET_FILE:lissomd>")
 add_dependencies(src_server_lissomd_test lissomd)
 lissom_test(operator_input_test DEPS lissom::lissomd_parts THREADS)
+lissom_test(readiness_probe_test DEPS lissom::lissomd_parts THREADS)
 lissom_test(redis_test DEPS lissom::server THREADS)
 lissom_test(released_servers_test THREADS TIMEOUT 900
   DEPS lissom::lissomd_parts lissom::child_process PkgConfig::openssl)
