@@ -29,6 +29,7 @@ void OpenCalls::Answer(Message answer) {
   }
   if (call.empty()) return;
   absl::StatusOr<Reply>& reply = std::get<ClientAnswer>(answer.body).reply;
+  if (!reply.ok()) reply = CopyOf(reply.status());
   if (!reply.ok() && failed_ != nullptr && !call.mapped().is_offer)
     failed_->Note(reply.status(), call.mapped().begin);
   Quietly([&] { call.mapped().done(std::move(reply)); });

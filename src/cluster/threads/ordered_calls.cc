@@ -200,6 +200,7 @@ void OrderedCalls::TakeAnswers(Time now, Output* output) {
       if (absl::IsUnknown(reply.status())) EndTimeOf(batch);
       queue_.push_front({.batch = std::move(batch)});
     }
+    if (!reply.ok()) reply = CopyOf(reply.status());
     AddResult(stream.sink, stream.tag, stream.only_reads, std::move(reply));
     blocked_.erase(it);
     return true;
