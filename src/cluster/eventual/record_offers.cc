@@ -100,13 +100,13 @@ void RecordOffers::Send(CallId id, VersionedRecord record) {
         if (!MajorityCounts(turn_.partition(partition), answers.answered())) {
           return false;
         }
-        reads ? Decide(id, answers)
-              : End(id, ReplyToOffer(OfferResult::kTaken));
+        if (reads) return Decide(id, answers);
+        End(id, ReplyToOffer(OfferResult::kTaken));
         return true;
       });
 }
 
-void RecordOffers::Decide(CallId id, const CopyAnswers& answers) {
+bool RecordOffers::Decide(CallId id, const CopyAnswers& answers) {
   const Offer& offer = offers_.at(id);
   // An owner that still receives its copy gets the record with it.
   const auto lacks_it = [&](const CopyAnswers::Answer& answer) {
@@ -116,23 +116,32 @@ void RecordOffers::Decide(CallId id, const CopyAnswers& answers) {
                offer.record);
   };
   if (std::none_of(answers.all().begin(), answers.all().end(), lacks_it)) {
-    return End(id, ReplyToOffer(OfferResult::kNotNeeded));
+    End(id, ReplyToOffer(OfferResult::kNotNeeded));
+    return true;
   }
   VersionedRecord known = answers.MergeAll();
   // This is a read repair: an earlier attempt may have reached only one owner.
   if (CoversAllVersions(known.clock, offer.record)) {
-    return Send(id, std::move(known));
+    Send(id, std::move(known));
+    return true;
   }
   if (offer.last_epoch.has_value() &&
       (LastSweepOf(*turn_.map, offer.partition) <= *offer.last_epoch ||
        ReplacesKnownValue(offer.record, known))) {
-    return Send(id, offer.record);
+    Send(id, offer.record);
+    return true;
   }
-  const bool is_absent_in_both =
-      !HasUnexpiredValue(offer.record, turn_.wall_ms) &&
-      !HasUnexpiredValue(known, turn_.wall_ms);
-  End(id, ReplyToOffer(is_absent_in_both ? OfferResult::kNotNeeded
-                                         : OfferResult::kRefused));
+  bool is_absent_everywhere = !HasUnexpiredValue(offer.record, turn_.wall_ms) &&
+                              !HasUnexpiredValue(known, turn_.wall_ms);
+  // A single owner may have the value that this record deletes.
+  for (const ServerNumber owner : turn_.partition(offer.partition).owners()) {
+    if (!is_absent_everywhere || answers.answered().Contains(owner)) continue;
+    if (!turn_.IsSilent(owner, offer.partition)) return false;
+    is_absent_everywhere = false;
+  }
+  End(id, ReplyToOffer(is_absent_everywhere ? OfferResult::kNotNeeded
+                                            : OfferResult::kRefused));
+  return true;
 }
 
 void RecordOffers::End(CallId id, absl::StatusOr<Reply> reply) {

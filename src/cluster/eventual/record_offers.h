@@ -67,7 +67,8 @@ class RecordOffers {
   // An empty record reads the copies. Any other ends the offer when a majority
   // has it, or at once if it has a value and too many disks are full.
   void Send(CallId id, VersionedRecord record);
-  void Decide(CallId id, const CopyAnswers& answers);
+  // False: it needs more answers.
+  bool Decide(CallId id, const CopyAnswers& answers);
   void End(CallId id, absl::StatusOr<Reply> reply);
 
   CopyCalls& copies_;

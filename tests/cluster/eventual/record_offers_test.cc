@@ -24,18 +24,20 @@ class RecordOffersTest : public SeveralWorkers {
 
   // Server 1 gets an offer, and reads the copies of the others. Their answers
   // are in its inbox afterwards.
-  void BeginOffer() {
+  void BeginOffer() { BeginOffer("v", map_->version); }
+  void BeginOffer(const std::optional<std::string>& value,
+                  std::optional<Epoch> last_epoch) {
     const EventId event = {.actor = {.server = 3, .number = 1}, .count = 1};
     StoredVersions copy;
     copy.record.clock = VectorClock(event);
-    copy.record.versions.push_back({.event = event, .value = "v"});
+    copy.record.versions.push_back({.event = event, .value = value});
     servers_[1].inbox.push_back(
         {.from = 0,
          .message = {
              .partition = partition_,
              .call = {0, ++calls_},
              .body = ClientCall{
-                 .call = OfferCall("k", EncodeVersions(copy), map_->version),
+                 .call = OfferCall("k", EncodeVersions(copy), last_epoch),
                  .timeout = absl::Seconds(10)}}});
     StepAll();
     StepAll();
@@ -83,6 +85,17 @@ TEST_F(RecordOffersTest, ASweepThatBeginsStopsARecordThatIsUnderWay) {
   Run(absl::Seconds(1));
   EXPECT_EQ(answered_, 1u);
   EXPECT_TRUE(Stored(2, 'd').empty());
+}
+
+TEST_F(RecordOffersTest, AnUntrustedDeleteIsNamedUnlessNoOwnerHasAValue) {
+  BeginOffer(std::nullopt, std::nullopt);
+  Run(absl::Seconds(1));
+  EXPECT_EQ(last_number_, static_cast<int64_t>(OfferResult::kNotNeeded));
+  Stop(3);
+  BeginOffer(std::nullopt, std::nullopt);
+  Run(absl::Seconds(1));
+  EXPECT_EQ(last_number_, static_cast<int64_t>(OfferResult::kRefused));
+  EXPECT_EQ(answered_, 2u);
 }
 
 // A Forwarder sends only calls that pass this check.

@@ -146,7 +146,10 @@ class SeveralWorkers : public testing::Test {
   }
   void Deliver(ServerNumber from, const Outgoing& out) {
     if (out.to == 0) {
-      answered_ += std::get<ClientAnswer>(out.message.body).reply.ok() ? 1 : 0;
+      const auto& reply = std::get<ClientAnswer>(out.message.body).reply;
+      if (!reply.ok()) return;
+      ++answered_;
+      last_number_ = reply->number;
       return;
     }
     std::vector<Message> copy = {out.message};
@@ -227,6 +230,7 @@ class SeveralWorkers : public testing::Test {
   }
 
   std::shared_ptr<const Map> map_;
+  int64_t last_number_ = 0;                // Of the last reply to a client.
   Database database_ = Database::kStrong;  // That clients use.
   std::optional<std::string> context_;     // Of their writes.
   std::map<ServerNumber, Server> servers_;
