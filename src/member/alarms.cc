@@ -174,7 +174,7 @@ void AddSlowServers(const ClusterStatus& status, Alarms* alarms) {
     constexpr int kTightPercent = 70;
     const ServerReport report = status.ReportOf(server);
     if (IsOfDisk(health.slowness) &&
-        (report.is_disk_full || report.data_percent >= kTightPercent)) {
+        (report.is_disk_full || report.disk_percent >= kTightPercent)) {
       add("disk", "is too slow",
           "its writes may wait for space, so make some room. If that does not "
           "help, check the disk");

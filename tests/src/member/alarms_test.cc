@@ -115,5 +115,14 @@ TEST(DiskUse, IsThatOfTheLimitWhileTheFileSystemHasRoomForIt) {
   EXPECT_EQ(DiskUseOf(bytes).data_percent, 1);
 }
 
+TEST_F(AlarmsTest, ASlowDiskThatOtherProgramsFillNeedsRoom) {
+  status_.sick[2].slowness = cluster::Slowness::kDisk;
+  status_.reports[1].data_percent = 10;
+  status_.reports[1].disk_percent = 10;
+  EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("replace"));
+  status_.reports[1].disk_percent = 99;
+  EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("make some room"));
+}
+
 }  // namespace
 }  // namespace lissom::alarms_test
