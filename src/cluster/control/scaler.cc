@@ -96,6 +96,20 @@ bool HasAllMajorities(const Scaler::View& view) {
          FindWithoutMajority(view.map, view.down).empty();
 }
 
+// Returns the servers that are down. The full ones count, too, if the others
+// have all majorities without them.
+std::vector<ServerNumber> FindDownOrFull(const Scaler::View& view) {
+  std::vector<ServerNumber> servers = view.down;
+  for (const Server& server : view.map.servers) {
+    if (ReportOf(view, server).is_disk_full) servers.push_back(server.number);
+  }
+  if (servers.size() == view.down.size() ||
+      !HasAllMajorities({view.map, view.reports, servers})) {
+    return view.down;
+  }
+  return servers;
+}
+
 // Whether a lost copy is being made again, by servers that are all up.
 bool IsRebuilding(const Scaler::View& view) {
   const auto is_rebuilt = [](const Replica& replica) {
@@ -214,7 +228,7 @@ void Scaler::NoteMap(const Map& map) {
 
 void Scaler::NoteFacts(const View& view, absl::Duration now) {
   std::map<ServerNumber, absl::Duration> since;
-  for (const ServerNumber server : view.down) {
+  for (const ServerNumber server : FindDownOrFull(view)) {
     const auto before = down_since_.find(server);
     since[server] = before == down_since_.end() ? now : before->second;
   }
@@ -295,7 +309,10 @@ std::optional<Scaler::Decision> Scaler::Replace(const View& view,
   } else {
     return std::nullopt;
   }
-  absl::StrAppend(&decision.text, ": it has been down for ",
+  absl::StrAppend(&decision.text,
+                  Contains(view.down, lost.number)
+                      ? ": it has been down for "
+                      : ": its disk has been full for ",
                   absl::FormatDuration(options_.replace_after));
   const absl::StatusOr<Map> next = Apply(view.map, decision.change);
   if (!next.ok()) return std::nullopt;

@@ -77,7 +77,7 @@ class Scaler {
 
   void NoteMap(const Map& map);
   void NoteFacts(const View& view, absl::Duration now);
-  // The servers that have been down for too long.
+  // The servers that have been down or full for too long.
   std::vector<const Server*> FindLost(const View& view,
                                       absl::Duration now) const;
   // nullopt: the server cannot be replaced now.
