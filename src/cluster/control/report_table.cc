@@ -29,8 +29,9 @@ std::vector<GossipedReport> ReportTable::Next(ServerNumber self,
   return reports;
 }
 
-void ReportTable::Take(const std::vector<GossipedReport>& reports,
+bool ReportTable::Take(const std::vector<GossipedReport>& reports,
                        const Map& map, absl::Duration now) {
+  bool has_disk_news = false;
   for (const GossipedReport& each : reports) {
     if (map.Find(each.server) == nullptr ||
         std::max(each.heartbeat, each.unstored) >
@@ -46,9 +47,12 @@ void ReportTable::Take(const std::vector<GossipedReport>& reports,
     if (row.newest.server != 0 && was_silent) {
       row.outdated = std::max(row.outdated, each.heartbeat);
     }
+    const bool was_full = !was_silent && row.newest.report.is_disk_full;
+    if (was_full != each.report.is_disk_full) has_disk_news = true;
     row.newest = each;
     row.arrived = now;
   }
+  return has_disk_news;
 }
 
 ServerReport ReportTable::Of(ServerNumber server, absl::Duration now) const {

@@ -30,7 +30,8 @@ class ReportTable {
   std::vector<GossipedReport> Next(ServerNumber self, const ServerReport& own,
                                    uint64_t stored, absl::Duration now);
   // Ignores reports that are not newer, impossible, or of no server of `map`.
-  void Take(const std::vector<GossipedReport>& reports, const Map& map,
+  // Returns whether a disk has become full, or has room again.
+  bool Take(const std::vector<GossipedReport>& reports, const Map& map,
             absl::Duration now);
   // The handshake of `server` has named this heartbeat as its newest.
   void NoteHandshake(ServerNumber server, uint64_t heartbeat) {

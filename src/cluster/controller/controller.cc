@@ -338,7 +338,10 @@ absl::Status Controller::Heartbeat() {
   if (now - next_heartbeat_ > absl::Seconds(1)) vitals_.Doubt();
   next_heartbeat_ = now + options_.heartbeat_interval;
   if (room_.Check(now)) vitals_.Doubt();  // It has missed writes.
-  NoteFullOthers();
+  {
+    MutexLock lock(mu_);
+    NoteFullOthers();  // Reports also expire.
+  }
   vitals_.Sample(options_.clock->Monotonic(), room_.Measure());
   disks_ = FindDiskShortage(Reports());
   vitals_.HasCaughtUp();  // It stays true, even if a new check begins.
@@ -367,7 +370,7 @@ absl::Status Controller::StoreAndSend(
   heartbeat_write_ = Timed([&] {
     WriteBatch batch;
     batch.Put(Standing::kHeartbeatsKey, heartbeat.stored);
-    return room_.Write(batch, /*sync=*/true);
+    return room_.WriteHeartbeat(batch);
   });
   vitals_.NoteWrite(heartbeat_write_);
   if (IsDiskFull(heartbeat_write_)) {
@@ -495,7 +498,6 @@ std::vector<ServerReport> Controller::Reports() const {
 }
 
 void Controller::NoteFullOthers() {
-  MutexLock lock(mu_);
   if (standing_->map() == nullptr) return;
   const absl::Duration now = options_.clock->Monotonic();
   ServerSet full;
@@ -598,7 +600,6 @@ bool Controller::IsControlMessage(const Body& body) {
 void Controller::Receive(ServerNumber from, Body body) {
   if (const Heartbeats* const heartbeats = std::get_if<Heartbeats>(&body)) {
     TakeHeartbeats(from, *heartbeats);
-    NoteFullOthers();
   } else if (const HealthCheck* const check = std::get_if<HealthCheck>(&body)) {
     health_.Take(from, *check);
   } else if (std::holds_alternative<SweepPoll>(body) ||
@@ -617,8 +618,10 @@ void Controller::TakeHeartbeats(ServerNumber from,
                                 const Heartbeats& heartbeats) {
   {
     MutexLock lock(mu_);
-    reports_.Take(heartbeats.reports, *standing_->map(),
-                  options_.clock->Monotonic());
+    if (reports_.Take(heartbeats.reports, *standing_->map(),
+                      options_.clock->Monotonic())) {
+      NoteFullOthers();
+    }
     if (!standing_->TakeHeartbeats(from, heartbeats,
                                    options_.clock->Monotonic()))
       return;

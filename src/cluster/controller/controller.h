@@ -210,7 +210,7 @@ class Controller {
   absl::Status StoreAndSend(const HeartbeatTable::Heartbeat& heartbeat);
   absl::Status Timed(absl::FunctionRef<absl::Status()> write);
   ServerReport OwnReport(const Map& map) const;
-  void NoteFullOthers();
+  void NoteFullOthers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats);
   // Returns the answer to a server that wants to join. It is never OK.
   absl::Status PassOnJoin(const Hello& hello);

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "lissom/metrics.h"
 #include "src/cluster/threads/vitals.h"
+#include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom::cluster {
@@ -14,42 +15,58 @@ namespace lissom::cluster {
 namespace {
 
 constexpr char kTrialKey[] = "scheck";
+constexpr uint64_t kSmallBatchBytes = uint64_t{256} << 10;
 
-bool LacksSpace(const absl::Status& result) {
-  return IsDiskFull(result) ||
-         (absl::IsDeadlineExceeded(result) &&
-          absl::StrContains(result.message(),
-                            ToAbsl(StallCauseName(StallCause::kSpaceLimit))));
+bool IsStallTimeout(const absl::Status& result) {
+  return absl::IsDeadlineExceeded(result) &&
+         DetailOf(result).value_or(ErrorDetail()).error_number == 0;
 }
 
 }  // namespace
 
 absl::Status DiskRoom::Write(const WriteBatch& batch, bool sync) {
-  // For compactions to make room. The reads of the worker wait meanwhile.
-  constexpr absl::Duration kMaxWait = absl::Seconds(2);
-  constexpr uint64_t kSmallBytes = uint64_t{256} << 10;
-  const WriteOptions like_delete = {.sync = sync, .frees_space = true};
-  while (!is_full()) {
-    absl::Status status = db_.Write({.sync = sync, .timeout = kMaxWait}, batch);
-    if (!LacksSpace(status)) {
-      if (absl::IsDeadlineExceeded(status) &&
-          DetailOf(status).value_or(ErrorDetail()).error_number == 0)
-        continue;
-      return status;
-    }
-    const bool fits =
-        batch.ByteSize() <= std::max(kSmallBytes, Measure().free_bytes / 8);
-    if (fits) status = db_.Write(like_delete, batch);
-    if (!fits) failed_bytes_.store(batch.ByteSize());
-    // Otherwise the database accepts no writes at all.
-    if (status.ok() || !fits) NoteFull();
-    return status;
-  }
-  return db_.Write(like_delete, batch);
+  absl::Status status = Store(batch, sync);
+  if (is_full()) has_written_.store(true);
+  return status;
 }
 
-void DiskRoom::NoteFull() {
+// Heartbeats, deletes and the reads of their worker must not wait for all
+// compactions. So a few small writes pass when they have waited for a while.
+absl::Status DiskRoom::Store(const WriteBatch& batch, bool sync) {
+  constexpr absl::Duration kMaxWait = absl::Seconds(2);
+  while (!is_full()) {
+    absl::Status status = db_.Write({.sync = sync, .timeout = kMaxWait}, batch);
+    if (!IsStallTimeout(status)) {
+      if (overdue_bytes_.load() != 0) overdue_bytes_.store(0);
+      if (!IsDiskFull(status)) return status;
+      return StoreRefused(batch, sync, std::move(status));
+    }
+    if (absl::StrContains(status.message(),
+                          ToAbsl(StallCauseName(StallCause::kSpaceLimit))) &&
+        overdue_bytes_.load() + batch.ByteSize() <= kSmallBatchBytes) {
+      overdue_bytes_.fetch_add(batch.ByteSize());
+      break;
+    }
+  }
+  return db_.Write({.sync = sync, .frees_space = true}, batch);
+}
+
+absl::Status DiskRoom::StoreRefused(const WriteBatch& batch, bool sync,
+                                    absl::Status refusal) {
+  // The reserve of the database has at least twice as much.
+  const uint64_t reserved =
+      std::min(db_.GetMetrics().table_bytes / 16, uint64_t{16} << 20) / 2;
+  if (batch.ByteSize() >
+      std::max(kSmallBatchBytes, Measure().free_bytes / 8 + reserved)) {
+    failed_bytes_.store(batch.ByteSize());
+  } else {
+    // After an error the database accepts no writes at all.
+    LISSOM_RETURN_IF_ERROR(
+        db_.Write({.sync = sync, .frees_space = true}, batch));
+    refusal = absl::OkStatus();
+  }
   if (!is_full_.exchange(true)) on_full_();
+  return refusal;
 }
 
 absl::Status DiskRoom::WriteTrial() {
@@ -58,13 +75,38 @@ absl::Status DiskRoom::WriteTrial() {
   return Write(batch, /*sync=*/true);
 }
 
+DiskRoom::Trial DiskRoom::DescribeTrial(absl::Duration time,
+                                        absl::Duration wait) const {
+  const absl::StatusOr<Options> options = db_.GetOptions();
+  return {.time = time,
+          .wait = wait,
+          .table_bytes = db_.GetMetrics().table_bytes,
+          .free_bytes = Measure().free_bytes,
+          .max_space_bytes = options.ok() ? options->max_space_bytes : 0};
+}
+
+bool DiskRoom::MayHaveMoreRoom() {
+  const auto exceeds = [](uint64_t a, uint64_t b) {
+    return a > b && a - b > kSmallBatchBytes;
+  };
+  const Trial now = DescribeTrial({}, {});
+  return has_written_.exchange(false) || failed_bytes_.load() != 0 ||
+         exceeds(last_trial_.table_bytes, now.table_bytes) ||
+         exceeds(now.free_bytes, last_trial_.free_bytes) ||
+         now.max_space_bytes != last_trial_.max_space_bytes;
+}
+
 // A put that waits makes the database flush and compact whatever may free
-// space. It is large, so that the next write does not fill the disk again.
+// space, so trials become rare while nothing changes. The put is large, so that
+// the next write does not fill the disk again.
 bool DiskRoom::Check(absl::Duration now) {
-  constexpr absl::Duration kInterval = absl::Seconds(3);
+  constexpr absl::Duration kMinWait = absl::Seconds(3);
+  constexpr absl::Duration kMaxWait = absl::Minutes(10);
   constexpr uint64_t kMaxTrialBytes = uint64_t{1} << 20;
-  if (!is_full() || now < next_check_) return false;
-  next_check_ = now + kInterval;
+  if (!is_full() || now < last_trial_.time + kMinWait) return false;
+  const absl::Duration wait =
+      MayHaveMoreRoom() ? absl::ZeroDuration() : last_trial_.wait;
+  if (now < last_trial_.time + wait) return false;
   const uint64_t bytes =
       std::min(kMaxTrialBytes, db_.GetMetrics().table_bytes / 32) +
       failed_bytes_.load();
@@ -73,8 +115,16 @@ bool DiskRoom::Check(absl::Duration now) {
   WriteBatch batch;
   batch.Put(kTrialKey, std::string(bytes, '\0'));
   batch.Put(kTrialKey, "");
-  if (!db_.Write({.timeout = absl::Milliseconds(250)}, batch).ok())
+  const absl::Status status =
+      db_.Write({.timeout = absl::Milliseconds(250)}, batch);
+  if (!status.ok()) {
+    // Compactions that free little go on only while puts ask for room.
+    const bool compacts = db_.GetMetrics().running_compactions != 0;
+    last_trial_ = DescribeTrial(
+        now, compacts ? kMinWait : std::clamp(2 * wait, kMinWait, kMaxWait));
     return false;
+  }
+  last_trial_ = DescribeTrial(now, kMinWait);
   failed_bytes_.store(0);
   is_full_.store(false);
   return true;

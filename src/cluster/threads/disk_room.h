@@ -32,9 +32,14 @@ class DiskRoom {
            std::function<void()> on_full)
       : db_(db), measure_(std::move(measure)), on_full_(std::move(on_full)) {}
 
-  // As DB::Write. The write that finds the disk full succeeds, too, unless it
-  // would take much of the space that is left.
+  // As DB::Write, so it waits while compactions may make room. The write that
+  // finds the disk full succeeds, too, unless it would take much of the space
+  // that is left.
   absl::Status Write(const WriteBatch& batch, bool sync);
+  // The same for a synced write that cannot make room.
+  absl::Status WriteHeartbeat(const WriteBatch& batch) {
+    return Store(batch, /*sync=*/true);
+  }
   // The same for a write without a meaning.
   absl::Status WriteTrial();
 
@@ -56,7 +61,19 @@ class DiskRoom {
   ServerSet FullServers(ServerNumber self) const;
 
  private:
-  void NoteFull();
+  struct Trial {
+    absl::Duration time = -absl::InfiniteDuration();
+    absl::Duration wait;       // Until the next one, if nothing changes.
+    uint64_t table_bytes = 0;  // The sizes are from after it.
+    uint64_t free_bytes = 0;
+    uint64_t max_space_bytes = 0;
+  };
+
+  absl::Status Store(const WriteBatch& batch, bool sync);
+  absl::Status StoreRefused(const WriteBatch& batch, bool sync,
+                            absl::Status refusal);
+  Trial DescribeTrial(absl::Duration time, absl::Duration wait) const;
+  bool MayHaveMoreRoom();
 
   DB& db_;
   const std::function<DiskUse()> measure_;
@@ -64,7 +81,9 @@ class DiskRoom {
   std::atomic<bool> is_full_{false};
   std::atomic<bool> is_other_full_{false};  // It repeats what others_ says.
   std::atomic<uint64_t> failed_bytes_{0};   // Of the write that did not fit.
-  absl::Duration next_check_ = -absl::InfiniteDuration();
+  std::atomic<uint64_t> overdue_bytes_{0};  // Stored during the present wait.
+  std::atomic<bool> has_written_{false};    // While full, since the last trial.
+  Trial last_trial_;
   mutable Mutex mu_;  // No other lock is taken under it.
   ServerSet others_ ABSL_GUARDED_BY(mu_);
 };

@@ -66,5 +66,20 @@ TEST_F(ReportTableTest, ImpossibleReportsAreIgnored) {
   EXPECT_EQ(first_.Next(1, kWell, 1, now_).size(), 1u);
 }
 
+TEST_F(ReportTableTest, SaysWhenADiskFillsOrHasRoomAgain) {
+  const auto take = [&](bool is_full) {
+    return first_.Take(
+        third_.Next(3, {.is_known = true, .is_disk_full = is_full}, ++beats_,
+                    now_),
+        map_, now_);
+  };
+  EXPECT_FALSE(take(false));
+  EXPECT_TRUE(take(true));
+  EXPECT_FALSE(take(true));
+  now_ += absl::Seconds(6);
+  EXPECT_TRUE(take(true));
+  EXPECT_TRUE(take(false));
+}
+
 }  // namespace
 }  // namespace lissom::cluster::report_table_test

@@ -1,0 +1,139 @@
+#include "src/cluster/threads/disk_room.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "lissom/metrics.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/open_db.h"
+#include "tests/support/simulated_executor.h"
+#include "tests/support/small_disk.h"
+
+namespace lissom::cluster::disk_room_test {
+namespace {
+
+constexpr size_t kBytes = 100'000;
+
+// Background work begins after a delay.
+class LateExecutor final : public Executor {
+ public:
+  explicit LateExecutor(std::shared_ptr<ManualClock> clock)
+      : base_(1, std::move(clock)) {}
+  void Schedule(Priority priority, std::function<void()> task) override {
+    base_.ScheduleAfter(delay, priority, std::move(task));
+  }
+  void Await(Wait& wait) override { base_.Await(wait); }
+
+  absl::Duration delay;
+
+ private:
+  SimulatedExecutor base_;
+};
+
+class DiskRoomTest : public testing::Test {
+ protected:
+  Options MakeOptions() const {
+    Options options;
+    options.create_if_missing = true;
+    options.file_system = disk_;
+    options.executor = executor_;
+    options.clock = clock_;
+    return options;
+  }
+  WriteBatch BatchOf(int key, size_t bytes) {
+    std::string value(bytes, 0);
+    for (char& c : value) c = static_cast<char>(random_.Next());
+    WriteBatch batch;
+    batch.Put(std::to_string(key), value);
+    return batch;
+  }
+  absl::Status Put(int key, size_t bytes = kBytes) {
+    return room_.Write(BatchOf(key, bytes), /*sync=*/false);
+  }
+  void LimitSpace() {
+    ASSERT_OK(db_->SetOptions({{"max_space_bytes", "2000000"}}));
+  }
+  void Fill() {
+    for (int key = 0; key < 200 && !room_.is_full(); ++key) ASSERT_OK(Put(key));
+    ASSERT_TRUE(room_.is_full());
+  }
+  bool FindsRoomWithin(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      clock_->Advance(absl::Seconds(1));
+      EXPECT_OK(room_.WriteHeartbeat(BatchOf(-1, 10)));
+      if (room_.Check(clock_->Monotonic())) return true;
+    }
+    return false;
+  }
+
+  Random random_{1};
+  int times_full_ = 0;
+  const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
+  const std::shared_ptr<LateExecutor> executor_ =
+      std::make_shared<LateExecutor>(clock_);
+  const std::shared_ptr<SmallDisk> disk_ =
+      std::make_shared<SmallDisk>(uint64_t{100} << 30);
+  const std::unique_ptr<DB> db_ = OpenDb(MakeOptions());
+  DiskRoom room_{*db_, [this] { return DiskUse{.free_bytes = disk_->free()}; },
+                 [this] { ++times_full_; }};
+};
+
+TEST_F(DiskRoomTest, AnIdleServerRarelyFlushesButNoticesTombstones) {
+  LimitSpace();
+  Fill();
+  EXPECT_EQ(times_full_, 1);
+  const uint64_t flushes = db_->GetMetrics().flushes;
+  EXPECT_FALSE(FindsRoomWithin(1000));
+  EXPECT_LT(db_->GetMetrics().flushes - flushes, 15u);
+  for (int key = 0; key < 10; ++key) ASSERT_OK(Put(key, 1));
+  EXPECT_TRUE(FindsRoomWithin(4));
+  EXPECT_FALSE(room_.is_full());
+}
+
+TEST_F(DiskRoomTest, AnIdleServerNoticesFreeSpace) {
+  disk_->set_capacity(4'000'000);
+  Fill();
+  EXPECT_FALSE(FindsRoomWithin(100));
+  disk_->set_capacity(20'000'000);
+  EXPECT_TRUE(FindsRoomWithin(4));
+}
+
+TEST_F(DiskRoomTest, WritesWaitForSlowCompactions) {
+  LimitSpace();
+  executor_->delay = absl::Seconds(30);
+  const absl::Duration start = clock_->Monotonic();
+  for (int i = 0; i < 60; ++i) {
+    ASSERT_OK(Put(i % 5));
+    const Metrics metrics = db_->GetMetrics();
+    ASSERT_LT(metrics.table_bytes + metrics.wal_file_bytes, 2'400'000u);
+  }
+  EXPECT_GE(clock_->Monotonic() - start, executor_->delay);
+  EXPECT_EQ(times_full_, 0);
+}
+
+TEST_F(DiskRoomTest, AWriteFailsIfItWouldTakeTheLastSpace) {
+  disk_->set_capacity(2'000'000);
+  EXPECT_TRUE(absl::IsResourceExhausted(Put(0, 1'500'000)));
+  EXPECT_TRUE(room_.is_full());
+  EXPECT_TRUE(FindsRoomWithin(200));
+}
+
+TEST_F(DiskRoomTest, KnowsAllFullServers) {
+  ServerSet others;
+  others.Insert(3);
+  EXPECT_TRUE(room_.SetFullOthers(others));
+  EXPECT_FALSE(room_.SetFullOthers(others));
+  EXPECT_THAT(room_.FullServers(1).all(), testing::ElementsAre(3));
+  LimitSpace();
+  Fill();
+  EXPECT_THAT(room_.FullServers(1).all(), testing::UnorderedElementsAre(1, 3));
+}
+
+}  // namespace
+}  // namespace lissom::cluster::disk_room_test
