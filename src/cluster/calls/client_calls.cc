@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/call_rules.h"
+#include "src/cluster/calls/growth.h"
 #include "src/cluster/store/large_keys.h"
 
 namespace lissom::cluster {
@@ -329,6 +330,8 @@ void ClientCalls::Expire(CallId id) {
 }
 
 void ClientCalls::Finish(Calls::iterator it, absl::StatusOr<Reply> reply) {
+  if (!reply.ok())
+    reply = WithFullDisk(reply.status(), turn_, it->second.partition);
   EndWatch(it->second);
   quorum_calls_.Cancel(it->second.read);
   turn_.timers.Cancel(it->second.expiry);

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/call_rules.h"
 
@@ -27,6 +28,14 @@ bool MayExceed(Turn& turn, PartitionNumber partition, size_t bytes) {
 
 }  // namespace
 
+ServerNumber FindFullOwner(const Turn& turn, PartitionNumber partition) {
+  if (turn.full.empty()) return 0;
+  for (const ServerNumber owner : turn.partition(partition).owners()) {
+    if (turn.full.Contains(owner)) return owner;
+  }
+  return 0;
+}
+
 ServerNumber FindNeededFullOwner(const Turn& turn, PartitionNumber partition) {
   if (turn.full.empty()) return 0;
   ServerNumber full = 0;
@@ -45,6 +54,17 @@ absl::Status FullDiskRefusal(ServerNumber server) {
   return absl::UnavailableError(
       absl::StrCat("nothing was written: the disk of server ", server,
                    " is full. Reads and deletes go on"));
+}
+
+absl::Status WithFullDisk(absl::Status error, const Turn& turn,
+                          PartitionNumber partition) {
+  const ServerNumber full = FindFullOwner(turn, partition);
+  if (full == 0 || !(absl::IsUnavailable(error) || absl::IsUnknown(error)) ||
+      absl::StrContains(error.message(), " is full")) {
+    return error;
+  }
+  return {error.code(), absl::StrCat(error.message(), "; the disk of server ",
+                                     full, " is full")};
 }
 
 absl::StatusOr<Reply> ApplyWithoutRoom(const Call& call, KeyState& key,

@@ -22,11 +22,16 @@
 
 namespace lissom::cluster {
 
+// Returns an owner with a full disk, or 0.
+ServerNumber FindFullOwner(const Turn& turn, PartitionNumber partition);
 // Returns an owner with a full disk if the other owners that answer are no
 // majority, and otherwise 0.
 ServerNumber FindNeededFullOwner(const Turn& turn, PartitionNumber partition);
 
 absl::Status FullDiskRefusal(ServerNumber server);
+// Returns `error`, and names an owner's full disk if that may have caused it.
+absl::Status WithFullDisk(absl::Status error, const Turn& turn,
+                          PartitionNumber partition);
 
 // Like Apply, if the call deletes the value, makes it smaller, changes only its
 // expiry or changes nothing. Otherwise it leaves `key` as it is, and returns

@@ -41,7 +41,10 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
     return to;
   }
   ServerSet awake = Awake(number, partition.owners());
-  if (awake.empty() && !call.level.strict) {
+  const bool lacks_room = !turn_.full.empty() &&
+                          call.kind == Call::Kind::kSet &&
+                          AllExcept(awake, turn_.full).empty();
+  if ((awake.empty() || lacks_room) && !call.level.strict) {
     awake = Awake(number, PreferenceList(*turn_.map, number));
   }
   if (!turn_.full.empty()) awake = PreferFit(awake, turn_.full);
@@ -60,7 +63,8 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
     to.server = silent;
   } else {
     to.server = awake.all()[static_cast<size_t>(refusals) % awake.size()];
-    to.instead_of = silent;
+    to.instead_of =
+        silent == 0 && lacks_room ? FindFullOwner(turn_, number) : silent;
   }
   return to;
 }
@@ -122,24 +126,14 @@ bool VersionCalls::EndsWithoutRoom(CallId id) {
   if (pending.call.kind != Call::Kind::kSet) return false;
   const PartitionNumber partition = pending.partition;
   const std::vector<ServerNumber>& owners = turn_.partition(partition).owners();
-  const auto is_full = [this](ServerNumber server) {
-    return turn_.full.Contains(server);
-  };
-  const auto full = std::find_if(owners.begin(), owners.end(), is_full);
+  const ServerNumber full = FindFullOwner(turn_, partition);
   const ServerSet with_room =
       AllExcept(Awake(partition, pending.call.level.strict
                                      ? owners
                                      : PreferenceList(*turn_.map, partition)),
                 turn_.full);
-  // Full owners answer reads, so fallbacks cannot stand in for them.
-  ServerSet owners_with_room;
-  for (const ServerNumber owner : owners) {
-    if (!is_full(owner)) owners_with_room.Insert(owner);
-  }
-  if (full != owners.end() &&
-      (Missing(partition, with_room, WriteQuorum(pending)) > 0 ||
-       Missing(partition, owners_with_room, WriteQuorum(pending)) > 0)) {
-    End(id, ClientAnswer{FullDiskRefusal(*full)});
+  if (full != 0 && Missing(partition, with_room, WriteQuorum(pending)) > 0) {
+    End(id, ClientAnswer{FullDiskRefusal(full)});
     return true;
   }
   if (turn_.IsDiskFull()) End(id, Refused());  // Another server can do it.
@@ -205,13 +199,38 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
   };
   if (std::none_of(behind.begin(), behind.end(), is_full))
     return Repair(id, record, behind);
-  // Any R copies will do, and other owners may have room.
+  RepairWithoutRoom(id, record, answers, std::move(behind));
+}
+
+// Any R owners will do. If so many cannot have the record, the next read may
+// return older data, as after the answer of a fallback.
+void VersionCalls::RepairWithoutRoom(CallId id, const VersionedRecord& record,
+                                     const CopyAnswers& answers,
+                                     std::vector<ServerNumber> behind) {
+  VersionCall& pending = calls_.at(id);
+  const bool is_strict = pending.call.level.strict;
+  ServerSet able;
+  for (const ServerNumber owner : turn_.partition(pending.partition).owners()) {
+    if ((answers.HasAnswerOf(owner) && !Contains(behind, owner)) ||
+        (!turn_.full.Contains(owner) &&
+         !turn_.IsSilent(owner, pending.partition))) {
+      able.Insert(owner);
+    }
+  }
+  if (!is_strict && Missing(pending.partition, able, ReadQuorum(pending)) > 0) {
+    pending.reply.has_fallback = true;
+    std::erase_if(behind,
+                  [&](ServerNumber owner) { return !able.Contains(owner); });
+    if (!behind.empty()) return Repair(id, record, behind);
+    return End(id, ClientAnswer{std::move(pending.reply)});
+  }
   Ask(id, record, CopyAnswers(turn_.partition(pending.partition)),
       ReadQuorum(pending), [this, id](const CopyAnswers& repaired) {
         VersionCall& read = calls_.at(id);
         NoteFallbacks(&read, repaired, ReadQuorum(read));
         End(id, ClientAnswer{std::move(read.reply)});
       });
+  if (!is_strict) ReadAgainIfLate(id, able.all());
 }
 
 // The client waits for the read repair. Otherwise its next read, which other
@@ -228,11 +247,16 @@ void VersionCalls::Repair(CallId id, const VersionedRecord& record,
                     End(id, ClientAnswer{std::move(calls_.at(id).reply)});
                     return true;
                   });
+  ReadAgainIfLate(id, behind);
+}
+
+void VersionCalls::ReadAgainIfLate(CallId id,
+                                   const std::vector<ServerNumber>& awaited) {
   Time due = turn_.now;
-  for (const ServerNumber server : behind) {
+  for (const ServerNumber server : awaited) {
     due = std::max(due, turn_.peers.DueAt(server, turn_.now));
   }
-  turn_.timers.At(due, [this, id, asked = pending.asked] {
+  turn_.timers.At(due, [this, id, asked = calls_.at(id).asked] {
     if (copies_.Find(asked) == nullptr) return;
     copies_.Cancel(asked);
     Read(id);
@@ -458,6 +482,11 @@ void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
   VersionCall& pending = calls_.at(id);
   const bool needs_room =
       pending.has_written && pending.call.kind == Call::Kind::kSet;
+  pending.waits_for_all = !turn_.full.empty() && !pending.call.level.strict &&
+                          record == VersionedRecord() &&
+                          FindNeededFullOwner(turn_, pending.partition) != 0;
+  if (pending.waits_for_all)
+    AddFallbacksOfFullOwners(pending.partition, &answers);
   pending.asked = copies_.Ask(
       pending.partition,
       MergeRequest{.key = pending.call.key, .record = std::move(record)},
@@ -470,6 +499,18 @@ void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
       });
   if (!pending.call.level.strict) {
     AskFallbacks(pending.partition, pending.asked, quorum, needs_room);
+  }
+}
+
+// Adds those that a write to a majority would ask, and the full ones before
+// them, which may have taken earlier writes.
+void VersionCalls::AddFallbacksOfFullOwners(PartitionNumber partition,
+                                            CopyAnswers* answers) const {
+  size_t missing = turn_.partition(partition).replicas().size() / 2 + 1;
+  for (const ServerNumber server : PreferenceList(*turn_.map, partition)) {
+    if (turn_.IsSilent(server, partition)) continue;
+    answers->AddServer(server);
+    if (!turn_.full.Contains(server) && --missing == 0) return;
   }
 }
 
@@ -514,6 +555,12 @@ bool VersionCalls::HasQuorum(const VersionCall& pending,
                              const CopyAnswers& answers,
                              const Quorum& quorum) const {
   const PartitionMap& partition = turn_.partition(pending.partition);
+  if (pending.waits_for_all && turn_.now < pending.half_time &&
+      !AllExcept(Awake(pending.partition, answers.servers()),
+                 answers.answered())
+           .empty()) {
+    return false;
+  }
   const bool may_come = std::any_of(
       partition.owners().begin(), partition.owners().end(),
       [&](ServerNumber owner) {

@@ -14,6 +14,9 @@
 // fallbacks (a sloppy quorum), unless the call is strict. A call waits for an
 // owner that is only slow, because a fallback would report the key as missing.
 //
+// Fallbacks also take the values that full owners have no room for. These
+// owners still answer, so reads then ask both, and wait for all of them.
+//
 // A copy that is damaged on a majority has no repair. A write with the context
 // kDamagedContext replaces this server's damaged copy, and no version. Only an
 // operator may ask for that, because the copy forgets what it has acknowledged.
@@ -85,12 +88,17 @@ class VersionCalls {
     std::optional<Context> seen;            // The decoded call.context.
     CallId asked;                           // The request in flight.
     bool has_written = false;               // It has made its version.
+    bool waits_for_all = false;             // A quorum is too few for `asked`.
     Reply reply;
   };
   using Listener = std::function<void(const CopyAnswers&)>;
 
   void Read(CallId id);
   void TakeRead(CallId id, const CopyAnswers& answers);
+  void RepairWithoutRoom(CallId id, const VersionedRecord& record,
+                         const CopyAnswers& answers,
+                         std::vector<ServerNumber> behind);
+  void ReadAgainIfLate(CallId id, const std::vector<ServerNumber>& awaited);
   void Repair(CallId id, const VersionedRecord& record,
               const std::vector<ServerNumber>& behind);
 
@@ -117,6 +125,8 @@ class VersionCalls {
   // Calls `listener` once, when a quorum has the record.
   void Ask(CallId id, VersionedRecord record, CopyAnswers answers,
            const Quorum& quorum, Listener listener);
+  void AddFallbacksOfFullOwners(PartitionNumber partition,
+                                CopyAnswers* answers) const;
   void AskFallbacks(PartitionNumber partition, CallId asked,
                     const Quorum& quorum, bool needs_room);
   // Whether those of the answers that count for the call are a quorum.

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "src/cluster/calls/call_rules.h"
+#include "src/cluster/calls/growth.h"
 #include "src/cluster/calls/token.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/strong/leader_inquiry.h"
@@ -157,8 +159,16 @@ void Leader::TakeOverSoon() {
   });
 }
 
-void Leader::LastHasFinished(const Ballot& ballot) {
-  finished_ = std::max(finished_, ballot);
+void Leader::TakeFinished(const Finished& finished) {
+  constexpr size_t kMaxBallots = 64;
+  if (finished.count != 0) {
+    uint64_t& count = finished_counts_[finished.ballot];
+    count = std::max(count, finished.count);
+    if (finished_counts_.size() > kMaxBallots)
+      finished_counts_.erase(finished_counts_.begin());
+    return;
+  }
+  finished_ = std::max(finished_, finished.ballot);
   if (waits_ && state_ == State::kIdle && !keys_.empty()) TakeOver();
 }
 
@@ -175,6 +185,26 @@ void Leader::TellNextLeader() {
   }
   turn_.Answer(place.owners().front(), partition_, CallId(),
                Finished{highest_});
+}
+
+// A write that is not in flight has finished, or the ballot would have ended.
+void Leader::TellFinishedWrites() {
+  uint64_t count = count_;
+  for (const auto& [stored_key, key] : keys_) {
+    if (key.writing) count = std::min(count, key.count - 1);
+  }
+  if (count == 0) return;
+  for (const ServerNumber owner : turn_.partition(partition_).owners()) {
+    if (owner == turn_.options.self || turn_.map->level >= kFourthLevel)
+      turn_.Answer(owner, partition_, CallId(), Finished{ballot_, count});
+  }
+}
+
+// Requires: the key that has this stamp has no write in flight.
+bool Leader::IsKnownAsFinished(const Stamp& stamp) const {
+  if (stamp.ballot == ballot_) return true;
+  const auto it = finished_counts_.find(stamp.ballot);
+  return it != finished_counts_.end() && stamp.count <= it->second;
 }
 
 // Rule B1. The round is above every round that this server has seen, including
@@ -387,7 +417,52 @@ void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
   if (agreed != nullptr && agreed->stamp == highest.stamp && !group.repairs()) {
     return Finish(it, highest.stamp);
   }
-  WriteRecord(it, highest);
+  WriteBack(it, highest);
+}
+
+void Leader::WriteBack(Keys::iterator it, const StrongRecord& record) {
+  CallGroup& group = it->second.group;
+  if (record.value.has_value() && FindFullOwner(turn_, partition_) != 0) {
+    if (!group.repairs() && IsKnownAsFinished(record.stamp))
+      return Finish(it, record.stamp);
+    const ServerNumber full = FindNeededFullOwner(turn_, partition_);
+    if (full != 0 && turn_.now < next_write_back_) {
+      FailWithoutRoom(group, full);
+      return Continue(it);
+    }
+  }
+  WriteRecord(it, record);
+}
+
+// A write-back without hope ends at once, because a delete may wait behind it.
+// As in Expire, the ballot must end with it.
+void Leader::TakeRefusal(ServerNumber full, CallId asked) {
+  const auto it = std::find_if(
+      keys_.begin(), keys_.end(),
+      [&](const auto& each) { return each.second.asked == asked; });
+  if (it == keys_.end()) return;
+  Key& key = it->second;
+  if (!key.writing || key.group.has_changed()) return;
+  key.refusing.Insert(full);
+  ServerSet others;
+  for (const ServerNumber owner : turn_.partition(partition_).owners()) {
+    if (!key.refusing.Contains(owner) && !turn_.IsSilent(owner, partition_))
+      others.Insert(owner);
+  }
+  if (MajorityCounts(turn_.partition(partition_), others)) return;
+  FailWithoutRoom(key.group, full);
+  next_write_back_ = turn_.now + absl::Seconds(1);
+  GiveUp();
+}
+
+void Leader::FailWithoutRoom(CallGroup& group, ServerNumber full) {
+  for (const LeaderCall& call : group.calls()) {
+    Answer(call, ClientAnswer{absl::UnavailableError(
+                     absl::StrCat("nothing was written: too few servers have "
+                                  "the key's value, and the disk of server ",
+                                  full, " is full"))});
+  }
+  group.calls().clear();
 }
 
 // If only the expiry has changed the record, no caller needs to know what
@@ -406,6 +481,8 @@ void Leader::WriteRecord(Keys::iterator it, StrongRecord record) {
   Key& key = it->second;
   const Stamp stamp = record.stamp = {ballot_, ++count_};
   key.writing = true;
+  key.count = stamp.count;
+  key.refusing = {};
   key.asked =
       calls_.Ask(partition_, Write{key.name, std::move(record), key.database},
                  [this, it, stamp](const QuorumAnswers& answers) {
@@ -423,6 +500,7 @@ void Leader::WriteRecord(Keys::iterator it, StrongRecord record) {
 void Leader::TakeWritten(Keys::iterator it, Stamp stamp) {
   Key& key = it->second;
   key.writing = false;
+  if (FindFullOwner(turn_, partition_) != 0) TellFinishedWrites();
   Store::Loaded tombstone;
   if (!key.group.leaves_value() &&
       tombstones_.MayRemove(partition_, it->first) &&

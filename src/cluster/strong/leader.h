@@ -25,6 +25,11 @@
 // If it knows the latest time that may be right, it goes by that, and refuses
 // only to let a value expire.
 //
+// A read writes a record back unless a majority reports it (B3), and full disks
+// may prevent that. But a write that is known to have finished cannot vanish.
+// So while an owner is full, the leader tells the owners which of its writes
+// have finished, and whichever of them leads reads these without a write.
+//
 // Invariant: while it has a ballot, a key with a write in flight takes no other
 //   call. So a copy with a stamp of this ballot comes from a finished write,
 //   which is the latest one while has_own_writes_ is true. (Exchange preserves
@@ -96,9 +101,9 @@ class Leader {
   // longer an owner (rule B6).
   void Adopt();
 
-  // Reports that the leader of `ballot`, whose copy has moved away, has no more
-  // writes in flight.
-  void LastHasFinished(const Ballot& ballot);
+  void TakeFinished(const Finished& finished);
+  // Reports that `full`, whose disk is full, has refused a request.
+  void TakeRefusal(ServerNumber full, CallId asked);
 
  private:
   enum class State : uint8_t { kIdle, kAsking, kLeading };
@@ -110,6 +115,8 @@ class Leader {
     CallGroup group;       // It is being worked on, unless it is empty.
     CallId asked;          // Its request to the owners.
     bool writing = false;  // That request is a write.
+    uint64_t count = 0;    // Of that write's stamp.
+    ServerSet refusing;    // They have no room for that write.
     Timers::Id reservation_end;
   };
   using Keys = std::map<std::string, Key>;  // By stored key.
@@ -121,6 +128,8 @@ class Leader {
   void Lead();
   void GiveUp();
   void TellNextLeader();
+  void TellFinishedWrites();
+  bool IsKnownAsFinished(const Stamp& stamp) const;
   void Expire(const std::string& stored_key, ServerNumber from, CallId id);
   // Begins the next group of the key, or erases the key if it has no calls.
   void Continue(Keys::iterator it);
@@ -130,6 +139,8 @@ class Leader {
   void Run(Key& key, const StrongRecord& present);
   void ReadMajority(Keys::iterator it);
   void TakeRead(Keys::iterator it, const QuorumAnswers& answers);
+  void WriteBack(Keys::iterator it, const StrongRecord& record);
+  void FailWithoutRoom(CallGroup& group, ServerNumber full);
   void WriteResult(Keys::iterator it);
   void WriteRecord(Keys::iterator it, StrongRecord record);
   void TakeWritten(Keys::iterator it, Stamp stamp);
@@ -158,6 +169,10 @@ class Leader {
   CallId asked_;    // The request for promises.
   int losses_ = 0;  // Ballots lost since it has finished a group.
   Keys keys_;       // The keys that have calls, or are reserved.
+  // For some recent ballots of any leader: the writes up to here have finished.
+  std::map<Ballot, uint64_t> finished_counts_;
+  // Full disks have refused a write-back, so it tries none until then.
+  Time next_write_back_ = -absl::InfiniteDuration();
 };
 
 }  // namespace lissom::cluster

@@ -318,6 +318,9 @@ struct Refused {
 // has no more writes in flight, so the next leader need not wait for them.
 struct Finished {
   Ballot ballot;
+  // Not 0: it only says that a majority has stored the first so many writes of
+  // the ballot. From the fourth level on.
+  uint64_t count = 0;
 
   bool operator==(const Finished&) const = default;
 };

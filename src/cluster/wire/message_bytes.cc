@@ -122,6 +122,7 @@ struct BodyEncoder {
   }
   void operator()(Finished& finished) const {
     to->mutable_finished()->set_ballot(EncodeBallot(finished.ballot));
+    if (finished.count != 0) to->mutable_finished()->set_count(finished.count);
   }
   void operator()(Probe& probe) const {
     proto::Probe* const body = to->mutable_probe();
@@ -346,6 +347,7 @@ absl::StatusOr<Body> Decode(proto::Refused* from) {
 absl::StatusOr<Body> Decode(proto::Finished* from) {
   Finished finished;
   LISSOM_ASSIGN_OR_RETURN(finished.ballot, DecodeBallot(from->ballot()));
+  finished.count = from->count();
   return finished;
 }
 

@@ -406,6 +406,8 @@ void Worker::Handle(const Event& event, const Merged& merged) {
 void Worker::Handle(const Event& event, const Refused& refused) {
   const Message& message = event.message;
   Learn(message.partition, refused.promised);
+  if (turn_.full.Contains(event.from) && leaders_.contains(message.partition))
+    LeaderOf(message.partition).TakeRefusal(event.from, message.call);
   routes_.ForgetRelay(client_calls_.RelayedTo(message.call));
   client_calls_.TakeRefusal(message.call);
   transfer_.Take(message.partition, message.call, refused);
@@ -416,7 +418,7 @@ void Worker::Handle(const Event& event, const Refused& refused) {
 
 void Worker::Handle(const Event& event, const Finished& finished) {
   if (turn_.partition(event.message.partition).HasCopy(turn_.options.self)) {
-    LeaderOf(event.message.partition).LastHasFinished(finished.ballot);
+    LeaderOf(event.message.partition).TakeFinished(finished);
   }
 }
 

@@ -18,11 +18,15 @@ namespace {
 using ::testing::HasSubstr;
 using Kind = Call::Kind;
 constexpr size_t kBytes = 40'000;
+constexpr size_t kManyKeys = 200;
 
 class Scene {
  public:
-  Scene(size_t servers, Database database)
-      : cluster({.seed = TestSeed(), .servers = servers, .voters = true}),
+  Scene(size_t servers, Database database, const ScalingOptions& scaling = {})
+      : cluster({.seed = TestSeed(),
+                 .servers = servers,
+                 .voters = true,
+                 .scaling = scaling}),
         database_(database) {
     Wait(3);
   }
@@ -43,7 +47,8 @@ class Scene {
                  .database = database_};
     for (char& c : call.value)
       c = static_cast<char>(cluster.world().random.Next());
-    return cluster.CallAndWait(1 + key % cluster.size(), call);
+    call.level = level;
+    return cluster.CallAndWait(cluster.NextUp(key % cluster.size()), call);
   }
   size_t SizeOf(size_t key) {
     const absl::StatusOr<Reply> reply = Do(Kind::kGet, key);
@@ -60,8 +65,25 @@ class Scene {
     EXPECT_THAT(keys, testing::AllOf(testing::Gt(30u), testing::Lt(60u)));
     return keys;
   }
+  void Fill(const std::vector<ServerNumber>& servers) {
+    for (size_t key = 1000; key < 1100; ++key)
+      ASSERT_OK(Do(Kind::kSet, key, kBytes));
+    for (const ServerNumber n : servers)
+      cluster.server(n).LimitSpace(1'100'000);
+    Wait(4);
+  }
+  // They are far more than a full server stores for the sake of reads.
+  void SetManyKeys() {
+    for (size_t key = 0; key < kManyKeys; ++key)
+      ASSERT_OK(Do(Kind::kSet, key, kBytes));
+    Wait(1);
+  }
+  void ExpectManyKeys(size_t bytes = kBytes) {
+    for (size_t key = 0; key < kManyKeys; ++key) ASSERT_EQ(SizeOf(key), bytes);
+  }
 
   SimulatedCluster cluster;
+  Consistency level;
 
  private:
   const Database database_;
@@ -122,6 +144,81 @@ TEST_P(FullDisks, AServerThatJoinsMakesRoom) {
   scene.Wait(30);
   EXPECT_EQ(DescribeUnhealthy(SimulatedStatus(scene.controller())), "");
   EXPECT_OK(scene.Do(Kind::kSet, 1000, kBytes));
+}
+
+TEST_P(FullDisks, MissedKeysAreReadWhileAnotherServerIsDown) {
+  Scene scene(3, GetParam());
+  scene.Fill({2});
+  scene.SetManyKeys();
+  scene.cluster.Kill(3, /*power_cut=*/true);
+  scene.ExpectManyKeys();
+  scene.Wait(40);  // The full server passes its leads on.
+  scene.ExpectManyKeys();
+}
+
+TEST(FullDisksOfStrongKeys, AValueThatMayVanishIsNotReadButDeleted) {
+  Scene scene(3, Database::kStrong);
+  scene.Fill({2});
+  scene.SetManyKeys();
+  // No server remembers which writes have finished.
+  for (const ServerNumber n : {1, 2, 3})
+    scene.cluster.Kill(n, /*power_cut=*/true);
+  for (const ServerNumber n : {1, 2}) scene.cluster.Start(n);
+  scene.Wait(10);
+  size_t refused = 0;
+  for (size_t key = 0; key < kManyKeys; ++key) {
+    const absl::Status status = scene.Do(Kind::kGet, key).status();
+    if (!status.ok()) {
+      ++refused;
+      ASSERT_THAT(status.ToString(),
+                  HasSubstr("value, and the disk of server 2 is full"));
+    }
+    ASSERT_OK(scene.Do(Kind::kDelete, key));
+  }
+  EXPECT_GT(refused, 0u);
+  scene.ExpectManyKeys(0);
+}
+
+TEST(FullDisksOfEventualKeys, OnlyAStrictReadNeedsToRepairAllCopies) {
+  Scene scene(3, Database::kEventual);
+  scene.Fill({2});
+  scene.SetManyKeys();
+  scene.level.read = Consistency::kAll;
+  scene.ExpectManyKeys();
+  scene.level.strict = true;
+  EXPECT_THAT(scene.Do(Kind::kGet, 0).status().ToString(),
+              HasSubstr("the disk of server 2 is full"));
+}
+
+TEST(FullDisksOfEventualKeys, FallbacksStandInForFullOwners) {
+  Scene scene(5, Database::kEventual);
+  scene.Fill({1, 2, 3});
+  scene.SetManyKeys();
+  scene.ExpectManyKeys();
+  for (size_t key = 0; key < kManyKeys; key += 2) {
+    ASSERT_OK(scene.Do(Kind::kDelete, key));
+    ASSERT_EQ(scene.SizeOf(key), 0u);
+  }
+  for (const ServerNumber n : {1, 2, 3}) scene.cluster.server(n).LimitSpace(0);
+  scene.Wait(30);
+  EXPECT_EQ(scene.cluster.FindForeignRecord(), "");
+  for (size_t key = 0; key < kManyKeys; ++key)
+    ASSERT_EQ(scene.SizeOf(key), key % 2 * kBytes);
+}
+
+TEST(FullDisksAndSpares, AFullServerIsReplacedIfTheOthersAreAMajority) {
+  Scene scene(3, Database::kStrong, {.replace_after = absl::Seconds(10)});
+  ASSERT_OK(scene.Do(Kind::kSet, 1, kBytes));
+  ASSERT_OK(scene.cluster.Join(/*weight=*/0));
+  scene.Wait(5);
+  scene.Fill({1, 2});
+  scene.Wait(20);
+  ASSERT_NE(scene.cluster.map().Find(1), nullptr);
+  scene.cluster.server(2).LimitSpace(0);
+  scene.Wait(40);
+  EXPECT_EQ(scene.cluster.map().Find(1), nullptr);
+  EXPECT_EQ(scene.cluster.FindOpenMove(), "");
+  EXPECT_EQ(scene.SizeOf(1), kBytes);
 }
 
 TEST(FullDisksOfStrongKeys, AValueMayBecomeSmaller) {

@@ -1,0 +1,89 @@
+#include "src/cluster/calls/growth.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/cluster/map/created_map.h"
+#include "tests/support/expect_ok.h"
+
+namespace lissom::cluster::growth_test {
+namespace {
+
+StrongRecord Value(uint64_t count, size_t bytes) {
+  return {.stamp = {{}, count}, .value = std::string(bytes, 'v')};
+}
+
+// The disk of this server is full.
+class GrowthTest : public testing::Test {
+ protected:
+  GrowthTest() { turn_.full.Insert(1); }
+  bool MayStore(const StrongRecord& after) {
+    return MayStoreWithoutRoom(turn_, 0, Value(2, 10), after);
+  }
+
+  Turn turn_{
+      {.self = 1,
+       .map = std::make_shared<Map>(WithPartitions(CreatedMap(4), "1 2 3"))},
+      1};
+};
+
+TEST_F(GrowthTest, AFullOwnerIsNeededIfTheOthersAreNoMajority) {
+  turn_.full.Insert(4);
+  EXPECT_EQ(FindFullOwner(turn_, 0), 1u);
+  EXPECT_EQ(FindNeededFullOwner(turn_, 0), 0u);
+  turn_.full.Insert(3);
+  EXPECT_EQ(FindNeededFullOwner(turn_, 0), 3u);
+}
+
+TEST_F(GrowthTest, StoresTombstonesSmallerValuesAndOldWrites) {
+  EXPECT_TRUE(MayStore({.stamp = {{}, 3}}));
+  EXPECT_TRUE(MayStore(Value(3, 9)));
+  EXPECT_TRUE(MayStore(Value(1, 99)));
+  EXPECT_FALSE(MayStore(Value(3, 11)));
+}
+
+TEST_F(GrowthTest, ANeededOwnerStoresAFewValuesAndAllNewStamps) {
+  turn_.full.Insert(2);
+  EXPECT_TRUE(MayStore(Value(3, 600'000)));
+  EXPECT_TRUE(MayStore(Value(3, 600'000)));
+  EXPECT_FALSE(MayStore(Value(3, 11)));
+  EXPECT_TRUE(MayStore(Value(3, 10)));
+}
+
+TEST_F(GrowthTest, OnlyNewVersionsWithValuesNeedRoom) {
+  VersionedRecord before;
+  before.versions.push_back({.event = {.count = 1}, .value = "old"});
+  VersionedRecord after = before;
+  after.versions.push_back({.event = {.count = 2}});
+  EXPECT_TRUE(MayStoreWithoutRoom(turn_, 0, before, after));
+  after.versions.back().value = "";
+  EXPECT_FALSE(MayStoreWithoutRoom(turn_, 0, before, after));
+}
+
+TEST_F(GrowthTest, ARefusedCallLeavesItsKeyUnchanged) {
+  const StrongRecord record = Value(1, 3);
+  KeyState key(ViewOf(record), {});
+  Call set = {.kind = Call::Kind::kSet, .key = "k", .value = "long"};
+  EXPECT_EQ(ApplyWithoutRoom(set, key, nullptr, 2).status(),
+            FullDiskRefusal(2));
+  EXPECT_FALSE(key.changed());
+  set.value = "s";
+  EXPECT_OK(ApplyWithoutRoom(set, key, nullptr, 2));
+  EXPECT_EQ(key.bytes(), "s");
+}
+
+TEST_F(GrowthTest, AnErrorNamesAFullDiskThatMayHaveCausedIt) {
+  EXPECT_EQ(WithFullDisk(absl::UnknownError("late"), turn_, 0),
+            absl::UnknownError("late; the disk of server 1 is full"));
+  for (const absl::Status& error :
+       {FullDiskRefusal(2), absl::InvalidArgumentError("wrong")}) {
+    EXPECT_EQ(WithFullDisk(error, turn_, 0), error);
+  }
+}
+
+}  // namespace
+}  // namespace lissom::cluster::growth_test
