@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <concepts>
 #include <span>
 #include <utility>
 
@@ -38,7 +39,10 @@ struct FieldPrinter {
   Text operator()(std::monostate) const { return ""; }
   Text operator()(const bool* v) const { return *v ? "true" : "false"; }
   Text operator()(const int* v) const { return absl::StrCat(*v); }
-  Text operator()(const uint64_t* v) const { return SizeValueText(*v); }
+  Text operator()(const unsigned long* v) const { return SizeValueText(*v); }
+  Text operator()(const unsigned long long* v) const {
+    return SizeValueText(*v);
+  }
   Text operator()(const double* v) const { return NumberValueText(*v); }
   template <typename Value>
   Text operator()(const std::optional<Value>* v) const {
@@ -138,8 +142,9 @@ struct FieldParser {
     *v = value;
     return nullptr;
   }
-  Wanted operator()(uint64_t* v) const {
-    return Take(ParseSizeValue(text), v, "a size such as 4096 or 64 MiB");
+  template <std::unsigned_integral Size>
+  Wanted operator()(Size* v) const {
+    return Take<Size>(ParseSizeValue(text), v, "a size such as 4096 or 64 MiB");
   }
   Wanted operator()(double* v) const {
     return Take(ParseNumberValue(text), v, "a number");

@@ -36,14 +36,14 @@ struct OptionField {
     kOneOpen,  // It is meant for one call of Open, so ToText leaves it out.
   };
   // std::monostate: an object that has no text, such as the file system.
-  using Address =
-      std::variant<std::monostate, bool*, int*, uint64_t*, double*,
-                   std::optional<int>*, std::optional<size_t>*, absl::Duration*,
-                   WalRecoveryMode*, StatisticsLevel*, MemtableRep*,
-                   std::vector<Compression>*, FilterPolicy*, PrefixExtractor*,
-                   std::shared_ptr<const Comparator>*,
-                   std::shared_ptr<const MergeOperator>*,
-                   std::shared_ptr<CompactionFilterFactory>*>;
+  // size_t and uint64_t are each one of the two unsigned types.
+  using Address = std::variant<
+      std::monostate, bool*, int*, unsigned long*, unsigned long long*, double*,
+      std::optional<int>*, std::optional<size_t>*, absl::Duration*,
+      WalRecoveryMode*, StatisticsLevel*, MemtableRep*,
+      std::vector<Compression>*, FilterPolicy*, PrefixExtractor*,
+      std::shared_ptr<const Comparator>*, std::shared_ptr<const MergeOperator>*,
+      std::shared_ptr<CompactionFilterFactory>*>;
 
   std::string_view name;
   Address address = {};

@@ -25,7 +25,11 @@ WORDS = {
         size_t uint32_t uint64_t unsigned void""".split()}}
 HOWS = ("", "written", "new", "delete", "nothing")  # All else is a function.
 FIRST_VERSION = 7  # The oldest that has a macro LISSOM_ROCKSDB_<version>.
-SAME_TYPES = {"size_t": "uint64_t", "unsigned": "uint32_t"}
+# A variant must not have a type twice. Systems differ in which of these types
+# size_t and uint64_t are, so a variant with one of them gets both.
+LONG_TYPES = ["unsigned long", "unsigned long long"]
+VARIANT_TYPES = {"size_t": LONG_TYPES, "uint64_t": LONG_TYPES,
+                 "unsigned": ["uint32_t"]}
 
 
 def c_type(text: str) -> str:
@@ -234,10 +238,10 @@ def settings_header(table: Table) -> Iterator[str]:
         for setting in settings.fields:
             yield (f"  {c_type(setting.type)} {setting.name} = "
                    f"{setting.default};")
-        types = {SAME_TYPES.get(setting.type, setting.type)
-                 for setting in settings.fields}
+        types = {name for setting in settings.fields for name in
+                 VARIANT_TYPES.get(setting.type, [c_type(setting.type)])}
         yield (f"}};\ninline constexpr Setting<{struct}, "
-               f"{', '.join(map(c_type, sorted(types)))}> k{struct}[] = {{")
+               f"{', '.join(sorted(types))}> k{struct}[] = {{")
         for setting in settings.fields:
             yield (f'    {{"{setting.name}", Use::k{setting.use.title()}, '
                    f"&{struct}::{setting.name}}},")

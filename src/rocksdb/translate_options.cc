@@ -55,7 +55,7 @@ void TranslateTables(const rocksdb_options_t& given,
         PrefixExtractor::FixedLength(prefixes->length.value_or(0));
   }
   if (given.enable_blob_files != 0) {
-    options.min_blob_size = std::clamp(given.min_blob_size, size_t{16}, kGiB);
+    options.min_blob_size = std::clamp<uint64_t>(given.min_blob_size, 16, kGiB);
   }
 }
 
@@ -97,9 +97,9 @@ void TranslateCompactions(const rocksdb_options_t& given,
       std::min(limit(given.soft_pending_compaction_bytes_limit),
                options.hard_pending_compaction_bytes_limit);
   options.target_file_size_base =
-      std::clamp(given.target_file_size_base, 16 * kKiB, 64 * kGiB);
-  options.max_bytes_for_level_base =
-      std::clamp(given.max_bytes_for_level_base, 16 * kKiB, kGiB * kMiB);
+      std::clamp<uint64_t>(given.target_file_size_base, 16 * kKiB, 64 * kGiB);
+  options.max_bytes_for_level_base = std::clamp<uint64_t>(
+      given.max_bytes_for_level_base, 16 * kKiB, kGiB * kMiB);
   options.max_bytes_for_level_multiplier =
       std::clamp(given.max_bytes_for_level_multiplier, 2., 100.);
   options.ttl = AgeForCompaction(given);
@@ -124,7 +124,7 @@ WalRecoveryMode RecoveryMode(int mode) {
 // lissom keeps logs only by their size.
 uint64_t KeptLogBytes(const rocksdb_options_t& given) {
   if (given.WAL_size_limit_MB != 0) {
-    return std::min(given.WAL_size_limit_MB, kGiB) * kMiB;
+    return std::min<uint64_t>(given.WAL_size_limit_MB, kGiB) * kMiB;
   }
   return given.WAL_ttl_seconds != 0 ? kGiB : 0;
 }
@@ -248,7 +248,8 @@ Options TranslateDatabase(const rocksdb_options_t& given,
   options.keep_wal_bytes = KeptLogBytes(given);
   options.map_tables = given.allow_mmap_reads != 0;
   if (given.max_total_wal_size != 0) {
-    options.max_total_wal_size = std::max(given.max_total_wal_size, 64 * kKiB);
+    options.max_total_wal_size =
+        std::max<uint64_t>(given.max_total_wal_size, 64 * kKiB);
   }
   if (given.max_open_files >= 0) {
     options.max_open_files = std::clamp(given.max_open_files, 64, 1 << 30);
