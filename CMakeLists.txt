@@ -22,6 +22,7 @@ option(LISSOM_TEST_BINDINGS "Test both, linked statically; needs Python's librar
 option(LISSOM_INSTALL "Have `cmake --install` install lissom" ${PROJECT_IS_TOP_LEVEL})
 option(BUILD_SHARED_LIBS "Build lissom as a shared library" OFF)
 option(LISSOM_CHECKS "Debug checks (LISSOM_DCHECK, sync points, invariants after every install)" OFF)
+option(LISSOM_PORTABLE "On Linux, use the code for files that macOS uses, in order to test it" OFF)
 option(LISSOM_BATCHES "Compile the sources of each library and program as one source" ON)
 # A warning of a newer compiler or library must not stop the build of a user or a packager.
 set(LISSOM_WERROR OFF CACHE STRING

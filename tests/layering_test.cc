@@ -23,6 +23,7 @@ namespace {
 // All folders, from the lowest layer to the highest.
 const std::vector<std::vector<std::string>> kLayers = {
     {"include/"},
+    {"util/os/system/"},
     {"util/"},
     {"util/threads/"},
     {"util/memory/"},
@@ -153,8 +154,10 @@ std::optional<std::string> Complaint(const std::string& file,
            "tests/layering_test.cc";
   }
   if (from == "src/python/" || from == "src/rocksdb/") {
-    // That header only derives classes from the public ones.
-    if (to == "include/" || target == "util/os/forwarding_file_system.h") {
+    // The first header only derives classes from the public ones, and the
+    // second only calls the system.
+    if (to == "include/" || target == "util/os/forwarding_file_system.h" ||
+        target == "util/os/system/process.h") {
       return std::nullopt;
     }
     return start + "a binding uses only the public headers";

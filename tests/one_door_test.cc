@@ -31,7 +31,8 @@ const std::vector<Door>& Doors() {
   static const auto* doors = new std::vector<Door>{
       {"files: go through FileSystem",
        {"posix_descriptor.cc", "posix_file.cc", "posix_file_lock.cc",
-        "posix_file_system.cc", "posix_holes.cc"},
+        "posix_file_system.cc", "posix_holes.cc", "files_linux.cc",
+        "files_portable.cc"},
        {"open",
         "open64",
         "openat",
@@ -118,7 +119,7 @@ const std::vector<Door>& Doors() {
         "io_setup",
         "io_submit"},
        {"std::basic_filebuf<", "std::basic_ifstream<", "std::basic_ofstream<",
-        "std::basic_fstream<", "std::filesystem::"}},
+        "std::basic_fstream<", "std::filesystem::", "lissom::sys::file::"}},
       {"time: go through Clock",
        {"clock.cc",
         "mutex.cc",    // Waits that end.
@@ -142,13 +143,14 @@ const std::vector<Door>& Doors() {
       {"mappings: belong to util/memory/mapping, those who give them back, and "
        "FileWindow",
        {"arena.cc", "block_memory.cc", "mapping.cc", "page_buffer.cc",
-        "pages_ahead.cc", "posix_mapping.cc", "posix_window.cc"},
+        "pages_ahead.cc", "posix_mapping.cc", "posix_window.cc",
+        "files_linux.cc"},
        {"mmap", "mmap64", "munmap", "mremap", "madvise", "mlock", "brk",
         "sbrk"},
-       {}},
+       {"lissom::sys::mapping::"}},
       {"raw system calls: only the standard library's, for a "
-       "std::stop_callback",
-       {"on_stop.cc"},
+       "std::stop_callback, and those for which musl has no function",
+       {"on_stop.cc", "files_linux.cc"},
        {"syscall"},
        {}},
   };

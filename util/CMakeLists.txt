@@ -1,9 +1,15 @@
 # Bytes, memory, threads and files. Nothing here depends on the engine.
+if(APPLE OR LISSOM_PORTABLE)
+  set(system_files os/system/files_portable.cc)
+else()
+  set(system_files os/system/files_linux.cc)
+endif()
+
 lissom_library(util
   SRCS coding.cc comparator.cc hash.cc merge_operator.cc pinned_value.cc random.cc strings.cc
     memory/arena.cc memory/block_cache.cc memory/block_memory.cc memory/compression.cc
     memory/mapping.cc
-    os/posix_file.cc
+    os/posix_file.cc ${system_files}
     threads/epoch.cc threads/mutex.cc threads/thread_slot.cc
   COLD error.cc file_id.cc guarded.cc json_line.cc library_version.cc
     memory/memory_limit.cc memory/page_buffer.cc memory/pages_ahead.cc
@@ -21,6 +27,6 @@ if(LISSOM_BUILD_TESTS)
     random.cc memory/arena.cc memory/block_memory.cc memory/mapping.cc memory/page_buffer.cc
     memory/pages_ahead.cc os/clock.cc os/posix_descriptor.cc os/posix_file.cc os/posix_file_lock.cc
     os/posix_file_system.cc os/posix_mapping.cc os/posix_window.cc threads/background_thread.cc
-    os/posix_holes.cc threads/mutex.cc threads/on_stop.cc
+    os/posix_holes.cc ${system_files} threads/mutex.cc threads/on_stop.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()

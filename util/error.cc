@@ -137,7 +137,8 @@ bool IsMissingFile(const absl::Status& s) {
 
 bool IsLinkImpossible(const absl::Status& s) {
   if (absl::IsUnimplemented(s)) return true;
-  switch (DetailOf(s).value_or(ErrorDetail{}).error_number) {
+  const int error = DetailOf(s).value_or(ErrorDetail{}).error_number;
+  switch (error) {
     case EXDEV:
     case EMLINK:
     case EPERM:   // Also if the file system has no links (vfat).
@@ -146,7 +147,7 @@ bool IsLinkImpossible(const absl::Status& s) {
     case EOPNOTSUPP:
       return true;
     default:
-      return false;
+      return error == ENOTSUP;  // Only on Linux it equals EOPNOTSUPP.
   }
 }
 

@@ -1,14 +1,14 @@
 #include "util/random.h"
 
-#include <sys/random.h>
-
 #include <chrono>
+
+#include "util/os/system/process.h"
 
 namespace lissom {
 
 uint64_t SystemSeed() {
   uint64_t seed = 0;
-  if (getrandom(&seed, sizeof seed, 0) != sizeof seed) {
+  if (!sys::GetRandomBytes(&seed, sizeof seed)) {
     // This may fail before the kernel has collected enough randomness, or if a
     // filter forbids the call. The clock still gives two processes different
     // seeds.

@@ -22,8 +22,14 @@ endif()
 set(package ${CMAKE_CURRENT_BINARY_DIR}/lissom)
 add_library(lissom_python MODULE $<TARGET_OBJECTS:lissom_python_parts>)
 target_link_libraries(lissom_python PRIVATE lissom::db lissom_flags)
-target_link_options(lissom_python PRIVATE
-  LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+if(APPLE)
+  # The interpreter that loads the module has Python's functions.
+  target_link_options(lissom_python PRIVATE
+    LINKER:-exported_symbols_list,${CMAKE_CURRENT_SOURCE_DIR}/exports.txt LINKER:-undefined,dynamic_lookup)
+else()
+  target_link_options(lissom_python PRIVATE
+    LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+endif()
 set_target_properties(lissom_python PROPERTIES PREFIX "" OUTPUT_NAME _core SUFFIX .${abi}.so
   LIBRARY_OUTPUT_DIRECTORY ${package} LINKER_LANGUAGE CXX)
 file(GLOB files CONFIGURE_DEPENDS lissom/*.py lissom/*.pyi lissom/py.typed)

@@ -10,6 +10,8 @@
 #include <thread>
 #include <tuple>
 
+#include "util/os/system/process.h"
+
 namespace lissom::python {
 namespace {
 
@@ -48,7 +50,7 @@ absl::Status Interruptibly(
     Fork fork, absl::FunctionRef<absl::Status(const std::stop_token&)> work) {
   const pid_t process = getpid();
   // Python handles signals only in its main thread.
-  if (MustKeepGil(fork) || gettid() != process) {
+  if (MustKeepGil(fork) || !sys::IsMainThread()) {
     return WithoutGil(fork, [&] { return work({}); });
   }
   std::stop_source stop;

@@ -26,8 +26,15 @@ add_library(lissom_rocksdb SHARED $<TARGET_OBJECTS:lissom_rocksdb_parts>)
 add_library(lissom::rocksdb ALIAS lissom_rocksdb)
 target_link_libraries(lissom_rocksdb PRIVATE lissom::db lissom::fake_file_systems lissom_flags)
 target_include_directories(lissom_rocksdb SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/include)
-target_link_options(lissom_rocksdb PRIVATE
-  LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map LINKER:--no-undefined)
+if(APPLE)
+  set(library liblissom-rocksdb.1.dylib)
+  target_link_options(lissom_rocksdb PRIVATE
+    LINKER:-exported_symbols_list,${CMAKE_CURRENT_SOURCE_DIR}/exports.txt)
+else()
+  set(library liblissom-rocksdb.so.1)
+  target_link_options(lissom_rocksdb PRIVATE
+    LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map LINKER:--no-undefined)
+endif()
 set_target_properties(lissom_rocksdb PROPERTIES
   OUTPUT_NAME lissom-rocksdb SOVERSION 1 LINKER_LANGUAGE CXX)
 if(NOT LISSOM_INSTALL)
@@ -37,9 +44,9 @@ endif()
 # Bindings link with -lrocksdb. That name and the header get directories of their own,
 # where no linker and no `lissom import` takes them for RocksDB's by chance.
 include(GNUInstallDirs)
-set(link ${CMAKE_CURRENT_BINARY_DIR}/installed/librocksdb.so)
+set(link ${CMAKE_CURRENT_BINARY_DIR}/installed/librocksdb${CMAKE_SHARED_LIBRARY_SUFFIX})
 file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/installed)
-file(CREATE_LINK ../liblissom-rocksdb.so.1 ${link} SYMBOLIC)
+file(CREATE_LINK ../${library} ${link} SYMBOLIC)
 install(TARGETS lissom_rocksdb LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT rocksdb)
 install(FILES ${link} DESTINATION ${CMAKE_INSTALL_LIBDIR}/lissom-rocksdb COMPONENT rocksdb)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/include/

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,6 +14,7 @@
 #include <utility>
 
 #include "util/error.h"
+#include "util/os/system/process.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -38,8 +38,8 @@ void Redirect(const std::string& path, int flags, int descriptor) {
 [[noreturn]] void Become(const ChildProcess::Options& options, char** arguments,
                          pid_t parent, int pipe) {
   constexpr int kAppend = O_WRONLY | O_CREAT | O_APPEND;
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(kCannotRun);  // The parent ended before prctl.
+  sys::EndWithParent();
+  if (getppid() != parent) _exit(kCannotRun);  // The parent has ended already.
   if (!options.input.empty()) Redirect(options.input, O_RDONLY, STDIN_FILENO);
   if (!options.output.empty()) {
     Redirect(options.output, kAppend, STDOUT_FILENO);
@@ -68,7 +68,7 @@ absl::StatusOr<ChildProcess> ChildProcess::Start(const Options& options) {
   arguments.push_back(nullptr);
 
   std::array<int, 2> ends = {-1, -1};
-  if (!options.piped.empty() && pipe2(ends.data(), O_CLOEXEC) != 0) {
+  if (!options.piped.empty() && sys::Pipe(ends.data()) != 0) {
     return ErrnoError(errno, "pipe", words.front());
   }
   ChildProcess child;
@@ -110,8 +110,8 @@ bool ChildProcess::Reap(int options) {
   if (ended < 0 && errno == EINTR) return false;
   if (ended == 0) return true;
   pid_ = -1;
-  if (ended < 0) status = W_EXITCODE(kCannotRun, 0);  // The status is unknown.
   exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  if (ended < 0) exit_code_ = kCannotRun;  // The status is unknown.
   cpu_seconds_ = CpuSecondsOf(usage);
   return true;
 }

@@ -1,7 +1,8 @@
 // ChildProcess is a program that this one has started.
 //
-// The system kills the child when the object is destroyed or the thread that
-// started it ends. So no process is left after a Ctrl-C or a crash.
+// The child is killed when the object is destroyed. Linux also kills it when
+// the thread that started it ends, so no process is left after a Ctrl-C or a
+// crash.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_CHILD_PROCESS_H_

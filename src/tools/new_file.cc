@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "util/os/system/files.h"
 #include "util/random.h"
 #include "util/strings.h"
 
@@ -52,7 +53,7 @@ std::string LinksFollowed(std::string path) {
 
 bool IsUnsupported(int error) {
   return error == EINVAL || error == ENOSYS || error == EOPNOTSUPP ||
-         error == EPERM;
+         error == ENOTSUP || error == EPERM;
 }
 
 int Rename(const std::string& from, const std::string& to) {
@@ -92,10 +93,7 @@ bool TakeOver(int fd, const struct stat& old) {
 
 int RenameToNew(const std::string& from, const std::string& to, Naming best) {
   if (best == Naming::kRename) {
-    if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(),
-                    RENAME_NOREPLACE) == 0) {
-      return 0;
-    }
+    if (sys::file::RenameToNew(from.c_str(), to.c_str()) == 0) return 0;
     if (!IsUnsupported(errno)) return errno;
   }
   if (best != Naming::kCheck) {
@@ -114,7 +112,7 @@ absl::Status SyncName(const std::string& path) {
   const std::string parent = ParentOf(path);
   const int fd = ::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
   if (fd < 0) return Failed("sync", parent, errno);
-  const int error = ::fsync(fd) == 0 ? 0 : errno;
+  const int error = sys::file::Sync(fd) == 0 ? 0 : errno;
   ::close(fd);
   return error == 0 ? absl::OkStatus() : Failed("sync", parent, error);
 }
@@ -164,7 +162,7 @@ absl::StatusOr<std::unique_ptr<NewFile>> NewFile::Create(
 
 absl::Status NewFile::Commit() {
   if (names_.temporary.empty()) return absl::OkStatus();
-  if (::fsync(fd_) != 0) return Failed("sync", names_.given, errno);
+  if (sys::file::Sync(fd_) != 0) return Failed("sync", names_.given, errno);
   const int error = replace_ ? Rename(names_.temporary, names_.target)
                              : RenameToNew(names_.temporary, names_.target);
   if (error != 0) {

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <system_error>
@@ -9,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/tools/signals.h"
+#include "util/os/system/files.h"
 
 namespace lissom::tools {
 namespace {
@@ -38,7 +40,8 @@ void Output::CheckSignals() {
 
 void Output::Drain(std::string_view bytes) {
   while (!bytes.empty() && good()) {
-    const ssize_t count = ::write(fd_, bytes.data(), bytes.size());
+    const ssize_t count = ::write(
+        fd_, bytes.data(), std::min(bytes.size(), sys::kMaxTransferBytes));
     if (count >= 0) {
       bytes.remove_prefix(static_cast<size_t>(count));
       // A signal may cause a short write instead of EINTR.

@@ -12,6 +12,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "util/check.h"
 #include "util/memory/mapping.h"
+#include "util/os/system/process.h"
 #include "util/threads/sync_point.h"
 #include "util/threads/thread_slot.h"
 
@@ -312,7 +313,7 @@ void BlockMemory::Free(void* object) {
   if (slab->owner == nullptr) {
     // munmap fails if it has to split a mapping and the process has reached its
     // limit of mappings. Then at least give the pages back.
-    if (munmap(slab, slab->live) != 0) madvise(slab, slab->live, MADV_DONTNEED);
+    if (munmap(slab, slab->live) != 0) sys::DiscardPages(slab, slab->live);
     large_objects.fetch_sub(1, std::memory_order_relaxed);
     return;
   }

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "util/check.h"
+#include "util/os/system/process.h"
 
 namespace lissom {
 namespace {
@@ -39,7 +40,7 @@ void* MapAligned(size_t bytes, size_t alignment) {
 
 void* MapHuge(size_t bytes) {
   void* const memory = MapAligned(bytes, kHugePageBytes);
-  if (memory != nullptr) madvise(memory, bytes, MADV_HUGEPAGE);  // Only advice.
+  if (memory != nullptr) sys::AdviseHugePages(memory, bytes);
   return memory;
 }
 
@@ -51,8 +52,8 @@ void UnmapPart(void* memory, size_t bytes) {
 void DiscardPages(char* memory, size_t bytes) {
   const size_t before = -reinterpret_cast<uintptr_t>(memory) % kMaxPageBytes;
   if (bytes <= before) return;
-  madvise(memory + before, (bytes - before) / kMaxPageBytes * kMaxPageBytes,
-          MADV_DONTNEED);
+  sys::DiscardPages(memory + before,
+                    (bytes - before) / kMaxPageBytes * kMaxPageBytes);
 }
 
 }  // namespace lissom

@@ -2,7 +2,10 @@
 
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <limits>
+
+#include "util/os/system/process.h"
 
 namespace lissom {
 
@@ -19,7 +22,9 @@ uint64_t SoftLimit(Resource resource) {
 
 }  // namespace
 
-uint64_t ProcessFileLimit() { return SoftLimit(RLIMIT_NOFILE); }
+uint64_t ProcessFileLimit() {
+  return std::min(SoftLimit(RLIMIT_NOFILE), sys::MaxDescriptors());
+}
 uint64_t ProcessFileSizeLimit() { return SoftLimit(RLIMIT_FSIZE); }
 
 }  // namespace lissom

@@ -1,9 +1,8 @@
-// Reads and writes files with plain system calls: pread, pwritev, fdatasync.
+// Reads and writes files with plain system calls: pread, pwritev and a sync.
 // After AllowMapping, small appends are stores into a FileWindow, and small
 // reads are copies from a FileMapping.
 #include "util/os/posix_file.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -21,6 +20,7 @@
 #include "util/os/posix_holes.h"
 #include "util/os/posix_mapping.h"
 #include "util/os/posix_window.h"
+#include "util/os/system/files.h"
 #include "util/os/unmapped_reads.h"
 #include "util/status_macros.h"
 
@@ -45,7 +45,8 @@ class PosixRandomAccessFile final : public RandomAccessFile {
     size_t done = 0;
     while (done < size) {
       const ssize_t n = RetryInterrupted([&] {
-        return ::pread(file_.get(), scratch + done, size - done,
+        return ::pread(file_.get(), scratch + done,
+                       std::min(size - done, sys::kMaxTransferBytes),
                        static_cast<off_t>(offset + done));
       });
       if (n < 0) return ErrnoError(errno, "read", path_, offset + done);
@@ -117,7 +118,8 @@ class PosixRandomAccessFile final : public RandomAccessFile {
       is_mapped_.store(true, std::memory_order_release);
     }
     const size_t mapped = mapping_.bytes().size();
-    return offset < mapped && size <= std::min(mapped - offset, kMaxBytes);
+    return offset < mapped &&
+           size <= std::min<uint64_t>(mapped - offset, kMaxBytes);
   }
 
   static constexpr uint64_t kLargeRead = 1 << 20;
@@ -132,21 +134,19 @@ class PosixRandomAccessFile final : public RandomAccessFile {
     constexpr uint64_t kStep = 128 << 10;
     constexpr uint64_t kMaxBytes = 1 << 30;  // A caller may name any size.
     for (uint64_t done = 0; done < std::min(size, kMaxBytes); done += kStep) {
-      // A hint, so its result does not matter.
-      (void)::posix_fadvise(file_.get(), static_cast<off_t>(offset + done),
-                            static_cast<off_t>(std::min(kStep, size - done)),
-                            POSIX_FADV_WILLNEED);
+      sys::file::ReadAhead(file_.get(), static_cast<off_t>(offset + done),
+                           static_cast<int>(std::min(kStep, size - done)));
     }
   }
 
   // Returns false if that needs the disk, or fails for any reason. Some kernels
   // and file systems cannot do it at all. Read then reports real errors.
   bool ReadIfCached(ReadRequest& request, int weight = 1) const {
-    const iovec to = {.iov_base = request.scratch, .iov_len = request.size};
     const bool done =
         request.offset <= static_cast<uint64_t>(INT64_MAX) &&
-        ::preadv2(file_.get(), &to, 1, static_cast<off_t>(request.offset),
-                  RWF_NOWAIT) == static_cast<ssize_t>(request.size);
+        sys::file::ReadCached(file_.get(), request.scratch, request.size,
+                              static_cast<off_t>(request.offset)) ==
+            static_cast<ssize_t>(request.size);
     const int before = cached_in_a_row_.load(std::memory_order_relaxed);
     const int now = done ? std::min(before + weight, kSeemsCached) : 0;
     if (now != before) cached_in_a_row_.store(now, std::memory_order_relaxed);
@@ -203,8 +203,8 @@ class PosixWritableFile final : public WritableFile {
     window_.Unmap();
     next_window_ = size_ + FileWindow::kBytes;
     // Not retried, not even after EINTR: a second fsync may report success for
-    // pages that the first one lost. fdatasync also writes the length.
-    if (::fdatasync(file_.get()) < 0) {
+    // pages that the first one lost.
+    if (sys::file::SyncData(file_.get()) < 0) {
       return ErrnoError(errno, "fdatasync", path_);
     }
     return absl::OkStatus();
@@ -277,13 +277,14 @@ class PosixWritableFile final : public WritableFile {
     if (WritePieces(zeros, &at).ok()) window_.Map(file_.get(), end);
   }
 
-  // Calls fallocate and returns 0 or an errno. Mode 0: the length grows now, so
+  // Reserves disk space and returns 0 or an errno. The length grows now, so
   // that later syncs need not write it. If signals interrupt the call, it is
   // tried only a few times: before Linux 6.11, tmpfs starts from the beginning
   // each time, and would never finish if a timer interrupts it often enough.
   int Reserve(off_t size) {
     constexpr int kAttempts = 5;
-    for (int attempt = 1; ::fallocate(file_.get(), 0, 0, size) < 0; ++attempt) {
+    for (int attempt = 1; sys::file::Reserve(file_.get(), size) < 0;
+         ++attempt) {
       if (errno != EINTR || attempt == kAttempts) return errno;
     }
     return 0;
@@ -295,9 +296,8 @@ class PosixWritableFile final : public WritableFile {
   void StartWriteBack() {
     if (size_ - written_back_ < kWriteBackStep) return;
     // A hint: Sync reports the errors.
-    (void)::sync_file_range(file_.get(), static_cast<off_t>(written_back_),
-                            static_cast<off_t>(size_ - written_back_),
-                            SYNC_FILE_RANGE_WRITE);
+    sys::file::StartWriteBack(file_.get(), static_cast<off_t>(written_back_),
+                              static_cast<off_t>(size_ - written_back_));
     written_back_ = size_;
   }
 
@@ -332,11 +332,8 @@ class PosixWritableFile final : public WritableFile {
         return ErrnoError(EFBIG, "write", path_, *at);
       }
       const ssize_t n = RetryInterrupted([&] {
-        // The kernel has less to do for pwrite.
-        const auto offset = static_cast<off_t>(*at);
-        return count == 1 ? ::pwrite(file_.get(), vector->iov_base,
-                                     vector->iov_len, offset)
-                          : ::pwritev(file_.get(), vector, count, offset);
+        return sys::WriteAt(file_.get(), vector, count,
+                            static_cast<off_t>(*at));
       });
       if (n < 0) return ErrnoError(errno, "write", path_, *at);
       // Nothing was written, but there is no error: trying again might never

@@ -4,7 +4,6 @@
 #include <pthread.h>
 #include <sched.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -16,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "util/error.h"
+#include "util/os/system/files.h"
 #include "util/status_macros.h"
 #include "util/threads/mutex.h"
 #include "util/threads/sync_point.h"
@@ -102,28 +102,8 @@ bool IsSameTime(const timespec& a, const timespec& b) {
 // to a minute, and does not tell the holder of a lock that it has lost it. The
 // only sign is the mark of the next holder. Returns 0 or an errno.
 int StatAfresh(const Place& place, struct stat* info) {
-#if defined(STATX_BASIC_STATS) && defined(AT_STATX_FORCE_SYNC)
-  struct statx fresh;
-  if (::statx(place.at(), place.name.c_str(), AT_STATX_FORCE_SYNC,
-              STATX_BASIC_STATS, &fresh) == 0) {
-    const auto time_of = [](const statx_timestamp& stamp) {
-      timespec time = {};
-      time.tv_sec = static_cast<time_t>(stamp.tv_sec);
-      time.tv_nsec = static_cast<decltype(time.tv_nsec)>(stamp.tv_nsec);
-      return time;
-    };
-    *info = {};
-    info->st_dev = makedev(fresh.stx_dev_major, fresh.stx_dev_minor);
-    info->st_ino = static_cast<ino_t>(fresh.stx_ino);
-    info->st_blocks = static_cast<blkcnt_t>(fresh.stx_blocks);
-    info->st_atim = time_of(fresh.stx_atime);
-    info->st_mtim = time_of(fresh.stx_mtime);
-    info->st_ctim = time_of(fresh.stx_ctime);
-    return 0;
-  }
-  // Old kernels and some sandboxes refuse statx.
-#endif
-  return ::fstatat(place.at(), place.name.c_str(), info, 0) < 0 ? errno : 0;
+  return sys::file::StatAfresh(place.at(), place.name.c_str(), info) < 0 ? errno
+                                                                         : 0;
 }
 
 // Reserves a block after the end of an empty file. A program that copies over
@@ -133,7 +113,7 @@ blkcnt_t ReserveBlock(int fd) {
   struct stat before;
   struct stat after;
   const bool has_grown = ::ftruncate(fd, 0) == 0 && ::fstat(fd, &before) == 0 &&
-                         ::fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1) == 0 &&
+                         sys::file::ReserveBlock(fd) == 0 &&
                          ::fstat(fd, &after) == 0 &&
                          after.st_blocks > before.st_blocks;
   return has_grown ? after.st_blocks : 0;
@@ -245,7 +225,7 @@ class PosixFileLock final : public FileLock {
 
   // Marks the file with a new time. The next call of NameError reads it.
   void MarkAnew() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    Mark(slot_.fd.load(), absl::ToTimeT(clock_->Now()), seen_.st_mtim);
+    Mark(slot_.fd.load(), absl::ToTimeT(clock_->Now()), sys::ModifyTime(seen_));
     is_marked_ = true;
     marked_at_ = clock_->Monotonic();
   }
@@ -267,18 +247,20 @@ class PosixFileLock final : public FileLock {
   // Has more happened to the file than a `touch` or a change of its attributes?
   bool WasRewritten(const struct stat& now) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const timespec modified = sys::ModifyTime(now);
     const bool is_cut = now.st_blocks < reserved_blocks_;
-    if (IsSameTime(now.st_mtim, seen_.st_mtim)) {
-      return is_cut && !IsSameTime(now.st_ctim, seen_.st_ctim);
+    if (IsSameTime(modified, sys::ModifyTime(seen_))) {
+      return is_cut &&
+             !IsSameTime(sys::ChangeTime(now), sys::ChangeTime(seen_));
     }
-    const bool has_one_time = IsSameTime(now.st_mtim, now.st_atim);
+    const bool has_one_time = IsSameTime(modified, sys::AccessTime(now));
     // Without the block only the times tell. `touch` sets all three to the
     // present. Writing sets only two, and a copy's times are not the present.
     if (reserved_blocks_ == 0) {
-      return !has_one_time || !IsSameTime(now.st_mtim, now.st_ctim);
+      return !has_one_time || !IsSameTime(modified, sys::ChangeTime(now));
     }
     // Another mark is that of a copy, or of another holder.
-    return is_cut || (IsMark(now.st_mtim) && !has_one_time);
+    return is_cut || (IsMark(modified) && !has_one_time);
   }
 
   const std::string path_;

@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,6 +22,7 @@
 #include "util/os/posix_file.h"
 #include "util/os/posix_file_lock.h"
 #include "util/os/posix_holes.h"
+#include "util/os/system/files.h"
 
 namespace lissom {
 namespace {
@@ -52,7 +52,7 @@ class PosixFileSystem final : public FileSystem {
     // Prefetch.
     if (context.kind == IoContext::Kind::kTable &&
         context.priority == IoContext::Priority::kForeground) {
-      (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_RANDOM);
+      sys::file::DisableReadAhead(file.get());
     }
     return NewPosixReader(path, std::move(file));
   }
@@ -150,14 +150,15 @@ class PosixFileSystem final : public FileSystem {
       if (errno != EACCES || directory_ == nullptr) {
         return ErrnoError(errno, "open directory", path);
       }
-      return Result(::syncfs(directory_->get()), "syncfs", path);
+      return Result(sys::file::SyncFileSystem(directory_->get()), "syncfs",
+                    path);
     }
-    int result = ::fsync(directory.get());
+    int result = sys::file::Sync(directory.get());
     // Some file systems (vboxsf, some FUSE and network file systems) cannot
     // fsync a directory.
     if (result < 0 && (errno == EINVAL || errno == EBADF ||
                        errno == EOPNOTSUPP || errno == ENOSYS)) {
-      result = ::syncfs(directory.get());
+      result = sys::file::SyncFileSystem(directory.get());
     }
     return Result(result, "fsync", path);
   }
@@ -176,21 +177,14 @@ class PosixFileSystem final : public FileSystem {
 
   std::optional<uint64_t> FreeBytes(const std::string& path) override {
     const Place place = Find(path);
-    struct statvfs info;
-    const int result = place.directory == nullptr
-                           ? ::statvfs(path.c_str(), &info)
-                           : ::fstatvfs(place.at(), &info);
-    // f_blocks is 0 if there is no limit or the limit is unknown.
-    if (result < 0 || info.f_blocks == 0) return std::nullopt;
-    // Not f_bfree: it also counts blocks that ext4 gives to nobody, not even
-    // root.
-    return uint64_t{info.f_bavail} * info.f_frsize;
+    return place.directory == nullptr ? sys::file::FreeBytes(path.c_str())
+                                      : sys::file::FreeBytes(place.at());
   }
 
   absl::Status SyncFile(const std::string& path, const IoContext&) override {
     const Descriptor file = Open(Find(path), O_RDONLY | O_NONBLOCK);
     if (!file.open()) return ErrnoError(errno, "open", path);
-    return Result(::fsync(file.get()), "fsync", path);
+    return Result(sys::file::Sync(file.get()), "fsync", path);
   }
 
   absl::Status PunchHole(const std::string& path, uint64_t offset,

@@ -8,6 +8,7 @@
 
 #include "util/error.h"
 #include "util/hash.h"
+#include "util/os/system/files.h"
 
 namespace lissom {
 namespace {
@@ -38,8 +39,8 @@ absl::Status LockAndPunch(const Descriptor& file, const std::string& path,
                : ErrnoError(errno, "lock", path);
   }
   const int result = RetryInterrupted([&] {
-    return ::fallocate(file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-                       static_cast<off_t>(offset), static_cast<off_t>(size));
+    return sys::file::PunchHole(file.get(), static_cast<off_t>(offset),
+                                static_cast<off_t>(size));
   });
   if (result == 0) return absl::OkStatus();
   return errno == EOPNOTSUPP

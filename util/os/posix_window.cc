@@ -1,23 +1,16 @@
 #include "util/os/posix_window.h"
 
-#include <linux/magic.h>
 #include <sys/mman.h>
-#include <sys/vfs.h>
 
-#include <cerrno>
+#include "util/os/system/files.h"
 
 namespace lissom {
 
 bool FileWindow::IsSafeFor(int fd) {
-  struct statfs info;
-  return ::fstatfs(fd, &info) == 0 &&
-         (info.f_type == EXT4_SUPER_MAGIC || info.f_type == XFS_SUPER_MAGIC ||
-          info.f_type == TMPFS_MAGIC);
+  return sys::mapping::OverwritesInPlace(fd);
 }
 
 void FileWindow::Map(int fd, uint64_t end) {
-  // MADV_POPULATE_WRITE, which older headers and kernels (before 5.14) lack.
-  constexpr int kPopulateWrite = 23;
   Unmap();
   end_ = end;
   void* const memory =
@@ -28,11 +21,8 @@ void FileWindow::Map(int fd, uint64_t end) {
     return;
   }
   memory_ = static_cast<char*>(memory);
-  // One call instead of a fault for each page. It returns an error where a
-  // store would raise SIGBUS.
-  if (::madvise(memory, length(), kPopulateWrite) < 0 && errno != EINVAL) {
-    Unmap();
-  }
+  // One call instead of a fault for each page.
+  if (!sys::mapping::PrepareForStores(memory, length())) Unmap();
 }
 
 void FileWindow::Unmap() {

@@ -1,23 +1,14 @@
 #include "util/os/processors.h"
 
-#include <sched.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
-#include <cerrno>
 
 #include "lissom/options.h"
+#include "util/os/system/process.h"
 
 namespace lissom {
 
-int UsableProcessors() {
-  cpu_set_t set;
-  // The calling thread may be bound to one of them, so ask for the main thread.
-  if (sched_getaffinity(getpid(), sizeof set, &set) == 0)
-    return CPU_COUNT(&set);
-  return errno == EINVAL ? CPU_SETSIZE : 1;
-}
+int UsableProcessors() { return sys::ProcessorCount(); }
 
 int BackgroundJobsFor(int processors) {
   return std::clamp(processors / 4, 2, 16);

@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include "util/os/system/process.h"
+
 namespace lissom {
 namespace {
 
@@ -44,7 +46,7 @@ class BlockSignals {
 std::thread StartBackgroundThread(const char* name, std::function<void()> run) {
   const BlockSignals block;
   return std::thread([name, run = std::move(run)] {
-    pthread_setname_np(pthread_self(), name);
+    sys::NameThisThread(name);
     run();
   });
 }

@@ -20,6 +20,7 @@
 #include "src/tools/formats/expiry_text.h"
 #include "src/tools/formats/record_formats.h"
 #include "table/format/internal_key.h"
+#include "util/os/system/files.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -87,7 +88,8 @@ absl::StatusOr<std::string> ReadStdin() {
   while (true) {
     bytes.resize(std::max<size_t>(size * 2, size_t{64} << 10));
     const ssize_t count =
-        ::read(STDIN_FILENO, bytes.data() + size, bytes.size() - size);
+        ::read(STDIN_FILENO, bytes.data() + size,
+               std::min(bytes.size() - size, sys::kMaxTransferBytes));
     if (count < 0 && errno == EINTR) continue;
     if (count < 0) {
       const int error = errno;

@@ -30,6 +30,7 @@
 #include "src/tools/signals.h"
 #include "src/tools/text.h"
 #include "util/merge_operator.h"
+#include "util/os/system/process.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/without_frames.h"
@@ -87,7 +88,7 @@ std::optional<Compression> CompressionOf(std::string_view text) {
 void RaiseFileLimit() {
   rlimit limit = {};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
-  limit.rlim_cur = limit.rlim_max;
+  limit.rlim_cur = std::min<uint64_t>(limit.rlim_max, sys::MaxDescriptors());
   (void)::setrlimit(RLIMIT_NOFILE, &limit);  // On failure the old limit stays.
 }
 

@@ -18,6 +18,7 @@
 #include "src/tools/import/store_library.h"
 #include "src/tools/import/target_directory.h"
 #include "src/tools/text.h"
+#include "util/os/system/libraries.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -262,9 +263,8 @@ class Importer {
           absl::StrCat(text, "; tables of the format ",
                        recorded.other_table_format, " cannot be imported"));
     }
-    const std::pair<absl::string_view, absl::string_view> file =
-        absl::StrSplit(library_.file, ".so.");
-    const std::pair<int, int> version = MajorAndMinor(file.second);
+    const std::pair<int, int> version =
+        MajorAndMinor(sys::LibraryVersion(library_.file));
     if (version.first != 0 && version < MajorAndMinor(recorded.version)) {
       return absl::FailedPreconditionError(absl::StrCat(
           text, "; RocksDB ", recorded.version, " wrote this database, and ",

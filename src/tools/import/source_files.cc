@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/file_system.h"
 #include "util/hash.h"
+#include "util/os/system/files.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -101,8 +102,9 @@ uint64_t FingerprintOfDirectory(const std::string& directory) {
     struct stat info = {};
     if (::stat(absl::StrCat(directory, "/", name).c_str(), &info) != 0)
       continue;
-    sum += Hash64(absl::StrCat(name, " ", info.st_size, " ",
-                               info.st_mtim.tv_sec, " ", info.st_mtim.tv_nsec));
+    const timespec time = sys::ModifyTime(info);
+    sum += Hash64(absl::StrCat(name, " ", info.st_size, " ", time.tv_sec, " ",
+                               time.tv_nsec));
   }
   return sum;
 }

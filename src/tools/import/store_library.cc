@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "util/os/system/libraries.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -39,13 +40,15 @@ std::vector<std::string> UsualLibraryNames(bool for_leveldb) {
   constexpr int kMaxMinor = 29;
   std::vector<std::string> names;
   if (for_leveldb) {
-    names = {"libleveldb.so", "libleveldb.so.1", "libleveldb.so.1d"};
+    names = {sys::LibraryName("leveldb"), sys::LibraryName("leveldb", ".1"),
+             sys::LibraryName("leveldb", ".1d")};
   }
-  names.emplace_back("librocksdb.so");
+  names.push_back(sys::LibraryName("rocksdb"));
   for (int major = kMaxMajor; major >= kMinMajor; --major) {
-    names.push_back(absl::StrCat("librocksdb.so.", major));
+    names.push_back(sys::LibraryName("rocksdb", absl::StrCat(".", major)));
     for (int minor = kMaxMinor; minor >= 0; --minor) {
-      names.push_back(absl::StrCat("librocksdb.so.", major, ".", minor));
+      names.push_back(
+          sys::LibraryName("rocksdb", absl::StrCat(".", major, ".", minor)));
     }
   }
   return names;
@@ -61,7 +64,7 @@ absl::StatusOr<void*> FindLibrary(const std::optional<std::string>& path,
   }
   for (const std::string& name : UsualLibraryNames(for_leveldb)) {
     if (void* const handle = OpenLibrary(name, &error)) return handle;
-    if (!error.starts_with(name + ": cannot open")) return CannotLoad(error);
+    if (!sys::SaysLibraryIsAbsent(error, name)) return CannotLoad(error);
   }
   return absl::FailedPreconditionError(absl::StrCat(
       "this needs the library of ", for_leveldb ? "LevelDB" : "RocksDB",

@@ -1,0 +1,127 @@
+// The calls on memory, threads and processes that differ between Linux and
+// macOS. They are inline and keep no state, so the bindings can use them, too.
+#ifndef LISSOM_UTIL_OS_SYSTEM_PROCESS_H_
+#define LISSOM_UTIL_OS_SYSTEM_PROCESS_H_
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/random.h>
+#include <unistd.h>
+#ifdef __APPLE__
+#include <sys/sysctl.h>
+#else
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#endif
+
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <cstdint>
+
+namespace lissom::sys {
+
+// Asks for huge pages, if the system has any.
+inline void AdviseHugePages(void* memory, size_t bytes);
+// Gives pages back to the system. They stay mapped, with any content.
+inline void DiscardPages(void* memory, size_t bytes);
+
+// False: the kernel gives no random bytes. Requires: size <= 256.
+inline bool GetRandomBytes(void* to, size_t size);
+// How many processors the process may use. At least 1.
+inline int ProcessorCount();
+// A limit on a process's descriptors that holds whatever RLIMIT_NOFILE says.
+inline uint64_t MaxDescriptors();
+
+// Requires: at most 15 characters.
+inline void NameThisThread(const char* name);
+// Is this the thread with which the process began?
+inline bool IsMainThread();
+
+// pipe, with descriptors that exec closes.
+inline int Pipe(int ends[2]);
+// Has Linux kill this process when the thread ends that forked it. macOS has no
+// such call.
+inline void EndWithParent();
+
+#ifdef __APPLE__
+
+inline void AdviseHugePages(void*, size_t) {}
+
+inline void DiscardPages(void* memory, size_t bytes) {
+  ::madvise(memory, bytes, MADV_FREE);  // Its MADV_DONTNEED keeps the content.
+}
+
+inline bool GetRandomBytes(void* to, size_t size) {
+  return ::getentropy(to, size) == 0;
+}
+
+inline int ProcessorCount() {
+  return static_cast<int>(std::max(::sysconf(_SC_NPROCESSORS_ONLN), 1L));
+}
+
+inline uint64_t MaxDescriptors() {
+  int max = 0;
+  size_t size = sizeof max;
+  return ::sysctlbyname("kern.maxfilesperproc", &max, &size, nullptr, 0) == 0
+             ? static_cast<uint64_t>(max)
+             : UINT64_MAX;
+}
+
+inline void NameThisThread(const char* name) { ::pthread_setname_np(name); }
+
+inline bool IsMainThread() { return ::pthread_main_np() != 0; }
+
+inline int Pipe(int ends[2]) {
+  if (::pipe(ends) < 0) return -1;
+  ::fcntl(ends[0], F_SETFD, FD_CLOEXEC);
+  ::fcntl(ends[1], F_SETFD, FD_CLOEXEC);
+  return 0;
+}
+
+inline void EndWithParent() {}
+
+#else
+
+inline void AdviseHugePages(void* memory, size_t bytes) {
+  ::madvise(memory, bytes, MADV_HUGEPAGE);
+}
+
+inline void DiscardPages(void* memory, size_t bytes) {
+  ::madvise(memory, bytes, MADV_DONTNEED);
+}
+
+inline bool GetRandomBytes(void* to, size_t size) {
+  return ::getrandom(to, size, 0) == static_cast<ssize_t>(size);
+}
+
+inline int ProcessorCount() {
+  cpu_set_t set;
+  // The calling thread may be bound to one of them, so ask for the main thread.
+  if (::sched_getaffinity(::getpid(), sizeof set, &set) == 0) {
+    return CPU_COUNT(&set);
+  }
+  return errno == EINVAL ? CPU_SETSIZE : 1;
+}
+
+inline uint64_t MaxDescriptors() { return UINT64_MAX; }
+
+inline void NameThisThread(const char* name) {
+  ::pthread_setname_np(::pthread_self(), name);
+}
+
+// glibc has gettid only since 2.30.
+inline bool IsMainThread() { return ::syscall(SYS_gettid) == ::getpid(); }
+
+inline int Pipe(int ends[2]) { return ::pipe2(ends, O_CLOEXEC); }
+
+inline void EndWithParent() { ::prctl(PR_SET_PDEATHSIG, SIGKILL); }
+
+#endif
+
+}  // namespace lissom::sys
+
+#endif  // LISSOM_UTIL_OS_SYSTEM_PROCESS_H_
