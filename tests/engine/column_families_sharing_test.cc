@@ -127,7 +127,7 @@ TEST_F(ColumnFamiliesTest, AFlushDoesNotGiveUpTheLogOfAnotherThatHasJustBegun) {
 }
 
 TEST_F(ColumnFamiliesTest, AFamilyWithoutChangesNeedsAlmostNoMemory) {
-  if (AllocatedBytes() == 0) GTEST_SKIP() << "a sanitizer has its own heap";
+  if (AllocatedBytes() == 0) GTEST_SKIP() << "the heap cannot be measured";
   // The other file system keeps every operation.
   const auto db =
       DB::Open(MakeOptions(std::make_shared<MemoryFileSystem>(

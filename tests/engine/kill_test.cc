@@ -33,6 +33,7 @@
 #include "tests/support/operations/write_ways.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
+#include "util/os/system/process.h"
 #include "util/random.h"
 
 namespace lissom::kill_test {
@@ -169,7 +170,7 @@ class KillTest : public testing::Test {
   // Without `await_copy` the kill often comes in the midst of the copy.
   void KillOneChild(uint64_t reports, CopyWay way, bool await_copy) {
     int ends[2];
-    ASSERT_EQ(pipe2(ends, O_CLOEXEC), 0);
+    ASSERT_EQ(sys::Pipe(ends), 0);
     std::vector<uint64_t> first;
     first.reserve(acknowledged_.size());
     for (const uint64_t acknowledged : acknowledged_)

@@ -19,6 +19,7 @@
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
+#include "tests/support/this_system.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::open_test {
@@ -278,13 +279,14 @@ TEST_F(PosixOpenTest, NothingLeaks) {
   const auto descriptors = [] {
     size_t count = 0;
     for ([[maybe_unused]] const auto& entry :
-         std::filesystem::directory_iterator("/proc/self/fd")) {
+         std::filesystem::directory_iterator(kDescriptorDirectory)) {
       ++count;
     }
     return count;
   };
   const auto threads = [] {
     size_t count = 0;
+    if (!kIsLinux) return count;
     for ([[maybe_unused]] const auto& entry :
          std::filesystem::directory_iterator("/proc/self/task")) {
       ++count;

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "gtest/gtest.h"
+#include "tests/support/this_system.h"
 
 namespace {
 
@@ -57,7 +58,7 @@ bool SelectTestsOf(const std::string& file) {
 // Takes the place of the C library's function, also for std::thread.
 extern "C" [[gnu::visibility("default")]] int pthread_create(
     pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*),
-    void* argument) noexcept {
+    void* argument) LISSOM_LIBC_NOEXCEPT {
   if (!g_threads_allowed) {
     std::fputs(
         "This test starts a thread. Add THREADS to its line in CMakeLists.txt, "

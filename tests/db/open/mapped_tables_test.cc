@@ -9,6 +9,7 @@
 #include "lissom/transaction.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/this_system.h"
 #include "tests/util/os/posix_world.h"
 
 namespace lissom::mapped_tables_test {
@@ -26,6 +27,10 @@ uint64_t ReadCalls() {
 
 class MappedTablesTest : public PosixWorld {
  protected:
+  void SetUp() override {
+    PosixWorld::SetUp();
+    if (!kIsLinux) GTEST_SKIP() << "needs /proc";
+  }
   void Fill(bool map_tables) {
     options_.create_if_missing = true;
     options_.map_tables = map_tables;

@@ -19,6 +19,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/support/test_env.h"
+#include "tests/support/this_system.h"
 #include "util/random.h"
 #include "util/threads/sync_point.h"
 
@@ -104,6 +105,7 @@ size_t MappedByProcess() {
 }
 
 TEST_F(BlockMemoryTest, ALargeObjectGoesBackToTheSystemAtOnce) {
+  if (!kIsLinux) GTEST_SKIP() << "needs /proc";
   const size_t before = MappedByProcess();
   for (size_t size = BlockMemory::kLargeBytes; size < (size_t{100} << 20);
        size = size * 3 + 777) {
@@ -274,6 +276,7 @@ TEST_F(BlockMemoryTest, ALargeMemoryKeepsEveryByteToo) {
 // The memory is destroyed with its last object. In a child that must not wait
 // for the thread that makes pages ready, because only the parent has it.
 TEST_F(BlockMemoryTest, AForkedChildCanFreeTheLastObject) {
+  if (!kIsLinux) GTEST_SKIP() << "needs /proc";
   memory_ = MakeRef<BlockMemory>(2 * BlockMemory::kLeastForHugePages);
   std::vector<void*> objects;
   while (memory_->mapped_bytes() <= BlockMemory::kLeastForHugePages) {

@@ -2,8 +2,10 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
-#include <sys/personality.h>
 #include <unistd.h>
+#ifdef __linux__
+#include <sys/personality.h>
+#endif
 
 #include <cerrno>
 #include <cstdint>
@@ -13,12 +15,15 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "tests/support/this_system.h"
 
+#ifdef __linux__
 // Takes the place of the C library's, and fails as in a service of systemd.
-extern "C" int mincore(void*, size_t, unsigned char*) noexcept {
+extern "C" int mincore(void*, size_t, unsigned char*) LISSOM_LIBC_NOEXCEPT {
   errno = EPERM;
   return -1;
 }
+#endif
 
 namespace lissom::mapping_test {
 namespace {
@@ -43,6 +48,7 @@ TEST(Mapping, HugePagesBeginAtAHugePage) {
   EXPECT_EQ(munmap(memory, kHugePageBytes), 0);
 }
 
+#ifdef __linux__
 int CountMappings() {
   std::ifstream maps("/proc/self/maps");
   int count = 0;
@@ -78,6 +84,7 @@ TEST(Mapping, NeighboursMergeDownwardsAndUpwards) {
   EXPECT_EXIT(_exit(NeighboursMerge() ? 0 : 1), testing::ExitedWithCode(0), "");
   personality(static_cast<unsigned>(usual));
 }
+#endif
 
 // False also if the process may not know that.
 bool IsInHugePage(const void* address) {

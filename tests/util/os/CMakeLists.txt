@@ -1,3 +1,7 @@
+if(APPLE OR LISSOM_PORTABLE)
+  add_compile_definitions(LISSOM_PORTABLE)
+endif()
+add_subdirectory(system)
 lissom_test(file_system_test DEPS lissom::util)
 lissom_test(posix_file_lock_test DEPS lissom::util ALONE THREADS)
 lissom_test(posix_file_system_test DEPS lissom::util ALONE)

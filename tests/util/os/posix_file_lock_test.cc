@@ -24,6 +24,7 @@
 #include "tests/support/in_child.h"
 #include "tests/util/os/posix_world.h"
 #include "util/os/manual_clock.h"
+#include "util/os/system/process.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::posix_file_lock_test {
@@ -40,7 +41,7 @@ bool IsLocked(const absl::Status& status) {
 // A pipe on which one process waits for a word of another.
 class Gate {
  public:
-  Gate() { EXPECT_EQ(::pipe2(ends_, O_CLOEXEC), 0); }
+  Gate() { EXPECT_EQ(sys::Pipe(ends_), 0); }
   ~Gate() {
     ::close(ends_[0]);
     ::close(ends_[1]);
@@ -59,6 +60,7 @@ class Gate {
   int ends_[2];
 };
 
+#ifdef __linux__
 // A file server takes leases on what it serves.
 TEST_F(PosixFileLockTest, WaitsForWhoHasALease) {
   Write("LOCK", "");
@@ -77,6 +79,7 @@ TEST_F(PosixFileLockTest, WaitsForWhoHasALease) {
   if (!has_lease) GTEST_SKIP() << "no leases here";
   EXPECT_OK(locked);
 }
+#endif
 
 TEST_F(PosixFileLockTest, LocksOnceInAProcess) {
   auto lock = fs_->LockFile(Path("LOCK"));

@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -22,6 +23,7 @@
 #include "lissom/status.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
+#include "tests/support/this_system.h"
 #include "tests/util/os/posix_world.h"
 
 namespace {
@@ -32,7 +34,8 @@ std::atomic<off_t> advised_end{0};
 
 // Takes the place of the C library's in this program. Advice has no effect that
 // a test could miss.
-extern "C" int posix_fadvise(int, off_t offset, off_t len, int) noexcept {
+extern "C" int posix_fadvise(int, off_t offset, off_t len,
+                             int) LISSOM_LIBC_NOEXCEPT {
   if (offset == advised_end) advised_end += std::min<off_t>(len, 128 << 10);
   ++advice_calls;
   return 0;
@@ -103,13 +106,19 @@ TEST_F(PosixFileSystemTest, ServesABatchOfReads) {
   EXPECT_EQ(requests[1].result, "2345");
 }
 
-bool CanReadWithoutWaiting(const std::string& path) {
+bool CanReadWithoutWaiting([[maybe_unused]] const std::string& path) {
+#ifdef LISSOM_PORTABLE
+  return false;
+#else
+  constexpr long kNoWait = 8;  // RWF_NOWAIT, which musl lacks.
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   char byte = 0;
   const iovec to = {.iov_base = &byte, .iov_len = 1};
-  const bool can = ::preadv2(file, &to, 1, 0, RWF_NOWAIT) == 1;
+  const bool can =
+      ::syscall(SYS_preadv2, long{file}, &to, 1L, 0L, 0L, kNoWait) == 1;
   ::close(file);
   return can;
+#endif
 }
 
 TEST_F(PosixFileSystemTest, GivesNoAdviceForWhatTheKernelHas) {
@@ -144,6 +153,7 @@ TEST_F(PosixFileSystemTest, GivesNoAdviceForWhatTheKernelHas) {
 }
 
 TEST_F(PosixFileSystemTest, PrefetchMakesTheKernelReadAllOfALargeRange) {
+  if (!kIsLinux) GTEST_SKIP() << "needs posix_fadvise";
   const auto writer = Create("f");
   const auto reader = *fs_->OpenForRead(Path("f"), kTable);
   advised_end = 7;
@@ -401,6 +411,7 @@ TEST_F(PosixFileSystemTest, WhatIsNoFileIsAnErrorAndNeverHangs) {
 
 // Linux has no fsync for directories of /proc.
 TEST_F(PosixFileSystemTest, ADirectoryThatHasNoFsyncIsSyncedWithItsDisk) {
+  if (!kIsLinux) GTEST_SKIP() << "needs /proc";
   const int fd = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   ASSERT_EQ(::fsync(fd), -1);
   ASSERT_EQ(errno, EINVAL);

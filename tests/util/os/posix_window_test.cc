@@ -10,6 +10,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "tests/support/this_system.h"
 #include "tests/util/os/posix_world.h"
 #include "util/os/posix_descriptor.h"
 
@@ -55,6 +56,7 @@ TEST_F(FileWindowTest, AStoreOfAnyLengthIsInTheFileAtOnceAndAlone) {
 }
 
 TEST_F(FileWindowTest, BeginsAtAMultipleOfItsSizeAndReplacesThePreviousOne) {
+  if (!kIsLinux) GTEST_SKIP() << "needs /proc";
   const Descriptor file = NewFile(2 * kBytes + 20);
   FileWindow window;
   for (const uint64_t begin : {uint64_t{0}, kBytes, 2 * kBytes}) {
@@ -72,6 +74,7 @@ TEST_F(FileWindowTest, BeginsAtAMultipleOfItsSizeAndReplacesThePreviousOne) {
 }
 
 TEST_F(FileWindowTest, NothingIsMappedAfterAFailureOrAfterItsEnd) {
+  if (!kIsLinux) GTEST_SKIP() << "needs /proc";
   const Descriptor read_only = NewFile(100, O_RDONLY);
   const Descriptor file(::open(Path("f").c_str(), O_RDWR | O_CLOEXEC));
   {
@@ -86,6 +89,11 @@ TEST_F(FileWindowTest, NothingIsMappedAfterAFailureOrAfterItsEnd) {
   EXPECT_EQ(Mappings(), 0);
 }
 
+#ifdef LISSOM_PORTABLE
+TEST_F(FileWindowTest, IsNeverSafeOnThePortablePath) {
+  EXPECT_FALSE(FileWindow::IsSafeFor(NewFile(100).get()));
+}
+#else
 // A store would raise SIGBUS.
 TEST_F(FileWindowTest, PagesThatTheKernelCannotProvideAreNotMapped) {
   constexpr int kPopulateWrite = 23;
@@ -108,6 +116,7 @@ TEST_F(FileWindowTest, IsSafeOnlyForKnownFileSystems) {
   EXPECT_FALSE(FileWindow::IsSafeFor(in_proc.get()));
   EXPECT_FALSE(FileWindow::IsSafeFor(-1));
 }
+#endif
 
 }  // namespace
 }  // namespace lissom::posix_window_test

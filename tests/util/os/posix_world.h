@@ -20,13 +20,14 @@
 #include "gtest/gtest.h"
 #include "lissom/file_system.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/this_system.h"
 
 namespace lissom {
 
 inline std::set<int> OpenDescriptors() {
   std::set<int> descriptors;
   for (const auto& entry :
-       std::filesystem::directory_iterator("/proc/self/fd")) {
+       std::filesystem::directory_iterator(kDescriptorDirectory)) {
     descriptors.insert(std::stoi(entry.path().filename()));
   }
   // That of the iterator is closed by now.

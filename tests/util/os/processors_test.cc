@@ -7,6 +7,7 @@
 namespace lissom::processors_test {
 namespace {
 
+#ifdef __linux__
 TEST(Processors, AreThoseThatTheProcessMayRunOn) {
   cpu_set_t all;
   ASSERT_EQ(sched_getaffinity(0, sizeof all, &all), 0);
@@ -18,6 +19,7 @@ TEST(Processors, AreThoseThatTheProcessMayRunOn) {
   EXPECT_EQ(UsableProcessors(), 1);
   EXPECT_EQ(sched_setaffinity(0, sizeof all, &all), 0);
 }
+#endif
 
 TEST(Processors, GiveAQuarterOfThemToBackgroundJobs) {
   EXPECT_EQ(BackgroundJobsFor(1), 2);

@@ -65,9 +65,12 @@ TEST(ThreadPool, LeavesOnlyFaultsAndProfilersTheirSignals) {
     EXPECT_EQ(sigismember(&blocked, signal), 0) << signal;
   }
   for (const int signal :
-       {SIGINT, SIGTERM, SIGHUP, SIGALRM, SIGCHLD, SIGUSR1, SIGRTMIN}) {
+       {SIGINT, SIGTERM, SIGHUP, SIGALRM, SIGCHLD, SIGUSR1}) {
     EXPECT_EQ(sigismember(&blocked, signal), 1) << signal;
   }
+#ifdef SIGRTMIN
+  EXPECT_EQ(sigismember(&blocked, SIGRTMIN), 1);
+#endif
   sigset_t after;
   pthread_sigmask(SIG_SETMASK, nullptr, &after);
   EXPECT_EQ(sigismember(&after, SIGTERM), sigismember(&before, SIGTERM));
