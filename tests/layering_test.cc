@@ -277,6 +277,38 @@ TEST(Layering, OnlyOneFileUsesTheCompilersPrefetch) {
   EXPECT_THAT(users, testing::ElementsAre("util/memory/prefetch.h"));
 }
 
+// The sources that have `pattern` outside of a comment. `word` is a part of
+// every match, and saves most of the slow searches.
+std::set<std::string> SourcesWith(const std::string& word,
+                                  const char* pattern) {
+  static const auto sources = ReadSources();
+  const std::regex wanted(pattern);
+  std::set<std::string> found;
+  for (const auto& [file, includes] : sources) {
+    std::ifstream source(LISSOM_SOURCE_DIR "/" + file);
+    for (std::string line; std::getline(source, line);) {
+      if (line.find(word) == line.npos) continue;
+      line = line.substr(0, line.find("//"));
+      if (std::regex_search(line, wanted)) found.insert(file);
+    }
+  }
+  return found;
+}
+
+// On macOS an fsync compiles and succeeds, but the data is not durable. Call
+// sys::file::Sync instead.
+TEST(Layering, NoSourceCallsABareFsync) {
+  EXPECT_THAT(SourcesWith("sync", R"(\bf(data)?sync\b(?!"))"),
+              testing::ElementsAre("util/os/system/files_linux.cc",
+                                   "util/os/system/files_portable.cc"));
+}
+
+TEST(Layering, OnlyOneFolderAsksWhichSystemItIs) {
+  const auto sources = SourcesWith("__", "__(APPLE|linux|GLIBC)__");
+  EXPECT_FALSE(sources.empty());
+  EXPECT_THAT(sources, testing::Each(testing::StartsWith("util/os/system/")));
+}
+
 TEST(Layering, HeadersFormNoCycle) {
   Graph graph;
   for (const auto& [file, includes] : ReadSources()) {

@@ -22,6 +22,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "src/net/tls/openssl.h"
+#include "util/os/system/files.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -73,7 +74,7 @@ class NewFiles {
     errno = ENOSPC;  // The cause of a short write.
     const bool whole = write(file, text->data(), text->size()) ==
                        static_cast<ssize_t>(text->size());
-    const int error = whole && fsync(file) == 0 ? 0 : errno;
+    const int error = whole && sys::file::Sync(file) == 0 ? 0 : errno;
     close(file);
     paths_.push_back(path);
     return error == 0 ? absl::OkStatus() : Error(path, error);
