@@ -22,16 +22,12 @@ endfunction()
 
 find_package(Threads REQUIRED)
 find_package(PkgConfig)
-set(lissom_missing)
-lissom_need(lissom_missing PKG_CONFIG_FOUND "pkg-config, which finds most of the others (Debian: pkg-config)")
+include(lissomLibraries)
+lissom_find_libraries(lissom_missing)
 if(NOT TARGET absl::status)  # A parent project may have its own Abseil.
   find_package(absl QUIET)
   lissom_need(lissom_missing absl_FOUND "Abseil (Debian: libabsl-dev)")
 endif()
-pkg_check_modules(xxhash IMPORTED_TARGET libxxhash)
-lissom_need(lissom_missing xxhash_FOUND "xxHash (Debian: libxxhash-dev)")
-pkg_check_modules(zstd IMPORTED_TARGET libzstd)
-lissom_need(lissom_missing zstd_FOUND "zstd (Debian: libzstd-dev)")
 
 if(PROJECT_IS_TOP_LEVEL AND (LISSOM_BUILD_TOOLS OR (LISSOM_CLUSTER AND LISSOM_BUILD_TESTS)))
   find_package(CLI11 QUIET)
@@ -66,6 +62,12 @@ if(LISSOM_CLUSTER)
   endif()
 endif()
 
+foreach(list lissom_missing lissom_cluster_missing)
+  if(${list})
+    lissom_need(${list} PKG_CONFIG_FOUND "pkg-config, which finds most of the others (Debian: pkg-config)")
+  endif()
+endforeach()
+
 if(lissom_missing)
   lissom_lines(lissom_text ${lissom_missing})
   if(lissom_cluster_missing OR lissom_server_missing)
@@ -75,6 +77,13 @@ if(lissom_missing)
   message(FATAL_ERROR "lissom cannot be built, because these are missing:${lissom_text}\n"
     "If they are installed in an unusual place, name it in CMAKE_PREFIX_PATH.")
 endif()
+
+# The names that util and db/repair link.
+foreach(name xxhash zstd)
+  if(NOT TARGET PkgConfig::${name})
+    add_library(PkgConfig::${name} ALIAS lissom::${name})
+  endif()
+endforeach()
 
 set(lissom_text "")
 if(lissom_cluster_missing OR lissom_server_missing)

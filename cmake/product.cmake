@@ -30,7 +30,7 @@ target_include_directories(lissom PUBLIC
 target_link_libraries(lissom
   PUBLIC absl::status absl::statusor absl::time absl::function_ref
   PRIVATE absl::strings absl::str_format absl::cord absl::flat_hash_map absl::core_headers
-    PkgConfig::xxhash PkgConfig::zstd Threads::Threads)
+    lissom::xxhash lissom::zstd Threads::Threads)
 # An LISSOM_EXPORT in the headers says what a shared library shows.
 if(BUILD_SHARED_LIBS)
   target_compile_definitions(lissom PUBLIC LISSOM_SHARED)
@@ -134,7 +134,7 @@ configure_package_config_file(
 # A program that was written for one version compiles with every later one.
 write_basic_package_version_file(
   ${PROJECT_BINARY_DIR}/lissomConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
-install(FILES ${PROJECT_BINARY_DIR}/lissomConfig.cmake
+install(FILES ${PROJECT_BINARY_DIR}/lissomConfig.cmake ${CMAKE_CURRENT_LIST_DIR}/lissomLibraries.cmake
   ${PROJECT_BINARY_DIR}/lissomConfigVersion.cmake DESTINATION ${package_dir})
 
 foreach(program lissom_cli lissomd)
