@@ -65,6 +65,13 @@ target_compile_options(lissom_flags INTERFACE
   # Newer versions of clang blame us for what std::stable_sort of libstdc++ 12 calls.
   $<$<AND:$<CXX_COMPILER_ID:Clang>,$<VERSION_GREATER:$<CXX_COMPILER_VERSION>,21>>:-Wno-deprecated-declarations>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
+# The engine catches std::bad_alloc and uses dynamic_cast, whatever a parent project or a
+# packager switches off. Its users do not get these flags.
+string(TOUPPER "CMAKE_CXX_FLAGS_${CMAKE_BUILD_TYPE}" lissom_flags_of_type)
+if(NOT PROJECT_IS_TOP_LEVEL
+   OR "${CMAKE_CXX_FLAGS} ${${lissom_flags_of_type}}" MATCHES "-fno-(exceptions|rtti)")
+  target_compile_options(lissom_flags INTERFACE "SHELL:-fexceptions -frtti")
+endif()
 target_compile_definitions(lissom_flags INTERFACE
   $<$<BOOL:${LISSOM_CHECKS}>:LISSOM_CHECKS=1>
   $<$<BOOL:${BUILD_SHARED_LIBS}>:LISSOM_SHARED>)
