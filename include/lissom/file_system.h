@@ -35,6 +35,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/export.h"
+#include "lissom/require_cxx20.h"
 
 namespace lissom {
 

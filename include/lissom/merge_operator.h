@@ -51,6 +51,7 @@
 #include <vector>
 
 #include "lissom/export.h"
+#include "lissom/require_cxx20.h"
 
 namespace lissom {
 

@@ -21,6 +21,8 @@
 #include <vector>
 #include <version>
 
+#include "lissom/require_cxx20.h"
+
 #ifndef __cpp_lib_jthread
 #error \
     "lissom needs std::stop_token: use libstdc++ 10 or later, libc++ 20 or later, or libc++ 18 or 19 with -fexperimental-library"
