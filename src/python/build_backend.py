@@ -1,6 +1,11 @@
-"""Makes the wheel: for pip (PEP 517), and for `./dev package`.
+"""Makes a wheel or the sdist in DIRECTORY. pip calls it, too (PEP 517).
 
     build_backend.py BUILD DIRECTORY [--auditwheel]
+    build_backend.py --sdist DIRECTORY
+    build_backend.py --platform TAG PACKAGE LICENSES DIRECTORY
+
+The last form packs the folder PACKAGE, whose module was built for the platform
+TAG, and the folder with the licences of the libraries in that module.
 
 CMake does all the compiling, so a general backend would only add a download.
 Without one, pip needs no index to install lissom from its repository.
@@ -8,6 +13,7 @@ Without one, pip needs no index to install lissom from its repository.
 import base64
 import hashlib
 import os
+import platform
 import re
 import shutil
 import subprocess
@@ -55,6 +61,22 @@ Description-Content-Type: text/markdown
 """.encode() + (ROOT / str(project["readme"])).read_bytes()
 
 
+def processors() -> int:
+    if sys.platform == "linux":
+        return len(os.sched_getaffinity(0))
+    return os.cpu_count() or 1
+
+
+def this_platform() -> str:
+    if sys.platform != "darwin":
+        return re.sub(r"\W", "_", sysconfig.get_platform())
+    # Python may be built for two processors and an older macOS, but CMake
+    # builds for this machine.
+    version, _, processor = platform.mac_ver()
+    version = os.environ.get("MACOSX_DEPLOYMENT_TARGET") or version
+    return f"macosx_{version.partition('.')[0]}_0_{processor}"
+
+
 def compile_module(build: Path) -> None:
     left_out = ["TESTS", "BENCHMARKS", "TOOLS", "EXAMPLES"]
     # With the generator of `./dev`, the compiler cache has its engine.
@@ -64,9 +86,14 @@ def compile_module(build: Path) -> None:
          "-DCMAKE_BUILD_TYPE=Release",
          "-DLISSOM_BUILD_PYTHON=ON", f"-DPython3_EXECUTABLE={sys.executable}",
          *(f"-DLISSOM_BUILD_{part}=OFF" for part in left_out)], check=True)
-    jobs = os.environ.get("LISSOM_JOBS", str(len(os.sched_getaffinity(0))))
+    jobs = os.environ.get("LISSOM_JOBS", str(processors()))
     subprocess.run(["cmake", "--build", build, "--parallel", jobs, "--target",
                     "lissom_python"], check=True)
+
+
+def files_of(folder: Path, name_in_wheel: str) -> dict[str, bytes]:
+    return {f"{name_in_wheel}/{file.name}": file.read_bytes()
+            for file in sorted(folder.iterdir())}
 
 
 def installed_files(build: Path) -> dict[str, bytes]:
@@ -74,8 +101,7 @@ def installed_files(build: Path) -> dict[str, bytes]:
         subprocess.run(["cmake", "--install", build, "--prefix", prefix,
                         "--component", "python", "--strip"], check=True)
         package = next(Path(prefix).rglob("_core.*.so")).parent
-        return {f"lissom/{file.name}": file.read_bytes()
-                for file in sorted(package.iterdir())}
+        return files_of(package, "lissom")
 
 
 def licences_of_added_libraries() -> dict[str, bytes]:
@@ -91,9 +117,9 @@ def licences_of_added_libraries() -> dict[str, bytes]:
     return licences
 
 
-def write_wheel(files: dict[str, bytes], directory: Path) -> Path:
-    platform = re.sub(r"\W", "_", sysconfig.get_platform())
-    tag = f"{python_and_abi()}-{platform}"
+def write_wheel(files: dict[str, bytes], directory: Path,
+                platform_tag: str | None = None) -> Path:
+    tag = f"{python_and_abi()}-{platform_tag or this_platform()}"
     files = files | {
         f"{INFO}/licenses/LICENSE": (ROOT / "LICENSE").read_bytes(),
         f"{INFO}/METADATA": metadata(),
@@ -121,19 +147,35 @@ def build_wheel(wheel_directory: str, config_settings: object = None,
     return write_wheel(installed_files(build), Path(wheel_directory)).name
 
 
+def sdist_entry(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
+    """Leaves out the builder's name and Python's caches."""
+    if entry.name.endswith("/__pycache__"):
+        return None
+    entry.uid = entry.gid = 0
+    entry.uname = entry.gname = ""
+    return entry
+
+
 def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
     path = Path(sdist_directory, f"{NAME}.tar.gz")
     with (tarfile.open(path, "w:gz", format=tarfile.PAX_FORMAT) as archive,
           tempfile.TemporaryDirectory() as folder):
         Path(folder, "PKG-INFO").write_bytes(metadata())
-        archive.add(Path(folder, "PKG-INFO"), f"{NAME}/PKG-INFO")
+        archive.add(Path(folder, "PKG-INFO"), f"{NAME}/PKG-INFO",
+                    filter=sdist_entry)
         for name in SOURCES:
-            archive.add(ROOT / name, f"{NAME}/{name}")
+            archive.add(ROOT / name, f"{NAME}/{name}", filter=sdist_entry)
     return path.name
 
 
 def main(arguments: list[str]) -> None:
     match arguments:
+        case ["--sdist", directory]:
+            build_sdist(directory)
+        case ["--platform", tag, package, licenses, directory]:
+            write_wheel(files_of(Path(package), "lissom")
+                        | files_of(Path(licenses), f"{INFO}/licenses"),
+                        Path(directory), tag)
         case [build, directory]:
             write_wheel(installed_files(Path(build)), Path(directory))
         case [build, directory, "--auditwheel"]:
