@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0  # The stage "releases" builds earlier commits.
-      - if: matrix.stage == 'systems' || matrix.stage == 'workflows' || matrix.stage == 'packages'
+      - if: contains(fromJSON('["packages", "systems", "wheels", "workflows"]'), matrix.stage)
         uses: mamba-org/setup-micromamba@v2
       - run: .ci/long "$STAGE"
         env:
