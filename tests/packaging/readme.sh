@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# Runs every command of README.md as written, in one shell of a fresh Debian 12 that has only
+# the files of the last commit. Then it runs the README's Python program there.
+#
+#   readme.sh WORKDIR    needs root and debootstrap; LISSOM_MIRROR names another mirror
+#   readme.sh --list     only prints the commands
+#
+# No other process sees the mounts, so WORKDIR can be removed at any time.
+set -euo pipefail
+
+fail() {
+  echo "readme.sh: $*" >&2
+  exit 1
+}
+
+(($# == 1)) || fail "usage: readme.sh WORKDIR|--list"
+root=$(realpath -- "$(dirname -- "$0")/../..")
+readme=$(git -C "$root" show HEAD:README.md)
+
+blocks() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" <<<"$readme"; }
+
+! grep -E '^ *```(sh|bash|shell)$|^ +```console' <<<"$readme" || fail "the commands of this block would not run"
+mapfile -t commands < <(blocks console | sed -n 's/^\$ //p')
+((${#commands[@]} > 0)) || fail "README.md has no commands"
+if [[ $1 == --list ]]; then
+  printf '%s\n' "${commands[@]}"
+  exit
+fi
+
+((EUID == 0)) || fail "debootstrap and chroot need root"
+system=$(realpath -m -- "$1")/debian12
+rm -rf --one-file-system "$system"
+mkdir -p "$system/lissom"
+unshare --mount debootstrap --variant=minbase bookworm "$system" ${LISSOM_MIRROR:+"$LISSOM_MIRROR"} \
+  >"$system.log" || fail "debootstrap has failed: $(tail "$system.log")"
+# Like Debian's image for containers, it has no package lists, and starts no services.
+find "$system/var/lib/apt/lists" -type f -delete
+printf '#!/bin/sh\nexit 101\n' >"$system/usr/sbin/policy-rc.d"
+chmod +x "$system/usr/sbin/policy-rc.d"
+cp /etc/hosts "$system/etc"
+git -C "$root" archive HEAD | tar -x -C "$system/lissom"
+blocks python >"$system/root/program.py"
+cat >"$system/root/session.sh" <<'END'
+cd /lissom || exit
+for command; do
+  echo "== (after $SECONDS s) $command"
+  eval "$command" || exit
+done
+END
+
+# shellcheck disable=SC2016  # The inner shell expands these.
+unshare --mount bash -euc '
+  mount --bind "$1" "$1"
+  mount -t proc proc "$1/proc"
+  mount --rbind /sys "$1/sys"
+  mount --rbind /dev "$1/dev"
+  exec chroot "$1" env -i HOME=/root PATH=/usr/sbin:/usr/bin bash /root/session.sh "${@:2}"
+' inside "$system" "${commands[@]}" "python3 /root/program.py" </dev/null ||
+  fail "the last command has failed; $system is as it left it"
+rm -rf --one-file-system "$system"
+echo "passed"
