@@ -19,7 +19,8 @@ readme=$(git -C "$root" show HEAD:README.md)
 
 blocks() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" <<<"$readme"; }
 
-! grep -E '^ *```(sh|bash|shell)$|^ +```console' <<<"$readme" || fail "the commands of this block would not run"
+! grep -E -e '^ *`{3}(sh|bash|shell)$' -e '^ +`{3}console' <<<"$readme" ||
+  fail "the commands of this block would not run"
 mapfile -t commands < <(blocks console | sed -n 's/^\$ //p')
 ((${#commands[@]} > 0)) || fail "README.md has no commands"
 if [[ $1 == --list ]]; then
