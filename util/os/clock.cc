@@ -2,14 +2,20 @@
 
 #include <ctime>
 
-#include "absl/time/clock.h"
+#include "absl/time/time.h"
 
 namespace lissom {
 namespace {
 
 class SystemClock final : public Clock {
  public:
-  absl::Time Now() override { return absl::Now(); }
+  // absl::Now extrapolates from the cycle counter, so it would show the old
+  // time for up to two seconds after the clock was set.
+  absl::Time Now() override {
+    timespec t;
+    clock_gettime(CLOCK_REALTIME, &t);
+    return absl::TimeFromTimespec(t);
+  }
   absl::Duration Monotonic() override {
     timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
