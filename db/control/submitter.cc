@@ -13,6 +13,7 @@
 #include "db/batch/batch_format.h"
 #include "db/control/clock_step.h"
 #include "db/family/db_core.h"
+#include "db/jobs/file_cleaner.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -32,6 +33,14 @@ void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
   request.merged = merged;
   request.features &= ~kNewMergeOperator;
   if (!merged.empty()) request.features |= kNewMergeOperator;
+}
+
+// Only a compaction frees the space of tombstones that are puts.
+[[gnu::noinline]] void ReserveStep(const DbDeps& deps) {
+  if (deps.space.reserves_step()) return;
+  MutexLock lock(deps.mu);
+  deps.space.ReserveStep();
+  deps.cleaner.CountSpace();
 }
 
 }  // namespace
@@ -64,6 +73,9 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
   if (options.timeout != absl::InfiniteDuration()) {
     request.wait_limit.deadline =
         deps_.options.clock->Monotonic() + options.timeout;
+  }
+  if (options.frees_space) [[unlikely]] {
+    ReserveStep(deps_);
   }
   DiskAllowance::PendingPut pending;
   if (deps_.space.checks_writes() || controller_.level0_is_full() ||

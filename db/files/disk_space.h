@@ -83,7 +83,19 @@ class DiskSpace {
 
   // What the reserve should hold. Every write asks for it.
   uint64_t WantedReserve(uint64_t log_bytes) const {
-    return DiskReserve::Wanted(log_bytes, table_bytes());
+    return DiskReserve::Wanted(log_bytes, table_bytes()) +
+           step_bytes_.load(std::memory_order_relaxed);
+  }
+  // Whether the reserve also holds what the next step of a compaction needs. It
+  // does so for a program that uses WriteOptions::frees_space.
+  bool reserves_step() const {
+    return reserves_step_.load(std::memory_order_relaxed);
+  }
+  void ReserveStep() { reserves_step_.store(true, std::memory_order_relaxed); }
+  void set_step_bytes(uint64_t bytes) {
+    constexpr uint64_t kMaxBytes = uint64_t{512} << 20;
+    step_bytes_.store(std::min({bytes, table_bytes(), kMaxBytes}),
+                      std::memory_order_relaxed);
   }
   // Fills the reserve again after a flush, which may have borrowed from it, and
   // makes it smaller if the remaining logs need much less. Call it after
@@ -129,6 +141,8 @@ class DiskSpace {
   DiskReserve& reserve_;
   // Relaxed: they are only numbers, and guard no other data.
   std::atomic<uint64_t> table_bytes_{0};
+  std::atomic<uint64_t> step_bytes_{0};
+  std::atomic<bool> reserves_step_{false};
   std::atomic<uint64_t> free_bytes_{UINT64_MAX};  // Unknown.
   std::atomic<uint64_t> free_or_reserved_bytes_{UINT64_MAX};
   std::atomic<uint64_t> obsolete_bytes_{0};

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "db/compaction/fit_plan.h"
 #include "db/jobs/compaction_manager.h"
 #include "util/guarded.h"
 #include "util/threads/sync_point.h"
@@ -60,6 +61,13 @@ void FileCleaner::RunJob() {
 void FileCleaner::CountSpace() {
   deps_.space.CountTables(
       deps_.versions, remover_.unremoved_bytes() + deps_.logs.kept().bytes());
+  if (deps_.space.reserves_step()) {
+    StepSize step;
+    deps_.families.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
+      step.Add(*family->keyspace().version());
+    });
+    deps_.space.set_step_bytes(step.bytes(/*flush_bytes=*/0));
+  }
   if (const std::optional<double> pressure = deps_.space.LimitPressure()) {
     deps_.writes.throttle().Set(StallCause::kSpaceLimit, *pressure);
   }

@@ -135,5 +135,16 @@ TEST_F(DiskRoomTest, KnowsAllFullServers) {
   EXPECT_THAT(room_.FullServers(1).all(), testing::UnorderedElementsAre(1, 3));
 }
 
+TEST_F(DiskRoomTest, TombstonesMakeRoomAfterAnotherProgramHasFilledTheDisk) {
+  ASSERT_OK(db_->Put({.frees_space = true}, "as each server", "at its start"));
+  for (int key = 1000; key < 1100; ++key) ASSERT_OK(Put(key));
+  ASSERT_OK(db_->Flush({}));
+  ASSERT_OK(db_->WaitForIdle());
+  disk_->set_capacity(disk_->used());
+  Fill();
+  for (int key = 1000; key < 1100; key += 5) ASSERT_OK(Put(key, 1));
+  EXPECT_TRUE(FindsRoomWithin(10));
+}
+
 }  // namespace
 }  // namespace lissom::cluster::disk_room_test
