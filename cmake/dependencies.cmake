@@ -78,13 +78,6 @@ if(lissom_missing)
     "If they are installed in an unusual place, name it in CMAKE_PREFIX_PATH.")
 endif()
 
-# The names that util and db/repair link.
-foreach(name xxhash zstd)
-  if(NOT TARGET PkgConfig::${name})
-    add_library(PkgConfig::${name} ALIAS lissom::${name})
-  endif()
-endforeach()
-
 set(lissom_text "")
 if(lissom_cluster_missing OR lissom_server_missing)
   lissom_lines(lissom_text ${lissom_cluster_missing} ${lissom_server_missing})

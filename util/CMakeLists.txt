@@ -19,7 +19,7 @@ lissom_library(util
     threads/background_thread.cc threads/executor.cc threads/fork.cc threads/on_stop.cc
     threads/spin.cc threads/sync_point.cc
   DEPS lissom_api absl::time absl::strings absl::str_format absl::status absl::statusor absl::cord
-    absl::flat_hash_map absl::core_headers PkgConfig::xxhash PkgConfig::zstd Threads::Threads)
+    absl::flat_hash_map absl::core_headers lissom::xxhash lissom::zstd Threads::Threads)
 # Only these files may ask the system for files, time, randomness, threads or pages.
 # tests/one_door_test.cc tells them by the names of their objects.
 if(LISSOM_BUILD_TESTS)

@@ -45,12 +45,12 @@ hide() {
 release=(release -DLISSOM_BUILD_TESTS=OFF -DLISSOM_BUILD_BENCHMARKS=OFF)
 
 hide libzstd libedit protobuf-lite
-configure 1 "${release[@]}" -DCMAKE_DISABLE_FIND_PACKAGE_absl=ON
+configure 1 "${release[@]}" -DCMAKE_DISABLE_FIND_PACKAGE_{absl,zstd}=ON
 for package in libabsl-dev libzstd-dev libedit-dev libprotobuf-dev; do shows "$package"; done
 lacks libxxhash-dev
 
 hide protobuf-lite
-configure 0 "${release[@]}" -UCMAKE_DISABLE_FIND_PACKAGE_absl
+configure 0 "${release[@]}" -UCMAKE_DISABLE_FIND_PACKAGE_{absl,zstd}
 shows "lissomd and lissom::cluster are not built"
 shows libprotobuf-dev
 builds lissom
