@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import fcntl
 import os
 import sys
 from collections.abc import Mapping, MutableMapping
@@ -103,9 +104,22 @@ def _move_in_new_database(directory: str, options: _options.Options) -> None:
                     os.rename(os.path.join(new, name), target)
             descriptor = os.open(directory, os.O_RDONLY)
             try:
-                os.fsync(descriptor)
+                _sync(descriptor)
             finally:
                 os.close(descriptor)
+
+
+def _sync(descriptor: int) -> None:
+    """On macOS, os.fsync leaves the data in the drive's cache."""
+    if hasattr(fcntl, "F_FULLFSYNC"):
+        try:
+            fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
+            return
+        except OSError as failure:
+            if failure.errno not in (errno.EINVAL, errno.ENOTSUP,
+                                     errno.ENOTTY, errno.EOPNOTSUPP):
+                raise
+    os.fsync(descriptor)
 
 
 def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
