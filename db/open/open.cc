@@ -583,6 +583,14 @@ class Opener {
         absl::StrCat(exists_ ? "opened" : "created", " ", path_, ": ",
                      versions->TableCount(), " tables, ", state.replay.records,
                      " log records replayed, last sequence ", last));
+    // macOS gives a process only 256 descriptors.
+    if (const uint64_t max_tables = TableLimits(options_).tables;
+        versions->TableCount() > max_tables) {
+      options_.info_log->Log(
+          LogLevel::kInfo,
+          absl::StrCat("only ", max_tables, " tables stay open; for faster ",
+                       "reads raise max_open_files, or `ulimit -n`"));
+    }
     LogChangedSettings(state);
     const uint64_t log_number = log->header().number;
     start_({.options = options_,
