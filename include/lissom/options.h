@@ -469,7 +469,8 @@ struct WriteOptions {
 
   // Accept the write like a delete when space is short, even if it has puts.
   // This is for small writes on which a cleanup depends, such as tombstones of
-  // your own. Too many of them can use up the room that compactions need.
+  // your own. Too many of them can use up the space that compactions need.
+  // From the first one on, the reserve on disk also holds a step of compaction.
   bool frees_space = false;
 };
 
