@@ -61,7 +61,7 @@ endif()
 
 if(LISSOM_CLUSTER)
   lissom_addition(cluster PARTS cluster_map cluster_record cluster_store cluster_wire cluster_proto
-    cluster_control cluster_frames cluster_worker cluster_backup cluster_node cluster_restore
+    cluster_agreement cluster_frames cluster_worker cluster_backup cluster_node cluster_restore
     tls sockets links resp types member)
   target_link_libraries(lissom_cluster
     PRIVATE absl::strings absl::flat_hash_map PkgConfig::protobuf PkgConfig::openssl Threads::Threads)

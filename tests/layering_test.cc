@@ -58,7 +58,7 @@ const std::vector<std::vector<std::string>> kLayers = {
     {"src/cluster/sweep/"},
     {"src/cluster/keyspace/"},
     {"src/cluster/worker/"},
-    {"src/cluster/control/"},
+    {"src/cluster/agreement/"},
     {"src/cluster/backup/"},
     {"src/cluster/threads/"},
     {"src/cluster/controller/"},

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/comparator.h"
-#include "src/cluster/control/scaler.h"
+#include "src/cluster/agreement/scaler.h"
 #include "src/member/member_place.h"
 #include "src/member/own_records.h"
 #include "src/net/sockets/host_address.h"

@@ -28,7 +28,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "src/cluster/control/heartbeats.h"
+#include "src/cluster/agreement/heartbeats.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/wire/hello.h"
 

@@ -9,7 +9,7 @@
 #include <atomic>
 #include <cstddef>
 
-#include "src/cluster/control/scaler.h"
+#include "src/cluster/agreement/scaler.h"
 #include "src/cluster/controller/map_updates.h"
 #include "src/cluster/controller/node_options.h"
 

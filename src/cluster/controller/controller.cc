@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/logger.h"
-#include "src/cluster/control/disk_reports.h"
+#include "src/cluster/agreement/disk_reports.h"
 #include "src/cluster/controller/node_place.h"
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/store/last_time.h"

@@ -25,7 +25,7 @@
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/db.h"
-#include "src/cluster/control/map_keeper.h"
+#include "src/cluster/agreement/map_keeper.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/threads/transport.h"

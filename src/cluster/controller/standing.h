@@ -19,7 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "lissom/db.h"
-#include "src/cluster/control/heartbeats.h"
+#include "src/cluster/agreement/heartbeats.h"
 #include "src/cluster/controller/address_book.h"
 #include "src/cluster/controller/lone_start.h"
 #include "src/cluster/controller/membership.h"

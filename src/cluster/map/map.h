@@ -3,7 +3,7 @@
 //
 //   key --HashSlotOf--> hash slot --top bits--> partition --> N replicas
 //
-// The servers decide together which map comes next (control/map_consensus.h).
+// The servers decide together which map comes next (agreement/map_consensus.h).
 // The version grows by one with each map.
 //
 // Threads: immutable once it is made; share it freely.

@@ -12,7 +12,7 @@ lissom_library(cluster_node
     ../controller/lone_start.cc ../controller/map_updates.cc ../controller/membership.cc
     ../controller/node_place.cc ../controller/range_compactor.cc ../controller/relocation.cc
     ../controller/standing.cc ../controller/sweeps.cc
-  DEPS lissom::cluster_backup lissom::cluster_control lissom::cluster_worker lissom::cluster_store
+  DEPS lissom::cluster_backup lissom::cluster_agreement lissom::cluster_worker lissom::cluster_store
     lissom::db)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # With -O3 GCC 12 sees it in optional texts that are moved.

@@ -13,8 +13,8 @@
 #include "absl/status/statusor.h"
 #include "lissom/db.h"
 #include "lissom/file_system.h"
+#include "src/cluster/agreement/heartbeats.h"
 #include "src/cluster/backup/backup_part.h"
-#include "src/cluster/control/heartbeats.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/restore/repair_space.h"
 

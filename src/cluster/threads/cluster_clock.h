@@ -18,7 +18,7 @@
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
-#include "src/cluster/control/clock_agreement.h"
+#include "src/cluster/agreement/clock_agreement.h"
 #include "src/cluster/record/time_in_doubt.h"
 #include "src/cluster/wire/health_check.h"
 #include "util/threads/mutex.h"

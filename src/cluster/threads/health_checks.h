@@ -24,8 +24,8 @@
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
-#include "src/cluster/control/clock_agreement.h"
-#include "src/cluster/control/slowness_check.h"
+#include "src/cluster/agreement/clock_agreement.h"
+#include "src/cluster/agreement/slowness_check.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/rules.h"
 #include "src/cluster/threads/cluster_clock.h"

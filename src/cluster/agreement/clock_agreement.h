@@ -21,8 +21,8 @@
 // and when it is far beyond the time at which the server last ran.
 //
 // Thread-compatible. The caller supplies the time.
-#ifndef LISSOM_SRC_CLUSTER_CONTROL_CLOCK_AGREEMENT_H_
-#define LISSOM_SRC_CLUSTER_CONTROL_CLOCK_AGREEMENT_H_
+#ifndef LISSOM_SRC_CLUSTER_AGREEMENT_CLOCK_AGREEMENT_H_
+#define LISSOM_SRC_CLUSTER_AGREEMENT_CLOCK_AGREEMENT_H_
 
 #include <cstddef>
 #include <map>
@@ -113,4 +113,4 @@ class ClockAgreement {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROL_CLOCK_AGREEMENT_H_
+#endif  // LISSOM_SRC_CLUSTER_AGREEMENT_CLOCK_AGREEMENT_H_

@@ -17,8 +17,8 @@
 // If step 2 fails, send nothing, and retry it before the next call.
 //
 // Thread-compatible.
-#ifndef LISSOM_SRC_CLUSTER_CONTROL_MAP_KEEPER_H_
-#define LISSOM_SRC_CLUSTER_CONTROL_MAP_KEEPER_H_
+#ifndef LISSOM_SRC_CLUSTER_AGREEMENT_MAP_KEEPER_H_
+#define LISSOM_SRC_CLUSTER_AGREEMENT_MAP_KEEPER_H_
 
 #include <cstdint>
 #include <deque>
@@ -32,7 +32,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/cluster/control/map_consensus.h"
+#include "src/cluster/agreement/map_consensus.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/plan.h"
@@ -146,4 +146,4 @@ class MapKeeper {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROL_MAP_KEEPER_H_
+#endif  // LISSOM_SRC_CLUSTER_AGREEMENT_MAP_KEEPER_H_

@@ -15,8 +15,8 @@
 // Every server runs it, so each one knows how many servers are wanted. Only the
 // planner proposes its decisions.
 // Thread-compatible. The time is handed in.
-#ifndef LISSOM_SRC_CLUSTER_CONTROL_SCALER_H_
-#define LISSOM_SRC_CLUSTER_CONTROL_SCALER_H_
+#ifndef LISSOM_SRC_CLUSTER_AGREEMENT_SCALER_H_
+#define LISSOM_SRC_CLUSTER_AGREEMENT_SCALER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -104,4 +104,4 @@ class Scaler {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROL_SCALER_H_
+#endif  // LISSOM_SRC_CLUSTER_AGREEMENT_SCALER_H_

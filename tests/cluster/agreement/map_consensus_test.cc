@@ -1,4 +1,4 @@
-#include "src/cluster/control/map_consensus.h"
+#include "src/cluster/agreement/map_consensus.h"
 
 #include <memory>
 #include <optional>
@@ -12,7 +12,7 @@
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/check_step.h"
 #include "src/cluster/map/map_bytes.h"
-#include "tests/cluster/control/map_world.h"
+#include "tests/cluster/agreement/map_world.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/expect_ok.h"

@@ -1,4 +1,4 @@
-#include "src/cluster/control/disk_reports.h"
+#include "src/cluster/agreement/disk_reports.h"
 
 #include <algorithm>
 #include <cstddef>

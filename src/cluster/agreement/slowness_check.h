@@ -12,8 +12,8 @@
 // notice it finds the others slow, too.
 //
 // Thread-compatible. The caller supplies the time.
-#ifndef LISSOM_SRC_CLUSTER_CONTROL_SLOWNESS_CHECK_H_
-#define LISSOM_SRC_CLUSTER_CONTROL_SLOWNESS_CHECK_H_
+#ifndef LISSOM_SRC_CLUSTER_AGREEMENT_SLOWNESS_CHECK_H_
+#define LISSOM_SRC_CLUSTER_AGREEMENT_SLOWNESS_CHECK_H_
 
 #include <array>
 #include <cstddef>
@@ -99,4 +99,4 @@ class SlownessCheck {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROL_SLOWNESS_CHECK_H_
+#endif  // LISSOM_SRC_CLUSTER_AGREEMENT_SLOWNESS_CHECK_H_

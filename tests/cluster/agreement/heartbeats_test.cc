@@ -1,4 +1,4 @@
-#include "src/cluster/control/heartbeats.h"
+#include "src/cluster/agreement/heartbeats.h"
 
 #include <map>
 #include <optional>

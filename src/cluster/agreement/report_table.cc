@@ -1,9 +1,9 @@
-#include "src/cluster/control/report_table.h"
+#include "src/cluster/agreement/report_table.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "src/cluster/control/heartbeats.h"
+#include "src/cluster/agreement/heartbeats.h"
 
 namespace lissom::cluster {
 

@@ -1,4 +1,4 @@
-#include "src/cluster/control/report_table.h"
+#include "src/cluster/agreement/report_table.h"
 
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"

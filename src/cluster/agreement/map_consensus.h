@@ -16,8 +16,8 @@
 // queues its messages to itself and handles them in the next Tick, when the
 // vote is durable.
 // Thread-compatible.
-#ifndef LISSOM_SRC_CLUSTER_CONTROL_MAP_CONSENSUS_H_
-#define LISSOM_SRC_CLUSTER_CONTROL_MAP_CONSENSUS_H_
+#ifndef LISSOM_SRC_CLUSTER_AGREEMENT_MAP_CONSENSUS_H_
+#define LISSOM_SRC_CLUSTER_AGREEMENT_MAP_CONSENSUS_H_
 
 #include <cstdint>
 #include <map>
@@ -165,4 +165,4 @@ class MapConsensus {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROL_MAP_CONSENSUS_H_
+#endif  // LISSOM_SRC_CLUSTER_AGREEMENT_MAP_CONSENSUS_H_

@@ -1,4 +1,4 @@
-#include "src/cluster/control/clock_agreement.h"
+#include "src/cluster/agreement/clock_agreement.h"
 
 #include <algorithm>
 #include <span>

@@ -21,8 +21,8 @@
 // handshake, and its number does not grow while it has no receivers.
 //
 // Thread-compatible. The caller supplies the time and the random numbers.
-#ifndef LISSOM_SRC_CLUSTER_CONTROL_HEARTBEATS_H_
-#define LISSOM_SRC_CLUSTER_CONTROL_HEARTBEATS_H_
+#ifndef LISSOM_SRC_CLUSTER_AGREEMENT_HEARTBEATS_H_
+#define LISSOM_SRC_CLUSTER_AGREEMENT_HEARTBEATS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -134,4 +134,4 @@ class HeartbeatTable {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROL_HEARTBEATS_H_
+#endif  // LISSOM_SRC_CLUSTER_AGREEMENT_HEARTBEATS_H_

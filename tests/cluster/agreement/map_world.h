@@ -4,8 +4,8 @@
 //
 // It keeps every map that a server has adopted, and notices when two of them
 // have the same version.
-#ifndef LISSOM_TESTS_CLUSTER_CONTROL_MAP_WORLD_H_
-#define LISSOM_TESTS_CLUSTER_CONTROL_MAP_WORLD_H_
+#ifndef LISSOM_TESTS_CLUSTER_AGREEMENT_MAP_WORLD_H_
+#define LISSOM_TESTS_CLUSTER_AGREEMENT_MAP_WORLD_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -279,4 +279,4 @@ class MapWorld {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_TESTS_CLUSTER_CONTROL_MAP_WORLD_H_
+#endif  // LISSOM_TESTS_CLUSTER_AGREEMENT_MAP_WORLD_H_

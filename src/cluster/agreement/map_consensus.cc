@@ -1,4 +1,4 @@
-#include "src/cluster/control/map_consensus.h"
+#include "src/cluster/agreement/map_consensus.h"
 
 #include <algorithm>
 #include <utility>

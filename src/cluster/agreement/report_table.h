@@ -9,8 +9,8 @@
 // A server whose database refuses writes cannot store heartbeats, but still
 // sends reports. They show that it is alive.
 // Thread-compatible.
-#ifndef LISSOM_SRC_CLUSTER_CONTROL_REPORT_TABLE_H_
-#define LISSOM_SRC_CLUSTER_CONTROL_REPORT_TABLE_H_
+#ifndef LISSOM_SRC_CLUSTER_AGREEMENT_REPORT_TABLE_H_
+#define LISSOM_SRC_CLUSTER_AGREEMENT_REPORT_TABLE_H_
 
 #include <cstdint>
 #include <map>
@@ -53,4 +53,4 @@ class ReportTable {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROL_REPORT_TABLE_H_
+#endif  // LISSOM_SRC_CLUSTER_AGREEMENT_REPORT_TABLE_H_

@@ -1,4 +1,4 @@
-#include "src/cluster/control/map_keeper.h"
+#include "src/cluster/agreement/map_keeper.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "src/cluster/control/slowness_check.h"
+#include "src/cluster/agreement/slowness_check.h"
 
 #include <algorithm>
 

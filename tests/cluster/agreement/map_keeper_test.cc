@@ -1,4 +1,4 @@
-#include "src/cluster/control/map_keeper.h"
+#include "src/cluster/agreement/map_keeper.h"
 
 #include <algorithm>
 #include <map>
@@ -13,7 +13,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/map/plan.h"
-#include "tests/cluster/control/map_world.h"
+#include "tests/cluster/agreement/map_world.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"

@@ -1,4 +1,4 @@
-#include "src/cluster/control/scaler.h"
+#include "src/cluster/agreement/scaler.h"
 
 #include <algorithm>
 #include <optional>

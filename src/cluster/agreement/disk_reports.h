@@ -1,7 +1,7 @@
 // What follows from the reports of the servers about their disks. `reports` are
 // by server, from server 1 on, and may be too few.
-#ifndef LISSOM_SRC_CLUSTER_CONTROL_DISK_REPORTS_H_
-#define LISSOM_SRC_CLUSTER_CONTROL_DISK_REPORTS_H_
+#ifndef LISSOM_SRC_CLUSTER_AGREEMENT_DISK_REPORTS_H_
+#define LISSOM_SRC_CLUSTER_AGREEMENT_DISK_REPORTS_H_
 
 #include <string>
 #include <vector>
@@ -29,4 +29,4 @@ absl::Status CheckRoomFor(const MapChange& change, const Map& map,
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROL_DISK_REPORTS_H_
+#endif  // LISSOM_SRC_CLUSTER_AGREEMENT_DISK_REPORTS_H_

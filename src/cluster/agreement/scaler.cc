@@ -1,11 +1,11 @@
-#include "src/cluster/control/scaler.h"
+#include "src/cluster/agreement/scaler.h"
 
 #include <algorithm>
 #include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/control/disk_reports.h"
+#include "src/cluster/agreement/disk_reports.h"
 #include "src/cluster/map/majority.h"
 #include "src/cluster/map/plan.h"
 

@@ -1,0 +1,6 @@
+lissom_test(heartbeats_test DEPS lissom::cluster_agreement)
+lissom_test(map_consensus_test DEPS lissom::cluster_agreement ALONE)
+lissom_test(map_keeper_test DEPS lissom::cluster_agreement)
+lissom_test(scaler_test DEPS lissom::cluster_agreement)
+lissom_test(report_table_test DEPS lissom::cluster_agreement)
+lissom_test(disk_reports_test DEPS lissom::cluster_agreement)

@@ -1,6 +1,0 @@
-lissom_test(heartbeats_test DEPS lissom::cluster_control)
-lissom_test(map_consensus_test DEPS lissom::cluster_control ALONE)
-lissom_test(map_keeper_test DEPS lissom::cluster_control)
-lissom_test(scaler_test DEPS lissom::cluster_control)
-lissom_test(report_table_test DEPS lissom::cluster_control)
-lissom_test(disk_reports_test DEPS lissom::cluster_control)
