@@ -56,7 +56,7 @@ const std::vector<std::vector<std::string>> kLayers = {
     {"src/cluster/rebalance/"},
     {"src/cluster/repair/"},
     {"src/cluster/sweep/"},
-    {"src/cluster/keyspace/"},
+    {"src/cluster/keys/"},
     {"src/cluster/worker/"},
     {"src/cluster/agreement/"},
     {"src/cluster/backup/"},

@@ -7,14 +7,14 @@ lissom_library(cluster_worker
     ../calls/leader_watch.cc ../calls/token.cc
     ../eventual/copy_calls.cc ../eventual/quorum.cc ../eventual/version_calls.cc
     ../eventual/version_replica.cc
-    ../keyspace/expirer.cc
+    ../keys/expirer.cc
     ../strong/call_group.cc ../strong/key_queue.cc ../strong/leader.cc ../strong/lone_tombstones.cc
     ../strong/strong_replica.cc ../strong/succession.cc
   COLD forwarder.cc
     ../calls/growth.cc ../calls/listing.cc
     ../eventual/hinted_handoff.cc ../eventual/record_offers.cc
-    ../keyspace/key_names.cc ../keyspace/key_pages.cc ../keyspace/key_walk.cc
-    ../keyspace/lone_flush.cc
+    ../keys/key_names.cc ../keys/key_pages.cc ../keys/key_walk.cc
+    ../keys/lone_flush.cc
     ../rebalance/removal.cc ../rebalance/transfer.cc
     ../repair/anti_entropy.cc ../repair/damage_repair.cc ../repair/exchange.cc
     ../repair/replica_check.cc

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/call_rules.h"
-#include "src/cluster/keyspace/lone_flush.h"
+#include "src/cluster/keys/lone_flush.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/worker/message_check.h"
 

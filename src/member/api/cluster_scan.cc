@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "lissom/cluster.h"
-#include "src/cluster/keyspace/key_walk.h"
+#include "src/cluster/keys/key_walk.h"
 #include "src/member/api/cluster_impl.h"
 #include "util/status_macros.h"
 #include "util/threads/mutex.h"

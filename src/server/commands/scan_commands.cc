@@ -1,5 +1,5 @@
 // The commands on all keys of a database. Each is a walk over the partitions of
-// the cluster (cluster/keyspace/key_walk.h). The timeout is that of each of its
+// the cluster (cluster/keys/key_walk.h). The timeout is that of each of its
 // calls, so the command takes as long as the keys need.
 #include <algorithm>
 #include <atomic>
@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/keyspace/key_walk.h"
+#include "src/cluster/keys/key_walk.h"
 #include "src/server/commands/command_functions.h"
 #include "src/server/context/scan_cursors.h"
 #include "src/server/context/scan_share.h"

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "src/cluster/keyspace/key_walk.h"
+#include "src/cluster/keys/key_walk.h"
 #include "tests/cluster/sim/simulated_cluster.h"
 #include "tests/support/expect_ok.h"
 

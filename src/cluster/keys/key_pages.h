@@ -2,8 +2,8 @@
 // keys (Call::Kind::kList). It asks all owners of the partition, and merges
 // the lists of a majority. No leader takes part.
 // Thread-compatible.
-#ifndef LISSOM_SRC_CLUSTER_KEYSPACE_KEY_PAGES_H_
-#define LISSOM_SRC_CLUSTER_KEYSPACE_KEY_PAGES_H_
+#ifndef LISSOM_SRC_CLUSTER_KEYS_KEY_PAGES_H_
+#define LISSOM_SRC_CLUSTER_KEYS_KEY_PAGES_H_
 
 #include <cstdint>
 #include <map>
@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "src/cluster/calls/repeated_calls.h"
 #include "src/cluster/calls/turn.h"
-#include "src/cluster/keyspace/key_names.h"
+#include "src/cluster/keys/key_names.h"
 #include "src/cluster/store/store.h"
 #include "src/cluster/wire/message.h"
 
@@ -55,4 +55,4 @@ class KeyPages {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_KEYSPACE_KEY_PAGES_H_
+#endif  // LISSOM_SRC_CLUSTER_KEYS_KEY_PAGES_H_

@@ -1,4 +1,4 @@
-#include "src/cluster/keyspace/key_names.h"
+#include "src/cluster/keys/key_names.h"
 
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-#include "src/cluster/keyspace/key_walk.h"
+#include "src/cluster/keys/key_walk.h"
 
 #include <algorithm>
 #include <atomic>

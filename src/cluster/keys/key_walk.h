@@ -7,8 +7,8 @@
 //
 // Threads: it has none. It begins in the caller's thread, and goes on in the
 // tasks that it passes to `compute`, one at a time.
-#ifndef LISSOM_SRC_CLUSTER_KEYSPACE_KEY_WALK_H_
-#define LISSOM_SRC_CLUSTER_KEYSPACE_KEY_WALK_H_
+#ifndef LISSOM_SRC_CLUSTER_KEYS_KEY_WALK_H_
+#define LISSOM_SRC_CLUSTER_KEYS_KEY_WALK_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -65,4 +65,4 @@ void WalkKeys(KeyWalk walk, std::function<void(KeyWalkResult)> done);
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_KEYSPACE_KEY_WALK_H_
+#endif  // LISSOM_SRC_CLUSTER_KEYS_KEY_WALK_H_

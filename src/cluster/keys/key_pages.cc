@@ -1,4 +1,4 @@
-#include "src/cluster/keyspace/key_pages.h"
+#include "src/cluster/keys/key_pages.h"
 
 #include <algorithm>
 #include <memory>

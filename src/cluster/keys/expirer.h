@@ -9,8 +9,8 @@
 // It works in pieces that take about a tenth of the time between them. A worker
 // has no clock that could measure that, so the work is counted.
 // Thread-compatible.
-#ifndef LISSOM_SRC_CLUSTER_KEYSPACE_EXPIRER_H_
-#define LISSOM_SRC_CLUSTER_KEYSPACE_EXPIRER_H_
+#ifndef LISSOM_SRC_CLUSTER_KEYS_EXPIRER_H_
+#define LISSOM_SRC_CLUSTER_KEYS_EXPIRER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -84,4 +84,4 @@ class Expirer {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_KEYSPACE_EXPIRER_H_
+#endif  // LISSOM_SRC_CLUSTER_KEYS_EXPIRER_H_

@@ -1,4 +1,4 @@
-#include "src/cluster/keyspace/lone_flush.h"
+#include "src/cluster/keys/lone_flush.h"
 
 #include <memory>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "src/cluster/keyspace/expirer.h"
+#include "src/cluster/keys/expirer.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,8 +5,8 @@
 // once, so it keeps to the same rules: T7, P1 and W3. The ranges are in the
 // batch of the turn, so a crash leaves all of these keys or none. The eventual
 // database needs its tombstones for the contexts of its clients.
-#ifndef LISSOM_SRC_CLUSTER_KEYSPACE_LONE_FLUSH_H_
-#define LISSOM_SRC_CLUSTER_KEYSPACE_LONE_FLUSH_H_
+#ifndef LISSOM_SRC_CLUSTER_KEYS_LONE_FLUSH_H_
+#define LISSOM_SRC_CLUSTER_KEYS_LONE_FLUSH_H_
 
 #include "src/cluster/calls/turn.h"
 #include "src/cluster/store/store.h"
@@ -24,4 +24,4 @@ bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_KEYSPACE_LONE_FLUSH_H_
+#endif  // LISSOM_SRC_CLUSTER_KEYS_LONE_FLUSH_H_

@@ -5,8 +5,8 @@
 // where the shortest list does. A key is left out only if a read would find it
 // absent (rule B3). So a key that exists all the time is on its page, wherever
 // the copies move.
-#ifndef LISSOM_SRC_CLUSTER_KEYSPACE_KEY_NAMES_H_
-#define LISSOM_SRC_CLUSTER_KEYSPACE_KEY_NAMES_H_
+#ifndef LISSOM_SRC_CLUSTER_KEYS_KEY_NAMES_H_
+#define LISSOM_SRC_CLUSTER_KEYS_KEY_NAMES_H_
 
 #include <cstdint>
 #include <utility>
@@ -57,4 +57,4 @@ class NameLists {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_KEYSPACE_KEY_NAMES_H_
+#endif  // LISSOM_SRC_CLUSTER_KEYS_KEY_NAMES_H_
