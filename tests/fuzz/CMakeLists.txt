@@ -28,6 +28,6 @@ function(lissom_fuzzer name runs library)
 endfunction()
 
 lissom_fuzzer(blocks_fuzzer 20000 lissom::table)
-lissom_fuzzer(frames_fuzzer 20000 lissom::cluster_frames)
+lissom_fuzzer(messages_fuzzer 20000 lissom::cluster_frames)
 lissom_fuzzer(http_fuzzer 20000 lissom::http)
 lissom_fuzzer(resp_fuzzer 20000 lissom::resp)
