@@ -32,7 +32,7 @@ const std::vector<std::vector<std::string>> kLayers = {
     {"table/block/", "table/range_delete/"},
     {"table/frames/"},
     {"table/"},
-    {"db/filename.h"},
+    {"db/filename.h", "db/db_mutex.h"},
     // The components, which keep state.
     {"db/wal/", "db/memtable/", "db/history/", "db/data_files/", "db/version/",
      "db/metrics/", "db/batch/", "db/output/"},
@@ -97,13 +97,14 @@ const std::set<std::pair<std::string, std::string>> kExceptions = {
     {"db/output/", "db/version/"},   // Its levels say what may be dropped.
 };
 
-// The folder of a path as include lines write it. db/filename.h is below all
-// folders of db/, so it counts as one.
+// The folder of a path as include lines write it. db/filename.h and
+// db/db_mutex.h are below all folders of db/, so each counts as one.
 std::string FolderOf(const std::string& path) {
   if (path.starts_with("include/") || path.starts_with("lissom/")) {
     return "include/";
   }
   if (path.starts_with("db/filename.")) return "db/filename.h";
+  if (path == "db/db_mutex.h") return path;
   return path.substr(0, path.rfind('/') + 1);
 }
 

@@ -16,7 +16,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "db/family/db_mutex.h"
+#include "db/db_mutex.h"
 #include "db/family/family_registry.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/disk_space.h"

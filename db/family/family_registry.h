@@ -22,7 +22,7 @@
 #include <string_view>
 #include <vector>
 
-#include "db/family/db_mutex.h"
+#include "db/db_mutex.h"
 #include "db/family/family.h"
 #include "db/family/family_set.h"
 #include "db/family/keyspace.h"

@@ -33,7 +33,7 @@
 #include <vector>
 
 #include "db/compaction/compaction_scheduler.h"
-#include "db/family/db_mutex.h"
+#include "db/db_mutex.h"
 #include "db/memtable/memtable.h"
 #include "db/read/reader.h"
 #include "db/version/version_set.h"

@@ -14,7 +14,7 @@
 
 #include <functional>
 
-#include "db/family/db_mutex.h"
+#include "db/db_mutex.h"
 #include "lissom/executor.h"
 
 namespace lissom {

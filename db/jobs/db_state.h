@@ -25,7 +25,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
-#include "db/family/db_mutex.h"
+#include "db/db_mutex.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "lissom/metrics.h"

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "db/family/db_mutex.h"
+#include "db/db_mutex.h"
 #include "db/family/family_registry.h"
 #include "table/format/internal_key.h"
 

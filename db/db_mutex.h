@@ -10,8 +10,8 @@
 // LISSOM_DB_LOCKED if it runs at once, like the condition of a wait. In one
 // that is stored, or given to Quietly, call AssertHeld, which checks at run
 // time.
-#ifndef LISSOM_DB_FAMILY_DB_MUTEX_H_
-#define LISSOM_DB_FAMILY_DB_MUTEX_H_
+#ifndef LISSOM_DB_DB_MUTEX_H_
+#define LISSOM_DB_DB_MUTEX_H_
 
 #include "util/threads/mutex.h"
 
@@ -37,4 +37,4 @@ class DbMutex {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_FAMILY_DB_MUTEX_H_
+#endif  // LISSOM_DB_DB_MUTEX_H_
