@@ -19,8 +19,8 @@
 #include <string_view>
 #include <vector>
 
+#include "db/control/family_manager.h"
 #include "db/control/memtable_sealer.h"
-#include "db/family/family_manager.h"
 #include "db/open/open.h"
 #include "db/write/lock_table.h"
 #include "lissom/event_listener.h"

@@ -1,4 +1,5 @@
 lissom_test(error_handler_test DEPS lissom::db_parts)
+lissom_test(family_manager_test DEPS lissom::db_parts)
 lissom_test(flush_triggers_test DEPS lissom::db)
 lissom_test(memtable_sealer_test DEPS lissom::db_parts)
 lissom_test(space_admission_test DEPS lissom::db THREADS)

@@ -1,3 +1,2 @@
 lissom_test(db_core_test DEPS lissom::db)
-lissom_test(family_manager_test DEPS lissom::db_parts)
 lissom_test(keyspace_test DEPS lissom::family lissom::test_support)

@@ -12,8 +12,8 @@
 //
 // Threads: thread-safe, because each change is made as the leader of the
 //   writes. The database's mutex must not be held.
-#ifndef LISSOM_DB_FAMILY_FAMILY_MANAGER_H_
-#define LISSOM_DB_FAMILY_FAMILY_MANAGER_H_
+#ifndef LISSOM_DB_CONTROL_FAMILY_MANAGER_H_
+#define LISSOM_DB_CONTROL_FAMILY_MANAGER_H_
 
 #include <cstdint>
 #include <memory>
@@ -72,4 +72,4 @@ class FamilyManager {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_FAMILY_FAMILY_MANAGER_H_
+#endif  // LISSOM_DB_CONTROL_FAMILY_MANAGER_H_

@@ -1,4 +1,4 @@
-#include "db/family/family_manager.h"
+#include "db/control/family_manager.h"
 
 #include <memory>
 
