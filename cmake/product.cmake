@@ -20,7 +20,7 @@ function(lissom_product target)
 endfunction()
 
 lissom_product(lissom PARTS util table filename wal memtable batch data_files version history output
-  metrics write read compaction open files family options jobs backup control ingest transaction
+  metrics write read compaction open files family core options jobs backup control ingest transaction
   read_only repair db)
 add_library(lissom::lissom ALIAS lissom)
 target_include_directories(lissom PUBLIC

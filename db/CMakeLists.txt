@@ -2,7 +2,7 @@
 # before it. README.md describes them.
 lissom_library(filename COLD filename.cc DEPS lissom::util)
 foreach(folder wal memtable history data_files version metrics batch output files compaction read
-        write options family open jobs backup control transaction repair read_only ingest)
+        write options family core open jobs backup control transaction repair read_only ingest)
   add_subdirectory(${folder})
 endforeach()
 
@@ -13,6 +13,6 @@ lissom_library(db
   SRCS db.cc
   COLD db_impl.cc
   DEPS lissom::ingest lissom::read_only lissom::repair lissom::transaction lissom::control
-    lissom::backup lissom::jobs lissom::open lissom::family lissom::options lissom::write
+    lissom::backup lissom::jobs lissom::open lissom::core lissom::family lissom::options lissom::write
     lissom::read lissom::compaction lissom::files lissom::output lissom::batch lissom::metrics
     lissom::version lissom::wal lissom::filename lissom::table lissom::util)

@@ -2,7 +2,7 @@
 # CMakeLists.txt of its folder.
 include(declare.cmake)
 foreach(folder support util table db/wal db/memtable db/history db/data_files db/version db/metrics
-        db/batch db/output db/files db/compaction db/read db/write db/options db/family db/open
+        db/batch db/output db/files db/compaction db/read db/write db/options db/family db/core db/open
         db/jobs db/backup db/control db/transaction db/repair db/read_only db/ingest db engine
         stress src/testing)
   add_subdirectory(${folder})

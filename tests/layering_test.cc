@@ -40,6 +40,7 @@ const std::vector<std::vector<std::string>> kLayers = {
     {"db/files/", "db/compaction/", "db/read/", "db/write/"},
     {"db/options/"},
     {"db/family/"},
+    {"db/core/"},
     {"db/open/"},
     {"db/jobs/"},
     {"db/backup/"},

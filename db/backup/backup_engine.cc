@@ -8,7 +8,7 @@
 #include "db/backup/checkpoint.h"
 #include "db/backup/frozen_db.h"
 #include "db/backup/stored_file_index.h"
-#include "db/family/db_core.h"
+#include "db/core/db_core.h"
 #include "db/open/paths.h"
 #include "lissom/backup.h"
 #include "util/error.h"

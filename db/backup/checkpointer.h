@@ -21,7 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/backup/frozen_db.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
 #include "lissom/options.h"

@@ -5,5 +5,5 @@ lissom_library(control
     flush_triggers.cc idle_watch.cc live_tables.cc
     memtable_budget.cc memtable_sealer.cc metrics_reporter.cc options_file.cc space_admission.cc
     tuner.cc write_controller.cc
-  DEPS lissom::jobs lissom::open lissom::family lissom::options lissom::write lissom::compaction
+  DEPS lissom::jobs lissom::open lissom::core lissom::family lissom::options lissom::write lissom::compaction
     lissom::files lissom::batch lissom::metrics lissom::version lissom::filename lissom::util)

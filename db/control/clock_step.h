@@ -4,7 +4,7 @@
 #define LISSOM_DB_CONTROL_CLOCK_STEP_H_
 
 #include "absl/status/status.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/write/write_request.h"
 
 namespace lissom {

@@ -15,7 +15,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 
 namespace lissom {

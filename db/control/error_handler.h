@@ -19,7 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "db/control/memtable_sealer.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"

@@ -25,7 +25,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/family/family.h"
 
 namespace lissom {

@@ -19,7 +19,7 @@
 
 #include "db/control/memtable_sealer.h"
 #include "db/control/write_controller.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "lissom/write_batch.h"

@@ -15,7 +15,7 @@
 #include <cstdint>
 
 #include "db/control/memtable_sealer.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"

@@ -17,7 +17,7 @@
 #include <limits>
 #include <utility>
 
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/flush_manager.h"
 
 namespace lissom {

@@ -20,7 +20,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"

@@ -3,7 +3,7 @@
 #include <memory>
 #include <vector>
 
-#include "db/family/db_metrics.h"
+#include "db/core/db_metrics.h"
 #include "db/metrics/metrics_line.h"
 #include "util/guarded.h"
 

@@ -12,7 +12,7 @@
 
 #include "db/control/submitter.h"
 #include "db/control/write_controller.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/flush_manager.h"
 #include "lissom/metrics.h"

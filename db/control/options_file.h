@@ -28,7 +28,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/db_state.h"
 #include "lissom/file_system.h"
 #include "lissom/options.h"

@@ -21,7 +21,7 @@
 #include "absl/status/status.h"
 #include "db/control/disk_allowance.h"
 #include "db/control/memtable_sealer.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"

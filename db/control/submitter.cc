@@ -12,7 +12,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "db/batch/batch_format.h"
 #include "db/control/clock_step.h"
-#include "db/family/db_core.h"
+#include "db/core/db_core.h"
 #include "db/jobs/file_cleaner.h"
 #include "util/error.h"
 #include "util/guarded.h"

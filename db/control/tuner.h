@@ -20,7 +20,7 @@
 #include "absl/status/statusor.h"
 #include "db/control/family_manager.h"
 #include "db/control/options_file.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"

@@ -26,7 +26,7 @@
 #include "db/control/memtable_budget.h"
 #include "db/control/memtable_sealer.h"
 #include "db/control/space_admission.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/flush_manager.h"

@@ -5,7 +5,7 @@
 #ifndef LISSOM_DB_INGEST_HUGE_TABLES_H_
 #define LISSOM_DB_INGEST_HUGE_TABLES_H_
 
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/family/keyspace.h"
 
 namespace lissom {

@@ -28,8 +28,8 @@
 
 #include "absl/status/status.h"
 #include "db/control/write_controller.h"
-#include "db/family/db_core.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_core.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"

@@ -2,5 +2,5 @@
 lissom_library(jobs
   COLD background_job.cc compaction_agenda.cc compaction_manager.cc db_state.cc file_cleaner.cc
     flush_manager.cc flush_queue.cc job_output.cc manifest_wait.cc
-  DEPS lissom::open lissom::family lissom::write lissom::compaction lissom::files lissom::output
+  DEPS lissom::open lissom::core lissom::family lissom::write lissom::compaction lissom::files lissom::output
     lissom::metrics lissom::util)

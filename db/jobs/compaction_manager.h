@@ -28,7 +28,7 @@
 #include "absl/status/statusor.h"
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_scheduler.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/compaction_agenda.h"
 #include "db/jobs/db_state.h"

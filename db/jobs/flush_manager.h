@@ -26,7 +26,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/background_job.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"

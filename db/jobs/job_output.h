@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family/db_deps.h"
+#include "db/core/db_deps.h"
 #include "db/jobs/db_state.h"
 #include "db/output/flush_job.h"
 #include "db/output/table_output.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
 #include "db/control/live_tables.h"
-#include "db/family/db_metrics.h"
+#include "db/core/db_metrics.h"
 #include "db/metrics/properties.h"
 #include "db/open/data_files.h"
 #include "db/open/mapped_tables.h"

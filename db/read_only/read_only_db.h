@@ -28,7 +28,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family/db_core.h"
+#include "db/core/db_core.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/open/read_only_state.h"
 #include "db/options/given_options.h"

@@ -22,7 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/family/db_core.h"
+#include "db/core/db_core.h"
 #include "db/family/family.h"
 #include "db/transaction/change_set.h"
 #include "db/transaction/deleted_runs.h"

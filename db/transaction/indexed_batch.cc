@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "db/family/db_core.h"
+#include "db/core/db_core.h"
 #include "db/read/error_iterator.h"
 #include "db/transaction/batch_index.h"
 #include "db/transaction/memory_charge.h"

@@ -10,7 +10,7 @@
 
 #include <memory>
 
-#include "db/family/db_core.h"
+#include "db/core/db_core.h"
 #include "lissom/options.h"
 #include "lissom/transaction.h"
 

@@ -1,4 +1,4 @@
-#include "db/family/db_metrics.h"
+#include "db/core/db_metrics.h"
 
 #include <algorithm>
 #include <vector>

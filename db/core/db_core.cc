@@ -1,6 +1,6 @@
 // The column families, as far as writable and read-only databases have them in
 // common.
-#include "db/family/db_core.h"
+#include "db/core/db_core.h"
 
 #include <atomic>
 #include <utility>

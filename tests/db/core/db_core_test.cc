@@ -1,4 +1,4 @@
-#include "db/family/db_core.h"
+#include "db/core/db_core.h"
 
 #include <memory>
 #include <vector>

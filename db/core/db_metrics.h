@@ -1,6 +1,6 @@
 // The metrics that writable and read-only databases have in common.
-#ifndef LISSOM_DB_FAMILY_DB_METRICS_H_
-#define LISSOM_DB_FAMILY_DB_METRICS_H_
+#ifndef LISSOM_DB_CORE_DB_METRICS_H_
+#define LISSOM_DB_CORE_DB_METRICS_H_
 
 #include <memory>
 #include <span>
@@ -32,4 +32,4 @@ void AddReaderMetrics(SnapshotList& snapshots, const Reader& reader,
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_FAMILY_DB_METRICS_H_
+#endif  // LISSOM_DB_CORE_DB_METRICS_H_

@@ -6,8 +6,8 @@
 // A forked child has a copy of it. The DB does not use that copy, and never
 // destroys it: the destructor would wait for threads that exist only in the
 // parent.
-#ifndef LISSOM_DB_FAMILY_DB_CORE_H_
-#define LISSOM_DB_FAMILY_DB_CORE_H_
+#ifndef LISSOM_DB_CORE_DB_CORE_H_
+#define LISSOM_DB_CORE_DB_CORE_H_
 
 #include <atomic>
 #include <cstdint>
@@ -186,4 +186,4 @@ struct DbAccess {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_FAMILY_DB_CORE_H_
+#endif  // LISSOM_DB_CORE_DB_CORE_H_

@@ -7,8 +7,8 @@
 //
 // The members from `cleaner` on are parts themselves. They are constructed in
 // this order, so the constructor of one may use only those before it.
-#ifndef LISSOM_DB_FAMILY_DB_DEPS_H_
-#define LISSOM_DB_FAMILY_DB_DEPS_H_
+#ifndef LISSOM_DB_CORE_DB_DEPS_H_
+#define LISSOM_DB_CORE_DB_DEPS_H_
 
 #include <cstdint>
 #include <memory>
@@ -114,4 +114,4 @@ struct DbDeps {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_FAMILY_DB_DEPS_H_
+#endif  // LISSOM_DB_CORE_DB_DEPS_H_

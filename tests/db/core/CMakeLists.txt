@@ -1,0 +1,1 @@
+lissom_test(db_core_test DEPS lissom::db)
