@@ -40,7 +40,7 @@ std::set<uint64_t> StuckFiles(const Version& version,
   for (int n = 0; n < Version::kLevels; ++n) {
     for (const auto& table : version.level(n)) {
       const TableMetadata& meta = table->meta();
-      if (meta.size <= space.available && !quarantined.contains(meta.number)) {
+      if (meta.size <= space.max_budget && !quarantined.contains(meta.number)) {
         continue;
       }
       for (const BlobUse& use : meta.blob_files) stuck.insert(use.file.number);
@@ -60,7 +60,7 @@ std::vector<size_t> DeadestFiles(const Version& version, double least_ratio,
   std::vector<std::pair<double, size_t>> found;
   for (size_t i = 0; i < files.size(); ++i) {
     const double ratio = DeadRatio(files[i].dead_bytes(), files[i].live_bytes);
-    if (ratio > least_ratio && files[i].live_bytes <= space.available &&
+    if (ratio > least_ratio && files[i].live_bytes <= space.max_budget &&
         !stuck.contains(files[i].number)) {
       found.emplace_back(-ratio, i);
     }
@@ -73,7 +73,7 @@ std::vector<size_t> DeadestFiles(const Version& version, double least_ratio,
   uint64_t live = 0;
   for (const auto& [ratio, i] : found) {
     live += files[i].live_bytes;
-    if (!taken.empty() && (dead >= enough || live > space.wanted)) break;
+    if (!taken.empty() && (dead >= enough || live > space.target_budget)) break;
     dead += files[i].dead_bytes();
     taken.push_back(i);
   }
@@ -153,7 +153,7 @@ void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space) {
     }
   }
   if (files.size() < kMaxBlobFilesOfTable ||
-      plan.input_bytes() + bytes > space.wanted / 2)
+      plan.input_bytes() + bytes > space.target_budget / 2)
     return;
   plan.limits_blob_files = true;
   plan.budget = BytesNeeded(plan);

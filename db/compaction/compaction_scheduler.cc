@@ -37,7 +37,7 @@ PickContext ContextOf(const CompactionScheduler::Moment& moment,
           .now = moment.wall,
           .expired_by = moment.expired_by,
           .newest_snapshot = moment.newest_snapshot,
-          .max_merged_bytes = moment.space.available / 4,
+          .max_merged_bytes = moment.space.max_budget / 4,
           .snapshots = moment.snapshots,
           .rewrites_until = moment.rewrites_until};
 }
@@ -75,7 +75,7 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
     const Claims claims = AllClaims();
     AddShortcuts(PlanMaker(version, options_, plan.output_level,
                            state_.quarantined, claims),
-                 options_, SpaceLeft(moment).wanted, plan);
+                 options_, SpaceLeft(moment).target_budget, plan);
   }
   LISSOM_DCHECK(CheckPlan(plan).ok());
   plan.id = last_id_ + 1;
@@ -190,7 +190,7 @@ class CompactionScheduler::Search {
       // A blob file stays until its last value has moved. So a part of the plan
       // would only use space up.
       std::vector<uint64_t>& files = choice->plan.emptied_blob_files;
-      while (!files.empty() && BytesNeeded(choice->plan) > space_.wanted)
+      while (!files.empty() && BytesNeeded(choice->plan) > space_.target_budget)
         files.resize(files.size() / 2);
     }
     return FitOrSetAside(std::move(choice));
@@ -325,11 +325,11 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseSplit(
       maker, SpaceLeft(moment),
       std::max(options_.target_file_size_base,
                options_.write_buffer_size.value_or(0)),
-      moment.now < trim_at_ ? UINT64_MAX : moment.space.available / 8 * 7);
+      moment.now < trim_at_ ? UINT64_MAX : moment.space.max_budget / 8 * 7);
   if (!plan.has_value()) return std::nullopt;
   // Beside a reduced budget, usual tables look huge, too.
   return Choice{.plan = *std::move(plan),
-                .splits = moment.space.available != UINT64_MAX};
+                .splits = moment.space.max_budget != UINT64_MAX};
 }
 
 bool CompactionScheduler::Splits(const VersionPtr& version,
@@ -384,10 +384,10 @@ CompactionSpace CompactionScheduler::SpaceLeft(const Moment& moment) const {
   // always try. Otherwise one failure could stop all plans that free space for
   // good.
   const double shortage = std::max(moment.space.shortage, moment.idle_shortage);
-  const bool may_try = moment.space.available != UINT64_MAX || shortage > 0;
-  return {.wanted = left(moment.space.wanted, largest_budget_),
-          .available = left(moment.space.available,
-                            may_try ? UINT64_MAX : largest_budget_),
+  const bool may_try = moment.space.max_budget != UINT64_MAX || shortage > 0;
+  return {.target_budget = left(moment.space.target_budget, largest_budget_),
+          .max_budget = left(moment.space.max_budget,
+                             may_try ? UINT64_MAX : largest_budget_),
           .shortage = shortage,
           .writes_wait = moment.space.writes_wait,
           .expired_by = std::min(moment.space.expired_by, moment.expired_by)};
@@ -479,9 +479,9 @@ void CompactionScheduler::NoteNoSpace(const Choice& choice,
       absl::ResourceExhaustedError(absl::StrCat(
           "no space for the compaction \"", DebugString(choice.plan),
           "\": the disk is ",
-          moment.space.available == UINT64_MAX
+          moment.space.max_budget == UINT64_MAX
               ? "full"
-              : absl::StrCat("down to ", moment.space.available, " bytes"))),
+              : absl::StrCat("down to ", moment.space.max_budget, " bytes"))),
       {.kind = ErrorKind::kNoSpace});
   if (choice.request == nullptr) {
     NoteFailure(status, moment.now);

@@ -140,9 +140,9 @@ std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
     CompactionPlan smaller = WithInputs(plan, count);
     const uint64_t needed = BytesNeeded(smaller);
     const uint64_t least_budget = std::min(needed, LeastBudget(smaller));
-    const bool is_smallest = count == least && least_budget <= space.available;
-    if (least_budget > space.wanted && !is_smallest) continue;
-    smaller.budget = std::clamp(space.wanted, least_budget, needed);
+    const bool is_smallest = count == least && least_budget <= space.max_budget;
+    if (least_budget > space.target_budget && !is_smallest) continue;
+    smaller.budget = std::clamp(space.target_budget, least_budget, needed);
     return smaller;
   }
   return std::nullopt;
@@ -151,7 +151,7 @@ std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
 std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
                                       const CompactionSpace& space) {
   const uint64_t hoped_for = HopedForBytes(plan) + plan.moved_blob_bytes();
-  if (hoped_for > space.available / 2) return std::nullopt;
+  if (hoped_for > space.max_budget / 2) return std::nullopt;
   CompactionPlan whole = plan;
   whole.budget = hoped_for;
   return whole;

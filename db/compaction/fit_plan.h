@@ -34,10 +34,10 @@ namespace lissom {
 // they read.
 struct CompactionSpace {
   // Plans are reduced until they fit into this.
-  uint64_t wanted = UINT64_MAX;
-  // The free bytes. If no plan fits into `wanted`, the smallest one may use
-  // them.
-  uint64_t available = UINT64_MAX;
+  uint64_t target_budget = UINT64_MAX;
+  // The free bytes. If no plan fits into `target_budget`, the smallest one may
+  // use them.
+  uint64_t max_budget = UINT64_MAX;
   // How short space is, from 0 (not at all) to 1 (writes wait for it).
   double shortage = 0;
   // Writes wait, and puts are refused if no compaction is left.

@@ -163,8 +163,8 @@ void TakeChosen(const std::vector<Segment>& segments, uint64_t target_bytes,
 }  // namespace
 
 void AddShortcuts(const PlanMaker& maker, const ColumnFamilyOptions& options,
-                  uint64_t max_budget, CompactionPlan& plan) {
-  if (!MayHaveShortcuts(plan, options) || max_budget < plan.input_bytes()) {
+                  uint64_t target_budget, CompactionPlan& plan) {
+  if (!MayHaveShortcuts(plan, options) || target_budget < plan.input_bytes()) {
     return;
   }
   CompactionPlan wider = plan;
@@ -173,7 +173,7 @@ void AddShortcuts(const PlanMaker& maker, const ColumnFamilyOptions& options,
   std::vector<Segment> segments = SegmentsOf(maker, wider);
   ChooseSegments(
       wider, options,
-      std::min(max_budget - plan.input_bytes(), maker.MaxExpandedBytes()),
+      std::min(target_budget - plan.input_bytes(), maker.MaxExpandedBytes()),
       segments);
   TakeChosen(segments, options.target_file_size_base, wider);
   if (!wider.shortcuts.empty() && maker.IsFree(wider)) plan = std::move(wider);

@@ -31,10 +31,10 @@ namespace lissom {
 
 // Adds shortcuts to a plan, if they will probably save work, and raises its
 // budget by their tables. The plan stays free, and its budget stays within
-// `max_budget`. Cost: it sorts the tables that the plan overlaps in two levels.
-// Requires: the plan is free, and has not begun.
+// `target_budget`. Cost: it sorts the tables that the plan overlaps in two
+// levels. Requires: the plan is free, and has not begun.
 void AddShortcuts(const PlanMaker& maker, const ColumnFamilyOptions& options,
-                  uint64_t max_budget, CompactionPlan& plan);
+                  uint64_t target_budget, CompactionPlan& plan);
 
 // Returns the next step: the first shortcut, or the keys before it.
 // Requires: the plan has shortcuts.

@@ -125,7 +125,7 @@ std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
                                             uint64_t trim_above) {
   constexpr auto kReason = CompactionPlan::Reason::kSpace;
   const Version& version = maker.version();
-  uint64_t tenth = space.available / 10;
+  uint64_t tenth = space.max_budget / 10;
   for (int n = 0; n <= kLastLevel; ++n) tenth += version.LevelBytes(n) / 10;
   const uint64_t max_bytes = std::max(tenth, usual_bytes / 2 * 3);
   for (int n = 0; n <= kLastLevel; ++n) {
@@ -144,7 +144,7 @@ std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
       if (fitting.has_value()) return fitting;
       if (meta.size <= trim_above || meta.global_sequence == 0) continue;
       plan = maker.Stay(kReason, n, {table});
-      plan.budget = space.available / 2;
+      plan.budget = space.max_budget / 2;
       // The family may compress less than the writer of the file.
       plan.trim_bytes = std::max<uint64_t>(plan.budget / 4, 1);
       if (maker.IsFree(plan)) return plan;

@@ -31,12 +31,12 @@ DiskAllowance::Needs DiskAllowance::NeedsOfCompactions(uint64_t free_bytes) {
   const uint64_t unlogged =
       Excess(std::min(deps_.compactions.MemtableBytes(), buffer), logs / 4 * 3);
   Needs needs = {
-      .available = deps_.compactions.SpaceForCompactions().available,
+      .max_budget = deps_.compactions.SpaceForCompactions().max_budget,
       .step = std::min(step.bytes(unlogged),
                        free_bytes / 5 + deps_.space.UsedBytes(logs) / 5)};
   // A huge table that still fits is about to be split.
   const uint64_t largest = step.largest_table();
-  if (largest > needs.step && largest <= needs.available &&
+  if (largest > needs.step && largest <= needs.max_budget &&
       (retries_split || deps_.compactions.Compacting())) {
     needs.step = largest;
   }
@@ -81,9 +81,9 @@ DiskAllowance::Fit DiskAllowance::FitBeside(const Write& write,
     const Needs needs = NeedsOfCompactions(disk.free);
     const uint64_t for_deletes =
         has_put ? std::min(deps_.space.table_bytes() / 32, kMaxForDeletes) : 0;
-    fit.step_fits = needs.available >= needs.step;
+    fit.step_fits = needs.max_budget >= needs.step;
     need(needs.step + for_deletes + bytes / 2 * 5 + write.table_bytes,
-         needs.available);
+         needs.max_budget);
     // Unlike a compaction, a copy cannot borrow from the reserve.
     if (write.table_bytes > 0) {
       need(write.table_bytes + Excess(wanted + wanted / 4, disk.reserved),
@@ -108,8 +108,9 @@ DiskAllowance::Fit DiskAllowance::FitBeside(const Write& write,
 
 void DiskAllowance::AllowDeletes() {
   MutexLock lock(deps_.mu);
-  const uint64_t available = deps_.compactions.SpaceForCompactions().available;
-  for_deletes_.store(std::max(AllowanceOf(available), kFewBytes),
+  const uint64_t max_budget =
+      deps_.compactions.SpaceForCompactions().max_budget;
+  for_deletes_.store(std::max(AllowanceOf(max_budget), kFewBytes),
                      std::memory_order_relaxed);
 }
 

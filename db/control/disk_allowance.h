@@ -75,7 +75,7 @@ class DiskAllowance {
 
   Fit FitBeside(const Write& write, uint64_t pending_bytes);
   struct Needs {
-    uint64_t available = 0;  // For compactions.
+    uint64_t max_budget = 0;  // For compactions.
     uint64_t step = 0;
   };
   Needs NeedsOfCompactions(uint64_t free_bytes);

@@ -36,11 +36,11 @@ void IdleWatch::Look() {
     const CompactionSpace space = deps_.compactions.SpaceForCompactions();
     const bool is_full = space.shortage >= DiskSpace::kHighShortage;
     const bool is_short =
-        is_full || space.available < deps_.space.table_bytes() / 4;
+        is_full || space.max_budget < deps_.space.table_bytes() / 4;
     if ((is_short && idle_looks_ == 1) || idle_looks_ % kLooksUntilIdle == 0) {
       deps_.compactions.NoteIdle(now);
       // A flush that finds the disk full would stop all writes.
-      flushes = space.available > 0 && (is_full || FlushMayFreeMuch());
+      flushes = space.max_budget > 0 && (is_full || FlushMayFreeMuch());
     }
   }
   deps_.space.TrimReserve(deps_.writes.wal_bytes());

@@ -325,7 +325,7 @@ std::string SpaceAdmission::WhatHoldsSpace() {
     absl::StrAppend(&text, ". Snapshots and transactions hold ", for_snapshots,
                     " bytes of replaced values, before compression");
   }
-  if (largest > deps_.compactions.SpaceForCompactions().available) {
+  if (largest > deps_.compactions.SpaceForCompactions().max_budget) {
     absl::StrAppend(&text, ". One table has ", largest,
                     " bytes, and a compaction of it needs as many free ones");
   }

@@ -116,7 +116,7 @@ DiskSpace::ForCompactions DiskSpace::LeftForCompactions(
   const auto tables = static_cast<double>(table_bytes());
   if (const uint64_t free = free_bytes_.load(std::memory_order_relaxed);
       free != UINT64_MAX) {
-    space.available = Without(
+    space.max_budget = Without(
         free_or_reserved_bytes_.load(std::memory_order_relaxed),
         std::max(demand.memtable_bytes, DiskReserve::Wanted(demand.log_bytes)) +
             DiskReserve::kSlackBytes);
@@ -129,13 +129,13 @@ DiskSpace::ForCompactions DiskSpace::LeftForCompactions(
                                 0.0, kHighShortage);
     // A plan that ends between two steps has used up to its budget. The next
     // one must still fit.
-    space.wanted = space.available / 2;
+    space.target_budget = space.max_budget / 2;
   }
   if (demand.puts_wait) space.shortage = 1;
   const uint64_t max_bytes = limit();
   if (max_bytes == 0) return space;
   const uint64_t used = table_bytes() + demand.log_bytes;
-  space.wanted = std::min(space.wanted, Without(max_bytes, used));
+  space.target_budget = std::min(space.target_budget, Without(max_bytes, used));
   const auto high = static_cast<double>(max_bytes);
   space.shortage =
       std::clamp(Pressure(static_cast<double>(used), 0.75 * high, high),

@@ -124,8 +124,8 @@ class DiskSpace {
   // The space that compactions may use. db/compaction/fit_plan.h says what the
   // fields mean (CompactionSpace).
   struct ForCompactions {
-    uint64_t wanted = UINT64_MAX;
-    uint64_t available = UINT64_MAX;
+    uint64_t target_budget = UINT64_MAX;
+    uint64_t max_budget = UINT64_MAX;
     double shortage = 0;
   };
   ForCompactions LeftForCompactions(const Demand& demand) const;

@@ -72,7 +72,7 @@ void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
     const CompactionScheduler::Moment moment = deps.compactions.Moment();
     // Running plans give back what they write.
     if (bytes - std::min(bytes, moment.running_budget) <=
-        moment.space.available) {
+        moment.space.max_budget) {
       return;
     }
   }

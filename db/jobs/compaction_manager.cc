@@ -163,8 +163,8 @@ CompactionSpace CompactionManager::SpaceForCompactions() {
       deps_.space.LeftForCompactions({.log_bytes = deps_.writes.wal_bytes(),
                                       .memtable_bytes = MemtableBytes(),
                                       .puts_wait = writes_wait});
-  return {.wanted = space.wanted,
-          .available = space.available,
+  return {.target_budget = space.target_budget,
+          .max_budget = space.max_budget,
           .shortage = space.shortage,
           .writes_wait = writes_wait,
           .expired_by = included_expiry_};
@@ -183,9 +183,9 @@ void CompactionManager::IncludeExpiredValues() {
 
 bool CompactionManager::LeavesSpaceForCopy(uint64_t bytes) {
   const CompactionScheduler::Moment moment = Moment();
-  const uint64_t available = moment.space.available;
+  const uint64_t max_budget = moment.space.max_budget;
   return moment.running == 0 ||
-         moment.running_budget <= available - std::min(available, bytes);
+         moment.running_budget <= max_budget - std::min(max_budget, bytes);
 }
 
 void CompactionManager::BeginCopy(uint64_t bytes) {
@@ -516,7 +516,7 @@ absl::Status CompactionManager::CheckSpaceForStep(const CompactionPlan& plan) {
   const uint64_t needed = BytesOfNextStep(plan);
   {
     MutexLock lock(deps_.mu);
-    if (SpaceForCompactions().available >= needed) return absl::OkStatus();
+    if (SpaceForCompactions().max_budget >= needed) return absl::OkStatus();
   }
   constexpr char kText[] =
       "no space for the next step: replaced tables are still in use";

@@ -46,8 +46,8 @@ TEST(BlobPicker, AFileOfADamagedTableDoesNotHoldUpTheOthers) {
     const Claims claims;
     const PlanMaker maker(TwoTablesWithDeadValues(), options, 6, quarantined,
                           claims);
-    const std::optional<CompactionPlan> plan =
-        PickBlobGarbage(maker, {.wanted = 0, .shortage = 1}, quarantined);
+    const std::optional<CompactionPlan> plan = PickBlobGarbage(
+        maker, {.target_budget = 0, .shortage = 1}, quarantined);
     return plan.has_value() ? plan->emptied_blob_files
                             : std::vector<uint64_t>();
   };

@@ -206,7 +206,7 @@ TEST_F(Scheduler, WaitsIfTheSameDamageComesTwiceOrIsOfNoTable) {
 
 Moment Holding(uint64_t mebibytes, double seconds = 0) {
   Moment moment = At(seconds);
-  moment.space.wanted = moment.space.available = mebibytes << 20;
+  moment.space.target_budget = moment.space.max_budget = mebibytes << 20;
   return moment;
 }
 

@@ -43,8 +43,8 @@ std::string Fitted(const CompactionPlan& plan, CompactionSpace space) {
                       "M");
 }
 std::string Fitted(const CompactionPlan& plan, uint64_t mebibytes) {
-  return Fitted(plan,
-                {.wanted = mebibytes * kMiB, .available = mebibytes * kMiB});
+  return Fitted(plan, {.target_budget = mebibytes * kMiB,
+                       .max_budget = mebibytes * kMiB});
 }
 
 const char* const kWide =
@@ -101,14 +101,15 @@ TEST(FitPlan, AMoveNeedsNoSpace) {
 // max_space_bytes is used up, and deletes must lead out of it.
 TEST(FitPlan, TheSmallestMayTakeMoreThanIsWanted) {
   const CompactionPlan plan = AllOf(kWide, 0, 5);
-  EXPECT_EQ(Fitted(plan, {.wanted = 0, .available = 100 * kMiB}),
+  EXPECT_EQ(Fitted(plan, {.target_budget = 0, .max_budget = 100 * kMiB}),
             "compact 7 L0 + 1 2 3 4 L5 -> L5 in 8M");
-  EXPECT_EQ(Fitted(plan, {.wanted = 0, .available = 7 * kMiB}), "none");
+  EXPECT_EQ(Fitted(plan, {.target_budget = 0, .max_budget = 7 * kMiB}), "none");
 }
 
 TEST(FitPlan, StepsMergeTheOverlappedTablesInTurn) {
-  const std::optional<CompactionPlan> plan = FitPlan(
-      AllOf(kWide, 0, 5), {.wanted = 17 * kMiB, .available = 17 * kMiB});
+  const std::optional<CompactionPlan> plan =
+      FitPlan(AllOf(kWide, 0, 5),
+              {.target_budget = 17 * kMiB, .max_budget = 17 * kMiB});
   ASSERT_TRUE(plan.has_value());
   const CompactionPlan first = FirstStep(*plan);
   EXPECT_EQ(DebugString(first), "compact 9 8 7 L0 + 1 2 L5 -> L5");
@@ -161,7 +162,7 @@ TEST(FitPlan, EveryStepLeavesATreeThatReadsRight) {
     if (!picked.has_value()) continue;
     const uint64_t bytes = random.Uniform(2 * BytesNeeded(*picked) + 1);
     std::optional<CompactionPlan> plan =
-        FitPlan(*picked, {.wanted = bytes, .available = bytes});
+        FitPlan(*picked, {.target_budget = bytes, .max_budget = bytes});
     if (!plan.has_value()) continue;
     cut += plan->inputs.size() < picked->inputs.size() ? 1 : 0;
     for (bool done = false; !done;) {

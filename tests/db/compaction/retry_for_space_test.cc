@@ -18,7 +18,7 @@ TEST(RetryForSpace, TheSmallestPlanRunsAgainAlthoughNoLevelIsDue) {
   for (int minute = 0; minute < 3; ++minute) {
     const CompactionScheduler::Moment moment = {
         .now = absl::Minutes(minute),
-        .space = {.available = uint64_t{20} << 20, .shortage = 1}};
+        .space = {.max_budget = uint64_t{20} << 20, .shortage = 1}};
     const std::optional<CompactionPlan> plan = scheduler.Next(tree, moment);
     ASSERT_TRUE(plan.has_value()) << minute;
     scheduler.Finished(*plan, ErrnoError(ENOSPC, "write", "3.sst"), tree,
@@ -33,7 +33,7 @@ TEST(RetryForSpace, AlsoUnderALimitIfTheDiskDoesNotSayWhatItHas) {
   for (int minute = 0; minute < 9; ++minute) {
     const CompactionScheduler::Moment moment = {
         .now = absl::Minutes(minute),
-        .space = {.wanted = uint64_t{20} << 20, .shortage = 1}};
+        .space = {.target_budget = uint64_t{20} << 20, .shortage = 1}};
     const std::optional<CompactionPlan> plan = scheduler.Next(tree, moment);
     ASSERT_TRUE(plan.has_value()) << minute;
     scheduler.Finished(*plan, ErrnoError(ENOSPC, "write", "3.sst"), tree,

@@ -126,7 +126,7 @@ struct NoFilter final : CompactionFilterFactory {
 TEST(Shortcuts, YieldToSpaceStallsFiltersAndOtherPlans) {
   void (*const reasons[])(Planner&) = {
       [](Planner& p) { p.moment.allows_shortcuts = false; },
-      [](Planner& p) { p.moment.space.wanted = 28 * kMiB - 1; },
+      [](Planner& p) { p.moment.space.target_budget = 28 * kMiB - 1; },
       [](Planner& p) { p.options.level0_slowdown_writes_trigger = 3; },
       [](Planner& p) {
         p.options.compaction_filter_factory = std::make_shared<NoFilter>();
@@ -151,7 +151,7 @@ TEST(Shortcuts, YieldToSpaceStallsFiltersAndOtherPlans) {
 
 TEST(Shortcuts, ClaimTheirTablesTheirSpaceAndBothLevels) {
   Planner planner;
-  planner.moment.space.wanted = 28 * kMiB;
+  planner.moment.space.target_budget = 28 * kMiB;
   const CompactionPlan plan = planner.Next();
   EXPECT_EQ(plan.budget, 28 * kMiB);
   EXPECT_EQ(testing::ToString(plan.grandparents), "1[a-f] 3[n-z]");

@@ -31,9 +31,10 @@ class SpacePicker : public ::testing::Test {
   }
   std::string ForSpace(std::string_view shape, double shortage,
                        uint64_t mebibytes = 1000) const {
-    return ToString(PickForSpace(Maker(shape), {.wanted = mebibytes * kMiB,
-                                                .available = mebibytes * kMiB,
-                                                .shortage = shortage}));
+    return ToString(
+        PickForSpace(Maker(shape), {.target_budget = mebibytes * kMiB,
+                                    .max_budget = mebibytes * kMiB,
+                                    .shortage = shortage}));
   }
   std::string Merge(std::string_view shape) const {
     return ToString(PickLevel0Merge(Maker(shape), CompactionSpace()));

@@ -72,16 +72,16 @@ TEST_F(DiskSpaceTest, TheLimitIsForTablesAndLogsTogether) {
 
 TEST_F(DiskSpaceTest, CompactionsLeaveRoomForMemtablesAndLogs) {
   DiskSpace space = SpaceWithLimit(0);
-  EXPECT_EQ(space.LeftForCompactions({}).available, UINT64_MAX)
+  EXPECT_EQ(space.LeftForCompactions({}).max_budget, UINT64_MAX)
       << "nobody has asked the disk yet";
   space.MeasureFree();
-  EXPECT_EQ(space.LeftForCompactions({.memtable_bytes = 100 * kMiB}).available,
+  EXPECT_EQ(space.LeftForCompactions({.memtable_bytes = 100 * kMiB}).max_budget,
             900 * kMiB - DiskReserve::kSlackBytes);
   EXPECT_EQ(
-      space.LeftForCompactions({.log_bytes = 100 * kMiB}).available,
+      space.LeftForCompactions({.log_bytes = 100 * kMiB}).max_budget,
       1000 * kMiB - DiskReserve::Wanted(100 * kMiB) - DiskReserve::kSlackBytes);
-  EXPECT_EQ(space.LeftForCompactions({.memtable_bytes = 2000 * kMiB}).available,
-            0u);
+  EXPECT_EQ(
+      space.LeftForCompactions({.memtable_bytes = 2000 * kMiB}).max_budget, 0u);
 }
 
 TEST_F(DiskSpaceTest, SpaceIsShortWhenLittleIsFreeBesideTheTables) {
@@ -105,10 +105,11 @@ TEST_F(DiskSpaceTest, SpaceIsShortestWhenPutsWaitForTheLimit) {
   AddTable(100, 75);
   space.CountTables(*versions_);
   EXPECT_EQ(space.LeftForCompactions({}).shortage, 0);
-  EXPECT_EQ(space.LeftForCompactions({}).wanted, 25 * kMiB);
-  EXPECT_EQ(space.LeftForCompactions({}).available, UINT64_MAX);
+  EXPECT_EQ(space.LeftForCompactions({}).target_budget, 25 * kMiB);
+  EXPECT_EQ(space.LeftForCompactions({}).max_budget, UINT64_MAX);
   EXPECT_EQ(space.LeftForCompactions({.log_bytes = 25 * kMiB}).shortage, 1);
-  EXPECT_EQ(space.LeftForCompactions({.log_bytes = 25 * kMiB}).wanted, 0u);
+  EXPECT_EQ(space.LeftForCompactions({.log_bytes = 25 * kMiB}).target_budget,
+            0u);
   EXPECT_EQ(space.LeftForCompactions({.puts_wait = true}).shortage, 1);
 }
 

@@ -100,7 +100,7 @@ TEST(CompactionAgenda, EachRequestThatFindsNoSpaceEnds) {
   CompactionAgenda agenda(db.versions, db.families);
   MutexLock lock(db.state.mu());
   CompactionScheduler::Moment moment = db.compactions.Moment();
-  moment.space = {.wanted = 0, .available = 0, .shortage = 0};
+  moment.space = {.target_budget = 0, .max_budget = 0, .shortage = 0};
   Keyspace& keyspace = db.KeyspaceOf();
   std::vector<std::shared_ptr<const ManualCompaction>> requests;
   requests.reserve(2);
