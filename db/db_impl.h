@@ -132,7 +132,9 @@ class DbImpl final : public DbCore,
   }
 
   // As in DbOwner.
-  bool PutsWait() override LISSOM_DB_LOCKED { return controller_.puts_wait(); }
+  bool WritesWaitForSpace() override LISSOM_DB_LOCKED {
+    return controller_.writes_wait();
+  }
   void OnShape() override LISSOM_DB_LOCKED {
     controller_.UpdateStalls();
     idle_watch_.Watch();

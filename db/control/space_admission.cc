@@ -49,10 +49,10 @@ absl::Status Level0Error(const absl::Status& cause) {
 
 }  // namespace
 
-absl::Status SpaceAdmission::AdmitPut(const WriteBatch* batch, uint64_t bytes,
-                                      const WaitLimit& wait_limit,
-                                      bool level0_is_full,
-                                      DiskAllowance::PendingPut* pending) {
+absl::Status SpaceAdmission::AdmitWrite(const WriteBatch* batch, uint64_t bytes,
+                                        const WaitLimit& wait_limit,
+                                        bool level0_is_full,
+                                        DiskAllowance::PendingPut* pending) {
   // Deletes also need a reserve, because they make the logs longer.
   const bool has_space =
       allowance_.Take(bytes) && deps_.reserve.held() >= ReserveWith(bytes);
@@ -177,7 +177,7 @@ absl::Status SpaceAdmission::AdmitUnderLimit(uint64_t bytes,
 
 absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
                                          const WaitLimit& wait_limit) {
-  if (puts_waiting_.load(std::memory_order_relaxed) == 0 &&
+  if (writes_waiting_.load(std::memory_order_relaxed) == 0 &&
       allowance_.Measure(write).lacking == 0) {
     return absl::OkStatus();
   }
@@ -201,13 +201,13 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
 absl::Status SpaceAdmission::CountAsWaiting(
     absl::FunctionRef<absl::Status()> wait) {
   const CompactionManager::Waiter waiter(deps_.compactions);
-  puts_waiting_.fetch_add(1, std::memory_order_relaxed);
+  writes_waiting_.fetch_add(1, std::memory_order_relaxed);
   absl::Status status = Guarded(wait);
   if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
     MutexLock lock(deps_.mu);
     gave_up_at_ = deps_.cleaner.deletions();
   }
-  puts_waiting_.fetch_sub(1, std::memory_order_relaxed);
+  writes_waiting_.fetch_sub(1, std::memory_order_relaxed);
   return status;
 }
 

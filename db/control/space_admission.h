@@ -39,9 +39,9 @@ class SpaceAdmission {
   // family may be. kResourceExhausted: waiting does not help. If the database
   // closes or refuses writes, this returns OK and leaves the error to the
   // queue. Requires: no lock is held.
-  absl::Status AdmitPut(const WriteBatch* batch, uint64_t bytes,
-                        const WaitLimit& wait_limit, bool level0_is_full,
-                        DiskAllowance::PendingPut* pending);
+  absl::Status AdmitWrite(const WriteBatch* batch, uint64_t bytes,
+                          const WaitLimit& wait_limit, bool level0_is_full,
+                          DiskAllowance::PendingPut* pending);
   // The same for tables of `bytes` that these families are about to ingest.
   absl::Status AdmitTables(uint64_t bytes, const Keyspaces& keyspaces);
   using OnWritten = absl::FunctionRef<void(uint64_t bytes)>;
@@ -59,8 +59,8 @@ class SpaceAdmission {
   absl::Status CheckLimit(uint64_t bytes) LISSOM_DB_UNLOCKED;
   // Does a write wait for space? One that could not wait counts until the next
   // job has ended, so that a later one finds space.
-  bool puts_wait() const LISSOM_DB_LOCKED {
-    return puts_waiting_.load(std::memory_order_relaxed) > 0 ||
+  bool writes_wait() const LISSOM_DB_LOCKED {
+    return writes_waiting_.load(std::memory_order_relaxed) > 0 ||
            gave_up_at_ == deps_.cleaner.deletions();
   }
 
@@ -111,7 +111,7 @@ class SpaceAdmission {
 
   const DbDeps deps_;
   DiskAllowance allowance_;
-  std::atomic<int> puts_waiting_{0};  // Relaxed: it is only a number.
+  std::atomic<int> writes_waiting_{0};  // Relaxed: it is only a number.
   // The writes that wait for the disk, by size.
   Waiters waiters_ ABSL_GUARDED_BY(db_mutex);
   // FileCleaner::deletions when a write last gave up waiting.

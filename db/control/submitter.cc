@@ -82,8 +82,8 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
       deps_.reserve.held() < deps_.space.WantedReserve(
                                  deps_.writes.wal_bytes() + request.bytes())) {
     LISSOM_RETURN_IF_ERROR(
-        controller_.AdmitPut(options.frees_space ? nullptr : &batch,
-                             request.bytes(), request.wait_limit, &pending));
+        controller_.AdmitWrite(options.frees_space ? nullptr : &batch,
+                               request.bytes(), request.wait_limit, &pending));
   }
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite);

@@ -47,13 +47,13 @@ class WriteController {
     return level0_is_full_.load(std::memory_order_relaxed);
   }
   // As in SpaceAdmission.
-  absl::Status AdmitPut(const WriteBatch* batch, uint64_t bytes,
-                        const WaitLimit& wait_limit,
-                        DiskAllowance::PendingPut* pending = nullptr) {
-    return admission_.AdmitPut(batch, bytes, wait_limit, level0_is_full(),
-                               pending);
+  absl::Status AdmitWrite(const WriteBatch* batch, uint64_t bytes,
+                          const WaitLimit& wait_limit,
+                          DiskAllowance::PendingPut* pending = nullptr) {
+    return admission_.AdmitWrite(batch, bytes, wait_limit, level0_is_full(),
+                                 pending);
   }
-  bool puts_wait() const LISSOM_DB_LOCKED { return admission_.puts_wait(); }
+  bool writes_wait() const LISSOM_DB_LOCKED { return admission_.writes_wait(); }
 
   // As RoomMaker::MakeRoom. This and the next one are for the leader.
   absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit);

@@ -43,7 +43,7 @@ class MemtableSealer;
 class DbOwner {
  public:
   // Do writes wait for space?
-  virtual bool PutsWait() LISSOM_DB_LOCKED = 0;
+  virtual bool WritesWaitForSpace() LISSOM_DB_LOCKED = 0;
   // Called at the end of CompactionManager::NoteShape.
   virtual void OnShape() LISSOM_DB_LOCKED = 0;
   // Called after a seal, before its flush begins.

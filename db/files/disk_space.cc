@@ -131,7 +131,7 @@ DiskSpace::ForCompactions DiskSpace::LeftForCompactions(
     // one must still fit.
     space.target_budget = space.max_budget / 2;
   }
-  if (demand.puts_wait) space.shortage = 1;
+  if (demand.writes_wait) space.shortage = 1;
   const uint64_t max_bytes = limit();
   if (max_bytes == 0) return space;
   const uint64_t used = table_bytes() + demand.log_bytes;

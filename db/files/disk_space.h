@@ -119,7 +119,7 @@ class DiskSpace {
   struct Demand {
     uint64_t log_bytes = 0;
     uint64_t memtable_bytes = 0;  // They will be written to tables.
-    bool puts_wait = false;       // For space, on the disk or under the limit.
+    bool writes_wait = false;     // For space, on the disk or under the limit.
   };
   // The space that compactions may use. db/compaction/fit_plan.h says what the
   // fields mean (CompactionSpace).

@@ -158,11 +158,11 @@ uint64_t CompactionManager::MemtableBytes() {
 }
 
 CompactionSpace CompactionManager::SpaceForCompactions() {
-  const bool writes_wait = deps_.owner.PutsWait();
+  const bool writes_wait = deps_.owner.WritesWaitForSpace();
   const DiskSpace::ForCompactions space =
       deps_.space.LeftForCompactions({.log_bytes = deps_.writes.wal_bytes(),
                                       .memtable_bytes = MemtableBytes(),
-                                      .puts_wait = writes_wait});
+                                      .writes_wait = writes_wait});
   return {.target_budget = space.target_budget,
           .max_budget = space.max_budget,
           .shortage = space.shortage,

@@ -136,7 +136,7 @@ struct DbParts final : DbOwner, RoomMaker, MemtableMemory::Member {
     return hooks.make_room(seal, wait_limit);
   }
   void FlushSoon() override {}
-  bool PutsWait() override { return false; }
+  bool WritesWaitForSpace() override { return false; }
   void OnShape() override { hooks.on_shape(); }
   void OnSealed() override {}
   void OnFamilyDropped() override {}

@@ -131,11 +131,11 @@ TEST(WriteController, NoWriteWaitsForACompactionThatHasFailed) {
   // Puts are kept out of the queue instead, and deletes are not.
   WriteBatch batch;
   batch.Delete("a");
-  EXPECT_OK(test.controller.AdmitPut(&batch, 20, {}));
+  EXPECT_OK(test.controller.AdmitWrite(&batch, 20, {}));
   batch.Put("a", "1");
   EXPECT_TRUE(
-      absl::IsResourceExhausted(test.controller.AdmitPut(&batch, 20, {})));
-  EXPECT_OK(test.controller.AdmitPut(/*batch=*/nullptr, 20, {}));
+      absl::IsResourceExhausted(test.controller.AdmitWrite(&batch, 20, {})));
+  EXPECT_OK(test.controller.AdmitWrite(/*batch=*/nullptr, 20, {}));
 }
 
 TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
@@ -145,14 +145,14 @@ TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
   ASSERT_OK(test.db.Put("a", "1"));
   WriteBatch batch;
   batch.Put("b", "1");
-  EXPECT_OK(test.controller.AdmitPut(&batch, 20, {}));
+  EXPECT_OK(test.controller.AdmitWrite(&batch, 20, {}));
   EXPECT_EQ(test.db.TablesInLevel0(), 0u);
   EXPECT_TRUE(absl::IsResourceExhausted(
-      test.controller.AdmitPut(&batch, options.max_space_bytes, {})));
+      test.controller.AdmitWrite(&batch, options.max_space_bytes, {})));
   EXPECT_EQ(test.db.versions.TableCount(), 1u);
   {
     MutexLock lock(test.db.state.mu());
-    EXPECT_FALSE(test.controller.puts_wait());
+    EXPECT_FALSE(test.controller.writes_wait());
   }
 }
 

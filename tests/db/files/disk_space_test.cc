@@ -110,7 +110,7 @@ TEST_F(DiskSpaceTest, SpaceIsShortestWhenPutsWaitForTheLimit) {
   EXPECT_EQ(space.LeftForCompactions({.log_bytes = 25 * kMiB}).shortage, 1);
   EXPECT_EQ(space.LeftForCompactions({.log_bytes = 25 * kMiB}).target_budget,
             0u);
-  EXPECT_EQ(space.LeftForCompactions({.puts_wait = true}).shortage, 1);
+  EXPECT_EQ(space.LeftForCompactions({.writes_wait = true}).shortage, 1);
 }
 
 TEST_F(DiskSpaceTest, TheReserveShrinksWithTheLogs) {
