@@ -1,6 +1,6 @@
 // Picks a compaction that frees disk space or makes level 0 shorter. It is used
 // if disk space is short, or if the leveled policy has no plan that can run,
-// because the disk has no room for it or a damaged table blocks it. The
+// because the disk has no space for it or a damaged table blocks it. The
 // functions here do no I/O.
 #ifndef LISSOM_DB_COMPACTION_SPACE_PICKER_H_
 #define LISSOM_DB_COMPACTION_SPACE_PICKER_H_

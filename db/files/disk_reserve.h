@@ -110,7 +110,7 @@ class DiskReserve {
   // The same for work that may also fail: at least `keep` bytes stay reserved.
   [[nodiscard]] Loan LendSpare(uint64_t bytes, uint64_t keep);
 
-  // The disk had no room for `bytes`. Frees them and calls `take`, which must
+  // The disk had no space for `bytes`. Frees them and calls `take`, which must
   // use them at once. Returns its result, or kResourceExhausted if the reserve
   // is empty.
   absl::Status GiveTo(uint64_t bytes, absl::FunctionRef<absl::Status()> take);
