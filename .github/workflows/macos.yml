@@ -1,0 +1,26 @@
+# Builds the engine, the command line and the bindings on a Mac, and runs the engine's tests.
+name: macos
+
+on:
+  push:
+    branches: [main]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: macos-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: macos-26  # Older ones have an Xcode without std::stop_token.
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: '3.13'
+      - run: brew install cmake ninja pkgconf abseil zstd xxhash cli11 nlohmann-json googletest
+      - run: tests/systems/on_mac.sh
