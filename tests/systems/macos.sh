@@ -53,9 +53,11 @@ describe_library iconv 2 '_iconv, _iconv_close, _iconv_open'
 describe_library edit 3 '_add_history, _readline, _using_history'
 
 step "the engine, the command line and the bindings"
-# zig cannot link a bundle, so the Python module is a shared library here.
+# zig cannot link a bundle, so the Python module is a shared library here. Its float.h
+# defines nothing if math.h came first.
 cmake -S "$root" -B "$build" -G Ninja --log-level=WARNING --toolchain "$home/toolchain.cmake" \
-  -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG= -DPython3_INCLUDE_DIR="$prefix/include/python" \
+  -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG="-include float.h" \
+  -DPython3_INCLUDE_DIR="$prefix/include/python" \
   -DIconv_IS_BUILT_IN=OFF -DIconv_INCLUDE_DIR="$prefix/include" -DCMAKE_MODULE_LINKER_FLAGS=-shared \
   -DLISSOM_{CHECKS,BUILD_PYTHON,BUILD_ROCKSDB}=ON -DLISSOM_{MOLD,INSTALL}=OFF \
   -DLISSOM_BUILD_{TESTS,BENCHMARKS,EXAMPLES}=OFF

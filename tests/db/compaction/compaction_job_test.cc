@@ -270,7 +270,8 @@ TEST_F(CompactionJob, NeedsNoMoreMemoryForMoreRangeDeletes) {
     EXPECT_THAT(result.value().edit.added, IsEmpty());
     cancelled_ = nullptr;
     // The window that is read ahead ends with the file, or at its own limit.
-    return most - before - std::min(most - before, level(5)[0]->meta().size);
+    return most - before -
+           std::min<uint64_t>(most - before, level(5)[0]->meta().size);
   };
   const size_t of_few = memory_for(1000);
   EXPECT_LE(memory_for(10'000), of_few + 50'000);

@@ -127,7 +127,7 @@ inline std::vector<TestEntry> AddRandomHistory(
   for (int part = 0; part < 6; ++part) {
     const size_t rest = history.size() - at;
     const size_t size =
-        part == 5 ? rest : std::min(rest, random.Uniform(count / 3));
+        part == 5 ? rest : std::min<uint64_t>(rest, random.Uniform(count / 3));
     const auto begin = history.begin() + static_cast<ptrdiff_t>(at);
     std::vector<TestEntry> entries(begin, begin + static_cast<ptrdiff_t>(size));
     at += size;

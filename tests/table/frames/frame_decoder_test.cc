@@ -80,7 +80,7 @@ TEST(Frames, ComeBackWholeAndInPart) {
           coder.dictionary.history);
       const std::string_view stored = coder.encoder->Encode(frame);
       for (const size_t wanted :
-           {frame.size(), random.Uniform(frame.size() + 1)}) {
+           {frame.size(), size_t{random.Uniform(frame.size() + 1)}}) {
         ASSERT_EQ(Decoded(*coder.decoder, stored, frame.size(), wanted),
                   frame.substr(0, wanted));
       }
@@ -106,7 +106,8 @@ TEST(Frames, ComeBackFromTheSearchByRows) {
         rows.push_back(static_cast<uint32_t>(row.size()));
         for (uint64_t n = random.Uniform(3); n > 0; --n) {
           const size_t at = random.Uniform(row.size() + 1);
-          const size_t gone = std::min(random.Uniform(4), row.size() - at);
+          const size_t gone =
+              std::min<size_t>(random.Uniform(4), row.size() - at);
           row.replace(at, gone, are_equal ? gone : random.Uniform(4),
                       static_cast<char>(random.Next()));
         }
