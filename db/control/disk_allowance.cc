@@ -71,6 +71,7 @@ DiskAllowance::Fit DiskAllowance::FitBeside(const Write& write,
     disk = deps_.space.MeasureFree();
   }
   const uint64_t wanted = deps_.space.WantedReserve(logs + bytes);
+  const uint64_t surplus = Excess(wanted, deps_.space.step_bytes()) / 4;
   Fit fit;
   uint64_t spare = UINT64_MAX;
   const auto need = [&](uint64_t needed, uint64_t there) {
@@ -86,17 +87,17 @@ DiskAllowance::Fit DiskAllowance::FitBeside(const Write& write,
          needs.max_budget);
     // Unlike a compaction, a copy cannot borrow from the reserve.
     if (write.table_bytes > 0) {
-      need(write.table_bytes + Excess(wanted + wanted / 4, disk.reserved),
+      need(write.table_bytes + Excess(wanted + surplus, disk.reserved),
            disk.free);
     }
     // The log and the reserve grow in steps.
     if (disk.promised > 0) {
       need(disk.promised + bytes + write.table_bytes +
-               std::min(logs, buffer / 4) + wanted / 4,
+               std::min(logs, buffer / 4) + surplus,
            disk.free);
     }
   }
-  if (fit.lacking == 0 && !deps_.reserve.Hold(wanted) && has_put) {
+  if (fit.lacking == 0 && !deps_.space.HoldReserve(logs + bytes) && has_put) {
     need(wanted, deps_.reserve.held());
   }
   // A job that begins meanwhile does not know of these bytes, so they are few.

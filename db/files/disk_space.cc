@@ -75,8 +75,26 @@ std::optional<double> DiskSpace::LimitPressure() const {
                   max_bytes);
 }
 
+// As in DiskAllowance, one huge table must not stop all puts.
+void DiskSpace::SetStepBytes(uint64_t bytes) {
+  constexpr uint64_t kMaxBytes = uint64_t{512} << 20;
+  const uint64_t fifth =
+      free_or_reserved_bytes_.load(std::memory_order_relaxed) / 5 +
+      table_bytes() / 5;
+  step_bytes_.store(std::min({bytes, table_bytes(), fifth, kMaxBytes}),
+                    std::memory_order_relaxed);
+}
+
+bool DiskSpace::HoldReserve(uint64_t log_bytes) {
+  if (reserve_.Hold(WantedReserve(log_bytes))) return true;
+  // The logs need their part even if the step does not fit.
+  if (step_bytes() != 0)
+    reserve_.Hold(DiskReserve::Wanted(log_bytes, table_bytes()));
+  return false;
+}
+
 void DiskSpace::RefillReserve(uint64_t log_bytes) {
-  reserve_.Hold(WantedReserve(log_bytes));
+  HoldReserve(log_bytes);
   if (!disk_is_tight()) return TrimReserve(log_bytes);
   // Space that it gives back may be gone when the next log needs it. So it
   // shrinks only after a burst of writes, when there were many logs.

@@ -83,8 +83,7 @@ class DiskSpace {
 
   // What the reserve should hold. Every write asks for it.
   uint64_t WantedReserve(uint64_t log_bytes) const {
-    return DiskReserve::Wanted(log_bytes, table_bytes()) +
-           step_bytes_.load(std::memory_order_relaxed);
+    return DiskReserve::Wanted(log_bytes, table_bytes()) + step_bytes();
   }
   // Whether the reserve also holds what the next step of a compaction needs. It
   // does so for a program that uses WriteOptions::frees_space.
@@ -92,11 +91,12 @@ class DiskSpace {
     return reserves_step_.load(std::memory_order_relaxed);
   }
   void ReserveStep() { reserves_step_.store(true, std::memory_order_relaxed); }
-  void set_step_bytes(uint64_t bytes) {
-    constexpr uint64_t kMaxBytes = uint64_t{512} << 20;
-    step_bytes_.store(std::min({bytes, table_bytes(), kMaxBytes}),
-                      std::memory_order_relaxed);
+  uint64_t step_bytes() const {
+    return step_bytes_.load(std::memory_order_relaxed);
   }
+  void SetStepBytes(uint64_t bytes);
+  // Makes the reserve grow to WantedReserve. False: there is too little space.
+  bool HoldReserve(uint64_t log_bytes);
   // Fills the reserve again after a flush, which may have borrowed from it, and
   // makes it smaller if the remaining logs need much less. Call it after
   // the removal of the logs that the flush made obsolete: the reserve may need

@@ -61,16 +61,21 @@ void FileCleaner::RunJob() {
 void FileCleaner::CountSpace() {
   deps_.space.CountTables(
       deps_.versions, remover_.unremoved_bytes() + deps_.logs.kept().bytes());
-  if (deps_.space.reserves_step()) {
-    StepSize step;
-    deps_.families.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
-      step.Add(*family->keyspace().version());
-    });
-    deps_.space.set_step_bytes(step.bytes(/*flush_bytes=*/0));
-  }
+  if (deps_.space.reserves_step()) CountStep();
   if (const std::optional<double> pressure = deps_.space.LimitPressure()) {
     deps_.writes.throttle().Set(StallCause::kSpaceLimit, *pressure);
   }
+}
+
+// With many families it counts less often, so a flush costs no more with them.
+void FileCleaner::CountStep() {
+  if (calls_until_count_ > 0 && --calls_until_count_ > 0) return;
+  StepSize step;
+  deps_.families.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
+    step.Add(*family->keyspace().version());
+    ++calls_until_count_;
+  });
+  deps_.space.SetStepBytes(step.bytes(/*flush_bytes=*/0));
 }
 
 // Reads may still use tables that an edit has removed. An iterator calls

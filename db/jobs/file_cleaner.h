@@ -37,11 +37,13 @@ class FileCleaner {
 
  private:
   void RunJob();
+  void CountStep() LISSOM_DB_LOCKED;
   void PlanNextAttempt();
 
   const DbDeps deps_;
   FileRemover remover_;
   uint64_t deletions_ ABSL_GUARDED_BY(db_mutex) = 0;
+  uint64_t calls_until_count_ ABSL_GUARDED_BY(db_mutex) = 0;  // Of CountStep.
   BackgroundJob job_;  // For files that a read was still using.
 };
 

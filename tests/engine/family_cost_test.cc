@@ -224,5 +224,19 @@ TEST(FamilyCost, FamiliesAreFoundAfterOthersWereDropped) {
   }
 }
 
+TEST(FamilyCost, AStepInTheReserveCostsTheSameForEachFlush) {
+  const auto cost_of_each = [](int count) {
+    Tenants tenants(count);
+    EXPECT_OK(tenants.db().Put({.frees_space = true}, "key", ""));
+    tenants.PutIntoAll();
+    const auto flush_each = [&] {
+      for (const ColumnFamily& family : tenants.all())
+        EXPECT_OK(tenants.db().Flush({}, family));
+    };
+    return CostOf(flush_each) / count;
+  };
+  EXPECT_LE(cost_of_each(10 * kFew), 1.5 * cost_of_each(kFew));
+}
+
 }  // namespace
 }  // namespace lissom::family_cost_test
