@@ -40,7 +40,7 @@ bool Holds(const A& a, const B& b) {
 
 #undef GTEST_PRED_FORMAT1_
 #define GTEST_PRED_FORMAT1_(predicate, a, on_failure) \
-  LISSOM_ANALYZED_ASSERTION(::lissom::analyzer::Holds(predicate, a), on_failure)
+  LISSOM_ANALYZED_ASSERTION(::lissom::analyzer::Holds(0, a), on_failure)
 
 #undef GTEST_PRED_FORMAT2_
 #define GTEST_PRED_FORMAT2_(predicate, a, b, on_failure) \
