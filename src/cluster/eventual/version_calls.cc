@@ -476,9 +476,12 @@ void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
   VersionCall& pending = calls_.at(id);
   const bool needs_room =
       pending.has_written && pending.call.kind == Call::Kind::kSet;
-  pending.waits_for_all = !turn_.full.empty() && !pending.call.level.strict &&
-                          record == VersionedRecord() &&
-                          FindNeededFullOwner(turn_, pending.partition) != 0;
+  pending.waits_for_all =
+      !turn_.full.empty() && !pending.call.level.strict &&
+      record == VersionedRecord() &&
+      (FindNeededFullOwner(turn_, pending.partition) != 0 ||
+       (FindFullOwner(turn_, pending.partition) != 0 &&
+        Missing(pending.partition, turn_.full, quorum) == 0));
   if (pending.waits_for_all)
     AddFallbacksOfFullOwners(pending.partition, &answers);
   pending.asked = copies_.Ask(

@@ -421,9 +421,10 @@ void Leader::TakeRead(Keys::iterator it, const QuorumAnswers& answers) {
 void Leader::WriteBack(Keys::iterator it, const StrongRecord& record) {
   CallGroup& group = it->second.group;
   if (record.value.has_value() && FindFullOwner(turn_, partition_) != 0) {
-    if (!group.repairs() && IsKnownAsFinished(record.stamp))
-      return Finish(it, record.stamp);
     const ServerNumber full = FindNeededFullOwner(turn_, partition_);
+    // A repair that fails would leave the stamp of an unfinished write.
+    if ((!group.repairs() || full != 0) && IsKnownAsFinished(record.stamp))
+      return Finish(it, record.stamp);
     if (full != 0 && turn_.now < next_write_back_) {
       FailWithoutRoom(group, full);
       return Continue(it);

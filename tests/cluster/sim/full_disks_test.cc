@@ -148,6 +148,9 @@ TEST_P(FullDisks, AServerThatJoinsMakesRoom) {
 
 TEST_P(FullDisks, MissedKeysAreReadWhileAnotherServerIsDown) {
   Scene scene(3, GetParam());
+  // The full server has old values of some keys, and would repair them.
+  for (size_t key = 0; key < kManyKeys; key += 2)
+    ASSERT_OK(scene.Do(Kind::kSet, key, 1));
   scene.Fill({2});
   scene.SetManyKeys();
   scene.cluster.Kill(3, /*power_cut=*/true);
@@ -204,6 +207,14 @@ TEST(FullDisksOfEventualKeys, FallbacksStandInForFullOwners) {
   EXPECT_EQ(scene.cluster.FindForeignRecord(), "");
   for (size_t key = 0; key < kManyKeys; ++key)
     ASSERT_EQ(scene.SizeOf(key), key % 2 * kBytes);
+}
+
+TEST(FullDisksOfEventualKeys, OneCopyThatIsReadHasWhatAllWereSent) {
+  Scene scene(4, Database::kEventual);
+  scene.Fill({2});
+  scene.level = {.read = 1, .write = Consistency::kAll};
+  scene.SetManyKeys();
+  scene.ExpectManyKeys();
 }
 
 TEST(FullDisksAndSpares, AFullServerIsReplacedIfTheOthersAreAMajority) {
