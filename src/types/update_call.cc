@@ -56,13 +56,17 @@ std::optional<absl::Status> UpdateCall::TakeValue() {
 }
 
 std::optional<absl::Status> UpdateCall::Compute() {
-  cluster::KeyState key(
-      {.value = result_->value,
-       .expiry_ms = result_->expiry_ms,
-       .type = result_->type},
-      {.now_ms = result_->time_ms,
-       .seed = task_.seed,
-       .unconfirmed = cluster::UnconfirmedTimes::Only(result_->expiry_ms)});
+  // The leader has judged the value's expiry already.
+  const cluster::UnconfirmedTimes unconfirmed =
+      result_->unconfirmed.until_ms != 0
+          ? result_->unconfirmed
+          : cluster::UnconfirmedTimes::Only(result_->expiry_ms);
+  cluster::KeyState key({.value = result_->value,
+                         .expiry_ms = result_->expiry_ms,
+                         .type = result_->type},
+                        {.now_ms = result_->time_ms,
+                         .seed = task_.seed,
+                         .unconfirmed = unconfirmed});
   absl::Status status = IsTooLate()
                             ? TooLateError()
                             : Guarded([&] { return task_.function(key); });

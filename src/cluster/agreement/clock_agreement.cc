@@ -86,10 +86,16 @@ std::optional<ClockAgreement::Doubt> ClockAgreement::FindDoubt(
     doubt.earliest = std::min(doubt.earliest, dissent_->offset);
     doubt.latest = std::max(doubt.latest, dissent_->offset);
   }
-  if (is_guess_ && offset - min_offset_.value_or(offset) > kTimeOfRestart) {
-    if (doubt.earliest == doubt.latest)
-      doubt.unconfirmed_until = guessed_ + offset;
-    doubt.earliest = min_offset_.value_or(offset);
+  if (is_guess_) {
+    absl::Duration lowest = min_offset_.value_or(offset);
+    if (offset - lowest <= kTimeOfRestart) lowest = offset;
+    // The clock may have been wrong before the start instead.
+    if (lowest - moment.own_offset > kMaxClockError) lowest = moment.own_offset;
+    if (moment.now + lowest < guessed_ + offset) {
+      if (doubt.earliest == doubt.latest)
+        doubt.unconfirmed_until = guessed_ + offset;
+      doubt.earliest = std::min(doubt.earliest, lowest);
+    }
   }
   if (doubt.earliest == doubt.latest) return std::nullopt;
   if (doubt.works_alone && !doubt.awaits_answers) doubt.shown = doubt.latest;

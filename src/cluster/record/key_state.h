@@ -47,6 +47,7 @@ struct UnconfirmedTimes {
   bool Contain(const std::optional<uint64_t>& ms) const {
     return ms.has_value() && from_ms <= *ms && *ms < until_ms;
   }
+  bool operator==(const UnconfirmedTimes&) const = default;
 };
 
 class KeyState {

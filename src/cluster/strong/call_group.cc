@@ -140,6 +140,7 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
     Reply& reply = fetches.front().reply.emplace(
         *Apply(fetches.front().call, key, options.run_request));
     reply.time_ms = key.now_ms();
+    reply.unconfirmed = key.context().unconfirmed;
     calls_.splice(calls_.end(), fetches, fetches.begin());
   }
   waiting->splice(waiting->begin(), fetches);

@@ -174,6 +174,8 @@ struct Reply {
   ValueType type = ValueType::kString;
   std::optional<uint64_t> expiry_ms = std::nullopt;
   uint64_t time_ms = 0;  // kFetch: the leader's clock, since 1970.
+  // kFetch. It is not sent, because only a server that works alone has any.
+  UnconfirmedTimes unconfirmed = {};
   std::shared_ptr<const KeyPage> page = nullptr;  // kList.
 
   bool operator==(const Reply&) const = default;

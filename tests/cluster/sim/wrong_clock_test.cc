@@ -257,6 +257,31 @@ TEST(WrongClock, OneThatIsBehindAtAStartWithoutAMajorityCostsNoNewKey) {
   EXPECT_EQ(scene.Count(2), kKeys);
 }
 
+TEST(WrongClock, TheDoubtAfterALongStopEndsWhenThatTimeHasPassedAgain) {
+  Scene scene(Rule::kNone, /*servers=*/1);
+  StartFirstAlone(scene, absl::Minutes(1));
+  EXPECT_FALSE(scene.HealthOf(1).clock()->KnownMs().has_value());
+  scene.Wait(60);
+  scene.Restart(1);
+  scene.Wait(5);
+  EXPECT_TRUE(scene.HealthOf(1).clock()->KnownMs().has_value());
+}
+
+TEST(WrongClock, AStoredTimeThatIsAheadDeletesNothing) {
+  Scene scene(Rule::kNone, /*servers=*/1);
+  StartFirstAlone(scene, -kDay);
+  Call call = {.kind = Call::Kind::kSet, .key = "0", .value = ""};
+  const absl::Time own = scene.cluster.server(1).clock()->Now();
+  call.expiry_ms =
+      static_cast<uint64_t>(absl::ToUnixMillis(own + absl::Hours(1)));
+  ASSERT_OK(scene.cluster.CallAndWait(1, call));
+  const absl::StatusOr<Reply> fetched = scene.cluster.CallAndWait(
+      1, {.kind = Call::Kind::kFetch, .key = "0", .value = ""});
+  ASSERT_OK(fetched);
+  EXPECT_TRUE(fetched->value.has_value());
+  EXPECT_TRUE(fetched->unconfirmed.Contain(call.expiry_ms));
+}
+
 TEST(WrongClock, AfterAJumpAServerWithoutTheOthersStillSetsExpiries) {
   Scene scene;
   scene.level = {.read = 1, .write = 1};
