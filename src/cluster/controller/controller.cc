@@ -355,6 +355,8 @@ absl::Status Controller::Heartbeat() {
   }
   if (heartbeat.receivers.empty()) {
     vitals_.NoteWrite(absl::OkStatus());
+    const std::optional<uint64_t> ms = health_.clock()->EarliestMs();
+    if (ms.has_value() && map()->servers.size() > 1) StoreLastTime(*ms, db_);
     if (options_.sync_every_write) return absl::OkStatus();
     return Timed([this] { return db_.SyncWal(); });
   }

@@ -21,6 +21,14 @@ inline void PutLastTime(uint64_t ms, WriteBatch& batch) {
   batch.Put(kLastTimeKey, bytes);
 }
 
+// For a server that sends no heartbeats. An earlier time will do if it fails.
+inline void StoreLastTime(uint64_t ms, DB& db) {
+  WriteBatch batch;
+  PutLastTime(ms, batch);
+  db.Write({.timeout = absl::ZeroDuration(), .frees_space = true}, batch)
+      .IgnoreError();
+}
+
 // nullopt: there is none, or it cannot be read. The server can do without it.
 inline std::optional<uint64_t> ReadLastTime(DB& db) {
   std::string bytes;

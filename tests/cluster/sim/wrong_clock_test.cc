@@ -31,7 +31,7 @@ class Scene {
     cluster.RunUntil(cluster.world().now() + absl::Seconds(seconds));
   }
   void SetClock(ServerNumber number, absl::Duration error) {
-    cluster.server(number).clock()->jump = error;
+    cluster.server(number).clock()->jump = shift + error;
   }
   HealthChecks& HealthOf(ServerNumber number) {
     return cluster.control_of(number)->controller().health();
@@ -82,6 +82,7 @@ class Scene {
 
   SimulatedCluster cluster;
   Consistency level = {};
+  absl::Duration shift;  // Of the right time from that of the world.
 };
 
 TEST(WrongClock, AJumpAheadDeletesNothing) {
@@ -190,6 +191,10 @@ TEST(WrongClock, ALoneServerBelievesItsOwn) {
 // The first of two servers starts alone, with this error of its clock.
 void StartFirstAlone(Scene& scene, absl::Duration error) {
   ASSERT_OK(scene.cluster.Join());
+  // The world begins in 1970, and no clock can be behind that.
+  if (error < absl::ZeroDuration()) scene.shift = -2 * error;
+  for (const ServerNumber number : {1, 2})
+    scene.SetClock(number, absl::ZeroDuration());
   scene.Wait(5);
   for (const ServerNumber number : {1, 2})
     scene.cluster.Kill(number, /*power_cut=*/false);
