@@ -75,14 +75,17 @@ std::optional<double> DiskSpace::LimitPressure() const {
                   max_bytes);
 }
 
-// As in DiskAllowance, one huge table must not stop all puts.
+// As in DiskAllowance, one huge table must not stop all puts. But what the
+// reserve already holds stays when another program fills the disk.
 void DiskSpace::SetStepBytes(uint64_t bytes) {
   constexpr uint64_t kMaxBytes = uint64_t{512} << 20;
   const uint64_t fifth =
       free_or_reserved_bytes_.load(std::memory_order_relaxed) / 5 +
       table_bytes() / 5;
-  step_bytes_.store(std::min({bytes, table_bytes(), fifth, kMaxBytes}),
-                    std::memory_order_relaxed);
+  const uint64_t held = std::min(step_bytes(), reserve_.file_bytes());
+  step_bytes_.store(
+      std::min({bytes, table_bytes(), std::max(fifth, held), kMaxBytes}),
+      std::memory_order_relaxed);
 }
 
 bool DiskSpace::HoldReserve(uint64_t log_bytes) {
