@@ -122,6 +122,9 @@ class ReplacedServerTest : public testing::Test {
   void CutOff(bool drop) const {
     third_.member->SetFault(1, {.drop = drop});
     third_.member->SetFault(2, {.drop = drop});
+    // SetFault returns early, but takes effect before the server's next send.
+    first_.member->SetFault(3, {.drop = drop});
+    second_.member->SetFault(3, {.drop = drop});
   }
   void WriteOnBothSidesAndReplace() const {
     CutOff(true);
