@@ -191,11 +191,14 @@ TEST(WrongClock, ALoneServerBelievesItsOwn) {
 // The first of two servers starts alone, with this error of its clock.
 void StartFirstAlone(Scene& scene, absl::Duration error) {
   ASSERT_OK(scene.cluster.Join());
-  // The world begins in 1970, and no clock can be behind that.
-  if (error < absl::ZeroDuration()) scene.shift = -2 * error;
-  for (const ServerNumber number : {1, 2})
-    scene.SetClock(number, absl::ZeroDuration());
   scene.Wait(5);
+  // The world begins in 1970, and no clock can be behind that.
+  if (error < absl::ZeroDuration()) {
+    scene.shift = -2 * error;
+    for (const ServerNumber number : {1, 2})
+      scene.SetClock(number, absl::ZeroDuration());
+    scene.Wait(5);
+  }
   for (const ServerNumber number : {1, 2})
     scene.cluster.Kill(number, /*power_cut=*/false);
   scene.SetClock(1, error);
