@@ -47,7 +47,7 @@ git add -A
 # The gate fails if any step does, also one beside the tests, and leaves no state in git.
 .ci/run >/dev/null
 prints '' git ls-files --modified --others --exclude-standard
-for step in 'check format' docs 'check tidy' test build bindings instructions; do
+for step in 'check format' 'docs --check' 'check tidy' test build bindings instructions; do
   DEV="[ \"\$*\" != '$step' ]" refuses FAILED .ci/run
 done
 for verb in build bindings instructions; do
