@@ -214,8 +214,16 @@ class CompactionScheduler::Search {
   }
 
   std::optional<Choice> CompactDueLevel() {
-    std::optional<Choice> choice = FitOrSetAside(ChoiceOf(PickLeveledCompaction(
-        version_, options(), ContextOf(moment_, claims_), state_)));
+    std::optional<CompactionPlan> plan = PickLeveledCompaction(
+        version_, options(), ContextOf(moment_, claims_), state_);
+    if (plan.has_value() &&
+        plan->reason == CompactionPlan::Reason::kSmallTables) {
+      // It writes one table, which must not be too large for the disk.
+      const uint64_t max_bytes = TenthOfSpace(*version_, moment_.space);
+      while (TotalBytes(plan->inputs) > max_bytes) plan->inputs.pop_back();
+      if (plan->inputs.size() < 2) return std::nullopt;
+    }
+    std::optional<Choice> choice = FitOrSetAside(ChoiceOf(std::move(plan)));
     // If a plan waits for space, the later rules free as much as they can.
     if (too_large_.has_value()) space_.shortage = 1;
     return choice;

@@ -119,21 +119,30 @@ std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
   return maker.IsFree(plan) ? FitPlan(plan, space) : std::nullopt;
 }
 
+uint64_t TenthOfSpace(const Version& version, const CompactionSpace& space) {
+  uint64_t tenth = space.max_budget / 10;
+  for (int n = 0; n <= kLastLevel; ++n) tenth += version.LevelBytes(n) / 10;
+  return tenth;
+}
+
 std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
                                             const CompactionSpace& space,
                                             uint64_t usual_bytes,
                                             uint64_t trim_above) {
   constexpr auto kReason = CompactionPlan::Reason::kSpace;
   const Version& version = maker.version();
-  uint64_t tenth = space.max_budget / 10;
-  for (int n = 0; n <= kLastLevel; ++n) tenth += version.LevelBytes(n) / 10;
-  const uint64_t max_bytes = std::max(tenth, usual_bytes / 2 * 3);
+  const uint64_t tenth = TenthOfSpace(version, space);
+  const uint64_t max_ingested = std::max(tenth, usual_bytes / 2 * 3);
+  // On a small disk, compactions write tables of a sixteenth of the usual size.
+  const uint64_t max_flushed = std::max(tenth, usual_bytes / 16);
   for (int n = 0; n <= kLastLevel; ++n) {
-    if (version.summary(n).max_bytes <= max_bytes) continue;
+    if (version.summary(n).max_bytes <= (n == 0 ? max_flushed : max_ingested))
+      continue;
     for (const auto& table : version.level(n)) {
       const TableMetadata& meta = table->meta();
       // What a compaction has not split, the next one would not split either.
-      if (meta.size <= max_bytes || (n > 0 && meta.global_sequence == 0))
+      if (meta.global_sequence == 0 ? n > 0 || meta.size <= max_flushed
+                                    : meta.size <= max_ingested)
         continue;
       CompactionPlan plan =
           n == 0 ? maker.Down(kReason, n, version.Overlapping(n, SpanOf(meta)))

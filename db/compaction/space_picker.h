@@ -27,12 +27,16 @@ std::optional<CompactionPlan> PickLevel0Merge(const PlanMaker& maker,
 
 // A table can be compacted only while as many bytes are free. So this returns a
 // plan that splits an ingested or flushed table if it has more than a tenth of
-// the space, and is much larger than `usual_bytes`. If that does not fit, it
+// the space, unless it is small beside `usual_bytes`. If that does not fit, it
 // trims an ingested table of more than `trim_above` bytes.
 std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
                                             const CompactionSpace& space,
                                             uint64_t usual_bytes,
                                             uint64_t trim_above = UINT64_MAX);
+
+// Of the tables and the free bytes. Puts leave a fifth free, so two tables of
+// this size can always be merged.
+uint64_t TenthOfSpace(const Version& version, const CompactionSpace& space);
 
 }  // namespace lissom
 

@@ -75,16 +75,16 @@ std::optional<double> DiskSpace::LimitPressure() const {
                   max_bytes);
 }
 
-// As in DiskAllowance, one huge table must not stop all puts. But what the
-// reserve already holds stays when another program fills the disk.
+// As in DiskAllowance, one huge table must not stop all puts. But on a small
+// disk even the tables of flushes need more than a fifth.
 void DiskSpace::SetStepBytes(uint64_t bytes) {
   constexpr uint64_t kMaxBytes = uint64_t{512} << 20;
   const uint64_t fifth =
       free_or_reserved_bytes_.load(std::memory_order_relaxed) / 5 +
       table_bytes() / 5;
-  const uint64_t held = std::min(step_bytes(), reserve_.file_bytes());
+  const uint64_t usual = 3 * uint64_t{write_buffer_size_};
   step_bytes_.store(
-      std::min({bytes, table_bytes(), std::max(fifth, held), kMaxBytes}),
+      std::min({bytes, table_bytes(), std::max(fifth, usual), kMaxBytes}),
       std::memory_order_relaxed);
 }
 

@@ -146,5 +146,20 @@ TEST_F(DiskRoomTest, TombstonesMakeRoomAfterAnotherProgramHasFilledTheDisk) {
   EXPECT_TRUE(FindsRoomWithin(10));
 }
 
+class SmallerThanATable : public DiskRoomTest,
+                          public testing::WithParamInterface<int> {};
+INSTANTIATE_TEST_SUITE_P(MiB, SmallerThanATable, testing::Values(48, 56, 64));
+
+TEST_P(SmallerThanATable, NoTableBecomesTooLargeToCompact) {
+  disk_->set_capacity(static_cast<uint64_t>(GetParam()) << 20);
+  ASSERT_OK(db_->Put({.frees_space = true}, "as each server", "at its start"));
+  ASSERT_OK(db_->Flush({}));
+  const auto key_of = [](int i) { return i * 7919 % 10007; };
+  int keys = 0;
+  while (!room_.is_full()) ASSERT_OK(Put(key_of(keys++), 2 * kBytes));
+  for (int i = 0; i < keys / 4; ++i) ASSERT_OK(Put(key_of(i), 1));
+  EXPECT_TRUE(FindsRoomWithin(10));
+}
+
 }  // namespace
 }  // namespace lissom::cluster::disk_room_test
