@@ -170,13 +170,13 @@ void AddSlowServers(const ClusterStatus& status, Alarms* alarms) {
     constexpr char kOfDisk[] =
         "check the disk and what else uses it. If it stays so, stop the server "
         "and replace it";
-    // From here on, writes may wait for compactions to make room.
+    // From here on, writes may wait for compactions to free space.
     constexpr int kTightPercent = 70;
     const ServerReport report = status.ReportOf(server);
     if (IsOfDisk(health.slowness) &&
         (report.is_disk_full || report.disk_percent >= kTightPercent)) {
       add("disk", "is too slow",
-          "its writes may wait for space, so make some room. If that does not "
+          "its writes may wait for space, so free some. If that does not "
           "help, check the disk");
     } else if (health.slowness == Slowness::kDiskHangs) {
       add("disk", "has not finished a write for 5 seconds", kOfDisk);

@@ -24,7 +24,7 @@ cluster::DiskUse DiskUseOf(const DiskBytes& bytes) {
   const double size = static_cast<double>(bytes.used) +
                       static_cast<double>(bytes.free.value_or(0));
   // Other programs' files do not matter while they leave the database all the
-  // room that its limit allows.
+  // space that its limit allows.
   const bool limit_comes_first =
       bytes.limit != 0 && bytes.data + bytes.free.value_or(0) >= bytes.limit;
   if (!bytes.free.has_value() || limit_comes_first ||

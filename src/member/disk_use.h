@@ -19,7 +19,7 @@ struct DiskBytes {
   std::optional<uint64_t> free = std::nullopt;  // nullopt: not known.
 };
 
-// Returns the use of the limit if the file system has room for all of it.
+// Returns the use of the limit if the file system has space for all of it.
 // Otherwise returns the use of the file system, or of the limit if that is
 // fuller.
 cluster::DiskUse DiskUseOf(const DiskBytes& bytes);

@@ -34,7 +34,7 @@ DiskShortage FindDiskShortage(const std::vector<ServerReport>& reports) {
   return disks;
 }
 
-absl::Status CheckRoomFor(const MapChange& change, const Map& map,
+absl::Status CheckSpaceFor(const MapChange& change, const Map& map,
                           const std::vector<ServerReport>& reports) {
   const Server* const changed = map.Find(change.server);
   // A leave can always be called off.

@@ -24,7 +24,7 @@ DiskShortage FindDiskShortage(const std::vector<ServerReport>& reports);
 // kFailedPrecondition: `change` lets a server leave or sets a weight, and the
 // copies that would move do not fit on a disk. All partitions count as equally
 // large, and nothing is known of a server that has none.
-absl::Status CheckRoomFor(const MapChange& change, const Map& map,
+absl::Status CheckSpaceFor(const MapChange& change, const Map& map,
                           const std::vector<ServerReport>& reports);
 
 }  // namespace lissom::cluster

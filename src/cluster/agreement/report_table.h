@@ -30,7 +30,7 @@ class ReportTable {
   std::vector<GossipedReport> Next(ServerNumber self, const ServerReport& own,
                                    uint64_t stored, absl::Duration now);
   // Ignores reports that are not newer, impossible, or of no server of `map`.
-  // Returns whether a disk has become full, or has room again.
+  // Returns whether a disk has become full, or has space again.
   bool Take(const std::vector<GossipedReport>& reports, const Map& map,
             absl::Duration now);
   // The handshake of `server` has named this heartbeat as its newest.

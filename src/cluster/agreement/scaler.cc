@@ -125,9 +125,9 @@ bool IsRebuilding(const Scaler::View& view) {
       });
 }
 
-// Whether the disks have room for the shares that `next` gives their servers.
+// Whether the disks have space for the shares that `next` gives their servers.
 // `copies` are those that each server has now.
-bool HasRoom(const Scaler::View& view, const std::vector<size_t>& copies,
+bool HasSpace(const Scaler::View& view, const std::vector<size_t>& copies,
              const Map& next) {
   double weight = 0;
   for (const Server& server : next.servers) {
@@ -243,7 +243,7 @@ void Scaler::NoteFacts(const View& view, absl::Duration now) {
   down_since_ = std::move(since);
 
   if (!is_settled_ &&
-      !MovesWaitForRoom(view.map, FindDiskShortage(view.reports)))
+      !MovesWaitForSpace(view.map, FindDiskShortage(view.reports)))
     last_move_ = now;
   high_load_.Note(is_settled_ && SharedLoad(view) > options_.up_load, now);
   low_load_.Note(is_settled_ && MayRelease(view), now);
@@ -289,7 +289,7 @@ std::vector<const Server*> Scaler::FindLost(const View& view,
 }
 
 // Without an idle spare the cluster has one server fewer afterwards. Then the
-// others must be enough for the copies, and have room for them.
+// others must be enough for the copies, and have space for them.
 std::optional<Scaler::Decision> Scaler::Replace(const View& view,
                                                 const Server& lost) const {
   const Server* const spare =
@@ -320,7 +320,7 @@ std::optional<Scaler::Decision> Scaler::Replace(const View& view,
     return decision;
   }
   if (CountMissingServers(*next) != 0 ||
-      (lost.KeepsData() && !HasRoom(view, copies_, *next))) {
+      (lost.KeepsData() && !HasSpace(view, copies_, *next))) {
     return std::nullopt;
   }
   return decision;

@@ -67,7 +67,7 @@ absl::Status WithFullDisk(absl::Status error, const Turn& turn,
                                      full, " is full")};
 }
 
-absl::StatusOr<Reply> ApplyWithoutRoom(const Call& call, KeyState& key,
+absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,
                                        RunRequest run_request,
                                        ServerNumber full) {
   StrongRecordView before = {.expiry_ms = key.expiry_ms(), .type = key.type()};
@@ -83,7 +83,7 @@ absl::StatusOr<Reply> ApplyWithoutRoom(const Call& call, KeyState& key,
   return Apply(call, key, run_request);
 }
 
-bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
+bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
                          const StrongRecord& before,
                          const StrongRecord& after) {
   const size_t bytes = WeightOfValue(after.value);
@@ -92,7 +92,7 @@ bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
          MayExceed(turn, partition, after.value == before.value ? 0 : bytes);
 }
 
-bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
+bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
                          const VersionedRecord& before,
                          const VersionedRecord& after) {
   size_t added = 0;

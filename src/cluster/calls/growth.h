@@ -3,7 +3,7 @@
 // A server with a full disk goes on as a leader and as a replica, but stores
 // only what makes a key smaller. It misses the other writes, and gets them from
 // anti-entropy later. A call that does not make its key smaller is refused if
-// the servers with room are too few for it.
+// the servers with space are too few for it.
 //
 // Some writes are under way when a disk becomes full. Their keys can be read
 // only once a majority has them, so a server that is needed for that majority
@@ -36,15 +36,15 @@ absl::Status WithFullDisk(absl::Status error, const Turn& turn,
 // Like Apply, if the call deletes the value, makes it smaller, changes only its
 // expiry or changes nothing. Otherwise it leaves `key` as it is, and returns
 // the refusal for the server `full`.
-absl::StatusOr<Reply> ApplyWithoutRoom(const Call& call, KeyState& key,
+absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,
                                        RunRequest run_request,
                                        ServerNumber full);
 
 // Whether this server may replace the record `before` by `after`, although its
 // disk is full.
-bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
+bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
                          const StrongRecord& before, const StrongRecord& after);
-bool MayStoreWithoutRoom(Turn& turn, PartitionNumber partition,
+bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
                          const VersionedRecord& before,
                          const VersionedRecord& after);
 

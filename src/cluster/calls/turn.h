@@ -197,7 +197,7 @@ class Turn {
       -absl::InfiniteDuration();  // When knows_time became true.
   ServerSet slow;                 // They have said so; this server may be one.
   ServerSet full;                 // Their disks are; see growth.h.
-  size_t stored_while_full = 0;   // Bytes, beyond what the disk has room for.
+  size_t stored_while_full = 0;   // Bytes, beyond what the disk has space for.
   Output* output = nullptr;       // Of the present step.
   bool retires = false;           // The server is about to stop.
   std::deque<Event> local;

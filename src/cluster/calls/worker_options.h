@@ -38,7 +38,7 @@ struct WorkerOptions {
   std::function<void(PartitionNumber, ServerNumber)> on_leader = nullptr;
   LargeKeys* large_keys = nullptr;  // Is told what reads find. May be null.
   // Whether the disk can take more records of copies that move. Null: it can.
-  std::function<bool()> has_room_for_copies = nullptr;
+  std::function<bool()> has_space_for_copies = nullptr;
 };
 
 }  // namespace lissom::cluster

@@ -249,7 +249,7 @@ absl::Status Controller::StartWorkers() {
   const std::shared_ptr<const Map> map = this->map();
   const ServerNumber self = this->self();
   health_.Adopt(map, self);
-  room_.WriteTrial().IgnoreError();  // The workers meet the same error.
+  space_.WriteTrial().IgnoreError();  // The workers meet the same error.
   LISSOM_RETURN_IF_ERROR(parts_.workers.StartWorkers(map, self));
   has_workers_ = true;
   backups_.Adopt(map);
@@ -316,7 +316,7 @@ void Controller::RunSweeps() {
                 .now = options_.clock->Monotonic(),
                 .refused_writes =
                     down.empty() ? "" : DescribeRefusedWrites(*now, Reports()),
-                .lacks_room = MovesWaitForRoom(*now, disks_)},
+                .lacks_space = MovesWaitForSpace(*now, disks_)},
                self(), *transport_);
 }
 
@@ -332,19 +332,19 @@ void Controller::Scale() {
 absl::Status Controller::Heartbeat() {
   const absl::Duration now = parts_.heartbeat_clock->Monotonic();
   // Leaders must learn of a full disk before they have begun many writes.
-  const std::vector<ServerNumber> full = room_.FullServers(self()).all();
+  const std::vector<ServerNumber> full = space_.FullServers(self()).all();
   if (std::exchange(told_full_, full) == full && now < next_heartbeat_) {
     return heartbeat_write_;
   }
   // The process was paused, and the others may have dropped messages to it.
   if (now - next_heartbeat_ > absl::Seconds(1)) vitals_.Doubt();
   next_heartbeat_ = now + options_.heartbeat_interval;
-  if (room_.Check(now)) vitals_.Doubt();  // It has missed writes.
+  if (space_.Check(now)) vitals_.Doubt();  // It has missed writes.
   {
     MutexLock lock(mu_);
     NoteFullOthers();  // Reports also expire.
   }
-  vitals_.Sample(options_.clock->Monotonic(), room_.Measure());
+  vitals_.Sample(options_.clock->Monotonic(), space_.Measure());
   disks_ = FindDiskShortage(Reports());
   vitals_.HasCaughtUp();  // It stays true, even if a new check begins.
   heartbeat_write_ = absl::OkStatus();
@@ -375,7 +375,7 @@ absl::Status Controller::StoreAndSend(
     WriteBatch batch;
     batch.Put(Standing::kHeartbeatsKey, heartbeat.stored);
     if (const auto ms = health_.clock()->EarliestMs()) PutLastTime(*ms, batch);
-    return room_.WriteHeartbeat(batch);
+    return space_.WriteHeartbeat(batch);
   });
   vitals_.NoteWrite(heartbeat_write_);
   if (IsDiskFull(heartbeat_write_)) {
@@ -482,7 +482,7 @@ std::vector<ServerNumber> Controller::UnheardServers() const {
 // A server that is alone has nothing to check, also before its first turn.
 ServerReport Controller::OwnReport(const Map& map) const {
   ServerReport report = vitals_.Report();
-  if (room_.is_full()) report.is_disk_full = true;
+  if (space_.is_full()) report.is_disk_full = true;
   if (map.servers.size() == 1) report.partitions_to_repair = 0;
   return report;
 }
@@ -512,7 +512,7 @@ void Controller::NoteFullOthers() {
       full.Insert(server.number);
     }
   }
-  if (room_.SetFullOthers(std::move(full))) parts_.wake();
+  if (space_.SetFullOthers(std::move(full))) parts_.wake();
 }
 
 std::vector<ServerNumber> Controller::LevelHeldBackBy() const {
@@ -700,9 +700,9 @@ void Controller::Backup(const BackupRequest& request, Backups::Done done) {
 absl::Status Controller::CheckChange(const MapChange& change) const {
   LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
   if (ready()) {
-    LISSOM_RETURN_IF_ERROR(CheckRoomFor(change, *map(), Reports()));
+    LISSOM_RETURN_IF_ERROR(CheckSpaceFor(change, *map(), Reports()));
     // A server with a full disk can be replaced while it runs.
-    if (room_.FullServers(self()).Contains(change.server))
+    if (space_.FullServers(self()).Contains(change.server))
       return absl::OkStatus();
   }
   MutexLock lock(mu_);

@@ -47,7 +47,7 @@
 #include "src/cluster/map/rules.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/sweep/sweep_ledger.h"
-#include "src/cluster/threads/disk_room.h"
+#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/transport.h"
 #include "src/cluster/threads/vitals.h"
@@ -154,7 +154,7 @@ class Controller {
   HealthChecks& health() { return health_; }
   const HealthChecks& health() const { return health_; }
   Vitals& vitals() { return vitals_; }
-  DiskRoom& room() { return room_; }
+  SpaceGuard& space() { return space_; }
   std::vector<ServerReport> Reports() const;
   std::vector<ServerNumber> SweepBlockers() const {
     return sweeps_.OverdueBlockers();
@@ -236,7 +236,7 @@ class Controller {
   LevelRise level_rise_{options_, db_, updates_};
   std::atomic<uint64_t> newest_link_{0};
   Vitals vitals_;
-  DiskRoom room_{db_, options_.measure_disk, parts_.wake};
+  SpaceGuard space_{db_, options_.measure_disk, parts_.wake};
   HealthChecks health_{options_.clock, parts_.heartbeat_clock,
                        parts_.wake_health, parts_.left_out};
   Stopwatch& heartbeat_watch_ = health_.NewStopwatch();

@@ -16,8 +16,8 @@
 namespace lissom::cluster {
 namespace {
 
-// The old files take room as long as a part of a backup has links to them.
-bool HasRoomForRewrite(const NodeOptions& options) {
+// The old files take space as long as a part of a backup has links to them.
+bool HasSpaceForRewrite(const NodeOptions& options) {
   constexpr int kMaxDiskPercent = 90;
   if (options.measure_disk == nullptr) return true;
   const DiskUse disk = options.measure_disk();
@@ -168,7 +168,7 @@ void Sweeps::CompactDeadBytes(Time now, bool at_once) {
   const auto measure = [compactor] { return compactor->DatabaseBytes(); };
   if (at_once ? dead_bytes_.AreMany(measure)
               : dead_bytes_.IsDue(now, measure) &&
-                    HasRoomForRewrite(parts_.options)) {
+                    HasSpaceForRewrite(parts_.options)) {
     compactor->Start(
         {{.begin = SlotPrefix(0), .end = ExpiryBound(kHashSlotCount)}});
     dead_bytes_.NoteCompaction(now);
@@ -213,9 +213,9 @@ void Sweeps::BeginRun(const View& view, ServerNumber self) {
     }
   }
   // The tombstones of small values are as large as those were.
-  constexpr absl::Duration kIntervalWithoutRoom = absl::Seconds(15);
-  if (view.lacks_room && interval != absl::InfiniteDuration())
-    next_run_ = std::min(next_run_, view.now + kIntervalWithoutRoom);
+  constexpr absl::Duration kIntervalWithoutSpace = absl::Seconds(15);
+  if (view.lacks_space && interval != absl::InfiniteDuration())
+    next_run_ = std::min(next_run_, view.now + kIntervalWithoutSpace);
   if (view.now < next_run_) return;
   next_run_ = view.now + interval;
   if (view.map.level >= kSecondLevel &&

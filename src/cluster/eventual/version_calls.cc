@@ -41,10 +41,10 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
     return to;
   }
   ServerSet awake = Awake(number, partition.owners());
-  const bool lacks_room = !turn_.full.empty() &&
+  const bool lacks_space = !turn_.full.empty() &&
                           call.kind == Call::Kind::kSet &&
                           AllExcept(awake, turn_.full).empty();
-  if ((awake.empty() || lacks_room) && !call.level.strict) {
+  if ((awake.empty() || lacks_space) && !call.level.strict) {
     awake = Awake(number, PreferenceList(*turn_.map, number));
   }
   if (!turn_.full.empty()) awake = PreferFit(awake, turn_.full);
@@ -64,7 +64,7 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
   } else {
     to.server = awake.all()[static_cast<size_t>(refusals) % awake.size()];
     to.instead_of =
-        silent == 0 && lacks_room ? FindFullOwner(turn_, number) : silent;
+        silent == 0 && lacks_space ? FindFullOwner(turn_, number) : silent;
   }
   return to;
 }
@@ -107,7 +107,7 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
       (pending.call.level.strict || !request.take_over)) {
     return End(id, Refused());
   }
-  if (!turn_.full.empty() && EndsWithoutRoom(id)) return;
+  if (!turn_.full.empty() && EndsWithoutSpace(id)) return;
   if (pending.call.context == kDamagedContext) {
     pending.seen = Context();
     return Write(id, VersionedRecord());  // A read may get too few answers.
@@ -121,18 +121,18 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
   BeginWrite(id);
 }
 
-bool VersionCalls::EndsWithoutRoom(CallId id) {
+bool VersionCalls::EndsWithoutSpace(CallId id) {
   const VersionCall& pending = calls_.at(id);
   if (pending.call.kind != Call::Kind::kSet) return false;
   const PartitionNumber partition = pending.partition;
   const std::vector<ServerNumber>& owners = turn_.partition(partition).owners();
   const ServerNumber full = FindFullOwner(turn_, partition);
-  const ServerSet with_room =
+  const ServerSet with_space =
       AllExcept(Awake(partition, pending.call.level.strict
                                      ? owners
                                      : PreferenceList(*turn_.map, partition)),
                 turn_.full);
-  if (full != 0 && Missing(partition, with_room, WriteQuorum(pending)) > 0) {
+  if (full != 0 && Missing(partition, with_space, WriteQuorum(pending)) > 0) {
     End(id, ClientAnswer{FullDiskRefusal(full)});
     return true;
   }
@@ -193,12 +193,12 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
   };
   if (std::none_of(behind.begin(), behind.end(), is_full))
     return Repair(id, record, behind);
-  RepairWithoutRoom(id, record, answers, std::move(behind));
+  RepairWithoutSpace(id, record, answers, std::move(behind));
 }
 
 // Any R owners will do. If so many cannot have the record, the next read may
 // return older data, as after the answer of a fallback.
-void VersionCalls::RepairWithoutRoom(CallId id, const VersionedRecord& record,
+void VersionCalls::RepairWithoutSpace(CallId id, const VersionedRecord& record,
                                      const CopyAnswers& answers,
                                      std::vector<ServerNumber> behind) {
   VersionCall& pending = calls_.at(id);
@@ -474,7 +474,7 @@ void VersionCalls::EndFailedWrite(CallId id, const absl::Status& status) {
 void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
                        const Quorum& quorum, Listener listener) {
   VersionCall& pending = calls_.at(id);
-  const bool needs_room =
+  const bool needs_space =
       pending.has_written && pending.call.kind == Call::Kind::kSet;
   pending.waits_for_all =
       !turn_.full.empty() && !pending.call.level.strict &&
@@ -495,7 +495,7 @@ void VersionCalls::Ask(CallId id, VersionedRecord record, CopyAnswers answers,
         return true;
       });
   if (!pending.call.level.strict) {
-    AskFallbacks(pending.partition, pending.asked, quorum, needs_room);
+    AskFallbacks(pending.partition, pending.asked, quorum, needs_space);
   }
 }
 
@@ -514,13 +514,13 @@ void VersionCalls::AddFallbacksOfFullOwners(PartitionNumber partition,
 // Asks one fallback for each copy that is missing because owners are silent.
 // Checks again periodically until the request has enough answers.
 void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
-                                const Quorum& quorum, bool needs_room) {
+                                const Quorum& quorum, bool needs_space) {
   constexpr absl::Duration kInterval = absl::Milliseconds(25);
   const CopyAnswers* const answers = copies_.Find(asked);
   if (answers == nullptr) return;
   const auto is_out = [&](ServerNumber server) {
     return turn_.IsSilent(server, partition) ||
-           (needs_room && turn_.full.Contains(server));
+           (needs_space && turn_.full.Contains(server));
   };
   ServerSet expected = answers->answered();
   for (const ServerNumber server : answers->servers()) {
@@ -538,10 +538,10 @@ void VersionCalls::AskFallbacks(PartitionNumber partition, CallId asked,
     }
   }
   turn_.timers.At(
-      turn_.now + kInterval, [this, partition, asked, quorum, needs_room] {
+      turn_.now + kInterval, [this, partition, asked, quorum, needs_space] {
         if (copies_.Find(asked) == nullptr) return;
         copies_.Tell(asked);  // More of the answers may count by now.
-        AskFallbacks(partition, asked, quorum, needs_room);
+        AskFallbacks(partition, asked, quorum, needs_space);
       });
 }
 

@@ -14,7 +14,7 @@
 // fallbacks (a sloppy quorum), unless the call is strict. A call waits for an
 // owner that is only slow, because a fallback would report the key as missing.
 //
-// Fallbacks also take the values that full owners have no room for. These
+// Fallbacks also take the values that full owners have no space for. These
 // owners still answer, so reads then ask both, and wait for all of them.
 //
 // A copy that is damaged on a majority has no repair. A write with the context
@@ -95,7 +95,7 @@ class VersionCalls {
 
   void Read(CallId id);
   void TakeRead(CallId id, const CopyAnswers& answers);
-  void RepairWithoutRoom(CallId id, const VersionedRecord& record,
+  void RepairWithoutSpace(CallId id, const VersionedRecord& record,
                          const CopyAnswers& answers,
                          std::vector<ServerNumber> behind);
   void ReadAgainIfLate(CallId id, const std::vector<ServerNumber>& awaited);
@@ -103,7 +103,7 @@ class VersionCalls {
               const std::vector<ServerNumber>& behind);
 
   // Ends a SET for which disks are too full, and returns whether it has.
-  bool EndsWithoutRoom(CallId id);
+  bool EndsWithoutSpace(CallId id);
   void BeginWrite(CallId id);
   bool IsOwnCopyEnough(const VersionCall& pending) const;
   bool MustReadFirst(const VersionCall& pending);
@@ -128,7 +128,7 @@ class VersionCalls {
   void AddFallbacksOfFullOwners(PartitionNumber partition,
                                 CopyAnswers* answers) const;
   void AskFallbacks(PartitionNumber partition, CallId asked,
-                    const Quorum& quorum, bool needs_room);
+                    const Quorum& quorum, bool needs_space);
   // Whether those of the answers that count for the call are a quorum.
   bool HasQuorum(const VersionCall& pending, const CopyAnswers& answers,
                  const Quorum& quorum) const;

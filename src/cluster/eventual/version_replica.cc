@@ -51,13 +51,13 @@ std::optional<Merged> VersionReplica::Take(PartitionNumber partition,
   return Merged{.other = std::move(copy->record)};
 }
 
-bool VersionReplica::HasRoomFor(PartitionNumber partition,
+bool VersionReplica::HasSpaceFor(PartitionNumber partition,
                                 const MergeRequest& request) {
   if (!turn_.IsDiskFull() || request.record.versions.empty()) return true;
   const VersionedRecord before = CopyOf(request.key);
   VersionedRecord after = before;
   Merge(&after, request.record);
-  return MayStoreWithoutRoom(turn_, partition, before, after);
+  return MayStoreWithoutSpace(turn_, partition, before, after);
 }
 
 bool VersionReplica::Knows(std::string_view key, const EventId& event) {

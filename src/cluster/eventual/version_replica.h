@@ -37,7 +37,7 @@ class VersionReplica {
                              const MergeRequest& request);
 
   // Whether the disk allows that: see growth.h.
-  bool HasRoomFor(PartitionNumber partition, const MergeRequest& request);
+  bool HasSpaceFor(PartitionNumber partition, const MergeRequest& request);
 
   // Whether the copy's clock covers `event`. Also false if the store failed.
   bool Knows(std::string_view key, const EventId& event);

@@ -80,11 +80,11 @@ class Planner {
   };
 
   bool IsUp(ServerNumber server) const { return !reports_.is_down(server); }
-  bool HasRoom(ServerNumber server) const {
+  bool HasSpace(ServerNumber server) const {
     return !Contains(reports_.disks.nearly_full, server);
   }
   bool CanTake(ServerNumber server) const {
-    return IsUp(server) && HasRoom(server);
+    return IsUp(server) && HasSpace(server);
   }
   bool IsReady(const Draft& draft, ServerNumber server) const {
     return IsUp(server) && reports_.is_caught_up(draft.number, server);
@@ -294,7 +294,7 @@ std::vector<size_t> CountWantedCopies(const Map& map) {
   return copies;
 }
 
-bool MovesWaitForRoom(const Map& map, const DiskShortage& disks) {
+bool MovesWaitForSpace(const Map& map, const DiskShortage& disks) {
   if (disks.nearly_full.empty()) return false;
   for (const PartitionMap& partition : map.partitions) {
     for (const Replica& replica : partition.replicas()) {

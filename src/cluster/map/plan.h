@@ -60,8 +60,8 @@ inline constexpr size_t kMaxMoves = 256;
 // settled. Learners that have to stay learners do not count, although their
 // copies may be incomplete: the map does not record that.
 size_t CountOpenMoves(const Map& map);
-// Whether disks are nearly full, and no copy is moving to a server with room.
-bool MovesWaitForRoom(const Map& map, const DiskShortage& disks);
+// Whether disks are nearly full, and no copy is moving to a server with space.
+bool MovesWaitForSpace(const Map& map, const DiskShortage& disks);
 
 // Returns how many copies each server has in the end, by its number.
 std::vector<size_t> CountWantedCopies(const Map& map);

@@ -5,7 +5,7 @@ lissom_library(cluster_node
     ../threads/bypass.cc ../threads/health_checks.cc ../threads/inbox.cc ../threads/open_calls.cc
     ../threads/ordered_calls.cc ../threads/result_groups.cc ../threads/vitals.cc
     ../threads/watchdog.cc ../threads/worker_thread.cc ../threads/worker_threads.cc
-    ../threads/worker_turn.cc ../threads/disk_room.cc
+    ../threads/worker_turn.cc ../threads/space_guard.cc
   COLD node.cc
     ../controller/address_book.cc ../controller/autoscaling.cc ../controller/backups.cc
     ../controller/controller.cc ../controller/dead_bytes.cc ../controller/level_rise.cc

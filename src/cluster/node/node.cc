@@ -215,7 +215,7 @@ absl::Status Node::StartWorkerThreads(const std::shared_ptr<const Map>& map,
        .health = &controller_.health(),
        .bypass = &*bypass_,
        .large_keys = &large_keys_,
-       .room = &controller_.room()});
+       .space = &controller_.space()});
 }
 
 void Node::AdoptMap(const std::shared_ptr<const Map>& map) {

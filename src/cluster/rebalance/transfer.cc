@@ -242,10 +242,10 @@ bool Transfer::StoreRecords(PartitionNumber partition, const Listed& listed) {
 
 void Transfer::TakeRecords(Jobs::iterator it, const Listed& listed) {
   constexpr absl::Duration kWaitAfterError = absl::Seconds(1);
-  constexpr absl::Duration kWaitForRoom = absl::Seconds(5);
-  const auto& has_room = turn_.options.has_room_for_copies;
-  if (turn_.IsDiskFull() || (has_room != nullptr && !has_room()))
-    return AskLater(it, kWaitForRoom);
+  constexpr absl::Duration kWaitForSpace = absl::Seconds(5);
+  const auto& has_space = turn_.options.has_space_for_copies;
+  if (turn_.IsDiskFull() || (has_space != nullptr && !has_space()))
+    return AskLater(it, kWaitForSpace);
   List& question = it->second.question;
   const std::optional<std::string>& next = listed.next;
   if (!StoreRecords(it->first, listed) ||

@@ -121,7 +121,7 @@ class ReplicaCheck {
   size_t partitions_ = 0;
   std::map<Pair, Job> jobs_;
   std::map<PartitionNumber, size_t> open_;  // The number of its jobs.
-  std::set<Pair> blocked_;  // Jobs that wait for an answer, or for room.
+  std::set<Pair> blocked_;  // Jobs that wait for an answer, or for space.
   std::deque<Pair> due_;
   std::map<CallId, Request> requests_;
   std::string probe_key_;          // Any key of the worker's first partition.

@@ -5,7 +5,7 @@
 //   TARGET/lost/source-1/000007.sst   borrowed: reads go to SOURCE/000007.sst
 //   TARGET/lost/source-1/000031.sst   the intact blocks of a damaged table
 //
-// The target is the one place that surely has room and may be written, and a
+// The target is the one place that surely has space and may be written, and a
 // database tolerates `lost` in its directory.
 //
 // Thread-safe. The destructor removes all that was created.

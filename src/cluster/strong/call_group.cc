@@ -126,7 +126,7 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
       queued.reply = Reply();
     } else if (full != 0 && !queued.call.only_reads()) {
       queued.reply =
-          ApplyWithoutRoom(queued.call, key, options.run_request, full);
+          ApplyWithoutSpace(queued.call, key, options.run_request, full);
     } else {
       queued.reply = Apply(queued.call, key, options.run_request);
     }

@@ -426,7 +426,7 @@ void Leader::WriteBack(Keys::iterator it, const StrongRecord& record) {
     if ((!group.repairs() || full != 0) && IsKnownAsFinished(record.stamp))
       return Finish(it, record.stamp);
     if (full != 0 && turn_.now < next_write_back_) {
-      FailWithoutRoom(group, full);
+      FailWithoutSpace(group, full);
       return Continue(it);
     }
   }
@@ -449,12 +449,12 @@ void Leader::TakeRefusal(ServerNumber full, CallId asked) {
       others.Insert(owner);
   }
   if (MajorityCounts(turn_.partition(partition_), others)) return;
-  FailWithoutRoom(key.group, full);
+  FailWithoutSpace(key.group, full);
   next_write_back_ = turn_.now + absl::Seconds(1);
   GiveUp();
 }
 
-void Leader::FailWithoutRoom(CallGroup& group, ServerNumber full) {
+void Leader::FailWithoutSpace(CallGroup& group, ServerNumber full) {
   for (const LeaderCall& call : group.calls()) {
     Answer(call, ClientAnswer{absl::UnavailableError(
                      absl::StrCat("nothing was written: too few servers have "

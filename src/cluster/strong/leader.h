@@ -115,7 +115,7 @@ class Leader {
     CallId asked;          // Its request to the owners.
     bool writing = false;  // That request is a write.
     uint64_t count = 0;    // Of that write's stamp.
-    ServerSet refusing;    // They have no room for that write.
+    ServerSet refusing;    // They have no space for that write.
     Timers::Id reservation_end;
   };
   using Keys = std::map<std::string, Key>;  // By stored key.
@@ -139,7 +139,7 @@ class Leader {
   void ReadMajority(Keys::iterator it);
   void TakeRead(Keys::iterator it, const QuorumAnswers& answers);
   void WriteBack(Keys::iterator it, const StrongRecord& record);
-  void FailWithoutRoom(CallGroup& group, ServerNumber full);
+  void FailWithoutSpace(CallGroup& group, ServerNumber full);
   void WriteResult(Keys::iterator it);
   void WriteRecord(Keys::iterator it, StrongRecord record);
   void TakeWritten(Keys::iterator it, Stamp stamp);

@@ -44,7 +44,7 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
   if (auto refusal = Refusal(partition, write.record.stamp.ballot)) {
     return *refusal;
   }
-  if (!HasRoomFor(partition, write)) return Refused{Promised(partition)};
+  if (!HasSpaceFor(partition, write)) return Refused{Promised(partition)};
   // A late copy of an older write of this ballot changes nothing.
   const absl::Status status =
       store_.Put(write.key, write.record, write.database);
@@ -69,9 +69,9 @@ bool StrongReplica::NoteStamp(PartitionNumber partition, const Stamp& stamp) {
   return true;
 }
 
-bool StrongReplica::HasRoomFor(PartitionNumber partition, const Write& write) {
+bool StrongReplica::HasSpaceFor(PartitionNumber partition, const Write& write) {
   return !turn_.IsDiskFull() ||
-         MayStoreWithoutRoom(
+         MayStoreWithoutSpace(
              turn_, partition,
              store_.Get(write.key, write.database).value_or(StrongRecord()),
              write.record);
@@ -100,7 +100,7 @@ StrongReplica::Answer StrongReplica::Take(PartitionNumber partition,
   if (auto refusal = Refusal(partition, copy.ballot)) return *refusal;
   bool has_all = true;
   for (const Write& each : copy.records) {
-    // No majority depends on a copy, and a check follows when there is room.
+    // No majority depends on a copy, and a check follows when there is space.
     if (turn_.IsDiskFull() && each.record.value.has_value()) continue;
     NoteStamp(partition, each.record.stamp);
     if (store_.Put(each.key, each.record, each.database).ok()) continue;

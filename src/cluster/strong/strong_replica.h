@@ -38,7 +38,7 @@ class StrongReplica {
   bool NoteStamp(PartitionNumber partition, const Stamp& stamp);
   // Reads the present record, so that the store remembers it if it is damaged.
   bool IsDamaged(const Write& write);
-  bool HasRoomFor(PartitionNumber partition, const Write& write);
+  bool HasSpaceFor(PartitionNumber partition, const Write& write);
 
   Store& store_;
   Turn& turn_;

@@ -31,7 +31,7 @@ bool Succession::MayLead(PartitionNumber partition) const {
          (!turn_.retires || SuccessorOf(partition) == 0);
 }
 
-// Anti-entropy passes records on through the leader's copy, which needs room.
+// Anti-entropy passes records on through the leader's copy, which needs space.
 ServerNumber Succession::PreferredLeader(PartitionNumber partition) const {
   const PartitionMap& place = turn_.partition(partition);
   for (const ServerNumber owner : place.owners()) {

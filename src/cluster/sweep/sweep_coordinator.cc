@@ -51,8 +51,8 @@ absl::Status CheckClusterForSweep(const SweepCoordinator::View& view) {
                                     "REPLACE ",
                                     view.down.front()));
   }
-  // The moves may wait for the room that a sweep would make.
-  if (view.lacks_room || CountOpenMoves(view.map) == 0) return absl::OkStatus();
+  // The moves may wait for the space that a sweep would free.
+  if (view.lacks_space || CountOpenMoves(view.map) == 0) return absl::OkStatus();
   return absl::UnavailableError(
       "there is no sweep while copies of partitions have to move");
 }
@@ -77,7 +77,7 @@ SweepCoordinator::Output SweepCoordinator::Step(const View& view) {
   if (status.ok() && has_left_out_ && phase_ == Phase::kPause &&
       to_do_.empty()) {
     status = absl::UnavailableError(
-        "the sweep has left out the partitions whose copies wait for room");
+        "the sweep has left out the partitions whose copies wait for space");
   }
   if (!status.ok()) {
     phase_ = Phase::kIdle;

@@ -44,7 +44,7 @@ class SweepCoordinator {
     Time now;
     // Names a server that runs but refuses writes. Empty: there is none.
     std::string refused_writes = {};
-    bool lacks_room = false;  // MovesWaitForRoom.
+    bool lacks_space = false;  // MovesWaitForSpace.
   };
   struct Output {
     SweepPoll poll = {};

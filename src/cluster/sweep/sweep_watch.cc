@@ -79,12 +79,12 @@ void SweepWatch::NoteChange(PartitionNumber partition,
   }
   if (it->second.changed.insert(Fingerprint(partition, stored_key)).second &&
       ++changes_ > kMaxChanges) {
-    MakeRoom();
+    FreeSpace();
   }
 }
 
 // Owners sweep their partitions in order, so the last one would wait longest.
-void SweepWatch::MakeRoom() {
+void SweepWatch::FreeSpace() {
   Entry* chosen = nullptr;
   for (auto& [partition, entry] : entries_) {
     if (entry.changed.empty()) continue;

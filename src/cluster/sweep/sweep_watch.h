@@ -59,7 +59,7 @@ class SweepWatch {
   uint32_t Fingerprint(PartitionNumber partition,
                        std::string_view stored_key) const;
   void GiveUp(Entry* entry);
-  void MakeRoom();
+  void FreeSpace();
   void ExpireLater();
 
   Store& store_;

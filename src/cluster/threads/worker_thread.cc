@@ -292,7 +292,7 @@ void WorkerThread::Run() {
 absl::Status WorkerThread::RunWorker() {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.numbers.Next());
   TimedStore store(parts_.db, parts_.sync, parts_.large_keys, stopwatch_);
-  store.set_writer(std::bind_front(&DiskRoom::Write, &room_));
+  store.set_writer(std::bind_front(&SpaceGuard::Write, &space_));
   Worker worker(
       store,
       {.self = parts_.self,
@@ -306,7 +306,7 @@ absl::Status WorkerThread::RunWorker() {
        .run_request = parts_.run_request,
        .on_leader = parts_.on_leader,
        .large_keys = parts_.large_keys,
-       .has_room_for_copies = [this] { return room_.HasRoomForCopies(); }},
+       .has_space_for_copies = [this] { return space_.HasSpaceForCopies(); }},
       seed_ ^ start, parts_.ledger);
   had_worker_ = true;
   const auto send_early = [this](std::vector<Outgoing> answers) {
@@ -322,7 +322,7 @@ absl::Status WorkerThread::RunWorker() {
     const Time now = parts_.clock.Monotonic();
     Output output;
     store.BeginTurn();
-    worker.SetFullServers(room_.FullServers(parts_.self));
+    worker.SetFullServers(space_.FullServers(parts_.self));
     if (parts_.health == nullptr) {
       worker.SetWallClock(WallClockMs());
     } else {
@@ -547,7 +547,7 @@ void WorkerThread::ServeOwnReads(std::vector<Event>* events) {
 }
 
 bool WorkerThread::AcceptsWrites() {
-  return Guarded([this] { return room_.WriteTrial(); }).ok();
+  return Guarded([this] { return space_.WriteTrial(); }).ok();
 }
 
 bool WorkerThread::AwaitDatabase(const absl::Status& cause) {

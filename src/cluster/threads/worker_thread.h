@@ -35,7 +35,7 @@
 #include "lissom/logger.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/threads/bypass.h"
-#include "src/cluster/threads/disk_room.h"
+#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/inbox.h"
 #include "src/cluster/threads/key_access.h"
@@ -83,7 +83,7 @@ class WorkerThread {
     HealthChecks* health = nullptr;
     Bypass* bypass = nullptr;
     LargeKeys* large_keys = nullptr;
-    DiskRoom* room = nullptr;  // Null: a disk that has become full stays so.
+    SpaceGuard* space = nullptr;  // Null: a disk that has become full stays so.
   };
 
   // `seed` is for waits of random length. Throws what std::thread does.
@@ -197,8 +197,8 @@ class WorkerThread {
   Vitals::Gauge* const gauge_;  // Null without Parts::vitals.
   Stopwatch unwatched_{parts_.clock};
   Stopwatch& stopwatch_;  // `unwatched_` without Parts::health.
-  DiskRoom own_room_{parts_.db, nullptr, [] {}};
-  DiskRoom& room_ = parts_.room == nullptr ? own_room_ : *parts_.room;
+  SpaceGuard own_space_{parts_.db, nullptr, [] {}};
+  SpaceGuard& space_ = parts_.space == nullptr ? own_space_ : *parts_.space;
   // Those that the worker has begun.
   OpenCalls clients_{parts_.health == nullptr ? nullptr
                                               : &parts_.health->failed_calls()};

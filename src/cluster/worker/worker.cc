@@ -390,7 +390,7 @@ void Worker::Handle(const Event& event, const Found& found) {
 
 void Worker::Handle(const Event& event, const MergeRequest& request) {
   const PartitionNumber partition = event.message.partition;
-  if (!version_replica_.HasRoomFor(partition, request)) {
+  if (!version_replica_.HasSpaceFor(partition, request)) {
     return turn_.AnswerAtOnce(event, Refused());  // It must not seem silent.
   }
   std::optional<Merged> merged = version_replica_.Take(partition, request);

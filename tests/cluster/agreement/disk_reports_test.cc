@@ -30,23 +30,23 @@ TEST(DiskReports, NameOnlyAServerThatRefusesAllWrites) {
               HasSubstr("server 2 is full"));
 }
 
-TEST(DiskReports, ADiskIsNearlyFullIfCompactionsLackRoom) {
+TEST(DiskReports, ADiskIsNearlyFullIfCompactionsLackSpace) {
   const DiskShortage disks = FindDiskShortage(
       {Use(94, 94), Use(95, 95), Use(99, 1), {.is_disk_full = true}});
   EXPECT_THAT(disks.nearly_full, ElementsAre(2, 4));
   EXPECT_THAT(disks.full, ElementsAre(4));
 }
 
-TEST(DiskReports, LeavesAndWeightsNeedRoomButReplacementsDoNot) {
+TEST(DiskReports, LeavesAndWeightsNeedSpaceButReplacementsDoNot) {
   const Map map = CreatedMap(4);
   const std::vector<ServerReport> tight(4, Use(90, 90));
-  EXPECT_THAT(CheckRoomFor(Leaving(4), map, tight).ToString(),
+  EXPECT_THAT(CheckSpaceFor(Leaving(4), map, tight).ToString(),
               HasSubstr("would be 120 % full"));
   EXPECT_TRUE(
-      absl::IsFailedPrecondition(CheckRoomFor(Weighing(4, 0), map, tight)));
-  EXPECT_OK(CheckRoomFor(Replacing(4), map, tight));
-  EXPECT_OK(CheckRoomFor(Leaving(4), map, std::vector(4, Use(60, 60))));
-  EXPECT_OK(CheckRoomFor(Leaving(4), map, {}));
+      absl::IsFailedPrecondition(CheckSpaceFor(Weighing(4, 0), map, tight)));
+  EXPECT_OK(CheckSpaceFor(Replacing(4), map, tight));
+  EXPECT_OK(CheckSpaceFor(Leaving(4), map, std::vector(4, Use(60, 60))));
+  EXPECT_OK(CheckSpaceFor(Leaving(4), map, {}));
 }
 
 }  // namespace

@@ -66,7 +66,7 @@ TEST_F(ReportTableTest, ImpossibleReportsAreIgnored) {
   EXPECT_EQ(first_.Next(1, kWell, 1, now_).size(), 1u);
 }
 
-TEST_F(ReportTableTest, SaysWhenADiskFillsOrHasRoomAgain) {
+TEST_F(ReportTableTest, SaysWhenADiskFillsOrHasSpaceAgain) {
   const auto take = [&](bool is_full) {
     return first_.Take(
         third_.Next(3, {.is_known = true, .is_disk_full = is_full}, ++beats_,

@@ -148,7 +148,7 @@ TEST_F(ScalerTest, ASpareNearbyReplacesAServerThatStaysDown) {
   EXPECT_EQ(CountOpenMoves(map_), 0u);
 }
 
-TEST_F(ScalerTest, ASpareWithDataReplacesAServerOnlyIfTheDisksHaveRoom) {
+TEST_F(ScalerTest, ASpareWithDataReplacesAServerOnlyIfTheDisksHaveSpace) {
   map_ = *Apply(map_, Weighing(5, 0));
   data_ = 290;
   EXPECT_THAT(Run(1), ElementsAre(StartsWith("spare server 4 is taken in")));

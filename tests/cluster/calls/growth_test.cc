@@ -22,7 +22,7 @@ class GrowthTest : public testing::Test {
  protected:
   GrowthTest() { turn_.full.Insert(1); }
   bool MayStore(const StrongRecord& after) {
-    return MayStoreWithoutRoom(turn_, 0, Value(2, 10), after);
+    return MayStoreWithoutSpace(turn_, 0, Value(2, 10), after);
   }
 
   Turn turn_{
@@ -54,25 +54,25 @@ TEST_F(GrowthTest, ANeededOwnerStoresAFewValuesAndAllNewStamps) {
   EXPECT_TRUE(MayStore(Value(3, 10)));
 }
 
-TEST_F(GrowthTest, OnlyNewVersionsWithValuesNeedRoom) {
+TEST_F(GrowthTest, OnlyNewVersionsWithValuesNeedSpace) {
   VersionedRecord before;
   before.versions.push_back({.event = {.count = 1}, .value = "old"});
   VersionedRecord after = before;
   after.versions.push_back({.event = {.count = 2}});
-  EXPECT_TRUE(MayStoreWithoutRoom(turn_, 0, before, after));
+  EXPECT_TRUE(MayStoreWithoutSpace(turn_, 0, before, after));
   after.versions.back().value = "";
-  EXPECT_FALSE(MayStoreWithoutRoom(turn_, 0, before, after));
+  EXPECT_FALSE(MayStoreWithoutSpace(turn_, 0, before, after));
 }
 
 TEST_F(GrowthTest, ARefusedCallLeavesItsKeyUnchanged) {
   const StrongRecord record = Value(1, 3);
   KeyState key(ViewOf(record), {});
   Call set = {.kind = Call::Kind::kSet, .key = "k", .value = "long"};
-  EXPECT_EQ(ApplyWithoutRoom(set, key, nullptr, 2).status(),
+  EXPECT_EQ(ApplyWithoutSpace(set, key, nullptr, 2).status(),
             FullDiskRefusal(2));
   EXPECT_FALSE(key.changed());
   set.value = "s";
-  EXPECT_OK(ApplyWithoutRoom(set, key, nullptr, 2));
+  EXPECT_OK(ApplyWithoutSpace(set, key, nullptr, 2));
   EXPECT_EQ(key.bytes(), "s");
 }
 

@@ -104,7 +104,7 @@ TEST_F(SweepsTest, OnlyARequestedSweepCompactsAtOnce) {
   EXPECT_TRUE(Run(1));
 }
 
-TEST_F(SweepsTest, ACompactionWaitsForTheBackupAndForRoom) {
+TEST_F(SweepsTest, ACompactionWaitsForTheBackupAndForSpace) {
   map_.backup = "monday";
   EXPECT_FALSE(Run(60));
   map_.backup.clear();

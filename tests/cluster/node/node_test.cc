@@ -576,7 +576,7 @@ TEST_F(NodeTest, AFullDiskKeepsNobodyWaitingForAChange) {
   const absl::Status late =
       server(1).Change(change, /*timeout=*/absl::Milliseconds(50));
   EXPECT_TRUE(absl::IsUnavailable(late)) << late;
-  // It does not come when there is room again.
+  // It does not come when there is space again.
   server(1).files().DisarmAll();
   change.weight = 70;
   const absl::Status next = server(1).Change(change);

@@ -1,4 +1,4 @@
-// A full disk stops only the writes that need room, on one server or on all.
+// A full disk stops only the writes that need space, on one server or on all.
 #include <cstddef>
 #include <string>
 #include <vector>
@@ -121,7 +121,7 @@ TEST_P(FullDisks, ReadsAndDeletesGoOnAndWritesResume) {
   }
 }
 
-TEST_P(FullDisks, OneServerMissesWritesUntilDeletesHaveMadeRoom) {
+TEST_P(FullDisks, OneServerMissesWritesUntilDeletesHaveFreedSpace) {
   Scene scene(3, GetParam());
   SimulatedServer& small = scene.cluster.server(2);
   small.LimitSpace(1'100'000);
@@ -137,7 +137,7 @@ TEST_P(FullDisks, OneServerMissesWritesUntilDeletesHaveMadeRoom) {
   EXPECT_EQ(scene.cluster.FindUnequalCopy(), "");
 }
 
-TEST_P(FullDisks, AServerThatJoinsMakesRoom) {
+TEST_P(FullDisks, AServerThatJoinsFreesSpace) {
   Scene scene(3, GetParam());
   scene.FillAll();
   ASSERT_OK(scene.cluster.Join());
@@ -239,7 +239,7 @@ TEST(FullDisksOfStrongKeys, AValueMayBecomeSmaller) {
   EXPECT_EQ(scene.SizeOf(0), kBytes - 1);
 }
 
-TEST(NearlyFullDisks, ALeaveIsRefusedWithTheFiguresAndMovesWaitForRoom) {
+TEST(NearlyFullDisks, ALeaveIsRefusedWithTheFiguresAndMovesWaitForSpace) {
   Scene scene(4, Database::kStrong);
   const auto set_use = [&](DiskUse use) {
     for (ServerNumber n = 1; n <= 4; ++n)

@@ -79,7 +79,7 @@ absl::Status SimulatedControl::Begin(const StoredPlace& place) {
                                              .keep_level = parts_.keep_level},
                                             place.vote));
   server.SetVitals(&controller_.vitals());
-  server.SetRoom(&controller_.room());
+  server.SetSpace(&controller_.space());
   server.SetHealth(controller_.health());
   RunAt(now());
   return controller_.Start(*this, server.numbers());

@@ -115,7 +115,7 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
       absl::Milliseconds(absl::ToInt64Seconds(wall_clock) % kMaxClockErrorMs);
   health_ = nullptr;
   vitals_ = nullptr;
-  room_ = nullptr;
+  space_ = nullptr;
   LISSOM_ASSIGN_OR_RETURN(
       db_, DB::Open(SmallDatabase(world_, faulty_files_), "/db"));
   LISSOM_RETURN_IF_ERROR(FaultyStore(*db_, world_, disk_).ReplayLog());
@@ -172,8 +172,8 @@ absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
   LISSOM_ASSIGN_OR_RETURN(worker.start, numbers_->Next());
   if (vitals_ != nullptr) vitals_->GaugeOf(index);
   worker.store = std::make_unique<FaultyStore>(*db_, world_, disk_);
-  if (room_ != nullptr)
-    worker.store->set_writer(std::bind_front(&DiskRoom::Write, room_));
+  if (space_ != nullptr)
+    worker.store->set_writer(std::bind_front(&SpaceGuard::Write, space_));
   worker.worker = std::make_unique<Worker>(
       *worker.store,
       WorkerOptions{.self = options_.number,
@@ -268,12 +268,12 @@ void SimulatedServer::BeginForwarder(size_t index) {
   workers_[index].start = *start;
   workers_[index].forwarder = std::make_unique<Forwarder>(
       options_.number, map_, CallId{.start = *start});
-  AwaitRoom(index);
+  AwaitSpace(index);
 }
 
-void SimulatedServer::AwaitRoom(size_t index) {
+void SimulatedServer::AwaitSpace(size_t index) {
   After(absl::Seconds(1), [this, index] {
-    if (!room_->WriteTrial().ok()) return AwaitRoom(index);
+    if (!space_->WriteTrial().ok()) return AwaitSpace(index);
     workers_[index].forwarder->Close(world_.now());
     WakeAt(index, world_.now());
   });
@@ -522,7 +522,7 @@ void SimulatedServer::BeginTurn(size_t index) {
     worker.worker->SetWallClock(health_->clock()->KnownMs(),
                                 health_->clock()->Doubt());
     worker.worker->SetSlowServers(health_->SlowServers());
-    worker.worker->SetFullServers(room_->FullServers(options_.number));
+    worker.worker->SetFullServers(space_->FullServers(options_.number));
     stopwatches_[index]->Start();
   }
   if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());

@@ -28,7 +28,7 @@
 #include "src/cluster/controller/node_options.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/threads/bypass.h"
-#include "src/cluster/threads/disk_room.h"
+#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/inbox.h"
 #include "src/cluster/threads/ordered_calls.h"
@@ -161,7 +161,7 @@ class SimulatedServer {
   void BoundDisk(uint64_t free_bytes);
   // Sets max_space_bytes, also for later starts. Requires: is_up().
   void LimitSpace(uint64_t bytes);
-  void SetRoom(DiskRoom* room) { room_ = room; }  // For this process.
+  void SetSpace(SpaceGuard* space) { space_ = space; }  // For this process.
   // Whether writes of this process may fail because of that.
   bool had_full_disk() const { return had_full_disk_; }
   void InterruptWorkers();  // See Controller::Workers.
@@ -247,7 +247,7 @@ class SimulatedServer {
   void EndWorker(size_t index);
   void BeginForwarder(size_t index);
   void ForwardTurn(size_t index);
-  void AwaitRoom(size_t index);
+  void AwaitSpace(size_t index);
   void SendRequests(size_t index, Output& output);
   void SendAnswers(size_t index, std::vector<Outgoing> answers);
 
@@ -265,7 +265,7 @@ class SimulatedServer {
   Slowdown slow_disk_;
   Slowdown slow_links_;
   Vitals* vitals_ = nullptr;
-  DiskRoom* room_ = nullptr;
+  SpaceGuard* space_ = nullptr;
   uint64_t max_space_bytes_ = 0;
   std::unique_ptr<DB> db_;
   std::unique_ptr<Numbers> numbers_;

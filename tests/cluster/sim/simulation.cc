@@ -458,7 +458,7 @@ void Simulation::FillDiskUntil(ServerNumber number, Time end) {
               [this, number] { cluster_.server(number).FreeDisk(); });
 }
 
-// The disk of one server, or those of all, have a little room left or none.
+// The disk of one server, or those of all, have a little space left or none.
 void Simulation::BoundDisksUntil(ServerNumber number, Time end) {
   const bool bounds_all = random_.OneIn(3);
   World& world = cluster_.world();

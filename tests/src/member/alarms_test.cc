@@ -106,7 +106,7 @@ TEST(DiskUse, IsThatOfTheFileSystemOrOfAFullerLimit) {
   EXPECT_EQ(DiskUseOf({.data = 10}).disk_percent, 0);
 }
 
-TEST(DiskUse, IsThatOfTheLimitWhileTheFileSystemHasRoomForIt) {
+TEST(DiskUse, IsThatOfTheLimitWhileTheFileSystemHasSpaceForIt) {
   DiskBytes bytes = {.data = 10, .limit = 50, .used = 960, .free = 40};
   EXPECT_EQ(DiskUseOf(bytes).disk_percent, 20);
   EXPECT_EQ(DiskUseOf(bytes).data_percent, 20);
@@ -115,13 +115,13 @@ TEST(DiskUse, IsThatOfTheLimitWhileTheFileSystemHasRoomForIt) {
   EXPECT_EQ(DiskUseOf(bytes).data_percent, 1);
 }
 
-TEST_F(AlarmsTest, ASlowDiskThatOtherProgramsFillNeedsRoom) {
+TEST_F(AlarmsTest, ASlowDiskThatOtherProgramsFillNeedsSpace) {
   status_.sick[2].slowness = cluster::Slowness::kDisk;
   status_.reports[1].data_percent = 10;
   status_.reports[1].disk_percent = 10;
   EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("replace"));
   status_.reports[1].disk_percent = 99;
-  EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("make some room"));
+  EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("free some"));
 }
 
 }  // namespace

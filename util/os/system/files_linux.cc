@@ -22,7 +22,7 @@ namespace {
 
 std::optional<uint64_t> FreeBytesOf(const struct statvfs& info) {
   if (info.f_blocks == 0) return std::nullopt;
-  // Not f_bfree: it also counts blocks that ext4 gives to nobody, not even
+  // Not f_bfree: it also counts blocks that ext4 gives to no user, not even
   // root.
   return uint64_t{info.f_bavail} * info.f_frsize;
 }

@@ -1,4 +1,4 @@
-#include "src/cluster/threads/disk_room.h"
+#include "src/cluster/threads/space_guard.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +15,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 
-namespace lissom::cluster::disk_room_test {
+namespace lissom::cluster::space_guard_test {
 namespace {
 
 constexpr size_t kBytes = 100'000;
@@ -36,7 +36,7 @@ class LateExecutor final : public Executor {
   SimulatedExecutor base_;
 };
 
-class DiskRoomTest : public testing::Test {
+class SpaceGuardTest : public testing::Test {
  protected:
   Options MakeOptions() const {
     Options options;
@@ -54,20 +54,20 @@ class DiskRoomTest : public testing::Test {
     return batch;
   }
   absl::Status Put(int key, size_t bytes = kBytes) {
-    return room_.Write(BatchOf(key, bytes), /*sync=*/false);
+    return space_.Write(BatchOf(key, bytes), /*sync=*/false);
   }
   void LimitSpace() {
     ASSERT_OK(db_->SetOptions({{"max_space_bytes", "2000000"}}));
   }
   void Fill() {
-    for (int key = 0; key < 200 && !room_.is_full(); ++key) ASSERT_OK(Put(key));
-    ASSERT_TRUE(room_.is_full());
+    for (int key = 0; key < 200 && !space_.is_full(); ++key) ASSERT_OK(Put(key));
+    ASSERT_TRUE(space_.is_full());
   }
-  bool FindsRoomWithin(int seconds) {
+  bool FindsSpaceWithin(int seconds) {
     for (int i = 0; i < seconds; ++i) {
       clock_->Advance(absl::Seconds(1));
-      EXPECT_OK(room_.WriteHeartbeat(BatchOf(-1, 10)));
-      if (room_.Check(clock_->Monotonic())) return true;
+      EXPECT_OK(space_.WriteHeartbeat(BatchOf(-1, 10)));
+      if (space_.Check(clock_->Monotonic())) return true;
     }
     return false;
   }
@@ -80,31 +80,31 @@ class DiskRoomTest : public testing::Test {
   const std::shared_ptr<SmallDisk> disk_ =
       std::make_shared<SmallDisk>(uint64_t{100} << 30);
   const std::unique_ptr<DB> db_ = OpenDb(MakeOptions());
-  DiskRoom room_{*db_, [this] { return DiskUse{.free_bytes = disk_->free()}; },
+  SpaceGuard space_{*db_, [this] { return DiskUse{.free_bytes = disk_->free()}; },
                  [this] { ++times_full_; }};
 };
 
-TEST_F(DiskRoomTest, AnIdleServerRarelyFlushesButNoticesTombstones) {
+TEST_F(SpaceGuardTest, AnIdleServerRarelyFlushesButNoticesTombstones) {
   LimitSpace();
   Fill();
   EXPECT_EQ(times_full_, 1);
   const uint64_t flushes = db_->GetMetrics().flushes;
-  EXPECT_FALSE(FindsRoomWithin(1000));
+  EXPECT_FALSE(FindsSpaceWithin(1000));
   EXPECT_LT(db_->GetMetrics().flushes - flushes, 15u);
   for (int key = 0; key < 10; ++key) ASSERT_OK(Put(key, 1));
-  EXPECT_TRUE(FindsRoomWithin(4));
-  EXPECT_FALSE(room_.is_full());
+  EXPECT_TRUE(FindsSpaceWithin(4));
+  EXPECT_FALSE(space_.is_full());
 }
 
-TEST_F(DiskRoomTest, AnIdleServerNoticesFreeSpace) {
+TEST_F(SpaceGuardTest, AnIdleServerNoticesFreeSpace) {
   disk_->set_capacity(4'000'000);
   Fill();
-  EXPECT_FALSE(FindsRoomWithin(100));
+  EXPECT_FALSE(FindsSpaceWithin(100));
   disk_->set_capacity(20'000'000);
-  EXPECT_TRUE(FindsRoomWithin(4));
+  EXPECT_TRUE(FindsSpaceWithin(4));
 }
 
-TEST_F(DiskRoomTest, WritesWaitForSlowCompactions) {
+TEST_F(SpaceGuardTest, WritesWaitForSlowCompactions) {
   LimitSpace();
   executor_->delay = absl::Seconds(30);
   const absl::Duration start = clock_->Monotonic();
@@ -117,25 +117,25 @@ TEST_F(DiskRoomTest, WritesWaitForSlowCompactions) {
   EXPECT_EQ(times_full_, 0);
 }
 
-TEST_F(DiskRoomTest, AWriteFailsIfItWouldTakeTheLastSpace) {
+TEST_F(SpaceGuardTest, AWriteFailsIfItWouldTakeTheLastSpace) {
   disk_->set_capacity(2'000'000);
   EXPECT_TRUE(absl::IsResourceExhausted(Put(0, 1'500'000)));
-  EXPECT_TRUE(room_.is_full());
-  EXPECT_TRUE(FindsRoomWithin(200));
+  EXPECT_TRUE(space_.is_full());
+  EXPECT_TRUE(FindsSpaceWithin(200));
 }
 
-TEST_F(DiskRoomTest, KnowsAllFullServers) {
+TEST_F(SpaceGuardTest, KnowsAllFullServers) {
   ServerSet others;
   others.Insert(3);
-  EXPECT_TRUE(room_.SetFullOthers(others));
-  EXPECT_FALSE(room_.SetFullOthers(others));
-  EXPECT_THAT(room_.FullServers(1).all(), testing::ElementsAre(3));
+  EXPECT_TRUE(space_.SetFullOthers(others));
+  EXPECT_FALSE(space_.SetFullOthers(others));
+  EXPECT_THAT(space_.FullServers(1).all(), testing::ElementsAre(3));
   LimitSpace();
   Fill();
-  EXPECT_THAT(room_.FullServers(1).all(), testing::UnorderedElementsAre(1, 3));
+  EXPECT_THAT(space_.FullServers(1).all(), testing::UnorderedElementsAre(1, 3));
 }
 
-TEST_F(DiskRoomTest, TombstonesMakeRoomAfterAnotherProgramHasFilledTheDisk) {
+TEST_F(SpaceGuardTest, TombstonesFreeSpaceAfterAnotherProgramHasFilledTheDisk) {
   ASSERT_OK(db_->Put({.frees_space = true}, "as each server", "at its start"));
   for (int key = 1000; key < 1100; ++key) ASSERT_OK(Put(key));
   ASSERT_OK(db_->Flush({}));
@@ -143,10 +143,10 @@ TEST_F(DiskRoomTest, TombstonesMakeRoomAfterAnotherProgramHasFilledTheDisk) {
   disk_->set_capacity(disk_->used());
   Fill();
   for (int key = 1000; key < 1100; key += 5) ASSERT_OK(Put(key, 1));
-  EXPECT_TRUE(FindsRoomWithin(10));
+  EXPECT_TRUE(FindsSpaceWithin(10));
 }
 
-class SmallerThanATable : public DiskRoomTest,
+class SmallerThanATable : public SpaceGuardTest,
                           public testing::WithParamInterface<int> {};
 INSTANTIATE_TEST_SUITE_P(MiB, SmallerThanATable, testing::Values(48, 56, 64));
 
@@ -156,10 +156,10 @@ TEST_P(SmallerThanATable, NoTableBecomesTooLargeToCompact) {
   ASSERT_OK(db_->Flush({}));
   const auto key_of = [](int i) { return i * 7919 % 10007; };
   int keys = 0;
-  while (!room_.is_full()) ASSERT_OK(Put(key_of(keys++), 2 * kBytes));
+  while (!space_.is_full()) ASSERT_OK(Put(key_of(keys++), 2 * kBytes));
   for (int i = 0; i < keys / 4; ++i) ASSERT_OK(Put(key_of(i), 1));
-  EXPECT_TRUE(FindsRoomWithin(10));
+  EXPECT_TRUE(FindsSpaceWithin(10));
 }
 
 }  // namespace
-}  // namespace lissom::cluster::disk_room_test
+}  // namespace lissom::cluster::space_guard_test

@@ -1,4 +1,4 @@
-// DiskRoom knows which servers have a full disk, and finds that out for this
+// SpaceGuard knows which servers have a full disk, and finds that out for this
 // one. The database decides: the disk is full from the first write that it
 // refuses for lack of space, until it accepts a trial write.
 //
@@ -7,8 +7,8 @@
 // must store nothing that makes the data grow: see growth.h.
 //
 // Threads: thread-safe. Check is for the control thread.
-#ifndef LISSOM_SRC_CLUSTER_THREADS_DISK_ROOM_H_
-#define LISSOM_SRC_CLUSTER_THREADS_DISK_ROOM_H_
+#ifndef LISSOM_SRC_CLUSTER_THREADS_SPACE_GUARD_H_
+#define LISSOM_SRC_CLUSTER_THREADS_SPACE_GUARD_H_
 
 #include <atomic>
 #include <cstdint>
@@ -24,33 +24,33 @@
 
 namespace lissom::cluster {
 
-class DiskRoom {
+class SpaceGuard {
  public:
   // `measure` may be null. `on_full` is called when this server's disk has
   // become full. Any thread may call them.
-  DiskRoom(DB& db, std::function<DiskUse()> measure,
+  SpaceGuard(DB& db, std::function<DiskUse()> measure,
            std::function<void()> on_full)
       : db_(db), measure_(std::move(measure)), on_full_(std::move(on_full)) {}
 
-  // As DB::Write, so it waits while compactions may make room. The write that
+  // As DB::Write, so it waits while compactions may free space. The write that
   // finds the disk full succeeds, too, unless it would take much of the space
   // that is left.
   absl::Status Write(const WriteBatch& batch, bool sync);
-  // The same for a synced write that cannot make room.
+  // The same for a synced write that cannot free space.
   absl::Status WriteHeartbeat(const WriteBatch& batch) {
     return Store(batch, /*sync=*/true);
   }
   // The same for a write without a meaning.
   absl::Status WriteTrial();
 
-  // Call it about once a second. Returns true if the disk has room again.
+  // Call it about once a second. Returns true if the disk has space again.
   bool Check(absl::Duration now);
 
   bool is_full() const { return is_full_.load(); }
   DiskUse Measure() const {
     return measure_ == nullptr ? DiskUse() : measure_();
   }
-  bool HasRoomForCopies() const {
+  bool HasSpaceForCopies() const {
     const DiskUse use = Measure();
     return !IsTooFullForCopies(use.disk_percent, use.data_percent);
   }
@@ -73,7 +73,7 @@ class DiskRoom {
   absl::Status StoreRefused(const WriteBatch& batch, bool sync,
                             absl::Status refusal);
   Trial DescribeTrial(absl::Duration time, absl::Duration wait) const;
-  bool MayHaveMoreRoom();
+  bool MayHaveMoreSpace();
 
   DB& db_;
   const std::function<DiskUse()> measure_;
@@ -90,4 +90,4 @@ class DiskRoom {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_THREADS_DISK_ROOM_H_
+#endif  // LISSOM_SRC_CLUSTER_THREADS_SPACE_GUARD_H_

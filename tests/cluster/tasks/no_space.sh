@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A leave is refused if the copies would not fit. Moves that cannot be refused stop before they fill
-# a disk, and go on when there is room.
+# a disk, and go on when there is space.
 # shellcheck source=tests/cluster/tasks/lib.sh
 source "$(dirname -- "$0")/lib.sh"
 
@@ -39,7 +39,7 @@ has_received_copies() { [[ $(ask 1 LISSOM STATUS TEXT) =~ "server $1 is 9"[4-9] 
 stop 4 KILL
 await ask 1 -e LISSOM REPLACE 4
 for n in 1 2 3; do await has_received_copies "$n"; done
-# A move that waits for room tries again every five seconds.
+# A move that waits for space tries again every five seconds.
 sleep 6
 await all_reply 100000 "$keys" 'STRLEN key&' -p 7102
 await all_reply OK 100 'SET small& value' -p 7103

@@ -1,4 +1,4 @@
-#include "src/cluster/threads/disk_room.h"
+#include "src/cluster/threads/space_guard.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -24,7 +24,7 @@ bool IsStallTimeout(const absl::Status& result) {
 
 }  // namespace
 
-absl::Status DiskRoom::Write(const WriteBatch& batch, bool sync) {
+absl::Status SpaceGuard::Write(const WriteBatch& batch, bool sync) {
   absl::Status status = Store(batch, sync);
   if (is_full()) has_written_.store(true);
   return status;
@@ -32,7 +32,7 @@ absl::Status DiskRoom::Write(const WriteBatch& batch, bool sync) {
 
 // Heartbeats, deletes and the reads of their worker must not wait for all
 // compactions. So a few small writes pass when they have waited for a while.
-absl::Status DiskRoom::Store(const WriteBatch& batch, bool sync) {
+absl::Status SpaceGuard::Store(const WriteBatch& batch, bool sync) {
   constexpr absl::Duration kMaxWait = absl::Seconds(2);
   while (!is_full()) {
     absl::Status status = db_.Write({.sync = sync, .timeout = kMaxWait}, batch);
@@ -51,7 +51,7 @@ absl::Status DiskRoom::Store(const WriteBatch& batch, bool sync) {
   return db_.Write({.sync = sync, .frees_space = true}, batch);
 }
 
-absl::Status DiskRoom::StoreRefused(const WriteBatch& batch, bool sync,
+absl::Status SpaceGuard::StoreRefused(const WriteBatch& batch, bool sync,
                                     absl::Status refusal) {
   // The reserve of the database has at least twice as much.
   const uint64_t reserved =
@@ -69,13 +69,13 @@ absl::Status DiskRoom::StoreRefused(const WriteBatch& batch, bool sync,
   return refusal;
 }
 
-absl::Status DiskRoom::WriteTrial() {
+absl::Status SpaceGuard::WriteTrial() {
   WriteBatch batch;
   batch.Put(kTrialKey, "");
   return Write(batch, /*sync=*/true);
 }
 
-DiskRoom::Trial DiskRoom::DescribeTrial(absl::Duration time,
+SpaceGuard::Trial SpaceGuard::DescribeTrial(absl::Duration time,
                                         absl::Duration wait) const {
   const absl::StatusOr<Options> options = db_.GetOptions();
   return {.time = time,
@@ -85,7 +85,7 @@ DiskRoom::Trial DiskRoom::DescribeTrial(absl::Duration time,
           .max_space_bytes = options.ok() ? options->max_space_bytes : 0};
 }
 
-bool DiskRoom::MayHaveMoreRoom() {
+bool SpaceGuard::MayHaveMoreSpace() {
   const auto exceeds = [](uint64_t a, uint64_t b) {
     return a > b && a - b > kSmallBatchBytes;
   };
@@ -99,13 +99,13 @@ bool DiskRoom::MayHaveMoreRoom() {
 // A put that waits makes the database flush and compact whatever may free
 // space, so trials become rare while nothing changes. The put is large, so that
 // the next write does not fill the disk again.
-bool DiskRoom::Check(absl::Duration now) {
+bool SpaceGuard::Check(absl::Duration now) {
   constexpr absl::Duration kMinWait = absl::Seconds(3);
   constexpr absl::Duration kMaxWait = absl::Minutes(10);
   constexpr uint64_t kMaxTrialBytes = uint64_t{1} << 20;
   if (!is_full() || now < last_trial_.time + kMinWait) return false;
   const absl::Duration wait =
-      MayHaveMoreRoom() ? absl::ZeroDuration() : last_trial_.wait;
+      MayHaveMoreSpace() ? absl::ZeroDuration() : last_trial_.wait;
   if (now < last_trial_.time + wait) return false;
   const uint64_t bytes =
       std::min(kMaxTrialBytes, db_.GetMetrics().table_bytes / 32) +
@@ -118,7 +118,7 @@ bool DiskRoom::Check(absl::Duration now) {
   const absl::Status status =
       db_.Write({.timeout = absl::Milliseconds(250)}, batch);
   if (!status.ok()) {
-    // Compactions that free little go on only while puts ask for room.
+    // Compactions that free little go on only while puts ask for space.
     const bool compacts = db_.GetMetrics().running_compactions != 0;
     last_trial_ = DescribeTrial(
         now, compacts ? kMinWait : std::clamp(2 * wait, kMinWait, kMaxWait));
@@ -130,7 +130,7 @@ bool DiskRoom::Check(absl::Duration now) {
   return true;
 }
 
-bool DiskRoom::SetFullOthers(ServerSet others) {
+bool SpaceGuard::SetFullOthers(ServerSet others) {
   MutexLock lock(mu_);
   if (others.all() == others_.all()) return false;
   others_ = std::move(others);
@@ -138,7 +138,7 @@ bool DiskRoom::SetFullOthers(ServerSet others) {
   return true;
 }
 
-ServerSet DiskRoom::FullServers(ServerNumber self) const {
+ServerSet SpaceGuard::FullServers(ServerNumber self) const {
   ServerSet full;
   if (is_other_full_.load()) {
     MutexLock lock(mu_);
