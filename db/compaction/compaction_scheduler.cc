@@ -180,12 +180,24 @@ class CompactionScheduler::Search {
     return std::nullopt;
   }
 
+  // A merge of small tables writes one table, which must not be too large for
+  // the disk. Returns false if that leaves it a single input.
+  bool LimitSmallTables(CompactionPlan& plan) const {
+    if (plan.reason != CompactionPlan::Reason::kSmallTables) return true;
+    const uint64_t max_bytes = TenthOfSpace(*version_, moment_.space);
+    while (plan.inputs.size() > 1 && TotalBytes(plan.inputs) > max_bytes)
+      plan.inputs.pop_back();
+    return plan.inputs.size() > 1;
+  }
+
   std::optional<Choice> RemoveWholeTables() {
     return ChoiceOf(PickRemoval(version_, claims_, moment_));
   }
 
   std::optional<Choice> CompactRequestedRange() {
     std::optional<Choice> choice = scheduler_.ChooseManual(version_, claims_);
+    // Even a single table is rewritten, because that moves the request on.
+    if (choice.has_value()) LimitSmallTables(choice->plan);
     if (choice.has_value() && options().min_blob_size != 0) {
       // A blob file stays until its last value has moved. So a part of the plan
       // would only use space up.
@@ -216,13 +228,7 @@ class CompactionScheduler::Search {
   std::optional<Choice> CompactDueLevel() {
     std::optional<CompactionPlan> plan = PickLeveledCompaction(
         version_, options(), ContextOf(moment_, claims_), state_);
-    if (plan.has_value() &&
-        plan->reason == CompactionPlan::Reason::kSmallTables) {
-      // It writes one table, which must not be too large for the disk.
-      const uint64_t max_bytes = TenthOfSpace(*version_, moment_.space);
-      while (TotalBytes(plan->inputs) > max_bytes) plan->inputs.pop_back();
-      if (plan->inputs.size() < 2) return std::nullopt;
-    }
+    if (plan.has_value() && !LimitSmallTables(*plan)) return std::nullopt;
     std::optional<Choice> choice = FitOrSetAside(ChoiceOf(std::move(plan)));
     // If a plan waits for space, the later rules free as much as they can.
     if (too_large_.has_value()) space_.shortage = 1;

@@ -300,6 +300,32 @@ TEST_F(Scheduler, TriesAgainSmallerWhereTheDiskDoesNotSayWhatItHas) {
   EXPECT_EQ(Next(version, now), "compact 4 3 2 1 L0 -> L6") << "from the start";
 }
 
+TEST_F(Scheduler, SmallTablesBecomeNoLargerThanATenthOfTheSpace) {
+  options_.target_file_size_base = uint64_t{64} << 20;
+  std::string shape = "L6:";
+  for (int n = 10; n < 26; ++n)
+    absl::StrAppend(&shape, " ", n, "[k", n, "a-k", n, "z]:1M");
+  const VersionPtr version = ParseShape(shape);
+  for (const bool is_requested : {false, true}) {
+    CompactionScheduler scheduler(options_);
+    if (is_requested)
+      scheduler.AddManual("a", "z", {.rewrite_last_level = false}, version);
+    const auto plan = scheduler.Next(version, Holding(20));
+    ASSERT_TRUE(plan.has_value());
+    EXPECT_EQ(plan->inputs.size(), 3u) << is_requested;
+  }
+}
+
+TEST_F(Scheduler, SplitsAFlushedTableOfMoreThanATenthOfTheSpace) {
+  options_.target_file_size_base = uint64_t{64} << 20;
+  CompactionScheduler scheduler(options_);
+  const VersionPtr version = ParseShape("L0: 1[a-z]:16M");
+  EXPECT_FALSE(scheduler.HasWork(version, Holding(200)));
+  const auto plan = scheduler.Next(version, Holding(48));
+  ASSERT_TRUE(plan.has_value());
+  EXPECT_EQ(DebugString(*plan), "compact 1 L0 -> L6");
+}
+
 TEST_F(Scheduler, ARequestWithoutSpaceEndsAndSaysWhy) {
   const VersionPtr version = ParseShape("L5: 3[a-c]:1M\nL6: 1[a-d]:7M");
   const auto request = Ask("a", "z", version);
