@@ -103,7 +103,7 @@ absl::Status Controller::OpenAt(const Membership::Options& membership,
 
 absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
   transport_ = &transport;
-  if (const auto ms = ReadLastTime(db_)) health_.SetLastTime(*ms);
+  if (const auto time = ReadLastTime(db_)) health_.SetLastTime(*time);
   numbers_ = &numbers;
   if (map() != nullptr) SetLinks();
   return StartWorkersWhenMet();
@@ -355,8 +355,9 @@ absl::Status Controller::Heartbeat() {
   }
   if (heartbeat.receivers.empty()) {
     vitals_.NoteWrite(absl::OkStatus());
-    const std::optional<uint64_t> ms = health_.clock()->EarliestMs();
-    if (ms.has_value() && map()->servers.size() > 1) StoreLastTime(*ms, db_);
+    const std::optional<LastTime> time = health_.GetLastTime();
+    if (time.has_value() && map()->servers.size() > 1)
+      StoreLastTime(*time, db_);
     if (options_.sync_every_write) return absl::OkStatus();
     return Timed([this] { return db_.SyncWal(); });
   }
@@ -374,7 +375,7 @@ absl::Status Controller::StoreAndSend(
   heartbeat_write_ = Timed([&] {
     WriteBatch batch;
     batch.Put(Standing::kHeartbeatsKey, heartbeat.stored);
-    if (const auto ms = health_.clock()->EarliestMs()) PutLastTime(*ms, batch);
+    if (const auto time = health_.GetLastTime()) PutLastTime(*time, batch);
     return space_.WriteHeartbeat(batch);
   });
   vitals_.NoteWrite(heartbeat_write_);

@@ -15,28 +15,37 @@ namespace lissom::cluster {
 
 inline constexpr char kLastTimeKey[] = "stime";
 
-inline void PutLastTime(uint64_t ms, WriteBatch& batch) {
+struct LastTime {
+  uint64_t ms = 0;           // Since 1970.
+  absl::Duration monotonic;  // Read just after it.
+};
+
+inline void PutLastTime(const LastTime& time, WriteBatch& batch) {
   std::string bytes;
-  AppendVarint64(&bytes, ms);
+  AppendVarint64(&bytes, time.ms);
+  AppendVarint64(
+      &bytes, static_cast<uint64_t>(absl::ToInt64Milliseconds(time.monotonic)));
   batch.Put(kLastTimeKey, bytes);
 }
 
 // For a server that sends no heartbeats. An earlier time will do if it fails.
-inline void StoreLastTime(uint64_t ms, DB& db) {
+inline void StoreLastTime(const LastTime& time, DB& db) {
   WriteBatch batch;
-  PutLastTime(ms, batch);
+  PutLastTime(time, batch);
   db.Write({.timeout = absl::ZeroDuration(), .frees_space = true}, batch)
       .IgnoreError();
 }
 
 // nullopt: there is none, or it cannot be read. The server can do without it.
-inline std::optional<uint64_t> ReadLastTime(DB& db) {
+inline std::optional<LastTime> ReadLastTime(DB& db) {
   std::string bytes;
+  if (!db.Get(ReadOptions(), kLastTimeKey, &bytes).ok()) return std::nullopt;
+  Decoder decoder(bytes);
   uint64_t ms = 0;
-  if (!db.Get(ReadOptions(), kLastTimeKey, &bytes).ok() ||
-      !Decoder(bytes).ReadVarint64(&ms))
+  uint64_t monotonic_ms = 0;
+  if (!decoder.ReadVarint64(&ms) || !decoder.ReadVarint64(&monotonic_ms))
     return std::nullopt;
-  return ms;
+  return LastTime{ms, absl::Milliseconds(static_cast<int64_t>(monotonic_ms))};
 }
 
 }  // namespace lissom::cluster

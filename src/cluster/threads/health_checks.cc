@@ -18,9 +18,23 @@ bool IsNews(const ServerHealth& a, const ServerHealth& b) {
 
 }  // namespace
 
-void HealthChecks::SetLastTime(uint64_t ms) {
+std::optional<LastTime> HealthChecks::GetLastTime() const {
+  const std::optional<uint64_t> ms = clock_->EarliestMs();
+  if (!ms.has_value()) return std::nullopt;
+  return LastTime{*ms, own_clock_->Monotonic()};
+}
+
+// If both clocks show the same length of the stop, the machine has kept running
+// and the wall clock has not jumped.
+void HealthChecks::SetLastTime(const LastTime& last) {
+  const absl::Duration now = own_clock_->Monotonic();
+  const absl::Duration stop =
+      std::max(now - last.monotonic, absl::ZeroDuration());
+  absl::Duration passed = absl::Milliseconds(last.ms);
+  const absl::Duration wall = own_clock_->Now() - absl::UnixEpoch();
+  if (absl::AbsDuration(wall - passed - stop) <= kMaxClockError) passed += stop;
   MutexLock lock(mu_);
-  agreement_.SetMinOffset(absl::Milliseconds(ms) - own_clock_->Monotonic());
+  agreement_.SetMinOffset(passed - now);
 }
 
 void HealthChecks::Adopt(std::shared_ptr<const Map> map, ServerNumber self) {

@@ -18,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -28,6 +29,7 @@
 #include "src/cluster/agreement/slowness_check.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/rules.h"
+#include "src/cluster/store/last_time.h"
 #include "src/cluster/threads/cluster_clock.h"
 #include "src/cluster/threads/failed_calls.h"
 #include "src/cluster/threads/stopwatch.h"
@@ -50,8 +52,9 @@ class HealthChecks {
         left_out_(left_out),
         clock_(std::make_shared<ClusterClock>(own_clock)) {}
 
-  // ClusterClock::EarliestMs has had this value before the start.
-  void SetLastTime(uint64_t ms);
+  // Returns what to store for the next start, which passes it to SetLastTime.
+  std::optional<LastTime> GetLastTime() const;
+  void SetLastTime(const LastTime& last);
   // The server acts under this map. Nothing is checked before the first call.
   void Adopt(std::shared_ptr<const Map> map, ServerNumber self);
   void SetLinked(ServerNumber server, bool linked);

@@ -275,6 +275,23 @@ TEST(WrongClock, TheDoubtAfterALongStopEndsWhenThatTimeHasPassedAgain) {
   EXPECT_TRUE(scene.HealthOf(1).clock()->KnownMs().has_value());
 }
 
+TEST(WrongClock, TheMonotonicClockConfirmsALongStopUnlessTheMachineRestarted) {
+  for (const bool has_restarted : {false, true}) {
+    Scene scene(Rule::kNone, /*servers=*/1);
+    ASSERT_OK(scene.cluster.Join());
+    scene.Wait(5);
+    scene.SetAll(1, absl::Minutes(1));
+    for (const ServerNumber number : {1, 2})
+      scene.cluster.Kill(number, /*power_cut=*/false);
+    scene.Wait(120);
+    if (has_restarted)
+      scene.cluster.server(1).clock()->slept = absl::Minutes(2);
+    scene.cluster.Start(1);
+    scene.Wait(10);
+    EXPECT_EQ(scene.Count(1), has_restarted ? kKeys : 0);
+  }
+}
+
 TEST(WrongClock, AStoredTimeThatIsAheadDeletesNothing) {
   Scene scene(Rule::kNone, /*servers=*/1);
   StartFirstAlone(scene, -kDay);
