@@ -35,7 +35,7 @@ DiskShortage FindDiskShortage(const std::vector<ServerReport>& reports) {
 }
 
 absl::Status CheckSpaceFor(const MapChange& change, const Map& map,
-                          const std::vector<ServerReport>& reports) {
+                           const std::vector<ServerReport>& reports) {
   const Server* const changed = map.Find(change.server);
   // A leave can always be called off.
   if (changed == nullptr || changed->state != Server::State::kMember ||

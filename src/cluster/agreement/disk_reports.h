@@ -25,7 +25,7 @@ DiskShortage FindDiskShortage(const std::vector<ServerReport>& reports);
 // copies that would move do not fit on a disk. All partitions count as equally
 // large, and nothing is known of a server that has none.
 absl::Status CheckSpaceFor(const MapChange& change, const Map& map,
-                          const std::vector<ServerReport>& reports);
+                           const std::vector<ServerReport>& reports);
 
 }  // namespace lissom::cluster
 

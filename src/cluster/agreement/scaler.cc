@@ -128,7 +128,7 @@ bool IsRebuilding(const Scaler::View& view) {
 // Whether the disks have space for the shares that `next` gives their servers.
 // `copies` are those that each server has now.
 bool HasSpace(const Scaler::View& view, const std::vector<size_t>& copies,
-             const Map& next) {
+              const Map& next) {
   double weight = 0;
   for (const Server& server : next.servers) {
     if (server.KeepsData()) weight += server.weight;

@@ -68,8 +68,8 @@ absl::Status WithFullDisk(absl::Status error, const Turn& turn,
 }
 
 absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,
-                                       RunRequest run_request,
-                                       ServerNumber full) {
+                                        RunRequest run_request,
+                                        ServerNumber full) {
   StrongRecordView before = {.expiry_ms = key.expiry_ms(), .type = key.type()};
   if (key.exists()) before.value = key.bytes();
   KeyState after(before, key.context());
@@ -84,8 +84,8 @@ absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,
 }
 
 bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
-                         const StrongRecord& before,
-                         const StrongRecord& after) {
+                          const StrongRecord& before,
+                          const StrongRecord& after) {
   const size_t bytes = WeightOfValue(after.value);
   return bytes == 0 || bytes < WeightOfValue(before.value) ||
          after.stamp <= before.stamp ||
@@ -93,8 +93,8 @@ bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
 }
 
 bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
-                         const VersionedRecord& before,
-                         const VersionedRecord& after) {
+                          const VersionedRecord& before,
+                          const VersionedRecord& after) {
   size_t added = 0;
   for (const Version& version : after.versions) {
     if (before.Find(version.event) == nullptr)

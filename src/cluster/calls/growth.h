@@ -37,16 +37,17 @@ absl::Status WithFullDisk(absl::Status error, const Turn& turn,
 // expiry or changes nothing. Otherwise it leaves `key` as it is, and returns
 // the refusal for the server `full`.
 absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,
-                                       RunRequest run_request,
-                                       ServerNumber full);
+                                        RunRequest run_request,
+                                        ServerNumber full);
 
 // Whether this server may replace the record `before` by `after`, although its
 // disk is full.
 bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
-                         const StrongRecord& before, const StrongRecord& after);
+                          const StrongRecord& before,
+                          const StrongRecord& after);
 bool MayStoreWithoutSpace(Turn& turn, PartitionNumber partition,
-                         const VersionedRecord& before,
-                         const VersionedRecord& after);
+                          const VersionedRecord& before,
+                          const VersionedRecord& after);
 
 }  // namespace lissom::cluster
 

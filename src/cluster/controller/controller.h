@@ -47,8 +47,8 @@
 #include "src/cluster/map/rules.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/sweep/sweep_ledger.h"
-#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/health_checks.h"
+#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/transport.h"
 #include "src/cluster/threads/vitals.h"
 #include "src/cluster/wire/hello.h"
@@ -236,7 +236,8 @@ class Controller {
   LevelRise level_rise_{options_, db_, updates_};
   std::atomic<uint64_t> newest_link_{0};
   Vitals vitals_;
-  SpaceGuard space_{db_, options_.measure_disk, parts_.wake};
+  SpaceGuard space_{db_, *parts_.heartbeat_clock, options_.measure_disk,
+                    parts_.wake};
   HealthChecks health_{options_.clock, parts_.heartbeat_clock,
                        parts_.wake_health, parts_.left_out};
   Stopwatch& heartbeat_watch_ = health_.NewStopwatch();

@@ -42,8 +42,8 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
   }
   ServerSet awake = Awake(number, partition.owners());
   const bool lacks_space = !turn_.full.empty() &&
-                          call.kind == Call::Kind::kSet &&
-                          AllExcept(awake, turn_.full).empty();
+                           call.kind == Call::Kind::kSet &&
+                           AllExcept(awake, turn_.full).empty();
   if ((awake.empty() || lacks_space) && !call.level.strict) {
     awake = Awake(number, PreferenceList(*turn_.map, number));
   }
@@ -199,8 +199,8 @@ void VersionCalls::TakeRead(CallId id, const CopyAnswers& answers) {
 // Any R owners will do. If so many cannot have the record, the next read may
 // return older data, as after the answer of a fallback.
 void VersionCalls::RepairWithoutSpace(CallId id, const VersionedRecord& record,
-                                     const CopyAnswers& answers,
-                                     std::vector<ServerNumber> behind) {
+                                      const CopyAnswers& answers,
+                                      std::vector<ServerNumber> behind) {
   VersionCall& pending = calls_.at(id);
   const bool is_strict = pending.call.level.strict;
   ServerSet able;

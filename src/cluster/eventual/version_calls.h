@@ -96,8 +96,8 @@ class VersionCalls {
   void Read(CallId id);
   void TakeRead(CallId id, const CopyAnswers& answers);
   void RepairWithoutSpace(CallId id, const VersionedRecord& record,
-                         const CopyAnswers& answers,
-                         std::vector<ServerNumber> behind);
+                          const CopyAnswers& answers,
+                          std::vector<ServerNumber> behind);
   void ReadAgainIfLate(CallId id, const std::vector<ServerNumber>& awaited);
   void Repair(CallId id, const VersionedRecord& record,
               const std::vector<ServerNumber>& behind);

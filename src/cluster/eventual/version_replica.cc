@@ -52,7 +52,7 @@ std::optional<Merged> VersionReplica::Take(PartitionNumber partition,
 }
 
 bool VersionReplica::HasSpaceFor(PartitionNumber partition,
-                                const MergeRequest& request) {
+                                 const MergeRequest& request) {
   if (!turn_.IsDiskFull() || request.record.versions.empty()) return true;
   const VersionedRecord before = CopyOf(request.key);
   VersionedRecord after = before;

@@ -52,7 +52,8 @@ absl::Status CheckClusterForSweep(const SweepCoordinator::View& view) {
                                     view.down.front()));
   }
   // The moves may wait for the space that a sweep would free.
-  if (view.lacks_space || CountOpenMoves(view.map) == 0) return absl::OkStatus();
+  if (view.lacks_space || CountOpenMoves(view.map) == 0)
+    return absl::OkStatus();
   return absl::UnavailableError(
       "there is no sweep while copies of partitions have to move");
 }

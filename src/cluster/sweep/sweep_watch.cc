@@ -79,12 +79,12 @@ void SweepWatch::NoteChange(PartitionNumber partition,
   }
   if (it->second.changed.insert(Fingerprint(partition, stored_key)).second &&
       ++changes_ > kMaxChanges) {
-    FreeSpace();
+    MakeRoom();
   }
 }
 
 // Owners sweep their partitions in order, so the last one would wait longest.
-void SweepWatch::FreeSpace() {
+void SweepWatch::MakeRoom() {
   Entry* chosen = nullptr;
   for (auto& [partition, entry] : entries_) {
     if (entry.changed.empty()) continue;

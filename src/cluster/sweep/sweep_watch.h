@@ -59,7 +59,7 @@ class SweepWatch {
   uint32_t Fingerprint(PartitionNumber partition,
                        std::string_view stored_key) const;
   void GiveUp(Entry* entry);
-  void FreeSpace();
+  void MakeRoom();
   void ExpireLater();
 
   Store& store_;

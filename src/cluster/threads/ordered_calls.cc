@@ -27,7 +27,13 @@ void EndTimeOf(OrderedCalls::Batch& batch) {
 }  // namespace
 
 void OrderedCalls::Add(std::vector<Batch> batches) {
-  for (Batch& batch : batches) queue_.push_back({.batch = std::move(batch)});
+  // A single server waits as long for a disk that hangs.
+  constexpr absl::Duration kMinPutTimeout = absl::Seconds(5);
+  for (Batch& batch : batches) {
+    if (!batch.calls.empty())
+      put_timeout_ = std::max(kMinPutTimeout, batch.calls.back().timeout);
+    queue_.push_back({.batch = std::move(batch)});
+  }
 }
 
 void OrderedCalls::Run(Worker& worker, Store& store, Time now, Output* output) {
@@ -167,6 +173,9 @@ void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
       return AddResult(batch.sink, tagged.tag, only_reads, *std::move(reply));
     }
   }
+  const bool awaits_space = tagged.timeout > absl::ZeroDuration() &&
+                            worker.waiting_puts().MustWait(tagged.call);
+  if (awaits_space) tagged.timeout += put_timeout_;
   const Event event = {
       .from = 0,
       .message = {.partition = partition,
@@ -174,11 +183,12 @@ void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
                   .body = ClientCall{.call = std::move(tagged.call),
                                      .timeout = tagged.timeout}}};
   worker.Step(now, {&event, 1}, LinkChanges(), output);
-  blocked_[tagged.tag.stream] = {.call_number = last_call_number_,
-                                 .tag = tagged.tag,
-                                 .only_reads = only_reads,
-                                 .sink = batch.sink,
-                                 .since = now};
+  blocked_[tagged.tag.stream] = {
+      .call_number = last_call_number_,
+      .tag = tagged.tag,
+      .only_reads = only_reads,
+      .sink = batch.sink,
+      .since = awaits_space ? absl::InfiniteDuration() : now};
 }
 
 void OrderedCalls::TakeAnswers(Time now, Output* output) {
@@ -195,7 +205,8 @@ void OrderedCalls::TakeAnswers(Time now, Output* output) {
         std::get<ClientAnswer>(answer.message.body).reply;
     for (; !stream.later.empty(); stream.later.pop_back()) {
       Batch& batch = stream.later.back();
-      const absl::Duration waited = now - std::max(batch.arrived, stream.since);
+      const absl::Duration waited = std::max(
+          absl::ZeroDuration(), now - std::max(batch.arrived, stream.since));
       for (TaggedCall& call : batch.calls) call.timeout -= waited;
       if (absl::IsUnknown(reply.status())) EndTimeOf(batch);
       queue_.push_front({.batch = std::move(batch)});

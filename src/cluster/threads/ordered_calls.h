@@ -4,8 +4,8 @@
 // Most of them need no message and no timer (Worker::RunAlone). The others are
 // usual calls of the worker, which mostly end in the same step. If one does
 // not, the later calls of its stream wait for it. Only that wait counts towards
-// their timeouts. Requests on one key that follow each other run together, with
-// one read and one write.
+// their timeouts, unless it is for disk space. Requests on one key that follow
+// each other run together, with one read and one write.
 //
 // Invariant: a result leaves only after the turn that made it is committed.
 // Threads: thread-compatible.
@@ -43,6 +43,8 @@ class OrderedCalls {
   void Add(std::vector<Batch> batches);
   bool can_run() const { return !queue_.empty(); }
   bool idle() const { return queue_.empty() && blocked_.empty(); }
+  // How long its puts may wait for disk space. Zero: it has had no calls.
+  absl::Duration put_timeout() const { return put_timeout_; }
 
   // Call it after each Worker::Step, with its time and its output. Takes the
   // answers to its own calls from `output`, and runs further calls for a few
@@ -71,7 +73,7 @@ class OrderedCalls {
     CallTag tag;
     bool only_reads = false;
     std::shared_ptr<ResultSink> sink;
-    Time since = {};
+    Time since = {};  // Infinite: its wait does not count.
     std::vector<Batch> later = {};
   };
 
@@ -94,6 +96,7 @@ class OrderedCalls {
   ResultGroups results_;
   std::vector<PartitionNumber> partitions_;
   size_t alone_count_ = 0;
+  absl::Duration put_timeout_;
   // The stream of the last result, and the size of its latest replies.
   uint64_t last_stream_ = 0;
   size_t reply_bytes_ = 0;

@@ -16,56 +16,118 @@ namespace {
 
 constexpr char kTrialKey[] = "scheck";
 constexpr uint64_t kSmallBatchBytes = uint64_t{256} << 10;
+// Each turn of a worker may wait so long, and a read needs several turns.
+constexpr absl::Duration kFirstWait = absl::Milliseconds(100);
+constexpr absl::Duration kLaterWait = absl::Milliseconds(10);
 
 bool IsStallTimeout(const absl::Status& result) {
   return absl::IsDeadlineExceeded(result) &&
          DetailOf(result).value_or(ErrorDetail()).error_number == 0;
 }
 
+bool IsWaitForSpace(const absl::Status& timeout) {
+  return absl::StrContains(timeout.message(),
+                           ToAbsl(StallCauseName(StallCause::kSpaceLimit)));
+}
+
 }  // namespace
 
-absl::Status SpaceGuard::Write(const WriteBatch& batch, bool sync) {
-  absl::Status status = Store(batch, sync);
+absl::Status SpaceGuard::Write(const WriteBatch& batch, bool sync,
+                               absl::Duration put_timeout) {
+  absl::Status status = Store(batch, sync, put_timeout);
   if (is_full()) has_written_.store(true);
   return status;
 }
 
-// Heartbeats, deletes and the reads of their worker must not wait for all
-// compactions. So a few small writes pass when they have waited for a while.
-absl::Status SpaceGuard::Store(const WriteBatch& batch, bool sync) {
-  constexpr absl::Duration kMaxWait = absl::Seconds(2);
-  while (!is_full()) {
-    absl::Status status = db_.Write({.sync = sync, .timeout = kMaxWait}, batch);
+absl::Status SpaceGuard::Store(const WriteBatch& batch, bool sync,
+                               absl::Duration put_timeout) {
+  // The database needs time to find out that it can free nothing.
+  constexpr absl::Duration kLongWait = absl::Seconds(2);
+  if (is_full()) return StoreAsDelete(batch, sync);
+  absl::Duration waited;
+  for (absl::Duration wait = is_short() ? kLaterWait : kFirstWait;;
+       wait = waited < kLongWait ? kFirstWait : kLongWait) {
+    absl::Status status = db_.Write({.sync = sync, .timeout = wait}, batch);
+    if (IsDiskFull(status)) return StoreRefused(batch, sync, std::move(status));
     if (!IsStallTimeout(status)) {
-      if (overdue_bytes_.load() != 0) overdue_bytes_.store(0);
-      if (!IsDiskFull(status)) return status;
-      return StoreRefused(batch, sync, std::move(status));
+      AwaitSpace();  // A batch of deletes says nothing about the space.
+      return status;
     }
-    if (absl::StrContains(status.message(),
-                          ToAbsl(StallCauseName(StallCause::kSpaceLimit))) &&
-        overdue_bytes_.load() + batch.ByteSize() <= kSmallBatchBytes) {
-      overdue_bytes_.fetch_add(batch.ByteSize());
-      break;
+    if (IsWaitForSpace(status)) {
+      if (MayPassWithoutSpace(batch)) break;
+      waited += wait;
+      if (waited >= put_timeout) SetFull();
     }
+    if (is_full() && FitsBesideDeletes(batch)) break;
   }
-  return db_.Write({.sync = sync, .frees_space = true}, batch);
+  return StoreAsDelete(batch, sync);
 }
 
-absl::Status SpaceGuard::StoreRefused(const WriteBatch& batch, bool sync,
-                                    absl::Status refusal) {
+// Without a timeout, the database would let it wait a second for space.
+absl::Status SpaceGuard::StoreAsDelete(const WriteBatch& batch, bool sync) {
+  while (true) {
+    absl::Status status = db_.Write(
+        {.sync = sync, .timeout = kFirstWait, .frees_space = true}, batch);
+    if (!IsStallTimeout(status)) return status;
+  }
+}
+
+// Puts leave twice the limit for deletes. Most of it is for the writes that are
+// under way when the workers begin to hold puts back.
+bool SpaceGuard::MayPassWithoutSpace(const WriteBatch& batch) {
+  const uint64_t limit = std::clamp(db_.GetMetrics().table_bytes / 64,
+                                    kSmallBatchBytes, uint64_t{8} << 20);
+  const uint64_t bytes = overdue_bytes_.load() + batch.ByteSize();
+  if (int64_t never = kNever; bytes > std::min(kSmallBatchBytes, limit / 2)) {
+    waits_since_ms_.compare_exchange_strong(
+        never, absl::ToInt64Milliseconds(clock_.Monotonic()));
+  }
+  if (bytes <= limit) overdue_bytes_.fetch_add(batch.ByteSize());
+  return bytes <= limit;
+}
+
+// Another error ends the wait, and the puts then meet it themselves.
+void SpaceGuard::AwaitSpace(absl::Duration put_timeout) {
+  constexpr absl::Duration kMinWait = absl::Seconds(5);
+  if (!is_short() || is_full()) return;
+  WriteBatch batch;
+  batch.Put(kTrialKey, "");
+  const absl::Status status = db_.Write({.timeout = kLaterWait}, batch);
+  if (IsDiskFull(status)) return SetFull();
+  if (!IsStallTimeout(status)) return EndWait();
+  const absl::Duration waited =
+      clock_.Monotonic() - absl::Milliseconds(waits_since_ms_.load());
+  if (IsWaitForSpace(status) && waited >= std::max(put_timeout, kMinWait))
+    SetFull();
+}
+
+void SpaceGuard::EndWait() {
+  waits_since_ms_.store(kNever);
+  overdue_bytes_.store(0);
+}
+
+void SpaceGuard::SetFull() {
+  if (!is_full_.exchange(true)) on_full_();
+}
+
+bool SpaceGuard::FitsBesideDeletes(const WriteBatch& batch) const {
   // The reserve of the database has at least twice as much.
   const uint64_t reserved =
       std::min(db_.GetMetrics().table_bytes / 16, uint64_t{16} << 20) / 2;
-  if (batch.ByteSize() >
-      std::max(kSmallBatchBytes, Measure().free_bytes / 8 + reserved)) {
-    failed_bytes_.store(batch.ByteSize());
-  } else {
+  return batch.ByteSize() <=
+         std::max(kSmallBatchBytes, Measure().free_bytes / 8 + reserved);
+}
+
+absl::Status SpaceGuard::StoreRefused(const WriteBatch& batch, bool sync,
+                                      absl::Status refusal) {
+  if (FitsBesideDeletes(batch)) {
     // After an error the database accepts no writes at all.
-    LISSOM_RETURN_IF_ERROR(
-        db_.Write({.sync = sync, .frees_space = true}, batch));
+    LISSOM_RETURN_IF_ERROR(StoreAsDelete(batch, sync));
     refusal = absl::OkStatus();
+  } else {
+    failed_bytes_.store(batch.ByteSize());
   }
-  if (!is_full_.exchange(true)) on_full_();
+  SetFull();
   return refusal;
 }
 
@@ -76,7 +138,7 @@ absl::Status SpaceGuard::WriteTrial() {
 }
 
 SpaceGuard::Trial SpaceGuard::DescribeTrial(absl::Duration time,
-                                        absl::Duration wait) const {
+                                            absl::Duration wait) const {
   const absl::StatusOr<Options> options = db_.GetOptions();
   return {.time = time,
           .wait = wait,
@@ -103,6 +165,7 @@ bool SpaceGuard::Check(absl::Duration now) {
   constexpr absl::Duration kMinWait = absl::Seconds(3);
   constexpr absl::Duration kMaxWait = absl::Minutes(10);
   constexpr uint64_t kMaxTrialBytes = uint64_t{1} << 20;
+  AwaitSpace();
   if (!is_full() || now < last_trial_.time + kMinWait) return false;
   const absl::Duration wait =
       MayHaveMoreSpace() ? absl::ZeroDuration() : last_trial_.wait;
@@ -126,6 +189,7 @@ bool SpaceGuard::Check(absl::Duration now) {
   }
   last_trial_ = DescribeTrial(now, kMinWait);
   failed_bytes_.store(0);
+  EndWait();
   is_full_.store(false);
   return true;
 }

@@ -1,10 +1,16 @@
-// SpaceGuard knows which servers have a full disk, and finds that out for this
-// one. The database decides: the disk is full from the first write that it
-// refuses for lack of space, until it accepts a trial write.
+// SpaceGuard writes for a server, and keeps a lack of disk space from stopping
+// its reads and deletes. It also knows which other servers have a full disk.
 //
-// Meanwhile all writes pass as deletes do (WriteOptions::frees_space), because
-// tombstones, promises and heartbeats are puts for the database. So the workers
-// must store nothing that makes the data grow: see growth.h.
+// When a write waits for compactions to free space, its worker answers nothing.
+// So a few MiB pass without that wait, and the workers hold new puts back: see
+// WaitingPuts.
+//
+// The disk is full when the database refuses a write for lack of space, or such
+// a wait outlasts the timeout of the puts. It stays so until the database
+// accepts a trial write. Meanwhile all writes pass as deletes do
+// (WriteOptions::frees_space), because tombstones, promises and heartbeats are
+// puts for the database. So the workers must store nothing that makes the data
+// grow: see growth.h.
 //
 // Threads: thread-safe. Check is for the control thread.
 #ifndef LISSOM_SRC_CLUSTER_THREADS_SPACE_GUARD_H_
@@ -17,6 +23,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "lissom/clock.h"
 #include "lissom/db.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/wire/server_report.h"
@@ -28,20 +35,29 @@ class SpaceGuard {
  public:
   // `measure` may be null. `on_full` is called when this server's disk has
   // become full. Any thread may call them.
-  SpaceGuard(DB& db, std::function<DiskUse()> measure,
-           std::function<void()> on_full)
-      : db_(db), measure_(std::move(measure)), on_full_(std::move(on_full)) {}
+  SpaceGuard(DB& db, Clock& clock, std::function<DiskUse()> measure,
+             std::function<void()> on_full)
+      : db_(db),
+        clock_(clock),
+        measure_(std::move(measure)),
+        on_full_(std::move(on_full)) {}
 
-  // As DB::Write, so it waits while compactions may free space. The write that
-  // finds the disk full succeeds, too, unless it would take much of the space
-  // that is left.
-  absl::Status Write(const WriteBatch& batch, bool sync);
+  // As DB::Write. The write that finds the disk full succeeds, too, unless it
+  // would take much of the space that is left.
+  absl::Status Write(const WriteBatch& batch, bool sync,
+                     absl::Duration put_timeout = absl::InfiniteDuration());
   // The same for a synced write that cannot free space.
   absl::Status WriteHeartbeat(const WriteBatch& batch) {
-    return Store(batch, /*sync=*/true);
+    return Store(batch, /*sync=*/true, absl::InfiniteDuration());
   }
   // The same for a write without a meaning.
   absl::Status WriteTrial();
+
+  bool puts_wait() const {
+    return waits_since_ms_.load() != kNever && !is_full();
+  }
+  // Waits a moment for the end of that. Call it while puts are held back.
+  void AwaitSpace(absl::Duration put_timeout = absl::InfiniteDuration());
 
   // Call it about once a second. Returns true if the disk has space again.
   bool Check(absl::Duration now);
@@ -61,6 +77,8 @@ class SpaceGuard {
   ServerSet FullServers(ServerNumber self) const;
 
  private:
+  static constexpr int64_t kNever = INT64_MAX;
+
   struct Trial {
     absl::Duration time = -absl::InfiniteDuration();
     absl::Duration wait;       // Until the next one, if nothing changes.
@@ -69,13 +87,24 @@ class SpaceGuard {
     uint64_t max_space_bytes = 0;
   };
 
-  absl::Status Store(const WriteBatch& batch, bool sync);
+  absl::Status Store(const WriteBatch& batch, bool sync,
+                     absl::Duration put_timeout);
+  absl::Status StoreAsDelete(const WriteBatch& batch, bool sync);
+  // For a batch that has waited in vain. It may make later puts wait.
+  bool MayPassWithoutSpace(const WriteBatch& batch);
+  bool FitsBesideDeletes(const WriteBatch& batch) const;
+  bool is_short() const {
+    return overdue_bytes_.load() != 0 || waits_since_ms_.load() != kNever;
+  }
+  void SetFull();
+  void EndWait();
   absl::Status StoreRefused(const WriteBatch& batch, bool sync,
                             absl::Status refusal);
   Trial DescribeTrial(absl::Duration time, absl::Duration wait) const;
   bool MayHaveMoreSpace();
 
   DB& db_;
+  Clock& clock_;
   const std::function<DiskUse()> measure_;
   const std::function<void()> on_full_;
   std::atomic<bool> is_full_{false};
@@ -83,6 +112,7 @@ class SpaceGuard {
   std::atomic<uint64_t> failed_bytes_{0};   // Of the write that did not fit.
   std::atomic<uint64_t> overdue_bytes_{0};  // Stored during the present wait.
   std::atomic<bool> has_written_{false};    // While full, since the last trial.
+  std::atomic<int64_t> waits_since_ms_{kNever};
   Trial last_trial_;
   mutable Mutex mu_;  // No other lock is taken under it.
   ServerSet others_ ABSL_GUARDED_BY(mu_);

@@ -292,7 +292,9 @@ void WorkerThread::Run() {
 absl::Status WorkerThread::RunWorker() {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t start, parts_.numbers.Next());
   TimedStore store(parts_.db, parts_.sync, parts_.large_keys, stopwatch_);
-  store.set_writer(std::bind_front(&SpaceGuard::Write, &space_));
+  store.set_writer([this](const WriteBatch& batch, bool sync) {
+    return space_.Write(batch, sync, put_timeout_);
+  });
   Worker worker(
       store,
       {.self = parts_.self,
@@ -319,6 +321,7 @@ absl::Status WorkerThread::RunWorker() {
     if (gauge_ != nullptr) worker.CheckReplicas(parts_.vitals->doubts());
     if (work->new_map != nullptr) worker.Adopt(work->new_map);
     if (work->retires) worker.Retire();
+    worker.waiting_puts().BeginTurn(space_.puts_wait());
     const Time now = parts_.clock.Monotonic();
     Output output;
     store.BeginTurn();
@@ -335,7 +338,7 @@ absl::Status WorkerThread::RunWorker() {
                    &output);
     Send(std::move(output.requests));
     if (output.newer_map.has_value()) parts_.on_newer_map(*output.newer_map);
-    LISSOM_RETURN_IF_ERROR(Commit(store));
+    LISSOM_RETURN_IF_ERROR(Commit(store, worker.waiting_puts()));
     store.EndTurn();
     ordered_.Deliver();
     Send(std::move(output.answers));
@@ -356,13 +359,19 @@ absl::Status WorkerThread::RunWorker() {
   return stopped_ ? absl::OkStatus() : std::move(interruption_);
 }
 
-absl::Status WorkerThread::Commit(Store& store) {
+absl::Status WorkerThread::Commit(Store& store, const WaitingPuts& puts) {
+  constexpr absl::Duration kMinPutTimeout = absl::Milliseconds(1750);
+  put_timeout_ =
+      std::max({kMinPutTimeout, puts.timeout(), ordered_.put_timeout()});
   const auto set_commits = [this](bool commits) {
     MutexLock lock(commit_mu_);
     commits_ = commits;
   };
   set_commits(true);
-  absl::Status status = Guarded([&] { return store.Commit(); });
+  absl::Status status = Guarded([&] {
+    if (!puts.idle()) space_.AwaitSpace(put_timeout_);
+    return store.Commit();
+  });
   set_commits(false);
   return status;
 }

@@ -35,13 +35,13 @@
 #include "lissom/logger.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/threads/bypass.h"
-#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/inbox.h"
 #include "src/cluster/threads/key_access.h"
 #include "src/cluster/threads/open_calls.h"
 #include "src/cluster/threads/ordered_calls.h"
 #include "src/cluster/threads/result_groups.h"
+#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/transport.h"
 #include "src/cluster/threads/vitals.h"
 #include "src/cluster/worker/forwarder.h"
@@ -167,7 +167,7 @@ class WorkerThread {
   void LogUnreadable(const absl::Status& why);
   void Send(std::vector<Outgoing> messages);
   void SendTo(ServerNumber server, std::vector<Message> messages);
-  absl::Status Commit(Store& store);
+  absl::Status Commit(Store& store, const WaitingPuts& puts);
   void RescueOrderedCalls(const absl::Status& wrote_nothing,
                           const absl::Status& unknown);
 
@@ -197,7 +197,7 @@ class WorkerThread {
   Vitals::Gauge* const gauge_;  // Null without Parts::vitals.
   Stopwatch unwatched_{parts_.clock};
   Stopwatch& stopwatch_;  // `unwatched_` without Parts::health.
-  SpaceGuard own_space_{parts_.db, nullptr, [] {}};
+  SpaceGuard own_space_{parts_.db, parts_.clock, nullptr, [] {}};
   SpaceGuard& space_ = parts_.space == nullptr ? own_space_ : *parts_.space;
   // Those that the worker has begun.
   OpenCalls clients_{parts_.health == nullptr ? nullptr
@@ -205,6 +205,7 @@ class WorkerThread {
   std::atomic<std::thread::id> thread_id_;
 
   // Used by the thread only.
+  absl::Duration put_timeout_ = absl::InfiniteDuration();  // For a commit.
   uint64_t reads_here_ = 0;
   Work left_;  // What a forwarder has left for the next worker.
   absl::StatusCode logged_ = absl::StatusCode::kOk;  // By LogUnreadable.

@@ -11,7 +11,7 @@ lissom_library(cluster_worker
     ../strong/call_group.cc ../strong/key_queue.cc ../strong/leader.cc ../strong/lone_tombstones.cc
     ../strong/strong_replica.cc ../strong/succession.cc
   COLD forwarder.cc
-    ../calls/growth.cc ../calls/listing.cc
+    ../calls/growth.cc ../calls/listing.cc ../calls/waiting_puts.cc
     ../eventual/hinted_handoff.cc ../eventual/record_offers.cc
     ../keys/key_names.cc ../keys/key_pages.cc ../keys/key_walk.cc
     ../keys/lone_flush.cc

@@ -89,6 +89,7 @@ void Worker::Step(Time now, std::span<const Event> events,
   turn_.learned_time = std::min(turn_.learned_time, now);
   const CallId first_call = turn_.NextCall();
   TakeMap();
+  waiting_puts_.Release();
   const auto take = [&](bool of_clients) {
     for (const Event& event : events) {
       if ((event.from == 0) != of_clients) continue;
@@ -130,7 +131,8 @@ void Worker::TakeMessages(Time now, std::span<const Event> messages,
 
 Leader* Worker::LoneLeaderOf(PartitionNumber partition, const Call& call) {
   if (next_map_ != nullptr || turn_.IsDiskFull() || !IsStrong(call.database) ||
-      call.kind >= Call::Kind::kFetch || HasToken(call)) {
+      call.kind >= Call::Kind::kFetch || HasToken(call) ||
+      waiting_puts_.MustWait(call)) {
     return nullptr;
   }
   if (partition < lone_leaders_.size() && lone_leaders_[partition] != nullptr) {
@@ -159,7 +161,8 @@ std::vector<std::string> Worker::RunAlone(
   requests = {requests.begin(),
               std::find_if(requests.begin(), requests.end(),
                            [this](const Call* request) {
-                             return !CheckCall(*request, *turn_.map).ok();
+                             return waiting_puts_.MustWait(*request) ||
+                                    !CheckCall(*request, *turn_.map).ok();
                            })};
   std::vector<std::string> replies;
   if (requests.empty() || turn_.options.run_request == nullptr) return replies;
@@ -189,7 +192,7 @@ bool Worker::IsAboutToLeave() const {
 
 bool Worker::HasCalls() const {
   return !client_calls_.idle() || !version_calls_.idle() || !relay_.idle() ||
-         !key_pages_.idle() ||
+         !key_pages_.idle() || !waiting_puts_.idle() ||
          std::any_of(leaders_.begin(), leaders_.end(),
                      [](const auto& each) { return each.second->has_calls(); });
 }
@@ -619,9 +622,15 @@ void Worker::ReadRepair(PartitionNumber partition, Database database,
 }
 
 void Worker::TakeForwardedCall(const Event& event, const ClientCall& request) {
+  if (!IsNewCall(event)) return;
+  if (request.relay_to != 0 || !waiting_puts_.Take(event, request))
+    RunForwardedCall(event);
+}
+
+void Worker::RunForwardedCall(const Event& event) {
+  const auto& request = std::get<ClientCall>(event.message.body);
   const PartitionNumber partition = event.message.partition;
   const CallId id = event.message.call;
-  if (!IsNewCall(event)) return;
   // A Forwarder's call has no epoch, so it does not wait for the next level.
   if (!CheckLevel(request.call, turn_.map->level).ok()) {
     return turn_.Answer(event.from, partition, id, Refused());

@@ -50,6 +50,7 @@
 #include "src/cluster/calls/quorum_calls.h"
 #include "src/cluster/calls/relay.h"
 #include "src/cluster/calls/turn.h"
+#include "src/cluster/calls/waiting_puts.h"
 #include "src/cluster/calls/worker_options.h"
 #include "src/cluster/eventual/copy_calls.h"
 #include "src/cluster/eventual/hinted_handoff.h"
@@ -118,12 +119,13 @@ class Worker {
     turn_.full = std::move(full);
     if (!turn_.IsDiskFull()) turn_.stored_while_full = 0;
   }
+  WaitingPuts& waiting_puts() { return waiting_puts_; }
 
   // The short path of a server that is alone: runs a strong call at once,
   // with one read of the store and without a message. It is called outside
   // Step, and the reply may leave after Store::Commit. Returns nullopt and does
   // nothing if the call needs the usual path: the server is not alone or has a
-  // new map or a full disk, the call is a kFetch or kList or has a token, the
+  // new map or lacks space, the call is a kFetch or kList or has a token, the
   // partition has no ballot yet, the key has calls or is reserved, or its
   // record is unreadable.
   std::optional<absl::StatusOr<Reply>> RunAlone(Time now,
@@ -164,7 +166,8 @@ class Worker {
   // Returns when Step must be called again, even if there are no events. Ask
   // after the commit.
   Time NextTimer() const {
-    return std::min(turn_.timers.Next(), expirer_.NextTimer());
+    return std::min(
+        {turn_.timers.Next(), expirer_.NextTimer(), waiting_puts_.NextTimer()});
   }
 
  private:
@@ -196,6 +199,7 @@ class Worker {
   bool IsNewCall(const Event& event);
   void RefuseEarlyCalls(const Event& last);
   void TakeForwardedCall(const Event& event, const ClientCall& request);
+  void RunForwardedCall(const Event& event);
   void TakeClientCall(const Message& message, const ClientCall& request);
   void ReadRepair(PartitionNumber partition, Database database,
                   const std::string& key);
@@ -255,6 +259,10 @@ class Worker {
   ClientCalls client_calls_;
   LeaderRoutes routes_{turn_};
   Relay relay_{turn_};
+  WaitingPuts waiting_puts_{store_, turn_, [this](const Event& event) {
+                              RunForwardedCall(event);
+                              TakeLocal();
+                            }};
   Succession succession_{
       turn_,
       {.highest = [this](PartitionNumber p) { return Highest(p); },

@@ -173,7 +173,10 @@ absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
   if (vitals_ != nullptr) vitals_->GaugeOf(index);
   worker.store = std::make_unique<FaultyStore>(*db_, world_, disk_);
   if (space_ != nullptr)
-    worker.store->set_writer(std::bind_front(&SpaceGuard::Write, space_));
+    worker.store->set_writer(
+        [space = space_](const WriteBatch& batch, bool sync) {
+          return space->Write(batch, sync);
+        });
   worker.worker = std::make_unique<Worker>(
       *worker.store,
       WorkerOptions{.self = options_.number,
@@ -516,6 +519,7 @@ void SimulatedServer::BeginTurn(size_t index) {
   if (worker.is_interrupted) return EndWorker(index);
   if (worker.forwarder != nullptr) return ForwardTurn(index);
   worker.in_turn = true;
+  worker.worker->waiting_puts().BeginTurn(world_.now() < puts_wait_until_);
   if (health_ == nullptr) {
     worker.worker->SetWallClock(wall_ms());
   } else {

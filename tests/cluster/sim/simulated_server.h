@@ -28,10 +28,10 @@
 #include "src/cluster/controller/node_options.h"
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/threads/bypass.h"
-#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/inbox.h"
 #include "src/cluster/threads/ordered_calls.h"
+#include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/vitals.h"
 #include "src/cluster/worker/forwarder.h"
 #include "src/cluster/worker/link_changes.h"
@@ -161,6 +161,8 @@ class SimulatedServer {
   void BoundDisk(uint64_t free_bytes);
   // Sets max_space_bytes, also for later starts. Requires: is_up().
   void LimitSpace(uint64_t bytes);
+  // As if compactions needed so long to free space.
+  void LetPutsWaitUntil(Time end) { puts_wait_until_ = end; }
   void SetSpace(SpaceGuard* space) { space_ = space; }  // For this process.
   // Whether writes of this process may fail because of that.
   bool had_full_disk() const { return had_full_disk_; }
@@ -265,6 +267,7 @@ class SimulatedServer {
   Slowdown slow_disk_;
   Slowdown slow_links_;
   Vitals* vitals_ = nullptr;
+  Time puts_wait_until_;
   SpaceGuard* space_ = nullptr;
   uint64_t max_space_bytes_ = 0;
   std::unique_ptr<DB> db_;

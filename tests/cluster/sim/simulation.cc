@@ -467,6 +467,7 @@ void Simulation::BoundDisksUntil(ServerNumber number, Time end) {
     SimulatedServer& server = cluster_.server(each);
     const SimulatedControl* const control = cluster_.control_of(each);
     if (control == nullptr || !control->is_ready()) continue;
+    server.LetPutsWaitUntil(end);
     server.BoundDisk(random_.OneIn(2) ? 0 : random_.Uniform(30'000));
     world.After(5 * (end - world.now()), [&server] { server.FreeDisk(); });
   }
@@ -491,6 +492,7 @@ void Simulation::EndFaults() {
     server.PauseBeforeCommit(absl::ZeroDuration());
     server.PauseAfterCommit(absl::ZeroDuration());
     server.FreeDisk();
+    server.LetPutsWaitUntil(Time());
     server.disk().fail_next_write = false;
     server.disk().reads_fail_until = absl::ZeroDuration();
     if (cluster_.map().Find(number) != nullptr) cluster_.Start(number);

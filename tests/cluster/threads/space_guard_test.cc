@@ -60,7 +60,8 @@ class SpaceGuardTest : public testing::Test {
     ASSERT_OK(db_->SetOptions({{"max_space_bytes", "2000000"}}));
   }
   void Fill() {
-    for (int key = 0; key < 200 && !space_.is_full(); ++key) ASSERT_OK(Put(key));
+    for (int key = 0; key < 200 && !space_.is_full(); ++key)
+      ASSERT_OK(Put(key));
     ASSERT_TRUE(space_.is_full());
   }
   bool FindsSpaceWithin(int seconds) {
@@ -80,8 +81,9 @@ class SpaceGuardTest : public testing::Test {
   const std::shared_ptr<SmallDisk> disk_ =
       std::make_shared<SmallDisk>(uint64_t{100} << 30);
   const std::unique_ptr<DB> db_ = OpenDb(MakeOptions());
-  SpaceGuard space_{*db_, [this] { return DiskUse{.free_bytes = disk_->free()}; },
-                 [this] { ++times_full_; }};
+  SpaceGuard space_{*db_, *clock_,
+                    [this] { return DiskUse{.free_bytes = disk_->free()}; },
+                    [this] { ++times_full_; }};
 };
 
 TEST_F(SpaceGuardTest, AnIdleServerRarelyFlushesButNoticesTombstones) {
@@ -115,6 +117,54 @@ TEST_F(SpaceGuardTest, WritesWaitForSlowCompactions) {
   }
   EXPECT_GE(clock_->Monotonic() - start, executor_->delay);
   EXPECT_EQ(times_full_, 0);
+}
+
+class SlowCompactions : public SpaceGuardTest {
+ protected:
+  void SetUp() override {
+    LimitSpace();
+    executor_->delay = absl::Seconds(30);
+    for (int i = 0; i < 1000 && !space_.puts_wait(); ++i) {
+      begin_ = clock_->Monotonic();
+      ASSERT_OK(Put(i % 5, kBytes / 10));
+      ASSERT_LT(Waited(), absl::Milliseconds(500));
+    }
+    ASSERT_TRUE(space_.puts_wait());
+  }
+  absl::Duration Waited() const { return clock_->Monotonic() - begin_; }
+  void AwaitSpace(absl::Duration put_timeout) {
+    for (int i = 0; i < 100'000 && space_.puts_wait(); ++i)
+      space_.AwaitSpace(put_timeout);
+    ASSERT_FALSE(space_.puts_wait());
+  }
+
+  absl::Duration begin_;
+};
+
+TEST_F(SlowCompactions, DeletesPassAndPatientPutsGetTheirSpace) {
+  WriteBatch deletes;
+  deletes.Delete("0");
+  ASSERT_OK(space_.Write(deletes, /*sync=*/false));
+  ASSERT_OK(space_.WriteHeartbeat(BatchOf(-1, 10)));
+  EXPECT_LT(Waited(), absl::Seconds(1));
+  EXPECT_TRUE(space_.puts_wait());
+  AwaitSpace(absl::Hours(1));
+  EXPECT_EQ(times_full_, 0);
+}
+
+TEST_F(SlowCompactions, TheDiskIsFullWhenPutsHaveWaitedTooLong) {
+  AwaitSpace(absl::Seconds(7));
+  EXPECT_TRUE(space_.is_full());
+  EXPECT_EQ(Waited() / absl::Seconds(1), 7);
+  EXPECT_TRUE(FindsSpaceWithin(200));
+  EXPECT_FALSE(space_.puts_wait());
+}
+
+TEST_F(SlowCompactions, ALargeWriteStopsItsWorkerOnlyUntilItsTimeout) {
+  ASSERT_OK(
+      space_.Write(BatchOf(0, 2 * kBytes), /*sync=*/false, absl::Seconds(2)));
+  EXPECT_TRUE(space_.is_full());
+  EXPECT_EQ(Waited() / absl::Seconds(1), 2);
 }
 
 TEST_F(SpaceGuardTest, AWriteFailsIfItWouldTakeTheLastSpace) {
