@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # No key expires early if the first of two servers starts alone with a clock that is a day behind or
-# ahead, or if a server's machine sleeps for a day.
+# ahead, or if a server's machine sleeps for a day. With a right clock none expires late.
 #
-#   tests/cluster/tasks/clocks.sh LISSOMD behind|ahead|sleep
+#   tests/cluster/tasks/clocks.sh LISSOMD behind|ahead|right|sleep
 # shellcheck source=tests/cluster/tasks/lib.sh
 source "$(dirname -- "$0")/lib.sh"
 
@@ -59,6 +59,17 @@ case ${2:-} in
     set_fault 1 clock 0
     second_returns
     ;;
+  right)
+    start_two
+    await prints OK ask 1 SET short value EX 35
+    stop 2
+    stop 1
+    sleep 40
+    start 1
+    await prints OK ask 1 SET lasting value
+    sleep 3
+    [[ $(ask 1 EXISTS short) == 0 ]] || fail "an expired key is served"
+    ;;
   sleep)
     for n in 1 2 3; do
       start_with_faults "$n" --servers "$host:7101,$host:7102,$host:7103" --partitions 64
@@ -81,5 +92,5 @@ case ${2:-} in
     set_keys 3
     for n in 1 2 3; do expect_keys "$n" $day; done
     ;;
-  *) fail 'name a fault: behind, ahead or sleep' ;;
+  *) fail 'name a case: behind, ahead, right or sleep' ;;
 esac
