@@ -57,7 +57,7 @@ END
   export CC=$prefix/gcc CFLAGS="-O0 -g0 -fPIC" PKG_CONFIG_LIBDIR=$prefix/lib/pkgconfig
   compile zlib --static
   compile libffi --disable-shared --disable-docs
-  compile python3.11 --disable-test-modules
+  compile python3.11
   ln -s python3.11 "$python"
 }
 
