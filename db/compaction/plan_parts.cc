@@ -4,6 +4,8 @@
 #include <cmath>
 #include <string_view>
 
+#include "db/compaction/plan_maker.h"
+
 namespace lissom {
 namespace {
 

@@ -73,7 +73,7 @@ absl::StatusOr<std::string> TableTrim::Begin() {
       kReadsOfTrim.io)));
   LISSOM_RETURN_IF_ERROR(ChooseRest(*reader.get()));
   if (table_.size - rest_.size > plan_.budget) {
-    return NoTrim(ErrorKind::kLocked, "the disk has no room for a part of it");
+    return NoTrim(ErrorKind::kLocked, "the disk has no space for a part of it");
   }
   return rest_.smallest.user_key;
 }

@@ -34,7 +34,9 @@ rm -rf --one-file-system "$system"
 mkdir -p "$system/lissom"
 unshare --mount debootstrap --variant=minbase bookworm "$system" ${LISSOM_MIRROR:+"$LISSOM_MIRROR"} \
   >"$system.log" || fail "debootstrap has failed: $(tail "$system.log")"
-# Like Debian's image for containers, it has no package lists, and starts no services.
+# Like Debian's image for containers, it gets security updates, has no package lists, and starts no
+# services. clang 22 is among those updates.
+[[ -n ${LISSOM_MIRROR:-} ]] || sed -i 'p; s/ bookworm /-security bookworm-security /' "$system/etc/apt/sources.list"
 find "$system/var/lib/apt/lists" -type f -delete
 printf '#!/bin/sh\nexit 101\n' >"$system/usr/sbin/policy-rc.d"
 chmod +x "$system/usr/sbin/policy-rc.d"

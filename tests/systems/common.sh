@@ -69,7 +69,7 @@ test_engine() {
 # The tests of the stages "crashes" and "disk" of .ci/long that use real files. It needs root.
 test_kills_and_full_disk() {
   local program
-  step "kills and power cuts"
+  step "kills, and power cuts where logs can be mapped"
   for program in "$build"/tests/engine/engine_{kill,mapped_log_crash}_test; do
     LISSOM_SCALE=${LISSOM_SCALE:-300} timeout 40m "$program" --gtest_brief=1
   done
