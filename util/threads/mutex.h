@@ -83,7 +83,7 @@ class ABSL_LOCKABLE Mutex {
 
   std::atomic<std::thread::id> holder_;
 #else
-  void LockAsScheduled() { mu_.lock(); }
+  void LockAsScheduled() ABSL_NO_THREAD_SAFETY_ANALYSIS { mu_.lock(); }
   void NoteUnlocked() {}
   void NoteLocked() {}
   void NoteRelease() {}
