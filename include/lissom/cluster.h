@@ -130,8 +130,8 @@ struct ScalingOptions {
   int up_disk = 80;
 
   // A spare is released when the load of the others would have been below this
-  // percentage for `down_after` without it, and their disks have room. It is at
-  // least 10 less than `up_load`.
+  // percentage for `down_after` without it, and their disks have space. It is
+  // at least 10 less than `up_load`.
   int down_load = 50;
   // How long the load must have been that low. It is at least `up_after`.
   absl::Duration down_after = absl::Hours(1);
@@ -628,7 +628,7 @@ class LISSOM_EXPORT Cluster final {
 
   // Moves the data of a server to the others, and then removes it from the
   // cluster. It is refused if the server is down, or if there would be too few
-  // servers or too little room for the copies.
+  // servers or too little space for the copies.
   // Leave, Replace and SetWeight can be called at any server. They return when
   // the change is decided, after 2 seconds at most. The data move later: see
   // WaitUntilSettled. They also return OK if the change was already made.

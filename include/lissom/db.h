@@ -224,7 +224,7 @@ class LISSOM_EXPORT DB final {
   // Resume), or the database was opened for reading only.
   // kResourceExhausted, kInternal, kPermissionDenied: this write failed. Reads
   // do not show it, but it may be there after a crash.
-  // kResourceExhausted, too: max_space_bytes is used up, the disk has no room
+  // kResourceExhausted, too: max_space_bytes is used up, the disk has no space
   // for a put, or level 0 is full and cannot be compacted. Nothing was written.
   // kUnavailable, kDeadlineExceeded: the write would have had to wait longer
   // than WriteOptions allow. Nothing was written.
@@ -264,7 +264,7 @@ class LISSOM_EXPORT DB final {
   // has another order of keys than its family; or a range of
   // IngestOptions::replace ends before it begins.
   // kFailedPrecondition: as for Write.
-  // kResourceExhausted: max_space_bytes or the disk has no room.
+  // kResourceExhausted: max_space_bytes or the disk has no space.
   // kDeadlineExceeded: a transaction has kept keys of the files locked for 10
   // seconds.
   absl::Status IngestExternalFiles(const IngestOptions& options,

@@ -225,8 +225,8 @@ struct DBOptions {
   absl::Duration lock_wait = absl::ZeroDuration();
 
   // Close writes the memtables to tables if the write-ahead logs have at least
-  // 4 MiB and the disk has room. The closed database is then smaller, and opens
-  // faster. Off: Close returns sooner, and the next Open does that work.
+  // 4 MiB and the disk has space. The closed database is then smaller, and
+  // opens faster. Off: Close returns sooner, and the next Open does that work.
   bool flush_on_close = true;
 
   // A write that fills a memtable needs a new write-ahead log. If no background
