@@ -58,7 +58,7 @@ TEST(Placement, OnlyATableThatOverlapsAnEarlierOneGetsALaterSequence) {
   tables[3].smallest_sequence = 1;  // It has entries and range deletes.
   EXPECT_EQ(OrderTables(order, tables, /*has_replace=*/true).value(),
             (std::vector<uint32_t>{1, 3, 3, 5, 7, 3}));
-  tables.assign(kMaxIngestedInLevel0 + 1, tables[1]);
+  tables = std::vector<TableMetadata>(kMaxIngestedInLevel0 + 1, tables[1]);
   EXPECT_OK(OrderTables(order, tables, false));
   tables.push_back(tables[0]);
   EXPECT_TRUE(
