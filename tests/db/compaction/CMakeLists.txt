@@ -3,6 +3,7 @@ lissom_test(compaction_filter_test DEPS lissom::db lissom::compaction lissom::te
 lissom_test(compaction_job_random_test DEPS lissom::compaction THREADS_IN Threads)
 lissom_test(compaction_job_test DEPS lissom::compaction)
 lissom_test(compaction_scheduler_test DEPS lissom::compaction lissom::test_support COMPUTES)
+lissom_test(random_schedules_test DEPS lissom::compaction lissom::test_support COMPUTES)
 lissom_test(compaction_test DEPS lissom::compaction lissom::test_support)
 lissom_test(expired_tables_test DEPS lissom::db lissom::compaction)
 lissom_test(fit_plan_test DEPS lissom::compaction lissom::test_support COMPUTES)
