@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "src/cluster/wire/space_refusal.h"
 #include "util/error.h"
 #include "util/guarded.h"
 
@@ -44,7 +45,9 @@ void UpdateGroups::RunNext(const UpdateCall::Parts& parts,
         return;
       }
       const auto count = static_cast<std::ptrdiff_t>(
-          std::min(waiting.size(), kMaxUpdatesInGroup));
+          waiting.front().runs_alone
+              ? 1
+              : std::min(waiting.size(), kMaxUpdatesInGroup));
       group.splice(group.end(), waiting, waiting.begin(),
                    std::next(waiting.begin(), count));
     }
@@ -73,19 +76,23 @@ void UpdateGroups::Begin(const UpdateCall::Parts& parts, Waiting::iterator key,
   const auto members = std::make_shared<Group>();
   const Update& first = group.front();
   const absl::Duration timeout = first.end - parts.clock->Monotonic();
-  UpdateCall::Task task = {.database = first.task.database,
-                           .key = first.task.key,
-                           .seed = first.task.seed,
-                           .function =
-                               [members](cluster::KeyState& state) {
-                                 return RunFunctions(*members, state);
-                               },
-                           .done =
-                               [self = shared_from_this(), parts, key,
-                                members](const absl::Status& status) {
-                                 End(*members, status);
-                                 self->RunNext(parts, key);
-                               }};
+  UpdateCall::Task task = {
+      .database = first.task.database,
+      .key = first.task.key,
+      .seed = first.task.seed,
+      .function =
+          [members](cluster::KeyState& state) {
+            return RunFunctions(*members, state);
+          },
+      .done =
+          [self = shared_from_this(), parts, key,
+           members](const absl::Status& status) {
+            if (members->size() > 1 && cluster::IsFinalSpaceRefusal(status)) {
+              self->Separate(*members, key);
+            }
+            End(*members, status);
+            self->RunNext(parts, key);
+          }};
   members->swap(group);
   try {
     UpdateCall::Start(parts, std::move(task), timeout);
@@ -95,11 +102,25 @@ void UpdateGroups::Begin(const UpdateCall::Parts& parts, Waiting::iterator key,
   }
 }
 
+void UpdateGroups::Separate(Group& group, Waiting::iterator key) {
+  Group others;
+  for (auto it = group.begin(); it != group.end();) {
+    const auto update = it++;
+    update->runs_alone = true;
+    if (!update->needs_space) others.splice(others.end(), group, update);
+  }
+  MutexLock lock(mu_);
+  key->second.splice(key->second.begin(), others);
+}
+
 // The changes of a function that fails are undone.
 absl::Status UpdateGroups::RunFunctions(Group& group, cluster::KeyState& key) {
   for (Update& update : group) {
     cluster::KeyState before = key;
     update.status = Guarded([&] { return update.task.function(key); });
+    update.needs_space = update.status.ok() && key.exists() &&
+                         key.size() >= before.size() &&
+                         key.bytes() != before.bytes();
     if (!update.status.ok()) key = std::move(before);
   }
   return absl::OkStatus();

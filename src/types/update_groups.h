@@ -35,6 +35,8 @@ class UpdateGroups : public std::enable_shared_from_this<UpdateGroups> {
     UpdateCall::Task task = {};
     absl::Duration end = absl::ZeroDuration();  // By the monotonic clock.
     absl::Status status = {};                   // Of its function's last run.
+    bool needs_space = false;                   // In that run.
+    bool runs_alone = false;
   };
   using Group = std::list<Update>;
   // With equal timeouts, a group ends before those that wait for it must.
@@ -46,6 +48,8 @@ class UpdateGroups : public std::enable_shared_from_this<UpdateGroups> {
   // Takes the updates out of `group`, unless it throws.
   void Begin(const UpdateCall::Parts& parts, Waiting::iterator key,
              Group& group);
+  // Puts the updates that need no disk space back, to run one by one.
+  void Separate(Group& group, Waiting::iterator key);
   static absl::Status RunFunctions(Group& group, cluster::KeyState& key);
   static void End(Group& group, const absl::Status& status) noexcept;
 

@@ -8,6 +8,7 @@
 #include "src/cluster/calls/call_rules.h"
 #include "src/cluster/calls/growth.h"
 #include "src/cluster/store/large_keys.h"
+#include "src/cluster/wire/space_refusal.h"
 
 namespace lissom::cluster {
 namespace {
@@ -210,6 +211,7 @@ void ClientCalls::Forward(CallId id) {
   }
   pending.forwarded_as = turn_.NextCall();
   pending.away = true;
+  pending.sent = turn_.now;
   forwarded_[pending.forwarded_as] = id;
   pending.leader = to.server;
   pending.relay_to = to.relay_to;
@@ -308,7 +310,15 @@ ClientCalls::Calls::iterator ClientCalls::TakeForwarded(CallId forwarded_as) {
 
 void ClientCalls::TakeAnswer(CallId forwarded_as, const ClientAnswer& answer) {
   const auto it = TakeForwarded(forwarded_as);
-  if (it != calls_.end()) Finish(it, answer.reply);
+  if (it == calls_.end()) return;
+  PendingCall& pending = it->second;
+  if (!MayRetryForSpace(answer.reply.status(), turn_.now - pending.sent,
+                        pending.deadline - turn_.now)) {
+    return Finish(it, answer.reply);
+  }
+  pending.away = false;
+  EndWatch(pending);
+  ForwardAt(turn_.now + kSpaceRetryWait, it->first);
 }
 
 ServerNumber ClientCalls::RelayedTo(CallId forwarded_as) const {

@@ -81,6 +81,7 @@ class ClientCalls {
   struct PendingCall {
     PartitionNumber partition = 0;
     Call call;
+    Time sent;  // When it was last forwarded.
     Time deadline;
     Timers::Id expiry;
     CallId read;              // The read request to all owners.

@@ -1,11 +1,14 @@
 #include "src/cluster/calls/growth.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/call_rules.h"
+#include "src/cluster/wire/space_refusal.h"
 
 namespace lissom::cluster {
 
@@ -50,10 +53,11 @@ ServerNumber FindNeededFullOwner(const Turn& turn, PartitionNumber partition) {
   return MajorityCounts(turn.partition(partition), others) ? 0 : full;
 }
 
-absl::Status FullDiskRefusal(ServerNumber server) {
-  return absl::UnavailableError(
-      absl::StrCat("nothing was written: the disk of server ", server,
-                   " is full. Reads and deletes go on"));
+bool ExpectsSpace(const Turn& turn, PartitionNumber partition) {
+  const std::vector<ServerNumber>& owners = turn.partition(partition).owners();
+  return std::any_of(owners.begin(), owners.end(), [&](ServerNumber owner) {
+    return turn.compacting.Contains(owner);
+  });
 }
 
 absl::Status WithFullDisk(absl::Status error, const Turn& turn,
@@ -68,8 +72,8 @@ absl::Status WithFullDisk(absl::Status error, const Turn& turn,
 }
 
 absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,
-                                        RunRequest run_request,
-                                        ServerNumber full) {
+                                        const Turn& turn, ServerNumber full) {
+  const RunRequest run_request = turn.options.run_request;
   StrongRecordView before = {.expiry_ms = key.expiry_ms(), .type = key.type()};
   if (key.exists()) before.value = key.bytes();
   KeyState after(before, key.context());
@@ -78,7 +82,8 @@ absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,
   const bool keeps_value =
       before.value == after.bytes() && before.expiry_ms != after.expiry_ms();
   if (changes && after.exists() && after.size() >= key.size() && !keeps_value) {
-    return FullDiskRefusal(full);
+    return FullDiskRefusal(
+        full, ExpectsSpace(turn, turn.map->PartitionOf(call.slot())));
   }
   return Apply(call, key, run_request);
 }

@@ -28,7 +28,9 @@ ServerNumber FindFullOwner(const Turn& turn, PartitionNumber partition);
 // majority, and otherwise 0.
 ServerNumber FindNeededFullOwner(const Turn& turn, PartitionNumber partition);
 
-absl::Status FullDiskRefusal(ServerNumber server);
+// Whether compactions may be about to free space on a full owner.
+bool ExpectsSpace(const Turn& turn, PartitionNumber partition);
+
 // Returns `error`, and names an owner's full disk if that may have caused it.
 absl::Status WithFullDisk(absl::Status error, const Turn& turn,
                           PartitionNumber partition);
@@ -37,8 +39,7 @@ absl::Status WithFullDisk(absl::Status error, const Turn& turn,
 // expiry or changes nothing. Otherwise it leaves `key` as it is, and returns
 // the refusal for the server `full`.
 absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,
-                                        RunRequest run_request,
-                                        ServerNumber full);
+                                        const Turn& turn, ServerNumber full);
 
 // Whether this server may replace the record `before` by `after`, although its
 // disk is full.

@@ -197,9 +197,10 @@ class Turn {
       -absl::InfiniteDuration();  // When knows_time became true.
   ServerSet slow;                 // They have said so; this server may be one.
   ServerSet full;                 // Their disks are; see growth.h.
-  size_t stored_while_full = 0;   // Bytes, beyond what the disk has space for.
-  Output* output = nullptr;       // Of the present step.
-  bool retires = false;           // The server is about to stop.
+  ServerSet compacting;  // Those of them that may be about to free space.
+  size_t stored_while_full = 0;  // Bytes, beyond what the disk has space for.
+  Output* output = nullptr;      // Of the present step.
+  bool retires = false;          // The server is about to stop.
   std::deque<Event> local;
   // For each server, the partitions whose records this server has sent to it
   // without owning them, since the link last opened. If the link breaks, some

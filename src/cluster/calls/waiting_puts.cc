@@ -19,10 +19,8 @@ bool WaitingPuts::NeedsSpace(const Call& call) {
       store_.Get(call.key, call.database);
   if (!record.ok()) return false;
   KeyState key(ViewOf(*record), turn_.KeyContext());
-  return absl::IsUnavailable(ApplyWithoutSpace(call, key,
-                                               turn_.options.run_request,
-                                               turn_.options.self)
-                                 .status());
+  return absl::IsUnavailable(
+      ApplyWithoutSpace(call, key, turn_, turn_.options.self).status());
 }
 
 void WaitingPuts::Add(const Event& event) {

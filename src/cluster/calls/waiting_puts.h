@@ -29,6 +29,10 @@ class WaitingPuts {
     released_bytes_ = 0;
   }
   bool MustWait(const Call& call) { return lacks_space_ && NeedsSpace(call); }
+  // Whether it may wait here, or be tried again after a full disk's refusal.
+  bool MayWait(const Call& call) {
+    return (lacks_space_ || !turn_.compacting.empty()) && NeedsSpace(call);
+  }
   // Returns true if it has taken the call, which is the body of `event`.
   bool Take(const Event& event, const ClientCall& request) {
     if (!request.call.only_reads()) timeout_ = request.timeout;

@@ -136,10 +136,11 @@ absl::Status Controller::StepInOrder() {
 }
 
 absl::Duration Controller::NextWait() const {
-  const absl::Duration until_heartbeat =
-      next_heartbeat_ - parts_.heartbeat_clock->Monotonic();
-  if (!ready()) return until_heartbeat;  // Until then UpdateMap runs no timers.
-  return std::min(until_heartbeat,
+  constexpr absl::Duration kSpaceCheckInterval = absl::Milliseconds(100);
+  absl::Duration wait = next_heartbeat_ - parts_.heartbeat_clock->Monotonic();
+  if (space_.is_overdue()) wait = std::min(wait, kSpaceCheckInterval);
+  if (!ready()) return wait;  // Until then UpdateMap runs no timers.
+  return std::min(wait,
                   std::min({updates_.NextTimer(), backups_.NextTimer(),
                             level_rise_.NextTimer(), sweeps_.NextTimer()}) -
                       options_.clock->Monotonic());
@@ -331,6 +332,7 @@ void Controller::Scale() {
 // heartbeat.
 absl::Status Controller::Heartbeat() {
   const absl::Duration now = parts_.heartbeat_clock->Monotonic();
+  if (space_.CheckOverdue(now)) vitals_.Doubt();  // It has missed writes.
   // Leaders must learn of a full disk before they have begun many writes.
   const std::vector<ServerNumber> full = space_.FullServers(self()).all();
   if (std::exchange(told_full_, full) == full && now < next_heartbeat_) {
@@ -339,7 +341,7 @@ absl::Status Controller::Heartbeat() {
   // The process was paused, and the others may have dropped messages to it.
   if (now - next_heartbeat_ > absl::Seconds(1)) vitals_.Doubt();
   next_heartbeat_ = now + options_.heartbeat_interval;
-  if (space_.Check(now)) vitals_.Doubt();  // It has missed writes.
+  if (space_.Check(now)) vitals_.Doubt();
   {
     MutexLock lock(mu_);
     NoteFullOthers();  // Reports also expire.
@@ -484,6 +486,7 @@ std::vector<ServerNumber> Controller::UnheardServers() const {
 ServerReport Controller::OwnReport(const Map& map) const {
   ServerReport report = vitals_.Report();
   if (space_.is_full()) report.is_disk_full = true;
+  report.is_space_overdue = map.level >= kFourthLevel && space_.is_overdue();
   if (map.servers.size() == 1) report.partitions_to_repair = 0;
   return report;
 }
@@ -506,12 +509,12 @@ std::vector<ServerReport> Controller::Reports() const {
 void Controller::NoteFullOthers() {
   if (standing_->map() == nullptr) return;
   const absl::Duration now = options_.clock->Monotonic();
-  ServerSet full;
+  SpaceGuard::FullDisks full;
   for (const Server& server : standing_->map()->servers) {
-    if (server.number != standing_->self() &&
-        reports_.Of(server.number, now).is_disk_full) {
-      full.Insert(server.number);
-    }
+    const ServerReport report = reports_.Of(server.number, now);
+    if (server.number == standing_->self() || !report.is_disk_full) continue;
+    full.servers.Insert(server.number);
+    if (report.is_space_overdue) full.overdue.Insert(server.number);
   }
   if (space_.SetFullOthers(std::move(full))) parts_.wake();
 }

@@ -8,6 +8,7 @@
 #include "src/cluster/calls/growth.h"
 #include "src/cluster/map/sweep_step.h"
 #include "src/cluster/record/key_state.h"
+#include "src/cluster/wire/space_refusal.h"
 
 namespace lissom::cluster {
 namespace {

@@ -9,6 +9,7 @@
 #include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/calls/growth.h"
 #include "src/cluster/map/sweep_step.h"
+#include "src/cluster/wire/space_refusal.h"
 
 namespace lissom::cluster {
 namespace {
@@ -133,7 +134,8 @@ bool VersionCalls::EndsWithoutSpace(CallId id) {
                                      : PreferenceList(*turn_.map, partition)),
                 turn_.full);
   if (full != 0 && Missing(partition, with_space, WriteQuorum(pending)) > 0) {
-    End(id, ClientAnswer{FullDiskRefusal(full)});
+    End(id,
+        ClientAnswer{FullDiskRefusal(full, ExpectsSpace(turn_, partition))});
     return true;
   }
   if (turn_.IsDiskFull()) End(id, Refused());  // Another server can do it.

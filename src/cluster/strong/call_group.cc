@@ -125,8 +125,7 @@ void CallGroup::RunFrom(LeaderCalls::iterator next, KeyState& key,
         !IsTokenMet(queued.call, key, before, options)) {
       queued.reply = Reply();
     } else if (full != 0 && !queued.call.only_reads()) {
-      queued.reply =
-          ApplyWithoutSpace(queued.call, key, options.run_request, full);
+      queued.reply = ApplyWithoutSpace(queued.call, key, turn, full);
     } else {
       queued.reply = Apply(queued.call, key, options.run_request);
     }

@@ -12,6 +12,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/threads/copy_of.h"
 #include "src/cluster/wire/body_size.h"
+#include "src/cluster/wire/space_refusal.h"
 #include "util/guarded.h"
 #include "util/memory/prefetch.h"
 
@@ -174,8 +175,12 @@ void OrderedCalls::RunCall(Worker& worker, Time now, const Batch& batch,
     }
   }
   const bool awaits_space = tagged.timeout > absl::ZeroDuration() &&
-                            worker.waiting_puts().MustWait(tagged.call);
-  if (awaits_space) tagged.timeout += put_timeout_;
+                            worker.waiting_puts().MayWait(tagged.call);
+  if (awaits_space) {
+    // The puts of a pipeline do not wait in vain one after the other.
+    tagged.timeout = std::max(
+        kTimeForLastTry, tagged.timeout + put_timeout_ - (now - batch.arrived));
+  }
   const Event event = {
       .from = 0,
       .message = {.partition = partition,
@@ -208,6 +213,7 @@ void OrderedCalls::TakeAnswers(Time now, Output* output) {
       const absl::Duration waited = std::max(
           absl::ZeroDuration(), now - std::max(batch.arrived, stream.since));
       for (TaggedCall& call : batch.calls) call.timeout -= waited;
+      if (reply.ok() && stream.since > now) batch.arrived = now;  // Space came.
       if (absl::IsUnknown(reply.status())) EndTimeOf(batch);
       queue_.push_front({.batch = std::move(batch)});
     }

@@ -19,6 +19,7 @@ constexpr uint64_t kSmallBatchBytes = uint64_t{256} << 10;
 // Each turn of a worker may wait so long, and a read needs several turns.
 constexpr absl::Duration kFirstWait = absl::Milliseconds(100);
 constexpr absl::Duration kLaterWait = absl::Milliseconds(10);
+constexpr absl::Duration kMinTrialWait = absl::Seconds(3);
 
 bool IsStallTimeout(const absl::Status& result) {
   return absl::IsDeadlineExceeded(result) &&
@@ -43,7 +44,9 @@ absl::Status SpaceGuard::Store(const WriteBatch& batch, bool sync,
                                absl::Duration put_timeout) {
   // The database needs time to find out that it can free nothing.
   constexpr absl::Duration kLongWait = absl::Seconds(2);
-  if (is_full()) return StoreAsDelete(batch, sync);
+  // The database slows these writes down before they take the space that
+  // compactions need.
+  if (is_full()) return db_.Write({.sync = sync, .frees_space = true}, batch);
   absl::Duration waited;
   for (absl::Duration wait = is_short() ? kLaterWait : kFirstWait;;
        wait = waited < kLongWait ? kFirstWait : kLongWait) {
@@ -56,14 +59,14 @@ absl::Status SpaceGuard::Store(const WriteBatch& batch, bool sync,
     if (IsWaitForSpace(status)) {
       if (MayPassWithoutSpace(batch)) break;
       waited += wait;
-      if (waited >= put_timeout) SetFull();
+      if (waited >= put_timeout) SetOverdue();
     }
     if (is_full() && FitsBesideDeletes(batch)) break;
   }
   return StoreAsDelete(batch, sync);
 }
 
-// Without a timeout, the database would let it wait a second for space.
+// Only few bytes pass this way, so they need not wait as long as a delete may.
 absl::Status SpaceGuard::StoreAsDelete(const WriteBatch& batch, bool sync) {
   while (true) {
     absl::Status status = db_.Write(
@@ -93,12 +96,12 @@ void SpaceGuard::AwaitSpace(absl::Duration put_timeout) {
   WriteBatch batch;
   batch.Put(kTrialKey, "");
   const absl::Status status = db_.Write({.timeout = kLaterWait}, batch);
-  if (IsDiskFull(status)) return SetFull();
+  if (IsDiskFull(status)) return SetRefused();
   if (!IsStallTimeout(status)) return EndWait();
   const absl::Duration waited =
       clock_.Monotonic() - absl::Milliseconds(waits_since_ms_.load());
   if (IsWaitForSpace(status) && waited >= std::max(put_timeout, kMinWait))
-    SetFull();
+    SetOverdue();
 }
 
 void SpaceGuard::EndWait() {
@@ -106,8 +109,13 @@ void SpaceGuard::EndWait() {
   overdue_bytes_.store(0);
 }
 
-void SpaceGuard::SetFull() {
-  if (!is_full_.exchange(true)) on_full_();
+void SpaceGuard::SetOverdue() {
+  State before = State::kNotFull;
+  if (state_.compare_exchange_strong(before, State::kOverdue)) on_full_();
+}
+
+void SpaceGuard::SetRefused() {
+  if (state_.exchange(State::kRefused) == State::kNotFull) on_full_();
 }
 
 bool SpaceGuard::FitsBesideDeletes(const WriteBatch& batch) const {
@@ -127,7 +135,7 @@ absl::Status SpaceGuard::StoreRefused(const WriteBatch& batch, bool sync,
   } else {
     failed_bytes_.store(batch.ByteSize());
   }
-  SetFull();
+  SetRefused();
   return refusal;
 }
 
@@ -140,39 +148,48 @@ absl::Status SpaceGuard::WriteTrial() {
 SpaceGuard::Trial SpaceGuard::DescribeTrial(absl::Duration time,
                                             absl::Duration wait) const {
   const absl::StatusOr<Options> options = db_.GetOptions();
+  const Metrics metrics = db_.GetMetrics();
   return {.time = time,
           .wait = wait,
-          .table_bytes = db_.GetMetrics().table_bytes,
+          .used_bytes = metrics.table_bytes + metrics.wal_file_bytes,
           .free_bytes = Measure().free_bytes,
           .max_space_bytes = options.ok() ? options->max_space_bytes : 0};
 }
 
-bool SpaceGuard::MayHaveMoreSpace() {
+bool SpaceGuard::HasGainedSpace() const {
   const auto exceeds = [](uint64_t a, uint64_t b) {
     return a > b && a - b > kSmallBatchBytes;
   };
   const Trial now = DescribeTrial({}, {});
-  return has_written_.exchange(false) || failed_bytes_.load() != 0 ||
-         exceeds(last_trial_.table_bytes, now.table_bytes) ||
+  return exceeds(last_trial_.used_bytes, now.used_bytes) ||
          exceeds(now.free_bytes, last_trial_.free_bytes) ||
          now.max_space_bytes != last_trial_.max_space_bytes;
 }
 
 // A put that waits makes the database flush and compact whatever may free
-// space, so trials become rare while nothing changes. The put is large, so that
-// the next write does not fill the disk again.
+// space, so trials become rare while nothing changes.
 bool SpaceGuard::Check(absl::Duration now) {
-  constexpr absl::Duration kMinWait = absl::Seconds(3);
+  AwaitSpace();
+  if (!is_full() || now < last_trial_.time + kMinTrialWait) return false;
+  const bool may_have_space = has_written_.exchange(false) || is_overdue() ||
+                              failed_bytes_.load() != 0 || HasGainedSpace();
+  const absl::Duration wait =
+      may_have_space ? absl::ZeroDuration() : last_trial_.wait;
+  return now >= last_trial_.time + wait && TryLargePut(now, wait);
+}
+
+bool SpaceGuard::CheckOverdue(absl::Duration now) {
+  return is_overdue() && HasGainedSpace() &&
+         TryLargePut(now, absl::ZeroDuration());
+}
+
+// It is large, so that the next write does not fill the disk again.
+bool SpaceGuard::TryLargePut(absl::Duration now, absl::Duration waited) {
   constexpr absl::Duration kMaxWait = absl::Minutes(10);
   constexpr uint64_t kMaxTrialBytes = uint64_t{1} << 20;
-  AwaitSpace();
-  if (!is_full() || now < last_trial_.time + kMinWait) return false;
-  const absl::Duration wait =
-      MayHaveMoreSpace() ? absl::ZeroDuration() : last_trial_.wait;
-  if (now < last_trial_.time + wait) return false;
+  const Metrics before = db_.GetMetrics();
   const uint64_t bytes =
-      std::min(kMaxTrialBytes, db_.GetMetrics().table_bytes / 32) +
-      failed_bytes_.load();
+      std::min(kMaxTrialBytes, before.table_bytes / 32) + failed_bytes_.load();
   // A write that fails restarts its worker. But it may never come again.
   failed_bytes_.store(failed_bytes_.load() / 16 * 15);
   WriteBatch batch;
@@ -183,32 +200,39 @@ bool SpaceGuard::Check(absl::Duration now) {
   if (!status.ok()) {
     // Compactions that free little go on only while puts ask for space.
     const bool compacts = db_.GetMetrics().running_compactions != 0;
+    // On a slow disk, each trial times out in the flush that it has begun.
+    const bool works =
+        compacts || before.running_compactions != 0 || before.flush_pending;
+    if (!IsStallTimeout(status) || !works) SetRefused();
     last_trial_ = DescribeTrial(
-        now, compacts ? kMinWait : std::clamp(2 * wait, kMinWait, kMaxWait));
+        now, compacts ? kMinTrialWait
+                      : std::clamp(2 * waited, kMinTrialWait, kMaxWait));
     return false;
   }
-  last_trial_ = DescribeTrial(now, kMinWait);
+  last_trial_ = DescribeTrial(now, kMinTrialWait);
   failed_bytes_.store(0);
   EndWait();
-  is_full_.store(false);
+  state_.store(State::kNotFull);
   return true;
 }
 
-bool SpaceGuard::SetFullOthers(ServerSet others) {
+bool SpaceGuard::SetFullOthers(FullDisks others) {
   MutexLock lock(mu_);
-  if (others.all() == others_.all()) return false;
+  const bool is_news = others.servers.all() != others_.servers.all();
   others_ = std::move(others);
-  is_other_full_.store(!others_.empty());
-  return true;
+  is_other_full_.store(!others_.servers.empty());
+  return is_news;
 }
 
-ServerSet SpaceGuard::FullServers(ServerNumber self) const {
-  ServerSet full;
+SpaceGuard::FullDisks SpaceGuard::FindFullDisks(ServerNumber self) const {
+  FullDisks full;
   if (is_other_full_.load()) {
     MutexLock lock(mu_);
     full = others_;
   }
-  if (is_full()) full.Insert(self);
+  const State state = state_.load();
+  if (state != State::kNotFull) full.servers.Insert(self);
+  if (state == State::kOverdue) full.overdue.Insert(self);
   return full;
 }
 

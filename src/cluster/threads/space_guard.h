@@ -12,7 +12,10 @@
 // puts for the database. So the workers must store nothing that makes the data
 // grow: see growth.h.
 //
-// Threads: thread-safe. Check is for the control thread.
+// If only the wait was too long, the space is overdue: it may come at any
+// moment. So refused calls are tried again until their own timeout.
+//
+// Threads: thread-safe. Check and CheckOverdue are for the control thread.
 #ifndef LISSOM_SRC_CLUSTER_THREADS_SPACE_GUARD_H_
 #define LISSOM_SRC_CLUSTER_THREADS_SPACE_GUARD_H_
 
@@ -33,6 +36,11 @@ namespace lissom::cluster {
 
 class SpaceGuard {
  public:
+  struct FullDisks {
+    ServerSet servers;
+    ServerSet overdue;  // Some of them.
+  };
+
   // `measure` may be null. `on_full` is called when this server's disk has
   // become full. Any thread may call them.
   SpaceGuard(DB& db, Clock& clock, std::function<DiskUse()> measure,
@@ -61,8 +69,11 @@ class SpaceGuard {
 
   // Call it about once a second. Returns true if the disk has space again.
   bool Check(absl::Duration now);
+  // The same, but more often. It does nothing unless the space is overdue.
+  bool CheckOverdue(absl::Duration now);
 
-  bool is_full() const { return is_full_.load(); }
+  bool is_full() const { return state_.load() != State::kNotFull; }
+  bool is_overdue() const { return state_.load() == State::kOverdue; }
   DiskUse Measure() const {
     return measure_ == nullptr ? DiskUse() : measure_();
   }
@@ -72,17 +83,22 @@ class SpaceGuard {
   }
 
   // Takes what the other servers have reported. Returns whether that is news.
-  bool SetFullOthers(ServerSet others);
+  bool SetFullOthers(FullDisks others);
   // It costs two loads if there is none.
-  ServerSet FullServers(ServerNumber self) const;
+  FullDisks FindFullDisks(ServerNumber self) const;
+  ServerSet FullServers(ServerNumber self) const {
+    return FindFullDisks(self).servers;
+  }
 
  private:
   static constexpr int64_t kNever = INT64_MAX;
 
+  enum class State { kNotFull, kOverdue, kRefused };
+
   struct Trial {
     absl::Duration time = -absl::InfiniteDuration();
-    absl::Duration wait;       // Until the next one, if nothing changes.
-    uint64_t table_bytes = 0;  // The sizes are from after it.
+    absl::Duration wait;      // Until the next one, if nothing changes.
+    uint64_t used_bytes = 0;  // The sizes are from after it.
     uint64_t free_bytes = 0;
     uint64_t max_space_bytes = 0;
   };
@@ -96,18 +112,20 @@ class SpaceGuard {
   bool is_short() const {
     return overdue_bytes_.load() != 0 || waits_since_ms_.load() != kNever;
   }
-  void SetFull();
+  void SetOverdue();
+  void SetRefused();
   void EndWait();
   absl::Status StoreRefused(const WriteBatch& batch, bool sync,
                             absl::Status refusal);
   Trial DescribeTrial(absl::Duration time, absl::Duration wait) const;
-  bool MayHaveMoreSpace();
+  bool HasGainedSpace() const;
+  bool TryLargePut(absl::Duration now, absl::Duration waited);
 
   DB& db_;
   Clock& clock_;
   const std::function<DiskUse()> measure_;
   const std::function<void()> on_full_;
-  std::atomic<bool> is_full_{false};
+  std::atomic<State> state_{State::kNotFull};
   std::atomic<bool> is_other_full_{false};  // It repeats what others_ says.
   std::atomic<uint64_t> failed_bytes_{0};   // Of the write that did not fit.
   std::atomic<uint64_t> overdue_bytes_{0};  // Stored during the present wait.
@@ -115,7 +133,7 @@ class SpaceGuard {
   std::atomic<int64_t> waits_since_ms_{kNever};
   Trial last_trial_;
   mutable Mutex mu_;  // No other lock is taken under it.
-  ServerSet others_ ABSL_GUARDED_BY(mu_);
+  FullDisks others_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace lissom::cluster

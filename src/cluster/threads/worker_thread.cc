@@ -325,7 +325,8 @@ absl::Status WorkerThread::RunWorker() {
     const Time now = parts_.clock.Monotonic();
     Output output;
     store.BeginTurn();
-    worker.SetFullServers(space_.FullServers(parts_.self));
+    SpaceGuard::FullDisks full = space_.FindFullDisks(parts_.self);
+    worker.SetFullServers(std::move(full.servers), std::move(full.overdue));
     if (parts_.health == nullptr) {
       worker.SetWallClock(WallClockMs());
     } else {

@@ -39,6 +39,7 @@ void EncodeReport(const GossipedReport& from, proto::Report* to) {
   to->set_data_percent(from.report.data_percent);
   to->set_refuses_writes(from.report.refuses_writes);
   to->set_is_disk_full(from.report.is_disk_full);
+  if (from.report.is_space_overdue) to->set_is_space_overdue(true);
   to->set_partitions_to_repair(from.report.partitions_to_repair);
   to->set_damaged_records(from.report.damaged_records);
   to->set_unreadable_slots(from.report.unreadable_slots);
@@ -389,6 +390,7 @@ ServerReport DecodeReport(const proto::Report& from) {
           .data_percent = percent(from.data_percent()),
           .refuses_writes = from.refuses_writes(),
           .is_disk_full = from.is_disk_full(),
+          .is_space_overdue = from.is_space_overdue(),
           .partitions_to_repair = from.partitions_to_repair(),
           .damaged_records = from.damaged_records(),
           .unreadable_slots = from.unreadable_slots(),

@@ -22,6 +22,8 @@ struct ServerReport {
 
   bool refuses_writes = false;  // Its database does.
   bool is_disk_full = false;    // If that is all, it still takes deletes.
+  // It is full only until slow compactions end. From feature level 4 on.
+  bool is_space_overdue = false;
 
   // Partitions of which it may lack writes that other servers have.
   uint32_t partitions_to_repair = 0;

@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/call_rules.h"
+#include "src/cluster/wire/space_refusal.h"
 #include "src/cluster/worker/worker.h"
 
 namespace lissom::cluster {
@@ -76,7 +77,11 @@ void Forwarder::Take(const Event& event) {
   if (forwarded == forwarded_.end()) return;
   const auto it = calls_.find(forwarded->second);
   if (const auto* answer = std::get_if<ClientAnswer>(&message.body)) {
-    return Finish(it, answer->reply);
+    const bool retries =
+        MayRetryForSpace(answer->reply.status(), now_ - it->second.sent,
+                         it->second.deadline - now_);
+    return retries ? RetryAfter(kSpaceRetryWait, it)
+                   : Finish(it, answer->reply);
   }
   const auto* const refused = std::get_if<Refused>(&message.body);
   if (refused == nullptr) return;
@@ -85,11 +90,14 @@ void Forwarder::Take(const Event& event) {
   // The first refusal that names a later leader is no reason to try others.
   pending.refusals = refused->promised > highest ? 0 : pending.refusals + 1;
   highest = std::max(highest, refused->promised);
-  forwarded_.erase(forwarded);
-  pending.server = 0;
-  timers_.At(
-      now_ + absl::Milliseconds(5) * std::min<size_t>(pending.refusals, 10),
-      [this, id = it->first] { Forward(id); });
+  RetryAfter(absl::Milliseconds(5) * std::min<size_t>(pending.refusals, 10),
+             it);
+}
+
+void Forwarder::RetryAfter(absl::Duration wait, Calls::iterator it) {
+  forwarded_.erase(it->second.forwarded_as);
+  it->second.server = 0;
+  timers_.At(now_ + wait, [this, id = it->first] { Forward(id); });
 }
 
 // The leader may be no owner in this server's map, if that is old.
@@ -135,6 +143,7 @@ void Forwarder::Forward(CallId id) {
   }
   ++last_call_.number;
   pending.forwarded_as = last_call_;
+  pending.sent = now_;
   pending.server = awake[pending.refusals % awake.size()];
   forwarded_[pending.forwarded_as] = id;
   Send(pending.server, pending, pending.forwarded_as,

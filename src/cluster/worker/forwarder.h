@@ -52,6 +52,7 @@ class Forwarder {
   struct ForwardedCall {
     PartitionNumber partition = 0;
     Call call;
+    Time sent;  // When it was last forwarded.
     Time deadline;
     Timers::Id expiry;
     CallId forwarded_as;
@@ -63,6 +64,7 @@ class Forwarder {
   void Begin(const Message& message, const ClientCall& request);
   void Take(const Event& event);
   void Forward(CallId id);
+  void RetryAfter(absl::Duration wait, Calls::iterator it);
   // The servers that may run the call, the most likely one first.
   std::vector<ServerNumber> ServersFor(const ForwardedCall& pending) const;
   void Send(ServerNumber to, const ForwardedCall& pending, CallId as,

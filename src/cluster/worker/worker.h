@@ -115,7 +115,8 @@ class Worker {
   // These servers are too slow to lead, for the following steps.
   void SetSlowServers(ServerSet slow) { turn_.slow = std::move(slow); }
   // The same for those whose disks are full.
-  void SetFullServers(ServerSet full) {
+  void SetFullServers(ServerSet full, ServerSet compacting = {}) {
+    turn_.compacting = std::move(compacting);
     turn_.full = std::move(full);
     if (!turn_.IsDiskFull()) turn_.stored_while_full = 0;
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/wire/space_refusal.h"
 #include "src/net/resp/writer.h"
 #include "src/server/clients/large_calls.h"
 #include "util/hash.h"
@@ -37,8 +38,8 @@ bool TakeSlot(const cluster::Call& call, bool writes,
 }  // namespace
 
 bool IsTimeoutOfCall(const absl::Status& status) {
-  return absl::IsUnknown(status) || absl::IsUnavailable(status) ||
-         absl::IsDeadlineExceeded(status);
+  return absl::IsUnknown(status) || absl::IsDeadlineExceeded(status) ||
+         (absl::IsUnavailable(status) && !cluster::IsFinalSpaceRefusal(status));
 }
 
 size_t ValueBytesOf(const CallResult& result) {
@@ -208,6 +209,11 @@ void CallOrder::TakeOfKey(uint64_t key_hash, CallResult& result,
                             !has_room(steps_[queue.first].origin, bytes)));
   if (queue.is_repeated) {
     result = cluster::Reply();
+  } else if (queue.sent > 1 && cluster::IsFinalSpaceRefusal(result.status())) {
+    for (uint64_t number = queue.first; queue.sent > 0; --queue.sent) {
+      steps_[number].may_merge = false;
+      number = steps_[number].next;
+    }
   } else if (!result.ok()) {
     TakeFailure(queue, result.status(), deliver);
   } else if (queue.sent == 1) {

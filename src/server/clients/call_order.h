@@ -5,7 +5,7 @@
 // one call under way. The commands that wait for a key then travel as one
 // request, and each request has the whole timeout. If it times out, the calls
 // behind it fail without being made: it may still take effect, and they must
-// not overtake it.
+// not overtake it. If a full disk refuses it, its commands are sent one by one.
 //
 // Calls on different keys run at the same time, unless the order is strict.
 // Then a command also waits for all earlier commands on other keys.

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/call_rules.h"
+#include "src/cluster/wire/space_refusal.h"
 #include "src/net/resp/writer.h"
 #include "src/server/clients/call_order.h"
 #include "src/server/context/key_calls.h"
@@ -73,7 +74,8 @@ cluster::Call LargeCalls::Merge(Queue& queue) {
   const auto joins = [&](const Held& held) {
     const cluster::Call& each = held.tagged.call;
     bytes += each.value.size();
-    return bytes <= kMaxMergedBytes && cluster::IsPlainRequest(each) &&
+    return held.may_merge && bytes <= kMaxMergedBytes &&
+           cluster::IsPlainRequest(each) &&
            commands::CountPipelined(each.value) != 0 &&
            each.value[0] == first.value[0] &&
            each.any_replica == first.any_replica;
@@ -109,6 +111,8 @@ std::vector<cluster::TaggedResult> LargeCalls::Take(
     queue.calls.pop_front();
   } else if (status.ok()) {
     Split(std::move(result.reply->value).value_or(""), queue, &results);
+  } else if (cluster::IsFinalSpaceRefusal(status)) {
+    for (size_t i = 0; i < queue.sent; ++i) queue.calls[i].may_merge = false;
   } else {
     Fail(status, queue, &results);
   }

@@ -65,7 +65,8 @@ class LargeCalls {
 
   struct Held {
     cluster::TaggedCall tagged;
-    uint64_t since = 0;  // next_stream_ when it came.
+    uint64_t since = 0;     // next_stream_ when it came.
+    bool may_merge = true;  // Not after a full disk has refused its group.
   };
   struct Queue {
     std::deque<Held> calls;

@@ -7,6 +7,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/cluster/wire/space_refusal.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/expect_ok.h"
 
@@ -39,6 +40,13 @@ TEST_F(GrowthTest, AFullOwnerIsNeededIfTheOthersAreNoMajority) {
   EXPECT_EQ(FindNeededFullOwner(turn_, 0), 3u);
 }
 
+TEST_F(GrowthTest, OnlyTheCompactionsOfAnOwnerAreWorthAWait) {
+  turn_.compacting.Insert(4);
+  EXPECT_FALSE(ExpectsSpace(turn_, 0));
+  turn_.compacting.Insert(1);
+  EXPECT_TRUE(ExpectsSpace(turn_, 0));
+}
+
 TEST_F(GrowthTest, StoresTombstonesSmallerValuesAndOldWrites) {
   EXPECT_TRUE(MayStore({.stamp = {{}, 3}}));
   EXPECT_TRUE(MayStore(Value(3, 9)));
@@ -68,11 +76,10 @@ TEST_F(GrowthTest, ARefusedCallLeavesItsKeyUnchanged) {
   const StrongRecord record = Value(1, 3);
   KeyState key(ViewOf(record), {});
   Call set = {.kind = Call::Kind::kSet, .key = "k", .value = "long"};
-  EXPECT_EQ(ApplyWithoutSpace(set, key, nullptr, 2).status(),
-            FullDiskRefusal(2));
+  EXPECT_EQ(ApplyWithoutSpace(set, key, turn_, 2).status(), FullDiskRefusal(2));
   EXPECT_FALSE(key.changed());
   set.value = "s";
-  EXPECT_OK(ApplyWithoutSpace(set, key, nullptr, 2));
+  EXPECT_OK(ApplyWithoutSpace(set, key, turn_, 2));
   EXPECT_EQ(key.bytes(), "s");
 }
 

@@ -120,12 +120,62 @@ TEST_F(WaitingPutsTest, APutWhoseTimeIsOverWritesNothing) {
   EXPECT_TRUE(worker_.waiting_puts().idle());
 }
 
+TEST_F(WaitingPutsTest, PutsBeyond64MiBAreRefusedAtOnce) {
+  for (uint64_t stream = 1; stream <= 33; ++stream)
+    Send(stream, Kind::kSet, std::string(size_t{2} << 20, 'v'));
+  EXPECT_THAT(RunTurn(/*lacks_space=*/true),
+              ElementsAre(HasSubstr("server 1 waits")));
+}
+
 TEST_F(WaitingPutsTest, LargePutsGoOnInSeveralTurns) {
   for (const uint64_t stream : {1u, 2u})
     Send(stream, Kind::kSet, std::string(2'000'000, 'v'));
   EXPECT_THAT(RunTurn(/*lacks_space=*/true), IsEmpty());
   EXPECT_THAT(RunTurn(/*lacks_space=*/false), ElementsAre("done"));
   EXPECT_THAT(RunTurn(/*lacks_space=*/false), ElementsAre("done"));
+}
+
+class OverdueSpace : public WaitingPutsTest {
+ protected:
+  OverdueSpace() {
+    full_.Insert(1);
+    worker_.SetFullServers(full_, /*compacting=*/full_);
+    Send(1, Kind::kSet, "newer");
+    Send(1, Kind::kSet, "newest");
+    Send(1, Kind::kGet);
+    Send(2, Kind::kGet);
+    EXPECT_THAT(RunFor(absl::Seconds(6)), ElementsAre("old"));
+  }
+  std::vector<std::string> RunFor(absl::Duration time) {
+    std::vector<std::string> all;
+    for (const Time end = clock_.Monotonic() + time; clock_.Monotonic() < end;
+         clock_.Advance(absl::Milliseconds(10))) {
+      const std::vector<std::string> some = RunTurn(/*lacks_space=*/false);
+      all.insert(all.end(), some.begin(), some.end());
+    }
+    return all;
+  }
+
+  ServerSet full_;
+};
+
+TEST_F(OverdueSpace, PutsSucceedIfItComesBeforeTheirTimeout) {
+  worker_.SetFullServers({});
+  EXPECT_THAT(RunFor(absl::Milliseconds(200)),
+              ElementsAre("done", "done", "newest"));
+}
+
+TEST_F(OverdueSpace, ThePutsOfAPipelineTimeOutTogether) {
+  EXPECT_THAT(RunFor(absl::Seconds(1)),
+              ElementsAre(HasSubstr("is full until"),
+                          HasSubstr("is full until"), "old"));
+}
+
+TEST_F(OverdueSpace, PutsStopWaitingIfNoneWillCome) {
+  worker_.SetFullServers(full_);
+  EXPECT_THAT(RunFor(absl::Milliseconds(200)),
+              ElementsAre(HasSubstr("deletes go on"),
+                          HasSubstr("deletes go on"), "old"));
 }
 
 }  // namespace

@@ -46,6 +46,7 @@ class TestServer {
     Options options;
     options.create_if_missing = true;
     options.file_system = files_;
+    options.executor = executor;
     options.info_log = std::make_shared<NullLogger>();
     db_ = DB::Open(options, "/db").value();
     node_ = Node::Open({.address = std::string(1, "?abcdefg"[place_]),
@@ -135,10 +136,12 @@ class TestServer {
 
   FaultInjectionFileSystem& files() { return *files_; }
   Node& node() { return *node_; }
+  DB& db() { return *db_; }
 
   size_t workers = 2;
   absl::Duration handshake_time = absl::Seconds(5);
   std::shared_ptr<Clock> clock = Clock::System();
+  std::shared_ptr<Executor> executor;  // Of the database.
   std::atomic<int> failures = 0;
 
  private:

@@ -526,7 +526,11 @@ void SimulatedServer::BeginTurn(size_t index) {
     worker.worker->SetWallClock(health_->clock()->KnownMs(),
                                 health_->clock()->Doubt());
     worker.worker->SetSlowServers(health_->SlowServers());
-    worker.worker->SetFullServers(space_->FullServers(options_.number));
+    // Compactions take no time here, so half of the servers pretend.
+    const ServerSet full = space_->FullServers(options_.number);
+    const bool compacts =
+        puts_wait_until_ != Time() && options_.number % 2 == 0;
+    worker.worker->SetFullServers(full, compacts ? full : ServerSet());
     stopwatches_[index]->Start();
   }
   if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());

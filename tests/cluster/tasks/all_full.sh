@@ -40,6 +40,11 @@ for n in 1 2 3; do
 done
 await prints OK redis-cli -p 7102 EVAL "redis.call('HDEL', KEYS[1], 'eats') return 'OK'" 1 otter
 await prints '1) "lives"' redis-cli --no-raw -p 7103 HKEYS otter
+read_behind_a_put() {
+  is_refused || return
+  printf 'APPEND key0 more\r\nSTRLEN key0\r\n' | { redis-cli -p 7101 --pipe 2>&1 || true; } | grep -q 'errors: 1, replies: 2'
+}
+await read_behind_a_put
 
 is_deleted() { [[ $(redis-cli -p 7102 DEL "$1") == [01] ]]; }
 for ((key = 0; key < keys / 4; ++key)); do await is_deleted "key$key"; done

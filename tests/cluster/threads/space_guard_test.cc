@@ -46,11 +46,14 @@ class SpaceGuardTest : public testing::Test {
     options.clock = clock_;
     return options;
   }
-  WriteBatch BatchOf(int key, size_t bytes) {
+  std::string RandomValue(size_t bytes) {
     std::string value(bytes, 0);
     for (char& c : value) c = static_cast<char>(random_.Next());
+    return value;
+  }
+  WriteBatch BatchOf(int key, size_t bytes) {
     WriteBatch batch;
-    batch.Put(std::to_string(key), value);
+    batch.Put(std::to_string(key), RandomValue(bytes));
     return batch;
   }
   absl::Status Put(int key, size_t bytes = kBytes) {
@@ -90,6 +93,7 @@ TEST_F(SpaceGuardTest, AnIdleServerRarelyFlushesButNoticesTombstones) {
   LimitSpace();
   Fill();
   EXPECT_EQ(times_full_, 1);
+  EXPECT_FALSE(space_.is_overdue());
   const uint64_t flushes = db_->GetMetrics().flushes;
   EXPECT_FALSE(FindsSpaceWithin(1000));
   EXPECT_LT(db_->GetMetrics().flushes - flushes, 15u);
@@ -160,6 +164,27 @@ TEST_F(SlowCompactions, TheDiskIsFullWhenPutsHaveWaitedTooLong) {
   EXPECT_FALSE(space_.puts_wait());
 }
 
+TEST_F(SlowCompactions, OverdueSpaceIsNoticedAtOnce) {
+  AwaitSpace(absl::Seconds(7));
+  EXPECT_FALSE(space_.CheckOverdue(clock_->Monotonic()));
+  EXPECT_FALSE(space_.Check(clock_->Monotonic()));
+  EXPECT_EQ(space_.FindFullDisks(1).overdue.size(), 1u);
+  ASSERT_OK(db_->WaitForIdle());
+  EXPECT_TRUE(space_.CheckOverdue(clock_->Monotonic()));
+  EXPECT_FALSE(space_.is_full());
+  EXPECT_FALSE(space_.puts_wait());
+}
+
+TEST_F(SlowCompactions, NoSpaceIsOverdueOnceTheyHaveFreedTooLittle) {
+  AwaitSpace(absl::Seconds(7));
+  ASSERT_OK(Put(100, 21 * kBytes));
+  ASSERT_OK(db_->WaitForIdle());
+  ASSERT_OK(space_.WriteHeartbeat(BatchOf(-1, 10)));
+  EXPECT_FALSE(space_.Check(clock_->Monotonic()));
+  EXPECT_FALSE(space_.is_overdue());
+  EXPECT_TRUE(space_.is_full());
+}
+
 TEST_F(SlowCompactions, ALargeWriteStopsItsWorkerOnlyUntilItsTimeout) {
   ASSERT_OK(
       space_.Write(BatchOf(0, 2 * kBytes), /*sync=*/false, absl::Seconds(2)));
@@ -177,8 +202,9 @@ TEST_F(SpaceGuardTest, AWriteFailsIfItWouldTakeTheLastSpace) {
 TEST_F(SpaceGuardTest, KnowsAllFullServers) {
   ServerSet others;
   others.Insert(3);
-  EXPECT_TRUE(space_.SetFullOthers(others));
-  EXPECT_FALSE(space_.SetFullOthers(others));
+  EXPECT_TRUE(space_.SetFullOthers({others, others}));
+  EXPECT_FALSE(space_.SetFullOthers({others, others}));
+  EXPECT_EQ(space_.FindFullDisks(1).overdue.size(), 1u);
   EXPECT_THAT(space_.FullServers(1).all(), testing::ElementsAre(3));
   LimitSpace();
   Fill();
@@ -194,6 +220,24 @@ TEST_F(SpaceGuardTest, TombstonesFreeSpaceAfterAnotherProgramHasFilledTheDisk) {
   Fill();
   for (int key = 1000; key < 1100; key += 5) ASSERT_OK(Put(key, 1));
   EXPECT_TRUE(FindsSpaceWithin(10));
+}
+
+TEST_F(SpaceGuardTest, AFloodOfTombstonesLeavesSlowCompactionsTheirSpace) {
+  constexpr int kBatchKeys = 200;
+  const auto write = [this](int first, size_t bytes) {
+    WriteBatch batch;
+    for (int key = first; key < first + kBatchKeys; ++key)
+      batch.Put(std::to_string(int64_t{key} * 7919 % 10'000'019),
+                RandomValue(bytes));
+    return space_.Write(batch, /*sync=*/false);
+  };
+  disk_->set_capacity(64'000'000);
+  ASSERT_OK(db_->Put({.frees_space = true}, "as each server", "at its start"));
+  int keys = 0;
+  for (; !space_.is_full(); keys += kBatchKeys) ASSERT_OK(write(keys, 200));
+  executor_->delay = absl::Seconds(1);
+  for (int key = 0; key < keys; key += kBatchKeys) ASSERT_OK(write(key, 30));
+  EXPECT_TRUE(FindsSpaceWithin(200));
 }
 
 class SmallerThanATable : public SpaceGuardTest,

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "gtest/gtest.h"
+#include "src/cluster/wire/space_refusal.h"
 #include "src/types/update_groups.h"
 #include "util/os/manual_clock.h"
 
@@ -128,7 +129,7 @@ TEST(UpdateGroups, UpdatesThatWaitShareOneReadAndOneWrite) {
   std::string story;
   const auto start = [&](char name) {
     const auto append = [name](KeyState& key) {
-      key.Edit(key.type()) += name;
+      if (name != 'j') key.Edit(key.type()) += name;
       return name == 'c' ? absl::NotFoundError("") : absl::OkStatus();
     };
     const auto done = [&story, name](const absl::Status& status) {
@@ -144,6 +145,7 @@ TEST(UpdateGroups, UpdatesThatWaitShareOneReadAndOneWrite) {
       story += call.kind == Call::Kind::kFetch ? "fetch " : call.value + " ";
       absl::StatusOr<Reply> result = Reply{.number = 1};
       if (call.value == "g") result = absl::UnknownError("");
+      if (call.value.starts_with("i")) result = cluster::FullDiskRefusal(1);
       calls.front().second(result);
     }
     return std::exchange(story, "");
@@ -155,6 +157,8 @@ TEST(UpdateGroups, UpdatesThatWaitShareOneReadAndOneWrite) {
   start('g');
   EXPECT_EQ(answer_all(),
             "fetch e:UNAVAILABLE f:UNAVAILABLE fetch g g:UNKNOWN ");
+  for (const char name : {'h', 'i', 'j'}) start(name);
+  EXPECT_EQ(answer_all(), "fetch h h:OK fetch i i:UNAVAILABLE fetch j:OK ");
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/calls/call_rules.h"
+#include "src/cluster/wire/space_refusal.h"
 #include "src/server/routing/fetch_and_read.h"
 #include "tests/src/server/fake_cluster.h"
 #include "tests/support/expect_ok.h"
@@ -147,6 +148,16 @@ TEST_F(ConversationTest, NothingOvertakesAWriteThatHasTimedOut) {
   Finish(0, absl::UnknownError("why"));
   EXPECT_THAT(Hear(), testing::EndsWith("has failed: why\r\n"));
   EXPECT_THAT(waits_, IsEmpty());
+}
+
+TEST_F(ConversationTest, AFullDiskRefusesOnlyThePutOfAPipeline) {
+  Ask("SET a 1");
+  Say("SET a 22\r\nGET a\r\n");
+  Say("DEL a\r\n");
+  Finish(0, cluster::FullDiskRefusal(1));  // The merged commands.
+  EXPECT_EQ(Hear(), "");
+  Finish(0, cluster::FullDiskRefusal(1));
+  EXPECT_THAT(Ask(""), testing::EndsWith("go on\r\n$1\r\n1\r\n:1\r\n"));
 }
 
 TEST_F(ConversationTest, AStrictOrderHoldsForAllKeys) {

@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/cluster/wire/space_refusal.h"
 #include "src/server/clients/shared_watches.h"
 #include "tests/src/server/fake_cluster.h"
 #include "util/os/manual_clock.h"
@@ -122,6 +123,15 @@ TEST_F(LargeCallsTest, AFailureStaysWithItsKey) {
   EXPECT_THAT(Finish(calls.at(0), absl::UnknownError("silent")),
               ElementsAre("1UNKNOWN", "2UNKNOWN"));
   EXPECT_EQ(Admit({}).at(0).call.key, "b");
+}
+
+TEST_F(LargeCallsTest, AFullDiskJudgesTheCallOfEachClientAlone) {
+  const absl::Status full = cluster::FullDiskRefusal(1);
+  SetSize("a", 1'000'000);
+  EXPECT_THAT(Finish(Admit({"a", "a"}).at(0), full), IsEmpty());
+  EXPECT_THAT(Finish(Admit({}).at(0), full), ElementsAre("1UNAVAILABLE"));
+  EXPECT_THAT(Finish(Admit({}).at(0), Reply{.value = ":1\r\n"}),
+              ElementsAre("2:1\r\n"));
 }
 
 TEST_F(LargeCallsTest, ASilentKeyHoldsUpOthersOnlyForThePlainTimeout) {
