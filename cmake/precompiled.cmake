@@ -12,6 +12,11 @@ function(lissom_precompiled name)
     # the checkout that compiled it.
     list(POP_BACK arg_HEADERS last)
     find_file(source ${last} REQUIRED NO_CACHE)
+    # clang refuses the result after an upgrade of a header. The build would not notice
+    # that, because dpkg gives a file the date of its package.
+    if(EXISTS /var/lib/dpkg/status)
+      set_source_files_properties(${source} PROPERTIES OBJECT_DEPENDS /var/lib/dpkg/status)
+    endif()
   else()
     set(source ${PROJECT_BINARY_DIR}/${name}_source.h)
     file(CONFIGURE OUTPUT ${source} CONTENT "")
