@@ -519,7 +519,8 @@ void SimulatedServer::BeginTurn(size_t index) {
   if (worker.is_interrupted) return EndWorker(index);
   if (worker.forwarder != nullptr) return ForwardTurn(index);
   worker.in_turn = true;
-  worker.worker->waiting_puts().BeginTurn(world_.now() < puts_wait_until_);
+  bool lacks_space = world_.now() < puts_wait_until_;
+  worker.worker->waiting_puts().BeginTurn(lacks_space);
   if (health_ == nullptr) {
     worker.worker->SetWallClock(wall_ms());
   } else {
@@ -531,8 +532,13 @@ void SimulatedServer::BeginTurn(size_t index) {
     const bool compacts =
         puts_wait_until_ != Time() && options_.number % 2 == 0;
     worker.worker->SetFullServers(full, compacts ? full : ServerSet());
+    if (compacts && !full.empty()) lacks_space = true;
     stopwatches_[index]->Start();
   }
+  // A put that begins now gets a longer timeout, and may hold up its stream.
+  ordered_calls_wait_ =
+      !worker.ordered->idle() && (ordered_calls_wait_ || lacks_space);
+  if (ordered_calls_wait_) last_ordered_wait_ = world_.now();
   if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());
   worker.needs_turn = false;
   const auto send_early = [this, index](std::vector<Outgoing> answers) {

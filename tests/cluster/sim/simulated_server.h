@@ -143,6 +143,8 @@ class SimulatedServer {
   // The end of the last pause of the process or of one of its workers, or of
   // the last time when its disk was slow and nothing rescued its calls.
   Time stalled_until() const;
+  // The last time when calls that keep their order may have waited for space.
+  Time last_ordered_wait() const { return last_ordered_wait_; }
   // Does what WorkerThread::RescueCalls does, if the server has noticed that
   // its disk is slow. Requires: SetHealth was called.
   void RescueCalls(Bypass& bypass);
@@ -268,6 +270,8 @@ class SimulatedServer {
   Slowdown slow_links_;
   Vitals* vitals_ = nullptr;
   Time puts_wait_until_;
+  Time last_ordered_wait_;
+  bool ordered_calls_wait_ = false;
   SpaceGuard* space_ = nullptr;
   uint64_t max_space_bytes_ = 0;
   std::unique_ptr<DB> db_;

@@ -567,7 +567,9 @@ void Simulation::BeginCall(ServerNumber number) {
 }
 
 // A server that was not paused answers when the client's timeout ends, at the
-// latest. It may have to end a turn first, or wait for its watchdog.
+// latest. It may have to end a turn first, or wait for its watchdog. A single
+// server lets a put wait five seconds longer for disk space, and the timeout of
+// a call behind it begins only then.
 void Simulation::CheckTime(ServerNumber number, Time begin) {
   constexpr absl::Duration kTurn = absl::Milliseconds(5);
   const absl::Duration time = cluster_.world().now() - begin;
@@ -575,7 +577,11 @@ void Simulation::CheckTime(ServerNumber number, Time begin) {
   const absl::Duration watchdog = server.slow_disk().end >= begin
                                       ? SlownessCheck::kInterval
                                       : absl::ZeroDuration();
-  if (time <= timeout_ + kTurn + watchdog || server.stalled_until() >= begin)
+  const absl::Duration for_space =
+      std::clamp(server.last_ordered_wait() - begin, absl::ZeroDuration(),
+                 timeout_ + absl::Seconds(5));
+  if (time <= timeout_ + kTurn + watchdog + for_space ||
+      server.stalled_until() >= begin)
     return;
   cluster_.world().Fail(absl::StrCat("server ", number, " took ",
                                      absl::FormatDuration(time),
