@@ -59,12 +59,15 @@ def plan(build: Path) -> list[Compilation]:
     sources = compilers_of_sources(build)
     compilers = compilers_of_headers(sources)
     plain = next(iter(sources.values()))
+    # For a header that only generated sources include.
+    by_folder = {source.parent: flags for source, flags in sources.items()}
     compilations = []
     library = []
     for folder in FOLDERS:
         for header in sorted((ROOT / folder).rglob("*.h")):
             name = str(header.relative_to(ROOT))
-            compiler = compilers.get(header, plain)
+            compiler = compilers.get(
+                header, by_folder.get(header.parent, plain))
             if LIBRARY.match(name):
                 compiler = [*compiler, "-Wpedantic"]
                 library.append(header)
