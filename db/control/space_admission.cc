@@ -10,6 +10,7 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -111,12 +112,19 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
 absl::Status SpaceAdmission::AdmitCopies(
     uint64_t bytes, bool frees_space,
     absl::FunctionRef<absl::Status(OnWritten)> copy) {
-  LISSOM_RETURN_IF_ERROR(BeginCopies(bytes, frees_space));
+  LISSOM_ASSIGN_OR_RETURN(const bool fits, BeginCopies(bytes, frees_space));
+  LISSOM_SYNC_POINT("SpaceAdmission:CopiesAdmitted");
   uint64_t left = bytes;  // The mutex guards it.
   absl::Status status = Guarded([&] {
     // It borrows nothing, but puts and the reserve then keep away.
     DiskReserve::Loan loan = deps_.reserve.LendSpare(bytes, UINT64_MAX);
-    deps_.space.MeasureFree();
+    const DiskReserve::Space disk = deps_.space.MeasureFree();
+    // A compaction that has begun since the admission has not counted these
+    // bytes, and so may have borrowed too little.
+    const DiskReserve::Loan for_others = deps_.reserve.LendSpare(
+        1, fits && disk.promised > disk.free
+               ? DiskReserve::Wanted(deps_.writes.wal_bytes())
+               : UINT64_MAX);
     return copy([&](uint64_t written) {
       loan.NoteWritten(written);
       MutexLock lock(deps_.mu);
@@ -132,7 +140,8 @@ absl::Status SpaceAdmission::AdmitCopies(
 
 // A plan that was picked a moment ago has borrowed nothing yet, so a look at
 // the disk does not show it.
-absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
+absl::StatusOr<bool> SpaceAdmission::BeginCopies(uint64_t bytes,
+                                                 bool frees_space) {
   const WaitLimit wait_limit = IngestWaitLimit();
   const auto may_begin = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || deps_.compactions.LeavesSpaceForCopy(bytes);
@@ -150,7 +159,7 @@ absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
     }
     if (!status.ok() && !frees_space) return status;
     deps_.compactions.BeginCopy(bytes);
-    return absl::OkStatus();
+    return status.ok();
   }
 }
 

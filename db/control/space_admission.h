@@ -19,6 +19,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "db/control/disk_allowance.h"
 #include "db/control/memtable_sealer.h"
 #include "db/core/db_deps.h"
@@ -75,7 +76,8 @@ class SpaceAdmission {
   void AdmitDeletes(uint64_t bytes, WaitLimit wait_limit);
   WaitLimit IngestWaitLimit() const;
   absl::Status AdmitTablesToDisk(uint64_t bytes, const WaitLimit& wait_limit);
-  absl::Status BeginCopies(uint64_t bytes, bool frees_space);
+  // False: they do not fit, and begin only because they free space.
+  absl::StatusOr<bool> BeginCopies(uint64_t bytes, bool frees_space);
   // These two are for max_space_bytes, and the next three for the disk.
   absl::Status AdmitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status WaitUntilUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);

@@ -1,8 +1,12 @@
 // Writers that compete for a bounded space neither fill it nor starve.
+#include <atomic>
+#include <future>
 #include <thread>
 #include <vector>
 
+#include "absl/synchronization/notification.h"
 #include "tests/engine/bounded_disk.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::bounded_disk {
 namespace {
@@ -36,6 +40,55 @@ INSTANTIATE_TEST_SUITE_P(, BoundedDiskWriters,
                          ::testing::Combine(::testing::Bool(),
                                             ::testing::Bool()),
                          NameOf);
+
+using BoundedDiskOfTables = BoundedDisk;
+INSTANTIATE_TEST_SUITE_P(, BoundedDiskOfTables,
+                         ::testing::Values(std::tuple(false, false)), NameOf);
+
+TEST_P(BoundedDiskOfTables, ACompactionAndACopyCanBeginAtTheSameMoment) {
+  options_.disable_auto_compactions = true;
+  Open(/*has_threads=*/true);
+  ASSERT_EQ(Resize(50), absl::OkStatus());
+  ASSERT_EQ(db_->CompactRange({}, {}, {}), absl::OkStatus());
+  // This makes the reserve large.
+  ASSERT_EQ(Overwrite(3, {.frees_space = true}), absl::OkStatus());
+  ASSERT_EQ(db_->Flush(), absl::OkStatus());
+  ASSERT_EQ(db_->WaitForIdle(), absl::OkStatus());
+  ASSERT_EQ(db_->CompactRange({}, "x", "y"), absl::OkStatus());  // Trims it.
+  absl::Notification has_written;
+  absl::Notification copy_begins;
+  const auto free_bytes = [&] {
+    return options_.file_system->FreeBytes(path_).value_or(0);
+  };
+  std::atomic<uint64_t> pause_below = 0;  // A move of a table writes nothing.
+  std::future<absl::Status> compaction;
+  SyncPoints::Set("SpaceAdmission:CopiesAdmitted", [&] {
+    pause_below = free_bytes() - space_ / 500;
+    compaction = std::async(std::launch::async,
+                            [&] { return db_->CompactRange({}, {}, {}); });
+    EXPECT_TRUE(has_written.WaitForNotificationWithTimeout(absl::Seconds(20)));
+  });
+  SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
+    if (free_bytes() >= pause_below || pause_below.exchange(0) == 0) return;
+    has_written.Notify();
+    copy_begins.WaitForNotification();
+  });
+  // The file and its copy take nearly all free space.
+  const uint64_t count = (free_bytes() - space_ / 50) / 2 / kStoredBytes;
+  SyncPoints::Set("Ingester:BeforeStage", [&] {
+    // The compaction has still to write most of level 0.
+    EXPECT_GE(free_bytes(), (count + Count(2)) * kValueBytes);
+    copy_begins.Notify();
+  });
+  EXPECT_EQ(Ingest(std::span(rows_).first(count), {}), absl::OkStatus());
+  if (!copy_begins.HasBeenNotified()) copy_begins.Notify();
+  const absl::Status compacted =
+      compaction.valid() ? compaction.get() : absl::UnknownError("not begun");
+  EXPECT_EQ(compacted, absl::OkStatus());
+  EXPECT_EQ(db_->WaitForIdle(), absl::OkStatus());
+  SyncPoints::ClearAll();
+  CheckRows();
+}
 
 }  // namespace
 }  // namespace lissom::bounded_disk
