@@ -32,9 +32,9 @@ bool FileManager::IsFull() {
   return limit != 0 && TotalBytes() >= limit;
 }
 
-void FileManager::CheckRoom() {
+void FileManager::CheckSpace() {
   if (!may_be_full_) return;
-  // The flag stays set while there is no room, because other threads must see
+  // The flag stays set while there is no space, because other threads must see
   // it. The second look finds a change that came just before it was cleared.
   if (!IsFull()) may_be_full_ = false;
   if (!IsFull()) return;

@@ -32,7 +32,7 @@ class FileManager final : public EventListener {
   bool IsFull();
   // Throws if the limit is reached. It takes a lock only then, or after a
   // change of the files.
-  void CheckRoom();
+  void CheckSpace();
 
   // Events come a little later, so a call that has changed files says so, too.
   void NoteChange() { may_be_full_ = true; }

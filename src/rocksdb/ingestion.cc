@@ -108,7 +108,7 @@ void IngestExternalFileCf(rocksdb_t* handle,
   for (size_t i = 0; i < count; ++i) {
     files[i] = {handle->HandleOf(family), paths[i]};
   }
-  if (handle->file_manager != nullptr) handle->file_manager->CheckRoom();
+  if (handle->file_manager != nullptr) handle->file_manager->CheckSpace();
   DB& db = *handle->db;
   CheckNeedsNoOverlap(*options, db, handle->HandleOf(family));
   const absl::Status status = db.IngestExternalFiles(

@@ -80,16 +80,16 @@ std::unique_ptr<WritableFile> ReplaceWhole(const SavedOptionsPlace& place,
   const std::string temporary = place.path() + kTemporarySuffix;
   place.files.RemoveFile(temporary, {}).IgnoreError();  // A crash may leave it.
   auto file = Check(place.files.Create(temporary, {}));
-  const bool has_room =
+  const bool has_space =
       length != 0 && file->Allocate(length, {}).ok() &&
       Check(place.files.GetFileInfo(temporary)).size == length;
-  if (has_room) {
+  if (has_space) {
     bytes.insert(0, WithChecksum(absl::StrCat("length\tbytes=", length)));
   }
   AppendDurably(*file, bytes);
   Check(place.files.RenameFile(temporary, place.path(), {}));
   Check(place.files.SyncDirectory(place.directory));
-  return has_room ? std::move(file) : nullptr;
+  return has_space ? std::move(file) : nullptr;
 }
 
 // What the lines of a file say.
@@ -168,7 +168,7 @@ SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
     const std::string subject = SubjectOfFamily(family.name);
     family_lines_[subject] = LineOf(subject, *family.options);
   }
-  if (!IsKnownToHold(place_, AllLines())) Rewrite(/*with_room=*/false);
+  if (!IsKnownToHold(place_, AllLines())) Rewrite(/*with_space=*/false);
 }
 
 void SavedOptions::SetFamily(std::string_view name,
@@ -180,12 +180,12 @@ void SavedOptions::SetFamily(std::string_view name,
     return;
   }
   if (file_ == nullptr || file_->size() + line.size() > max_file_bytes_) {
-    return Rewrite(/*with_room=*/true);
+    return Rewrite(/*with_space=*/true);
   }
   try {
     AppendDurably(*file_, line);
   } catch (...) {
-    Rewrite(/*with_room=*/false);
+    Rewrite(/*with_space=*/false);
   }
 }
 
@@ -197,7 +197,7 @@ void SavedOptions::RemoveFamily(std::string_view name) {
 
 void SavedOptions::Settle() noexcept {
   const std::lock_guard lock(mu_);
-  if (is_behind_ || file_ != nullptr) Rewrite(/*with_room=*/false);
+  if (is_behind_ || file_ != nullptr) Rewrite(/*with_space=*/false);
 }
 
 std::string SavedOptions::AllLines() const {
@@ -206,11 +206,11 @@ std::string SavedOptions::AllLines() const {
   return bytes + database_line_;
 }
 
-void SavedOptions::Rewrite(bool with_room) noexcept try {
+void SavedOptions::Rewrite(bool with_space) noexcept try {
   constexpr size_t kSlackBytes = 64 << 10;
   file_.reset();
   std::string lines = AllLines();
-  max_file_bytes_ = with_room ? 2 * lines.size() + kSlackBytes : 0;
+  max_file_bytes_ = with_space ? 2 * lines.size() + kSlackBytes : 0;
   file_ = ReplaceWhole(place_, std::move(lines), max_file_bytes_);
   is_behind_ = false;
 } catch (...) {

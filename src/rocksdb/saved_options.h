@@ -50,13 +50,13 @@ class SavedOptions {
 
   void SetFamily(std::string_view name, const rocksdb_options_t& options);
   void RemoveFamily(std::string_view name);
-  // Replaces the file if it has room for more lines, or lacks a change.
+  // Replaces the file if it has space for more lines, or lacks a change.
   void Settle() noexcept;
 
  private:
   // All need mu_, or that no other thread has the object.
   std::string AllLines() const;
-  void Rewrite(bool with_room) noexcept;
+  void Rewrite(bool with_space) noexcept;
 
   const std::shared_ptr<FileSystem> files_;
   const SavedOptionsPlace place_;

@@ -177,7 +177,7 @@ rocksdb_transaction_t* OptimistictransactionBegin(
 void TransactionCommit(rocksdb_transaction_t* handle) {
   const WriteOptions& options = handle->write_options;
   CheckNotExpired(*handle);
-  CheckRoomFor(handle->batch, *handle->database);
+  CheckSpaceFor(handle->batch, *handle->database);
   Check(handle->lasting_failure);
   const absl::Status status = handle->Current().CommitAndFree(options);
   if (absl::IsResourceExhausted(status) && HasFailedForGood(*handle->current)) {

@@ -35,10 +35,10 @@ absl::Status WriteBesideLocks(WriteOptions options, absl::Duration lock_timeout,
 template <typename Write>
 [[gnu::noinline]] void WriteByRules(
     const rocksdb_t& handle, const rocksdb_writeoptions_t& options,
-    const rocksdb_column_family_handle_t* family, bool needs_room,
+    const rocksdb_column_family_handle_t* family, bool needs_space,
     Write write) {
-  if (needs_room && handle.file_manager != nullptr) {
-    handle.file_manager->CheckRoom();
+  if (needs_space && handle.file_manager != nullptr) {
+    handle.file_manager->CheckSpace();
   }
   const absl::Status status =
       handle.lock_timeout.has_value()
@@ -52,14 +52,14 @@ template <typename Write>
   if (options.sync != 0) Check(handle.db->SyncWal());
 }
 
-// Only deletes are accepted without room below the limit of a FileManager.
-template <bool kNeedsRoom, typename Write>
+// Only deletes are accepted without space below the limit of a FileManager.
+template <bool kNeedsSpace, typename Write>
 void WriteTo(rocksdb_t& handle, const rocksdb_writeoptions_t& options,
              const rocksdb_column_family_handle_t* family, Write write) {
   handle.CheckRefusal();
   if (handle.has_write_rules ||
       (family != nullptr && options.ignore_missing_column_families != 0)) {
-    return WriteByRules(handle, options, family, kNeedsRoom, write);
+    return WriteByRules(handle, options, family, kNeedsSpace, write);
   }
   Check(write(options.ready));
 }
@@ -101,13 +101,13 @@ WriteBatch Translate(const Batch& given, const rocksdb_t& handle,
 
 }  // namespace
 
-void CheckRoomFor(const Batch& batch, const rocksdb_t& handle) {
+void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle) {
   if (handle.file_manager == nullptr) return;
-  bool needs_room = false;
+  bool needs_space = false;
   batch.ForEach([&](const Record& record) {
-    needs_room = needs_room || record.kind <= Record::Kind::kMerge;
+    needs_space = needs_space || record.kind <= Record::Kind::kMerge;
   });
-  if (needs_room) handle.file_manager->CheckRoom();
+  if (needs_space) handle.file_manager->CheckSpace();
 }
 
 void NoteDeletesOf(const Batch& batch, const rocksdb_t& handle) {
@@ -166,7 +166,7 @@ void Write(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
            rocksdb_writebatch_t* given) {
   WriteBatch batch = Translate(*given->batch, *handle,
                                options->ignore_missing_column_families != 0);
-  CheckRoomFor(*given->batch, *handle);
+  CheckSpaceFor(*given->batch, *handle);
   const size_t count = batch.Count();
   const uint64_t before = handle->db->LatestSequence();
   WriteTo<false>(*handle, *options, nullptr, [&](const WriteOptions& write) {

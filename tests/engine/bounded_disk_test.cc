@@ -73,8 +73,8 @@ TEST_P(BoundedDisk, AMovedFileOfMoreThanHalfTheSpaceIsTrimmed) {
   CheckRows();
 }
 
-// After the last file, the disk has no room for a second copy of the first.
-TEST_P(BoundedDisk, AMovedFileIsSplitBeforeTheNextOneTakesTheRoom) {
+// After the last file, the disk has no space for a second copy of the first.
+TEST_P(BoundedDisk, AMovedFileIsSplitBeforeTheNextOneTakesTheSpace) {
   options_.disable_auto_compactions = std::get<0>(GetParam());
   Open(/*has_threads=*/real_disk_ != nullptr);
   for (const uint64_t percent : {uint64_t{44}, uint64_t{69}}) {
@@ -87,7 +87,7 @@ TEST_P(BoundedDisk, AMovedFileIsSplitBeforeTheNextOneTakesTheRoom) {
   CheckRows();
 }
 
-// The file "/outside" is on a second disk, which has room for everything.
+// The file "/outside" is on a second disk, which has space for everything.
 class TwoDisks final : public ForwardingFileSystem {
  public:
   using ForwardingFileSystem::ForwardingFileSystem;
@@ -156,7 +156,7 @@ TEST_P(BoundedDisk, ASplitThatFindsTheDiskFullIsTriedAgain) {
   CheckRows();
 }
 
-TEST_P(BoundedDisk, ACompactionLeavesRoomForTheCopyOfAnIngestion) {
+TEST_P(BoundedDisk, ACompactionLeavesSpaceForTheCopyOfAnIngestion) {
   options_.write_buffer_size = space_ / 64;
   Open(/*has_threads=*/false);
   ASSERT_EQ(Resize(28), absl::OkStatus());

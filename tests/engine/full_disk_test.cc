@@ -206,7 +206,7 @@ INSTANTIATE_TEST_SUITE_P(, FullDisk, testing::Bool(), [](const auto& info) {
   return std::string(info.param ? "TellsFreeBytes" : "DoesNotTell");
 });
 
-// The disk has room for a new manifest, but not for the log after it, and what
+// The disk has space for a new manifest, but not for the log after it, and what
 // the second try does fails, too.
 TEST(FullDiskAtOpen, LosesNothingWhateverFailsInTheSecondTry) {
   auto files = std::make_shared<FaultInjectionFileSystem>(
