@@ -89,8 +89,8 @@
 // written.
 //
 // Threads: thread-safe. Calls block, except those whose names end in Async. The
-// servers talk to each other in threads of the library. The library throws no
-// exceptions.
+// servers talk to each other in threads of the library. Calls of the cluster
+// throw no exceptions.
 //
 // Forks: a forked child cannot use the cluster of its parent. Its calls return
 // kFailedPrecondition, and the destructor does nothing. But the child keeps the
