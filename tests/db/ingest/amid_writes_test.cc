@@ -373,7 +373,9 @@ TEST(Ingester, WritesAroundItReachTablesOnEveryWay) {
       world.db.reset();
       for (const std::string& path : disk->Files()) {
         const size_t at = disk->GetBytes(path).value().find("is damaged");
-        if (at != std::string::npos) ASSERT_OK(disk->FlipBit(path, 8 * at));
+        if (at != std::string::npos) {
+          ASSERT_OK(disk->FlipBit(path, 8 * at));
+        }
       }
       ASSERT_OK(DB::Repair(world.options, "/db").status());
       world.Reopen();
