@@ -8,6 +8,7 @@
 #include "db/filename.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -26,6 +27,7 @@ bool FileRemover::RemoveTables() {
   const std::vector<uint64_t> tables =
       deps_.versions.TakeObsoleteTables(&sources);
   for (size_t i = 0; i < tables.size(); ++i) {
+    LISSOM_SYNC_POINT("FileRemover:BeforeTable");
     // Only this list still has the files. So an exception, for example because
     // memory runs out, must not end the loop.
     Quietly([&] {

@@ -372,7 +372,7 @@ void CompactionManager::RunJob() {
     NextCompaction(family, plan);
     return absl::OkStatus();
   });
-  uint64_t number = 0;
+  std::optional<FileCleaner::Removal> removal;
   if (plan.has_value()) {
     if (status.ok() && plan->measures_inputs) {
       Measure(*family, *plan);
@@ -388,17 +388,12 @@ void CompactionManager::RunJob() {
       deps_.events.Post(EventKind::kCompactionCompleted, std::move(event));
       deps_.owner.LogMetrics(/*closing=*/false);
     }
-    Quietly([&] {
-      MutexLock lock(deps_.mu);
-      cleaning_.insert(number = ++ended_plans_);
-    });
+    removal.emplace(deps_.cleaner);
     Quietly([&] { FinishCompaction(*family, *plan, status); });
   }
   plan.reset();  // It has kept the input files from being deleted.
   Quietly([&] { deps_.cleaner.DeleteObsoleteFiles(); });
   MutexLock lock(deps_.mu);
-  cleaning_.erase(number);
-  deps_.state.SignalAll();
   // More idle compactions would only add to what iterators hold.
   if (deps_.space.obsolete_bytes() != 0) idle_sequence_ = kMaxSequence;
 }
@@ -757,12 +752,7 @@ absl::Status CompactionManager::CompactRange(
            !deps_.writes.latched().ok() || family.reader().dropped();
   });
   // The caller wants the space back.
-  if (request->done() && request->status().ok()) {
-    deps_.state.Await([&, ended = ended_plans_]() LISSOM_DB_LOCKED {
-      return cleaning_.empty() || *cleaning_.begin() > ended ||
-             deps_.state.closing();
-    });
-  }
+  if (request->done() && request->status().ok()) deps_.cleaner.AwaitRemovals();
   if (family.reader().dropped()) return DroppedFamilyError();
   // A compaction whose edit has failed ends as cancelled. The cause is latched.
   const bool is_latched = absl::IsCancelled(request->status()) &&

@@ -21,7 +21,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -177,10 +176,6 @@ class CompactionManager {
   std::atomic<bool> ending_{false};
   int max_parts_ ABSL_GUARDED_BY(db_mutex);
   SequenceNumber idle_sequence_ ABSL_GUARDED_BY(db_mutex) = kMaxSequence;
-  // Plans get numbers as they end. `cleaning_` has those whose inputs are not
-  // removed yet.
-  uint64_t ended_plans_ ABSL_GUARDED_BY(db_mutex) = 0;
-  std::set<uint64_t> cleaning_ ABSL_GUARDED_BY(db_mutex);
   int copies_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t copy_bytes_ ABSL_GUARDED_BY(db_mutex) = 0;
   ExpiryTime included_expiry_ ABSL_GUARDED_BY(db_mutex) = 0;

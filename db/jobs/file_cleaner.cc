@@ -13,6 +13,18 @@
 
 namespace lissom {
 
+FileCleaner::Removal::Removal(FileCleaner& cleaner) : cleaner_(cleaner) {
+  MutexLock lock(cleaner_.deps_.mu);
+  number_ = ++cleaner_.removals_begun_;
+  cleaner_.LinkTo(nullptr) = this;
+}
+
+FileCleaner::Removal::~Removal() {
+  MutexLock lock(cleaner_.deps_.mu);
+  cleaner_.LinkTo(this) = newer_;
+  cleaner_.deps_.state.SignalAll();
+}
+
 FileCleaner::FileCleaner(const DbDeps& deps)
     : deps_(deps),
       remover_({.source = deps_.source,
@@ -58,6 +70,24 @@ void FileCleaner::RunJob() {
   deps_.compactions.CompactAfterTask();
 }
 
+FileCleaner::Removal*& FileCleaner::LinkTo(const Removal* removal) {
+  Removal** link = &oldest_removal_;
+  while (*link != removal) link = &(*link)->newer_;
+  return *link;
+}
+
+// Any thread removes all files that are obsolete. So the second round waits for
+// threads that have taken files away from those of the first. Waiting for an
+// empty list might never end.
+void FileCleaner::AwaitRemovals() {
+  for (int round = 0; round < 2; ++round) {
+    deps_.state.Await([this, last = removals_begun_]() LISSOM_DB_LOCKED {
+      return oldest_removal_ == nullptr || oldest_removal_->number_ > last ||
+             deps_.state.closing();
+    });
+  }
+}
+
 void FileCleaner::CountSpace() {
   deps_.space.CountTables(
       deps_.versions, remover_.unremoved_bytes() + deps_.logs.kept().bytes());
@@ -97,6 +127,7 @@ void FileCleaner::PlanNextAttempt() {
 }
 
 void FileCleaner::DeleteObsoleteFiles() {
+  const Removal removal(*this);
   const uint64_t bytes_before = deps_.space.table_bytes();
   bool has_removed_tables = false;
   // If memory runs out here, the next call removes the other files. But the

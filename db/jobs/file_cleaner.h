@@ -19,10 +19,30 @@ namespace lissom {
 
 class FileCleaner {
  public:
+  // While one exists, its thread may hold obsolete files that it will remove.
+  // It allocates nothing. Requires: no lock is held at its begin and end.
+  class Removal {
+   public:
+    explicit Removal(FileCleaner& cleaner);
+    Removal(const Removal&) = delete;
+    Removal& operator=(const Removal&) = delete;
+    ~Removal();
+
+   private:
+    friend class FileCleaner;
+
+    FileCleaner& cleaner_;
+    uint64_t number_ = 0;
+    Removal* newer_ = nullptr;
+  };
+
   explicit FileCleaner(const DbDeps& deps);
 
   // Throws no exception. Requires: no lock is held.
   void DeleteObsoleteFiles() LISSOM_DB_UNLOCKED;
+  // Waits until the files of all Removals that have begun are gone, or until
+  // the database closes. It does not wait for reads that use them.
+  void AwaitRemovals() LISSOM_DB_LOCKED;
   FileRemover& remover() { return remover_; }
 
   // Counts the tables again, and slows writes down near max_space_bytes.
@@ -37,11 +57,15 @@ class FileCleaner {
 
  private:
   void RunJob();
+  // The pointer to `removal` in the list. Null: the end of the list.
+  Removal*& LinkTo(const Removal* removal) LISSOM_DB_LOCKED;
   void CountStep() LISSOM_DB_LOCKED;
   void PlanNextAttempt();
 
   const DbDeps deps_;
   FileRemover remover_;
+  Removal* oldest_removal_ ABSL_GUARDED_BY(db_mutex) = nullptr;
+  uint64_t removals_begun_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t deletions_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t calls_until_count_ ABSL_GUARDED_BY(db_mutex) = 0;  // Of CountStep.
   BackgroundJob job_;  // For files that a read was still using.

@@ -1,5 +1,6 @@
 #include "db/jobs/flush_manager.h"
 
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -41,10 +42,13 @@ void FlushManager::PokeWithCompactions() {
 
 void FlushManager::RunJob() {
   std::vector<Group> groups;
+  std::optional<FileCleaner::Removal> removal;
   const absl::Status status = Guarded([&] {
     const LatencyTimer timer(deps_.metrics, Operation::kFlush);
     groups = NextGroups();
     absl::Status result = Guarded([&] { return WriteTables(groups); });
+    // Finish frees Views, which may hold the inputs of a compaction.
+    removal.emplace(deps_.cleaner);
     for (Group& group : groups) {
       if (!group.is_finished) result = Finish(group, std::move(result));
     }
@@ -60,6 +64,7 @@ void FlushManager::RunJob() {
     return;
   }
   deps_.cleaner.DeleteObsoleteFiles();
+  removal.reset();
   // Only now the disk has space again for what the flush has borrowed.
   deps_.space.RefillReserve(deps_.writes.wal_bytes());
   deps_.compactions.CompactAfterTask();

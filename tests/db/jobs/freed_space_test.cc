@@ -1,8 +1,11 @@
 // When the directory of a database gives space back.
 #include <algorithm>
+#include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -10,6 +13,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::freed_space_test {
 namespace {
@@ -39,6 +43,42 @@ TEST_F(FreedSpaceTest, CompactRangeReturnsAfterItsInputsAreRemoved) {
     ASSERT_EQ(CountFiles(".sst"), 1) << round;
   }
 }
+
+#ifdef LISSOM_CHECKS
+// An iterator ends just after the compaction, so its thread removes the input.
+TEST_F(FreedSpaceTest, CompactRangeWaitsForAnotherThreadThatRemovesAnInput) {
+  options_.executor = std::make_shared<SimulatedExecutor>(/*seed=*/1);
+  const auto db = DB::Open(options_, "/db").value();
+  ASSERT_OK(db->Put({}, "key", "value"));
+  ASSERT_OK(db->CompactRange({}, {}, {}));
+  ASSERT_OK(db->WaitForIdle());
+  std::optional iterator(db->NewIterator({}));
+  std::atomic<bool> has_input = false;
+  std::atomic<bool> may_remove = false;
+  std::thread reader;
+  const auto end_reader = [&] {
+    may_remove = true;
+    if (reader.joinable()) reader.join();
+  };
+  SyncPoints::Set("FileRemover:BeforeTable", [&] {
+    has_input = true;
+    while (!may_remove) std::this_thread::yield();
+  });
+  SyncPoints::Set("FileCleaner:FilesRemoved", [&] {
+    if (has_input) return;
+    reader = std::thread([&] { iterator.reset(); });
+    while (!has_input) std::this_thread::yield();
+    // This executor runs a task only while a call waits.
+    options_.executor->Schedule(Executor::Priority::kLow, end_reader);
+  });
+  EXPECT_OK(db->CompactRange({.rewrite_last_level = true}, {}, {}));
+  EXPECT_TRUE(has_input);
+  EXPECT_EQ(CountFiles(".sst"), 1);
+  end_reader();
+  SyncPoints::ClearAll();
+  EXPECT_OK(db->Close());
+}
+#endif
 
 TEST_F(FreedSpaceTest, ATinyMemtableKeepsNoLongLogs) {
   options_.executor = std::make_shared<SimulatedExecutor>(/*seed=*/1);
