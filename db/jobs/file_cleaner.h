@@ -40,8 +40,8 @@ class FileCleaner {
 
   // Throws no exception. Requires: no lock is held.
   void DeleteObsoleteFiles() LISSOM_DB_UNLOCKED;
-  // Waits until the files of all Removals that have begun are gone, or until
-  // the database closes. It does not wait for reads that use them.
+  // Waits for the Removals that have begun and those that begin meanwhile, or
+  // until the database closes. Later ones, reads and jobs may still hold files.
   void AwaitRemovals() LISSOM_DB_LOCKED;
   FileRemover& remover() { return remover_; }
 
