@@ -107,4 +107,10 @@ refuses db/name.h includes
 rm db/name.h
 echo 'int Half() { return Divisor(); }' >>db/flush.cc
 refuses db/flush.cc includes
+# It must not help that the other source includes the header.
+sed -i '1i #include <cstdlib>' util/divide.cc
+printf '#if 0\n#include <cstdlib>\n#endif\nvoid Stop() { std::abort(); }\n' >db/flush.cc
+refuses db/flush.cc includes
+sed -i '/^#if/d; /^#endif/d' db/flush.cc
+includes >/dev/null
 echo "the scripts of .ci run the right checks"
