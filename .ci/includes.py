@@ -27,6 +27,8 @@ FOLDERS = ["include", "util", "table", "db", "src", "tests", "benchmarks"]
 LIBRARY = re.compile(r"(include|util|table|db|src/testing|src/cluster)/")
 INCLUDE = re.compile(r'^#include "(.*)"', re.MULTILINE)
 GUARD = re.compile(r"#pragma once|#(ifndef|define) \w+_H_$")
+# Our headers that the build writes.
+GENERATED = ('"src/', "<rocksdb/")
 GROUP_SIZE = 32
 
 
@@ -117,7 +119,7 @@ def external_includes(file: Path) -> frozenset[str]:
                 names.add(name)
             elif header not in users:
                 users.append(header)
-    return frozenset(names)
+    return frozenset(name for name in names if not name.startswith(GENERATED))
 
 
 @dataclass
@@ -153,8 +155,8 @@ def precompile(group: Group, folder: Path) -> list[str]:
     header.write_text(
         "".join(f"#include {name}\n" for name in sorted(group.shared)))
     result = subprocess.run(
-        [*group.members[0].compiler, "-fpch-instantiate-templates", "-x",
-         "c++-header", header, "-o", output], stderr=subprocess.DEVNULL)
+        [*group.members[0].compiler, "-x", "c++-header", header, "-o", output],
+        stderr=subprocess.DEVNULL)
     return ["-include-pch", str(output)] if result.returncode == 0 else []
 
 
