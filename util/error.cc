@@ -82,14 +82,7 @@ ErrorDetail KnownDetail(const absl::Status& s) {
 
 absl::Status WithDetail(absl::Status status, const ErrorDetail& detail) {
   const std::string message = PrintableText(ToStd(status.message()));
-  if (message != ToStd(status.message())) {
-    absl::Status printable(status.code(), message);
-    status.ForEachPayload(
-        [&](absl::string_view url, const absl::Cord& payload) {
-          printable.SetPayload(url, payload);
-        });
-    status = std::move(printable);
-  }
+  if (message != ToStd(status.message())) status = Reworded(status, message);
   // The Cord copies it. The constructor that moves a string has another symbol
   // since clang 18 than in an Abseil that GCC has built, and would not link.
   const std::string fields =
@@ -130,9 +123,25 @@ std::optional<ErrorDetail> DetailOf(const absl::Status& s) {
   return detail;
 }
 
+ErrorKind KindOf(const absl::Status& s) {
+  return DetailOf(s).value_or(ErrorDetail{}).kind;
+}
+
+absl::Status Reworded(const absl::Status& status, std::string_view message) {
+  absl::Status changed(status.code(), ToAbsl(message));
+  status.ForEachPayload([&](absl::string_view url, const absl::Cord& payload) {
+    changed.SetPayload(url, payload);
+  });
+  return changed;
+}
+
+absl::Status KeyTooLongError() {
+  return WithDetail(absl::InvalidArgumentError("the key is over 8 MiB"),
+                    {.kind = ErrorKind::kKeyTooLong});
+}
+
 bool IsMissingFile(const absl::Status& s) {
-  const std::optional<ErrorDetail> detail = DetailOf(s);
-  return detail.has_value() && detail->kind == ErrorKind::kMissingFile;
+  return KindOf(s) == ErrorKind::kMissingFile;
 }
 
 bool IsLinkImpossible(const absl::Status& s) {

@@ -32,6 +32,15 @@ absl::Status MissingFileError(std::string_view file, std::string_view what);
 absl::Status PathError(ErrorKind kind, std::string_view path,
                        std::string_view what);
 
+// Returns the kind in the detail of `s`, or kOther if it has none.
+ErrorKind KindOf(const absl::Status& s);
+
+// Returns `status` with another message. It keeps its code and its detail.
+absl::Status Reworded(const absl::Status& status, std::string_view message);
+
+// kInvalidArgument, with ErrorKind::kKeyTooLong.
+absl::Status KeyTooLongError();
+
 // True if the detail of `s` says ErrorKind::kMissingFile.
 bool IsMissingFile(const absl::Status& s);
 

@@ -15,18 +15,10 @@
 #include <cstdint>
 #include <string_view>
 
+#include "lissom/status.h"
+
 namespace lissom {
 
-// Why a write waits, or is slowed down.
-enum class StallCause : uint8_t {
-  kMemtables,          // Too many memtables wait for their flush.
-  kLevel0Files,        // Level 0 has too many tables.
-  kPendingCompaction,  // Compactions are too far behind.
-  kSpaceLimit,         // max_space_bytes is used up, or the disk is full.
-  kManifest,           // Another thread changes the list of the files.
-  kIngestion,          // An ingestion flushes a memtable that is in its way.
-  kResume,             // The database recovers from an error.
-};
 // The number of values of StallCause.
 inline constexpr size_t kStallCauses = 7;
 

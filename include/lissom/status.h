@@ -81,8 +81,27 @@ enum class ErrorKind : uint8_t {
   // The database has merge operands, and was opened without a merge operator or
   // with one that is for other operands.
   kMergeOperator = 14,
-  kConflict = 15,  // Another write has changed a key of the transaction.
-  kDeadlock = 16,  // The transaction would wait for one that waits for it.
+  kConflict = 15,       // Another write has changed a key of the transaction.
+  kDeadlock = 16,       // The transaction would wait for one that waits for it.
+  kReadOnly = 17,       // The database was opened read-only.
+  kDroppedFamily = 18,  // The column family was dropped.
+  kFamilyExists = 19,   // The name of a new column family is taken.
+  kDatabaseExists = 20,  // The database exists, and error_if_exists is on.
+  kNoBackup = 21,        // There is no such backup.
+  kLockTimeout = 22,     // The time to wait for the lock on a key has passed.
+  kKeyTooLong = 23,      // A key is longer than WriteBatch::kMaxKeyBytes.
+  kOwnTable = 24,  // A file to move into the database is one of its tables.
+};
+
+// Why a write waits, or is slowed down.
+enum class StallCause : uint8_t {
+  kMemtables,          // Too many memtables wait for their flush.
+  kLevel0Files,        // Level 0 has too many tables.
+  kPendingCompaction,  // Compactions are too far behind.
+  kSpaceLimit,         // max_space_bytes is used up, or the disk is full.
+  kManifest,           // Another thread changes the list of the files.
+  kIngestion,          // An ingestion flushes a memtable that is in its way.
+  kResume,             // The database recovers from an error.
 };
 
 // What the failure affects.
@@ -105,6 +124,14 @@ struct ErrorDetail {
   // The whole key whose merge operands could not be merged, or empty. Messages
   // have only its beginning.
   std::string key = {};
+  // What a write would have had to wait for, with kStalled.
+  std::optional<StallCause> stall_cause = std::nullopt;
+  // The name of the column family, with kComparator, kMergeOperator,
+  // kDroppedFamily and kFamilyExists. Empty if it is not known.
+  std::string family = {};
+  // The name of the comparator or the merge operator that the stored data need,
+  // with kComparator and kMergeOperator. Empty if it is not known.
+  std::string stored_name = {};
 };
 
 // These are Abseil's functions. Functions of our own with these names would
