@@ -241,6 +241,19 @@ struct DBOptions {
   // database that has not used any, so that the first write gets the number 1,
   // as in RocksDB.
   bool begin_at_sequence_zero = false;
+
+  // The file LOG gets only messages that are at least this serious, and the
+  // lines with which it opens. An info_log of your own gets all.
+  LogLevel info_log_level = LogLevel::kInfo;
+  // When LOG has this size, it is renamed and a new one begins. 0: no limit.
+  uint64_t max_log_file_size = uint64_t{8} << 20;
+  // How many such files are kept, including LOG. At least 1.
+  int keep_log_file_num = 2;
+
+  // The permissions of new files, whatever the umask: 0600, and any of the bits
+  // 0066. A user who may read the files may also enter new directories. A
+  // file_system of your own decides this itself.
+  int file_mode = 0600;
 };
 
 // The options of one column family.
