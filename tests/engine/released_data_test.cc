@@ -20,6 +20,7 @@
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/repair.h"
 #include "lissom/update_iterator.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
@@ -360,6 +361,8 @@ void ExpectFields(DB& db, const ColumnFamily& family, const std::string& name,
       EXPECT_EQ(KeptOptions(db, name), value);
     } else if (field == "id") {
       EXPECT_EQ(db.GetProperty("lissom.database-id").value_or(""), value);
+    } else if (field == "sequence") {
+      EXPECT_EQ(absl::StrCat(db.LatestSequence()), value);
     } else if (field == "feed" && opening != Opening::kReadOnly) {
       EXPECT_EQ(HashOfFeed(db, expected.fields.contains("gaps")), value);
     }
@@ -434,6 +437,30 @@ absl::Status Ingest(const fs::path& folder, const Sample& sample,
   return absl::OkStatus();
 }
 
+void DamageAndRepair(const std::string& path, const Sample& sample,
+                     const std::string& lost) {
+  const std::string zeros(12 << 10, '\0');
+  for (const auto& entry : fs::directory_iterator(path)) {
+    const fs::path& file = entry.path();
+    if (lost == "tails" && file.extension() == ".sst") {
+      std::fstream(file).seekp(-std::ssize(zeros), std::ios::end) << zeros;
+    } else if (lost == "manifest" &&
+               file.stem().string().starts_with("MANIFEST")) {
+      fs::remove(file);
+    }
+  }
+  const absl::StatusOr<RepairReport> report = DB::Repair(sample.options, path);
+  ASSERT_OK(report);
+  EXPECT_TRUE(report->repaired);
+}
+
+void ExpectFileOfUser(const fs::path& path, const Family& family) {
+  if (!family.fields.contains("beside")) return;
+  std::string word;
+  std::ifstream(path / family.fields.at("beside")) >> word;
+  EXPECT_EQ(word, family.fields.at("beside"));
+}
+
 void ExpectAllWhole(const std::string& format, size_t databases) {
   const fs::path folder = fs::path(LISSOM_RELEASED_DATA) / format;
   const std::map<std::string, Sample> samples = SamplesIn(folder);
@@ -444,7 +471,10 @@ void ExpectAllWhole(const std::string& format, size_t databases) {
     const std::string path = scratch.path() + "/db";
     const size_t at = name.find('@');
     if (at == std::string::npos) {
-      fs::copy(folder / name, path, fs::copy_options::recursive);
+      const std::pair<std::string, std::string> parts =
+          absl::StrSplit(name, '+');
+      fs::copy(folder / parts.first, path, fs::copy_options::recursive);
+      if (!parts.second.empty()) DamageAndRepair(path, sample, parts.second);
     } else {
       const std::string backups = scratch.path() + "/backups";
       fs::copy(folder / name.substr(0, at), backups,
@@ -462,6 +492,7 @@ void ExpectAllWhole(const std::string& format, size_t databases) {
                                   Opening::kMapped, Opening::kCompacted}) {
       ExpectWhole(path, sample, opening);
     }
+    ExpectFileOfUser(path, sample.families.at("default"));
   }
 }
 
@@ -472,6 +503,8 @@ TEST(ReleasedData, OfVersion020OpenWhole) { ExpectAllWhole("format-0.2", 11); }
 TEST(ReleasedData, OfVersion030OpenWhole) { ExpectAllWhole("format-0.3", 14); }
 
 TEST(ReleasedData, OfVersion040OpenWhole) { ExpectAllWhole("format-0.4", 11); }
+
+TEST(ReleasedData, OfVersion050OpenWhole) { ExpectAllWhole("format-0.5", 19); }
 
 }  // namespace
 }  // namespace lissom::released_data_test

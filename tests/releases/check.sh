@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tries today's programs together with the real releases 0.2.0, 0.3.0 and 0.4.0:
+# Tries today's programs together with the real releases 0.2.0 to 0.5.0:
 #
 #   tests/releases/check.sh LISSOM LISSOMD WORKDIR
 #
@@ -17,12 +17,13 @@ here=$(cd "$(dirname -- "$0")" && pwd)
 mkdir -p "$3"
 work=$(cd "$3" && pwd)
 declare -A cli=([main]=$(readlink -f -- "$1"))
-for release in 0.2.0 0.3.0 0.4.0; do cli[$release]=$work/$release/lissom; done
+for release in 0.2.0 0.3.0 0.4.0 0.5.0; do cli[$release]=$work/$release/lissom; done
 new_server=$(readlink -f -- "$2")
 
 "$here/build.sh" 4cce767 "$work/0.2.0"
 "$here/build.sh" 2b468e7 "$work/0.3.0"
 "$here/build.sh" 40251b01 "$work/0.4.0"
+"$here/build.sh" a4af802f "$work/0.5.0"
 
 # shellcheck source=tests/cluster/tasks/lib.sh
 source "$here/../cluster/tasks/lib.sh" "$new_server"
@@ -98,8 +99,8 @@ is_refused() {  # is_refused DATABASE FEATURE [VERSION]
   echo "$version refuses $1 because of $2, and changes nothing"
 }
 
-for writer in 0.2.0 0.3.0 0.4.0 main; do write_plain "$writer" "plain-$writer"; done
-for pair in {0.2.0,0.3.0,0.4.0}' main' 'main '{0.2.0,0.3.0,0.4.0}; do
+for writer in 0.2.0 0.3.0 0.4.0 0.5.0 main; do write_plain "$writer" "plain-$writer"; done
+for pair in {0.2.0,0.3.0,0.4.0,0.5.0}' main' 'main '{0.2.0,0.3.0,0.4.0,0.5.0}; do
   read -r writer reader <<<"$pair"
   opens_whole "$reader" "plain-$writer" plain.tsv
   has "$reader" copy reversed.tsv --family reversed
@@ -128,7 +129,7 @@ opens_whole 0.4.0 split split.tsv
 # The features of 0.3.0. `load` ingests what comes after the first 16 MiB.
 records 1 2200 8000 >ingested.tsv
 records 1 300 2000 >blobs.tsv
-for writer in 0.3.0 0.4.0 main; do
+for writer in 0.3.0 0.4.0 0.5.0 main; do
   as "$writer" load "ingested-$writer" ingested.tsv --create --compression zstd:-1 >/dev/null
   as "$writer" load "blobs-$writer" blobs.tsv --create --min-blob-size 1000 >/dev/null
   as "$writer" compact "blobs-$writer" >/dev/null
@@ -143,7 +144,7 @@ for writer in 0.3.0 0.4.0 main; do
   is_refused "blobs-$writer" 'blob files'
   is_refused "expiry-$writer" expiry
 done
-for pair in {0.3.0,0.4.0}' main' 'main '{0.3.0,0.4.0}; do
+for pair in {0.3.0,0.4.0,0.5.0}' main' 'main '{0.3.0,0.4.0,0.5.0}; do
   read -r writer reader <<<"$pair"
   for name in ingested blobs expiry; do opens_whole "$reader" "$name-$writer" "$name.tsv"; done
   as "$reader" backup restore "backups-$writer" restored >/dev/null
@@ -162,9 +163,9 @@ write_settings() {  # write_settings VERSION DATABASE
   as "$1" dump "$2" "$2.jsonl" --all-families
 } >/dev/null
 
-for pair in '0.4.0 main' 'main 0.4.0'; do
+for pair in {0.4.0,0.5.0}' main' 'main '{0.4.0,0.5.0}; do
   read -r writer reader <<<"$pair"
-  written=settings-$writer
+  written=settings-$writer-$reader
   write_settings "$writer" "$written"
   as "$reader" backup restore "$written.backups" "$written.restored" >/dev/null
   as "$reader" load "$written.loaded" "$written.jsonl" --all-families --create >/dev/null
@@ -195,7 +196,7 @@ opens_whole 0.4.0 short-keys short-keys.tsv
 is_refused long-keys 'keys over 1 MiB' 0.4.0
 as main compact long-keys >/dev/null
 is_refused long-keys 'keys over 1 MiB' 0.4.0
-opens_whole main long-keys long-keys.tsv
+for reader in 0.5.0 main; do opens_whole "$reader" long-keys long-keys.tsv; done
 
 # A release must open a server's database to see its level. So files change, but no entry may.
 start 1
@@ -231,7 +232,7 @@ await prints urchins redis-cli -p 7102 HGET otter eats
 stop 2
 echo "with --keep-level, today's server uses a directory of 0.4.0, and 0.4.0 does so again"
 
-for release in 0.2.0 0.3.0 0.4.0; do
+for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
   printf 'upgrade from %s: ' "$release"
   bash "$here/../cluster/tasks/upgrade.sh" "$new_server" "$work/$release/lissomd"
 done

@@ -5,7 +5,7 @@
 #   tests/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_AN_EARLIER_RELEASE]
 #
 # One server goes back and forth while --keep-level is set, and a release from 0.3.0 on joins the
-# mixed cluster. Then the level rises, and the old program is refused.
+# mixed cluster. Then the level rises, and the old program is refused, unless it knows that level.
 #
 # ctest gives no old program, and the new one with --keep-level stands for it. That tests the
 # manual's commands and the rise of the level, but not that two releases understand each
@@ -75,6 +75,17 @@ join_with_the_old_program() {
   await prints OK redis-cli -p 7105 LISSOM WAIT 1000
 }
 
+upgrade_at_the_same_level() {
+  for n in 1 2 3; do
+    upgrade "$n"
+    await_writes
+  done
+  go_back 2
+  join_with_the_old_program
+  upgrade 2
+  await_writes
+}
+
 upgrade_to_a_higher_level() {
   upgrade 1 --keep-level
   await_writes
@@ -123,7 +134,11 @@ await_writes
 old_level=1
 if ((has_old)) && prints --keep-level "${old[@]}" --help; then old_level=2; fi
 if ((has_old)) && prints 0.4.0 "${old[@]}" --version; then old_level=3; fi
-upgrade_to_a_higher_level
+if ((has_old)) && prints 0.5.0 "${old[@]}" --version; then
+  upgrade_at_the_same_level
+else
+  upgrade_to_a_higher_level
+fi
 
 touch enough
 wait "${writing[@]}"

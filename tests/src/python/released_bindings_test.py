@@ -1,4 +1,4 @@
-"""What the Python package and the command line of 0.4.0 wrote opens whole.
+"""What the Python package and the command line of releases wrote opens whole.
 
 The samples are in tests/testdata/released, whose README describes them.
 LISSOM_PROGRAM is the path of the command line, if that is not in PATH.
@@ -21,15 +21,14 @@ from support import InDirectory
 import lissom
 import lissom.dbm
 
-SAMPLES = (Path(__file__).resolve().parents[2]
-           / "testdata/released/format-0.4/bindings")
+RELEASED = Path(__file__).resolve().parents[2] / "testdata/released"
 SIXTY_YEARS = 60 * 365 * 24 * 3600
 # No other key was ever written, and some of these were deleted.
 KEYS = [b"", b"\0\xff", "näme".encode(), *(b"key%d" % n for n in range(2000))]
 
 
-def expected_of(sample: str) -> dict[str, Any]:
-    lines = (SAMPLES / "expected.jsonl").read_text().splitlines()
+def expected_of(folder: Path, sample: str) -> dict[str, Any]:
+    lines = (folder / "expected.jsonl").read_text().splitlines()
     return {line["name"]: line for line in map(json.loads, lines)}[sample]
 
 
@@ -44,8 +43,10 @@ def digest(entries: Iterable[tuple[bytes, bytes]]) -> list[int | str]:
 class ReleasedTest(InDirectory):
     """Each test makes the database "db", and opens it without any option."""
 
+    samples = RELEASED / "format-0.4/bindings"
+
     def check(self, sample: str) -> None:
-        expected = expected_of(sample)
+        expected = expected_of(self.samples, sample)
         for compact in False, True:
             with lissom.open("db") as db:
                 self.assertCountEqual(db.families(), expected["families"])
@@ -98,37 +99,50 @@ class ReleasedTest(InDirectory):
             self.assertEqual(append[key], value + b";more")
 
     def test_a_database_of_a_killed_process(self) -> None:
-        shutil.copytree(SAMPLES / "python-killed", "db")
+        shutil.copytree(self.samples / "python-killed", "db")
         self.check("python-killed")
 
     def test_a_backup(self) -> None:
-        shutil.copytree(SAMPLES / "python-backups", "backups")
+        shutil.copytree(self.samples / "python-backups", "backups")
         lissom.restore("backups", "db")
         self.check("python-backups")
 
     def test_a_dump_of_the_command_line(self) -> None:
         subprocess.run([os.environ.get("LISSOM_PROGRAM", "lissom"), "load",
-                        "db", SAMPLES / "dump.jsonl", "--all-families",
+                        "db", self.samples / "dump.jsonl", "--all-families",
                         "--create"], check=True, stdout=subprocess.DEVNULL)
         self.check("dump.jsonl")
 
     # RocksDB's C functions wrote the next two, but cannot tell an expiry.
     def test_a_database_with_a_ttl(self) -> None:
-        shutil.copytree(SAMPLES / "c-ttl-killed", "db")
+        shutil.copytree(self.samples / "c-ttl-killed", "db")
         self.check("c-ttl-killed")
 
     def test_a_backup_with_a_ttl(self) -> None:
-        shutil.copytree(SAMPLES / "c-ttl-backups/lissom-backups", "backups")
+        shutil.copytree(self.samples / "c-ttl-backups/lissom-backups",
+                        "backups")
         lissom.restore("backups", "db")
         self.check("c-ttl-backups")
 
     def test_a_shelf(self) -> None:
-        shutil.copytree(SAMPLES / "shelf", "db")
+        shutil.copytree(self.samples / "shelf", "db")
         with shelve.Shelf(lissom.dbm.open("db", "w")) as shelf:
             self.assertEqual(dict(shelf), {
                 "": "the empty key",
                 "näme": (b"\0", 2 ** 70),
                 "otter": {"eats": ["urchins", 1.5, None]}})
+
+
+class Released050Test(ReleasedTest):
+    samples = RELEASED / "format-0.5/bindings"
+
+    def test_a_file_of_counters(self) -> None:
+        with lissom.open("db", create=True, comparator="reverse",
+                         merge="add") as db:
+            db.ingest(shutil.copy(self.samples / "python.sst", "."))
+            self.assertEqual(list(db), sorted(KEYS, reverse=True))
+            for key in KEYS:
+                self.assertEqual(db.counter(key), len(key) - 5)
 
 
 if __name__ == "__main__":

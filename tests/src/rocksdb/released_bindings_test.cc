@@ -1,5 +1,5 @@
-// What 0.4.0 wrote through RocksDB's C functions opens whole through them. The
-// samples are in tests/testdata/released, whose README describes them. The
+// What releases wrote through RocksDB's C functions opens whole through them.
+// The samples are in tests/testdata/released, whose README describes them. The
 // Python test of this name checks their times of expiry.
 #include <cstdint>
 #include <cstring>
@@ -32,7 +32,6 @@ using ::testing::HasSubstr;
 using Entries = std::vector<std::pair<std::string, std::string>>;
 using Handle = rocksdb_column_family_handle_t;
 
-constexpr char kSamples[] = LISSOM_RELEASED_DATA "/format-0.4/bindings/";
 constexpr int kSixtyYears = 60 * 365 * 24 * 3600;
 
 // The name of a family says which order or merge operator it has.
@@ -74,8 +73,8 @@ char* JoinWithSemicolons(void*, const char*, size_t, const char* existing,
   return strdup(value.c_str());
 }
 
-std::string ExpectedLine(const std::string& sample) {
-  std::ifstream file(absl::StrCat(kSamples, "expected.jsonl"));
+std::string ExpectedLine(const std::string& folder, const std::string& sample) {
+  std::ifstream file(folder + "expected.jsonl");
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with(R"({"name": ")" + sample + '"')) return line;
   }
@@ -99,7 +98,7 @@ std::vector<std::string> AllKeys() {
   return keys;
 }
 
-class ReleasedCDatabase : public testing::Test {
+class ReleasedCDatabase : public testing::TestWithParam<std::string> {
  protected:
   ~ReleasedCDatabase() override {
     Close();
@@ -109,8 +108,11 @@ class ReleasedCDatabase : public testing::Test {
     rocksdb_comparator_destroy(backwards_);
   }
 
+  static std::string Samples() {
+    return LISSOM_RELEASED_DATA "/" + GetParam() + "/bindings/";
+  }
   static void Copy(const std::string& sample, const std::string& to) {
-    std::filesystem::copy(kSamples + sample, to,
+    std::filesystem::copy(Samples() + sample, to,
                           std::filesystem::copy_options::recursive);
   }
 
@@ -131,8 +133,34 @@ class ReleasedCDatabase : public testing::Test {
                    path_.c_str(), path_.c_str(), how.get());
   }
 
+  void ExpectSettings(const std::string& expected, const Layout& layout) {
+    const auto env = Owned(rocksdb_create_default_env(), &rocksdb_env_destroy);
+    const auto cache =
+        Owned(rocksdb_cache_create_lru(8 << 20), &rocksdb_cache_destroy);
+    rocksdb_options_t* database = nullptr;
+    size_t count = 0;
+    char** names = nullptr;
+    rocksdb_options_t** each = nullptr;
+    ASSERT_EQ(ErrorOf(rocksdb_load_latest_options, path_.c_str(), env.get(),
+                      false, cache.get(), &database, &count, &names, &each),
+              "");
+    EXPECT_EQ(count, layout.families.size());
+    for (size_t i = 0; i < count; ++i) {
+      EXPECT_THAT(
+          expected,
+          HasSubstr(absl::StrCat(
+              "\"", names[i], "\": [",
+              rocksdb_options_get_level0_stop_writes_trigger(each[i]), ", ",
+              rocksdb_options_get_max_write_buffer_number(each[i]), ", ",
+              rocksdb_options_get_num_levels(each[i]), ", ",
+              rocksdb_options_get_write_buffer_size(each[i]), "]")));
+    }
+    rocksdb_load_latest_options_destroy(database, names, each, count);
+  }
+
   void ExpectWhole(const std::string& sample, const Layout& layout) {
-    const std::string expected = ExpectedLine(sample);
+    const std::string expected = ExpectedLine(Samples(), sample);
+    if (GetParam() != "format-0.4") ExpectSettings(expected, layout);
     for (const bool compact : {false, true}) {
       ASSERT_EQ(Open(layout), "");
       for (const auto& [name, family] : families_) {
@@ -273,27 +301,30 @@ class ReleasedCDatabase : public testing::Test {
   std::map<std::string, Handle*> families_;
 };
 
-TEST_F(ReleasedCDatabase, WithCallbacksOpensWhole) {
+TEST_P(ReleasedCDatabase, WithCallbacksOpensWhole) {
   Copy("c-killed", path_);
   ASSERT_NO_FATAL_FAILURE(ExpectWhole("c-killed", WithCallbacks()));
   ExpectOperatorsGoOn();
 }
 
-TEST_F(ReleasedCDatabase, WithCallbacksIsRestoredWhole) {
+TEST_P(ReleasedCDatabase, WithCallbacksIsRestoredWhole) {
   ASSERT_EQ(Restore("c-backups"), "");
   ASSERT_NO_FATAL_FAILURE(ExpectWhole("c-backups", WithCallbacks()));
   ExpectOperatorsGoOn();
 }
 
-TEST_F(ReleasedCDatabase, WithATtlOpensWhole) {
+TEST_P(ReleasedCDatabase, WithATtlOpensWhole) {
   Copy("c-ttl-killed", path_);
   ExpectWhole("c-ttl-killed", WithTtl());
 }
 
-TEST_F(ReleasedCDatabase, WithATtlIsRestoredWhole) {
+TEST_P(ReleasedCDatabase, WithATtlIsRestoredWhole) {
   ASSERT_EQ(Restore("c-ttl-backups"), "");
   ExpectWhole("c-ttl-backups", WithTtl());
 }
+
+INSTANTIATE_TEST_SUITE_P(, ReleasedCDatabase,
+                         testing::Values("format-0.4", "format-0.5"));
 
 }  // namespace
 }  // namespace lissom::released_bindings_test

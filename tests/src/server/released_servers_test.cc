@@ -1,5 +1,5 @@
 // What lissomd 0.3.0 and 0.4.0 stored gives the same answers to Redis clients
-// today. The samples are cluster-2 and cluster-3 in tests/testdata/released,
+// today. The samples are cluster-2 to cluster-4 in tests/testdata/released,
 // whose README describes them. Their addresses are part of the data, so the
 // servers of a cluster meet over a network in memory, and only their ports for
 // clients are real.
@@ -136,7 +136,7 @@ std::vector<Key> KeysOf(const std::string& state) {
       keys.push_back(ParseKey(line));
     }
   }
-  EXPECT_GT(keys.size(), 400) << state;
+  EXPECT_GT(keys.size(), state.ends_with("replaced") ? 180 : 400) << state;
   return keys;
 }
 
@@ -444,6 +444,8 @@ INSTANTIATE_TEST_SUITE_P(OfVersion030, ReleasedServers,
                          ::testing::Values("cluster-2"));
 INSTANTIATE_TEST_SUITE_P(OfVersion040, ReleasedServers,
                          ::testing::Values("cluster-3"));
+INSTANTIATE_TEST_SUITE_P(OfVersion050, ReleasedServers,
+                         ::testing::Values("cluster-4"));
 
 class ReleasedMajority : public ReleasedServers {};
 
@@ -457,9 +459,11 @@ TEST_P(ReleasedMajority, HasMadeABackupThatRestoresIfALossIsAccepted) {
 
 INSTANTIATE_TEST_SUITE_P(OfVersion040, ReleasedMajority,
                          ::testing::Values("cluster-3"));
+INSTANTIATE_TEST_SUITE_P(OfVersion050, ReleasedMajority,
+                         ::testing::Values("cluster-4"));
 
 // A server that is alone may change its address, so the real program runs.
-class ReleasedSingleServer : public ::testing::Test {
+class ReleasedSingleServer : public ::testing::TestWithParam<std::string> {
  protected:
   // Returns the arguments with which lissomd uses a copy of the sample.
   Words ArgumentsFor(const std::string& sample) {
@@ -479,9 +483,9 @@ class ReleasedSingleServer : public ::testing::Test {
   const TemporaryDirectory scratch_{"released_servers_test"};
 };
 
-TEST_F(ReleasedSingleServer, ThatWasKilledHasNoFlushedKeyAndAllOthers) {
-  const Words arguments = ArgumentsFor("cluster-3/single");
-  std::vector<Key> keys = KeysOf("cluster-3/single");
+TEST_P(ReleasedSingleServer, ThatWasKilledHasNoFlushedKeyAndAllOthers) {
+  const Words arguments = ArgumentsFor(GetParam() + "/single");
+  std::vector<Key> keys = KeysOf(GetParam() + "/single");
   for (const bool is_first_start : {true, false}) {
     LissomdProcess server(arguments);
     const uint16_t port = server.ReadPort();
@@ -495,12 +499,38 @@ TEST_F(ReleasedSingleServer, ThatWasKilledHasNoFlushedKeyAndAllOthers) {
   }
 }
 
-TEST_F(ReleasedSingleServer, IsRefusedAfterAForcedWrite) {
-  ExpectRefused("cluster-3/changed/forced", "was written with --force");
+TEST_P(ReleasedSingleServer, IsRefusedAfterAForcedWrite) {
+  ExpectRefused(GetParam() + "/changed/forced", "was written with --force");
 }
 
-TEST_F(ReleasedSingleServer, IsRefusedAsACheckpoint) {
-  ExpectRefused("cluster-3/changed/checkpoint", "is a checkpoint");
+TEST_P(ReleasedSingleServer, IsRefusedAsACheckpoint) {
+  ExpectRefused(GetParam() + "/changed/checkpoint", "is a checkpoint");
+}
+
+INSTANTIATE_TEST_SUITE_P(, ReleasedSingleServer,
+                         ::testing::Values("cluster-3", "cluster-4"));
+
+// Only the real program rejoins. Its ports are part of the data.
+TEST(ReleasedReplacedServer, HandsItsEventualWritesOverWhenItRejoins) {
+  const TemporaryDirectory scratch("released_servers_test");
+  std::filesystem::copy(absl::StrCat(kData, "cluster-4/replaced"),
+                        scratch.path(),
+                        std::filesystem::copy_options::recursive);
+  std::map<int, LissomdProcess> servers;
+  const auto start = [&](int n, Words more) {
+    more.insert(more.end(),
+                {"--dir", absl::StrCat(scratch.path(), "/server", n),
+                 "--listen", absl::StrCat("127.0.0.1:741", n)});
+    servers.emplace(n, std::move(more));
+  };
+  for (const int n : {1, 2, 4}) start(n, {});
+  for (auto& [n, server] : servers)
+    ASSERT_NE(server.ReadLineWith("is ready"), "");
+  start(3, {"--rejoin", "3", "--join", "127.0.0.1:7411"});
+  ASSERT_NE(servers.at(3).ReadLineWith("is ready"), "");
+  ASSERT_THAT(Client(7413).Call({"LISSOM", "WAIT", "120000"}),
+              ElementsAre("OK"));
+  ExpectAllKeys(7411, KeysOf("cluster-4/replaced"));
 }
 
 }  // namespace
