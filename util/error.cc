@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/cord.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "util/strings.h"
 
@@ -24,8 +25,28 @@ namespace {
 // The URL names the header that explains the payload. The payload is text,
 // because absl::Status::ToString prints payloads.
 constexpr char kPayloadUrl[] = "lissom/status.h#ErrorDetail";
-// A payload of its own for ErrorDetail::key, which may have any bytes.
+// Few errors have the other fields, and names may have any bytes. So each has a
+// payload of its own, which is absent if the field is empty.
 constexpr char kKeyUrl[] = "lissom/status.h#ErrorDetail::key";
+constexpr char kStallCauseUrl[] = "lissom/status.h#ErrorDetail::stall_cause";
+constexpr char kFamilyUrl[] = "lissom/status.h#ErrorDetail::family";
+constexpr char kStoredNameUrl[] = "lissom/status.h#ErrorDetail::stored_name";
+
+// The Cord copies `text`. The constructor that moves a string has another
+// symbol since clang 18 than in an Abseil that GCC has built, and would not
+// link.
+void SetText(absl::Status& status, const char* url, const std::string& text) {
+  if (text.empty()) {
+    status.ErasePayload(url);
+  } else {
+    status.SetPayload(url, absl::Cord(text));
+  }
+}
+
+std::string GetText(const absl::Status& status, const char* url) {
+  const absl::optional<absl::Cord> cord = status.GetPayload(url);
+  return cord.has_value() ? std::string(*cord) : std::string();
+}
 
 struct Mapping {
   absl::StatusCode code;
@@ -83,27 +104,26 @@ ErrorDetail KnownDetail(const absl::Status& s) {
 absl::Status WithDetail(absl::Status status, const ErrorDetail& detail) {
   const std::string message = PrintableText(ToStd(status.message()));
   if (message != ToStd(status.message())) status = Reworded(status, message);
-  // The Cord copies it. The constructor that moves a string has another symbol
-  // since clang 18 than in an Abseil that GCC has built, and would not link.
   const std::string fields =
       absl::StrCat("kind=", static_cast<int>(detail.kind),
                    " severity=", static_cast<int>(detail.severity),
                    " errno=", detail.error_number, " offset=",
                    static_cast<int64_t>(detail.offset),  // -1: none.
                    " file=", detail.file);
-  status.SetPayload(kPayloadUrl, absl::Cord(fields));
-  if (detail.key.empty()) {
-    status.ErasePayload(kKeyUrl);
-  } else {
-    status.SetPayload(kKeyUrl, absl::Cord(detail.key));
-  }
+  SetText(status, kPayloadUrl, fields);
+  SetText(status, kKeyUrl, detail.key);
+  SetText(status, kStallCauseUrl,
+          detail.stall_cause.has_value()
+              ? absl::StrCat(static_cast<int>(*detail.stall_cause))
+              : "");
+  SetText(status, kFamilyUrl, detail.family);
+  SetText(status, kStoredNameUrl, detail.stored_name);
   return status;
 }
 
 std::optional<ErrorDetail> DetailOf(const absl::Status& s) {
-  const absl::optional<absl::Cord> cord = s.GetPayload(kPayloadUrl);
-  if (!cord.has_value()) return std::nullopt;
-  const std::string payload(*cord);
+  const std::string payload = GetText(s, kPayloadUrl);
+  if (payload.empty()) return std::nullopt;
   uint8_t kind, severity;
   int64_t offset;
   ErrorDetail detail;
@@ -117,9 +137,12 @@ std::optional<ErrorDetail> DetailOf(const absl::Status& s) {
   detail.severity = static_cast<Severity>(severity);
   detail.offset = static_cast<uint64_t>(offset);
   detail.file = payload.substr(static_cast<size_t>(file_at));
-  if (const absl::optional<absl::Cord> key = s.GetPayload(kKeyUrl)) {
-    detail.key = std::string(*key);
+  detail.key = GetText(s, kKeyUrl);
+  if (int cause = 0; absl::SimpleAtoi(GetText(s, kStallCauseUrl), &cause)) {
+    detail.stall_cause = static_cast<StallCause>(cause);
   }
+  detail.family = GetText(s, kFamilyUrl);
+  detail.stored_name = GetText(s, kStoredNameUrl);
   return detail;
 }
 

@@ -45,7 +45,8 @@ absl::Status Level0Error(const absl::Status& cause) {
           "(level0_stop_writes_trigger), and they cannot be compacted. Deletes "
           "are accepted, puts again when this has passed: ",
           PlainText(cause))),
-      {.kind = kind == ErrorKind::kNoSpace ? kind : ErrorKind::kStalled});
+      {.kind = kind == ErrorKind::kNoSpace ? kind : ErrorKind::kStalled,
+       .stall_cause = StallCause::kLevel0Files});
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ absl::Status StalledError(StallCause cause) {
       absl::UnavailableError(absl::StrCat(
           "no_slowdown is set, and writes have to wait (",
           ToAbsl(StallCauseName(cause)), "): ", ToAbsl(Meaning(cause)))),
-      {.kind = ErrorKind::kStalled});
+      {.kind = ErrorKind::kStalled, .stall_cause = cause});
 }
 
 absl::Status StallTimeoutError(StallCause cause) {
@@ -92,7 +92,7 @@ absl::Status StallTimeoutError(StallCause cause) {
       absl::DeadlineExceededError(absl::StrCat(
           "the write's timeout passed while writes stall (",
           ToAbsl(StallCauseName(cause)), "): ", ToAbsl(Meaning(cause)))),
-      {.kind = ErrorKind::kStalled});
+      {.kind = ErrorKind::kStalled, .stall_cause = cause});
 }
 
 }  // namespace lissom

@@ -77,6 +77,26 @@ TEST(Error, KnowsWhenAFileMustBeCopiedInsteadOfLinked) {
   EXPECT_FALSE(IsLinkImpossible(absl::InternalError("without a detail")));
 }
 
+TEST(ErrorDetail, HasTheCauseOfAStallAndNamesOfAnyBytes) {
+  const std::string name("a' file=\0\xff", 10);
+  const absl::Status s =
+      Reworded(WithDetail(absl::UnavailableError("first"),
+                          {.kind = ErrorKind::kStalled,
+                           .stall_cause = StallCause::kMemtables,
+                           .family = name,
+                           .stored_name = name + "2"}),
+               "second");
+  EXPECT_EQ(PlainText(s), "UNAVAILABLE: second");
+  EXPECT_EQ(KindOf(s), ErrorKind::kStalled);
+  EXPECT_EQ(DetailOf(s)->stall_cause, StallCause::kMemtables);
+  EXPECT_EQ(DetailOf(s)->family, name);
+  EXPECT_EQ(DetailOf(s)->stored_name, name + "2");
+
+  const absl::Status replaced = WithDetail(s, {});
+  EXPECT_EQ(replaced, WithDetail(absl::UnavailableError("second"), {}));
+  EXPECT_EQ(DetailOf(replaced)->stall_cause, std::nullopt);
+}
+
 TEST(ErrnoError, NeverSaysNotFound) {
   for (int error_number = 0; error_number < 200; ++error_number) {
     EXPECT_FALSE(IsNotFound(ErrnoError(error_number, "open", "f")));

@@ -164,6 +164,8 @@ TEST(StallErrors, NameTheCause) {
     EXPECT_TRUE(absl::IsUnavailable(stalled));
     EXPECT_THAT(std::string(stalled.message()), ::testing::HasSubstr(name));
     const absl::Status late = StallTimeoutError(cause);
+    EXPECT_EQ(DetailOf(stalled)->stall_cause, cause);
+    EXPECT_EQ(DetailOf(late)->stall_cause, cause);
     EXPECT_TRUE(absl::IsDeadlineExceeded(late));
     EXPECT_THAT(std::string(late.message()), ::testing::HasSubstr(name));
   }
