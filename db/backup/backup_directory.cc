@@ -66,8 +66,7 @@ absl::StatusOr<BackupDirectory> BackupDirectory::Lock() const {
   LISSOM_RETURN_IF_ERROR(Enter(/*create=*/false));
   absl::StatusOr<std::unique_ptr<FileLock>> lock =
       files_->LockFile(LockFileName(path_));
-  if (DetailOf(lock.status()).value_or(ErrorDetail{}).kind ==
-      ErrorKind::kLocked) {
+  if (KindOf(lock.status()) == ErrorKind::kLocked) {
     return WithDetail(
         absl::FailedPreconditionError(absl::StrCat(
             path_, ": another call is creating or deleting backups there")),
@@ -103,8 +102,9 @@ absl::StatusOr<BackupDirectory::Ids> BackupDirectory::ListIds() const {
 }
 
 absl::Status BackupDirectory::NoBackupError(uint64_t id) const {
-  return absl::FailedPreconditionError(
-      absl::StrCat(path_, ": there is no backup ", id));
+  return WithDetail(absl::FailedPreconditionError(
+                        absl::StrCat(path_, ": there is no backup ", id)),
+                    {.kind = ErrorKind::kNoBackup});
 }
 
 absl::Status BackupDirectory::Explain(absl::Status status, uint64_t id) const {

@@ -82,8 +82,7 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     if (name == kDefaultFamilyName ||
         deps_.families.FindByName(name) != nullptr) {
-      return absl::AlreadyExistsError(
-          absl::StrCat("the column family ", Escape(name), " exists"));
+      return FamilyExistsError(name);
     }
     const uint32_t last = deps_.versions.last_family();
     if (last == std::numeric_limits<uint32_t>::max()) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "lissom/status.h"
 #include "util/strings.h"
 
 namespace lissom {
@@ -17,8 +18,10 @@ uint64_t NextNumber() {
 }
 
 absl::Status WasDroppedError(const Family& family) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("the column family ", Escape(family.name), " was dropped"));
+  return WithDetail(
+      absl::FailedPreconditionError(absl::StrCat(
+          "the column family ", Escape(family.name), " was dropped")),
+      {.kind = ErrorKind::kDroppedFamily, .family = family.name});
 }
 
 std::unique_ptr<Iterator> NewIteratorOf(

@@ -7,6 +7,7 @@
 #include "lissom/status.h"
 #include "table/block/cache_filler.h"
 #include "table/table_builder.h"
+#include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -72,8 +73,7 @@ OpenWithoutDescriptor(const TableSource& source, const TableMetadata& table,
 }  // namespace
 
 bool LacksResources(const absl::Status& status) {
-  const std::optional<ErrorDetail> detail = DetailOf(status);
-  return detail.has_value() && detail->kind == ErrorKind::kNoResources;
+  return KindOf(status) == ErrorKind::kNoResources;
 }
 
 [[gnu::cold]] TableMetadata TableMetadataOf(uint64_t number, const FileId& id,

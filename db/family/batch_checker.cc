@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
+#include "lissom/status.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/threads/epoch.h"
@@ -48,9 +49,10 @@ absl::Status BatchChecker::CheckFamilies(const WriteBatch& batch,
                                  : families.Find(entry.family).get();
       if (family == nullptr ||
           family->leaving.load(std::memory_order_acquire)) {
-        return absl::FailedPreconditionError(
-            absl::StrCat("the batch changes column family ", entry.family,
-                         ", which does not exist or was dropped"));
+        return WithDetail(absl::FailedPreconditionError(absl::StrCat(
+                              "the batch changes column family ", entry.family,
+                              ", which does not exist or was dropped")),
+                          {.kind = ErrorKind::kDroppedFamily});
       }
       if (checks_order && !family->keyspace().order().is_stock() &&
           entry.kind != EntryKind::kLogData) {

@@ -69,7 +69,7 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
                             core.UseFamily(handle));
     if (std::max(range.begin.size(), range.end.size()) >
         WriteBatch::kMaxKeyBytes) {
-      return absl::InvalidArgumentError("the key is over 8 MiB");
+      return KeyTooLongError();
     }
     const int order =
         family->keyspace().order().CompareUser(range.begin, range.end);

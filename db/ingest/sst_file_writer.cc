@@ -37,7 +37,7 @@ std::string DirectoryOfFile(const std::string& path) {
 
 absl::Status CheckKeySize(std::string_view key) {
   if (key.size() <= WriteBatch::kMaxKeyBytes) return absl::OkStatus();
-  return absl::InvalidArgumentError("the key is over 8 MiB");
+  return KeyTooLongError();
 }
 
 class ExternalFileWriter final : public SstFileWriter {

@@ -131,7 +131,7 @@ absl::StatusOr<uint64_t> StagedTables::InspectFile(
         file_system_, TableFileName(deps_.source.directory, name->number));
     if (!own.ok() && !IsDataLoss(own.status())) return own.status();
     if (own.ok() && own->id == found->id) {
-      return PathError(ErrorKind::kOther, path,
+      return PathError(ErrorKind::kOwnTable, path,
                        "is a table of this database, and cannot be moved");
     }
   }

@@ -298,8 +298,10 @@ class Opener {
 
   absl::Status CheckMayExist() const {
     if (!options_.error_if_exists) return absl::OkStatus();
-    return absl::AlreadyExistsError(absl::StrCat(
-        path_, ": the database exists, and error_if_exists is on"));
+    return WithDetail(
+        absl::AlreadyExistsError(absl::StrCat(
+            path_, ": the database exists, and error_if_exists is on")),
+        {.kind = ErrorKind::kDatabaseExists});
   }
 
   // Removes the files that a crash during creation has left. They were never
@@ -395,8 +397,10 @@ class Opener {
               nullptr) {
         continue;
       }
-      return PathError(
-          ErrorKind::kMergeOperator, path_,
+      return MismatchError(
+          {.kind = ErrorKind::kMergeOperator,
+           .file = path_,
+           .family = source->family_name},
           absl::StrCat("column family ", Escape(FamilyNameOf(*source)),
                        " has values with an expiry, and is opened with a merge "
                        "operator"));

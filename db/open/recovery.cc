@@ -8,6 +8,7 @@
 #include "db/batch/batch_format.h"
 #include "db/filename.h"
 #include "db/open/data_files.h"
+#include "db/options/family_options.h"
 #include "db/version/version_builder.h"
 #include "lissom/write_batch.h"
 #include "table/format/format.h"
@@ -130,8 +131,10 @@ absl::Status CheckComparator(const ManifestState& manifest,
                              const std::string& directory) {
   const std::string_view name = order.comparator().Name();
   if (manifest.comparator == name) return absl::OkStatus();
-  return PathError(
-      ErrorKind::kComparator, directory,
+  return MismatchError(
+      {.kind = ErrorKind::kComparator,
+       .file = directory,
+       .stored_name = manifest.comparator},
       absl::StrCat("was created with comparator ", manifest.comparator,
                    ", and is opened with ", ToAbsl(name)));
 }
@@ -144,8 +147,11 @@ absl::Status CheckMergeOperator(const VersionEdit::Family& family,
       (merge_operator != nullptr && CanMerge(*merge_operator, stored))) {
     return absl::OkStatus();
   }
-  return PathError(
-      ErrorKind::kMergeOperator, directory,
+  return MismatchError(
+      {.kind = ErrorKind::kMergeOperator,
+       .file = directory,
+       .family = family.name,
+       .stored_name = stored},
       absl::StrCat(
           family.id == 0
               ? ""

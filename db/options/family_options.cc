@@ -16,8 +16,15 @@ absl::Status CheckFamilyName(std::string_view name) {
 }
 
 absl::Status FamilyExistsError(std::string_view name) {
-  return absl::AlreadyExistsError(
-      absl::StrCat("the column family ", Escape(name), " exists"));
+  return WithDetail(
+      absl::AlreadyExistsError(
+          absl::StrCat("the column family ", Escape(name), " exists")),
+      {.kind = ErrorKind::kFamilyExists, .family = std::string(name)});
+}
+
+absl::Status MismatchError(ErrorDetail detail, std::string_view what) {
+  if (detail.family.empty()) detail.family = "default";
+  return WithDetail(PathError(detail.kind, detail.file, what), detail);
 }
 
 const ColumnFamilyOptions& FamilyOptionsOf(const Options& database,
@@ -59,8 +66,11 @@ absl::StatusOr<KeyOrder> OrderOfSavedFamily(const Options& database,
   KeyOrder order(FamilyOptionsOf(database, family.name).comparator);
   const std::string_view name = order.comparator().Name();
   if (family.comparator == name) return order;
-  return PathError(
-      ErrorKind::kComparator, directory,
+  return MismatchError(
+      {.kind = ErrorKind::kComparator,
+       .file = directory,
+       .family = family.name,
+       .stored_name = family.comparator},
       absl::StrCat("column family ", Escape(family.name),
                    " was created with comparator ", Escape(family.comparator),
                    ", and is opened with ", ToAbsl(name)));

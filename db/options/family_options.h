@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "db/version/version_edit.h"
 #include "lissom/options.h"
+#include "lissom/status.h"
 #include "table/format/internal_key.h"
 
 namespace lissom {
@@ -18,6 +19,11 @@ namespace lissom {
 // kInvalidArgument: the name is empty or too long.
 absl::Status CheckFamilyName(std::string_view name);
 absl::Status FamilyExistsError(std::string_view name);  // kAlreadyExists.
+
+// kInvalidArgument: the comparator or the merge operator in the options does
+// not fit the data in `detail.file`. The default family's name may be empty, as
+// it is in the manifest.
+absl::Status MismatchError(ErrorDetail detail, std::string_view what);
 
 // Returns the options of a family that exists: those that
 // Options::column_families has for the name, or else those of the database.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/cord.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -323,8 +324,12 @@ absl::StatusOr<size_t> FindOption(const std::vector<OptionField>& fields,
         ToAbsl(name),
         " is an option of the whole database, not of a column family"));
   }
-  return absl::InvalidArgumentError(absl::StrCat(
+  absl::Status status = absl::InvalidArgumentError(absl::StrCat(
       "no option \"", Escape(name), "\"; the nearest is ", ToAbsl(nearest)));
+  // Python may have a keyword of its own that is nearer.
+  const std::string names = absl::StrCat(Escape(name), " ", ToAbsl(nearest));
+  status.SetPayload("lissom/options/unknown", absl::Cord(names));
+  return status;
 }
 
 }  // namespace lissom

@@ -16,11 +16,13 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "db/options/family_options.h"
 #include "db/options/option_field.h"
 #include "db/options/option_values.h"
 #include "lissom/options.h"
+#include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -129,8 +131,12 @@ absl::StatusOr<Options> ReadOptionsText(std::string_view text,
   for (size_t number = 1; !text.empty(); ++number) {
     const absl::Status status = reader.ReadLine(TakeOptionLine(text));
     if (status.ok()) continue;
-    return absl::InvalidArgumentError(
-        absl::StrCat("options, line ", number, ": ", status.message()));
+    const std::string place = absl::StrCat("options, line ", number, ": ");
+    absl::Status placed =
+        Reworded(status, absl::StrCat(place, status.message()));
+    // Python leaves the place out, because its users give keywords.
+    placed.SetPayload("lissom/options/place", absl::Cord(place));
+    return placed;
   }
   Options options = std::move(reader).Finish();
   LISSOM_RETURN_IF_ERROR(options.Validate());

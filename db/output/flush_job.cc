@@ -13,6 +13,7 @@
 #include "lissom/status.h"
 #include "table/merging_iterator.h"
 #include "table/range_delete/range_delete_stream.h"
+#include "util/error.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -157,9 +158,7 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
   absl::StatusOr<FlushResult> result = FlushOnce(deps, input, min_blob_size);
   // The disk reserve is only as large as tables need. Values take more space
   // in a blob file, for their records and references.
-  if (min_blob_size != 0 &&
-      DetailOf(result.status()).value_or(ErrorDetail{}).kind ==
-          ErrorKind::kNoSpace) {
+  if (min_blob_size != 0 && KindOf(result.status()) == ErrorKind::kNoSpace) {
     return FlushOnce(deps, input, 0);
   }
   return result;

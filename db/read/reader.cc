@@ -21,10 +21,6 @@
 namespace lissom {
 namespace {
 
-absl::Status TooLongKey() {
-  return absl::InvalidArgumentError("the key is over 8 MiB");
-}
-
 absl::Status ForeignSnapshot() {
   return absl::InvalidArgumentError("the snapshot is of another database");
 }
@@ -67,7 +63,9 @@ void HandOut(const LookupResult& result, PinnedValue* value) {
 }  // namespace
 
 absl::Status DroppedFamilyError() {
-  return absl::FailedPreconditionError("the column family was dropped");
+  return WithDetail(
+      absl::FailedPreconditionError("the column family was dropped"),
+      {.kind = ErrorKind::kDroppedFamily});
 }
 
 Reader::Reader(ReaderDeps deps)
@@ -227,7 +225,7 @@ template <Reader::Wanted kWanted, typename Use>
     const ReadOptions& options, std::string_view key, Use use) const {
   if (closed()) return ClosedError();
   if (key.size() > WriteBatch::kMaxKeyBytes) {
-    return TooLongKey();
+    return KeyTooLongError();
   }
   const LatencyTimer timer(deps_.metrics, Operation::kGet);
   MetricsRecorder::Local metrics = deps_.metrics.local();
@@ -323,7 +321,7 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
       status = std::move(requests[i].status);
       if (closed()) Settle(status);
       if (keys[begin + i].size() > WriteBatch::kMaxKeyBytes) {
-        status = TooLongKey();
+        status = KeyTooLongError();
       } else if (status.ok()) {
         HandOut(requests[i].result, &value);
       } else if (requests[i].result.expires) {

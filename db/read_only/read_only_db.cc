@@ -436,7 +436,9 @@ absl::StatusOr<std::vector<LiveTable>> ReadOnlyDb::GetLiveTables(
 
 absl::Status ReadOnlyDb::Refusal() const {
   if (closed()) return ClosedError();
-  return absl::FailedPreconditionError("the database was opened read-only");
+  return WithDetail(
+      absl::FailedPreconditionError("the database was opened read-only"),
+      {.kind = ErrorKind::kReadOnly});
 }
 
 absl::Status ReadOnlyDb::VerifyChecksums() {

@@ -445,10 +445,13 @@ class Repairer {
       const std::shared_ptr<const MergeOperator>& given =
           FamilyOptionsOf(job_.options(), family->name).merge_operator;
       if (given == nullptr) {
-        return PathError(ErrorKind::kMergeOperator, job_.directory(),
-                         absl::StrCat("column family ", Escape(job_.NameOf(id)),
-                                      " has merge operands, and the options "
-                                      "have no merge operator for it"));
+        return MismatchError(
+            {.kind = ErrorKind::kMergeOperator,
+             .file = job_.directory(),
+             .family = family->name},
+            absl::StrCat("column family ", Escape(job_.NameOf(id)),
+                         " has merge operands, and the options "
+                         "have no merge operator for it"));
       }
       family->merge_operator = given->Name();
     }

@@ -25,11 +25,14 @@ absl::StatusOr<KeyOrder> OrderForRepair(const Options& options,
         ReverseBytewiseComparator()}) {
     if (known->Name() == comparator) return KeyOrder(known);
   }
-  return PathError(ErrorKind::kComparator, directory,
-                   absl::StrCat("column family ",
-                                family.empty() ? "default" : Escape(family),
-                                " has the comparator ", Escape(comparator),
-                                ", which the options lack"));
+  return MismatchError({.kind = ErrorKind::kComparator,
+                        .file = directory,
+                        .family = family,
+                        .stored_name = comparator},
+                       absl::StrCat("column family ",
+                                    family.empty() ? "default" : Escape(family),
+                                    " has the comparator ", Escape(comparator),
+                                    ", which the options lack"));
 }
 
 RepairJob::RepairJob(const Options& options, std::string directory)

@@ -486,7 +486,7 @@ absl::Status TransactionImpl::Read(const ReadOptions& options,
     LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(handle));
     LISSOM_RETURN_IF_ERROR(CheckReadOptions(options));
     if (key.size() > WriteBatch::kMaxKeyBytes) {
-      return absl::InvalidArgumentError("the key is over 8 MiB");
+      return KeyTooLongError();
     }
     if (!for_update) {
       has_read_ = true;

@@ -2,6 +2,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/strings/cord.h"
 #include "lissom/status.h"
 #include "src/python/interpreter.h"
 
@@ -94,10 +95,14 @@ void AddExceptions(PyObject* module) {
 }
 
 void Raise(const absl::Status& status) {
+  Raise(status, std::string(status.message()));
+}
+
+void Raise(const absl::Status& status, std::string message) {
   const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
   PyObject* const its_class = ClassOf(status.code(), detail.kind);
-  const Ref arguments = NewTuple(
-      NewText(std::string(status.message()).append(AdviceFor(detail.kind))));
+  const Ref arguments =
+      NewTuple(NewText(message.append(AdviceFor(detail.kind))));
   const Ref exception =
       Own(Call(PyObject_CallObject, its_class, arguments.get()));
   if (detail.error_number != 0) {
@@ -108,6 +113,9 @@ void Raise(const absl::Status& status) {
   }
   if (detail.offset != ErrorDetail::kNoOffset) {
     SetAttribute(exception, "offset", NewNumber(detail.offset));
+  }
+  if (const auto names = status.GetPayload("lissom/options/unknown")) {
+    SetAttribute(exception, "_unknown_option", NewText(std::string(*names)));
   }
   if (IsTransient(status)) {
     SetAttribute(exception, "transient", Share(Py_True));

@@ -84,6 +84,7 @@ inline Ref Share(PyObject* object) {
 // Adds the classes of exceptions to the module.
 void AddExceptions(PyObject* module);
 [[noreturn]] void Raise(const absl::Status& status);
+[[noreturn]] void Raise(const absl::Status& status, std::string message);
 [[noreturn]] void RaiseTypeError(const std::string& message);
 
 inline void Check(const absl::Status& status) {

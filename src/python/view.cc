@@ -3,6 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/cord.h"
+#include "lissom/status.h"
+
 namespace lissom::python {
 namespace {
 
@@ -19,11 +22,9 @@ const View& ViewOf(PyObject* object) {
 Options ReadOptionsText(const std::string& text, const Options& base) {
   absl::StatusOr<Options> options = Options::FromText(text, base);
   if (options.ok()) return *std::move(options);
-  absl::string_view message = options.status().message();
-  if (message.substr(0, 14) == "options, line ") {
-    message.remove_prefix(message.find(": ") + 2);
-  }
-  Raise(absl::Status(options.status().code(), message));
+  const absl::Status& error = options.status();
+  const auto place = error.GetPayload("lissom/options/place");
+  Raise(error, std::string(error.message().substr(place ? place->size() : 0)));
 }
 
 Ref Attach(View& view, View content) {
@@ -64,12 +65,21 @@ Options WithTexts(const Options& base, PyObject* text, PyObject* families,
   return options;
 }
 
-std::shared_ptr<Store> OpenStore(Options options, const std::string& path) {
+// `no_create` says in Python's terms why a missing database is not created.
+std::shared_ptr<Store> OpenStore(Options options, const std::string& path,
+                                 PyObject* no_create) {
   options.strict_no_slowdown = true;  // A small write holds the GIL.
-  return std::make_shared<Store>(
-      Check(WithoutGil(Fork::kMayHappen,
-                       [&] { return DB::Open(options, path); })),
-      false, CacheLimit::Holds::kNever);
+  auto db =
+      WithoutGil(Fork::kMayHappen, [&] { return DB::Open(options, path); });
+  const ErrorDetail detail = DetailOf(db.status()).value_or(ErrorDetail());
+  if (detail.kind == ErrorKind::kNoDatabase) {
+    Raise(WithDetail(
+        absl::InvalidArgumentError(detail.file + ": no database there, and " +
+                                   TextOf(no_create)),
+        detail));
+  }
+  return std::make_shared<Store>(Check(std::move(db)), false,
+                                 CacheLimit::Holds::kNever);
 }
 
 std::shared_ptr<Store> OpenReader(const Options& options,
@@ -90,9 +100,9 @@ std::shared_ptr<Store> OpenReader(const Options& options,
 // the program has named it, as in expire_after=0. Then the database is opened
 // once with all options spelled out, which saves them.
 std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
-                                  PyObject* families) {
+                                  PyObject* families, PyObject* no_create) {
   Options given = OptionsOf(text, families);
-  std::shared_ptr<Store> store = OpenStore(given, path);
+  std::shared_ptr<Store> store = OpenStore(given, path, no_create);
   const Options now =
       Check(store->Read([&] { return store->db().GetOptions(); }));
   Options wanted = WithTexts(now, text, families, false);
@@ -101,17 +111,17 @@ std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
   wanted.use_saved_options = false;
   wanted.error_if_exists = false;
   given.error_if_exists = false;
-  Check(OpenStore(wanted, path)->Close());
-  return OpenStore(given, path);
+  Check(OpenStore(wanted, path, no_create)->Close());
+  return OpenStore(given, path, no_create);
 }
 
 Ref Open(View& view, const Arguments& arguments) {
-  const auto [path, read_only, is_copy, text, families] =
-      arguments.Exactly<5>();
+  const auto [path, read_only, is_copy, text, families, no_create] =
+      arguments.Exactly<6>();
   std::shared_ptr<Store> store =
       IsTrue(read_only)
           ? OpenReader(OptionsOf(text, families), TextOf(path), IsTrue(is_copy))
-          : OpenWriter(TextOf(path), text, families);
+          : OpenWriter(TextOf(path), text, families, no_create);
   return Attach(view,
                 ViewOfFamily(NewDatabaseScope(std::move(store)), "default"));
 }

@@ -23,8 +23,7 @@ rocksdb_backup_engine_t OpenBackups(
   CreateParents(*files, path);
   if (!Exists(*files, inner)) {
     auto opened = BackupEngine::Open({.file_system = files}, path);
-    const auto detail = DetailOf(opened.status());
-    if (!detail.has_value() || detail->kind != ErrorKind::kForeignFiles) {
+    if (!HasKind(opened.status(), ErrorKind::kForeignFiles)) {
       return {Check(std::move(opened)), database_files};
     }
     if (Exists(*files, path + "/meta") && Exists(*files, path + "/private")) {

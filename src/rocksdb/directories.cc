@@ -10,8 +10,7 @@ namespace lissom::rocksdb_c {
 namespace {
 
 bool IsForeign(const absl::Status& status) {
-  return DetailOf(status).value_or(ErrorDetail()).kind ==
-         ErrorKind::kForeignFiles;
+  return HasKind(status, ErrorKind::kForeignFiles);
 }
 
 bool HasCurrentFile(FileSystem& files, const std::string& path) {
@@ -73,8 +72,7 @@ bool HasDatabase(const Options& options, const std::string& path) {
 bool LacksDatabase(const Options& options, const std::string& path) {
   if (HasCurrentFile(*options.file_system, path)) return false;
   const absl::Status status = DB::ListColumnFamilies(options, path).status();
-  return IsForeign(status) || DetailOf(status).value_or(ErrorDetail()).kind ==
-                                  ErrorKind::kNoDatabase;
+  return IsForeign(status) || HasKind(status, ErrorKind::kNoDatabase);
 }
 
 }  // namespace lissom::rocksdb_c

@@ -6,7 +6,6 @@
 #include <memory>
 #include <new>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
 #include "src/rocksdb/written.h"
@@ -42,39 +41,23 @@ const char* WordsFor(absl::StatusCode code, const ErrorDetail& detail) {
   }
 }
 
-// An error that has another kind in RocksDB, or words that programs look for.
-// lissom has no code of its own for it, so a part of its message identifies it.
-struct KnownError {
-  absl::StatusCode code;
-  const char* part;
-  const char* words;
-};
-
-constexpr KnownError kKnownErrors[] = {
-    {absl::StatusCode::kFailedPrecondition, "the database was opened read-only",
-     "Not implemented: Not supported operation in read only mode"},
-    {absl::StatusCode::kFailedPrecondition, " was dropped",
-     "Invalid argument: Invalid column family specified"},
-    {absl::StatusCode::kFailedPrecondition, ": there is no backup ",
-     "NotFound: Backup not found"},
-    {absl::StatusCode::kAlreadyExists, "the column family ",
-     "Invalid argument: Column family already exists"},
-    {absl::StatusCode::kAlreadyExists, "error_if_exists is on",
-     "Invalid argument: The database exists (error_if_exists is true)"},
-    {absl::StatusCode::kDeadlineExceeded, "for the lock on",
-     "Operation timed out: Timeout waiting to lock key"},
-};
-
+// Some errors have another code in RocksDB, or words that programs look for.
 std::string BeginningFor(const absl::Status& status) {
-  for (const KnownError& known : kKnownErrors) {
-    if (status.code() == known.code &&
-        absl::StrContains(status.message(), known.part)) {
-      return known.words;
-    }
-  }
   const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
   std::string words = WordsFor(status.code(), detail);
   switch (detail.kind) {
+    case ErrorKind::kReadOnly:
+      return "Not implemented: Not supported operation in read only mode";
+    case ErrorKind::kDroppedFamily:
+      return "Invalid argument: Invalid column family specified";
+    case ErrorKind::kNoBackup:
+      return "NotFound: Backup not found";
+    case ErrorKind::kFamilyExists:
+      return words + ": Column family already exists";
+    case ErrorKind::kDatabaseExists:
+      return words + ": The database exists (error_if_exists is true)";
+    case ErrorKind::kLockTimeout:
+      return words + ": Timeout waiting to lock key";
     case ErrorKind::kLocked:
       return words + ": While lock file: " + detail.file +
              ": Resource temporarily unavailable";
@@ -110,6 +93,10 @@ const char* TextOfException() noexcept {
 
 std::string TextOf(const absl::Status& status) {
   return absl::StrCat(BeginningFor(status), ": ", status.message());
+}
+
+bool HasKind(const absl::Status& status, ErrorKind kind) {
+  return DetailOf(status).value_or(ErrorDetail()).kind == kind;
 }
 
 void Throw(const absl::Status& status) { throw Error(TextOf(status)); }

@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "lissom/status.h"
 
 namespace lissom::rocksdb_c {
 
@@ -33,6 +34,8 @@ inline constexpr const char* kFailedMerge = "Corruption: Merge operator failed";
 
 // Returns the text of an Error for a status that is not OK.
 std::string TextOf(const absl::Status& status);
+
+bool HasKind(const absl::Status& status, ErrorKind kind);
 
 [[noreturn]] void Throw(const absl::Status& status);
 // Throw "Not implemented: " or "Invalid argument: " with `what`.

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "src/rocksdb/database.h"
 #include "src/rocksdb/directories.h"
+#include "src/rocksdb/errors.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -26,10 +26,7 @@ SstFileWriter& FileOf(const rocksdb_sstfilewriter_t* handle) {
 bool MistakesForTable(
     const absl::Status& status, const DB& db,
     const std::vector<std::pair<ColumnFamily, std::string>>& files) {
-  if (!absl::IsInvalidArgument(status) ||
-      !absl::StrContains(status.message(), "is a table of this database")) {
-    return false;
-  }
+  if (!HasKind(status, ErrorKind::kOwnTable)) return false;
   std::set<std::string> names;
   for (const auto& [family, path] : files) {
     names.insert(path.substr(path.rfind('/') + 1));

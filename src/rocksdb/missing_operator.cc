@@ -5,8 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "lissom/status.h"
 
 namespace lissom::rocksdb_c {
@@ -26,47 +24,25 @@ class MissingOperator final : public MergeOperator {
   const std::string name_;
 };
 
-// Returns the name of a family as lissom's messages have it.
-std::string AsInMessage(std::string_view name) {
-  constexpr size_t kMaxBytes = 64;
-  std::string text;
-  for (const char c : name.substr(0, kMaxBytes)) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= ' ' && byte <= '~' && byte != '\\') {
-      text += c;
-    } else {
-      absl::StrAppend(&text, "\\x", absl::Hex(byte, absl::kZeroPad2));
-    }
-  }
-  return name.size() > kMaxBytes ? text + "..." : text;
-}
-
 }  // namespace
 
-// Only the message says which family it is, and what its operator was called.
 bool ReplaceMissingOperator(const absl::Status& status, Options& options) {
-  absl::string_view message = status.message();
-  if (DetailOf(status).value_or(ErrorDetail()).kind !=
-          ErrorKind::kMergeOperator ||
-      !absl::ConsumeSuffix(&message,
-                           ", and is opened without a merge operator")) {
+  const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
+  if (detail.kind != ErrorKind::kMergeOperator || detail.stored_name.empty()) {
     return false;
   }
-  const auto replace = [&](const std::string& which, ColumnFamilyOptions& its) {
-    const std::string before = ": " + which + "has data of the merge operator ";
-    const size_t found = message.find(before);
-    if (found == absl::string_view::npos || its.merge_operator != nullptr ||
-        its.expire_after != absl::ZeroDuration()) {
-      return false;
-    }
-    its.merge_operator = std::make_shared<MissingOperator>(
-        std::string(message.substr(found + before.size())));
-    return true;
-  };
-  for (auto& [name, its] : options.column_families) {
-    if (replace("column family " + AsInMessage(name) + " ", its)) return true;
+  const bool is_default = detail.family == "default";
+  if (!is_default && !options.column_families.contains(detail.family)) {
+    return false;
   }
-  return replace("", options);
+  ColumnFamilyOptions& its =
+      is_default ? options : options.column_families[detail.family];
+  if (its.merge_operator != nullptr ||
+      its.expire_after != absl::ZeroDuration()) {
+    return false;
+  }
+  its.merge_operator = std::make_shared<MissingOperator>(detail.stored_name);
+  return true;
 }
 
 }  // namespace lissom::rocksdb_c

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
+#include "src/rocksdb/errors.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -44,10 +44,7 @@ void ReadManyOfDatabase(const rocksdb_t& handle,
 }  // namespace
 
 [[gnu::noinline]] void CheckFailedRead(const absl::Status& status) {
-  if (!absl::IsInvalidArgument(status) ||
-      !absl::StartsWith(status.message(), "the key is over ")) {
-    Throw(status);
-  }
+  if (!HasKind(status, ErrorKind::kKeyTooLong)) Throw(status);
 }
 
 [[gnu::noinline]] bool ReadKeySlowly(

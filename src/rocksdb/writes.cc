@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "absl/strings/match.h"
 #include "src/rocksdb/batch.h"
 #include "src/rocksdb/call_options.h"
 #include "src/rocksdb/database.h"
+#include "src/rocksdb/errors.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -25,7 +25,7 @@ absl::Status WriteBesideLocks(WriteOptions options, absl::Duration lock_timeout,
   for (;;) {
     absl::Status status = write(options);
     if (!absl::IsDeadlineExceeded(status) ||
-        absl::StrContains(status.message(), "for the lock on")) {
+        HasKind(status, ErrorKind::kLockTimeout)) {
       return status;
     }
     options.timeout = std::max(lock_timeout, absl::Milliseconds(10));

@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/engine/refusals_world.h"
+#include "util/error.h"
 
 namespace lissom::refusals_test {
 namespace {
@@ -493,6 +494,23 @@ TEST(RefusalsTest, BadInputGetsItsStatusAndChangesNothing) {
                            PathRows(), FullDiskRows()}) {
     for (const Row& row : rows) Check(row);
   }
+}
+
+TEST(RefusalsTest, EveryCallOnADroppedFamilyHasThatKind) {
+  World w;
+  for (const auto& calls : {FamilyReads(), FamilyWrites()}) {
+    for (const FamilyCall& each : calls) {
+      EXPECT_EQ(KindOf(each.call(*w.db, w.gone)), ErrorKind::kDroppedFamily)
+          << each.name;
+    }
+  }
+}
+
+TEST(RefusalsTest, TheDetailNamesTheFamilyThatExists) {
+  World w;
+  const absl::Status status = w.db->CreateColumnFamily({}, "two").status();
+  ASSERT_EQ(KindOf(status), ErrorKind::kFamilyExists);
+  EXPECT_EQ(DetailOf(status)->family, "two");
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
+#include "lissom/status.h"
 
 namespace lissom {
 
@@ -129,7 +130,9 @@ class ReadOnlyFileSystem : public ForwardingFileSystem {
 
  private:
   absl::Status Refused(const std::string& path) const {
-    return absl::FailedPreconditionError(path + ": " + std::string(why_));
+    return WithDetail(
+        absl::FailedPreconditionError(path + ": " + std::string(why_)),
+        {.kind = ErrorKind::kReadOnly});
   }
 
   const std::string_view why_;

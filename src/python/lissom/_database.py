@@ -230,10 +230,10 @@ class Database(Family):
     def _open_as(self, origin: _Origin, *, create: bool = False,
                  is_copy: bool = False) -> None:
         with _options.errors_with_keywords("create", "read_only", "families",
-                                           "wait", no_create=self._no_create):
+                                           "wait"):
             self._open(origin.path, origin.read_only, is_copy,
                        _options.of_database(create, origin.options),
-                       _options.of_families(origin.families))
+                       _options.of_families(origin.families), self._no_create)
         self._origin = origin._replace(path=os.path.abspath(origin.path))
 
     def family(self, name: str, *, create: bool = False,

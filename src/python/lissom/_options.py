@@ -2,7 +2,6 @@
 import contextlib
 import datetime
 import math
-import re
 import sys
 import warnings
 from collections.abc import Iterator, Mapping
@@ -90,26 +89,17 @@ def warn_of_ttl(*given: Options) -> None:
 
 
 @contextlib.contextmanager
-def errors_with_keywords(*keywords: str,
-                         no_create: str = "") -> Iterator[None]:
-    """Lets errors name the `keywords` of a call, which the engine lacks.
-
-    `no_create` says why the call has not created a database.
-    """
-    def with_nearest(found: re.Match[str]) -> str:
-        import difflib  # It takes long, and only a mistake needs it.
-        ours = {*keywords, "merge"} - {found[2]}
-        nearest = difflib.get_close_matches(found[2].lower(),
-                                            [*ours, found[3]], 1, 0.7)
-        return f"{found[1]}{nearest[0] if nearest else found[3]}"
-
+def errors_with_keywords(*keywords: str) -> Iterator[None]:
+    """Lets errors name the `keywords` of a call, which the engine lacks."""
     try:
         yield
     except InvalidArgument as error:
-        text = re.sub(r'(no option "(\w+)"; the nearest is )(\w+)',
-                      with_nearest, str(error))
-        error.args = (text.replace("create_if_missing is off", no_create)
-                      if no_create else text,)
+        if names := getattr(error, "_unknown_option", ""):
+            import difflib  # It takes long, and only a mistake needs it.
+            name, nearest = names.rsplit(" ", 1)
+            known = {*keywords, "merge", nearest} - {name}
+            if near := difflib.get_close_matches(name.lower(), known, 1, 0.7):
+                error.args = (f'no option "{name}"; the nearest is {near[0]}',)
         raise
 
 

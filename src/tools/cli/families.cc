@@ -11,6 +11,7 @@
 #include "src/tools/cli/state_json.h"
 #include "src/tools/report/report.h"
 #include "src/tools/text.h"
+#include "util/error.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -42,8 +43,7 @@ absl::StatusOr<EntryCounts> CountEntriesInLogs(const Cli& cli) {
 
 // Does a column family have an order of keys that is not lissom's own?
 bool HasUnknownOrder(const absl::Status& status) {
-  const std::optional<ErrorDetail> detail = DetailOf(status);
-  return detail.has_value() && detail->kind == ErrorKind::kComparator;
+  return KindOf(status) == ErrorKind::kComparator;
 }
 
 absl::Status PrintJson(Cli& cli) {

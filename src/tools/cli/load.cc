@@ -21,6 +21,7 @@
 #include "src/tools/formats/record.h"
 #include "src/tools/signals.h"
 #include "src/tools/terminal.h"
+#include "util/error.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -302,7 +303,7 @@ class Loader {
     if (const absl::Status settled = Settle(); !settled.ok()) {
       cli_.Warn(MessageOf(settled));
     }
-    return WithMessage(
+    return Reworded(
         status,
         absl::StrCat(status.message(), "; ",
                      loaded_ == 0

@@ -12,6 +12,7 @@
 #include "src/tools/cli/server_directory.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/text.h"
+#include "util/error.h"
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -77,10 +78,8 @@ absl::Status RunRepair(Cli& cli, const RepairFlags& flags) {
   }
   const absl::StatusOr<RepairReport> report =
       DB::Repair(options, cli.directory());
-  if (DetailOf(report.status()).value_or(ErrorDetail{}).kind ==
-      ErrorKind::kMergeOperator) {
-    return WithMessage(report.status(),
-                       MessageOf(report.status()) + "; give --operator");
+  if (KindOf(report.status()) == ErrorKind::kMergeOperator) {
+    return WithAdvice(report.status(), "give --operator");
   }
   LISSOM_RETURN_IF_ERROR(report.status());
   if (!report->repaired) {

@@ -21,6 +21,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "db/open/options_heading.h"
+#include "db/version/manifest.h"
 #include "lissom/comparator.h"
 #include "lissom/version.h"
 #include "src/tools/cli/man_page.h"
@@ -29,6 +30,7 @@
 #include "src/tools/report/report.h"
 #include "src/tools/signals.h"
 #include "src/tools/text.h"
+#include "util/error.h"
 #include "util/merge_operator.h"
 #include "util/os/system/process.h"
 #include "util/status_macros.h"
@@ -40,6 +42,7 @@ namespace {
 
 constexpr char kVersion[] = "lissom " LISSOM_VERSION;
 constexpr char kUsagePayload[] = "lissom/cli/usage";
+constexpr char kAdvisedPayload[] = "lissom/cli/advised";
 constexpr char kDefaultFamily[] = "default";
 constexpr size_t kGuessedBlobSize = 4096;  // See Cli::BlobSizeOf.
 
@@ -194,10 +197,6 @@ absl::Status GiveValues(Arguments verb, std::vector<std::string>& arguments) {
   return absl::OkStatus();
 }
 
-constexpr char kLostSettings[] =
-    "settings such as expire_after may be lost with the file OPTIONS; "
-    "restore it, or remove it and give all options once";
-
 }  // namespace
 
 ExitCode ExitCodeOf(const absl::Status& status) {
@@ -208,28 +207,29 @@ ExitCode ExitCodeOf(const absl::Status& status) {
   return kExitError;
 }
 
-std::string Cli::Advice(const absl::Status& status,
-                        std::string_view message) const {
-  if (IsNoDatabase(status) && message.find("--create") == message.npos) {
+std::string Cli::Advice(const absl::Status& status) const {
+  if (status.GetPayload(kAdvisedPayload).has_value()) return "";
+  const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
+  if (detail.kind == ErrorKind::kNoDatabase) {
     return "; check the path; put and load create one with --create";
   }
-  for (const auto& [option, comparator] :
-       {std::pair("bytewise", BytewiseComparator()),
-        std::pair("reverse-bytewise", ReverseBytewiseComparator())}) {
-    const std::string created = absl::StrCat("was created with comparator ",
-                                             ToAbsl(comparator->Name()), ", ");
-    if (message.find(created) != message.npos) {
-      return absl::StrCat("; give --comparator ", option);
+  if (detail.kind == ErrorKind::kComparator) {
+    if (detail.stored_name == BytewiseComparator()->Name()) {
+      return "; give --comparator bytewise";
+    }
+    if (detail.stored_name == ReverseBytewiseComparator()->Name()) {
+      return "; give --comparator reverse-bytewise";
     }
   }
-  if (message.find("(CURRENT is not lissom's)") != message.npos) {
+  if (detail.kind == ErrorKind::kForeignFiles &&
+      absl::IsInvalidArgument(
+          RefuseOtherEngines(*FileSystem::Posix(), detail.file))) {
     return "; 'lissom import' copies a database of RocksDB or LevelDB";
   }
-  if (message.ends_with(kLostSettings)) return "";
   // A repair helps neither a backup nor an unfinished checkpoint.
   if (IsDataLoss(status) && !directory_.empty() && verb_ != "repair" &&
-      verb_ != "backup" && message.find("lissom repair") == message.npos &&
-      message.find("unfinished checkpoint") == message.npos) {
+      verb_ != "backup" &&
+      !IsUnfinishedCheckpoint(*FileSystem::Posix(), directory_)) {
     return "; restore a backup, or save the rest with 'lissom repair'";
   }
   if (IsNotFound(status) && backslash_ && !escapes_ && !hex_) {
@@ -243,18 +243,14 @@ std::string MessageOf(const absl::Status& status) {
 }
 
 bool IsNoDatabase(const absl::Status& status) {
-  const std::optional<ErrorDetail> detail = DetailOf(status);
-  return (detail.has_value() && detail->kind == ErrorKind::kNoDatabase) ||
-         absl::StrContains(status.message(), "no database there");
+  return KindOf(status) == ErrorKind::kNoDatabase;
 }
 
-absl::Status WithMessage(const absl::Status& status, std::string_view message) {
-  absl::Status changed(status.code(), ToAbsl(message));
-  status.ForEachPayload(
-      [&changed](absl::string_view type, const absl::Cord& payload) {
-        changed.SetPayload(type, payload);
-      });
-  return changed;
+absl::Status WithAdvice(const absl::Status& status, std::string_view advice) {
+  absl::Status advised =
+      Reworded(status, absl::StrCat(status.message(), "; ", ToAbsl(advice)));
+  advised.SetPayload(kAdvisedPayload, absl::Cord());
+  return advised;
 }
 
 absl::Status UsageError(std::string_view message) {
@@ -474,10 +470,7 @@ int Cli::Guarded(int argc, char** argv) {
   if (absl::IsCancelled(status) && Signals::Caught() != 0) {
     return 128 + Signals::Caught();
   }
-  if (!shown_) {
-    const std::string message = MessageOf(status);
-    Warn(message + Advice(status, message));
-  }
+  if (!shown_) Warn(MessageOf(status) + Advice(status));
   return ExitCodeOf(status);
 }
 
@@ -520,8 +513,11 @@ void Cli::ReadStored() {
   if (!absl::IsInvalidArgument(saved.status()) &&
       !HasForeignOptionsFile(*FileSystem::Posix(), directory_)
            .value_or(false)) {
-    options_damage_ = WithMessage(
-        saved.status(), absl::StrCat(directory_, ": ", kLostSettings));
+    options_damage_ =
+        WithAdvice(Reworded(saved.status(),
+                            directory_ + ": settings such as expire_after may "
+                                         "be lost with the file OPTIONS"),
+                   "restore it, or remove it and give all options once");
   }
 }
 
@@ -692,12 +688,11 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
                      "min_blob_size is now ",
                      kGuessedBlobSize));
   }
-  if (db.ok() || how.create) return db;
+  if (!IsNoDatabase(db.status())) return db;
   // The message names an option of the library that this program does not have.
-  return WithMessage(
-      db.status(),
-      absl::StrReplaceAll(db.status().message(),
-                          {{", and create_if_missing is off", ""}}));
+  return PathError(ErrorKind::kNoDatabase,
+                   DetailOf(db.status()).value_or(ErrorDetail()).file,
+                   "no database there");
 }
 
 absl::StatusOr<std::string> Cli::ParseBytes(std::string_view what,

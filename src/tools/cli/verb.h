@@ -70,8 +70,8 @@ bool IsNoDatabase(const absl::Status& status);
 // An error in how the program was called: exit code 2.
 absl::Status UsageError(std::string_view message);
 
-// `status` with another message: code and details stay.
-absl::Status WithMessage(const absl::Status& status, std::string_view message);
+// Adds to the message what the user can do, in place of the usual advice.
+absl::Status WithAdvice(const absl::Status& status, std::string_view advice);
 
 // A verb as --help shows it, and which flags it shares with others. A verb
 // declares only those that change what it does.
@@ -213,8 +213,7 @@ class Cli {
   std::optional<size_t> BlobSizeOf(const std::string& name) const;
   // Returns what the user can do about `status`, to be appended to its message.
   // The result may be empty.
-  std::string Advice(const absl::Status& status,
-                     std::string_view message) const;
+  std::string Advice(const absl::Status& status) const;
 
   ArgumentParser parser_;
   Output out_;

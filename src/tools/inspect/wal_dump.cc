@@ -319,11 +319,6 @@ void ShowTogether(const WalDumpOptions& options, LineSink& sink,
   sink(std::move(line).Finish());
 }
 
-bool IsMissing(const absl::Status& status) {
-  const std::optional<ErrorDetail> detail = DetailOf(status);
-  return detail.has_value() && detail->kind == ErrorKind::kMissingFile;
-}
-
 // The logs of a database at one moment, and what opening the database would
 // recover from them. This class only reads.
 class LogsTogether {
@@ -399,7 +394,7 @@ class LogsTogether {
                                 .Freeze(WalFileName(directory_, logs_[i]),
                                         LogIoContext(LogKind::kWal))
                                 .status();
-      if (IsMissing(status)) return status;
+      if (IsMissingFile(status)) return status;
       // Any other error is reported later, when the log is opened.
       if (!status.ok()) unfrozen_.insert(logs_[i]);
     }

@@ -19,6 +19,7 @@
 #include "src/tools/report/html.h"
 #include "src/tools/report/sections.h"
 #include "src/tools/text.h"
+#include "util/error.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -250,8 +251,7 @@ void LookInside(const Options& options, ReportData* data) {
     if (absl::IsUnavailable(data->inside->status)) return data->inside->status;
     return LookIntoOthers(*db, options, data->directory, data->others);
   });
-  const std::optional<ErrorDetail> detail = DetailOf(status);
-  if (detail.has_value() && detail->kind == ErrorKind::kComparator) return;
+  if (KindOf(status) == ErrorKind::kComparator) return;
   if (!status.ok() && !data->inside.has_value())
     data->inside = ReportData::Inside{.status = status};
 }

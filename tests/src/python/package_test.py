@@ -354,6 +354,7 @@ class OptionsTest(WithDatabase):
                                 ({"creat": True}, "nearest is create$"),
                                 ({"merger": "add"}, "nearest is merge$"),
                                 ({"blocksize": 1}, "nearest is block_size$"),
+                                ({"block_size": "x"}, "^block_size"),
                                 ({}, "create=True")]:
             with self.assertRaisesRegex(lissom.InvalidArgument, words):
                 lissom.open("absent", **keywords)

@@ -201,6 +201,17 @@ TEST_F(CErrors, AFamilyOpensWithoutItsMergeOperatorAndLosesNoOperand) {
   EXPECT_EQ(get(2), "new12345678");
 }
 
+TEST_F(CErrors, TheNameOfAMissingOperatorNeedNotBeText) {
+  rocksdb_options_set_merge_operator(
+      options_,
+      rocksdb_mergeoperator_create(nullptr, Keep, c_helpers::Append, nullptr,
+                                   nullptr, [](void*) { return "caf\xe9"; }));
+  ASSERT_EQ(Open(), "");
+  ASSERT_EQ(ErrorOf(rocksdb_merge, db_, write_, "k", 1, "v", 1), "");
+  rocksdb_options_set_merge_operator(options_, nullptr);
+  EXPECT_EQ(Open(), "");
+}
+
 TEST_F(CErrors, ReadsMayIgnoreRangeDeletes) {
   ASSERT_EQ(OpenWith({"a", "b"}), "");
   ASSERT_EQ(Flush(), "");
