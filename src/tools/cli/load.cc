@@ -75,6 +75,7 @@ class Loader {
   Loader(Cli& cli, const LoadFlags& flags)
       : cli_(cli),
         flags_(flags),
+        format_(flags.format),
         batch_records_(flags.batch.value_or(kBatchRecords)),
         batch_bytes_(flags.batch.has_value() ? WriteBatch::kMaxBatchBytes
                                              : kBatchBytes),
@@ -179,11 +180,14 @@ class Loader {
     LineReader lines(fd, is_stdin ? "stdin" : file,
                      TextOptionsFor(flags_.format, flags_.encoding));
     const std::unique_ptr<RecordReader> reader =
-        NewRecordReader(flags_.format, lines);
+        NewRecordReader(format_, lines);
     absl::Status status = LoadRecords(lines, *reader, progress);
     progress.Erase();
     counter_.Erase();
     if (!status.ok()) return status;
+    if (flags_.skip_bad && format_.earlier_columns == 0) {
+      format_.earlier_columns = reader->counted_columns();
+    }
     // An error at the end may stand for many records: a quote without an end
     // has taken all that follow it, or the file was cut short.
     if (!unshown_.empty()) cli_.Warn(std::exchange(unshown_, ""));
@@ -318,6 +322,7 @@ class Loader {
 
   Cli& cli_;
   const LoadFlags& flags_;
+  RecordFormat format_;  // For the next file.
   const uint64_t batch_records_;
   const size_t batch_bytes_;
   const Signals signals_;

@@ -191,6 +191,10 @@ class PlainTsvReader final : public RecordReader {
     return reader_->Next(record);
   }
 
+  size_t counted_columns() const override {
+    return columns_ < 2 ? 0 : columns_;
+  }
+
   void Report(std::vector<std::string>* messages) const override {
     if (columns_ > 2) {
       messages->push_back(absl::StrCat(
@@ -232,7 +236,7 @@ class PlainTsvReader final : public RecordReader {
 
 std::unique_ptr<RecordReader> NewTsvReader(const RecordFormat& format,
                                            LineReader& lines) {
-  if (format.tsv_text == TsvText::kEscaped) {
+  if (format.tsv_text == TsvText::kEscaped || format.earlier_columns == 2) {
     return std::make_unique<TsvReader>(format, lines);
   }
   if (!format.key_column.empty() || !format.value_column.empty() ||

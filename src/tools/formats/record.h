@@ -86,6 +86,9 @@ struct RecordFormat {
   // csv and tsv with quotes, written: an apostrophe is put before each field
   // that a spreadsheet would take for a formula.
   bool formulas_as_text = false;
+  // Plain tsv, read: the columns of an earlier file, or 0. After a file of two
+  // columns, rows with more are broken records.
+  size_t earlier_columns = 0;
 };
 
 // "csv, deb822, jsonl, ldb, lines, tsv", for messages.
@@ -105,6 +108,9 @@ class RecordReader {
   // After a broken record: how many lines it has taken, each of which may have
   // been meant as a record.
   virtual uint64_t lines_of_error() const { return 1; }
+
+  // Plain tsv: how many columns the rows were found to have. 0: not known.
+  virtual size_t counted_columns() const { return 0; }
 
   // Appends a message about each thing that was read in one way and could have
   // been meant in another. Each names a line and an option.
