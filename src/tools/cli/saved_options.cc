@@ -58,12 +58,9 @@ absl::StatusOr<std::optional<Options>> SavedSettings(
 std::string DumpedSettings(ColumnFamilyOptions options) {
   options.comparator = BytewiseComparator();
   options.compaction_filter_factory = nullptr;
-  // Release 0.3.0 refuses a dump with settings, so leave out the defaults of
-  // earlier releases, too.
+  // Release 0.3.0 refuses a dump with settings, so leave out its default, too.
   const std::vector<Compression> usual = ColumnFamilyOptions().compression;
-  if (WithoutFrames(options.compression) == WithoutFrames(usual)) {
-    options.compression = usual;
-  }
+  if (options.compression == WithoutFrames(usual)) options.compression = usual;
   if (auto& merges = options.merge_operator; merges != nullptr)
     merges = FindStockMergeOperator(merges->Name());
   return SettingsText(std::move(options));
