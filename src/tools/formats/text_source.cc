@@ -11,6 +11,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "src/tools/formats/binary_files.h"
 #include "src/tools/signals.h"
 #include "util/status_macros.h"
@@ -26,8 +27,19 @@ constexpr char kBytes[] = "bytes";
 
 // Returns a converter to UTF-8, or null if there is none.
 iconv_t OpenIconv(const std::string& encoding) {
-  const iconv_t converter = ::iconv_open("UTF-8", encoding.c_str());
-  return reinterpret_cast<intptr_t>(converter) == -1 ? nullptr : converter;
+  // Python spells some names differently. A byte-order mark is always removed.
+  const std::string respelled = absl::StrReplaceAll(
+      absl::StrReplaceAll(absl::AsciiStrToLower(encoding), {{"_", "-"}}),
+      {{"latin-", "latin"},
+       {"8-sig", "8"},
+       {"-le", "le"},
+       {"-be", "be"},
+       {"mac-roman", "macintosh"}});
+  for (const char* const name : {encoding.c_str(), respelled.c_str()}) {
+    const iconv_t converter = ::iconv_open("UTF-8", name);
+    if (reinterpret_cast<intptr_t>(converter) != -1) return converter;
+  }
+  return nullptr;
 }
 
 // An encoding with more than a byte for each character.
