@@ -47,7 +47,8 @@ std::string_view AdviceFor(ErrorKind kind) {
       return ". In a child process, open the database with read_only=True";
     case ErrorKind::kForeignFiles:
       return ". If it is a database of RocksDB or LevelDB, copy it with "
-             "`lissom import NEW OLD`";
+             "`lissom import NEW OLD`. pip does not install that program; "
+             "`./dev build` in lissom's repository builds it";
     default:
       return "";
   }

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping
+from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 
 from lissom import _core, _options
@@ -40,7 +41,7 @@ os.register_at_fork(before=_core.before_fork,
 
 
 def open(path: StrOrBytesPath, *, create: bool = False,
-         read_only: bool = False, wait: float = 0,
+         read_only: bool = False, wait: float | timedelta = 0,
          families: Mapping[str, _options.Options] | None = None,
          **options: object) -> Database:
     """Opens the database in a directory. With `create` it makes one if needed.

@@ -5,6 +5,7 @@ import os
 import random
 import time
 from collections.abc import Callable, Iterable, Mapping
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from lissom import _core, _options
@@ -29,11 +30,13 @@ class _Origin(NamedTuple):
     options: Options
 
 
-def when_unlocked(call: Callable[[], _T], wait: float) -> _T:
+def when_unlocked(call: Callable[[], _T], wait: float | timedelta) -> _T:
     """Repeats a call that raises Locked, for `wait` seconds.
 
     The engine's own lock_wait would not end at Ctrl-C or another signal.
     """
+    if isinstance(wait, timedelta):
+        wait = wait.total_seconds()
     if not wait >= 0:
         raise _core.InvalidArgument("wait must be 0 or more seconds")
     deadline = time.monotonic() + wait
@@ -94,7 +97,8 @@ class Family(ReaderWriter):
 
     def transaction(self, *, sync: bool = False, optimistic: bool = False,
                     track_reads: bool = False,
-                    lock_timeout: float | None = None) -> Transaction:
+                    lock_timeout: float | timedelta | None = None
+                    ) -> Transaction:
         """Begins a transaction. `transact` also repeats it after a conflict.
 
         It locks the keys that it changes or reads for update, and waits
@@ -104,6 +108,8 @@ class Family(ReaderWriter):
         commits. With `track_reads`, a change to anything that it has read is a
         conflict, too.
         """
+        if isinstance(lock_timeout, timedelta):
+            lock_timeout = lock_timeout.total_seconds()
         transaction = Transaction.__new__(Transaction)
         transaction._begin_transaction(self, sync, optimistic, track_reads,
                                        lock_timeout)
@@ -219,7 +225,7 @@ class Database(Family):
     _no_create = "create=True was not given"
 
     def __init__(self, path: StrOrBytesPath, *, create: bool = False,
-                 read_only: bool = False, wait: float = 0,
+                 read_only: bool = False, wait: float | timedelta = 0,
                  families: Mapping[str, Options] | None = None,
                  **options: object) -> None:
         families = dict(families or {})

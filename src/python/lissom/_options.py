@@ -1,10 +1,10 @@
 """Turns keywords into the text of options that the engine reads."""
 import contextlib
-import datetime
 import math
 import sys
 import warnings
 from collections.abc import Iterator, Mapping
+from datetime import timedelta
 
 from lissom._core import InvalidArgument
 
@@ -44,6 +44,8 @@ def _text_of(name: str, value: object) -> str:
             return str(value)
         case float():  # The engine reads no exponent.
             return f"{value:.9f}".rstrip("0").rstrip(".")
+        case timedelta():
+            return _text_of(name, value.total_seconds()) + "s"
         case list() | tuple():
             return ", ".join(_text_of(name, part) for part in value)
         case str() if value.isprintable() and "#" not in value:
@@ -52,8 +54,6 @@ def _text_of(name: str, value: object) -> str:
 
 
 def _duration(name: str, value: object) -> str:
-    if isinstance(value, datetime.timedelta):
-        value = value.total_seconds()
     if isinstance(value, float):
         return "0" if value == math.inf else _text_of(name, value) + "s"
     return "0" if value is None else _text_of(name, value)

@@ -11,6 +11,7 @@ import fcntl
 import os
 import sys
 from collections.abc import Mapping, MutableMapping
+from datetime import timedelta
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
@@ -124,7 +125,7 @@ def _sync(descriptor: int) -> None:
 
 def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
          families: Mapping[str, _options.Options] | None = None,
-         wait: float = 0, **options: object) -> Dbm:
+         wait: float | timedelta = 0, **options: object) -> Dbm:
     """Opens the database in the directory `file`.
 
     The flag is "r" to read, "w" to write, "c" to create it if needed, or "n"

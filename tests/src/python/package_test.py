@@ -590,6 +590,18 @@ class FilesTest(WithDatabase):
         self.assertRaises(TypeError, pickle.dumps, self.db)
         self.assertRaises(lissom.Locked, lissom.open, "db")
 
+    def test_every_duration_may_be_a_timedelta(self) -> None:
+        short = datetime.timedelta(milliseconds=1)
+        self.assertRaises(lissom.Locked, lissom.open, "db", wait=short)
+        self.assertRaises(lissom.Locked, lissom.open, "db", lock_wait=short)
+        self.assertRaises(lissom.Locked, lissom.dbm.open, "db", "n",
+                          wait=short)
+        self.assertRaises(ValueError, lissom.open, "db", wait=-short)
+        with (self.db.transaction() as first,
+              self.db.transaction(lock_timeout=short) as second):
+            first["k"] = "1"
+            self.assertRaises(lissom.Timeout, second.put, "k", "2")
+
     def test_a_second_writer_waits_for_the_first(self) -> None:
         self.assertRaises(lissom.Locked, lissom.open, "db", wait=0.001)
         self.assertRaises(ValueError, lissom.open, "db", wait=math.nan)
@@ -661,7 +673,8 @@ class FilesTest(WithDatabase):
                      lambda: lissom.open("theirs", read_only=True),
                      lambda: lissom.dbm.open("theirs", "n"),
                      lambda: lissom.repair("theirs")):
-            self.assertRaisesRegex(lissom.Error, "lissom import", call)
+            self.assertRaisesRegex(lissom.Error, "lissom import.*dev build",
+                                   call)
         self.assertEqual(files, {path.name: path.read_text()
                                  for path in Path("theirs").iterdir()})
 
