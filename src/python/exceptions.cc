@@ -41,8 +41,12 @@ PyObject* ClassOf(absl::StatusCode code, ErrorKind kind) {
   }
 }
 
-std::string_view AdviceFor(ErrorKind kind) {
-  switch (kind) {
+std::string_view AdviceFor(const ErrorDetail& detail) {
+  switch (detail.kind) {
+    case ErrorKind::kCallback:
+      if (detail.key.empty()) return "";
+      return ". Put or delete this key. A counter must have 8 bytes, as an "
+             "SstFileWriter with merge=\"add\" writes it";
     case ErrorKind::kForked:
       return ". In a child process, open the database with read_only=True";
     case ErrorKind::kForeignFiles:
@@ -74,9 +78,9 @@ void AddExceptions(PyObject* module) {
   };
   // They hide those of OSError, which would replace the message in str(), and
   // be lost in a pickle.
-  const Ref attributes =
-      Own(Py_BuildValue("{sOsOsOsO}", "errno", Py_None, "filename", Py_None,
-                        "offset", Py_None, "transient", Py_False));
+  const Ref attributes = Own(
+      Py_BuildValue("{sOsOsOsOsO}", "errno", Py_None, "filename", Py_None,
+                    "offset", Py_None, "key", Py_None, "transient", Py_False));
   PyObject* const error =
       add("Error", PyExc_OSError,
           "A call has failed. If `transient` is true, it may succeed later.",
@@ -102,8 +106,7 @@ void Raise(const absl::Status& status) {
 void Raise(const absl::Status& status, std::string message) {
   const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
   PyObject* const its_class = ClassOf(status.code(), detail.kind);
-  const Ref arguments =
-      NewTuple(NewText(message.append(AdviceFor(detail.kind))));
+  const Ref arguments = NewTuple(NewText(message.append(AdviceFor(detail))));
   const Ref exception =
       Own(Call(PyObject_CallObject, its_class, arguments.get()));
   if (detail.error_number != 0) {
@@ -115,6 +118,7 @@ void Raise(const absl::Status& status, std::string message) {
   if (detail.offset != ErrorDetail::kNoOffset) {
     SetAttribute(exception, "offset", NewNumber(detail.offset));
   }
+  if (!detail.key.empty()) SetAttribute(exception, "key", NewBytes(detail.key));
   if (const auto names = status.GetPayload("lissom/options/unknown")) {
     SetAttribute(exception, "_unknown_option", NewText(std::string(*names)));
   }

@@ -201,6 +201,11 @@ Bytes KeyOf(PyObject* object) {
 
 Bytes ValueOf(PyObject* object, bool is_counter) {
   if (is_counter) return Bytes(CounterOf(object));
+  if (PyLong_CheckExact(object)) {
+    RaiseTypeError(
+        "a value must be bytes or str, not int. For counters, give "
+        "merge=\"add\" to the family and to its SstFileWriter");
+  }
   return {object, "a value", WriteBatch::kMaxValueBytes};
 }
 

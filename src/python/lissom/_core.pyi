@@ -23,6 +23,7 @@ class Error(OSError):
     """A call has failed. If `transient` is true, it may succeed later."""
 
     offset: int | None
+    key: bytes | None
     transient: bool
 
 

@@ -542,6 +542,23 @@ class BulkLoadingTest(WithDatabase):
         views.merge("b", 5)
         self.assertEqual([views.counter(key) for key in views], [7, 1])
 
+    def test_errors_lead_from_a_number_as_text_to_a_counter(self) -> None:
+        keys = [b"a" * 100, b"b"]  # A message has only the first 64 bytes.
+        with lissom.SstFileWriter("f.sst") as file:
+            with self.assertRaisesRegex(TypeError, 'merge="add"'):
+                file["a"] = 583
+            file.update(dict.fromkeys(keys, "583"))
+        views = self.db.family("views", create=True, merge="add")
+        views.ingest("f.sst")
+        for key, mend in zip(keys, [views.delete, lambda k: views.put(k, 5)]):
+            views.merge(key, 1)
+            words = f"key '{key[:64].decode()}.*Put or delete.*merge=\"add\""
+            with self.assertRaisesRegex(lissom.Error, words) as caught:
+                list(views.items())
+            self.assertEqual(caught.exception.key, key)
+            mend(key)
+        self.assertEqual([views.counter(key) for key in views], [5])
+
     def test_ingested_values_expire_unless_told_otherwise(self) -> None:
         carts = self.db.family("carts", create=True, expire_after=60)
         with lissom.SstFileWriter("f.sst") as file:
