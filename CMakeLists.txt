@@ -29,6 +29,13 @@ set(LISSOM_WERROR OFF CACHE STRING
   "Warnings are errors: ON, OFF, or AUTO, which means only with clang 22 on Debian 12")
 set(LISSOM_SANITIZE "" CACHE STRING "Sanitizers for every target: 'address;undefined' or 'thread'")
 
+# A program on macOS finds a library by the name that the library records. With CMake's
+# default, @rpath, one that Go, Cargo or pkg-config has linked would not start.
+if(APPLE AND LISSOM_INSTALL AND NOT DEFINED CMAKE_INSTALL_NAME_DIR)
+  include(GNUInstallDirs)
+  cmake_path(APPEND CMAKE_INSTALL_NAME_DIR "$<INSTALL_PREFIX>" "${CMAKE_INSTALL_LIBDIR}")
+endif()
+
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(lissom)
 include(dependencies)

@@ -47,7 +47,10 @@ function(lissom_addition name)
     # The shared lissom hides util, so this library has a copy of what it needs of
     # that, and hides it, too. What lissom shows is taken from there.
     target_link_libraries(lissom_${name} PRIVATE lissom_util)
-    target_link_options(lissom_${name} PRIVATE LINKER:--exclude-libs,ALL)
+    # Apple's linker lacks this option. It binds each symbol to one library anyway.
+    if(NOT APPLE)
+      target_link_options(lissom_${name} PRIVATE LINKER:--exclude-libs,ALL)
+    endif()
   endif()
 endfunction()
 

@@ -26,14 +26,14 @@ chmod +x "$work/bin/cmake"
 # dev STATUS [NAME=VALUE...] -- ARGUMENT...: leaves its output and CMake's arguments in `seen`.
 dev() {
   local expected=$1 status=0
-  local -a variables=()
+  local -a variables=(PATH="$work/bin")
   for (( ; ; )); do
     shift
     [[ $1 != -- ]] || break
     variables+=("$1")
   done
   : >"$work/seen"
-  env -i PATH="$work/bin" "${variables[@]}" "$BASH" "$work/dev" "${@:2}" >>"$work/seen" 2>&1 || status=$?
+  env -i "${variables[@]}" "$BASH" "$work/dev" "${@:2}" >>"$work/seen" 2>&1 || status=$?
   ((status == expected)) || fail "the status is $status"
 }
 

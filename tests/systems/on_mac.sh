@@ -25,6 +25,15 @@ import lissom
 with lissom.open(sys.argv[1]) as db:
     assert db[b"seal"] == b"fish"
 END
+
+step "./dev in the system's bash, and an installed library without a search path"
+/bin/bash "$root/tests/systems/dev_test.sh"
+prefix=$build/tried/prefix
+cmake --install "$build" --prefix "$prefix" --component rocksdb
+cc "$root/tests/systems/copy_value.c" -o "$prefix/copy_value" -I"$prefix/include/lissom-rocksdb" \
+  -L"$prefix/lib/lissom-rocksdb" -lrocksdb
+"$prefix/copy_value" "$build/tried/db" otter seal
+
 test_engine
 
 step "a full disk"
