@@ -29,9 +29,9 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       # It also has the runs of clang-tidy that have passed.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: /ccache
           key: gate-${{ github.sha }}

@@ -16,7 +16,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - id: list
         run: echo "names=$(.ci/long --list | grep -xE "$STAGES" | jq -R . | jq -s -c .)" >>"$GITHUB_OUTPUT"
         env:
@@ -40,11 +40,11 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends bzip2 ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # The stage "releases" builds earlier commits.
       - if: contains(fromJSON('["packages", "systems", "wheels", "workflows"]'), matrix.stage)
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
       - run: .ci/long "$STAGE"
         env:
           STAGE: ${{ matrix.stage }}

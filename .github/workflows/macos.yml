@@ -18,8 +18,8 @@ jobs:
     runs-on: macos-26  # Older ones have an Xcode without std::stop_token.
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
         with:
           python-version: '3.13'
       - run: brew install cmake ninja pkgconf abseil zstd xxhash cli11 nlohmann-json googletest

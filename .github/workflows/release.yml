@@ -23,15 +23,15 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends bzip2 ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v3
       - run: ./dev install build bindings wheels
       - run: cmake/cross/wheels.sh build/cross
       - name: Compare the version with the tag
         if: github.ref_type == 'tag'
         run: ls "build/cross/dist/lissom-${GITHUB_REF_NAME#v}.tar.gz"
       - run: tests/packaging/dist.sh build/cross
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: dist
           path: build/cross/dist
