@@ -50,7 +50,7 @@ def python_and_abi() -> str:
 def metadata() -> bytes:
     project = tomllib.loads(
         (ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
-    return f"""Metadata-Version: 2.1
+    return f"""Metadata-Version: 2.2
 Name: {project["name"]}
 Version: {VERSION}
 Summary: {project["description"]}

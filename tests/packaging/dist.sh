@@ -67,7 +67,11 @@ for target; do
   case $target in
     manylinux-x86_64 | manylinux-aarch64) check_wheel "$target" "manylinux_2_28_${target#*-}" ;;
     musl-x86_64) check_wheel "$target" musllinux_1_2_x86_64 ;;
-    sdist) "$here/wheel.sh" "$scratch" /usr/bin/python3 "$work"/dist/lissom-*.tar.gz ;;
+    sdist)
+      [[ $(tar -xOf "$work"/dist/lissom-*.tar.gz --wildcards '*/PKG-INFO') == "Metadata-Version: 2."[2-9]* ]] ||
+        fail "an sdist needs metadata of version 2.2 or later"
+      "$here/wheel.sh" "$scratch" /usr/bin/python3 "$work"/dist/lissom-*.tar.gz
+      ;;
     *) fail "there is no target $target" ;;
   esac
 done
