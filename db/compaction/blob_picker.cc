@@ -140,8 +140,7 @@ std::optional<CompactionPlan> PickBlobGarbage(
 }
 
 void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space) {
-  if (plan.is_only_an_edit() || plan.measures_inputs || space.shortage > 0)
-    return;
+  if (plan.is_only_an_edit() || plan.measures() || space.shortage > 0) return;
   std::set<uint64_t> files;
   uint64_t bytes = 0;
   for (const auto* tables : {&plan.inputs, &plan.overlapping}) {

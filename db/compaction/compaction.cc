@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string_view>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "db/compaction/expired_tables.h"
 #include "db/compaction/hidden_tables.h"
@@ -115,8 +116,8 @@ absl::Status Broken(const CompactionPlan& plan, absl::string_view what) {
 }
 
 absl::Status CheckRemoval(const CompactionPlan& plan) {
-  if (plan.trivial_move || plan.is_step() || !plan.overlapping.empty()) {
-    return Broken(plan, "would remove, and move or merge");
+  if (plan.is_step() || !plan.overlapping.empty()) {
+    return Broken(plan, "would remove and merge");
   }
   if (plan.reason == CompactionPlan::Reason::kExpiry) {
     return MayExpireWhole(*plan.version, plan.start_level, plan.inputs)
@@ -134,10 +135,10 @@ absl::Status CheckRemoval(const CompactionPlan& plan) {
 
 // Checks a plan whose tables stay in their level.
 absl::Status CheckStay(const CompactionPlan& plan) {
-  if (plan.trivial_move || plan.is_step() || !plan.overlapping.empty()) {
+  if (plan.moves() || plan.is_step() || !plan.overlapping.empty()) {
     return Broken(plan, "stays in its level, and would move or merge");
   }
-  if (plan.trim_bytes != 0) {
+  if (plan.kind == CompactionPlan::Kind::kTrim) {
     return plan.inputs.size() == 1 &&
                    plan.inputs[0]->meta().global_sequence != 0
                ? absl::OkStatus()
@@ -160,10 +161,25 @@ absl::Status CheckStay(const CompactionPlan& plan) {
   return absl::OkStatus();
 }
 
+constexpr char kDeferralUrl[] = "lissom/compaction#Deferral";
+
 }  // namespace
 
+absl::Status Deferred(Deferral why, const std::string& message) {
+  const std::string digit = absl::StrCat(static_cast<int>(why));
+  absl::Status status = absl::CancelledError(message);
+  status.SetPayload(kDeferralUrl, absl::Cord(digit));
+  return status;
+}
+
+Deferral DeferralOf(const absl::Status& status) {
+  const auto digit = status.GetPayload(kDeferralUrl);
+  return static_cast<Deferral>(digit.has_value() ? (*digit)[0] - '0' : 0);
+}
+
 uint64_t CompactionPlan::input_bytes() const {
-  if (trim_bytes != 0) return trim_bytes;
+  // The family may compress less than the writer of the file.
+  if (kind == Kind::kTrim) return std::max<uint64_t>(budget / 4, 1);
   uint64_t bytes = 0;
   for (const auto& table : inputs) bytes += table->meta().size;
   for (const auto& table : overlapping) bytes += table->meta().size;
@@ -192,8 +208,7 @@ uint64_t CompactionPlan::moved_blob_bytes() const {
 }
 
 ExpiryTime CompactionPlan::first_expiry() const {
-  if (is_only_an_edit() && (trivial_move || reason != Reason::kExpiry))
-    return 0;
+  if (is_only_an_edit() && (moves() || reason != Reason::kExpiry)) return 0;
   ExpiryTime first = 0;
   for (const auto* tables : {&inputs, &overlapping}) {
     for (const auto& table : *tables) {
@@ -220,8 +235,8 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
       plan.output_level >= Version::kLevels) {
     return absl::InternalError("a plan without inputs or levels");
   }
-  if (plan.measures_inputs) return absl::OkStatus();
-  if (plan.removes_inputs) return CheckRemoval(plan);
+  if (plan.measures()) return absl::OkStatus();
+  if (plan.removes()) return CheckRemoval(plan);
   if (plan.stays_in_level()) return CheckStay(plan);
   // Between two steps an ingestion may add tables to these levels. They share
   // no key with the inputs.
@@ -242,8 +257,8 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
   if (!TakesOverlapped(plan)) {
     return Broken(plan, "does not take what it overlaps in the output level");
   }
-  if (plan.trivial_move && (plan.is_step() || !plan.overlapping.empty() ||
-                            ShareKeys(*plan.version, plan.inputs))) {
+  if (plan.moves() && (plan.is_step() || !plan.overlapping.empty() ||
+                       ShareKeys(*plan.version, plan.inputs))) {
     return Broken(plan, "moves tables that it would have to merge");
   }
   return absl::OkStatus();
@@ -278,13 +293,12 @@ std::string_view ReasonName(CompactionPlan::Reason reason) {
 }
 
 std::string DebugString(const CompactionPlan& plan) {
-  std::string out = plan.removes_inputs      ? "remove"
-                    : plan.measures_inputs   ? "measure"
-                    : plan.trim_bytes != 0   ? "trim"
-                    : plan.trivial_move      ? "move"
-                    : !plan.stays_in_level() ? "compact"
-                    : plan.start_level == 0  ? "merge"
-                                             : "rewrite";
+  constexpr const char* kVerbs[] = {"compact", "move", "trim", "remove",
+                                    "measure"};
+  std::string out = kVerbs[static_cast<size_t>(plan.kind)];
+  if (plan.kind == CompactionPlan::Kind::kMerge && plan.stays_in_level()) {
+    out = plan.start_level == 0 ? "merge" : "rewrite";
+  }
   for (const auto& table : plan.inputs) {
     absl::StrAppend(&out, " ", table->meta().number);
   }

@@ -50,6 +50,13 @@
 namespace lissom {
 
 struct CompactionPlan {
+  enum class Kind {
+    kMerge,  // Its levels say whether it goes down, rewrites or merges.
+    kMove,   // Down, but it only assigns the inputs to the output level.
+    kTrim,   // The output level of these three is that of the inputs.
+    kRemove,
+    kMeasure,
+  };
   enum class Reason {
     kLevel0Count,  // Level 0 has too many tables.
     kLevelSize,    // The start level is larger than its target.
@@ -65,6 +72,7 @@ struct CompactionPlan {
   };
 
   std::shared_ptr<const Version> version;
+  Kind kind = Kind::kMerge;
   Reason reason = Reason::kLevel0Count;
   double score = 0;  // Of the start level; due from 1 on. 0: not due by size.
   int start_level = 0;
@@ -72,11 +80,7 @@ struct CompactionPlan {
   Version::Level inputs;        // Tables of the start level, in its order.
   Version::Level overlapping;   // Tables of the output level, in its order.
   Version::Level grandparents;  // Tables of the next level, within the range.
-  bool trivial_move = false;    // Only assign the inputs to the output level.
-  bool removes_inputs = false;  // Only remove them. The output level is theirs.
-  bool measures_inputs = false;  // Only measure them. Likewise.
-  bool skips_filter = false;     // As if a snapshot saw all values.
-  uint64_t trim_bytes = 0;       // Not 0: trim about so many off the input.
+  bool skips_filter = false;    // As if a snapshot saw all values.
 
   // A step merges only the user keys from `begin` on and before `end`. nullopt:
   // no limit on that side. The last step has no `end`.
@@ -119,14 +123,18 @@ struct CompactionPlan {
   bool limits_blob_files = false;
 
   bool stays_in_level() const { return start_level == output_level; }
+  bool moves() const { return kind == Kind::kMove; }
+  bool removes() const { return kind == Kind::kRemove; }
+  bool measures() const { return kind == Kind::kMeasure; }
   // True if the plan reads and writes no tables.
-  bool is_only_an_edit() const { return trivial_move || removes_inputs; }
+  bool is_only_an_edit() const { return moves() || removes(); }
   bool is_step() const { return begin.has_value() || end.has_value(); }
   // Returns the level of overlapping[index].
   int LevelOfOverlapping(size_t index) const {
     return index < passed ? output_level - 1 : output_level;
   }
-  uint64_t input_bytes() const;       // Of inputs and overlapping.
+  // Of inputs and overlapping. For a trim: about what it takes off its input.
+  uint64_t input_bytes() const;
   uint64_t input_entries() const;     // Of inputs and overlapping.
   uint64_t moved_blob_bytes() const;  // An upper limit.
   // The earliest first_expiry and the latest last_expiry of the tables that the
@@ -134,6 +142,17 @@ struct CompactionPlan {
   ExpiryTime first_expiry() const;
   ExpiryTime last_expiry() const;
 };
+
+// Why a plan has ended without its edit, although nothing has failed.
+enum class Deferral : char {
+  kNone,
+  kNewSnapshot,  // A snapshot sees values that the filter has changed.
+  kTrimWaits,    // The trim may be possible as soon as files are removed.
+  kNoTrim,       // It will probably stay impossible.
+};
+// The kCancelled with which such a plan ends, and the way back.
+absl::Status Deferred(Deferral why, const std::string& message);
+Deferral DeferralOf(const absl::Status& status);
 
 // kInternal: the plan breaks an invariant. Running it would lose keys or bring
 // old versions back. Cheap: it only compares the first and last keys of tables.

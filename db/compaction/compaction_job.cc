@@ -470,19 +470,19 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
                                                const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   LISSOM_RETURN_IF_ERROR(CheckPlan(plan));
-  if (plan.removes_inputs && plan.last_expiry() > input.expired_by) {
+  if (plan.removes() && plan.last_expiry() > input.expired_by) {
     return absl::CancelledError("the clock went back after the plan was made");
   }
   if (plan.is_only_an_edit()) {
     CompactionResult result;
     std::vector<TableMetadata> tables;
     for (const auto& table : plan.inputs) {
-      if (plan.trivial_move) tables.push_back(table->meta());
+      if (plan.moves()) tables.push_back(table->meta());
     }
     result.edit = EditOf(plan, std::move(tables));
     return result;
   }
-  if (plan.trim_bytes != 0) return RunTrim(deps, input);
+  if (plan.kind == CompactionPlan::Kind::kTrim) return RunTrim(deps, input);
   Merge merge(deps, input);
   LISSOM_ASSIGN_OR_RETURN(CompactionResult result, merge.RunAll());
   merge.Release();

@@ -88,7 +88,7 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
                                    state_.quarantined.end());
   }
   Running running;
-  running.measures = plan.measures_inputs;
+  running.measures = plan.measures();
   if (!running.measures) running.claims.Add(version->order(), plan);
   running.failures_before = failures_;
   running.budget = plan.budget;
@@ -375,7 +375,7 @@ CompactionScheduler::ChooseUnmeasured(const VersionPtr& version) const {
   if (plan.inputs.empty()) return std::nullopt;
   plan.version = version;
   plan.reason = CompactionPlan::Reason::kRangeDelete;
-  plan.measures_inputs = true;
+  plan.kind = CompactionPlan::Kind::kMeasure;
   plan.budget = 0;
   return Choice{.plan = std::move(plan)};
 }
@@ -530,13 +530,8 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   } else if (!absl::IsCancelled(status)) {
     if (absl::IsResourceExhausted(status)) NoteFullDisk(ended, moment.now);
     NoteFailure(status, moment.now);
-  } else if (const ErrorKind why =
-                 DetailOf(status).value_or(ErrorDetail{}).kind;
-             why == ErrorKind::kConflict) {
-    for (const auto& table : plan.inputs)
-      unfiltered_.insert(table->meta().number);
-  } else if (plan.trim_bytes != 0) {
-    NoteNoTrim(ended, why, moment.now);
+  } else {
+    NoteDeferral(plan, ended, DeferralOf(status), moment.now);
   }
   SettleRequests(version);
 }
@@ -561,11 +556,17 @@ void CompactionScheduler::NoteFullDisk(const Running& ended,
   }
 }
 
-void CompactionScheduler::NoteNoTrim(const Running& ended, ErrorKind why,
-                                     absl::Duration now) {
-  waits_to_trim_ = why == ErrorKind::kLocked && !ended.has_new_space;
-  if (waits_to_trim_) trim_at_ = now + absl::Seconds(1);
-  if (why == ErrorKind::kNoSpace) trim_at_ = now + absl::Minutes(10);
+void CompactionScheduler::NoteDeferral(const CompactionPlan& plan,
+                                       const Running& ended, Deferral why,
+                                       absl::Duration now) {
+  if (why == Deferral::kNewSnapshot) {
+    for (const auto& table : plan.inputs)
+      unfiltered_.insert(table->meta().number);
+  } else if (plan.kind == CompactionPlan::Kind::kTrim) {
+    waits_to_trim_ = why == Deferral::kTrimWaits && !ended.has_new_space;
+    if (waits_to_trim_) trim_at_ = now + absl::Seconds(1);
+    if (why == Deferral::kNoTrim) trim_at_ = now + absl::Minutes(10);
+  }
 }
 
 void CompactionScheduler::NoteFailure(const absl::Status& status,

@@ -229,7 +229,8 @@ class CompactionScheduler {
   void SettleRequests(const VersionPtr& version);
   void NoteSuccess(const Running& ended);
   void NoteFullDisk(const Running& ended, absl::Duration now);
-  void NoteNoTrim(const Running& ended, ErrorKind why, absl::Duration now);
+  void NoteDeferral(const CompactionPlan& plan, const Running& ended,
+                    Deferral why, absl::Duration now);
   void NoteFailure(const absl::Status& status, absl::Duration now);
   bool QuarantineDamaged(const absl::Status& status);
 

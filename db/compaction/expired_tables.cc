@@ -60,7 +60,7 @@ std::optional<CompactionPlan> PickExpiredWhole(
     plan.version = std::move(version);
     plan.reason = CompactionPlan::Reason::kExpiry;
     plan.start_level = plan.output_level = n;
-    plan.removes_inputs = true;
+    plan.kind = CompactionPlan::Kind::kRemove;
     plan.budget = 0;
     return plan;
   }

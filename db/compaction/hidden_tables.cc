@@ -66,7 +66,7 @@ std::optional<CompactionPlan> PickHidden(
   if (plan.inputs.empty()) return std::nullopt;
   plan.version = std::move(version);
   plan.reason = CompactionPlan::Reason::kRangeDelete;
-  plan.removes_inputs = true;
+  plan.kind = CompactionPlan::Kind::kRemove;
   plan.budget = 0;
   return plan;
 }

@@ -233,7 +233,7 @@ class LeveledPicker {
       std::optional<CompactionPlan> plan =
           Down(Reason::kLevel0Count, 0, **table);
       if (!plan.has_value()) continue;
-      if (plan->trivial_move) maker_.WidenMove(*plan, UINT64_MAX);
+      if (plan->moves()) maker_.WidenMove(*plan, UINT64_MAX);
       const double entry_bytes = EntryBytes(plan->output_level);
       double weight = 0;
       for (const auto& input : plan->inputs) {
@@ -292,7 +292,7 @@ class LeveledPicker {
       std::optional<CompactionPlan> plan =
           Down(Reason::kLevelSize, level, *tables[index]);
       if (!plan.has_value()) continue;
-      if (plan->trivial_move) {
+      if (plan->moves()) {
         // Move only as many bytes as the level has above its target.
         maker_.WidenMove(*plan, RemainingIn(level).bytes -
                                     targets_.bytes[static_cast<size_t>(level)]);
@@ -411,7 +411,7 @@ class LeveledPicker {
               ? Down(Reason::kTombstones, level, *table)
               : IfFree(maker_.Stay(Reason::kTombstones, level, {table}));
       if (!plan.has_value()) continue;
-      const uint64_t written = plan->trivial_move ? 0 : plan->input_entries();
+      const uint64_t written = plan->moves() ? 0 : plan->input_entries();
       if (SkipScore(*table, written) >= least_score) return plan;
     }
     return std::nullopt;

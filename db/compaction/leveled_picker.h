@@ -2,8 +2,15 @@
 // metadata of the tree, and no I/O or clock. The same tree, options, context
 // and state always give the same plan.
 //
-// These are the rules, in their order:
-//   1. Size. The level with the highest score comes first (its tables or bytes,
+// These are the rules, in their order. Those from 4 on do not apply while a
+// level that is due by size waits for running plans.
+//   1. Skipped tombstones. If reads have spent more time on skipping the
+//      tombstones of a table than a compaction would take, the table is
+//      compacted into the next level, from level 0, too. In the last level it
+//      is rewritten. Its score must be at least as high as that of rule 2. The
+//      table waits while a snapshot is older than its newest entry, because
+//      then some tombstones would stay.
+//   2. Size. The level with the highest score comes first (its tables or bytes,
 //      divided by its target, see level_targets.h). Tables that a running plan
 //      takes to a deeper level do not count. From level 0, the policy takes the
 //      oldest table and all tables that share keys with it. From a deeper
@@ -12,49 +19,40 @@
 //      the size of the entry that it will remove. If tables are equal, the next
 //      one after the last compacted table comes first, so that each of them has
 //      its turn.
-//   2. Merges within level 0. The newest tables of level 0 become one table if
+//   3. Merges within level 0. The newest tables of level 0 become one table if
 //      level 0 is long and running plans block the base level, or if the tables
 //      that level 0 overlaps there have more than ten times its bytes (with the
 //      entries that its tombstones will remove). Tables are added as long as
 //      one more table does not raise the bytes written per table removed, and
 //      their range deletes fit into one table.
-//   3. Tombstones, if nothing is due by size. A table below level 0 is
-//      compacted into the next level if at least a quarter of its entries are
-//      tombstones. The table with the largest number of tombstones comes first.
-//      In the last level the table is rewritten, but only if no snapshot
-//      prevents the removal of any of its tombstones. So a table is rewritten
-//      only once, and a table that a snapshot needs waits until the snapshot is
-//      released. The range deletes of a table count as 1000 tombstones each if
-//      they hide whole tables, and otherwise as one. A table with range deletes
-//      waits for snapshots in every level, and in the last level one range
-//      delete is enough.
-//   4. Age, if nothing is due by size. A table whose entries are older than
-//      `ttl` is compacted into the next level, until its entries are in the
-//      last level. With a compaction filter it is rewritten there, too, and is
-//      then new. The oldest table comes first.
-//   5. Small tables, if nothing is due by size. At least four neighbours of a
-//      level below 0 become one table if together they have at most a quarter
-//      of the target size of a table, and at least twice as many entries as the
-//      largest of them.
-//   6. Skipped tombstones. If reads have spent more time on skipping the
-//      tombstones of a table than a compaction would take, the table is
-//      compacted into the next level, from level 0, too. In the last level it
-//      is rewritten. This rule comes first if its score is at least as high.
-//      The table waits while a snapshot is older than its newest entry, because
-//      then some tombstones would stay.
-//   7. Hidden bytes, if nothing is due by size, before rule 3. A table with
-//      range deletes is compacted into the next level, from level 0, too, if
-//      the inputs hide at least a quarter as many bytes as the compaction reads
-//      (hidden_bytes.h). An input counts only if no snapshot is older than its
-//      newest change.
-//   8. Expiry, if nothing is due by size, before rule 7. A table of which a
-//      third has expired for all readers is rewritten, or compacted into the
-//      base level if it is in level 0 (expired_tables.h). The deepest level
-//      comes first, because its expired values need no tombstones.
-// Repeated compactions come to an end: rules 3, 4, 6 and 7 only take tables to
-// deeper levels, or remove all tombstones of a table in the last level, rule 5
-// leaves fewer tables, and rule 8 leaves no expired values. The rewrites of
-// rule 4 are the exception if they take longer than `ttl`. They end only with
+//   4. Expiry. A table of which a third has expired for all readers is
+//      rewritten, or compacted into the base level if it is in level 0
+//      (expired_tables.h). The deepest level comes first, because its expired
+//      values need no tombstones.
+//   5. Hidden bytes. A table with range deletes is compacted into the next
+//      level, from level 0, too, if the inputs hide at least a quarter as many
+//      bytes as the compaction reads (hidden_bytes.h). An input counts only if
+//      no snapshot is older than its newest change.
+//   6. Tombstones. A table below level 0 is compacted into the next level if at
+//      least a quarter of its entries are tombstones. The table with the
+//      largest number of tombstones comes first. In the last level the table is
+//      rewritten, but only if no snapshot prevents the removal of any of its
+//      tombstones. So a table is rewritten only once, and a table that a
+//      snapshot needs waits until the snapshot is released. The range deletes
+//      of a table count as 1000 tombstones each if they hide whole tables, and
+//      otherwise as one. A table with range deletes waits for snapshots in
+//      every level, and in the last level one range delete is enough.
+//   7. Age. A table whose entries are older than `ttl` is compacted into the
+//      next level, until its entries are in the last level. With a compaction
+//      filter it is rewritten there, too, and is then new. The oldest table
+//      comes first.
+//   8. Small tables. At least four neighbours of a level below 0 become one
+//      table if together they have at most a quarter of the target size of a
+//      table, and at least twice as many entries as the largest of them.
+// Repeated compactions come to an end: rules 1, 5, 6 and 7 only take tables to
+// deeper levels, or remove all tombstones of a table in the last level, rule 8
+// leaves fewer tables, and rule 4 leaves no expired values. The rewrites of
+// rule 7 are the exception if they take longer than `ttl`. They end only with
 // PickContext::rewrites_until.
 #ifndef LISSOM_DB_COMPACTION_LEVELED_PICKER_H_
 #define LISSOM_DB_COMPACTION_LEVELED_PICKER_H_

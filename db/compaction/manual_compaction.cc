@@ -186,7 +186,7 @@ std::optional<CompactionPlan> ManualCompaction::Want(
 CompactionPlan ManualCompaction::ChunkDown(const PlanMaker& maker,
                                            Version::Level rest) const {
   CompactionPlan plan = maker.Down(Reason::kManual, level_, {rest[0]});
-  if (plan.trivial_move) {
+  if (plan.moves()) {
     maker.WidenMove(plan, TotalWeight(rest));
     return plan;
   }
@@ -235,7 +235,8 @@ void ManualCompaction::NoteStarted(const CompactionPlan& plan) {
 void ManualCompaction::NoteEnded(const absl::Status& status) {
   --running_;
   const ErrorKind kind = DetailOf(status).value_or(ErrorDetail{}).kind;
-  if (kind == ErrorKind::kNoSpace || kind == ErrorKind::kConflict) {
+  if (kind == ErrorKind::kNoSpace ||
+      DeferralOf(status) == Deferral::kNewSnapshot) {
     // The stage begins again with the tables that are still there.
     walk_.reset();
   } else if (!status.ok()) {

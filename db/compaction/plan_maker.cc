@@ -67,7 +67,7 @@ uint64_t TotalWeight(const Version::Level& tables) {
 void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
   for (const auto& table : plan.inputs) {
     tables.insert(table->meta().number);
-    if (!plan.stays_in_level() || plan.removes_inputs) {
+    if (!plan.stays_in_level() || plan.removes()) {
       leaving.insert(table->meta().number);
     }
   }
@@ -79,7 +79,7 @@ void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
       tables.insert(table->meta().number);
     }
   }
-  if (plan.removes_inputs) return;
+  if (plan.removes()) return;
   if (plan.output_level == 0) {
     level0_merge = true;
     return;
@@ -127,8 +127,10 @@ CompactionPlan PlanMaker::Down(CompactionPlan::Reason reason, int level,
   plan.overlapping = Below(plan.output_level, plan.inputs, {});
   ExpandInputs(plan);
   FindGrandparents(plan);
-  plan.trivial_move = plan.inputs.size() == 1 && plan.overlapping.empty() &&
-                      MayMove(plan.inputs[0]->meta(), plan);
+  if (plan.inputs.size() == 1 && plan.overlapping.empty() &&
+      MayMove(plan.inputs[0]->meta(), plan)) {
+    plan.kind = CompactionPlan::Kind::kMove;
+  }
   return plan;
 }
 
@@ -309,7 +311,7 @@ bool PlanMaker::MayMove(const TableMetadata& table,
 }
 
 void PlanMaker::WidenMove(CompactionPlan& plan, uint64_t most_bytes) const {
-  LISSOM_DCHECK(plan.trivial_move);
+  LISSOM_DCHECK(plan.moves());
   const Version::Level& tables = version_->level(plan.start_level);
   const auto at = std::find(tables.begin(), tables.end(), plan.inputs[0]);
   LISSOM_DCHECK(at != tables.end());

@@ -147,15 +147,14 @@ std::optional<CompactionPlan> PickOversized(const PlanMaker& maker,
       CompactionPlan plan =
           n == 0 ? maker.Down(kReason, n, version.Overlapping(n, SpanOf(meta)))
                  : maker.Stay(kReason, n, {table});
-      plan.trivial_move = false;
+      plan.kind = CompactionPlan::Kind::kMerge;
       if (!maker.IsFree(plan)) continue;
       std::optional<CompactionPlan> fitting = FitPlan(plan, space);
       if (fitting.has_value()) return fitting;
       if (meta.size <= trim_above || meta.global_sequence == 0) continue;
       plan = maker.Stay(kReason, n, {table});
       plan.budget = space.max_budget / 2;
-      // The family may compress less than the writer of the file.
-      plan.trim_bytes = std::max<uint64_t>(plan.budget / 4, 1);
+      plan.kind = CompactionPlan::Kind::kTrim;
       if (maker.IsFree(plan)) return plan;
     }
   }

@@ -22,19 +22,17 @@ constexpr TableReadOptions kReadsOfTrim = {
     .io = {.kind = IoContext::Kind::kTable,
            .priority = IoContext::Priority::kCompaction}};
 
-absl::Status NoTrim(ErrorKind kind, absl::string_view why) {
-  return WithDetail(
-      absl::CancelledError(absl::StrCat("the table cannot be trimmed: ", why)),
-      {.kind = kind});
+absl::Status NoTrim(Deferral why, absl::string_view text) {
+  return Deferred(why, absl::StrCat("the table cannot be trimmed: ", text));
 }
 
 // A file system need not have holes and links.
 absl::Status OrNoTrim(const absl::Status& status) {
   if (absl::IsUnavailable(status)) {
-    return NoTrim(ErrorKind::kLocked, status.message());
+    return NoTrim(Deferral::kTrimWaits, status.message());
   }
   if (status.ok() || IsTransient(status)) return status;
-  return NoTrim(ErrorKind::kNoSpace, status.message());
+  return NoTrim(Deferral::kNoTrim, status.message());
 }
 
 uint64_t ShareOf(uint64_t count, uint64_t part, uint64_t whole) {
@@ -73,7 +71,8 @@ absl::StatusOr<std::string> TableTrim::Begin() {
       kReadsOfTrim.io)));
   LISSOM_RETURN_IF_ERROR(ChooseRest(*reader.get()));
   if (table_.size - rest_.size > plan_.budget) {
-    return NoTrim(ErrorKind::kLocked, "the disk has no space for a part of it");
+    return NoTrim(Deferral::kTrimWaits,
+                  "the disk has no space for a part of it");
   }
   return rest_.smallest.user_key;
 }
@@ -89,11 +88,11 @@ absl::Status TableTrim::ChooseRest(const TableReader& reader) {
     if (offset <= rest_.trimmed_bytes) {
       return CorruptionError(path_, offset, "blocks out of order");
     }
-    if (p > 1 && offset - table_.trimmed_bytes > plan_.trim_bytes) break;
+    if (p > 1 && offset - table_.trimmed_bytes > plan_.input_bytes()) break;
     first = p;
     rest_.trimmed_bytes = offset;
   }
-  if (first == 0) return NoTrim(ErrorKind::kNoSpace, "it has too few blocks");
+  if (first == 0) return NoTrim(Deferral::kNoTrim, "it has too few blocks");
   rest_.size = table_.file_size() - rest_.trimmed_bytes;
   // An ingested file has each key once, so its separators are behind them.
   const std::unique_ptr<InternalIterator> it = reader.NewIterator(kReadsOfTrim);
@@ -111,7 +110,7 @@ absl::StatusOr<TableMetadata> TableTrim::LinkRest(
     const OutputCounts& rewritten) {
   if (ShareOf(rewritten.bytes_written, table_.size, table_.size - rest_.size) >
       table_.size + plan_.budget) {
-    return NoTrim(ErrorKind::kNoSpace,
+    return NoTrim(Deferral::kNoTrim,
                   "with the family's compression it would fill the disk");
   }
   if (rewritten.entries_in >= table_.entries) {

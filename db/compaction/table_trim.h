@@ -12,9 +12,7 @@
 //
 // TableTrim does the work on the file, and the compaction job writes table 8.
 //
-// Errors: kCancelled means that no trim is possible, which is no failure. With
-//   ErrorKind::kLocked that may change as soon as files are removed, and with
-//   kNoSpace it will probably last.
+// Errors: one with a Deferral means that no trim is possible now.
 // Owns: the link, until Release. Threads: thread-compatible.
 #ifndef LISSOM_DB_COMPACTION_TABLE_TRIM_H_
 #define LISSOM_DB_COMPACTION_TABLE_TRIM_H_
@@ -32,7 +30,7 @@ namespace lissom {
 
 class TableTrim {
  public:
-  // Both outlive the trim. Requires: the plan has trim_bytes.
+  // Both outlive the trim. Requires: the plan is a trim.
   TableTrim(const OutputDeps& deps, const CompactionPlan& plan);
   ~TableTrim();
   TableTrim(const TableTrim&) = delete;

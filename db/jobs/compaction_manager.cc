@@ -25,7 +25,7 @@ namespace lissom {
 namespace {
 
 uint64_t BytesRead(const CompactionPlan& plan) {
-  return plan.removes_inputs ? 0 : plan.input_bytes();
+  return plan.removes() ? 0 : plan.input_bytes();
 }
 
 CompactionEvent EventOf(const CompactionPlan& plan, uint64_t job,
@@ -34,7 +34,7 @@ CompactionEvent EventOf(const CompactionPlan& plan, uint64_t job,
                         .reason = std::string(ReasonName(plan.reason)),
                         .start_level = plan.start_level,
                         .output_level = plan.output_level,
-                        .move = plan.trivial_move,
+                        .move = plan.moves(),
                         .read_bytes = BytesRead(plan),
                         .family = family.name};
   for (const Version::Level* tables : {&plan.inputs, &plan.overlapping}) {
@@ -65,11 +65,11 @@ void CountCompaction(const CompactionPlan& step, const CompactionResult& result,
   event.entries_in += counts.entries_in;
   event.entries_out += counts.entries_out;
   event.time += time;
-  if (step.trivial_move) {
+  if (step.moves()) {
     metrics.AddMove(step.output_level, step.inputs.size());
     return;
   }
-  if (step.removes_inputs) {
+  if (step.removes()) {
     metrics.Add(step.reason == CompactionPlan::Reason::kExpiry
                     ? Counter::kExpiredTablesRemoved
                     : Counter::kHiddenTablesRemoved,
@@ -374,7 +374,7 @@ void CompactionManager::RunJob() {
   });
   std::optional<FileCleaner::Removal> removal;
   if (plan.has_value()) {
-    if (status.ok() && plan->measures_inputs) {
+    if (status.ok() && plan->measures()) {
       Measure(*family, *plan);
     } else if (status.ok()) {
       CompactionEvent event;
@@ -455,7 +455,7 @@ CompactionManager::Settings CompactionManager::SettingsOf(
   Settings settings = {.options = family.keyspace().current_options(),
                        .max_parts = max_parts_};
   size_t& target = settings.options.target_file_size_base;
-  // Still smaller tables would be merged again (leveled_picker.h, rule 5).
+  // Still smaller tables would be merged again (leveled_picker.h, rule 8).
   target = std::clamp<uint64_t>(
       deps_.space.MaxTableBytes(deps_.writes.wal_bytes()), target / 16, target);
   return settings;
@@ -578,9 +578,8 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
       pause.reset();
       deps_.output.RemoveTables(result.edit);
       if (newest <= earlier) continue;
-      return WithDetail(
-          absl::CancelledError("a new snapshot sees filtered values"),
-          {.kind = ErrorKind::kConflict});
+      return Deferred(Deferral::kNewSnapshot,
+                      "a new snapshot sees filtered values");
     }
     step.filtered_above = std::min(own, step.filtered_above);
     const absl::Status applied = Install(keyspace, result.edit);
@@ -634,7 +633,7 @@ absl::StatusOr<bool> CompactionManager::CompactStep(
     });
   }
   for (const VersionEdit::NewTable& added : result.edit.added) {
-    if (!plan.trivial_move) deps_.output.TellOfTable(added, event.job, family);
+    if (!plan.moves()) deps_.output.TellOfTable(added, event.job, family);
   }
   if (!step.end.has_value()) return true;
   if (family.reader().dropped()) return DroppedFamilyError();
@@ -665,7 +664,7 @@ void CompactionManager::FinishCompaction(Family& family,
     });
     NotePlanEnded();
     // Its tables are the same, but may now be due or wait for a snapshot.
-    if (plan.measures_inputs) agenda_.Add(family.id);
+    if (plan.measures()) agenda_.Add(family.id);
     retry_at = keyspace.compactions().RetryAt();
     NoteShape();
     deps_.state.SignalAll();  // For CompactRange, and for writers that wait.

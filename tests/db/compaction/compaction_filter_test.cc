@@ -177,8 +177,7 @@ TEST(FilteredRange, OnlyThePlanThatASnapshotHasEndedSkipsTheFilter) {
     scheduler.Finished(plan, end, tree, moment);
     return plan.skips_filter;
   };
-  EXPECT_FALSE(skips("a", WithDetail(absl::CancelledError(""),
-                                     {.kind = ErrorKind::kConflict})));
+  EXPECT_FALSE(skips("a", Deferred(Deferral::kNewSnapshot, "")));
   EXPECT_FALSE(skips("d", absl::OkStatus()));
   EXPECT_TRUE(skips("a", absl::OkStatus()));
   EXPECT_FALSE(skips("a", absl::OkStatus()));

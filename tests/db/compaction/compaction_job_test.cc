@@ -337,7 +337,7 @@ TEST_F(CompactionJob, RemovesHiddenTablesWithoutTouchingAFile) {
   hides.covers = {{.begin = "a", .end = "e", .oldest = 8, .newest = 8}};
   level(0) = {world_.Open(hides)};
   CompactionPlan plan = PlanOf(6, 6, level(6));
-  plan.removes_inputs = true;
+  plan.kind = CompactionPlan::Kind::kRemove;
   world_.failing().FailAt(0, true);
   const auto result = Run(plan, {10});
   ASSERT_OK(result);
@@ -354,7 +354,7 @@ TEST_F(CompactionJob, RemovesHiddenTablesWithoutTouchingAFile) {
 TEST_F(CompactionJob, MovesWithoutTouchingAFile) {
   level(5) = {world_.Make({Put("a", 8, "")}, options_)};
   CompactionPlan plan = PlanOf(5, 6, level(5));
-  plan.trivial_move = true;
+  plan.kind = CompactionPlan::Kind::kMove;
   world_.failing().FailAt(0, true);
   const auto result = Run(plan, {10});
   ASSERT_OK(result);
@@ -369,7 +369,7 @@ TEST_F(CompactionJob, MovesSeveralTablesAtOnce) {
   level(5) = {world_.Make({Put("a", 8, "")}, options_),
               world_.Make({Put("b", 7, "")}, options_)};
   CompactionPlan plan = PlanOf(5, 6, level(5));
-  plan.trivial_move = true;
+  plan.kind = CompactionPlan::Kind::kMove;
   const auto result = Run(plan, {10});
   ASSERT_OK(result);
   const auto tables = plan.inputs;
@@ -476,7 +476,7 @@ TEST_F(CompactionJob, RefusesAPlanThatWouldLoseOrReviveKeys) {
   CompactionPlan forgets_output = PlanOf(0, 6, level(0));
   forgets_output.overlapping.clear();
   CompactionPlan moves_two = PlanOf(0, 5, level(0));
-  moves_two.trivial_move = true;
+  moves_two.kind = CompactionPlan::Kind::kMove;
   level(3) = {world_.Make({Put("x", 2, "")}, options_)};
   CompactionPlan passes_by = PlanOf(0, 6, level(0));
   for (const CompactionPlan& plan :

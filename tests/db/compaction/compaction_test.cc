@@ -81,7 +81,7 @@ TEST(CompactionPlan, ReadsAsWhatItDoes) {
             "compact 9 7 L0 + 3 4 L1 -> L1");
   EXPECT_EQ(DebugString(PlanOf(kShape, 1, {4}, 2)), "compact 4 L1 -> L2");
   CompactionPlan move = PlanOf(kShape, 1, {4}, 2);
-  move.trivial_move = true;
+  move.kind = CompactionPlan::Kind::kMove;
   EXPECT_EQ(DebugString(move), "move 4 L1 -> L2");
   EXPECT_EQ(DebugString(PlanOf(kShape, 0, {9, 7}, 0)), "merge 9 7 L0");
   EXPECT_EQ(DebugString(PlanOf(kShape, 1, {3, 4}, 1)), "rewrite 3 4 L1");
@@ -105,7 +105,7 @@ TEST(CheckPlan, TakesMovesOfTablesThatNothingOverlaps) {
   for (CompactionPlan plan :
        {PlanOf(kShape, 1, {4}, 2), PlanOf(kShape, 1, {4, 5}, 2),
         PlanOf("L0: 9[m-p] 7[a-b] 8[k-l]", 0, {9, 7, 8}, 1)}) {
-    plan.trivial_move = true;
+    plan.kind = CompactionPlan::Kind::kMove;
     ExpectFine(plan);
   }
 }
@@ -133,7 +133,7 @@ TEST(CheckPlan, TakesStepsBetweenTables) {
   step.begin = "f";
   ExpectBroken(step, "output level");
   step.begin = "e";
-  step.trivial_move = true;
+  step.kind = CompactionPlan::Kind::kMove;
   step.overlapping.clear();
   EXPECT_FALSE(CheckPlan(step).ok());
 }
@@ -162,7 +162,7 @@ TEST(CheckPlan, RefusesToMoveOrMergeWithinALevel) {
   ExpectBroken(plan, "would move or merge");
   plan.overlapping.clear();
   ExpectFine(plan);
-  plan.trivial_move = true;
+  plan.kind = CompactionPlan::Kind::kMove;
   ExpectBroken(plan, "would move or merge");
 }
 
@@ -248,10 +248,10 @@ TEST(CheckPlan, RefusesToOverlapOtherTablesThanItSays) {
 TEST(CheckPlan, RefusesAMoveThatWouldHaveToMerge) {
   CompactionPlan two = PlanOf("L0: 2[b-c] 1[a-b]", 0, {2, 1}, 1);
   ExpectFine(two);
-  two.trivial_move = true;
+  two.kind = CompactionPlan::Kind::kMove;
   ExpectBroken(two, "would have to merge");
   CompactionPlan onto = PlanOf("L1: 1[a-c]\nL2: 2[b-d]", 1, {1}, 2, {2});
-  onto.trivial_move = true;
+  onto.kind = CompactionPlan::Kind::kMove;
   ExpectBroken(onto, "would have to merge");
 }
 

@@ -94,7 +94,7 @@ TEST(FitPlan, NeverRewritesASmallTableAlone) {
 TEST(FitPlan, AMoveNeedsNoSpace) {
   CompactionPlan plan = AllOf("L5: 5[a-f]\nL6: 1[x-z]", 5, 5);
   plan.output_level = 6;
-  plan.trivial_move = true;
+  plan.kind = CompactionPlan::Kind::kMove;
   EXPECT_EQ(Fitted(plan, 0), "move 5 L5 -> L6 in 0M");
 }
 

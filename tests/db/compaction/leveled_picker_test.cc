@@ -307,7 +307,7 @@ uint64_t EntriesWrittenOfShortRuns(const std::vector<uint64_t>& keys) {
     tree.FlushOne(key);
     while (const auto plan =
                PickLeveledCompaction(tree.version(), options, {}, state)) {
-      if (!plan->trivial_move) written += plan->input_entries();
+      if (!plan->moves()) written += plan->input_entries();
       tree.Install(*plan);
     }
     EXPECT_LT(tree.version()->TableCount(), 20u)

@@ -77,7 +77,7 @@ class PretendTree {
       if (plan.end.has_value()) continue;
       edit.removed.push_back(
           {.level = plan.start_level, .number = table->meta().number});
-      if (!plan.trivial_move) continue;
+      if (!plan.moves()) continue;
       edit.added.push_back(
           {.level = plan.output_level, .table = table->meta()});
     }
@@ -85,7 +85,7 @@ class PretendTree {
       edit.removed.push_back(
           {.level = plan.output_level, .number = table->meta().number});
     }
-    if (!plan.trivial_move) {
+    if (!plan.moves()) {
       for (TableMetadata& table : Merged(plan)) {
         edit.added.push_back(
             {.level = plan.output_level, .table = std::move(table)});
