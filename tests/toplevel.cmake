@@ -9,6 +9,7 @@ if(NOT LISSOM_SANITIZE)
 endif()
 
 if(NOT LISSOM_SANITIZE)
+  add_test(NAME message_words_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/message_words_test.sh)
   add_test(NAME systems/dev_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/systems/dev_test.sh)
 endif()
 
