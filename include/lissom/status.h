@@ -89,7 +89,7 @@ enum class ErrorKind : uint8_t {
   kDatabaseExists = 20,  // The database exists, and error_if_exists is on.
   kNoBackup = 21,        // There is no such backup.
   kLockTimeout = 22,     // The time to wait for the lock on a key has passed.
-  kKeyTooLong = 23,      // A key is longer than WriteBatch::kMaxKeyBytes.
+  kKeyTooLong = 23,      // A key of a read or a bulk load is over 8 MiB.
   kOwnTable = 24,  // A file to move into the database is one of its tables.
 };
 
