@@ -48,11 +48,8 @@ DbImpl::DbImpl(OpenedDb parts)
                  return closed() ||
                         QueueStay::CallAfterwards(std::move(deliver));
                }}),
-      reserve_(parts_.source->file_system, parts_.path),
-      space_(parts_.options, reserve_),
       logs_({.source = *parts_.source,
              .versions = *parts_.versions,
-             .reserve = reserve_,
              .write_buffer_size = *parts_.options.write_buffer_size,
              .keep_bytes = parts_.options.keep_wal_bytes,
              .map = parts_.options.map_wal},
@@ -124,7 +121,7 @@ DbDeps DbImpl::SharedDeps() {
           .member = *this,
           .metrics = metrics_,
           .events = events_,
-          .reserve = reserve_,
+          .reserve = *parts_.reserve,
           .space = space_,
           .logs = logs_,
           .writes = *writes_,
@@ -165,7 +162,7 @@ void DbImpl::Start() {
     MutexLock lock(state_.mu());
     compactions_.NoteShape();
   }
-  reserve_.Fit(space_.WantedReserve(writes_->wal_bytes()));
+  parts_.reserve->Fit(space_.WantedReserve(writes_->wal_bytes()));
   space_.MeasureFree();
   tuner_.Start();
 }
@@ -309,7 +306,7 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(
       compactions_.CompactRange(options, *family, begin, end));
-  space_.TrimReserve(writes_->wal_bytes());  // The caller wants space back.
+  space_.TrimReserve();  // The caller wants space back.
   return absl::OkStatus();
 }
 

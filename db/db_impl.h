@@ -170,10 +170,10 @@ class DbImpl final : public DbCore,
   MemtableMemory& memtable_memory_;
   MetricsRecorder metrics_;
   EventQueue events_;
-  DiskReserve reserve_;
-  DiskSpace space_;
   LogSet logs_;
   const std::unique_ptr<WritePath> writes_;
+  DiskSpace space_{parts_.options, *parts_.reserve,
+                   [this] { return writes_->wal_bytes(); }};
   const std::shared_ptr<SnapshotList> snapshots_;
   DbState state_;
   FamilyRegistry families_;

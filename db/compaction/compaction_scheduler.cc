@@ -14,6 +14,7 @@
 #include "db/filename.h"
 #include "util/check.h"
 #include "util/error.h"
+#include "util/excess.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -27,9 +28,6 @@ void AddAll(const Claims& from, Claims& to) {
   to.level0_merge |= from.level0_merge;
 }
 
-// Returns a - b, or 0 if b is larger.
-uint64_t Minus(uint64_t a, uint64_t b) { return a - std::min(a, b); }
-
 PickContext ContextOf(const CompactionScheduler::Moment& moment,
                       Claims claims) {
   return {.claims = std::move(claims),
@@ -39,7 +37,8 @@ PickContext ContextOf(const CompactionScheduler::Moment& moment,
           .newest_snapshot = moment.newest_snapshot,
           .max_merged_bytes = moment.space.max_budget / 4,
           .snapshots = moment.snapshots,
-          .rewrites_until = moment.rewrites_until};
+          .rewrites_until = moment.rewrites_until,
+          .max_table_bytes = moment.space.max_table_bytes};
 }
 
 // Returns a plan that removes tables without reading them.
@@ -93,10 +92,7 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
   running.failures_before = failures_;
   running.budget = plan.budget;
   running.splits = choice->splits;
-  if (choice->request != nullptr) {
-    plan.cancelled = choice->request->cancelled();
-    running.request = choice->request;
-  }
+  running.request = choice->request;
   const auto at = running_.emplace(plan.id, std::move(running)).first;
   if (choice->request != nullptr) {
     try {
@@ -390,9 +386,9 @@ uint64_t CompactionScheduler::running_budget() const {
 
 CompactionSpace CompactionScheduler::SpaceLeft(const Moment& moment) const {
   const uint64_t own = running_budget();
-  const uint64_t others = Minus(moment.running_budget, own);
+  const uint64_t others = Excess(moment.running_budget, own);
   const auto left = [&](uint64_t bytes, uint64_t max_bytes) {
-    return Minus(std::min(Minus(bytes, others), max_bytes), own);
+    return Excess(std::min(Excess(bytes, others), max_bytes), own);
   };
   // If the disk says what it has, or space is short, the smallest plan may
   // always try. Otherwise one failure could stop all plans that free space for
@@ -404,7 +400,8 @@ CompactionSpace CompactionScheduler::SpaceLeft(const Moment& moment) const {
                              may_try ? UINT64_MAX : largest_budget_),
           .shortage = shortage,
           .writes_wait = moment.space.writes_wait,
-          .expired_by = std::min(moment.space.expired_by, moment.expired_by)};
+          .expired_by = std::min(moment.space.expired_by, moment.expired_by),
+          .lendable = moment.space.lendable};
 }
 
 // Returns the next plan of a request. If that plan is not free, what it needs
@@ -420,6 +417,7 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseManual(
     std::optional<CompactionPlan> plan = request->Want(maker);
     if (!plan.has_value()) continue;
     if (maker.IsFree(*plan)) {
+      plan->cancelled = request->cancelled();
       return Choice{.plan = *std::move(plan), .request = request};
     }
     claims.Add(version->order(), *plan);

@@ -7,6 +7,7 @@
 #include "db/compaction/level_targets.h"
 #include "db/compaction/plan_maker.h"
 #include "db/compaction/shortcuts.h"
+#include "util/excess.h"
 
 namespace lissom {
 namespace {
@@ -106,7 +107,35 @@ uint64_t MaxInputBytes(const Version& version, const LevelSummary& level,
   return bytes;
 }
 
+// The inputs of a plan all stay until its last step. So if the oldest one can
+// simply be moved down, the deletes above it can then reach it in a step.
+std::optional<CompactionPlan> MoveOfOldest(const CompactionPlan& plan) {
+  if (plan.reason != CompactionPlan::Reason::kSpace || plan.start_level != 0 ||
+      plan.inputs.size() < 2)
+    return std::nullopt;
+  CompactionPlan move = WithInputs(plan, 1);
+  if (!move.overlapping.empty()) return std::nullopt;
+  move.kind = CompactionPlan::Kind::kMove;
+  move.budget = 0;
+  return move;
+}
+
+uint64_t MaxBudget(const CompactionPlan& plan, const CompactionSpace& space) {
+  return Excess(space.max_budget, MayBorrow(plan) ? 0 : space.lendable);
+}
+
 }  // namespace
+
+bool MayBorrow(const CompactionPlan& plan) {
+  using enum CompactionPlan::Reason;
+  const bool only_shapes = plan.reason == kLevel0Count ||
+                           plan.reason == kLevelSize ||
+                           plan.reason == kSmallTables;
+  return !only_shapes || plan.cancelled != nullptr ||
+         std::ranges::any_of(plan.inputs, [](const auto& table) {
+           return table->meta().Hides() > 0;
+         });
+}
 
 void StepSize::Add(const Version& version) {
   for (const BlobSet::Entry& file : version.blobs().files()) {
@@ -140,9 +169,10 @@ std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
     CompactionPlan smaller = WithInputs(plan, count);
     const uint64_t needed = BytesNeeded(smaller);
     const uint64_t least_budget = std::min(needed, LeastBudget(smaller));
-    const bool is_smallest = count == least && least_budget <= space.max_budget;
-    if (least_budget > space.target_budget && !is_smallest) continue;
-    smaller.budget = std::clamp(space.target_budget, least_budget, needed);
+    const uint64_t max_budget = MaxBudget(smaller, space);
+    const uint64_t target = std::min(space.target_budget, max_budget);
+    if (least_budget > (count == least ? max_budget : target)) continue;
+    smaller.budget = std::clamp(target, least_budget, needed);
     return smaller;
   }
   return std::nullopt;
@@ -150,8 +180,17 @@ std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
 
 std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
                                       const CompactionSpace& space) {
-  const uint64_t hoped_for = HopedForBytes(plan) + plan.moved_blob_bytes();
-  if (hoped_for > space.max_budget / 2) return std::nullopt;
+  uint64_t hoped_for = HopedForBytes(plan) + plan.moved_blob_bytes();
+  if (hoped_for > MaxBudget(plan, space) / 2) {
+    // Then each step takes one table, which shrinks as the whole plan does. An
+    // eighth is for errors of this estimate.
+    hoped_for = static_cast<uint64_t>(
+        static_cast<double>(hoped_for) *
+        static_cast<double>(LeastBudget(plan)) /
+        static_cast<double>(plan.input_bytes() + plan.moved_blob_bytes()));
+    if (hoped_for + hoped_for / 8 > MaxBudget(plan, space))
+      return MoveOfOldest(plan);
+  }
   CompactionPlan whole = plan;
   whole.budget = hoped_for;
   return whole;

@@ -45,7 +45,14 @@ struct CompactionSpace {
   // Then values up to this time are removed however few they are. It does not
   // follow the clock, because such compactions would never end.
   ExpiryTime expired_by = 0;
+  // The part of `max_budget` that is reserved for plans that MayBorrow.
+  uint64_t lendable = 0;
+  uint64_t max_table_bytes = UINT64_MAX;  // See TargetWithin.
 };
+
+// May the plan take space from the reserve? Not if it only keeps the tree in
+// shape, and has no deletes.
+bool MayBorrow(const CompactionPlan& plan);
 
 // The sizes from which it follows how much space the next step of a compaction
 // may need, in any of several trees.
@@ -71,7 +78,7 @@ uint64_t BytesNeeded(const CompactionPlan& plan);
 std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
                                       const CompactionSpace& space);
 
-// Returns the plan if it will probably use at most half of the space; otherwise
+// Returns the plan if each of its steps will probably fit; otherwise
 // nullopt. The compaction may still find the disk full.
 std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
                                       const CompactionSpace& space);

@@ -510,13 +510,14 @@ class LeveledPicker {
 
   // Merges neighbours that are much smaller than a table should be.
   std::optional<CompactionPlan> PickSmall() const {
+    const uint64_t target = TargetWithin(options_, context_.max_table_bytes);
     for (int n = kLastLevel; n > 0; --n) {
       if (version_->summary(n).min_run_weight >
-          options_.target_file_size_base / PlanMaker::kSmallPartOfTarget)
+          target / PlanMaker::kSmallPartOfTarget)
         continue;
       const Version::Tables tables = version_->level(n);
       for (size_t first = 0; first < tables.size();) {
-        const size_t end = maker_.EndOfSmallRun(n, first);
+        const size_t end = maker_.EndOfSmallRun(n, first, target);
         const Version::Tables merged =
             WorthMerging(tables.subspan(first, end - first));
         first = std::max(end, first + 1);
@@ -538,6 +539,12 @@ class LeveledPicker {
 };
 
 }  // namespace
+
+uint64_t TargetWithin(const ColumnFamilyOptions& options,
+                      uint64_t max_table_bytes) {
+  const uint64_t target = options.target_file_size_base;
+  return std::clamp(max_table_bytes, target / 16, target);
+}
 
 std::optional<CompactionPlan> PickLeveledCompaction(
     std::shared_ptr<const Version> version, const ColumnFamilyOptions& options,

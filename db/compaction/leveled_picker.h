@@ -101,7 +101,14 @@ struct PickContext {
   std::span<const SequenceNumber> snapshots = {};  // Ascending.
   // Tables of the last level that become old after this time are not due yet.
   absl::Time rewrites_until = absl::InfiniteFuture();
+  uint64_t max_table_bytes = UINT64_MAX;
 };
+
+// Returns the target size of a table on a disk that suits those of
+// `max_table_bytes`. Jobs and rule 8 must agree, or they undo each other's
+// work.
+uint64_t TargetWithin(const ColumnFamilyOptions& options,
+                      uint64_t max_table_bytes);
 
 // Returns the next compaction, and updates `state`. Returns nullopt if none is
 // due, or if running plans or tables in quarantine block those that are due.

@@ -198,8 +198,11 @@ Version::Tables PlanMaker::MergeableOfLevel0() const {
   return tables;
 }
 
-size_t PlanMaker::EndOfSmallRun(int level, size_t first) const {
-  const uint64_t limit = options_.target_file_size_base / kSmallPartOfTarget;
+size_t PlanMaker::EndOfSmallRun(int level, size_t first,
+                                uint64_t max_target) const {
+  const uint64_t limit =
+      std::min<uint64_t>(options_.target_file_size_base, max_target) /
+      kSmallPartOfTarget;
   const uint64_t below_limit =
       MaxGrandparentBytes(options_.target_file_size_base);
   const Version::Level& tables = version_->level(level);

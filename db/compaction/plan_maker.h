@@ -113,7 +113,8 @@ class PlanMaker {
   // them, or `first` if that table itself is not small. A plan of Stay with
   // Reason::kSmallTables merges them into one table.
   static constexpr uint64_t kSmallPartOfTarget = 4;
-  size_t EndOfSmallRun(int level, size_t first) const;
+  size_t EndOfSmallRun(int level, size_t first,
+                       uint64_t max_target = UINT64_MAX) const;
 
   // May the plan run at the same time as the running plans?
   bool IsFree(const CompactionPlan& plan) const;

@@ -133,13 +133,12 @@ absl::Status Closer::CloseDurably() {
   return absl::OkStatus();
 }
 
-// The flush does not borrow from the reserve. If it fails, the next open may
-// need all of that to recover on a full disk.
+// On a full disk the reserve stays whole for the next Open.
 bool Closer::ShouldFlush() {
   const uint64_t log_bytes = deps_.writes.wal_bytes();
   return deps_.options.flush_on_close &&
          (log_bytes >= kMinLogBytesToFlush || HasIngestedAmidWrites(deps_)) &&
-         deps_.space.MeasureFree().free >= DiskReserve::Wanted(log_bytes);
+         deps_.space.MeasureFree().free >= BytesToFlush(log_bytes);
 }
 
 // Leaves a database without logs, as a checkpoint is. Requires: the logs are

@@ -1,12 +1,7 @@
-// DiskAllowance says whether a nearly full disk has space for a write. It has
-// if the next step of a compaction still fits afterwards, and the running
-// flushes and compactions keep their space. Puts also leave space for deletes.
-//
-//   | tables | logs | their flush | next step | for deletes | for any write |
-//
-// The step counts with at most a fifth of the space, so that one huge table
-// does not stop all puts. To save system calls, each look at the disk allows a
-// part of the spare space in advance: the allowance.
+// DiskAllowance says whether a nearly full disk has space for a write, beside
+// the writes that it has admitted before (FitOf in db/files/space_budget.h). To
+// save system calls, each look at the disk allows a part of the spare space in
+// advance: the allowance.
 //
 // Threads: thread-safe. The database's mutex must not be held.
 #ifndef LISSOM_DB_CONTROL_DISK_ALLOWANCE_H_
@@ -53,6 +48,7 @@ class DiskAllowance {
     PendingPut* pending = nullptr;
     uint64_t table_bytes = 0;  // Of files that an ingestion will copy.
     bool is_ingestion = false;
+    bool is_last_resort = false;  // As in SpaceDemand.
 
     uint64_t size() const { return bytes + table_bytes; }
   };
@@ -63,24 +59,17 @@ class DiskAllowance {
   };
   Fit Measure(const Write& write);
 
-  // Waiting has freed no space. Lets enough deletes pass to be worth a flush.
-  void AllowDeletes();
-  // Compactions are still freeing space. Lets a few pass meanwhile.
+  // Compactions are still freeing space, so only a few may pass meanwhile.
   void AllowFewDeletes() {
-    for_deletes_.store(kFewBytes, std::memory_order_relaxed);
+    constexpr int64_t kFewBytes = int64_t{64} << 10;
+    if (for_deletes_ > kFewBytes) for_deletes_ = kFewBytes;
   }
 
  private:
-  static constexpr int64_t kFewBytes = int64_t{64} << 10;
-
-  Fit FitBeside(const Write& write, uint64_t pending_bytes);
-  struct Needs {
-    uint64_t max_budget = 0;  // For compactions.
-    uint64_t step = 0;
-  };
-  Needs NeedsOfCompactions(uint64_t free_bytes);
+  uint64_t NextStep(const SpaceSizes& sizes) LISSOM_DB_LOCKED;
   static bool Take(std::atomic<int64_t>& allowed, uint64_t bytes) {
-    const auto size = static_cast<int64_t>(bytes);
+    constexpr int64_t kHeaderBytes = 24;  // Of its record in the log.
+    const int64_t size = static_cast<int64_t>(bytes) + kHeaderBytes;
     return allowed.fetch_sub(size, std::memory_order_relaxed) > size;
   }
 

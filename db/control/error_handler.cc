@@ -101,8 +101,6 @@ absl::Status ErrorHandler::TryResume(bool automatic) {
 }
 
 absl::Status ErrorHandler::RestartInNewFiles() {
-  // The cause of the failure may be a full disk, so use the reserve.
-  const DiskReserve::Loan loan = deps_.reserve.Lend(UINT64_MAX);
   // New files that no manifest can name yet. 0: none.
   VersionEdit tables;
   uint64_t log = 0;
@@ -197,11 +195,13 @@ absl::Status ErrorHandler::WaitForJobs() {
 // in one attempt may be given another one to run, which would then wait for the
 // first.
 void ErrorHandler::ResumeLater() {
-  constexpr int kMaxDoublings = 8;  // 256 seconds.
+  // Space may come back at any moment, and nothing announces it.
+  const int max_doublings =
+      KindOf(deps_.writes.latched()) == ErrorKind::kNoSpace ? 2 : 8;
   int doublings;
   {
     MutexLock lock(deps_.mu);
-    doublings = std::min(resume_failures_, kMaxDoublings);
+    doublings = std::min(resume_failures_, max_doublings);
   }
   ResumeLater(absl::Seconds(1 << doublings));
 }

@@ -7,8 +7,8 @@
 //   accepting --WritePath::Latch, OnLatched--> refusing --Resume--> accepting
 //
 // If the failure may pass, such as a full disk, it resumes by itself: after a
-// second, and after each failed attempt twice as late, up to 256 seconds. After
-// damage to memory or files only a reopen helps.
+// second, and after each failed attempt twice as late, up to 256 seconds, or 4
+// on a full disk. After damage to memory or files only a reopen helps.
 //
 // Threads: thread-safe. The database's mutex must not be held.
 #ifndef LISSOM_DB_CONTROL_ERROR_HANDLER_H_

@@ -12,7 +12,7 @@ void IdleWatch::Watch() {
   constexpr absl::Duration kInterval = absl::Seconds(5);
   constexpr uint64_t kMinBytes = uint64_t{16} << 20;
   if (has_timer_ || deps_.state.closing() ||
-      deps_.space.UsedBytes(deps_.writes.wal_bytes()) < kMinBytes) {
+      deps_.space.UsedBytes() < kMinBytes) {
     return;
   }
   has_timer_ = deps_.executor.ScheduleAfter(
@@ -34,7 +34,7 @@ void IdleWatch::Look() {
     idle_looks_ = std::exchange(sequence_, now) == now ? idle_looks_ + 1 : 0;
     if (idle_looks_ == 0) return;
     const CompactionSpace space = deps_.compactions.SpaceForCompactions();
-    const bool is_full = space.shortage >= DiskSpace::kHighShortage;
+    const bool is_full = space.shortage >= kHighShortage;
     const bool is_short =
         is_full || space.max_budget < deps_.space.table_bytes() / 4;
     if ((is_short && idle_looks_ == 1) || idle_looks_ % kLooksUntilIdle == 0) {
@@ -43,7 +43,7 @@ void IdleWatch::Look() {
       flushes = space.max_budget > 0 && (is_full || FlushMayFreeMuch());
     }
   }
-  deps_.space.TrimReserve(deps_.writes.wal_bytes());
+  deps_.space.TrimReserve();
   if (flushes) deps_.writes.TryRunExclusive([this] { return FlushAsLeader(); });
 }
 

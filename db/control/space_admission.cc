@@ -58,11 +58,14 @@ absl::Status SpaceAdmission::AdmitWrite(const WriteBatch* batch, uint64_t bytes,
   // Deletes also need a reserve, because they make the logs longer.
   const bool has_space =
       allowance_.Take(bytes) && deps_.reserve.held() >= ReserveWith(bytes);
-  if (!level0_is_full && has_space && !IsOverLimit(bytes))
+  if (!level0_is_full && has_space && !deps_.space.IsOverLimit(bytes))
     return absl::OkStatus();
   if (batch == nullptr || !HoldsPut(*batch)) {
-    if (!has_space) AdmitDeletes(bytes, wait_limit);
-    return absl::OkStatus();
+    return has_space
+               ? absl::OkStatus()
+               : AdmitDeletes(
+                     {.bytes = bytes, .has_put = false, .pending = pending},
+                     wait_limit);
   }
   if (!has_space)
     LISSOM_RETURN_IF_ERROR(
@@ -71,23 +74,26 @@ absl::Status SpaceAdmission::AdmitWrite(const WriteBatch* batch, uint64_t bytes,
   return level0_is_full ? WaitForLevel0(*batch, wait_limit) : absl::OkStatus();
 }
 
-void SpaceAdmission::AdmitDeletes(uint64_t bytes, WaitLimit wait_limit) {
+absl::Status SpaceAdmission::AdmitDeletes(DiskAllowance::Write write,
+                                          const WaitLimit& wait_limit) {
   // The compactions may take long, and this delete may be the cure.
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
-  if (!deps_.space.disk_is_tight() && deps_.reserve.Hold(ReserveWith(bytes)))
-    return;
-  if (allowance_.TakeForDeletes(bytes)) return;
+  if ((!deps_.space.disk_is_tight() &&
+       deps_.reserve.Hold(ReserveWith(write.bytes))) ||
+      allowance_.TakeForDeletes(write.bytes)) {
+    return absl::OkStatus();
+  }
   // The rest of its time is for the queue.
   const absl::Duration now = deps_.options.clock->Monotonic();
-  wait_limit.deadline =
+  WaitLimit short_wait = wait_limit;
+  short_wait.deadline =
       now + std::min((wait_limit.deadline - now) / 2, kMaxWait);
-  const absl::Status status =
-      AdmitToDisk({.bytes = bytes, .has_put = false}, wait_limit);
-  if (absl::IsResourceExhausted(status)) {
-    allowance_.AllowDeletes();
-  } else if (!status.ok()) {
-    allowance_.AllowFewDeletes();
-  }
+  const absl::Status status = AdmitToDisk(write, short_wait);
+  if (status.ok()) return absl::OkStatus();
+  write.is_last_resort = true;
+  LISSOM_RETURN_IF_ERROR(AdmitToDisk(write, wait_limit));
+  if (!absl::IsResourceExhausted(status)) allowance_.AllowFewDeletes();
+  return absl::OkStatus();
 }
 
 // Small writes may still fit, and keep background work going without an end.
@@ -98,7 +104,7 @@ WaitLimit SpaceAdmission::IngestWaitLimit() const {
 absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
                                          const Keyspaces& keyspaces) {
   LISSOM_RETURN_IF_ERROR(AdmitToDisk({}, {}));
-  if (IsOverLimit(bytes)) {
+  if (deps_.space.IsOverLimit(bytes)) {
     if (bytes > deps_.space.limit()) return SpaceLimitError(bytes);
     const absl::Status status = AdmitUnderLimit(bytes, IngestWaitLimit());
     LISSOM_RETURN_IF_ERROR(absl::IsDeadlineExceeded(status) ? CheckLimit(bytes)
@@ -113,36 +119,24 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
 absl::Status SpaceAdmission::AdmitCopies(
     uint64_t bytes, bool frees_space,
     absl::FunctionRef<absl::Status(OnWritten)> copy) {
-  LISSOM_ASSIGN_OR_RETURN(const bool fits, BeginCopies(bytes, frees_space));
+  LISSOM_RETURN_IF_ERROR(BeginCopies(bytes, frees_space));
   LISSOM_SYNC_POINT("SpaceAdmission:CopiesAdmitted");
-  uint64_t left = bytes;  // The mutex guards it.
+  DiskSpace::Promise promise(deps_.space, bytes, /*borrows=*/false);
+  deps_.space.MeasureFree();  // The disk may be tight now.
   absl::Status status = Guarded([&] {
-    // It borrows nothing, but puts and the reserve then keep away.
-    DiskReserve::Loan loan = deps_.reserve.LendSpare(bytes, UINT64_MAX);
-    const DiskReserve::Space disk = deps_.space.MeasureFree();
-    // A compaction that has begun since the admission has not counted these
-    // bytes, and so may have borrowed too little.
-    const DiskReserve::Loan for_others = deps_.reserve.LendSpare(
-        1, fits && disk.promised > disk.free
-               ? DiskReserve::Wanted(deps_.writes.wal_bytes())
-               : UINT64_MAX);
     return copy([&](uint64_t written) {
-      loan.NoteWritten(written);
       MutexLock lock(deps_.mu);
-      written = std::min(written, left);
-      left -= written;
-      deps_.compactions.NoteCopied(written);
+      deps_.compactions.NoteCopied(promise.NoteWritten(written));
     });
   });
   MutexLock lock(deps_.mu);
-  deps_.compactions.EndCopy(left);
+  deps_.compactions.EndCopy(promise.NoteWritten(bytes));
   return status;
 }
 
-// A plan that was picked a moment ago has borrowed nothing yet, so a look at
+// A plan that was picked a moment ago has no promise yet, so a look at
 // the disk does not show it.
-absl::StatusOr<bool> SpaceAdmission::BeginCopies(uint64_t bytes,
-                                                 bool frees_space) {
+absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
   const WaitLimit wait_limit = IngestWaitLimit();
   const auto may_begin = [&]() LISSOM_DB_LOCKED {
     return deps_.state.closing() || deps_.compactions.LeavesSpaceForCopy(bytes);
@@ -160,7 +154,7 @@ absl::StatusOr<bool> SpaceAdmission::BeginCopies(uint64_t bytes,
     }
     if (!status.ok() && !frees_space) return status;
     deps_.compactions.BeginCopy(bytes);
-    return status.ok();
+    return absl::OkStatus();
   }
 }
 
@@ -171,8 +165,7 @@ absl::Status SpaceAdmission::AdmitTablesToDisk(uint64_t bytes,
   // Puts give way to a larger write, so it must not wait without hope.
   uint64_t lacking = allowance_.Measure(write).lacking;
   if (lacking == 0) return absl::OkStatus();
-  if (lacking > deps_.space.UsedBytes(deps_.writes.wal_bytes()))
-    return FullDiskError(write, lacking);
+  if (lacking > deps_.space.UsedBytes()) return FullDiskError(write, lacking);
   absl::Status status = AdmitToDisk(write, wait_limit);
   if (!absl::IsDeadlineExceeded(status)) return status;
   lacking = allowance_.Measure(write).lacking;
@@ -181,7 +174,7 @@ absl::Status SpaceAdmission::AdmitTablesToDisk(uint64_t bytes,
 
 absl::Status SpaceAdmission::AdmitUnderLimit(uint64_t bytes,
                                              const WaitLimit& wait_limit) {
-  if (!IsOverLimit(bytes)) return absl::OkStatus();
+  if (!deps_.space.IsOverLimit(bytes)) return absl::OkStatus();
   return CountAsWaiting([&] { return WaitUntilUnderLimit(bytes, wait_limit); });
 }
 
@@ -237,12 +230,12 @@ bool SpaceAdmission::FlushMayFreeSpace() {
 absl::Status SpaceAdmission::WaitUntilUnderLimit(uint64_t bytes,
                                                  const WaitLimit& wait_limit) {
   bool includes_expired = false;
-  while (IsOverLimit(bytes)) {
+  while (deps_.space.IsOverLimit(bytes)) {
     bool may_flush;
     {
       MutexLock lock(deps_.mu);
       const auto over = [&]() LISSOM_DB_LOCKED {
-        return !IsOverLimit(bytes) || !MayFreeSpace();
+        return !deps_.space.IsOverLimit(bytes) || !MayFreeSpace();
       };
       if (!over()) {
         deps_.flushes.PokeWithCompactions();
@@ -257,7 +250,7 @@ absl::Status SpaceAdmission::WaitUntilUnderLimit(uint64_t bytes,
       // In both cases the write queue returns the error.
       if (deps_.state.closing() || !deps_.writes.latched().ok())
         return absl::OkStatus();
-      if (!IsOverLimit(bytes)) return absl::OkStatus();
+      if (!deps_.space.IsOverLimit(bytes)) return absl::OkStatus();
       may_flush = FlushMayFreeSpace();
     }
     if (may_flush) {
@@ -272,7 +265,8 @@ absl::Status SpaceAdmission::WaitUntilUnderLimit(uint64_t bytes,
 }
 
 absl::Status SpaceAdmission::CheckLimit(uint64_t bytes) {
-  return IsOverLimit(bytes) ? SpaceLimitError(bytes) : absl::OkStatus();
+  return deps_.space.IsOverLimit(bytes) ? SpaceLimitError(bytes)
+                                        : absl::OkStatus();
 }
 
 // The error of a put of `bytes` that waiting does not help.
@@ -296,13 +290,19 @@ absl::Status SpaceAdmission::SpaceLimitError(uint64_t bytes) {
 
 absl::Status SpaceAdmission::FullDiskError(const DiskAllowance::Write& write,
                                            uint64_t lacking) {
+  constexpr SpaceDemand kFewDeletes = {
+      .log_bytes = 1024, .has_put = false, .is_last_resort = true};
   return WithDetail(
       absl::ResourceExhaustedError(absl::StrCat(
           deps_.path,
           write.is_ingestion
               ? ": the disk is too full for these files. They are accepted "
                 "when "
-              : ": the disk is full. Deletes are accepted, puts again when ",
+          : FitOf(deps_.space.sizes(), kFewDeletes).lacking == 0 &&
+                  write.has_put
+              ? ": the disk is full. Deletes are accepted, puts again when "
+              : ": the disk is full, and deletes have used up their part of "
+                "the reserve. This write is accepted when ",
           lacking, " bytes more are free", WhatHoldsSpace(),
           ". Checkpoints on this disk keep replaced files, too")),
       {.kind = ErrorKind::kNoSpace, .file = deps_.path});

@@ -6,7 +6,8 @@
 // The batch waits before it joins the queue of writes, so that deletes, which
 // may free space, do not queue behind it. It waits only as long as background
 // work may free space. Then it has the memtables flushed, and at last it fails.
-// Deletes wait in the same way before they fill the disk, but never fail here.
+// Deletes wait in the same way before they fill the disk, but fail only if they
+// would take what the next Open needs.
 // docs/internals/engine.md ("Disk space") says why each wait ends.
 //
 // Threads: thread-safe.
@@ -73,11 +74,11 @@ class SpaceAdmission {
   };
   using Waiters = std::multimap<uint64_t, Waiter>;
 
-  void AdmitDeletes(uint64_t bytes, WaitLimit wait_limit);
+  absl::Status AdmitDeletes(DiskAllowance::Write write,
+                            const WaitLimit& wait_limit);
   WaitLimit IngestWaitLimit() const;
   absl::Status AdmitTablesToDisk(uint64_t bytes, const WaitLimit& wait_limit);
-  // False: they do not fit, and begin only because they free space.
-  absl::StatusOr<bool> BeginCopies(uint64_t bytes, bool frees_space);
+  absl::Status BeginCopies(uint64_t bytes, bool frees_space);
   // These two are for max_space_bytes, and the next three for the disk.
   absl::Status AdmitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status WaitUntilUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
@@ -101,11 +102,6 @@ class SpaceAdmission {
   absl::Status FullDiskError(const DiskAllowance::Write& write,
                              uint64_t lacking);
   std::string WhatHoldsSpace();
-  // Would tables and logs use more than max_space_bytes if the logs had `bytes`
-  // more?
-  bool IsOverLimit(uint64_t bytes) const {
-    return deps_.space.IsOverLimit(deps_.writes.wal_bytes() + bytes);
-  }
   // What the reserve should hold if the logs had `bytes` more.
   uint64_t ReserveWith(uint64_t bytes) const {
     return deps_.space.WantedReserve(deps_.writes.wal_bytes() + bytes);

@@ -94,6 +94,7 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
     if (outcome.must_prepare_again) outcome = {Enqueue(batch, request, terms)};
     if (!outcome.status.ok()) return std::move(outcome.status);
   }
+  if (request.disable_wal) deps_.space.AddUnlogged(request.bytes());
   metrics.Add(Counter::kBatchesWritten);
   metrics.Add(Counter::kKeysWritten, request.count);
   metrics.Add(Counter::kBytesWritten, request.bytes());

@@ -1,5 +1,6 @@
 # Creates, counts and removes the files of an open database.
 lissom_library(files
-  COLD disk_reserve.cc disk_space.cc file_remover.cc guarded_files.cc kept_logs.cc log_set.cc
-    new_log.cc
+  SRCS disk_reserve.cc
+  COLD disk_space.cc file_remover.cc guarded_files.cc kept_logs.cc log_set.cc
+    new_log.cc space_budget.cc
   DEPS lissom::metrics lissom::version lissom::data_files lissom::wal lissom::filename lissom::util)

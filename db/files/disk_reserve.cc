@@ -1,204 +1,288 @@
 #include "db/files/disk_reserve.h"
 
+#include <algorithm>
+#include <cerrno>
+#include <optional>
+#include <utility>
+
 #include "db/filename.h"
-#include "lissom/status.h"
+#include "db/files/space_budget.h"
+#include "util/error.h"
+#include "util/excess.h"
 #include "util/guarded.h"
+#include "util/status_macros.h"
 
 namespace lissom {
 namespace {
 
-// A smaller change of the file is not worth the two calls that it needs.
-constexpr uint64_t kLeastStep = uint64_t{64} << 10;
-// How much more than it needs the reserve takes when it grows.
-constexpr uint64_t kMaxSurplus = uint64_t{16} << 20;
+constexpr uint64_t kBlockBytes = uint64_t{4} << 10;
+// A log gets only so much of the reserve in advance.
+constexpr uint64_t kMaxAdvance = uint64_t{64} << 10;
+// With fewer free bytes, another thread may fill the disk during an append.
+constexpr uint64_t kNearlyFull = uint64_t{16} << 20;
 
-bool IsNoSpace(const absl::Status& status) {
-  return DetailOf(status).value_or(ErrorDetail{}).kind == ErrorKind::kNoSpace;
+// A limit for the size of one file has the same kind, but space does not help.
+bool IsFullDisk(const absl::Status& status) {
+  return KindOf(status) == ErrorKind::kNoSpace &&
+         DetailOf(status)->error_number != EFBIG;
 }
 
 }  // namespace
 
-uint64_t DiskReserve::FreeBytes() {
-  return file_system_->FreeBytes(directory_).value_or(UINT64_MAX);
-}
+class DiskReserve::File final : public ForwardingWritableFile {
+ public:
+  File(std::unique_ptr<WritableFile> file, DiskReserve& reserve)
+      : ForwardingWritableFile(std::move(file)),
+        reserve_(reserve),
+        may_repeat_(MayRepeatAppend()) {}
 
-DiskReserve::Space DiskReserve::Measure() {
-  Space space;
-  Quietly([&] {
-    MutexLock lock(mu_);
-    space = {
-        .free = FreeBytes(), .reserved = file_bytes(), .promised = promised_};
-  });
-  return space;
-}
-
-void DiskReserve::NoteBytes(uint64_t file_bytes) {
-  file_bytes_.store(file_bytes, std::memory_order_relaxed);
-  held_.store(given_up_ ? UINT64_MAX : file_bytes + lent_,
-              std::memory_order_relaxed);
-}
-
-void DiskReserve::GiveUp() {
-  given_up_ = true;
-  file_.reset();
-  NoteBytes(0);
-}
-
-// Makes the file `bytes` long. False: there is no space for that, and the file
-// is empty now.
-bool DiskReserve::Allocate(uint64_t bytes) {
-  if (file_ == nullptr) {
-    const std::string path = ReserveFileName(directory_);
-    auto file = file_system_->Create(path, IoContext{});
-    // Open should have removed the file of the last session, but could not.
-    if (absl::IsAlreadyExists(file.status()) &&
-        file_system_->RemoveFile(path, IoContext{}).ok()) {
-      file = file_system_->Create(path, IoContext{});
+  absl::Status Append(std::span<const std::string_view> pieces,
+                      const IoContext& context) override {
+    if (!may_repeat_ || context.priority == IoContext::Priority::kFlush)
+        [[unlikely]] {
+      Prepare(BytesOf(pieces), context);
     }
-    if (!file.ok()) {
-      if (!IsNoSpace(file.status())) GiveUp();
-      return given_up_;
-    }
-    file_ = *std::move(file);
+    absl::Status status = ForwardingWritableFile::Append(pieces, context);
+    if (!status.ok()) [[unlikely]]
+      Repeat(status, pieces, context);
+    return status;
   }
-  const absl::Status status = file_->Allocate(bytes, IoContext{});
-  if (IsNoSpace(status)) {
-    NoteBytes(0);
+
+  absl::Status Allocate(uint64_t size, const IoContext& context) override {
+    return AllocateTo(size, context,
+                      /*may_borrow=*/size <= size_ + kMaxAdvance);
+  }
+
+ private:
+  [[gnu::noinline]] static uint64_t BytesOf(
+      std::span<const std::string_view> pieces) {
+    uint64_t bytes = 0;
+    for (const std::string_view piece : pieces) bytes += piece.size();
+    return bytes;
+  }
+
+  // If the append cannot be repeated, its space must be there before it begins.
+  [[gnu::noinline]] void Prepare(uint64_t bytes, const IoContext& context) {
+    if (context.priority == IoContext::Priority::kFlush) {
+      reserve_.flushed_.fetch_add(bytes, std::memory_order_relaxed);
+    }
+    if (may_repeat_ || size_ + bytes <= allocated_ || reserve_.bytes() == 0)
+      return;
+    if (reserve_.was_full_.load(std::memory_order_relaxed) ||
+        reserve_.Free() < bytes + kNearlyFull) {
+      // The append returns the error.
+      AllocateTo(size_ + bytes, context, /*may_borrow=*/true).IgnoreError();
+    }
+  }
+
+  [[gnu::noinline]] void Repeat(absl::Status& status,
+                                std::span<const std::string_view> pieces,
+                                const IoContext& context) {
+    if (IsFullDisk(status))
+      reserve_.was_full_.store(true, std::memory_order_relaxed);
+    if (!may_repeat_) return;
+    status = reserve_.Retry(status, BytesOf(pieces), context, [&] {
+      return ForwardingWritableFile::Append(pieces, context);
+    });
+  }
+
+  absl::Status AllocateTo(uint64_t size, const IoContext& context,
+                          bool may_borrow) {
+    const auto allocate = [&] {
+      return ForwardingWritableFile::Allocate(size, context);
+    };
+    absl::Status status = allocate();
+    if (may_borrow)
+      status = reserve_.Retry(status, Excess(size, size_), context, allocate);
+    allocated_ = status.ok() ? size : 0;
+    return status;
+  }
+
+  DiskReserve& reserve_;
+  const bool may_repeat_;
+  uint64_t allocated_ = 0;
+};
+
+DiskReserve::DiskReserve(std::shared_ptr<FileSystem> files,
+                         const std::string& directory)
+    : ForwardingFileSystem(std::move(files)),
+      directory_(directory),
+      path_(ReserveFileName(directory)) {}
+
+// The files of checkpoints get nothing.
+bool DiskReserve::IsInDirectory(const std::string& path) const {
+  return path.starts_with(directory_) && path.rfind('/') == directory_.size();
+}
+
+absl::StatusOr<std::unique_ptr<WritableFile>> DiskReserve::Create(
+    const std::string& path, const IoContext& context) {
+  auto file = base().Create(path, context);
+  if (!IsInDirectory(path)) return file;
+  LISSOM_RETURN_IF_ERROR(Retry(file.status(), 0, context, [&] {
+    file = base().Create(path, context);
+    return file.status();
+  }));
+  if (context.kind == IoContext::Kind::kInfoLog) return file;
+  return std::make_unique<File>(*std::move(file), *this);
+}
+
+absl::Status DiskReserve::RenameFile(const std::string& from,
+                                     const std::string& to,
+                                     const IoContext& context) {
+  const auto rename = [&] { return base().RenameFile(from, to, context); };
+  return IsInDirectory(to) ? Retry(rename(), 0, context, rename) : rename();
+}
+
+absl::Status DiskReserve::RemoveFile(const std::string& path,
+                                     const IoContext& context) {
+  absl::Status status = base().RemoveFile(path, context);
+  MutexLock lock(mu_);
+  TakeBack();
+  return status;
+}
+
+absl::Status DiskReserve::Retry(absl::Status status, uint64_t bytes,
+                                const IoContext& context,
+                                absl::FunctionRef<absl::Status()> call) {
+  // The file system needs space of its own, and another program may have been
+  // faster. So each further attempt frees more, up to this.
+  constexpr uint64_t kMaxExtra = uint64_t{4} << 20;
+  if (!IsFullDisk(status)) return status;
+  was_full_.store(true, std::memory_order_relaxed);
+  MutexLock lock(mu_);
+  // A new name needs its space only for a moment.
+  const bool may_take_all =
+      policy_ == nullptr ||
+      (bytes == 0 && context.priority != IoContext::Priority::kCompaction);
+  const uint64_t leave = may_take_all ? 0 : policy_->MustLeave(context);
+  for (uint64_t extra = kBlockBytes;
+       IsFullDisk(status) && this->bytes() > leave && extra <= kMaxExtra;
+       extra *= 2) {
+    const uint64_t lacking = Excess(bytes, FreeBytes(directory_).value_or(0));
+    is_short_ = true;
+    Approach(std::max(Excess(this->bytes(), lacking + extra), leave));
+    status = call();
+  }
+  TakeBack();
+  return status;
+}
+
+void DiskReserve::TakeBack() {
+  if (!is_short_) return;
+  const uint64_t wanted = policy_ == nullptr ? max_bytes() : policy_->Wanted();
+  if (held() < wanted) Approach(wanted);
+  is_short_ = held() < wanted;
+}
+
+// Some file systems free the whole file when they cannot make it longer, and
+// some report more free bytes than they give. So this halves the distance.
+void DiskReserve::Approach(uint64_t target) {
+  Quietly([&] {
+    mu_.AssertHeld();
+    const uint64_t before = std::min(bytes(), target);
+    if (target < bytes() && Resize(target)) return;
+    uint64_t more = std::min(target - before, Free());
+    if (more == target - before && Resize(target)) return;
+    for (; more >= kBlockBytes; more /= 2) {
+      if (Resize(before + more)) return;
+    }
+    for (uint64_t size = before; size > bytes() && !Resize(size);) size /= 2;
+  });
+}
+
+// False: the disk is full. After any other failure there is no reserve.
+bool DiskReserve::Resize(uint64_t target) {
+  if (held() == UINT64_MAX) return true;
+  const absl::Status status = ResizeFile(target);
+  if (KindOf(status) == ErrorKind::kNoSpace) {
+    was_full_.store(true, std::memory_order_relaxed);
     return false;
   }
-  // The status is also OK if the file system cannot reserve space.
-  const auto info = file_system_->GetFileInfo(ReserveFileName(directory_));
-  if (status.ok() && info.ok() && info->size >= bytes) {
-    NoteBytes(bytes);
-  } else {
-    GiveUp();
-  }
+  if (status.ok()) return true;
+  End();
+  failure_ = CopyForThread(status);
   return true;
 }
 
-// Makes the file `bytes` long, or shorter if there is less space.
-void DiskReserve::FitFile(uint64_t bytes) {
-  while (bytes >= kLeastStep && !given_up_ && !Allocate(bytes)) bytes /= 2;
+absl::Status DiskReserve::ResizeFile(uint64_t target) {
+  if (file_ == nullptr) {
+    LISSOM_ASSIGN_OR_RETURN(file_, base().OpenReserve(path_, {}));
+    LISSOM_RETURN_IF_ERROR(ReadSize());
+  }
+  if (target == bytes()) return absl::OkStatus();
+  absl::Status status = target < bytes() ? file_->Deallocate(target, {})
+                                         : file_->Allocate(target, {});
+  LISSOM_RETURN_IF_ERROR(ReadSize());
+  if (!status.ok() || bytes() >= target) return status;
+  return absl::UnimplementedError("the file system cannot reserve space");
 }
 
-void DiskReserve::Shrink(uint64_t bytes) {
-  // The file has no contents of its own, so this empties it.
-  if (given_up_ || !file_->TrimToSize(IoContext{}).ok()) return;
-  NoteBytes(0);
-  FitFile(bytes);
+absl::Status DiskReserve::ReadSize() {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, GetFileInfo(path_));
+  bytes_.store(info.size, std::memory_order_relaxed);
+  held_.store(info.size, std::memory_order_relaxed);
+  max_bytes_.store(std::max(max_bytes(), info.size), std::memory_order_relaxed);
+  return absl::OkStatus();
 }
 
-void DiskReserve::Regain(uint64_t bytes) {
-  if (held() < bytes) Grow(bytes);
+void DiskReserve::End() {
+  file_.reset();
+  bytes_.store(0, std::memory_order_relaxed);
+  max_bytes_.store(0, std::memory_order_relaxed);
+  held_.store(UINT64_MAX, std::memory_order_relaxed);
 }
 
-// `bytes`: the new size of the reserve and its loans together.
-bool DiskReserve::Grow(uint64_t bytes) {
-  if (given_up_) return true;
-  const uint64_t before = file_bytes();
-  // Ask for the free space first, because a failed allocation also frees what
-  // the file had before.
-  const uint64_t file_bytes = bytes - lent_;
-  if (FreeBytes() < file_bytes - before + promised_) return false;
-  if (Allocate(file_bytes)) return true;
-  FitFile(before);
-  return false;
+void DiskReserve::SetPolicy(Policy* policy) {
+  MutexLock lock(mu_);
+  policy_ = policy;
 }
 
-bool DiskReserve::Hold(uint64_t bytes) {
-  if (held() >= bytes) return true;
+absl::Status DiskReserve::TakeFailure() {
+  MutexLock lock(mu_);
+  return std::exchange(failure_, absl::OkStatus());
+}
+
+bool DiskReserve::Adopt() {
+  MutexLock lock(mu_);
+  if (held() == 0) ReadSize().IgnoreError();  // There is nothing to adopt then.
+  return bytes() != 0;
+}
+
+uint64_t DiskReserve::MeasureFreeOrReserved() {
+  uint64_t free = UINT64_MAX;
+  MutexLock lock(mu_);
+  TakeBack();
+  Quietly([&] { free = Free(); });
+  return std::max(free, free + bytes());
+}
+
+bool DiskReserve::Hold(uint64_t wanted) {
+  if (held() >= wanted) return true;
   bool holds = true;
   Quietly([&] {
     MutexLock lock(mu_);
-    holds = held() >= bytes || Grow(bytes + std::min(bytes / 4, kMaxSurplus)) ||
-            Grow(bytes);
+    const uint64_t before = bytes();
+    for (const uint64_t size : {wanted + SurplusOf(wanted), wanted}) {
+      if (held() >= wanted || (Free() >= size - bytes() && Resize(size)))
+        return;
+    }
+    holds = false;
+    is_short_ = true;
+    Approach(before);
   });
   return holds;
 }
 
-void DiskReserve::Fit(uint64_t bytes) {
-  Quietly([&] {
-    MutexLock lock(mu_);
-    if (given_up_ || lent_ > 0) return;
-    const uint64_t before = file_bytes();
-    if (bytes < before) {
-      Shrink(bytes);
-    } else if (!Grow(bytes)) {
-      FitFile(bytes);
-      if (file_bytes() < before) FitFile(before);
-    }
-  });
-}
-
-void DiskReserve::Leave(uint64_t bytes) {
-  Fit(bytes);
-  Quietly([&] {
-    MutexLock lock(mu_);
-    GiveUp();
-  });
-}
-
-// Lends what the disk lacks for `bytes`. Returns how much that was.
-uint64_t DiskReserve::LendTo(uint64_t bytes, uint64_t keep) {
-  const uint64_t before = file_bytes();
-  const uint64_t free = FreeBytes();
-  if (free != UINT64_MAX && bytes > kSlackBytes) bytes += promised_;
-  if (before <= keep || (free != UINT64_MAX && free >= bytes)) return 0;
-  const uint64_t lacking = free == UINT64_MAX ? bytes : bytes - free;
-  Shrink(before - std::min(before - keep, std::max(lacking, kLeastStep)));
-  const uint64_t lent = before - std::min(before, file_bytes());
-  lent_ += lent;
-  NoteBytes(file_bytes());
-  return lent;
-}
-
-DiskReserve::Loan DiskReserve::Lend(uint64_t bytes) {
-  return LendSpare(bytes, 0);
-}
-
-DiskReserve::Loan DiskReserve::LendSpare(uint64_t bytes, uint64_t keep) {
-  // Nobody needs more than this limit. It keeps sums from overflowing.
-  bytes = std::min(bytes, uint64_t{1} << 48) + kSlackBytes;
-  uint64_t lent = 0;
+void DiskReserve::Fit(uint64_t wanted) {
   MutexLock lock(mu_);
-  Quietly([&] {
-    mu_.AssertHeld();
-    lent = LendTo(bytes, keep);
-  });
-  promised_ += bytes;
-  return {*this, lent, bytes};
+  Approach(wanted);
+  is_short_ = held() < wanted;
 }
 
-DiskReserve::Loan::~Loan() {
-  MutexLock lock(reserve_.mu_);
-  const uint64_t held = reserve_.held();
-  reserve_.lent_ -= lent_;
-  reserve_.promised_ -= promised_;
-  reserve_.NoteBytes(reserve_.file_bytes());
-  // Take the space back now. At the next write it may be gone.
-  if (lent_ == 0) return;
-  Quietly([&] {
-    reserve_.mu_.AssertHeld();
-    reserve_.Regain(held);
-  });
-}
-
-void DiskReserve::Loan::NoteWritten(uint64_t bytes) {
-  MutexLock lock(reserve_.mu_);
-  bytes = std::min(bytes, promised_);
-  promised_ -= bytes;
-  reserve_.promised_ -= bytes;
-}
-
-absl::Status DiskReserve::GiveTo(uint64_t bytes,
-                                 absl::FunctionRef<absl::Status()> take) {
-  return Guarded([&]() -> absl::Status {
-    MutexLock lock(mu_);
-    const uint64_t before = file_bytes();
-    if (before == 0) return absl::ResourceExhaustedError("no reserve");
-    Shrink(before - std::min(before, std::max(bytes, kLeastStep)));
-    return take();
-  });
+void DiskReserve::Leave(uint64_t wanted) {
+  MutexLock lock(mu_);
+  Approach(wanted);
+  End();
 }
 
 }  // namespace lissom

@@ -1,144 +1,123 @@
-// DiskReserve reserves disk space for the time when the disk is full. A
-// database needs space before it can free any: a delete is written to a log,
-// and the deleted entries are removed only by a flush and a compaction. Open
-// also writes the entries of the logs to tables before it removes the logs. So
-// without a reserve a full disk would stay full.
+// DiskReserve keeps disk space for the time when the disk is full. A database
+// needs space before it can free any: a delete is written to a log, and only a
+// flush and a compaction remove the deleted entries. Open writes files, too.
 //
-// The reserve is a file of zeros (ReserveFileName). It stays when the database
-// is closed. If Open finds the disk full, it removes the file and tries again.
+// The reserve is a file of zeros (ReserveFileName), which stays when the
+// database is closed. This class is also the database's file system, with one
+// rule: a call that finds the disk full gets the bytes that it lacks from the
+// reserve, and is repeated. When a file is removed, the reserve takes them
+// back. So no space lies free for another program, except for one call's bytes
+// during that hand-over. No file system can move space between files in one
+// step.
 //
-// Work that must write to a full disk borrows space from the reserve: the
-// reserve becomes smaller until the loan ends. Meanwhile the borrowed bytes
-// count as held, and the reserve does not grow into the space that the borrower
-// needs. After the loan the reserve grows again, as far as there is free space.
-//
-// Threads: thread-safe. Exceptions of the file system do not leave this class.
+// Threads: thread-safe.
 #ifndef LISSOM_DB_FILES_DISK_RESERVE_H_
 #define LISSOM_DB_FILES_DISK_RESERVE_H_
 
-#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "lissom/file_system.h"
+#include "util/os/forwarding_file_system.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
 
-class DiskReserve {
+// It must outlive the files that it creates, except LOG.
+class DiskReserve final : public ForwardingFileSystem {
  public:
-  // What must stay free for the manifest and the log during a large write.
-  static constexpr uint64_t kSlackBytes = uint64_t{16} << 10;
+  // It has nothing to give before Adopt or Hold.
+  DiskReserve(std::shared_ptr<FileSystem> files, const std::string& directory);
 
-  // Replaces the reserve of an earlier session, if there still is one.
-  DiskReserve(std::shared_ptr<FileSystem> file_system, std::string directory)
-      : file_system_(std::move(file_system)),
-        directory_(std::move(directory)) {}
-
-  // How much a database with so many bytes in logs and tables should reserve.
-  static uint64_t Wanted(uint64_t log_bytes, uint64_t table_bytes = 0) {
-    // For a manifest, CURRENT, LOG, and the beginning of a log.
-    constexpr uint64_t kNewFilesBytes = uint64_t{64} << 10;
-    // For a log of deletes and for the first compactions: as much as all tables
-    // of a small database, and a sixteenth of those of a large one.
-    constexpr uint64_t kLeastForTables = uint64_t{256} << 10;
-    constexpr uint64_t kMostForTables = uint64_t{256} << 20;
-    // Small entries need up to one and a half times as much space in a table as
-    // in a log.
-    return kNewFilesBytes + log_bytes + log_bytes / 2 +
-           std::min({table_bytes, kLeastForTables + table_bytes / 16,
-                     kMostForTables});
-  }
-
-  // How much is reserved or lent. UINT64_MAX if the file system cannot reserve
-  // space.
-  uint64_t held() const { return held_.load(std::memory_order_relaxed); }
-  // How much can be lent.
-  uint64_t file_bytes() const {
-    return file_bytes_.load(std::memory_order_relaxed);
-  }
-
-  struct Space {
-    uint64_t free = UINT64_MAX;  // On the disk. UINT64_MAX: it is not known.
-    uint64_t reserved = 0;       // file_bytes().
-    uint64_t promised = 0;       // The free bytes that borrowers may write.
-  };
-  // Asks the file system, at a moment at which the reserve does not change.
-  Space Measure();
-
-  // Makes held() at least `bytes`, and a little more if there is space, so that
-  // a growing database does not need this often. False: the disk has too little
-  // space, and the reserve is as large as before. Any other failure counts as
-  // success, because no write depends on the reserve.
-  bool Hold(uint64_t bytes);
-
-  // Makes the reserve smaller if it has more than `bytes`. If it has less,
-  // makes it larger, as far as the disk has space.
-  void Fit(uint64_t bytes);
-
-  // The same, and leaves the file for the next Open. From then on nothing can
-  // be held or lent.
-  void Leave(uint64_t bytes);
-
-  class Loan {
+  // These functions run under the lock of the reserve, and must take no other.
+  class Policy {
    public:
-    ~Loan();
-    Loan(const Loan&) = delete;
-    Loan& operator=(const Loan&) = delete;
-    // The borrower needs so many free bytes less from now on.
-    void NoteWritten(uint64_t bytes);
+    virtual uint64_t Wanted() const = 0;
+    // How much must stay reserved after a write with this context.
+    virtual uint64_t MustLeave(const IoContext& context) const = 0;
 
-   private:
-    friend class DiskReserve;
-    Loan(DiskReserve& reserve, uint64_t lent, uint64_t promised)
-        : reserve_(reserve), lent_(lent), promised_(promised) {}
-    DiskReserve& reserve_;
-    const uint64_t lent_;
-    // The free space that the borrower needs, including the loan.
-    uint64_t promised_;  // The mutex of the reserve guards it.
+   protected:
+    ~Policy() = default;
   };
+  // Null, as during Open: writes may take all, and all is taken back.
+  void SetPolicy(Policy* policy);
 
-  // The caller must write up to `bytes` before the loan ends. Frees as much as
-  // the disk lacks for that and for the other borrowers. 0 stands for a small
-  // write, which does not take them into account.
-  [[nodiscard]] Loan Lend(uint64_t bytes);
-  // The same for work that may also fail: at least `keep` bytes stay reserved.
-  [[nodiscard]] Loan LendSpare(uint64_t bytes, uint64_t keep);
+  // Takes over the file of the last session. False: it holds no space.
+  bool Adopt();
 
-  // The disk had no space for `bytes`. Frees them and calls `take`, which must
-  // use them at once. Returns its result, or kResourceExhausted if the reserve
-  // is empty.
-  absl::Status GiveTo(uint64_t bytes, absl::FunctionRef<absl::Status()> take);
+  uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
+  uint64_t max_bytes() const {
+    return max_bytes_.load(std::memory_order_relaxed);
+  }
+  // The same as bytes(), or UINT64_MAX if there can be no reserve. No write
+  // waits for one then.
+  uint64_t held() const { return held_.load(std::memory_order_relaxed); }
+  // What flushes have written since ForgetFlushed.
+  uint64_t flushed() const { return flushed_.load(std::memory_order_relaxed); }
+  void ForgetFlushed() { flushed_.store(0, std::memory_order_relaxed); }
+
+  // Returns why there can be no reserve, once. Otherwise OK.
+  absl::Status TakeFailure();
+
+  // The functions from here to Leave throw no exception.
+
+  // Returns the free bytes and bytes() together, or UINT64_MAX if the former
+  // are not known. Takes back what was given away first.
+  uint64_t MeasureFreeOrReserved();
+  // Makes held() at least `wanted`, and a little more if there is space, so
+  // that a growing database does not need this often. False: the disk has too
+  // little.
+  bool Hold(uint64_t wanted);
+  // Gives the reserve this size, as far as the disk has space.
+  void Fit(uint64_t wanted);
+  // The same, and leaves the file for the next Open.
+  void Leave(uint64_t wanted);
+
+  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+      const std::string& path, const IoContext& context) override;
+  absl::Status RemoveFile(const std::string& path,
+                          const IoContext& context) override;
+  absl::Status RenameFile(const std::string& from, const std::string& to,
+                          const IoContext& context) override;
+  absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
+      const std::string& path) override {
+    return base().OpenDirectory(path);
+  }
 
  private:
-  bool Grow(uint64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Regain(uint64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void FitFile(uint64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool Allocate(uint64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Shrink(uint64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  uint64_t LendTo(uint64_t bytes, uint64_t keep)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void GiveUp() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void NoteBytes(uint64_t file_bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // UINT64_MAX if it is not known.
-  uint64_t FreeBytes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  class File;
 
-  const std::shared_ptr<FileSystem> file_system_;
+  // `call` needs `bytes`, and has returned `status`. Repeats it with space from
+  // the reserve while it finds the disk full. Returns its last result.
+  absl::Status Retry(absl::Status status, uint64_t bytes,
+                     const IoContext& context,
+                     absl::FunctionRef<absl::Status()> call);
+  bool IsInDirectory(const std::string& path) const;
+  uint64_t Free() { return FreeBytes(directory_).value_or(UINT64_MAX); }
+  void TakeBack() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Approach(uint64_t target) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool Resize(uint64_t target) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status ResizeFile(uint64_t target) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status ReadSize() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void End() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
   const std::string directory_;
-  Mutex mu_;  // Held while the file is changed.
-  std::unique_ptr<WritableFile> file_ ABSL_GUARDED_BY(mu_);  // Null: none yet.
-  uint64_t lent_ ABSL_GUARDED_BY(mu_) = 0;
-  uint64_t promised_ ABSL_GUARDED_BY(mu_) = 0;
-  // The file system cannot reserve space, or the database is closed.
-  bool given_up_ ABSL_GUARDED_BY(mu_) = false;
-  // Written under mu_. Relaxed: they are only numbers, and guard no other data.
-  std::atomic<uint64_t> file_bytes_{0};
+  const std::string path_;
+  Mutex mu_;  // Held while the file is changed, and during a hand-over.
+  std::unique_ptr<WritableFile> file_ ABSL_GUARDED_BY(mu_);  // May be null.
+  Policy* policy_ ABSL_GUARDED_BY(mu_) = nullptr;
+  absl::Status failure_ ABSL_GUARDED_BY(mu_);
+  bool is_short_ ABSL_GUARDED_BY(mu_) = false;  // It may lack wanted bytes.
+  // Relaxed: they are only numbers, and guard no other data.
+  std::atomic<uint64_t> bytes_{0};
+  std::atomic<uint64_t> max_bytes_{0};
   std::atomic<uint64_t> held_{0};
+  std::atomic<uint64_t> flushed_{0};
+  std::atomic<bool> was_full_{false};  // Some call has found the disk full.
 };
 
 }  // namespace lissom

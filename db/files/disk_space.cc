@@ -1,18 +1,14 @@
 #include "db/files/disk_space.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "util/error.h"
+#include "util/excess.h"
+#include "util/guarded.h"
 
 namespace lissom {
 namespace {
-
-uint64_t Without(uint64_t bytes, uint64_t taken) {
-  return bytes > taken ? bytes - taken : 0;
-}
-
-// 0 at `low`, 1 at `high`, and in proportion elsewhere.
-double Pressure(double value, double low, double high) {
-  return high > low ? (value - low) / (high - low) : 0;
-}
 
 uint64_t DataFileBytes(const VersionSet& versions) {
   return versions.TableBytes() + versions.BlobFileBytes() +
@@ -21,147 +17,132 @@ uint64_t DataFileBytes(const VersionSet& versions) {
 
 }  // namespace
 
-DiskSpace::DiskSpace(const Options& options, DiskReserve& reserve)
-    : limit_(options.max_space_bytes),
-      write_buffer_size_(*options.write_buffer_size),
-      all_buffers_size_(
-          write_buffer_size_ *
-          static_cast<uint64_t>(options.max_write_buffer_number.value_or(4))),
-      reserve_(reserve) {
-  SetCheck(kLimited, limit() != 0);
+DiskSpace::DiskSpace(const Options& options, DiskReserve& reserve,
+                     std::function<uint64_t()> log_bytes)
+    : options_(options), reserve_(reserve), log_bytes_(std::move(log_bytes)) {
+  set_limit(options.max_space_bytes);
+  reserve_.ForgetFlushed();
+  reserve_.SetPolicy(this);
 }
 
-void DiskSpace::SetCheck(uint32_t check, bool is_needed) {
-  if (is_needed) {
-    checks_.fetch_or(check, std::memory_order_relaxed);
-  } else {
-    checks_.fetch_and(~check, std::memory_order_relaxed);
+SpaceSizes DiskSpace::sizes() const {
+  const uint64_t both = free_or_reserved_bytes_;
+  const uint64_t reserved = reserve_.bytes();
+  const uint64_t buffer = *options_.write_buffer_size;
+  return {.free = both == UINT64_MAX ? both : Excess(both, reserved),
+          .reserved = reserved,
+          .max_reserved = reserve_.max_bytes(),
+          .limit = limit_,
+          .tables = table_bytes_,
+          .logs = log_bytes_(),
+          .unlogged = unlogged_bytes_,
+          .manifest = manifest_bytes_,
+          .families = families_,
+          .write_buffer = buffer,
+          .all_buffers =
+              buffer * static_cast<uint64_t>(*options_.max_write_buffer_number),
+          .flushed = reserve_.flushed(),
+          .promised = promised_bytes_,
+          .held_step = step_bytes_};
+}
+
+SpaceSizes DiskSpace::MeasureFree() {
+  free_or_reserved_bytes_ = reserve_.MeasureFreeOrReserved();
+  if (const absl::Status why = reserve_.TakeFailure(); !why.ok()) {
+    Quietly([&] {
+      options_.info_log->Log(
+          LogLevel::kWarning,
+          "no disk space is reserved, so deletes and Open fail while another "
+          "program keeps the disk full: " +
+              PlainText(why));
+    });
   }
+  const SpaceSizes now = sizes();
+  SetCheck(kTight, BudgetOf(now).is_tight);
+  return now;
 }
 
 void DiskSpace::CountTables(const VersionSet& versions,
                             uint64_t unremoved_bytes) {
-  obsolete_bytes_.store(versions.ObsoleteBytes(), std::memory_order_relaxed);
-  table_bytes_.store(DataFileBytes(versions) + unremoved_bytes,
-                     std::memory_order_relaxed);
-}
-
-DiskReserve::Space DiskSpace::MeasureFree() {
-  const DiskReserve::Space space = reserve_.Measure();
-  free_bytes_.store(space.free, std::memory_order_relaxed);
-  free_or_reserved_bytes_.store(
-      std::max(space.free, space.free + space.reserved),
-      std::memory_order_relaxed);
-  // Memtables take space in logs, in the reserve, and then in tables.
-  SetCheck(kTight, Without(space.free, space.promised) <
-                       table_bytes() / 4 + 4 * all_buffers_size_);
-  return space;
-}
-
-uint64_t DiskSpace::MaxTableBytes(uint64_t log_bytes) const {
-  constexpr uint64_t kMinBytes = uint64_t{1} << 20;
-  const uint64_t bytes =
-      free_or_reserved_bytes_.load(std::memory_order_relaxed) / 64 +
-      (table_bytes() + log_bytes) / 64;
-  const uint64_t max_bytes = limit();
-  return std::max(kMinBytes,
-                  max_bytes == 0 ? bytes : std::min(bytes, max_bytes / 64));
-}
-
-std::optional<double> DiskSpace::LimitPressure() const {
-  const auto max_bytes = static_cast<double>(limit());
-  if (max_bytes == 0) return std::nullopt;
-  return Pressure(static_cast<double>(table_bytes()), 0.9 * max_bytes,
-                  max_bytes);
-}
-
-// As in DiskAllowance, one huge table must not stop all puts. But on a small
-// disk even the tables of flushes need more than a fifth.
-void DiskSpace::SetStepBytes(uint64_t bytes) {
-  constexpr uint64_t kMaxBytes = uint64_t{512} << 20;
-  const uint64_t fifth =
-      free_or_reserved_bytes_.load(std::memory_order_relaxed) / 5 +
-      table_bytes() / 5;
-  const uint64_t usual = 3 * uint64_t{write_buffer_size_};
-  step_bytes_.store(
-      std::min({bytes, table_bytes(), std::max(fifth, usual), kMaxBytes}),
-      std::memory_order_relaxed);
-}
-
-bool DiskSpace::HoldReserve(uint64_t log_bytes) {
-  if (reserve_.Hold(WantedReserve(log_bytes))) return true;
-  // The logs need their part even if the step does not fit.
-  if (step_bytes() != 0)
-    reserve_.Hold(DiskReserve::Wanted(log_bytes, table_bytes()));
-  return false;
-}
-
-void DiskSpace::RefillReserve(uint64_t log_bytes) {
-  HoldReserve(log_bytes);
-  if (!disk_is_tight()) return TrimReserve(log_bytes);
-  // Space that it gives back may be gone when the next log needs it. So it
-  // shrinks only after a burst of writes, when there were many logs.
-  const uint64_t usual = WantedReserve(log_bytes + write_buffer_size_);
-  if (reserve_.file_bytes() / 2 > usual) reserve_.Fit(usual);
-}
-
-void DiskSpace::TrimReserve(uint64_t log_bytes) {
-  constexpr uint64_t kMinSaving = uint64_t{512} << 10;
-  const uint64_t wanted = WantedReserve(log_bytes);
-  if (reserve_.file_bytes() > wanted + wanted / 4 + kMinSaving)
-    reserve_.Fit(wanted);
+  obsolete_bytes_ = versions.ObsoleteBytes();
+  table_bytes_ = DataFileBytes(versions) + unremoved_bytes;
+  manifest_bytes_ = versions.ManifestBytes();
+  families_ = versions.FamilyCount();
+  const SpaceBudget now = budget();
+  beside_flush_ = now.reserve() - now.for_flush;
 }
 
 uint64_t DiskSpace::SpaceForKeptLogs(const VersionSet& versions,
-                                     uint64_t log_bytes, uint64_t kept_bytes) {
+                                     uint64_t kept_bytes) {
   if (kept_bytes == 0) return 0;
-  MeasureFree();
-  const uint64_t tables = DataFileBytes(versions);
-  uint64_t space = UINT64_MAX;
-  if (const uint64_t free = free_bytes_.load(std::memory_order_relaxed);
-      free < UINT64_MAX - kept_bytes) {
-    // Half of what the disk has beyond the needs of the database.
-    space =
-        Without(free + kept_bytes, tables / 8 + WantedReserve(log_bytes)) / 2;
-  }
-  const uint64_t max_bytes = limit();
-  if (max_bytes == 0) return space;
-  // From three quarters of the limit on, compactions work as if space were
-  // short.
-  return std::min(space, Without(max_bytes / 4 * 3, tables + log_bytes));
+  SpaceSizes now = MeasureFree();
+  now.tables = DataFileBytes(versions);
+  return lissom::SpaceForKeptLogs(now, kept_bytes);
 }
 
-DiskSpace::ForCompactions DiskSpace::LeftForCompactions(
-    const Demand& demand) const {
-  ForCompactions space;
-  const auto tables = static_cast<double>(table_bytes());
-  if (const uint64_t free = free_bytes_.load(std::memory_order_relaxed);
-      free != UINT64_MAX) {
-    space.max_budget = Without(
-        free_or_reserved_bytes_.load(std::memory_order_relaxed),
-        std::max(demand.memtable_bytes, DiskReserve::Wanted(demand.log_bytes)) +
-            DiskReserve::kSlackBytes);
-    // Space is short as soon as the disk has less than a sixteenth of the
-    // tables' bytes beyond what the reserve lacks.
-    const uint64_t reserve_lacks =
-        Without(WantedReserve(demand.log_bytes), reserve_.held());
-    const auto beyond = static_cast<double>(Without(free, reserve_lacks));
-    space.shortage = std::clamp(Pressure(tables - 16 * beyond, 0, tables / 2),
-                                0.0, kHighShortage);
-    // A plan that ends between two steps has used up to its budget. The next
-    // one must still fit.
-    space.target_budget = space.max_budget / 2;
+void DiskSpace::NoteFlushed(uint64_t memtable_bytes) {
+  reserve_.ForgetFlushed();
+  unlogged_bytes_ -= Excess(unlogged_bytes_, memtable_bytes);
+}
+
+DiskSpace::Promise::Promise(DiskSpace& space, uint64_t bytes, bool borrows)
+    : space_(space), bytes_(bytes), borrows_(borrows) {
+  space_.promised_bytes_ += bytes;
+  if (borrows) ++space_.borrowers_;
+}
+
+DiskSpace::Promise::~Promise() {
+  NoteWritten(bytes_);
+  if (borrows_) --space_.borrowers_;
+}
+
+uint64_t DiskSpace::Promise::NoteWritten(uint64_t bytes) {
+  bytes = std::min(bytes, bytes_);
+  bytes_ -= bytes;
+  space_.promised_bytes_ -= bytes;
+  return bytes;
+}
+
+void DiskSpace::SetCheck(uint32_t check, bool is_needed) {
+  if (is_needed) {
+    checks_ |= check;
+  } else {
+    checks_ &= ~check;
   }
-  if (demand.writes_wait) space.shortage = 1;
-  const uint64_t max_bytes = limit();
-  if (max_bytes == 0) return space;
-  const uint64_t used = table_bytes() + demand.log_bytes;
-  space.target_budget = std::min(space.target_budget, Without(max_bytes, used));
-  const auto high = static_cast<double>(max_bytes);
-  space.shortage =
-      std::clamp(Pressure(static_cast<double>(used), 0.75 * high, high),
-                 space.shortage, 1.0);
-  return space;
+}
+
+void DiskSpace::set_limit(uint64_t bytes) {
+  limit_ = bytes;
+  SetCheck(kLimited, bytes != 0);
+}
+
+bool DiskSpace::IsOverLimit(uint64_t bytes) const {
+  const uint64_t max_bytes = limit_;
+  return max_bytes != 0 && table_bytes() + log_bytes_() + bytes > max_bytes;
+}
+
+void DiskSpace::RefillReserve() {
+  reserve_.Hold(Wanted());
+  if (!disk_is_tight()) return TrimReserve();
+  // Space that it gives back may be gone when the next log needs it. So it
+  // shrinks only after a burst of writes, when there were many logs.
+  const uint64_t usual = Wanted() + BytesToFlush(*options_.write_buffer_size);
+  if (reserve_.bytes() / 2 > usual) reserve_.Fit(usual);
+}
+
+void DiskSpace::TrimReserve() {
+  constexpr uint64_t kMinSaving = uint64_t{128} << 10;
+  const uint64_t wanted = Wanted();
+  if (reserve_.bytes() > wanted + wanted / 4 + kMinSaving) reserve_.Fit(wanted);
+}
+
+// A write to a log has been admitted already. While a compaction borrows, it
+// may have used the free bytes that were meant for the others.
+uint64_t DiskSpace::MustLeave(const IoContext& context) const {
+  const SpaceBudget now = budget();
+  if (context.priority != IoContext::Priority::kCompaction)
+    return now.flushes_leave;
+  return borrowers_ > 0 ? now.borrowers_leave : now.others_leave;
 }
 
 }  // namespace lissom

@@ -1,151 +1,121 @@
-// DiskSpace knows how much disk space an open database uses, how much it may
-// use (max_space_bytes), and how much is free. From this it derives how large
-// the reserve should be (disk_reserve.h), and how much compactions may write.
+// DiskSpace measures the sizes from which space_budget.h calculates, and keeps
+// the reserve (disk_reserve.h) at the size that results.
 //
-// It counts the tables itself, and blob files as tables. Calls that need the
-// size of the logs get it as `log_bytes`: the bytes of all logs that are still
-// needed.
-//
-// Threads: thread-safe. Only MeasureFree, SpaceForKeptLogs and the functions
-// that change the reserve do I/O. The numbers may be out of date as soon as
-// they are returned, because writes and background work change them.
+// Threads: thread-safe. Only MeasureFree and the functions that change the
+// reserve do I/O. The numbers may be out of date as soon as they are returned,
+// because writes and background work change them.
 #ifndef LISSOM_DB_FILES_DISK_SPACE_H_
 #define LISSOM_DB_FILES_DISK_SPACE_H_
 
-#include <algorithm>
 #include <atomic>
-#include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <functional>
 
 #include "db/files/disk_reserve.h"
+#include "db/files/space_budget.h"
 #include "db/version/version_set.h"
 #include "lissom/options.h"
 
 namespace lissom {
 
-class DiskSpace {
+class DiskSpace final : private DiskReserve::Policy {
  public:
-  // The max shortage unless writes wait or max_space_bytes is nearly used up.
-  // At 1 compactions write much to free little.
-  static constexpr double kHighShortage = 0.9;
+  // `options` and `reserve` outlive this object. `log_bytes` returns the size
+  // of all logs that are still needed, without a lock. Requires: the sizes and
+  // the info_log in `options` are set.
+  DiskSpace(const Options& options, DiskReserve& reserve,
+            std::function<uint64_t()> log_bytes);
+  ~DiskSpace() { reserve_.SetPolicy(nullptr); }
 
-  // `reserve` outlives this object. Requires: the sizes in
-  // `options` are set.
-  DiskSpace(const Options& options, DiskReserve& reserve);
+  // As they were last measured, without `memtables` and `writes_wait`.
+  SpaceSizes sizes() const;
+  SpaceBudget budget() const { return BudgetOf(sizes()); }
+  // Asks the file system how much space is free, and returns sizes().
+  SpaceSizes MeasureFree();
 
-  // Counts the tables of the current versions, the obsolete ones that are not
-  // removed yet, and `unremoved_bytes`: the files that could not be removed,
-  // and kept logs.
-  // Call it whenever one of them has changed.
+  // Counts the tables and blob files of the current versions, the obsolete ones
+  // that are not removed yet, and `unremoved_bytes`: the files that could not
+  // be removed, and kept logs. Call it whenever one of them has changed.
   void CountTables(const VersionSet& versions, uint64_t unremoved_bytes = 0);
-  uint64_t table_bytes() const {
-    return table_bytes_.load(std::memory_order_relaxed);
-  }
-
+  uint64_t table_bytes() const { return table_bytes_; }
   // The part of table_bytes() that only iterators and other reads still use.
-  uint64_t obsolete_bytes() const {
-    return obsolete_bytes_.load(std::memory_order_relaxed);
+  uint64_t obsolete_bytes() const { return obsolete_bytes_; }
+  uint64_t UsedBytes() const {
+    return table_bytes() + log_bytes_() + reserve_.bytes();
   }
-  uint64_t UsedBytes(uint64_t log_bytes) const {
-    return table_bytes() + log_bytes + reserve_.file_bytes();
-  }
+  uint64_t SpaceForKeptLogs(const VersionSet& versions, uint64_t kept_bytes);
 
-  // Asks the file system how much space is free.
-  DiskReserve::Space MeasureFree();
-  // Could the writes before the next flush take space that compactions need?
-  bool disk_is_tight() const {
-    return (checks_.load(std::memory_order_relaxed) & kTight) != 0;
-  }
+  void AddUnlogged(uint64_t bytes) { unlogged_bytes_ += bytes; }
+  // Says that flushes have ended, and how much the memtables still have.
+  void NoteFlushed(uint64_t memtable_bytes);
+
+  // While it exists, writes leave a job the bytes that it will write. If the
+  // job `borrows`, compactions may use the part of the reserve that is for a
+  // step.
+  class Promise {
+   public:
+    Promise(DiskSpace& space, uint64_t bytes, bool borrows);
+    ~Promise();
+    Promise(const Promise&) = delete;
+    Promise& operator=(const Promise&) = delete;
+    // Returns by how much that has lowered the promise.
+    uint64_t NoteWritten(uint64_t bytes);
+
+   private:
+    DiskSpace& space_;
+    uint64_t bytes_;
+    const bool borrows_;
+  };
+
+  bool disk_is_tight() const { return (checks_ & kTight) != 0; }
   // That, or there is a limit. Every write asks for it.
-  bool checks_writes() const {
-    return checks_.load(std::memory_order_relaxed) != 0;
-  }
-  // The max target size of new tables: a 64th of the available space, so that
-  // the steps of compactions are small.
-  uint64_t MaxTableBytes(uint64_t log_bytes) const;
+  bool checks_writes() const { return checks_ != 0; }
 
   // max_space_bytes; 0: there is no limit.
-  uint64_t limit() const { return limit_.load(std::memory_order_relaxed); }
-  void set_limit(uint64_t bytes) {
-    limit_.store(bytes, std::memory_order_relaxed);
-    SetCheck(kLimited, bytes != 0);
-  }
-  // Do tables and logs use more than max_space_bytes?
-  bool IsOverLimit(uint64_t log_bytes) const {
-    const uint64_t max_bytes = limit();
-    return max_bytes != 0 && table_bytes() + log_bytes > max_bytes;
-  }
-  // How close the tables are to max_space_bytes: 0 when they use nine tenths of
-  // it (and less than 0 below that), 1 when they use all of it. nullopt: there
-  // is no limit.
-  std::optional<double> LimitPressure() const;
+  uint64_t limit() const { return limit_; }
+  void set_limit(uint64_t bytes);
+  // Would tables and logs use more than that with `bytes` more?
+  bool IsOverLimit(uint64_t bytes) const;
 
-  // What the reserve should hold. Every write asks for it.
+  // What the reserve should hold for logs of this size. Every write asks for
+  // it.
   uint64_t WantedReserve(uint64_t log_bytes) const {
-    return DiskReserve::Wanted(log_bytes, table_bytes()) + step_bytes();
+    return beside_flush_ + BytesToFlush(log_bytes + unlogged_bytes_);
   }
   // Whether the reserve also holds what the next step of a compaction needs. It
   // does so for a program that uses WriteOptions::frees_space.
-  bool reserves_step() const {
-    return reserves_step_.load(std::memory_order_relaxed);
-  }
-  void ReserveStep() { reserves_step_.store(true, std::memory_order_relaxed); }
-  uint64_t step_bytes() const {
-    return step_bytes_.load(std::memory_order_relaxed);
-  }
-  void SetStepBytes(uint64_t bytes);
-  // Makes the reserve grow to WantedReserve. False: there is too little space.
-  bool HoldReserve(uint64_t log_bytes);
-  // Fills the reserve again after a flush, which may have borrowed from it, and
-  // makes it smaller if the remaining logs need much less. Call it after
-  // the removal of the logs that the flush made obsolete: the reserve may need
-  // their space. If there is too little space, the next write tries again.
-  void RefillReserve(uint64_t log_bytes);
-  // What a job borrows in order to write `bytes`. Writes that were admitted
-  // before it began may still make the log grow by a step or two.
-  uint64_t LoanFor(uint64_t bytes) const {
-    return bytes +
-           std::min<uint64_t>(write_buffer_size_ / 2, table_bytes() / 16);
-  }
+  bool reserves_step() const { return reserves_step_; }
+  void ReserveStep() { reserves_step_ = true; }
+  void SetStepBytes(uint64_t bytes) { step_bytes_ = bytes; }
+  // Fits the reserve to what a flush has left, after the removal of its logs.
+  void RefillReserve();
   // Gives back what the reserve has for writes that have not come.
-  void TrimReserve(uint64_t log_bytes);
-
-  // How many bytes kept logs (kept_logs.h) may have, so that they neither slow
-  // writes down nor take the space of compactions. They have `kept_bytes` now.
-  uint64_t SpaceForKeptLogs(const VersionSet& versions, uint64_t log_bytes,
-                            uint64_t kept_bytes);
-
-  struct Demand {
-    uint64_t log_bytes = 0;
-    uint64_t memtable_bytes = 0;  // They will be written to tables.
-    bool writes_wait = false;     // For space, on the disk or under the limit.
-  };
-  // The space that compactions may use. db/compaction/fit_plan.h says what the
-  // fields mean (CompactionSpace).
-  struct ForCompactions {
-    uint64_t target_budget = UINT64_MAX;
-    uint64_t max_budget = UINT64_MAX;
-    double shortage = 0;
-  };
-  ForCompactions LeftForCompactions(const Demand& demand) const;
+  void TrimReserve();
 
  private:
   static constexpr uint32_t kLimited = 1;
   static constexpr uint32_t kTight = 2;
   void SetCheck(uint32_t check, bool is_needed);
 
-  std::atomic<uint64_t> limit_;  // Relaxed, like the numbers below.
-  const size_t write_buffer_size_;
-  const uint64_t all_buffers_size_;
+  uint64_t Wanted() const override { return WantedReserve(log_bytes_()); }
+  uint64_t MustLeave(const IoContext& context) const override;
+
+  const Options& options_;
   DiskReserve& reserve_;
-  // Relaxed: they are only numbers, and guard no other data.
+  const std::function<uint64_t()> log_bytes_;
+  // They are only numbers, and guard no other data.
+  std::atomic<uint64_t> limit_{0};
   std::atomic<uint64_t> table_bytes_{0};
+  std::atomic<uint64_t> obsolete_bytes_{0};
+  std::atomic<uint64_t> manifest_bytes_{0};
+  std::atomic<uint64_t> families_{0};
+  std::atomic<uint64_t> unlogged_bytes_{0};
   std::atomic<uint64_t> step_bytes_{0};
   std::atomic<bool> reserves_step_{false};
-  std::atomic<uint64_t> free_bytes_{UINT64_MAX};  // Unknown.
-  std::atomic<uint64_t> free_or_reserved_bytes_{UINT64_MAX};
-  std::atomic<uint64_t> obsolete_bytes_{0};
+  std::atomic<uint64_t> beside_flush_{0};  // The other parts of the reserve.
+  std::atomic<uint64_t> free_or_reserved_bytes_{UINT64_MAX};  // Unknown.
+  std::atomic<uint64_t> promised_bytes_{0};
+  std::atomic<int> borrowers_{0};
   std::atomic<uint32_t> checks_{0};
 };
 

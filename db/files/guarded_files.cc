@@ -52,6 +52,11 @@ class GuardedFiles final : public ForwardingFileSystem {
     LISSOM_RETURN_IF_ERROR(hold_->Check());
     return base().Create(path, context);
   }
+  absl::StatusOr<std::unique_ptr<WritableFile>> OpenReserve(
+      const std::string& path, const IoContext& context) override {
+    LISSOM_RETURN_IF_ERROR(hold_->Check());
+    return base().OpenReserve(path, context);
+  }
   absl::Status RemoveFile(const std::string& path,
                           const IoContext& context) override {
     LISSOM_RETURN_IF_ERROR(hold_->Check());

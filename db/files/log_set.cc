@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "absl/functional/function_ref.h"
 #include "db/filename.h"
 #include "db/files/new_log.h"
 #include "lissom/status.h"
@@ -13,18 +12,10 @@ namespace lissom {
 
 LogSet::LogSet(const LogSetDeps& deps, LogWriter& first)
     : deps_(deps), kept_(deps.keep_bytes) {
-  Configure(first);
+  if (deps_.map) first.AllowMapping();
   MutexLock lock(mu_);
   files_[first.header().number] = LogFile::Of(first.header());
   restarts_.push_back(LogFile::Of(first.header()));
-}
-
-void LogSet::Configure(LogWriter& log) {
-  if (deps_.map) log.AllowMapping();
-  log.OnFullDisk([&reserve = deps_.reserve](
-                     uint64_t bytes, absl::FunctionRef<absl::Status()> take) {
-    return reserve.GiveTo(bytes, take);
-  });
 }
 
 absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base) {
@@ -48,11 +39,10 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::CreateAfterFailure(
 
 absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base,
                                                           uint64_t abandoned) {
-  const DiskReserve::Loan loan = deps_.reserve.Lend(0);
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> log,
                           CreateLog(deps_.source, deps_.versions, base,
                                     deps_.write_buffer_size, abandoned));
-  Configure(*log);
+  if (deps_.map) log->AllowMapping();
   MutexLock lock(mu_);
   files_[log->header().number] = LogFile::Of(log->header());
   return log;
@@ -60,7 +50,6 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base,
 
 absl::Status LogSet::Register(const LogWriter& log,
                               SequenceNumber last_sequence) {
-  const DiskReserve::Loan loan = deps_.reserve.Lend(0);
   return RegisterLog(deps_.versions, log, last_sequence);
 }
 

@@ -33,7 +33,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/files/disk_reserve.h"
 #include "db/files/kept_logs.h"
 #include "db/files/log_bookmarks.h"
 #include "db/version/version_set.h"
@@ -46,7 +45,6 @@ struct LogSetDeps {  // Everything that creating a log may touch.
   const TableSource& source;
   VersionSet& versions;
   // Logs take space from it when the disk is full, also after their creation.
-  DiskReserve& reserve;
   size_t write_buffer_size;
   uint64_t keep_bytes = 0;  // Options::keep_wal_bytes.
   bool map = false;         // Options::map_wal.
@@ -114,7 +112,6 @@ class LogSet {
   absl::StatusOr<std::unique_ptr<LogWriter>> Create(SequenceNumber base,
                                                     uint64_t abandoned);
   absl::Status Register(const LogWriter& log, SequenceNumber last_sequence);
-  void Configure(LogWriter& log);
 
   const LogSetDeps deps_;
   KeptLogs kept_;

@@ -96,11 +96,9 @@ class Ingestion {
         staged_({.options = deps.options,
                  .source = deps.families.default_keyspace().source(),
                  .versions = deps.versions,
-                 .reserve = deps.reserve,
                  .remover = deps.cleaner.remover(),
                  .closed = [&deps] { return deps.families.closed(); },
-                 .space = deps.space,
-                 .log_bytes = deps.writes.wal_bytes()},
+                 .space = deps.space},
                 parts, options.move_files),
         options_(options),
         began_after_(deps.writes.visible().load()) {

@@ -94,8 +94,7 @@ void StagedTables::BeginAgainWithoutSplits() {
 }
 
 absl::StatusOr<uint64_t> StagedTables::Inspect() {
-  deps_.space.MeasureFree();
-  max_table_bytes_ = deps_.space.MaxTableBytes(deps_.log_bytes);
+  max_table_bytes_ = BudgetOf(deps_.space.MeasureFree()).max_table_bytes;
   uint64_t bytes = 0;
   for (IngestPart& part : parts_) {
     for (const std::string& path : part.paths) {
@@ -254,8 +253,6 @@ bool StagedTables::IsHuge(uint64_t bytes) const {
 
 absl::Status StagedTables::WriteReplace(const IngestPart& part,
                                         const std::string& to) {
-  // Like other deletes, these must succeed on a full disk.
-  const DiskReserve::Loan loan = deps_.reserve.Lend(0);
   Options options;
   options.file_system = deps_.source.file_system;
   options.comparator = part.family->keyspace().options().comparator;

@@ -29,7 +29,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/family/family.h"
-#include "db/files/disk_reserve.h"
 #include "db/files/disk_space.h"
 #include "db/files/file_remover.h"
 #include "db/version/version_set.h"
@@ -57,11 +56,9 @@ struct StagedTablesDeps {  // Everything that it may touch.
   const Options& options;
   const TableSource& source;
   VersionSet& versions;
-  DiskReserve& reserve;
   FileRemover& remover;
   std::function<bool()> closed;  // True: Stage ends with kCancelled.
   DiskSpace& space;
-  uint64_t log_bytes = 0;  // As in DiskSpace::MaxTableBytes.
 };
 
 class StagedTables {
@@ -124,7 +121,7 @@ class StagedTables {
   const std::span<IngestPart> parts_;
   const bool move_;
   std::vector<File> files_;
-  uint64_t max_table_bytes_ = UINT64_MAX;  // As in DiskSpace.
+  uint64_t max_table_bytes_ = UINT64_MAX;  // As in SpaceBudget.
   bool may_split_ = true;
 };
 

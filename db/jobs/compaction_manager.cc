@@ -14,6 +14,7 @@
 #include "db/open/resources.h"
 #include "db/output/cache_use.h"
 #include "util/error.h"
+#include "util/excess.h"
 #include "util/guarded.h"
 #include "util/memory/block_cache.h"
 #include "util/memory/compression.h"
@@ -140,7 +141,7 @@ CompactionScheduler::Moment CompactionManager::Moment() {
       .allows_shortcuts = !ending_.load(std::memory_order_relaxed),
       .newest_snapshot = deps_.snapshots.Newest()};
   if (idle_sequence_ == moment.snapshots.back()) {
-    moment.idle_shortage = DiskSpace::kHighShortage;
+    moment.idle_shortage = kHighShortage;
   }
   if (waiters_ > 0) rewrites_until_ = std::min(rewrites_until_, moment.wall);
   moment.rewrites_until = rewrites_until_;
@@ -157,17 +158,25 @@ uint64_t CompactionManager::MemtableBytes() {
          deps_.writes.family_bytes() + deps_.flushes.queue().sealed_bytes();
 }
 
+SpaceSizes CompactionManager::Sizes() {
+  SpaceSizes sizes = deps_.space.sizes();
+  sizes.memtables = MemtableBytes();
+  sizes.writes_wait = deps_.owner.WritesWaitForSpace();
+  return sizes;
+}
+
 CompactionSpace CompactionManager::SpaceForCompactions() {
-  const bool writes_wait = deps_.owner.WritesWaitForSpace();
-  const DiskSpace::ForCompactions space =
-      deps_.space.LeftForCompactions({.log_bytes = deps_.writes.wal_bytes(),
-                                      .memtable_bytes = MemtableBytes(),
-                                      .writes_wait = writes_wait});
-  return {.target_budget = space.target_budget,
-          .max_budget = space.max_budget,
-          .shortage = space.shortage,
-          .writes_wait = writes_wait,
-          .expired_by = included_expiry_};
+  const SpaceSizes sizes = Sizes();
+  const SpaceBudget budget = BudgetOf(sizes);
+  return {.target_budget = budget.target_budget,
+          .max_budget = budget.max_budget,
+          .shortage = budget.shortage,
+          .writes_wait = sizes.writes_wait,
+          .expired_by = included_expiry_,
+          .lendable = sizes.free == UINT64_MAX
+                          ? 0
+                          : std::min(budget.for_step, sizes.reserved),
+          .max_table_bytes = budget.max_table_bytes};
 }
 
 void CompactionManager::NoteIdle(SequenceNumber sequence) {
@@ -183,9 +192,8 @@ void CompactionManager::IncludeExpiredValues() {
 
 bool CompactionManager::LeavesSpaceForCopy(uint64_t bytes) {
   const CompactionScheduler::Moment moment = Moment();
-  const uint64_t max_budget = moment.space.max_budget;
   return moment.running == 0 ||
-         moment.running_budget <= max_budget - std::min(max_budget, bytes);
+         moment.running_budget <= Excess(moment.space.max_budget, bytes);
 }
 
 void CompactionManager::BeginCopy(uint64_t bytes) {
@@ -455,9 +463,7 @@ CompactionManager::Settings CompactionManager::SettingsOf(
   Settings settings = {.options = family.keyspace().current_options(),
                        .max_parts = max_parts_};
   size_t& target = settings.options.target_file_size_base;
-  // Still smaller tables would be merged again (leveled_picker.h, rule 8).
-  target = std::clamp<uint64_t>(
-      deps_.space.MaxTableBytes(deps_.writes.wal_bytes()), target / 16, target);
+  target = TargetWithin(settings.options, deps_.space.budget().max_table_bytes);
   return settings;
 }
 
@@ -491,10 +497,8 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
   if (!plan.is_only_an_edit()) {
     timer.emplace(deps_.metrics, Operation::kCompaction);
   }
-  const uint64_t needed = std::min(plan.budget, BytesNeeded(plan));
-  const DiskReserve::Loan loan =
-      deps_.reserve.LendSpare(needed == 0 ? 0 : deps_.space.LoanFor(needed),
-                              DiskReserve::Wanted(deps_.writes.wal_bytes()));
+  const DiskSpace::Promise promise(
+      deps_.space, std::min(plan.budget, BytesNeeded(plan)), MayBorrow(plan));
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(
         const bool done, CompactStep(family, plan, settings, cancelled, event));

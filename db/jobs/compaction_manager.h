@@ -84,6 +84,8 @@ class CompactionManager {
   // What the schedulers of all column families need to know of the database.
   CompactionScheduler::Moment Moment() LISSOM_DB_LOCKED;
   CompactionSpace SpaceForCompactions() LISSOM_DB_LOCKED;
+  // DiskSpace::sizes, with those that only the mutex gives.
+  SpaceSizes Sizes() LISSOM_DB_LOCKED;
   uint64_t MemtableBytes() LISSOM_DB_LOCKED;
   // No write has come for a while after `sequence`. Until the next one,
   // compactions work as if space were short. Throws no exception.

@@ -46,8 +46,7 @@ FileCleaner::FileCleaner(const DbDeps& deps)
                 .on_due = [this] { job_.RunHere(); },
                 .space_for_logs =
                     [this](uint64_t kept) {
-                      return deps_.space.SpaceForKeptLogs(
-                          deps_.versions, deps_.writes.wal_bytes(), kept);
+                      return deps_.space.SpaceForKeptLogs(deps_.versions, kept);
                     }}),
       job_(
           deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
@@ -89,11 +88,11 @@ void FileCleaner::AwaitRemovals() {
 }
 
 void FileCleaner::CountSpace() {
+  if (deps_.space.reserves_step()) CountStep();
   deps_.space.CountTables(
       deps_.versions, remover_.unremoved_bytes() + deps_.logs.kept().bytes());
-  if (deps_.space.reserves_step()) CountStep();
-  if (const std::optional<double> pressure = deps_.space.LimitPressure()) {
-    deps_.writes.throttle().Set(StallCause::kSpaceLimit, *pressure);
+  if (const SpaceSizes sizes = deps_.space.sizes(); sizes.limit != 0) {
+    deps_.writes.throttle().Set(StallCause::kSpaceLimit, LimitPressure(sizes));
   }
 }
 
@@ -149,7 +148,7 @@ void FileCleaner::DeleteObsoleteFiles() {
         MutexLock lock(deps_.mu);
         CountSpace();
       }
-      deps_.space.TrimReserve(deps_.writes.wal_bytes());
+      deps_.space.TrimReserve();
     });
   }
   deps_.space.MeasureFree();

@@ -33,6 +33,7 @@ FlushManager::FlushManager(const DbDeps& deps)
 void FlushManager::NoteRestart(uint64_t number, SequenceNumber after) {
   queue_.NoteRestart({.number = number, .after = after});
   hurry_.store(false, std::memory_order_relaxed);
+  deps_.space.NoteFlushed(0);
 }
 
 void FlushManager::PokeWithCompactions() {
@@ -66,7 +67,7 @@ void FlushManager::RunJob() {
   deps_.cleaner.DeleteObsoleteFiles();
   removal.reset();
   // Only now the disk has space again for what the flush has borrowed.
-  deps_.space.RefillReserve(deps_.writes.wal_bytes());
+  deps_.space.RefillReserve();
   deps_.compactions.CompactAfterTask();
 }
 
@@ -150,6 +151,7 @@ void FlushManager::DropFlushed(const Group& group, const VersionEdit& edit) {
     keyspace.compactions().NoteSpace();
   }
   deps_.writes.SetLastMemtable(false);
+  deps_.space.NoteFlushed(deps_.compactions.MemtableBytes());
   deps_.compactions.NoteShape();
 }
 
@@ -228,7 +230,6 @@ absl::Status FlushManager::Install(Group& group, VersionEdit& edit) {
 
 absl::Status FlushManager::SyncNames(const VersionEdit& edit) {
   if (edit.added.empty()) return absl::OkStatus();
-  const DiskReserve::Loan loan = deps_.reserve.Lend(0);
   const TableSource& source = deps_.families.default_keyspace().source();
   return source.file_system->SyncDirectory(source.directory);
 }
@@ -245,8 +246,6 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
            .family = flushing.family->name};
   deps_.events.Post(EventKind::kFlushBegin, event);
   LISSOM_SYNC_POINT("FlushManager:Writes");
-  const DiskReserve::Loan loan =
-      deps_.reserve.Lend(deps_.space.LoanFor(event.memtable_bytes));
   const auto hurry = [this] {
     return deps_.state.stopping() || hurry_.load(std::memory_order_relaxed);
   };
@@ -271,12 +270,9 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
                          deps_.versions.flushed(keyspace.family()).sequence});
   };
   absl::StatusOr<FlushResult> result = flush();
-  const ErrorDetail failure = DetailOf(result.status()).value_or(ErrorDetail{});
-  // Others have used the space that was lent, so borrow again.
-  if (failure.kind == ErrorKind::kNoSpace) {
-    const DiskReserve::Loan more = deps_.reserve.Lend(event.memtable_bytes);
-    result = flush();
-  }
+  // A file that cannot repeat an append gets reserved space only when it is
+  // known that the disk is full.
+  if (KindOf(result.status()) == ErrorKind::kNoSpace) result = flush();
   LISSOM_ASSIGN_OR_RETURN(FlushResult flushed, std::move(result));
   if (is_paced) {
     MutexLock lock(deps_.mu);
@@ -346,7 +342,6 @@ absl::Status FlushManager::WaitForFlush(const Family* only) {
 }
 
 absl::Status FlushManager::FlushAllSealed() {
-  const DiskReserve::Loan loan = deps_.reserve.Lend(UINT64_MAX);
   VersionEdit edit;
   LISSOM_RETURN_IF_ERROR(FlushAllMemory(edit));
   {
@@ -360,6 +355,7 @@ absl::Status FlushManager::FlushAllSealed() {
   deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
   MutexLock lock(deps_.mu);
   queue_.NoteFlushed(kMaxSequence);
+  deps_.space.NoteFlushed(0);
   deps_.families.ForEach([](const auto& family) LISSOM_DB_LOCKED {
     family->keyspace().DropAllSealed();
   });

@@ -159,10 +159,8 @@ absl::Status JobOutput::AddTables(FlushResult flushed, VersionEdit& edit) {
   return status;
 }
 
-// An edit is small, but a full disk has no space for it without the reserve.
 absl::Status JobOutput::Apply(const VersionEdit& edit) {
   const DbState::Editing editing(deps_.state, StallCause::kManifest);
-  const DiskReserve::Loan loan = deps_.reserve.Lend(0);
   return deps_.versions.Apply(edit);
 }
 

@@ -125,13 +125,11 @@ class Opener {
         .open_tables =
             std::make_shared<OpenTables>(limits, resources->cache())});
     absl::Status status = Try();
-    const ErrorDetail failure = DetailOf(status).value_or(ErrorDetail{});
-    if (failure.kind != ErrorKind::kNoSpace || !exists_) return status;
-    const uint64_t reserved = FreeReserve();
-    if (reserved == 0) return status;
-    status = Try();
-    if (!status.ok()) DiskReserve(options_.file_system, path_).Leave(reserved);
-    return status;
+    if (KindOf(status) != ErrorKind::kNoSpace || !exists_) return status;
+    reserve_->Adopt();
+    // If this fails, the reserve may still be enough.
+    Guarded([this] { return RemoveUnfinishedTables(); }).IgnoreError();
+    return Try();
   }
 
  private:
@@ -156,13 +154,28 @@ class Opener {
     return status;
   }
 
-  // Frees the reserve of the database, because the disk is full. Returns how
-  // many bytes it had.
-  uint64_t FreeReserve() {
-    const std::string path = ReserveFileName(path_);
-    const absl::StatusOr<FileInfo> info = files().GetFileInfo(path);
-    if (!info.ok() || info->size == 0) return 0;
-    return files().RemoveFile(path, IoContext{}).ok() ? info->size : 0;
+  // A crash may have ended a flush that had taken its part of the reserve.
+  // Files go only if a recovery succeeds without them, and its manifest is
+  // durable.
+  absl::Status RemoveUnfinishedTables() {
+    LISSOM_ASSIGN_OR_RETURN(const RecoveredState state,
+                            RecoverState(/*writes=*/false));
+    const ManifestState& manifest = state.manifest;
+    LISSOM_RETURN_IF_ERROR(files().SyncFile(
+        ManifestFileName(path_, manifest.manifest_number), {}));
+    LISSOM_RETURN_IF_ERROR(files().SyncDirectory(path_));
+    NeededFiles needed;
+    for (const DataFile& file : DataFilesOf(manifest.tables))
+      needed.tables.insert(file.number);
+    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                            files().ListDirectory(path_));
+    for (const std::string& name : ObsoleteFiles(names, needed)) {
+      const FileType type = ParseFileName(name)->type;
+      if (type != FileType::kTable && type != FileType::kBlob) continue;
+      LISSOM_RETURN_IF_ERROR(
+          files().RemoveFile(absl::StrCat(path_, "/", name), {}));
+    }
+    return absl::OkStatus();
   }
 
   // A file system cannot wait for a lock, so this tries again after pauses.
@@ -220,7 +233,8 @@ class Opener {
     LISSOM_ASSIGN_OR_RETURN(lock_, files().LockFile(LockFileName(path_)));
     GuardedDirectory guarded =
         GuardDirectory(options_.file_system, std::move(lock_));
-    options_.file_system = std::move(guarded.files);
+    reserve_ = std::make_shared<DiskReserve>(std::move(guarded.files), path_);
+    options_.file_system = reserve_;
     lock_ = std::move(guarded.lock);
     // Look again now that the directory is locked: another opener may just have
     // created a database.
@@ -331,7 +345,7 @@ class Opener {
     return state;
   }
 
-  absl::StatusOr<RecoveredState> RecoverState() {
+  absl::StatusOr<RecoveredState> RecoverState(bool writes = true) {
     Random ids(options_.random_seed ^ kRecoveryIds);
     const RecoveryDeps deps{
         .source = source_,
@@ -344,6 +358,7 @@ class Opener {
                      const std::shared_ptr<const Version>& version,
                      const std::function<uint64_t()>& new_number)
             -> absl::StatusOr<std::optional<TableMetadata>> {
+          if (!writes) return std::nullopt;
           const OutputDeps outputs{
               .source = source,
               .new_file_number =
@@ -579,6 +594,7 @@ class Opener {
         Session session,
         BeginSession(state, std::move(sources), edit, switched));
     auto& [versions, log] = session;
+    reserve_->Adopt();
     std::vector<LogFile> kept_logs;
     std::vector<std::string> unremoved = RemoveObsolete(
         *versions, {state.manifest.tables, edit.added}, &kept_logs);
@@ -600,6 +616,7 @@ class Opener {
     start_({.options = options_,
             .path = path_,
             .lock = std::move(lock_),
+            .reserve = reserve_,
             .source = source_,
             .versions = std::move(versions),
             .memtable = Memtable::Create(
@@ -640,11 +657,10 @@ class Opener {
     std::vector<std::string> unremoved;
     for (const std::string& name : ObsoleteFiles(*names, needed)) {
       std::string path = absl::StrCat(path_, "/", name);
+      if (path == ReserveFileName(path_)) continue;  // It keeps its space.
       if (files().RemoveFile(path, IoContext{}).ok()) continue;
       options_.info_log->Log(LogLevel::kWarning,
                              absl::StrCat("could not remove ", name));
-      // DiskReserve will use this name again.
-      if (path == ReserveFileName(path_)) continue;
       unremoved.push_back(std::move(path));
     }
     return unremoved;
@@ -658,6 +674,7 @@ class Opener {
   SavedOptions saved_;
   absl::Status unread_options_;  // Why saved_ is empty.
   std::unique_ptr<FileLock> lock_;
+  std::shared_ptr<DiskReserve> reserve_;
   std::shared_ptr<const TableSource> source_;
   DeferredLog deferred_log_;
   std::vector<uint64_t> made_tables_;  // Of the recovery, with blob files.

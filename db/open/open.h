@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "db/family/family.h"
+#include "db/files/disk_reserve.h"
 #include "db/files/kept_logs.h"
 #include "db/memtable/memtable.h"
 #include "db/version/version_set.h"
@@ -23,6 +24,7 @@ struct OpenedDb {
   Options options;  // With every part that can be injected.
   std::string path;
   std::unique_ptr<FileLock> lock;
+  std::shared_ptr<DiskReserve> reserve;  // Also options.file_system.
   std::shared_ptr<const TableSource> source;
   std::unique_ptr<VersionSet> versions;
   Ref<Memtable> memtable;

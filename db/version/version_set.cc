@@ -122,6 +122,7 @@ struct VersionSet::Rep {
   FamilySources sources ABSL_GUARDED_BY(apply_mu);
   std::set<uint32_t> dropped_sources ABSL_GUARDED_BY(apply_mu);
   // When the manifest is larger than this, a new one may be worth writing.
+  std::atomic<uint64_t> manifest_bytes{0};  // Relaxed: only a number.
   uint64_t roll_bytes ABSL_GUARDED_BY(apply_mu) = 0;
   std::function<ExpiredTimes()> expired_times ABSL_GUARDED_BY(apply_mu);
   bool last_edit_had_time ABSL_GUARDED_BY(apply_mu) = false;  // Of expiry.
@@ -410,6 +411,7 @@ absl::Status VersionSet::Rep::Write(Step& step) {
   }
   LISSOM_ASSIGN_OR_RETURN(const std::string record, EncodeChecked(step.edit));
   LISSOM_RETURN_IF_ERROR(manifest->Append(record));
+  manifest_bytes.store(manifest->size(), std::memory_order_relaxed);
   if (!needs_proof) return absl::OkStatus();
   LISSOM_ASSIGN_OR_RETURN(
       const bool is_noted,
@@ -443,6 +445,7 @@ absl::Status VersionSet::Rep::StartManifest(const Step& step, uint64_t number,
       ManifestWriter::Install(*deps.source->file_system, deps.source->directory,
                               number, NewFileId(), record, switched));
   roll_bytes = std::max<uint64_t>(deps.manifest_roll_bytes, 2 * record.size());
+  manifest_bytes.store(manifest->size(), std::memory_order_relaxed);
   return absl::OkStatus();
 }
 
@@ -584,6 +587,15 @@ std::shared_ptr<const Version> VersionSet::current(uint32_t family) const {
 uint64_t VersionSet::TableBytes() const {
   MutexLock lock(rep_->mu);
   return rep_->table_bytes;
+}
+
+size_t VersionSet::FamilyCount() const {
+  MutexLock lock(rep_->mu);
+  return rep_->trees.size();
+}
+
+uint64_t VersionSet::ManifestBytes() const {
+  return rep_->manifest_bytes.load(std::memory_order_relaxed);
 }
 
 uint64_t VersionSet::BlobFileBytes() const {

@@ -97,6 +97,8 @@ class VersionSet {
   // The sizes of all tables in the current Versions.
   uint64_t TableBytes() const;
   size_t TableCount() const;
+  size_t FamilyCount() const;
+  uint64_t ManifestBytes() const;
   uint64_t BlobFileBytes() const;  // Of their blob files.
   // Returns the families that got another Version, were created or were dropped
   // since the last call. The first call returns all. Throws no exception.

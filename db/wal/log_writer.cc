@@ -72,7 +72,6 @@ struct LogWriter::Rep {
   uint64_t allocated = 0;
   uint64_t expected_size = 0;  // 0: no space is reserved.
   bool has_reserved = false;   // Or has tried to.
-  FreeSpace free_space;
 
   // The collected records. The buffer and the vectors keep their capacity.
   std::unique_ptr<char[]> buffer;
@@ -157,18 +156,14 @@ absl::Status LogWriter::Rep::WriteHeader() {
                        std::max(expected_size / 4, kMinAllocationStep));
   if (end < expected_size) target = std::min(target, expected_size);
   // This may fail: if the disk is full, the append itself returns the error.
-  // Without `free_space` a failed step is not repeated before the next step, so
-  // it does not cost a call for each write.
-  absl::Status status = file->Allocate(target, context);
-  if (absl::IsResourceExhausted(status) && free_space) {
+  // A failed step is not repeated before the next step, so it does not cost a
+  // call for each write. The reserve pays only for the smallest step.
+  if (absl::IsResourceExhausted(file->Allocate(target, context)) &&
+      target > end + kMinAllocationStep) {
     target = end + kMinAllocationStep;
-    const auto take = [&] { return file->Allocate(target, context); };
-    status = take();
-    if (absl::IsResourceExhausted(status)) {
-      status = free_space(target - size, take);
-    }
+    file->Allocate(target, context).IgnoreError();
   }
-  allocated = absl::IsResourceExhausted(status) && free_space ? end : target;
+  allocated = target;
 }
 
 void LogWriter::Rep::GrowBuffer(size_t more) {
@@ -292,12 +287,6 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogWriter::Create(
 void LogWriter::ExpectSize(uint64_t bytes) { rep_->expected_size = bytes; }
 
 void LogWriter::AllowMapping() { rep_->file->AllowMapping(); }
-
-void LogWriter::OnFullDisk(FreeSpace free_space) {
-  rep_->free_space = std::move(free_space);
-  // Create may have failed to reserve space. Try again at the next write.
-  rep_->allocated = rep_->size;
-}
 
 void LogWriter::NoteKeyless(SequenceNumber sequence) {
   if (sequence != rep_->keyless_end) rep_->keyless_begin = sequence;

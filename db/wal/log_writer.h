@@ -10,11 +10,9 @@
 #define LISSOM_DB_WAL_LOG_WRITER_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/wal/log_format.h"
@@ -36,15 +34,6 @@ class LogWriter {
 
   // Sets `expected_size`, but reserves nothing before the next Write.
   void ExpectSize(uint64_t bytes);
-
-  // Frees disk space for a log that needs `bytes`. When they are free, it calls
-  // `take`, which reserves them for the log. It returns the result of `take`,
-  // or an error if it cannot free enough.
-  using FreeSpace = std::function<absl::Status(
-      uint64_t bytes, absl::FunctionRef<absl::Status()> take)>;
-  // Sets the function that is called when the disk is full. It is only used if
-  // the log reserves space in advance.
-  void OnFullDisk(FreeSpace free_space);
 
   // Lets the file store later records through a mapping (Options::map_wal).
   void AllowMapping();

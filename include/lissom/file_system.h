@@ -137,6 +137,16 @@ class LISSOM_EXPORT WritableFile {
   // What Append and Sync promise must still hold. The default does nothing.
   virtual void AllowMapping();
 
+  // Shortens the space that Allocate has reserved, so that the file is `size`
+  // bytes long. The default calls TrimToSize and Allocate, between which
+  // another program can take all of it.
+  virtual absl::Status Deallocate(uint64_t size, const IoContext& context);
+
+  // Returns whether an Append that has found the disk full may be called again
+  // with the same pieces, and then replaces what it had written. The default
+  // returns false; on a nearly full disk the engine then calls Allocate first.
+  virtual bool MayRepeatAppend() const;
+
   // Returns the number of bytes that were appended so far.
   uint64_t size() const { return size_; }
 
@@ -246,6 +256,11 @@ class LISSOM_EXPORT FileSystem {
   // Nothing was changed then. The default returns kUnimplemented.
   virtual absl::Status PunchHole(const std::string& path, uint64_t offset,
                                  uint64_t size, const IoContext& context);
+
+  // Like Create, for the file that only reserves space (docs/disk-space.md). If
+  // it exists, its space should stay allocated. The default removes it first.
+  virtual absl::StatusOr<std::unique_ptr<WritableFile>> OpenReserve(
+      const std::string& path, const IoContext& context);
 
   // Returns the file system of the machine.
   static std::shared_ptr<FileSystem> Posix();

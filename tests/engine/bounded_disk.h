@@ -55,7 +55,7 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
       options_.file_system = FileSystem::Posix();
       space_ = options_.file_system->FreeBytes(real_disk_).value_or(0);
     } else {
-      options_.file_system =
+      options_.file_system = disk_ =
           std::make_shared<SmallDisk>(has_limit ? 4 * space_ : space_);
       options_.random_seed = seed_;
       options_.write_buffer_size = options_.target_file_size_base = 4 * kMiB;
@@ -251,6 +251,7 @@ class BoundedDisk : public ::testing::TestWithParam<std::tuple<bool, bool>> {
   std::string path_ = "/db";
   std::optional<std::string> source_;  // Of Ingest, if it is not beside path_.
   uint64_t space_ = 1'000'000'000 / 16;
+  std::shared_ptr<SmallDisk> disk_;  // Null on a real one.
   Options options_;
   std::string noise_;
   std::vector<Row> rows_;

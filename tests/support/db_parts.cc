@@ -72,11 +72,10 @@ DbParts::DbParts(const Options& given)
               .clock = *clock,
               .log = options.info_log,
               .listeners = {recorded}}),
-      reserve(opened.source->file_system, opened.path),
-      space(options, reserve),
+      reserve(*opened.reserve),
+      space(options, reserve, [this] { return writes->wal_bytes(); }),
       logs({.source = *opened.source,
             .versions = versions,
-            .reserve = reserve,
             .write_buffer_size = *options.write_buffer_size},
            *opened.log),
       writes(std::make_unique<WritePath>(

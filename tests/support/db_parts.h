@@ -112,7 +112,7 @@ struct DbParts final : DbOwner, RoomMaker, MemtableMemory::Member {
   VersionSet& versions = *opened.versions;
   MetricsRecorder metrics;
   EventQueue events;
-  DiskReserve reserve;
+  DiskReserve& reserve;
   DiskSpace space;
   LogSet logs;
   const std::unique_ptr<WritePath> writes;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -39,6 +40,14 @@ class SmallDisk final : public ForwardingFileSystem {
   void set_capacity(uint64_t bytes) { usage_->SetCapacity(bytes); }
   // Whether FreeBytes knows.
   void set_tells_free_bytes(bool tells) { tells_ = tells; }
+  // Whether it has the optional functions of a file system that keep reserved
+  // space from other programs, as the POSIX one has.
+  void set_keeps_space(bool keeps) { usage_->keeps_space = keeps; }
+  // This runs before each change, where a neighbour may take the free space. If
+  // it returns false, the change fails, as if the process were dead.
+  void set_before_change(std::function<bool()> call) {
+    usage_->before_change = std::move(call);
+  }
   uint64_t used() const { return usage_->used(); }
   uint64_t peak() const { return usage_->peak(); }
   uint64_t free() const { return usage_->free(); }
@@ -53,18 +62,31 @@ class SmallDisk final : public ForwardingFileSystem {
   }
   absl::StatusOr<std::unique_ptr<WritableFile>> Create(
       const std::string& path, const IoContext& context) override {
+    if (!usage_->before_change()) return ErrnoError(EIO, "create", path);
     auto file = ForwardingFileSystem::Create(path, context);
     if (!file.ok()) return file;
     return std::make_unique<File>(path, *std::move(file), usage_);
   }
+  absl::StatusOr<std::unique_ptr<WritableFile>> OpenReserve(
+      const std::string& path, const IoContext& context) override {
+    // NOLINTNEXTLINE(bugprone-parent-virtual-call): the default is under test.
+    if (!usage_->keeps_space) return FileSystem::OpenReserve(path, context);
+    const uint64_t bytes = GetFileInfo(path).value().size;
+    std::unique_ptr<WritableFile> file =
+        base().OpenReserve(path, context).value();
+    file->Allocate(bytes, context).IgnoreError();
+    return std::make_unique<File>(path, std::move(file), usage_, bytes);
+  }
   absl::Status RemoveFile(const std::string& path,
                           const IoContext& context) override {
+    if (!usage_->before_change()) return ErrnoError(EIO, "unlink", path);
     absl::Status status = ForwardingFileSystem::RemoveFile(path, context);
     if (status.ok()) usage_->Remove(path);
     return status;
   }
   absl::Status RenameFile(const std::string& from, const std::string& to,
                           const IoContext& context) override {
+    if (!usage_->before_change()) return ErrnoError(EIO, "rename", from);
     absl::Status status = ForwardingFileSystem::RenameFile(from, to, context);
     if (status.ok()) usage_->Rename(from, to);
     return status;
@@ -89,6 +111,9 @@ class SmallDisk final : public ForwardingFileSystem {
   class Usage {
    public:
     explicit Usage(uint64_t capacity) : capacity_(capacity) {}
+
+    bool keeps_space = false;
+    std::function<bool()> before_change = [] { return true; };
 
     bool Add(const std::string& path, uint64_t bytes) {
       MutexLock lock(mu_);
@@ -167,15 +192,17 @@ class SmallDisk final : public ForwardingFileSystem {
   class File final : public WritableFile {
    public:
     File(std::string path, std::unique_ptr<WritableFile> base,
-         std::shared_ptr<Usage> usage)
+         std::shared_ptr<Usage> usage, uint64_t taken = 0)
         : path_(std::move(path)),
           base_(std::move(base)),
-          usage_(std::move(usage)) {}
+          usage_(std::move(usage)),
+          taken_(taken) {}
 
     absl::Status Append(std::span<const std::string_view> pieces,
                         const IoContext& context) override {
       uint64_t end = size_;
       for (const std::string_view piece : pieces) end += piece.size();
+      if (!usage_->before_change()) return ErrnoError(EIO, "write", path_);
       if (!Take(end)) return ErrnoError(ENOSPC, "write", path_);
       absl::Status status = base_->Append(pieces, context);
       size_ = base_->size();
@@ -185,8 +212,9 @@ class SmallDisk final : public ForwardingFileSystem {
       return base_->Sync(context);
     }
     absl::Status Allocate(uint64_t size, const IoContext& context) override {
+      if (!usage_->before_change()) return ErrnoError(EIO, "fallocate", path_);
       if (Take(size)) return base_->Allocate(size, context);
-      TrimToSize(context).IgnoreError();  // As the POSIX file system does.
+      if (!usage_->keeps_space) TrimToSize(context).IgnoreError();
       return ErrnoError(ENOSPC, "fallocate", path_);
     }
     absl::Status TrimToSize(const IoContext& context) override {
@@ -194,6 +222,13 @@ class SmallDisk final : public ForwardingFileSystem {
       taken_ = size_;
       return base_->TrimToSize(context);
     }
+    absl::Status Deallocate(uint64_t size, const IoContext& context) override {
+      if (!usage_->keeps_space) return WritableFile::Deallocate(size, context);
+      if (!usage_->before_change()) return ErrnoError(EIO, "ftruncate", path_);
+      usage_->Subtract(path_, std::exchange(taken_, size) - size);
+      return base_->Deallocate(size, context);
+    }
+    bool MayRepeatAppend() const override { return usage_->keeps_space; }
     absl::Status Close() override { return base_->Close(); }
 
    private:
@@ -207,7 +242,7 @@ class SmallDisk final : public ForwardingFileSystem {
     const std::string path_;
     const std::unique_ptr<WritableFile> base_;
     const std::shared_ptr<Usage> usage_;
-    uint64_t taken_ = 0;  // Of the disk.
+    uint64_t taken_;  // Of the disk.
   };
 
   const std::shared_ptr<Usage> usage_;

@@ -21,6 +21,13 @@ bool RandomAccessFile::PreventHoles() { return false; }
 
 void WritableFile::AllowMapping() {}
 
+absl::Status WritableFile::Deallocate(uint64_t size, const IoContext& context) {
+  const absl::Status trimmed = TrimToSize(context);
+  return trimmed.ok() ? Allocate(size, context) : trimmed;
+}
+
+bool WritableFile::MayRepeatAppend() const { return false; }
+
 absl::Status FileLock::CheckInPlace() const { return absl::OkStatus(); }
 
 absl::StatusOr<std::shared_ptr<FileSystem>> FileSystem::OpenDirectory(
@@ -44,6 +51,13 @@ absl::Status FileSystem::SyncFile(const std::string&, const IoContext&) {
 absl::Status FileSystem::PunchHole(const std::string&, uint64_t, uint64_t,
                                    const IoContext&) {
   return absl::UnimplementedError("this file system cannot punch holes");
+}
+
+absl::StatusOr<std::unique_ptr<WritableFile>> FileSystem::OpenReserve(
+    const std::string& path, const IoContext& context) {
+  auto file = Create(path, context);
+  if (file.ok() || !RemoveFile(path, context).ok()) return file;
+  return Create(path, context);
 }
 
 }  // namespace lissom

@@ -79,6 +79,10 @@ class ForwardingFileSystem : public FileSystem {
                          uint64_t size, const IoContext& context) override {
     return base_->PunchHole(path, offset, size, context);
   }
+  absl::StatusOr<std::unique_ptr<WritableFile>> OpenReserve(
+      const std::string& path, const IoContext& context) override {
+    return base_->OpenReserve(path, context);
+  }
 
  protected:
   FileSystem& base() const { return *base_; }
@@ -125,6 +129,10 @@ class ReadOnlyFileSystem : public ForwardingFileSystem {
   }
   absl::Status PunchHole(const std::string& path, uint64_t, uint64_t,
                          const IoContext&) final {
+    return Refused(path);
+  }
+  absl::StatusOr<std::unique_ptr<WritableFile>> OpenReserve(
+      const std::string& path, const IoContext&) final {
     return Refused(path);
   }
 
@@ -189,6 +197,10 @@ class ForwardingWritableFile : public WritableFile {
   absl::Status TrimToSize(const IoContext& context) override {
     return base_->TrimToSize(context);
   }
+  absl::Status Deallocate(uint64_t size, const IoContext& context) override {
+    return base_->Deallocate(size, context);
+  }
+  bool MayRepeatAppend() const final { return base_->MayRepeatAppend(); }
   absl::Status Close() override { return base_->Close(); }
   void AllowMapping() override { base_->AllowMapping(); }
 

@@ -214,29 +214,44 @@ class PosixWritableFile final : public WritableFile {
     // If a file grows beyond the process's limit for file sizes, the process
     // gets a signal that ends it.
     size = std::min(size, ProcessFileSizeLimit());
-    if (size == 0) return absl::OkStatus();
-    const int error = Reserve(static_cast<off_t>(size));
-    if (error == 0) reserved_ = std::max(reserved_, size);
-    if (error == 0 || error == EINTR || error == EOPNOTSUPP ||
-        error == EINVAL || error == ENOSYS) {
+    struct stat before;
+    if (::fstat(file_.get(), &before) < 0)
+      return ErrnoError(errno, "stat", path_);
+    const auto end = static_cast<off_t>(size);
+    if (end <= before.st_size) return absl::OkStatus();
+    const int error = Reserve(end);
+    // ZFS, for example, only sets the length.
+    if (struct stat after;
+        error == 0 && ::fstat(file_.get(), &after) == 0 &&
+        HasBlocksFor(after, end - static_cast<off_t>(size_))) {
+      reserved_ = size;
       return absl::OkStatus();
     }
-    absl::Status status = ErrnoError(error, "fallocate", path_, size);
+    if (error == EOPNOTSUPP || error == EINVAL || error == ENOSYS)
+      return absl::OkStatus();
     // Some file systems keep the space that they had reserved before the disk
-    // was full, and others need it now. If the trim fails, too, the file is
-    // only larger than necessary.
-    TrimToSize({}).IgnoreError();
-    return status;
+    // was full, and others need it now. If this fails, too, the file is only
+    // larger than necessary.
+    Deallocate(static_cast<uint64_t>(before.st_size), {}).IgnoreError();
+    if (error == 0 || error == EINTR) return absl::OkStatus();
+    return ErrnoError(error, "fallocate", path_, size);
   }
 
-  absl::Status TrimToSize(const IoContext&) override {
+  absl::Status Deallocate(uint64_t size, const IoContext&) override {
+    size = std::max(size, size_);
     window_.Unmap();
-    reserved_ = 0;
+    reserved_ = std::min(reserved_, size);
     const int result = RetryInterrupted(
-        [&] { return ::ftruncate(file_.get(), static_cast<off_t>(size_)); });
-    if (result < 0) return ErrnoError(errno, "ftruncate", path_, size_);
+        [&] { return ::ftruncate(file_.get(), static_cast<off_t>(size)); });
+    if (result < 0) return ErrnoError(errno, "ftruncate", path_, size);
     return absl::OkStatus();
   }
+
+  absl::Status TrimToSize(const IoContext& context) override {
+    return Deallocate(size_, context);
+  }
+
+  bool MayRepeatAppend() const override { return true; }
 
   absl::Status Close() override {
     window_.Unmap();
@@ -301,6 +316,15 @@ class PosixWritableFile final : public WritableFile {
     written_back_ = size_;
   }
 
+  // A full Btrfs may return EAGAIN if it has to copy a block of reserved space.
+  ABSL_ATTRIBUTE_NOINLINE absl::Status WriteError(int error, uint64_t at) {
+    constexpr uint64_t kLittle = uint64_t{64} << 20;
+    const bool is_full =
+        error == EAGAIN &&
+        sys::file::FreeBytes(file_.get()).value_or(kLittle) < kLittle;
+    return ErrnoError(is_full ? ENOSPC : error, "write", path_, at);
+  }
+
   // Writes the pieces at *at and advances *at.
   ABSL_ATTRIBUTE_NOINLINE absl::Status WritePieces(
       std::span<const std::string_view> pieces, uint64_t* at) {
@@ -335,7 +359,7 @@ class PosixWritableFile final : public WritableFile {
         return sys::WriteAt(file_.get(), vector, count,
                             static_cast<off_t>(*at));
       });
-      if (n < 0) return ErrnoError(errno, "write", path_, *at);
+      if (n < 0) return WriteError(errno, *at);
       // Nothing was written, but there is no error: trying again might never
       // end.
       if (n == 0) return ErrnoError(EIO, "write", path_, *at);

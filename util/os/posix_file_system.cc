@@ -67,6 +67,19 @@ class PosixFileSystem final : public FileSystem {
     return NewPosixWriter(path, std::move(file));
   }
 
+  // A copy of the directory may have made a sparse file or a link of it.
+  absl::StatusOr<std::unique_ptr<WritableFile>> OpenReserve(
+      const std::string& path, const IoContext& context) override {
+    Descriptor file = Open(Find(path), O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
+    struct stat info;
+    if (!file.open() || ::fstat(file.get(), &info) < 0 ||
+        !S_ISREG(info.st_mode) || info.st_nlink > 1 ||
+        !HasBlocksFor(info, info.st_size)) {
+      return FileSystem::OpenReserve(path, context);
+    }
+    return NewPosixWriter(path, std::move(file));
+  }
+
   absl::Status RemoveFile(const std::string& path, const IoContext&) override {
     const Place place = Find(path);
     return Result(::unlinkat(place.at(), place.name.c_str(), 0), "unlink",

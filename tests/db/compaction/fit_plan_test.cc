@@ -91,6 +91,22 @@ TEST(FitPlan, NeverRewritesASmallTableAlone) {
   EXPECT_EQ(Fitted(plan, 3), "none");
 }
 
+TEST(FitPlan, OnlyAPlanThatFreesSpaceCountsOnTheReserve) {
+  CompactionPlan plan = AllOf(kWide, 0, 5);
+  const CompactionSpace space = {.max_budget = 8 * kMiB, .lendable = kMiB};
+  EXPECT_EQ(Fitted(plan, space), "none");
+  plan.reason = CompactionPlan::Reason::kSpace;
+  EXPECT_EQ(Fitted(plan, space), "compact 7 L0 + 1 2 3 4 L5 -> L5 in 8M");
+}
+
+TEST(FitPlan, WithoutSpaceTheOldestTableMakesWayForSteps) {
+  CompactionPlan plan = AllOf("L0: 9[a-z]:1M 8[m-z]:9M\nL6: 1[a-d]:9M", 0, 6);
+  plan.reason = CompactionPlan::Reason::kSpace;
+  plan = TryPlan(plan, {.max_budget = 5 * kMiB}).value();
+  EXPECT_EQ(DebugString(plan), "move 8 L0 -> L6");
+  EXPECT_OK(CheckPlan(plan));
+}
+
 TEST(FitPlan, AMoveNeedsNoSpace) {
   CompactionPlan plan = AllOf("L5: 5[a-f]\nL6: 1[x-z]", 5, 5);
   plan.output_level = 6;

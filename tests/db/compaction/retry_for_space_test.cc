@@ -41,5 +41,16 @@ TEST(RetryForSpace, AlsoUnderALimitIfTheDiskDoesNotSayWhatItHas) {
   }
 }
 
+TEST(RetryForSpace, TablesThatWereCutSmallForTheDiskAreNotMergedAgain) {
+  const ColumnFamilyOptions options;
+  const CompactionScheduler scheduler(options);
+  const auto tree =
+      testing::ParseShape("L6: 1[a-b]:4M 2[c-d]:4M 3[e-f]:4M 4[g-h]:3M");
+  CompactionScheduler::Moment moment;
+  EXPECT_TRUE(scheduler.HasWork(tree, moment));
+  moment.space.max_table_bytes = uint64_t{5} << 20;
+  EXPECT_FALSE(scheduler.HasWork(tree, moment));
+}
+
 }  // namespace
 }  // namespace lissom::retry_for_space_test

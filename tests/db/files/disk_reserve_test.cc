@@ -2,6 +2,8 @@
 #include "db/files/disk_reserve.h"
 
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
@@ -41,49 +43,60 @@ TEST_F(DiskReserveTest, KeepsWhatItHasWhenThereIsNoSpaceForMore) {
   }
 }
 
-TEST_F(DiskReserveTest, LendsOnlyWhatTheDiskLacks) {
-  reserve_.Fit(800 * kKiB);
-  { const DiskReserve::Loan loan = reserve_.Lend(100 * kKiB); }
-  EXPECT_EQ(reserve_.held(), 800 * kKiB);
-  const DiskReserve::Loan loan = reserve_.Lend(300 * kKiB);
-  EXPECT_EQ(disk_->free(), 300 * kKiB + DiskReserve::kSlackBytes);
+absl::Status Write(FileSystem& files, const std::string& path, uint64_t bytes) {
+  const std::string zeros(bytes, '\0');
+  const std::string_view piece = zeros;
+  return files.Create(path, {}).value()->Append({&piece, 1}, {});
 }
 
-TEST_F(DiskReserveTest, KeepsWhatItIsTold) {
-  reserve_.Fit(800 * kKiB);
-  const DiskReserve::Loan loan = reserve_.LendSpare(UINT64_MAX, 300 * kKiB);
-  EXPECT_EQ(disk_->used(), 300 * kKiB);
-}
-
-TEST_F(DiskReserveTest, NobodyTakesWhatIsLent) {
-  for (const bool tells : {true, false}) {
-    disk_->set_tells_free_bytes(tells);
+TEST_F(DiskReserveTest, GivesOnlyWhatTheDiskLacksAndTakesItBack) {
+  for (const bool keeps_space : {true, false}) {
+    disk_->set_keeps_space(keeps_space);
     reserve_.Fit(800 * kKiB);
-    {
-      const DiskReserve::Loan loan = reserve_.Lend(700 * kKiB);
-      const uint64_t free = disk_->free();
-      EXPECT_GE(free, 700 * kKiB);
-      EXPECT_TRUE(reserve_.Hold(800 * kKiB)) << "the loan counts";
-      EXPECT_EQ(disk_->free(), free);
-      if (tells) {
-        EXPECT_FALSE(reserve_.Hold(900 * kKiB));
-        EXPECT_EQ(disk_->free(), free);
-      }
-    }
-    EXPECT_EQ(disk_->used(), 800 * kKiB) << "it takes it back";
+    ASSERT_OK(Write(reserve_, "/db/a", 100 * kKiB));
+    EXPECT_EQ(reserve_.held(), 800 * kKiB);
+    ASSERT_OK(Write(reserve_, "/db/b", 300 * kKiB));
+    EXPECT_EQ(reserve_.held(), 600 * kKiB);
+    ASSERT_OK(reserve_.RemoveFile("/db/a", {}));
+    EXPECT_EQ(disk_->free(), 0u);
+    ASSERT_OK(reserve_.RemoveFile("/db/b", {}));
+    EXPECT_EQ(disk_->used(), 800 * kKiB);
   }
 }
 
-TEST_F(DiskReserveTest, GivesSpaceToWhoeverTakesItAtOnce) {
-  const auto none = [] { return absl::OkStatus(); };
-  EXPECT_FALSE(reserve_.GiveTo(kKiB, none).ok()) << "there is none yet";
+TEST_F(DiskReserveTest, KeepsWhatItIsTold) {
+  struct Fixed final : DiskReserve::Policy {
+    uint64_t Wanted() const override { return 800 * kKiB; }
+    uint64_t MustLeave(const IoContext&) const override { return 300 * kKiB; }
+  } policy;
+  reserve_.SetPolicy(&policy);
+  reserve_.Fit(800 * kKiB);
+  EXPECT_EQ(KindOf(Write(reserve_, "/db/a", 701 * kKiB)), ErrorKind::kNoSpace);
+  EXPECT_EQ(reserve_.held(), 800 * kKiB);
+  EXPECT_OK(Write(reserve_, "/db/b", 700 * kKiB));
+  reserve_.SetPolicy(nullptr);
+}
+
+TEST_F(DiskReserveTest, GivesNothingToOtherDirectories) {
   reserve_.Fit(1000 * kKiB);
-  const auto file = disk_->Create("/db/log", IoContext{});
-  const auto take = [&] { return (*file)->Allocate(100 * kKiB, IoContext{}); };
-  EXPECT_FALSE(take().ok());
-  EXPECT_OK(reserve_.GiveTo(100 * kKiB, take));
-  EXPECT_EQ(disk_->free(), 0u);
-  EXPECT_EQ(reserve_.held(), 900 * kKiB);
+  ASSERT_OK(disk_->CreateDirectory("/db/copy"));
+  for (const char* path : {"/db2", "/db/copy/a"}) {
+    EXPECT_EQ(KindOf(Write(reserve_, path, kKiB)), ErrorKind::kNoSpace);
+  }
+}
+
+TEST_F(DiskReserveTest, ANeighbourGainsOnlyTheBytesOfOneHandOver) {
+  disk_->set_keeps_space(true);
+  reserve_.Fit(1000 * kKiB);
+  bool has_taken = false;
+  disk_->set_before_change([&] {
+    if (disk_->free() > 0 && !std::exchange(has_taken, true))
+      disk_->set_capacity(disk_->used());
+    return true;
+  });
+  EXPECT_OK(Write(reserve_, "/db/a", 10 * kKiB));
+  EXPECT_TRUE(has_taken);
+  EXPECT_GE(reserve_.held(), 975 * kKiB);
 }
 
 TEST_F(DiskReserveTest, LeavesTheFileForTheNextOpen) {
@@ -94,7 +107,7 @@ TEST_F(DiskReserveTest, LeavesTheFileForTheNextOpen) {
   EXPECT_EQ(disk_->used(), 100 * kKiB);
 }
 
-TEST_F(DiskReserveTest, ReplacesTheFileThatOpenCouldNotRemove) {
+TEST_F(DiskReserveTest, TakesOverTheFileOfTheLastSession) {
   reserve_.Hold(800 * kKiB);
   reserve_.Leave(600 * kKiB);
   DiskReserve next(disk_, "/db");
@@ -123,7 +136,7 @@ TEST(DiskReserveFaults, OtherFailuresCountAsSuccess) {
     EXPECT_TRUE(reserve.Hold(100 * kKiB));
     EXPECT_TRUE(reserve.Hold(200 * kKiB));
     reserve.Fit(100 * kKiB);
-    const DiskReserve::Loan loan = reserve.Lend(UINT64_MAX);
+    EXPECT_EQ(KindOf(reserve.TakeFailure()), ErrorKind::kIo);
     faulty->DisarmAll();
   }
 }

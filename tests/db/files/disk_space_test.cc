@@ -21,10 +21,21 @@ class DiskSpaceTest : public ::testing::Test {
   DiskSpaceTest() { EXPECT_OK(disk_->CreateDirectory(kDirectory)); }
 
   DiskSpace SpaceWithLimit(uint64_t max_space_bytes) {
-    Options options;
-    options.max_space_bytes = max_space_bytes;
-    options.write_buffer_size = kMiB;
-    return DiskSpace(options, reserve_);
+    options_.max_space_bytes = max_space_bytes;
+    options_.write_buffer_size = kMiB;
+    options_.max_write_buffer_number = 4;
+    return {options_, reserve_, [this] { return log_bytes_; }};
+  }
+  static SpaceBudget With(const DiskSpace& space, const SpaceSizes& more) {
+    SpaceSizes sizes = space.sizes();
+    sizes.logs = more.logs;
+    sizes.memtables = more.memtables;
+    sizes.writes_wait = more.writes_wait;
+    return BudgetOf(sizes);
+  }
+  void Refill(DiskSpace& space, uint64_t log_bytes) {
+    log_bytes_ = log_bytes;
+    space.RefillReserve();
   }
   // Adds a table of so many MiB.
   void AddTable(uint64_t number, uint64_t mib) {
@@ -36,6 +47,8 @@ class DiskSpaceTest : public ::testing::Test {
   const std::shared_ptr<SmallDisk> disk_ =
       std::make_shared<SmallDisk>(1000 * kMiB);
   const std::unique_ptr<VersionSet> versions_ = CreateNew(NewFileSystem());
+  Options options_;
+  uint64_t log_bytes_ = 0;
   DiskReserve reserve_{disk_, kDirectory};
 };
 
@@ -61,27 +74,24 @@ TEST_F(DiskSpaceTest, TheLimitIsForTablesAndLogsTogether) {
   space.CountTables(*versions_);
   EXPECT_FALSE(space.IsOverLimit(5 * kMiB));
   EXPECT_TRUE(space.IsOverLimit(5 * kMiB + 1));
-  ASSERT_TRUE(space.LimitPressure().has_value());
-  EXPECT_NEAR(*space.LimitPressure(), 0.5, 1e-6);
+  EXPECT_NEAR(LimitPressure(space.sizes()), 0.5, 1e-6);
 
   DiskSpace no_limit = SpaceWithLimit(0);
   no_limit.CountTables(*versions_);
   EXPECT_FALSE(no_limit.IsOverLimit(UINT64_MAX / 2));
-  EXPECT_EQ(no_limit.LimitPressure(), std::nullopt);
 }
 
 TEST_F(DiskSpaceTest, CompactionsLeaveRoomForMemtablesAndLogs) {
   DiskSpace space = SpaceWithLimit(0);
-  EXPECT_EQ(space.LeftForCompactions({}).max_budget, UINT64_MAX)
+  EXPECT_EQ(With(space, {}).max_budget, UINT64_MAX)
       << "nobody has asked the disk yet";
+  const uint64_t small_parts = space.budget().reserve();
   space.MeasureFree();
-  EXPECT_EQ(space.LeftForCompactions({.memtable_bytes = 100 * kMiB}).max_budget,
-            900 * kMiB - DiskReserve::kSlackBytes);
-  EXPECT_EQ(
-      space.LeftForCompactions({.log_bytes = 100 * kMiB}).max_budget,
-      1000 * kMiB - DiskReserve::Wanted(100 * kMiB) - DiskReserve::kSlackBytes);
-  EXPECT_EQ(
-      space.LeftForCompactions({.memtable_bytes = 2000 * kMiB}).max_budget, 0u);
+  EXPECT_EQ(With(space, {.memtables = 100 * kMiB}).max_budget,
+            900 * kMiB - small_parts);
+  EXPECT_EQ(With(space, {.logs = 100 * kMiB}).max_budget,
+            1000 * kMiB - 150 * kMiB - small_parts);
+  EXPECT_EQ(With(space, {.memtables = 2000 * kMiB}).max_budget, 0u);
 }
 
 TEST_F(DiskSpaceTest, SpaceIsShortWhenLittleIsFreeBesideTheTables) {
@@ -92,7 +102,7 @@ TEST_F(DiskSpaceTest, SpaceIsShortWhenLittleIsFreeBesideTheTables) {
   const auto shortage = [&](uint64_t free_bytes) {
     disk_->set_capacity(disk_->used() + free_bytes);
     space.MeasureFree();
-    return space.LeftForCompactions({}).shortage;
+    return With(space, {}).shortage;
   };
   EXPECT_EQ(shortage(100 * kMiB), 0);
   EXPECT_EQ(shortage(10 * kMiB), 0);
@@ -104,19 +114,18 @@ TEST_F(DiskSpaceTest, SpaceIsShortestWhenPutsWaitForTheLimit) {
   DiskSpace space = SpaceWithLimit(100 * kMiB);
   AddTable(100, 75);
   space.CountTables(*versions_);
-  EXPECT_EQ(space.LeftForCompactions({}).shortage, 0);
-  EXPECT_EQ(space.LeftForCompactions({}).target_budget, 25 * kMiB);
-  EXPECT_EQ(space.LeftForCompactions({}).max_budget, UINT64_MAX);
-  EXPECT_EQ(space.LeftForCompactions({.log_bytes = 25 * kMiB}).shortage, 1);
-  EXPECT_EQ(space.LeftForCompactions({.log_bytes = 25 * kMiB}).target_budget,
-            0u);
-  EXPECT_EQ(space.LeftForCompactions({.writes_wait = true}).shortage, 1);
+  EXPECT_EQ(With(space, {}).shortage, 0);
+  EXPECT_EQ(With(space, {}).target_budget, 25 * kMiB);
+  EXPECT_EQ(With(space, {}).max_budget, UINT64_MAX);
+  EXPECT_EQ(With(space, {.logs = 25 * kMiB}).shortage, 1);
+  EXPECT_EQ(With(space, {.logs = 25 * kMiB}).target_budget, 0u);
+  EXPECT_EQ(With(space, {.writes_wait = true}).shortage, 1);
 }
 
 TEST_F(DiskSpaceTest, TheReserveShrinksWithTheLogs) {
   DiskSpace space = SpaceWithLimit(0);
-  space.RefillReserve(100 * kMiB);
-  space.RefillReserve(70 * kMiB);
+  Refill(space, 100 * kMiB);
+  Refill(space, 70 * kMiB);
   EXPECT_EQ(reserve_.held(), space.WantedReserve(70 * kMiB));
 }
 
@@ -126,12 +135,12 @@ TEST_F(DiskSpaceTest, OnATightDiskTheReserveShrinksOnlyAfterABurst) {
   space.MeasureFree();
   ASSERT_TRUE(space.disk_is_tight());
   reserve_.Fit(0);
-  space.RefillReserve(100 * kMiB);
+  Refill(space, 100 * kMiB);
   EXPECT_GE(reserve_.held(), space.WantedReserve(100 * kMiB));
-  space.RefillReserve(90 * kMiB);
+  Refill(space, 90 * kMiB);
   EXPECT_GE(reserve_.held(), space.WantedReserve(100 * kMiB))
       << "not much less";
-  space.RefillReserve(kMiB);
+  Refill(space, kMiB);
   EXPECT_EQ(reserve_.held(), space.WantedReserve(2 * kMiB))
       << "enough for one more memtable";
 }

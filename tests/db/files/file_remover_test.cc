@@ -47,7 +47,6 @@ class FileRemoverTest : public ::testing::Test {
     EXPECT_OK(log);
     logs_ = std::make_unique<LogSet>(LogSetDeps{.source = source_,
                                                 .versions = *versions_,
-                                                .reserve = reserve_,
                                                 .write_buffer_size = 1000},
                                      **log);
     first_log_ = WalFileName(kDirectory, (*log)->header().number);
@@ -110,7 +109,6 @@ class FileRemoverTest : public ::testing::Test {
   const TableSource source_ = *DepsOn(files_).source;
   const std::unique_ptr<VersionSet> versions_ =
       CreateNew(files_, /*roll_bytes=*/1);
-  DiskReserve reserve_{files_, kDirectory};
   std::unique_ptr<LogSet> logs_;
 
   SimulatedExecutor executor_{1};

@@ -34,7 +34,6 @@ class LogSetTest : public ::testing::Test {
     logs_ =
         std::make_unique<LogSet>(LogSetDeps{.source = source_,
                                             .versions = *versions_,
-                                            .reserve = reserve_,
                                             .write_buffer_size = kBufferBytes},
                                  **first);
   }
@@ -57,7 +56,6 @@ class LogSetTest : public ::testing::Test {
       std::make_shared<FaultInjectionFileSystem>(disk_);
   const TableSource source_ = *DepsOn(files_).source;
   const std::unique_ptr<VersionSet> versions_ = CreateNew(files_);
-  DiskReserve reserve_{files_, kDirectory};
   const std::atomic<SequenceNumber> visible_{9};
   uint64_t first_ = 0;
   std::unique_ptr<LogSet> logs_;

@@ -242,6 +242,23 @@ TEST_F(PosixFileSystemTest, AllocatedRoomIsZerosUntilTrimmed) {
   EXPECT_EQ(Contents("f"), "abc");
 }
 
+TEST_F(PosixFileSystemTest, AReserveKeepsOnlySpaceThatIsReallyItsOwn) {
+  const auto size_after_open = [&] {
+    EXPECT_OK(fs_->OpenReserve(Path("r"), kContext));
+    return fs_->GetFileInfo(Path("r")).value().size;
+  };
+  Write("r", std::string(10000, 'r'));
+  EXPECT_EQ(size_after_open(), 10000u);
+  ASSERT_OK(fs_->OpenReserve(Path("r"), kContext)
+                .value()
+                ->Deallocate(5000, kContext));
+  ASSERT_OK(fs_->LinkFile(Path("r"), Path("copy"), kContext));
+  EXPECT_EQ(size_after_open(), 0u);
+  EXPECT_EQ(Contents("copy").size(), 5000u);
+  ASSERT_EQ(::truncate(Path("r").c_str(), 1 << 20), 0);
+  EXPECT_EQ(size_after_open(), 0u) << "it was only a hole";
+}
+
 TEST_F(PosixFileSystemTest, FilesAndDirectoriesArePrivate) {
   const mode_t old_mask = ::umask(0);
   Write("f", "x");

@@ -13,6 +13,7 @@
 #include <linux/stat.h>
 #endif
 
+#include <algorithm>
 #include <cerrno>
 
 #include "util/os/system/files.h"
@@ -44,7 +45,22 @@ void StartWriteBack(int fd, off_t offset, off_t size) {
   (void)::sync_file_range(fd, offset, size, SYNC_FILE_RANGE_WRITE);
 }
 
-int Reserve(int fd, off_t size) { return ::fallocate(fd, 0, 0, size); }
+// XFS wants free space for the whole range, even where that has blocks. Btrfs
+// frees an extent only as a whole, so there they are kept short.
+int Reserve(int fd, off_t size) {
+  struct stat info;
+  struct statfs disk = {};
+  if (::fstat(fd, &info) < 0) return -1;
+  (void)::fstatfs(fd, &disk);
+  const off_t step = static_cast<uint32_t>(disk.f_type) == BTRFS_SUPER_MAGIC
+                         ? 128 << 10
+                         : size;
+  for (off_t at = info.st_size; at < size; at += step) {
+    if (::fallocate(fd, 0, at, std::min(step, size - at)) < 0) return -1;
+  }
+  return 0;
+}
+
 int ReserveBlock(int fd) { return ::fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1); }
 
 int PunchHole(int fd, off_t offset, off_t size) {
