@@ -139,9 +139,17 @@ absl::Status OptionsFile::Append(const Options& alone) {
     has_changed = unsaved_ != 0;
   }
   const std::string text = alone.ToText();
-  if (!has_changed &&
-      AddSavedSection(*file_, text.substr(text.find("\n["))).ok())
+  // A user may edit the file, or put a copy in its place. An addition would
+  // then overwrite a part of it, or go to a file without a name.
+  const auto is_as_written = [this] {
+    const auto info = files_.GetFileInfo(OptionsFileName(deps_.path));
+    return info.ok() && info->size == file_->size();
+  };
+  if (!has_changed && is_as_written() &&
+      AddSavedSection(*file_, text.substr(text.find("\n["))).ok() &&
+      is_as_written()) {
     return absl::OkStatus();
+  }
   return Replace(/*stays_open=*/false);
 }
 

@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::string_view kAdditionsLine =
     "# New column families may follow.\n";
-constexpr std::string_view kAdditionEnd = "\n# Checksum of this family: ";
+constexpr std::string_view kAdditionEnd = "# Checksum of this family: ";
 
 std::string EndOfAddition(std::string_view section) {
   return absl::StrCat(ToAbsl(kAdditionEnd),
@@ -62,6 +62,23 @@ std::string_view ContentOfLine(std::string_view line) {
   return line.substr(0, line.find_last_not_of(kBlanks) + 1);
 }
 
+// Removes the first line from `body`, and returns it with its end.
+std::string_view TakeOptionsLine(std::string_view& body) {
+  const std::string_view line =
+      body.substr(0, std::min(body.find('\n'), body.size() - 1) + 1);
+  body.remove_prefix(line.size());
+  return line;
+}
+
+// Appends a line as Options::ToText has written it. False: it has no content.
+bool AppendContent(std::string_view line, std::string& text) {
+  const std::string_view content = ContentOfLine(line);
+  if (content.empty()) return false;
+  absl::StrAppend(&text, content.starts_with('[') ? "\n" : "", ToAbsl(content),
+                  "\n");
+  return true;
+}
+
 // Returns the text that was saved, without the comments and empty lines that a
 // user has added to `body`, the file below its heading. Nullopt: it is damaged.
 // The checksum also covers `last_line`, which follows `body`.
@@ -74,15 +91,10 @@ std::optional<std::string> SavedTextIn(std::string_view body,
   std::string text;
   std::string_view checksum_line;
   while (!body.empty()) {
-    const std::string_view line =
-        body.substr(0, std::min(body.find('\n'), body.size() - 1) + 1);
-    body.remove_prefix(line.size());
+    const std::string_view line = TakeOptionsLine(body);
     if (text.empty() && IsChecksumLine(line)) checksum_line = line;
-    const std::string_view content = ContentOfLine(line);
-    if (content.empty()) continue;
-    if (!line.ends_with('\n')) return std::nullopt;  // It may be cut short.
-    absl::StrAppend(&text, content.starts_with('[') ? "\n" : "",
-                    ToAbsl(content), "\n");
+    // A line without an end may be cut short.
+    if (AppendContent(line, text) && !line.ends_with('\n')) return std::nullopt;
   }
   const bool is_whole =
       checksum_line.empty()
@@ -99,13 +111,13 @@ std::optional<std::string> WholeTextIn(std::string_view body) {
   std::optional<std::string> text =
       SavedTextIn(body.substr(0, found), kAdditionsLine);
   body.remove_prefix(found + kAdditionsLine.size());
-  for (size_t end = 0;
-       text.has_value() && (end = body.find(kAdditionEnd)) != body.npos;) {
-    const std::string_view section = body.substr(0, end);
-    const std::string line = EndOfAddition(section);
-    if (!body.substr(end).starts_with(line)) break;
-    *text += section;
-    body.remove_prefix(end + line.size());
+  std::string section;
+  while (text.has_value() && !body.empty()) {
+    const std::string_view line = TakeOptionsLine(body);
+    AppendContent(line, section);
+    if (!line.starts_with(kAdditionEnd)) continue;
+    if (line != EndOfAddition(section)) break;
+    *text += std::exchange(section, "");
   }
   return text;
 }
@@ -190,7 +202,8 @@ absl::StatusOr<std::unique_ptr<WritableFile>> BeginSavedText(
 }
 
 absl::Status AddSavedSection(WritableFile& file, std::string_view section) {
-  return AppendDurably(file, std::string(section) + EndOfAddition(section));
+  return AppendDurably(file,
+                       std::string(section) + "\n" + EndOfAddition(section));
 }
 
 absl::StatusOr<std::string> ReadSavedText(FileSystem& files,

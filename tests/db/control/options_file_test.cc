@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/control/tuned_db.h"
@@ -255,6 +256,27 @@ TEST_F(AddedFamiliesTest, DamageIsNotTakenForATornEnd) {
     ASSERT_OK(at % 2 == 0 ? image->Truncate(kFile, at)
                           : image->FlipBit(kFile, 8 * at));
     EXPECT_TRUE(absl::IsDataLoss(Check(image))) << at;
+  }
+}
+
+TEST_F(AddedFamiliesTest, AUserMayAddCommentsAtAnyTime) {
+  const auto after_crash = [this] {
+    return Check(memory_->CrashImageNow(CrashPolicy::Everything()));
+  };
+  Create(17);
+  // The last edit only saves the file again.
+  for (const char* edit : {"]\n\n# mine\n", "] # mine\n", "]\n"}) {
+    SCOPED_TRACE(edit);
+    Create(3);
+    ASSERT_TRUE(HasAdditions());
+    const std::string edited =
+        absl::StrReplaceAll(*memory_->GetBytes(kFile), {{"]\n", edit}});
+    ASSERT_OK(memory_->Create("/db/edited", {}));
+    ASSERT_OK(memory_->SetBytes("/db/edited", edited));
+    ASSERT_OK(memory_->RenameFile("/db/edited", kFile, {}));
+    EXPECT_OK(after_crash());
+    Create(1);
+    EXPECT_OK(after_crash());
   }
 }
 
