@@ -71,6 +71,10 @@ std::optional<ParsedFileName> ParseFileName(std::string_view name) {
   if (Strip(&name, "CURRENT.", ".tmp")) {
     return ParseNumbered(FileType::kCurrentTemp, name);
   }
+  if (Strip(&name, "LOG.lissom-", "")) {  // See OlderLogName.
+    if (!ParseNumber(name).has_value()) return std::nullopt;
+    return ParsedFileName{FileType::kInfoLog};
+  }
   if (Strip(&name, "BULK.", ".tmp")) {
     if (!ParseNumber(name).has_value()) return std::nullopt;
     return ParsedFileName{FileType::kCurrentTemp};

@@ -460,10 +460,12 @@ class Opener {
     if (options_.info_log != nullptr) {
       options_.info_log = std::make_shared<QuietLogger>(options_.info_log);
     } else {
-      LISSOM_ASSIGN_OR_RETURN(
-          options_.info_log,
-          OpenInfoLog(options_.file_system, InfoLogFileName(path_),
-                      InfoLogFileName(path_) + ".old", options_.clock));
+      log_file_ = std::make_shared<InfoLog>(
+          options_.file_system, InfoLogFileName(path_), options_.clock,
+          InfoLogLimits{options_.info_log_level, options_.max_log_file_size,
+                        options_.keep_log_file_num});
+      LISSOM_RETURN_IF_ERROR(log_file_->Open());
+      options_.info_log = log_file_;
     }
     deferred_log_.ReplayTo(*options_.info_log);
     return absl::OkStatus();
@@ -612,6 +614,7 @@ class Opener {
                        "reads raise max_open_files, or `ulimit -n`"));
     }
     LogChangedSettings(state);
+    if (log_file_ != nullptr) log_file_->EndOpening();
     const uint64_t log_number = log->header().number;
     start_({.options = options_,
             .path = path_,
@@ -677,6 +680,7 @@ class Opener {
   std::shared_ptr<DiskReserve> reserve_;
   std::shared_ptr<const TableSource> source_;
   DeferredLog deferred_log_;
+  std::shared_ptr<InfoLog> log_file_;  // Null: the user has a logger.
   std::vector<uint64_t> made_tables_;  // Of the recovery, with blob files.
   std::string made_log_;  // The path of one that no manifest names, or empty.
 };

@@ -26,6 +26,8 @@ constexpr std::array<std::string_view, 3> kRecoveryModes = {
 constexpr std::array<std::string_view, 3> kStatisticsLevels = {"off", "sampled",
                                                                "all"};
 constexpr std::array<std::string_view, 2> kMemtableReps = {"tree", "skip_list"};
+constexpr std::array<std::string_view, 3> kLogLevels = {"info", "warning",
+                                                        "error"};
 
 // Writes a field as text.
 struct FieldPrinter {
@@ -58,6 +60,7 @@ struct FieldPrinter {
   Text operator()(const StatisticsLevel* v) const {
     return Word(kStatisticsLevels, *v);
   }
+  Text operator()(const LogLevel* v) const { return Word(kLogLevels, *v); }
   Text operator()(const MemtableRep* v) const {
     return Word(kMemtableReps, *v);
   }
@@ -170,6 +173,9 @@ struct FieldParser {
   Wanted operator()(StatisticsLevel* v) const {
     return Word(kStatisticsLevels, v, "off, sampled or all");
   }
+  Wanted operator()(LogLevel* v) const {
+    return Word(kLogLevels, v, "info, warning or error");
+  }
   Wanted operator()(MemtableRep* v) const {
     return Word(kMemtableReps, v, "tree or skip_list");
   }
@@ -280,6 +286,9 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"flush_on_close", &o.flush_on_close, kOneOpen},
       {"strict_no_slowdown", &o.strict_no_slowdown, kOneOpen},
       {"begin_at_sequence_zero", &o.begin_at_sequence_zero, kOneOpen},
+      {"info_log_level", &o.info_log_level, kOneOpen},
+      {"max_log_file_size", &o.max_log_file_size, kOneOpen},
+      {"keep_log_file_num", &o.keep_log_file_num, kOneOpen},
       {"wal_recovery_mode", &o.wal_recovery_mode},
       {"memory_budget", &o.memory_budget},
       {"max_open_files", &o.max_open_files},

@@ -40,7 +40,7 @@ struct OptionField {
   using Address = std::variant<
       std::monostate, bool*, int*, unsigned long*, unsigned long long*, double*,
       std::optional<int>*, std::optional<size_t>*, absl::Duration*,
-      WalRecoveryMode*, StatisticsLevel*, MemtableRep*,
+      WalRecoveryMode*, StatisticsLevel*, LogLevel*, MemtableRep*,
       std::vector<Compression>*, FilterPolicy*, PrefixExtractor*,
       std::shared_ptr<const Comparator>*, std::shared_ptr<const MergeOperator>*,
       std::shared_ptr<CompactionFilterFactory>*>;

@@ -112,6 +112,13 @@ void CheckMemory(const Options& options, Faults& faults) {
              "max_write_buffer_number, plus block_cache_size");
 }
 
+void CheckFileOptions(const DBOptions& options, Faults& faults) {
+  faults.Add(options.info_log_level <= LogLevel::kError, "info_log_level",
+             "is not a level");
+  faults.Add(options.keep_log_file_num >= 1, "keep_log_file_num",
+             "must be at least 1");
+}
+
 // Expiry, prefixes and blob files.
 void CheckFeatures(const ColumnFamilyOptions& options, Faults& faults) {
   const absl::Duration life = options.expire_after;
@@ -247,6 +254,7 @@ absl::Status Options::Validate() const {
   faults.Add(ttl >= absl::ZeroDuration() && ttl < absl::InfiniteDuration(),
              "ttl", "must not be negative or infinite");
   CheckFeatures(*this, faults);
+  CheckFileOptions(*this, faults);
   faults.Add(!column_families.contains("default"), "column_families",
              "must not name the default one, whose options are outside");
   faults.Add(std::all_of(column_families.begin(), column_families.end(),

@@ -17,6 +17,7 @@
 #include "lissom/clock.h"
 #include "lissom/file_system.h"
 #include "lissom/logger.h"
+#include "util/os/info_log.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
@@ -24,10 +25,11 @@ namespace lissom {
 class DirectoryLog final : public Logger {
  public:
   DirectoryLog(std::string directory, std::shared_ptr<FileSystem> file_system,
-               std::shared_ptr<Clock> clock)
+               std::shared_ptr<Clock> clock, const InfoLogLimits& limits = {})
       : directory_(std::move(directory)),
         file_system_(std::move(file_system)),
-        clock_(std::move(clock)) {}
+        clock_(std::move(clock)),
+        limits_(limits) {}
 
   // A line that cannot be written is dropped.
   void Log(LogLevel level, std::string_view line) override;
@@ -36,8 +38,9 @@ class DirectoryLog final : public Logger {
   const std::string directory_;
   const std::shared_ptr<FileSystem> file_system_;
   const std::shared_ptr<Clock> clock_;
+  const InfoLogLimits limits_;
   Mutex mu_;  // A leaf; held while a line is written.
-  std::shared_ptr<Logger> file_ ABSL_GUARDED_BY(mu_);
+  std::unique_ptr<InfoLog> file_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace lissom

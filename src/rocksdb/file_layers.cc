@@ -19,6 +19,7 @@
 #include "src/rocksdb/environment.h"
 #include "src/rocksdb/errors.h"
 #include "util/os/forwarding_file_system.h"
+#include "util/os/info_log.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -68,8 +69,11 @@ class NotesLayer final : public FileLayer {
 
 class MovedLogLayer final : public FileLayer {
  public:
-  MovedLogLayer(std::shared_ptr<FileSystem> files, std::string log)
-      : FileLayer(std::move(files)), log_(std::move(log)) {}
+  MovedLogLayer(std::shared_ptr<FileSystem> files, std::string log,
+                int max_logs)
+      : FileLayer(std::move(files)),
+        log_(std::move(log)),
+        max_logs_(max_logs) {}
 
   absl::StatusOr<std::unique_ptr<WritableFile>> Create(
       const std::string& path, const IoContext& context) override {
@@ -77,8 +81,7 @@ class MovedLogLayer final : public FileLayer {
       // Only now, because it may be within the directory of a new database. It
       // may exist. If it cannot, LOG stays in the database's directory.
       CreateDirectory(log_.substr(0, log_.rfind('/'))).IgnoreError();
-      // There may be no earlier log.
-      RenameFile(log_, log_ + ".old", context).IgnoreError();
+      MoveLogsOn(base(), log_, max_logs_).IgnoreError();  // Create fails then.
       auto file = FileLayer::Create(log_, context);
       if (file.ok()) return file;
     }
@@ -88,10 +91,11 @@ class MovedLogLayer final : public FileLayer {
  private:
   std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
                                     const std::string&) const override {
-    return std::make_shared<MovedLogLayer>(std::move(opened), log_);
+    return std::make_shared<MovedLogLayer>(std::move(opened), log_, max_logs_);
   }
 
   const std::string log_;
+  const int max_logs_;
 };
 
 class ModeLayer final : public FileLayer {
@@ -236,7 +240,8 @@ std::shared_ptr<FileSystem> WithHold(std::shared_ptr<FileSystem> files,
 void MoveLog(const std::string& path, const std::string& directory,
              DBOptions& options) {
   options.file_system = std::make_shared<MovedLogLayer>(
-      options.file_system, directory + "/" + FlatName(path) + "_LOG");
+      options.file_system, directory + "/" + FlatName(path) + "_LOG",
+      options.keep_log_file_num);
 }
 
 void AddLogNotes(const std::vector<std::string>& lines, DBOptions& options) {

@@ -173,6 +173,22 @@ void AddIgnored(const rocksdb_options_t& given, std::set<std::string>& names) {
   }
 }
 
+void TranslateMessages(const rocksdb_options_t& given, DBOptions& options) {
+  if (given.log_target.has_value()) {
+    options.info_log = NewLogger(*given.log_target);
+  }
+  // RocksDB has one level below ours, and two above.
+  options.info_log_level =
+      static_cast<LogLevel>(std::clamp(given.info_log_level, 1, 3) - 1);
+  // Its defaults, 1000 files of any size, would be no bound.
+  const bool has_size = given.max_log_file_size != 0;
+  if (has_size) options.max_log_file_size = given.max_log_file_size;
+  if (has_size || given.keep_log_file_num != kDefaults.keep_log_file_num) {
+    options.keep_log_file_num = static_cast<int>(
+        std::clamp<size_t>(given.keep_log_file_num, 1, 1 << 30));
+  }
+}
+
 }  // namespace
 
 std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given,
@@ -262,9 +278,7 @@ Options TranslateDatabase(const rocksdb_options_t& given,
       static_cast<int>(std::clamp(given.max_subcompactions, 1u, 64u));
   options.file_system = given.files;
   options.rate_limiter = given.rate_limiter;
-  if (given.log_target.has_value()) {
-    options.info_log = NewLogger(*given.log_target);
-  }
+  TranslateMessages(given, options);
   if (given.statistics != nullptr &&
       given.statistics_level > rocksdb_statistics_level_except_timers) {
     options.statistics_level = StatisticsLevel::kAll;

@@ -56,8 +56,10 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
   if (db.clock != nullptr) member.clock = db.clock;
   if (db.file_system == nullptr) db.file_system = FileSystem::Posix();
   if (member.log == nullptr) {
-    db.info_log =
-        std::make_shared<DirectoryLog>(path, db.file_system, member.clock);
+    db.info_log = std::make_shared<DirectoryLog>(
+        path, db.file_system, member.clock,
+        InfoLogLimits{db.info_log_level, db.max_log_file_size,
+                      db.keep_log_file_num});
     member.log = std::make_shared<net::QueuedLog>(
         [file = db.info_log](const net::QueuedLog::Line& line) {
           file->Log(line.level, line.text);

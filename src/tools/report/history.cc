@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "nlohmann/json.hpp"
+#include "util/error.h"
+#include "util/os/info_log.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -15,7 +17,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr uint64_t kMaxLogBytes = uint64_t{64} << 20;
+constexpr uint64_t kMaxLogBytes = uint64_t{128} << 20;
 constexpr size_t kWindowBytes = size_t{1} << 20;
 constexpr size_t kMaxLineBytes = 16384;  // InfoLog's own limit is much lower.
 // Plotted numbers are doubles, which are not exact above this.
@@ -141,21 +143,30 @@ absl::Status ForEachLine(const RandomAccessFile& file, uint64_t from,
   return absl::OkStatus();
 }
 
-absl::Status ReadLog(FileSystem& files, const std::string& path,
-                     History* history) {
-  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
-  if (info.type != FileInfo::Type::kFile) return absl::OkStatus();
-  LISSOM_ASSIGN_OR_RETURN(
-      const std::unique_ptr<RandomAccessFile> file,
-      files.OpenForRead(path, {.kind = IoContext::Kind::kInfoLog}));
-  const uint64_t from = info.size - std::min(info.size, kMaxLogBytes);
-  history->cut = history->cut || from > 0;
-  Session session;
-  LISSOM_RETURN_IF_ERROR(ForEachLine(
-      *file, from, info.size,
-      [&session](std::string_view line) { AddLine(line, &session); }));
-  if (session.begin != 0) history->sessions.push_back(std::move(session));
-  return absl::OkStatus();
+// The part of a file that is to be read.
+struct LogPart {
+  std::string path;
+  uint64_t from = 0;
+  uint64_t to = 0;
+};
+
+absl::Status ReadLog(FileSystem& files, const LogPart& part,
+                     std::vector<Session>& sessions) {
+  const auto file =
+      files.OpenForRead(part.path, {.kind = IoContext::Kind::kInfoLog});
+  // A writer may just have renamed it.
+  if (IsMissingFile(file.status())) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(file.status());
+  sessions.push_back({.cut = part.from > 0});
+  return ForEachLine(**file, part.from, part.to, [&](std::string_view line) {
+    if (sessions.back().begin != 0 || !line.ends_with(kLogContinues)) {
+      AddLine(line, &sessions.back());
+    } else if (sessions.size() > 1) {
+      sessions.pop_back();
+    } else {
+      sessions.back().cut = true;
+    }
+  });
 }
 
 }  // namespace
@@ -180,10 +191,27 @@ bool AddLine(std::string_view line, Session* session) {
 
 absl::StatusOr<History> ReadHistory(FileSystem& files,
                                     const std::string& directory) {
+  std::vector<LogPart> parts;  // Newest first.
+  uint64_t left = kMaxLogBytes;
+  // One name is free while the files move on, and after a crash at that time.
+  for (int age = 0, missing = 0; missing < 2 && left > 0; ++age) {
+    std::string path = OlderLogName(InfoLogFileName(directory), age);
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+    if (info.type != FileInfo::Type::kFile) {
+      ++missing;
+      continue;
+    }
+    const uint64_t bytes = std::min(info.size, left);
+    parts.push_back({std::move(path), info.size - bytes, info.size});
+    left -= bytes;
+  }
   History history;
-  const std::string path = InfoLogFileName(directory);
-  LISSOM_RETURN_IF_ERROR(ReadLog(files, path + ".old", &history));
-  LISSOM_RETURN_IF_ERROR(ReadLog(files, path, &history));
+  for (; !parts.empty(); parts.pop_back()) {
+    LISSOM_RETURN_IF_ERROR(ReadLog(files, parts.back(), history.sessions));
+  }
+  history.cut = !history.sessions.empty() && history.sessions.front().cut;
+  std::erase_if(history.sessions,
+                [](const Session& its) { return its.begin == 0; });
   return history;
 }
 

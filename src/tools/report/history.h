@@ -1,9 +1,9 @@
 // History is what the LOG of a database tells of its past: flushes and
 // compactions, stalls, and the lines of metrics (db/metrics/metrics_line.h).
 //
-// A database begins a new LOG whenever it is opened and keeps the previous one
-// as LOG.old, so there are two sessions at most. A LOG is not trusted: a line
-// that is not an event is skipped, and an invalid number becomes 0.
+// A database begins a new LOG whenever it is opened, and when LOG is full. So a
+// session may have several files. A LOG is not trusted: a line that is not an
+// event is skipped, and an invalid number becomes 0.
 #ifndef LISSOM_SRC_TOOLS_REPORT_HISTORY_H_
 #define LISSOM_SRC_TOOLS_REPORT_HISTORY_H_
 
@@ -67,18 +67,19 @@ struct Session {
   std::vector<MetricsPoint> points = {};
   // The last one, unless background work has succeeded since.
   std::optional<BackgroundFailure> failure = std::nullopt;
+  bool cut = false;  // Its beginning is missing.
 };
 
 struct History {
   std::vector<Session> sessions;  // Oldest first; only those with events.
-  bool cut = false;               // The front of a LOG was left out.
+  bool cut = false;               // Earlier events are missing.
 };
 
 // Adds one line of a LOG to the session. Returns false if it is no known event.
 bool AddLine(std::string_view line, Session* session);
 
-// Reads LOG.old and LOG of the directory, the last 64 MiB of each. A missing
-// file gives no session. Read errors are returned unchanged.
+// Reads the last 128 MiB of LOG and of the files before it. A missing file
+// gives no session. Read errors are returned unchanged.
 absl::StatusOr<History> ReadHistory(FileSystem& files,
                                     const std::string& directory);
 

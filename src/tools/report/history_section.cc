@@ -104,11 +104,12 @@ class Past {
              "There is no LOG, or it has no flush, compaction or stall "
              "yet.</p></section>\n";
     }
+    const size_t count = history_.sessions.size();
+    const std::string several = count == 2 ? "two" : absl::StrCat(count);
     absl::StrAppend(
-        &html, "From LOG and LOG.old: ",
-        history_.sessions.size() == 1
-            ? "one session"
-            : "two sessions; the time between them is left out",
+        &html, "From LOG and the files before it: ",
+        count == 1 ? "one session"
+                   : several + " sessions; the time between them is left out",
         history_.cut ? "; the beginning of a long LOG is left out" : "",
         ".</p>\n<div class=\"pairs\">\n", Writes(), Stalls());
     if (steps_.empty()) {
@@ -127,7 +128,11 @@ class Past {
     const std::vector<MetricsPoint>& points = history_.sessions[session].points;
     MetricsPoint before;
     before.at = history_.sessions[session].begin;
-    for (size_t i = 0; i < points.size(); ++i) {
+    size_t first = 0;
+    // The counters of the first point then include the time that is missing.
+    if (history_.sessions[session].cut && points.size() > 1)
+      before = points[first++];
+    for (size_t i = first; i < points.size(); ++i) {
       const double width = static_cast<double>(points[i].at - before.at);
       if (width * kMaxSteps < axis_.micros() && i + 1 != points.size()) {
         continue;  // It is too narrow to see, so it joins the next step.

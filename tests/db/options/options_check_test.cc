@@ -511,5 +511,14 @@ TEST(OptionsCheck, NamesTheFaultsOfAllColumnFamilies) {
                 "options: max_write_buffer_number must be 2 to 64; " + faults));
 }
 
+TEST(OptionsCheck, TheLimitsOfLog) {
+  ExpectTaken({{"1", [](Options& o) { o.keep_log_file_num = 1; }}});
+  ExpectRefused({{"0", [](Options& o) { o.keep_log_file_num = 0; }}},
+                "keep_log_file_num must be at least 1");
+  ExpectRefused(
+      {{"3", [](Options& o) { o.info_log_level = static_cast<LogLevel>(3); }}},
+      "info_log_level is not a level");
+}
+
 }  // namespace
 }  // namespace lissom::options_check_test

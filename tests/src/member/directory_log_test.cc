@@ -32,5 +32,15 @@ TEST(DirectoryLog, CreatesTheFileWithTheFirstLine) {
   EXPECT_FALSE(files->GetBytes("/db/LOG.old").ok());
 }
 
+TEST(DirectoryLog, IsBounded) {
+  const auto files = std::make_shared<MemoryFileSystem>();
+  ASSERT_OK(files->CreateDirectory("/db"));
+  DirectoryLog log("/db", files, Clock::System(), {.file_bytes = 1000});
+  log.Log(LogLevel::kInfo, "opened");
+  for (int i = 0; i < 100; ++i) log.Log(LogLevel::kInfo, "more");
+  EXPECT_LT(files->GetBytes("/db/LOG")->size(), 1100u);
+  EXPECT_THAT(files->GetBytes("/db/LOG").value(), HasSubstr(" I opened\n"));
+}
+
 }  // namespace
 }  // namespace lissom::directory_log_test

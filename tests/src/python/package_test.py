@@ -619,6 +619,30 @@ class FilesTest(WithDatabase):
             first["k"] = "1"
             self.assertRaises(lissom.Timeout, second.put, "k", "2")
 
+    def test_log_is_bounded_and_spares_the_files_of_others(self) -> None:
+        others = {"LOG.1", "LOG.2", "LOG.old.2", "LOG.old.txt",
+                  "LOG.old.1798875000000000", "LOG.lissom-000002.gz"}
+        for name in others:
+            Path("db", name).write_text(name)
+        self.reopen(max_log_file_size=2000, keep_log_file_num=4)
+        for _ in range(20):
+            self.db["k"] = "v"
+            self.db.flush()
+        self.db.close()
+        ours = [file.read_text() for file in Path("db").glob("LOG*")
+                if file.name not in others]
+        self.assertEqual([" I opened " in text for text in ours], [True] * 4)
+        self.reopen(info_log_level="error")
+        self.db.close()
+        self.assertEqual(Path("db/LOG").read_text().count("\n"), 1)
+        self.reopen(keep_log_file_num=3)
+        self.db.close()
+        # Older releases would not know these options.
+        self.assertNotIn("_log_", Path("db/OPTIONS").read_text())
+        lissom.destroy("db")
+        self.assertEqual({file.read_text() for file in Path("db").iterdir()},
+                         others)
+
     def test_a_second_writer_waits_for_the_first(self) -> None:
         self.assertRaises(lissom.Locked, lissom.open, "db", wait=0.001)
         self.assertRaises(ValueError, lissom.open, "db", wait=math.nan)

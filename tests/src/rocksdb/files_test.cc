@@ -237,6 +237,37 @@ TEST_F(CFiles, TheLogGoesToItsDirectory) {
   EXPECT_TRUE(std::filesystem::exists(path_ + "/LOG"));
 }
 
+TEST_F(CFiles, TheLogHasALevelASizeAndACount) {
+  rocksdb_options_set_bloom_locality(options_, 7);
+  rocksdb_options_set_max_log_file_size(options_, 2000);
+  rocksdb_options_set_keep_log_file_num(options_, 3);
+  for (const std::string& logs : {path_, directory_.path() + "/logs"}) {
+    if (logs != path_) rocksdb_options_set_db_log_dir(options_, logs.c_str());
+    ASSERT_EQ(Open(), "");
+    for (int i = 0; i < 15; ++i) {
+      ASSERT_EQ(Put("k", "v"), "");
+      ASSERT_EQ(Flush(), "");
+    }
+    Close();
+    int count = 0;
+    for (const auto& entry : std::filesystem::directory_iterator(logs)) {
+      if (entry.path().filename().string().find("LOG") == std::string::npos)
+        continue;
+      ++count;
+      EXPECT_LT(entry.file_size(), 2000u + 4200);
+      EXPECT_THAT(ReadFile(entry.path()), AllOf(HasSubstr("bloom_locality"),
+                                                HasSubstr("records replayed")));
+    }
+    EXPECT_EQ(count, 3);
+  }
+  rocksdb_options_set_db_log_dir(options_, "");
+  rocksdb_options_set_info_log_level(options_, 2);
+  ASSERT_EQ(Open(), "");
+  Close();
+  EXPECT_THAT(ReadFile(path_ + "/LOG"),
+              AllOf(HasSubstr("opened"), testing::Not(HasSubstr("closed"))));
+}
+
 TEST_F(CFiles, TheDirectoryOfTheLogMayBeWithinANewDatabase) {
   const std::string logs = path_ + "/logs";
   rocksdb_options_set_db_log_dir(options_, logs.c_str());

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -24,10 +25,34 @@ using ::testing::HasSubstr;
 
 class InfoLogTest : public testing::Test {
  protected:
-  std::shared_ptr<Logger> Open() {
-    auto log = OpenInfoLog(files_, "/LOG", "/LOG.old", clock_);
-    EXPECT_OK(log);
-    return log.ok() ? *log : nullptr;
+  std::shared_ptr<InfoLog> Open(const InfoLogLimits& limits = {}) {
+    auto log = std::make_shared<InfoLog>(files_, "/LOG", clock_, limits);
+    EXPECT_OK(log->Open());
+    return log;
+  }
+  // Each line of Fill then fills a file.
+  std::shared_ptr<InfoLog> OpenSmall(int files) {
+    auto log =
+        Open({.level = LogLevel::kWarning, .file_bytes = 500, .files = files});
+    log->Log(LogLevel::kInfo, "opened");
+    log->EndOpening();
+    return log;
+  }
+  static void Fill(InfoLog& log, std::string_view letters) {
+    for (const char c : letters)
+      log.Log(LogLevel::kWarning, std::string(500, c));
+  }
+  // The letter of each file, newest first.
+  std::string Letters() {
+    std::string letters;
+    for (int age = 0; age < 9; ++age) {
+      const auto bytes = memory_->GetBytes(OlderLogName("/LOG", age));
+      if (!bytes.ok()) continue;
+      EXPECT_THAT(*bytes, HasSubstr(" I opened\n"));
+      EXPECT_LT(bytes->size(), 1000u);
+      letters += bytes->at(bytes->size() - 2);
+    }
+    return letters;
   }
   std::string Bytes(const std::string& path) {
     return memory_->GetBytes(path).value_or("(no file)");
@@ -87,7 +112,7 @@ TEST_F(InfoLogTest, KeepsTheLogBefore) {
 
 TEST_F(InfoLogTest, SaysWhyItCannotBeOpened) {
   files_->Arm({.op = FileOp::kCreate, .error_number = EROFS});
-  EXPECT_EQ(OpenInfoLog(files_, "/LOG", "/LOG.old", clock_).status().code(),
+  EXPECT_EQ(InfoLog(files_, "/LOG", clock_, {}).Open().code(),
             absl::StatusCode::kPermissionDenied);
 }
 
@@ -128,6 +153,41 @@ TEST_F(InfoLogTest, LinesOfManyThreadsDoNotMix) {
   for (int i = 0; i < 400; ++i)
     all += "2026-11-21T03:30:43.123456Z I message\n";
   EXPECT_EQ(Bytes("/LOG"), all);
+}
+
+TEST_F(InfoLogTest, KeepsToItsLevelSizeAndCount) {
+  const auto log = OpenSmall(4);
+  Fill(*log, "abcdef");
+  log->Log(LogLevel::kInfo, "not serious");
+  EXPECT_EQ(Letters(), "fedc");
+  Fill(*OpenSmall(2), "g");
+  EXPECT_EQ(Letters(), "gf");
+  Fill(*OpenSmall(1), "hi");
+  EXPECT_EQ(Letters(), "i");
+}
+
+TEST_F(InfoLogTest, FailuresCostOnlyTheirOwnLines) {
+  const auto log = OpenSmall(4);
+  for (const FileOp op : {FileOp::kCreate, FileOp::kRename, FileOp::kAppend}) {
+    Fill(*log, "abcd");
+    files_->Arm({.op = op, .sticky = true, .error_number = ENOSPC});
+    Fill(*log, "xxxxxx");
+    files_->DisarmAll();
+    Fill(*log, "e");
+    EXPECT_EQ(Letters(), "edcb");
+  }
+}
+
+TEST_F(InfoLogTest, GoesOnAfterACrashAtAnyStep) {
+  const auto log = OpenSmall(4);
+  Fill(*log, "abcd");
+  const size_t first = memory_->operation_count();
+  Fill(*log, "e");
+  for (size_t i = first; i <= memory_->operation_count(); ++i) {
+    const auto image = memory_->CrashImage(i, CrashPolicy::Everything());
+    ASSERT_OK(InfoLog(image, "/LOG", clock_, {.files = 4}).Open());
+    EXPECT_EQ(image->Files().size(), 4u) << i;
+  }
 }
 
 }  // namespace

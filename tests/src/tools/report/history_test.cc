@@ -158,5 +158,28 @@ TEST(History, IsWhatADatabaseWrites) {
   EXPECT_EQ(session.points[1].level_written[0], session.written[0].bytes);
 }
 
+TEST(History, JoinsTheFilesOfASession) {
+  for (const int kept : {1000, 4}) {
+    Options options;
+    options.create_if_missing = true;
+    options.file_system = std::make_shared<MemoryFileSystem>();
+    options.max_log_file_size = 2000;
+    options.keep_log_file_num = kept;
+    for (int session = 0; session < 3; ++session) {
+      const auto db = DB::Open(options, "/db");
+      ASSERT_OK(db);
+      for (int i = 0; i < 20; ++i) {
+        ASSERT_OK((*db)->Put({}, "k", "v"));
+        ASSERT_OK((*db)->Flush());
+      }
+    }
+    const auto history = ReadHistory(*options.file_system, "/db");
+    ASSERT_OK(history);
+    EXPECT_EQ(history->cut, kept == 4);
+    ASSERT_EQ(history->sessions.size(), history->cut ? 1u : 3u);
+    EXPECT_EQ(history->sessions[0].written.size() < 20, history->cut);
+  }
+}
+
 }  // namespace
 }  // namespace lissom::tools::history_test
