@@ -13,6 +13,7 @@
 #include "lissom/backup.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/os/posix_file_system.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/threads/fork.h"
@@ -69,7 +70,11 @@ absl::StatusOr<std::unique_ptr<BackupEngine>> BackupEngine::Open(
     const BackupOptions& options, const std::string& path) {
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<BackupEngine>> {
     BackupOptions all = options;
-    if (all.file_system == nullptr) all.file_system = FileSystem::Posix();
+    if (!IsFileMode(all.file_mode)) {
+      return absl::InvalidArgumentError(std::string("file_mode must be ") +
+                                        kFileModeRule);
+    }
+    all.file_system = FileSystemFor(all);
     if (all.clock == nullptr) all.clock = Clock::System();
     const BackupDirectory directory(all.file_system,
                                     WithoutTrailingSlashes(path));

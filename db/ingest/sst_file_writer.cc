@@ -17,6 +17,7 @@
 #include "util/coding.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/os/posix_file_system.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -44,8 +45,7 @@ class ExternalFileWriter final : public SstFileWriter {
  public:
   ExternalFileWriter(const Options& options, std::string path,
                      ExpiryTime expiry)
-      : file_system_(options.file_system != nullptr ? options.file_system
-                                                    : FileSystem::Posix()),
+      : file_system_(FileSystemFor(options)),
         path_(std::move(path)),
         expiry_(expiry),
         // The id is not from Options::random_seed. Else all files that are

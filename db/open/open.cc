@@ -32,6 +32,7 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/os/info_log.h"
+#include "util/os/posix_file_system.h"
 #include "util/os/processors.h"
 #include "util/random.h"
 #include "util/status_macros.h"
@@ -689,7 +690,7 @@ class Opener {
 
 void FillIn(Options& options) {
   options = options.WithSizes();
-  if (options.file_system == nullptr) options.file_system = FileSystem::Posix();
+  options.file_system = FileSystemFor(options);
   if (options.clock == nullptr) options.clock = Clock::System();
   if (options.random_seed == 0) options.random_seed = SystemSeed();
 }

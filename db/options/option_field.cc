@@ -11,9 +11,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "db/options/option_values.h"
 #include "util/merge_operator.h"
+#include "util/os/posix_file_system.h"
 #include "util/strings.h"
 
 namespace lissom {
@@ -45,6 +47,9 @@ struct FieldPrinter {
   Text operator()(const unsigned long* v) const { return SizeValueText(*v); }
   Text operator()(const unsigned long long* v) const {
     return SizeValueText(*v);
+  }
+  Text operator()(OptionField::FileMode v) const {
+    return absl::StrFormat("%o", *v.bits);
   }
   Text operator()(const double* v) const { return NumberValueText(*v); }
   template <typename Value>
@@ -149,6 +154,9 @@ struct FieldParser {
   template <std::unsigned_integral Size>
   Wanted operator()(Size* v) const {
     return Take<Size>(ParseSizeValue(text), v, "a size such as 4096 or 64 MiB");
+  }
+  Wanted operator()(OptionField::FileMode v) const {
+    return Take(ParseFileMode(text), v.bits, kFileModeRule);
   }
   Wanted operator()(double* v) const {
     return Take(ParseNumberValue(text), v, "a number");
@@ -289,6 +297,7 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"info_log_level", &o.info_log_level, kOneOpen},
       {"max_log_file_size", &o.max_log_file_size, kOneOpen},
       {"keep_log_file_num", &o.keep_log_file_num, kOneOpen},
+      {"file_mode", OptionField::FileMode{&o.file_mode}, kOneOpen},
       {"wal_recovery_mode", &o.wal_recovery_mode},
       {"memory_budget", &o.memory_budget},
       {"max_open_files", &o.max_open_files},

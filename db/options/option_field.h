@@ -35,12 +35,15 @@ struct OptionField {
     kTunable,  // DB::SetOptions may change it.
     kOneOpen,  // It is meant for one call of Open, so ToText leaves it out.
   };
+  struct FileMode {  // Its text is octal.
+    int* bits;
+  };
   // std::monostate: an object that has no text, such as the file system.
   // size_t and uint64_t are each one of the two unsigned types.
   using Address = std::variant<
       std::monostate, bool*, int*, unsigned long*, unsigned long long*, double*,
       std::optional<int>*, std::optional<size_t>*, absl::Duration*,
-      WalRecoveryMode*, StatisticsLevel*, LogLevel*, MemtableRep*,
+      WalRecoveryMode*, StatisticsLevel*, LogLevel*, FileMode, MemtableRep*,
       std::vector<Compression>*, FilterPolicy*, PrefixExtractor*,
       std::shared_ptr<const Comparator>*, std::shared_ptr<const MergeOperator>*,
       std::shared_ptr<CompactionFilterFactory>*>;

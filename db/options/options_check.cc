@@ -11,6 +11,7 @@
 #include "table/format/internal_key.h"
 #include "util/memory/memory_limit.h"
 #include "util/os/file_limit.h"
+#include "util/os/posix_file_system.h"
 
 namespace lissom {
 namespace {
@@ -117,6 +118,8 @@ void CheckFileOptions(const DBOptions& options, Faults& faults) {
              "is not a level");
   faults.Add(options.keep_log_file_num >= 1, "keep_log_file_num",
              "must be at least 1");
+  faults.Add(IsFileMode(options.file_mode), "file_mode",
+             "must be 0600 with any of the bits 0066");
 }
 
 // Expiry, prefixes and blob files.

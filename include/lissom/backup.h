@@ -55,6 +55,8 @@ struct BackupOptions {
   // Called now and then while tables are read, in the thread of the call. If it
   // returns true, the call removes what it has made and returns kCancelled.
   std::function<bool()> should_stop = nullptr;
+  // As DBOptions::file_mode, for backups and for restored databases.
+  int file_mode = 0600;
 };
 
 // Describes one backup.

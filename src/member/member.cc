@@ -24,6 +24,7 @@
 #include "src/member/table_format.h"
 #include "src/net/sockets/numeric_address.h"
 #include "src/types/request.h"
+#include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 #include "util/without_frames.h"
 
@@ -134,7 +135,7 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
 absl::Status Member::OpenAll() {
   LISSOM_ASSIGN_OR_RETURN(tls_, net::TlsContext::Load(options_.tls.directory));
   std::shared_ptr<FileSystem>& files = options_.db.file_system;
-  if (files == nullptr) files = FileSystem::Posix();
+  files = FileSystemFor(options_.db);
   LISSOM_RETURN_IF_ERROR(cluster::CheckIsNoPart(*files, options_.directory));
   if (options_.backup_directory.empty()) {
     options_.backup_directory = DefaultBackupDirectory(options_.directory);

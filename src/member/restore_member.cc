@@ -12,6 +12,7 @@
 #include "src/cluster/restore/restore_plan.h"
 #include "src/cluster/restore/restore_source.h"
 #include "src/member/member_place.h"
+#include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -23,9 +24,7 @@ absl::StatusOr<std::string> RestoreMember(MemberOptions options,
         "a restore creates a new cluster, so its server cannot join one");
   }
   LISSOM_ASSIGN_OR_RETURN(options, CheckOptions(std::move(options)));
-  if (options.db.file_system == nullptr) {
-    options.db.file_system = FileSystem::Posix();
-  }
+  options.db.file_system = FileSystemFor(options.db);
   LISSOM_ASSIGN_OR_RETURN(
       std::vector<cluster::RestoreSource> sources,
       cluster::OpenSources(options.db.file_system, restore.sources,

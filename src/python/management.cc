@@ -33,10 +33,12 @@ Ref NewSeconds(absl::Time time) {
 }
 
 absl::StatusOr<std::unique_ptr<BackupEngine>> OpenBackups(
-    const std::string& path, bool may_create, const std::stop_token& stop) {
+    const std::string& path, bool may_create, const std::stop_token& stop,
+    const DBOptions& options = {}) {
   return BackupEngine::Open(
       {.create_if_missing = may_create,
-       .should_stop = [stop] { return stop.stop_requested(); }},
+       .should_stop = [stop] { return stop.stop_requested(); },
+       .file_mode = options.file_mode},
       path);
 }
 
@@ -194,7 +196,9 @@ Ref Backup(View& view, const Arguments& arguments) {
   DB& db = view.db();
   uint64_t id = 0;
   Check(view.store().Long([&](const std::stop_token& stop) {
-    const auto backups = OpenBackups(path, true, stop);
+    const absl::StatusOr<Options> options = db.GetOptions();
+    if (!options.ok()) return options.status();
+    const auto backups = OpenBackups(path, true, stop, *options);
     if (!backups.ok()) return backups.status();
     const absl::StatusOr<BackupInfo> made = (*backups)->CreateBackup(db);
     if (!made.ok()) return made.status();
@@ -223,12 +227,13 @@ Ref ListBackups(const Arguments& arguments) {
 }
 
 Ref Restore(const Arguments& arguments) {
-  const auto [given_from, given_id, given_to] = arguments.Exactly<3>();
+  const auto [given_from, given_id, given_to, text] = arguments.Exactly<4>();
+  const Options options = WithText({}, text);
   const std::string from = TextOf(given_from);
   const uint64_t id = CountOf(given_id);
   const std::string to = TextOf(given_to);
   return Done(Interruptibly(Fork::kMayHappen, [&](const std::stop_token& stop) {
-    const auto backups = OpenBackups(from, false, stop);
+    const auto backups = OpenBackups(from, false, stop, options);
     return backups.ok() ? (*backups)->RestoreBackup(id, to) : backups.status();
   }));
 }

@@ -17,8 +17,9 @@ namespace {
 // RocksDB puts its backups beside other files, and grocksdb even into the
 // directory of the database. lissom needs a directory of its own for them.
 rocksdb_backup_engine_t OpenBackups(
-    const std::shared_ptr<FileSystem>& files, const std::string& path,
+    const std::shared_ptr<FileSystem>& given_files, const std::string& path,
     const std::shared_ptr<FileSystem>& database_files) {
+  const auto files = WithFileMode(given_files, /*must_be_valid=*/false);
   const std::string inner = path + "/lissom-backups";
   CreateParents(*files, path);
   if (!Exists(*files, inner)) {

@@ -1,10 +1,5 @@
 #include "src/rocksdb/file_layers.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include <charconv>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -20,6 +15,7 @@
 #include "src/rocksdb/errors.h"
 #include "util/os/forwarding_file_system.h"
 #include "util/os/info_log.h"
+#include "util/os/posix_file_system.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -33,13 +29,13 @@ class FileLayer : public ForwardingFileSystem {
       const std::string& path) override {
     auto opened = base().OpenDirectory(path);
     if (!opened.ok() || *opened == nullptr) return opened;
-    return Above(*std::move(opened), path);
+    return Above(*std::move(opened));
   }
 
  private:
-  // Returns a layer like this one above `opened`, which has opened `path`.
-  virtual std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
-                                            const std::string& path) const = 0;
+  // Returns a layer like this one above `opened`.
+  virtual std::shared_ptr<FileSystem> Above(
+      std::shared_ptr<FileSystem> opened) const = 0;
 };
 
 class NotesLayer final : public FileLayer {
@@ -59,8 +55,8 @@ class NotesLayer final : public FileLayer {
   }
 
  private:
-  std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
-                                    const std::string&) const override {
+  std::shared_ptr<FileSystem> Above(
+      std::shared_ptr<FileSystem> opened) const override {
     return std::make_shared<NotesLayer>(std::move(opened), notes_);
   }
 
@@ -89,69 +85,13 @@ class MovedLogLayer final : public FileLayer {
   }
 
  private:
-  std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
-                                    const std::string&) const override {
+  std::shared_ptr<FileSystem> Above(
+      std::shared_ptr<FileSystem> opened) const override {
     return std::make_shared<MovedLogLayer>(std::move(opened), log_, max_logs_);
   }
 
   const std::string log_;
   const int max_logs_;
-};
-
-class ModeLayer final : public FileLayer {
- public:
-  // `directory` is the one that `files` has opened, or empty.
-  ModeLayer(std::shared_ptr<FileSystem> files, mode_t mode,
-            const std::string& directory)
-      : FileLayer(std::move(files)),
-        mode_(mode),
-        prefix_(directory + "/"),
-        descriptor_(directory.empty()
-                        ? -1
-                        : open(directory.c_str(), O_DIRECTORY | O_CLOEXEC)) {}
-  ~ModeLayer() override {
-    if (descriptor_ >= 0) close(descriptor_);
-  }
-
-  absl::StatusOr<std::unique_ptr<WritableFile>> Create(
-      const std::string& path, const IoContext& context) override {
-    return Changing(path, mode_, FileLayer::Create(path, context));
-  }
-  absl::Status LinkFile(const std::string& from, const std::string& to,
-                        const IoContext& context) override {
-    return Changing(to, mode_, FileLayer::LinkFile(from, to, context));
-  }
-  absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
-      const std::string& path) override {
-    return Changing(path, mode_, FileLayer::LockFile(path));
-  }
-  // Those who may read the files may also enter the directory.
-  absl::Status CreateDirectory(const std::string& path) override {
-    return Changing(path, mode_ | (mode_ & 0444) >> 2,
-                    FileLayer::CreateDirectory(path));
-  }
-
- private:
-  std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
-                                    const std::string& path) const override {
-    return std::make_shared<ModeLayer>(std::move(opened), mode_, path);
-  }
-
-  // Errors are ignored, because some file systems have no modes.
-  template <typename Result>
-  Result Changing(const std::string& path, mode_t mode, Result made) const {
-    if (!made.ok()) return made;
-    if (descriptor_ >= 0 && path.starts_with(prefix_)) {
-      fchmodat(descriptor_, path.c_str() + prefix_.size(), mode, 0);
-    } else {
-      chmod(path.c_str(), mode);
-    }
-    return made;
-  }
-
-  const mode_t mode_;
-  const std::string prefix_;
-  const int descriptor_;  // It follows the directory if that is moved.
 };
 
 class SharedFileLock final : public FileLock {
@@ -193,8 +133,8 @@ class HoldLayer final : public FileLayer {
   }
 
  private:
-  std::shared_ptr<FileSystem> Above(std::shared_ptr<FileSystem> opened,
-                                    const std::string&) const override {
+  std::shared_ptr<FileSystem> Above(
+      std::shared_ptr<FileSystem> opened) const override {
     return std::make_shared<HoldLayer>(std::move(opened), hold_);
   }
 
@@ -215,21 +155,19 @@ std::string FlatName(const std::string& path) {
 
 }  // namespace
 
-std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files) {
+std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files,
+                                         bool must_be_valid) {
   const std::string text = ValueOfVariable(kFileModeVariable);
   if (text.empty()) return files;
   const std::shared_ptr<FileSystem> posix = FileSystem::Posix();
   const FileSystem& given = *files;
   const FileSystem& of_machine = *posix;
   if (typeid(given) != typeid(of_machine)) return files;
-  mode_t mode = 0;
-  const char* const end = text.data() + text.size();
-  if (std::from_chars(text.data(), end, mode, 8).ptr != end ||
-      (mode & ~mode_t{0066}) != 0600) {
-    Reject(absl::StrCat(kFileModeVariable, " cannot be '", text,
-                        "': give a mode from 600 to 666, such as 644"));
-  }
-  return std::make_shared<ModeLayer>(std::move(files), mode, "");
+  const std::optional<int> mode = ParseFileMode(text);
+  if (mode.has_value()) return PosixWithMode(*mode);
+  if (!must_be_valid) return files;
+  Reject(absl::StrCat(kFileModeVariable, " cannot be '", text, "': give ",
+                      kFileModeRule));
 }
 
 std::shared_ptr<FileSystem> WithHold(std::shared_ptr<FileSystem> files,

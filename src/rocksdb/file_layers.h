@@ -12,9 +12,11 @@
 
 namespace lissom::rocksdb_c {
 
-// Gives new files and directories the mode that LISSOM_ROCKSDB_FILE_MODE asks
-// for. Returns `files` if it is not set, or if they are not the machine's.
-std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files);
+// Returns the machine's file system with LISSOM_ROCKSDB_FILE_MODE as its
+// file_mode. Returns `files` if that is not set, or if they are not the
+// machine's.
+std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files,
+                                         bool must_be_valid = true);
 
 // Lets `hold` decide when files are removed.
 std::shared_ptr<FileSystem> WithHold(std::shared_ptr<FileSystem> files,

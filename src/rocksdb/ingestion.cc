@@ -9,6 +9,7 @@
 #include "src/rocksdb/database.h"
 #include "src/rocksdb/directories.h"
 #include "src/rocksdb/errors.h"
+#include "src/rocksdb/file_layers.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -64,7 +65,8 @@ void SstfilewriterOpen(rocksdb_sstfilewriter_t* handle, const char* path) {
   Options options;
   static_cast<ColumnFamilyOptions&>(options) =
       TranslateFamily({"default", &handle->options}, handle->refusal);
-  options.file_system = handle->options.files;
+  options.file_system =
+      WithFileMode(handle->options.files, /*must_be_valid=*/false);
   FileSystem& files = *options.file_system;
   CreateParents(files, path);
   // RocksDB replaces a file, and programs often create one to get its name.

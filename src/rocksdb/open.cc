@@ -166,7 +166,7 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
   const bool exists = HasDatabase(options, request.path);
   if (!exists) CheckMayCreate(request, options);
   CheckFamilies(request, exists, options);
-  options.file_system = WithFileMode(given.files);
+  options.file_system = handle->files = WithFileMode(given.files);
   CreateParents(*options.file_system, request.path);
   if (!request.read_only) {
     handle->file_hold = std::make_shared<FileHold>(request.path);
@@ -184,7 +184,6 @@ Handle* OpenDatabase(const OpenRequest& request, bool needs_empty_log = false) {
                 " has changes in its log, and error_if_wal_file_exists is set");
   }
   handle->path = request.path;
-  handle->files = given.files;
   handle->max_memtable_bytes = MemtableBytesOf(options);
   AddToWatchers(request, *handle);
   FamilyHandles families = AddFamilies(request, options, *handle);
@@ -331,8 +330,9 @@ void DestroyDb(const rocksdb_options_t* given, const char* path) {
 
 void RepairDb(const rocksdb_options_t* given, const char* path) {
   const FamilyRequest families[] = {{"default", given}};
-  const Options options =
+  Options options =
       TranslateDatabase(*given, families, std::make_shared<Refusal>());
+  options.file_system = WithFileMode(given->files, /*must_be_valid=*/false);
   HasDatabase(options, path);  // It throws for a database of RocksDB.
   Check(DB::Repair(options, path));
 }

@@ -138,6 +138,10 @@ void AddFlags(tools::Arguments app, Flags& flags) {
                 "Refuse writes while the database takes more space than this, "
                 "such as 500GB. (default: no limit)")
       .ValueName("SIZE");
+  app.AddOption("--file-mode", flags.file_mode,
+                "The permissions of new files of the database and its backups, "
+                "such as 640. (default: 600)")
+      .ValueName("MODE");
   app.AddOption("--http", flags.http,
                 "Where to serve the status page, /metrics, /live and /ready, "
                 "with the TLS and the users of clients. (default: nowhere)")

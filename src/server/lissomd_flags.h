@@ -33,6 +33,7 @@ struct Flags {
   std::string config;
   std::string memory;
   std::string max_disk;
+  std::string file_mode = "600";
   std::string http;
 
   std::string users;

@@ -23,6 +23,7 @@
 #include "src/server/lissomd_addresses.h"
 #include "src/server/lissomd_flags.h"
 #include "src/server/tls_flags.h"
+#include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -89,6 +90,12 @@ absl::Status ParseLimits(const Flags& flags, Options* db) {
     LISSOM_ASSIGN_OR_RETURN(db->max_space_bytes,
                             ParseSize("--max-disk", flags.max_disk));
   }
+  const std::optional<int> mode = ParseFileMode(flags.file_mode);
+  if (!mode.has_value()) {
+    return UsageError("--file-mode", absl::StrCat("\"", Escape(flags.file_mode),
+                                                  "\" is not ", kFileModeRule));
+  }
+  db->file_mode = *mode;
   return absl::OkStatus();
 }
 

@@ -13,6 +13,7 @@
 #include "src/net/links/link_parts.h"
 #include "src/server/process.h"
 #include "util/os/file_limit.h"
+#include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom::server {
@@ -98,8 +99,7 @@ absl::StatusOr<std::unique_ptr<LissomdServer>> LissomdServer::Open(
   std::shared_ptr<SlowDisk> slow_disk;
   if (options.debug) {
     std::shared_ptr<FileSystem>& files = options.member.db.file_system;
-    slow_disk = std::make_shared<SlowDisk>(
-        files == nullptr ? FileSystem::Posix() : files);
+    slow_disk = std::make_shared<SlowDisk>(FileSystemFor(options.member.db));
     files = slow_disk;
   }
   absl::StatusOr<std::unique_ptr<Member>> member = Member::Open(options.member);

@@ -2,13 +2,11 @@
 
 namespace lissom {
 
-Descriptor Open(const Place& place, int flags) {
-  constexpr mode_t kFileMode = 0600;
+Descriptor Open(const Place& place, int flags, mode_t mode) {
   constexpr int kFirst = 3;
   const auto open = [&] {
     return RetryInterrupted([&] {
-      return ::openat(place.at(), place.name.c_str(), flags | O_CLOEXEC,
-                      kFileMode);
+      return ::openat(place.at(), place.name.c_str(), flags | O_CLOEXEC, mode);
     });
   };
   int low = open();

@@ -60,7 +60,7 @@ struct Place {
 // Calls openat(2) with O_CLOEXEC. If it fails, errno says why. Never returns
 // the descriptors 0 to 2: if a process runs without them, everything that it
 // prints would be written to the file.
-Descriptor Open(const Place& place, int flags);
+Descriptor Open(const Place& place, int flags, mode_t mode = 0600);
 
 }  // namespace lissom
 

@@ -1,5 +1,7 @@
 // Opens, links, renames, removes and lists the machine's files. posix_file.cc
 // reads and writes open files, and posix_file_lock.cc locks them.
+#include "util/os/posix_file_system.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -7,6 +9,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -27,13 +30,16 @@
 namespace lissom {
 namespace {
 
+constexpr mode_t kPrivateMode = 0600;
+
 // Looks up paths from the working directory. The result of OpenDirectory looks
 // up paths below that directory in the open directory instead.
 class PosixFileSystem final : public FileSystem {
  public:
-  PosixFileSystem() = default;
-  PosixFileSystem(std::string root, Descriptor directory)
-      : root_(std::move(root)),
+  explicit PosixFileSystem(mode_t mode) : mode_(mode) {}
+  PosixFileSystem(mode_t mode, std::string root, Descriptor directory)
+      : mode_(mode),
+        root_(std::move(root)),
         directory_(std::make_shared<const Descriptor>(std::move(directory))) {
     while (root_.ends_with('/')) root_.pop_back();
   }
@@ -62,8 +68,10 @@ class PosixFileSystem final : public FileSystem {
     // A log may be mapped, which needs both kinds of access.
     const int access =
         context.kind == IoContext::Kind::kWal ? O_RDWR : O_WRONLY;
-    Descriptor file = Open(Find(path), access | O_CREAT | O_EXCL);
+    Descriptor file = Open(Find(path), access | O_CREAT | O_EXCL, mode_);
     if (!file.open()) return ErrnoError(errno, "create", path);
+    if (mode_ != kPrivateMode)
+      (void)::fchmod(file.get(), mode_);  // See Permit.
     return NewPosixWriter(path, std::move(file));
   }
 
@@ -139,10 +147,14 @@ class PosixFileSystem final : public FileSystem {
   }
 
   absl::Status CreateDirectory(const std::string& path) override {
-    constexpr mode_t kDirectoryMode = 0700;
+    // Those who may read the files may also enter the directory.
+    const mode_t mode = mode_ | (mode_ & 0444) >> 2;
     const Place place = Find(path);
-    return Result(::mkdirat(place.at(), place.name.c_str(), kDirectoryMode),
-                  "mkdir", path);
+    if (::mkdirat(place.at(), place.name.c_str(), mode) < 0) {
+      return ErrnoError(errno, "mkdir", path);
+    }
+    Permit(place, mode);
+    return absl::OkStatus();
   }
 
   absl::Status RemoveDirectory(const std::string& path) override {
@@ -178,14 +190,17 @@ class PosixFileSystem final : public FileSystem {
 
   absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
       const std::string& path) override {
-    return LockPosixFile(path, Find(path), Clock::System());
+    const Place place = Find(path);
+    auto lock = LockPosixFile(path, place, Clock::System());
+    if (lock.ok()) Permit(place, mode_);
+    return lock;
   }
 
   absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
       const std::string& path) override {
     Descriptor directory = Open(Find(path), O_RDONLY | O_DIRECTORY);
     if (!directory.open()) return ErrnoError(errno, "open directory", path);
-    return std::make_shared<PosixFileSystem>(path, std::move(directory));
+    return std::make_shared<PosixFileSystem>(mode_, path, std::move(directory));
   }
 
   std::optional<uint64_t> FreeBytes(const std::string& path) override {
@@ -217,6 +232,7 @@ class PosixFileSystem final : public FileSystem {
     // name of the symbolic link would lead nowhere once that file is removed.
     if (::linkat(old_place.at(), old_place.name.c_str(), place.at(),
                  place.name.c_str(), AT_SYMLINK_FOLLOW) == 0) {
+      Permit(place, mode_);
       return absl::OkStatus();
     }
     if (errno == EEXIST) return ErrnoError(EEXIST, "link", to);
@@ -229,6 +245,20 @@ class PosixFileSystem final : public FileSystem {
     return result < 0 ? ErrnoError(errno, call, path) : absl::OkStatus();
   }
 
+  // Adds the permissions that the umask has removed, or that a linked file
+  // lacks. It removes none: the file may have other names, and a directory may
+  // pass on its group. Errors are ignored, because some file systems have no
+  // modes.
+  void Permit(const Place& place, mode_t mode) const {
+    if (mode_ == kPrivateMode) return;
+    const char* const name = place.name.c_str();
+    struct stat info;
+    if (::fstatat(place.at(), name, &info, AT_SYMLINK_NOFOLLOW) == 0 &&
+        !S_ISLNK(info.st_mode) && (info.st_mode & mode) != mode) {
+      (void)::fchmodat(place.at(), name, (info.st_mode & 07777) | mode, 0);
+    }
+  }
+
   Place Find(const std::string& path) const {
     if (directory_ == nullptr || !path.starts_with(root_)) return {{}, path};
     std::string_view name = std::string_view(path).substr(root_.size());
@@ -237,6 +267,7 @@ class PosixFileSystem final : public FileSystem {
     return {directory_, name.empty() ? "." : std::string(name)};
   }
 
+  const mode_t mode_;
   // The path of the open directory, and the directory. Null: there is none.
   std::string root_;
   std::shared_ptr<const Descriptor> directory_;
@@ -246,7 +277,22 @@ class PosixFileSystem final : public FileSystem {
 
 std::shared_ptr<FileSystem> FileSystem::Posix() {
   // It has no state, so each call returns a new one: no singleton is needed.
-  return std::make_shared<PosixFileSystem>();
+  return std::make_shared<PosixFileSystem>(kPrivateMode);
+}
+
+std::shared_ptr<FileSystem> PosixWithMode(int file_mode) {
+  return std::make_shared<PosixFileSystem>(
+      IsFileMode(file_mode) ? static_cast<mode_t>(file_mode) : kPrivateMode);
+}
+
+std::optional<int> ParseFileMode(std::string_view text) {
+  int mode = 0;
+  const char* const end = text.data() + text.size();
+  if (std::from_chars(text.data(), end, mode, 8).ptr != end ||
+      !IsFileMode(mode)) {
+    return std::nullopt;
+  }
+  return mode;
 }
 
 }  // namespace lissom

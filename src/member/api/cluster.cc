@@ -17,6 +17,7 @@
 #include "src/member/weight.h"
 #include "src/net/sockets/queued_log.h"
 #include "util/guarded.h"
+#include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 #include "util/threads/fork.h"
 #include "util/threads/mutex.h"
@@ -54,7 +55,7 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
   member.tls = options.tls;
   Options& db = member.db;
   if (db.clock != nullptr) member.clock = db.clock;
-  if (db.file_system == nullptr) db.file_system = FileSystem::Posix();
+  db.file_system = FileSystemFor(db);
   if (member.log == nullptr) {
     db.info_log = std::make_shared<DirectoryLog>(
         path, db.file_system, member.clock,

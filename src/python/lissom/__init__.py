@@ -79,7 +79,7 @@ def backups(directory: StrOrBytesPath) -> list[Backup]:
 
 
 def restore(directory: StrOrBytesPath, path: StrOrBytesPath, *,
-            number: int | None = None) -> None:
+            number: int | None = None, file_mode: int = 0o600) -> None:
     """Makes a database of the newest backup, or of the one with this number.
 
     `path` must be absent or an empty directory. Ctrl-C stops it.
@@ -89,7 +89,8 @@ def restore(directory: StrOrBytesPath, path: StrOrBytesPath, *,
         if not found:
             raise Error(f"there is no backup in {os.fsdecode(directory)}")
         number = found[-1].number
-    _core.restore(os.fsencode(directory), number, os.fsencode(path))
+    _core.restore(os.fsencode(directory), number, os.fsencode(path),
+                  _options.to_text({"file_mode": file_mode}))
 
 
 class DoubtfulRange(NamedTuple):

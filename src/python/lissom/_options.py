@@ -69,6 +69,8 @@ def values_of(options: Options) -> dict[str, str]:
             values["merge_operator"] = _merge_operator(value)
         elif name == "comparator" and str(value) in _COMPARATORS:
             values[name] = f'"{_COMPARATORS[str(value)]}"'
+        elif name == "file_mode" and isinstance(value, int):
+            values[name] = f"{value:o}"
         elif name in ("expire_after", "ttl"):
             values[name] = _duration(name, value)
         else:

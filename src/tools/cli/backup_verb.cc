@@ -64,11 +64,12 @@ absl::Status CheckBackupFlags(const BackupFlags& flags, bool json) {
 }
 
 absl::StatusOr<std::unique_ptr<BackupEngine>> OpenBackups(
-    const BackupFlags& flags) {
+    const Cli& cli, const BackupFlags& flags) {
   absl::StatusOr<std::unique_ptr<BackupEngine>> engine =
       BackupEngine::Open({.create_if_missing = flags.action == "create",
                           .verify_shared_tables = !flags.quick,
-                          .should_stop = [] { return Signals::Caught() != 0; }},
+                          .should_stop = [] { return Signals::Caught() != 0; },
+                          .file_mode = cli.DbOptions().file_mode},
                          flags.backups);
   // The advice for a missing database does not fit.
   if (!IsNoDatabase(engine.status())) return engine;
@@ -109,7 +110,7 @@ absl::Status CreateOneBackup(Cli& cli, const BackupFlags& flags) {
     // The database is opened first, so that a wrong DIR creates nothing.
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<BackupEngine> engine,
-                            OpenBackups(flags));
+                            OpenBackups(cli, flags));
     LISSOM_ASSIGN_OR_RETURN(const BackupInfo info, engine->CreateBackup(*db));
     PrintBackup(cli, info);
     return absl::OkStatus();
@@ -136,7 +137,7 @@ absl::Status RunBackup(Cli& cli, const BackupFlags& flags) {
   const Signals signals;
   if (flags.action == "create") return CreateOneBackup(cli, flags);
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<BackupEngine> engine,
-                          OpenBackups(flags));
+                          OpenBackups(cli, flags));
   if (flags.keep.has_value()) return engine->PurgeOldBackups(*flags.keep);
   std::vector<BackupInfo> backups = {{.id = flags.id.value_or(0)}};
   if (!flags.id.has_value()) {
@@ -176,7 +177,8 @@ void AddBackup(Cli& cli) {
            "  delete BACKUPS --id N\n"
            "  purge BACKUPS --keep N",
        .database = false,
-       .json = true},
+       .json = true,
+       .makes_files = true},
       [&cli, flags] { return RunBackup(cli, *flags); });
   verb.AddOption("ACTION", flags->action,
                  "create, list, verify, restore, delete or purge.")

@@ -44,7 +44,8 @@ void AddCheckpoint(Cli& cli) {
            "The two share the files of their tables (hard links), so this "
            "takes little time\nand space. On another file system the "
            "tables are copied. Afterwards both can be\nchanged, and "
-           "neither changes the other. Another process may have DIR open."},
+           "neither changes the other. Another process may have DIR open.",
+       .makes_files = true},
       [&cli, copy] { return Checkpoint(cli, *copy); });
   verb.AddOption("COPY", *copy,
                  "The new directory. It must not exist, or be empty.")

@@ -12,7 +12,8 @@ void AddResetClock(Cli& cli) {
       {.name = "reset-clock",
        .what = "Let values expire by the clock again, after it was ahead.",
        .footer = "Values that have expired too early come back, unless a "
-                 "compaction has\nremoved them."},
+                 "compaction has\nremoved them.",
+       .makes_files = true},
       [&cli]() -> absl::Status {
         LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
                                 cli.OpenToWrite({.reset_expiry_time = true}));

@@ -115,7 +115,8 @@ void AddDropFamily(Cli& cli) {
   Arguments verb =
       cli.AddVerb({.name = "drop-family",
                    .what = "Remove a column family, for good.",
-                   .escapes = true},
+                   .escapes = true,
+                   .makes_files = true},
                   [&cli, force] { return DropFamily(cli, *force); });
   cli.AddFamily(verb, "NAME", "The name of the column family.").Required();
   verb.AddFlag("--force", *force, "Remove it even if it has keys.");

@@ -108,7 +108,8 @@ void AddRepair(Cli& cli) {
                "keys to check.",
        .footer = "No file is deleted: those that are not used any more are "
                  "moved to DIR/lost.\nIf it is interrupted, run it again.",
-       .hex = true},
+       .hex = true,
+       .makes_files = true},
       [&cli, flags] { return RunRepair(cli, *flags); });
   verb.AddOption("--operator", flags->operators,
                  "The merge operator, if its name was lost with the manifest. "

@@ -418,7 +418,8 @@ void AddShell(Cli& cli) {
                  "that fails\ndoes not end the shell; if they came from a "
                  "pipe, the exit code is that\nof the last one that failed.",
        .family = true,
-       .hex = true},
+       .hex = true,
+       .makes_files = true},
       [&cli, flags] { return Shell(cli, *flags); });
   verb.AddFlag("--read-only", flags->read_only,
                "Only read. Another process may write meanwhile.");

@@ -32,6 +32,7 @@
 #include "src/tools/text.h"
 #include "util/error.h"
 #include "util/merge_operator.h"
+#include "util/os/posix_file_system.h"
 #include "util/os/system/process.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -197,6 +198,19 @@ absl::Status GiveValues(Arguments verb, std::vector<std::string>& arguments) {
   return absl::OkStatus();
 }
 
+void AddFileMode(Arguments verb, int& mode) {
+  const auto take = [&mode](const std::string& text) {
+    mode = ParseFileMode(text).value_or(0);
+    if (mode != 0) return absl::OkStatus();
+    return UsageError(
+        absl::StrCat("'", Named(text), "' is not ", kFileModeRule));
+  };
+  verb.AddOptionCallback(
+          "--file-mode", take,
+          "The permissions of new files, such as 644 (default: 600).")
+      .ValueName("MODE");
+}
+
 }  // namespace
 
 ExitCode ExitCodeOf(const absl::Status& status) {
@@ -320,6 +334,8 @@ Arguments Cli::AddVerb(const VerbInfo& info,
               "Store values of at least this many bytes in blob files; 0: none "
               "(default: as the database was last used).");
   }
+  if (info.makes_files || info.tables || info.changes_keys)
+    AddFileMode(verb, file_mode_);
   return verb;
 }
 
@@ -542,6 +558,7 @@ std::optional<size_t> Cli::BlobSizeOf(const std::string& name) const {
 
 Options Cli::DbOptions() const {
   Options options = saved_.value_or(Options());
+  options.file_mode = file_mode_;
   options.column_families.clear();
   static_cast<ColumnFamilyOptions&>(options) = FamilyOptions(kDefaultFamily);
   for (const auto& [name, stored] : stored_) {

@@ -93,6 +93,8 @@ struct VerbInfo {
   // The verb changes keys, or adds a family. OpenToWrite refuses the directory
   // of a server, unless the flag --force is given.
   bool changes_keys = false;
+  // --file-mode. The two fields above imply it.
+  bool makes_files = false;
 };
 
 class Cli {
@@ -239,6 +241,7 @@ class Cli {
   std::optional<std::string> compression_;
   std::optional<uint64_t> bloom_bits_;
   std::optional<uint64_t> min_blob_size_;
+  int file_mode_ = DBOptions().file_mode;
   bool hex_ = false;
   bool escapes_ = false;
   bool json_ = false;

@@ -316,7 +316,7 @@ absl::StatusOr<std::vector<ImportedFamily>> Import(
       const StoreLibrary library,
       StoreLibrary::Load(request.library, files.is_leveldb()));
   TargetDirectory target(request.target);
-  LISSOM_RETURN_IF_ERROR(target.Create());
+  LISSOM_RETURN_IF_ERROR(target.Create(request.options.file_mode));
   auto imported = Importer(request, files, library, target).Run();
   // What looks like damage may be the work of a writer.
   LISSOM_RETURN_IF_ERROR(files.CheckUnchanged());

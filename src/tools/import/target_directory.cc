@@ -9,6 +9,7 @@
 #include "lissom/file_system.h"
 #include "lissom/status.h"
 #include "util/guarded.h"
+#include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -61,8 +62,8 @@ absl::Status TargetDirectory::CheckEmpty() const {
                         : ": is not empty; import makes a new database"));
 }
 
-absl::Status TargetDirectory::Create() {
-  const std::shared_ptr<FileSystem> files = FileSystem::Posix();
+absl::Status TargetDirectory::Create(int file_mode) {
+  const std::shared_ptr<FileSystem> files = PosixWithMode(file_mode);
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files->GetFileInfo(path_));
   if (info.type == FileInfo::Type::kAbsent) {
     const absl::Status created = files->CreateDirectory(path_);

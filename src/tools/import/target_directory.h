@@ -28,7 +28,7 @@ class TargetDirectory {
   TargetDirectory& operator=(const TargetDirectory&) = delete;
 
   // kAlreadyExists: the path exists, and is not an empty directory.
-  absl::Status Create();
+  absl::Status Create(int file_mode);
 
   // Two paths that do not exist yet: for the database, and for other files.
   std::string database() const;

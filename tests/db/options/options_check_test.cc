@@ -520,5 +520,13 @@ TEST(OptionsCheck, TheLimitsOfLog) {
       "info_log_level is not a level");
 }
 
+TEST(OptionsCheck, FileModeLetsTheOwnerWriteAndNobodyExecute) {
+  ExpectTaken({{"all", [](Options& o) { o.file_mode = 0666; }}});
+  ExpectRefused({{"decimal", [](Options& o) { o.file_mode = 644; }},
+                 {"read-only", [](Options& o) { o.file_mode = 0444; }},
+                 {"program", [](Options& o) { o.file_mode = 0755; }}},
+                "file_mode must be 0600 with any of the bits 0066");
+}
+
 }  // namespace
 }  // namespace lissom::options_check_test

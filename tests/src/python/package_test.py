@@ -643,6 +643,28 @@ class FilesTest(WithDatabase):
         self.assertEqual({file.read_text() for file in Path("db").iterdir()},
                          others)
 
+    def test_all_new_files_get_the_file_mode(self) -> None:
+        def modes(directory: str) -> set[tuple[bool, int]]:
+            return {(path.is_dir(), path.stat().st_mode & 0o777)
+                    for path in Path(directory).rglob("*")}
+
+        self.addCleanup(os.umask, os.umask(0o077))
+        os.mkdir("all")
+        for name, mode in (("all/table", 0o640), ("private", 0o600)):
+            with lissom.SstFileWriter(name, file_mode=mode) as writer:
+                writer["k"] = "v"
+        with lissom.open("all/db", create=True, file_mode=0o640) as db:
+            db.ingest(["private"], move=True)
+            db["l"] = "w"
+            db.checkpoint("all/checkpoint")
+            db.backup("all/backups")
+        lissom.restore("all/backups", "all/restored", file_mode=0o640)
+        self.assertEqual(modes("all"), {(True, 0o750), (False, 0o640)})
+        self.assertEqual(modes("db"), {(False, 0o600)})
+        self.assertNotIn("file_mode", Path("all/db/OPTIONS").read_text())
+        with self.assertRaisesRegex(lissom.InvalidArgument, "octal"):
+            lissom.open("all/db", file_mode=644)
+
     def test_a_second_writer_waits_for_the_first(self) -> None:
         self.assertRaises(lissom.Locked, lissom.open, "db", wait=0.001)
         self.assertRaises(ValueError, lissom.open, "db", wait=math.nan)

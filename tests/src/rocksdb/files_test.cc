@@ -294,8 +294,18 @@ TEST_F(CFiles, AVariableLetsOtherUsersReadTheFiles) {
   const auto checkpoint = Owned(rocksdb_checkpoint_object_create(db_, nullptr),
                                 rocksdb_checkpoint_object_destroy);
   ASSERT_EQ(ErrorOf(rocksdb_checkpoint_create, checkpoint.get(),
-                    (path_ + "2").c_str(), 0),
+                    (path_ + "2/below").c_str(), 0),
             "");
+  const auto backups = Owned(
+      rocksdb_backup_engine_open(options_, (path_ + "3").c_str(), nullptr),
+      rocksdb_backup_engine_close);
+  ASSERT_EQ(
+      ErrorOf(rocksdb_backup_engine_create_new_backup, backups.get(), db_), "");
+  const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
+                            rocksdb_sstfilewriter_destroy);
+  ASSERT_EQ(
+      ErrorOf(rocksdb_sstfilewriter_open, writer.get(), (path_ + "4").c_str()),
+      "");
   Close();
   for (const auto& entry :
        std::filesystem::recursive_directory_iterator(directory_.path())) {

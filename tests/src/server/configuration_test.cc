@@ -30,8 +30,8 @@ TEST(Configuration, IsReadHoweverItWasSaved) {
 
 TEST(Configuration, TheCommandLineOverridesIt) {
   const TemporaryDirectory files("configuration_test");
-  const std::string path =
-      files.Write("conf", "dir a\nrack \"#7\"\ndc north\nmax-disk 2GB");
+  const std::string path = files.Write(
+      "conf", "dir a\nrack \"#7\"\ndc north\nmax-disk 2GB\nfile-mode 640");
   const auto line =
       ParseCommandLine({"--dir", "b", "--config=" + path, "--dc=south"});
   ASSERT_OK(line);
@@ -40,6 +40,7 @@ TEST(Configuration, TheCommandLineOverridesIt) {
   EXPECT_EQ(member.rack, "#7");
   EXPECT_EQ(member.data_center, "south");
   EXPECT_EQ(member.db.max_space_bytes, 2'000'000'000u);
+  EXPECT_EQ(member.db.file_mode, 0640);
 }
 
 }  // namespace
