@@ -167,6 +167,12 @@ void DbImpl::Start() {
   tuner_.Start();
 }
 
+absl::Status DbImpl::Close() {
+  absl::Status status = closer_.Close();
+  parts_.close_files();
+  return status;
+}
+
 absl::Status DbImpl::SealForCheckpoint(Options* options) {
   LISSOM_RETURN_IF_ERROR(controller_.SealChanged(nullptr));
   *options = tuner_.OptionsToSave();

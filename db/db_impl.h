@@ -64,7 +64,7 @@ class DbImpl final : public DbCore,
   ~DbImpl() override;
 
   // As in lissom/db.h.
-  absl::Status Close() override { return closer_.Close(); }
+  absl::Status Close() override;
   absl::Status Write(const WriteOptions& options,
                      const WriteBatch& batch) override {
     return submitter_.Write(options, batch);

@@ -95,8 +95,9 @@ absl::Status Closer::FinishClose() {
       deps_.space.WantedReserve(needs_logs_ ? deps_.writes.wal_bytes() : 0));
   tuner_.Close();
   Quietly([&] {
-    deps_.options.info_log->Log(LogLevel::kInfo,
-                                absl::StrCat("closed: ", PlainText(status)));
+    deps_.options.info_log->Log(
+        status.ok() ? LogLevel::kInfo : LogLevel::kError,
+        absl::StrCat("closed: ", PlainText(status)));
   });
   deps_.lock.reset();
   MutexLock lock(deps_.mu);

@@ -219,6 +219,7 @@ class Opener {
     // because it may treat files by their names.
     LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<FileSystem> opened,
                             files().OpenDirectory(path_));
+    if (given_.file_system == nullptr) machine_files_ = opened;
     if (opened != nullptr) options_.file_system = std::move(opened);
     if (state == DirectoryState::kDatabase) {
       // Check this before LOCK is created: the other files of these engines
@@ -633,8 +634,16 @@ class Opener {
             .unremoved = std::move(unremoved),
             .families = std::move(families),
             .kept_logs = std::move(kept_logs),
-            .given = given_});
+            .given = given_,
+            .close_files = FileCloser()});
     return absl::OkStatus();
+  }
+
+  std::function<void()> FileCloser() const {
+    return [log = log_file_, opened = machine_files_, source = source_] {
+      if (log != nullptr) log->Close();
+      if (opened != nullptr) CloseMachineFiles(*opened, *source->open_tables);
+    };
   }
 
   // `tables` are those of `versions`. Returns the files that could not be
@@ -680,6 +689,7 @@ class Opener {
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<DiskReserve> reserve_;
   std::shared_ptr<const TableSource> source_;
+  std::shared_ptr<FileSystem> machine_files_;  // Null: the user has others.
   DeferredLog deferred_log_;
   std::shared_ptr<InfoLog> log_file_;  // Null: the user has a logger.
   std::vector<uint64_t> made_tables_;  // Of the recovery, with blob files.
@@ -693,6 +703,14 @@ void FillIn(Options& options) {
   options.file_system = FileSystemFor(options);
   if (options.clock == nullptr) options.clock = Clock::System();
   if (options.random_seed == 0) options.random_seed = SystemSeed();
+}
+
+void CloseMachineFiles(FileSystem& opened, OpenTables& tables) {
+  ClosePosixDirectory(opened);
+  Quietly([&] {
+    while (tables.CloseSome()) {
+    }
+  });
 }
 
 OpenTableLimits TableLimits(const Options& options) {

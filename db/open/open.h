@@ -4,6 +4,7 @@
 #ifndef LISSOM_DB_OPEN_OPEN_H_
 #define LISSOM_DB_OPEN_OPEN_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -35,6 +36,8 @@ struct OpenedDb {
   std::vector<FamilyParts> families = {};  // By id, without the default one.
   std::vector<LogFile> kept_logs = {};     // For Options::keep_wal_bytes.
   Options given = {};                      // As the user has passed them.
+  // For the end of each Close: closes LOG, and calls CloseMachineFiles.
+  std::function<void()> close_files = [] {};
 };
 
 // Calls `start` as its last step. For the errors see DB::Open. An exception of
@@ -45,6 +48,10 @@ absl::Status OpenDb(const Options& options, const std::string& path,
 // Sets the sizes, the file system, the clock and the random seed where the user
 // has not set them. Does not set the executor and the info log.
 void FillIn(Options& options);
+// Closes the directory of a closed database, and the tables that nothing pins.
+// Requires: the user has given no file system. `opened` is the result of
+// OpenDirectory.
+void CloseMachineFiles(FileSystem& opened, OpenTables& tables);
 // How many tables may be open. Requires: the sizes in `options` are set.
 OpenTableLimits TableLimits(const Options& options);
 

@@ -68,7 +68,7 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
     // Other errors of a table are returned by the reads that need it.
     if (!opened.ok()) return pin;
     return std::make_shared<const KeptVersion::Pin>(
-        KeptVersion::Pin{*std::move(opened), ticket_});
+        KeptVersion::Pin{*std::move(opened), ticket_, file.is_blob});
   }
   if (!is_new) return pin;
   const std::string path = file.PathIn(source.directory);

@@ -24,8 +24,9 @@ namespace lissom {
 
 struct KeptVersion {
   struct Pin {
-    TablePin pin;
+    mutable TablePin pin;  // Nothing reads it. The first Close releases it.
     std::shared_ptr<const void> ticket;  // See TableKeeper::ticket_.
+    bool is_blob = false;
   };
 
   std::shared_ptr<const Version> version;

@@ -40,8 +40,7 @@ ReadOnlyState FollowerState::ToCopy() const {
     }
     for (const auto& [number, pin] : tree.kept->pins) {
       if (pin == nullptr) continue;
-      const DataFile file = {.number = number,
-                             .is_blob = pin->pin.blob_file() != nullptr};
+      const DataFile file = {.number = number, .is_blob = pin->is_blob};
       kept.push_back(file.PathIn(tree.source->directory));
     }
   }

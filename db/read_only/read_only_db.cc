@@ -16,6 +16,7 @@
 #include "db/open/paths.h"
 #include "db/open/recovery.h"
 #include "db/open/resources.h"
+#include "db/open/table_keeper.h"
 #include "db/options/family_options.h"
 #include "db/read_only/read_only_checkpoint.h"
 #include "db/version/version_set.h"
@@ -143,6 +144,7 @@ ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
     : DbCore(OpenMark::Users::kChildrenToo),
       given_(given),
       options_(options),
+      has_machine_files_(given.file_system == nullptr),
       source_(state.source),
       metrics_(options.statistics_level, *options.clock),
       log_(options.info_log),
@@ -314,8 +316,17 @@ absl::Status ReadOnlyDb::Close() {
     MutexLock lock(catch_up_mu_);
     state = shown_.owner();
   }
-  ForEachHandle(*static_cast<const FollowerState&>(*state).families,
+  const auto& last = static_cast<const FollowerState&>(*state);
+  ForEachHandle(*last.families,
                 [](Family& family) { family.reader().Close(); });
+  if (!has_machine_files_.exchange(false)) return absl::OkStatus();
+  for (const auto& tree : *last.trees) {
+    if (tree->kept == nullptr) continue;
+    for (const auto& [number, kept] : tree->kept->pins) {
+      if (kept != nullptr) kept->pin = {};
+    }
+  }
+  CloseMachineFiles(*options_.file_system, *source_->open_tables);
   return absl::OkStatus();
 }
 

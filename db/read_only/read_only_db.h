@@ -126,6 +126,8 @@ class ReadOnlyDb final : public DbCore {
 
   const GivenOptions given_;
   const Options options_;
+  // The user has given no file system, and Close has yet to close the files.
+  std::atomic<bool> has_machine_files_;
   const std::shared_ptr<const TableSource> source_;  // Of the default family.
   MetricsRecorder metrics_;
   const std::shared_ptr<Logger> log_;

@@ -87,6 +87,7 @@ void InfoLog::Log(LogLevel level, std::string_view line) {
   const absl::Time now = clock_->Now();
   const std::string text = LogLineOf(now, level, line);
   MutexLock lock(mu_);
+  if (is_closed_) return;
   if (is_opening_) {
     if (opening_.size() < kMaxOpeningBytes) opening_ += text;
     Append(text);
@@ -115,6 +116,12 @@ void InfoLog::Log(LogLevel level, std::string_view line) {
 void InfoLog::EndOpening() {
   MutexLock lock(mu_);
   is_opening_ = false;
+}
+
+void InfoLog::Close() {
+  MutexLock lock(mu_);
+  is_closed_ = true;
+  file_.reset();
 }
 
 absl::Status InfoLog::BeginFile() {

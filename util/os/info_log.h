@@ -65,6 +65,8 @@ class InfoLog final : public Logger {
   // The lines so far are the opening lines. They were written whatever their
   // level, and each further file repeats their first 64 KiB.
   void EndOpening();
+  // Closes the file. Later lines are dropped.
+  void Close();
 
  private:
   absl::Status BeginFile() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -83,6 +85,7 @@ class InfoLog final : public Logger {
   // The size of the file after its opening lines.
   uint64_t opening_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   bool is_opening_ ABSL_GUARDED_BY(mu_) = true;
+  bool is_closed_ ABSL_GUARDED_BY(mu_) = false;
   bool lacks_opening_ ABSL_GUARDED_BY(mu_) = false;
   bool is_torn_ ABSL_GUARDED_BY(mu_) = false;  // It may end in half a line.
 };

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
@@ -40,7 +41,8 @@ class PosixFileSystem final : public FileSystem {
   PosixFileSystem(mode_t mode, std::string root, Descriptor directory)
       : mode_(mode),
         root_(std::move(root)),
-        directory_(std::make_shared<const Descriptor>(std::move(directory))) {
+        owner_(std::make_shared<const Descriptor>(std::move(directory))),
+        directory_(owner_) {
     while (root_.ends_with('/')) root_.pop_back();
   }
 
@@ -172,11 +174,12 @@ class PosixFileSystem final : public FileSystem {
       // The process may not be allowed to read this directory, for example the
       // parent of the database's directory. Then sync the whole file system,
       // which includes the names in the directory.
-      if (errno != EACCES || directory_ == nullptr) {
-        return ErrnoError(errno, "open directory", path);
+      const int error = errno;
+      const auto opened = directory_.lock();
+      if (error != EACCES || opened == nullptr) {
+        return ErrnoError(error, "open directory", path);
       }
-      return Result(sys::file::SyncFileSystem(directory_->get()), "syncfs",
-                    path);
+      return Result(sys::file::SyncFileSystem(opened->get()), "syncfs", path);
     }
     int result = sys::file::Sync(directory.get());
     // Some file systems (vboxsf, some FUSE and network file systems) cannot
@@ -239,6 +242,10 @@ class PosixFileSystem final : public FileSystem {
     return ErrnoError(errno, absl::StrCat("link to ", to), from);
   }
 
+  void CloseDirectory() {
+    if (!is_closed_.exchange(true)) owner_.reset();
+  }
+
  private:
   static absl::Status Result(int result, std::string_view call,
                              const std::string& path) {
@@ -260,17 +267,22 @@ class PosixFileSystem final : public FileSystem {
   }
 
   Place Find(const std::string& path) const {
-    if (directory_ == nullptr || !path.starts_with(root_)) return {{}, path};
+    std::shared_ptr<const Descriptor> opened = directory_.lock();
+    if (opened == nullptr || !path.starts_with(root_)) return {{}, path};
     std::string_view name = std::string_view(path).substr(root_.size());
     if (!name.empty() && name.front() != '/') return {{}, path};
     name.remove_prefix(std::min(name.find_first_not_of('/'), name.size()));
-    return {directory_, name.empty() ? "." : std::string(name)};
+    return {std::move(opened), name.empty() ? "." : std::string(name)};
   }
 
   const mode_t mode_;
   // The path of the open directory, and the directory. Null: there is none.
   std::string root_;
-  std::shared_ptr<const Descriptor> directory_;
+  std::shared_ptr<const Descriptor> owner_;
+  // Calls use this, and so need no mutex, which a fork could leave locked.
+  const std::weak_ptr<const Descriptor> directory_;
+  std::atomic<bool> is_closed_{
+      false};  // The thread that sets it resets owner_.
 };
 
 }  // namespace
@@ -283,6 +295,10 @@ std::shared_ptr<FileSystem> FileSystem::Posix() {
 std::shared_ptr<FileSystem> PosixWithMode(int file_mode) {
   return std::make_shared<PosixFileSystem>(
       IsFileMode(file_mode) ? static_cast<mode_t>(file_mode) : kPrivateMode);
+}
+
+void ClosePosixDirectory(FileSystem& posix) {
+  static_cast<PosixFileSystem&>(posix).CloseDirectory();
 }
 
 std::optional<int> ParseFileMode(std::string_view text) {

@@ -28,6 +28,11 @@ std::shared_ptr<FileSystem> FileSystemFor(const AnyOptions& options) {
                                         : PosixWithMode(options.file_mode);
 }
 
+// Closes the directory that `posix` has opened, if any, as soon as no call and
+// no lock uses it. Later calls go by their paths. Thread-safe. Requires:
+// `posix` is from PosixWithMode, or from its OpenDirectory.
+void ClosePosixDirectory(FileSystem& posix);
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_OS_POSIX_FILE_SYSTEM_H_

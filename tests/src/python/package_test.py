@@ -665,6 +665,23 @@ class FilesTest(WithDatabase):
         with self.assertRaisesRegex(lissom.InvalidArgument, "octal"):
             lissom.open("all/db", file_mode=644)
 
+    def test_close_leaves_no_file_open(self) -> None:
+        self.db.close()
+        before = os.listdir("/dev/fd")
+        db = lissom.open("db", min_blob_size=100)
+        for key in "abc":
+            with db.transaction() as transaction:
+                transaction[key] = key * 1000
+            db.flush()
+        reader = lissom.open("db", read_only=True)
+        snapshots = [db.snapshot(), reader.snapshot()]
+        for snapshot in snapshots:
+            self.assertEqual(len(dict(snapshot)), 3)
+        for each in (db, reader):
+            each.close()
+            self.assertGreater(each.metrics()["nexts"], 0)
+        self.assertEqual(os.listdir("/dev/fd"), before)
+
     def test_a_second_writer_waits_for_the_first(self) -> None:
         self.assertRaises(lissom.Locked, lissom.open, "db", wait=0.001)
         self.assertRaises(ValueError, lissom.open, "db", wait=math.nan)
