@@ -129,13 +129,27 @@ class Attempt {
     return trees;
   }
 
+  // Against a strict umask, a file gets its file_mode only after it was
+  // created. Until then a log is empty, and no manifest names it.
+  bool AwaitsItsMode(uint64_t number) const {
+    const auto is_it = [number](const auto& log) {
+      return log.number == number;
+    };
+    if (std::ranges::any_of(manifest_.logs, is_it)) return false;
+    const std::string path = WalFileName(deps_.directory, number);
+    const absl::StatusOr<FileInfo> info = files_->GetFileInfo(path);
+    return info.ok() && info->size == 0 &&
+           absl::IsPermissionDenied(files_->OpenForRead(path, {}).status());
+  }
+
   absl::Status FreezeLogs() {
     LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                             files_->ListDirectory(deps_.directory));
     for (const std::string& name : names) {
       const std::optional<ParsedFileName> file = ParseFileName(name);
       if (file.has_value() && file->type == FileType::kWal &&
-          file->number >= manifest_.min_log_number) {
+          file->number >= manifest_.min_log_number &&
+          !AwaitsItsMode(file->number)) {
         logs_.push_back(file->number);
       }
     }

@@ -3,8 +3,10 @@
 #include "db/open/read_only_state.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -151,6 +153,19 @@ TEST_F(ReadOnlyStateTest, LogsGoIntoMemtablesOfTheGivenSize) {
   // Newest first.
   EXPECT_EQ(state->memtables.front()->largest_sequence(), 104u);
   EXPECT_EQ(state->last_sequence, 104u);
+}
+
+TEST_F(ReadOnlyStateTest, SkipsANewLogThatLacksItsPermissions) {
+  const auto log = files_->Create("/db/000099.log", {});
+  ASSERT_OK(log);
+  files_->Arm({.op = FileOp::kOpen,
+               .path_contains = "000099.log",
+               .sticky = true,
+               .error_number = EACCES});
+  EXPECT_OK(LoadReadOnlyState(Deps()));
+  const std::string_view bytes[] = {"x"};
+  ASSERT_OK((*log)->Append(bytes, {}));
+  EXPECT_TRUE(absl::IsPermissionDenied(LoadReadOnlyState(Deps()).status()));
 }
 
 }  // namespace
