@@ -11,11 +11,12 @@
 //   BULK.000001.tmp     will be ingested; obsolete after a crash
 //   LOCK                is locked while the database is open
 //   LOG, LOG.old        the log for the operator
+//   LOG.lissom-000002   an older one; its number is its age
 //   OPTIONS             the options as text (db/open/options_io.h)
 //   OPTIONS.tmp         will become OPTIONS; obsolete after a crash
 //
-// All numbers come from one counter and have at least six digits. No number is
-// used twice.
+// All other numbers come from one counter and have at least six digits. No
+// number is used twice.
 #ifndef LISSOM_DB_FILENAME_H_
 #define LISSOM_DB_FILENAME_H_
 

@@ -183,6 +183,8 @@ class LISSOM_EXPORT DB final {
   // the database again and again, only for a moment, would leave one more table
   // each time. It also flushes large memtables (Options::flush_on_close); if
   // only that fails, it still returns OK.
+  // It closes LOG. Without a file_system of your own it also closes the
+  // directory, and the tables that no iterator uses.
   absl::Status Close();
 
   // Sets the value of `key`, and replaces the one that it had. The errors are

@@ -252,7 +252,7 @@ struct DBOptions {
 
   // The permissions of new files, whatever the umask: 0600, and any of the bits
   // 0066. A user who may read the files may also enter new directories. A
-  // file_system of your own decides this itself.
+  // file_system of your own decides this itself. The mode is not saved.
   int file_mode = 0600;
 };
 
