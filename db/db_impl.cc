@@ -162,7 +162,12 @@ void DbImpl::Start() {
     MutexLock lock(state_.mu());
     compactions_.NoteShape();
   }
-  parts_.reserve->Fit(space_.WantedReserve(writes_->wal_bytes()));
+  // The reserve may hold a step for the first write with frees_space. A full
+  // disk would not give that back.
+  const SpaceSizes sizes = space_.MeasureFree();
+  parts_.reserve->Fit(
+      std::max(space_.WantedReserve(sizes.logs),
+               sizes.free < sizes.reserved ? sizes.reserved : 0));
   space_.MeasureFree();
   tuner_.Start();
 }

@@ -92,6 +92,7 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
   running.failures_before = failures_;
   running.budget = plan.budget;
   running.splits = choice->splits;
+  running.is_try = choice->is_try;
   running.request = choice->request;
   const auto at = running_.emplace(plan.id, std::move(running)).first;
   if (choice->request != nullptr) {
@@ -257,7 +258,7 @@ class CompactionScheduler::Search {
   std::optional<Choice> TryTooLargePlan() {
     if (!too_large_.has_value()) return std::nullopt;
     std::optional<CompactionPlan> plan = TryPlan(too_large_->plan, space_);
-    too_large_->fits = plan.has_value();
+    too_large_->fits = too_large_->is_try = plan.has_value();
     if (plan.has_value()) too_large_->plan = *std::move(plan);
     return std::move(too_large_);
   }
@@ -515,7 +516,7 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   NotePlanEnded();
   if (ended.request != nullptr) ended.request->NoteEnded(status);
   // No smaller plan can be tried, so the request would repeat this one.
-  if (ended.request != nullptr && ended.budget == 0 &&
+  if (ended.request != nullptr && (ended.budget == 0 || ended.is_try) &&
       absl::IsResourceExhausted(status)) {
     ended.request->Stop(status);
   }

@@ -202,6 +202,7 @@ class CompactionScheduler {
     uint64_t budget = 0;
     bool measures = false;
     bool splits = false;
+    bool is_try = false;
     bool has_new_space = false;  // NoteSpace was called while it ran.
   };
   struct Choice {
@@ -209,6 +210,7 @@ class CompactionScheduler {
     std::shared_ptr<ManualCompaction> request = nullptr;  // May be null.
     bool fits = true;     // False: the disk has no space for the plan.
     bool splits = false;  // It is a plan of PickOversized.
+    bool is_try = false;  // It is one of TryPlan.
   };
   class Search;  // Its Run lists the kinds of plans by priority.
 

@@ -51,8 +51,14 @@ DiskAllowance::Fit DiskAllowance::Measure(const Write& write) {
   SpaceFit fit = FitOf(sizes, demand);
   const uint64_t wanted =
       deps_.space.WantedReserve(sizes.logs + demand.log_bytes);
-  if (fit.lacking == 0 && !deps_.reserve.Hold(wanted) && write.has_put) {
-    fit = {.lacking = Excess(wanted, deps_.reserve.held())};
+  if (fit.lacking == 0 && !deps_.reserve.Hold(wanted)) {
+    if (write.has_put) {
+      fit = {.lacking = Excess(wanted, deps_.reserve.held())};
+    } else if (sizes.free > wanted) {  // It is unknown, or a quota bars it.
+      sizes.free = 0;
+      demand.is_last_resort = true;
+      fit = FitOf(sizes, demand);
+    }
   }
   (write.has_put ? for_any_ : for_deletes_)
       .store(static_cast<int64_t>(fit.allowance), std::memory_order_relaxed);

@@ -196,8 +196,7 @@ absl::Status ErrorHandler::WaitForJobs() {
 // first.
 void ErrorHandler::ResumeLater() {
   // Space may come back at any moment, and nothing announces it.
-  const int max_doublings =
-      KindOf(deps_.writes.latched()) == ErrorKind::kNoSpace ? 2 : 8;
+  const int max_doublings = IsFullDisk(deps_.writes.latched()) ? 2 : 8;
   int doublings;
   {
     MutexLock lock(deps_.mu);

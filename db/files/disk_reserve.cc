@@ -21,20 +21,19 @@ constexpr uint64_t kMaxAdvance = uint64_t{64} << 10;
 // With fewer free bytes, another thread may fill the disk during an append.
 constexpr uint64_t kNearlyFull = uint64_t{16} << 20;
 
-// A limit for the size of one file has the same kind, but space does not help.
+}  // namespace
+
 bool IsFullDisk(const absl::Status& status) {
   return KindOf(status) == ErrorKind::kNoSpace &&
          DetailOf(status)->error_number != EFBIG;
 }
-
-}  // namespace
 
 class DiskReserve::File final : public ForwardingWritableFile {
  public:
   File(std::unique_ptr<WritableFile> file, DiskReserve& reserve)
       : ForwardingWritableFile(std::move(file)),
         reserve_(reserve),
-        may_repeat_(MayRepeatAppend()) {}
+        may_repeat_(MayRepeatAppend() && !reserve.fails_late_) {}
 
   absl::Status Append(std::span<const std::string_view> pieces,
                       const IoContext& context) override {
@@ -53,6 +52,13 @@ class DiskReserve::File final : public ForwardingWritableFile {
                       /*may_borrow=*/size <= size_ + kMaxAdvance);
   }
 
+  absl::Status Sync(const IoContext& context) override {
+    absl::Status status = ForwardingWritableFile::Sync(context);
+    if (!status.ok() && IsFullDisk(status))
+      reserve_.fails_late_ = reserve_.was_full_ = true;
+    return status;
+  }
+
  private:
   [[gnu::noinline]] static uint64_t BytesOf(
       std::span<const std::string_view> pieces) {
@@ -68,8 +74,12 @@ class DiskReserve::File final : public ForwardingWritableFile {
     }
     if (may_repeat_ || size_ + bytes <= allocated_ || reserve_.bytes() == 0)
       return;
+    // A table can be written again, but a failed edit stops all writes.
+    const uint64_t if_unknown =
+        context.kind == IoContext::Kind::kManifest ? 0 : UINT64_MAX;
     if (reserve_.was_full_.load(std::memory_order_relaxed) ||
-        reserve_.Free() < bytes + kNearlyFull) {
+        reserve_.FreeBytes(reserve_.directory_).value_or(if_unknown) <
+            bytes + kNearlyFull) {
       // The append returns the error.
       AllocateTo(size_ + bytes, context, /*may_borrow=*/true).IgnoreError();
     }
@@ -158,7 +168,10 @@ absl::Status DiskReserve::Retry(absl::Status status, uint64_t bytes,
   for (uint64_t extra = kBlockBytes;
        IsFullDisk(status) && this->bytes() > leave && extra <= kMaxExtra;
        extra *= 2) {
-    const uint64_t lacking = Excess(bytes, FreeBytes(directory_).value_or(0));
+    // Under a quota, the free bytes say nothing.
+    const uint64_t free = Free();
+    const uint64_t lacking =
+        free > bytes + kNearlyFull ? bytes : Excess(bytes, free);
     is_short_ = true;
     Approach(std::max(Excess(this->bytes(), lacking + extra), leave));
     status = call();

@@ -27,6 +27,9 @@
 
 namespace lissom {
 
+// kNoSpace, but not for the size of one file, where space does not help.
+bool IsFullDisk(const absl::Status& status);
+
 // It must outlive the files that it creates, except LOG.
 class DiskReserve final : public ForwardingFileSystem {
  public:
@@ -117,7 +120,8 @@ class DiskReserve final : public ForwardingFileSystem {
   std::atomic<uint64_t> max_bytes_{0};
   std::atomic<uint64_t> held_{0};
   std::atomic<uint64_t> flushed_{0};
-  std::atomic<bool> was_full_{false};  // Some call has found the disk full.
+  std::atomic<bool> was_full_{false};    // Some call has found the disk full.
+  std::atomic<bool> fails_late_{false};  // A sync has, as on NFS.
 };
 
 }  // namespace lissom

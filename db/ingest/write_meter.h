@@ -42,7 +42,9 @@ class WriteMeter final : public ForwardingFileSystem {
     absl::Status Append(std::span<const std::string_view> pieces,
                         const IoContext& context) override {
       const uint64_t before = size_;
-      absl::Status status = ForwardingWritableFile::Append(pieces, context);
+      // A more urgent write would get space from the reserve.
+      absl::Status status = ForwardingWritableFile::Append(
+          pieces, {context.kind, IoContext::Priority::kCompaction});
       on_written_(size_ - before);
       return status;
     }

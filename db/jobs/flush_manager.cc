@@ -343,7 +343,9 @@ absl::Status FlushManager::WaitForFlush(const Family* only) {
 
 absl::Status FlushManager::FlushAllSealed() {
   VersionEdit edit;
-  LISSOM_RETURN_IF_ERROR(FlushAllMemory(edit));
+  absl::Status status = FlushAllMemory(edit);
+  if (IsFullDisk(status)) status = FlushAllMemory(edit);  // As in FlushToTable.
+  LISSOM_RETURN_IF_ERROR(status);
   {
     // If nothing was sealed, the current log may still have changes, of dropped
     // families. Replay leaves them out, but must know where the log begins.

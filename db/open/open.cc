@@ -130,7 +130,13 @@ class Opener {
     reserve_->Adopt();
     // If this fails, the reserve may still be enough.
     Guarded([this] { return RemoveUnfinishedTables(); }).IgnoreError();
-    return Try();
+    status = Try();
+    if (!IsFullDisk(status) || reserve_->bytes() == 0) return status;
+    // Some file systems free nothing until all of it is gone.
+    reserve_->Fit(0);
+    status = Try();
+    if (!status.ok()) reserve_->Leave(reserve_->max_bytes());
+    return status;
   }
 
  private:

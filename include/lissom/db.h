@@ -473,8 +473,8 @@ class LISSOM_EXPORT DB final {
   // continues with those. If writes are not refused, it does nothing and
   // returns OK.
   // The database calls this itself, after 1, 2, 4 ... 256 seconds, if the cause
-  // may have passed: a full disk, or an I/O error such as EIO.
-  // If Resume fails, nothing has changed, and the error says what still
+  // may have passed: a full disk (then at most 4 seconds), or an I/O error such
+  // as EIO. If Resume fails, nothing has changed, and the error says what still
   // prevents it. After kDataLoss, and after memory ran out in the middle of a
   // write, it always returns that cause: close the database and open it again.
   absl::Status Resume();

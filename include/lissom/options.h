@@ -118,7 +118,7 @@ struct DBOptions {
   // the limit writes are slowed down. At the limit a write that contains a put
   // waits as long as flushes and compactions may free space (no_slowdown and
   // timeout end the wait). If they cannot free any, it returns
-  // kResourceExhausted. Deletes are always accepted. The smallest compaction
+  // kResourceExhausted. It never stops deletes. The smallest compaction
   // that frees space may exceed the limit by the bytes that it writes.
   // docs/disk-space.md says how much space a database needs.
   uint64_t max_space_bytes = 0;

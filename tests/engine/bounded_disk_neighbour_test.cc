@@ -194,6 +194,39 @@ TEST_P(SimulatedNeighbour, ACrashEndsAFlushThatHasBorrowed) {
   CheckRows();
 }
 
+TEST_P(SimulatedNeighbour, ACompactionByHandThatCannotFitEnds) {
+  disk_->set_capacity(100 * space_);  // So that its tables become large.
+  ASSERT_OK(Resize(25));
+  ASSERT_OK(db_->CompactRange({}, {}, {}));
+  for (uint64_t i = 0; i < Count(24); ++i)
+    ASSERT_OK(db_->Delete({}, Key(next_id_++)));
+  options_.disable_auto_compactions = true;
+  ASSERT_OK(Reopen());
+  FillTheDisk();
+  const absl::Status status = db_->CompactRange({}, {}, {});
+  EXPECT_TRUE(status.ok() || absl::IsResourceExhausted(status)) << status;
+  CheckPromise();
+}
+
+TEST_P(SimulatedNeighbour, APlainFileSystemStillClosesAndOpens) {
+  disk_->set_keeps_space(false);
+  disk_->set_tells_free_bytes(false);
+  ASSERT_OK(Reopen());
+  ASSERT_OK(Resize(1));
+  ASSERT_OK(Overwrite(2, {.disable_wal = true}));
+  FillTheDisk(/*is_greedy=*/false);
+  ASSERT_OK(db_->Close());
+  ASSERT_OK(Reopen());
+  FillTheDisk(/*is_greedy=*/false);
+  {
+    const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
+    EXPECT_THAT(DeleteAbsentKeys(space_).ToString(),
+                testing::HasSubstr("deletes have used up"));
+  }
+  ASSERT_OK(Reopen());
+  CheckRows();
+}
+
 TEST_P(SimulatedNeighbour, TheProcessDiesAtAnyMoment) {
   ASSERT_OK(Resize(25));
   ASSERT_OK(Overwrite(random_.Uniform(30)));

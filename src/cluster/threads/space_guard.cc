@@ -128,13 +128,10 @@ bool SpaceGuard::FitsBesideDeletes(const WriteBatch& batch) const {
 
 absl::Status SpaceGuard::StoreRefused(const WriteBatch& batch, bool sync,
                                       absl::Status refusal) {
-  if (FitsBesideDeletes(batch)) {
-    // After an error the database accepts no writes at all.
-    LISSOM_RETURN_IF_ERROR(StoreAsDelete(batch, sync));
-    refusal = absl::OkStatus();
-  } else {
-    failed_bytes_.store(batch.ByteSize());
-  }
+  if (FitsBesideDeletes(batch)) refusal = StoreAsDelete(batch, sync);
+  // After another error the database accepts no writes at all.
+  if (!refusal.ok() && !absl::IsResourceExhausted(refusal)) return refusal;
+  if (!refusal.ok()) failed_bytes_.store(batch.ByteSize());
   SetRefused();
   return refusal;
 }
