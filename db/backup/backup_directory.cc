@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
+#include "db/open/own_files.h"
 #include "db/open/paths.h"
 #include "lissom/status.h"
 #include "util/error.h"
@@ -82,22 +85,28 @@ absl::StatusOr<BackupDirectory> BackupDirectory::Lock() const {
 absl::StatusOr<BackupDirectory::Ids> BackupDirectory::ListIds() const {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files_->ListDirectory(path_));
-  Ids ids;
+  std::set<std::pair<uint64_t, std::string>> found;
   for (const std::string& name : names) {
     uint64_t id = 0;
     std::from_chars(name.data(), name.data() + name.size(), id);
     if (!IsFileNumber(id)) continue;
     const std::string path = absl::StrCat(path_, "/", name);
-    if (path == BackupPath(id)) {
-      ids.backups.push_back(id);
-    } else if (path == DeletedPath(id)) {
-      ids.deleted.push_back(id);
-    } else {
-      continue;
-    }
-    ids.last = std::max(ids.last, id);
+    if (path == BackupPath(id) || path == DeletedPath(id))
+      found.emplace(id, path);
   }
-  std::sort(ids.backups.begin(), ids.backups.end());
+  Ids ids;
+  for (const auto& [id, path] : found) {
+    // Ids are consecutive, so 20270102.backup may well be a user's file.
+    if (id > ids.last + kMaxNumberGap) {
+      const absl::StatusOr<FileEvidence> evidence =
+          EvidenceOfHeader(*files_, path, kBackupMagic, id);
+      if (!absl::IsDataLoss(evidence.status()))
+        LISSOM_RETURN_IF_ERROR(evidence.status());
+      if (evidence.ok() && *evidence == FileEvidence::kForeign) continue;
+    }
+    (path == BackupPath(id) ? ids.backups : ids.deleted).push_back(id);
+    ids.last = id;
+  }
   return ids;
 }
 

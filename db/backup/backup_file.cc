@@ -14,7 +14,6 @@
 namespace lissom {
 namespace {
 
-constexpr std::string_view kBackupMagic = "lissombk";
 constexpr size_t kWord = sizeof(uint64_t);
 constexpr size_t kBackupHeaderBytes = 10 * kWord;
 constexpr char kOptionsTag = 127;

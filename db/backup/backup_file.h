@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -25,6 +26,8 @@
 #include "lissom/file_system.h"
 
 namespace lissom {
+
+inline constexpr std::string_view kBackupMagic = "lissombk";
 
 struct StoredFile {
   DataFile data = {};

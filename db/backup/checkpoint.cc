@@ -81,7 +81,7 @@ class CheckpointWriter {
     if (is_named_) Quietly([this] { MarkUnfinished().IgnoreError(); });
     Quietly([this] {
       // What cannot be removed now can be destroyed later.
-      RemoveDatabase(*files_, path_, std::move(lock_),
+      RemoveDatabase(*files_, path_, &state_, std::move(lock_),
                      /*keep_directory=*/!is_new_)
           .IgnoreError();
     });

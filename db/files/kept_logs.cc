@@ -1,8 +1,6 @@
 #include "db/files/kept_logs.h"
 
-#include <algorithm>
 #include <memory>
-#include <optional>
 
 #include "absl/status/statusor.h"
 #include "db/filename.h"
@@ -35,47 +33,24 @@ bool HasUnexplainedGap(const LogFile& log, const LogFile& next) {
 
 std::vector<LogFile> FindKeptLogs(FileSystem& files,
                                   const std::string& directory,
-                                  const std::vector<std::string>& names,
-                                  uint64_t min_log_number,
+                                  std::vector<uint64_t> numbers, LogFile next,
                                   uint64_t keep_bytes) {
-  std::vector<uint64_t> numbers;
-  absl::StatusOr<LogFile> next = LogFile();  // At first the log of this Open.
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (!file.has_value() || file->type != FileType::kWal) continue;
-    if (file->number < min_log_number) {
-      numbers.push_back(file->number);
-    } else {
-      next = DescribeLog(files, WalFileName(directory, file->number),
-                         file->number);
-    }
-  }
-  std::sort(numbers.begin(), numbers.end());
   std::vector<LogFile> kept;
   uint64_t bytes = 0;
-  for (; next.ok() && !numbers.empty() && bytes < keep_bytes;
-       numbers.pop_back()) {
+  for (; !numbers.empty() && bytes < keep_bytes; numbers.pop_back()) {
     const std::string path = WalFileName(directory, numbers.back());
     const absl::StatusOr<LogFile> log =
         DescribeLog(files, path, numbers.back());
     if (log.ok()) {
-      if (HasUnexplainedGap(*log, *next)) break;
-      next = log;
+      if (HasUnexplainedGap(*log, next)) break;
+      next = *log;
       kept.push_back(*log);
       bytes += log->bytes;
-    } else if (absl::IsDataLoss(log.status()) && kept.empty()) {
-      // A crash has interrupted the creation of the newest log.
-      files.RemoveFile(path, LogIoContext(LogKind::kWal)).IgnoreError();
-    } else {
+    } else if (!absl::IsDataLoss(log.status()) || !kept.empty()) {
       // Its header may say that older logs end with writes that have failed.
+      // Only the newest log may lack one, if a crash interrupted its creation.
       break;
     }
-  }
-  // If this fails, the next open tries again.
-  for (const uint64_t number : numbers) {
-    files
-        .RemoveFile(WalFileName(directory, number), LogIoContext(LogKind::kWal))
-        .IgnoreError();
   }
   return kept;
 }

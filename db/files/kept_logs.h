@@ -35,14 +35,14 @@ struct LogFile {
   uint64_t bytes = 0;  // Only of a kept log: the size of its file.
 };
 
-// For Open. Returns the logs among `names` that are to be kept, and removes the
-// other ones below `min_log_number`. A log whose header cannot be read is not
+// For Open, whose own log is `next`. Returns those of the older logs `numbers`,
+// which ascend, that are to be kept. A log whose header cannot be read is not
 // kept, and neither are those before it. The same holds for a log that may
 // have lost writes which no later header calls abandoned.
 std::vector<LogFile> FindKeptLogs(FileSystem& files,
                                   const std::string& directory,
-                                  const std::vector<std::string>& names,
-                                  uint64_t min_log_number, uint64_t keep_bytes);
+                                  std::vector<uint64_t> numbers, LogFile next,
+                                  uint64_t keep_bytes);
 
 class KeptLogs {
  public:

@@ -22,17 +22,27 @@ absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
     const TableSource& source, VersionSet& versions,
     SequenceNumber last_sequence, size_t write_buffer_size,
     uint64_t abandoned) {
-  const LogHeader header{.kind = LogKind::kWal,
-                         .number = versions.NewFileNumber(),
-                         .id = versions.NewFileId(),
-                         .base_sequence = last_sequence,
-                         .abandoned = abandoned};
-  const std::string path = WalFileName(source.directory, header.number);
+  LogHeader header{.kind = LogKind::kWal,
+                   .number = versions.NewFileNumber(),
+                   .id = versions.NewFileId(),
+                   .base_sequence = last_sequence,
+                   .abandoned = abandoned};
   FileSystem& files = *source.file_system;
-  LISSOM_ASSIGN_OR_RETURN(
-      std::unique_ptr<LogWriter> log,
-      LogWriter::Create(files, path, header,
-                        ExpectedLogBytes(write_buffer_size)));
+  std::string path;
+  std::unique_ptr<LogWriter> log;
+  while (log == nullptr) {
+    path = WalFileName(source.directory, header.number);
+    auto made = LogWriter::Create(files, path, header,
+                                  ExpectedLogBytes(write_buffer_size));
+    // A user may have begun a log of this name since the open.
+    if (absl::IsAlreadyExists(made.status()) &&
+        files.GetFileInfo(path).value_or(FileInfo()).type !=
+            FileInfo::Type::kAbsent) {
+      header.number = versions.NewFileNumber();
+      continue;
+    }
+    LISSOM_ASSIGN_OR_RETURN(log, std::move(made));
+  }
   absl::Status status = log->Sync();
   if (status.ok()) status = files.SyncDirectory(source.directory);
   if (status.ok()) return log;

@@ -13,6 +13,7 @@
 #include "db/open/directory_state.h"
 #include "db/open/open.h"
 #include "db/open/options_heading.h"
+#include "db/open/own_files.h"
 #include "db/open/paths.h"
 #include "db/version/manifest.h"
 #include "util/error.h"
@@ -46,14 +47,14 @@ absl::StatusOr<Proof> ProofWithoutDatabase(FileSystem& files,
                                            const std::string& path) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files.ListDirectory(path));
+  LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
+                          SortOutFiles(files, path, names));
   bool has_files = false;
   bool has_remains = names.empty();
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (!file.has_value()) continue;
-    if (file->type == FileType::kLock) return Proof(name);
+  for (const FoundFile& file : found.own) {
+    if (file.type == FileType::kLock) return Proof(file.name);
     // The Destroy of release 0.3.0 leaves such a file.
-    (file->type == FileType::kSyncedEdit ? has_remains : has_files) = true;
+    (file.type == FileType::kSyncedEdit ? has_remains : has_files) = true;
   }
   // Open creates LOCK first, and Destroy removes it last. So without LOCK, a
   // file called LOG belongs to another program.
@@ -99,6 +100,34 @@ bool IsFileOfCFunctions(std::string_view name) {
   return name == "rocksdb-options" || name == "rocksdb-options.tmp";
 }
 
+// Returns those of `names` that are the database's. Those come last that
+// help to find the others after an interruption.
+absl::StatusOr<std::vector<std::string>> NamesToRemove(
+    FileSystem& files, const std::string& path, std::vector<std::string> names,
+    const ManifestState* manifest) {
+  LISSOM_ASSIGN_OR_RETURN(
+      const FoundFiles found,
+      manifest == nullptr
+          ? SortOutFiles(files, path, names)
+          : SortOutFiles(files, path, names, *manifest, /*is_whole=*/true));
+  std::vector<std::string> last;
+  std::erase_if(
+      names, [](const std::string& name) { return !IsFileOfCFunctions(name); });
+  for (const FoundFile& file : found.own) {
+    LISSOM_RETURN_IF_ERROR(file.unread);
+    if (file.type == FileType::kOptions) {
+      LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,
+                              HasForeignOptionsFile(files, path));
+      if (is_foreign) continue;
+    }
+    const bool helps =
+        file.type == FileType::kManifest || file.type == FileType::kOptions;
+    (helps ? last : names).push_back(file.name);
+  }
+  names.insert(names.end(), last.begin(), last.end());
+  return names;
+}
+
 }  // namespace
 
 absl::Status DestroyDb(const Options& given, const std::string& given_path) {
@@ -119,28 +148,27 @@ absl::Status DestroyDb(const Options& given, const std::string& given_path) {
       GuardDirectory(std::move(options.file_system), std::move(lock));
   // Look again now that the directory is locked: its content may have changed.
   LISSOM_ASSIGN_OR_RETURN(proof, FindProof(*guarded.files, path));
-  return RemoveDatabase(*guarded.files, path, std::move(guarded.lock),
+  const absl::StatusOr<ManifestState> manifest =
+      ReadManifest(*guarded.files, path);
+  return RemoveDatabase(*guarded.files, path,
+                        manifest.ok() ? &*manifest : nullptr,
+                        std::move(guarded.lock),
                         /*keep_directory=*/false, proof.value_or("CURRENT"));
 }
 
 absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
+                            const ManifestState* manifest,
                             std::unique_ptr<FileLock> lock, bool keep_directory,
                             std::string_view proof) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files.ListDirectory(path));
-  bool others = false;
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> own,
+                          NamesToRemove(files, path, names, manifest));
+  const bool others = own.size() < names.size();
   bool has_proof = false;
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(name);
-    bool is_foreign = !file.has_value() && !IsFileOfCFunctions(name);
-    if (file.has_value() && file->type == FileType::kOptions) {
-      LISSOM_ASSIGN_OR_RETURN(is_foreign, HasForeignOptionsFile(files, path));
-    }
-    if (is_foreign) {
-      others = true;
-    } else if (name == "LOCK") {
-      continue;
-    } else if (name == proof) {
+  for (const std::string& name : own) {
+    if (name == "LOCK") continue;
+    if (name == proof) {
       has_proof = true;
     } else {
       LISSOM_RETURN_IF_ERROR(

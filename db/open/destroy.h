@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "db/version/manifest.h"
 #include "lissom/file_system.h"
 #include "lissom/options.h"
 
@@ -20,8 +21,10 @@ absl::Status DestroyDb(const Options& options, const std::string& path);
 // files are there, it cannot be removed by this process, or `keep_directory` is
 // true. `lock` is held on its LOCK. `proof` is the file by which Destroy knows
 // that the database is lissom's. It goes last but for LOCK, so that after an
-// error or a crash the rest can be destroyed later.
+// error or a crash the rest can be destroyed later. `manifest` is null if it
+// cannot be read.
 absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
+                            const ManifestState* manifest,
                             std::unique_ptr<FileLock> lock, bool keep_directory,
                             std::string_view proof = "CURRENT");
 

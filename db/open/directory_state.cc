@@ -1,8 +1,6 @@
 #include "db/open/directory_state.h"
 
 #include <algorithm>
-#include <array>
-#include <memory>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -10,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/open/options_heading.h"
+#include "db/open/own_files.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 
@@ -53,8 +52,8 @@ bool FitsNamePattern(std::string_view name, std::string_view pattern) {
 bool LooksLikeOtherDatabase(std::string_view name) {
   static constexpr std::string_view kPatterns[] = {
       // LevelDB, RocksDB and Pebble.
-      "#.ldb", "#.sst", "#.log", "#.blob", "#.dbtmp", "CURRENT.*", "IDENTITY",
-      "LOG.old.*", "MANIFEST-*", "OPTIONS-*", "marker.manifest.*",
+      "#.ldb", "#.dbtmp", "CURRENT.*", "IDENTITY", "LOG.old.*", "OPTIONS-*",
+      "marker.manifest.*",
       // LMDB, MDBX, Badger, WiredTiger and Berkeley DB.
       "data.mdb", "lock.mdb", "mdbx.dat", "#.vlog", "KEYREGISTRY",
       "WiredTiger*", "__db.*",
@@ -103,38 +102,21 @@ absl::StatusOr<std::string> FindObstacle(
   return std::string();
 }
 
-enum class Author { kUnknown, kLissom, kOther };
+// Other engines use the same names, and count from 1, too. A user's files
+// mostly have dates.
+std::string FindFileOfOtherEngine(const FoundFiles& found) {
+  constexpr uint64_t kMinDate = 100'000;
+  for (const FoundFile& file : found.foreign) {
+    if (file.number < kMinDate &&
+        (file.type == FileType::kManifest || file.type == FileType::kTable)) {
+      return file.name;
+    }
+  }
+  return "";
+}
 
-// Logs and manifests begin with eight bytes that say what they are, and tables
-// end with them (FORMAT.md). A crash may leave a file without them.
-absl::StatusOr<Author> AuthorOf(FileSystem& files, const std::string& path,
-                                bool is_table) {
-  constexpr std::string_view kLissom = "lissom";
-  constexpr std::string_view kRocksDbTable = "\xf7\xcf\xf4\x85\xb7\x41\xe2\x88";
-  constexpr std::string_view kLevelDbTable = "\x57\xfb\x80\x8b\x24\x75\x47\xdb";
-  std::array<char, 8> scratch{};
-  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
-  if (info.type == FileInfo::Type::kAbsent) return Author::kUnknown;
-  if (info.type != FileInfo::Type::kFile) return Author::kOther;
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
-                          files.OpenForRead(path, {}));
-  const uint64_t offset =
-      is_table && info.size > scratch.size() ? info.size - scratch.size() : 0;
-  LISSOM_ASSIGN_OR_RETURN(
-      const std::string_view magic,
-      file->Read(offset, scratch.size(), scratch.data(), {}));
-  if (magic == "lissomwl" || magic == "lissommf" || magic == "lissomtb") {
-    return Author::kLissom;
-  }
-  if (is_table) {
-    const bool is_known = magic == kRocksDbTable || magic == kLevelDbTable;
-    return is_known ? Author::kOther : Author::kUnknown;
-  }
-  const std::string_view written =
-      magic.substr(0, magic.find_last_not_of('\0') + 1);
-  return kLissom.starts_with(written.substr(0, kLissom.size()))
-             ? Author::kUnknown
-             : Author::kOther;
+bool HasName(const std::vector<std::string>& names, std::string_view name) {
+  return std::find(names.begin(), names.end(), name) != names.end();
 }
 
 }  // namespace
@@ -149,17 +131,18 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
   }
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files.ListDirectory(directory));
+  if (HasName(names, "CURRENT")) return DirectoryState::kDatabase;
+  LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
+                          SortOutFiles(files, directory, names));
+  std::string obstacle = FindFileOfOtherEngine(found);
+  const bool was_opened = HasName(names, "LOCK");
   std::string ours;
-  bool is_shared = false;
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (!file.has_value()) {
-      // Destroy leaves what a repair has put aside in "lost".
-      is_shared = is_shared || (name != "lost+found" && name != "lost");
-    } else if (file->type == FileType::kCurrent) {
-      return DirectoryState::kDatabase;
-    } else if (!MayBeUnfinishedCreation(*file)) {
-      ours = name;
+  for (const FoundFile& file : found.own) {
+    if (MayBeUnfinishedCreation(file)) continue;
+    if (!was_opened && file.evidence == FileEvidence::kNone) {
+      obstacle = file.name;  // A new database would take it for a leftover.
+    } else if (ours.empty() || file.type == FileType::kTable) {
+      ours = file.name;
     }
   }
   if (!ours.empty()) {
@@ -167,9 +150,14 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
                             absl::StrCat("the file is gone, but ", ours,
                                          " of a database is there"));
   }
-  if (!is_shared) return DirectoryState::kEmpty;
-  LISSOM_ASSIGN_OR_RETURN(const std::string obstacle,
-                          FindObstacle(files, directory, names));
+  // Destroy leaves what a repair has put aside in "lost".
+  const auto count =
+      std::count_if(names.begin(), names.end(), [](const std::string& name) {
+        return name != "lost+found" && name != "lost";
+      });
+  if (obstacle.empty() && static_cast<size_t>(count) > found.own.size()) {
+    LISSOM_ASSIGN_OR_RETURN(obstacle, FindObstacle(files, directory, names));
+  }
   if (obstacle.empty()) return DirectoryState::kEmpty;
   // Another process may have finished a creation since the listing.
   LISSOM_ASSIGN_OR_RETURN(const FileInfo current,
@@ -184,31 +172,25 @@ absl::StatusOr<std::string> FindFileOfLissom(FileSystem& files,
                                              const std::string& directory) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files.ListDirectory(directory));
-  std::string manifest;
-  std::string data_file;
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (!file.has_value() ||
-        (file->type != FileType::kManifest && file->type != FileType::kWal &&
-         file->type != FileType::kTable)) {
-      continue;
-    }
-    LISSOM_ASSIGN_OR_RETURN(const Author author,
-                            AuthorOf(files, absl::StrCat(directory, "/", name),
-                                     file->type == FileType::kTable));
-    if (author == Author::kLissom) {
-      (file->type == FileType::kManifest ? manifest : data_file) = name;
-    }
-    if (author != Author::kOther) continue;
+  // Not even the manifest that CURRENT names is taken on trust.
+  LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
+                          SortOutFiles(files, directory, names, ManifestState(),
+                                       /*is_whole=*/false));
+  if (const std::string name = FindFileOfOtherEngine(found); !name.empty()) {
     return PathError(
         ErrorKind::kForeignFiles, directory,
         absl::StrCat("is not a lissom database (", name, " is not lissom's)"));
   }
+  std::string manifest;
+  std::string data_file;
+  for (const FoundFile& file : found.own) {
+    if (!MayBeOfUser(file.type) || file.evidence == FileEvidence::kNone)
+      continue;
+    (file.type == FileType::kManifest ? manifest : data_file) = file.name;
+  }
   // Tables and logs alone may be a user's files for an ingestion, or an
   // archive.
-  const bool was_opened =
-      std::find(names.begin(), names.end(), "LOCK") != names.end();
-  return manifest.empty() && was_opened ? data_file : manifest;
+  return manifest.empty() && HasName(names, "LOCK") ? data_file : manifest;
 }
 
 }  // namespace lissom

@@ -35,8 +35,8 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
 // For a directory whose CURRENT is missing or damaged. Returns the name of a
 // file whose bytes show that the database is lissom's: a manifest, or else a
 // log or a table beside LOCK. Empty if there is none.
-// kInvalidArgument (kForeignFiles): a manifest, a log or a table was written by
-// another program.
+// kInvalidArgument (kForeignFiles): a manifest or a table may be of another
+// engine.
 absl::StatusOr<std::string> FindFileOfLissom(FileSystem& files,
                                              const std::string& directory);
 

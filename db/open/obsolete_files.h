@@ -1,5 +1,5 @@
-// ObsoleteFiles finds the files of a directory that can be removed. It only
-// compares names and does no I/O.
+// ObsoleteFiles finds those of a database's own files (own_files.h) that can
+// be removed. It only compares names and does no I/O.
 #ifndef LISSOM_DB_OPEN_OBSOLETE_FILES_H_
 #define LISSOM_DB_OPEN_OBSOLETE_FILES_H_
 

@@ -1,10 +1,8 @@
 #include "db/open/open.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <optional>
 #include <set>
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -20,6 +18,7 @@
 #include "db/open/mapped_tables.h"
 #include "db/open/obsolete_files.h"
 #include "db/open/options_io.h"
+#include "db/open/own_files.h"
 #include "db/open/paths.h"
 #include "db/open/recovery.h"
 #include "db/open/resources.h"
@@ -165,23 +164,16 @@ class Opener {
   // Files go only if a recovery succeeds without them, and its manifest is
   // durable.
   absl::Status RemoveUnfinishedTables() {
-    LISSOM_ASSIGN_OR_RETURN(const RecoveredState state,
+    LISSOM_ASSIGN_OR_RETURN(RecoveredState state,
                             RecoverState(/*writes=*/false));
     const ManifestState& manifest = state.manifest;
     LISSOM_RETURN_IF_ERROR(files().SyncFile(
         ManifestFileName(path_, manifest.manifest_number), {}));
     LISSOM_RETURN_IF_ERROR(files().SyncDirectory(path_));
-    NeededFiles needed;
-    for (const DataFile& file : DataFilesOf(manifest.tables))
-      needed.tables.insert(file.number);
-    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                            files().ListDirectory(path_));
-    for (const std::string& name : ObsoleteFiles(names, needed)) {
-      const FileType type = ParseFileName(name)->type;
-      if (type != FileType::kTable && type != FileType::kBlob) continue;
-      LISSOM_RETURN_IF_ERROR(
-          files().RemoveFile(absl::StrCat(path_, "/", name), {}));
-    }
+    std::erase_if(state.files.own, [](const FoundFile& file) {
+      return file.type != FileType::kTable && file.type != FileType::kBlob;
+    });
+    RemoveObsolete(state, {}, deferred_log_);
     return absl::OkStatus();
   }
 
@@ -328,12 +320,17 @@ class Opener {
 
   // Removes the files that a crash during creation has left. They were never
   // part of a database.
-  absl::Status ClearUnfinishedCreation() {
+  absl::Status ClearUnfinishedCreation(RecoveredState& state) {
     LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                             files().ListDirectory(path_));
-    for (const std::string& name : ObsoleteFiles(names, NeededFiles{})) {
+    LISSOM_ASSIGN_OR_RETURN(state.files, SortOutFiles(files(), path_, names));
+    state.files.ReserveNumbers(state.manifest);
+    state.manifest.next_file_number = kFirstManifestNumber;
+    for (const FoundFile& file : std::exchange(state.files.own, {})) {
+      if (ObsoleteFiles({file.name}, NeededFiles{}).empty()) continue;
+      LISSOM_RETURN_IF_ERROR(file.unread);
       LISSOM_RETURN_IF_ERROR(
-          files().RemoveFile(absl::StrCat(path_, "/", name), IoContext{}));
+          files().RemoveFile(absl::StrCat(path_, "/", file.name), IoContext{}));
     }
     return absl::OkStatus();
   }
@@ -346,7 +343,7 @@ class Opener {
       LISSOM_RETURN_IF_ERROR(CheckExpiry(state));
       LISSOM_RETURN_IF_ERROR(CheckFilters(state));
     } else {
-      LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation());
+      LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation(state));
     }
     LISSOM_RETURN_IF_ERROR(OpenInfoLogFile());
     CompareWithClock(state.manifest);
@@ -482,13 +479,13 @@ class Opener {
   // A crash during a Resume may leave an empty log that no manifest names. Its
   // header calls the failed writes abandoned, but recovery may have applied
   // them. If that log were kept, a feed would leave these writes out.
-  absl::Status RemoveLogsOfUnfinishedResumes(const ManifestState& manifest) {
+  absl::Status RemoveLogsOfUnfinishedResumes(RecoveredState& state) {
     if (options_.keep_wal_bytes == 0) return absl::OkStatus();
-    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                            files().ListDirectory(path_));
-    for (const std::string& name : names) {
-      const std::optional<ParsedFileName> file = ParseFileName(name);
-      if (!file.has_value() || file->type != FileType::kWal ||
+    const ManifestState& manifest = state.manifest;
+    std::vector<FoundFile>& own = state.files.own;
+    for (auto file = own.end(); file != own.begin();) {
+      --file;
+      if (file->type != FileType::kWal ||
           file->number < manifest.min_log_number) {
         continue;
       }
@@ -509,6 +506,7 @@ class Opener {
       LISSOM_RETURN_IF_ERROR(
           files().RemoveFile(path, LogIoContext(LogKind::kWal)));
       LISSOM_RETURN_IF_ERROR(files().SyncDirectory(path_));
+      file = own.erase(file);
     }
     return absl::OkStatus();
   }
@@ -532,10 +530,11 @@ class Opener {
     const LogHeader first = {.number = manifest.next_file_number + 1,
                              .id = Random(seed ^ kFirstLogId).NextFileId(),
                              .base_sequence = last};
+    const bool is_taken = manifest.foreign_numbers.contains(first.number);
     Session session;
     // If the log comes first, the manifest can name it at once, which saves two
     // syncs. After a clean close, recovery ignores it if a crash follows.
-    if (abandoned == 0 && WasClosedCleanly(manifest)) {
+    if (abandoned == 0 && !is_taken && WasClosedCleanly(manifest)) {
       made_log_ = WalFileName(path_, first.number);
       LISSOM_ASSIGN_OR_RETURN(
           session.log, CreateLogBeforeManifest(*source_, first,
@@ -551,6 +550,8 @@ class Opener {
                                                 .random_seed = seed},
                                                manifest, edit, switched));
     if (session.log != nullptr) return session;
+    // Beside a manifest with one edit, a log with a later number means damage.
+    if (is_taken) LISSOM_RETURN_IF_ERROR(session.versions->Apply({}));
     LISSOM_ASSIGN_OR_RETURN(
         session.log,
         CreateRegisteredLog(*source_, *session.versions, last,
@@ -561,7 +562,7 @@ class Opener {
   // Makes the recovered state durable with a new manifest, and begins a log.
   // *switched: the new manifest may be valid, even if this fails.
   absl::Status Install(RecoveredState state, bool* switched) {
-    LISSOM_RETURN_IF_ERROR(RemoveLogsOfUnfinishedResumes(state.manifest));
+    LISSOM_RETURN_IF_ERROR(RemoveLogsOfUnfinishedResumes(state));
     const SequenceNumber last = state.replay.last_seen;
     VersionEdit edit;
     edit.needs = state.features;
@@ -605,9 +606,9 @@ class Opener {
         BeginSession(state, std::move(sources), edit, switched));
     auto& [versions, log] = session;
     reserve_->Adopt();
-    std::vector<LogFile> kept_logs;
-    std::vector<std::string> unremoved = RemoveObsolete(
-        *versions, {state.manifest.tables, edit.added}, &kept_logs);
+    std::vector<LogFile> kept_logs = KeptLogsAmong(state.files, *log);
+    std::vector<std::string> unremoved =
+        RemoveObsolete(state, kept_logs, *options_.info_log);
     options_.info_log->Log(
         LogLevel::kInfo,
         absl::StrCat(exists_ ? "opened" : "created", " ", path_, ": ",
@@ -652,34 +653,50 @@ class Opener {
     };
   }
 
-  // `tables` are those of `versions`. Returns the files that could not be
-  // removed.
-  std::vector<std::string> RemoveObsolete(
-      const VersionSet& versions,
-      std::initializer_list<std::span<const VersionEdit::NewTable>> tables,
-      std::vector<LogFile>* kept_logs) {
-    NeededFiles needed;
-    for (const std::span<const VersionEdit::NewTable> some : tables) {
-      for (const DataFile& file : DataFilesOf(some))
-        needed.tables.insert(file.number);
+  std::vector<LogFile> KeptLogsAmong(const FoundFiles& found,
+                                     const LogWriter& next) {
+    std::vector<uint64_t> logs;
+    for (const FoundFile& file : found.own) {
+      if (file.type == FileType::kWal) logs.push_back(file.number);
     }
-    needed.min_log_number = versions.min_log_number();
-    needed.manifest_number = versions.manifest_number();
-    const absl::StatusOr<std::vector<std::string>> names =
-        files().ListDirectory(path_);
-    if (!names.ok()) return {};  // The next open removes the files.
-    if (options_.keep_wal_bytes > 0) {
-      *kept_logs = FindKeptLogs(files(), path_, *names, needed.min_log_number,
-                                options_.keep_wal_bytes);
-      needed.min_log_number = 0;  // It has removed the other logs.
+    return FindKeptLogs(files(), path_, std::move(logs),
+                        LogFile::Of(next.header()), options_.keep_wal_bytes);
+  }
+
+  // Looks only at the files that were there before the recovery. Returns those
+  // that could not be removed.
+  std::vector<std::string> RemoveObsolete(const RecoveredState& state,
+                                          const std::vector<LogFile>& kept_logs,
+                                          Logger& log) {
+    if (!state.files.foreign.empty()) {
+      log.Log(LogLevel::kWarning, state.files.DescribeForeign());
+    }
+    NeededFiles needed = {.tables = {}, .min_log_number = UINT64_MAX};
+    for (const DataFile& file : DataFilesOf(state.manifest.tables)) {
+      needed.tables.insert(file.number);
+    }
+    std::set<uint64_t> kept;
+    for (const LogFile& file : kept_logs) kept.insert(file.number);
+    std::vector<std::string> names;
+    for (const FoundFile& file : state.files.own) {
+      if (file.type == FileType::kWal && kept.contains(file.number)) continue;
+      if (file.type == FileType::kReserve) continue;  // It keeps its space.
+      if (!file.unread.ok()) {
+        log.Log(LogLevel::kWarning,
+                absl::StrCat("a file is left alone: ", PlainText(file.unread)));
+        continue;
+      }
+      if (file.evidence != FileEvidence::kProof) {
+        log.Log(LogLevel::kInfo, "removing the leftover " + file.name);
+      }
+      names.push_back(file.name);
     }
     std::vector<std::string> unremoved;
-    for (const std::string& name : ObsoleteFiles(*names, needed)) {
+    for (const std::string& name : ObsoleteFiles(names, needed)) {
       std::string path = absl::StrCat(path_, "/", name);
-      if (path == ReserveFileName(path_)) continue;  // It keeps its space.
-      if (files().RemoveFile(path, IoContext{}).ok()) continue;
-      options_.info_log->Log(LogLevel::kWarning,
-                             absl::StrCat("could not remove ", name));
+      const absl::Status removed = files().RemoveFile(path, IoContext{});
+      if (removed.ok() || IsMissingFile(removed)) continue;
+      log.Log(LogLevel::kWarning, absl::StrCat("could not remove ", name));
       unremoved.push_back(std::move(path));
     }
     return unremoved;

@@ -12,6 +12,7 @@
 #include "db/open/beside_writer_files.h"
 #include "db/open/data_files.h"
 #include "db/open/log_replay.h"
+#include "db/open/own_files.h"
 #include "db/open/recovery.h"
 #include "db/open/table_keeper.h"
 #include "db/version/feature.h"
@@ -143,18 +144,11 @@ class Attempt {
   }
 
   absl::Status FreezeLogs() {
-    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                            files_->ListDirectory(deps_.directory));
-    for (const std::string& name : names) {
-      const std::optional<ParsedFileName> file = ParseFileName(name);
-      if (file.has_value() && file->type == FileType::kWal &&
-          file->number >= manifest_.min_log_number &&
-          !AwaitsItsMode(file->number)) {
-        logs_.push_back(file->number);
-      }
-    }
+    LISSOM_ASSIGN_OR_RETURN(
+        logs_, ListNeededLogs(*files_, deps_.directory, manifest_));
+    std::erase_if(logs_, [this](uint64_t log) { return AwaitsItsMode(log); });
     state_.logs.least = manifest_.min_log_number;
-    std::sort(logs_.begin(), logs_.end(), std::greater<>());
+    std::reverse(logs_.begin(), logs_.end());
     for (const uint64_t number : logs_) {
       LISSOM_ASSIGN_OR_RETURN(
           const uint64_t written,

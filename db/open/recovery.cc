@@ -90,9 +90,7 @@ class Replayer {
   absl::Status Flush(ReplayMemtables::Family& family) {
     const Ref<const Memtable> memtable = memtables_.Take(family);
     if (!memtable) return absl::OkStatus();
-    const auto new_number = [this] {
-      return state_.manifest.next_file_number++;
-    };
+    const auto new_number = [this] { return state_.manifest.NewFileNumber(); };
     std::shared_ptr<const Version> version;
     if (!memtable->range_deletes().empty()) {
       LISSOM_ASSIGN_OR_RETURN(version, VersionOf(family.source->family));
@@ -182,20 +180,17 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
 
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           file_system.ListDirectory(directory));
+  LISSOM_ASSIGN_OR_RETURN(
+      state.files, SortOutFiles(file_system, directory, names, state.manifest,
+                                /*is_whole=*/true));
+  state.files.ReserveNumbers(state.manifest);
   std::vector<uint64_t> logs;
-  for (const std::string& file_name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(file_name);
-    if (!file.has_value()) continue;
-    // The number of an existing file is never used again, even if the manifest
-    // does not know the file.
-    state.manifest.next_file_number =
-        std::max(state.manifest.next_file_number, file->number + 1);
-    if (file->type == FileType::kWal &&
-        file->number >= state.manifest.min_log_number) {
-      logs.push_back(file->number);
+  for (const FoundFile& file : state.files.own) {
+    if (file.type == FileType::kWal &&
+        file.number >= state.manifest.min_log_number) {
+      logs.push_back(file.number);
     }
   }
-  std::sort(logs.begin(), logs.end());
 
   // ReplayLogs gets a copy, because the Replayer changes state.manifest.
   const ManifestState manifest = state.manifest;
@@ -212,6 +207,8 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
                  }));
   LISSOM_RETURN_IF_ERROR(CheckHasIngestions(manifest, state.replay, directory));
   LISSOM_RETURN_IF_ERROR(replayer.FlushAll());
+  // The new manifest will have this number.
+  state.manifest.next_file_number = state.manifest.NewFileNumber();
   for (const std::string& warning :
        WarningsOfEnds(manifest, state.replay, directory)) {
     deps.log.Log(LogLevel::kWarning, "recovery: " + warning);

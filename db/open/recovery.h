@@ -19,6 +19,7 @@
 #include "db/memtable/memtable.h"
 #include "db/open/directory_state.h"
 #include "db/open/log_replay.h"
+#include "db/open/own_files.h"
 #include "db/open/replay_memtables.h"
 #include "db/version/version_set.h"
 #include "lissom/logger.h"
@@ -60,7 +61,8 @@ struct RecoveryDeps {
 };
 
 struct RecoveredState {
-  ManifestState manifest;  // next_file_number is above all existing files.
+  ManifestState manifest;  // It gives out no number of an existing file.
+  FoundFiles files;        // As they were before the recovery.
   FamilySources sources;   // Of all column families.
   std::vector<TableMetadata> tables;  // Made from the logs, oldest first.
   Features features = 0;              // That the changes in the logs need.

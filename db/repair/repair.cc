@@ -18,6 +18,7 @@
 #include "db/open/log_replay.h"
 #include "db/open/open.h"
 #include "db/open/options_io.h"
+#include "db/open/own_files.h"
 #include "db/open/paths.h"
 #include "db/open/recovery.h"
 #include "db/options/family_options.h"
@@ -37,37 +38,23 @@
 namespace lissom {
 namespace {
 
-// The numbers of the files in a directory, ascending.
+// The numbers of the files of a database, ascending.
 struct NumberedFiles {
   std::vector<uint64_t> tables;
   std::vector<uint64_t> blobs;
   std::vector<uint64_t> logs;
   std::vector<uint64_t> manifests;
   bool has_current = false;
-  uint64_t next_number = 1;
 };
 
-absl::StatusOr<NumberedFiles> ListNumberedFiles(FileSystem& files,
-                                                const std::string& directory) {
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                          files.ListDirectory(directory));
+NumberedFiles ByType(const std::vector<FoundFile>& files) {
   NumberedFiles all;
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (!file.has_value()) continue;
-    if (file->type == FileType::kCurrent) all.has_current = true;
-    if (!IsFileNumber(file->number)) continue;
-    all.next_number = std::max(all.next_number, file->number + 1);
-    if (file->type == FileType::kTable) all.tables.push_back(file->number);
-    if (file->type == FileType::kBlob) all.blobs.push_back(file->number);
-    if (file->type == FileType::kWal) all.logs.push_back(file->number);
-    if (file->type == FileType::kManifest) {
-      all.manifests.push_back(file->number);
-    }
-  }
-  for (std::vector<uint64_t>* numbers :
-       {&all.tables, &all.blobs, &all.logs, &all.manifests}) {
-    std::sort(numbers->begin(), numbers->end());
+  for (const FoundFile& file : files) {
+    if (file.type == FileType::kCurrent) all.has_current = true;
+    if (file.type == FileType::kTable) all.tables.push_back(file.number);
+    if (file.type == FileType::kBlob) all.blobs.push_back(file.number);
+    if (file.type == FileType::kWal) all.logs.push_back(file.number);
+    if (file.type == FileType::kManifest) all.manifests.push_back(file.number);
   }
   return all;
 }
@@ -75,6 +62,20 @@ absl::StatusOr<NumberedFiles> ListNumberedFiles(FileSystem& files,
 absl::Status CheckIsToRepair(FileSystem& files, const std::string& path) {
   const absl::StatusOr<DirectoryState> state = InspectDirectory(files, path);
   if (IsMissingFile(state.status())) return absl::OkStatus();
+  if (state.ok() ? *state == DirectoryState::kEmpty
+                 : absl::IsInvalidArgument(state.status())) {
+    // Tables alone may be a user's copies, but a repair is asked to use them.
+    LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
+                            SortOutFiles(files, path,
+                                         files.ListDirectory(path).value_or(
+                                             std::vector<std::string>()),
+                                         ManifestState(), /*is_whole=*/false));
+    for (const FoundFile& file : found.own) {
+      if (file.type == FileType::kTable &&
+          file.evidence == FileEvidence::kProof)
+        return RefuseOtherEngines(files, path);
+    }
+  }
   LISSOM_RETURN_IF_ERROR(state.status());
   if (*state != DirectoryState::kDatabase) {
     return PathError(ErrorKind::kNoDatabase, path, "no database there");
@@ -117,20 +118,44 @@ class Repairer {
   }
 
  private:
+  // Reads what is left of the manifest, which helps to tell the database's
+  // files from a user's.
+  absl::Status FindFiles() {
+    FileSystem& files = job_.files();
+    const std::string& directory = job_.directory();
+    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                            files.ListDirectory(directory));
+    std::vector<std::string> manifests = names;
+    std::erase_if(manifests, [](const std::string& name) {
+      return !name.starts_with("MANIFEST-");
+    });
+    LISSOM_ASSIGN_OR_RETURN(found_, SortOutFiles(files, directory, manifests));
+    LISSOM_ASSIGN_OR_RETURN(
+        remains_,
+        ReadManifestRemains(files, directory, ByType(found_.own).manifests));
+    ManifestState known = remains_.state;
+    known.manifest_number =
+        ReadCurrent(files, directory).value_or(known.manifest_number);
+    LISSOM_ASSIGN_OR_RETURN(found_, SortOutFiles(files, directory, names, known,
+                                                 /*is_whole=*/true));
+    // A manifest that was cut between two edits names files that are gone.
+    if (!remains_.is_whole || known.is_torn || !found_.has_all_named) {
+      LISSOM_ASSIGN_OR_RETURN(found_, SortOutFiles(files, directory, names,
+                                                   known, /*is_whole=*/false));
+    }
+    present_ = ByType(found_.own);
+    found_.ReserveNumbers(remains_.state);
+    return absl::OkStatus();
+  }
+
   // Finds out which tables and logs count, and which are damaged. Only reads.
   absl::Status Examine() {
-    LISSOM_ASSIGN_OR_RETURN(present_,
-                            ListNumberedFiles(job_.files(), job_.directory()));
-    LISSOM_ASSIGN_OR_RETURN(remains_,
-                            ReadManifestRemains(job_.files(), job_.directory(),
-                                                present_.manifests));
+    LISSOM_RETURN_IF_ERROR(FindFiles());
     if (IsUnfinishedCheckpoint(job_.files(), job_.directory())) {
       return absl::FailedPreconditionError(absl::StrCat(
           job_.directory(), ": is an unfinished checkpoint or restore"));
     }
-    ManifestState& known = remains_.state;
-    known.next_file_number =
-        std::max(known.next_file_number, present_.next_number);
+    const ManifestState& known = remains_.state;
     std::erase_if(present_.logs, [&](uint64_t number) {
       if (number < known.min_log_number) flushed_logs_.push_back(number);
       return number < known.min_log_number;
@@ -138,7 +163,11 @@ class Repairer {
     if (remains_.is_whole) LISSOM_RETURN_IF_ERROR(FollowManifest());
     TableSurvey survey(job_, remains_);
     if (!has_levels_ || LacksFiles() || lacks_ingestion_ || known.is_torn) {
-      LISSOM_RETURN_IF_ERROR(survey.Read(present_.tables, present_.blobs));
+      // A blob file with a damaged header looks foreign, but is not gone.
+      std::vector<uint64_t> blobs = ByType(found_.foreign).blobs;
+      blobs.insert(blobs.end(), present_.blobs.begin(), present_.blobs.end());
+      std::sort(blobs.begin(), blobs.end());
+      LISSOM_RETURN_IF_ERROR(survey.Read(present_.tables, blobs));
       // If files are gone or were ingested, and there are new ones, the
       // manifest may have lost its last edits.
       if (survey.HasUnlisted()) has_levels_ = false;
@@ -246,6 +275,15 @@ class Repairer {
     if (IsMissingFile(log_damage_) && AreMissingLogsFlushed()) {
       log_damage_ = absl::OkStatus();
     }
+    // Only the manifest could tell a user's file from an overwritten log.
+    for (const uint64_t log : ByType(found_.foreign).logs) {
+      if (log < state.min_log_number ||
+          log >= found_.next_number + kMaxNumberGap)
+        continue;
+      log_damage_.Update(CorruptionError(
+          WalFileName(job_.directory(), log), 0,
+          "if this was a log of the database, its writes are lost"));
+    }
     std::string reason = remains_.damage.ok()
                              ? "the manifest does not fit the other files"
                              : std::string(remains_.damage.message());
@@ -257,6 +295,9 @@ class Repairer {
                       "; no file names the comparator of column family "
                       "default, so it now has that of the options, ",
                       Escape(state.comparator));
+    }
+    if (!found_.foreign.empty()) {
+      absl::StrAppend(&reason, "; ", found_.DescribeForeign());
     }
     job_.Hurt({.kind = HurtRange::Kind::kUnconfirmed, .reason = reason});
     return absl::OkStatus();
@@ -313,7 +354,7 @@ class Repairer {
     // Whoever relies on what was written, such as a server of a cluster, sees
     // by the id that this is no longer the same database.
     if (!job_.hurt().empty()) state.database_id = job_.NewFileId();
-    state.manifest_number = state.next_file_number++;
+    state.manifest_number = state.NewFileNumber();
     if (logs_ != nullptr) LeaveOutLogs(state);
     return lost_.Commit(state, job_.NewFileId(),
                         {.hurt = job_.hurt(), .moved_files = UnusedFiles()});
@@ -485,6 +526,7 @@ class Repairer {
   RepairJob job_;
   BlobSalvage blobs_{job_};
   LostDirectory lost_;
+  FoundFiles found_;
   NumberedFiles present_;  // Without the logs in flushed_logs_.
   std::vector<uint64_t> flushed_logs_;
   ManifestRemains remains_;

@@ -87,7 +87,7 @@ void RepairJob::WriteTo(const std::string& directory) {
 OutputDeps RepairJob::OutputsOf(uint32_t family) {
   return {
       .source = *new_sources_.at(family),
-      .new_file_number = [this] { return state_.next_file_number++; },
+      .new_file_number = [this] { return state_.NewFileNumber(); },
       .new_file_id = [this] { return NewFileId(); },
       .now = [this] { return options_.clock->Now(); },
       .on_frame_check_failure =

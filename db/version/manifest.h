@@ -53,6 +53,14 @@ struct ManifestState {
   uint64_t manifest_bytes = 0;
   uint64_t manifest_edits = 0;
   bool is_torn = false;  // Invalid bytes follow the last valid edit.
+  // Files of a user in the directory have these numbers, so no new file gets
+  // them. They are not stored.
+  std::set<uint64_t> foreign_numbers = {};
+
+  uint64_t NewFileNumber() {
+    while (foreign_numbers.contains(next_file_number)) ++next_file_number;
+    return next_file_number++;
+  }
 };
 
 inline ExpiredTimes ExpiredTimesOf(const ManifestState& state) {

@@ -1,6 +1,7 @@
 #include "db/version/version_set.h"
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <set>
 #include <utility>
@@ -70,9 +71,8 @@ absl::StatusOr<Step> Take(const FamilySources& sources, ManifestNumbers numbers,
 }  // namespace
 
 struct VersionSet::Rep {
-  Rep(Deps d, std::atomic<uint64_t>& counter)
+  explicit Rep(Deps d)
       : deps(std::move(d)),
-        next_file_number(counter),
         sources{{0, deps.source}},
         random(deps.random_seed) {
     for (const auto& source : deps.families) sources[source->family] = source;
@@ -106,9 +106,18 @@ struct VersionSet::Rep {
   FamilyVersions CurrentTrees();
   FamilyVersions TreesNamedBy(const VersionEdit& edit);
   FileId NewFileId();
+  uint64_t NewFileNumber() {
+    while (true) {
+      const uint64_t number =
+          next_file_number.fetch_add(1, std::memory_order_relaxed);
+      if (!foreign_numbers.contains(number)) return number;
+    }
+  }
 
   const Deps deps;
-  std::atomic<uint64_t>& next_file_number;
+  // Relaxed: only uniqueness matters.
+  std::atomic<uint64_t> next_file_number{1};
+  std::set<uint64_t> foreign_numbers;  // Only Begin changes it.
   // Set by RaiseLastSequence. Relaxed: it only increases, and a writer whose
   // sequence must be in an edit has raised it before, on the same thread.
   std::atomic<SequenceNumber> last_sequence{0};
@@ -159,8 +168,10 @@ struct VersionSet::Rep {
 };
 
 VersionSet::VersionSet(Deps deps)
-    : rep_(std::make_unique<Rep>(std::move(deps), next_file_number_)) {}
+    : rep_(std::make_unique<Rep>(std::move(deps))) {}
 VersionSet::~VersionSet() = default;
+
+uint64_t VersionSet::NewFileNumber() { return rep_->NewFileNumber(); }
 
 // --- Creating ---------------------------------------------------------------
 
@@ -199,6 +210,7 @@ absl::StatusOr<Step> VersionSet::Rep::Begin(const ManifestState& state,
                            "names a manifest that has used up all numbers");
   }
   RaiseTo(next_file_number, state.next_file_number + 1);
+  foreign_numbers = state.foreign_numbers;
   RaiseTo(last_sequence, state.last_sequence);
   // A family without tables has a Version, too.
   if (!base->trees.contains(0)) {
@@ -266,8 +278,7 @@ absl::Status VersionSet::Resume(const VersionEdit& edit, bool* switched) {
 absl::Status VersionSet::Rep::Resume(const VersionEdit& edit, bool* switched) {
   absl::StatusOr<Step> step = Prepare(Complete(edit));
   if (!step.ok()) return BadEdit(step.status());
-  const uint64_t number =
-      next_file_number.fetch_add(1, std::memory_order_relaxed);
+  const uint64_t number = NewFileNumber();
   LISSOM_RETURN_IF_ERROR(step->numbers.Apply(Complete(VersionEdit())));
   {
     MutexLock lock(mu);
@@ -427,8 +438,7 @@ absl::Status VersionSet::Rep::Write(Step& step) {
 
 absl::Status VersionSet::Rep::Roll(Step& step) {
   const uint64_t old_number = manifest->number();
-  const uint64_t number =
-      next_file_number.fetch_add(1, std::memory_order_relaxed);
+  const uint64_t number = NewFileNumber();
   LISSOM_RETURN_IF_ERROR(step.numbers.Apply(Complete(VersionEdit())));
   LISSOM_RETURN_IF_ERROR(StartManifest(step, number, nullptr));
   MutexLock lock(mu);

@@ -13,7 +13,6 @@
 #ifndef LISSOM_DB_VERSION_VERSION_SET_H_
 #define LISSOM_DB_VERSION_VERSION_SET_H_
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -113,9 +112,8 @@ class VersionSet {
   // Waits until a running Apply has ended.
   Pinned PinState() const;
 
-  uint64_t NewFileNumber() {
-    return next_file_number_.fetch_add(1, std::memory_order_relaxed);
-  }
+  // Skips the foreign_numbers of the state with which it was created.
+  uint64_t NewFileNumber();
   FileId NewFileId();
   // The features that the manifest names.
   Features features() const;
@@ -163,8 +161,6 @@ class VersionSet {
   struct Rep;
   explicit VersionSet(Deps deps);
 
-  std::atomic<uint64_t> next_file_number_{
-      1};  // Relaxed: only uniqueness matters.
   std::unique_ptr<Rep> rep_;
 };
 

@@ -37,6 +37,14 @@ rocksdb_backup_engine_t OpenBackups(
           database_files};
 }
 
+// A user's file may have a name that the restored database needs.
+void MoveAside(FileSystem& files, const std::string& path) {
+  if (Check(files.GetFileInfo(path)).size == 0) return;
+  std::string aside = path;
+  while (Exists(files, aside)) aside += ".before-restore";
+  Check(files.RenameFile(path, aside, {}));
+}
+
 // CURRENT goes first: after a crash the directory is a damaged database, which
 // the next restore replaces. The manifest goes last, so that nothing opens it.
 void MoveDatabase(FileSystem& files, const std::string& from,
@@ -48,6 +56,7 @@ void MoveDatabase(FileSystem& files, const std::string& from,
   for (int step = 0; step < 3; ++step) {
     for (const std::string& name : names) {
       if (step_of(name) != step) continue;
+      MoveAside(files, to + "/" += name);
       Check(files.RenameFile(from + "/" += name, to + "/" += name, {}));
     }
     Check(files.SyncDirectory(to));

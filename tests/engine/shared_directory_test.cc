@@ -1,5 +1,6 @@
 // A database beside the files of a user or of another engine. They are never
 // touched, also not when CURRENT no longer says whose the database is.
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -8,10 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "db/filename.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
+#include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
@@ -22,13 +26,30 @@
 namespace lissom::shared_directory_test {
 namespace {
 
+using ::testing::HasSubstr;
+using ::testing::IsSupersetOf;
+
 using Contents = std::map<std::string, std::string>;
 
 Contents UsersFiles() {
   return {{"/db/.gitkeep", ""},
           {"/db/settings.json", "{}"},
           {"/db/server.log", "started"},
-          {"/db/old/000001.log", "in a directory"}};
+          {"/db/old/000001.log", "in a directory"},
+          {"/db/1.log", "the first"},
+          {"/db/2027.log", "a year"},
+          {"/db/notes.tmp", "half"},
+          {"/db/000002.log", "has the name of the first log"},
+          {"/db/000005.blob", "a picture"},
+          {"/db/000123.log", "lissom log"},
+          {"/db/270102.log", "a day"},
+          {"/db/20270102.log", "another day"},
+          {"/db/20270103.log", ""},
+          {"/db/20270102.sst", "temperatures"},
+          {"/db/1798875000.blob", std::string(100, '\0')},
+          {"/db/9999999999999999999.log", ""},
+          {"/db/MANIFEST-2027", "cargo"},
+          {"/db/MANIFEST-20270102", "more cargo"}};
 }
 
 class SharedDirectory : public testing::Test {
@@ -82,6 +103,26 @@ class SharedDirectory : public testing::Test {
     EXPECT_OK(DB::Destroy(options_, "/db"));
     EXPECT_EQ(All(), UsersFiles());
   }
+  void WriteTable(const std::string& path, const std::string& key) {
+    const auto writer = SstFileWriter::Create(options_, path);
+    ASSERT_OK(writer);
+    ASSERT_OK((*writer)->Put(key, "ingested"));
+    ASSERT_OK((*writer)->Finish());
+  }
+  // The paths of the database's files with this text, ascending.
+  std::vector<std::string> Own(const std::string& text) const {
+    std::vector<std::string> paths = disk_->Files();
+    std::erase_if(paths, [&, theirs = UsersFiles()](const std::string& path) {
+      return theirs.contains(path) || path.find(text) == path.npos;
+    });
+    return paths;
+  }
+  // Up to 0.5.0, one file of a user did that.
+  void RaiseCounterTo(uint64_t number) {
+    for (; number > 9000; number -= 9000) Write(WalFileName("/db", number), "");
+    Write(WalFileName("/db", number), "");
+    OpenDb(options_).reset();
+  }
 
   Options options_;
   std::shared_ptr<MemoryFileSystem> disk_;
@@ -113,6 +154,170 @@ TEST_F(SharedDirectory, ADatabaseLivesAndEndsBesideThem) {
   }
 }
 
+TEST_F(SharedDirectory, OpenRemovesLeftoversAndNamesWhatItSpares) {
+  Fill();
+  const std::string table = All()[Own(".sst").back()];
+  const std::string log = All()[Own(".log").back()];
+  WriteTable("/db/20270104.sst", "theirs");
+  Contents theirs = UsersFiles();
+  theirs.insert({{"/db/20270104.sst", All()["/db/20270104.sst"]},
+                 {"/db/20270105.sst", table},
+                 {"/db/20270105.log", log}});
+  const Contents leftovers = {
+      {"/db/000050.log", ""},
+      {"/db/000051.log", std::string(4096, '\0')},
+      {"/db/000052.log", std::string("lis\0\0\0\0\0", 8)},
+      {"/db/000053.sst", table},
+      {"/db/000054.sst", table.substr(0, 30)},
+      {"/db/000055.blob", "lissomb"},
+      {"/db/MANIFEST-000056", "lissommf"}};
+  for (const auto& [path, bytes] : theirs) Write(path, bytes);
+  for (const auto& [path, bytes] : leftovers) Write(path, bytes);
+  ASSERT_OK(disk_->CreateDirectory("/db/000057.log"));
+  EXPECT_OK(DB::OpenReadOnly(options_, "/db"));
+  std::unique_ptr<DB> db = OpenDb(options_);
+  ASSERT_NE(db, nullptr);
+  EXPECT_EQ(db->Get("logged").value_or("?"), "2");
+  db.reset();
+  for (const auto& [path, bytes] : leftovers) {
+    EXPECT_FALSE(All().contains(path)) << path;
+  }
+  EXPECT_LT(Own("MANIFEST").back(), "/db/MANIFEST-000070");
+  EXPECT_THAT(All()["/db/LOG"], HasSubstr(" 20270102.log"));
+  EXPECT_THAT(All()["/db/LOG"], HasSubstr("leftover 000054.sst"));
+  ASSERT_OK(DB::Destroy(options_, "/db"));
+  EXPECT_EQ(All(), theirs);
+  Fill();
+  EXPECT_THAT(All(), IsSupersetOf(theirs));
+}
+
+TEST_F(SharedDirectory, ARepairNeedsOnlyTablesWhateverTheirNumbers) {
+  Fill();
+  const std::string table = All()[Own(".sst").back()];
+  Reset();
+  Write("/db/050000.sst", table);
+  ASSERT_OK(DB::Repair(options_, "/db"));
+  EXPECT_OK(OpenDb(options_)->Get("flushed"));
+}
+
+TEST_F(SharedDirectory, TheCounterPassesTheirNumbers) {
+  options_.min_blob_size = 100;
+  options_.keep_wal_bytes = 1 << 30;
+  Fill();
+  Contents theirs = UsersFiles();
+  const auto add = [&](const std::string& path) {
+    if (!All().contains(path)) Write(path, theirs[path] = "of the user");
+  };
+  for (uint64_t n = 8; n < 120; n += 1 + n % 3 + n % 2) {
+    for (const auto name : {WalFileName, BlobFileName, ManifestFileName}) {
+      add(name("/db", n));
+    }
+  }
+  for (uint64_t round = 0; round < 20; ++round) {
+    const std::unique_ptr<DB> db = OpenDb(options_);
+    ASSERT_NE(db, nullptr);
+    // These appear while it is open.
+    const uint64_t manifest = std::stoull(All()["/db/CURRENT"].substr(16));
+    for (uint64_t n = 0; n < 8; ++n) add(WalFileName("/db", manifest + n));
+    for (const bool flushes : {true, true, false}) {
+      ASSERT_OK(db->Put({}, "large", std::string(200, 'v')));
+      if (flushes) {
+        ASSERT_OK(db->Flush());
+      }
+    }
+    EXPECT_TRUE(All().contains("/db/000003.log")) << "the first log is kept";
+  }
+  ASSERT_OK(DB::Destroy(options_, "/db"));
+  EXPECT_EQ(All(), theirs);
+}
+
+TEST_F(SharedDirectory, TheyStayBelowARaisedCounter) {
+  Fill();
+  RaiseCounterTo(400'000);
+  ASSERT_GT(Own("MANIFEST").back(), "/db/MANIFEST-400000");
+  Contents theirs = UsersFiles();
+  theirs.insert({{"/db/270103.log", ""},
+                 {"/db/270103.sst", "temperatures"},
+                 {"/db/399999.log", "a day"}});
+  for (const auto& [path, bytes] : theirs) Write(path, bytes);
+  OpenDb(options_).reset();
+  ASSERT_OK(DB::Destroy(options_, "/db"));
+  EXPECT_EQ(All(), theirs);
+}
+
+TEST_F(SharedDirectory, WithoutAManifestTheFilesShowTheCounter) {
+  Fill();
+  RaiseCounterTo(50'000);
+  WriteTable("/table", "ours");
+  ASSERT_OK(OpenDb(options_)->IngestExternalFiles(
+      {.move_files = true}, std::vector<std::string>{"/table"}));
+  ASSERT_OK(disk_->RemoveFile(Own("MANIFEST").back(), {}));
+  SetCurrent(std::nullopt);
+  WriteTable("/db/20270104.sst", "theirs");
+  Contents theirs = UsersFiles();
+  theirs["/db/20270104.sst"] = All()["/db/20270104.sst"];
+  const std::shared_ptr<MemoryFileSystem> damaged = disk_->Clone();
+  ASSERT_OK(DB::Destroy(options_, "/db"));
+  EXPECT_EQ(All(), theirs);
+  Use(damaged);
+  ASSERT_OK(DB::Repair(options_, "/db"));
+  const std::unique_ptr<DB> db = OpenDb(options_);
+  ASSERT_NE(db, nullptr);
+  for (const char* key : {"flushed", "logged", "ours"}) EXPECT_OK(db->Get(key));
+  EXPECT_TRUE(IsNotFound(db->Get("theirs").status()));
+  EXPECT_THAT(All(), IsSupersetOf(theirs));
+}
+
+TEST_F(SharedDirectory, AnOverwrittenLogIsStillALoss) {
+  Fill();
+  for (const char* path : {"/db/000002.log", "/db/000123.log"}) {
+    ASSERT_OK(disk_->RemoveFile(path, {}));
+  }
+  const std::string log = Own(".log").front();
+  Write(log, "looks like a file of the user");
+  EXPECT_TRUE(IsDataLoss(DB::Open(options_, "/db").status()));
+  EXPECT_TRUE(IsDataLoss(DB::OpenReadOnly(options_, "/db").status()));
+  ASSERT_OK(disk_->RemoveFile(Own("MANIFEST").back(), {}));
+  const absl::StatusOr<RepairReport> report = DB::Repair(options_, "/db");
+  ASSERT_OK(report);
+  ASSERT_FALSE(report->hurt.empty());
+  EXPECT_EQ(report->hurt.back().kind, HurtRange::Kind::kLost);
+  EXPECT_THAT(report->hurt.back().reason, HasSubstr(log));
+}
+
+TEST_F(SharedDirectory, NoErrorOfAReadCostsAFile) {
+  Fill();
+  const std::shared_ptr<MemoryFileSystem> filled = disk_;
+  for (const int error : {EIO, EACCES}) {
+    for (uint64_t skip = 0; skip < 60; ++skip) {
+      SCOPED_TRACE(skip);
+      Use(filled->Clone());
+      const auto faulty = std::make_shared<FaultInjectionFileSystem>(disk_);
+      faulty->Arm({.op = FileOp::kRead, .skip = skip, .error_number = error});
+      Options options = options_;
+      options.file_system = faulty;
+      DB::Open(options, "/db").status().IgnoreError();  // Both may succeed.
+      DB::Destroy(options, "/db").IgnoreError();
+      ExpectDestroyed();
+    }
+  }
+}
+
+TEST_F(SharedDirectory, APurgeSparesAFileThatIsNamedLikeABackup) {
+  const std::unique_ptr<DB> db = OpenDb(options_);
+  const auto backups = BackupEngine::Open({.file_system = disk_}, "/backups");
+  ASSERT_OK(backups);
+  const Contents theirs = {{"/backups/20270102.backup", "a dump"},
+                           {"/backups/20270101.deleted", "a list"}};
+  for (const auto& [path, bytes] : theirs) Write(path, bytes);
+  const auto backup = (*backups)->CreateBackup(*db);
+  ASSERT_OK(backup);
+  EXPECT_EQ(backup->id, 1u);
+  EXPECT_EQ(backup->tables + backup->blob_files, 0u);
+  ASSERT_OK((*backups)->PurgeOldBackups(0));
+  EXPECT_THAT(All(), IsSupersetOf(theirs));
+}
+
 TEST_F(SharedDirectory, CheckpointsAndRestoresLeaveThemAlone) {
   const auto source = DB::Open(options_, "/source");
   ASSERT_OK(source);
@@ -137,13 +342,14 @@ TEST_F(SharedDirectory, CheckpointsAndRestoresLeaveThemAlone) {
 }
 
 TEST_F(SharedDirectory, AUsersFileWithANameThatADatabaseNeedsRefusesIt) {
-  for (const char* path : {"/db/LOG", "/db/LOG.old", "/db/LOCK", "/db/OPTIONS",
-                           "/db/OPTIONS.tmp", "/db/20240101.log"}) {
+  for (const char* path :
+       {"/db/LOG", "/db/LOG.old", "/db/LOCK", "/db/OPTIONS", "/db/OPTIONS.tmp",
+        "/db/000123.sst", "/db/MANIFEST-000007"}) {
     SCOPED_TRACE(path);
     Reset();
     Write(path, "of the user");
     const Contents before = All();
-    EXPECT_FALSE(DB::Open(options_, "/db").ok());
+    EXPECT_TRUE(absl::IsInvalidArgument(DB::Open(options_, "/db").status()));
     EXPECT_TRUE(absl::IsInvalidArgument(DB::Destroy(options_, "/db")));
     EXPECT_EQ(All(), before);
   }
@@ -207,7 +413,7 @@ TEST_F(SharedDirectory, DestroyWithoutAManifestCanBeRepeatedAfterAPowerCut) {
   const uint64_t seed = TestSeed();
   Fill();
   for (const std::string& path : disk_->Files()) {
-    if (path.starts_with("/db/MANIFEST-")) {
+    if (path.starts_with("/db/MANIFEST-0")) {
       ASSERT_OK(disk_->RemoveFile(path, {}));
     }
   }
@@ -271,7 +477,6 @@ TEST_F(SharedDirectory, DestroyWithoutCurrentCanBeRepeatedAfterAPowerCut) {
 TEST_F(SharedDirectory, DestroyWithoutCurrentRemovesNothingBesideOthersFiles) {
   const Contents theirs = {
       {"/db/MANIFEST-000099", std::string("\x56\xf9\xb8\xf8\x1c\0\1\1", 8)},
-      {"/db/20240101.log", "a day of the user"},
       {"/db/000099.sst", "RocksDB's \xf7\xcf\xf4\x85\xb7\x41\xe2\x88"},
       {"/db/000098.sst", "LevelDB's \x57\xfb\x80\x8b\x24\x75\x47\xdb"}};
   for (const std::optional<std::string>& current : DamagedCurrents()) {

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
+#include "db/open/own_files.h"
 #include "db/open/recovery.h"
 #include "db/options/family_options.h"
 #include "lissom/db.h"
@@ -51,17 +52,12 @@ absl::Status CheckIsDatabase(FileSystem& files, const std::string& directory) {
 
 // Logs that the manifest still needs.
 absl::Status CountLogs(FileSystem& files, ReportData* data) {
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                          files.ListDirectory(data->directory));
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> parsed = ParseFileName(name);
-    if (!parsed.has_value() || parsed->type != FileType::kWal ||
-        parsed->number < data->manifest.min_log_number) {
-      continue;
-    }
-    LISSOM_ASSIGN_OR_RETURN(
-        const FileInfo info,
-        files.GetFileInfo(WalFileName(data->directory, parsed->number)));
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::vector<uint64_t> logs,
+      ListNeededLogs(files, data->directory, data->manifest));
+  for (const uint64_t number : logs) {
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(WalFileName(
+                                                     data->directory, number)));
     ++data->log_files;
     data->log_bytes += info.size;
   }

@@ -56,7 +56,7 @@ TEST_F(BlobFilesTest, OpenWritesChecksAndRemovesThemAndSoDoesDestroy) {
   faulty_->Arm({.op = FileOp::kCreate, .path_contains = "MANIFEST"});
   EXPECT_FALSE(DB::Open(options_, "/db").ok());
   EXPECT_TRUE(Blobs().empty());
-  Must(disk_->SetBytes("/db/000099.blob", "no table refers to it"));
+  Must(disk_->SetBytes("/db/000099.blob", "lissombl, but of no table"));
   EXPECT_EQ(ContentAt(options_, "/db"), content);
   ASSERT_EQ(Blobs().size(), 1u);
   const std::string blob = Blobs()[0];

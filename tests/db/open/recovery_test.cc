@@ -79,8 +79,9 @@ TEST(InspectDirectory, FilesOfADatabaseWithoutCurrentAreDamage) {
 }
 
 TEST(InspectDirectory, FilesOfAUserLeaveRoomForADatabase) {
-  for (const char* name : {".gitkeep", "settings.json", "current", "server.log",
-                           ".log", "2024", "MANIFEST.in", "lissom-backups"}) {
+  for (const char* name :
+       {".gitkeep", "settings.json", "current", "server.log", ".log", "7.log",
+        "2024", "MANIFEST.in", "lissom-backups"}) {
     EXPECT_EQ(Inspect({name, "LOCK", "LOG"}).value_or(DirectoryState::kAbsent),
               DirectoryState::kEmpty)
         << name;
@@ -89,8 +90,8 @@ TEST(InspectDirectory, FilesOfAUserLeaveRoomForADatabase) {
 
 TEST(InspectDirectory, RefusesWhatIsNotOurs) {
   for (const char* name :
-       {"CURRENT.bak", "7.log", "000005.ldb", "IDENTITY", "OPTIONS-000007",
-        "data.mdb", "000001.vlog", "WiredTiger.wt", "app.sqlite3", "dump.rdb",
+       {"CURRENT.bak", "000005.ldb", "IDENTITY", "OPTIONS-000007", "data.mdb",
+        "000001.vlog", "WiredTiger.wt", "app.sqlite3", "dump.rdb",
         "backup-tables", "unfinished-import", "lissom-restoring"}) {
     const absl::Status status = Inspect({name, "LOCK"}).status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << name << ": " << status;
@@ -515,7 +516,7 @@ TEST_F(RecoveryTest, AMissingLogIsDamage) {
 TEST_F(RecoveryTest, ALogNewerThanTheManifestKnowsIsReadOrIsARemainder) {
   AddLog(10, 0, {Record(1, {"a"})});
   AddLog(60, 1, {Record(2, {"b"})}, /*registered=*/false);
-  SetBytes("/db/000061.log", "half a hea");
+  SetBytes("/db/000061.log", "lissomwl..");
   const auto state = Run(WalRecoveryMode::kAbsolute);
   ASSERT_OK(state);
   EXPECT_THAT(flushed_, ElementsAre("a@1 b@2"));

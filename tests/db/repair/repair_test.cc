@@ -635,7 +635,7 @@ TEST_F(BlobRepairTest, KeepsWholeBlobFilesWithoutAManifest) {
   Close();
   EXPECT_FALSE(Repair(disk_->Clone()).repaired);
   const std::vector<std::string> blobs = FilesWith(*disk_, "/db/0", ".blob");
-  Must(disk_->SetBytes("/db/000099.blob", "no table refers to it"));
+  Must(disk_->SetBytes("/db/000099.blob", "lissombl, but of no table"));
   ExpectExactWithoutManifest(disk_);
   EXPECT_EQ(FilesWith(*disk_, "/db/0", ".blob"), blobs);
 }

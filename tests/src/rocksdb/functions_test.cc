@@ -495,6 +495,27 @@ TEST_F(CFunctions,
   EXPECT_EQ(Get("k"), "in");
 }
 
+TEST_F(CFunctions, ARestoreOverwritesNoFileOfTheUser) {
+  ASSERT_EQ(Open(), "");
+  const auto backups =
+      Owned(rocksdb_backup_engine_open(options_, (path_ + ".backups").c_str(),
+                                       nullptr),
+            rocksdb_backup_engine_close);
+  ASSERT_EQ(
+      ErrorOf(rocksdb_backup_engine_create_new_backup, backups.get(), db_), "");
+  Close();
+  std::ofstream(path_ + "/OPTIONS") << "mine";
+  std::ofstream(path_ + "/20270102.log") << "mine";
+  const auto how =
+      Owned(rocksdb_restore_options_create(), rocksdb_restore_options_destroy);
+  ASSERT_EQ(ErrorOf(rocksdb_backup_engine_restore_db_from_latest_backup,
+                    backups.get(), path_.c_str(), "", how.get()),
+            "");
+  ASSERT_EQ(Open(), "");
+  EXPECT_TRUE(std::filesystem::exists(path_ + "/OPTIONS.before-restore"));
+  EXPECT_TRUE(std::filesystem::exists(path_ + "/20270102.log"));
+}
+
 TEST_F(CFunctions, ADirectoryOfRocksDbIsLeftAloneWithAdvice) {
   ASSERT_EQ(Open(), "");
   const auto backups =

@@ -1,0 +1,84 @@
+// Tells the files of a database from those of a user that have such a name,
+// like 20270102.log. Whatever removes, moves or replays the files that it finds
+// in a directory asks here. These functions only read.
+//
+// A log, manifest, table or blob file is the database's own if the manifest
+// names it, or if the database can have written both its bytes and its number.
+// The less its bytes say, the closer its number must be to the file counter.
+#ifndef LISSOM_DB_OPEN_OWN_FILES_H_
+#define LISSOM_DB_OPEN_OWN_FILES_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "db/filename.h"
+#include "db/version/manifest.h"
+#include "lissom/file_system.h"
+
+namespace lissom {
+
+// A number this far from all known ones is not taken for a database's. If
+// failed jobs have used more, their leftovers stay until the counter is near.
+inline constexpr uint64_t kMaxNumberGap = 10'000;
+
+// True for these four types. The other names are lissom's, whatever their
+// bytes.
+bool MayBeOfUser(FileType type);
+
+// What speaks for a file, from least to most.
+enum class FileEvidence {
+  kForeign,  // Neither lissom nor a crash leaves such bytes.
+  kNone,     // It is empty or torn, or cannot be read.
+  kFormat,   // It has lissom's format, but may be a copy or one to ingest.
+  kProof,    // The manifest names it, or its header has its number.
+};
+
+struct FoundFile : ParsedFileName {
+  std::string name;
+  FileEvidence evidence = FileEvidence::kProof;
+  absl::Status unread = {};  // With an error here it must not be removed.
+};
+
+// The files whose names ParseFileName knows, by ascending numbers.
+struct FoundFiles {
+  std::vector<FoundFile> own;
+  std::vector<FoundFile> foreign;
+  uint64_t next_number = 0;    // Above all that the database has used.
+  bool has_all_named = false;  // No file of the manifest is gone.
+
+  // Keeps `state` from giving out the number of any of these files.
+  void ReserveNumbers(ManifestState& state) const;
+  // Says that the foreign files are left alone. Requires: there is one.
+  std::string DescribeForeign() const;
+};
+
+// Sorts out `names`, which are in `directory`. `known` is what can be read of
+// the manifest. Unless it `is_whole`, the files show how far the counter got.
+absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
+                                        const std::string& directory,
+                                        const std::vector<std::string>& names,
+                                        const ManifestState& known,
+                                        bool is_whole);
+// The same without a manifest.
+absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
+                                        const std::string& directory,
+                                        const std::vector<std::string>& names);
+
+// Returns the numbers of the logs to replay, ascending.
+absl::StatusOr<std::vector<uint64_t>> ListNeededLogs(
+    FileSystem& files, const std::string& directory,
+    const ManifestState& manifest);
+
+// For a file that would begin with `magic` and have `number` at offset 16, as
+// logs and backups do. Damage to one of the two does not make it foreign.
+absl::StatusOr<FileEvidence> EvidenceOfHeader(FileSystem& files,
+                                              const std::string& path,
+                                              std::string_view magic,
+                                              uint64_t number);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_OPEN_OWN_FILES_H_
