@@ -108,8 +108,9 @@ bool HasLogs(FileSystem& files, const std::string& path) {
 
 // With keep_log_files RocksDB replays the logs in `wal_path` on top of the
 // backup. If that is another directory, lissom has never put its logs there.
-void CheckNoLogsToKeep(FileSystem& files, const std::string& path,
-                       const char* wal_path) {
+// A database without logs has those writes in its tables: Close flushes them.
+void CheckNoLogsToKeep(const std::shared_ptr<FileSystem>& files,
+                       const std::string& path, const char* wal_path) {
   const auto trimmed = [](std::string_view its) {
     return its.substr(0, its.find_last_not_of('/') + 1);
   };
@@ -117,8 +118,10 @@ void CheckNoLogsToKeep(FileSystem& files, const std::string& path,
       trimmed(wal_path) != trimmed(path)) {
     Refuse("keep_log_files with a wal_dir other than that of the database");
   }
-  if (HasLogs(files, path)) {
-    Refuse("keep_log_files in a directory that has logs");
+  Options options;
+  options.file_system = files;
+  if (HasLogs(*files, path) || !LacksDatabase(options, path)) {
+    Refuse("keep_log_files in a directory that has logs or a database");
   }
 }
 
@@ -181,7 +184,7 @@ void BackupEngineRestoreDbFromBackup(rocksdb_backup_engine_t* handle,
                                      uint32_t id) {
   handle->mark.Check();
   if (options->keep_log_files != 0) {
-    CheckNoLogsToKeep(*handle->database_files, path, wal_path);
+    CheckNoLogsToKeep(handle->database_files, path, wal_path);
   }
   Restore(*handle, id, path);
 }

@@ -495,6 +495,59 @@ TEST_F(CFunctions,
   EXPECT_EQ(Get("k"), "in");
 }
 
+TEST_F(CFunctions, AnIngestionOverwritesWhereRocksDbRefusesIt) {
+  ASSERT_EQ(Open(), "");
+  const std::string first = path_ + ".first";
+  const std::string last = path_ + ".last";
+  const char* const names[] = {first.c_str(), last.c_str()};
+  const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
+                            rocksdb_sstfilewriter_destroy);
+  for (const std::string& name : {first, last}) {
+    ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_open, writer.get(), name.c_str()),
+              "");
+    ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_put, writer.get(), "k", 1,
+                      name.data(), name.size()),
+              "");
+    ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_finish, writer.get()), "");
+  }
+  const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
+                         rocksdb_ingestexternalfileoptions_destroy);
+  rocksdb_ingestexternalfileoptions_set_allow_global_seqno(how.get(), 0);
+  EXPECT_EQ(ErrorOf(rocksdb_ingest_external_file, db_, names, 2, how.get()),
+            "");
+  EXPECT_EQ(Get("k"), last);
+  rocksdb_ingestexternalfileoptions_set_allow_global_seqno(how.get(), 1);
+  rocksdb_ingestexternalfileoptions_set_allow_blocking_flush(how.get(), 0);
+  ASSERT_EQ(Put("k", "not flushed"), "");
+  EXPECT_EQ(ErrorOf(rocksdb_ingest_external_file, db_, names, 1, how.get()),
+            "");
+  EXPECT_EQ(Get("k"), first);
+}
+
+TEST_F(CFunctions, ARestoreThatIsToKeepLogsSparesADatabaseWithoutAny) {
+  ASSERT_EQ(Open(), "");
+  const auto backups =
+      Owned(rocksdb_backup_engine_open(options_, (path_ + ".backups").c_str(),
+                                       nullptr),
+            rocksdb_backup_engine_close);
+  ASSERT_EQ(
+      ErrorOf(rocksdb_backup_engine_create_new_backup, backups.get(), db_), "");
+  const std::string large(6 << 20, 'v');  // So that the close flushes.
+  ASSERT_EQ(Put("later", large), "");
+  Close();
+  for (const auto& entry : std::filesystem::directory_iterator(path_)) {
+    ASSERT_NE(entry.path().extension(), ".log");
+  }
+  const auto how =
+      Owned(rocksdb_restore_options_create(), rocksdb_restore_options_destroy);
+  rocksdb_restore_options_set_keep_log_files(how.get(), 1);
+  EXPECT_THAT(ErrorOf(rocksdb_backup_engine_restore_db_from_latest_backup,
+                      backups.get(), path_.c_str(), "", how.get()),
+              Refuses("keep_log_files"));
+  ASSERT_EQ(Open(), "");
+  EXPECT_TRUE(Get("later") == large);
+}
+
 TEST_F(CFunctions, ARestoreOverwritesNoFileOfTheUser) {
   ASSERT_EQ(Open(), "");
   const auto backups =
