@@ -13,6 +13,7 @@
 #include "db/open/paths.h"
 #include "lissom/status.h"
 #include "util/error.h"
+#include "util/os/empty_directory.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -45,10 +46,11 @@ absl::Status BackupDirectory::Enter(bool create) const {
     for (const std::string& name : names) {
       if (absl::StrCat(path_, "/", name) == tables()) return absl::OkStatus();
     }
-    std::erase(names, "lost+found");
+    std::erase_if(names, IsFileOfSystem);
     if (!names.empty()) {
       return PathError(ErrorKind::kForeignFiles, path_,
-                       "is not a directory of backups, and is not empty");
+                       "is not a directory of backups, and is not empty" +
+                           HintAtFiles(names));
     }
   } else if (info.type != FileInfo::Type::kAbsent) {
     return PathError(ErrorKind::kForeignFiles, path_,

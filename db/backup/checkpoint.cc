@@ -20,6 +20,7 @@
 #include "db/read/reader.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/os/empty_directory.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -38,7 +39,7 @@ absl::Status TakenPathError(const std::string& path, std::string_view what) {
 // are left if the power fails in the first steps of a checkpoint.
 bool CountsAsNothing(const std::string& name) {
   const std::optional<ParsedFileName> file = ParseFileName(name);
-  if (!file.has_value()) return name == "lost+found";
+  if (!file.has_value()) return IsFileOfSystem(name);
   return file->type == FileType::kLock || file->type == FileType::kCurrentTemp;
 }
 
@@ -200,15 +201,15 @@ absl::Status CheckCheckpointPath(FileSystem& files, const std::string& path) {
   if (info.type != FileInfo::Type::kDirectory) {
     return TakenPathError(path, "exists and is not a directory");
   }
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+  LISSOM_ASSIGN_OR_RETURN(std::vector<std::string> names,
                           files.ListDirectory(path));
-  if (std::all_of(names.begin(), names.end(), CountsAsNothing)) {
-    return absl::OkStatus();
-  }
-  return TakenPathError(path, IsUnfinishedCheckpoint(files, path)
-                                  ? "contains an unfinished checkpoint, or one "
-                                    "that is being made"
-                                  : "the directory is not empty");
+  std::erase_if(names, CountsAsNothing);
+  if (names.empty()) return absl::OkStatus();
+  return TakenPathError(
+      path, IsUnfinishedCheckpoint(files, path)
+                ? "contains an unfinished checkpoint, or one "
+                  "that is being made"
+                : "the directory is not empty" + HintAtFiles(names));
 }
 
 absl::Status KeepFamilies(std::vector<uint32_t> wanted, ManifestState& state) {

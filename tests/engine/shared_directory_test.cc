@@ -341,6 +341,31 @@ TEST_F(SharedDirectory, CheckpointsAndRestoresLeaveThemAlone) {
   EXPECT_TRUE(absl::IsInvalidArgument(DB::Destroy(options_, "/backups")));
 }
 
+TEST_F(SharedDirectory, ATargetMayHaveFilesOfTheSystemAndOthersAreNamed) {
+  const std::unique_ptr<DB> db = OpenDb(options_);
+  Contents theirs;
+  for (const char* target : {"/backups", "/copy", "/restored"}) {
+    const std::string path = target;
+    ASSERT_OK(disk_->CreateDirectory(path));
+    ASSERT_OK(disk_->CreateDirectory(path + "/.snapshot"));
+    for (const char* name : {"/.DS_Store", "/.nfs0000000000a1b2c300000001"}) {
+      Write(path + name, theirs[path + name] = "of the system");
+    }
+  }
+  const auto backups = BackupEngine::Open({.file_system = disk_}, "/backups");
+  ASSERT_OK(backups);
+  ASSERT_OK((*backups)->CreateBackup(*db));
+  EXPECT_OK((*backups)->RestoreBackup(1, "/restored"));
+  EXPECT_OK(db->CreateCheckpoint({}, "/copy"));
+  EXPECT_THAT(All(), IsSupersetOf(theirs));
+  for (const absl::Status& status :
+       {BackupEngine::Open({.file_system = disk_}, "/db/old").status(),
+        (*backups)->RestoreBackup(1, "/db/old"),
+        db->CreateCheckpoint({}, "/db/old").status()}) {
+    EXPECT_THAT(status.ToString(), HasSubstr("it contains 000001.log"));
+  }
+}
+
 TEST_F(SharedDirectory, AUsersFileWithANameThatADatabaseNeedsRefusesIt) {
   for (const char* path :
        {"/db/LOG", "/db/LOG.old", "/db/LOCK", "/db/OPTIONS", "/db/OPTIONS.tmp",

@@ -11,6 +11,7 @@
 #include "src/cluster/map/backup_pause.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/hash.h"
+#include "util/os/empty_directory.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -164,6 +165,7 @@ absl::Status PrepareBackup(FileSystem& files, const std::string& backups,
   for (const ServerNumber server : label.parts) {
     std::erase(names, PartName(server) + kUnfinishedEnd);
   }
+  std::erase_if(names, IsFileOfSystem);
   return names.empty() ? absl::OkStatus() : ExistingBackupError(path);
 }
 

@@ -27,6 +27,7 @@
 #include "src/cluster/store/stored_map.h"
 #include "util/guarded.h"
 #include "util/hash.h"
+#include "util/os/empty_directory.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -35,8 +36,6 @@
 namespace lissom::cluster {
 namespace {
 
-constexpr char kLostAndFound[] = "lost+found";  // A new file system has it.
-
 // Returns whether the directory exists.
 absl::StatusOr<bool> CheckTargetIsEmpty(const RestorePlan& plan,
                                         const RestoreTarget& target) {
@@ -44,10 +43,10 @@ absl::StatusOr<bool> CheckTargetIsEmpty(const RestorePlan& plan,
   const std::string& directory = target.directory;
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(directory));
   if (info.type == FileInfo::Type::kAbsent) return false;
+  std::vector<std::string> names;
   if (info.type == FileInfo::Type::kDirectory) {
-    LISSOM_ASSIGN_OR_RETURN(std::vector<std::string> names,
-                            files.ListDirectory(directory));
-    std::erase(names, kLostAndFound);
+    LISSOM_ASSIGN_OR_RETURN(names, files.ListDirectory(directory));
+    std::erase_if(names, IsFileOfSystem);
     for (const RestoreSource& source : plan.sources()) {
       if (source.is_repaired) std::erase(names, RepairSpace::kName);
     }
@@ -56,7 +55,8 @@ absl::StatusOr<bool> CheckTargetIsEmpty(const RestorePlan& plan,
   return absl::FailedPreconditionError(absl::StrCat(
       directory,
       " is not an empty directory, and a restore overwrites nothing: name a "
-      "new one"));
+      "new one",
+      HintAtFiles(names)));
 }
 
 // Errors are ignored: no server starts with what is left.
@@ -66,7 +66,7 @@ void ClearTarget(const RestoreTarget& target, bool has_existed) {
       files.ListDirectory(target.directory);
   if (!names.ok()) return;
   for (const std::string& name : *names) {
-    if (name == kLostAndFound) continue;
+    if (IsFileOfSystem(name)) continue;
     files.RemoveFile(absl::StrCat(target.directory, "/", name), {})
         .IgnoreError();
   }

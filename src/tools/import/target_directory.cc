@@ -9,6 +9,7 @@
 #include "lissom/file_system.h"
 #include "lissom/status.h"
 #include "util/guarded.h"
+#include "util/os/empty_directory.h"
 #include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 
@@ -51,7 +52,7 @@ std::string TargetDirectory::scratch() const {
 absl::Status TargetDirectory::CheckEmpty() const {
   LISSOM_ASSIGN_OR_RETURN(std::vector<std::string> names,
                           FileSystem::Posix()->ListDirectory(path_));
-  std::erase(names, "lost+found");
+  std::erase_if(names, IsFileOfSystem);
   if (made_unfinished_) std::erase(names, kUnfinishedName);
   if (names.empty()) return absl::OkStatus();
   const bool unfinished = std::ranges::count(names, kUnfinishedName) > 0 &&
@@ -59,7 +60,8 @@ absl::Status TargetDirectory::CheckEmpty() const {
   return absl::AlreadyExistsError(absl::StrCat(
       path_, unfinished ? ": contains an unfinished import; unless that is "
                           "still running, empty the directory and try again"
-                        : ": is not empty; import makes a new database"));
+                        : ": is not empty; import makes a new database" +
+                              HintAtFiles(names)));
 }
 
 absl::Status TargetDirectory::Create(int file_mode) {
