@@ -136,11 +136,10 @@ void CompactionMemory::Grant() {
 // An urgent request does not count: a series of them must not keep the oldest
 // request waiting.
 bool CompactionMemory::OnlyItsDatabaseRuns(const Request& request) const {
-  return std::none_of(
-      requests_.begin(), requests_.end(), [&request](const Request* other) {
-        return other->granted_.load(std::memory_order_relaxed) &&
-               !other->is_extra_ && &other->mu_ != &request.mu_;
-      });
+  return std::ranges::none_of(requests_, [&request](const Request* other) {
+    return other->granted_.load(std::memory_order_relaxed) &&
+           !other->is_extra_ && &other->mu_ != &request.mu_;
+  });
 }
 
 }  // namespace lissom

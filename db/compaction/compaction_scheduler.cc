@@ -436,12 +436,11 @@ bool CompactionScheduler::AnyUnsettled(const VersionPtr& version) const {
   const PlanMaker maker(version, options_,
                         ComputeLevelTargets(*version, options_).base_level,
                         state_.quarantined, none);
-  return std::any_of(
-      requests_.begin(), requests_.end(), [&](const auto& request) {
-        if (!request->idle() || WaitsForPlans(*request)) return false;
-        const std::optional<CompactionPlan> plan = request->Want(maker);
-        return !plan.has_value() || maker.QuarantinedIn(*plan).has_value();
-      });
+  return std::ranges::any_of(requests_, [&](const auto& request) {
+    if (!request->idle() || WaitsForPlans(*request)) return false;
+    const std::optional<CompactionPlan> plan = request->Want(maker);
+    return !plan.has_value() || maker.QuarantinedIn(*plan).has_value();
+  });
 }
 
 bool CompactionScheduler::WaitsForPlans(const ManualCompaction& request) const {

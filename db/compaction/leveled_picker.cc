@@ -178,9 +178,8 @@ class LeveledPicker {
       const auto bytes = static_cast<double>(RemainingIn(n).bytes);
       if (bytes > target) due.emplace_back(bytes / target, n);
     }
-    std::stable_sort(due.begin(), due.end(), [](const auto& a, const auto& b) {
-      return a.first > b.first;
-    });
+    std::ranges::stable_sort(
+        due, [](const auto& a, const auto& b) { return a.first > b.first; });
     return due;
   }
 
@@ -314,8 +313,8 @@ class LeveledPicker {
     const size_t first =
         last != state_.last_key.end()
             ? static_cast<size_t>(
-                  std::partition_point(
-                      tables.begin(), tables.end(),
+                  std::ranges::partition_point(
+                      tables,
                       [&](const auto& table) {
                         return version_->order().CompareUser(
                                    table->meta().largest.user_key,
@@ -331,9 +330,9 @@ class LeveledPicker {
                                   std::max(Weight(meta, entry_bytes), 1.0),
                               index);
     }
-    std::stable_sort(
-        candidates.begin(), candidates.end(),
-        [](const auto& a, const auto& b) { return a.first < b.first; });
+    std::ranges::stable_sort(candidates, [](const auto& a, const auto& b) {
+      return a.first < b.first;
+    });
     std::vector<size_t> order;
     order.reserve(candidates.size());
     for (const auto& [ratio, index] : candidates) order.push_back(index);
@@ -401,9 +400,8 @@ class LeveledPicker {
         found.emplace_back(score, Found{.level = n, .table = table});
       }
     }
-    std::stable_sort(
-        found.begin(), found.end(),
-        [](const auto& a, const auto& b) { return a.first > b.first; });
+    std::ranges::stable_sort(
+        found, [](const auto& a, const auto& b) { return a.first > b.first; });
     for (const auto& [score, candidate] : found) {
       const auto& [level, table] = candidate;
       std::optional<CompactionPlan> plan =
@@ -453,10 +451,9 @@ class LeveledPicker {
         found.push_back({.level = n, .table = table});
       }
     }
-    std::stable_sort(found.begin(), found.end(),
-                     [](const Found& a, const Found& b) {
-                       return a.table->meta().Hides() > b.table->meta().Hides();
-                     });
+    std::ranges::stable_sort(found, [](const Found& a, const Found& b) {
+      return a.table->meta().Hides() > b.table->meta().Hides();
+    });
     for (const auto& [level, table] : found) {
       std::optional<CompactionPlan> plan =
           level < kLastLevel
@@ -494,10 +491,9 @@ class LeveledPicker {
         found.push_back({.level = n, .table = table});
       }
     }
-    std::stable_sort(
-        found.begin(), found.end(), [](const Found& a, const Found& b) {
-          return a.table->meta().creation_time < b.table->meta().creation_time;
-        });
+    std::ranges::stable_sort(found, [](const Found& a, const Found& b) {
+      return a.table->meta().creation_time < b.table->meta().creation_time;
+    });
     for (const auto& [level, table] : found) {
       std::optional<CompactionPlan> plan =
           level < kLastLevel

@@ -205,7 +205,7 @@ CompactionPlan ManualCompaction::ChunkDown(const PlanMaker& maker,
 Version::Level ManualCompaction::ChunkToRewrite(
     const PlanMaker& maker, const Version::Level& rest) const {
   const Version::Level& tables = maker.version().level(level_);
-  auto at = std::find(tables.begin(), tables.end(), rest[0]);
+  auto at = std::ranges::find(tables, rest[0]);
   LISSOM_DCHECK(at != tables.end());
   Version::Level chunk = {rest[0]};
   uint64_t bytes = rest[0]->meta().weight();
@@ -220,11 +220,9 @@ Version::Level ManualCompaction::ChunkToRewrite(
 void ManualCompaction::NoteStarted(const CompactionPlan& plan) {
   if (level_ == 0) {
     const Version::Level rest = Rest(*plan.version);
-    walk_->all_taken =
-        std::all_of(rest.begin(), rest.end(), [&plan](const auto& table) {
-          return std::find(plan.inputs.begin(), plan.inputs.end(), table) !=
-                 plan.inputs.end();
-        });
+    walk_->all_taken = std::ranges::all_of(rest, [&plan](const auto& table) {
+      return std::ranges::find(plan.inputs, table) != plan.inputs.end();
+    });
   } else {
     walk_->after = plan.inputs.back()->meta().largest.user_key;
     walk_->after_exclusive = plan.inputs.back()->meta().largest_exclusive;

@@ -71,11 +71,10 @@ bool MayHaveShortcuts(const CompactionPlan& plan,
          plan.version->blobs().empty() &&
          2 * std::ssize(plan.version->level(0)) <=
              options.level0_slowdown_writes_trigger &&
-         std::none_of(plan.inputs.begin(), plan.inputs.end(),
-                      [](const auto& table) {
-                        const TableMetadata& meta = table->meta();
-                        return meta.merge_operands + meta.range_deletes > 0;
-                      });
+         std::ranges::none_of(plan.inputs, [](const auto& table) {
+           const TableMetadata& meta = table->meta();
+           return meta.merge_operands + meta.range_deletes > 0;
+         });
 }
 
 // Returns the bytes that the inputs will have in the base level, which may be
@@ -111,7 +110,7 @@ void ChooseSegments(const CompactionPlan& plan,
     if (overlap > options.max_bytes_for_level_multiplier) continue;
     by_overlap.emplace_back(overlap, i);
   }
-  std::sort(by_overlap.begin(), by_overlap.end());
+  std::ranges::sort(by_overlap);
   const double arriving = ArrivingBytes(plan);
   const auto all_bytes = static_cast<double>(TotalBytes(plan.overlapping) +
                                              TotalBytes(plan.grandparents));

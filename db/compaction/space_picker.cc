@@ -38,8 +38,7 @@ Candidate Judge(const Version& version, int level,
   for (int n = level; n < Version::kLevels; ++n) {
     Version::Level hidden = version.Overlapping(n, SpanOf(meta));
     if (n == level) {  // In level 0, the tables after it are older.
-      hidden.erase(hidden.begin(),
-                   std::find(hidden.begin(), hidden.end(), table) + 1);
+      hidden.erase(hidden.begin(), std::ranges::find(hidden, table) + 1);
     }
     double bytes = 0;
     double with_blobs = 0;
@@ -73,11 +72,10 @@ std::optional<CompactionPlan> PickForSpace(const PlanMaker& maker,
       if (candidate.ratio >= least) candidates.push_back(std::move(candidate));
     }
   }
-  std::sort(candidates.begin(), candidates.end(),
-            [](const Candidate& a, const Candidate& b) {
-              if (a.ratio != b.ratio) return a.ratio > b.ratio;
-              return a.table->meta().number < b.table->meta().number;
-            });
+  std::ranges::sort(candidates, [](const Candidate& a, const Candidate& b) {
+    if (a.ratio != b.ratio) return a.ratio > b.ratio;
+    return a.table->meta().number < b.table->meta().number;
+  });
   // Plans that are sure to fit come first.
   for (const auto& fit : {FitPlan, TryPlan}) {
     for (const Candidate& candidate : candidates) {

@@ -15,7 +15,7 @@ std::vector<BlobUse> SortedUsesOf(BlobSet::Tables tables) {
   for (const TableMetadata* table : tables) {
     uses.insert(uses.end(), table->blob_files.begin(), table->blob_files.end());
   }
-  std::sort(uses.begin(), uses.end(), [](const BlobUse& a, const BlobUse& b) {
+  std::ranges::sort(uses, [](const BlobUse& a, const BlobUse& b) {
     return a.file.number < b.file.number;
   });
   return uses;
@@ -67,9 +67,8 @@ absl::StatusOr<BlobSet> BlobSet::With(
 }
 
 const BlobSet::Entry* BlobSet::Find(uint64_t number) const {
-  const auto at = std::partition_point(
-      files_.begin(), files_.end(),
-      [number](const Entry& entry) { return entry.number < number; });
+  const auto at = std::ranges::partition_point(
+      files_, [number](const Entry& entry) { return entry.number < number; });
   return at != files_.end() && at->number == number ? &*at : nullptr;
 }
 
@@ -104,7 +103,7 @@ void BlobSet::Read(std::span<BlobRead> reads,
   for (BlobRead& read : reads) {
     if (TryCache(read) != nullptr) missed.push_back(&read);
   }
-  std::sort(missed.begin(), missed.end(), [](const auto* a, const auto* b) {
+  std::ranges::sort(missed, [](const auto* a, const auto* b) {
     return std::pair(a->reference.file, a->reference.offset) <
            std::pair(b->reference.file, b->reference.offset);
   });

@@ -134,7 +134,7 @@ class Ingestion {
     Quietly([this] { deps_.families.Reclaim(); });
     for (const Target& target : targets_) {
       const std::vector<TableMetadata>& tables = target.part->tables;
-      if (std::any_of(tables.begin(), tables.end(), [this](const auto& table) {
+      if (std::ranges::any_of(tables, [this](const auto& table) {
             return staged_.IsHuge(table.size);
           })) {
         Quietly([&] { SplitHugeTables(deps_, *target.keyspace); });
@@ -269,8 +269,7 @@ class Ingestion {
   }
 
   bool IsQuickToClear() const {
-    return space_.ok() &&
-           std::none_of(targets_.begin(), targets_.end(), [](const Target& it) {
+    return space_.ok() && std::ranges::none_of(targets_, [](const Target& it) {
              return it.needs_compaction || it.needs_room ||
                     (it.needs_flush && it.has_large_memtable);
            });
@@ -369,8 +368,8 @@ class Ingestion {
       compactions.SetIngestionClaims(
           ClaimsOfTables(keyspace.order(), tables, target.levels));
     }
-    const auto in_level0 = static_cast<size_t>(
-        std::count(target.levels.begin(), target.levels.end(), 0));
+    const auto in_level0 =
+        static_cast<size_t>(std::ranges::count(target.levels, 0));
     target.needs_compaction =
         target.may_compact && in_level0 > kMaxIngestedInLevel0;
     std::erase_if(memtables, [](const auto& it) { return it->empty(); });
@@ -379,7 +378,7 @@ class Ingestion {
                            : 0;
     target.needs_flush =
         (target.unflushed != 0 && target.wants_empty_memtables) ||
-        std::any_of(memtables.begin(), memtables.end(), [&](const auto& it) {
+        std::ranges::any_of(memtables, [&](const auto& it) {
           return MayOverlap(keyspace.order(), *it, tables);
         });
     target.needs_room =

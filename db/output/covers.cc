@@ -25,10 +25,9 @@ Version::Level Candidates(const Version& version, const KeyRange& extent) {
         n, {.begin = extent.begin, .end = extent.end, .end_exclusive = true});
     tables.insert(tables.end(), found.begin(), found.end());
   }
-  std::stable_sort(
-      tables.begin(), tables.end(), [](const auto& a, const auto& b) {
-        return a->meta().largest_sequence > b->meta().largest_sequence;
-      });
+  std::ranges::stable_sort(tables, [](const auto& a, const auto& b) {
+    return a->meta().largest_sequence > b->meta().largest_sequence;
+  });
   return tables;
 }
 
@@ -50,7 +49,7 @@ std::vector<Cover> FindCovers(const Version& version,
     const auto is_over = [&](const Cover& cover) {
       return IsUnder(version.order(), cover, meta);
     };
-    if (std::any_of(covers.begin(), covers.end(), is_over)) continue;
+    if (std::ranges::any_of(covers, is_over)) continue;
     const std::optional<KeyRange> range = ranges.CoveredAround(
         meta.smallest.user_key, {.above = meta.largest_sequence});
     if (!range.has_value() || range->begin.size() > kLongEndBytes ||

@@ -54,11 +54,10 @@ class ReadOnlyCheckpoint {
                     deps.options.random_seed + deps.state.last_sequence)) {}
 
   absl::Status Write(std::vector<uint32_t> families) {
-    std::sort(families.begin(), families.end());
+    std::ranges::sort(families);
     const auto choose = [&](const ReadOnlyTree& tree) {
       if (families.empty() ||
-          std::binary_search(families.begin(), families.end(),
-                             tree.source->family)) {
+          std::ranges::binary_search(families, tree.source->family)) {
         trees_.push_back(&tree);
       }
     };

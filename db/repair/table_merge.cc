@@ -119,19 +119,17 @@ class SavedTableMerger {
     std::vector<const SavedTable*> sorted;
     sorted.reserve(tables.size());
     for (const SavedTable& table : tables) sorted.push_back(&table);
-    std::sort(sorted.begin(), sorted.end(),
-              [this](const SavedTable* a, const SavedTable* b) {
-                if (a->from != b->from) return a->from < b->from;
-                return order_.CompareUser(a->meta.smallest.user_key,
-                                          b->meta.smallest.user_key) < 0;
-              });
+    std::ranges::sort(sorted, [this](const SavedTable* a, const SavedTable* b) {
+      if (a->from != b->from) return a->from < b->from;
+      return order_.CompareUser(a->meta.smallest.user_key,
+                                b->meta.smallest.user_key) < 0;
+    });
     for (const SavedTable* const table : sorted) {
-      auto run =
-          std::find_if(runs_.begin(), runs_.end(), [&](const SortedRun& its) {
-            return its.from() == table->from &&
-                   its.tables.back()->meta.EndsBefore(
-                       order_, table->meta.smallest.user_key);
-          });
+      auto run = std::ranges::find_if(runs_, [&](const SortedRun& its) {
+        return its.from() == table->from &&
+               its.tables.back()->meta.EndsBefore(
+                   order_, table->meta.smallest.user_key);
+      });
       if (run == runs_.end()) run = runs_.emplace(runs_.end());
       run->tables.push_back(table);
       run->files.push_back(

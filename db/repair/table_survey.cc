@@ -77,7 +77,7 @@ bool TableSurvey::HasFreedBlobFile(const std::vector<uint64_t>& inputs,
   std::set<uint64_t> gone;
   for (const uint64_t input : inputs) {
     for (const BlobUse& use : found_.at(input).meta.blob_files) {
-      if (!std::binary_search(blobs.begin(), blobs.end(), use.file.number)) {
+      if (!std::ranges::binary_search(blobs, use.file.number)) {
         gone.insert(use.file.number);
       }
     }
@@ -99,9 +99,8 @@ void TableSurvey::LeaveOutCompacted(const std::vector<uint64_t>& blobs) {
            remains_.removed.contains(output);
   };
   for (auto& [inputs, outputs] : compactions_) {
-    outputs.took_effect = std::any_of(inputs.begin(), inputs.end(), is_gone) ||
-                          std::any_of(outputs.numbers.begin(),
-                                      outputs.numbers.end(), was_installed) ||
+    outputs.took_effect = std::ranges::any_of(inputs, is_gone) ||
+                          std::ranges::any_of(outputs.numbers, was_installed) ||
                           HasFreedBlobFile(inputs, outputs, blobs);
     for (const uint64_t number :
          outputs.took_effect ? inputs : outputs.numbers) {
@@ -139,7 +138,7 @@ void TableSurvey::LeaveOutLinksOfTrims() {
 }
 
 bool TableSurvey::HasUnlisted() const {
-  return std::any_of(found_.begin(), found_.end(), [](const auto& entry) {
+  return std::ranges::any_of(found_, [](const auto& entry) {
     const Found& table = entry.second;
     return table.damage.ok() && !table.is_listed && !table.is_left_out;
   });
@@ -147,7 +146,7 @@ bool TableSurvey::HasUnlisted() const {
 
 bool TableSurvey::KnowsDefaultComparator() const {
   return remains_.has_state ||
-         std::any_of(found_.begin(), found_.end(), [](const auto& entry) {
+         std::ranges::any_of(found_, [](const auto& entry) {
            const Found& table = entry.second;
            return table.damage.ok() && !table.is_ingested &&
                   table.meta.family == 0;

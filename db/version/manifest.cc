@@ -318,8 +318,7 @@ VersionEdit SnapshotOf(const ManifestState& state) {
     return it.level == 0 &&
            it.table.largest_sequence > FlushedSequence(state, it.table.family);
   };
-  if (std::none_of(state.tables.begin(), state.tables.end(),
-                   is_ahead_of_flushes)) {
+  if (std::ranges::none_of(state.tables, is_ahead_of_flushes)) {
     edit.needs &= ~kIngestedAmidWrites;
   }
   edit.comparator = state.comparator;
@@ -556,12 +555,11 @@ class ManifestFold {
       if (numbers_.WasDropped(table.table.family)) continue;
       state.tables.push_back(table);
     }
-    std::sort(
-        state.tables.begin(), state.tables.end(),
-        [](const VersionEdit::NewTable& a, const VersionEdit::NewTable& b) {
-          return a.level != b.level ? a.level < b.level
-                                    : a.table.number < b.table.number;
-        });
+    std::ranges::sort(state.tables, [](const VersionEdit::NewTable& a,
+                                       const VersionEdit::NewTable& b) {
+      return a.level != b.level ? a.level < b.level
+                                : a.table.number < b.table.number;
+    });
     return state;
   }
 

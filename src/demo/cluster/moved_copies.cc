@@ -21,11 +21,10 @@ absl::StatusOr<std::shared_ptr<const cluster::Map>> ReadMap(
 }
 
 uint64_t CountCopies(const cluster::Map& map, cluster::ServerNumber server) {
-  return static_cast<uint64_t>(
-      std::count_if(map.partitions.begin(), map.partitions.end(),
-                    [&](const cluster::PartitionMap& partition) {
-                      return partition.HasCopy(server);
-                    }));
+  return static_cast<uint64_t>(std::ranges::count_if(
+      map.partitions, [&](const cluster::PartitionMap& partition) {
+        return partition.HasCopy(server);
+      }));
 }
 
 uint64_t CountMovedCopies(const cluster::Map& before,

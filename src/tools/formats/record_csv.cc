@@ -74,7 +74,7 @@ struct Columns {
   std::optional<size_t> value;
 
   bool InKey(size_t column) const {
-    return std::find(key.begin(), key.end(), column) != key.end();
+    return std::ranges::find(key, column) != key.end();
   }
   size_t Others() const {
     size_t count = 0;
@@ -356,8 +356,7 @@ absl::Status RowReader::ChooseColumns() {
 absl::Status RowReader::ChooseKey() {
   const std::vector<std::string>& names = columns_.names;
   std::vector<std::string> parts = {format_.key_column};
-  if (std::find(names.begin(), names.end(), format_.key_column) ==
-      names.end()) {
+  if (std::ranges::find(names, format_.key_column) == names.end()) {
     parts = absl::StrSplit(format_.key_column, ',');
   }
   columns_.key.clear();
@@ -372,7 +371,7 @@ absl::Status RowReader::ChooseKey() {
 absl::StatusOr<size_t> RowReader::ColumnOf(const char* option,
                                            const std::string& name) {
   const std::vector<std::string>& names = columns_.names;
-  const auto found = std::find(names.begin(), names.end(), name);
+  const auto found = std::ranges::find(names, name);
   uint64_t number = 0;
   const char* const end = name.data() + name.size();
   const auto parsed = std::from_chars(name.data(), end, number);

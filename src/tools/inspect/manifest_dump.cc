@@ -432,15 +432,14 @@ class ManifestDump {
   static void SortForPeople(size_t level, std::string_view comparator,
                             std::vector<const NewTable*>* tables) {
     const bool reverse = comparator == ReverseBytewiseComparator()->Name();
-    std::sort(tables->begin(), tables->end(),
-              [&](const NewTable* a, const NewTable* b) {
-                if (level == 0) {
-                  return a->table.largest_sequence > b->table.largest_sequence;
-                }
-                const int order = a->table.smallest.user_key.compare(
-                    b->table.smallest.user_key);
-                return reverse ? order > 0 : order < 0;
-              });
+    std::ranges::sort(*tables, [&](const NewTable* a, const NewTable* b) {
+      if (level == 0) {
+        return a->table.largest_sequence > b->table.largest_sequence;
+      }
+      const int order =
+          a->table.smallest.user_key.compare(b->table.smallest.user_key);
+      return reverse ? order > 0 : order < 0;
+    });
   }
 
   void ShowLevel(size_t level,

@@ -203,8 +203,7 @@ std::string WriteAmplificationSection(const ReportData& data) {
                   Decimal(Sum(totals.levels) / totals.users), " in all, of ",
                   BytesText(static_cast<uint64_t>(totals.users)),
                   " in the history below. The write-ahead log adds 1.</p>\n");
-  const double most =
-      *std::max_element(totals.levels.begin(), totals.levels.end());
+  const double most = *std::ranges::max_element(totals.levels);
   for (size_t n = 0; n < totals.levels.size(); ++n) {
     if (totals.levels[n] <= 0) continue;
     html += AmplificationRow(

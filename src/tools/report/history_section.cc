@@ -442,10 +442,9 @@ class Past {
   }
 
   bool HasValues(const Chart& chart) const {
-    return std::any_of(steps_.begin(), steps_.end(),
-                       [&chart](const Step& step) {
-                         return chart.lines.front().value(step).has_value();
-                       });
+    return std::ranges::any_of(steps_, [&chart](const Step& step) {
+      return chart.lines.front().value(step).has_value();
+    });
   }
 
   // The path is horizontal during a step, and vertical between two steps.

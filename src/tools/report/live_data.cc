@@ -61,11 +61,10 @@ std::vector<std::string> Starts(std::span<const NewTable> tables,
       last = &table.table;
     }
   }
-  std::sort(sorted.begin(), sorted.end(),
-            [&order](const TableMetadata* a, const TableMetadata* b) {
-              return order.Compare(a->smallest.user_key, b->smallest.user_key) <
-                     0;
-            });
+  std::ranges::sort(
+      sorted, [&order](const TableMetadata* a, const TableMetadata* b) {
+        return order.Compare(a->smallest.user_key, b->smallest.user_key) < 0;
+      });
   std::vector<std::string> starts;
   const uint64_t step = std::max<uint64_t>(total / count, 1);
   uint64_t passed = 0;

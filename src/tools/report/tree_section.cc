@@ -211,12 +211,11 @@ class Tree {
       if (table.level == level) tables.push_back(&table.table);
     }
     // Level 0 newest first, the others by key.
-    std::stable_sort(tables.begin(), tables.end(),
-                     [&](const TableMetadata* a, const TableMetadata* b) {
-                       if (level == 0)
-                         return a->largest_sequence > b->largest_sequence;
-                       return axis_.Of(*a).begin < axis_.Of(*b).begin;
-                     });
+    std::ranges::stable_sort(
+        tables, [&](const TableMetadata* a, const TableMetadata* b) {
+          if (level == 0) return a->largest_sequence > b->largest_sequence;
+          return axis_.Of(*a).begin < axis_.Of(*b).begin;
+        });
     return tables;
   }
 
