@@ -6,6 +6,7 @@
 #include "db/compaction/blob_picker.h"
 #include "lissom/status.h"
 #include "util/check.h"
+#include "util/error.h"
 
 namespace lissom {
 namespace {
@@ -232,7 +233,7 @@ void ManualCompaction::NoteStarted(const CompactionPlan& plan) {
 
 void ManualCompaction::NoteEnded(const absl::Status& status) {
   --running_;
-  const ErrorKind kind = DetailOf(status).value_or(ErrorDetail{}).kind;
+  const ErrorKind kind = KindOf(status);
   if (kind == ErrorKind::kNoSpace ||
       DeferralOf(status) == Deferral::kNewSnapshot) {
     // The stage begins again with the tables that are still there.

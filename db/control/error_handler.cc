@@ -73,7 +73,7 @@ void ErrorHandler::SetLeaderWaits(bool waits) {
 absl::Status ErrorHandler::TryResume(bool automatic) {
   absl::Status cause = deps_.writes.latched();
   if (cause.ok()) return cause;
-  const ErrorKind kind = DetailOf(cause).value_or(ErrorDetail{}).kind;
+  const ErrorKind kind = KindOf(cause);
   if (kind == ErrorKind::kCorruption || kind == ErrorKind::kMissingFile ||
       !deps_.writes.resumable()) {
     return cause;  // Memory or files are damaged: only a reopen helps.
@@ -251,7 +251,7 @@ void ErrorHandler::ResumeByItself() {
     });
     // This task has left the queue, because the leader waits for room. This is
     // no failure: a call of Resume may have succeeded meanwhile.
-    if (DetailOf(status).value_or(ErrorDetail{}).kind == ErrorKind::kStalled) {
+    if (KindOf(status) == ErrorKind::kStalled) {
       status = absl::OkStatus();
     }
   }

@@ -15,8 +15,7 @@ void MemtableMemory::Join(Member& member) {
 
 void MemtableMemory::Leave(Member& member) {
   MutexLock lock(mu_);
-  members_.erase(std::remove(members_.begin(), members_.end(), &member),
-                 members_.end());
+  std::erase(members_, &member);
 }
 
 bool MemtableMemory::Grown(Member& member, size_t bytes) {

@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "db/version/version.h"
 #include "util/strings.h"
 
@@ -131,15 +132,8 @@ std::optional<std::vector<Compression>> ParseCompressionValue(
 }
 
 std::string NameValueText(std::string_view name) {
-  std::string text = "\"";
-  for (const char c : Escape(name, name.size())) {
-    if (c == '"') {
-      text += "\\x22";
-    } else {
-      text += c;
-    }
-  }
-  return text + '"';
+  const std::string text = Escape(name, name.size());
+  return '"' + absl::StrReplaceAll(text, {{"\"", "\\x22"}}) + '"';
 }
 
 std::optional<std::string> ParseNameValue(std::string_view text) {

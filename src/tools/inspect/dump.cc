@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "src/tools/text.h"
 #include "util/status_macros.h"
@@ -10,15 +11,8 @@
 namespace lissom::tools {
 std::string Shown(std::string_view bytes, const DumpStyle& style) {
   if (style.hex) return ToHex(bytes);
-  std::string text = "\"";
-  for (const char c : ToReadable(bytes)) {
-    if (c == '"') {
-      text += "\\x22";
-    } else {
-      text += c;
-    }
-  }
-  return text + '"';
+  const std::string text = ToReadable(bytes);
+  return '"' + absl::StrReplaceAll(text, {{"\"", "\\x22"}}) + '"';
 }
 
 void AddBytes(JsonLine& line, const std::string& name, std::string_view bytes,

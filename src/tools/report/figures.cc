@@ -44,11 +44,6 @@ Levels FiguresOf(const ReportData& data) {
   return levels;
 }
 
-double Ratio(uint64_t part, uint64_t whole) {
-  return whole == 0 ? 0
-                    : static_cast<double>(part) / static_cast<double>(whole);
-}
-
 std::string Tile(const std::string& value, std::string_view what) {
   return absl::StrCat("<div class=\"tile\"><b>", value, "</b><span>",
                       ToAbsl(what), "</span></div>\n");

@@ -27,6 +27,11 @@ size_t WholeCharacters(std::string_view text, size_t length);
 // characters.
 size_t CommonPrefix(std::string_view a, std::string_view b);
 
+inline double Ratio(uint64_t part, uint64_t whole) {
+  return whole == 0 ? 0
+                    : static_cast<double>(part) / static_cast<double>(whole);
+}
+
 // A share of 1 in percent: "0 %", "0.4 %", "12 %".
 std::string Percent(double share);
 

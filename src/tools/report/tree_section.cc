@@ -63,12 +63,6 @@ int CodecClass(uint8_t codec) {
 constexpr std::array<const char*, kCodecs> kCodecNames = {
     "not compressed", "zstd", "frames", "several"};
 
-double TombstoneShare(uint64_t tombstones, uint64_t entries) {
-  return entries == 0
-             ? 0
-             : static_cast<double>(tombstones) / static_cast<double>(entries);
-}
-
 int TombstoneClass(double share) {
   if (share <= 0) return 0;
   return share < 0.01 ? 1 : share < 0.1 ? 2 : share < 0.3 ? 3 : 4;
@@ -333,7 +327,7 @@ class Tree {
   }
 
   void DrawBar(int level, const Bar& bar, double y, double height) {
-    const double share = TombstoneShare(bar.tombstones, bar.entries);
+    const double share = Ratio(bar.tombstones, bar.entries);
     const int age = ages_.ClassOf(bar.created);
     const int tomb = TombstoneClass(share);
     const int size = sizes_.ClassOf(bar.bytes / bar.tables);
