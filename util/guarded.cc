@@ -2,7 +2,6 @@
 
 #include <exception>
 #include <new>
-#include <string>
 
 #include "absl/strings/str_cat.h"
 #include "util/error.h"

@@ -3,7 +3,6 @@
 #include <limits>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "db/options/family_options.h"
 #include "util/guarded.h"

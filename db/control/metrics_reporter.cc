@@ -1,6 +1,5 @@
 #include "db/control/metrics_reporter.h"
 
-#include <memory>
 #include <vector>
 
 #include "db/core/db_metrics.h"

@@ -1,6 +1,5 @@
 #include "db/control/options_file.h"
 
-#include <memory>
 #include <string_view>
 #include <utility>
 

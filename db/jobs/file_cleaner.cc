@@ -1,8 +1,6 @@
 #include "db/jobs/file_cleaner.h"
 
 #include <cstddef>
-#include <memory>
-#include <optional>
 #include <set>
 #include <utility>
 

@@ -1,7 +1,6 @@
 #include "db/memtable/group_search.h"
 
 #include <algorithm>
-#include <string_view>
 
 #include "util/check.h"
 #include "util/memory/prefetch.h"

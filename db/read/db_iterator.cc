@@ -3,7 +3,6 @@
 #include <limits>
 #include <optional>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -20,7 +19,6 @@
 #include "db/read/view_sources.h"
 #include "table/merging_iterator.h"
 #include "util/check.h"
-#include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"

@@ -1,7 +1,6 @@
 #include "db/read/range_delete_iterator.h"
 
 #include <optional>
-#include <string>
 #include <utility>
 
 #include "db/history/visibility.h"

@@ -6,7 +6,6 @@
 #include <set>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "table/properties.h"
 #include "util/error.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <utility>
 
 #include "db/open/data_files.h"
 #include "db/open/table_keeper.h"

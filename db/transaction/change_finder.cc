@@ -1,7 +1,6 @@
 #include "db/transaction/change_finder.h"
 
 #include <algorithm>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -11,7 +10,6 @@
 #include "lissom/status.h"
 #include "util/check.h"
 #include "util/coding.h"
-#include "util/error.h"
 #include "util/status_macros.h"
 
 namespace lissom {

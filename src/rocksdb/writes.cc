@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <string>
 #include <string_view>
 
 #include "src/rocksdb/batch.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <functional>
-#include <optional>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"

@@ -7,7 +7,6 @@
 #include <array>
 #include <charconv>
 #include <limits>
-#include <memory>
 #include <string>
 #include <string_view>
 

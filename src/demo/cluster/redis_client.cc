@@ -9,7 +9,6 @@
 #include <cerrno>
 #include <cstdlib>
 #include <ctime>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 

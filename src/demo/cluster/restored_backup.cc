@@ -1,7 +1,6 @@
 #include "src/demo/cluster/restored_backup.h"
 
 #include <string>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "src/demo/cluster/server_changes.h"

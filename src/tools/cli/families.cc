@@ -1,6 +1,5 @@
 // The verbs for column families: "families", "create-family", "drop-family".
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 

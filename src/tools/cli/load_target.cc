@@ -3,7 +3,6 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 

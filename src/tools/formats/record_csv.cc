@@ -17,7 +17,6 @@
 #include "src/tools/formats/joined_rows.h"
 #include "src/tools/formats/record_formats.h"
 #include "src/tools/formats/row.h"
-#include "src/tools/text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -10,7 +9,6 @@
 #include "db/filename.h"
 #include "lissom/status.h"
 #include "src/tools/inspect/dump.h"
-#include "util/error.h"
 
 namespace lissom::tools {
 namespace {

@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "nlohmann/json.hpp"
 #include "util/error.h"
