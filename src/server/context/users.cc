@@ -126,9 +126,7 @@ absl::Status Users::Reload() {
   for (const SettingsLine& line : lines) {
     const absl::StatusOr<std::shared_ptr<User>> user = ParseUser(line.text);
     if (!user.ok()) return line.Error(ToStd(user.status().message()));
-    if (!entries.emplace((*user)->name(), Entry{*user}).second) {
-      return line.Error("an earlier line has the same name");
-    }
+    entries[(*user)->name()] = Entry{*user};  // The last line counts.
   }
   if (entries.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(

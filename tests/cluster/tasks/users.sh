@@ -18,5 +18,18 @@ kill -HUP "${pid_of[1]}"
 await grep -q 'has read the users again' server1.log
 expect NOPERM as_app SET otter hungry
 await prints fed as_app GET otter
+
+old=$PASSWORD
+PASSWORD='green crabs'
+from_manual security.md users
+has_only_new_password() {
+  await prints OK as_app SET otter full
+  expect WRONGPASS redis-cli -p 7101 AUTH app "$old"
+}
+kill -HUP "${pid_of[1]}"
+has_only_new_password
 stop 1
-! grep -q "$PASSWORD" server1.log users || fail "the password was written down"
+start 1 --config lissomd.conf
+has_only_new_password
+stop 1
+! grep -q -e "$old" -e "$PASSWORD" ./*.log users || fail "the password was written down"

@@ -73,7 +73,7 @@ TEST_F(UsersTest, NamesAWrongLine) {
   const std::string line = *MakeUserLine("app:read", "a");
   const std::string hash = line.substr(line.rfind(' '));
   for (const std::string& wrong :
-       {line, "b reed" + hash, "b:c read" + hash, "b" + hash,
+       {"app reed" + hash, "b reed" + hash, "b:c read" + hash, "b" + hash,
         "b read" + hash.substr(0, hash.size() - 2)}) {
     EXPECT_THAT(std::string(Load(line + wrong).status().message()),
                 HasSubstr("users, line 2: "));
