@@ -1,5 +1,7 @@
 #include "src/server/tls_flags.h"
 
+#include <algorithm>
+#include <cstdio>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -55,6 +57,10 @@ absl::StatusOr<std::string> RunMakeCertificates(const Flags& flags) {
   }
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> paths,
                           net::MakeCertificates(order));
+  if (std::ranges::count(paths, order.directory + "/ca.key") != 0) {
+    std::fputs("lissomd: made a new authority, which no server trusts yet\n",
+               stderr);
+  }
   return absl::StrJoin(paths, "\n") + "\n";
 }
 

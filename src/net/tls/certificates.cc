@@ -21,6 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "lissom/file_system.h"
 #include "src/net/tls/openssl.h"
 #include "util/os/system/files.h"
 #include "util/status_macros.h"
@@ -226,6 +227,16 @@ absl::StatusOr<Identity> FindAuthority(const CertificateOrder& order,
   const std::string stem = order.directory + "/ca";
   if (PathExists(stem + ".crt") || PathExists(stem + ".key")) {
     return ReadAuthority(order);
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          FileSystem::Posix()->ListDirectory(order.directory));
+  for (const std::string& name : names) {
+    const std::string path =
+        absl::StrCat(order.directory, "/", name, "/tls.crt");
+    if (!PathExists(path)) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the authority of ", path, " is missing. Run this where ", stem,
+        ".crt and ca.key are. For a new authority, name a new directory"));
   }
   const Subject subject = {
       .name = "lissom authority",

@@ -33,7 +33,8 @@ struct CertificateOrder {
 // the paths that it has created. It never overwrites a file, and after an error
 // it has removed what it created.
 // kInvalidArgument: a name is invalid, a server's folder exists, or the
-// authority is incomplete, damaged or expired. kUnknown: an I/O error.
+// authority is incomplete, damaged or expired, or is missing beside the
+// certificates of servers. Other codes: an I/O error.
 absl::StatusOr<std::vector<std::string>> MakeCertificates(
     const CertificateOrder& order);
 

@@ -7,7 +7,7 @@ for days in 0 7301 1y; do
   expect 'from 1 to 7300' lissomd --make-certificates tls --names db1 --valid-days $days
 done
 expect 'needs --make-certificates' lissomd --dir server1 --valid-days 29
-lissomd --make-certificates tls --names "db1+$host" --valid-days 29 >/dev/null
+expect 'a new authority' lissomd --make-certificates tls --names "db1+$host" --valid-days 29
 start 1 --partitions 64 --tls-dir tls/db1
 await_ready 1
 status() { redis-cli --tls --cacert tls/ca.crt -p 7101 LISSOM STATUS TEXT; }
@@ -16,7 +16,13 @@ expect "$alarm" status
 await grep -q "$alarm" server1.log
 
 reload() { kill -HUP "${pid_of[1]}"; }
-from_manual security.md renew >/dev/null
+# On a machine without the authority, the recipe changes nothing.
+mv tls/ca.* .
+cp -r tls before
+expect 'the authority of tls/db1.old/tls.crt is missing' from_manual security.md renew
+diff -r before tls
+mv ca.* tls
+! prints authority from_manual security.md renew || fail "a renewal names an authority"
 await grep -q 'is over: certificate_expiring' server1.log
 [[ $(status) == *'is ready'* && $(status) != *ALARM* ]] || fail "the alarm stays"
 stop 1

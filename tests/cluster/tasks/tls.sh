@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A cluster changes to TLS server by server, gets a new authority while it runs, and
-# refuses a server that has only the old one.
+# refuses a server that has only the old one, also after a later renewal.
 # shellcheck source=tests/cluster/tasks/lib.sh
 source "$(dirname -- "$0")/lib.sh"
 
@@ -41,15 +41,21 @@ restart_all
 check --tls --cacert tls/ca.crt
 
 lissomd --make-certificates tls --names db4 >/dev/null
-from_manual security.md authority >/dev/null
-check --tls --cacert new/ca.crt
-expect 'verify failed' redis-cli --tls --cacert tls/ca.crt -p 7101 PING
+for _ in 1 2; do
+  cp tls/ca.crt withdrawn.crt
+  for recipe in authority renew; do
+    from_manual security.md $recipe >/dev/null
+    check --tls --cacert tls/ca.crt
+    expect 'verify failed' redis-cli --tls --cacert withdrawn.crt -p 7101 PING
+  done
+done
 
 start 4 --join "$host:7101" --tls-dir tls/db4
 await grep -q 'is from an authority that is not in ca.crt' server4.log
 await prints 'requires TLS' redis-cli -p 7104 PING
 stop 4
-lissomd --make-certificates new --names db4 >/dev/null
-start 4 --join "$host:7101" --tls-dir new/db4 --weight 0
-await prints fed redis-cli --tls --cacert new/ca.crt -p 7104 GET "key$count"
+rm -r tls/db4
+lissomd --make-certificates tls --names db4 >/dev/null
+start 4 --join "$host:7101" --tls-dir tls/db4 --weight 0
+await prints fed redis-cli --tls --cacert tls/ca.crt -p 7104 GET "key$count"
 for n in 1 2 3 4; do stop "$n"; done
