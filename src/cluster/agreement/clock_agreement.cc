@@ -70,11 +70,8 @@ void ClockAgreement::Judge(const Moment& moment) {
   doubt_ = FindDoubt(moment, *offset_);
 }
 
-// After a start, a clock that is ahead looks like a long stop. Only the time
-// before the guess is unconfirmed then, so that new values expire in time.
 std::optional<ClockAgreement::Doubt> ClockAgreement::FindDoubt(
     const Moment& moment, absl::Duration offset) const {
-  constexpr absl::Duration kTimeOfRestart = absl::Seconds(30);
   Doubt doubt = {.shown = offset,
                  .earliest = offset,
                  .latest = offset,
@@ -86,20 +83,24 @@ std::optional<ClockAgreement::Doubt> ClockAgreement::FindDoubt(
     doubt.earliest = std::min(doubt.earliest, dissent_->offset);
     doubt.latest = std::max(doubt.latest, dissent_->offset);
   }
-  if (is_guess_) {
-    absl::Duration lowest = min_offset_.value_or(offset);
-    if (offset - lowest <= kTimeOfRestart) lowest = offset;
-    // The clock may have been wrong before the start instead.
-    if (lowest - moment.own_offset > kMaxClockError) lowest = moment.own_offset;
-    if (moment.now + lowest < guessed_ + offset) {
-      if (doubt.earliest == doubt.latest)
-        doubt.unconfirmed_until = guessed_ + offset;
-      doubt.earliest = std::min(doubt.earliest, lowest);
-    }
+  // The stored time is ahead of the clock, and either may be wrong. Only times
+  // before the guess are unconfirmed, so that new values expire in time.
+  if (is_guess_ && offset - moment.own_offset > kMaxClockError &&
+      moment.now + moment.own_offset < guessed_ + offset) {
+    if (doubt.earliest == doubt.latest)
+      doubt.unconfirmed_until = guessed_ + offset;
+    doubt.earliest = std::min(doubt.earliest, moment.own_offset);
   }
   if (doubt.earliest == doubt.latest) return std::nullopt;
   if (doubt.works_alone && !doubt.awaits_answers) doubt.shown = doubt.latest;
   return doubt;
+}
+
+// A guess that is far ahead must not keep the next start from the right time.
+std::optional<absl::Duration> ClockAgreement::CertainOffset() const {
+  if (!offset_.has_value()) return std::nullopt;
+  const absl::Duration low = doubt_.has_value() ? doubt_->earliest : *offset_;
+  return is_guess_ ? std::min(low, min_offset_.value_or(low)) : low;
 }
 
 bool ClockAgreement::FollowOthers(const std::vector<Reading>& clocks) {

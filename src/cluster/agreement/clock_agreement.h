@@ -17,8 +17,7 @@
 //
 // When the wall clock jumps ahead, the machine may have slept, and then the
 // monotonic clock is the wrong one. So the time is in doubt until another
-// server has confirmed it. A guess is in doubt when any clock differs from it,
-// and when it is far beyond the time at which the server last ran.
+// server has confirmed it. A guess is in doubt when any clock differs from it.
 //
 // Thread-compatible. The caller supplies the time.
 #ifndef LISSOM_SRC_CLUSTER_AGREEMENT_CLOCK_AGREEMENT_H_
@@ -44,7 +43,7 @@ class ClockAgreement {
     bool works_alone = false;   // Its own copies are a majority.
   };
 
-  // The offset cannot be lower: the server has seen this time before its start.
+  // No guess is lower: the server has seen this time before its start.
   void SetMinOffset(absl::Duration offset) { min_offset_ = offset; }
   // `answer` has arrived at `now`.
   void Take(ServerNumber server, const HealthCheck& answer, absl::Duration now);
@@ -60,6 +59,8 @@ class ClockAgreement {
   std::optional<absl::Duration> offset() const {
     return doubt_.has_value() ? std::nullopt : offset_;
   }
+  // That of a time that has certainly passed.
+  std::optional<absl::Duration> CertainOffset() const;
   bool is_guess() const { return is_guess_; }
   // A Moment::own_offset that is well beyond this one puts the time in doubt.
   absl::Duration checked_offset() const { return checked_offset_; }

@@ -9,7 +9,6 @@
 #include "src/cluster/agreement/disk_reports.h"
 #include "src/cluster/controller/node_place.h"
 #include "src/cluster/map/map_bytes.h"
-#include "src/cluster/store/last_time.h"
 #include "src/cluster/store/stored_map.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -103,7 +102,7 @@ absl::Status Controller::OpenAt(const Membership::Options& membership,
 
 absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
   transport_ = &transport;
-  if (const auto time = ReadLastTime(db_)) health_.SetLastTime(*time);
+  health_.ReadLastTime(db_);
   numbers_ = &numbers;
   if (map() != nullptr) SetLinks();
   return StartWorkersWhenMet();
@@ -357,9 +356,12 @@ absl::Status Controller::Heartbeat() {
   }
   if (heartbeat.receivers.empty()) {
     vitals_.NoteWrite(absl::OkStatus());
-    const std::optional<LastTime> time = health_.GetLastTime();
-    if (time.has_value() && map()->servers.size() > 1)
-      StoreLastTime(*time, db_);
+    WriteBatch batch;
+    if (map() != nullptr && map()->servers.size() > 1 &&
+        health_.PutLastTime(batch)) {
+      db_.Write({.timeout = absl::ZeroDuration(), .frees_space = true}, batch)
+          .IgnoreError();  // An earlier time will do.
+    }
     if (options_.sync_every_write) return absl::OkStatus();
     return Timed([this] { return db_.SyncWal(); });
   }
@@ -377,7 +379,7 @@ absl::Status Controller::StoreAndSend(
   heartbeat_write_ = Timed([&] {
     WriteBatch batch;
     batch.Put(Standing::kHeartbeatsKey, heartbeat.stored);
-    if (const auto time = health_.GetLastTime()) PutLastTime(*time, batch);
+    health_.PutLastTime(batch);
     return space_.WriteHeartbeat(batch);
   });
   vitals_.NoteWrite(heartbeat_write_);

@@ -1,7 +1,6 @@
-// What a server knows of the time if its clock has jumped, or it has started
-// alone, and no majority says which time is right. It sets expiries by the
-// latest time that may be right, and judges them by the earliest. So values may
-// expire late, but not early.
+// What a server knows of the time if its clock has jumped, and no majority says
+// which time is right. It sets expiries by the latest time that may be right,
+// and judges them by the earliest. So values may expire late, but not early.
 #ifndef LISSOM_SRC_CLUSTER_RECORD_TIME_IN_DOUBT_H_
 #define LISSOM_SRC_CLUSTER_RECORD_TIME_IN_DOUBT_H_
 

@@ -61,11 +61,6 @@ class ClusterClock final : public Clock {
                                        ms(doubt_.unconfirmed_until)},
                        .works_alone = doubt_.works_alone};
   }
-  // A time that has certainly passed. nullopt: none is known.
-  std::optional<uint64_t> EarliestMs() {
-    const std::optional<TimeInDoubt> doubt = Doubt();
-    return doubt.has_value() ? doubt->unconfirmed.from_ms : KnownMs();
-  }
 
   // The server compares no clocks, and believes its own.
   void TrustOwn() {

@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 
 #include "src/cluster/wire/message.h"
+#include "util/coding.h"
 
 namespace lissom::cluster {
 namespace {
+
+constexpr char kLastTimeKey[] = "stime";
 
 constexpr size_t kMaxReferences = 6;
 
@@ -18,23 +22,25 @@ bool IsNews(const ServerHealth& a, const ServerHealth& b) {
 
 }  // namespace
 
-std::optional<LastTime> HealthChecks::GetLastTime() const {
-  const std::optional<uint64_t> ms = clock_->EarliestMs();
-  if (!ms.has_value()) return std::nullopt;
-  return LastTime{*ms, own_clock_->Monotonic()};
+bool HealthChecks::PutLastTime(WriteBatch& batch) const {
+  MutexLock lock(mu_);
+  const std::optional<absl::Duration> offset = agreement_.CertainOffset();
+  if (!offset.has_value()) return false;
+  const auto ms = absl::ToInt64Milliseconds(*offset + own_clock_->Monotonic());
+  std::string bytes;
+  AppendVarint64(&bytes, std::max<int64_t>(0, ms));
+  batch.Put(kLastTimeKey, bytes);
+  return true;
 }
 
-// If both clocks show the same length of the stop, the machine has kept running
-// and the wall clock has not jumped.
-void HealthChecks::SetLastTime(const LastTime& last) {
-  const absl::Duration now = own_clock_->Monotonic();
-  const absl::Duration stop =
-      std::max(now - last.monotonic, absl::ZeroDuration());
-  absl::Duration passed = absl::Milliseconds(last.ms);
-  const absl::Duration wall = own_clock_->Now() - absl::UnixEpoch();
-  if (absl::AbsDuration(wall - passed - stop) <= kMaxClockError) passed += stop;
+void HealthChecks::ReadLastTime(DB& db) {
+  std::string bytes;
+  uint64_t ms = 0;
+  if (!db.Get(ReadOptions(), kLastTimeKey, &bytes).ok() ||
+      !Decoder(bytes).ReadVarint64(&ms))
+    return;
   MutexLock lock(mu_);
-  agreement_.SetMinOffset(passed - now);
+  agreement_.SetMinOffset(absl::Milliseconds(ms) - own_clock_->Monotonic());
 }
 
 void HealthChecks::Adopt(std::shared_ptr<const Map> map, ServerNumber self) {

@@ -18,18 +18,18 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
+#include "lissom/db.h"
+#include "lissom/write_batch.h"
 #include "src/cluster/agreement/clock_agreement.h"
 #include "src/cluster/agreement/slowness_check.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/map/rules.h"
-#include "src/cluster/store/last_time.h"
 #include "src/cluster/threads/cluster_clock.h"
 #include "src/cluster/threads/failed_calls.h"
 #include "src/cluster/threads/stopwatch.h"
@@ -52,9 +52,10 @@ class HealthChecks {
         left_out_(left_out),
         clock_(std::make_shared<ClusterClock>(own_clock)) {}
 
-  // Returns what to store for the next start, which passes it to SetLastTime.
-  std::optional<LastTime> GetLastTime() const;
-  void SetLastTime(const LastTime& last);
+  // With each heartbeat a server stores a time that has certainly passed, if it
+  // knows one. If it starts again alone, it does not go back behind that.
+  bool PutLastTime(WriteBatch& batch) const;
+  void ReadLastTime(DB& db);  // After an error the server does without it.
   // The server acts under this map. Nothing is checked before the first call.
   void Adopt(std::shared_ptr<const Map> map, ServerNumber self);
   void SetLinked(ServerNumber server, bool linked);

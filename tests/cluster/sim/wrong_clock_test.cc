@@ -232,17 +232,18 @@ TEST(WrongClock, AJumpWithoutAMajorityDeletesNothing) {
   EXPECT_EQ(scene.Count(1), kKeys);
 }
 
-TEST(WrongClock, OneThatIsAheadAtAStartWithoutAMajorityDeletesNothing) {
+TEST(WrongClock, OneThatIsAheadAtAStartAloneIsBelievedWithAnAlarm) {
   for (const Database database : {Database::kStrong, Database::kEventual}) {
     Scene scene(Rule::kNone, /*servers=*/1);
-    ASSERT_OK(scene.Set(1, 0, absl::Hours(1), database));
-    ASSERT_OK(scene.Set(1, 1, absl::Seconds(25), database));
+    ASSERT_OK(scene.Set(1, 0, 2 * kDay, database));
+    ASSERT_OK(scene.Set(1, 1, absl::Hours(1), database));
     StartFirstAlone(scene, kDay);
+    EXPECT_FALSE(scene.Has(1, 1, database));
     ASSERT_OK(scene.Set(1, 2, absl::Seconds(5), database));
-    for (const int key : {0, 1, 2}) EXPECT_TRUE(scene.Has(1, key, database));
+    for (const int key : {0, 2}) EXPECT_TRUE(scene.Has(1, key, database));
     EXPECT_TRUE(scene.HealthOf(1).SickServers()[1].lacks_time);
-    scene.Wait(20);  // The time that passes now is certain.
-    for (const int key : {1, 2}) EXPECT_FALSE(scene.Has(1, key, database));
+    scene.Wait(6);
+    EXPECT_FALSE(scene.Has(1, 2, database));
     scene.Restart(1);
     scene.Wait(10);
     EXPECT_TRUE(scene.Has(1, 0, database));
@@ -265,30 +266,33 @@ TEST(WrongClock, OneThatIsBehindAtAStartWithoutAMajorityCostsNoNewKey) {
   EXPECT_EQ(scene.Count(2), kKeys);
 }
 
-TEST(WrongClock, TheDoubtAfterALongStopEndsWhenThatTimeHasPassedAgain) {
+TEST(WrongClock, OneThatWasAheadAtTheLastStartAloneIsForgotten) {
   Scene scene(Rule::kNone, /*servers=*/1);
-  StartFirstAlone(scene, absl::Minutes(1));
-  EXPECT_FALSE(scene.HealthOf(1).clock()->KnownMs().has_value());
-  scene.Wait(60);
+  StartFirstAlone(scene, kDay);
+  scene.SetClock(1, absl::ZeroDuration());
   scene.Restart(1);
   scene.Wait(5);
-  EXPECT_TRUE(scene.HealthOf(1).clock()->KnownMs().has_value());
+  EXPECT_EQ(scene.HealthOf(1).clock()->KnownMs(),
+            scene.cluster.server(1).wall_ms());
 }
 
-TEST(WrongClock, TheMonotonicClockConfirmsALongStopUnlessTheMachineRestarted) {
-  for (const bool has_restarted : {false, true}) {
-    Scene scene(Rule::kNone, /*servers=*/1);
-    ASSERT_OK(scene.cluster.Join());
-    scene.Wait(5);
-    scene.SetAll(1, absl::Minutes(1));
-    for (const ServerNumber number : {1, 2})
-      scene.cluster.Kill(number, /*power_cut=*/false);
-    scene.Wait(120);
-    if (has_restarted)
-      scene.cluster.server(1).clock()->slept = absl::Minutes(2);
-    scene.cluster.Start(1);
-    scene.Wait(10);
-    EXPECT_EQ(scene.Count(1), has_restarted ? kKeys : 0);
+TEST(WrongClock, AStartAloneServesNoKeyThatHasExpiredMeanwhile) {
+  for (const bool has_rebooted : {false, true}) {
+    for (const bool is_router : {false, true}) {
+      Scene scene(Rule::kNone, /*servers=*/1);
+      ASSERT_OK(scene.cluster.Join(is_router ? 0 : Server::kUsualWeight));
+      scene.Wait(5);
+      scene.SetAll(1, absl::Minutes(1));
+      for (const ServerNumber number : {1, 2})
+        scene.cluster.Kill(number, /*power_cut=*/false);
+      scene.Wait(120);
+      if (has_rebooted)
+        scene.cluster.server(1).clock()->slept = absl::Minutes(2);
+      scene.cluster.Start(1);
+      scene.Wait(10);
+      EXPECT_EQ(scene.Count(1), 0);
+      EXPECT_TRUE(scene.HealthOf(1).SickServers()[1].lacks_time);
+    }
   }
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# No key expires early if the first of two servers starts alone with a clock that is a day behind or
-# ahead, or if a server's machine sleeps for a day. With a right clock none expires late.
+# The first of two servers that starts alone goes by its clock, so no key expires late. None expires
+# early if that clock is a day behind, or if a server's machine sleeps for a day.
 #
 #   tests/cluster/tasks/clocks.sh LISSOMD behind|ahead|right|sleep
 # shellcheck source=tests/cluster/tasks/lib.sh
@@ -50,13 +50,16 @@ case ${2:-} in
     ;;
   ahead)
     start_two
-    set_keys 1
+    await all_reply OK 20 'SET session& value EX 3600' -p 7101
+    await prints OK ask 1 SET long value EX $((2 * day))
+    # To the server this looks like a reboot after a day.
     restart_first_alone $day
-    for key in key1 key2; do
-      [[ $(ask 1 GET "$key") =~ ^(value|TRYAGAIN) ]] || fail "$key has expired early"
-    done
+    all_reply 0 20 'EXPIRE session& 3600' -p 7101 || fail "an expired key is revived"
+    expect value ask 1 GET long
     await prints 'ALARM wrong_clock' ask 1 LISSOM STATUS TEXT
     set_fault 1 clock 0
+    await has_time 1 0
+    set_keys 1
     second_returns
     ;;
   right)
