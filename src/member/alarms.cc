@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
@@ -327,12 +326,8 @@ void AddNoSweeps(const ClusterStatus& status, Alarms* alarms) {
   }
 }
 
-// The words are those of LoneStart::WhyWaiting.
 void AddLoneStart(const ClusterStatus& status, Alarms* alarms) {
-  if (status.map->servers.size() != 1 ||
-      !absl::StrContains(status.problem, "that it is to join")) {
-    return;
-  }
+  if (!status.awaits_join) return;
   alarms->push_back({.name = "join_unanswered",
                      .server = status.self,
                      .text = status.problem,

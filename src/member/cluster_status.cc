@@ -6,9 +6,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
 #include "src/cluster/map/plan.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/member/alarms.h"
 #include "src/net/sockets/host_address.h"
 
@@ -116,11 +116,9 @@ std::string WhatIsLeft(Member& member) {
 // All but `to_do`.
 ClusterStatus FactsOf(Member& member) {
   const absl::Status ready = member.AwaitReady(absl::ZeroDuration());
-  absl::string_view problem = ready.message();
-  absl::ConsumePrefix(&problem, "nothing was written: ");  // For calls.
   // Read the map last, so that it contains all servers that the lists name.
   ClusterStatus status = {.self = member.self(),
-                          .problem = std::string(problem),
+                          .problem = std::string(cluster::CauseOf(ready)),
                           .down = member.DownServers(),
                           .not_connected = member.MissingLinks(),
                           .reports = member.Reports(),
@@ -129,6 +127,7 @@ ClusterStatus FactsOf(Member& member) {
   if (status.self == 0 && status.link_problems.contains(0)) {
     status.problem += "; " + status.link_problems.at(0);
   }
+  status.awaits_join = ready.GetPayload(cluster::kAwaitedAddress).has_value();
   status.sick = member.SickServers();
   status.lasting_error = member.LastingError();
   status.level_held_back_by = member.LevelHeldBackBy();

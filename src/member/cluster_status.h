@@ -66,7 +66,8 @@ struct ClusterStatus {
   // About this server's own certificates. FindAlarms includes them.
   std::vector<Alarm> certificate_alarms = {};
   std::string lasting_error =
-      {};  // Of the calls at this server: see FailedCalls.
+      {};                    // Of the calls at this server: see FailedCalls.
+  bool awaits_join = false;  // That is the `problem`: see LoneStart.
 };
 
 ClusterStatus StatusOf(Member& member);

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/record/strong_record.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/net/resp/writer.h"
 #include "src/types/request.h"
 #include "util/guarded.h"
@@ -46,8 +47,7 @@ std::optional<absl::Status> UpdateCall::Fetch() {
 
 std::optional<absl::Status> UpdateCall::TakeValue() {
   if (absl::IsUnknown(result_.status())) {
-    return absl::UnavailableError(
-        "nothing was written: the leader of the key has not answered");
+    return cluster::NotWritten("the leader of the key has not answered");
   }
   if (!result_.ok()) return std::move(result_).status();
   parts_.compute(
@@ -157,10 +157,10 @@ bool UpdateCall::IsTooLate() const {
 
 absl::Status UpdateCall::TooLateError() const {
   if (conflicts_ == 0) {
-    return absl::UnavailableError("nothing was written: the time is over");
+    return cluster::NotWritten("the time is over");
   }
-  return absl::UnavailableError(
-      absl::StrCat("nothing was written: the time is over, after ", conflicts_,
+  return cluster::NotWritten(
+      absl::StrCat("the time is over, after ", conflicts_,
                    " conflicts with other writes of the key"));
 }
 

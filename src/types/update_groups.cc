@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "util/error.h"
 #include "util/guarded.h"
 
@@ -54,9 +54,8 @@ void UpdateGroups::RunNext(const UpdateCall::Parts& parts,
     const absl::Status begun = Guarded([&] {
       // An update with little time left would make its whole group fail.
       const absl::Duration needed = parts.clock->Monotonic() + timeout / 4;
-      const absl::Status too_late = absl::UnavailableError(
-          "nothing was written: earlier updates of the key have taken all the "
-          "time");
+      const absl::Status too_late = cluster::NotWritten(
+          "earlier updates of the key have taken all the time");
       while (!group.empty() && group.front().end < needed) {
         Group late;
         late.splice(late.end(), group, group.begin());

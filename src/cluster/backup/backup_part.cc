@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "src/cluster/map/backup_pause.h"
 #include "src/cluster/store/stored_map.h"
+#include "util/error.h"
 #include "util/hash.h"
 #include "util/os/empty_directory.h"
 #include "util/status_macros.h"
@@ -131,8 +132,10 @@ absl::StatusOr<std::optional<PartLabel>> ReadLabel(FileSystem& files,
                           file->Read(0, scratch.size(), scratch.data(), {}));
   std::optional<PartLabel> label = DecodeLabel(text);
   if (label.has_value()) return label;
-  return absl::DataLossError(absl::StrCat(
-      path, " is a part of a backup, but its file BACKUP is damaged"));
+  return WithDetail(
+      absl::DataLossError(
+          path + " is a part of a backup, but its file BACKUP is damaged"),
+      {.kind = ErrorKind::kCorruption});
 }
 
 // Other errors are left to the database, which has better messages for them.

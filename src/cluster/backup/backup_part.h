@@ -38,7 +38,7 @@ std::string EncodeLabel(const PartLabel& label);
 std::optional<PartLabel> DecodeLabel(std::string_view text);
 
 // Returns the label of the directory `path`; nullopt: it is no part.
-// kDataLoss: the part is incomplete, or its label is damaged.
+// kDataLoss: the part is incomplete, or its label is damaged (kCorruption).
 absl::StatusOr<std::optional<PartLabel>> ReadLabel(FileSystem& files,
                                                    const std::string& path);
 // kFailedPrecondition: `path` is a part, so no server may start with it.

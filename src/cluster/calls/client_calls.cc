@@ -8,7 +8,7 @@
 #include "src/cluster/calls/call_rules.h"
 #include "src/cluster/calls/growth.h"
 #include "src/cluster/store/large_keys.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 
 namespace lissom::cluster {
 namespace {
@@ -69,9 +69,8 @@ void ClientCalls::AwaitTime(CallId id, Time begin) {
       -error <= kMaxClockError + kTimeInQueues) {
     return Forward(id);
   }
-  Finish(it, absl::UnavailableError(
-                 "nothing was written: the server has not compared its clock "
-                 "with the others, so it can set no expiry"));
+  Finish(it, NotWritten("the server has not compared its clock with the "
+                        "others, so it can set no expiry"));
 }
 
 void ClientCalls::AskOneReplica(CallId id) {
@@ -294,8 +293,8 @@ void ClientCalls::LoseServer(ServerNumber server, CallId first) {
     if (MayRepeat(it->second)) {
       Forward(id);
     } else {
-      Finish(it, absl::UnknownError("it may have been written: the connection "
-                                    "to the server that has the call broke"));
+      Finish(it, MaybeWritten(
+                     "the connection to the server that has the call broke"));
     }
   }
 }
@@ -345,11 +344,8 @@ void ClientCalls::Expire(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
   const bool perhaps = it->second.away && !it->second.call.only_reads();
-  Finish(it, perhaps ? absl::UnknownError("it may have been written: the "
-                                          "server that has the call is silent")
-                     : absl::UnavailableError(
-                           "nothing was written: too few of the key's servers "
-                           "answer"));
+  Finish(it, perhaps ? MaybeWritten("the server that has the call is silent")
+                     : NotWritten("too few of the key's servers answer"));
 }
 
 void ClientCalls::Finish(Calls::iterator it, absl::StatusOr<Reply> reply) {

@@ -6,23 +6,23 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/wire/call_errors.h"
 #include "util/hash.h"
 
 namespace lissom::cluster {
 
 absl::Status CheckEventual(const Call& call, size_t copies) {
   if (IsStrong(call.database)) return absl::OkStatus();
-  if (call.kind == Call::Kind::kIncrement) {
-    return absl::InvalidArgumentError("INCR needs a strong database: SELECT 0");
-  }
-  if (call.kind > Call::Kind::kIncrement || call.type != ValueType::kString) {
-    return absl::InvalidArgumentError(
-        "this command needs a strong database: SELECT 0");
-  }
-  if (call.condition != Call::Condition::kNone) {
-    return absl::InvalidArgumentError(
-        "SET with NX, XX or IFEQ needs a strong database: SELECT 0");
-  }
+  const auto refuse = [](const std::string& what) {
+    return WithReason(Reason::kNeedsStrongDatabase,
+                      absl::InvalidArgumentError(
+                          what + " needs a strong database: SELECT 0"));
+  };
+  if (call.kind == Call::Kind::kIncrement) return refuse("INCR");
+  if (call.kind > Call::Kind::kIncrement || call.type != ValueType::kString)
+    return refuse("this command");
+  if (call.condition != Call::Condition::kNone)
+    return refuse("SET with NX, XX or IFEQ");
   const Consistency& level = call.level;
   for (const auto& [name, wanted] :
        {std::pair("R", level.read), std::pair("W", level.write)}) {

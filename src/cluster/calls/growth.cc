@@ -5,10 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/call_rules.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 
 namespace lissom::cluster {
 
@@ -64,11 +63,13 @@ absl::Status WithFullDisk(absl::Status error, const Turn& turn,
                           PartitionNumber partition) {
   const ServerNumber full = FindFullOwner(turn, partition);
   if (full == 0 || !(absl::IsUnavailable(error) || absl::IsUnknown(error)) ||
-      absl::StrContains(error.message(), " is full")) {
+      ReasonOf(error) != Reason::kNone) {
     return error;
   }
-  return {error.code(), absl::StrCat(error.message(), "; the disk of server ",
-                                     full, " is full")};
+  return WithReason(
+      Reason::kNamesFullDisk,
+      {error.code(), absl::StrCat(error.message(), "; the disk of server ",
+                                  full, " is full")});
 }
 
 absl::StatusOr<Reply> ApplyWithoutSpace(const Call& call, KeyState& key,

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/cluster/wire/call_errors.h"
 
 namespace lissom::cluster {
 
@@ -50,9 +51,8 @@ void Relay::Abandon(CallId forwarded_as) {
     return PassBack(forwarded_as, Refused());
   }
   PassBack(forwarded_as,
-           ClientAnswer{absl::UnknownError(
-               "it may have been written: the server that has the call does "
-               "not answer its relay")});
+           ClientAnswer{MaybeWritten(
+               "the server that has the call does not answer its relay")});
 }
 
 }  // namespace lissom::cluster

@@ -6,6 +6,7 @@
 #include "src/cluster/calls/call_rules.h"
 #include "src/cluster/calls/growth.h"
 #include "src/cluster/wire/body_size.h"
+#include "src/cluster/wire/call_errors.h"
 
 namespace lissom::cluster {
 
@@ -54,9 +55,9 @@ WaitingPuts::Put WaitingPuts::Remove(uint64_t number) {
 
 void WaitingPuts::Refuse(const Event& event) {
   turn_.Answer(event.from, event.message.partition, event.message.call,
-               ClientAnswer{absl::UnavailableError(absl::StrCat(
-                   "nothing was written: server ", turn_.options.self,
-                   " waits for compactions to free disk space"))});
+               ClientAnswer{NotWritten(
+                   absl::StrCat("server ", turn_.options.self,
+                                " waits for compactions to free disk space"))});
 }
 
 }  // namespace lissom::cluster

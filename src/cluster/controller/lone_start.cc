@@ -1,9 +1,9 @@
 #include "src/cluster/controller/lone_start.h"
 
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/cluster/map/map_bytes.h"
+#include "src/cluster/wire/call_errors.h"
 
 namespace lissom::cluster {
 
@@ -26,7 +26,7 @@ absl::Status LoneStart::TakeRefusal(const absl::Status& why,
     if (theirs->servers.size() > 1) return absl::OkStatus();
     // A copy may advertise the same address, but the original does not wait.
     is_self_ = theirs->servers.front().address == self_.address &&
-               absl::StrContains(why.message(), WhyWaiting());
+               why.GetPayload(kAwaitedAddress) == absl::Cord(address_);
     if (is_self_) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(
         "this directory is a copy of the directory of the server at ", address_,
@@ -40,11 +40,13 @@ absl::Status LoneStart::TakeRefusal(const absl::Status& why,
       "this one and its keys, leave out --join"));
 }
 
-std::string LoneStart::WhyWaiting() const {
-  return absl::StrCat(
+absl::Status LoneStart::WhyWaiting() const {
+  absl::Status why = NotWritten(absl::StrCat(
       "this directory was started alone before, and the server waits to learn "
       "whether the one that it is to join, at ",
-      address_, ", belongs to another cluster");
+      address_, ", belongs to another cluster"));
+  why.SetPayload(kAwaitedAddress, absl::Cord(address_));
+  return why;
 }
 
 }  // namespace lissom::cluster

@@ -44,7 +44,7 @@ class LoneStart {
   void TakeJoin(const Hello& hello) { is_wanted_ |= hello.map.empty(); }
 
   bool MayBegin() const { return is_self_ || (is_joining_ && is_wanted_); }
-  std::string WhyWaiting() const;
+  absl::Status WhyWaiting() const;  // With the payload kAwaitedAddress.
 
  private:
   const std::string address_;

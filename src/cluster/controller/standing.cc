@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/wire/call_errors.h"
 #include "util/error.h"
 
 namespace lissom::cluster {
@@ -130,10 +131,9 @@ absl::Status Standing::NoteFailure(absl::Status status) {
 
 absl::Status Standing::NotReadyError() const {
   if (!failure_.ok()) return CopyForThread(failure_);
+  if (lone_start_.has_value()) return lone_start_->WhyWaiting();
   std::string why = membership_.refusal();
-  if (lone_start_.has_value()) {
-    why = lone_start_->WhyWaiting();
-  } else if (addresses_.is_waiting()) {
+  if (addresses_.is_waiting()) {
     why = addresses_.WhyWaiting();
   } else if (membership_.created()) {
     why = absl::StrCat("server ", self(),
@@ -144,7 +144,7 @@ absl::Status Standing::NotReadyError() const {
   } else if (why.empty()) {
     why = "the cluster is created when all its servers have met";
   }
-  return absl::UnavailableError(absl::StrCat("nothing was written: ", why));
+  return NotWritten(why);
 }
 
 HeartbeatTable::Heartbeat Standing::NextHeartbeat(Random& random) {

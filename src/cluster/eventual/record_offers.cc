@@ -8,7 +8,7 @@
 #include "src/cluster/calls/growth.h"
 #include "src/cluster/map/sweep_step.h"
 #include "src/cluster/record/key_state.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 
 namespace lissom::cluster {
 namespace {

@@ -9,7 +9,7 @@
 #include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/calls/growth.h"
 #include "src/cluster/map/sweep_step.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 
 namespace lissom::cluster {
 namespace {
@@ -83,9 +83,9 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
       turn_.timers.At(turn_.now + request.timeout, [this, id] { Expire(id); });
   pending.half_time = turn_.now + request.timeout / 2;
   if (!IsAllowed(pending.call.level)) {
-    return End(id, ClientAnswer{absl::UnavailableError(
-                       "nothing was written: LOCAL_QUORUM and EACH_QUORUM need "
-                       "feature level 2, which the cluster has not reached")});
+    return End(id, ClientAnswer{NotWritten(
+                       "LOCAL_QUORUM and EACH_QUORUM need feature "
+                       "level 2, which the cluster has not reached")});
   }
   // The caller has just joined, and its data centre is not known here yet.
   if (pending.call.level.write == Consistency::kLocalQuorum ||
@@ -95,11 +95,9 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
   const size_t copies = turn_.partition(partition).replicas().size();
   const bool reads = pending.call.kind == Call::Kind::kGet;
   if ((reads ? ReadQuorum(pending) : WriteQuorum(pending)).copies > copies) {
-    return End(id,
-               ClientAnswer{absl::UnavailableError(absl::StrCat(
-                   "nothing was written: the cluster still grows, and keeps "
-                   "only ",
-                   copies, " of the copies that R or W asks for"))});
+    return End(id, ClientAnswer{NotWritten(absl::StrCat(
+                       "the cluster still grows, and keeps only ", copies,
+                       " of the copies that R or W asks for"))});
   }
   if (reads) return Read(id);
   // The caller's map may be old. The copy of a former owner would count as that
@@ -317,9 +315,9 @@ void VersionCalls::ReadFirst(CallId id, const Quorum& quorum) {
           if (LastSweepOf(*turn_.map, read.partition) != 0) {
             return SearchOwnWrite(id, /*asks_all_servers=*/true);
           }
-          return End(id, ClientAnswer{absl::UnavailableError(
-                             "nothing was written: the servers that answer do "
-                             "not have the value that the context names")});
+          return End(
+              id, ClientAnswer{NotWritten("the servers that answer do not have "
+                                          "the value that the context names")});
         }
         Write(id, std::move(reported));
       });
@@ -600,13 +598,11 @@ void VersionCalls::NoteFallbacks(VersionCall* pending,
 void VersionCalls::Expire(CallId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
-  End(id, ClientAnswer{it->second.has_written
-                           ? absl::UnknownError(
-                                 "it may have been written: too few of the "
-                                 "key's servers have confirmed it")
-                           : absl::UnavailableError(
-                                 "nothing was written: too few of the key's "
-                                 "servers answer")});
+  End(id,
+      ClientAnswer{
+          it->second.has_written
+              ? MaybeWritten("too few of the key's servers have confirmed it")
+              : NotWritten("too few of the key's servers answer")});
 }
 
 void VersionCalls::End(CallId id, Body answer) {

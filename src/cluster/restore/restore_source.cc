@@ -4,13 +4,13 @@
 #include <cstddef>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
 #include "src/cluster/controller/standing.h"
 #include "src/cluster/restore/source_damage.h"
 #include "src/cluster/store/outside_change.h"
 #include "src/cluster/store/stored_map.h"
+#include "util/error.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -67,11 +67,8 @@ absl::Status ReadSourceHeartbeats(RestoreSource* source) {
 absl::StatusOr<std::optional<PartLabel>> ReadSourceLabel(
     FileSystem& files, const std::string& path) {
   absl::StatusOr<std::optional<PartLabel>> label = ReadLabel(files, path);
-  const bool is_damaged =
-      absl::IsDataLoss(label.status()) &&
-      absl::StrContains(label.status().message(), "file BACKUP is damaged");
-  if (is_damaged) return std::optional(PartLabel());
-  return label;
+  if (KindOf(label.status()) != ErrorKind::kCorruption) return label;
+  return std::optional(PartLabel());
 }
 
 // The map of a part names its backup, but not the servers that have a part.

@@ -11,23 +11,21 @@
 #include "src/cluster/calls/token.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/strong/leader_inquiry.h"
+#include "src/cluster/wire/call_errors.h"
 
 namespace lissom::cluster {
 namespace {
 
 absl::Status NothingWritten() {
-  return absl::UnavailableError(
-      "nothing was written: a majority of the key's servers does not answer");
+  return NotWritten("a majority of the key's servers does not answer");
 }
 
 absl::Status WaitedTooLong() {
-  return absl::UnavailableError(
-      "nothing was written: too many other calls wait for the key");
+  return NotWritten("too many other calls wait for the key");
 }
 
 absl::Status PerhapsWritten() {
-  return absl::UnknownError(
-      "it may have been written: another server took the partition over");
+  return MaybeWritten("another server took the partition over");
 }
 
 // The reply to a fetch has the time.
@@ -455,12 +453,13 @@ void Leader::TakeRefusal(ServerNumber full, CallId asked) {
 }
 
 void Leader::FailWithoutSpace(CallGroup& group, ServerNumber full) {
-  for (const LeaderCall& call : group.calls()) {
-    Answer(call, ClientAnswer{absl::UnavailableError(
-                     absl::StrCat("nothing was written: too few servers have "
-                                  "the key's value, and the disk of server ",
-                                  full, " is full"))});
-  }
+  const absl::Status error = WithReason(
+      Reason::kNamesFullDisk,
+      NotWritten(absl::StrCat(
+          "too few servers have the key's value, and the disk of server ", full,
+          " is full")));
+  for (const LeaderCall& call : group.calls())
+    Answer(call, ClientAnswer{error});
   group.calls().clear();
 }
 

@@ -12,7 +12,7 @@
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/threads/copy_of.h"
 #include "src/cluster/wire/body_size.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "util/guarded.h"
 #include "util/memory/prefetch.h"
 

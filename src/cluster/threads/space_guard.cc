@@ -4,11 +4,9 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/strings/match.h"
 #include "lissom/metrics.h"
 #include "src/cluster/threads/vitals.h"
 #include "util/status_macros.h"
-#include "util/strings.h"
 
 namespace lissom::cluster {
 
@@ -27,8 +25,8 @@ bool IsStallTimeout(const absl::Status& result) {
 }
 
 bool IsWaitForSpace(const absl::Status& timeout) {
-  return absl::StrContains(timeout.message(),
-                           ToAbsl(StallCauseName(StallCause::kSpaceLimit)));
+  return DetailOf(timeout).value_or(ErrorDetail()).stall_cause ==
+         StallCause::kSpaceLimit;
 }
 
 }  // namespace

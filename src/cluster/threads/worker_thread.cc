@@ -14,6 +14,7 @@
 #include "src/cluster/threads/copy_of.h"
 #include "src/cluster/threads/timed_store.h"
 #include "src/cluster/threads/worker_turn.h"
+#include "src/cluster/wire/call_errors.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -101,10 +102,9 @@ void WorkerThread::Interrupt(const absl::Status& why) {
 // The order of the inbox is kept, but its calls may overtake those that were
 // begun: a caller that wants an order waits for each result.
 void WorkerThread::RescueCalls() {
-  const absl::Status wrote_nothing = absl::UnavailableError(
-      "nothing was written: the server's disk is too slow");
-  const absl::Status unknown = absl::UnknownError(
-      "it may have been written: the server's disk is too slow");
+  const absl::Status wrote_nothing =
+      NotWritten("the server's disk is too slow");
+  const absl::Status unknown = MaybeWritten("the server's disk is too slow");
   const Time now = parts_.clock.Monotonic();
   std::vector<Item> rescued;
   {

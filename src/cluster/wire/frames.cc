@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/arena.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/cluster/wire/cluster.pb.h"
 #include "src/cluster/wire/element_budget.h"
 #include "src/cluster/wire/message_bytes.h"
@@ -179,6 +180,9 @@ absl::StatusOr<Frame> DecodeRefusal(std::string_view bytes) {
   Refusal refusal = {.status = {}, .map = std::move(*from.mutable_map())};
   LISSOM_RETURN_IF_ERROR(
       DecodeError(from.code(), from.text(), &refusal.status));
+  if (from.has_awaited_address())
+    refusal.status.SetPayload(kAwaitedAddress,
+                              absl::Cord(from.awaited_address()));
   return refusal;
 }
 
@@ -227,10 +231,12 @@ std::string EncodeHello(const Hello& hello) {
 std::string EncodeRefusal(const absl::Status& why, std::string_view map) {
   LISSOM_DCHECK(!why.ok());
   proto::Frame frame;
-  if (!map.empty()) frame.mutable_refusal()->set_map(std::string(map));
-  EncodeError(
-      absl::Status(why.code(), why.message().substr(0, kMaxRefusalBytes)),
-      frame.mutable_refusal());
+  proto::Refusal* const to = frame.mutable_refusal();
+  to->set_code(static_cast<int>(why.code()));
+  to->set_text(std::string(why.message().substr(0, kMaxRefusalBytes)));
+  if (!map.empty()) to->set_map(std::string(map));
+  if (const auto address = why.GetPayload(kAwaitedAddress))
+    to->set_awaited_address(std::string(*address));
   return Encode(frame);
 }
 

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/wire/call_bytes.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/cluster/wire/health_check_bytes.h"
 #include "src/cluster/wire/sweep_bytes.h"
 #include "util/status_macros.h"
@@ -140,7 +141,11 @@ struct BodyEncoder {
   void operator()(ClientAnswer& answer) const {
     proto::ClientAnswer* const body = to->mutable_client_answer();
     if (!answer.reply.ok()) {
-      return EncodeError(answer.reply.status(), body->mutable_error());
+      const absl::Status& error = answer.reply.status();
+      body->mutable_error()->set_code(static_cast<int64_t>(ReasonOf(error))
+                                          << 32 |
+                                      static_cast<int>(error.code()));
+      return body->mutable_error()->set_text(std::string(error.message()));
     }
     EncodeReply(*answer.reply, body->mutable_reply());
   }
@@ -368,9 +373,15 @@ absl::StatusOr<Body> Decode(proto::ClientAnswer* from) {
   if (from->has_error()) {
     absl::Status error;
     LISSOM_RETURN_IF_ERROR(CheckFields(from->error()));
-    LISSOM_RETURN_IF_ERROR(
-        DecodeError(from->error().code(), from->error().text(), &error));
-    return ClientAnswer{.reply = std::move(error)};
+    const int64_t code = from->error().code();
+    const std::string& text = from->error().text();
+    LISSOM_RETURN_IF_ERROR(DecodeError(static_cast<int>(code), text, &error));
+    auto reason = static_cast<Reason>(code >> 32);
+    if (reason == Reason::kNone && absl::IsUnavailable(error)) {  // Of 0.5.0?
+      if (text.ends_with(kStaysFull)) reason = Reason::kDiskStaysFull;
+      if (text.ends_with(kIsFullForNow)) reason = Reason::kDiskFullForNow;
+    }
+    return ClientAnswer{.reply = WithReason(reason, std::move(error))};
   }
   if (!from->has_reply()) {
     return absl::DataLossError("an answer without a reply or an error");

@@ -22,12 +22,6 @@ absl::StatusOr<Message> DecodeMessage(proto::Message* from);
 void EncodeHeartbeats(const Heartbeats& heartbeats, proto::Heartbeats* to);
 Heartbeats DecodeHeartbeats(const proto::Heartbeats& from);
 
-// `Proto` is proto::Error, or proto::Refusal, which begins like it.
-template <typename Proto>
-void EncodeError(const absl::Status& status, Proto* to) {
-  to->set_code(static_cast<int>(status.code()));
-  to->set_text(std::string(status.message()));
-}
 // Stores the status that was sent in `error`. Fails if it is not a valid error.
 absl::Status DecodeError(int code, const std::string& text,
                          absl::Status* error);

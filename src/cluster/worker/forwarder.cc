@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/call_rules.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/cluster/worker/worker.h"
 
 namespace lissom::cluster {
@@ -51,8 +51,7 @@ void Forwarder::Begin(const Message& message, const ClientCall& request) {
   const Consistency& level = pending.call.level;
   if (status.ok() && map_->level < kSecondLevel &&
       std::min(level.read, level.write) < Consistency::kAll) {
-    status = absl::UnavailableError(
-        "nothing was written: this quorum needs feature level 2");
+    status = NotWritten("this quorum needs feature level 2");
   }
   if (!status.ok()) return Finish(it, std::move(status));
   pending.expiry =
@@ -177,13 +176,12 @@ void Forwarder::GiveUp(CallId id) {
   const auto it = calls_.find(id);
   ForwardedCall& pending = it->second;
   if (pending.server != 0 && !pending.call.only_reads()) {
-    return Finish(it, absl::UnknownError("it may have been written: the server "
-                                         "that has the call does not answer"));
+    return Finish(it,
+                  MaybeWritten("the server that has the call does not answer"));
   }
   if (pending.deadline <= now_) {
-    return Finish(it, absl::UnavailableError(
-                          "nothing was written: the server's database takes no "
-                          "writes, and too few of the key's servers answer"));
+    return Finish(it, NotWritten("the server's database takes no writes, and "
+                                 "too few of the key's servers answer"));
   }
   forwarded_.erase(pending.forwarded_as);
   pending.server = 0;

@@ -10,6 +10,7 @@
 #include "src/cluster/calls/call_rules.h"
 #include "src/cluster/keys/lone_flush.h"
 #include "src/cluster/store/stored_keys.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/cluster/worker/message_check.h"
 
 namespace lissom::cluster {
@@ -367,8 +368,7 @@ void Worker::Handle(const Event& event, const ClientCall& request) {
   if (request.timeout <= absl::ZeroDuration()) {
     turn_.Answer(
         event.from, message.partition, message.call,
-        ClientAnswer{absl::UnavailableError(
-            "nothing was written: the server had no time for the call")});
+        ClientAnswer{NotWritten("the server had no time for the call")});
   } else if (event.from == 0) {
     TakeClientCall(message, request);
   } else {
@@ -578,9 +578,8 @@ void Worker::TakeClientCall(const Message& message, const ClientCall& request) {
     return client_calls_.Begin(message.partition, message.call, request);
   }
   turn_.Answer(0, message.partition, message.call,
-               ClientAnswer{absl::UnavailableError(
-                   "nothing was written: this server is leaving the cluster; "
-                   "use another one")});
+               ClientAnswer{NotWritten(
+                   "this server is leaving the cluster; use another one")});
 }
 
 void Worker::Handle(const Event& event, const Probe& probe) {

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "src/cluster/wire/call_errors.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -34,8 +35,7 @@ absl::Status CallQueue::BeginOrQueue(Entry call) {
     MutexLock lock(mu_);
     if (closed_) return ClosedError();
     if (waiting_bytes_ + call.bytes > kMaxWaitingBytes) {
-      return absl::UnavailableError(
-          "nothing was written: too many calls wait at this server");
+      return cluster::NotWritten("too many calls wait at this server");
     }
     if (!waiting_.empty() || under_way_ >= kWindowBytes) {
       if (!thread_.joinable()) {
@@ -132,8 +132,8 @@ absl::Duration CallQueue::TimeUsed(const Entry& call,
 // user.
 void CallQueue::Run() {
   const auto too_late = [] {
-    return absl::UnavailableError(
-        "nothing was written: the calls before this one got no answer in time");
+    return cluster::NotWritten(
+        "the calls before this one got no answer in time");
   };
   while (true) {
     std::list<Entry> calls = AwaitCalls();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/net/resp/integer.h"
 #include "src/net/resp/writer.h"
 #include "src/types/replies.h"
@@ -33,7 +34,7 @@ Call RequestOf(Call::Kind kind, std::string_view key,
 // The text of a request's reply, which has one line.
 absl::StatusOr<std::string_view> LineOfReply(const Reply& reply) {
   if (!reply.value.has_value() || reply.value->size() < 3) {
-    return absl::UnknownError("it may have been written: the reply is wrong");
+    return cluster::MaybeWritten("the reply is wrong");
   }
   const std::string_view all = *reply.value;
   const std::string_view line = all.substr(1, all.size() - 3);
@@ -46,7 +47,7 @@ absl::StatusOr<int64_t> IntegerOfReply(const Reply& reply) {
   LISSOM_ASSIGN_OR_RETURN(const std::string_view line, LineOfReply(reply));
   const std::optional<int64_t> number = resp::ParseInteger(line);
   if (number.has_value()) return *number;
-  return absl::UnknownError("it may have been written: the reply is wrong");
+  return cluster::MaybeWritten("the reply is wrong");
 }
 
 absl::Status CheckIsString(ValueType type) {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/net/resp/writer.h"
 #include "src/server/clients/large_calls.h"
 #include "util/hash.h"
@@ -50,8 +50,9 @@ size_t ValueBytesOf(const CallResult& result) {
 }
 
 absl::Status FailureBehind(const absl::Status& status) {
-  return absl::UnavailableError(absl::StrCat(
-      "an earlier command of this connection has failed: ", CauseOf(status)));
+  return absl::UnavailableError(
+      absl::StrCat("an earlier command of this connection has failed: ",
+                   cluster::CauseOf(status)));
 }
 
 void CallOrder::Add(const Origin& origin, cluster::Call&& call,
@@ -267,7 +268,8 @@ void CallOrder::TakeFailure(KeyQueue& queue, const absl::Status& status,
     const bool has_not_written =
         absl::IsUnknown(status) && queue.sent > 1 && step.call.only_reads();
     Finish(step,
-           has_not_written ? absl::UnavailableError(CauseOf(status)) : status,
+           has_not_written ? absl::UnavailableError(cluster::CauseOf(status))
+                           : status,
            deliver);
   }
   if (!IsTimeoutOfCall(status)) return;

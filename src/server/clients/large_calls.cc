@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/call_rules.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/net/resp/writer.h"
 #include "src/server/clients/call_order.h"
 #include "src/server/context/key_calls.h"
@@ -154,15 +154,16 @@ void LargeCalls::Fail(const absl::Status& status, Queue& queue,
     results->push_back(
         {.tag = tagged.tag,
          .reply = absl::IsUnknown(status) && tagged.call.only_reads()
-                      ? absl::UnavailableError(CauseOf(status))
+                      ? absl::UnavailableError(cluster::CauseOf(status))
                       : status});
   }
 }
 
 void LargeCalls::FailWaiting(const absl::Status& status, uint64_t until,
                              Queue& queue, Results* results) {
-  const absl::Status behind = absl::UnavailableError(absl::StrCat(
-      "an earlier command on this large key has failed: ", CauseOf(status)));
+  const absl::Status behind = absl::UnavailableError(
+      absl::StrCat("an earlier command on this large key has failed: ",
+                   cluster::CauseOf(status)));
   std::deque<Held>& calls = queue.calls;
   for (; !calls.empty() && calls.front().since <= until; calls.pop_front()) {
     results->push_back({.tag = calls.front().tagged.tag, .reply = behind});

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/cluster/wire/message.h"
 #include "src/net/resp/integer.h"
+#include "src/server/commands/left_out_commands.h"
 #include "src/server/context/key_calls.h"
 #include "src/types/replies.h"
 #include "util/random.h"
@@ -150,7 +151,7 @@ std::string_view ScriptCall::Call(commands::Arguments args, resp::Writer& out) {
   const CommandInfo* const command = FindCommand(args, &error);
   if (command == nullptr) {
     // Other errors say why a command of Redis is left out.
-    const bool is_unknown = error.starts_with("ERR unknown");
+    const bool is_unknown = LeftOutError(args[0]).empty();
     out.Error(is_unknown ? "ERR Unknown Redis command called from script"
                          : error);
   } else if (!commands::FitsArity(command->arity, args.size())) {

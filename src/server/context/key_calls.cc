@@ -2,10 +2,9 @@
 
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/types/replies.h"
 
 namespace lissom::server {
@@ -50,28 +49,22 @@ std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Call> calls,
   return std::make_unique<ListedCalls>(std::move(calls), std::move(write));
 }
 
-absl::string_view CauseOf(const absl::Status& status) {
-  absl::string_view cause = status.message();
-  if (!absl::ConsumePrefix(&cause, "nothing was written: ")) {
-    absl::ConsumePrefix(&cause, "it may have been written: ");
-  }
-  return cause;
-}
-
 std::string CallErrorText(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:
     case absl::StatusCode::kFailedPrecondition:
       // The cluster's library does not know the flags of lissomd.
-      return absl::StrCat("ERR ", status.message(),
-                          absl::EndsWith(status.message(), ": SELECT 0")
-                              ? kEventualDbAdvice
-                              : "");
+      return absl::StrCat(
+          "ERR ", status.message(),
+          cluster::ReasonOf(status) == cluster::Reason::kNeedsStrongDatabase
+              ? kEventualDbAdvice
+              : "");
     case absl::StatusCode::kUnknown:
       return absl::StrCat("UNKNOWN it may have been written: ",
-                          CauseOf(status));
+                          cluster::CauseOf(status));
     default:
-      return absl::StrCat("TRYAGAIN nothing was written: ", CauseOf(status));
+      return absl::StrCat("TRYAGAIN nothing was written: ",
+                          cluster::CauseOf(status));
   }
 }
 
@@ -85,10 +78,11 @@ std::string CallFailures::ErrorText(size_t calls, bool only_reads) const {
   const size_t done = calls - failed_ - unknown_;
   const bool wrote_nothing = only_reads || (done == 0 && unknown_ == 0);
   if (calls == 1 || wrote_nothing) return CallErrorText(first_);
-  return absl::StrCat(
-      "UNKNOWN it may have been written: of ", calls,
-      " keys, the command was done for ", done, ", may have been done for ",
-      unknown_, ", and was not done for ", failed_, ": ", CauseOf(first_));
+  return absl::StrCat("UNKNOWN it may have been written: of ", calls,
+                      " keys, the command was done for ", done,
+                      ", may have been done for ", unknown_,
+                      ", and was not done for ", failed_, ": ",
+                      cluster::CauseOf(first_));
 }
 
 }  // namespace lissom::server

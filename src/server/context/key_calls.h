@@ -52,9 +52,6 @@ using WriteResults =
 std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Call> calls,
                                   WriteResults write);
 
-// The cause of a failure, without the words that say what was written.
-absl::string_view CauseOf(const absl::Status& status);
-
 // It ends each error that the other kind of database would not give. An
 // application often cannot choose the number that it selects.
 inline constexpr char kEventualDbAdvice[] =

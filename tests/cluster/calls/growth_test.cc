@@ -7,7 +7,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/expect_ok.h"
 
@@ -84,10 +84,14 @@ TEST_F(GrowthTest, ARefusedCallLeavesItsKeyUnchanged) {
 }
 
 TEST_F(GrowthTest, AnErrorNamesAFullDiskThatMayHaveCausedIt) {
-  EXPECT_EQ(WithFullDisk(absl::UnknownError("late"), turn_, 0),
-            absl::UnknownError("late; the disk of server 1 is full"));
+  EXPECT_EQ(
+      WithFullDisk(absl::UnknownError("late"), turn_, 0),
+      WithReason(Reason::kNamesFullDisk,
+                 absl::UnknownError("late; the disk of server 1 is full")));
   for (const absl::Status& error :
-       {FullDiskRefusal(2), absl::InvalidArgumentError("wrong")}) {
+       {FullDiskRefusal(2),
+        WithReason(Reason::kNamesFullDisk, NotWritten("any words")),
+        absl::InvalidArgumentError("wrong")}) {
     EXPECT_EQ(WithFullDisk(error, turn_, 0), error);
   }
 }

@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/map/map_bytes.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/cluster/wire/cluster.pb.h"
 #include "tests/cluster/wire/decode.h"
 #include "tests/cluster/wire/first_level.h"
@@ -66,6 +67,47 @@ TEST(Frames, ARequestAndItsReplyMayBeLargerThanAValue) {
        {Of(request), Of(ClientAnswer{Reply{.value = large}})}) {
     const std::optional<Frame> frame = Decode(EncodeAll({message})).value();
     EXPECT_TRUE(std::get<std::vector<Message>>(frame.value())[0] == message);
+  }
+}
+
+absl::Status Passed(const absl::Status& error) {
+  const Frame frame =
+      Decode(EncodeAll({Of(ClientAnswer{error})})).value().value();
+  return std::get<ClientAnswer>(std::get<std::vector<Message>>(frame)[0].body)
+      .reply.status();
+}
+
+TEST(Frames, KeepTheReasonOfAnErrorWhateverItsWords) {
+  absl::Status error = NotWritten("any words");
+  EXPECT_FALSE(IsFinalSpaceRefusal(Passed(error)));
+  EXPECT_TRUE(
+      IsFinalSpaceRefusal(Passed(WithReason(Reason::kDiskStaysFull, error))));
+  const std::string address = "db1:17379";
+  error.SetPayload(kAwaitedAddress, absl::Cord(address));
+  EXPECT_EQ(Decode(EncodeRefusal(error)).value(), Frame(Refusal{error}));
+}
+
+TEST(Frames, RefusalsForSpacePassToAndFromServersThatKnowNoReasons) {
+  for (const bool for_now : {false, true}) {
+    const absl::Status refusal = FullDiskRefusal(2, for_now);
+    const std::string text =
+        std::string("nothing was written: the disk of server 2 is full") +
+        (for_now ? " until compactions have freed space"
+                 : ". Reads and deletes go on");
+    EXPECT_EQ(Passed(absl::UnavailableError(text)), refusal);
+
+    proto::Frame frame;
+    ASSERT_TRUE(frame.ParseFromString(
+        EncodeAll({Of(ClientAnswer{refusal})}).substr(8)));
+    proto::Refusal old;  // It begins as their Error does.
+    ASSERT_TRUE(old.ParseFromString(frame.messages()
+                                        .messages(0)
+                                        .client_answer()
+                                        .error()
+                                        .SerializeAsString()));
+    EXPECT_EQ(old.code(), static_cast<int>(absl::StatusCode::kUnavailable));
+    EXPECT_EQ(old.text(), text);
+    EXPECT_EQ(old.unknown_fields(), "");
   }
 }
 

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "gtest/gtest.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/types/update_groups.h"
 #include "util/os/manual_clock.h"
 

@@ -18,7 +18,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/calls/call_rules.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/server/routing/fetch_and_read.h"
 #include "tests/src/server/fake_cluster.h"
 #include "tests/support/expect_ok.h"

@@ -13,7 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/cluster/wire/space_refusal.h"
+#include "src/cluster/wire/call_errors.h"
 #include "src/server/clients/shared_watches.h"
 #include "tests/src/server/fake_cluster.h"
 #include "util/os/manual_clock.h"
