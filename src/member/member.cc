@@ -24,6 +24,7 @@
 #include "src/member/table_format.h"
 #include "src/net/sockets/numeric_address.h"
 #include "src/types/request.h"
+#include "util/error.h"
 #include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 #include "util/without_frames.h"
@@ -85,6 +86,18 @@ absl::Status CheckIsAlone(DB& db, const std::string& address) {
                    address, ": name a port other than 0"));
 }
 
+// Only the errors of the database have a detail. Ours name their own remedies.
+absl::Status WithWayOn(const absl::Status& error) {
+  if (!absl::IsDataLoss(error) || !DetailOf(error).has_value()) return error;
+  return Reworded(
+      error,
+      absl::StrCat(
+          error.message(),
+          ". The directory is damaged. If other servers have its keys, run "
+          "`lissom repair` on it, and start with --rejoin. Otherwise restore a "
+          "backup, or save the rest with --restore --accept-loss"));
+}
+
 bool RemovesServer(const cluster::MapChange& change) {
   return change.kind == cluster::MapChange::Kind::kLeave ||
          change.kind == cluster::MapChange::Kind::kReplace;
@@ -122,7 +135,7 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
   LISSOM_ASSIGN_OR_RETURN(MemberOptions checked,
                           CheckOptions(std::move(options)));
   std::unique_ptr<Member> member(new Member(std::move(checked)));
-  LISSOM_RETURN_IF_ERROR(member->OpenAll());
+  LISSOM_RETURN_IF_ERROR(WithWayOn(member->OpenAll()));
   if (has_expiry || has_filter) {
     member->options_.log->Log(LogLevel::kWarning,
                               "a server ignores expire_after and compaction "

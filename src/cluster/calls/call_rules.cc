@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/cluster/calls/eventual_rules.h"
 #include "src/cluster/calls/token.h"
+#include "src/cluster/wire/call_errors.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {
@@ -215,6 +216,22 @@ std::vector<std::string> ApplyRequests(std::span<const Call* const> calls,
   std::vector<std::string> replies(requests.size());
   replies.resize(run_request(requests, key, replies));
   return replies;
+}
+
+absl::Status WithDamage(absl::Status error, const absl::Status& own,
+                        ServerNumber self, const PartitionMap& partition) {
+  if (!absl::IsDataLoss(own) || !absl::IsUnavailable(error) ||
+      ReasonOf(error) != Reason::kNone)
+    return error;
+  if (partition.owners().size() == 1) {
+    return NotWritten(absl::StrCat(
+        "the only copy is damaged: ", own.message(),
+        ". Restore a backup, or save the rest with --restore --accept-loss"));
+  }
+  return NotWritten(absl::StrCat(
+      CauseOf(error), ", and the copy of server ", self,
+      " is damaged: ", own.message(),
+      ". Start the others, and then this one with --rejoin ", self));
 }
 
 }  // namespace lissom::cluster

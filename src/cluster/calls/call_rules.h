@@ -54,6 +54,11 @@ inline bool IsPlainRequest(const Call& call) {
 std::vector<std::string> ApplyRequests(std::span<const Call* const> calls,
                                        KeyState& key, RunRequest run_request);
 
+// Returns `error`, and names the way on if too few servers have answered, and
+// `own`, the result of reading this server's copy, shows damage.
+absl::Status WithDamage(absl::Status error, const absl::Status& own,
+                        ServerNumber self, const PartitionMap& partition);
+
 }  // namespace lissom::cluster
 
 #endif  // LISSOM_SRC_CLUSTER_CALLS_CALL_RULES_H_

@@ -349,6 +349,14 @@ void ClientCalls::Expire(CallId id) {
 }
 
 void ClientCalls::Finish(Calls::iterator it, absl::StatusOr<Reply> reply) {
+  if (absl::IsUnavailable(reply.status()) && !store_.damaged().empty()) {
+    const Call& call = it->second.call;
+    const absl::Status own = IsStrong(call.database)
+                                 ? store_.Get(call.key, call.database).status()
+                                 : store_.GetVersions(call.key).status();
+    reply = WithDamage(reply.status(), own, turn_.options.self,
+                       turn_.partition(it->second.partition));
+  }
   if (!reply.ok())
     reply = WithFullDisk(reply.status(), turn_, it->second.partition);
   EndWatch(it->second);

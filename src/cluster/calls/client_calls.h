@@ -28,6 +28,7 @@
 #include "src/cluster/calls/leader_watch.h"
 #include "src/cluster/calls/quorum_calls.h"
 #include "src/cluster/calls/turn.h"
+#include "src/cluster/store/store.h"
 #include "src/cluster/wire/message.h"
 
 namespace lissom::cluster {
@@ -50,9 +51,10 @@ class ClientCalls {
   using FindCoordinator =
       std::function<Destination(PartitionNumber, const Call&, int refusals)>;
 
-  ClientCalls(QuorumCalls& quorum_calls, Turn& turn, FindLeader find_leader,
-              FindCoordinator find_coordinator)
-      : quorum_calls_(quorum_calls),
+  ClientCalls(Store& store, QuorumCalls& quorum_calls, Turn& turn,
+              FindLeader find_leader, FindCoordinator find_coordinator)
+      : store_(store),
+        quorum_calls_(quorum_calls),
         turn_(turn),
         find_leader_(std::move(find_leader)),
         find_coordinator_(std::move(find_coordinator)) {}
@@ -118,6 +120,7 @@ class ClientCalls {
   // no call waits for that answer.
   Calls::iterator TakeForwarded(CallId forwarded_as);
 
+  Store& store_;
   QuorumCalls& quorum_calls_;
   Turn& turn_;
   const FindLeader find_leader_;

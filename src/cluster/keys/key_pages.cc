@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/cluster/calls/call_rules.h"
 #include "src/cluster/store/stored_keys.h"
 
 namespace lissom::cluster {
@@ -29,8 +30,11 @@ void KeyPages::Begin(PartitionNumber partition, CallId id,
                           "a page of keys must lie in one partition"));
   }
   pending.timeout = turn_.timers.At(turn_.now + request.timeout, [this, id] {
-    Finish(id, absl::UnavailableError(
-                   "too few of the servers of some keys answer"));
+    const PageCall& late = calls_.at(id);
+    Finish(id, WithDamage(absl::UnavailableError(
+                              "too few of the servers of some keys answer"),
+                          late.own, turn_.options.self,
+                          turn_.partition(late.partition)));
   });
   pending.asked = requests_.Ask(
       partition,
@@ -93,6 +97,9 @@ void KeyPages::Serve(const Event& event, const List& list) {
   absl::StatusOr<Listed> listed = ListNames(store_, partition.epoch(), list);
   if (listed.ok()) return turn_.AnswerAtOnce(event, *std::move(listed));
   turn_.output->unreadable = listed.status();
+  for (auto& [id, call] : calls_) {
+    if (call.partition == event.message.partition) call.own = listed.status();
+  }
   turn_.AnswerAtOnce(event, Refused());
 }
 

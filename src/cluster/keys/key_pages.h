@@ -41,6 +41,7 @@ class KeyPages {
     bool has_all_values = false;  // Call::all_versions.
     CallId asked = {};
     Timers::Id timeout = {};
+    absl::Status own = {};  // Of listing this server's copy.
   };
 
   // Returns whether it has ended the call.

@@ -43,7 +43,7 @@ Worker::Worker(Store& store, WorkerOptions options, uint64_t seed,
                        turn_),
       version_calls_(version_replica_, copy_calls_, turn_),
       client_calls_(
-          quorum_calls_, turn_,
+          store, quorum_calls_, turn_,
           [this](PartitionNumber partition) { return RouteCall(partition); },
           [this](PartitionNumber partition, const Call& call, int refusals) {
             return version_calls_.FindCoordinator(partition, call, refusals);

@@ -1,7 +1,7 @@
 # The tasks of an operator, with real servers and the commands of the manual (lib.sh).
 function(lissom_task_test name)
   add_test(NAME cluster/tasks/${name}
-    COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh $<TARGET_FILE:lissomd>)
+    COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh $<TARGET_FILE:lissomd> ${ARGN})
   set_tests_properties(cluster/tasks/${name} PROPERTIES LABELS threads TIMEOUT 300)
 endfunction()
 
@@ -12,6 +12,7 @@ lissom_task_test(backup_majority)
 lissom_task_test(certificates)
 lissom_task_test(clients)
 lissom_task_test(cut_off)
+lissom_task_test(damage $<TARGET_FILE:lissom_cli>)
 lissom_task_test(slow_disk)
 lissom_task_test(space)
 lissom_task_test(spares)
