@@ -72,12 +72,8 @@ std::string DownText(cluster::ServerNumber server) {
 absl::Status CheckIsAlone(DB& db, const std::string& address) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const cluster::Map> map,
                           ReadMap(db));
-  const auto is_there = [](const cluster::Server& server) {
-    return server.state != cluster::Server::State::kGone;
-  };
   if (map == nullptr || map->cluster == 0 ||
-      map->level < cluster::kSecondLevel ||
-      std::count_if(map->servers.begin(), map->servers.end(), is_there) == 1) {
+      map->level < cluster::kSecondLevel || map->CountServers() == 1) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
@@ -253,11 +249,8 @@ absl::StatusOr<cluster::KeyCounts> Member::EstimateKeys() const {
 }
 
 size_t Member::CountServers() const {
-  const std::vector<cluster::Server> all = servers();
-  return static_cast<size_t>(
-      std::count_if(all.begin(), all.end(), [](const cluster::Server& server) {
-        return server.state != cluster::Server::State::kGone;
-      }));
+  const std::shared_ptr<const cluster::Map> now = map();
+  return now == nullptr ? 0 : now->CountServers();
 }
 
 void Member::Change(cluster::MapChange change, absl::Duration timeout,

@@ -15,13 +15,6 @@
 namespace lissom::cluster {
 namespace {
 
-bool IsAlone(const Map& map) {
-  return std::count_if(map.servers.begin(), map.servers.end(),
-                       [](const Server& server) {
-                         return server.state != Server::State::kGone;
-                       }) == 1;
-}
-
 // The only server of a cluster is the only voter, so it may put a new address
 // into the map without a vote. For other servers see AddressBook.
 absl::StatusOr<StoredPlace> AtAddress(const StoredPlace& stored,
@@ -34,7 +27,7 @@ absl::StatusOr<StoredPlace> AtAddress(const StoredPlace& stored,
   const Server& server = stored.map->servers[self - 1];
   if (server.state == Server::State::kGone) return GoneError(*stored.map, self);
   if (server.address == address) return stored;
-  if (!IsAlone(*stored.map)) {
+  if (stored.map->CountServers() != 1) {
     if (stored.map->level >= kSecondLevel) return stored;
     return absl::FailedPreconditionError(absl::StrCat(
         "this directory belongs to server ", self,

@@ -200,6 +200,11 @@ bool PartitionMap::IsChanging() const {
                                            });
 }
 
+size_t Map::CountServers() const {
+  return servers.size() -
+         std::ranges::count(servers, Server::State::kGone, &Server::state);
+}
+
 bool Map::OwnsAPartition(ServerNumber server) const {
   return std::ranges::any_of(partitions, [server](const PartitionMap& each) {
     return each.IsOwner(server);
@@ -216,10 +221,7 @@ std::vector<ServerNumber> PreferenceList(const Map& map,
                                          PartitionNumber partition) {
   std::vector<ServerNumber> list;
   const size_t count = map.partitions.size();
-  const auto members = static_cast<size_t>(std::count_if(
-      map.servers.begin(), map.servers.end(), [](const Server& server) {
-        return server.state != Server::State::kGone;
-      }));
+  const size_t members = map.CountServers();
   for (size_t i = 0; i < count && list.size() < members; ++i) {
     for (const ServerNumber server :
          map.partitions[(partition + i) % count].owners()) {

@@ -149,6 +149,7 @@ struct Map {
   }
   // Null: there is no such server, or it is gone.
   const Server* Find(ServerNumber server) const;
+  size_t CountServers() const;  // Without those that are gone.
   bool OwnsAPartition(ServerNumber server) const;
 
   bool operator==(const Map&) const = default;

@@ -18,7 +18,7 @@ namespace {
 // them, which a server that is alone promises. `map` may be null.
 size_t WorkerCount(size_t wanted, const Map* map) {
   if (wanted != 0) return wanted;
-  if (map != nullptr && HasOneServer(*map)) return 1;
+  if (map != nullptr && map->CountServers() == 1) return 1;
   // One processor is left for the threads of the sockets.
   return std::clamp<size_t>(std::thread::hardware_concurrency(), 2, 33) - 1;
 }

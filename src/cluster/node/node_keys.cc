@@ -10,19 +10,12 @@
 
 namespace lissom::cluster {
 
-bool HasOneServer(const Map& map) {
-  return std::count_if(map.servers.begin(), map.servers.end(),
-                       [](const Server& server) {
-                         return server.state != Server::State::kGone;
-                       }) == 1;
-}
-
 void NodeKeys::Adopt(const Map& map, size_t workers) {
   const auto has_one_copy = [](const PartitionMap& partition) {
     return partition.replicas().size() == 1 &&
            partition.replicas()[0].server != 0;
   };
-  const bool is_only_server = HasOneServer(map);
+  const bool is_only_server = map.CountServers() == 1;
   const bool is_alone =
       is_only_server && workers == 1 &&
       std::all_of(map.partitions.begin(), map.partitions.end(), has_one_copy);

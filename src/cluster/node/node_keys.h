@@ -26,9 +26,6 @@
 
 namespace lissom::cluster {
 
-// Whether all other servers of the map are gone.
-bool HasOneServer(const Map& map);
-
 class NodeKeys final : public KeyAccess {
  public:
   // All of them outlive it.

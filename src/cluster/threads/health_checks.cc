@@ -47,9 +47,7 @@ void HealthChecks::Adopt(std::shared_ptr<const Map> map, ServerNumber self) {
   MutexLock lock(mu_);
   map_ = std::move(map);
   self_ = self;
-  servers_ = static_cast<size_t>(std::count_if(
-      map_->servers.begin(), map_->servers.end(),
-      [](const Server& each) { return each.state != Server::State::kGone; }));
+  servers_ = map_->CountServers();
   ChooseReferences();
   JudgeClocks();
 }

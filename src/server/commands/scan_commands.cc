@@ -33,11 +33,7 @@ using cluster::ListedKey;
 // Only a single server deletes keys while it lists them. Elsewhere the flag
 // would make a listing that fails look like a write with an unknown result.
 void LimitDeletingPages(const cluster::Map& map, KeyWalk& walk) {
-  const auto is_present = [](const cluster::Server& server) {
-    return server.state != cluster::Server::State::kGone;
-  };
-  const bool is_only_server =
-      std::count_if(map.servers.begin(), map.servers.end(), is_present) == 1;
+  const bool is_only_server = map.CountServers() == 1;
   walk.call = [is_only_server, call = std::move(walk.call)](
                   cluster::Call key_call, absl::Duration timeout, auto done) {
     if (!is_only_server || !cluster::IsStrong(key_call.database)) {

@@ -458,7 +458,7 @@ void SimulatedServer::Receive(Event event) {
     }
     // A real server makes usual calls meanwhile, too.
     if (options_.orders_calls && worker.worker != nullptr &&
-        HasOneServer(*map_) && !world_.random.OneIn(4)) {
+        map_->CountServers() == 1 && !world_.random.OneIn(4)) {
       return ReceiveInOrder(std::move(event.message));
     }
     worker.clients[message.call] =
