@@ -5,17 +5,6 @@
 
 namespace lissom {
 
-std::string WithoutTrailingSlashes(std::string path) {
-  while (path.size() > 1 && path.back() == '/') path.pop_back();
-  return path;
-}
-
-std::string ParentOf(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
-
 absl::Status MissingParentError(const std::string& path) {
   return PathError(ErrorKind::kMissingFile, path,
                    "the directory that it is to be made in does not exist");

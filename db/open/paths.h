@@ -8,14 +8,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
+#include "util/paths.h"
 
 namespace lissom {
 
-std::string WithoutTrailingSlashes(std::string path);
 // kInvalidArgument: `path` is empty or contains a NUL byte.
 absl::Status CheckPath(const std::string& path);
-// The directory that contains `path`.
-std::string ParentOf(const std::string& path);
 
 // Creates the directory `path`. False: it exists already. kInvalidArgument: its
 // parent directory does not exist.

@@ -13,6 +13,7 @@
 #include "src/member/own_records.h"
 #include "src/net/sockets/host_address.h"
 #include "src/net/sockets/numeric_address.h"
+#include "util/paths.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -154,16 +155,13 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
 }
 
 std::string DefaultBackupDirectory(const std::string& directory) {
-  const auto without_end_slashes = [](std::string text) {
-    while (text.size() > 1 && text.ends_with('/')) text.pop_back();
-    return text;
-  };
-  std::filesystem::path path = without_end_slashes(directory);
+  std::filesystem::path path = WithoutTrailingSlashes(directory);
   if (path.filename() == "." || path.filename() == "..") {
     std::error_code unknown;
     const std::filesystem::path whole =
         std::filesystem::absolute(path, unknown);
-    if (!unknown) path = without_end_slashes(whole.lexically_normal().string());
+    if (!unknown)
+      path = WithoutTrailingSlashes(whole.lexically_normal().string());
   }
   return path.string() + ".backups";
 }

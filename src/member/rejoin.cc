@@ -15,6 +15,7 @@
 #include "src/cluster/controller/relocation.h"
 #include "src/cluster/map/map_bytes.h"
 #include "src/cluster/store/stored_map.h"
+#include "util/paths.h"
 #include "util/status_macros.h"
 #include "util/without_frames.h"
 
@@ -26,19 +27,6 @@ using cluster::ServerNumber;
 
 // --- Names -------------------------------------------------------------------
 
-// Strips trailing slashes. A suffix after a slash would name a path inside the
-// directory, not beside it.
-std::string WithoutSlashes(std::string path) {
-  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  return path;
-}
-
-std::string ParentOf(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
-
 // Returns the path that symbolic links lead to. It may not exist: after a crash
 // the old directory may be renamed, and the new one not created yet.
 std::string FollowLinks(FileSystem& files, const std::string& path) {
@@ -49,7 +37,7 @@ std::string FollowLinks(FileSystem& files, const std::string& path) {
     const std::filesystem::path target =
         std::filesystem::read_symlink(end, is_no_link);
     if (is_no_link) break;
-    end = WithoutSlashes(
+    end = WithoutTrailingSlashes(
         (std::filesystem::path(end).parent_path() / target).string());
   }
   // The links were read from the real file system, but `files` may be another
@@ -185,7 +173,7 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
                                                 ? options.db.file_system
                                                 : FileSystem::Posix();
   const std::string directory =
-      FollowLinks(*files, WithoutSlashes(options.directory));
+      FollowLinks(*files, WithoutTrailingSlashes(options.directory));
   LISSOM_ASSIGN_OR_RETURN(const std::vector<int> old,
                           FindOld(*files, directory));
   // The database stays open, and so locked, while the others are asked.
@@ -231,7 +219,8 @@ absl::Status MarkPending(FileSystem& files, const std::string& path) {
 
 absl::StatusOr<std::vector<std::string>> FindOldWithFile(
     FileSystem& files, const std::string& directory, std::string_view suffix) {
-  const std::string target = FollowLinks(files, WithoutSlashes(directory));
+  const std::string target =
+      FollowLinks(files, WithoutTrailingSlashes(directory));
   LISSOM_ASSIGN_OR_RETURN(const std::vector<int> numbers,
                           FindOld(files, target, suffix));
   std::vector<std::string> paths;

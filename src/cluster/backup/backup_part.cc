@@ -13,6 +13,7 @@
 #include "util/error.h"
 #include "util/hash.h"
 #include "util/os/empty_directory.h"
+#include "util/paths.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -21,11 +22,6 @@ namespace {
 
 constexpr char kLabelFile[] = "/BACKUP";
 constexpr char kUnfinishedEnd[] = ".unfinished";
-
-std::string WithoutEndSlashes(std::string path) {
-  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  return path;
-}
 
 absl::StatusOr<bool> PathExists(FileSystem& files, const std::string& path) {
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
@@ -37,10 +33,7 @@ absl::Status EnsureDurableDirectory(FileSystem& files,
                                     const std::string& path) {
   absl::Status created = files.CreateDirectory(path);
   if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
-  const std::string whole = WithoutEndSlashes(path);
-  const size_t slash = whole.rfind('/');
-  if (slash == std::string::npos) return files.SyncDirectory(".");
-  return files.SyncDirectory(whole.substr(0, slash == 0 ? 1 : slash));
+  return files.SyncDirectory(ParentOf(WithoutTrailingSlashes(path)));
 }
 
 absl::Status WriteLabel(FileSystem& files, const std::string& part,
@@ -114,7 +107,7 @@ std::optional<PartLabel> DecodeLabel(std::string_view text) {
 absl::StatusOr<std::optional<PartLabel>> ReadLabel(FileSystem& files,
                                                    const std::string& path) {
   constexpr size_t kMaxBytes = size_t{64} << 10;
-  const std::string whole = WithoutEndSlashes(path);
+  const std::string whole = WithoutTrailingSlashes(path);
   const std::string name = whole.substr(whole.rfind('/') + 1);  // Or all.
   if (name.starts_with(kPartPrefix) && name.ends_with(kUnfinishedEnd)) {
     return absl::DataLossError(absl::StrCat(
