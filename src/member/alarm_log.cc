@@ -2,18 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "util/guarded.h"
-#include "util/threads/background_thread.h"
 
 namespace lissom {
-
-AlarmLog::~AlarmLog() {
-  {
-    MutexLock lock(mu_);
-    is_stopped_ = true;
-    stops_.Signal();
-  }
-  if (thread_.joinable()) thread_.join();
-}
 
 void AlarmLog::Update() {
   const absl::Duration now = clock_.Monotonic();
@@ -43,16 +33,11 @@ void AlarmLog::Update() {
 }
 
 void AlarmLog::Start() {
-  thread_ = StartBackgroundThread("lissom-alarms", [this] { Run(); });
-}
-
-void AlarmLog::Run() {
-  while (true) {
-    Quietly([this] { Update(); });
-    MutexLock lock(mu_);
-    if (!is_stopped_) stops_.WaitFor(mu_, absl::Seconds(1));
-    if (is_stopped_) return;
-  }
+  thread_.Start("lissom-alarms", [this] {
+    do {
+      Quietly([this] { Update(); });
+    } while (thread_.Pause(absl::Seconds(1)));
+  });
 }
 
 }  // namespace lissom

@@ -9,15 +9,14 @@
 #include <functional>
 #include <map>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/logger.h"
+#include "src/cluster/threads/pausing_thread.h"
 #include "src/member/cluster_status.h"
-#include "util/threads/mutex.h"
 
 namespace lissom {
 
@@ -26,9 +25,6 @@ class AlarmLog {
   // `clock` and `log` outlive it.
   AlarmLog(std::function<std::vector<Alarm>()> find, Clock& clock, Logger& log)
       : find_(std::move(find)), clock_(clock), log_(log) {}
-  ~AlarmLog();
-  AlarmLog(const AlarmLog&) = delete;
-  AlarmLog& operator=(const AlarmLog&) = delete;
 
   // Logs what has changed. Requires: Start was not called.
   void Update();
@@ -44,17 +40,12 @@ class AlarmLog {
   using Alarms =
       std::map<std::pair<std::string, cluster::ServerNumber>, Logged>;
 
-  void Run();
-
   const std::function<std::vector<Alarm>()> find_;
   Clock& clock_;
   Logger& log_;
   Alarms logged_;
 
-  Mutex mu_;
-  CondVar stops_;
-  bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
-  std::thread thread_;
+  cluster::PausingThread thread_;
 };
 
 }  // namespace lissom

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "util/guarded.h"
-#include "util/threads/background_thread.h"
 
 namespace lissom::server {
 
@@ -15,30 +14,16 @@ constexpr absl::Duration kBetweenProbes = absl::Milliseconds(250);
 }  // namespace
 
 ReadinessProbe::ReadinessProbe(Deps deps, absl::Duration timeout)
-    : deps_(std::move(deps)),
-      timeout_(timeout),
-      thread_(StartBackgroundThread("lissom-ready", [this] { Run(); })) {}
-
-ReadinessProbe::~ReadinessProbe() {
-  {
-    MutexLock lock(mu_);
-    is_stopped_ = true;
-    stops_.Signal();
-  }
-  thread_.join();
+    : deps_(std::move(deps)), timeout_(timeout) {
+  thread_.Start("lissom-ready", [this] {
+    do {
+      if (deps_.ready()) Quietly([this] { Read(); });
+    } while (thread_.Pause(kBetweenProbes));
+  });
 }
 
 bool ReadinessProbe::is_answered() const {
   return (results_->unanswered.load() - 1) * kBetweenProbes < timeout_;
-}
-
-void ReadinessProbe::Run() {
-  while (true) {
-    if (deps_.ready()) Quietly([this] { Read(); });
-    MutexLock lock(mu_);
-    if (!is_stopped_) stops_.WaitFor(mu_, kBetweenProbes);
-    if (is_stopped_) return;
-  }
 }
 
 // It keeps to a key that works. Partitions without a majority fail at all

@@ -9,11 +9,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <thread>
 
 #include "absl/time/time.h"
+#include "src/cluster/threads/pausing_thread.h"
 #include "src/member/member.h"
-#include "util/threads/mutex.h"
 
 namespace lissom::server {
 
@@ -26,9 +25,6 @@ class ReadinessProbe {
 
   // `timeout` is that of the clients' calls. Throws what std::thread does.
   ReadinessProbe(Deps deps, absl::Duration timeout);
-  ~ReadinessProbe();
-  ReadinessProbe(const ReadinessProbe&) = delete;
-  ReadinessProbe& operator=(const ReadinessProbe&) = delete;
 
   // False if no read has succeeded for as long as the timeout.
   bool is_answered() const;
@@ -40,16 +36,12 @@ class ReadinessProbe {
     std::atomic<int64_t> good_key{0};
   };
 
-  void Run();
   void Read();
 
   const Deps deps_;
   const absl::Duration timeout_;
   const std::shared_ptr<Results> results_ = std::make_shared<Results>();
-  Mutex mu_;
-  CondVar stops_;
-  bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
-  std::thread thread_;  // Last: it uses all of the above.
+  cluster::PausingThread thread_;
 };
 
 }  // namespace lissom::server

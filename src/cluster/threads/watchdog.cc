@@ -5,28 +5,11 @@
 
 #include "lissom/clock.h"
 #include "util/guarded.h"
-#include "util/threads/background_thread.h"
 
 namespace lissom::cluster {
 
 void Watchdog::Start(const Parts& parts) {
-  thread_ =
-      StartBackgroundThread("lissom-watchdog", [this, parts] { Run(parts); });
-}
-
-void Watchdog::Wake() {
-  MutexLock lock(mu_);
-  woken_ = true;
-  changed_.Signal();
-}
-
-void Watchdog::Stop() {
-  {
-    MutexLock lock(mu_);
-    stopped_ = true;
-    changed_.Signal();
-  }
-  if (thread_.joinable()) thread_.join();
+  thread_.Start("lissom-watchdog", [this, parts] { Run(parts); });
 }
 
 // Without memory a step is left out, and the next one does its work.
@@ -34,7 +17,7 @@ void Watchdog::Run(const Parts& parts) {
   const std::shared_ptr<Clock> clock = Clock::System();
   absl::Duration next_check = clock->Monotonic();
   absl::Duration wait = absl::ZeroDuration();
-  while (Wait(std::min(wait, next_check - clock->Monotonic()))) {
+  while (thread_.Pause(std::min(wait, next_check - clock->Monotonic()))) {
     if (const absl::Duration now = clock->Monotonic(); now >= next_check) {
       next_check = now + SlownessCheck::kInterval;
       Quietly([&] { parts.health.Step(); });
@@ -52,15 +35,6 @@ void Watchdog::Run(const Parts& parts) {
     wait = parts.bypass.Step();
   }
   parts.bypass.End();
-}
-
-bool Watchdog::Wait(absl::Duration time) {
-  MutexLock lock(mu_);
-  if (!stopped_ && !woken_ && time > absl::ZeroDuration()) {
-    changed_.WaitFor(mu_, time);
-  }
-  woken_ = false;
-  return !stopped_;
 }
 
 }  // namespace lissom::cluster

@@ -7,15 +7,12 @@
 #ifndef LISSOM_SRC_CLUSTER_THREADS_WATCHDOG_H_
 #define LISSOM_SRC_CLUSTER_THREADS_WATCHDOG_H_
 
-#include <thread>
-
-#include "absl/time/time.h"
 #include "src/cluster/threads/bypass.h"
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/operator_requests.h"
+#include "src/cluster/threads/pausing_thread.h"
 #include "src/cluster/threads/transport.h"
 #include "src/cluster/threads/worker_threads.h"
-#include "util/threads/mutex.h"
 
 namespace lissom::cluster {
 
@@ -30,26 +27,17 @@ class Watchdog {
     Transport& transport;
   };
 
-  Watchdog() = default;
-  ~Watchdog() { Stop(); }
-  Watchdog(const Watchdog&) = delete;
-  Watchdog& operator=(const Watchdog&) = delete;
-
   // Call it once, unless it throws what std::thread does.
   void Start(const Parts& parts);
-  void Wake();  // The health checks or the bypass have work.
+  // The health checks or the bypass have work.
+  void Wake() { thread_.Wake(); }
   // Ends the thread, and the calls of the bypass.
-  void Stop();
+  void Stop() { thread_.Stop(); }
 
  private:
   void Run(const Parts& parts);
-  bool Wait(absl::Duration time);  // False: it is stopped.
 
-  Mutex mu_;
-  CondVar changed_;
-  bool woken_ ABSL_GUARDED_BY(mu_) = false;
-  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  std::thread thread_;
+  PausingThread thread_;
 };
 
 }  // namespace lissom::cluster
