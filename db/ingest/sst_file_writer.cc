@@ -18,6 +18,7 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/os/posix_file_system.h"
+#include "util/paths.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -29,12 +30,6 @@ namespace {
 constexpr SequenceNumber kExternalRangeSequence = 1;
 constexpr SequenceNumber kExternalEntrySequence = 2;
 constexpr IoContext kExternalIo = {.kind = IoContext::Kind::kTable};
-
-std::string DirectoryOfFile(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return path.substr(0, std::max<size_t>(slash, 1));
-}
 
 absl::Status CheckKeySize(std::string_view key) {
   if (key.size() <= WriteBatch::kMaxKeyBytes) return absl::OkStatus();
@@ -223,7 +218,7 @@ class ExternalFileWriter final : public SstFileWriter {
     const absl::StatusOr<TableSummary> summary =
         builder_->Finish(EndLimit{.user_key = last_, .inclusive = true});
     if (!summary.ok()) return Fail(summary.status());
-    absl::Status status = file_system_->SyncDirectory(DirectoryOfFile(path_));
+    absl::Status status = file_system_->SyncDirectory(ParentOf(path_));
     if (!status.ok()) return Fail(std::move(status));
     unfinished_ = false;
     finished_size_ = summary->file_size;

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "util/os/system/files.h"
+#include "util/paths.h"
 #include "util/random.h"
 #include "util/strings.h"
 
@@ -28,12 +29,6 @@ absl::Status Failed(std::string_view verb, const std::string& path, int error) {
 absl::Status Exists(const std::string& path) {
   return absl::AlreadyExistsError(
       absl::StrCat(path, " exists; --force replaces it"));
-}
-
-std::string ParentOf(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
 }
 
 // Follows the symbolic links at the end of `path`. The result need not exist.
