@@ -11,11 +11,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "lissom/file_mode.h"
 #include "src/rocksdb/environment.h"
 #include "src/rocksdb/errors.h"
 #include "util/os/forwarding_file_system.h"
-#include "util/os/info_log.h"
-#include "util/os/posix_file_system.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -77,7 +76,7 @@ class MovedLogLayer final : public FileLayer {
       // Only now, because it may be within the directory of a new database. It
       // may exist. If it cannot, LOG stays in the database's directory.
       CreateDirectory(log_.substr(0, log_.rfind('/'))).IgnoreError();
-      MoveLogsOn(base(), log_, max_logs_).IgnoreError();  // Create fails then.
+      MakeWay(context).IgnoreError();  // Create fails then.
       auto file = FileLayer::Create(log_, context);
       if (file.ok()) return file;
     }
@@ -88,6 +87,24 @@ class MovedLogLayer final : public FileLayer {
   std::shared_ptr<FileSystem> Above(
       std::shared_ptr<FileSystem> opened) const override {
     return std::make_shared<MovedLogLayer>(std::move(opened), log_, max_logs_);
+  }
+
+  // The earlier files get the endings that they have beside a database.
+  std::string NameAt(int age) const {
+    if (age < 2) return age == 0 ? log_ : log_ + ".old";
+    return absl::StrCat(log_, ".lissom-", absl::Dec(age, absl::kZeroPad6));
+  }
+  absl::Status MakeWay(const IoContext& context) {
+    if (max_logs_ == 1) return RemoveFile(log_, context);
+    int age = 0;
+    while (age + 1 < max_logs_ &&
+           GetFileInfo(NameAt(age)).value_or(FileInfo{}).type !=
+               FileInfo::Type::kAbsent)
+      ++age;
+    absl::Status status;
+    for (; age > 0 && status.ok(); --age)
+      status = RenameFile(NameAt(age - 1), NameAt(age), context);
+    return status;
   }
 
   const std::string log_;
@@ -167,7 +184,7 @@ std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files,
   if (mode.has_value()) return PosixWithMode(*mode);
   if (!must_be_valid) return files;
   Reject(absl::StrCat(kFileModeVariable, " cannot be '", text, "': give ",
-                      kFileModeRule));
+                      "an octal mode from 600 to 666, such as 644"));
 }
 
 std::shared_ptr<FileSystem> WithHold(std::shared_ptr<FileSystem> files,

@@ -3,23 +3,16 @@
 #define LISSOM_UTIL_OS_POSIX_FILE_SYSTEM_H_
 
 #include <memory>
-#include <optional>
-#include <string_view>
 
+#include "lissom/file_mode.h"
 #include "lissom/file_system.h"
 
 namespace lissom {
 
 // See DBOptions::file_mode.
 constexpr bool IsFileMode(int mode) { return (mode & ~0066) == 0600; }
-// Reads octal digits. Nullopt: the text is not what kFileModeRule says.
-std::optional<int> ParseFileMode(std::string_view text);
 inline constexpr const char* kFileModeRule =
     "an octal mode from 600 to 666, such as 644";
-
-// Like FileSystem::Posix(), but each file, link and directory that it makes has
-// at least the permissions of `file_mode`. A wrong mode counts as 0600.
-std::shared_ptr<FileSystem> PosixWithMode(int file_mode);
 
 // The file system that DBOptions or BackupOptions ask for.
 template <typename AnyOptions>
