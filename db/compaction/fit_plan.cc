@@ -107,11 +107,16 @@ uint64_t MaxInputBytes(const Version& version, const LevelSummary& level,
   return bytes;
 }
 
+bool HasDeletes(const CompactionPlan& plan) {
+  return std::ranges::any_of(
+      plan.inputs, [](const auto& table) { return table->meta().Hides() > 0; });
+}
+
 // The inputs of a plan all stay until its last step. So if the oldest one can
 // simply be moved down, the deletes above it can then reach it in a step.
 std::optional<CompactionPlan> MoveOfOldest(const CompactionPlan& plan) {
   if (plan.reason != CompactionPlan::Reason::kSpace || plan.start_level != 0 ||
-      plan.inputs.size() < 2)
+      plan.inputs.size() < 2 || !HasDeletes(plan))
     return std::nullopt;
   CompactionPlan move = WithInputs(plan, 1);
   if (!move.overlapping.empty()) return std::nullopt;
@@ -131,10 +136,7 @@ bool MayBorrow(const CompactionPlan& plan) {
   const bool only_shapes = plan.reason == kLevel0Count ||
                            plan.reason == kLevelSize ||
                            plan.reason == kSmallTables;
-  return !only_shapes || plan.cancelled != nullptr ||
-         std::ranges::any_of(plan.inputs, [](const auto& table) {
-           return table->meta().Hides() > 0;
-         });
+  return !only_shapes || plan.cancelled != nullptr || HasDeletes(plan);
 }
 
 void StepSize::Add(const Version& version) {

@@ -129,6 +129,7 @@ absl::Status SpaceAdmission::AdmitCopies(
       deps_.compactions.NoteCopied(promise.NoteWritten(written));
     });
   });
+  LISSOM_SYNC_POINT("SpaceAdmission:Copied");
   MutexLock lock(deps_.mu);
   deps_.compactions.EndCopy(promise.NoteWritten(bytes));
   return status;

@@ -17,7 +17,7 @@ namespace {
 
 constexpr uint64_t kBlockBytes = uint64_t{4} << 10;
 // A log gets only so much of the reserve in advance.
-constexpr uint64_t kMaxAdvance = uint64_t{64} << 10;
+constexpr uint64_t kMaxAdvance = uint64_t{16} << 10;
 // With fewer free bytes, another thread may fill the disk during an append.
 constexpr uint64_t kNearlyFull = uint64_t{16} << 20;
 
@@ -48,8 +48,11 @@ class DiskReserve::File final : public ForwardingWritableFile {
   }
 
   absl::Status Allocate(uint64_t size, const IoContext& context) override {
-    return AllocateTo(size, context,
-                      /*may_borrow=*/size <= size_ + kMaxAdvance);
+    absl::Status status = ForwardingWritableFile::Allocate(size, context);
+    allocated_ = status.ok() ? size : 0;
+    if (IsFullDisk(status)) reserve_.was_full_ = true;
+    if (context.kind == IoContext::Kind::kWal) advance_ = kMaxAdvance;
+    return status;
   }
 
   absl::Status Sync(const IoContext& context) override {
@@ -80,37 +83,38 @@ class DiskReserve::File final : public ForwardingWritableFile {
     if (reserve_.was_full_.load(std::memory_order_relaxed) ||
         reserve_.FreeBytes(reserve_.directory_).value_or(if_unknown) <
             bytes + kNearlyFull) {
-      // The append returns the error.
-      AllocateTo(size_ + bytes, context, /*may_borrow=*/true).IgnoreError();
+      AllocateFor(bytes, context);
     }
   }
 
   [[gnu::noinline]] void Repeat(absl::Status& status,
                                 std::span<const std::string_view> pieces,
                                 const IoContext& context) {
-    if (IsFullDisk(status))
-      reserve_.was_full_.store(true, std::memory_order_relaxed);
+    if (!IsFullDisk(status)) return;
+    reserve_.was_full_ = true;
     if (!may_repeat_) return;
-    status = reserve_.Retry(status, BytesOf(pieces), context, [&] {
+    if (advance_ != 0) AllocateFor(BytesOf(pieces), context);
+    const auto append = [&] {
       return ForwardingWritableFile::Append(pieces, context);
-    });
+    };
+    status = reserve_.Retry(append(), BytesOf(pieces), context, append);
   }
 
-  absl::Status AllocateTo(uint64_t size, const IoContext& context,
-                          bool may_borrow) {
+  // If this fails, the append returns the error.
+  void AllocateFor(uint64_t bytes, const IoContext& context) {
+    bytes += advance_;
     const auto allocate = [&] {
-      return ForwardingWritableFile::Allocate(size, context);
+      return ForwardingWritableFile::Allocate(size_ + bytes, context);
     };
-    absl::Status status = allocate();
-    if (may_borrow)
-      status = reserve_.Retry(status, Excess(size, size_), context, allocate);
-    allocated_ = status.ok() ? size : 0;
-    return status;
+    allocated_ = reserve_.Retry(allocate(), bytes, context, allocate).ok()
+                     ? size_ + bytes
+                     : 0;
   }
 
   DiskReserve& reserve_;
   const bool may_repeat_;
   uint64_t allocated_ = 0;
+  uint64_t advance_ = 0;  // Only if its writer allocates, and so trims it.
 };
 
 DiskReserve::DiskReserve(std::shared_ptr<FileSystem> files,

@@ -27,7 +27,7 @@ constexpr Share kNewFiles = {32 * kKiB, 16, 512 * kKiB};
 constexpr uint64_t kForEachFamily = 8 * kKiB;
 // Of the tables.
 constexpr Share kDeletes = {64 * kKiB, 128, 128 * kMiB};
-constexpr Share kDeletesAfterPuts = {64 * kKiB, 32, 128 * kMiB};
+constexpr Share kDeletesAfterPuts = {0, 32, 128 * kMiB};
 constexpr Share kSmallStep = {256 * kKiB, 16, 256 * kMiB};
 constexpr Share kTightBelow = {.one_in = 4};
 constexpr Share kShortBelow = {.one_in = 16};
@@ -148,17 +148,13 @@ SpaceFit FitOf(const SpaceSizes& sizes, const SpaceDemand& demand) {
     const uint64_t running =
         sizes.promised == 0 ? 0
                             : sizes.promised + std::min(sizes.logs, log_step);
-    // A copy needs free bytes: it gets neither the step's part nor a surplus.
-    const uint64_t barred =
-        demand.table_bytes == 0
-            ? 0
-            : budget.for_step +
-                  std::max(Excess(sizes.reserved, budget.reserve()),
-                           SurplusOf(budget.reserve()));
+    const uint64_t after_puts =
+        demand.has_put ? kDeletesAfterPuts.Of(sizes.tables) : 0;
+    // A copy frees nothing.
+    const uint64_t barred = demand.table_bytes == 0 ? 0 : budget.for_step;
     needed += budget.for_open + std::max(budget.for_flush, sizes.memtables) +
-              (demand.has_put ? kDeletesAfterPuts.Of(sizes.tables)
-                              : budget.for_deletes) +
-              std::max(demand.step, running + barred);
+              std::max(budget.for_deletes + running + barred,
+                       demand.step + std::max(budget.for_deletes, after_puts));
     // A job that begins meanwhile does not know of these bytes, so they are
     // few.
     backed = std::min(backed, log_step);

@@ -18,6 +18,7 @@
 #include "db/output/covers.h"
 #include "lissom/sst_file.h"
 #include "util/error.h"
+#include "util/excess.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -299,9 +300,11 @@ absl::Status StagedTables::Rewrite(File& file, uint64_t bytes,
 // A copy that cannot fit must not take the space that writes need meanwhile.
 absl::Status StagedTables::CheckFits(const std::string& from,
                                      uint64_t size) const {
-  const uint64_t free =
-      file_system_.FreeBytes(deps_.source.directory).value_or(UINT64_MAX);
-  return free < size ? ErrnoError(ENOSPC, "copy", from) : absl::OkStatus();
+  // A compaction may have used free bytes in place of its part of the reserve.
+  const SpaceSizes disk = deps_.space.MeasureFree();
+  const bool fits = Excess(size, disk.free) <=
+                    Excess(disk.reserved, BudgetOf(disk).borrowers_leave);
+  return fits ? absl::OkStatus() : ErrnoError(ENOSPC, "copy", from);
 }
 
 absl::StatusOr<bool> StagedTables::Link(const std::string& from,

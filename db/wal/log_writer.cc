@@ -155,12 +155,8 @@ absl::Status LogWriter::Rep::WriteHeader() {
   if (end < expected_size) target = std::min(target, expected_size);
   // This may fail: if the disk is full, the append itself returns the error.
   // A failed step is not repeated before the next step, so it does not cost a
-  // call for each write. The reserve pays only for the smallest step.
-  if (absl::IsResourceExhausted(file->Allocate(target, context)) &&
-      target > end + kMinAllocationStep) {
-    target = end + kMinAllocationStep;
-    file->Allocate(target, context).IgnoreError();
-  }
+  // call for each write.
+  file->Allocate(target, context).IgnoreError();
   allocated = target;
 }
 

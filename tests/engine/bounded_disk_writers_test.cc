@@ -56,7 +56,7 @@ TEST_P(BoundedDiskOfTables, ACompactionAndACopyCanBeginAtTheSameMoment) {
   ASSERT_EQ(db_->WaitForIdle(), absl::OkStatus());
   ASSERT_EQ(db_->CompactRange({}, "x", "y"), absl::OkStatus());  // Trims it.
   absl::Notification has_written;
-  absl::Notification copy_begins;
+  absl::Notification has_copied;
   const auto free_bytes = [&] {
     return options_.file_system->FreeBytes(path_).value_or(0);
   };
@@ -71,17 +71,19 @@ TEST_P(BoundedDiskOfTables, ACompactionAndACopyCanBeginAtTheSameMoment) {
   SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
     if (free_bytes() >= pause_below || pause_below.exchange(0) == 0) return;
     has_written.Notify();
-    copy_begins.WaitForNotification();
+    has_copied.WaitForNotification();
   });
   // The file and its copy take nearly all free space.
   const uint64_t count = (free_bytes() - space_ / 50) / 2 / kStoredBytes;
-  SyncPoints::Set("Ingester:BeforeStage", [&] {
-    // The compaction has still to write most of level 0.
-    EXPECT_GE(free_bytes(), (count + Count(2)) * kValueBytes);
-    copy_begins.Notify();
+  // The compaction has still to write most of level 0, beside the whole copy.
+  SyncPoints::Set("SpaceAdmission:Copied", [&] {
+    const uint64_t errors = db_->GetMetrics().background_errors;
+    has_copied.Notify();
+    compaction.wait();
+    EXPECT_EQ(db_->GetMetrics().background_errors, errors);
   });
   EXPECT_EQ(Ingest(std::span(rows_).first(count), {}), absl::OkStatus());
-  if (!copy_begins.HasBeenNotified()) copy_begins.Notify();
+  if (!has_copied.HasBeenNotified()) has_copied.Notify();
   const absl::Status compacted =
       compaction.valid() ? compaction.get() : absl::UnknownError("not begun");
   EXPECT_EQ(compacted, absl::OkStatus());

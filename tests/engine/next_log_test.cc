@@ -1,5 +1,6 @@
 // The log of the next memtable is made in the background, so that no writer
 // waits for its syncs; and by the writer, where that has not come to be.
+#include <algorithm>
 #include <cerrno>
 #include <latch>
 #include <memory>
@@ -332,10 +333,15 @@ TEST_F(NextLog, WithoutRoomTheWriterTriesAgain) {
        {FileOp::kCreate, FileOp::kAppend, FileOp::kSync, FileOp::kAllocate}) {
     SCOPED_TRACE(ToString(op));
     WriteUntilSealed();
-    const uint64_t fault =
-        files_->Arm({.op = op, .kind = kWal, .error_number = ENOSPC});
+    const bool is_repeated = op == FileOp::kCreate;  // With reserved space.
+    const uint64_t fault = files_->Arm({.op = op,
+                                        .kind = kWal,
+                                        .sticky = is_repeated,
+                                        .error_number = ENOSPC});
     RunBackground();
-    EXPECT_EQ(files_->hits(fault), 1u);
+    EXPECT_EQ(std::min<uint64_t>(files_->hits(fault), 2),
+              is_repeated ? 2u : 1u);
+    files_->DisarmAll();
     files_->ResetCounters();
     WriteUntilSealed();
     // A refusal of room is none of a log.

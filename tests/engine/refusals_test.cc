@@ -462,7 +462,8 @@ Rows FullDiskRows() {
     DiskStep step;
     StatusCode code;
   } flush[] = {
-      {{"the next log", {.op = FileOp::kCreate, .kind = IoContext::Kind::kWal}},
+      {{"the next log",
+        {.op = FileOp::kCreate, .kind = IoContext::Kind::kWal, .sticky = true}},
        StatusCode::kResourceExhausted},
       {{"the manifest's edit for the log",
         {.op = FileOp::kAppend, .kind = IoContext::Kind::kManifest}},

@@ -197,9 +197,9 @@ TEST_F(ResumeCase, WhatNoLogHasIsKept) {
 }
 
 TEST_F(ResumeCase, ByItselfItTriesAfter1And2And4Seconds) {
-  FailALogAppend(ENOSPC);
-  const uint64_t full = files_->Arm(
-      {.op = FileOp::kCreate, .sticky = true, .error_number = ENOSPC});
+  FailALogAppend(EIO);  // On a full disk the waits stay shorter.
+  const uint64_t full =
+      files_->Arm({.op = FileOp::kCreate, .sticky = true, .error_number = EIO});
   uint64_t tries = 0;
   for (int wait = 1; wait <= 64; wait *= 2) {
     clock_->Advance(absl::Seconds(wait) - absl::Milliseconds(1));

@@ -100,7 +100,7 @@ TEST(FitPlan, OnlyAPlanThatFreesSpaceCountsOnTheReserve) {
 }
 
 TEST(FitPlan, WithoutSpaceTheOldestTableMakesWayForSteps) {
-  CompactionPlan plan = AllOf("L0: 9[a-z]:1M 8[m-z]:9M\nL6: 1[a-d]:9M", 0, 6);
+  CompactionPlan plan = AllOf("L0: 9[a-z]:1M!5 8[m-z]:9M\nL6: 1[a-d]:9M", 0, 6);
   plan.reason = CompactionPlan::Reason::kSpace;
   plan = TryPlan(plan, {.max_budget = 5 * kMiB}).value();
   EXPECT_EQ(DebugString(plan), "move 8 L0 -> L6");

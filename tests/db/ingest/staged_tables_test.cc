@@ -300,7 +300,7 @@ TEST(StagedTables, AnErrorInALaterPieceLeavesNone) {
 TEST(StagedTables, AHugeFileIsCopiedWholeIfItsPiecesDoNotFit) {
   HugeFileWorld world;
   const std::string file = world.HugeFile();
-  world.faults->Arm({.op = FileOp::kCreate,
+  world.faults->Arm({.op = FileOp::kSync,
                      .path_contains = ".sst",
                      .skip = 2,
                      .error_number = ENOSPC});
