@@ -97,6 +97,7 @@ absl::StatusOr<BackupDirectory::Ids> BackupDirectory::ListIds() const {
       found.emplace(id, path);
   }
   Ids ids;
+  std::vector<uint64_t> doubtful;
   for (const auto& [id, path] : found) {
     // Ids are consecutive, so 20270102.backup may well be a user's file.
     if (id > ids.last + kMaxNumberGap) {
@@ -104,7 +105,13 @@ absl::StatusOr<BackupDirectory::Ids> BackupDirectory::ListIds() const {
           EvidenceOfHeader(*files_, path, kBackupMagic, id);
       if (!absl::IsDataLoss(evidence.status()))
         LISSOM_RETURN_IF_ERROR(evidence.status());
-      if (evidence.ok() && *evidence == FileEvidence::kForeign) continue;
+      if (evidence.ok() && *evidence == FileEvidence::kForeign) {
+        if (path == BackupPath(id)) doubtful.push_back(id);
+        continue;
+      }
+    }
+    for (const uint64_t damaged : std::exchange(doubtful, {})) {
+      if (damaged + kMaxNumberGap >= id) ids.backups.push_back(damaged);
     }
     (path == BackupPath(id) ? ids.backups : ids.deleted).push_back(id);
     ids.last = id;

@@ -114,6 +114,7 @@ absl::StatusOr<std::vector<std::string>> NamesToRemove(
   std::erase_if(
       names, [](const std::string& name) { return !IsFileOfCFunctions(name); });
   for (const FoundFile& file : found.own) {
+    if (absl::IsPermissionDenied(file.unread)) continue;  // It may be a user's.
     LISSOM_RETURN_IF_ERROR(file.unread);
     if (file.type == FileType::kOptions) {
       LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/table_check.h"
 #include "db/filename.h"
 #include "db/open/options_heading.h"
 #include "db/open/own_files.h"
@@ -102,15 +103,23 @@ absl::StatusOr<std::string> FindObstacle(
   return std::string();
 }
 
-// Other engines use the same names, and count from 1, too. A user's files
-// mostly have dates.
-std::string FindFileOfOtherEngine(const FoundFiles& found) {
-  constexpr uint64_t kMinDate = 100'000;
+// Other databases use the same names, and count from 1, too. A user's files
+// mostly have dates, of six or eight digits.
+std::string FindFileOfOtherDatabase(FileSystem& files,
+                                    const std::string& directory,
+                                    const FoundFiles& found) {
   for (const FoundFile& file : found.foreign) {
-    if (file.number < kMinDate &&
-        (file.type == FileType::kManifest || file.type == FileType::kTable)) {
+    const bool is_table = file.type == FileType::kTable;
+    if (file.number < 100'000 &&
+        (file.type == FileType::kManifest ||
+         (is_table && file.evidence == FileEvidence::kForeign))) {
       return file.name;
     }
+    if (!is_table || file.evidence != FileEvidence::kFormat ||
+        file.number >= 10'000'000)
+      continue;
+    const auto table = ReadTableIdentity(files, directory + "/" + file.name);
+    if (!table.ok() || !table->properties.external) return file.name;
   }
   return "";
 }
@@ -134,7 +143,7 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
   if (HasName(names, "CURRENT")) return DirectoryState::kDatabase;
   LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
                           SortOutFiles(files, directory, names));
-  std::string obstacle = FindFileOfOtherEngine(found);
+  std::string obstacle = FindFileOfOtherDatabase(files, directory, found);
   const bool was_opened = HasName(names, "LOCK");
   std::string ours;
   for (const FoundFile& file : found.own) {
@@ -176,7 +185,8 @@ absl::StatusOr<std::string> FindFileOfLissom(FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
                           SortOutFiles(files, directory, names, ManifestState(),
                                        /*is_whole=*/false));
-  if (const std::string name = FindFileOfOtherEngine(found); !name.empty()) {
+  if (const std::string name = FindFileOfOtherDatabase(files, directory, found);
+      !name.empty()) {
     return PathError(
         ErrorKind::kForeignFiles, directory,
         absl::StrCat("is not a lissom database (", name, " is not lissom's)"));

@@ -659,6 +659,12 @@ class Opener {
     for (const FoundFile& file : found.own) {
       if (file.type == FileType::kWal) logs.push_back(file.number);
     }
+    // These may be kept logs with a damaged header, which end the chain.
+    for (const FoundFile& file : found.foreign) {
+      if (file.type == FileType::kWal && file.number < found.next_number)
+        logs.push_back(file.number);
+    }
+    std::sort(logs.begin(), logs.end());
     return FindKeptLogs(files(), path_, std::move(logs),
                         LogFile::Of(next.header()), options_.keep_wal_bytes);
   }

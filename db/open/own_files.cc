@@ -141,6 +141,16 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
   auto named = NamedBy(known);
   FoundFiles found;
   uint64_t& next = found.next_number = known.next_file_number;
+  // A manifest is replaced long before it has given out so many numbers. So
+  // even a whole table beyond them is only a copy.
+  constexpr uint64_t kMaxAfterManifest = 100 * kMaxNumberGap;
+  const uint64_t copies_from =
+      is_whole
+          ? 0
+          : kMaxAfterManifest +
+                std::max(
+                    next,
+                    ReadCurrent(files, directory).value_or(kMaxFileNumber));
   std::vector<FoundFile> all;
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> parsed = ParseFileName(name);
@@ -150,8 +160,9 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
     if (!IsFileNumber(file.number)) {
       file.evidence = FileEvidence::kForeign;
     } else if (named.erase({file.type, file.number}) == 0) {
-      LISSOM_RETURN_IF_ERROR(ExamineFile(
-          files, absl::StrCat(directory, "/", name), is_whole, file));
+      LISSOM_RETURN_IF_ERROR(ExamineFile(files,
+                                         absl::StrCat(directory, "/", name),
+                                         file.number >= copies_from, file));
     }
     if (file.evidence == FileEvidence::kProof) {
       next = std::max(next, file.number + 1);

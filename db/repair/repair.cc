@@ -144,6 +144,12 @@ class Repairer {
                                                    known, /*is_whole=*/false));
     }
     present_ = ByType(found_.own);
+    // The lost manifest may have been overwritten with anything.
+    for (const FoundFile& file : found_.foreign) {
+      if (present_.manifests.empty() && file.type == FileType::kManifest &&
+          file.number < found_.next_number)
+        present_.manifests.push_back(file.number);
+    }
     found_.ReserveNumbers(remains_.state);
     return absl::OkStatus();
   }

@@ -200,6 +200,42 @@ TEST_F(SharedDirectory, ARepairNeedsOnlyTablesWhateverTheirNumbers) {
   EXPECT_OK(OpenDb(options_)->Get("flushed"));
 }
 
+TEST_F(SharedDirectory, RescuedTablesKeepANewDatabaseOutButOtherBytesDoNot) {
+  Write("/db/050000.sst", "temperatures");
+  Fill();
+  const std::string table = All()[Own(".sst").front()];
+  Reset();
+  Write("/db/150000.sst", table);
+  EXPECT_THAT(DB::Open(options_, "/db").status().ToString(),
+              HasSubstr("150000.sst"));
+}
+
+TEST_F(SharedDirectory, ACopyOfATableProvesNothingAfterDamage) {
+  Fill();
+  Contents theirs = UsersFiles();
+  theirs["/db/20270105.sst"] = All()[Own(".sst").back()];
+  Write("/db/20270105.sst", theirs["/db/20270105.sst"]);
+  ASSERT_OK(disk_->RemoveFile(Own("MANIFEST").back(), {}));
+  ASSERT_OK(DB::Destroy(options_, "/db"));
+  EXPECT_EQ(All(), theirs);
+}
+
+TEST_F(SharedDirectory, ARepairTakesAnOverwrittenManifestAway) {
+  Fill();
+  Write(Own("MANIFEST").back(), "looks like a file of the user");
+  SetCurrent(std::nullopt);
+  ASSERT_OK(DB::Repair(options_, "/db"));
+  ASSERT_OK(DB::Destroy(options_, "/db"));
+  Fill();
+}
+
+TEST_F(SharedDirectory, TheOldestOfManyBackupsIsListedWhenItIsDamaged) {
+  const auto backups = BackupEngine::Open({.file_system = disk_}, "/backups");
+  Write("/backups/050000.backup", "overwritten");
+  Write("/backups/050001.backup", "");
+  EXPECT_EQ(backups.value()->ListBackups().value().size(), 2u);
+}
+
 TEST_F(SharedDirectory, TheCounterPassesTheirNumbers) {
   options_.min_blob_size = 100;
   options_.keep_wal_bytes = 1 << 30;
@@ -225,7 +261,10 @@ TEST_F(SharedDirectory, TheCounterPassesTheirNumbers) {
         ASSERT_OK(db->Flush());
       }
     }
-    EXPECT_TRUE(All().contains("/db/000003.log")) << "the first log is kept";
+    // A later one that is no log might have said that its writes have failed.
+    if (round != 1) {
+      EXPECT_EQ(All().contains("/db/000003.log"), round == 0) << round;
+    }
   }
   ASSERT_OK(DB::Destroy(options_, "/db"));
   EXPECT_EQ(All(), theirs);
