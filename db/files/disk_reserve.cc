@@ -7,6 +7,7 @@
 
 #include "db/filename.h"
 #include "db/files/space_budget.h"
+#include "db/wal/retrying_file.h"
 #include "util/error.h"
 #include "util/excess.h"
 #include "util/guarded.h"
@@ -28,12 +29,18 @@ bool IsFullDisk(const absl::Status& status) {
          DetailOf(status)->error_number != EFBIG;
 }
 
-class DiskReserve::File final : public ForwardingWritableFile {
+class DiskReserve::File final : public RetryingFile {
  public:
-  File(std::unique_ptr<WritableFile> file, DiskReserve& reserve)
-      : ForwardingWritableFile(std::move(file)),
+  File(std::unique_ptr<WritableFile> file, WritableFile* below,
+       DiskReserve& reserve)
+      : RetryingFile(std::move(file)),
+        below_(below),
         reserve_(reserve),
         may_repeat_(MayRepeatAppend() && !reserve.fails_late_) {}
+
+  WritableFile* ForFirstAttempt() override {
+    return may_repeat_ ? below_ : this;
+  }
 
   absl::Status Append(std::span<const std::string_view> pieces,
                       const IoContext& context) override {
@@ -41,14 +48,14 @@ class DiskReserve::File final : public ForwardingWritableFile {
         [[unlikely]] {
       Prepare(BytesOf(pieces), context);
     }
-    absl::Status status = ForwardingWritableFile::Append(pieces, context);
+    absl::Status status = RetryingFile::Append(pieces, context);
     if (!status.ok()) [[unlikely]]
       Repeat(status, pieces, context);
     return status;
   }
 
   absl::Status Allocate(uint64_t size, const IoContext& context) override {
-    absl::Status status = ForwardingWritableFile::Allocate(size, context);
+    absl::Status status = RetryingFile::Allocate(size, context);
     allocated_ = status.ok() ? size : 0;
     if (IsFullDisk(status)) reserve_.was_full_ = true;
     if (context.kind == IoContext::Kind::kWal) advance_ = kMaxAdvance;
@@ -56,7 +63,7 @@ class DiskReserve::File final : public ForwardingWritableFile {
   }
 
   absl::Status Sync(const IoContext& context) override {
-    absl::Status status = ForwardingWritableFile::Sync(context);
+    absl::Status status = RetryingFile::Sync(context);
     if (!status.ok() && IsFullDisk(status))
       reserve_.fails_late_ = reserve_.was_full_ = true;
     return status;
@@ -94,9 +101,7 @@ class DiskReserve::File final : public ForwardingWritableFile {
     reserve_.was_full_ = true;
     if (!may_repeat_) return;
     if (advance_ != 0) AllocateFor(BytesOf(pieces), context);
-    const auto append = [&] {
-      return ForwardingWritableFile::Append(pieces, context);
-    };
+    const auto append = [&] { return RetryingFile::Append(pieces, context); };
     status = reserve_.Retry(append(), BytesOf(pieces), context, append);
   }
 
@@ -104,13 +109,14 @@ class DiskReserve::File final : public ForwardingWritableFile {
   void AllocateFor(uint64_t bytes, const IoContext& context) {
     bytes += advance_;
     const auto allocate = [&] {
-      return ForwardingWritableFile::Allocate(size_ + bytes, context);
+      return RetryingFile::Allocate(size_ + bytes, context);
     };
     allocated_ = reserve_.Retry(allocate(), bytes, context, allocate).ok()
                      ? size_ + bytes
                      : 0;
   }
 
+  WritableFile* const below_;
   DiskReserve& reserve_;
   const bool may_repeat_;
   uint64_t allocated_ = 0;
@@ -137,7 +143,8 @@ absl::StatusOr<std::unique_ptr<WritableFile>> DiskReserve::Create(
     return file.status();
   }));
   if (context.kind == IoContext::Kind::kInfoLog) return file;
-  return std::make_unique<File>(*std::move(file), *this);
+  WritableFile* const below = file->get();
+  return std::make_unique<File>(*std::move(file), below, *this);
 }
 
 absl::Status DiskReserve::RenameFile(const std::string& from,

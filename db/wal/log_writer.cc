@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "db/wal/retrying_file.h"
 #include "lissom/status.h"
 #include "util/check.h"
 #include "util/coding.h"
@@ -58,6 +59,7 @@ struct LogWriter::Rep {
   const uint32_t tag_word;
   const IoContext context;
   std::unique_ptr<WritableFile> file;
+  WritableFile* direct = file.get();  // See RetryingFile.
 
   absl::Status status;  // The first error; every later call returns it.
   uint64_t size = 0;
@@ -90,7 +92,11 @@ struct LogWriter::Rep {
       : header(h),
         tag_word(LogTagWord(h.id)),
         context(LogIoContext(h.kind)),
-        file(std::move(f)) {}
+        file(std::move(f)) {
+    if (h.kind != LogKind::kWal) return;
+    if (auto* const layer = dynamic_cast<RetryingFile*>(direct))
+      direct = layer->ForFirstAttempt();
+  }
 
   uint64_t end_of_collected() const { return size + buffered + borrowed_bytes; }
   bool HasRoomFor(size_t copied) const {
@@ -133,6 +139,7 @@ struct LogWriter::Rep {
   uint64_t Borrow(std::string_view own, std::string_view a, std::string_view b,
                   uint64_t offset);
   absl::Status AppendPieces();
+  bool Repeat(const absl::Status& failure);
   absl::Status CloseFile();
 };
 
@@ -204,6 +211,16 @@ char* LogWriter::Rep::EncodeSkipped(char* to, const LogRecord& record) const {
   borrowed.clear();
   borrowed_bytes = 0;
   return absl::OkStatus();
+}
+
+// Returns whether the records are written now. Otherwise it sets `status`.
+[[gnu::noinline]] bool LogWriter::Rep::Repeat(const absl::Status& failure) {
+  status = failure;
+  if (direct != file.get() && borrowed_bytes == 0 &&
+      KindOf(failure) == ErrorKind::kNoSpace) {
+    status = AppendPieces();
+  }
+  return status.ok();
 }
 
 uint64_t LogWriter::Rep::Borrow(std::string_view own, std::string_view a,
@@ -315,9 +332,11 @@ absl::Status LogWriter::Write() {
   if (end > rep.allocated && rep.expected_size > 0) rep.AllocateFor(end);
   const std::string_view own(rep.buffer.get(), rep.buffered);
   absl::Status status = rep.borrowed_bytes == 0
-                            ? rep.file->Append({&own, 1}, rep.context)
+                            ? rep.direct->Append({&own, 1}, rep.context)
                             : rep.AppendPieces();
-  if (!status.ok()) return rep.status = std::move(status);
+  if (!status.ok() && !rep.Repeat(status)) [[unlikely]] {
+    return rep.status;
+  }
   rep.size = end;
   rep.written_chain = rep.chain;
   rep.buffered = 0;
