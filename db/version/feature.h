@@ -30,12 +30,13 @@ inline constexpr Features kExpirySteps = 256;
 inline constexpr Features kLongKeys = 512;
 // A new manifest names this one only if it has such a table.
 inline constexpr Features kTrimmedTables = 2048;
+inline constexpr Features kPackedValues = 4096;
 
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures =
     kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
     kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpirySteps |
-    kLongKeys | kIngestedAmidWrites | kTrimmedTables;
+    kLongKeys | kIngestedAmidWrites | kTrimmedTables | kPackedValues;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -60,6 +61,7 @@ inline constexpr FeatureName kFeatureNames[] = {
     {kLongKeys, "keys over 1 MiB"},
     {kIngestedAmidWrites, "tables ingested amid writes"},
     {kTrimmedTables, "trimmed tables"},
+    {kPackedValues, "packed values"},
 };
 
 }  // namespace lissom

@@ -562,6 +562,8 @@ Features VersionEdit::FeaturesOfFields() const {
     if (table.table.trimmed_bytes != 0) features |= kTrimmedTables;
     if (static_cast<Codec>(table.table.codec) == Codec::kFrames) {
       features |= kFrames;
+    } else if (static_cast<Codec>(table.table.codec) == Codec::kPacked) {
+      features |= kPackedValues;
     }
     if (table.table.global_sequence == 0) continue;
     features |= kIngestedTables;

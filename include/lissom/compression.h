@@ -32,22 +32,35 @@ class Compression {
     return Compression(true, level, dictionary_bytes);
   }
 
+  // Lets lissom choose, by trials on the data. Larger values are *packed*: each
+  // is compressed alone and only once, and compactions copy it. All else is
+  // stored as with Frames(). Releases up to 0.5.0 refuse a database that has
+  // had packed values.
+  static constexpr Compression Auto() {
+    Compression compression = Frames();
+    compression.packs_values_ = true;
+    return compression;
+  }
+
   // Lets each table choose, by a trial on its own first blocks. Rows and texts
   // are stored in small frames with a dictionary: they take less space, and a
   // Get that misses the cache decompresses only one frame. All else is stored
   // as with Zstd(-1), and so are small tables, large values and blob files.
-  // Releases up to 0.3.0 refuse a database that has had frames.
-  static constexpr Compression Auto() {
+  // Each compaction compresses all values again. Releases up to 0.3.0 refuse a
+  // database that has had frames.
+  static constexpr Compression Frames() {
     Compression compression = Zstd(-1);
     compression.automatic_ = true;
     return compression;
   }
 
-  // Returns false for None(), and true for Zstd() and Auto().
+  // Returns false only for None().
   constexpr bool enabled() const { return enabled_; }
-  // Returns true for Auto().
+  // Returns true for Auto() and Frames().
   constexpr bool automatic() const { return automatic_; }
-  // Returns the `level` that was given to Zstd(), -1 for Auto(), or 0.
+  // Returns true for Auto().
+  constexpr bool packs_values() const { return packs_values_; }
+  // Returns the `level` that was given to Zstd(), -1 if automatic(), or 0.
   constexpr int level() const { return level_; }
   // Returns the `dictionary_bytes` that were given to Zstd(), or 0.
   constexpr size_t dictionary_bytes() const { return dictionary_bytes_; }
@@ -59,6 +72,7 @@ class Compression {
       : enabled_(enabled), level_(level), dictionary_bytes_(dictionary_bytes) {}
   bool enabled_;
   bool automatic_ = false;
+  bool packs_values_ = false;
   int level_;
   size_t dictionary_bytes_;
 };

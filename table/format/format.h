@@ -47,6 +47,7 @@ enum class Codec : uint8_t {
   kZstd = 1,
   kZstdDictionary = 2,  // With the table's dictionary.
   kFrames = 3,          // Likewise, but in parts: see frames/framed_block.h.
+  kPacked = 4,          // Single values: see packed/packed_block.h.
 };
 
 // After the stored bytes of every block there is a trailer: the compression

@@ -26,6 +26,8 @@ std::string CodecName(uint8_t codec) {
       return "zstd";
     case Codec::kZstdDictionary:
       return "zstd+dict";
+    case Codec::kPacked:
+      return "packed";
     case Codec::kFrames:
       return "frames";
   }
