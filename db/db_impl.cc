@@ -332,6 +332,9 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
       keyspace.order().CompareUser(*begin, *end) > 0) {
     return absl::InvalidArgumentError("the range ends before it begins");
   }
+  std::optional<FamilyDictionaries::Retirement> retirement;
+  if (options.rewrite_last_level)
+    retirement.emplace(*keyspace.source().dictionaries);
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(
       compactions_.CompactRange(options, *family, begin, end));

@@ -1,6 +1,7 @@
 #include "table/block_compressor.h"
 
 #include <algorithm>
+#include <list>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -32,15 +33,17 @@ bool IsTurnToTry(uint64_t in_vain, uint64_t long_run) {
   return in_vain < long_run || in_vain % kOneIn == 0;
 }
 
-bool MayStore(std::string_view raw, std::string_view compressed) {
-  return IsWorthStoring(raw.size(), compressed.size()) &&
-         raw.size() <= MaxRawSize(compressed.size());
+// Packed values save compactions so much time that they may take more space.
+bool PackedSuits(uint64_t packed, uint64_t whole) {
+  return packed <= whole + whole / 3;
 }
 
 }  // namespace
 
 [[gnu::cold]] BlockCompressor BlockCompressor::Twin() const {
-  BlockCompressor twin(compression_, splitting_);
+  BlockCompressor twin(compression_);
+  if (packer_ != nullptr) twin.packer_ = packer_->Twin();
+  twin.packs_ = packs_;
   twin.for_zstd_ = for_zstd_;
   if (encoder_ != nullptr)
     twin.encoder_ = std::make_unique<FrameEncoder>(*encoder_);
@@ -52,28 +55,38 @@ bool MayStore(std::string_view raw, std::string_view compressed) {
 }
 
 bool BlockCompressor::has_work() const {
-  return compression_.enabled() &&
+  return compression_.enabled() && copied_in_a_row_ < kLongUncompressedRun &&
          (!compression_.automatic() ||
           uncompressed_in_a_row_ < kLongUncompressedRun);
 }
 
 Codec BlockCompressor::WithZstd(std::string_view raw, std::string* out) const {
-  if (splitting_ != Splitting::kNever &&
-      SplitBlock::Compress(compression_.level(), raw, out)) {
-    return MayStore(raw, *out) ? Codec::kZstd : Codec::kNone;
-  }
   const bool fine = for_zstd_ != nullptr
                         ? lissom::Compress(*for_zstd_, raw, out)
                         : lissom::Compress(compression_.level(), raw, out);
-  if (!fine || !MayStore(raw, *out)) return Codec::kNone;
+  if (!fine || !MayStore(raw.size(), out->size())) return Codec::kNone;
   return for_zstd_ != nullptr ? Codec::kZstdDictionary : Codec::kZstd;
 }
 
-Codec BlockCompressor::Compress(std::string_view raw, std::string* out) {
+bool BlockCompressor::LeavesAsItIs(std::string_view value) {
+  constexpr uint64_t kShortRun = 4;
+  if (!compression_.enabled()) return true;
+  if (!compression_.automatic() || uncompressed_in_a_row_ < kShortRun ||
+      (IsTurnToTry(uncompressed_in_a_row_, kLongUncompressedRun) &&
+       WithZstd(value, &other_) != Codec::kNone)) {
+    return false;
+  }
+  ++uncompressed_in_a_row_;
+  return true;
+}
+
+Codec BlockCompressor::Compress(std::string_view draft, std::string* out) {
   if (!compression_.enabled()) return Codec::kNone;
-  const bool tries = !compression_.automatic() ||
-                     IsTurnToTry(uncompressed_in_a_row_, kLongUncompressedRun);
-  const Codec codec = tries ? WithBestCodec(raw, out) : Codec::kNone;
+  const bool tries =
+      !compression_.automatic() ||
+      IsTurnToTry(uncompressed_in_a_row_, kLongUncompressedRun) ||
+      PackedBlock::HeadOf(draft).has_value();
+  const Codec codec = tries ? WithBestCodec(draft, out) : Codec::kNone;
   uncompressed_in_a_row_ =
       codec == Codec::kNone ? uncompressed_in_a_row_ + 1 : 0;
   return codec;
@@ -92,33 +105,53 @@ bool BlockCompressor::WithFrames(std::string_view raw, std::string* out) {
   return true;
 }
 
-// Values may resemble each other much more than themselves. So some get both
-// ways, and frames stay if they save more than half.
-bool BlockCompressor::SplitsInsteadOfFrames(std::string_view raw,
-                                            std::string* out) {
-  constexpr uint64_t kOneIn = 29;
-  if (splitting_ != Splitting::kPreferred || encoder_ == nullptr ||
-      raw.size() < SplitBlock::kMinValueBytes || raw.size() > kMaxFrameBytes) {
-    return false;
-  }
-  const auto pays = [this] { return split_bytes_ <= 2 * framed_bytes_; };
-  const bool compares = large_blocks_ % kOneIn == 0;
-  if (!compares && !pays()) {
-    ++large_blocks_;
-    return false;
-  }
-  if (!SplitBlock::Compress(compression_.level(), raw, out)) return false;
-  ++large_blocks_;
-  if (compares && framer_.Build(*encoder_, raw, &other_, by_rows_)) {
-    split_bytes_ += out->size() - split_bytes_ / 8;
-    framed_bytes_ += other_.size() - framed_bytes_ / 8;
-  }
-  return pays() && MayStore(raw, *out);
+std::optional<std::string_view> BlockCompressor::RawOf(std::string_view draft) {
+  if (packer_ == nullptr || !PackedBlock::HeadOf(draft).has_value())
+    return draft;
+  PackedBlock block;
+  if (block.Parse(draft, packer_->dictionaries()) || block.Decode(&unpacked_))
+    return std::nullopt;
+  return unpacked_;
 }
 
-Codec BlockCompressor::WithBestCodec(std::string_view raw, std::string* out) {
-  if (SplitsInsteadOfFrames(raw, out)) return Codec::kZstd;
-  if (encoder_ == nullptr || !WithFrames(raw, out) || !MayStore(raw, *out)) {
+Codec BlockCompressor::WithBestCodec(std::string_view draft, std::string* out) {
+  using Content = ValuePacker::Content;
+  const Content content =
+      packer_ == nullptr ? Content::kUnsuited : packer_->Take(draft);
+  copied_in_a_row_ =
+      content == Content::kCopies && packs_ ? copied_in_a_row_ + 1 : 0;
+  if (content == Content::kUnsuited) return AsWhole(draft, out);
+  if (content == Content::kLargeValue)
+    return packer_->Pack(out) ? Codec::kPacked : Codec::kNone;
+  packer_->Learn();
+  work_until_compared_ -= copied_in_a_row_ > 0 ? 1 : 8;
+  if (work_until_compared_ <= 0) return InBothWays(draft, out);
+  return packs_ && packer_->Pack(out) ? Codec::kPacked : AsWhole(draft, out);
+}
+
+// Values may resemble their neighbours much more than any dictionary.
+Codec BlockCompressor::InBothWays(std::string_view draft, std::string* out) {
+  constexpr int kDoubtsForChange = 4;
+  constexpr int64_t kWorkBetweenComparisons = 512;
+  const bool is_packed = packer_->Pack(&packed_);
+  const Codec codec = AsWhole(draft, out);
+  const bool pays = is_packed && (codec == Codec::kNone ||
+                                  PackedSuits(packed_.size(), out->size()));
+  if (pays == packs_ || ++doubts_ == kDoubtsForChange) {
+    packs_ = pays;
+    doubts_ = 0;
+    work_until_compared_ = kWorkBetweenComparisons;
+  }
+  if (!pays || !packs_) return codec;
+  out->swap(packed_);
+  return Codec::kPacked;
+}
+
+Codec BlockCompressor::AsWhole(std::string_view draft, std::string* out) {
+  const std::string_view raw = RawOf(draft).value_or("");
+  if (raw.empty()) return Codec::kNone;  // The builder reports that.
+  if (encoder_ == nullptr || !WithFrames(raw, out) ||
+      !MayStore(raw.size(), out->size())) {
     return WithZstd(raw, out);
   }
   if (static_cast<double>(out->size()) >
@@ -162,16 +195,40 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
   return Compress(raw, out);
 }
 
+// Compares with frames that have the dictionary of the values. Their own would
+// take much longer to make.
+[[gnu::cold]] bool BlockCompressor::PackingPays(
+    std::span<const std::string_view> drafts) {
+  constexpr size_t kTried = 6;
+  uint64_t packed = 0;
+  uint64_t framed = 0;
+  for (size_t i = 0; i < drafts.size(); i += drafts.size() / kTried + 1) {
+    if (packer_->Take(drafts[i]) != ValuePacker::Content::kNewValues) continue;
+    if (packer_->encoder() == nullptr) return !packer_->dictionaries().empty();
+    const std::optional<std::string_view> raw = RawOf(drafts[i]);
+    if (!raw.has_value() || !framer_.Build(*packer_->encoder(), *raw, &other_))
+      continue;
+    framed += other_.size();
+    packed += packer_->Pack(&packed_) ? packed_.size() : raw->size();
+  }
+  return PackedSuits(packed, framed);
+}
+
 [[gnu::cold]] void BlockCompressor::Train(
-    std::span<const std::string_view> blocks, bool is_all) {
+    std::span<const std::string_view> drafts, bool is_all) {
   if (compression_.automatic()) {
     size_t bytes = 0;
-    for (const std::string_view block : blocks) bytes += block.size();
-    // The dictionary would be too much of a smaller table, also in memory.
-    if (bytes >= DictionarySampleBytes(compression_)) TryFrames(blocks);
+    for (const std::string_view draft : drafts) bytes += RawSizeOfDraft(draft);
+    // A dictionary would be too much of a smaller table, also in memory.
+    const bool is_large = bytes >= DictionarySampleBytes(compression_);
+    if (packer_ != nullptr && (is_large || !is_all)) {
+      packer_->UseDictionaries(drafts);
+      packs_ = PackingPays(drafts);
+    }
+    if (is_large) TryFramesForRest(drafts, bytes);
     return;
   }
-  dictionary_ = MakeBlockDictionary(compression_, blocks, is_all);
+  dictionary_ = MakeBlockDictionary(compression_, drafts, is_all);
   if (dictionary_.empty()) return;
   for_zstd_ = CompressionDictionary::Create(compression_.level(), dictionary_);
   // If there is no memory for it, the table gets no dictionary.
@@ -199,10 +256,32 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
     const std::string_view block = blocks[i * kTrialStride];
     const bool framed =
         framer_.Build(*trial.encoder, block, &other_, by_rows) &&
-        MayStore(block, other_);
+        MayStore(block.size(), other_.size());
     trial.bytes += framed ? other_.size() : plain[i];
   }
   return trial;
+}
+
+// Leaves out the drafts that will be packed. All have `bytes` together.
+[[gnu::cold]] void BlockCompressor::TryFramesForRest(
+    std::span<const std::string_view> drafts, size_t bytes) {
+  using Content = ValuePacker::Content;
+  std::list<std::string> unpacked;
+  std::vector<std::string_view> rest;
+  size_t rest_bytes = 0;
+  for (const std::string_view draft : drafts) {
+    const Content content =
+        packer_ == nullptr ? Content::kUnsuited : packer_->Take(draft);
+    if (content == Content::kLargeValue ||
+        (packs_ && content != Content::kUnsuited))
+      continue;
+    const std::optional<std::string_view> raw = RawOf(draft);
+    if (!raw.has_value()) continue;
+    rest.push_back(raw->data() == draft.data() ? draft
+                                               : unpacked.emplace_back(*raw));
+    rest_bytes += raw->size();
+  }
+  if (rest_bytes >= bytes / 8) TryFrames(rest);
 }
 
 [[gnu::cold]] void BlockCompressor::TryFrames(

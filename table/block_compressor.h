@@ -6,8 +6,11 @@
 // mistake of the frame encoder. Therefore each framed block is decoded as a
 // reader does it, and is stored another way if the result differs.
 //
-// With Compression::Auto, a long run of blocks that do not shrink makes it try
-// only some of the next ones, until one does.
+// With a Packing, blocks of larger values are packed while that takes little
+// more space. To find out, some of them are compressed in both ways.
+//
+// With an automatic compression, a long run of blocks that do not shrink makes
+// it try only some of the next ones, until one does.
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_TABLE_BLOCK_COMPRESSOR_H_
@@ -15,6 +18,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,7 +28,7 @@
 #include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
 #include "table/frames/framed_block.h"
-#include "table/split_block.h"
+#include "table/packed/value_packer.h"
 #include "util/file_id.h"
 #include "util/memory/compression.h"
 
@@ -32,26 +36,36 @@ namespace lissom {
 
 class BlockCompressor {
  public:
-  // Splitting is only for Compression::Auto.
+  // Packing is only for Compression::Auto.
   explicit BlockCompressor(const Compression& compression,
-                           Splitting splitting = Splitting::kNever)
-      : compression_(compression), splitting_(splitting) {}
+                           const std::optional<Packing>& packing = std::nullopt)
+      : compression_(compression),
+        packer_(packing.has_value() ? std::make_unique<ValuePacker>(
+                                          *packing, compression.level())
+                                    : nullptr) {}
 
-  // Returns how `raw` should be stored. Unless that is kNone, *out has the
-  // stored bytes.
-  Codec Compress(std::string_view raw, std::string* out);
+  // Returns how a draft (packed_block.h) should be stored. Unless that is
+  // kNone, *out has the stored bytes.
+  Codec Compress(std::string_view draft, std::string* out);
+  // True: the block of this one value should be stored as it is, without a call
+  // of Compress.
+  bool LeavesAsItIs(std::string_view value);
+  // Returns the data block of a draft, which is valid until the next call of
+  // any function. nullopt: a copied value does not decompress.
+  std::optional<std::string_view> RawOf(std::string_view draft);
+  ValuePacker* packer() const { return packer_.get(); }  // Null: no Packing.
 
   // The same for the first block of the table `id`, after Train. It also gets
   // the spare copy of a dictionary for zstd; if that fails, the table has none.
   Codec CompressFirst(const FileId& id, std::string_view raw, std::string* out);
 
   // Makes a dictionary for all later calls of Compress, if one pays for
-  // `blocks`. `is_all`: the table has no others. Call it at most once.
-  void Train(std::span<const std::string_view> blocks, bool is_all);
+  // `drafts`. `is_all`: the table has no others. Call it at most once.
+  void Train(std::span<const std::string_view> drafts, bool is_all);
 
   // Returns a compressor with the same dictionary, for another thread.
   BlockCompressor Twin() const;
-  // False: most blocks are stored as they are, without an attempt.
+  // False: most blocks are copied, or stored as they are without an attempt.
   bool has_work() const;
   // Does a block take ten times as long as by default, or more?
   bool is_slow() const { return compression_.level() > 6; }
@@ -60,12 +74,16 @@ class BlockCompressor {
   const std::string& dictionary() const { return dictionary_; }
   bool has_frames() const { return encoder_ != nullptr; }
   // How many blocks have failed the check of their frames.
-  uint64_t frame_check_failures() const { return frame_check_failures_; }
+  uint64_t frame_check_failures() const {
+    return frame_check_failures_ +
+           (packer_ != nullptr ? packer_->check_failures() : 0);
+  }
 
  private:
-  Codec WithBestCodec(std::string_view raw, std::string* out);
+  Codec WithBestCodec(std::string_view draft, std::string* out);
+  Codec InBothWays(std::string_view draft, std::string* out);
+  Codec AsWhole(std::string_view draft, std::string* out);
   Codec WithZstd(std::string_view raw, std::string* out) const;
-  bool SplitsInsteadOfFrames(std::string_view raw, std::string* out);
   // Leaves *framed as it was.
   bool DecodesTo(std::string_view raw, std::string* framed);
   bool WithFrames(std::string_view raw, std::string* out);
@@ -79,10 +97,11 @@ class BlockCompressor {
   // `plain` has the size of each block for the trial without frames.
   Trial RunTrial(std::span<const std::string_view> blocks,
                  std::span<const size_t> plain, bool by_rows);
+  bool PackingPays(std::span<const std::string_view> drafts);
+  void TryFramesForRest(std::span<const std::string_view> drafts, size_t bytes);
   void TryFrames(std::span<const std::string_view> blocks);
 
   const Compression compression_;
-  const Splitting splitting_;
   std::string dictionary_;
   std::shared_ptr<const CompressionDictionary> for_zstd_;
   std::unique_ptr<FrameEncoder> encoder_;
@@ -97,14 +116,17 @@ class BlockCompressor {
   // trial, and zstd may be better.
   double usual_share_ = 0;
   uint64_t zstd_losses_in_a_row_ = 0;  // With such blocks.
-  uint64_t large_blocks_ = 0;          // That could be split, or have frames.
-  // What the last few of them took in both ways.
-  uint64_t split_bytes_ = 0;
-  uint64_t framed_bytes_ = 0;
+  std::unique_ptr<ValuePacker> packer_;
+  bool packs_ = true;  // The blocks that suit the packer.
+  int doubts_ = 0;     // Comparisons in a row that have said otherwise.
+  int64_t work_until_compared_ = 0;
   uint64_t frame_check_failures_ = 0;
   uint64_t uncompressed_in_a_row_ = 0;  // Blocks.
-  std::string other_;                   // Scratch.
-  std::string decoded_;  // Scratch that only grows, so it is filled only once.
+  uint64_t copied_in_a_row_ = 0;
+  std::string unpacked_;  // Scratch, as the next ones.
+  std::string packed_;
+  std::string other_;
+  std::string decoded_;  // It only grows, so it is filled only once.
 };
 
 }  // namespace lissom

@@ -25,8 +25,8 @@ std::unique_ptr<char[]> AllocateBytes(size_t size) {
   return std::unique_ptr<char[]>(new (std::nothrow) char[size]);
 }
 
-// To keep a block with frames, a point read or a seek must decompress all of
-// it. That costs as much as several misses. So once the cache has been full,
+// To keep a framed or packed block, a point read or a seek must decompress all
+// of it. That costs as much as several misses. So once the cache has been full,
 // only one miss in four offers its block: the blocks that are read often still
 // get in.
 bool IsTurnToKeep() {
@@ -132,6 +132,17 @@ const char* BlockFetcher::InWindow(const BlockHandle& handle,
   const size_t size = handle.stored_size + kBlockTrailerSize;
   ahead.Note(offset, size);
   if (!ahead.Holds(offset, size)) {
+    // Such a block would have to be copied out of the window, which takes
+    // longer than a system call.
+    if (io.priority == IoContext::Priority::kCompaction &&
+        size >= kUncopiedBlockBytes && size < kLargeEntryBytes &&
+        handle.raw_size == handle.stored_size && ahead.window > size) {
+      if (offset + size > ahead.requested_end) {
+        ahead.requested_end = std::min(offset + ahead.window, file_size());
+        Prefetch(offset, ahead.requested_end - offset, io);
+      }
+      return nullptr;
+    }
     // If the window cannot be read, the block alone may still be readable. So
     // an error of the window is ignored. A large block is read without a
     // window, unless the window is more than four times as large: otherwise
@@ -154,7 +165,7 @@ absl::Status BlockFetcher::CheckTrailer(uint64_t offset, std::string_view bytes,
   }
   const auto codec =
       static_cast<Codec>(bytes[bytes.size() - kBlockTrailerSize]);
-  const bool known = codec <= Codec::kFrames;
+  const bool known = codec <= Codec::kPacked;
   if (known && compressed == (codec != Codec::kNone)) return absl::OkStatus();
   if (known) {
     return Error(offset, {.what = "block size does not suit its compression"});
@@ -201,6 +212,15 @@ BlockFetcher::ReadSpareZstdDictionary(uint64_t limit,
   if (!dictionary.ok()) return OutOfMemory(offset);
   dictionary_ = *std::move(dictionary);
   return absl::OkStatus();
+}
+
+[[gnu::cold]] void BlockFetcher::AddValueDictionary(std::string_view bytes,
+                                                    DictionaryPool* pool) {
+  SharedDictionary dictionary =
+      pool != nullptr ? pool->Share(bytes, source_.cache)
+                      : DictionaryPool().Share(bytes, source_.cache);
+  if (dictionary != nullptr)
+    value_dictionaries_.push_back(std::move(dictionary));
 }
 
 void BlockFetcher::Erase(const IndexBlock& index) const {
@@ -281,9 +301,48 @@ Flaw BlockFetcher::InflateForSeek(const FramedBlock& framed, BlockLoad& load,
   if (Flaw flaw = framed.FindRange(*frames_, order(), load.seek->user_key, room,
                                    out, &range))
     return flaw;
-  load.seek->parts = std::make_unique<BlockParts>(
-      BlockParts{load.handle, std::move(load.stored), framed, range});
+  load.seek->parts = std::make_unique<BlockParts>(BlockParts{
+      load.handle, std::move(load.stored), framed, range, framed.entries()});
   return framed.DecodeRange(*frames_, range, room, out, size);
+}
+
+Flaw BlockFetcher::ParsePacked(const BlockHandle& handle, const char* stored,
+                               PackedBlock* packed) const {
+  if (Flaw flaw =
+          packed->Parse({stored, handle.stored_size}, value_dictionaries_))
+    return flaw;
+  if (packed->raw_size() == handle.raw_size) return {};
+  return {.what = "block has another size than the index says"};
+}
+
+Flaw BlockFetcher::InflatePacked(BlockLoad& load, size_t* size) const {
+  PackedBlock packed;
+  if (Flaw flaw = ParsePacked(load.handle, load.from(), &packed)) return flaw;
+  const DataBlockBytes& keys = packed.keys();
+  char* const out = load.data->mutable_data();
+  EntryRange range = keys.all();
+  if (load.only_key != nullptr) {
+    range = EntriesWithTag(keys.tags(), load.only_key->hash);
+  } else if (load.seek != nullptr && keys.count() > 1 &&
+             load.handle.raw_size < kLargeEntryBytes) {
+    range = keys.EntriesAround(order(), load.seek->user_key, out);
+    load.seek->parts =
+        std::make_unique<BlockParts>(BlockParts{load.handle,
+                                                std::move(load.stored),
+                                                {},
+                                                range,
+                                                keys.count(),
+                                                /*is_packed=*/true});
+  }
+  return packed.DecodeRange(range, out, size);
+}
+
+inline void BlockFetcher::FetchCodes() const {
+  if (!value_dictionaries_.empty()) {
+    value_dictionaries_.front()->decoder().FetchCodes();
+  } else if (frames_ != nullptr) {
+    frames_->FetchCodes();
+  }
 }
 
 absl::Status BlockFetcher::FetchRest(BlockParts& parts, bool forward,
@@ -292,12 +351,19 @@ absl::Status BlockFetcher::FetchRest(BlockParts& parts, bool forward,
   const BlockHandle& handle = parts.handle;
   Ref<DataBlock> rest = DataBlock::Allocate(handle.raw_size, &memory());
   if (!rest) return OutOfMemory(handle.offset);
-  parts.range =
-      forward ? FramedBlock::Range{parts.range.end, parts.framed.entries()}
-              : FramedBlock::Range{0, parts.range.begin};
+  parts.range = forward ? EntryRange{parts.range.end, parts.entries}
+                        : EntryRange{0, parts.range.begin};
   size_t size = 0;
-  Flaw flaw = parts.framed.DecodeRange(*frames_, parts.range, handle.raw_size,
-                                       rest->mutable_data(), &size);
+  Flaw flaw;
+  if (parts.is_packed) {
+    PackedBlock packed;
+    flaw = ParsePacked(handle, parts.stored.get(), &packed);
+    if (!flaw)
+      flaw = packed.DecodeRange(parts.range, rest->mutable_data(), &size);
+  } else {
+    flaw = parts.framed.DecodeRange(*frames_, parts.range, handle.raw_size,
+                                    rest->mutable_data(), &size);
+  }
   if (!flaw) flaw = rest->Parse(size, sequence_shift_);
   if (flaw) return Error(handle.offset, flaw);
   *block = std::move(rest);
@@ -313,6 +379,10 @@ absl::Status BlockFetcher::Inflate(BlockLoad& load, size_t* size) const {
       (codec == Codec::kFrames && frames_ == nullptr)) {
     return Error(handle.offset,
                  {.what = "block needs a dictionary that the table has not"});
+  }
+  if (codec == Codec::kPacked) {
+    const Flaw flaw = InflatePacked(load, size);
+    return flaw ? Error(handle.offset, flaw) : absl::OkStatus();
   }
   if (codec == Codec::kFrames) {
     std::optional<uint64_t> hash;
@@ -350,7 +420,7 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
   // Only verified blocks enter the cache: later readers do not verify again.
   // A compaction fills the cache only with the successors of hot blocks.
   const BlockKey key = DataKey(key_, handle);
-  const bool is_dear = frames_ != nullptr &&
+  const bool is_dear = (frames_ != nullptr || !value_dictionaries_.empty()) &&
                        (load.only_key != nullptr || load.seek != nullptr) &&
                        source_.cache->has_evicted();
   const bool keep =
@@ -409,7 +479,7 @@ absl::Status BlockFetcher::LoadData(const IndexBlock& index, uint32_t i,
   LISSOM_RETURN_IF_ERROR(BeginData(handle, &load));
   if (in_window == nullptr) {
     load.seek = seek;
-    if (seek != nullptr && frames_ != nullptr) frames_->FetchCodes();
+    if (seek != nullptr) FetchCodes();
     LISSOM_RETURN_IF_ERROR(
         Read(handle.offset, load.size, options.io, load.to()));
   } else if (load.in_window == nullptr) {
@@ -418,27 +488,35 @@ absl::Status BlockFetcher::LoadData(const IndexBlock& index, uint32_t i,
   return FinishData(options, load, block);
 }
 
-std::optional<SplitBlock> BlockFetcher::FetchSplit(
-    const BlockHandle& handle, const TableReadOptions& options,
-    ReadaheadBuffer& readahead) const {
-  if (handle.raw_size < SplitBlock::kMinValueBytes ||
-      handle.raw_size >= kLargeEntryBytes ||
-      handle.raw_size == handle.stored_size) {
-    return std::nullopt;
-  }
+Ref<const DataBlock> BlockFetcher::FetchKeys(const BlockHandle& handle,
+                                             const TableReadOptions& options,
+                                             ReadaheadBuffer& readahead,
+                                             PackedBlock* packed) const {
+  if (handle.raw_size == handle.stored_size) return nullptr;
   const char* const stored = InWindow(handle, options.io, readahead);
   if (stored == nullptr ||
-      static_cast<Codec>(stored[handle.stored_size]) != Codec::kZstd)
-    return std::nullopt;
-  std::optional<SplitBlock> block =
-      SplitBlock::Parse({stored, handle.stored_size});
-  if (!block.has_value() ||
+      static_cast<Codec>(stored[handle.stored_size]) != Codec::kPacked ||
       !BlockChecksumHolds(source_.id, handle.offset,
-                          {stored, handle.stored_size + kBlockTrailerSize})) {
-    return std::nullopt;
+                          {stored, handle.stored_size + kBlockTrailerSize}) ||
+      ParsePacked(handle, stored, packed)) {
+    return nullptr;
   }
-  block->key.trailer += sequence_shift_ << 8;
-  return block;
+  const std::string_view raw = packed->keys().raw();
+  Ref<DataBlock> keys = DataBlock::Allocate(raw.size());
+  if (!keys) return nullptr;
+  raw.copy(keys->mutable_data(), raw.size());
+  if (keys->Parse(raw.size(), sequence_shift_)) return nullptr;
+  keys->ForgoHeads();
+  // A copy must mean what a read makes of the entry.
+  for (uint32_t i = 0; i < keys->count(); ++i) {
+    const CompressedValue& value = packed->values()[i];
+    const EntryKind kind =
+        value.expiry != 0 ? EntryKind::kPutWithExpiry : EntryKind::kPut;
+    if (value.size != 0 && (TrailerKind(keys->trailer(i)) != kind ||
+                            !keys->entry(i).value.empty()))
+      return nullptr;
+  }
+  return keys;
 }
 
 absl::Status BlockFetcher::LoadForKey(const BlockHandle& handle,
@@ -454,7 +532,7 @@ absl::Status BlockFetcher::LoadForKey(const BlockHandle& handle,
                     handle.stored_size + kBlockTrailerSize <= stored.size();
   if (fits) load.in_window = stored.data();
   LISSOM_RETURN_IF_ERROR(BeginData(handle, &load));
-  if (frames_ != nullptr) frames_->FetchCodes();
+  FetchCodes();
   LISSOM_RETURN_IF_ERROR(Read(handle.offset, load.size, options.io,
                               fits ? stored.data() : load.to()));
   return FinishData(options, load, block);

@@ -17,6 +17,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -29,7 +30,7 @@
 #include "table/format/internal_key.h"
 #include "table/frames/frame_decoder.h"
 #include "table/frames/framed_block.h"
-#include "table/split_block.h"
+#include "table/packed/packed_block.h"
 #include "table/table_counters.h"
 #include "table/table_reader.h"
 #include "util/file_id.h"
@@ -60,6 +61,8 @@ struct ReadaheadBuffer {
   PageBuffer bytes;
   // Set when a window is read. A scan clears it when it requests the next one.
   bool fresh = false;
+  // Up to here the file was asked to prefetch blocks that need no window.
+  uint64_t requested_end = 0;
 
   bool Holds(uint64_t at, size_t size) const {
     return at >= offset && at - offset + size <= bytes.size();
@@ -84,16 +87,18 @@ struct ReadaheadBuffer {
   int run_ = 0;
 };
 
-// Of a block with frames that does not enter the cache, a seek decodes only the
-// part with its target. This keeps what is needed for the other parts.
+// Of a framed or packed block that does not enter the cache, a seek decodes
+// only the part with its target. This keeps what is needed for the other parts.
 struct BlockParts {
   BlockHandle handle;
   std::unique_ptr<char[]> stored;
   FramedBlock framed;
-  FramedBlock::Range range;  // Of the last part.
+  EntryRange range;  // Of the last part.
+  size_t entries = 0;
+  bool is_packed = false;  // Then `framed` is not used.
 
   bool HasMore(bool forward) const {
-    return forward ? range.end < framed.entries() : range.begin > 0;
+    return forward ? range.end < entries : range.begin > 0;
   }
 };
 struct BlockSeek {
@@ -143,6 +148,10 @@ class BlockFetcher {
   void SetDictionary(const FrameDictionary& dictionary) {
     frames_ = std::make_unique<const FrameDecoder>(dictionary);
   }
+  // The same for packed values. It ignores bytes that are no dictionary, so the
+  // blocks that need it give the error. `pool` may be null.
+  void AddValueDictionary(std::string_view bytes, DictionaryPool* pool);
+  ValueDictionaries value_dictionaries() const { return value_dictionaries_; }
   // For an ingested table: this is added to the sequences of each block that is
   // loaded, modulo 2^64. Requires: no block was loaded yet.
   void SetSequenceShift(uint64_t shift) { sequence_shift_ = shift; }
@@ -221,11 +230,13 @@ class BlockFetcher {
     if (*block) return absl::OkStatus();
     return LoadData(index, i, options, readahead, seek, block);
   }
-  // Returns a verified block in the window of `readahead`, past the cache.
-  // nullopt: it is no split block, or cannot be read in this way.
-  std::optional<SplitBlock> FetchSplit(const BlockHandle& handle,
-                                       const TableReadOptions& options,
-                                       ReadaheadBuffer& readahead) const;
+  // Sets *packed to a verified block in the window of `readahead`, past the
+  // cache, and returns its key block. Null: it is not packed, or cannot be read
+  // in this way.
+  Ref<const DataBlock> FetchKeys(const BlockHandle& handle,
+                                 const TableReadOptions& options,
+                                 ReadaheadBuffer& readahead,
+                                 PackedBlock* packed) const;
   // Decodes all entries after the last part, or before it. Requires: HasMore.
   absl::Status FetchRest(BlockParts& parts, bool forward,
                          Ref<const DataBlock>* block) const;
@@ -362,7 +373,12 @@ class BlockFetcher {
   absl::Status Inflate(BlockLoad& load, size_t* size) const;
   Flaw InflateForSeek(const FramedBlock& framed, BlockLoad& load,
                       size_t* size) const;
+  Flaw ParsePacked(const BlockHandle& handle, const char* stored,
+                   PackedBlock* packed) const;
+  Flaw InflatePacked(BlockLoad& load, size_t* size) const;
+  void FetchCodes() const;
 
+  std::vector<SharedDictionary> value_dictionaries_;
   std::unique_ptr<const FrameDecoder> frames_;
   uint64_t sequence_shift_ = 0;
   const Source source_;

@@ -34,7 +34,7 @@ class CompressionQueue {
   static constexpr size_t kMemoryBytes = size_t{2} << 20;
 
   struct Block {
-    std::string_view raw;
+    std::string_view raw;  // Or another draft (packed_block.h).
     Codec codec = Codec::kNone;
     std::string_view compressed = {};  // Only with a codec.
     // The queue only carries these.

@@ -21,6 +21,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "table/format/compressed_value.h"
 #include "table/format/internal_key.h"
 
 namespace lissom {
@@ -28,12 +29,6 @@ namespace lissom {
 struct InternalEntry {
   InternalKeyView key;
   std::string_view value;
-};
-
-// The value of a SplitBlock.
-struct CompressedValue {
-  size_t size = 0;  // After decompression. 0: there is none.
-  std::string_view bytes = {};
 };
 
 class DataBlockCursor;
@@ -82,8 +77,9 @@ class InternalIterator {
     return absl::OkStatus();
   }
   // With TableReadOptions::keeps_compressed, the same holds for a value that
-  // this function returns. It is valid until the next move. Requires: Valid().
-  virtual CompressedValue compressed_value() const { return {}; }
+  // this function returns. It is that of a put, and valid until the next move.
+  // Null: there is none. Requires: Valid().
+  virtual const CompressedValue* compressed_value() const { return nullptr; }
 
   // Current returns key() and value() with one call. NextEntry and PrevEntry
   // move first. If there is an entry, they set *entry and return true;
@@ -182,7 +178,7 @@ class EntryCursor {
   absl::Status LoadValue(std::string_view* value) {
     return iterator_->LoadValue(value);
   }
-  CompressedValue compressed_value() const {
+  const CompressedValue* compressed_value() const {
     return iterator_->compressed_value();
   }
 

@@ -90,7 +90,7 @@ class MergingIterator final : public InternalIterator {
   absl::Status LoadValue(std::string_view* value) override {
     return heap_[0]->cursor.LoadValue(value);
   }
-  CompressedValue compressed_value() const override {
+  const CompressedValue* compressed_value() const override {
     return heap_[0]->cursor.compressed_value();
   }
 

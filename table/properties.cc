@@ -1,6 +1,7 @@
 #include "table/properties.h"
 
 #include "table/format/table_ends.h"
+#include "table/packed/value_dictionary.h"
 #include "util/coding.h"
 
 namespace lissom {
@@ -34,6 +35,7 @@ enum Tag : uint64_t {
   kIsBottommost = 38,
   kFrameDictionary = 39,  // As kDictionary.
   kHasLongKeys = 41,
+  kPackedValues = 43,  // For each dictionary two offsets and its size.
 };
 
 constexpr uint64_t kFixedLengthExtractor = 1;
@@ -82,6 +84,33 @@ void PutReplaced(std::string* to, const std::vector<ReplacedTable>& tables) {
     AppendFixed64(&field, table.id.low);
   }
   PutBytes(to, kReplaces, field);
+}
+
+void PutDictionaries(std::string* to,
+                     const std::vector<DictionaryCopies>& dictionaries) {
+  std::string field;
+  for (const DictionaryCopies& copies : dictionaries) {
+    AppendVarint64(&field, copies.spare.offset);
+    AppendVarint64(&field, copies.in_tail.offset);
+    AppendVarint64(&field, copies.in_tail.stored_size);
+  }
+  PutBytes(to, kPackedValues, field);
+}
+
+bool GetDictionaries(std::string_view bytes,
+                     std::vector<DictionaryCopies>* dictionaries) {
+  for (Decoder in(bytes); !in.empty();) {
+    uint64_t spare, in_tail;
+    uint32_t size;
+    if (dictionaries->size() == kMaxValueDictionaries ||
+        !in.ReadVarint64(&spare) || !in.ReadVarint64(&in_tail) ||
+        !in.ReadVarint32(&size) || size > kMaxFrameBytes) {
+      return false;
+    }
+    dictionaries->push_back(
+        {.spare = {spare, size, size}, .in_tail = {in_tail, size, size}});
+  }
+  return true;
 }
 
 bool GetNumber(std::string_view bytes, uint64_t* number) {
@@ -157,7 +186,7 @@ void TableProperties::AppendTo(std::string* to) const {
   PutNumber(to, kSmallestSequence, smallest_sequence);
   PutNumber(to, kLargestSequence, largest_sequence);
   PutNumber(to, kCodec, static_cast<uint64_t>(codec));
-  if (codec != Codec::kFrames) PutHandle(to, kDictionary, dictionary);
+  if (!may_have_frames()) PutHandle(to, kDictionary, dictionary);
   if (family != 0) PutNumber(to, kFamily, family);
   PutHandle(to, kRangeDeletes, range_deletes);
   if (family != 0) PutBytes(to, kFamilyName, family_name);
@@ -170,15 +199,31 @@ void TableProperties::AppendTo(std::string* to) const {
     PutBytes(to, kBlobFiles, uses);
   }
   if (is_bottommost) PutNumber(to, kIsBottommost, 1);
-  if (codec == Codec::kFrames) PutHandle(to, kFrameDictionary, dictionary);
+  if (may_have_frames()) PutHandle(to, kFrameDictionary, dictionary);
   if (has_long_keys) PutNumber(to, kHasLongKeys, 1);
+  if (codec == Codec::kPacked) PutDictionaries(to, value_dictionaries);
 }
 
 std::optional<BlockHandle> TableProperties::SpareDictionary() const {
   std::optional<BlockHandle> spare;
-  if (codec == Codec::kFrames) spare = dictionary;
+  if (may_have_frames()) spare = dictionary;
   if (spare.has_value()) spare->offset = 0;
   return spare;
+}
+
+std::vector<BlockHandle> TableProperties::SpareDictionaries() const {
+  std::vector<BlockHandle> blocks;
+  if (const auto spare = SpareDictionary()) blocks.push_back(*spare);
+  for (const auto& copies : value_dictionaries) blocks.push_back(copies.spare);
+  return blocks;
+}
+
+std::vector<BlockHandle> TableProperties::TailDictionaries() const {
+  std::vector<BlockHandle> blocks;
+  if (dictionary.has_value()) blocks.push_back(*dictionary);
+  for (const auto& copies : value_dictionaries)
+    blocks.push_back(copies.in_tail);
+  return blocks;
 }
 
 void TableProperties::ShiftSequences(uint64_t shift) {
@@ -280,6 +325,10 @@ Flaw TableProperties::Decode(std::string_view bytes) {
       case kHasLongKeys:
         good = GetNumber(field, &number);
         has_long_keys = number != 0;
+        break;
+      case kPackedValues:
+        good = codec == Codec::kPacked &&
+               GetDictionaries(field, &value_dictionaries);
         break;
       default:
         if (tag % 2 == 1) {

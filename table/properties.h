@@ -29,6 +29,12 @@ struct ReplacedTable {
   friend bool operator==(const ReplacedTable&, const ReplacedTable&) = default;
 };
 
+// The two copies of a dictionary of packed values.
+struct DictionaryCopies {
+  BlockHandle spare;  // Before the first data block that uses it.
+  BlockHandle in_tail = {};
+};
+
 struct TableProperties {
   std::string comparator;
   bool has_heads = false;
@@ -62,13 +68,22 @@ struct TableProperties {
   // A key, or a bound of a range delete, has more than kMaxShortKeyBytes.
   bool has_long_keys = false;
   std::vector<BlobUse> blob_files = {};  // Those that its references name.
+  std::vector<DictionaryCopies> value_dictionaries = {};  // Only with kPacked.
 
   void AppendTo(std::string* to) const;
   // If the file says that an unknown filter may be ignored, `filter` is kNone.
   Flaw Decode(std::string_view bytes);
+  // Is `dictionary`, if there is one, for frames and not for zstd?
+  bool may_have_frames() const {
+    return codec == Codec::kFrames || codec == Codec::kPacked;
+  }
   // A table with frames begins with a copy of its dictionary. That of a
   // dictionary for zstd is no block: see block/spare_dictionary.h.
   std::optional<BlockHandle> SpareDictionary() const;
+  // The blocks with dictionaries of any kind, in the order of the file: those
+  // before and between the data blocks, and those in the tail.
+  std::vector<BlockHandle> SpareDictionaries() const;
+  std::vector<BlockHandle> TailDictionaries() const;
   // Adds `shift` to all sequences, modulo 2^64.
   void ShiftSequences(uint64_t shift);
 };

@@ -65,9 +65,9 @@ class TableBuilderImpl final : public TableBuilder {
                    std::unique_ptr<WritableFile> file);
 
   absl::Status Add(const InternalKeyView& key, std::string_view value) override;
-  bool TakesCompressed() const override {
-    return options_.splitting != Splitting::kNever &&
-           options_.filler == nullptr && hold_up_to_ == 0 && entries() > 0;
+  bool TakesCompressed(const CompressedValue& value) override {
+    return compressor_.packer() != nullptr &&
+           compressor_.packer()->TakesCopy(value);
   }
   absl::Status AddCompressed(const InternalKeyView& key,
                              const CompressedValue& value) override;
@@ -92,7 +92,18 @@ class TableBuilderImpl final : public TableBuilder {
   absl::Status CheckEntry(const InternalKeyView& key, std::string_view value,
                           int order);
   void Count(const InternalKeyView& key, std::string_view value);
-  void AddToFilter(std::string_view user_key, size_t shared);
+  void NoteKey(std::string_view user_key, size_t shared, bool is_new);
+  bool fills_cache() const {
+    return options_.filler != nullptr && options_.filler->takes_data();
+  }
+  // Must a new block begin with such an entry?
+  bool EndsBlock(size_t key_size, size_t value_size) const {
+    return large_.has_value() ||
+           (!block_.empty() &&
+            block_.SizeWith(key_size, value_size) > block_room_);
+  }
+  bool SkipsBuffers(std::string_view value);
+  void PrepareForPacked(std::string_view stored);
   std::string_view last_key() const {
     return block_.empty() ? last_key_ : block_.last_key();
   }
@@ -147,6 +158,9 @@ class TableBuilderImpl final : public TableBuilder {
   std::string range_delete_index_;  // Empty: they are not divided into blocks.
   uint64_t range_delete_bytes_ = 0;
   DataBlockBuilder block_;
+  PackedBlockBuilder copies_;  // The values of block_ that came compressed.
+  size_t block_room_ = block_size_;  // What they leave of its size.
+  std::vector<SharedDictionary> value_dictionaries_;  // As in properties_.
   // The block of a lone entry that is in the file, but not yet in the index.
   std::optional<BlockHandle> large_;
   std::string last_key_;  // Of the last entry before block_.
@@ -174,18 +188,16 @@ class TableBuilderImpl final : public TableBuilder {
     std::string raw;
     InternalKey separator;
     std::vector<uint64_t> hashes;
-    // With Compression::Auto: how it is stored if the table gets no dictionary.
-    std::optional<Codec> codec;
-    std::string compressed;
   };
   // When the held blocks have this many bytes, the dictionary is made. 0: no
   // blocks are held (any more).
   size_t hold_up_to_;
   std::vector<HeldBlock> held_;
   size_t held_bytes_ = 0;
-  uint64_t held_stored_bytes_ = 0;  // As far as they are known.
+  uint64_t held_stored_bytes_ = 0;  // An estimate.
+  size_t held_percent_ = 100;       // What zstd leaves of the last few.
   uint64_t held_hashes_ = 0;
-  BlockCompressor compressor_{options_.compression, options_.splitting};
+  BlockCompressor compressor_{options_.compression, options_.packing};
   CompressionQueue queue_{compressor_, options_.spare_thread, block_size_};
   uint64_t placed_raw_bytes_ = 0;
 
@@ -273,18 +285,15 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
       return Fail(std::move(status));
     }
   }
-  const bool large = bytes >= std::max(kLargeEntryBytes, block_size_);
+  const bool large =
+      bytes >= kUncopiedBlockBytes &&
+      (bytes >= std::max(kLargeEntryBytes, block_size_) || SkipsBuffers(value));
   if (large) {
     LISSOM_RETURN_IF_ERROR(PlaceAllBefore(key));
-  } else if (large_.has_value() ||
-             (!block_.empty() && block_.SizeWith(key.user_key.size(),
-                                                 value.size()) > block_size_)) {
+  } else if (EndsBlock(key.user_key.size(), value.size())) {
     LISSOM_RETURN_IF_ERROR(CutBlock(&key));
   }
-  if (new_key) last_hash_ = KeyHash(key.user_key);
-  // A key whose versions continue in the next partition is in both filters.
-  if (filtered() && (new_key || may_begin_partition()))
-    AddToFilter(key.user_key, shared);
+  NoteKey(key.user_key, shared, new_key);
   if (large) {
     absl::Status status = WriteLargeEntry(key, value);
     if (!status.ok()) return status;
@@ -300,21 +309,34 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
 absl::Status TableBuilderImpl::AddCompressed(const InternalKeyView& key,
                                              const CompressedValue& value) {
   if (!status_.ok()) return status_;
-  const size_t shared = SharedPrefix(last_key(), key.user_key);
-  const int order = options_.order.CompareUser(last_key(), key.user_key);
-  if (absl::Status status = CheckEntry(key, {}, order); !status.ok())
+  // Checks and counts need only the time of the value.
+  std::array<char, kExpiryBytes> expiry;
+  EncodeFixed64(expiry.data(), value.expiry);
+  const std::string_view time(expiry.data(), value.raw_size() - value.size);
+  const std::string_view last = last_key();
+  const size_t shared = SharedPrefix(last, key.user_key);
+  const int order = properties_.entries == 0 ? -1
+                                             : options_.order.CompareUser(
+                                                   last, key.user_key, shared);
+  const bool new_key = order != 0 || last != key.user_key;
+  if (absl::Status status = CheckEntry(key, time, order); !status.ok())
     return Fail(std::move(status));
-  LISSOM_RETURN_IF_ERROR(PlaceAllBefore(key));
-  last_hash_ = KeyHash(key.user_key);
-  if (filtered()) AddToFilter(key.user_key, shared);
-  const size_t raw_size = SplitBlock{key, value}.Encode(&compressed_);
-  large_ = WriteBlock({}, Codec::kZstd, compressed_);
-  large_->raw_size = static_cast<uint32_t>(raw_size);
-  last_key_ = key.user_key;
-  last_trailer_ = key.trailer;
-  Count(key, {});
+  if (EndsBlock(key.user_key.size(), value.raw_size()))
+    LISSOM_RETURN_IF_ERROR(CutBlock(&key));
+  NoteKey(key.user_key, shared, new_key);
+  copies_.Add(block_.count(), value);
+  block_room_ -= std::min(block_room_, value.raw_size());
+  block_.Add(key, last_hash_, {}, shared);
+  Count(key, time);
   properties_.raw_value_bytes += value.size;
-  return out_.size() >= kWriteSize ? WriteOut() : absl::OkStatus();
+  last_trailer_ = key.trailer;
+  return absl::OkStatus();
+}
+
+// Should a value that is not large skip the buffers for blocks, too?
+[[gnu::noinline]] bool TableBuilderImpl::SkipsBuffers(std::string_view value) {
+  return value.size() >= std::max(kUncopiedBlockBytes, block_size_) &&
+         hold_up_to_ == 0 && !fills_cache() && compressor_.LeavesAsItIs(value);
 }
 
 absl::Status TableBuilderImpl::PlaceAllBefore(const InternalKeyView& next) {
@@ -324,10 +346,13 @@ absl::Status TableBuilderImpl::PlaceAllBefore(const InternalKeyView& next) {
                           : PlaceQueued(/*all=*/true);
 }
 
-// Also adds the prefix, unless the key before has done so, with which this one
-// shares so many bytes.
-[[gnu::always_inline]] inline void TableBuilderImpl::AddToFilter(
-    std::string_view user_key, size_t shared) {
+// Sets last_hash_, and adds the key to the filter. Also adds the prefix, unless
+// the key before has done so, with which this one shares so many bytes.
+[[gnu::always_inline]] inline void TableBuilderImpl::NoteKey(
+    std::string_view user_key, size_t shared, bool is_new) {
+  if (is_new) last_hash_ = KeyHash(user_key);
+  // A key whose versions continue in the next partition is in both filters.
+  if (!filtered() || !(is_new || may_begin_partition())) return;
   const size_t length = properties_.prefix_length;
   if (length != 0 && length <= user_key.size() &&
       (shared < length || may_begin_partition())) {
@@ -402,6 +427,11 @@ absl::Status TableBuilderImpl::CutBlock(const InternalKeyView* next) {
   last_key_ = block_.last_key();
   raw_.clear();
   block_.Finish(&raw_);
+  if (!copies_.empty()) {
+    copies_.Finish(raw_, &compressed_);
+    raw_.swap(compressed_);
+    block_room_ = block_size_;
+  }
   if (hold_up_to_ == 0) {
     return CompressBlock({.raw = raw_,
                           .separator = Separator(next),
@@ -435,12 +465,41 @@ absl::Status TableBuilderImpl::PlaceQueued(bool all) {
 }
 
 absl::Status TableBuilderImpl::PlaceBlock(const Block& block) {
-  const BlockHandle handle =
-      WriteBlock(block.raw, block.codec, block.compressed);
-  if (options_.filler != nullptr) options_.filler->AddData(handle, block.raw);
+  std::optional<std::string_view> raw = block.raw;
+  if (block.codec == Codec::kNone || fills_cache())
+    raw = compressor_.RawOf(block.raw);
+  if (!raw.has_value()) {
+    return Fail(absl::InternalError(
+        absl::StrCat(path_, ": a copied value does not decompress")));
+  }
+  if (block.codec == Codec::kPacked) PrepareForPacked(block.compressed);
+  BlockHandle handle = WriteBlock(*raw, block.codec, block.compressed);
+  handle.raw_size = static_cast<uint32_t>(RawSizeOfDraft(block.raw));
+  if (fills_cache()) options_.filler->AddData(handle, *raw);
   IndexBlockAt(handle, block.separator, block.is_last);
   return out_.size() >= kWriteSize && !block.is_last ? WriteOut()
                                                      : absl::OkStatus();
+}
+
+// Writes the dictionaries of the block that the file does not have yet. With
+// these copies a repair can read the blocks if the tail is lost.
+void TableBuilderImpl::PrepareForPacked(std::string_view stored) {
+  properties_.codec = Codec::kPacked;
+  for (const SharedDictionary& one : compressor_.packer()->dictionaries()) {
+    if (std::ranges::count(value_dictionaries_, one) != 0 ||
+        !PackedBlock::Uses(stored, *one))
+      continue;
+    // The blocks of a partition have no gaps. It is not known which hashes are
+    // those of this block, so both filters get all.
+    if (!partition_.empty()) {
+      std::vector<uint64_t> hashes = hashes_;
+      CutPartition();
+      hashes_ = std::move(hashes);
+    }
+    value_dictionaries_.push_back(one);
+    properties_.value_dictionaries.push_back(
+        {.spare = WriteBlock(one->bytes())});
+  }
 }
 
 void TableBuilderImpl::IndexBlockAt(const BlockHandle& handle,
@@ -505,7 +564,9 @@ absl::Status TableBuilderImpl::WriteLargeEntry(const InternalKeyView& key,
   std::array<std::string_view, 4> pieces = {raw_, key.user_key, value};
   PageBuffer shrunk;
   Codec codec = Codec::kNone;
-  if (options_.compression.enabled() && SeemsWorthCompressing(value) &&
+  if (options_.compression.enabled() &&
+      key.user_key.size() + value.size() >= kLargeEntryBytes &&
+      SeemsWorthCompressing(value) &&
       Compress(options_.compression.level(), std::span(pieces).first(3),
                raw_size - raw_size / 8, &shrunk) &&
       raw_size <= MaxRawSize(shrunk.size())) {
@@ -517,6 +578,14 @@ absl::Status TableBuilderImpl::WriteLargeEntry(const InternalKeyView& key,
       .stored_size = static_cast<uint32_t>(
           codec == Codec::kNone ? raw_size : shrunk.size()),
       .raw_size = static_cast<uint32_t>(raw_size)};
+  // Copying so few bytes takes less time than a write of their own.
+  if (raw_size < 4 * kUncopiedBlockBytes) {
+    const size_t start = out_.size();
+    for (const std::string_view piece : pieces) out_ += piece;
+    SealBlock(options_.id, handle.offset, codec, start, &out_);
+    large_ = handle;
+    return out_.size() >= kWriteSize ? WriteOut() : absl::OkStatus();
+  }
   absl::Status status = WriteDirectly(handle, codec, pieces);
   if (status.ok()) large_ = handle;
   return status;
@@ -528,14 +597,18 @@ void TableBuilderImpl::HoldBlock(const InternalKeyView& separator) {
   block.raw = raw_;
   block.separator = InternalKey(separator);
   block.hashes = hashes_;
-  if (options_.compression.automatic()) {
-    block.codec = compressor_.Compress(raw_, &compressed_);
-    if (block.codec != Codec::kNone) block.compressed = compressed_;
+  const size_t raw_size = RawSizeOfDraft(raw_);
+  const bool has_copies = raw_size != raw_.size();
+  constexpr size_t kMeasuredOneIn = 16;
+  if (options_.compression.automatic() && !has_copies &&
+      held_.size() % kMeasuredOneIn == 1 &&
+      Compress(options_.compression.level(), raw_, &compressed_)) {
+    held_percent_ = std::min<size_t>(100 * compressed_.size() / raw_size, 100);
   }
-  held_bytes_ += raw_.size();
+  held_bytes_ += raw_size;
   held_stored_bytes_ +=
       kBlockTrailerSize +
-      (block.compressed.empty() ? raw_ : block.compressed).size();
+      (has_copies ? raw_.size() : raw_size * held_percent_ / 100);
   held_hashes_ += hashes_.size();
   hashes_.clear();
 }
@@ -560,18 +633,13 @@ void TableBuilderImpl::HoldBlock(const InternalKeyView& separator) {
         !hashes.empty() && !hashes_.empty() && hashes.front() == hashes_.back();
     hashes_.insert(hashes_.end(), hashes.begin() + (goes_on ? 1 : 0),
                    hashes.end());
-    HeldBlock block = std::move(held[i]);
-    if (block.codec.has_value() && !compressor_.has_frames()) {
-      compressed_.swap(block.compressed);
-    } else if (i == 0) {
-      block.codec =
-          compressor_.CompressFirst(options_.id, block.raw, &compressed_);
-    } else {
-      block.codec = compressor_.Compress(block.raw, &compressed_);
-    }
+    const HeldBlock block = std::move(held[i]);
+    const Codec codec =
+        i == 0 ? compressor_.CompressFirst(options_.id, block.raw, &compressed_)
+               : compressor_.Compress(block.raw, &compressed_);
     absl::Status status =
         PlaceBlock({.raw = block.raw,
-                    .codec = *block.codec,
+                    .codec = codec,
                     .compressed = compressed_,
                     .separator = block.separator.view(),
                     .is_last = is_last && i + 1 == held.size()});
@@ -704,6 +772,10 @@ absl::Status TableBuilderImpl::WriteOut() {
   if (!compressor_.dictionary().empty()) {
     properties_.dictionary = WriteBlock(compressor_.dictionary());
   }
+  for (size_t i = 0; i < value_dictionaries_.size(); ++i) {
+    properties_.value_dictionaries[i].in_tail =
+        WriteBlock(value_dictionaries_[i]->bytes());
+  }
   LISSOM_RETURN_IF_ERROR(WriteRangeDeletes(largest_limit));
   Footer footer;
   footer.id = options_.id;
@@ -753,8 +825,10 @@ uint64_t TableBuilderImpl::EstimatedFileSize() const {
   const uint64_t queued =
       queue_.raw_bytes() * offset() / (placed_raw_bytes_ + 1);
   return offset() + queued + held_stored_bytes_ + block_.size() +
-         partition_.size() + filter + partition_bytes_ +
-         compressor_.dictionary().size() + Footer::kSize;
+         copies_.stored_bytes() +
+         value_dictionaries_.size() * kMaxHistoryBytes + partition_.size() +
+         filter + partition_bytes_ + compressor_.dictionary().size() +
+         Footer::kSize;
 }
 
 }  // namespace

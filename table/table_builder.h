@@ -26,10 +26,10 @@
 #include "table/format/internal_key.h"
 #include "table/format/table_ends.h"
 #include "table/internal_iterator.h"
+#include "table/packed/known_dictionaries.h"
 #include "table/properties.h"
 #include "table/range_delete/range_deletes.h"
 #include "table/spare_thread.h"
-#include "table/split_block.h"
 #include "util/file_id.h"
 
 namespace lissom {
@@ -67,7 +67,8 @@ struct TableBuilderOptions {
   // Finish calls it once, if any block has failed. May be null.
   OnFrameCheckFailure on_frame_check_failure = nullptr;
   SpareThread spare_thread = {};  // It may compress some of the blocks.
-  Splitting splitting = Splitting::kNever;  // Only with Compression::Auto.
+  // Only with Compression::Auto. nullopt: no value is packed.
+  std::optional<Packing> packing = std::nullopt;
 };
 
 // What the manifest stores about a finished table.
@@ -109,9 +110,11 @@ class TableBuilder {
   virtual absl::Status Add(const InternalKeyView& key,
                            std::string_view value) = 0;
 
-  // Can it take a compressed value at this moment?
-  virtual bool TakesCompressed() const { return false; }
-  // Like Add, with the value that a SplitBlock has for this user key.
+  // Can it take this value of another table as it is? Ask once for each.
+  virtual bool TakesCompressed(const CompressedValue& /*value*/) {
+    return false;
+  }
+  // Like Add, for a put whose value comes from a verified block.
   // Requires: TakesCompressed.
   virtual absl::Status AddCompressed(const InternalKeyView& /*key*/,
                                      const CompressedValue& /*value*/) {

@@ -176,7 +176,7 @@ bool TableIterator::LoadBlock(uint32_t b, const BlockSeek* seek) {
     block_.reset();
     with_value_.reset();
     value_left_ = false;
-    if (options_.keeps_compressed && LoadWithoutValue(b)) return true;
+    if (options_.keeps_compressed && LoadKeys(b)) return true;
     absl::Status status = index_.fetcher->Fetch(*partition_, b, options_,
                                                 &readahead_, &block_, seek);
     if (!status.ok()) return Fail(std::move(status));
@@ -217,28 +217,37 @@ void TableIterator::LeaveLargeValue() {
   value_left_ = true;
 }
 
-// Does the work of LoadBlock for a split block. False: it must be read as any
+// Does the work of LoadBlock for a packed block. False: it must be read as any
 // other, which also finds errors.
-[[gnu::noinline]] bool TableIterator::LoadWithoutValue(uint32_t b) {
-  compressed_ = {};
-  const std::optional<SplitBlock> split =
-      index_.fetcher->FetchSplit(partition_->handle(b), options_, readahead_);
-  if (!split.has_value()) return false;
-  block_ = BlockOfKey(split->key, index_.fetcher->memory());
+[[gnu::noinline]] bool TableIterator::LoadKeys(uint32_t b) {
+  has_only_keys_ = false;
+  if (!index_.has_packed_blocks) return false;
+  if (packed_ == nullptr) packed_ = std::make_unique<Packed>();
+  block_ = index_.fetcher->FetchKeys(partition_->handle(b), options_,
+                                     readahead_, &packed_->block);
   if (!block_) return false;
-  compressed_ = split->value;
-  value_left_ = true;
+  has_only_keys_ = true;
   block_index_ = b;
   cursor_.Attach(block_.get());
   return true;
 }
 
 absl::Status TableIterator::LoadValue(std::string_view* value) {
+  if (const CompressedValue* compressed = TableIterator::compressed_value()) {
+    std::string& to = packed_->value;
+    to.resize(std::max(to.size(),
+                       compressed->raw_size() + FrameDecoder::kOutputSlack));
+    if (Flaw flaw = Unpack(*compressed, to.data())) {
+      return index_.fetcher->Error(partition_->handle(block_index_).offset,
+                                   flaw);
+    }
+    *value = {to.data(), compressed->raw_size()};
+  }
   if (!value_left_) return absl::OkStatus();
   if (!with_value_) {
-    LISSOM_RETURN_IF_ERROR(index_.fetcher->Fetch(
-        *partition_, block_index_, options_,
-        compressed_.size != 0 ? &readahead_ : nullptr, &with_value_));
+    LISSOM_RETURN_IF_ERROR(
+        index_.fetcher->Fetch(*partition_, block_index_, options_,
+                              /*readahead=*/nullptr, &with_value_));
   }
   *value = with_value_->entry(0).value;
   return absl::OkStatus();

@@ -10,7 +10,9 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -33,6 +35,7 @@ struct TableIndex {
   // The only partition, which stays in memory. Null: there are several.
   Ref<const IndexBlock> single;
   FilterId filter = FilterId::kNone;
+  bool has_packed_blocks = false;
   uint32_t entries_per_block = 0;  // The mean.
 
   EntryEstimate EstimateFor(const IndexBlock& partition) const {
@@ -68,7 +71,11 @@ class TableIterator final : public InternalIterator {
   std::string_view value() const override { return cursor_.value(); }
   absl::Status status() const override { return status_; }
   absl::Status LoadValue(std::string_view* value) override;
-  CompressedValue compressed_value() const override { return compressed_; }
+  const CompressedValue* compressed_value() const override {
+    if (!has_only_keys_) return nullptr;
+    const CompressedValue& value = packed_->block.values()[cursor_.index()];
+    return value.size != 0 ? &value : nullptr;
+  }
 
   bool Current(InternalEntry* entry) const override {
     if (!cursor_.Valid()) return false;
@@ -112,7 +119,7 @@ class TableIterator final : public InternalIterator {
   void BeginScan(bool forward) const;
   void FetchBlockAhead(uint32_t distance, bool forward) const;
   void LeaveLargeValue();
-  bool LoadWithoutValue(uint32_t b);
+  bool LoadKeys(uint32_t b);
 
   // These ask the file to begin reading what will be needed soon.
   void RequestNextWindow(bool forward);
@@ -130,7 +137,12 @@ class TableIterator final : public InternalIterator {
   Ref<const DataBlock> block_;
   std::unique_ptr<BlockParts> parts_;  // Null: block_ is a whole block.
   bool value_left_ = false;            // block_ is without its large value.
-  CompressedValue compressed_;  // That value, in readahead_, if it is there.
+  bool has_only_keys_ = false;         // block_ is the key block of packed_.
+  struct Packed {
+    PackedBlock block;  // In readahead_.
+    std::string value;  // The result of LoadValue.
+  };
+  std::unique_ptr<Packed> packed_;  // Null until it is needed.
   // The block with its large value, if LoadValue has read it.
   Ref<const DataBlock> with_value_;
   uint32_t partition_index_ = 0;  // Of partition_, if not null.

@@ -125,6 +125,7 @@ class TableReaderImpl final : public IndexedTable {
                          std::string_view* content) const;
   absl::Status LoadProperties(Tail* tail);
   absl::Status LoadDictionary(Tail* tail);
+  absl::Status LoadValueDictionaries(Tail* tail, DictionaryPool* pool);
   absl::StatusOr<std::optional<std::string>> ReadSpareDictionary() const;
   absl::Status LoadRangeDeletes(Tail* tail);
   absl::Status LoadIndex(Tail* tail, std::string_view first_key);
@@ -214,7 +215,7 @@ absl::Status TableReaderImpl::LoadDictionary(Tail* tail) {
   } else if (!status.ok()) {
     return status;
   }
-  if (properties_.codec != Codec::kFrames) {
+  if (!properties_.may_have_frames()) {
     return fetcher_.SetZstdDictionary(content, handle.offset);
   }
   const std::optional<FrameDictionary> read = FrameDictionary::Decode(content);
@@ -222,6 +223,23 @@ absl::Status TableReaderImpl::LoadDictionary(Tail* tail) {
     return fetcher_.Error(handle.offset, {.what = "malformed dictionary"});
   }
   fetcher_.SetDictionary(*read);
+  return absl::OkStatus();
+}
+
+// If both copies of one are damaged, only the blocks that use it are lost.
+[[gnu::cold]] absl::Status TableReaderImpl::LoadValueDictionaries(
+    Tail* tail, DictionaryPool* pool) {
+  index_.has_packed_blocks = properties_.codec == Codec::kPacked;
+  for (const DictionaryCopies& copies : properties_.value_dictionaries) {
+    for (const BlockHandle& handle : {copies.in_tail, copies.spare}) {
+      std::string_view content;
+      const absl::Status status = TailBlock(handle, tail, &content);
+      if (absl::IsDataLoss(status)) continue;  // Verify reports the damage.
+      LISSOM_RETURN_IF_ERROR(status);
+      fetcher_.AddValueDictionary(content, pool);
+      break;
+    }
+  }
   return absl::OkStatus();
 }
 
@@ -328,6 +346,7 @@ absl::Status TableReaderImpl::Load(const TableReaderOptions& options) {
     properties_.ShiftSequences(fetcher_.sequence_shift());
   }
   LISSOM_RETURN_IF_ERROR(LoadDictionary(&tail));
+  LISSOM_RETURN_IF_ERROR(LoadValueDictionaries(&tail, options.dictionaries));
   LISSOM_RETURN_IF_ERROR(LoadRangeDeletes(&tail));
   return LoadIndex(&tail, options.first_key);
 }

@@ -34,6 +34,8 @@
 
 namespace lissom {
 
+class DictionaryPool;
+
 struct TableReaderOptions {
   KeyOrder order;
   std::shared_ptr<BlockCache> cache;  // Never null.
@@ -56,6 +58,9 @@ struct TableReaderOptions {
   std::string_view first_key = {};  // Needed only during Open.
   // Counts the lookups in the cache. Null: the reader has its own.
   std::shared_ptr<TableCounters> counters = nullptr;
+  // Shares the dictionaries of packed values with other tables. Needed only
+  // during Open. May be null.
+  DictionaryPool* dictionaries = nullptr;
 };
 
 // How one call reads.
@@ -72,8 +77,8 @@ struct TableReadOptions {
   // iterator comes to a large value, it verifies the value, releases its
   // memory, and shows an empty value. LoadValue reads the value again.
   bool large_values_later = false;
-  // With large_values_later and readahead_bytes: the values of split blocks are
-  // left compressed (InternalIterator::compressed_value).
+  // With large_values_later and readahead_bytes: the values of packed blocks
+  // are left compressed (InternalIterator::compressed_value).
   bool keeps_compressed = false;
   // The clock of io.deadline. After the deadline a read returns
   // kDeadlineExceeded instead of doing I/O. Null: there is no deadline. The

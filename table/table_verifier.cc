@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "lissom/write_batch.h"
 #include "table/block/data_block.h"
@@ -77,6 +78,7 @@ class Verifier {
     const Footer& footer = table_.footer;
     const IndexBlock& top = *index_.top;
     LISSOM_RETURN_IF_ERROR(VisitDictionaries());
+    LISSOM_RETURN_IF_ERROR(VisitValueDictionaries());
     uint64_t next_at = top.handle(0).offset;
     for (uint32_t p = 0; p < top.count(); ++p) {
       LISSOM_RETURN_IF_ERROR(ExpectAt(top.handle(p), next_at));
@@ -104,11 +106,12 @@ class Verifier {
     }
     // The blocks after the dictionary were read and verified when the table
     // was opened. Here only their places are checked.
-    for (const std::optional<BlockHandle>& block :
-         {table_.properties.dictionary, table_.properties.range_deletes}) {
-      if (!block.has_value()) continue;
-      LISSOM_RETURN_IF_ERROR(ExpectAt(*block, next_at));
-      next_at = EndOf(*block);
+    std::vector<BlockHandle> blocks = table_.properties.TailDictionaries();
+    if (const auto& ranges = table_.properties.range_deletes)
+      blocks.push_back(*ranges);
+    for (const BlockHandle& block : blocks) {
+      LISSOM_RETURN_IF_ERROR(ExpectAt(block, next_at));
+      next_at = EndOf(block);
     }
     LISSOM_RETURN_IF_ERROR(ExpectAt(footer.top, next_at));
     LISSOM_RETURN_IF_ERROR(ExpectAt(footer.properties, EndOf(footer.top)));
@@ -158,8 +161,31 @@ class Verifier {
     return fetcher_.Error(0, {.what = "the two dictionaries differ"});
   }
 
+  [[gnu::cold]] absl::Status VisitValueDictionaries() const {
+    for (const DictionaryCopies& copies :
+         table_.properties.value_dictionaries) {
+      if (std::max(copies.spare.offset, copies.in_tail.offset) >
+          fetcher_.file_size()) {
+        return Flawed(table_.footer.properties,
+                      "properties name an impossible dictionary");
+      }
+      LISSOM_ASSIGN_OR_RETURN(const std::string used,
+                              fetcher_.ReadBlock(copies.in_tail, options_.io));
+      if (is_trimmed()) continue;
+      LISSOM_ASSIGN_OR_RETURN(const std::string spare,
+                              fetcher_.ReadBlock(copies.spare, options_.io));
+      if (spare != used)
+        return Flawed(copies.spare, "the two dictionaries differ");
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status VisitPartition(const IndexBlock& partition,
                               absl::FunctionRef<absl::Status()> may_go_on) {
+    for (const DictionaryCopies& copies :
+         table_.properties.value_dictionaries) {
+      if (copies.spare.offset == next_data_) next_data_ = EndOf(copies.spare);
+    }
     for (uint32_t b = 0; b < partition.count(); ++b) {
       LISSOM_RETURN_IF_ERROR(may_go_on());
       const BlockHandle& handle = partition.handle(b);

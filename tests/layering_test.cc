@@ -31,6 +31,7 @@ const std::vector<std::vector<std::string>> kLayers = {
     {"table/format/"},
     {"table/block/", "table/range_delete/"},
     {"table/frames/"},
+    {"table/packed/"},
     {"table/"},
     {"db/filename.h", "db/db_mutex.h"},
     // The components, which keep state.

@@ -104,6 +104,10 @@ class CheckedCopier {
     for (const BlockHandle& partition : partitions) {
       LISSOM_ASSIGN_OR_RETURN(const std::vector<BlockHandle> blocks,
                               ReadIndex(partition));
+      for (const DictionaryCopies& copies : properties.value_dictionaries) {
+        if (copies.spare.offset == next_)
+          LISSOM_RETURN_IF_ERROR(Pass(copies.spare));
+      }
       for (const BlockHandle& block : blocks) {
         LISSOM_RETURN_IF_ERROR(Pass(block));
       }
@@ -115,9 +119,12 @@ class CheckedCopier {
     for (const BlockHandle& partition : partitions) {
       LISSOM_RETURN_IF_ERROR(Pass(partition));
     }
+    for (const BlockHandle& block : properties.TailDictionaries()) {
+      LISSOM_RETURN_IF_ERROR(Pass(block));
+    }
     for (const std::optional<BlockHandle>& block :
-         {properties.dictionary, properties.range_deletes,
-          std::optional(footer.top), std::optional(footer.properties)}) {
+         {properties.range_deletes, std::optional(footer.top),
+          std::optional(footer.properties)}) {
       if (block.has_value()) LISSOM_RETURN_IF_ERROR(Pass(*block));
     }
     return absl::OkStatus();

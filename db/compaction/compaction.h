@@ -112,6 +112,9 @@ struct CompactionPlan {
   uint64_t id = 0;
   std::shared_ptr<const std::atomic<bool>> cancelled;
 
+  // Also set by the scheduler: there may be no space for tables that grow.
+  bool has_little_space = false;
+
   // How much of each input is read at once. With reads of this size, a disk
   // reaches its full throughput.
   size_t readahead_bytes = size_t{1} << 20;

@@ -20,6 +20,7 @@
 #include "db/history/raised_sequences.h"
 #include "db/output/cache_use.h"
 #include "db/output/deeper_levels.h"
+#include "db/output/job_packing.h"
 #include "db/version/level_iterator.h"
 #include "lissom/compaction_filter.h"
 #include "table/merging_iterator.h"
@@ -66,7 +67,7 @@ class CountingIterator final : public InternalIterator {
   absl::Status LoadValue(std::string_view* value) override {
     return base_->LoadValue(value);
   }
-  CompressedValue compressed_value() const override {
+  const CompressedValue* compressed_value() const override {
     return base_->compressed_value();
   }
 
@@ -189,23 +190,27 @@ bool IsBottommost(const CompactionPlan& plan) {
              *RangeOf(version.order(), plan.inputs, plan.overlapping));
 }
 
-// Should split blocks be copied? CompactRange, whose plans can be cancelled,
-// takes the time to make smaller tables.
+CompactionAim AimOf(const CompactionPlan& plan) {
+  using Reason = CompactionPlan::Reason;
+  if (plan.reason == Reason::kAge) return CompactionAim::kNoRemains;
+  if (plan.reason == Reason::kSpace || plan.has_little_space)
+    return CompactionAim::kNoGrowth;
+  // Only the plans of CompactRange can be cancelled.
+  return plan.cancelled != nullptr ? CompactionAim::kSmallTables
+                                   : CompactionAim::kSpeed;
+}
+
 bool CopiesValues(const CompactionPlan& plan, const OutputOptions& options) {
-  if (options.splitting == Splitting::kNever || options.fill_cache ||
-      plan.cancelled != nullptr)
-    return false;
-  // If values are tiny on average, looking for large ones does not pay.
-  constexpr uint64_t kMinMeanBytes = 128;
+  if (!options.packing.has_value()) return false;
   const auto has = [](const auto& table) {
-    return table->meta().raw_value_bytes >=
-           kMinMeanBytes * table->meta().entries;
+    return static_cast<Codec>(table->meta().codec) == Codec::kPacked;
   };
   return std::ranges::any_of(plan.inputs, has) ||
          std::ranges::any_of(plan.overlapping, has);
 }
 
-OutputOptions OutputOptionsOf(const CompactionInput& input) {
+OutputOptions OutputOptionsOf(const TableSource& source,
+                              const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   OutputOptions options = OutputOptionsFor(input.options, plan.output_level);
   options.grandparents = plan.grandparents;
@@ -236,8 +241,8 @@ OutputOptions OutputOptionsOf(const CompactionInput& input) {
   options.blobs.damaged = plan.damaged_blob_files;
   if (plan.limits_blob_files) options.blobs.max_files = kMaxBlobFilesOfTable;
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
-  if (SplitsBlocks(input.options))
-    options.splitting = Splitting::kInsteadOfZstd;
+  options.packing = PackingOfCompaction(source, input.options,
+                                        plan.output_level, AimOf(plan));
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the
   // result could be divided and merged again forever: while a table is written,
@@ -258,7 +263,7 @@ class Merge {
   Merge(const OutputDeps& deps, const CompactionInput& input)
       : deps_(deps),
         input_(input),
-        options_(OutputOptionsOf(input)),
+        options_(OutputOptionsOf(deps.source, input)),
         range_(*RangeOf(input.plan.version->order(), input.plan.inputs,
                         input.plan.overlapping)),
         cuts_(CutPlan(input.plan, static_cast<size_t>(input.max_parts),

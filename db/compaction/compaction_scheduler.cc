@@ -621,11 +621,13 @@ std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
     const CompactRangeOptions& options, const VersionPtr& version,
     ExpiryTime expired_by) {
   // A filter must see all values of the range. The running plans have filters
-  // that were made before the request, so their tables count as old ones.
-  const bool filters = options_.compaction_filter_factory != nullptr;
+  // and dictionaries that were made before the request, so their tables count
+  // as old ones.
+  const bool rewrites = options.rewrite_last_level ||
+                        options_.compaction_filter_factory != nullptr;
   auto request = std::make_shared<ManualCompaction>(
-      std::move(begin), std::move(end), options.rewrite_last_level || filters,
-      expired_by, filters ? last_id_ : 0, options_.min_blob_size == 0);
+      std::move(begin), std::move(end), rewrites, expired_by,
+      rewrites ? last_id_ : 0, options_.min_blob_size == 0);
   if (options.stop.stop_requested()) {
     request->Stop(absl::CancelledError("the compaction was stopped"));
     return request;

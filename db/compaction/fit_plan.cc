@@ -176,6 +176,7 @@ std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
     const uint64_t target = std::min(space.target_budget, max_budget);
     if (least_budget > (count == least ? max_budget : target)) continue;
     smaller.budget = std::clamp(target, least_budget, needed);
+    smaller.has_little_space = space.shortage > 0 || target / 2 < needed;
     return smaller;
   }
   return std::nullopt;
@@ -196,6 +197,7 @@ std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
   }
   CompactionPlan whole = plan;
   whole.budget = hoped_for;
+  whole.has_little_space = true;
   return whole;
 }
 

@@ -64,7 +64,8 @@ TableReaderOptions ReaderOptionsOf(const TableSource& source,
           .global_sequence = table.global_sequence,
           .trimmed_bytes = table.trimmed_bytes,
           .first_key = table.smallest.user_key,
-          .counters = counts ? source.counters : nullptr};
+          .counters = counts ? source.counters : nullptr,
+          .dictionaries = counts ? &source.dictionaries->pool() : nullptr};
 }
 
 // `slot` must outlive the reader.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "db/data_files/family_dictionaries.h"
 #include "db/data_files/open_tables.h"
 #include "db/data_files/skip_samples.h"
 #include "lissom/file_system.h"
@@ -170,6 +171,9 @@ struct TableSource {
   std::shared_ptr<const FamilyCaches> family_caches = nullptr;  // Or null.
   // Of the whole database.
   std::shared_ptr<TableCounters> counters = std::make_shared<TableCounters>();
+  // Of this family.
+  std::shared_ptr<FamilyDictionaries> dictionaries =
+      std::make_shared<FamilyDictionaries>();
 };
 
 // Returns the source for another column family of the same database.

@@ -281,14 +281,7 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
   const auto hurry = [this] {
     return deps_.state.stopping() || hurry_.load(std::memory_order_relaxed);
   };
-  ColumnFamilyOptions options = keyspace.CopyOfOptions();
-  const bool is_paced = !deps_.state.stopping() &&
-                        FlushPace::AppliesTo(options, event.memtable_bytes,
-                                             event.memtable_entries);
-  if (is_paced) {
-    MutexLock lock(deps_.mu);
-    if (pace_.is_behind()) options.compression[0] = Compression::None();
-  }
+  const ColumnFamilyOptions options = keyspace.CopyOfOptions();
   const auto flush = [&] {
     return RunFlush(deps_.output.LimitedOutputs(
                         keyspace.source(), IoContext::Priority::kFlush, hurry),
@@ -306,12 +299,6 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
   // known that the disk is full.
   if (KindOf(result.status()) == ErrorKind::kNoSpace) result = flush();
   LISSOM_ASSIGN_OR_RETURN(FlushResult flushed, std::move(result));
-  if (is_paced) {
-    MutexLock lock(deps_.mu);
-    pace_.NoteFlush(event.memtable_bytes, keyspace.sealed().size() > 1
-                                              ? event.memtable_bytes
-                                              : keyspace.active_bytes());
-  }
   if (flushed.table.has_value()) {
     event.table = flushed.table->number;
     event.written_bytes = flushed.table->size;

@@ -32,7 +32,6 @@
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
-#include "db/jobs/flush_pace.h"
 #include "db/jobs/flush_queue.h"
 #include "db/jobs/job_output.h"
 
@@ -111,7 +110,6 @@ class FlushManager {
   FlushQueue queue_;
   const size_t max_threads_;
   std::atomic<int> writing_{0};  // Threads. Relaxed: only a number.
-  FlushPace pace_ ABSL_GUARDED_BY(db_mutex);
   BackgroundJob job_;
 };
 

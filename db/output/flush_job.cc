@@ -9,6 +9,7 @@
 
 #include "db/history/raised_sequences.h"
 #include "db/output/cache_use.h"
+#include "db/output/job_packing.h"
 #include "db/output/sequence_slice.h"
 #include "lissom/status.h"
 #include "table/merging_iterator.h"
@@ -65,7 +66,6 @@ OutputOptions OptionsOfFlush(const FlushInput& input, size_t min_blob_size) {
   options.target_bytes = std::numeric_limits<uint64_t>::max();
   options.max_range_bytes = input.max_range_bytes;
   options.blobs.min_size = min_blob_size;
-  if (SplitsBlocks(input.options)) options.splitting = Splitting::kPreferred;
   options.priority = IoContext::Priority::kFlush;
   options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
   return options;
@@ -125,6 +125,8 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
   std::vector<std::unique_ptr<TableOutput>> outputs;
   const std::vector<SequenceSlice> slices = SlicesOf(input);
   OutputOptions options = OptionsOfFlush(input, min_blob_size);
+  options.packing =
+      PackingOfFlush(deps.source, input.options, input.version.get());
   if (input.flushed_sequence.has_value() && slices.size() == 1 &&
       IsWorthRaising(entries)) {
     options.common_sequence = std::min(newest, input.snapshots.front());

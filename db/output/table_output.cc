@@ -30,12 +30,6 @@ Compression CompressionOf(const ColumnFamilyOptions& options, int level) {
              : wanted;
 }
 
-bool SplitsBlocks(const ColumnFamilyOptions& options) {
-  return std::ranges::all_of(options.compression, &Compression::automatic) &&
-         options.compaction_filter_factory == nullptr &&
-         options.min_blob_size == 0;
-}
-
 OutputOptions OutputOptionsFor(const ColumnFamilyOptions& options, int level) {
   OutputOptions output;
   output.block_size = options.block_size;
@@ -123,18 +117,24 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
   return builder_->Add({key.user_key, trailer}, value);
 }
 
-absl::Status TableOutput::AddCompressed(InternalIterator& input) {
-  InternalKeyView key = input.key();
-  key.trailer = RaisedTrailer(key, options_.common_sequence);
-  LISSOM_RETURN_IF_ERROR(MoveOnTo(key.user_key));
-  if (builder_ != nullptr && builder_->TakesCompressed()) {
-    LISSOM_SYNC_POINT("TableOutput:CopiesValue");
-    bytes_until_measured_ = 0;
-    return builder_->AddCompressed(key, input.compressed_value());
+absl::Status TableOutput::AddCompressed(InternalKeyView key,
+                                        const CompressedValue& value,
+                                        InternalIterator& input, bool may_cut) {
+  if (may_cut) {
+    key.trailer = RaisedTrailer(key, options_.common_sequence);
+    LISSOM_RETURN_IF_ERROR(MoveOnTo(key.user_key));
   }
-  std::string_view value;
-  LISSOM_RETURN_IF_ERROR(input.LoadValue(&value));
-  return Add(key, value, /*may_cut=*/false);
+  if (builder_ == nullptr) LISSOM_RETURN_IF_ERROR(StartTable());
+  if (value.size >= large_bytes_ || !builder_->TakesCompressed(value)) {
+    std::string_view plain;
+    LISSOM_RETURN_IF_ERROR(input.LoadValue(&plain));
+    return Add(key, plain, /*may_cut=*/false);
+  }
+  LISSOM_SYNC_POINT("TableOutput:CopiesValue");
+  const size_t bytes = key.user_key.size() + value.raw_size();
+  if (value.expiry != 0) NoteExpiry(value.expiry, bytes);
+  bytes_until_measured_ -= static_cast<int64_t>(bytes);
+  return builder_->AddCompressed(key, value);
 }
 
 [[gnu::noinline]] absl::Status TableOutput::AddUnusual(
@@ -148,8 +148,10 @@ absl::Status TableOutput::AddCompressed(InternalIterator& input) {
                     });
 }
 
-[[gnu::noinline]] void TableOutput::NoteOldVersion(const InternalKeyView& key,
-                                                   std::string_view value) {
+[[gnu::noinline]] void TableOutput::NoteOldVersion(
+    const InternalKeyView& key, std::string_view value,
+    const CompressedValue* compressed) {
+  if (compressed != nullptr) old_version_bytes_ += compressed->raw_size();
   old_version_bytes_ += key.user_key.size() + sizeof key.trailer + value.size();
   if (BlobReference reference; IsApart(key.kind()) && reference.Decode(value)) {
     old_version_bytes_ += reference.record_bytes();
@@ -164,7 +166,10 @@ void TableOutput::NoteExpiry(const InternalKeyView& key,
     expiry = reference.expiry;
     bytes += reference.record_bytes();
   }
-  if (expiry == 0) return;
+  if (expiry != 0) NoteExpiry(expiry, bytes);
+}
+
+void TableOutput::NoteExpiry(ExpiryTime expiry, uint64_t bytes) {
   if (expiries_ == nullptr) {
     expiries_ = std::make_unique<ExpiryProfile>(
         deps_.now == nullptr ? 0 : ToExpiryTime(deps_.now()));
@@ -276,7 +281,7 @@ TableOutput::StartBlobFile() {
                          .is_bottommost = options_.is_bottommost,
                          .on_frame_check_failure = deps_.on_frame_check_failure,
                          .spare_thread = deps_.spare_thread,
-                         .splitting = options_.splitting},
+                         .packing = options_.packing},
                         std::move(path), std::move(file));
   grandparent_bytes_ = 0;
   return absl::OkStatus();
@@ -441,15 +446,13 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
     }
     newer_trailer = key.trailer;
     switch (verdict) {
-      case EntryFilter::Verdict::kKeep:
-        if (value.empty() && input.keeps_compressed && !key_has_output &&
-            it.compressed_value().size != 0) {
-          LISSOM_RETURN_IF_ERROR(output.AddCompressed(it));
-          key_has_output = true;
-          break;
-        }
-        LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
-        if (key_has_output) output.NoteOldVersion(key, value);
+      case EntryFilter::Verdict::kKeep: {
+        const CompressedValue* const compressed =
+            value.empty() && input.keeps_compressed ? it.compressed_value()
+                                                    : nullptr;
+        if (compressed == nullptr)
+          LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
+        if (key_has_output) output.NoteOldVersion(key, value, compressed);
         if (NeedsOlder(key.kind())) {
           operands.Begin(key, value,
                          {.may_cut = !key_has_output,
@@ -457,17 +460,22 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
                           .is_newest = filter.at_new_key(),
                           .hides_nothing = filter.HidesNothing(key)});
         } else if (has_rules) [[unlikely]] {
+          LISSOM_RETURN_IF_ERROR(AddByRules(
+              input.rules, key, value,
+              {.may_cut = !key_has_output,
+               .is_newest = filter.at_new_key(),
+               .hides_nothing = filter.HidesNothing(key),
+               .compressed_in = compressed != nullptr ? &it : nullptr},
+              output, counts));
+        } else if (compressed != nullptr) {
           LISSOM_RETURN_IF_ERROR(
-              AddByRules(input.rules, key, value,
-                         {.may_cut = !key_has_output,
-                          .is_newest = filter.at_new_key(),
-                          .hides_nothing = filter.HidesNothing(key)},
-                         output, counts));
+              output.AddCompressed(key, *compressed, it, !key_has_output));
         } else {
           LISSOM_RETURN_IF_ERROR(output.Add(key, value, !key_has_output));
         }
         key_has_output = true;
         break;
+      }
       case EntryFilter::Verdict::kFold:
         LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
         LISSOM_RETURN_IF_ERROR(operands.Fold(key, value));

@@ -119,7 +119,7 @@ struct OutputOptions {
   BlobOutputOptions blobs = {};
   SequenceNumber common_sequence = 0;  // See raised_sequences.h. 0: none.
   bool is_bottommost = false;          // As in TableProperties.
-  Splitting splitting = Splitting::kNever;
+  std::optional<Packing> packing = std::nullopt;  // See job_packing.h.
   TableCuts cuts = {};
 };
 
@@ -127,9 +127,6 @@ struct OutputOptions {
 OutputOptions OutputOptionsFor(const ColumnFamilyOptions& options, int level);
 // Returns the compression for tables of `level`.
 Compression CompressionOf(const ColumnFamilyOptions& options, int level);
-// Should tables have split blocks? Only if compactions can copy them: no level
-// asks for a certain compression, and nothing else needs the values.
-bool SplitsBlocks(const ColumnFamilyOptions& options);
 
 // The maximum size of all grandparents that a table overlaps, together.
 constexpr uint64_t MaxGrandparentBytes(uint64_t target_bytes) {
@@ -177,11 +174,12 @@ class TableOutput {
   absl::Status Add(const InternalKeyView& key, std::string_view value,
                    bool may_cut);
   // The same for the current entry of `input`, whose value is still compressed.
-  // Requires: no entry of its user key came before.
-  absl::Status AddCompressed(InternalIterator& input);
+  absl::Status AddCompressed(InternalKeyView key, const CompressedValue& value,
+                             InternalIterator& input, bool may_cut);
   // Say that a snapshot is why an entry of the current key was kept, or was not
   // filtered.
-  void NoteOldVersion(const InternalKeyView& key, std::string_view value);
+  void NoteOldVersion(const InternalKeyView& key, std::string_view value,
+                      const CompressedValue* compressed);
   void NoteUnfiltered(SequenceNumber sequence) {
     unfiltered_sequence_ = std::max(unfiltered_sequence_, sequence);
   }
@@ -221,6 +219,7 @@ class TableOutput {
   }
   absl::Status AddUnusual(const InternalKeyView& key, std::string_view value);
   void NoteExpiry(const InternalKeyView& key, std::string_view value);
+  void NoteExpiry(ExpiryTime expiry, uint64_t bytes);
   absl::Status StartWithoutEntries(const RangeDeletes& range_deletes);
   absl::Status PassRangeDeletes(std::optional<std::string_view> user_key);
   // Ends the current table before `user_key`. nullopt: it is the last one.

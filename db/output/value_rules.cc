@@ -16,6 +16,15 @@
 namespace lissom {
 namespace {
 
+absl::Status AddUnchanged(const InternalKeyView& key, std::string_view value,
+                          const EntryPlace& place, TableOutput& output) {
+  InternalIterator* const input = place.compressed_in;
+  return input == nullptr
+             ? output.Add(key, value, place.may_cut)
+             : output.AddCompressed(key, *input->compressed_value(), *input,
+                                    place.may_cut);
+}
+
 absl::Status AddRemoval(const InternalKeyView& key, const EntryPlace& place,
                         TableOutput& output, OutputCounts& counts) {
   if (place.hides_nothing) {
@@ -36,7 +45,7 @@ absl::Status AddFiltered(CompactionFilter& filter, const InternalKeyView& key,
   std::string changed;
   switch (filter.Filter(key.user_key, bare, &changed)) {
     case CompactionFilter::Decision::kKeep:
-      return output.Add(key, value, place.may_cut);
+      return AddUnchanged(key, value, place, output);
     case CompactionFilter::Decision::kRemove:
       ++counts.filter_removed;
       return AddRemoval(key, place, output, counts);
@@ -68,7 +77,11 @@ absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
   if (is_apart && !reference.Decode(value))
     return MalformedBlobReferenceError();
   const bool expires = Expires(key.kind());
-  const ExpiryTime expiry = expires ? ExpiryOf(value) : reference.expiry;
+  InternalIterator* const input = place.compressed_in;
+  const ExpiryTime expiry = !expires ? reference.expiry
+                            : input != nullptr
+                                ? input->compressed_value()->expiry
+                                : ExpiryOf(value);
   if (expires && expiry == 0) return MalformedExpiryError();
   if (expiry != 0 && expiry <= rules.expired_by) {
     ++counts.expired;
@@ -82,19 +95,20 @@ absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
   }
   if (rules.filter == nullptr ||
       !(expires || is_apart || ShowsValue(key.kind())) || !place.is_newest) {
-    return output.Add(key, value, place.may_cut);
+    return AddUnchanged(key, value, place, output);
   }
   if (key.sequence() <= rules.newest_snapshot) {
-    LISSOM_RETURN_IF_ERROR(output.Add(key, value, place.may_cut));
+    LISSOM_RETURN_IF_ERROR(AddUnchanged(key, value, place, output));
     ++counts.not_filtered;
     output.NoteUnfiltered(key.sequence());
     return absl::OkStatus();
   }
+  if (input != nullptr) LISSOM_RETURN_IF_ERROR(input->LoadValue(&value));
   std::string_view bare = expires ? WithoutExpiry(value) : value;
   Ref<const BlobValue> loaded;
   if (is_apart) {
     LISSOM_ASSIGN_OR_RETURN(loaded, output.blobs().Load(reference));
-    if (!loaded) return output.Add(key, value, place.may_cut);
+    if (!loaded) return AddUnchanged(key, value, place, output);
     bare = loaded->value();
   }
   return AddFiltered(*rules.filter, key, value, bare, expiry, place, output,

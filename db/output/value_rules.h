@@ -16,6 +16,7 @@
 
 namespace lissom {
 
+class InternalIterator;
 class TableOutput;
 struct OutputCounts;
 
@@ -39,6 +40,8 @@ struct EntryPlace {
   bool may_cut = false;        // As in TableOutput::Add.
   bool is_newest = false;      // The inputs have no newer version.
   bool hides_nothing = false;  // See EntryFilter::HidesNothing.
+  // Not null: the value is empty, and this iterator has it as compressed_value.
+  InternalIterator* compressed_in = nullptr;
 };
 
 // Adds an entry that Retention keeps to `output`, or what the rules make of it.

@@ -16,6 +16,7 @@
 #include "table/block/spare_dictionary.h"
 #include "table/block_fetcher.h"
 #include "table/frames/framed_block.h"
+#include "table/packed/packed_block.h"
 #include "table/range_delete/range_delete_stream.h"
 #include "table/table_iterator.h"
 #include "util/coding.h"
@@ -58,6 +59,9 @@ absl::StatusOr<BlockHandle> GuessBlockAt(const BlockFetcher& file,
     FramedBlock block;
     if (block.Parse({bytes.data(), stored})) return none;
     raw = block.RawSize();
+  } else if (const auto head = PackedBlock::HeadOf({header, sizeof header})) {
+    stored = head->stored_size;
+    raw = head->raw_size;
   } else {
     const uint64_t entries = DecodeFixed32(header + 4);
     const size_t offset_bytes = (header[0] & 1) != 0 ? 4 : 2;
@@ -152,21 +156,27 @@ class TableSalvager {
 
   absl::Status SaveIndexed(const TableReader& reader) {
     const TableIndex& index = reader.index();
-    if (const auto spare = reader.properties().SpareDictionary()) {
-      next_ = spare->stored_size + kBlockTrailerSize;
-    }
+    const std::vector<BlockHandle> spares =
+        reader.properties().SpareDictionaries();
+    const auto pass_dictionary = [&] {
+      const auto spare = std::ranges::find(spares, next_, &BlockHandle::offset);
+      if (spare != spares.end())
+        next_ += spare->stored_size + kBlockTrailerSize;
+      return absl::OkStatus();
+    };
     for (uint32_t p = 0; p < index.top->count(); ++p) {
       Ref<const IndexBlock> partition;
       absl::Status status = index.Partition(p, kRepairReads, &partition);
       if (absl::IsDataLoss(status)) continue;
       LISSOM_RETURN_IF_ERROR(status);
-      LISSOM_RETURN_IF_ERROR(
-          SaveUnindexed(*index.fetcher, partition->handle(0).offset));
+      LISSOM_RETURN_IF_ERROR(SaveUnindexed(
+          *index.fetcher, partition->handle(0).offset, pass_dictionary));
       for (uint32_t b = 0; b < partition->count(); ++b) {
         LISSOM_RETURN_IF_ERROR(SaveBlock(*index.fetcher, partition->handle(b)));
       }
     }
-    return SaveUnindexed(*index.fetcher, reader.properties().data_bytes);
+    return SaveUnindexed(*index.fetcher, reader.properties().data_bytes,
+                         pass_dictionary);
   }
 
   absl::Status SaveWithoutTail(const absl::Status& damage) {
@@ -186,38 +196,51 @@ class TableSalvager {
                           .order = source_.order,
                           .cache = source_.cache});
     LISSOM_RETURN_IF_ERROR(NoteLoss(UseSpareDictionary(fetcher)));
-    LISSOM_RETURN_IF_ERROR(SaveUnindexed(fetcher, size));
+    LISSOM_RETURN_IF_ERROR(SaveUnindexed(
+        fetcher, size, [&] { return UseSpareDictionary(fetcher); }));
     return NoteLoss(damage);
   }
 
-  // A table begins with a copy of the dictionary in its tail, if it has one.
+  // Each dictionary in the tail has a copy before the blocks that use it. Takes
+  // the one at next_, if there is one.
   absl::Status UseSpareDictionary(BlockFetcher& file) {
     char header[FrameDictionary::kHeaderBytes];
-    if (file.file_size() < sizeof header) return absl::OkStatus();
+    if (file.file_size() < next_ + sizeof header) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(
-        file.Read(0, sizeof header, kRepairReads.io, header));
+        file.Read(next_, sizeof header, kRepairReads.io, header));
     const std::optional<uint32_t> size = FrameDictionary::SizeAt(header);
     if (!size.has_value()) {
+      if (next_ != 0) return absl::OkStatus();
       LISSOM_ASSIGN_OR_RETURN(
           const std::optional<std::string> for_zstd,
           file.ReadSpareZstdDictionary(file.file_size(), kRepairReads.io));
       return for_zstd.has_value() ? file.SetZstdDictionary(*for_zstd, 0)
                                   : absl::OkStatus();
     }
-    next_ = *size + kBlockTrailerSize;
+    const uint64_t offset =
+        std::exchange(next_, next_ + *size + kBlockTrailerSize);
     LISSOM_ASSIGN_OR_RETURN(
         const std::string bytes,
-        file.ReadBlock({.stored_size = *size, .raw_size = *size},
-                       kRepairReads.io));
+        file.ReadBlock(
+            {.offset = offset, .stored_size = *size, .raw_size = *size},
+            kRepairReads.io));
     const auto dictionary = FrameDictionary::Decode(bytes);
-    if (dictionary.has_value()) file.SetDictionary(*dictionary);
+    // The first one may be for frames or for packed values.
+    if (offset == 0 && dictionary.has_value()) file.SetDictionary(*dictionary);
+    file.AddValueDictionary(bytes, /*pool=*/nullptr);
     return absl::OkStatus();
   }
 
   // Saves the blocks after the last one up to `limit`, as far as they are good.
-  absl::Status SaveUnindexed(const BlockFetcher& file, uint64_t limit) {
+  // `pass_dictionary` moves next_ on if a dictionary is there.
+  absl::Status SaveUnindexed(
+      const BlockFetcher& file, uint64_t limit,
+      absl::FunctionRef<absl::Status()> pass_dictionary) {
     next_ = std::max(next_, table_.trimmed_bytes);
     while (next_ < limit && saved_ < table_.entries) {
+      const uint64_t at = next_;
+      LISSOM_RETURN_IF_ERROR(NoteLoss(pass_dictionary()));
+      if (next_ != at) continue;
       const absl::StatusOr<BlockHandle> block =
           GuessBlockAt(file, next_, limit);
       if (!block.ok()) return NoteLoss(block.status());

@@ -89,7 +89,7 @@ class LevelIterator final : public InternalIterator {
   absl::Status LoadValue(std::string_view* value) override {
     return iterator_->LoadValue(value);
   }
-  CompressedValue compressed_value() const override {
+  const CompressedValue* compressed_value() const override {
     return iterator_->compressed_value();
   }
 

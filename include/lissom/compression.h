@@ -34,8 +34,8 @@ class Compression {
 
   // Lets lissom choose, by trials on the data. Larger values are *packed*: each
   // is compressed alone and only once, and compactions copy it. All else is
-  // stored as with Frames(). Releases up to 0.5.0 refuse a database that has
-  // had packed values.
+  // stored as with Frames(). Releases up to 0.5.0 refuse a database while it
+  // has packed values.
   static constexpr Compression Auto() {
     Compression compression = Frames();
     compression.packs_values_ = true;

@@ -18,6 +18,7 @@
 #include <string_view>
 
 #include "lissom/compression.h"
+#include "table/format/format.h"
 
 namespace lissom {
 
@@ -63,6 +64,10 @@ std::string MakeBlockDictionary(const Compression& compression,
 // eighth is stored uncompressed.
 constexpr bool IsWorthStoring(size_t raw, size_t shrunk) {
   return shrunk <= raw - raw / 8 && shrunk < raw;
+}
+// The same, and a reader would accept such a block.
+constexpr bool MayStore(size_t raw, size_t shrunk) {
+  return IsWorthStoring(raw, shrunk) && raw <= MaxRawSize(shrunk);
 }
 
 }  // namespace lissom

@@ -35,6 +35,8 @@ class CacheFiller {
   // The readers of the table must use this key (TableReaderOptions).
   uint64_t cache_key() const { return cache_key_; }
 
+  // False: AddData does nothing any more.
+  bool takes_data() const { return adding_; }
   // `raw` is the block without compression and without its trailer.
   void AddData(const BlockHandle& handle, std::string_view raw);
   // Call this for the partitions in their order, after all data blocks. Data

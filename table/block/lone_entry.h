@@ -19,6 +19,9 @@ namespace lissom {
 // has at least this many bytes.
 inline constexpr size_t kLargeEntryBytes = size_t{256} << 10;
 
+// From this size on, jobs avoid copies of a block that is not compressed.
+inline constexpr size_t kUncopiedBlockBytes = size_t{16} << 10;
+
 // Appends the beginning of the block of this entry, up to the key. If the user
 // key and a value of `value_size` bytes follow, the block is the same as the
 // one that DataBlockBuilder makes of this entry. `hash` is the key's KeyHash.

@@ -21,11 +21,6 @@ constexpr size_t kFrameTargetBytes = 1400;
 // nor a frame of zstd begins with this bit.
 constexpr uint8_t kFramedMark = 0x80;
 
-// Where the header of a data block has its fields.
-constexpr size_t kCountAt = 4;
-constexpr size_t kTrailerBaseAt = 8;
-constexpr size_t kPrefixSizeAt = 16;
-constexpr size_t kSuffixSizeAt = 20;
 constexpr size_t kHeaderEnd = DataBlockLayout::kHeaderSize;
 
 constexpr Flaw kMalformedBlock = {.what = "malformed block of frames"};
@@ -37,7 +32,7 @@ size_t OffsetWidth(uint8_t flags) {
 // The parts of a data block that is known to be right.
 struct RawParts {
   explicit RawParts(std::string_view raw)
-      : count(DecodeFixed32(raw.data() + kCountAt)),
+      : count(DecodeFixed32(raw.data() + DataBlockBytes::kCountAt)),
         offset_width(OffsetWidth(static_cast<uint8_t>(raw[0]))),
         offsets(raw.data() + kHeaderEnd + count) {
     raw.remove_prefix(kHeaderEnd + count + (count + 1) * offset_width);
@@ -56,22 +51,9 @@ struct RawParts {
   std::string_view entries;
 };
 
-// As Decoder::ReadVarint32, but quick for the one or two bytes that most have.
-bool ReadNumber(Decoder& in, uint32_t* number) {
-  const std::string_view rest = in.rest();
-  if (rest.size() < 2 || (rest[0] & rest[1] & 0x80) != 0) {
-    return in.ReadVarint32(number);
-  }
-  const uint32_t both = DecodeFixed16(rest.data());
-  const uint32_t is_long = both >> 7 & 1;
-  *number = (both & 0x7f) | (both >> 8 << 7) * is_long;
-  in = Decoder(rest.substr(1 + is_long));
-  return true;
-}
-
 bool ReadFrame(Decoder& in, FrameOfBlock* frame) {
   uint32_t size = 0;
-  return ReadNumber(in, &frame->entries) && ReadNumber(in, &size) &&
+  return ReadShortVarint(in, &frame->entries) && ReadShortVarint(in, &size) &&
          in.ReadBytes(size, &frame->bytes);
 }
 
@@ -134,10 +116,13 @@ bool FramedBlockBuilder::Build(FrameEncoder& encoder, std::string_view raw,
   const int size_width = spread == 0 ? 0 : spread <= UINT8_MAX ? 1 : 2;
   head_.assign(1, static_cast<char>(raw[1] | size_width << 4));
   AppendVarint64(&head_, parts.count);
-  AppendVarint64(&head_, DecodeFixed32(raw.data() + kPrefixSizeAt));
-  AppendVarint64(&head_, DecodeFixed32(raw.data() + kSuffixSizeAt));
+  AppendVarint64(&head_,
+                 DecodeFixed32(raw.data() + DataBlockBytes::kPrefixSizeAt));
+  AppendVarint64(&head_,
+                 DecodeFixed32(raw.data() + DataBlockBytes::kSuffixSizeAt));
   AppendVarint64(&head_, least);
-  AppendVarint64(&head_, DecodeFixed64(raw.data() + kTrailerBaseAt));
+  AppendVarint64(&head_,
+                 DecodeFixed64(raw.data() + DataBlockBytes::kTrailerBaseAt));
   head_ += raw.substr(kHeaderEnd, parts.count);
   const size_t sizes_at = head_.size();
   head_.resize(sizes_at + parts.count * static_cast<size_t>(size_width));
@@ -174,10 +159,11 @@ Flaw FramedBlock::Parse(std::string_view stored) {
   uint32_t count = 0;
   uint32_t prefix_size = 0;
   if (!in.ReadByte(&flags_) || (flags_ & kFramedMark) == 0 ||
-      !ReadNumber(in, &rest) || rest != in.rest().size() ||
-      !in.ReadByte(&widths) || !ReadNumber(in, &count) ||
-      !ReadNumber(in, &prefix_size) || !ReadNumber(in, &suffix_size_) ||
-      !ReadNumber(in, &least_size_) || !in.ReadVarint64(&trailer_base_)) {
+      !ReadShortVarint(in, &rest) || rest != in.rest().size() ||
+      !in.ReadByte(&widths) || !ReadShortVarint(in, &count) ||
+      !ReadShortVarint(in, &prefix_size) ||
+      !ReadShortVarint(in, &suffix_size_) ||
+      !ReadShortVarint(in, &least_size_) || !in.ReadVarint64(&trailer_base_)) {
     return kMalformedBlock;
   }
   flags_ ^= kFramedMark;
@@ -214,10 +200,11 @@ inline uint64_t FramedBlock::FrontSize(uint64_t count) const {
 inline void FramedBlock::WriteFront(size_t first, size_t count,
                                     char* out) const {
   EncodeFixed32(out, flags_ | uint32_t{trailer_width_} << 8);
-  EncodeFixed32(out + kCountAt, static_cast<uint32_t>(count));
-  EncodeFixed64(out + kTrailerBaseAt, trailer_base_);
-  EncodeFixed32(out + kPrefixSizeAt, static_cast<uint32_t>(prefix_.size()));
-  EncodeFixed32(out + kSuffixSizeAt, suffix_size_);
+  EncodeFixed32(out + DataBlockBytes::kCountAt, static_cast<uint32_t>(count));
+  EncodeFixed64(out + DataBlockBytes::kTrailerBaseAt, trailer_base_);
+  EncodeFixed32(out + DataBlockBytes::kPrefixSizeAt,
+                static_cast<uint32_t>(prefix_.size()));
+  EncodeFixed32(out + DataBlockBytes::kSuffixSizeAt, suffix_size_);
   out += kHeaderEnd;
   out = std::copy_n(tags_.data() + first, count, out);
   out += (count + 1) * OffsetWidth(flags_);
@@ -229,20 +216,9 @@ inline void FramedBlock::WriteFront(size_t first, size_t count,
 Flaw FramedBlock::Decode(const FrameDecoder& decoder,
                          std::optional<uint64_t> hash, size_t room, char* out,
                          size_t* size) const {
-  // The entries that are needed. A block has at least one.
-  size_t needed = 0;
-  size_t end = tags_.size();
-  if (hash.has_value()) {
-    const auto tag = static_cast<char>(DataBlockLayout::Tag(*hash));
-    const size_t found = tags_.find(tag);
-    needed = found == std::string_view::npos ? 0 : found;
-    for (size_t at = end = needed; at != std::string_view::npos;) {
-      end = at + 1;
-      at = tags_.find(tag, end);
-    }
-  }
-  if (Flaw flaw = DecodeRange(decoder, {needed, end}, room, out, size))
-    return flaw;
+  const Range needed =
+      hash.has_value() ? EntriesWithTag(tags_, *hash) : Range{0, entries()};
+  if (Flaw flaw = DecodeRange(decoder, needed, room, out, size)) return flaw;
   return hash.has_value() || *size == room ? Flaw() : kMalformedBlock;
 }
 

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "table/block/data_block_bytes.h"
 #include "table/format/format.h"
 #include "table/format/internal_key.h"
 
@@ -68,11 +69,7 @@ class FramedBlock {
   Flaw Decode(const FrameDecoder& decoder, std::optional<uint64_t> hash,
               size_t room, char* out, size_t* size) const;
 
-  // The entries from `begin`, the first of a frame, to before `end`.
-  struct Range {
-    size_t begin = 0;
-    size_t end = 0;
-  };
+  using Range = EntryRange;  // It begins with a frame.
   size_t entries() const { return tags_.size(); }
   // As Decode, for a data block of only these. Requires: it is not empty.
   Flaw DecodeRange(const FrameDecoder& decoder, Range range, size_t room,

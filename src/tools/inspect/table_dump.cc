@@ -180,16 +180,17 @@ class TableDump {
     absl::StatusOr<Ref<const IndexBlock>> top =
         layout_->ReadIndex(footer.top, footer.top.offset);
     if (top.ok()) {
+      size_t spares_shown = 0;
       for (uint32_t p = 0; p < (*top)->count() && sink_.wanted(); ++p) {
-        ShowData((*top)->handle(p));
+        ShowData((*top)->handle(p), spares_shown);
       }
       ShowRangeDeleteBlocks();
       for (uint32_t p = 0; p < (*top)->count(); ++p) {
         ShowBlock("partition", (*top)->handle(p), (*top)->separator(p));
       }
     }
-    if (layout_->properties().dictionary.has_value()) {
-      ShowBlock("dictionary", *layout_->properties().dictionary, std::nullopt);
+    for (const BlockHandle& block : layout_->properties().TailDictionaries()) {
+      ShowBlock("dictionary", block, std::nullopt);
     }
     if (layout_->properties().range_deletes.has_value()) {
       ShowBlock("ranges", *layout_->properties().range_deletes, std::nullopt);
@@ -211,10 +212,17 @@ class TableDump {
     }
   }
 
-  void ShowData(const BlockHandle& handle) {
+  void ShowData(const BlockHandle& handle, size_t& spares_shown) {
     const absl::StatusOr<Ref<const IndexBlock>> partition =
         layout_->ReadIndex(handle, handle.offset);
     if (!partition.ok()) return NoteUnless(handle, partition.status());
+    const auto& dictionaries = layout_->properties().value_dictionaries;
+    for (; spares_shown < dictionaries.size() &&
+           dictionaries[spares_shown].spare.offset <
+               (*partition)->handle(0).offset;
+         ++spares_shown) {
+      ShowBlock("dictionary", dictionaries[spares_shown].spare, std::nullopt);
+    }
     for (uint32_t b = 0; b < (*partition)->count() && sink_.wanted(); ++b) {
       ShowBlock("data", (*partition)->handle(b), (*partition)->separator(b));
     }

@@ -1,0 +1,69 @@
+// FamilyDictionaries are the dictionaries with which a column family packs its
+// values (table/README.md). Flushes choose them. A compaction begins with a
+// copy of the list, because its values are older than those to come.
+//
+// A dictionary has pieces of values, and outlives them. So the work that must
+// remove deleted data from the disk *retires* all dictionaries.
+//
+// Threads: thread-safe.
+#ifndef LISSOM_DB_DATA_FILES_FAMILY_DICTIONARIES_H_
+#define LISSOM_DB_DATA_FILES_FAMILY_DICTIONARIES_H_
+
+#include <memory>
+#include <utility>
+
+#include "table/packed/known_dictionaries.h"
+#include "table/packed/value_dictionary.h"
+#include "util/threads/mutex.h"
+
+namespace lissom {
+
+class FamilyDictionaries {
+ public:
+  // Jobs that begin while this exists use no dictionaries, and later ones train
+  // new ones.
+  class Retirement {
+   public:
+    explicit Retirement(FamilyDictionaries& family) : family_(family) {
+      MutexLock lock(family_.mu_);
+      ++family_.retirements_;
+      family_.known_ = nullptr;
+      family_.is_new_ = false;
+    }
+    ~Retirement() {
+      MutexLock lock(family_.mu_);
+      --family_.retirements_;
+    }
+    Retirement(const Retirement&) = delete;
+    Retirement& operator=(const Retirement&) = delete;
+
+   private:
+    FamilyDictionaries& family_;
+  };
+
+  DictionaryPool& pool() { return pool_; }
+
+  // Null: there is a Retirement.
+  std::shared_ptr<KnownDictionaries> Known() {
+    MutexLock lock(mu_);
+    if (known_ == nullptr && retirements_ == 0)
+      known_ = std::make_shared<KnownDictionaries>();
+    return known_;
+  }
+  // True at most once. The caller then adds those of the newest table.
+  bool ShouldRecall() {
+    MutexLock lock(mu_);
+    return std::exchange(is_new_, false);
+  }
+
+ private:
+  DictionaryPool pool_;
+  Mutex mu_;  // Taken before the locks of the cache.
+  std::shared_ptr<KnownDictionaries> known_ ABSL_GUARDED_BY(mu_);
+  int retirements_ ABSL_GUARDED_BY(mu_) = 0;
+  bool is_new_ ABSL_GUARDED_BY(mu_) = true;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_DATA_FILES_FAMILY_DICTIONARIES_H_

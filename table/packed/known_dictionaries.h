@@ -1,0 +1,65 @@
+// KnownDictionaries are those among which a flush or a compaction chooses. They
+// last from one table to the next, because a table can have only a few, and so
+// a compaction can copy values only if most of them have the same ones.
+//
+// It also says when a new dictionary should be tried. That is soon if values
+// shrink more or less than usual, but ever later while it happens in vain.
+//
+// Threads: thread-safe.
+#ifndef LISSOM_TABLE_PACKED_KNOWN_DICTIONARIES_H_
+#define LISSOM_TABLE_PACKED_KNOWN_DICTIONARIES_H_
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "table/packed/value_dictionary.h"
+#include "util/threads/mutex.h"
+
+namespace lissom {
+
+class KnownDictionaries {
+ public:
+  struct Known {
+    SharedDictionary dictionary;
+    double usual_share = 0;  // What is left of its values. 0: not known.
+  };
+
+  std::shared_ptr<KnownDictionaries> Copy() const;
+
+  // The one that was last added or used comes first.
+  std::vector<Known> List() const;
+  bool Has(const ValueDictionary& dictionary) const;
+  // Makes it the first, and may forget the last.
+  void Use(Known known);
+
+  // Counts `bytes` of new values. `unlike`: no dictionary seems to suit them.
+  bool IsTimeToTrain(uint64_t bytes, bool unlike);
+  void NoteTraining(bool in_vain);
+
+ private:
+  struct State {
+    std::vector<Known> list;
+    uint64_t bytes_since_training = 0;
+    uint64_t pause_bytes = 0;
+  };
+
+  mutable Mutex mu_;  // Taken before the locks of the cache.
+  State state_ ABSL_GUARDED_BY(mu_);
+};
+
+// How a TableBuilder packs values.
+struct Packing {
+  // Null: it uses no dictionaries, and packs only the values for zstd.
+  std::shared_ptr<KnownDictionaries> known = nullptr;
+  // For new dictionaries. With `known`, there must be a pool.
+  std::shared_ptr<DictionaryPool> pool = nullptr;
+  std::shared_ptr<BlockCache> cache = nullptr;
+  // The table must not be larger than those that its values come from. So
+  // values that had frames keep them.
+  bool saves_space = false;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_TABLE_PACKED_KNOWN_DICTIONARIES_H_
