@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/version/feature.h"
+#include "db/version/manifest.h"
 #include "db/write/lock_table.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -17,6 +18,16 @@ namespace {
 // manifest is written.
 bool HasIngestedAmidWrites(const DbDeps& deps) {
   return (deps.versions.features() & kIngestedAmidWrites) != 0;
+}
+
+// Only a new manifest can leave a feature out. Most databases with packed
+// values keep them, and must not pay for a new manifest at each close.
+bool MayNameUnusedFeature(const DbDeps& deps) {
+  const Features named = deps.versions.features();
+  if ((named & (kIngestedAmidWrites | kTrimmedTables)) != 0) return true;
+  return (named & kPackedValues) != 0 &&
+         (SnapshotOf(deps.versions.PinState().state).needs & kPackedValues) ==
+             0;
 }
 
 }  // namespace
@@ -116,11 +127,8 @@ absl::Status Closer::CloseDurably() {
   if (status.ok()) {
     flushed = Guarded([this]() -> absl::Status {
       if (flushes_) LISSOM_RETURN_IF_ERROR(FlushClosedLogs());
-      // Only a new manifest can leave a feature out.
-      constexpr Features kTemporary = kIngestedAmidWrites | kTrimmedTables;
-      return (deps_.versions.features() & kTemporary) != 0
-                 ? deps_.versions.Resume({})
-                 : absl::OkStatus();
+      return MayNameUnusedFeature(deps_) ? deps_.versions.Resume({})
+                                         : absl::OkStatus();
     });
   }
   const absl::Status closed = deps_.versions.Close(

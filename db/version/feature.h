@@ -28,7 +28,7 @@ inline constexpr Features kFrames = 128;
 inline constexpr Features kExpirySteps = 256;
 // A key, or a bound of a range delete, has more than kMaxShortKeyBytes.
 inline constexpr Features kLongKeys = 512;
-// A new manifest names this one only if it has such a table.
+// A new manifest names each of these two only if it has such a table.
 inline constexpr Features kTrimmedTables = 2048;
 inline constexpr Features kPackedValues = 4096;
 

@@ -312,7 +312,8 @@ SequenceNumber FlushedSequence(const ManifestState& state, uint32_t family) {
 
 VersionEdit SnapshotOf(const ManifestState& state) {
   VersionEdit edit;
-  edit.needs = state.features & ~(kExpirySteps | kTrimmedTables);
+  edit.needs =
+      state.features & ~(kExpirySteps | kTrimmedTables | kPackedValues);
   const auto is_ahead_of_flushes = [&state](const VersionEdit::NewTable& it) {
     return it.level == 0 &&
            it.table.largest_sequence > FlushedSequence(state, it.table.family);
