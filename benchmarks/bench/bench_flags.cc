@@ -91,8 +91,8 @@ std::vector<Flag> DatabaseFlags(Flags& f) {
        /*minus_one=*/0},
       {"compression_type", &f.compression_type, 0, 0,
        "of all levels; default: auto, or zstd if a level or dictionary is "
-       "given",
-       "none|zstd|default"},
+       "given; frames: the same without packed values",
+       "none|zstd|default|frames"},
       {"compression_level", &f.compression_level, 0, Flags::kUsualLevel,
        "zstd's; 32767: -1, the fastest that is used"},
       {"min_level_to_compress", &f.min_level_to_compress, 0, 6,
@@ -211,6 +211,8 @@ std::vector<Compression> CompressionOf(const Flags& f) {
   std::vector<Compression> levels = Options().compression;
   if (f.compression_type == "none") {
     levels = {Compression::None()};
+  } else if (f.compression_type == "frames") {
+    levels = {Compression::Frames()};
   } else if (f.compression_type == "zstd") {
     levels.assign(f.min_level_to_compress.value_or(0), Compression::None());
     levels.push_back(Compression::Zstd(LevelOf(f)));

@@ -74,15 +74,21 @@ Tuner::Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given)
 
 absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
     const ColumnFamilyOptions& options, std::string_view name) {
+  ColumnFamilyOptions its = options;
   const auto create = [&] {
-    absl::StatusOr<ColumnFamily> family = family_manager_.Create(options, name);
+    absl::StatusOr<ColumnFamily> family = family_manager_.Create(its, name);
     if (family.ok()) NoteFamilies();
     return family;
   };
   if (!deps_.options.use_saved_options) return create();
   LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
+  {
+    MutexLock lock(deps_.mu);
+    KeepTableGeneration(deps_.families.default_keyspace().current_options(),
+                        its);
+  }
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamilyOptions sized,
-                          SizedFamilyOptions(deps_.options, options, name));
+                          SizedFamilyOptions(deps_.options, its, name));
   const std::string key(name);
   LISSOM_ASSIGN_OR_RETURN(const bool must_save, Announce(key, sized));
   const absl::Cleanup end = [&] {
@@ -96,7 +102,7 @@ absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
     alone.column_families.emplace(key, sized);
     return WithGivenSizes(std::move(alone));
   }));
-  absl::StatusOr<ColumnFamily> family = family_manager_.Create(options, name);
+  absl::StatusOr<ColumnFamily> family = family_manager_.Create(its, name);
   // Another attempt must not append a second section of this name.
   if (!family.ok()) NoteFamilies();
   return family;

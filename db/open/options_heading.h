@@ -1,5 +1,5 @@
-// The first lines of the file OPTIONS, by which lissom knows that it has
-// written it. Older versions had no such file, so a user may have one of that
+// By kOptionsHeading lissom knows that it has written the file OPTIONS itself.
+// Older versions had no such file, so a user may have one of that
 // name in the directory of a database. Open and Destroy leave that alone.
 #ifndef LISSOM_DB_OPEN_OPTIONS_HEADING_H_
 #define LISSOM_DB_OPEN_OPTIONS_HEADING_H_
@@ -11,16 +11,11 @@
 
 #include "absl/status/statusor.h"
 #include "db/filename.h"
+#include "db/options/saved_text.h"
 #include "lissom/file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom {
-
-// These words must stay, although use_saved_options does apply the file: the
-// readers of release 0.3 compare them. OptionsFileBytes adds a correction.
-inline constexpr const char* kOptionsHeading =
-    "# The options with which this lissom database was last used. It replaces\n"
-    "# this file and never applies it. Options::FromText reads it.\n";
 
 // Is there something called OPTIONS in the directory that is not lissom's? A
 // file that was cut short or filled with zeros counts as lissom's.

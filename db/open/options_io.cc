@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
-#include "db/open/options_heading.h"
 #include "db/open/paths.h"
+#include "db/options/saved_text.h"
 #include "db/version/manifest.h"
 #include "util/error.h"
 #include "util/guarded.h"

@@ -189,7 +189,7 @@ struct FieldParser {
   }
   Wanted operator()(std::vector<Compression>* v) const {
     return Take(ParseCompressionValue(text), v,
-                "a list of up to 7 of none, auto, zstd:LEVEL and "
+                "a list of up to 7 of none, auto, frames, zstd:LEVEL and "
                 "zstd:LEVEL:DICTIONARY_SIZE");
   }
   Wanted operator()(FilterPolicy* v) const {

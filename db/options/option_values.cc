@@ -33,6 +33,7 @@ std::optional<Compression> ParseOneCompression(std::string_view text) {
   const std::string kind = absl::AsciiStrToLower(ToAbsl(TakePart(rest, ':')));
   if (kind == "none" && !rest.has_value()) return Compression::None();
   if (kind == "auto" && !rest.has_value()) return Compression::Auto();
+  if (kind == "frames" && !rest.has_value()) return Compression::Frames();
   int level = 0;
   if (kind != "zstd" ||
       (rest.has_value() &&
@@ -106,8 +107,12 @@ std::string CompressionValueText(const std::vector<Compression>& levels) {
   for (size_t n = 0; n < std::min(levels.size(), kCompressionLevels); ++n) {
     const Compression level = levels[n];
     if (n != 0) text += ", ";
-    if (!level.enabled() || level.automatic()) {
-      text += level.enabled() ? "auto" : "none";
+    if (!level.enabled()) {
+      text += "none";
+      continue;
+    }
+    if (level.automatic()) {
+      text += level.packs_values() ? "auto" : "frames";
       continue;
     }
     absl::StrAppend(&text, "zstd:", level.level());

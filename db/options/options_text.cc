@@ -21,6 +21,7 @@
 #include "db/options/family_options.h"
 #include "db/options/option_field.h"
 #include "db/options/option_values.h"
+#include "db/options/saved_text.h"
 #include "lissom/options.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -126,6 +127,13 @@ absl::StatusOr<Options> ReadOptionsText(std::string_view text,
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (text.starts_with(kByteOrderMark)) {
     text.remove_prefix(kByteOrderMark.size());
+  }
+  // Only the first line is compared, because a copy may have other line ends.
+  const std::string_view heading = kOptionsHeading;
+  std::string of_file;
+  if (text.starts_with(heading.substr(0, heading.find('\n')))) {
+    of_file = FromSavedText(text);
+    text = of_file;
   }
   OptionsReader reader(base);
   for (size_t number = 1; !text.empty(); ++number) {

@@ -1,5 +1,6 @@
 #include "db/options/saved_options.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -8,8 +9,10 @@
 #include "db/options/family_options.h"
 #include "db/options/option_field.h"
 #include "db/options/option_values.h"
+#include "db/options/saved_text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/table_generation.h"
 
 namespace lissom {
 namespace {
@@ -51,6 +54,8 @@ std::optional<std::string> FamilyOfSection(std::string_view line) {
 absl::StatusOr<SavedOptions> SavedOptions::Parse(std::string_view text) {
   SavedOptions saved;
   if (text.empty()) return saved;
+  const std::string lines = FromSavedText(text);
+  text = lines;
   auto* section = &saved.lines_[kTopFamily];
   while (!text.empty()) {
     const size_t end = text.find('\n');
@@ -90,6 +95,9 @@ absl::Status SavedOptions::ApplyTo(Options& options,
   for (const auto& [family, section] : lines_) {
     if (family == kTopFamily) continue;
     LISSOM_RETURN_IF_ERROR(ApplyToFamily(family, options, stand_ins));
+  }
+  for (auto& [family, its] : options.column_families) {
+    if (!Has(family)) KeepTableGeneration(options, its);
   }
   return absl::OkStatus();
 }
@@ -145,6 +153,19 @@ std::vector<SavedOptions::Change> SavedOptions::ChangesIn(
         {.name = field.name, .saved = *saved, .now = std::move(now)});
   }
   return changes;
+}
+
+void KeepTableGeneration(const ColumnFamilyOptions& of_default,
+                         ColumnFamilyOptions& family) {
+  if (family.compression != ColumnFamilyOptions().compression) return;
+  const std::vector<Compression>& levels = of_default.compression;
+  // A list such as `none` does not tell its release. With it, 0.4.0 and 0.5.0
+  // gave frames to new families.
+  family.compression =
+      IsDefaultOfItsGeneration(levels)
+          ? levels
+          : DefaultCompressionOf(
+                std::max(GenerationOf(levels), TableGeneration::kFrames));
 }
 
 bool ChangesResults(std::string_view name) {

@@ -27,7 +27,7 @@
 #include "util/error.h"
 #include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
-#include "util/without_frames.h"
+#include "util/table_generation.h"
 
 namespace lissom {
 namespace {
@@ -36,7 +36,8 @@ namespace {
 // database, so that a refused start leaves no files behind.
 absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
                                                  bool rejoins) {
-  Options db = WithoutFrames(options.db);  // See table_format.h.
+  // See table_format.h.
+  Options db = LimitedTo(TableGeneration::kBlocks, options.db);
   db.create_if_missing = false;
   if (db.clock == nullptr) db.clock = options.clock;
   // Members of one process must go on when the disks of others hang.
@@ -238,7 +239,7 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   node.data_center = options_.data_center;
   node.sweep_interval = options_.sweep_interval;
   node.on_map = [this](const cluster::Map& map) {
-    AllowFramesAtLevel(map.level, options_.db, *db_, *options_.log);
+    AllowTablesOfLevel(map.level, options_.db, *db_, *options_.log);
   };
   LISSOM_ASSIGN_OR_RETURN(node_, cluster::Node::Open(std::move(node), *db_));
   watch_.emplace(*node_, *options_.clock);

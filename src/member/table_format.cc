@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/without_frames.h"
+#include "util/table_generation.h"
 
 namespace lissom {
 namespace {
@@ -24,34 +24,40 @@ std::string CompressionText(const std::vector<Compression>& levels) {
   return text.substr(begin, text.find('\n', begin) - begin);
 }
 
-absl::Status AllowFrames(const Options& wanted, DB& db) {
+absl::Status AllowGeneration(TableGeneration latest, const Options& wanted,
+                             DB& db) {
   for (const std::string& name : db.ColumnFamilyNames()) {
     const auto own = wanted.column_families.find(name);
     const std::vector<Compression>& levels = own == wanted.column_families.end()
                                                  ? wanted.compression
                                                  : own->second.compression;
-    if (!MayWriteFrames(levels)) continue;
+    const std::vector<Compression> allowed = LimitedTo(latest, levels);
     LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family,
                             db.GetColumnFamily(name));
     LISSOM_ASSIGN_OR_RETURN(const ColumnFamilyOptions now,
                             db.GetOptions(family));
-    if (now.compression != WithoutFrames(levels)) continue;
+    const TableGeneration current = GenerationOf(now.compression);
+    const bool is_held_back = current < GenerationOf(allowed) &&
+                              now.compression == LimitedTo(current, levels);
+    if (!is_held_back) continue;
     LISSOM_RETURN_IF_ERROR(
-        db.SetOptions(family, {{"compression", CompressionText(levels)}}));
+        db.SetOptions(family, {{"compression", CompressionText(allowed)}}));
   }
   return absl::OkStatus();
 }
 
 }  // namespace
 
-void AllowFramesAtLevel(cluster::FeatureLevel level, const Options& wanted,
+void AllowTablesOfLevel(cluster::FeatureLevel level, const Options& wanted,
                         DB& db, Logger& log) {
-  if (level < cluster::kThirdLevel) return;
-  const absl::Status status = Guarded([&] { return AllowFrames(wanted, db); });
+  const TableGeneration latest = GenerationAtFeatureLevel(level);
+  if (latest == TableGeneration::kBlocks) return;
+  const absl::Status status =
+      Guarded([&] { return AllowGeneration(latest, wanted, db); });
   if (status.ok()) return;
   Quietly([&] {
     log.Log(LogLevel::kWarning,
-            absl::StrCat("new tables keep the format of release 0.3.0: ",
+            absl::StrCat("new tables keep the format of an older release: ",
                          status.ToString()));
   });
 }

@@ -1,7 +1,8 @@
-// Below feature level 3 a server may go back to release 0.3.0, so its tables
-// must have no frames. The feature level is stored in the database, but Open
-// can already write tables. So a server always opens its database
-// WithoutFrames, and allows them when it has stored a map of that level.
+// A server may go back to the release of its feature level, so it must write no
+// tables of a later generation (util/table_generation.h). The feature level is
+// stored in the database, but Open can already write tables. So a server always
+// opens its database with the first generation, and allows a later one when it
+// has stored a map whose level has it.
 #ifndef LISSOM_SRC_MEMBER_TABLE_FORMAT_H_
 #define LISSOM_SRC_MEMBER_TABLE_FORMAT_H_
 
@@ -12,10 +13,10 @@
 
 namespace lissom {
 
-// Gives all column families of `db` the compression of `wanted`, if the feature
-// level allows it. A failure is only logged: the tables then keep the old
-// format until the next call. Throws no exception.
-void AllowFramesAtLevel(cluster::FeatureLevel level, const Options& wanted,
+// Gives all column families of `db` the compression of `wanted`, as far as the
+// feature level allows it. A failure is only logged: the tables then keep the
+// old format until the next call. Throws no exception.
+void AllowTablesOfLevel(cluster::FeatureLevel level, const Options& wanted,
                         DB& db, Logger& log);
 
 }  // namespace lissom

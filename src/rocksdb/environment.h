@@ -13,6 +13,7 @@ inline constexpr const char* kVersionVariable = "LISSOM_ROCKSDB_VERSION";
 inline constexpr const char* kRemovalVariable =
     "LISSOM_ROCKSDB_ALLOW_REMOVED_DIRECTORY";
 inline constexpr const char* kIdleVariable = "LISSOM_ROCKSDB_COMPACT_WHEN_IDLE";
+inline constexpr const char* kPackVariable = "LISSOM_ROCKSDB_PACK_VALUES";
 
 // Returns an empty text if the variable is not set.
 inline std::string ValueOfVariable(const char* name) {

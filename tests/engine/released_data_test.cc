@@ -314,7 +314,7 @@ std::string Describe(const Options& db, const ColumnFamilyOptions& family) {
   text += ",compression";
   for (const Compression& level : family.compression) {
     if (level.automatic()) {
-      text += ":auto";
+      text += level.packs_values() ? ":packed" : ":auto";
     } else if (level.enabled()) {
       absl::StrAppend(&text, ":", level.level(), "/", level.dictionary_bytes());
     } else {

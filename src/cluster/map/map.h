@@ -27,14 +27,15 @@ using Epoch = uint64_t;
 
 // The feature level says which bytes the servers of a cluster may store and
 // send. At the first level they are those of release 0.2.0, at the second
-// those of 0.3.0, and at the third those of 0.4.0. The level rises when all
-// servers understand the next one, and never falls.
+// those of 0.3.0, and so on. The level rises when all servers understand the
+// next one, and never falls.
 using FeatureLevel = uint32_t;
 inline constexpr FeatureLevel kFirstLevel = 1;
 inline constexpr FeatureLevel kSecondLevel = 2;
 inline constexpr FeatureLevel kThirdLevel = 3;
 inline constexpr FeatureLevel kFourthLevel = 4;
-inline constexpr FeatureLevel kMaxLevel = kFourthLevel;
+inline constexpr FeatureLevel kFifthLevel = 5;
+inline constexpr FeatureLevel kMaxLevel = kFifthLevel;
 
 bool Contains(const std::vector<ServerNumber>& servers, ServerNumber server);
 

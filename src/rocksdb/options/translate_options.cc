@@ -11,6 +11,7 @@
 #include "src/rocksdb/environment.h"
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/resources/memory.h"
+#include "util/table_generation.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -21,14 +22,14 @@ constexpr size_t kGiB = 1024 * kMiB;
 constexpr OptionsSettings kDefaults;
 constexpr int kLevels = 7;
 
-// RocksDB has no such option.
-bool CompactsWhenIdle() {
-  const std::string text = ValueOfVariable(kIdleVariable);
-  bool compacts = true;
-  if (!text.empty() && !absl::SimpleAtob(text, &compacts)) {
-    Reject(absl::StrCat(kIdleVariable, " cannot be '", text, "': give 0 or 1"));
+// For the options that RocksDB does not have. They are on by default.
+bool IsVariableOn(const char* name) {
+  const std::string text = ValueOfVariable(name);
+  bool is_on = true;
+  if (!text.empty() && !absl::SimpleAtob(text, &is_on)) {
+    Reject(absl::StrCat(name, " cannot be '", text, "': give 0 or 1"));
   }
-  return compacts;
+  return is_on;
 }
 
 Compression CompressionFor(int kind, const CompressionSettings& given) {
@@ -73,10 +74,11 @@ std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given,
   while (levels.size() > 1 && levels.back() == levels[levels.size() - 2]) {
     levels.pop_back();
   }
-  // The default lets flushes keep up with the writers.
-  const bool is_usual =
-      listed.empty() && first < 0 && levels == std::vector{Compression::Auto()};
-  return is_usual ? ColumnFamilyOptions().compression : levels;
+  // The default means the same, but is no setting that a dump would carry.
+  if (levels == std::vector{Compression::Auto()})
+    levels = ColumnFamilyOptions().compression;
+  if (IsVariableOn(kPackVariable)) return levels;
+  return LimitedTo(TableGeneration::kFrames, std::move(levels));
 }
 
 void TranslateTables(const rocksdb_options_t& given,
@@ -291,7 +293,7 @@ Options TranslateDatabase(const rocksdb_options_t& given,
   options.create_if_missing = given.create_if_missing != 0;
   options.error_if_exists = given.error_if_exists != 0;
   options.begin_at_sequence_zero = true;
-  options.compact_when_idle = CompactsWhenIdle();
+  options.compact_when_idle = IsVariableOn(kIdleVariable);
   options.wal_recovery_mode = RecoveryMode(given.wal_recovery_mode);
   options.keep_wal_bytes = KeptLogBytes(given);
   options.allow_fallocate = given.allow_fallocate != 0;

@@ -16,7 +16,7 @@
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/without_frames.h"
+#include "util/table_generation.h"
 
 namespace lissom::tools {
 namespace {
@@ -64,7 +64,9 @@ Options OptionsForRepair(const Cli& cli) {
       SavedSettings(*FileSystem::Posix(), cli.directory());
   Options options = cli.DbOptions();
   options.use_saved_options = saved.ok() && saved->has_value();
-  return options.use_saved_options ? options : WithoutFrames(options);
+  return options.use_saved_options
+             ? options
+             : LimitedTo(TableGeneration::kBlocks, options);
 }
 
 absl::Status RunRepair(Cli& cli, const RepairFlags& flags) {

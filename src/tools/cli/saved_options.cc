@@ -3,15 +3,15 @@
 #include <memory>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "db/open/options_io.h"
 #include "db/options/saved_options.h"
+#include "db/options/saved_text.h"
 #include "lissom/compaction_filter.h"
 #include "lissom/merge_operator.h"
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
-#include "util/without_frames.h"
+#include "util/table_generation.h"
 
 namespace lissom::tools {
 namespace {
@@ -58,16 +58,18 @@ absl::StatusOr<std::optional<Options>> SavedSettings(
 std::string DumpedSettings(ColumnFamilyOptions options) {
   options.comparator = BytewiseComparator();
   options.compaction_filter_factory = nullptr;
-  // Release 0.3.0 refuses a dump with settings, so leave out its default, too.
-  const std::vector<Compression> usual = ColumnFamilyOptions().compression;
-  if (options.compression == WithoutFrames(usual)) options.compression = usual;
+  // Release 0.3.0 refuses a dump with settings, so leave out older defaults,
+  // too.
+  if (IsDefaultOfItsGeneration(options.compression))
+    options.compression = ColumnFamilyOptions().compression;
   if (auto& merges = options.merge_operator; merges != nullptr)
     merges = FindStockMergeOperator(merges->Name());
-  return SettingsText(std::move(options));
+  return ToSavedText(SettingsText(std::move(options)));
 }
 
 absl::StatusOr<ColumnFamilyOptions> SettingsOfDump(const std::string& text) {
-  LISSOM_ASSIGN_OR_RETURN(const Options options, Options::FromText(text));
+  LISSOM_ASSIGN_OR_RETURN(const Options options,
+                          Options::FromText(FromSavedText(text)));
   return static_cast<const ColumnFamilyOptions&>(options);
 }
 

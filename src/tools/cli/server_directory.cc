@@ -11,6 +11,7 @@
 #include "lissom/file_system.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
+#include "util/table_generation.h"
 
 namespace lissom::tools {
 namespace {
@@ -71,18 +72,18 @@ absl::Status CheckRepairIsNeeded(const Options& options,
       "--force"));
 }
 
-absl::Status CheckMayHaveFrames(const Options& options,
-                                const std::string& directory) {
-  constexpr uint64_t kLevelWithFrames = 3;
+absl::Status LimitToFeatureLevel(Options& options, const std::string& directory,
+                                 const std::string& compression) {
   const std::unique_ptr<DB> db = OpenIfOfServer(options, directory);
-  if (db == nullptr || AcceptedLevelOf(*db) >= kLevelWithFrames) {
-    return absl::OkStatus();
+  if (db == nullptr) return absl::OkStatus();
+  const uint64_t level = AcceptedLevelOf(*db);
+  if (level < kFeatureLevelWithFrames) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        directory, ": this is the directory of a lissomd, where --compression ",
+        compression, " needs feature level ", kFeatureLevelWithFrames));
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      directory,
-      ": this is the directory of a lissomd, where --compression auto needs "
-      "feature level ",
-      kLevelWithFrames));
+  options = LimitedTo(GenerationAtFeatureLevel(level), options);
+  return absl::OkStatus();
 }
 
 absl::Status MarkAsRepaired(const Options& options,

@@ -36,7 +36,7 @@
 #include "util/os/system/process.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/without_frames.h"
+#include "util/table_generation.h"
 
 namespace lissom::tools {
 namespace {
@@ -68,11 +68,12 @@ class NoLog final : public Logger {
   void Log(LogLevel, std::string_view) override {}
 };
 
-// Parses "none", "auto", "zstd" or "zstd:LEVEL". Returns nullopt for any other
-// text.
+// Parses "none", "auto", "frames", "zstd" or "zstd:LEVEL". Returns nullopt for
+// any other text.
 std::optional<Compression> CompressionOf(std::string_view text) {
   if (text == "none") return Compression::None();
   if (text == "auto") return Compression::Auto();
+  if (text == "frames") return Compression::Frames();
   if (text == "zstd") return Compression::Zstd(1);
   constexpr std::string_view kZstd = "zstd:";
   if (!text.starts_with(kZstd)) return std::nullopt;
@@ -323,9 +324,10 @@ Arguments Cli::AddVerb(const VerbInfo& info,
   if (info.json) verb.AddFlag("--json", json_, "Show JSON.");
   if (info.changes_keys) AddForceForServers(verb, force_);
   if (info.tables) {
-    verb.AddOption("--compression", compression_,
-                   "Of the tables that this writes: none, auto, zstd or "
-                   "zstd:LEVEL (default: as the database was last used).")
+    verb.AddOption(
+            "--compression", compression_,
+            "Of the tables that this writes: none, auto, frames, zstd or "
+            "zstd:LEVEL (default: as the database was last used).")
         .ValueName("CODEC");
     AddNumber(verb, "--bloom-bits", bloom_bits_,
               "Filter bits a key of the tables that this writes; 0: no filter "
@@ -439,9 +441,9 @@ absl::Status Cli::RunVerb() {
   }
   LISSOM_RETURN_IF_ERROR(ReadFamilyName());
   if (compression_.has_value() && !CompressionOf(*compression_).has_value()) {
-    return UsageError(absl::StrCat(
-        "--compression: '", Named(*compression_),
-        "' is not one of none, auto, zstd, zstd:LEVEL (LEVEL: -7 to 22)"));
+    return UsageError(absl::StrCat("--compression: '", Named(*compression_),
+                                   "' is not one of none, auto, frames, zstd, "
+                                   "zstd:LEVEL (LEVEL: -7 to 22)"));
   }
   constexpr uint64_t kMostBits = 64;
   if (bloom_bits_.value_or(0) > kMostBits) {
@@ -577,13 +579,14 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   if (saved == nullptr && saved_.has_value() && stored_.contains(name)) {
     options = static_cast<const ColumnFamilyOptions&>(*saved_);
   }
-  // Older releases refuse frames, so a database that exists gets its first ones
-  // only on request. It may be that of a server.
+  // Older releases refuse later generations of tables, so a database that
+  // exists gets them only on request. It may be that of a server.
   const bool is_saved = saved_.has_value() && stored_.contains(name);
-  const bool has_asked =
-      saved_.has_value() && MayWriteFrames(saved_->compression);
-  if (!stored_.empty() && !is_saved && !has_asked) {
-    options.compression = WithoutFrames(options.compression);
+  if (!stored_.empty() && !is_saved) {
+    const TableGeneration latest = saved_.has_value()
+                                       ? GenerationOf(saved_->compression)
+                                       : TableGeneration::kBlocks;
+    options.compression = LimitedTo(latest, options.compression);
   }
   const bool takes_flags = !one_family_ || name == family_;
   const auto found = stored_.find(name);
@@ -674,8 +677,9 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToRead() const {
 absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
   LISSOM_RETURN_IF_ERROR(options_damage_);
   Options options = DbOptions();
-  if (compression_ == "auto") {
-    LISSOM_RETURN_IF_ERROR(CheckMayHaveFrames(options, directory_));
+  if (compression_ == "auto" || compression_ == "frames") {
+    LISSOM_RETURN_IF_ERROR(
+        LimitToFeatureLevel(options, directory_, *compression_));
   }
   options.create_if_missing = how.create;
   if (!how.log) options.info_log = std::make_shared<NoLog>();

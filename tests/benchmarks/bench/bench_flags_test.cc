@@ -82,7 +82,7 @@ std::vector<Mistake> Mistakes() {
       {{"--nosync=1"}, "--nosync takes no value"},
       {{"--db="}, "--db=: must not be empty"},
       {{"--compression_type=snappy"},
-       "--compression_type=snappy: not one of none, zstd, default"},
+       "--compression_type=snappy: not one of none, zstd, default, frames"},
       {{"--output_format=xml"}, "--output_format=xml: not one of text, json"},
       // Of db_bench, and not ours.
       {{"--cache_type=lru_cache"},
@@ -270,6 +270,12 @@ TEST(BenchFlags, TheDefaultCompressionIsAutoUnlessZstdIsTuned) {
   EXPECT_EQ(with("--compression_level=3"), all_levels(Compression::Zstd(3)));
   EXPECT_EQ(with("--compression_max_dict_bytes=4096"),
             all_levels(Compression::Zstd(-1, 4096)));
+}
+
+TEST(BenchFlags, FramesCanBeChosen) {
+  EXPECT_EQ(
+      DatabaseOf(Parsed({"--compression_type=frames"}))->options.compression,
+      std::vector{Compression::Frames()});
 }
 
 TEST(BenchFlags, AnAgeThatNothingReachesIsNone) {

@@ -49,7 +49,7 @@ TEST_F(LevelRiseTest, NoDirectoryChangesUntilAllServersOfferTheLevel) {
   }
 
   Restart(3);
-  Pass(cluster_, 1.5);
+  Pass(cluster_, 0.5 * (kMaxLevel - kFirstLevel));
   // One map for each level.
   EXPECT_EQ(cluster_.map().level, kMaxLevel);
   EXPECT_EQ(cluster_.map().version, kMaxLevel);

@@ -105,7 +105,7 @@ upgrade_to_a_higher_level() {
   expect "\"level\":$old_level" status_of 3
 
   upgrade 1
-  for n in 1 2 3; do await prints '"level":4' status_of "$n"; done
+  for n in 1 2 3; do await prints "\"level\":$new_level" status_of "$n"; done
   await_writes
 
   if ((has_old)); then
@@ -131,10 +131,11 @@ for ((w = 0; w < writers; ++w)); do
 done
 await_writes
 
-old_level=1
+old_level=1 new_level=5
 if ((has_old)) && prints --keep-level "${old[@]}" --help; then old_level=2; fi
 if ((has_old)) && prints 0.4.0 "${old[@]}" --version; then old_level=3; fi
-if ((has_old)) && prints 0.5.0 "${old[@]}" --version; then
+if ((has_old)) && prints 0.5.0 "${old[@]}" --version; then old_level=4; fi
+if ((old_level == new_level)); then
   upgrade_at_the_same_level
 else
   upgrade_to_a_higher_level

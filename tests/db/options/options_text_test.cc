@@ -2,6 +2,7 @@
 #include <string>
 #include <string_view>
 
+#include "db/options/saved_text.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/compaction_filter.h"
@@ -246,6 +247,24 @@ TEST(OptionsText, DamagedTextIsRefusedOrGivesValidOptions) {
   }
   EXPECT_GE(valid, 5);  // About 30 are usual.
   EXPECT_GE(refused, 300);
+}
+
+TEST(SavedText, CallsFramesAutoAndMarksPackedValues) {
+  const std::string text =
+      "compression = auto, frames\n"
+      "[family \"frames\"]\n"
+      "compression = none, frames\n";
+  const std::string saved = ToSavedText(text);
+  EXPECT_EQ(saved,
+            "; auto = with packed values\n"
+            "compression = auto, frames\n"
+            "[family \"frames\"]\n"
+            "compression = none, auto\n");
+  EXPECT_THAT(Options::FromText(text)->ToText(), HasSubstr("= auto, frames\n"));
+  for (const char* const added : {"", "compression = auto"}) {
+    EXPECT_EQ(Options::FromText(kOptionsHeading + saved + added)->ToText(),
+              Options::FromText(text + added)->ToText());
+  }
 }
 
 }  // namespace

@@ -6,12 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "db/options/saved_text.h"
 #include "gtest/gtest.h"
 #include "lissom/cluster.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
 #include "tests/support/expect_ok.h"
-#include "util/without_frames.h"
+#include "util/table_generation.h"
 
 namespace lissom::table_format_test {
 namespace {
@@ -22,7 +23,8 @@ constexpr char kNew[] = "compression = auto, auto, auto";
 std::string SavedCompression(const Options& options,
                              const std::string& directory = "/db") {
   auto& files = dynamic_cast<MemoryFileSystem&>(*options.file_system);
-  const std::string text = files.GetBytes(directory + "/OPTIONS").value_or("");
+  const std::string text =
+      FromSavedText(files.GetBytes(directory + "/OPTIONS").value_or(""));
   const size_t begin = text.find("compression = ");
   if (begin == std::string::npos) return "";
   return text.substr(begin, text.find('\n', begin) - begin);
@@ -39,12 +41,12 @@ struct Server : Directory {
   ReservedPort port{"127.0.0.1"};
 };
 
-TEST(TableFormat, AllFamiliesGetTheirOwnCompressionAtTheThirdLevel) {
+TEST(TableFormat, AllFamiliesGetTheirOwnCompressionAtTheFifthLevel) {
   Options wanted = Directory("").options.db;
   wanted.create_if_missing = true;
   wanted.column_families["own"].compression = {Compression::Zstd(3, 4096),
                                                Compression::Auto()};
-  const Options old = WithoutFrames(wanted);
+  const Options old = LimitedTo(TableGeneration::kBlocks, wanted);
   const std::unique_ptr<DB> db = DB::Open(old, "/db").value();
   ASSERT_OK(db->CreateColumnFamily(old, "same"));
   ASSERT_OK(db->CreateColumnFamily(old.column_families.at("own"), "own"));
@@ -52,17 +54,25 @@ TEST(TableFormat, AllFamiliesGetTheirOwnCompressionAtTheThirdLevel) {
     return db->GetOptions(db->GetColumnFamily(name).value())->compression;
   };
 
-  AllowFramesAtLevel(cluster::kSecondLevel, wanted, *db, *wanted.info_log);
+  AllowTablesOfLevel(cluster::kSecondLevel, wanted, *db, *wanted.info_log);
   for (const char* const name : {"default", "same", "own"}) {
-    EXPECT_FALSE(MayWriteFrames(compression_of(name))) << name;
+    EXPECT_EQ(GenerationOf(compression_of(name)), TableGeneration::kBlocks)
+        << name;
   }
-  AllowFramesAtLevel(cluster::kThirdLevel, wanted, *db, *wanted.info_log);
+  for (const auto level : {cluster::kThirdLevel, cluster::kFourthLevel}) {
+    AllowTablesOfLevel(level, wanted, *db, *wanted.info_log);
+    EXPECT_EQ(compression_of("default"), std::vector(3, Compression::Frames()));
+    EXPECT_EQ(compression_of("same"), compression_of("default"));
+    EXPECT_EQ(compression_of("own"),
+              (std::vector{Compression::Zstd(3, 4096), Compression::Frames()}));
+  }
+  AllowTablesOfLevel(cluster::kFifthLevel, wanted, *db, *wanted.info_log);
   EXPECT_EQ(compression_of("default"), wanted.compression);
   EXPECT_EQ(compression_of("same"), wanted.compression);
   EXPECT_EQ(compression_of("own"), wanted.column_families["own"].compression);
 }
 
-TEST(TableFormat, ANewClusterAllowsFramesAtEachStart) {
+TEST(TableFormat, ANewClusterAllowsPackedValuesAtEachStart) {
   Server server;
   server.options.partitions = 64;
   for (int start = 0; start < 2; ++start) {
@@ -93,7 +103,7 @@ TEST(TableFormat, AServerThatJoinsKeepsTheOldOneUntilTheLevelRises) {
   keeper = first.Open();
   EXPECT_TRUE(first.AwaitSaved(kNew));
   EXPECT_TRUE(second.AwaitSaved(kNew));
-  EXPECT_GE(joiner->map()->level, cluster::kThirdLevel);
+  EXPECT_GE(joiner->map()->level, cluster::kFifthLevel);
 }
 
 // Both open the database before they are refused.
@@ -135,11 +145,20 @@ TEST(TableFormat, NothingThatAServerStoresHasAnExpiry) {
 TEST(TableFormat, AnOperatorMayKeepTheOldOne) {
   Server server;
   server.options.partitions = 64;
-  server.options.db = WithoutFrames(server.options.db);
+  server.options.db = LimitedTo(TableGeneration::kBlocks, server.options.db);
   const std::unique_ptr<Member> member = server.Open();
   ASSERT_NE(member, nullptr);
   EXPECT_EQ(member->map()->level, cluster::kMaxLevel);
   EXPECT_EQ(server.Saved(), kOld);
+}
+
+TEST(TableFormat, AnOperatorMayKeepFrames) {
+  Server server;
+  server.options.partitions = 64;
+  server.options.db.compression = {Compression::Frames()};
+  const std::unique_ptr<Member> member = server.Open();
+  ASSERT_NE(member, nullptr);
+  EXPECT_EQ(server.Saved(), "compression = frames");
 }
 
 TEST(TableFormat, ARestoreFollowsTheLevelOfTheNewCluster) {

@@ -299,6 +299,21 @@ class OptionsTest(WithDatabase):
         self.assertIn("compression = none, auto\n", saved)
         self.assertIn("map_tables = true\n", saved)
 
+    def test_frames_stay_until_the_compression_is_set_anew(self) -> None:
+        def packs() -> bool:
+            return "with packed values" in Path("db/OPTIONS").read_text()
+
+        self.reopen(compression="frames")
+        self.reopen()
+        self.db.family("later", create=True)
+        self.assertFalse(packs())
+        self.db.family("later", compression="auto")
+        self.assertTrue(packs())
+        self.db.drop_family("later")
+        self.assertFalse(packs())
+        self.reopen(compression="auto")
+        self.assertTrue(packs())
+
     def test_an_option_returns_to_its_default_and_others_stay(self) -> None:
         self.reopen(expire_after=3600.5)
         self.db.family("users", create=True, merge="max")

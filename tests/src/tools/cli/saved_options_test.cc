@@ -6,7 +6,7 @@
 #include <string>
 
 #include "db/filename.h"
-#include "db/open/options_heading.h"
+#include "db/options/saved_text.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
