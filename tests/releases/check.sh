@@ -121,10 +121,41 @@ is_refused rows-auto frames 0.3.0
 opens_whole main rows-auto rows.tsv
 opens_whole 0.3.0 rows-zstd:-1 rows.tsv
 
-# These values get split blocks, which need no new feature.
-records 1 500 20000 >split.tsv
-as main load split split.tsv --create >/dev/null
-opens_whole 0.4.0 split split.tsv
+# Large values are packed, unless frames are asked for, or a release has saved the options.
+records 1 500 20000 >large.tsv
+as main load packed large.tsv --create >/dev/null
+as main compact packed >/dev/null
+opens_whole main packed large.tsv
+as main load framed large.tsv --create --compression frames >/dev/null
+as main compact framed >/dev/null
+as main backup create framed.backups framed >/dev/null
+as main dump framed framed.jsonl --all-families >/dev/null
+cp -r packed unpacked
+as main compact unpacked --rewrite --compression frames >/dev/null
+for release in 0.4.0 0.5.0; do
+  is_refused packed 'packed values' "$release"
+  as "$release" backup restore framed.backups "restored-$release" >/dev/null
+  as "$release" load "loaded-$release" framed.jsonl --all-families --create >/dev/null
+  for database in framed unpacked {restored,loaded}-"$release"; do
+    opens_whole "$release" "$database" large.tsv
+    grep -qx 'compression = auto' copy/OPTIONS || fail "$release cannot use the saved options of $database"
+  done
+
+  kept=kept-$release
+  {
+    as "$release" load "$kept" large.tsv --create
+    as "$release" compact "$kept"
+    as main create-family "$kept" later
+    as main load "$kept" large.tsv --family later
+    as main compact "$kept" --rewrite
+  } >/dev/null
+  has main "$kept" large.tsv
+  opens_whole "$release" "$kept" large.tsv
+  has "$release" copy large.tsv --family later
+  as main compact "$kept" --rewrite --compression auto >/dev/null
+  is_refused "$kept" 'packed values' "$release"
+  echo "a database of $release keeps its format until the compression is set, and frames lead back to it"
+done
 
 # The features of 0.3.0. `load` ingests what comes after the first 16 MiB.
 records 1 2200 8000 >ingested.tsv
@@ -201,36 +232,44 @@ for reader in 0.5.0 main; do opens_whole "$reader" long-keys long-keys.tsv; done
 # A release must open a server's database to see its level. So files change, but no entry may.
 start 1
 await_ready 1
-await prints '"level": 4' redis-cli -p 7101 LISSOM STATUS
+await prints '"level": 5' redis-cli -p 7101 LISSOM STATUS
 await prints 1 redis-cli -p 7101 HSET otter eats urchins
 stop 1
 as main dump server1 --format ldb >server.before
-for release in 0.2.0 0.3.0 0.4.0; do
+for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
   expect 'written by a later version' timeout 60 "$work/$release/lissomd" --dir server1 --listen "$host:7101"
 done
 as main dump server1 --format ldb >server.after
-cmp server.before server.after || fail "a release has changed the entries of a server at level 4"
+cmp server.before server.after || fail "a release has changed the entries of a server at level 5"
 start 1
 await prints urchins redis-cli -p 7101 HGET otter eats
 stop 1
-echo "the releases refuse the directory of a server at level 4, and change no entry"
+echo "the releases refuse the directory of a server at level 5, and change no entry"
 
-serve_with_0_4_0() {
-  "$work/0.4.0/lissomd" --dir server2 --listen "$host:7102" 2>release.log &
+serve_with() {  # serve_with RELEASE
+  "$work/$1/lissomd" --dir server2 --listen "$host:7102" 2>release.log &
   pid_of[2]=$!
   await prints PONG redis-cli -p 7102 PING
 }
-serve_with_0_4_0
-await prints 1 redis-cli -p 7102 HSET otter lives sea
-stop 2
-start 2 --keep-level
-await prints sea redis-cli -p 7102 HGET otter lives
-await prints 1 redis-cli -p 7102 HSET otter eats urchins
-stop 2
-serve_with_0_4_0
-await prints urchins redis-cli -p 7102 HGET otter eats
-stop 2
-echo "with --keep-level, today's server uses a directory of 0.4.0, and 0.4.0 does so again"
+large=$(records 1 1 20000 | cut -f 2)  # At level 5 it would be packed.
+for release in 0.4.0 0.5.0; do
+  serve_with "$release"
+  await prints 1 redis-cli -p 7102 HSET otter lives sea
+  stop 2
+  start 2 --keep-level
+  await prints sea redis-cli -p 7102 HGET otter lives
+  await prints 1 redis-cli -p 7102 HSET otter eats urchins
+  await prints OK redis-cli -p 7102 SET large "$large"
+  stop 2
+  as main compact server2 --rewrite >/dev/null  # With the options that the server has saved.
+  as main compact server2 --rewrite --compression auto >/dev/null
+  serve_with "$release"
+  await prints urchins redis-cli -p 7102 HGET otter eats
+  await prints 20000 redis-cli -p 7102 STRLEN large
+  stop 2
+  rm -r server2
+  echo "with --keep-level, today's server uses a directory of $release, and $release does so again"
+done
 
 for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
   printf 'upgrade from %s: ' "$release"
