@@ -347,6 +347,8 @@ class LISSOM_EXPORT DB final {
   // Options::column_families; the comparator and the merge operator must be the
   // same. kAlreadyExists: there is a family of this name. kInvalidArgument: the
   // name does not have 1 to 1024 bytes, or the options are wrong.
+  // With use_saved_options, a `compression` that is left at its default packs
+  // values only if the default family does.
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name);
   // Returns the handle of the family `name`. kFailedPrecondition: there is no
