@@ -9,49 +9,15 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "benchmarks/compare/byte_builder.h"
 #include "benchmarks/compare/shape_client.h"
 #include "benchmarks/compare/shuffle.h"
-#include "util/coding.h"
 #include "util/hash.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom::bench {
-
-// Builds keys or values in one buffer, because allocations would count as the
-// engine's time.
-class ByteBuilder {
- public:
-  ByteBuilder& Clear() {
-    bytes_.clear();
-    return *this;
-  }
-  ByteBuilder& Text(std::string_view text) {
-    bytes_ += text;
-    return *this;
-  }
-  ByteBuilder& Decimal(uint64_t number) {
-    absl::StrAppend(&bytes_, number);
-    return *this;
-  }
-  ByteBuilder& BigEndian(uint64_t number) {
-    AppendFixed64(&bytes_, __builtin_bswap64(number));
-    return *this;
-  }
-  // Appends bytes that do not compress. The seed determines them.
-  ByteBuilder& RandomBytes(uint64_t seed, size_t size) {
-    const size_t end = bytes_.size() + size;
-    Random random(seed);
-    while (bytes_.size() < end) AppendFixed64(&bytes_, random.Next());
-    bytes_.resize(end);
-    return *this;
-  }
-  std::string_view view() const { return bytes_; }
-
- private:
-  std::string bytes_;
-};
 
 // All that a phase works with. Counts in this file are those of scale 1.
 struct PhaseContext {
