@@ -28,6 +28,10 @@ class ByteBuilder {
     absl::StrAppend(&bytes_, number);
     return *this;
   }
+  ByteBuilder& Hex(uint64_t number) {
+    absl::StrAppend(&bytes_, absl::Hex(number, absl::kZeroPad16));
+    return *this;
+  }
   ByteBuilder& BigEndian(uint64_t number) {
     AppendFixed64(&bytes_, __builtin_bswap64(number));
     return *this;

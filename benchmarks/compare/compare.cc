@@ -46,6 +46,9 @@ absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
   if (!plan.shapes.empty()) {
     LISSOM_RETURN_IF_ERROR(CompareShapes(bench, voice, result));
   }
+  if (!plan.size_factors.empty()) {
+    LISSOM_RETURN_IF_ERROR(CompareSizes(bench, voice, result));
+  }
   if (plan.ycsb_records > 0) {
     LISSOM_RETURN_IF_ERROR(CompareYcsb(bench, voice, result));
   }

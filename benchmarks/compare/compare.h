@@ -43,6 +43,9 @@ absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareFeatures(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareBeyondMemory(Bench& bench, Voice& voice, Result* result);
+// As CompareShapes, for the shape `profiles` at each size. A size for which the
+// disk has no room is left out, with a note.
+absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result);
 
 // Opens the database in subdirectory `name` again as `loaded` says, so that its
 // memtables are empty, and warms its cache and the kernel's. kInternal: it does

@@ -77,11 +77,11 @@ Flag List(std::string name, std::string help,
 constexpr uint64_t kMostKeys = 1'000'000'000;
 constexpr uint64_t kMegabyte = 1'000'000;
 
-// The last five are those of --full; the standard comparison has `large`, too.
+// The last six are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write",     "read", "latency", "uncached", "real",    "shapes",
-      "sustained", "ycsb", "large",   "beyond",   "features"};
+      "write",     "read", "latency", "uncached", "real",     "shapes",
+      "sustained", "ycsb", "large",   "beyond",   "features", "sizes"};
   return names;
 }
 constexpr size_t kPartsOfAll = 6;
@@ -92,10 +92,11 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
   };
   return {
       Switch("quick", "1 M keys, about 5 minutes", mode(Mode::kQuick)),
-      Switch("full",
-             "adds 10 minutes of overwriting, YCSB, data "
-             "larger than memory, transactions, ingestion and backups; hours",
-             mode(Mode::kFull)),
+      Switch(
+          "full",
+          "adds 10 minutes of overwriting, YCSB, up to 9 GB of records, data "
+          "larger than memory, transactions, ingestion and backups; hours",
+          mode(Mode::kFull)),
       Switch("ci", "50 k keys: does everything run and agree?",
              mode(Mode::kCi)),
       Text("dir", "a directory", "for the databases; default: $TMPDIR or /tmp",
@@ -119,8 +120,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       List("shapes", "these in the part shapes; default: all", ShapeNames(),
            &flags.shapes),
       Factor("shape_scale",
-             "multiplies the counts of the shapes; the standard is 1", 0.001,
-             100, &flags.shape_scale),
+             "multiplies the counts of shapes and sizes; the standard is 1",
+             0.001, 100, &flags.shape_scale),
       Text("contents", "a file",
            "Debian's Contents index, unpacked, for the shape paths",
            &flags.contents),
@@ -305,6 +306,7 @@ Plan PlanOf(const CompareFlags& flags) {
     if (!has("uncached")) plan.uncached_keys = 0;
     if (!has("real")) plan.real_bytes = 0;
     if (!has("shapes")) plan.shapes.clear();
+    if (!has("sizes")) plan.size_factors.clear();
     if (!has("sustained")) plan.sustained_seconds = 0;
     if (!has("ycsb")) plan.ycsb_records = 0;
     if (!has("large")) plan.large_bytes = 0;

@@ -2,7 +2,6 @@
 // large as their caches. The files are in the kernel's cache.
 #include <cstdint>
 #include <iterator>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -207,13 +206,11 @@ absl::Status CompareReal(Bench& bench, Voice& voice, Result* result) {
     voice.Note(result->notes.back());
     return absl::OkStatus();
   };
-  const absl::StatusOr<std::unique_ptr<const tools::PackageIndex>> index =
-      tools::PackageIndex::Read(plan.package_index);
+  const absl::StatusOr<const tools::PackageIndex*> index = bench.Packages();
   const auto from_index =
       [&index](const auto& records_of) -> absl::StatusOr<RealData::Records> {
     if (index.ok()) return records_of(**index);
-    return absl::FailedPreconditionError(
-        "there is no package index; apt-get update fetches one");
+    return index.status();
   };
   LISSOM_RETURN_IF_ERROR(
       measure({"real_rows", std::string(kJsonRows)}, from_index(PackageRows)));

@@ -1,10 +1,14 @@
-// The part `shapes`: each run has its own process and an empty directory.
+// The parts `shapes` and `sizes`: each run has its own process and an empty
+// directory.
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <string>
+#include <system_error>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -14,6 +18,7 @@
 #include "benchmarks/compare/real_sources.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/shapes.h"
+#include "src/demo/package_index.h"
 #include "src/tools/terminal.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -22,20 +27,31 @@ namespace lissom::bench {
 namespace {
 
 constexpr uint64_t kShapeCacheSize = uint64_t{128} << 20;
-constexpr uint64_t kMaxPaths = 4'000'000;  // At scale 1.
+constexpr uint64_t kMaxRecords = 4'000'000;  // Of a source, at scale 1.
 
-// Measures one shape, in all rounds and on all engines.
+// A shape at one scale, and where its figures go.
+struct ShapeTask {
+  const Shape& shape;
+  double scale;
+  const RealData* records;  // Null if the shape needs none.
+  std::string id;           // The ids of its cells begin with this.
+  std::string title;
+  std::string group;
+  std::vector<ShapeBytes>& bytes;
+};
+
+// Measures one task, in all rounds and on all engines.
 class ShapeRun {
  public:
-  ShapeRun(Bench& bench, Voice& voice, Result& result, const Shape& shape)
+  ShapeRun(Bench& bench, Voice& voice, Result& result, const ShapeTask& task)
       : bench_(bench),
         plan_(bench.plan()),
         voice_(voice),
         result_(result),
-        shape_(shape) {
+        task_(task) {
     request_.what = "phase";
-    request_.shape = shape.name;
-    request_.scale = plan_.shape_scale;
+    request_.shape = task.shape.name;
+    request_.scale = task.scale;
     request_.cache_size = kShapeCacheSize;
   }
   ~ShapeRun() { bench_.Remove(kRecords); }
@@ -43,10 +59,9 @@ class ShapeRun {
   ShapeRun& operator=(const ShapeRun&) = delete;
 
   absl::Status Go() {
-    voice_.Part("Shape " + shape_.name,
+    voice_.Part("Shape " + task_.title,
                 plan_.shape_rounds * plan_.shape_engines.size());
-    LISSOM_ASSIGN_OR_RETURN(const bool has_source, WriteRecords());
-    if (!has_source) return absl::OkStatus();
+    if (task_.records != nullptr) LISSOM_RETURN_IF_ERROR(WriteRecords());
     for (uint64_t round = 0; round < plan_.shape_rounds; ++round) {
       for (const std::string& engine : RoundOrder(plan_.shape_engines, round)) {
         voice_.Step(absl::StrCat("round ", round + 1, ": ", engine));
@@ -64,42 +79,28 @@ class ShapeRun {
   static constexpr char kDatabase[] = "shape";
   static constexpr char kRecords[] = "shape-records";
 
-  // Returns false, with a note, if the shape has a source that is missing.
-  absl::StatusOr<bool> WriteRecords() {
-    if (shape_.source == Shape::Source::kNone) return true;
-    const absl::StatusOr<RealData::Records> records =
-        shape_.source == Shape::Source::kPaths
-            ? PackagePaths(plan_.contents_index,
-                           ScaledCount(kMaxPaths, plan_.shape_scale))
-            : WholeHeaders(plan_.headers_directory);
-    if (!records.ok()) {
-      result_.notes.push_back(
-          absl::StrCat("The shape ", shape_.name,
-                       " was left out: ", records.status().message(), "."));
-      voice_.Note(result_.notes.back());
-      return false;
-    }
-    result_.notes.push_back(absl::StrCat("The shape ", shape_.name, " uses ",
-                                         tools::WithCommas(records->size()),
+  absl::Status WriteRecords() {
+    const uint64_t count = std::min(task_.records->records(),
+                                    ScaledCount(kMaxRecords, task_.scale));
+    result_.notes.push_back(absl::StrCat("The shape ", task_.title, " uses ",
+                                         tools::WithCommas(count),
                                          " real records."));
     request_.real_data = bench_.PathOf(kRecords);
-    LISSOM_RETURN_IF_ERROR(
-        RealData(*records).Write(request_.real_data, records->size()));
-    return true;
+    return task_.records->Write(request_.real_data, count);
   }
 
   absl::Status AllPhases(Child& child, uint64_t round) {
     // It runs in this process, so that its processor time is not the engine's.
     DirectoryWatcher watcher(bench_.PathOf(kDatabase));
     ShapeBytes bytes{
-        .engine = child.engine(), .shape = shape_.name, .round = round};
+        .engine = child.engine(), .shape = task_.title, .round = round};
     Reply last;
     const auto count = [&](const Reply& reply) {
       bytes.written += reply.written_bytes;
       // The logs of a short phase can come and go between two looks.
       bytes.peak_files = std::max(bytes.peak_files, reply.disk_bytes);
     };
-    for (const Shape::Phase& phase : shape_.phases) {
+    for (const Shape::Phase& phase : task_.shape.phases) {
       LISSOM_ASSIGN_OR_RETURN(last, OnePhase(child, phase.name, round));
       count(last);
     }
@@ -113,7 +114,7 @@ class ShapeRun {
     bytes.peak_allocated = peak.allocated_bytes;
     bytes.peak_memory =
         last.peak_memory - std::min(last.memory_before_open, last.peak_memory);
-    result_.shape_bytes.push_back(std::move(bytes));
+    task_.bytes.push_back(std::move(bytes));
     return absl::OkStatus();
   }
 
@@ -123,7 +124,7 @@ class ShapeRun {
     request.workload = phase;
     LISSOM_ASSIGN_OR_RETURN(const Measured measured,
                             bench_.Measure(child, request));
-    const std::string title = absl::StrCat(shape_.name, ": ", phase);
+    const std::string title = absl::StrCat(task_.title, ": ", phase);
     const uint64_t digest = measured.reply.digest;
     if (digests_.try_emplace(phase, digest).first->second != digest) {
       return absl::InternalError(absl::StrCat(
@@ -133,8 +134,8 @@ class ShapeRun {
     Sample sample = SampleOf(child.engine(), round, measured);
     sample.value = static_cast<double>(sample.operations) /
                    std::max(sample.cpu_seconds, 1e-6);
-    CellNamed(result_, absl::StrCat("shape_", shape_.name, "_", phase),
-              title + kByProcessorTime, "shapes")
+    CellNamed(result_, absl::StrCat(task_.id, "_", phase),
+              title + kByProcessorTime, task_.group)
         .samples.push_back(std::move(sample));
     return measured.reply;
   }
@@ -143,10 +144,65 @@ class ShapeRun {
   const Plan& plan_;
   Voice& voice_;
   Result& result_;
-  const Shape& shape_;
+  const ShapeTask& task_;
   Request request_;  // It also has the settings of the engines.
   std::map<std::string, uint64_t> digests_;  // Of each phase in its first run.
 };
+
+// Requires: `source` is not kNone.
+absl::StatusOr<RealData::Records> ReadSource(Bench& bench,
+                                             Shape::Source source) {
+  const Plan& plan = bench.plan();
+  if (source == Shape::Source::kPaths) {
+    return PackagePaths(plan.contents_index,
+                        ScaledCount(kMaxRecords, plan.shape_scale));
+  }
+  if (source == Shape::Source::kDocuments) {
+    return WholeHeaders(plan.headers_directory);
+  }
+  LISSOM_ASSIGN_OR_RETURN(const tools::PackageIndex* index, bench.Packages());
+  return PackageEntries(*index);
+}
+
+void NoteLeftOut(const std::string& title, const absl::Status& reason,
+                 Voice& voice, Result& result) {
+  result.notes.push_back(absl::StrCat(
+      "The shape ", title, " was left out: ", reason.message(), "."));
+  voice.Note(result.notes.back());
+}
+
+// Returns null if the shape has no source, and with a note if it is missing.
+std::unique_ptr<RealData> RecordsOfShape(const Shape& shape, Bench& bench,
+                                         Voice& voice, Result& result) {
+  if (shape.source == Shape::Source::kNone) return nullptr;
+  const absl::StatusOr<RealData::Records> records =
+      ReadSource(bench, shape.source);
+  if (records.ok()) return std::make_unique<RealData>(*records);
+  NoteLeftOut(shape.name, records.status(), voice, result);
+  return nullptr;
+}
+
+// A compaction can hold the data twice. Logs and reserves come on top of that.
+absl::Status CheckFreeDisk(const std::string& directory, uint64_t data_bytes) {
+  const uint64_t needed = 2 * data_bytes + 300'000'000;
+  std::error_code error;
+  const uint64_t available = std::filesystem::space(directory, error).available;
+  if (error) return absl::ErrnoToStatus(error.value(), directory);
+  if (available >= needed) return absl::OkStatus();
+  return absl::ResourceExhaustedError(
+      absl::StrCat("it needs ", BytesText(needed, ByteUnits::kPowersOfTen),
+                   " of free disk, and there are ",
+                   BytesText(available, ByteUnits::kPowersOfTen)));
+}
+
+std::string ShapeSettingsText(const Plan& plan) {
+  return absl::StrCat(
+      "scale ", plan.shape_scale, ", ", plan.shape_rounds,
+      plan.shape_rounds == 1 ? " round, " : " rounds, ",
+      BytesText(kShapeCacheSize),
+      " of cache and default options; RocksDB has LZ4 and Bloom filters. Their "
+      "seconds are processor time, with background threads.");
+}
 
 }  // namespace
 
@@ -157,15 +213,54 @@ absl::Status CompareShapes(Bench& bench, Voice& voice, Result* result) {
         "The shapes were left out: they run only on lissom and rocksdb.");
     return absl::OkStatus();
   }
-  result->notes.push_back(absl::StrCat(
-      "Shapes: scale ", plan.shape_scale, ", ", plan.shape_rounds,
-      plan.shape_rounds == 1 ? " round, " : " rounds, ",
-      BytesText(kShapeCacheSize),
-      " of cache and default options; RocksDB has LZ4 and Bloom filters. Their "
-      "seconds are processor time, with background threads."));
+  result->notes.push_back("Shapes: " + ShapeSettingsText(plan));
   for (const std::string& name : plan.shapes) {
     LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(name));
-    LISSOM_RETURN_IF_ERROR(ShapeRun(bench, voice, *result, *shape).Go());
+    const std::unique_ptr<RealData> records =
+        RecordsOfShape(*shape, bench, voice, *result);
+    if (records == nullptr && shape->source != Shape::Source::kNone) continue;
+    const ShapeTask task{.shape = *shape,
+                         .scale = plan.shape_scale,
+                         .records = records.get(),
+                         .id = "shape_" + name,
+                         .title = name,
+                         .group = "shapes",
+                         .bytes = result->shape_bytes};
+    LISSOM_RETURN_IF_ERROR(ShapeRun(bench, voice, *result, task).Go());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result) {
+  const Plan& plan = bench.plan();
+  if (plan.shape_engines.empty()) {
+    result->notes.emplace_back(
+        "The sizes were left out: they run only on lissom and rocksdb.");
+    return absl::OkStatus();
+  }
+  result->notes.push_back("Sizes: " + ShapeSettingsText(plan));
+  const Shape& shape = ProfilesShape();
+  const std::unique_ptr<RealData> records =
+      RecordsOfShape(shape, bench, voice, *result);
+  if (records == nullptr) return absl::OkStatus();
+  for (const double factor : plan.size_factors) {
+    const double scale = plan.shape_scale * factor;
+    const uint64_t bytes = ProfilesBytes(*records, scale);
+    const ShapeTask task{
+        .shape = shape,
+        .scale = scale,
+        .records = records.get(),
+        .id = absl::StrCat("size_", factor),
+        .title = absl::StrCat(shape.name, " of ",
+                              BytesText(bytes, ByteUnits::kPowersOfTen)),
+        .group = "sizes",
+        .bytes = result->size_bytes};
+    const absl::Status room = CheckFreeDisk(bench.PathOf(""), bytes);
+    if (!room.ok()) {
+      NoteLeftOut(task.title, room, voice, *result);
+      continue;
+    }
+    LISSOM_RETURN_IF_ERROR(ShapeRun(bench, voice, *result, task).Go());
   }
   return absl::OkStatus();
 }

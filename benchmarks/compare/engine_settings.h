@@ -36,6 +36,7 @@ struct ShapeSettings {
   size_t prefix_bytes = 0;  // Of the prefixes in filters; 0: there are none.
   bool versioned_keys = false;  // The order is that of CompareVersionedKeys.
   bool disable_wal = false;
+  size_t write_buffer_size = 0;  // 0: the engine's default.
 };
 
 struct EngineSettings {

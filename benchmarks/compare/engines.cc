@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <filesystem>
 #include <optional>
+#include <system_error>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -41,6 +43,9 @@ class VersionedKeysComparator final : public Comparator {
 
 void SetLissomShape(const ShapeSettings& shape, LissomSettings& lissom) {
   lissom.disable_wal = shape.disable_wal;
+  if (shape.write_buffer_size > 0) {
+    lissom.options.write_buffer_size = shape.write_buffer_size;
+  }
   if (shape.prefix_bytes > 0) {
     lissom.options.prefix_extractor =
         PrefixExtractor::FixedLength(shape.prefix_bytes);
@@ -212,6 +217,23 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenEngine(std::string_view name,
   if (base == "leveldb") return OpenLevelDb(settings);
   if (base == "lmdb") return OpenLmdb(settings);
   return NewNullEngine(100);
+}
+
+absl::StatusOr<Partitions> OpenPartitions(std::string_view name,
+                                          const EngineSettings& settings,
+                                          size_t count) {
+  if (count > 1) {
+    std::error_code ignored;  // The first open reports it.
+    std::filesystem::create_directory(settings.path, ignored);
+  }
+  Partitions partitions(count);
+  for (size_t i = 0; i < count; ++i) {
+    EngineSettings own = settings;
+    own.cache_size /= count;
+    if (count > 1) absl::StrAppend(&own.path, "/", i);
+    LISSOM_ASSIGN_OR_RETURN(partitions[i], OpenEngine(name, own));
+  }
+  return partitions;
 }
 
 EngineFacts FactsOf(std::string_view name, const EngineSettings& settings) {

@@ -2,6 +2,7 @@
 #ifndef LISSOM_BENCHMARKS_COMPARE_ENGINES_H_
 #define LISSOM_BENCHMARKS_COMPARE_ENGINES_H_
 
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -34,6 +35,15 @@ std::string_view EngineWithSameFiles(std::string_view name);
 // kInvalidArgument: there is no such engine.
 absl::StatusOr<std::unique_ptr<Engine>> OpenEngine(std::string_view name,
                                                    EngineSettings settings);
+
+// The databases of one program. Most programs have one.
+using Partitions = std::vector<std::unique_ptr<Engine>>;
+
+// Opens `count` databases, each with an equal part of the cache size. A single
+// one is at settings.path, and several are in its subdirectories.
+absl::StatusOr<Partitions> OpenPartitions(std::string_view name,
+                                          const EngineSettings& settings,
+                                          size_t count);
 
 // Its version, and what the settings come to in its own words.
 EngineFacts FactsOf(std::string_view name, const EngineSettings& settings);

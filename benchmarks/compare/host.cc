@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <stop_token>
 #include <string_view>
 #include <system_error>
@@ -135,8 +136,11 @@ Host::~Host() { Close().IgnoreError(); }  // The process is about to end.
 // and unfinished tables. Both run from the open, so the larger one is nearer.
 uint64_t Host::WrittenBytes() const {
   const uint64_t by_calls = BytesOfWriteCalls() - written_before_open_;
-  return engine_ == nullptr ? by_calls
-                            : std::max(by_calls, engine_->BytesWritten());
+  uint64_t by_engine = 0;
+  for (const auto& partition : partitions_) {
+    by_engine += partition->BytesWritten();
+  }
+  return std::max(by_calls, by_engine);
 }
 
 Reply Host::Handle(const Request& request) {
@@ -160,43 +164,40 @@ Reply Host::Handle(const Request& request) {
 absl::Status Host::Do(const Request& request, Reply* reply) {
   if (request.what == "open") return Open(request);
   if (request.what == "close") return Close();
-  if (engine_ == nullptr) {
+  if (partitions_.empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat("'", request.what, "' without an open engine"));
   }
   if (request.what == "phase") {
-    return RunPhase(*engine_, real_data_.has_value() ? &*real_data_ : nullptr,
-                    request, reply);
+    return RunPhase(partitions_,
+                    real_data_.has_value() ? &*real_data_ : nullptr, request,
+                    reply);
   }
   if (real_data_.has_value()) {
     const RealData& data = *real_data_;
     if (request.what == "load") {
-      return LoadReal(*engine_->NewSession(), data, request, reply);
+      return LoadReal(*engine().NewSession(), data, request, reply);
     }
     if (request.what == "run") {
-      return RunReal(*engine_->NewSession(), data, request, reply);
+      return RunReal(*engine().NewSession(), data, request, reply);
     }
     if (request.what == "check") {
-      return CheckReal(*engine_->NewSession(), data, request);
+      return CheckReal(*engine().NewSession(), data, request);
     }
   }
   if (request.what == "load") return Load(request, reply);
   if (request.what == "run") return Run(request, reply);
-  if (request.what == "settle") {
-    // Settled means flushed, too, in every engine alike.
-    LISSOM_RETURN_IF_ERROR(engine_->Flush());
-    return engine_->Settle();
-  }
-  if (request.what == "compact") return engine_->CompactAll();
+  if (request.what == "settle") return Settle();
+  if (request.what == "compact") return engine().CompactAll();
   if (request.what == "write_tables") return WriteTables(request);
   if (request.what == "copy_tables" || request.what == "move_tables") {
-    return engine_->Ingest(TablePaths(request), request.what == "move_tables");
+    return engine().Ingest(TablePaths(request), request.what == "move_tables");
   }
-  if (request.what == "backup") return engine_->Backup(request.path);
+  if (request.what == "backup") return engine().Backup(request.path);
   if (request.what == "offer") {
     LISSOM_ASSIGN_OR_RETURN(
         Offered offered,
-        OfferLoad(*engine_, {.operation = request.workload == "put"
+        OfferLoad(engine(), {.operation = request.workload == "put"
                                               ? OfferedOperation::kPut
                                               : OfferedOperation::kGet,
                              .rate = request.rate,
@@ -228,9 +229,11 @@ absl::Status Host::Open(const Request& request) {
                                 ? Transactions::kLocks
                                 : Transactions::kOptimistic;
   }
+  size_t count = 1;
   if (!request.shape.empty()) {
     LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(request.shape));
     settings.shape = shape->settings;
+    count = shape->partitions;
   }
   if (request.cache_size > 0) settings.cache_size = request.cache_size;
   if (request.write_buffer_size > 0) {
@@ -243,7 +246,8 @@ absl::Status Host::Open(const Request& request) {
   ForgetPeakMemory();
   memory_before_open_ = NumberIn("/proc/self/status", "VmRSS:") * 1024;
   written_before_open_ = BytesOfWriteCalls();
-  LISSOM_ASSIGN_OR_RETURN(engine_, OpenEngine(request.engine, settings));
+  LISSOM_ASSIGN_OR_RETURN(partitions_,
+                          OpenPartitions(request.engine, settings, count));
   opened_ = request;
   return absl::OkStatus();
 }
@@ -251,8 +255,8 @@ absl::Status Host::Open(const Request& request) {
 absl::Status Host::Load(const Request& request, Reply* reply) {
   const Settings settings = SettingsOf(request);
   Shared shared(settings);
-  const std::unique_ptr<Session> session = engine_->NewSession();
-  Worker worker(*engine_, *session, settings, shared, request.seed);
+  const std::unique_ptr<Session> session = engine().NewSession();
+  Worker worker(engine(), *session, settings, shared, request.seed);
   const Shuffle shuffle(request.keys, request.seed);
   for (uint64_t i = 0; i < request.keys;) {
     const uint64_t end = std::min(i + request.batch_size, request.keys);
@@ -268,15 +272,15 @@ absl::Status Host::Load(const Request& request, Reply* reply) {
 absl::Status Host::WriteTables(const Request& request) {
   const Settings settings = SettingsOf(request);
   Shared shared(settings);
-  const std::unique_ptr<Session> session = engine_->NewSession();
-  Worker worker(*engine_, *session, settings, shared, request.seed);
+  const std::unique_ptr<Session> session = engine().NewSession();
+  Worker worker(engine(), *session, settings, shared, request.seed);
   std::error_code ignored;  // The first file reports it.
   std::filesystem::create_directory(request.path, ignored);
   const std::vector<std::string> paths = TablePaths(request);
   uint64_t key = 0;
   for (size_t i = 0; i < paths.size(); ++i) {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<TableWriter> table,
-                            engine_->NewTableWriter(paths[i]));
+                            engine().NewTableWriter(paths[i]));
     for (; key < request.keys * (i + 1) / paths.size(); ++key) {
       LISSOM_RETURN_IF_ERROR(
           table->Put(worker.KeyOf(key), worker.values.Next()));
@@ -303,7 +307,7 @@ absl::Status Host::Run(const Request& request, Reply* reply) {
       settings.duration =
           static_cast<uint64_t>(std::max<int64_t>(1, std::llround(left)));
     }
-    RunRequest run{.engine = *engine_,
+    RunRequest run{.engine = engine(),
                    .workload = *workload,
                    .settings = settings,
                    .threads = request.threads,
@@ -324,10 +328,19 @@ absl::Status Host::Run(const Request& request, Reply* reply) {
   return absl::OkStatus();
 }
 
+// Settled means flushed, too, in every engine alike.
+absl::Status Host::Settle() {
+  for (const auto& partition : partitions_) {
+    LISSOM_RETURN_IF_ERROR(partition->Flush());
+    LISSOM_RETURN_IF_ERROR(partition->Settle());
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Host::Close() {
-  if (engine_ == nullptr) return absl::OkStatus();
-  absl::Status status = engine_->Close();
-  engine_.reset();
+  absl::Status status;
+  for (const auto& partition : partitions_) status.Update(partition->Close());
+  partitions_.clear();
   return status;
 }
 

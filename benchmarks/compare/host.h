@@ -4,12 +4,12 @@
 #define LISSOM_BENCHMARKS_COMPARE_HOST_H_
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "benchmarks/bench/engine.h"
+#include "benchmarks/compare/engines.h"
 #include "benchmarks/compare/protocol.h"
 #include "benchmarks/compare/real_data.h"
 
@@ -29,10 +29,12 @@ class Host {
   absl::Status Load(const Request& request, Reply* reply);
   absl::Status WriteTables(const Request& request);
   absl::Status Run(const Request& request, Reply* reply);
+  absl::Status Settle();
   absl::Status Close();
   uint64_t WrittenBytes() const;  // Since the last open.
+  Engine& engine() { return *partitions_.front(); }
 
-  std::unique_ptr<Engine> engine_;
+  Partitions partitions_;  // Empty: closed. Only a shape has several.
   std::optional<RealData> real_data_;  // That the last open has named.
   Request opened_;                     // How the engine was opened last.
   uint64_t written_before_open_ = 0;   // By the write calls of the process.

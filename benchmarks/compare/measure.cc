@@ -22,6 +22,14 @@ std::string Bench::PathOf(const std::string& name) const {
   return absl::StrCat(directory_, "/", name);
 }
 
+absl::StatusOr<const tools::PackageIndex*> Bench::Packages() {
+  if (!packages_.ok())
+    packages_ = tools::PackageIndex::Read(plan_.package_index);
+  if (packages_.ok()) return packages_->get();
+  return absl::FailedPreconditionError(
+      "there is no package index; apt-get update fetches one");
+}
+
 absl::StatusOr<std::unique_ptr<Child>> Bench::Start(const std::string& engine,
                                                     const std::string& name,
                                                     const Request& from) {

@@ -19,6 +19,7 @@
 #include "benchmarks/compare/plan.h"
 #include "benchmarks/compare/protocol.h"
 #include "benchmarks/compare/result.h"
+#include "src/demo/package_index.h"
 
 namespace lissom::bench {
 
@@ -58,6 +59,10 @@ class Bench {
   void Remove(const std::string& name);
   std::string PathOf(const std::string& name) const;
 
+  // The plan's package index. It is read only once, because apt is slow.
+  // kFailedPrecondition: there is none.
+  absl::StatusOr<const tools::PackageIndex*> Packages();
+
   const Plan& plan() const { return plan_; }
 
  private:
@@ -67,6 +72,7 @@ class Bench {
   const std::string program_;
   const std::string directory_;
   std::vector<pid_t> own_;  // All processes of this comparison.
+  absl::StatusOr<std::unique_ptr<const tools::PackageIndex>> packages_;
 };
 
 // A sample of what a reply says; `value` is its operations a second.

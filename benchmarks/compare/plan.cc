@@ -61,6 +61,7 @@ Plan PlanFor(Mode mode) {
       plan.large_bytes = uint64_t{2} << 30;
       plan.beyond_left_bytes = uint64_t{4} << 30;
       plan.feature_keys = 4'000'000;
+      plan.size_factors = {1, 6, 18};
       [[fallthrough]];
     case Mode::kStandard:
       plan.writers = {"lissom-mapped"};

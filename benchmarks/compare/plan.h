@@ -73,6 +73,8 @@ struct Plan {
   uint64_t beyond_left_bytes =
       0;                      // Memory that is left to data larger than it.
   uint64_t feature_keys = 0;  // That are ingested; transactions use a quarter.
+  // The part `sizes` runs at these multiples of shape_scale.
+  std::vector<double> size_factors = {};
 };
 
 Plan PlanFor(Mode mode);

@@ -1,4 +1,4 @@
-// The records of the parts `real` and `shapes`, taken from Debian's files.
+// The records of the parts `real`, `shapes` and `sizes`, from Debian's files.
 // The same files always give the same records.
 #ifndef LISSOM_BENCHMARKS_COMPARE_REAL_SOURCES_H_
 #define LISSOM_BENCHMARKS_COMPARE_REAL_SOURCES_H_

@@ -33,7 +33,7 @@ struct Sample {
 };
 
 // One question, asked of each engine in turn. Its unit is operations a second;
-// in the group "shapes" that is a second of processor time.
+// in the groups "shapes" and "sizes" that is a second of processor time.
 struct Cell {
   std::string id;     // "readrandom".
   std::string title;  // "Random reads".
@@ -139,6 +139,7 @@ struct Result {
   std::vector<TableSize> table_sizes;
   std::vector<Memory> memory;
   std::vector<ShapeBytes> shape_bytes;  // The runs of a shape are together.
+  std::vector<ShapeBytes> size_bytes;   // The same for the part `sizes`.
   std::vector<std::string> notes;  // What was left out or fell short, and why.
 };
 

@@ -132,6 +132,7 @@ void Fields(Result& r, Visit visit) {
   visit("table_sizes", r.table_sizes);
   visit("memory", r.memory);
   visit("shape_bytes", r.shape_bytes);
+  visit("size_bytes", r.size_bytes);
   visit("notes", r.notes);
 }
 
@@ -159,10 +160,10 @@ absl::StatusOr<Result> FromJson(std::string_view text) {
     return absl::InvalidArgumentError(absl::StrCat(
         "this has another schema; this program reads schema ", kSchema));
   }
-  // Results of 0.3.0 and before do not have this member.
-  if (!json.contains("table_sizes")) json["table_sizes"] = Json::array();
-  // Nor do those of 0.4.0 have this one.
-  if (!json.contains("shape_bytes")) json["shape_bytes"] = Json::array();
+  // Results of older releases lack some of these members.
+  for (const char* name : {"table_sizes", "shape_bytes", "size_bytes"}) {
+    if (!json.contains(name)) json[name] = Json::array();
+  }
   Result result;
   LISSOM_RETURN_IF_ERROR(ReadFields(json, "result", result));
   return result;

@@ -122,6 +122,9 @@ const rocksdb::Comparator* VersionedKeysOrder() {
 rocksdb::Options ShapeOptions(const ShapeSettings& shape) {
   rocksdb::Options options;
   options.compression = rocksdb::kLZ4Compression;
+  if (shape.write_buffer_size > 0) {
+    options.write_buffer_size = shape.write_buffer_size;
+  }
   if (shape.prefix_bytes > 0) {
     options.prefix_extractor.reset(
         rocksdb::NewFixedPrefixTransform(shape.prefix_bytes));

@@ -8,15 +8,42 @@
 
 namespace lissom::bench {
 
+ShapeClient::ShapeClient(const Partitions& partitions, uint64_t batch_size)
+    : partitions_(partitions), batch_size_(batch_size) {
+  sessions_.reserve(partitions.size());
+  for (const auto& partition : partitions) {
+    sessions_.push_back(partition->NewSession());
+  }
+  UsePartition(0);
+}
+
+void ShapeClient::UsePartition(size_t index) {
+  Commit();
+  session_ = sessions_[index].get();
+}
+
+void ShapeClient::FlushAll() {
+  Commit();
+  for (const auto& partition : partitions_) {
+    if (status_.ok()) status_ = partition->Flush();
+  }
+}
+
 void ShapeClient::Put(std::string_view key, std::string_view value) {
   if (!status_.ok()) return;
-  session_.Put(key, value);
+  session_->Put(key, value);
   CountChange();
 }
 
 void ShapeClient::Delete(std::string_view key) {
   if (!status_.ok()) return;
-  session_.Delete(key);
+  session_->Delete(key);
+  CountChange();
+}
+
+void ShapeClient::DeleteRange(std::string_view begin, std::string_view end) {
+  if (!status_.ok()) return;
+  status_ = session_->DeleteRange(begin, end);
   CountChange();
 }
 
@@ -26,7 +53,8 @@ void ShapeClient::CountChange() {
 }
 
 void ShapeClient::Commit() {
-  status_ = session_.Commit(/*sync=*/false);
+  if (!status_.ok() || uncommitted_ == 0) return;
+  status_ = session_->Commit(/*sync=*/false);
   uncommitted_ = 0;
 }
 
@@ -36,14 +64,14 @@ void ShapeClient::AddToDigest(std::string_view bytes) {
 
 std::string_view ShapeClient::Get(std::string_view key) {
   if (!status_.ok()) return {};
-  const absl::StatusOr<Found> found = session_.Get(key);
+  const absl::StatusOr<Found> found = session_->Get(key);
   if (!found.ok()) {
     status_ = found.status();
     return {};
   }
   ++operations_;
   found_ += found->entries;
-  const std::string_view value = found->entries > 0 ? session_.value() : "";
+  const std::string_view value = found->entries > 0 ? session_->value() : "";
   AddToDigest(value);
   return value;
 }
@@ -58,8 +86,8 @@ void ShapeClient::Scan(const Range& range) {
 absl::Status ShapeClient::ReadRange(const Range& range) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<Cursor> cursor,
                           range.use_prefix_filter
-                              ? session_.NewPrefixCursor(range.prefix)
-                              : session_.NewCursor());
+                              ? session_->NewPrefixCursor(range.prefix)
+                              : session_->NewCursor());
   LISSOM_RETURN_IF_ERROR(range.direction == Direction::kForward
                              ? cursor->Seek(range.from).status()
                              : cursor->SeekForPrev(range.from));
@@ -70,6 +98,7 @@ absl::Status ShapeClient::ReadRange(const Range& range) {
     AddToDigest(key);
     AddToDigest(cursor->value());
     if (range.last_key != nullptr) *range.last_key = key;
+    if (range.keys != nullptr) range.keys->emplace_back(key);
     if (count == range.max_entries) break;
     LISSOM_RETURN_IF_ERROR(cursor->Walk(range.direction, 1).status());
   }
@@ -77,7 +106,7 @@ absl::Status ShapeClient::ReadRange(const Range& range) {
 }
 
 absl::Status ShapeClient::Finish(Reply* reply) {
-  if (status_.ok() && uncommitted_ > 0) Commit();
+  Commit();
   reply->operations = operations_;
   reply->found = found_;
   reply->digest = digest_;

@@ -1,18 +1,22 @@
-// ShapeClient is what a phase of a shape (shapes.h) uses a database through. It
-// collects batches, and makes a digest of every byte that it reads.
+// ShapeClient is what a phase of a shape (shapes.h) uses its databases through.
+// It collects batches, and makes a digest of every byte that it reads.
 //
 // After an error all calls do nothing, and Finish returns that error.
-// Thread-compatible. It borrows the session.
+// Thread-compatible. It borrows the databases.
 #ifndef LISSOM_BENCHMARKS_COMPARE_SHAPE_CLIENT_H_
 #define LISSOM_BENCHMARKS_COMPARE_SHAPE_CLIENT_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "benchmarks/bench/engine.h"
+#include "benchmarks/compare/engines.h"
 #include "benchmarks/compare/protocol.h"
 
 namespace lissom::bench {
@@ -26,14 +30,24 @@ class ShapeClient {
     Direction direction = Direction::kForward;
     bool use_prefix_filter = false;
     std::string* last_key = nullptr;  // Gets the last key that is read, if any.
+    std::vector<std::string>* keys = nullptr;  // Each key is appended to it.
   };
 
   // It commits after every `batch_size` changes.
-  ShapeClient(Session& session, uint64_t batch_size)
-      : session_(session), batch_size_(batch_size) {}
+  // Requires: there is at least one partition.
+  ShapeClient(const Partitions& partitions, uint64_t batch_size);
+
+  // Commits the batch before it is full, unless it is empty.
+  void Commit();
+  // Commits, and sends later changes and reads to this partition. At first they
+  // go to partition 0.
+  void UsePartition(size_t index);
+  // Commits, and flushes one partition after the other.
+  void FlushAll();
 
   void Put(std::string_view key, std::string_view value);
   void Delete(std::string_view key);
+  void DeleteRange(std::string_view begin, std::string_view end);
   // The view is valid until the next Get, and empty if the key is absent.
   std::string_view Get(std::string_view key);
   // Each scan has a new cursor.
@@ -46,11 +60,12 @@ class ShapeClient {
 
  private:
   void CountChange();
-  void Commit();
   void AddToDigest(std::string_view bytes);
   absl::Status ReadRange(const Range& range);
 
-  Session& session_;
+  const Partitions& partitions_;
+  std::vector<std::unique_ptr<Session>> sessions_;  // One for each partition.
+  Session* session_ = nullptr;                      // The one in use.
   const uint64_t batch_size_;
   absl::Status status_;
   uint64_t uncommitted_ = 0;

@@ -27,10 +27,10 @@ constexpr ShapeFigure kShapeFigures[] = {
     {"Peak of memory", &ShapeBytes::peak_memory}};
 
 // Returns a cell for each shape, whose values are bytes.
-std::vector<Cell> CellsOfFigure(const Result& result,
+std::vector<Cell> CellsOfFigure(const std::vector<ShapeBytes>& runs,
                                 const ShapeFigure& figure) {
   std::vector<Cell> cells;
-  for (const ShapeBytes& run : result.shape_bytes) {
+  for (const ShapeBytes& run : runs) {
     if (cells.empty() || cells.back().title != run.shape) {
       cells.emplace_back().title = run.shape;
     }
@@ -47,6 +47,12 @@ std::string MedianBytesText(const Cell& cell, std::string_view engine) {
   if (bytes.count == 0) return "";
   return BytesText(static_cast<uint64_t>(bytes.median),
                    ByteUnits::kPowersOfTen);
+}
+
+void AddBytesRow(const Cell& cell, ShapeTable& table) {
+  table.rows.push_back({cell.title, MedianBytesText(cell, kOurs),
+                        MedianBytesText(cell, kAnchor),
+                        RangeText(RatiosOf(cell, kOurs, kAnchor))});
 }
 
 enum class Worst { kMin, kMax };
@@ -87,13 +93,14 @@ std::vector<ShapeTable> ShapeTables(const Result& result) {
   for (const ShapeFigure& figure : kShapeFigures) {
     ShapeTable table{.title = figure.title,
                      .header = {"shape", "lissom", "RocksDB", "x RocksDB"}};
-    const std::vector<Cell> cells = CellsOfFigure(result, figure);
+    const std::vector<Cell> cells = CellsOfFigure(result.shape_bytes, figure);
     std::vector<const Cell*> pointers;
     for (const Cell& cell : cells) {
       pointers.push_back(&cell);
-      table.rows.push_back({cell.title, MedianBytesText(cell, kOurs),
-                            MedianBytesText(cell, kAnchor),
-                            RangeText(RatiosOf(cell, kOurs, kAnchor))});
+      AddBytesRow(cell, table);
+    }
+    for (const Cell& cell : CellsOfFigure(result.size_bytes, figure)) {
+      AddBytesRow(cell, table);
     }
     AddMeanRow(figure.title, pointers, Worst::kMax, means);
     if (!table.rows.empty()) tables.push_back(std::move(table));

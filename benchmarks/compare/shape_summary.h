@@ -1,5 +1,5 @@
-// What the terminal, the page and the Markdown say of the part `shapes`, beside
-// the speed of each phase, which is a cell like any other.
+// What the terminal, the page and the Markdown say of the parts `shapes` and
+// `sizes`, beside the speed of each phase, which is a cell like any other.
 //
 // Pure functions.
 #ifndef LISSOM_BENCHMARKS_COMPARE_SHAPE_SUMMARY_H_
@@ -22,8 +22,9 @@ struct ShapeTable {
 };
 
 // Returns a table for each member of ShapeBytes, and last one with the
-// geometric means and the worst of the median ratios. Tables without rows are
-// left out.
+// geometric means and the worst of the median ratios. The sizes do not count
+// in these, so that all modes have the same means. Tables without rows are left
+// out.
 std::vector<ShapeTable> ShapeTables(const Result& result);
 
 }  // namespace lissom::bench

@@ -6,7 +6,6 @@
 #include <cmath>
 #include <cstddef>
 #include <limits>
-#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "benchmarks/compare/byte_builder.h"
@@ -23,6 +22,13 @@ namespace lissom::bench {
 struct PhaseContext {
   uint64_t Scaled(uint64_t count) const { return ScaledCount(count, scale); }
   uint64_t AnyOf(uint64_t count) { return random.Uniform(Scaled(count)); }
+  // From 1 to the scaled count. Its logarithm is uniform, so a few ranks are
+  // most of the results.
+  uint64_t SkewedRank(uint64_t count) {
+    const double fraction = static_cast<double>(random.Next()) * 0x1p-64;
+    return static_cast<uint64_t>(
+        std::pow(static_cast<double>(Scaled(count)), fraction));
+  }
   uint64_t AnyRecord() { return random.Uniform(records->records()); }
   void Put() { db.Put(key.view(), value.view()); }
 
@@ -210,12 +216,8 @@ namespace state_shape {
 
 constexpr std::string_view kBeforeCount = R"({"count":)";
 
-// The logarithm of the rank is uniform, so a few users make most visits.
 uint64_t AnyUser(PhaseContext& c) {
-  const double fraction = static_cast<double>(c.random.Next()) * 0x1p-64;
-  const double rank =
-      std::pow(static_cast<double>(c.Scaled(5'000'000)), fraction);
-  return Random(static_cast<uint64_t>(rank)).Uniform(1'000'000'000);
+  return Random(c.SkewedRank(5'000'000)).Uniform(1'000'000'000);
 }
 
 uint64_t CountIn(std::string_view value) {
@@ -291,6 +293,132 @@ void Gets(PhaseContext& c) {
 }
 
 }  // namespace documents_shape
+
+// Returns an event of about 220 bytes in the manner of JSON. Half of it is real
+// text, from the start of a package's entry.
+std::string_view Event(PhaseContext& c, uint64_t number) {
+  std::string_view text = c.records->Value(c.AnyRecord());
+  text = text.substr(text.find(' ') + 1, 120);
+  c.value.Clear().Text(R"({"id":")").Hex(c.random.Next()).Hex(c.random.Next());
+  c.value.Text(R"(","at":)").Decimal(kStartSeconds * 1000 + 7 * number);
+  c.value.Text(R"(,"user":)").Decimal(c.random.Uniform(900'000));
+  c.value.Text(R"(,"kind":")").Text(number % 5 == 0 ? "purchase" : "view");
+  return c.value.Text(R"(","text":")").Text(text).Text(R"("})").view();
+}
+
+// A stream processor, which collects each user's events by windows of time. It
+// has a database for each partition, and flushes them instead of having a log.
+namespace windows_shape {
+
+constexpr size_t kPartitions = 12;
+constexpr uint64_t kEventsOfUser = 10;  // In one window, on average.
+constexpr uint64_t kOpenWindows = 2;
+constexpr uint64_t kEventsOfFlush = 60'000;  // At any scale, like a memtable.
+
+// Selects the user's partition, and returns the prefix of the window's keys.
+ByteBuilder& GoToWindow(PhaseContext& c, uint64_t user, uint64_t window) {
+  c.db.UsePartition(user % kPartitions);
+  return c.key.Clear().BigEndian(user).BigEndian(window);
+}
+
+void Mixed(PhaseContext& c) {
+  const uint64_t users = c.Scaled(24'000);
+  std::vector<std::string> keys;
+  for (uint64_t i = 0; i < c.Scaled(1'000'000); ++i) {
+    const uint64_t turn = i / kEventsOfUser;
+    const uint64_t window = turn / users;
+    GoToWindow(c, c.random.Uniform(users), window).BigEndian(i);
+    c.db.Put(c.key.view(), Event(c, i));
+    if (window >= kOpenWindows && i % kEventsOfUser == 0) {
+      const std::string_view closed =
+          GoToWindow(c, turn % users, window - kOpenWindows).view();
+      keys.clear();
+      c.db.Scan({.from = closed, .prefix = closed, .keys = &keys});
+      for (const std::string& key : keys) c.db.Delete(key);
+    }
+    if ((i + 1) % kEventsOfFlush == 0) c.db.FlushAll();
+  }
+}
+
+}  // namespace windows_shape
+
+// A replicated log. Each cut begins at position 0, so it covers the older cuts.
+namespace journal_shape {
+
+void Append(PhaseContext& c) {
+  const uint64_t kept = c.Scaled(1'000'000);
+  ByteBuilder start;
+  start.BigEndian(0);
+  for (uint64_t i = 0; i < c.Scaled(2'000'000); ++i) {
+    c.db.Put(c.key.Clear().BigEndian(i).view(), Event(c, i));
+    if (i > kept && i % c.Scaled(200'000) == 0) {
+      c.db.DeleteRange(start.view(), c.key.Clear().BigEndian(i - kept).view());
+    }
+  }
+}
+
+void Replay(PhaseContext& c) {
+  for (int follower = 0; follower < 3; ++follower) c.db.Scan({});
+}
+
+}  // namespace journal_shape
+
+// A store of pictures and other large values that do not compress.
+namespace objects_shape {
+
+constexpr uint64_t kObjects = 10'000;
+constexpr size_t kMinBytes = 16'000;
+constexpr size_t kMaxBytes = 256'000;
+
+std::string_view IdOf(PhaseContext& c, uint64_t object) {
+  return c.key.Clear().RandomBytes(object, 32).view();
+}
+
+// The values are cut from a pool, so that making them takes no time.
+void Load(PhaseContext& c) {
+  const std::string_view pool =
+      c.value.RandomBytes(c.random.Next(), size_t{7} << 20).view();
+  for (uint64_t i = 0; i < c.Scaled(kObjects); ++i) {
+    const size_t size = kMinBytes + c.random.Uniform(kMaxBytes - kMinBytes);
+    c.db.Put(IdOf(c, i),
+             pool.substr(c.random.Uniform(pool.size() - size), size));
+  }
+}
+
+void Gets(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(15'000); ++i) {
+    c.db.Get(IdOf(c, c.AnyOf(kObjects)));
+  }
+}
+
+}  // namespace objects_shape
+
+// The profiles of users. Each is a real record.
+namespace profiles_shape {
+
+constexpr uint64_t kUsers = 600'000;
+
+std::string_view IdOf(PhaseContext& c, uint64_t user) {
+  return c.key.Clear().Text("user").Decimal(Random(user).Next()).view();
+}
+
+void Save(PhaseContext& c, uint64_t user) {
+  c.db.Put(IdOf(c, user), c.records->Value(c.AnyRecord()));
+}
+
+void Load(PhaseContext& c) {
+  for (uint64_t user = 1; user <= c.Scaled(kUsers); ++user) Save(c, user);
+}
+
+void Mixed(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(300'000); ++i) {
+    c.db.Get(IdOf(c, c.SkewedRank(kUsers)));
+    Save(c, c.SkewedRank(kUsers));
+    c.db.Commit();
+  }
+}
+
+}  // namespace profiles_shape
 }  // namespace
 
 const std::vector<Shape>& Shapes() {
@@ -327,6 +455,20 @@ const std::vector<Shape>& Shapes() {
                   {"gets", documents_shape::Gets}},
        .batch_size = 1,
        .source = Shape::Source::kDocuments},
+      {.name = "windows",
+       .phases = {{"mixed", windows_shape::Mixed}},
+       .batch_size = 1,
+       .source = Shape::Source::kPackages,
+       .settings = {.disable_wal = true, .write_buffer_size = size_t{16} << 20},
+       .partitions = windows_shape::kPartitions},
+      {.name = "journal",
+       .phases = {{"append", journal_shape::Append},
+                  {"replay", journal_shape::Replay}},
+       .batch_size = 16,
+       .source = Shape::Source::kPackages},
+      {.name = "objects",
+       .phases = {{"load", objects_shape::Load}, {"gets", objects_shape::Gets}},
+       .batch_size = 1},
   };
   return shapes;
 }
@@ -337,7 +479,23 @@ std::vector<std::string> ShapeNames() {
   return names;
 }
 
+const Shape& ProfilesShape() {
+  static const Shape& shape =
+      *new Shape{.name = "profiles",
+                 .phases = {{"load", profiles_shape::Load},
+                            {"mixed", profiles_shape::Mixed}},
+                 .batch_size = 200,
+                 .source = Shape::Source::kPackages};
+  return shape;
+}
+
+// The keys of the records are about as long as those of the users.
+uint64_t ProfilesBytes(const RealData& records, double scale) {
+  return records.BytesOf(ScaledCount(profiles_shape::kUsers, scale));
+}
+
 absl::StatusOr<const Shape*> FindShape(std::string_view name) {
+  if (name == ProfilesShape().name) return &ProfilesShape();
   for (const Shape& shape : Shapes()) {
     if (shape.name == name) return &shape;
   }
@@ -350,22 +508,28 @@ uint64_t ScaledCount(uint64_t count, double scale) {
       std::max(static_cast<double>(count) * scale, 1.0));
 }
 
-absl::Status RunPhase(Engine& engine, const RealData* records,
+absl::Status RunPhase(const Partitions& partitions, const RealData* records,
                       const Request& request, Reply* reply) {
   LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(request.shape));
   if (shape->source != Shape::Source::kNone && records == nullptr) {
     return absl::InvalidArgumentError(shape->name + " needs real data");
   }
+  if (partitions.size() != shape->partitions) {
+    return absl::InvalidArgumentError("the engine was not opened for " +
+                                      shape->name);
+  }
   for (const Shape::Phase& phase : shape->phases) {
     if (phase.name != request.workload) continue;
-    const std::unique_ptr<Session> session = engine.NewSession();
-    PhaseContext context{.db = ShapeClient(*session, shape->batch_size),
+    PhaseContext context{.db = ShapeClient(partitions, shape->batch_size),
                          .scale = request.scale,
                          .records = records,
                          .random = Random(Hash64(phase.name))};
     phase.run(context);
     LISSOM_RETURN_IF_ERROR(context.db.Finish(reply));
-    return engine.Settle();
+    for (const auto& partition : partitions) {
+      LISSOM_RETURN_IF_ERROR(partition->Settle());
+    }
+    return absl::OkStatus();
   }
   return absl::InvalidArgumentError(
       absl::StrCat("unknown phase '", request.workload, "'"));

@@ -1,9 +1,10 @@
 // A Shape imitates one kind of program: its keys, values, settings and calls.
-// Its phases run one after the other on one database, in one thread. The same
-// scale and records always give the same calls. README.md describes each shape.
+// Its phases run one after the other in one thread. The same scale and records
+// always give the same calls. README.md describes each shape.
 #ifndef LISSOM_BENCHMARKS_COMPARE_SHAPES_H_
 #define LISSOM_BENCHMARKS_COMPARE_SHAPES_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -11,8 +12,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "benchmarks/bench/engine.h"
 #include "benchmarks/compare/engine_settings.h"
+#include "benchmarks/compare/engines.h"
 #include "benchmarks/compare/protocol.h"
 #include "benchmarks/compare/real_data.h"
 
@@ -21,7 +22,7 @@ namespace lissom::bench {
 struct PhaseContext;
 
 struct Shape {
-  enum class Source { kNone, kPaths, kDocuments };
+  enum class Source { kNone, kPaths, kDocuments, kPackages };
   struct Phase {
     std::string name;
     void (*run)(PhaseContext& context);
@@ -32,10 +33,17 @@ struct Shape {
   uint64_t batch_size = 500;
   Source source = Source::kNone;  // The real records that it needs.
   ShapeSettings settings = {};
+  size_t partitions = 1;  // The number of its databases.
 };
 
+// The shapes of the part `shapes`.
 const std::vector<Shape>& Shapes();
 std::vector<std::string> ShapeNames();
+
+// The shape of the part `sizes`, and about how many bytes of keys and values it
+// loads.
+const Shape& ProfilesShape();
+uint64_t ProfilesBytes(const RealData& records, double scale);
 
 // kInvalidArgument: there is no such shape.
 absl::StatusOr<const Shape*> FindShape(std::string_view name);
@@ -44,8 +52,9 @@ absl::StatusOr<const Shape*> FindShape(std::string_view name);
 uint64_t ScaledCount(uint64_t count, double scale);
 
 // Does the request "phase" (protocol.h). `records` is null if there are none.
-// kInvalidArgument: there is no such shape or phase, or it needs records.
-absl::Status RunPhase(Engine& engine, const RealData* records,
+// kInvalidArgument: there is no such shape or phase, or it needs records or
+// another number of partitions.
+absl::Status RunPhase(const Partitions& partitions, const RealData* records,
                       const Request& request, Reply* reply);
 
 }  // namespace lissom::bench

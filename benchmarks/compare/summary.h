@@ -52,6 +52,7 @@ inline constexpr CellGroup kCellGroups[] = {
     {"uncached", "Reading more than the cache holds"},
     {"real", "Real data, more than the cache holds"},
     {"shapes", "Shapes of programs"},
+    {"sizes", "Real records at three sizes"},
     {"ycsb", "YCSB"},
     {"large", "Large values"},
     {"features", "Transactions, ingestion and backups"},

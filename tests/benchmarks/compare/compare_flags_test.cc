@@ -82,8 +82,18 @@ TEST(CompareFlags, ShapesRunAloneAtAnyScale) {
   EXPECT_EQ(plan.shape_engines, Arguments{"lissom"});
   EXPECT_FALSE(plan.write || plan.read);
   EXPECT_EQ(plan.uncached_keys + plan.real_bytes + plan.large_bytes, 0u);
-  EXPECT_EQ(PlanOf({}).shapes.size(), 8u);
+  EXPECT_EQ(PlanOf({}).shapes.size(), 11u);
   EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--parts=real"})).shapes.empty());
+}
+
+TEST(CompareFlags, OnlyTheFullComparisonHasTheSizes) {
+  const auto sizes = [](const Arguments& arguments) {
+    return PlanOf(*ParseCompareFlags(arguments)).size_factors.size();
+  };
+  EXPECT_EQ(sizes({}), 0u);
+  EXPECT_EQ(sizes({"--full"}), 3u);
+  EXPECT_EQ(sizes({"--full", "--parts=sizes"}), 3u);
+  EXPECT_EQ(sizes({"--full", "--parts=shapes"}), 0u);
 }
 
 TEST(CompareFlags, ANamedPartHasItsExtraRows) {
@@ -111,7 +121,7 @@ TEST(CompareFlags, MistakesAreNamed) {
   const std::string parts =
       "some of "
       "write,read,latency,uncached,real,shapes,sustained,ycsb,large,beyond,"
-      "features";
+      "features,sizes";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help shows those there are"},
       {{"quick"}, "unknown flag 'quick'; --help shows those there are"},
@@ -137,7 +147,8 @@ TEST(CompareFlags, MistakesAreNamed) {
        "--shape_scale wants a number from 0.001 to 100, not 'nan'"},
       {{"--shapes=disk"},
        "--shapes wants some of "
-       "chain,metrics,paths,edges,queue,state,versions,documents, not 'disk'"},
+       "chain,metrics,paths,edges,queue,state,versions,documents,windows,"
+       "journal,objects, not 'disk'"},
       {{"--pairs=1.5"}, "--pairs wants a number from 1 to 1000, not '1.5'"},
       {{"--read_keys=10"},
        "--read_keys wants a number from 1000 to 1000000000, not '10'"},
@@ -155,6 +166,7 @@ TEST(CompareFlags, MistakesAreNamed) {
       {{"--parts=read,"}, "--parts wants " + parts + ", not 'read,'"},
       {{"--quick", "--parts=ycsb"},
        "--parts=ycsb is a part of --full: give both"},
+      {{"--parts=sizes"}, "--parts=sizes is a part of --full: give both"},
       {{"--ci", "--parts=large"},
        "--parts=large is a part of --full: give both"},
       {{"--parts=read,beyond"},

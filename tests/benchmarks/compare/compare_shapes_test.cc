@@ -1,10 +1,9 @@
-// The part `shapes` at a tiny scale, on sources that the test makes.
+// The parts `shapes` and `sizes` at a tiny scale, on sources made by the test.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
 #include <filesystem>
-#include <memory>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -24,22 +23,39 @@ using ::testing::HasSubstr;
 
 class CompareShapesTest : public testing::Test {
  protected:
+  CompareShapesTest() {
+    plan_.headers_directory = sources_.path();
+    plan_.package_index = sources_.path() + "/Packages";
+    plan_.shape_scale = 0.001;
+  }
+
   void MakeSources() {
     std::string contents;
+    std::string packages;
     for (int i = 0; i < 400; ++i) {
       absl::StrAppend(&contents, "usr/", i % 10, "/", i, "   libs/p", i, "\n");
+      absl::StrAppend(&packages, "Package: p", i,
+                      "\nDescription: ", std::string(100, 'd'), "\n\n");
     }
+    sources_.Write("Packages", packages);
     plan_.contents_index = sources_.Write("Contents", contents);
     std::filesystem::create_directory(sources_.path() + "/c++");
     sources_.Write("c++/vector", contents);
   }
 
   absl::Status Run(const std::string& program = LISSOM_COMPARE_PROGRAM) {
-    plan_.headers_directory = sources_.path();
-    plan_.shape_scale = 0.001;
     Bench bench(plan_, program, work_.path());
     Voice voice(/*quiet=*/true);
     return CompareShapes(bench, voice, &result_);
+  }
+
+  absl::Status RunSizes(const std::string& program = LISSOM_COMPARE_PROGRAM) {
+    plan_.write = plan_.read = false;
+    plan_.uncached_keys = plan_.real_bytes = 0;
+    plan_.shapes.clear();
+    plan_.size_factors = PlanFor(Mode::kFull).size_factors;
+    Voice voice(/*quiet=*/true);
+    return Compare(plan_, program, work_.path(), voice, &result_);
   }
 
   double FoundIn(const std::string& phase) const {
@@ -57,11 +73,13 @@ TEST_F(CompareShapesTest, BothEnginesFindWhatEachPhaseLooksFor) {
   MakeSources();
   const absl::Status status = Run();
   ASSERT_OK(status);
-  ASSERT_EQ(result_.cells.size(), 17u);
+  ASSERT_EQ(result_.cells.size(), 22u);
   for (const Cell& cell : result_.cells) {
     ASSERT_EQ(cell.samples.size(), 2u) << cell.id;
     const Sample& sample = cell.samples[0];
-    EXPECT_EQ(sample.found == 0, cell.id.ends_with("_load")) << cell.id;
+    EXPECT_EQ(sample.found == 0,
+              cell.id.ends_with("_load") || cell.id.ends_with("_append"))
+        << cell.id;
     EXPECT_NEAR(sample.value * sample.cpu_seconds,
                 static_cast<double>(sample.operations), 0.01);
   }
@@ -71,7 +89,13 @@ TEST_F(CompareShapesTest, BothEnginesFindWhatEachPhaseLooksFor) {
   EXPECT_EQ(FoundIn("paths_scan"), 400);
   EXPECT_EQ(FoundIn("queue_mixed"), 550);
   EXPECT_NEAR(FoundIn("edges_prefixes"), 100 * 8, 200);
-  ASSERT_EQ(result_.shape_bytes.size(), 16u);
+  EXPECT_EQ(FoundIn("journal_replay"), 3 * 1200);
+  EXPECT_EQ(FoundIn("objects_gets"), 15);
+  // It reads 52 windows of about ten events, and deletes each event.
+  const Sample& windows = FindCell(result_, "shape_windows_mixed")->samples[0];
+  EXPECT_NEAR(FoundIn("windows_mixed"), 520, 20);
+  EXPECT_EQ(windows.operations, 1000 + 52 + windows.found);
+  ASSERT_EQ(result_.shape_bytes.size(), 22u);
   for (const ShapeBytes& run : result_.shape_bytes) {
     SCOPED_TRACE(run.engine + " " + run.shape);
     EXPECT_GT(run.closed_files, 0u);
@@ -79,21 +103,76 @@ TEST_F(CompareShapesTest, BothEnginesFindWhatEachPhaseLooksFor) {
     EXPECT_GT(run.peak_allocated, 0u);
     EXPECT_GT(run.peak_memory, 0u);
     // Every log is larger than this, except that of the few paths.
-    EXPECT_EQ(run.written > 150'000,
-              run.shape != "state" && run.shape != "paths");
+    EXPECT_EQ(run.written > 150'000, run.shape != "state" &&
+                                         run.shape != "windows" &&
+                                         run.shape != "paths");
   }
   EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
 }
 
 TEST_F(CompareShapesTest, AShapeWithoutItsSourceIsLeftOutAndNoted) {
-  plan_.shapes = {"paths", "documents", "state"};
+  plan_.shapes = {"paths", "documents", "journal", "state"};
   plan_.shape_rounds = 2;
   ASSERT_OK(Run());
   ASSERT_EQ(result_.cells.size(), 1u);
   EXPECT_EQ(RatiosOf(result_.cells[0], "lissom", "rocksdb").count, 2u);
-  ASSERT_EQ(result_.notes.size(), 3u);
+  ASSERT_EQ(result_.notes.size(), 4u);
   EXPECT_THAT(result_.notes[1], HasSubstr("paths was left out"));
   EXPECT_THAT(result_.notes[2], HasSubstr("documents was left out"));
+  EXPECT_THAT(result_.notes[3], HasSubstr("journal was left out"));
+}
+
+TEST_F(CompareShapesTest, EachSizeHasItsSpeedsAndBytesButIsInNoMean) {
+  MakeSources();
+  ASSERT_OK(RunSizes());
+  const Result result = FromJson(ToJson(result_)).value();
+  ASSERT_EQ(result.cells.size(), 6u);
+  EXPECT_EQ(FindCell(result, "size_1_load")->samples[1].operations, 600u);
+  EXPECT_EQ(FindCell(result, "size_6_mixed")->samples[1].found, 1800u);
+  ASSERT_EQ(result.size_bytes.size(), 6u);
+  const ShapeBytes& largest = result.size_bytes[4];
+  EXPECT_GT(largest.written, 10 * result.size_bytes[0].written);
+  EXPECT_THAT(ToMarkdown(result), HasSubstr("| " + largest.shape + " |"));
+  for (const std::string& text :
+       {ToText(result), ToMarkdown(result), ToHtml(result)}) {
+    EXPECT_THAT(text, HasSubstr(largest.shape + ": load (processor time)"));
+    EXPECT_THAT(text, HasSubstr("Bytes written"));
+    EXPECT_THAT(text, testing::Not(HasSubstr("All shapes")));
+  }
+  EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+}
+
+TEST_F(CompareShapesTest, SizesWithoutRecordsOrFreeDiskStartNoEngine) {
+  const std::string absent = sources_.path() + "/absent";
+  ASSERT_OK(RunSizes(absent));
+  EXPECT_THAT(result_.notes.back(), HasSubstr("there is no package index"));
+  MakeSources();
+  plan_.shape_scale = 1e9;
+  ASSERT_OK(RunSizes(absent));
+  EXPECT_THAT(result_.notes,
+              testing::Contains(HasSubstr("of free disk")).Times(3));
+  EXPECT_TRUE(result_.cells.empty());
+}
+
+TEST_F(CompareShapesTest, PartitionsHaveTheirOwnKeysAndAllAreFlushed) {
+  for (const char* name : {"lissom", "rocksdb"}) {
+    SCOPED_TRACE(name);
+    const std::string path = work_.path() + "/" + name;
+    const auto partitions = OpenPartitions(
+        name, {.path = path, .cache_size = 2 << 20, .shape = ShapeSettings{}},
+        2);
+    ASSERT_OK(partitions);
+    ShapeClient client(*partitions, /*batch_size=*/10);
+    client.Put("key", "first");
+    client.UsePartition(1);
+    client.Put("key", "second");
+    client.FlushAll();
+    EXPECT_GT(SizeOfDirectory(path + "/0").table_bytes, 0u);
+    EXPECT_GT(SizeOfDirectory(path + "/1").table_bytes, 0u);
+    EXPECT_EQ(client.Get("key"), "second");
+    client.UsePartition(0);
+    EXPECT_EQ(client.Get("key"), "first");
+  }
 }
 
 TEST_F(CompareShapesTest, DifferentDigestsEndTheComparison) {
@@ -113,14 +192,15 @@ TEST_F(CompareShapesTest, DifferentDigestsEndTheComparison) {
 
 TEST_F(CompareShapesTest, TheNewestVersionComesFirstAndItsValueIsInTheDigest) {
   for (const char* name : {"lissom", "rocksdb"}) {
-    const auto engine =
-        OpenEngine(name, {.path = work_.path() + "/" + name,
-                          .cache_size = 1 << 20,
-                          .shape = ShapeSettings{.versioned_keys = true}});
-    ASSERT_OK(engine);
-    const std::unique_ptr<Session> session = (*engine)->NewSession();
-    const auto digest_of = [&session](const char* newest) {
-      ShapeClient client(*session, /*batch_size=*/2);
+    const auto partitions =
+        OpenPartitions(name,
+                       {.path = work_.path() + "/" + name,
+                        .cache_size = 1 << 20,
+                        .shape = ShapeSettings{.versioned_keys = true}},
+                       1);
+    ASSERT_OK(partitions);
+    const auto digest_of = [&partitions](const char* newest) {
+      ShapeClient client(*partitions, /*batch_size=*/2);
       client.Put("row00000001", "old");
       client.Put("row00000002", newest);
       std::string key;

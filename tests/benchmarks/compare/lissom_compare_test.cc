@@ -99,8 +99,10 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   // Each kind of real data has four cells. A machine may have no package index.
   const size_t kinds =
       outcome.out.find("JSON rows were left out") == std::string::npos ? 3 : 1;
-  // The shapes have 13 phases without `paths`, which needs --contents.
-  EXPECT_EQ(result->cells.size(), 26 + 13 + 4 * kinds);
+  // The shapes have 18 phases without `paths`, which needs --contents. Three of
+  // them need the package index.
+  const size_t phases = kinds == 3 ? 18 : 15;
+  EXPECT_EQ(result->cells.size(), 26 + phases + 4 * kinds);
   for (const Cell& cell : result->cells) {
     size_t engines = cell.group == "uncached" || cell.group == "shapes" ? 2 : 5;
     if (cell.group == "real") engines = cell.id.ends_with("_load") ? 4 : 6;
