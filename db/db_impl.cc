@@ -150,7 +150,8 @@ DbDeps DbImpl::SharedDeps() {
           .flushes = flushes_,
           .sealer = sealer_,
           .hold = parts_.hold.get(),
-          .close_saves_unlogged = parts_.close_saves_unlogged};
+          .close_saves_unlogged = parts_.close_saves_unlogged,
+          .repeats_refused_writes = parts_.repeats_refused_writes};
 }
 
 DbImpl::~DbImpl() {

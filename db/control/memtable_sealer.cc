@@ -171,10 +171,12 @@ void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
 
 // Memtables with unlogged changes are sealed together, so none that stays needs
 // the old start of the log. A feed must find every flushed sequence in the logs
-// that are kept for it.
+// that are kept for it. The first record of a reused log may need a sync, for
+// which strict_no_slowdown would refuse its write.
 bool MemtableSealer::MayReuseLog() const {
   const WritePath& writes = deps_.writes;
   return writes.logs_are_empty() && deps_.options.keep_wal_bytes == 0 &&
+         (!deps_.options.strict_no_slowdown || deps_.repeats_refused_writes) &&
          (deps_.hold == nullptr || !deps_.hold->is_held()) &&
          (writes.memtable()->empty() || writes.memtable_has_unlogged()) &&
          std::ranges::all_of(writes.family_memtables(),
@@ -301,9 +303,9 @@ bool MemtableSealer::HasUnlogged() {
 
 absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
                                            const WaitLimit& wait_limit) {
-  const auto seal = [&]() -> absl::Status {
+  const auto seal = [&](const WaitLimit& limit) -> absl::Status {
     try {
-      return TrySealMemtables(sealing, more, wait_limit);
+      return TrySealMemtables(sealing, more, limit);
     } catch (...) {
       // The log and the memtables may not match any more, so no write may
       // follow.
@@ -314,8 +316,8 @@ absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
   };
   // A seal that reuses its log does not have the next one created.
   return reused_log_ == deps_.writes.log_number()
-             ? deps_.writes.ForReusedLog(seal)
-             : seal();
+             ? deps_.writes.ForReusedLog(wait_limit, seal)
+             : seal(wait_limit);
 }
 
 absl::Status MemtableSealer::SealToFreeSpace(const WaitLimit& wait_limit) {

@@ -115,7 +115,8 @@ struct DbDeps {
   FlushManager& flushes;
   MemtableSealer& sealer;
   FileHold* hold = nullptr;  // Null: BindingOptions have not asked for one.
-  bool close_saves_unlogged = true;  // As in BindingOptions.
+  bool close_saves_unlogged = true;     // As in BindingOptions.
+  bool repeats_refused_writes = false;  // Likewise.
 };
 
 }  // namespace lissom

@@ -682,7 +682,8 @@ class Opener {
             .close_files = FileCloser(),
             .hold = hold_,
             .close_saves_unlogged = binding_.close_saves_unlogged,
-            .holds_events = binding_.holds_events});
+            .holds_events = binding_.holds_events,
+            .repeats_refused_writes = binding_.repeats_refused_writes});
     return absl::OkStatus();
   }
 

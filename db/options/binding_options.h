@@ -27,6 +27,9 @@ struct BindingOptions {
   std::shared_ptr<FileSystem> spare_files = nullptr;
   // Listeners get no event before bindings::ReleaseEvents or Close.
   bool holds_events = false;
+  // The binding repeats each write that strict_no_slowdown has refused. So logs
+  // may be reused in spite of that option (db/write/log_start.h).
+  bool repeats_refused_writes = false;
 };
 
 }  // namespace lissom

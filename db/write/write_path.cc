@@ -358,8 +358,9 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
     return Latching([this] { return logs_.FixStart(last_sequence_ + 1); });
   };
   if (!logs_.start_may_move() || deps_.with_manifest == nullptr) return fix();
-  return ForReusedLog(
-      [&] { return deps_.with_manifest(request.wait_limit, fix); });
+  return ForReusedLog(request.wait_limit, [&](const WaitLimit& limit) {
+    return deps_.with_manifest(limit, fix);
+  });
 }
 
 absl::Status WritePath::NameFeatures(const WriteRequest& request) {
@@ -422,6 +423,14 @@ absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
   absl::Status status = Guarded(action);
   manifest_stalls_ = before;
   return status;
+}
+
+[[gnu::cold]] absl::Status WritePath::ForReusedLog(
+    WaitLimit wait_limit,
+    absl::FunctionRef<absl::Status(const WaitLimit&)> action) {
+  wait_limit.deadline = absl::InfiniteDuration();
+  if (deps_.strict_no_slowdown) return action(wait_limit);
+  return WithoutManifestStalls([&] { return action(wait_limit); });
 }
 
 void WritePath::TakeSequence() {

@@ -199,10 +199,11 @@ class WritePath final : private GroupCommitter {
   // writes with `no_slowdown` wait, too, as they do during a sync.
   absl::Status WithoutManifestStalls(absl::FunctionRef<absl::Status()> action);
   // The same, unless strict_no_slowdown is set. It is for waits that only the
-  // reuse of a log has caused.
-  absl::Status ForReusedLog(absl::FunctionRef<absl::Status()> action) {
-    return deps_.strict_no_slowdown ? action() : WithoutManifestStalls(action);
-  }
+  // reuse of a log has caused. They must refuse no write, so `action` gets
+  // `wait_limit` without its deadline.
+  absl::Status ForReusedLog(
+      WaitLimit wait_limit,
+      absl::FunctionRef<absl::Status(const WaitLimit&)> action);
   // Syncs, trims and closes every log, oldest first. Calls `visit` for each one
   // when its length and hash are final. Later writes return kCancelled.
   absl::Status CloseLogs(absl::FunctionRef<void(const LogWriter&)> visit);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/cord.h"
+#include "db/bindings.h"
 #include "lissom/status.h"
 
 namespace lissom::python {
@@ -69,8 +70,9 @@ Options WithTexts(const Options& base, PyObject* text, PyObject* families,
 std::shared_ptr<Store> OpenStore(Options options, const std::string& path,
                                  PyObject* no_create) {
   options.strict_no_slowdown = true;  // A small write holds the GIL.
-  auto db =
-      WithoutGil(Fork::kMayHappen, [&] { return DB::Open(options, path); });
+  auto db = WithoutGil(Fork::kMayHappen, [&] {
+    return bindings::Open(options, path, {.repeats_refused_writes = true});
+  });
   const ErrorDetail detail = DetailOf(db.status()).value_or(ErrorDetail());
   if (detail.kind == ErrorKind::kNoDatabase) {
     Raise(WithDetail(

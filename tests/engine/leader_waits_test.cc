@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "db/bindings.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/executor.h"
@@ -27,6 +28,8 @@ namespace {
 constexpr WriteOptions kHasty = {.no_slowdown = true};
 constexpr WriteOptions kUnlogged = {.disable_wal = true, .no_slowdown = true};
 constexpr WriteOptions kBrief = {.timeout = absl::Milliseconds(1)};
+constexpr WriteOptions kImpatient = {.no_slowdown = true,
+                                     .timeout = absl::Nanoseconds(1)};
 
 // Is set in the threads of calls that a test expects to wait.
 thread_local std::atomic<bool>* has_waited = nullptr;
@@ -47,7 +50,8 @@ class WatchedPool final : public Executor {
 
 class LeaderWaits : public testing::Test {
  protected:
-  explicit LeaderWaits(bool is_strict = false) {
+  explicit LeaderWaits(bool is_strict = false,
+                       const BindingOptions& binding = {}) {
     Options options;
     options.strict_no_slowdown = is_strict;
     options.create_if_missing = true;
@@ -56,7 +60,7 @@ class LeaderWaits : public testing::Test {
     options.info_log = std::make_shared<NullLogger>();
     options.write_buffer_size = size_t{64} << 10;
     options.max_write_buffer_number = 4;
-    db_ = *DB::Open(options, "/db");
+    db_ = *bindings::Open(options, "/db", binding);
   }
   ~LeaderWaits() override { Release(); }
 
@@ -223,8 +227,7 @@ TEST_F(LeaderWaits, AConflictAfterTheEditLeavesTheLogReusable) {
 
 TEST_F(LeaderWaits, TheFirstRecordOfAReusedLogIsNoStall) {
   HoldFlush(IoContext::Kind::kManifest, kUnlogged);
-  EXPECT_TRUE(IsDeadlineExceeded(db_->Put(kBrief, "refused", "")));
-  Begin([&] { return db_->Put(kHasty, "leads", ""); });
+  Begin([&] { return db_->Put(kImpatient, "leads", ""); });
   ASSERT_FALSE(HasFailure());
   Begin([&] { return db_->Put(kUnlogged, "is queued", ""); });
 }
@@ -239,12 +242,25 @@ TEST_F(LeaderWaits, TheEndOfAReusedLogIsNoStall) {
   Hold(IoContext::Kind::kManifest, FileOp::kRead);
   calls_.emplace_back([&] { db_->VerifyChecksums().IgnoreError(); });
   held_.wait();
-  Begin([&] { return db_->Put(kHasty, "seals", ""); });
+  Begin([&] { return db_->Put(kImpatient, "seals", ""); });
+}
+
+class StrictProgram : public LeaderWaits {
+ protected:
+  StrictProgram() : LeaderWaits(/*is_strict=*/true) {}
+};
+
+TEST_F(StrictProgram, LogsDuringAFlushOfUnloggedWrites) {
+  HoldFlush(IoContext::Kind::kManifest, kUnlogged);
+  files_->ResetCounters();
+  EXPECT_OK(db_->Put(kImpatient, "logged", ""));
+  EXPECT_EQ(files_->count(FileOp::kSync), 0u);
 }
 
 class StrictLeaderWaits : public LeaderWaits {
  protected:
-  StrictLeaderWaits() : LeaderWaits(/*is_strict=*/true) {}
+  StrictLeaderWaits()
+      : LeaderWaits(/*is_strict=*/true, {.repeats_refused_writes = true}) {}
 };
 
 TEST_F(StrictLeaderWaits, TheFirstRecordOfAReusedLogJoinsNoGroup) {

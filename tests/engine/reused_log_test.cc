@@ -45,7 +45,9 @@ struct World {
     Options options = OptionsOn(files);
     options.executor = executor;
     change(options);
-    db = *bindings::Open(options, "/db", {.can_hold_files = true});
+    db = *bindings::Open(
+        options, "/db",
+        {.can_hold_files = true, .repeats_refused_writes = true});
     other = *db->CreateColumnFamily(options, "other");
   }
   void RunTasks() const {
