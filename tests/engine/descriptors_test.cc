@@ -16,6 +16,7 @@
 #include "lissom/db.h"
 #include "lissom/resource_manager.h"
 #include "lissom/testing/memory_file_system.h"
+#include "lissom/transaction.h"
 #include "tests/support/counting_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
@@ -194,6 +195,30 @@ TEST_F(Descriptors, ThreadsTakeThemFromEachOther) {
     threads.emplace_back([this, i] { Read(*dbs_[i / 2], 60, /*rounds=*/60); });
   }
   for (std::thread& thread : threads) thread.join();
+}
+
+TEST_F(Descriptors, IdleTablesAreClosedForTheCheckOfATransaction) {
+  DB& idle = Add(40);
+  options_.max_open_files = 64;  // Many of its tables have no descriptor.
+  options_.block_cache_size = 1 << 10;
+  DB& db = Add(0);
+  std::vector<std::unique_ptr<Transaction>> transactions(80);
+  for (auto& transaction : transactions) {
+    transaction = db.BeginTransaction(
+        {.concurrency = TransactionOptions::Concurrency::kOptimistic});
+  }
+  Write(db, 80);
+  for (int i = 0; i < 80; ++i) {
+    Transaction& transaction = *transactions[static_cast<size_t>(i)];
+    ASSERT_OK(transaction.Put(Key(i), ""));
+    files_->SetLimit(256);
+    Read(db, 80);
+    Read(idle, 40);
+    files_->SetLimit(files_->open());
+    const absl::Status status = transaction.Commit();
+    ASSERT_TRUE(absl::IsAborted(status)) << status;
+  }
+  EXPECT_GT(files_->refusals(), 0);
 }
 
 TEST_F(Descriptors, AForkedChildLeavesThoseOfItsParentAlone) {
