@@ -1,6 +1,7 @@
 #include "db/compaction/compaction_memory.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 
 #include "db/compaction/plan_maker.h"
@@ -71,8 +72,14 @@ size_t BufferBytes(const CompactionPlan& plan,
 }
 
 CompactionMemory::Request::Request(CompactionMemory& memory, size_t bytes,
-                                   Mutex& mu, CondVar& cv)
-    : memory_(memory), bytes_(bytes), mu_(mu), cv_(cv), granted_(bytes == 0) {
+                                   Mutex& mu, CondVar& cv,
+                                   const RateLimiter* limiter)
+    : memory_(memory),
+      bytes_(bytes),
+      mu_(mu),
+      cv_(cv),
+      limiter_(limiter),
+      granted_(bytes == 0) {
   if (bytes_ == 0) return;
   MutexLock lock(memory_.mu_);
   memory_.requests_.push_back(this);
@@ -91,7 +98,7 @@ CompactionMemory::Request::~Request() {
 bool CompactionMemory::Request::Wait(absl::FunctionRef<bool()> cancelled,
                                      absl::FunctionRef<bool()> is_urgent) {
   while (!granted_.load(std::memory_order_relaxed)) {
-    const ThreadPool::Absence absence(TaskQueues::kPaused, &memory_);
+    const ThreadPool::Absence absence(TaskQueues::kPaused, Obstacle());
     LISSOM_SYNC_POINT("CompactionMemory:Waits");
     {
       MutexLock lock(mu_);
@@ -111,6 +118,21 @@ bool CompactionMemory::Request::Wait(absl::FunctionRef<bool()> cancelled,
   return true;
 }
 
+bool CompactionMemory::Request::HasItsTurn() const {
+  return granted_.load(std::memory_order_relaxed) && !is_extra_;
+}
+
+// A request behind one of its own limiter must not keep the pool from beginning
+// the compactions of other limiters.
+const void* CompactionMemory::Request::Obstacle() const {
+  if (limiter_ == nullptr) return &memory_;
+  MutexLock lock(memory_.mu_);
+  for (const Request* other : memory_.requests_) {
+    if (other->HasItsTurn() && other->limiter_ == limiter_) return limiter_;
+  }
+  return &memory_;
+}
+
 void CompactionMemory::Grant() {
   size_t used = 0;
   bool has_extra = false;
@@ -125,8 +147,10 @@ void CompactionMemory::Grant() {
     if (older_one_waits ||
         (used + request->bytes_ > limit_ && !OnlyItsDatabaseRuns(*request))) {
       older_one_waits = true;
-      if (has_extra || !request->is_urgent_) continue;
-      has_extra = request->is_extra_ = true;
+      if (!IsTurnOfItsLimiter(*request)) {
+        if (has_extra || !request->is_urgent_) continue;
+        has_extra = request->is_extra_ = true;
+      }
     }
     used += request->bytes_;
     request->granted_.store(true, std::memory_order_relaxed);
@@ -140,9 +164,22 @@ void CompactionMemory::Grant() {
 // request waiting.
 bool CompactionMemory::OnlyItsDatabaseRuns(const Request& request) const {
   return std::ranges::none_of(requests_, [&request](const Request* other) {
-    return other->granted_.load(std::memory_order_relaxed) &&
-           !other->is_extra_ && &other->mu_ != &request.mu_;
+    return other->HasItsTurn() && &other->mu_ != &request.mu_;
   });
+}
+
+bool CompactionMemory::IsTurnOfItsLimiter(const Request& request) const {
+  if (request.limiter_ == nullptr) return false;
+  std::array<const RateLimiter*, kMinLimiters - 1> others = {};
+  size_t count = 0;
+  for (const Request* other : requests_) {
+    if (!other->HasItsTurn()) continue;
+    if (other->limiter_ == request.limiter_) return false;
+    if (std::ranges::count(others, other->limiter_) > 0) continue;
+    if (count == others.size()) return false;
+    others[count++] = other->limiter_;
+  }
+  return true;
 }
 
 }  // namespace lissom

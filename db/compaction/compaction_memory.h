@@ -7,6 +7,10 @@
 // - The first one, if no other database runs a compaction. So a compaction may
 //   be larger than the limit, and a single database is limited only by its own
 //   options.
+// - The first one of each rate limiter, while fewer than kMinLimiters have
+//   memory. A compaction keeps its buffers while it waits for its limiter, so a
+//   slow one would set the pace of all. Without that bound the memory would
+//   grow with the number of databases.
 // - One at a time of the databases that slow their writes down. Otherwise a
 //   long compaction of one database would stop the writes of another.
 // - One of a thread that has memory already, which would wait for itself. An
@@ -41,15 +45,18 @@ size_t BufferBytes(const CompactionPlan& plan,
 
 class CompactionMemory {
  public:
+  static constexpr size_t kMinLimiters = 4;
+
   explicit CompactionMemory(size_t limit) : limit_(limit) {}
 
   // The memory of one compaction, until the object is destroyed. Only the
   // thread of the compaction uses it, and never while it holds `mu`.
   class Request {
    public:
-    // `mu` and `cv` are those of the database. A request for 0 bytes is granted
-    // at once.
-    Request(CompactionMemory& memory, size_t bytes, Mutex& mu, CondVar& cv);
+    // `mu`, `cv` and `limiter` are those of the database. A request for 0 bytes
+    // is granted at once.
+    Request(CompactionMemory& memory, size_t bytes, Mutex& mu, CondVar& cv,
+            const RateLimiter* limiter = nullptr);
     ~Request();
     Request(const Request&) = delete;
     Request& operator=(const Request&) = delete;
@@ -63,10 +70,16 @@ class CompactionMemory {
    private:
     friend class CompactionMemory;
 
+    // Is it granted, and not only because it is urgent? Requires: memory_.mu_.
+    bool HasItsTurn() const;
+    // The resource that it waits for, as the pool of threads knows it.
+    const void* Obstacle() const;
+
     CompactionMemory& memory_;
     const size_t bytes_;
     Mutex& mu_;
     CondVar& cv_;
+    const RateLimiter* const limiter_;  // May be null.
     const std::thread::id thread_ = std::this_thread::get_id();
     // These three are written with memory_.mu_ held. Relaxed: mu_ is taken
     // between the store and the signal.
@@ -79,6 +92,8 @@ class CompactionMemory {
   // Grants the requests that may begin now, and wakes their threads.
   void Grant() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool OnlyItsDatabaseRuns(const Request& request) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsTurnOfItsLimiter(const Request& request) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const size_t limit_;

@@ -499,7 +499,7 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
                        static_cast<size_t>(settings.max_parts);
   CompactionMemory::Request memory(
       SharedResources::Of(deps_.options).CompactionsFor(deps_.options), bytes,
-      deps_.mu, deps_.state.cv());
+      deps_.mu, deps_.state.cv(), deps_.options.rate_limiter.get());
   // Close does not wait for the compactions of other databases.
   if (!memory.Wait(
           [&] {

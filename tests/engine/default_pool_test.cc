@@ -255,6 +255,32 @@ TEST_F(DefaultPoolTest, LimitedCompactionsLeaveMemoryForTheOthers) {
   EXPECT_EQ(limiter->waiting.value(), 1) << "they still have a limit";
 }
 
+TEST_F(DefaultPoolTest, AFewSlowLimitersLeaveMemoryForAFastOne) {
+  Options slow = plain_;
+  Options fast = plain_;
+  slow.resources = fast.resources = *ResourceManager::Create(4 << 20);
+  const auto add_slow = [&] {
+    auto limiter =
+        std::make_shared<ClosedLimiter>(IoContext::Priority::kCompaction);
+    slow.rate_limiter = limiter;
+    for (int i = 0; i < 3; ++i) Open(slow);
+    return limiter;
+  };
+  for (int i = 0; i < 3; ++i) add_slow()->waiting.AwaitAtLeast(1);
+  fast.rate_limiter =
+      std::make_shared<ClosedLimiter>(IoContext::Priority::kForeground);
+  ExpectCompacts(Open(fast));
+  add_slow()->waiting.AwaitAtLeast(1);
+
+  const auto fifth = add_slow();
+  for (int i = 0; i < 10; ++i) add_slow();
+  ExpectCompacts(Open(plain_));
+  EXPECT_EQ(fifth->waiting.value(), 0) << "the memory still has a limit";
+  EXPECT_LE(max_threads_, 16);
+  dbs_.erase(dbs_.begin(), dbs_.begin() + 3);
+  fifth->waiting.AwaitAtLeast(1);
+}
+
 // The small budget has room for one compaction, which is blocked.
 TEST_F(DefaultPoolTest, CompactionsThatWaitForMemoryStopNoWrites) {
   Options small = plain_;
