@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "util/threads/sync_point.h"
+
 namespace lissom {
 namespace {
 
@@ -64,12 +66,15 @@ void TaskQueues::NewTurn(Client& client, Lane lane) {
 
 size_t TaskQueues::PausedFor(const Client& client, Lane lane) const {
   const bool is_urgent = client.is_urgent_ && lane == kCompactions;
-  return static_cast<size_t>(
-      std::ranges::count_if(lanes_[lane].begun[kPaused], [&](const Task& task) {
-        return task.resource != nullptr &&
-               std::ranges::count(client.resources_, task.resource) > 0 &&
-               (!is_urgent || task.client->is_urgent_);
-      }));
+  size_t count = 0;
+  for (const void* const resource : client.resources_) {
+    const auto [first, end] = lanes_[lane].pauses.equal_range(resource);
+    for (auto pause = first; pause != end; ++pause) {
+      LISSOM_SYNC_POINT("TaskQueues:LooksAtPause");
+      if (!is_urgent || pause->second->is_urgent_) ++count;
+    }
+  }
+  return count;
 }
 
 size_t TaskQueues::RunningForAll(Lane lane) const {
@@ -113,8 +118,14 @@ void TaskQueues::SetState(Begun task, State state, const void* resource) {
   if (task->state == kWaiting) ++counted;
   if (state == kWaiting) --counted;
   task->state = state;
-  task->resource = resource;
   task->since = now_;
+  Pauses& pauses = lanes_[task->lane].pauses;
+  if (task->no_pause.empty())
+    task->no_pause.insert(pauses.extract(task->pause));
+  if (state != kPaused || resource == nullptr) return;
+  auto pause = task->no_pause.extract(task->no_pause.begin());
+  pause.key() = resource;
+  task->pause = pauses.insert(std::move(pause));
 }
 
 void TaskQueues::Finish(Begun task) {

@@ -55,13 +55,18 @@ class TaskQueues {
   };
 
   class Client;
+  // The clients of paused tasks, by the resources that these wait for.
+  using Pauses = std::multimap<const void*, const Client*>;
   struct Task {
     std::shared_ptr<Client> client;
     Lane lane;
     std::function<void()> call;
     State state = kRunning;
-    const void* resource = nullptr;  // What a paused task waits for, or null.
-    absl::Duration since = {};       // When it has got its state.
+    absl::Duration since = {};  // When it has got its state.
+    // The task's element of LaneState::pauses. It is in `no_pause` while the
+    // task waits for no resource.
+    Pauses::iterator pause = {};
+    Pauses no_pause = {{nullptr, client.get()}};
   };
   using Tasks = std::list<Task>;
   using Begun = Tasks::iterator;                         // Valid until Finish.
@@ -145,6 +150,7 @@ class TaskQueues {
     // The clients with queued tasks. Closing ones are at the front.
     std::list<Client*> turns;
     std::array<Tasks, 3> begun;  // By state, the newest first.
+    Pauses pauses;
   };
 
   // Gives the client the last turn, or none if it has no queued task.

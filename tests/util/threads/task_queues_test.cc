@@ -2,8 +2,10 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "gtest/gtest.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::task_queues_test {
 namespace {
@@ -88,6 +90,23 @@ TEST_F(TaskQueuesTest, APausedTaskCountsForThoseWithItsResource) {
   TaskQueues::SetUrgent(*a->client, false);
   EXPECT_EQ(RunAll(), "c");
 }
+
+#ifdef LISSOM_CHECKS
+TEST_F(TaskQueuesTest, AClientLooksOnlyAtThePausesOfItsOwnLimiter) {
+  const std::vector<int> limiters(500);
+  for (const int& limiter : limiters) {
+    queues_.SetState(Begin(NewClient("a", &limiter)), TaskQueues::kPaused,
+                     &limiter);
+    NewClient("b", &limiter);
+  }
+  Begin(NewClient("c"));
+  size_t looks = 0;
+  SyncPoints::Set("TaskQueues:LooksAtPause", [&looks] { ++looks; });
+  EXPECT_EQ(RunAll(), "");
+  SyncPoints::ClearAll();
+  EXPECT_EQ(looks, limiters.size());
+}
+#endif
 
 TEST_F(TaskQueuesTest, AClosingClientWaitsForNoOther) {
   Begin(NewClient("a"));
