@@ -14,10 +14,11 @@
 #include "db/files/kept_logs.h"
 #include "db/files/new_log.h"
 #include "db/files/spare_files.h"
-#include "db/open/data_files.h"
 #include "db/open/directory_state.h"
+#include "db/open/leftovers.h"
+#include "db/open/loggers.h"
 #include "db/open/mapped_tables.h"
-#include "db/open/obsolete_files.h"
+#include "db/open/option_checks.h"
 #include "db/open/options_io.h"
 #include "db/open/own_files.h"
 #include "db/open/paths.h"
@@ -27,7 +28,6 @@
 #include "db/options/saved_options.h"
 #include "db/output/flush_job.h"
 #include "db/version/manifest.h"
-#include "db/wal/log_tail.h"
 #include "lissom/executor.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -38,39 +38,10 @@
 #include "util/os/processors.h"
 #include "util/random.h"
 #include "util/status_macros.h"
-#include "util/strings.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
 namespace {
-
-// Keeps the lines of recovery until LOG exists. LOG is created only after the
-// recovery has succeeded: an open whose recovery fails leaves no LOG.
-class DeferredLog final : public Logger {
- public:
-  void Log(LogLevel level, std::string_view line) override {
-    lines_.emplace_back(level, line);
-  }
-  void ReplayTo(Logger& log) {
-    for (const auto& [level, line] : lines_) log.Log(level, line);
-    lines_.clear();
-  }
-
- private:
-  std::vector<std::pair<LogLevel, std::string>> lines_;
-};
-
-// Passes lines to the user's logger, and ignores its exceptions.
-class QuietLogger final : public Logger {
- public:
-  explicit QuietLogger(std::shared_ptr<Logger> base) : base_(std::move(base)) {}
-  void Log(LogLevel level, std::string_view line) override {
-    Quietly([&] { base_->Log(level, line); });
-  }
-
- private:
-  const std::shared_ptr<Logger> base_;
-};
 
 // Recovery, the first log and VersionSet draw random file ids from the same
 // seed. These make the ids differ.
@@ -185,7 +156,7 @@ class Opener {
     std::erase_if(state.files.own, [](const FoundFile& file) {
       return file.type != FileType::kTable && file.type != FileType::kBlob;
     });
-    RemoveObsolete(state, {}, deferred_log_);
+    RemoveObsolete(files(), path_, state, {}, deferred_log_);
     return absl::OkStatus();
   }
 
@@ -286,48 +257,6 @@ class Opener {
         absl::StrCat(path_, ": with its saved options: ", status.message()));
   }
 
-  // Nothing else would tell a program that it has left out a filter. The
-  // manifest does so for comparators and merge operators.
-  absl::Status CheckFilters(const RecoveredState& state) const {
-    if (!options_.use_saved_options) return absl::OkStatus();
-    for (const auto& [id, source] : state.sources) {
-      const std::string name(FamilyNameOf(*source));
-      for (const SavedOptions::Change& change :
-           saved_.ChangesIn(options_, name)) {
-        if (change.name != kFilterOption || change.now != "none") continue;
-        return absl::InvalidArgumentError(
-            absl::StrCat(path_, ": column family ", Escape(name),
-                         " was last used with a compaction filter; give it "
-                         "again, or open once without use_saved_options"));
-      }
-    }
-    return absl::OkStatus();
-  }
-
-  void LogChangedSettings(const RecoveredState& state) const {
-    if (!unread_options_.ok()) {
-      options_.info_log->Log(LogLevel::kWarning,
-                             absl::StrCat("all saved options are dropped: ",
-                                          PlainText(unread_options_)));
-    }
-    for (const auto& [id, source] : state.sources) {
-      const std::string name(FamilyNameOf(*source));
-      if (options_.use_saved_options && !saved_.Has(name)) {
-        options_.info_log->Log(LogLevel::kWarning,
-                               absl::StrCat("column family ", Escape(name),
-                                            " has no saved options"));
-      }
-      for (const SavedOptions::Change& change :
-           saved_.ChangesIn(options_, name)) {
-        options_.info_log->Log(
-            ChangesResults(change.name) ? LogLevel::kWarning : LogLevel::kInfo,
-            absl::StrCat("column family ", Escape(name), " drops its saved ",
-                         ToAbsl(change.name), " = ", change.saved, " for ",
-                         change.now));
-      }
-    }
-  }
-
   absl::Status NoDatabaseError() const {
     return PathError(ErrorKind::kNoDatabase, path_,
                      "no database there, and create_if_missing is off");
@@ -341,35 +270,18 @@ class Opener {
         {.kind = ErrorKind::kDatabaseExists});
   }
 
-  // Removes the files that a crash during creation has left. They were never
-  // part of a database.
-  absl::Status ClearUnfinishedCreation(RecoveredState& state) {
-    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                            files().ListDirectory(path_));
-    LISSOM_ASSIGN_OR_RETURN(state.files, SortOutFiles(files(), path_, names));
-    state.files.ReserveNumbers(state.manifest);
-    state.manifest.next_file_number = kFirstManifestNumber;
-    for (const FoundFile& file : std::exchange(state.files.own, {})) {
-      if (ObsoleteFiles({file.name}, NeededFiles{}).empty()) continue;
-      LISSOM_RETURN_IF_ERROR(file.unread);
-      LISSOM_RETURN_IF_ERROR(
-          files().RemoveFile(absl::StrCat(path_, "/", file.name), IoContext{}));
-    }
-    return absl::OkStatus();
-  }
-
   // All steps that can be undone. They come before the first one that cannot.
   absl::StatusOr<RecoveredState> Prepare() {
     RecoveredState state;
     if (exists_) {
       LISSOM_ASSIGN_OR_RETURN(state, RecoverState());
-      LISSOM_RETURN_IF_ERROR(CheckExpiry(state));
-      LISSOM_RETURN_IF_ERROR(CheckFilters(state));
+      LISSOM_RETURN_IF_ERROR(CheckExpiry(options_, path_, state));
+      LISSOM_RETURN_IF_ERROR(CheckFilters(options_, saved_, path_, state));
     } else {
-      LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation(state));
+      LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation(files(), path_, state));
     }
     LISSOM_RETURN_IF_ERROR(OpenInfoLogFile());
-    CompareWithClock(state.manifest);
+    CompareWithClock(options_, state.manifest);
     return state;
   }
 
@@ -426,51 +338,6 @@ class Opener {
     return Recover(deps);
   }
 
-  // A family has either values with expiry or a merge operator.
-  absl::Status CheckExpiry(const RecoveredState& state) const {
-    std::set<uint32_t> expiring;
-    for (const VersionEdit::NewTable& entry : state.manifest.tables) {
-      if (entry.table.first_expiry != 0) expiring.insert(entry.table.family);
-    }
-    for (const TableMetadata& table : state.tables) {
-      if (table.first_expiry != 0) expiring.insert(table.family);
-    }
-    for (const auto& [id, source] : state.sources) {
-      if (!expiring.contains(id) ||
-          FamilyOptionsOf(options_, source->family_name).merge_operator ==
-              nullptr) {
-        continue;
-      }
-      return MismatchError(
-          {.kind = ErrorKind::kMergeOperator,
-           .file = path_,
-           .family = source->family_name},
-          absl::StrCat("column family ", Escape(FamilyNameOf(*source)),
-                       " has values with an expiry, and is opened with a merge "
-                       "operator"));
-    }
-    return absl::OkStatus();
-  }
-
-  // The new manifest starts from `manifest`, so this can lower its time.
-  void CompareWithClock(ManifestState& manifest) const {
-    if (manifest.expired_time == 0) return;
-    const absl::Time now = options_.clock->Now();
-    const absl::Duration lead = FromExpiryTime(manifest.expired_time) - now;
-    // Either way one time is then right for all values.
-    if (lead <= absl::ZeroDuration() || options_.reset_expiry_time) {
-      manifest.expiry_steps.clear();
-    }
-    if (lead <= absl::ZeroDuration()) return;
-    if (options_.reset_expiry_time) manifest.expired_time = ToExpiryTime(now);
-    options_.info_log->Log(
-        LogLevel::kWarning,
-        absl::StrCat("the clock is ", absl::FormatDuration(lead),
-                     " behind a time at which values have expired; ",
-                     options_.reset_expiry_time ? "that time is reset"
-                                                : "see reset_expiry_time"));
-  }
-
   // A failed open leaves the database as it was. If a file cannot be removed,
   // the next successful open removes it.
   void RemoveMadeFiles() {
@@ -509,41 +376,6 @@ class Opener {
                       options_.keep_log_file_num});
     LISSOM_RETURN_IF_ERROR(log_file_->Open());
     options_.info_log = log_file_;
-    return absl::OkStatus();
-  }
-
-  // A crash during a Resume may leave an empty log that no manifest names. Its
-  // header calls the failed writes abandoned, but recovery may have applied
-  // them. If that log were kept, a feed would leave these writes out.
-  absl::Status RemoveLogsOfUnfinishedResumes(RecoveredState& state) {
-    if (options_.keep_wal_bytes == 0) return absl::OkStatus();
-    const ManifestState& manifest = state.manifest;
-    std::vector<FoundFile>& own = state.files.own;
-    for (auto file = own.end(); file != own.begin();) {
-      --file;
-      if (file->type != FileType::kWal ||
-          file->number < manifest.min_log_number) {
-        continue;
-      }
-      const std::string path = WalFileName(path_, file->number);
-      const absl::StatusOr<std::unique_ptr<LogTail>> log =
-          LogTail::Open(files(), path, LogKind::kWal, file->number);
-      if (absl::IsDataLoss(log.status())) continue;  // It has no header.
-      LISSOM_RETURN_IF_ERROR(log.status());
-      // The edit that names such a log says that its base is flushed.
-      const LogHeader& header = (*log)->header();
-      if (header.abandoned == 0 ||
-          header.base_sequence <= manifest.flushed_sequence) {
-        continue;
-      }
-      LogRecord record;
-      LISSOM_ASSIGN_OR_RETURN(const bool has_record, (*log)->Peek(&record));
-      if (has_record || (*log)->has_rest()) continue;
-      LISSOM_RETURN_IF_ERROR(
-          files().RemoveFile(path, LogIoContext(LogKind::kWal)));
-      LISSOM_RETURN_IF_ERROR(files().SyncDirectory(path_));
-      file = own.erase(file);
-    }
     return absl::OkStatus();
   }
 
@@ -598,7 +430,8 @@ class Opener {
   // Makes the recovered state durable with a new manifest, and begins a log.
   // *switched: the new manifest may be valid, even if this fails.
   absl::Status Install(RecoveredState state, bool* switched) {
-    LISSOM_RETURN_IF_ERROR(RemoveLogsOfUnfinishedResumes(state));
+    LISSOM_RETURN_IF_ERROR(RemoveLogsOfUnfinishedResumes(
+        files(), path_, options_.keep_wal_bytes, state));
     const SequenceNumber last = state.replay.last_seen;
     VersionEdit edit;
     edit.needs = state.features;
@@ -642,9 +475,10 @@ class Opener {
         BeginSession(state, std::move(sources), edit, switched));
     auto& [versions, log] = session;
     reserve_->Adopt();
-    std::vector<LogFile> kept_logs = KeptLogsAmong(state.files, *log);
+    std::vector<LogFile> kept_logs = KeptLogsAmong(
+        files(), path_, options_.keep_wal_bytes, state.files, *log);
     std::vector<std::string> unremoved =
-        RemoveObsolete(state, kept_logs, *options_.info_log);
+        RemoveObsolete(files(), path_, state, kept_logs, *options_.info_log);
     options_.info_log->Log(
         LogLevel::kInfo,
         absl::StrCat(exists_ ? "opened" : "created", " ", path_, ": ",
@@ -658,7 +492,7 @@ class Opener {
           absl::StrCat("only ", max_tables, " tables stay open; for faster ",
                        "reads raise max_open_files, or `ulimit -n`"));
     }
-    LogChangedSettings(state);
+    LogChangedSettings(options_, saved_, unread_options_, state);
     if (log_file_ != nullptr) log_file_->EndOpening();
     const uint64_t log_number = log->header().number;
     start_({.options = options_,
@@ -693,61 +527,6 @@ class Opener {
       source->open_tables->NoteOtherFilesClosed();
       if (opened != nullptr) CloseMachineFiles(*opened, *source->open_tables);
     };
-  }
-
-  std::vector<LogFile> KeptLogsAmong(const FoundFiles& found,
-                                     const LogWriter& next) {
-    std::vector<uint64_t> logs;
-    for (const FoundFile& file : found.own) {
-      if (file.type == FileType::kWal) logs.push_back(file.number);
-    }
-    // These may be kept logs with a damaged header, which end the chain.
-    for (const FoundFile& file : found.foreign) {
-      if (file.type == FileType::kWal && file.number < found.next_number)
-        logs.push_back(file.number);
-    }
-    std::sort(logs.begin(), logs.end());
-    return FindKeptLogs(files(), path_, std::move(logs),
-                        LogFile::Of(next.header()), options_.keep_wal_bytes);
-  }
-
-  // Looks only at the files that were there before the recovery. Returns those
-  // that could not be removed.
-  std::vector<std::string> RemoveObsolete(const RecoveredState& state,
-                                          const std::vector<LogFile>& kept_logs,
-                                          Logger& log) {
-    if (!state.files.foreign.empty()) {
-      log.Log(LogLevel::kWarning, state.files.DescribeForeign());
-    }
-    NeededFiles needed = {.tables = {}, .min_log_number = UINT64_MAX};
-    for (const DataFile& file : DataFilesOf(state.manifest.tables)) {
-      needed.tables.insert(file.number);
-    }
-    std::set<uint64_t> kept;
-    for (const LogFile& file : kept_logs) kept.insert(file.number);
-    std::vector<std::string> names;
-    for (const FoundFile& file : state.files.own) {
-      if (file.type == FileType::kWal && kept.contains(file.number)) continue;
-      if (file.type == FileType::kReserve) continue;  // It keeps its space.
-      if (!file.unread.ok()) {
-        log.Log(LogLevel::kWarning,
-                absl::StrCat("a file is left alone: ", PlainText(file.unread)));
-        continue;
-      }
-      if (file.evidence != FileEvidence::kProof) {
-        log.Log(LogLevel::kInfo, "removing the leftover " + file.name);
-      }
-      names.push_back(file.name);
-    }
-    std::vector<std::string> unremoved;
-    for (const std::string& name : ObsoleteFiles(names, needed)) {
-      std::string path = absl::StrCat(path_, "/", name);
-      const absl::Status removed = files().RemoveFile(path, IoContext{});
-      if (removed.ok() || IsMissingFile(removed)) continue;
-      log.Log(LogLevel::kWarning, absl::StrCat("could not remove ", name));
-      unremoved.push_back(std::move(path));
-    }
-    return unremoved;
   }
 
   Options given_;  // With the saved settings, if it asks for them.

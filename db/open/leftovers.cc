@@ -1,0 +1,129 @@
+#include "db/open/leftovers.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "db/filename.h"
+#include "db/open/data_files.h"
+#include "db/open/obsolete_files.h"
+#include "db/open/own_files.h"
+#include "db/version/manifest.h"
+#include "db/wal/log_tail.h"
+#include "util/error.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+absl::Status ClearUnfinishedCreation(FileSystem& files,
+                                     const std::string& directory,
+                                     RecoveredState& state) {
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files.ListDirectory(directory));
+  LISSOM_ASSIGN_OR_RETURN(state.files, SortOutFiles(files, directory, names));
+  state.files.ReserveNumbers(state.manifest);
+  state.manifest.next_file_number = kFirstManifestNumber;
+  for (const FoundFile& file : std::exchange(state.files.own, {})) {
+    if (ObsoleteFiles({file.name}, NeededFiles{}).empty()) continue;
+    LISSOM_RETURN_IF_ERROR(file.unread);
+    LISSOM_RETURN_IF_ERROR(
+        files.RemoveFile(absl::StrCat(directory, "/", file.name), IoContext{}));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RemoveLogsOfUnfinishedResumes(FileSystem& files,
+                                           const std::string& directory,
+                                           uint64_t keep_wal_bytes,
+                                           RecoveredState& state) {
+  if (keep_wal_bytes == 0) return absl::OkStatus();
+  const ManifestState& manifest = state.manifest;
+  std::vector<FoundFile>& own = state.files.own;
+  for (auto file = own.end(); file != own.begin();) {
+    --file;
+    if (file->type != FileType::kWal ||
+        file->number < manifest.min_log_number) {
+      continue;
+    }
+    const std::string path = WalFileName(directory, file->number);
+    const absl::StatusOr<std::unique_ptr<LogTail>> log =
+        LogTail::Open(files, path, LogKind::kWal, file->number);
+    if (absl::IsDataLoss(log.status())) continue;  // It has no header.
+    LISSOM_RETURN_IF_ERROR(log.status());
+    // The edit that names such a log says that its base is flushed.
+    const LogHeader& header = (*log)->header();
+    if (header.abandoned == 0 ||
+        header.base_sequence <= manifest.flushed_sequence) {
+      continue;
+    }
+    LogRecord record;
+    LISSOM_ASSIGN_OR_RETURN(const bool has_record, (*log)->Peek(&record));
+    if (has_record || (*log)->has_rest()) continue;
+    LISSOM_RETURN_IF_ERROR(files.RemoveFile(path, LogIoContext(LogKind::kWal)));
+    LISSOM_RETURN_IF_ERROR(files.SyncDirectory(directory));
+    file = own.erase(file);
+  }
+  return absl::OkStatus();
+}
+
+std::vector<LogFile> KeptLogsAmong(FileSystem& files,
+                                   const std::string& directory,
+                                   uint64_t keep_wal_bytes,
+                                   const FoundFiles& found,
+                                   const LogWriter& next) {
+  std::vector<uint64_t> logs;
+  for (const FoundFile& file : found.own) {
+    if (file.type == FileType::kWal) logs.push_back(file.number);
+  }
+  // These may be kept logs with a damaged header, which end the chain.
+  for (const FoundFile& file : found.foreign) {
+    if (file.type == FileType::kWal && file.number < found.next_number)
+      logs.push_back(file.number);
+  }
+  std::sort(logs.begin(), logs.end());
+  return FindKeptLogs(files, directory, std::move(logs),
+                      LogFile::Of(next.header()), keep_wal_bytes);
+}
+
+std::vector<std::string> RemoveObsolete(FileSystem& files,
+                                        const std::string& directory,
+                                        const RecoveredState& state,
+                                        const std::vector<LogFile>& kept_logs,
+                                        Logger& log) {
+  if (!state.files.foreign.empty()) {
+    log.Log(LogLevel::kWarning, state.files.DescribeForeign());
+  }
+  NeededFiles needed = {.tables = {}, .min_log_number = UINT64_MAX};
+  for (const DataFile& file : DataFilesOf(state.manifest.tables)) {
+    needed.tables.insert(file.number);
+  }
+  std::set<uint64_t> kept;
+  for (const LogFile& file : kept_logs) kept.insert(file.number);
+  std::vector<std::string> names;
+  for (const FoundFile& file : state.files.own) {
+    if (file.type == FileType::kWal && kept.contains(file.number)) continue;
+    if (file.type == FileType::kReserve) continue;  // It keeps its space.
+    if (!file.unread.ok()) {
+      log.Log(LogLevel::kWarning,
+              absl::StrCat("a file is left alone: ", PlainText(file.unread)));
+      continue;
+    }
+    if (file.evidence != FileEvidence::kProof) {
+      log.Log(LogLevel::kInfo, "removing the leftover " + file.name);
+    }
+    names.push_back(file.name);
+  }
+  std::vector<std::string> unremoved;
+  for (const std::string& name : ObsoleteFiles(names, needed)) {
+    std::string path = absl::StrCat(directory, "/", name);
+    const absl::Status removed = files.RemoveFile(path, IoContext{});
+    if (removed.ok() || IsMissingFile(removed)) continue;
+    log.Log(LogLevel::kWarning, absl::StrCat("could not remove ", name));
+    unremoved.push_back(std::move(path));
+  }
+  return unremoved;
+}
+
+}  // namespace lissom
