@@ -488,7 +488,8 @@ struct WriteOptions {
   // How long the write may wait until it begins: in the queue, for flushes and
   // compactions, and for disk space. After that it returns kDeadlineExceeded,
   // and nothing was written. A write also waits for keys that a transaction has
-  // locked: for this time, or for 10 seconds if it is infinite.
+  // locked: for this time, or for 10 seconds if it is infinite. After a flush
+  // of writes with `disable_wal` has begun, it may wait longer for a few syncs.
   absl::Duration timeout = absl::InfiniteDuration();
 
   // Accept the write like a delete when space is short, even if it has puts.

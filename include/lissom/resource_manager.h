@@ -19,7 +19,8 @@
 // - The buffers of running compactions take about a quarter of the budget at
 //   most. Further compactions wait, in the order in which they became due.
 //   Databases with a rate limiter have another quarter, so that they do not
-//   hold the others up.
+//   hold the others up. Up to four different limiters can each have a
+//   compaction running, even beyond that quarter.
 // - A database gives its share back when its DB object and its iterators are
 //   destroyed. The ResourceManager itself lives as long as a shared_ptr to it.
 //
@@ -70,7 +71,9 @@ class LISSOM_EXPORT ResourceManager {
 
   // Changes the capacity of the cache, also while databases use it. Blocks that
   // no longer fit are evicted at once. The databases then take as much more or
-  // less memory. kInvalidArgument: it is more than 64 TiB.
+  // less memory. The cache keeps its number of shards, which is at most 64. So
+  // after it has shrunk, blocks above a 64th of it may not be cached.
+  // kInvalidArgument: it is more than 64 TiB.
   absl::Status SetBlockCacheCapacity(size_t bytes);
   // Changes the limit for memtables in the same way. If they hold too much,
   // flushes begin. A database never takes more than its own options allow.
