@@ -1,4 +1,5 @@
-// Compactions copy large values without decompressing them (SplitBlock).
+// Compactions copy large values without decompressing them. For smaller ones,
+// see packed_values_test.
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,7 +16,7 @@ namespace {
 
 using namespace db_on_disk;  // NOLINT(google-build-using-namespace): helpers.
 
-class CopiedValuesTest : public testing::Test {
+class CopiedValuesTest : public testing::TestWithParam<size_t> {
  protected:
   static constexpr int kKeys = 500;
 
@@ -50,7 +51,7 @@ class CopiedValuesTest : public testing::Test {
   void MakeTwoTables() {
     db_ = Create(options_);
     for (const int first : {0, 1}) {
-      for (int i = first; i < kKeys; i += 2) Put(i, 12'000);
+      for (int i = first; i < kKeys; i += 2) Put(i, GetParam());
       Must(db_->Flush());
     }
   }
@@ -99,7 +100,11 @@ class CopiedValuesTest : public testing::Test {
   int copies_ = 0;
 };
 
-TEST_F(CopiedValuesTest, AllButTheFirstOfATableAreCopiedAndCanBeSalvaged) {
+// Values for a dictionary, and for zstd.
+INSTANTIATE_TEST_SUITE_P(Bytes, CopiedValuesTest,
+                         testing::Values(12'000, 17'000));
+
+TEST_P(CopiedValuesTest, MostAreCopiedAndCanBeSalvaged) {
   options_.target_file_size_base = 8 << 20;
   MakeTwoTables();
   Must(Compact());
@@ -112,7 +117,7 @@ TEST_F(CopiedValuesTest, AllButTheFirstOfATableAreCopiedAndCanBeSalvaged) {
   EXPECT_TRUE(ContentAt(options_, "/db") == model_);
 }
 
-TEST_F(CopiedValuesTest, ValuesThatNeedADictionaryKeepTheirFrames) {
+TEST_P(CopiedValuesTest, ValuesThatNeedADictionaryStaySmall) {
   db_ = Create(options_);
   const std::string shared = Noise(4000) + std::string(1000, ' ');
   for (int table = 0; table < 2; ++table) {
@@ -124,7 +129,7 @@ TEST_F(CopiedValuesTest, ValuesThatNeedADictionaryKeepTheirFrames) {
   EXPECT_EQ(Must(db_->GetLiveTables()).size(), 1u);
 }
 
-TEST_F(CopiedValuesTest, DamageGetsNoNewChecksum) {
+TEST_P(CopiedValuesTest, DamageGetsNoNewChecksum) {
   options_.target_file_size_base = 8 << 20;  // No table begins at the damage.
   MakeTwoTables();
   const std::string table = FilesWith(*disk_, ".sst").at(0);
@@ -133,7 +138,7 @@ TEST_F(CopiedValuesTest, DamageGetsNoNewChecksum) {
   EXPECT_GT(copies_, 0);
 }
 
-TEST_F(CopiedValuesTest, AnotherCompressionAndBlobFilesGetEveryValue) {
+TEST_P(CopiedValuesTest, AnotherCompressionAndBlobFilesGetEveryValue) {
   for (const auto& [name, value] : {std::pair("compression", "auto, zstd:3"),
                                     std::pair("min_blob_size", "1K")}) {
     options_.file_system = std::make_shared<MemoryFileSystem>();
@@ -145,7 +150,7 @@ TEST_F(CopiedValuesTest, AnotherCompressionAndBlobFilesGetEveryValue) {
   }
 }
 
-TEST_F(CopiedValuesTest, TheyMixWithAllOtherChangesAndWithSnapshots) {
+TEST_P(CopiedValuesTest, TheyMixWithAllOtherChangesAndWithSnapshots) {
   const RaisingSmallJobs raising;
   options_.max_subcompactions = 2;
   options_.max_bytes_for_level_base = 1 << 20;

@@ -1,4 +1,4 @@
-// Fuzzes the blocks of tables that are stored in frames. An input is used
+// Fuzzes the blocks of tables that are framed or packed. An input is used
 // twice: as a stored block, which must be refused or be safe to read, and as a
 // frame to compress, which must come back.
 #include <algorithm>
@@ -14,10 +14,11 @@
 #include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
 #include "table/frames/framed_block.h"
-#include "table/split_block.h"
+#include "table/packed/packed_block.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/support/rows.h"
 #include "util/hash.h"
+#include "util/memory/compression.h"
 
 namespace lissom::fuzz {
 namespace {
@@ -113,12 +114,81 @@ void CompressAndDecompress(std::string_view input, bool by_rows) {
           "a frame comes back");
 }
 
-void ReadAsSplitBlock(std::string_view input) {
-  const std::optional<SplitBlock> block = SplitBlock::Parse(input);
-  if (!block.has_value()) return;
-  std::string copy;
-  block->Encode(&copy);
-  Require(copy == input, "the copy of a split block is the same");
+ValueDictionaries ForValues() {
+  static const SharedDictionary one =
+      DictionaryPool().Share(Dictionary().Encode(), nullptr);
+  return {&one, 1};
+}
+
+// Null: there is a flaw.
+Ref<DataBlock> Decoded(const PackedBlock& packed, EntryRange range) {
+  Require(range.begin < range.end && range.end <= packed.keys().count(),
+          "a read gets entries");
+  Ref<DataBlock> block = DataBlock::Allocate(packed.raw_size());
+  size_t size = 0;
+  if (packed.DecodeRange(range, block->mutable_data(), &size) ||
+      block->Parse(size))
+    return nullptr;
+  return block;
+}
+
+void RequireSameCopy(const PackedBlock& packed) {
+  PackedBlockBuilder builder;
+  for (size_t i = 0; i < packed.values().size(); ++i) {
+    if (packed.values()[i].size != 0) builder.Add(i, packed.values()[i]);
+  }
+  std::string stored, before, after;
+  builder.Finish(packed.keys().raw(), &stored);
+  PackedBlock copy;
+  Require(!copy.Parse(stored, ForValues()) && !packed.Decode(&before) &&
+              !copy.Decode(&after) && before == after,
+          "the copy of a packed block is the same");
+}
+
+void ReadAsPackedBlock(std::string_view input) {
+  PackedBlock packed;
+  if (packed.Parse(input, ForValues()) || packed.raw_size() > kMaxRawBytes)
+    return;
+  const DataBlockBytes& keys = packed.keys();
+  const Ref<DataBlock> whole = Decoded(packed, keys.all());
+  if (whole) RequireSameCopy(packed);
+  std::vector<char> scratch(packed.raw_size());
+  for (const EntryRange range :
+       {EntriesWithTag(keys.tags(), KeyHash("key91")),
+        keys.EntriesAround(KeyOrder(BytewiseComparator()), "key92",
+                           scratch.data())}) {
+    const Ref<DataBlock> part = Decoded(packed, range);
+    Require(
+        !whole || (part &&
+                   part->entry(0).value ==
+                       whole->entry(static_cast<uint32_t>(range.begin)).value),
+        "a part has the values of the whole");
+  }
+}
+
+// Its values take turns: with the dictionary, with zstd and expiry, and plain.
+std::string PackedSeed(Random& random, size_t count) {
+  DataBlockBuilder keys;
+  PackedBlockBuilder values;
+  std::string bytes;
+  for (size_t i = 0; i < count; ++i) {
+    const std::string key =
+        "key" + std::to_string(90 + i) + std::string(i / 4, 'x');
+    const std::string row = RandomRow(random);
+    if (i % 3 == 0) {
+      values.Add(i, {row.size(), The<FrameEncoder>().Encode(row),
+                     ForValues()[0].get()});
+    } else if (i % 3 == 1 && Compress(-1, row + row, &bytes)) {
+      values.Add(i, {.size = 2 * row.size(), .bytes = bytes, .expiry = 7});
+    }
+    const EntryKind kind =
+        i % 3 == 1 ? EntryKind::kPutWithExpiry : EntryKind::kPut;
+    keys.Add({key, PackTrailer(i, kind)}, KeyHash(key), i % 3 == 2 ? row : "");
+  }
+  std::string key_block;
+  keys.Finish(&key_block);
+  values.Finish(key_block, &bytes);
+  return bytes;
 }
 
 }  // namespace
@@ -137,13 +207,13 @@ std::vector<std::string> Seeds() {
     builder.Finish(&raw);
     FramedBlockBuilder().Build(The<FrameEncoder>(), raw, &seeds.emplace_back());
   }
-  SplitBlock{{"key", PackTrailer(1, EntryKind::kPut)}, {5000, "value"}}.Encode(
-      &seeds.emplace_back());
+  for (const size_t count : {1, 3, 8})
+    seeds.push_back(PackedSeed(random, count));
   return seeds;
 }
 
 void Fuzz(std::string_view input) {
-  ReadAsSplitBlock(input);
+  ReadAsPackedBlock(input);
   for (const bool flat : {true, false}) {
     is_flat = flat;
     ReadAsBlock(input);

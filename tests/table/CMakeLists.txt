@@ -1,6 +1,7 @@
 add_subdirectory(block)
 add_subdirectory(format)
 add_subdirectory(frames)
+add_subdirectory(packed)
 add_subdirectory(range_delete)
 lissom_test(block_compressor_test DEPS lissom::table)
 lissom_test(key_prefix_test DEPS lissom::table)

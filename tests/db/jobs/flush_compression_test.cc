@@ -1,6 +1,4 @@
-// Which flushes compress, and what becomes of their tables.
-#include "db/jobs/flush_pace.h"
-
+// Flushes compress even if writers wait, and what becomes of their tables.
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,23 +9,11 @@
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 
-namespace lissom::flush_pace_test {
+namespace lissom::flush_compression_test {
 namespace {
 
-TEST(FlushPace, IsBehindUntilThereIsTimeToCompress) {
-  FlushPace pace;
-  pace.NoteFlush(1000, 400);
-  EXPECT_FALSE(pace.is_behind());
-  pace.NoteFlush(1000, 600);
-  EXPECT_TRUE(pace.is_behind());
-  pace.NoteFlush(1000, 400);
-  EXPECT_TRUE(pace.is_behind());
-  pace.NoteFlush(1000, 100);
-  EXPECT_FALSE(pace.is_behind());
-}
-
 // A flush runs only when a call waits for it.
-class FlushPaceTest : public testing::Test {
+class FlushCompressionTest : public testing::Test {
  protected:
   void Load(size_t value_bytes) {
     options_.create_if_missing = true;
@@ -55,31 +41,30 @@ class FlushPaceTest : public testing::Test {
   std::unique_ptr<DB> db_;
 };
 
-TEST_F(FlushPaceTest, SmallEntriesAreAlwaysCompressed) {
+TEST_F(FlushCompressionTest, SmallEntriesAreAlwaysCompressed) {
   Load(150);
   EXPECT_EQ(UncompressedTables(), 0);
 }
 
-TEST_F(FlushPaceTest, LargeOnesAreCompressedLaterIfWritersWait) {
+TEST_F(FlushCompressionTest, LargeOnesAreAlwaysCompressed) {
   Load(2000);
-  EXPECT_EQ(UncompressedTables(), 2)
-      << "neither the first, nor the rest at the end";
+  EXPECT_EQ(UncompressedTables(), 0);
   ASSERT_OK(db_->CompactRange({}, {}, {}));
   EXPECT_EQ(UncompressedTables(), 0);
 }
 
-TEST_F(FlushPaceTest, ValuesThatCompactionsCopyAreAlwaysCompressed) {
+TEST_F(FlushCompressionTest, ValuesThatCompactionsCopyAreAlwaysCompressed) {
   Load(10'000);
   EXPECT_EQ(UncompressedTables(), 0);
 }
 
-TEST_F(FlushPaceTest, ACompressionThatWasSetHolds) {
+TEST_F(FlushCompressionTest, ACompressionThatWasSetHolds) {
   options_.compression = {Compression::Auto()};
   Load(2000);
   EXPECT_EQ(UncompressedTables(), 0);
 }
 
-TEST_F(FlushPaceTest, ATableIsNotMovedToALevelWithAnotherCompression) {
+TEST_F(FlushCompressionTest, ATableIsNotMovedToALevelWithAnotherCompression) {
   for (const bool differs : {false, true}) {
     if (differs) options_.compression.back() = Compression::Zstd(3);
     Load(150);
@@ -92,4 +77,4 @@ TEST_F(FlushPaceTest, ATableIsNotMovedToALevelWithAnotherCompression) {
 }
 
 }  // namespace
-}  // namespace lissom::flush_pace_test
+}  // namespace lissom::flush_compression_test
