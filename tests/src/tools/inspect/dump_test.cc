@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,9 +19,11 @@
 #include "src/tools/inspect/manifest_dump.h"
 #include "src/tools/inspect/table_dump.h"
 #include "src/tools/inspect/wal_dump.h"
+#include "table/format/format.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/by_length.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/records.h"
 #include "tests/support/test_env.h"
 #include "util/os/forwarding_file_system.h"
 #include "util/os/manual_clock.h"
@@ -564,6 +567,42 @@ TEST(TableDump, WalksATableOfAnUnknownOrder) {
             table +
                 ": --from and --to need the order of the keys, and "
                 "\"test.ByLength\" is not known here");
+}
+
+TEST(TableDump, ShowsPackedBlocksAndBothCopiesOfEachDictionary) {
+  const auto files = std::make_shared<MemoryFileSystem>();
+  Options options;
+  options.create_if_missing = true;
+  options.file_system = files;
+  options.write_buffer_size = 16 << 20;
+  const std::unique_ptr<DB> db = DB::Open(options, "/db").value();
+  Random random(1);
+  for (int i = 0; i < 6000; ++i) {
+    ASSERT_OK(db->Put({}, absl::StrCat(10'000 + i),
+                      RandomRecord(random, i < 1500 ? 0 : 1)));
+  }
+  ASSERT_OK(db->Flush());
+  const std::string path = "/db/" + db->GetLiveTables()->at(0).file_name;
+  const Dumped dumped =
+      RunTable(*files, path, {.layout = true, .verify = true});
+  EXPECT_OK(dumped.status);
+  // The blocks follow each other without a gap.
+  uint64_t next = 0;
+  int dictionaries = 0;
+  int packed = 0;
+  for (const std::string& line : dumped.lines) {
+    if (line.starts_with("  top index")) break;
+    std::istringstream words(line);
+    std::string kind, codec;
+    uint64_t offset = 0, bytes = 0, raw_bytes = 0;
+    if (!(words >> kind >> offset >> bytes >> raw_bytes >> codec)) continue;
+    EXPECT_EQ(offset, next) << line;
+    next = offset + bytes + kBlockTrailerSize;
+    dictionaries += kind == "dictionary" ? 1 : 0;
+    packed += codec == "packed" ? 1 : 0;
+  }
+  EXPECT_GE(dictionaries, 4);
+  EXPECT_GT(packed, 500);
 }
 
 TEST(Dumps, ShowExpiryIngestionsAndPrefixes) {
