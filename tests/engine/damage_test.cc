@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "db/filename.h"
@@ -15,7 +16,9 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
+#include "tests/support/packed_tables.h"
 #include "tests/support/raising_small_jobs.h"
+#include "tests/support/records.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -23,7 +26,8 @@
 namespace lissom::damage_test {
 namespace {
 
-Options DamageOptions(std::shared_ptr<FileSystem> files, uint64_t seed) {
+Options DamageOptions(std::shared_ptr<FileSystem> files, uint64_t seed,
+                      bool packed) {
   Options options;
   options.create_if_missing = true;
   options.file_system = std::move(files);
@@ -38,6 +42,14 @@ Options DamageOptions(std::shared_ptr<FileSystem> files, uint64_t seed) {
                          Compression::Zstd(1, 1024)};
   options.level0_file_num_compaction_trigger = 3;
   options.min_blob_size = 250;
+  if (packed) {
+    options.write_buffer_size = size_t{4} << 20;
+    options.block_size = 8192;
+    options.target_file_size_base = size_t{1} << 20;
+    options.max_bytes_for_level_base = uint64_t{4} << 20;
+    options.compression = {Compression::Auto()};
+    options.min_blob_size = 2250;
+  }
   return options;
 }
 
@@ -49,19 +61,25 @@ std::string BaseName(const std::string& path) {
 // log, a manifest with several edits; closed cleanly or as kill -9 leaves it.
 class Victim {
  public:
-  Victim(uint64_t seed, bool clean) : random_(seed), clean_(clean) {
+  Victim(uint64_t seed, bool clean, bool packed)
+      : random_(seed), clean_(clean), packed_(packed) {
     auto files = std::make_shared<MemoryFileSystem>(
         MemoryFileSystem::Options{.record_operations = false});
-    std::unique_ptr<DB> db = *DB::Open(DamageOptions(files, seed), "/db");
-    for (int i = 0; i < 1500; ++i) {
+    std::unique_ptr<DB> db =
+        *DB::Open(DamageOptions(files, seed, packed), "/db");
+    for (int i = 0; i < (packed ? 4000 : 1500); ++i) {
       Write(*db, false);
       if (i == 600) old_ = files->Clone();
+      if (packed && i % 1000 == 999) {
+        EXPECT_OK(db->Flush());
+      }
       if (i % 400 == 399) {
         EXPECT_OK(db->WaitForIdle());
       }
     }
     EXPECT_OK(db->Flush());
     EXPECT_OK(db->WaitForIdle());
+    EXPECT_EQ(CountPackedTables(*db, *files) > 0, packed);
     Write(*db, true);
     flushed_ = history_.batches() - 1;
     for (int i = 0; i < 20; ++i) Write(*db, true);
@@ -88,8 +106,11 @@ class Victim {
  private:
   void Write(DB& db, bool sync) {
     const std::string key = "key" + std::to_string(random_.Uniform(700));
-    const std::string value = std::to_string(history_.batches()) +
-                              std::string(random_.Uniform(300), 'v');
+    const auto kind = static_cast<int>(history_.batches() / 1000);
+    const std::string value =
+        packed_ ? RandomRecord(random_, kind, 1300 + random_.Uniform(1000))
+                : std::to_string(history_.batches()) +
+                      std::string(random_.Uniform(300), 'v');
     if (random_.OneIn(6)) {
       EXPECT_OK(db.Delete({.sync = sync}, key));
       history_.Delete(key);
@@ -102,6 +123,7 @@ class Victim {
 
   Random random_;
   const bool clean_;
+  const bool packed_;
   History history_;
   size_t flushed_ = 0;
   size_t marked_ = 0;
@@ -109,7 +131,8 @@ class Victim {
   std::shared_ptr<MemoryFileSystem> old_;
 };
 
-class DamageTest : public testing::TestWithParam<bool> {
+// Was the stop clean, and are the values packed? Then only tables are damaged.
+class DamageTest : public testing::TestWithParam<std::tuple<bool, bool>> {
  protected:
   // Files whose content matters. LOCK and LOG do not.
   static std::vector<std::string> Targets(const MemoryFileSystem& files) {
@@ -130,7 +153,7 @@ class DamageTest : public testing::TestWithParam<bool> {
     // Kinds of files in turn, so that the one CURRENT gets its share.
     const FileType kind = std::vector<FileType>{
         FileType::kTable, FileType::kWal, FileType::kManifest,
-        FileType::kCurrent, FileType::kBlob}[random_.Uniform(5)];
+        FileType::kCurrent, FileType::kBlob}[packed_ ? 0 : random_.Uniform(5)];
     std::vector<std::string> of_kind;
     for (const std::string& path : targets) {
       if (ParseFileName(BaseName(path))->type == kind) of_kind.push_back(path);
@@ -210,7 +233,7 @@ class DamageTest : public testing::TestWithParam<bool> {
   void CheckAnswers(const std::shared_ptr<MemoryFileSystem>& files,
                     uint64_t seed) {
     absl::StatusOr<std::unique_ptr<DB>> db =
-        DB::Open(DamageOptions(files, seed), "/db");
+        DB::Open(DamageOptions(files, seed, packed_), "/db");
     if (!db.ok()) {
       ExpectDataLoss(db.status());
       ++refused_;
@@ -253,6 +276,7 @@ class DamageTest : public testing::TestWithParam<bool> {
     }
   }
 
+  const bool packed_ = std::get<1>(GetParam());
   const uint64_t seed_ = TestSeed();
   Random random_{seed_};
   std::unique_ptr<Victim> victim_;
@@ -265,9 +289,9 @@ class DamageTest : public testing::TestWithParam<bool> {
 TEST_P(DamageTest, IsSeenOrHarmless) {
   const RaisingSmallJobs raising;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
-  victim_ = std::make_unique<Victim>(seed_, GetParam());
+  victim_ = std::make_unique<Victim>(seed_, std::get<0>(GetParam()), packed_);
   ASSERT_FALSE(HasFailure());
-  const uint64_t damages = Scaled(3125, 60);
+  const uint64_t damages = Scaled(packed_ ? 150 : 3125, 60);
   for (uint64_t i = 0; i < damages && !HasFailure(); ++i) {
     const std::shared_ptr<MemoryFileSystem> files = victim_->Copy();
     const std::string what = Damage(*files);
@@ -281,10 +305,13 @@ TEST_P(DamageTest, IsSeenOrHarmless) {
               static_cast<unsigned long long>(harmless_));
 }
 
-INSTANTIATE_TEST_SUITE_P(Stops, DamageTest, testing::Values(true, false),
+INSTANTIATE_TEST_SUITE_P(Stops, DamageTest,
+                         testing::Combine(testing::Bool(), testing::Bool()),
                          [](const auto& info) {
-                           return info.param ? std::string("Clean")
-                                             : std::string("Killed");
+                           return std::string(std::get<0>(info.param)
+                                                  ? "Clean"
+                                                  : "Killed") +
+                                  (std::get<1>(info.param) ? "Packed" : "");
                          });
 
 }  // namespace

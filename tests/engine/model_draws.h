@@ -20,6 +20,7 @@
 #include "tests/engine/modelled_db.h"
 #include "tests/support/operations/batch_changes.h"
 #include "tests/support/operations/write_ways.h"
+#include "tests/support/records.h"
 #include "util/random.h"
 
 namespace lissom::model {
@@ -114,6 +115,19 @@ class Draws {
       }
     }
     db_.Write(options, batch, way);
+  }
+
+  // Gives most keys of a family a record: enough for a table with a dictionary.
+  void WriteRecords(size_t f) {
+    const auto kind = static_cast<int>(random_.Uniform(3));
+    WriteBatch batch;
+    for (int i = 0; i < 900; ++i) {
+      const std::string key = LoggedKey();
+      BatchChange change = Value(f, key, random_.OneIn(f == kPlain ? 4 : 40));
+      change.value = RandomRecord(random_, kind, 200 + random_.Uniform(2400));
+      db_.Add(batch, std::move(change));
+    }
+    db_.Write({}, batch);
   }
 
   // Some bounds, and perhaps a prefix. Returns the facts of such a reader.

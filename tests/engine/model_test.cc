@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -45,6 +46,7 @@
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/strings.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::model::model_test {
 namespace {
@@ -199,6 +201,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
       ASSERT_EQ(SetRandomOptions(db_.target(), family, random_, pause),
                 absl::OkStatus());
       db_.KeepBlobsOn(family);
+      db_.KeepPackingOn(family);
     }
     db_.NotePaused(pause);
   }
@@ -436,6 +439,13 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     }
   }
 
+  // CompactRange makes frames, so packed tables must come again and again.
+  void PackStep(size_t f) {
+    draws_.WriteRecords(f);
+    ASSERT_OK(db_->Flush({}, db_.families()[f]));
+    EXPECT_GT(db_.PackedTables(), 0u);
+  }
+
   void Run(uint64_t steps) {
     constexpr uint64_t kUpkeepEvery = 100;
     model().Create(0, /*is_reverse=*/random_.OneIn(4));
@@ -445,6 +455,8 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     }
     for (uint64_t i = 1; i <= steps && !HasFailure(); ++i) {
       SCOPED_TRACE(testing::Message() << "step " << i);
+      if (db_.packs() && i % (kUpkeepEvery / 2) == 0)
+        PackStep(random_.Uniform(kFamilies.size()));
       i % kUpkeepEvery == 0 ? UpkeepStep() : Step();
       if (i != kUpkeepEvery - 1) continue;
       // So that all kinds of upkeep meet what these have left.
@@ -514,6 +526,28 @@ INSTANTIATE_TEST_SUITE_P(Histories, ModelTest,
                                       ToString(std::get<1>(info.param))) +
                                   std::to_string(std::get<0>(info.param));
                          });
+
+// A history with many larger values. Each kind of upkeep meets packed tables.
+class PackedModelTest : public ModelTest {
+ protected:
+  static void TearDownTestSuite() {}
+};
+
+TEST_P(PackedModelTest, AnswersLikeTheModel) {
+  const RaisingSmallJobs raising;
+  SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << Seed());
+  int copies = 0;
+  SyncPoints::Set("TableOutput:CopiesValue", [&] { ++copies; });
+  const absl::Cleanup clear = [] { SyncPoints::ClearAll(); };
+  Run(Scaled(1900, 1900));
+  EXPECT_GT(copies, 300);
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Histories, PackedModelTest,
+    testing::Combine(testing::Values(static_cast<int>(KeyShape::kUser),
+                                     static_cast<int>(KeyShape::kUrl)),
+                     testing::Values(OptionSet::kPacked)));
 
 }  // namespace
 }  // namespace lissom::model::model_test

@@ -32,6 +32,7 @@
 #include "tests/support/operations/target.h"
 #include "tests/support/operations/wall_clock.h"
 #include "tests/support/operations/write_ways.h"
+#include "tests/support/packed_tables.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/hash.h"
@@ -106,6 +107,15 @@ class ModelledDb {
     ASSERT_EQ(db_->SetOptions(
                   family, {{"min_blob_size", std::to_string(DrawBlobSize())}}),
               absl::OkStatus());
+  }
+
+  bool packs() const { return set_ == OptionSet::kPacked; }
+  size_t PackedTables() { return CountPackedTables(*db_, *files_); }
+  void KeepPackingOn(const ColumnFamily& family) {
+    if (!packs()) return;
+    ASSERT_OK(db_->SetOptions(family, {{"target_file_size_base", "1M"},
+                                       {"write_buffer_size", "4M"},
+                                       {"min_blob_size", "4K"}}));
   }
 
   // --- Opening

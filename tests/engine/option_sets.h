@@ -18,12 +18,14 @@ enum class OptionSet : uint8_t {
   // Large memtables with skip lists, large levels, several jobs, zstd
   // dictionaries.
   kLarge,
+  kPacked,  // Tables that are large enough for packed values.
 };
 
 inline const char* ToString(OptionSet set) {
-  return set == OptionSet::kDrawn   ? "Drawn"
-         : set == OptionSet::kSmall ? "Small"
-                                    : "Large";
+  return set == OptionSet::kDrawn    ? "Drawn"
+         : set == OptionSet::kSmall  ? "Small"
+         : set == OptionSet::kPacked ? "Packed"
+                                     : "Large";
 }
 
 inline void SetDrawnSizes(Random& random, Options* options) {
@@ -83,6 +85,16 @@ inline void SetLargeSizes(Options* options) {
   options->max_subcompactions = 3;
 }
 
+inline void SetPackedSizes(Random& random, Options* options) {
+  options->write_buffer_size = size_t{4} << 20;
+  options->block_cache_size = size_t{128} << (10 + 3 * random.Uniform(3));
+  options->block_size = size_t{1024} << random.Uniform(5);
+  options->target_file_size_base = size_t{1} << 20;
+  options->level0_file_num_compaction_trigger = 2;
+  options->max_subcompactions = 1 + static_cast<int>(random.Uniform(2));
+  if (random.OneIn(2)) options->min_blob_size = 4096;
+}
+
 // Sets all sizes, and nothing that the files of a database depend on.
 inline void SetSizes(OptionSet set, Random& random, Options* options) {
   switch (set) {
@@ -92,6 +104,8 @@ inline void SetSizes(OptionSet set, Random& random, Options* options) {
       return SetSmallSizes(options);
     case OptionSet::kLarge:
       return SetLargeSizes(options);
+    case OptionSet::kPacked:
+      return SetPackedSizes(random, options);
   }
 }
 

@@ -11,5 +11,8 @@ add_test(NAME stress/lissom_stress COMMAND lissom_stress --duration=5
   --keys=10000 --reopen_every=1 --db=${CMAKE_CURRENT_BINARY_DIR}/stress_db)
 add_test(NAME stress/lissom_stress_kills COMMAND lissom_stress --duration=5
   --keys=10000 --reopen_every=1 --crash_every=1 --db=${CMAKE_CURRENT_BINARY_DIR}/kills_db)
-set_tests_properties(stress/lissom_stress stress/lissom_stress_kills
+add_test(NAME stress/lissom_stress_packed COMMAND lissom_stress --duration=4 --packed=1
+  --keys=6000 --value_least=200 --value_size=2000 --reopen_every=1
+  --db=${CMAKE_CURRENT_BINARY_DIR}/packed_db)
+set_tests_properties(stress/lissom_stress stress/lissom_stress_kills stress/lissom_stress_packed
   PROPERTIES TIMEOUT 300)

@@ -187,6 +187,8 @@ int Main(int argc, char** argv) {
   Run run(flags, shared, first, shape);
   const int status = run.Do();
   if (status != 0) return status;
+  if (flags.packed != 0 && shared->tally.Get(Count::kPackedTables) == 0)
+    return Fail("no table had packed values");
   PrintResult(flags, shared->tally, run.seconds());
   if (!flags.keep) {
     const absl::Status gone = DB::Destroy({}, flags.db);

@@ -19,6 +19,7 @@
 #include "tests/stress/temporary_family.h"
 #include "tests/stress/upkeep.h"
 #include "tests/stress/worker.h"
+#include "tests/support/packed_tables.h"
 #include "util/random.h"
 #include "util/threads/mutex.h"
 
@@ -112,7 +113,19 @@ class Load {
         [this](Worker& worker, size_t i) { worker.Fill(i, workers_.size()); },
         &threads);
     for (std::thread& thread : threads) thread.join();
+    if (plan_.flags.packed != 0) {
+      const absl::Status flushed = session_.Peek().db->Flush();
+      if (!flushed.ok()) ReportStatus("Flush", "", flushed);
+    }
+    NotePackedTables();
     plan_.shared.filled.store(true);
+  }
+
+  void NotePackedTables() {
+    plan_.shared.tally.Add(
+        Count::kPackedTables,
+        CountPackedTables(*session_.Peek().db, *FileSystem::Posix(),
+                          plan_.flags.db));
   }
 
   // Closes now and then, in the midst of everything or at rest.
@@ -152,6 +165,7 @@ class Load {
 
   void Reopen(bool in_the_midst) {
     CancelCompactions();
+    NotePackedTables();
     curve_->NoteEngine(session_.Peek());
     session_.Close(in_the_midst);
     session_.Open(workers_.size());

@@ -23,6 +23,7 @@ constexpr const char* kFamilyNames[Oracle::kSetKeys] = {"default", "b", "c"};
 Compression DrawCompression(Random& random) {
   if (random.OneIn(3)) return Compression::None();
   if (random.OneIn(2)) return Compression::Auto();
+  if (random.OneIn(3)) return Compression::Frames();
   return Compression::Zstd(static_cast<int>(random.Uniform(7)) - 3);
 }
 
@@ -58,6 +59,16 @@ void DrawSmallSizes(Random& random, Options* options) {
       drawn == 0 ? FilterPolicy::None() : FilterPolicy::Bloom(drawn);
 }
 
+// Tables get dictionaries for their values only if they are large enough.
+void AllowPackedValues(Options* options) {
+  options->compression = {Compression::Auto()};
+  options->write_buffer_size = 2 * kMiB;
+  options->target_file_size_base = kMiB;
+  options->max_total_wal_size = 16 * kMiB;
+  if (options->memory_budget.has_value()) options->memory_budget = 24 * kMiB;
+  if (options->min_blob_size != 0) options->min_blob_size = 4 * kKiB;
+}
+
 // The last step: the expiring family gets a copy of the other options.
 void SetOperators(Options* options) {
   ColumnFamilyOptions& expiring =
@@ -79,7 +90,9 @@ std::string OptionsText(const Options& drawn) {
       ", blobs from ", o.min_blob_size, o.map_wal ? ", mapped log" : "",
       o.map_tables ? ", mapped tables" : "", ", zstd");
   for (const Compression& c : o.compression) {
-    const std::string level = c.automatic() ? "auto" : absl::StrCat(c.level());
+    const std::string level = c.packs_values() ? "auto"
+                              : c.automatic()  ? "frames"
+                                               : absl::StrCat(c.level());
     absl::StrAppend(&text, " ", c.enabled() ? level : "off");
   }
   return text;
@@ -135,6 +148,7 @@ Options Session::DrawOptions(uint64_t round) const {
     options.memory_budget = flags_.memory_budget;
   } else {
     DrawSmallSizes(random, &options);
+    if (flags_.packed != 0 || random.OneIn(4)) AllowPackedValues(&options);
   }
   SetOperators(&options);
   if (random.OneIn(2)) {

@@ -34,6 +34,9 @@ bench::FlagTable TableOf(Flags& f) {
            "the load is killed with -9 after at most so many seconds, again "
            "and "
            "again; 0: never"},
+          {"packed", &f.packed, 0, 1,
+           "1: all opens, not only some, have sizes for packed values, and the "
+           "run fails without such tables"},
           {"db", &f.db, 1, 0,
            "the directory; made anew. Default: a temporary one"},
           {"curve", &f.curve, 1, 0,

@@ -55,6 +55,7 @@ constexpr std::array<std::string_view, static_cast<size_t>(Count::kCount)>
               "moves that gave up",
               "keys looked at after recovery",
               "slots set back by a kill (no log)",
+              "tables seen with packed values",
               "answers checked",
               "bytes written",
               "bytes read"};

@@ -58,6 +58,7 @@ enum class Count : uint8_t {
   kGaveUp,        // Moves that max_skipped_entries ended.
   kRecovered,     // Keys looked at after a kill or a reopen.
   kLostUnlogged,  // Slots that a kill set back, as it may without the log.
+  kPackedTables,  // Seen after the fill, and before each reopen.
   kKeysChecked,   // Answers compared with the oracle.
   kBytesWritten,
   kBytesRead,

@@ -34,6 +34,10 @@ struct Weights {
 
 Weights WeightsFor(const Flags& flags) {
   Weights weights;
+  if (flags.packed != 0) {  // These make small tables.
+    weights.flush /= 4;
+    weights.set_options /= 4;
+  }
   if (flags.memory_budget == 0) return weights;
   weights.flush /= 10;
   weights.compact /= 10;
