@@ -189,22 +189,29 @@ std::string IngestMarkerBatch(uint32_t sequences) {
   return bytes;
 }
 
-void InsertLargePut(std::string_view before_value, std::string_view value,
-                    SequenceNumber sequence, MemtableOf memtable_of) {
+BatchEntry KeyBeforeValue(std::string_view before_value) {
   const uint8_t tag = static_cast<uint8_t>(before_value[kBatchHeaderBytes]);
   Decoder in(before_value.substr(kBatchHeaderBytes + 1));
   uint64_t body_size;
   uint64_t family = 0;
-  std::string_view key;
+  BatchEntry put;
+  put.kind = EntryKind::kPut;
   const bool read =
       in.ReadVarint64(&body_size) &&
       ((tag & kBatchHasFamily) == 0 || in.ReadVarint64(&family)) &&
-      in.ReadLengthPrefixed(&key);
+      in.ReadLengthPrefixed(&put.key);
   LISSOM_DCHECK(read);
   static_cast<void>(read);
-  Memtable* const memtable = memtable_of(static_cast<uint32_t>(family));
+  put.family = static_cast<uint32_t>(family);
+  return put;
+}
+
+void InsertLargePut(std::string_view before_value, std::string_view value,
+                    SequenceNumber sequence, MemtableOf memtable_of) {
+  const BatchEntry put = KeyBeforeValue(before_value);
+  Memtable* const memtable = memtable_of(put.family);
   if (memtable != nullptr) {
-    memtable->Add(sequence, EntryKind::kPut, key, value);
+    memtable->Add(sequence, put.kind, put.key, value);
   }
 }
 

@@ -231,6 +231,9 @@ struct FamilyAccess {
 // Returns the memtable for the changes of a family. Null: they are left out.
 using MemtableOf = absl::FunctionRef<Memtable*(uint32_t family)>;
 
+// Returns the family and the key in a result of BatchBeforeValue.
+BatchEntry KeyBeforeValue(std::string_view before_value);
+
 // Adds the put of such a batch to the memtable of its family. `before_value`
 // comes from BatchBeforeValue. Throws std::bad_alloc.
 void InsertLargePut(std::string_view before_value, std::string_view value,

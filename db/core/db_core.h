@@ -101,7 +101,7 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
                              const WriteBatch& batch) = 0;
   // A value of this size or more is not copied into a batch. PutLarge writes
   // it.
-  static constexpr size_t kLargeValueBytes = size_t{256} << 10;
+  static constexpr size_t kLargeValueBytes = size_t{16} << 10;
   virtual absl::Status PutLarge(const WriteOptions& options,
                                 const ColumnFamily& family,
                                 std::string_view key, std::string_view value) {

@@ -1,29 +1,9 @@
 #include "db/ingest/held_keys.h"
 
-#include <string_view>
-
 #include "absl/status/statusor.h"
 #include "db/batch/batch_format.h"
-#include "util/coding.h"
 
 namespace lissom {
-namespace {
-
-// BatchReader cannot read this put, because its value is missing.
-bool ReadLargePut(std::string_view before_value, BatchEntry* put) {
-  const auto tag = static_cast<uint8_t>(before_value[kBatchHeaderBytes]);
-  Decoder in(before_value.substr(kBatchHeaderBytes + 1));
-  uint64_t body_bytes = 0;
-  uint64_t family = 0;
-  const bool is_valid =
-      in.ReadVarint64(&body_bytes) &&
-      ((tag & kBatchHasFamily) == 0 || in.ReadVarint64(&family)) &&
-      in.ReadLengthPrefixed(&put->key);
-  put->family = static_cast<uint32_t>(family);
-  return is_valid;
-}
-
-}  // namespace
 
 void HeldKeys::Add(uint32_t family, const KeyOrder& order,
                    std::span<const TableMetadata> tables) {
@@ -46,7 +26,8 @@ bool HeldKeys::IsChangedBy(const WriteRequest& request) const {
                                    .end_exclusive = is_range});
   };
   if (!request.large_value.empty()) {
-    return !ReadLargePut(request.batch, &entry) || changes();
+    entry = KeyBeforeValue(request.batch);
+    return changes();
   }
   absl::StatusOr<BatchReader> reader = BatchReader::Open(request.batch);
   if (!reader.ok()) return true;

@@ -15,11 +15,11 @@
 
 #include <atomic>
 #include <cstdint>
-#include <string_view>
 
 #include "absl/status/status.h"
 #include "db/batch/batch_format.h"
 #include "db/memtable/memtable.h"
+#include "db/write/write_request.h"
 #include "table/format/internal_key.h"
 #include "util/guarded.h"
 
@@ -27,10 +27,11 @@ namespace lissom {
 
 class BatchInsert {
  public:
-  // `batch` and `memtable` must outlive the insert. The first change gets the
+  // `request` and `memtable` must outlive the insert. The first change gets the
   // sequence `first`.
-  void Offer(std::string_view batch, SequenceNumber first, Memtable& memtable) {
-    batch_ = batch;
+  void Offer(const WriteRequest& request, SequenceNumber first,
+             Memtable& memtable) {
+    request_ = &request;
     first_ = first;
     memtable_ = &memtable;
     state_.store(State::kOffered, std::memory_order_release);
@@ -43,8 +44,7 @@ class BatchInsert {
   // sleeps until this insert is finished, so it must be woken up.
   bool Run() {
     if (!Move(State::kOffered, State::kRunning)) return false;
-    status_ = Guarded(
-        [this] { return InsertBatchShared(batch_, first_, *memtable_); });
+    status_ = Guarded([this] { return Insert(); });
     return state_.exchange(State::kFinished, std::memory_order_acq_rel) ==
            State::kAwaited;
   }
@@ -61,6 +61,15 @@ class BatchInsert {
  private:
   enum class State : uint8_t { kNone, kOffered, kRunning, kAwaited, kFinished };
 
+  absl::Status Insert() const {
+    if (request_->large_value.empty()) {
+      return InsertBatchShared(request_->batch, first_, *memtable_);
+    }
+    Memtable::Inserter(*memtable_, 0)
+        .Add(first_, EntryKind::kPut, KeyBeforeValue(request_->batch).key,
+             request_->large_value);
+    return absl::OkStatus();
+  }
   bool Move(State from, State to) {
     return state_.compare_exchange_strong(from, to, std::memory_order_acquire);
   }
@@ -69,7 +78,7 @@ class BatchInsert {
   // Run, acquire in is_finished and BeginWait: the entries and the status.
   std::atomic<State> state_{State::kNone};
   SequenceNumber first_ = 0;
-  std::string_view batch_;
+  const WriteRequest* request_ = nullptr;
   Memtable* memtable_ = nullptr;
   absl::Status status_;
 };

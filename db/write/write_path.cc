@@ -30,7 +30,7 @@ constexpr size_t kMuchToInsert = size_t{32} << 10;
 
 // Can the batch be inserted while other threads insert?
 bool IsShareable(const WriteRequest& request) {
-  return request.changes_only_default_family() && request.large_value.empty() &&
+  return request.changes_only_default_family() &&
          (request.features & kRangeDeletes) == 0;
 }
 
@@ -242,7 +242,7 @@ absl::Status WritePath::InsertTogether(Writer& first, Writer& last,
   const SequenceNumber before = sequence;
   for (Writer* writer = &first;; writer = writer->next) {
     const WriteRequest& request = writer->request;
-    writer->insert.Offer(request.batch, sequence + 1, *memtable());
+    writer->insert.Offer(request, sequence + 1, *memtable());
     sequence += request.count;
     if (writer == &last) break;
   }

@@ -1,10 +1,12 @@
 // What the hot paths may not do: allocate.
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/support/allocated_bytes.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
@@ -46,6 +48,18 @@ class AllocationTest : public testing::Test {
 
   std::unique_ptr<DB> db_;
 };
+
+// A copy would be in the batch of the thread, which is freed at its end.
+TEST_F(AllocationTest, APutDoesNotCopyALargeValueIntoABatch) {
+  const std::string value(size_t{16} << 10, 'v');
+  size_t with_thread = 0;
+  std::thread([&] {
+    EXPECT_OK(db_->Put({}, "large", value));
+    with_thread = AllocatedBytes();
+  }).join();
+  EXPECT_LT(with_thread, AllocatedBytes() + value.size());
+  EXPECT_TRUE(db_->Get("large").value_or("") == value);
+}
 
 TEST_F(AllocationTest, AGetFromTheMemtableAllocatesNothing) {
   EXPECT_EQ(CountGets(), 0u);

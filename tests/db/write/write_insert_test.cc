@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
@@ -70,6 +71,23 @@ TEST_F(WriteInsertTest, WritersOfAGroupInsertLargeBatchesAtTheSameTime) {
   Memtable::Entry entry;
   ASSERT_TRUE(path_->memtable()->Get(LookupKey("c0", 120), &entry));
   EXPECT_EQ(entry.sequence, 81u) << "sequences are in the order of the queue";
+}
+
+TEST_F(WriteInsertTest, LargeValuesAreInsertedAtTheSameTime) {
+  ASSERT_OK(Write(Puts({"before"})));
+  const std::string value(40 * kKiB, 'v');
+  const std::string head = BatchBeforeValue(0, "key", value.size());
+  OnSecondInserter([] {});
+  const auto statuses =
+      Queued({Writing(LargeBatch("a")), [&] {
+                return Write({.batch = head, .large_value = value, .count = 1});
+              }});
+  EXPECT_THAT(statuses, Each(absl::OkStatus()));
+  comparator_->hook = nullptr;
+  Memtable::Entry entry;
+  ASSERT_TRUE(path_->memtable()->Get(LookupKey("key", 42), &entry));
+  EXPECT_EQ(entry.sequence, 42u);
+  EXPECT_TRUE(entry.value == value);
 }
 
 TEST_F(WriteInsertTest, AFailureOfAnyWriterFailsTheGroup) {
