@@ -11,6 +11,7 @@ lissom_library(compaction
     dead_data_picker.cc
     expired_tables.cc
     fit_plan.cc
+    front_deletes.cc
     hidden_bytes.cc
     hidden_tables.cc
     input_range_deletes.cc

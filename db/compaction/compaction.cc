@@ -125,7 +125,7 @@ absl::Status CheckRemoval(const CompactionPlan& plan) {
                : Broken(plan, "has values that stay, or hides older tables");
   }
   for (const auto& table : plan.inputs) {
-    if (CoverOf(*plan.version, table->meta()) == nullptr) {
+    if (!CoverOf(*plan.version, table->meta()).has_value()) {
       return Broken(plan,
                     absl::StrCat("nothing hides table ", table->meta().number));
     }

@@ -84,7 +84,7 @@ class HiddenSample {
       for (const auto& table : version.level(n)) {
         is_older = is_older || table.get() == owner;
         if (!is_older || !Touches(table->meta()) ||
-            CoverOf(version, table->meta()) != nullptr) {
+            CoverOf(version, table->meta()).has_value()) {
           continue;
         }
         touched_.push_back(table.get());

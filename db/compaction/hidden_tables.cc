@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "db/compaction/front_deletes.h"
 #include "db/output/covers.h"
 
 namespace lissom {
@@ -16,6 +17,7 @@ void ForEachCover(const Version& version, Visit visit) {
       for (const Cover& cover : table->meta().covers) visit(cover);
     }
   }
+  for (const Cover& cover : JoinedCovers(version)) visit(cover);
 }
 
 // Calls visit(table) for all tables of a level that lie under the cover. This
@@ -86,10 +88,11 @@ SequenceNumber HiddenFrom(const Version& version,
   return from;
 }
 
-const Cover* CoverOf(const Version& version, const TableMetadata& table) {
-  const Cover* found = nullptr;
+std::optional<Cover> CoverOf(const Version& version,
+                             const TableMetadata& table) {
+  std::optional<Cover> found;
   ForEachCover(version, [&](const Cover& cover) {
-    if (IsUnder(version.order(), cover, table)) found = &cover;
+    if (IsUnder(version.order(), cover, table)) found = cover;
   });
   return found;
 }

@@ -5,7 +5,8 @@
 // Three things must be true of such a table:
 // - A cover of another table (db/output/covers.h) contains all its keys, and is
 //   newer than all its changes. The range deletes of that table also hide
-//   everything that this one hides in deeper levels.
+//   everything that this one hides in deeper levels. Several tables may form
+//   one cover together (front_deletes.h).
 // - The table with the cover is in the version, so the range deletes are
 //   durable. If only the memory or a log had them, a power cut could lose them
 //   together with the keys.
@@ -36,9 +37,9 @@ std::optional<CompactionPlan> PickHidden(
 SequenceNumber HiddenFrom(const Version& version,
                           std::span<const SequenceNumber> snapshots);
 
-// Returns a cover over the table; nullptr if there is none. It lives as long as
-// `version`.
-const Cover* CoverOf(const Version& version, const TableMetadata& table);
+// Returns a cover over the table; nullopt if there is none.
+std::optional<Cover> CoverOf(const Version& version,
+                             const TableMetadata& table);
 
 }  // namespace lissom
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "db/compaction/expired_tables.h"
+#include "db/compaction/front_deletes.h"
 #include "db/compaction/skipped_range.h"
 #include "util/check.h"
 
@@ -242,9 +243,30 @@ class LeveledPicker {
         maker_.Down(reason, level, version_->Overlapping(level, SpanOf(meta))));
   }
 
+  bool Waits(const std::shared_ptr<const TableFile>& table) const {
+    return std::ranges::find(front_deletes_, table) != front_deletes_.end();
+  }
+
+  // Picks the oldest table of level 0 that does not wait, if it can go down
+  // without meeting another table.
+  std::optional<CompactionPlan> PassFrontDeletes() const {
+    if (front_deletes_.empty()) return std::nullopt;
+    const Version::Level& tables = version_->level(0);
+    const auto oldest =
+        std::find_if(tables.rbegin(), tables.rend(),
+                     [this](const auto& table) { return !Waits(table); });
+    if (oldest == tables.rend()) return std::nullopt;
+    CompactionPlan plan = maker_.Down(Reason::kLevel0Count, 0, {*oldest});
+    // The check fails if the table shares keys with an older one that waits.
+    if (!plan.overlapping.empty() || !CheckPlan(plan).ok()) return std::nullopt;
+    return plan;
+  }
+
   // Picks the oldest table that can leave the level now, and all tables that
   // share keys with it.
   std::optional<CompactionPlan> PickLevel0() const {
+    std::optional<CompactionPlan> passing = PassFrontDeletes();
+    if (passing.has_value() && maker_.IsFree(*passing)) return passing;
     const Version::Level& tables = version_->level(0);
     for (auto table = tables.rbegin();
          !context_.claims.level0_down && table != tables.rend(); ++table) {
@@ -255,7 +277,7 @@ class LeveledPicker {
       const double entry_bytes = EntryBytes(plan->output_level);
       double weight = 0;
       for (const auto& input : plan->inputs) {
-        weight += Weight(input->meta(), entry_bytes);
+        weight += Weight(input->meta(), Waits(input) ? 0 : entry_bytes);
       }
       if (static_cast<double>(TotalBytes(plan->overlapping)) >
           kMostBelow * weight) {
@@ -486,7 +508,7 @@ class LeveledPicker {
     constexpr uint64_t kMaxReadPerHidden = 4;
     for (int n = 0; n < kLastLevel; ++n) {
       for (const auto& table : version_->range_delete_tables(n)) {
-        if (HiddenFromAll(*table) == 0) continue;
+        if (HiddenFromAll(*table) == 0 || Waits(table)) continue;
         std::optional<CompactionPlan> plan =
             Down(Reason::kRangeDelete, n, *table);
         if (!plan.has_value()) continue;
@@ -592,6 +614,7 @@ class LeveledPicker {
   const LeveledPickerState& state_;
   const LevelTargets targets_;
   const PlanMaker maker_;
+  const Version::Level front_deletes_ = FrontDeletes(*version_);
 };
 
 }  // namespace

@@ -20,7 +20,8 @@
 //      level for each byte of its own. Each tombstone counts as if it also had
 //      the size of the entry that it will remove. If tables are equal, the next
 //      one after the last compacted table comes first, so that each of them has
-//      its turn.
+//      its turn. Tables of level 0 that overlap nothing below pass the range
+//      deletes that wait at the front of a journal (front_deletes.h).
 //   3. Merges within level 0. The newest tables of level 0 become one table if
 //      level 0 is long and running plans block the base level, or if the tables
 //      that level 0 overlaps there have more than ten times its bytes (with the
@@ -34,7 +35,8 @@
 //   5. Hidden bytes. A table with range deletes is compacted into the next
 //      level, from level 0, too, if the inputs hide at least a quarter as many
 //      bytes as the compaction reads (hidden_bytes.h). An input counts only if
-//      no snapshot is older than its newest change.
+//      no snapshot is older than its newest change. Those that wait at the
+//      front of a journal start no compaction.
 //   6. Tombstones. A table below level 0 is compacted into the next level if at
 //      least a quarter of its entries are tombstones. The table with the
 //      largest number of tombstones comes first. In the last level the table is

@@ -42,7 +42,7 @@ void TablesToFree::Add(const KeyRange& keys) {
           order.CompareUser(keys.begin, meta.smallest.user_key) <= 0 &&
           meta.EndsBefore(order, keys.end);
       if (is_within && numbers.insert(meta.number).second &&
-          CoverOf(*version, meta) == nullptr) {
+          !CoverOf(*version, meta).has_value()) {
         bytes += meta.size + meta.blob_bytes;
       }
     }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "table/format/table_ends.h"
 
@@ -31,7 +32,28 @@ Version::Level Candidates(const Version& version, const KeyRange& extent) {
   return tables;
 }
 
+// nullopt: the range has a gap, or a key that is too long.
+std::optional<Cover> CoverOver(const RangeDeletes& ranges,
+                               const KeyRange& range) {
+  const SequenceNumber oldest = ranges.LowestOver(range);
+  if (oldest == 0 || range.begin.size() > kLongEndBytes ||
+      range.end.size() > kLongEndBytes) {
+    return std::nullopt;
+  }
+  return Cover{.begin = std::string(range.begin),
+               .end = std::string(range.end),
+               .oldest = oldest,
+               .newest = ranges.newest()};
+}
+
 }  // namespace
+
+void AddWholeCover(const RangeDeletes& ranges, std::vector<Cover>& covers) {
+  std::optional<Cover> whole = CoverOver(ranges, ranges.extent());
+  if (!whole.has_value()) return;
+  std::erase(covers, *whole);
+  covers.push_back(*std::move(whole));
+}
 
 bool IsUnder(const KeyOrder& order, const Cover& cover,
              const TableMetadata& table) {
@@ -52,17 +74,12 @@ std::vector<Cover> FindCovers(const Version& version,
     if (std::ranges::any_of(covers, is_over)) continue;
     const std::optional<KeyRange> range = ranges.CoveredAround(
         meta.smallest.user_key, {.above = meta.largest_sequence});
-    if (!range.has_value() || range->begin.size() > kLongEndBytes ||
-        range->end.size() > kLongEndBytes) {
-      continue;
-    }
-    Cover cover = {.begin = std::string(range->begin),
-                   .end = std::string(range->end),
-                   .oldest = ranges.LowestOver(*range),
-                   .newest = ranges.newest()};
-    if (!is_over(cover)) continue;  // The table reaches out of the range.
-    key_bytes += cover.begin.size() + cover.end.size();
-    covers.push_back(std::move(cover));
+    if (!range.has_value()) continue;
+    std::optional<Cover> cover = CoverOver(ranges, *range);
+    // The table may reach out of the range.
+    if (!cover.has_value() || !is_over(*cover)) continue;
+    key_bytes += cover->begin.size() + cover->end.size();
+    covers.push_back(*std::move(cover));
     if (covers.size() == kMaxCovers || key_bytes >= kMaxCoverBytes) break;
   }
   return covers;

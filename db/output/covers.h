@@ -19,6 +19,11 @@ namespace lissom {
 std::vector<Cover> FindCovers(const Version& version,
                               const RangeDeletes& ranges);
 
+// Makes the last cover that of all range deletes, if they have no gap. It may
+// hide tables together with later ones (db/compaction/front_deletes.h).
+// Requires: !ranges.empty().
+void AddWholeCover(const RangeDeletes& ranges, std::vector<Cover>& covers);
+
 // Does the table lie under the cover, and is it older?
 bool IsUnder(const KeyOrder& order, const Cover& cover,
              const TableMetadata& table);

@@ -5,6 +5,8 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "db/history/raised_sequences.h"
@@ -71,12 +73,64 @@ OutputOptions OptionsOfFlush(const FlushInput& input, size_t min_blob_size) {
   return options;
 }
 
-// Writes the changes of one slice. `output` then owns the files.
-absl::StatusOr<OutputResult> WriteSlice(const OutputDeps& deps,
-                                        const FlushInput& input,
-                                        SequenceSlice slice,
-                                        OutputOptions options,
-                                        std::unique_ptr<TableOutput>& output) {
+// Do the entries continue a journal whose front the range deletes remove? One
+// table for both would overlap the whole journal.
+bool ContinuesJournal(const FlushInput& input, const RangeDeletes& ranges,
+                      InternalIterator& entries) {
+  // Less than this is rewritten as quickly as another table is made.
+  constexpr uint64_t kMinJournalBytes = uint64_t{64} << 10;
+  if (ranges.empty()) return false;
+  const Version& version = *input.version;
+  const KeyRange front = ranges.extent();
+  if (front.end.size() > kLongEndBytes || ranges.LowestOver(front) == 0) {
+    return false;
+  }
+  entries.SeekToLast();
+  if (!entries.Valid()) return false;
+  const std::string last(entries.key().user_key);
+  for (entries.SeekToFirst(); entries.Valid(); entries.Next()) {
+    const InternalKeyView key = entries.key();
+    if (version.order().CompareUser(key.user_key, front.end) >= 0) break;
+    if (ranges.Newest(key.user_key, input.snapshots.front()) <=
+        key.sequence()) {
+      return false;  // This entry may have to stay.
+    }
+  }
+  if (!entries.Valid()) return false;
+  uint64_t bytes = 0;
+  for (int n = 0; n < Version::kLevels; ++n) {
+    if (!version.Overlapping(n, entries.key().user_key, last).empty()) {
+      return false;
+    }
+    for (const auto& table : version.Overlapping(n, front.begin, last)) {
+      bytes += table->meta().raw_key_bytes + table->meta().raw_value_bytes;
+    }
+  }
+  return bytes >= kMinJournalBytes;
+}
+
+// What a flush has written so far.
+struct FlushedParts {
+  std::vector<std::unique_ptr<TableOutput>> outputs;  // They own the files.
+  std::vector<TableMetadata> tables;
+  OutputCounts counts;
+
+  absl::Status Write(const OutputDeps& deps, const PartInput& part,
+                     EntryFilter& filter, const OutputOptions& options) {
+    outputs.push_back(std::make_unique<TableOutput>(deps, options));
+    LISSOM_ASSIGN_OR_RETURN(OutputResult written,
+                            MergePart(part, filter, *outputs.back()));
+    counts.Add(written.counts);
+    std::ranges::move(written.tables, std::back_inserter(tables));
+    return absl::OkStatus();
+  }
+};
+
+// Writes the changes of one slice. `may_divide`: its range deletes may get a
+// table of their own.
+absl::Status WriteSlice(const OutputDeps& deps, const FlushInput& input,
+                        SequenceSlice slice, OutputOptions options,
+                        bool may_divide, FlushedParts& parts) {
   std::vector<std::unique_ptr<InternalIterator>> sources;
   std::vector<RangeDelete> range_deletes;
   for (const Ref<const Memtable>& memtable : input.memtables) {
@@ -100,17 +154,43 @@ absl::StatusOr<OutputResult> WriteSlice(const OutputDeps& deps,
   }
   EntryFilter filter(input.snapshots, nullptr,
                      ranges.empty() ? nullptr : &to_apply);
-  output = std::make_unique<TableOutput>(deps, std::move(options));
-  return MergePart({.entries = *entries,
+  PartInput part = {.entries = *entries,
                     .begin = std::nullopt,
                     .end = std::nullopt,
-                    .cancelled = nullptr},
-                   filter, *output);
+                    .cancelled = nullptr};
+  if (!may_divide || !ContinuesJournal(input, ranges, *entries)) {
+    return parts.Write(deps, part, filter, options);
+  }
+  const std::string_view border = ranges.extent().end;
+  part.end = border;
+  LISSOM_RETURN_IF_ERROR(parts.Write(deps, part, filter, options));
+  // A repair that finds the second table takes the flush as complete.
+  LISSOM_RETURN_IF_ERROR(
+      deps.source.file_system->SyncDirectory(deps.source.directory));
+  std::swap(part.begin, part.end);
+  options.range_deletes = nullptr;
+  options.smallest_limit = EndLimit{.user_key = border, .inclusive = true};
+  LISSOM_RETURN_IF_ERROR(parts.Write(deps, part, filter, options));
+  // Listeners are told of the first table, so that one has the entries.
+  std::ranges::reverse(parts.tables);
+  return absl::OkStatus();
 }
 
+// May range deletes get a table of their own? It must not slow writes down.
+bool MayDivide(const FlushInput& input) {
+  return input.flushed_sequence.has_value() && input.version != nullptr &&
+         !input.options.disable_auto_compactions &&
+         std::ssize(input.version->level(0)) + 2 <
+             input.options.level0_slowdown_writes_trigger &&
+         std::ranges::any_of(input.memtables, [](const auto& memtable) {
+           return !memtable->range_deletes().empty();
+         });
+}
+
+// `saves_space`: it writes no file that it can do without.
 absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
                                       const FlushInput& input,
-                                      size_t min_blob_size) {
+                                      bool saves_space) {
   uint64_t entries = 0;
   SequenceNumber newest = 0;
   bool is_empty = true;
@@ -121,24 +201,24 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
   }
   FlushResult result;
   if (is_empty) return result;
-  std::vector<TableMetadata>& tables = result.more_tables;
-  std::vector<std::unique_ptr<TableOutput>> outputs;
   const std::vector<SequenceSlice> slices = SlicesOf(input);
-  OutputOptions options = OptionsOfFlush(input, min_blob_size);
+  OutputOptions options =
+      OptionsOfFlush(input, saves_space ? 0 : input.options.min_blob_size);
   options.packing =
       PackingOfFlush(deps.source, input.options, input.version.get());
   if (input.flushed_sequence.has_value() && slices.size() == 1 &&
       IsWorthRaising(entries)) {
     options.common_sequence = std::min(newest, input.snapshots.front());
   }
+  const bool may_divide =
+      !saves_space && slices.size() == 1 && MayDivide(input);
+  FlushedParts parts;
   for (const SequenceSlice slice : slices) {
-    LISSOM_ASSIGN_OR_RETURN(
-        OutputResult written,
-        WriteSlice(deps, input, slice, options, outputs.emplace_back()));
-    result.counts.Add(written.counts);
-    std::move(written.tables.begin(), written.tables.end(),
-              std::back_inserter(tables));
+    LISSOM_RETURN_IF_ERROR(
+        WriteSlice(deps, input, slice, options, may_divide, parts));
   }
+  std::vector<TableMetadata>& tables = parts.tables;
+  result.counts = parts.counts;
   LISSOM_RETURN_IF_ERROR(CheckEntriesRead(result.counts.entries_in, entries));
   if (tables.empty()) return result;
   if (input.syncs_directory) {
@@ -146,9 +226,10 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
         deps.source.file_system->SyncDirectory(deps.source.directory));
   }
   // Nothing may throw from here on, because only the result knows the files.
-  for (const std::unique_ptr<TableOutput>& output : outputs) output->Release();
+  for (const auto& output : parts.outputs) output->Release();
   result.table = std::move(tables.front());
   tables.erase(tables.begin());
+  result.more_tables = std::move(tables);
   return result;
 }
 
@@ -156,12 +237,13 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
 
 absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
                                      const FlushInput& input) {
-  const size_t min_blob_size = input.options.min_blob_size;
-  absl::StatusOr<FlushResult> result = FlushOnce(deps, input, min_blob_size);
-  // The disk reserve is only as large as tables need. Values take more space
-  // in a blob file, for their records and references.
-  if (min_blob_size != 0 && KindOf(result.status()) == ErrorKind::kNoSpace) {
-    return FlushOnce(deps, input, 0);
+  absl::StatusOr<FlushResult> result =
+      FlushOnce(deps, input, /*saves_space=*/false);
+  // The disk reserve is only as large as one table needs. Values take more
+  // space in a blob file, for their records and references.
+  if (KindOf(result.status()) == ErrorKind::kNoSpace &&
+      (input.options.min_blob_size != 0 || MayDivide(input))) {
+    return FlushOnce(deps, input, /*saves_space=*/true);
   }
   return result;
 }

@@ -11,6 +11,10 @@
 // Level 0 is ordered by sequence. So if a table was ingested there between two
 // changes of the memtables, these changes go to different tables.
 //
+// If the range deletes form one range, and the entries follow it and overlap no
+// table, the range deletes get a table of their own. So the tables of a journal
+// can be moved (db/compaction/front_deletes.h). This needs `flushed_sequence`.
+//
 // Threads: any thread may run a flush, because its memtables are immutable.
 #ifndef LISSOM_DB_OUTPUT_FLUSH_JOB_H_
 #define LISSOM_DB_OUTPUT_FLUSH_JOB_H_

@@ -306,12 +306,14 @@ TableOutput::StartBlobFile() {
   if (options_.range_deletes != nullptr) {
     RangeDeletes part = user_key.has_value() ? range_deletes_.Cut(*user_key)
                                              : range_deletes_.Finish();
-    if (builder_ == nullptr) {
+    const bool has_entries = builder_ != nullptr;
+    if (!has_entries) {
       if (part.empty()) return absl::OkStatus();
       LISSOM_RETURN_IF_ERROR(StartWithoutEntries(part));
     }
     if (options_.version != nullptr && !part.empty()) {
       covers = FindCovers(*options_.version, part);
+      if (!has_entries) AddWholeCover(part, covers);
     }
     builder_->SetRangeDeletes(std::move(part));
   }

@@ -78,10 +78,11 @@ TEST(HiddenTables, OfALevelGoTogether) {
 
 TEST(HiddenTables, HaveACover) {
   const auto version = ParseShape(kShape);
-  const Cover* const cover = CoverOf(*version, version->level(1)[1]->meta());
-  ASSERT_NE(cover, nullptr);
+  const std::optional<Cover> cover =
+      CoverOf(*version, version->level(1)[1]->meta());
+  ASSERT_TRUE(cover.has_value());
   EXPECT_EQ(cover->newest, 99u);
-  EXPECT_EQ(CoverOf(*version, version->level(1)[0]->meta()), nullptr);
+  EXPECT_EQ(CoverOf(*version, version->level(1)[0]->meta()), std::nullopt);
 }
 
 }  // namespace
