@@ -6,7 +6,7 @@ else()
 endif()
 
 lissom_library(util
-  SRCS coding.cc comparator.cc hash.cc merge_operator.cc pinned_value.cc random.cc strings.cc
+  SRCS coding.cc comparator.cc hash.cc hash_avx2.cc merge_operator.cc pinned_value.cc random.cc strings.cc
     memory/arena.cc memory/block_cache.cc memory/block_memory.cc memory/compression.cc
     memory/mapping.cc
     os/posix_file.cc ${system_files}
@@ -22,6 +22,8 @@ lissom_library(util
     threads/spin.cc threads/sync_point.cc
   DEPS lissom_api absl::time absl::strings absl::str_format absl::status absl::statusor absl::cord
     absl::flat_hash_map absl::core_headers lissom::xxhash lissom::zstd Threads::Threads)
+# It includes xxhash.h with other settings than hash.cc does.
+set_source_files_properties(hash_avx2.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # Only these files may ask the system for files, time, randomness, threads or pages.
 # tests/one_door_test.cc tells them by the names of their objects.
 if(LISSOM_BUILD_TESTS)
