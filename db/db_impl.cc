@@ -334,7 +334,7 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
     return absl::InvalidArgumentError("the range ends before it begins");
   }
   std::optional<FamilyDictionaries::Retirement> retirement;
-  if (options.rewrite_last_level)
+  if (options.rewrite_last_level || (!begin.has_value() && !end.has_value()))
     retirement.emplace(*keyspace.source().dictionaries);
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(

@@ -13,6 +13,8 @@
 namespace lissom {
 namespace {
 
+using Content = ValuePacker::Content;
+
 // zstd at level -1 copies literals, and is slow for each match. So it
 // decompresses faster than frames if a match has more literals than this. Then
 // frames must save a quarter of its bytes. Rows and texts have 2 to 6 literals
@@ -34,8 +36,8 @@ bool IsTurnToTry(uint64_t in_vain, uint64_t long_run) {
 }
 
 // Packed values save compactions so much time that they may take more space.
-bool PackedSuits(uint64_t packed, uint64_t whole) {
-  return packed <= whole + whole / 3;
+bool PackedSuits(uint64_t packed, uint64_t whole, Codec of_whole) {
+  return packed <= whole + whole / (of_whole == Codec::kFrames ? 3 : 8);
 }
 
 }  // namespace
@@ -115,7 +117,6 @@ std::optional<std::string_view> BlockCompressor::RawOf(std::string_view draft) {
 }
 
 Codec BlockCompressor::WithBestCodec(std::string_view draft, std::string* out) {
-  using Content = ValuePacker::Content;
   const Content content =
       packer_ == nullptr ? Content::kUnsuited : packer_->Take(draft);
   copied_in_a_row_ =
@@ -135,8 +136,9 @@ Codec BlockCompressor::InBothWays(std::string_view draft, std::string* out) {
   constexpr int64_t kWorkBetweenComparisons = 512;
   const bool is_packed = packer_->Pack(&packed_);
   const Codec codec = AsWhole(draft, out);
-  const bool pays = is_packed && (codec == Codec::kNone ||
-                                  PackedSuits(packed_.size(), out->size()));
+  const bool pays =
+      is_packed && (codec == Codec::kNone ||
+                    PackedSuits(packed_.size(), out->size(), codec));
   if (pays == packs_ || ++doubts_ == kDoubtsForChange) {
     packs_ = pays;
     doubts_ = 0;
@@ -203,15 +205,19 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
   uint64_t packed = 0;
   uint64_t framed = 0;
   for (size_t i = 0; i < drafts.size(); i += drafts.size() / kTried + 1) {
-    if (packer_->Take(drafts[i]) != ValuePacker::Content::kNewValues) continue;
-    if (packer_->encoder() == nullptr) return !packer_->dictionaries().empty();
+    const Content content = packer_->Take(drafts[i]);
+    if (content == Content::kUnsuited || content == Content::kLargeValue)
+      continue;
+    FrameEncoder* const encoder = packer_->EncoderForDraft();
+    if (encoder == nullptr && packer_->dictionaries().empty()) return false;
     const std::optional<std::string_view> raw = RawOf(drafts[i]);
-    if (!raw.has_value() || !framer_.Build(*packer_->encoder(), *raw, &other_))
+    if (!raw.has_value() || encoder == nullptr ||
+        !framer_.Build(*encoder, *raw, &other_))
       continue;
     framed += other_.size();
     packed += packer_->Pack(&packed_) ? packed_.size() : raw->size();
   }
-  return PackedSuits(packed, framed);
+  return PackedSuits(packed, framed, Codec::kFrames);
 }
 
 [[gnu::cold]] void BlockCompressor::Train(
@@ -265,7 +271,6 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
 // Leaves out the drafts that will be packed. All have `bytes` together.
 [[gnu::cold]] void BlockCompressor::TryFramesForRest(
     std::span<const std::string_view> drafts, size_t bytes) {
-  using Content = ValuePacker::Content;
   std::list<std::string> unpacked;
   std::vector<std::string_view> rest;
   size_t rest_bytes = 0;
@@ -273,7 +278,7 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
     const Content content =
         packer_ == nullptr ? Content::kUnsuited : packer_->Take(draft);
     if (content == Content::kLargeValue ||
-        (packs_ && content != Content::kUnsuited))
+        (packs_ && content != Content::kUnsuited && !packer_->saves_space()))
       continue;
     const std::optional<std::string_view> raw = RawOf(draft);
     if (!raw.has_value()) continue;

@@ -209,7 +209,7 @@ bool CopiesValues(const CompactionPlan& plan, const OutputOptions& options) {
          std::ranges::any_of(plan.overlapping, has);
 }
 
-OutputOptions OutputOptionsOf(const TableSource& source,
+OutputOptions OutputOptionsOf(const OutputDeps& deps,
                               const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   OutputOptions options = OutputOptionsFor(input.options, plan.output_level);
@@ -241,8 +241,8 @@ OutputOptions OutputOptionsOf(const TableSource& source,
   options.blobs.damaged = plan.damaged_blob_files;
   if (plan.limits_blob_files) options.blobs.max_files = kMaxBlobFilesOfTable;
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
-  options.packing = PackingOfCompaction(source, input.options,
-                                        plan.output_level, AimOf(plan));
+  options.packing =
+      PackingOfCompaction(deps, input.options, plan.output_level, AimOf(plan));
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the
   // result could be divided and merged again forever: while a table is written,
@@ -263,7 +263,7 @@ class Merge {
   Merge(const OutputDeps& deps, const CompactionInput& input)
       : deps_(deps),
         input_(input),
-        options_(OutputOptionsOf(deps.source, input)),
+        options_(OutputOptionsOf(deps, input)),
         range_(*RangeOf(input.plan.version->order(), input.plan.inputs,
                         input.plan.overlapping)),
         cuts_(CutPlan(input.plan, static_cast<size_t>(input.max_parts),

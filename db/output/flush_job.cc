@@ -204,8 +204,7 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
   const std::vector<SequenceSlice> slices = SlicesOf(input);
   OutputOptions options =
       OptionsOfFlush(input, saves_space ? 0 : input.options.min_blob_size);
-  options.packing =
-      PackingOfFlush(deps.source, input.options, input.version.get());
+  options.packing = PackingOfFlush(deps, input.options, input.version.get());
   if (input.flushed_sequence.has_value() && slices.size() == 1 &&
       IsWorthRaising(entries)) {
     options.common_sequence = std::min(newest, input.snapshots.front());

@@ -1,24 +1,31 @@
 #include "db/output/job_packing.h"
 
-#include "db/output/table_output.h"
+#include <algorithm>
+
 #include "table/block_fetcher.h"
 #include "table/table_iterator.h"
 
 namespace lissom {
 namespace {
 
-std::optional<Packing> PackingOfLevel(const TableSource& source,
+std::optional<Packing> PackingOfLevel(const OutputDeps& deps,
                                       const ColumnFamilyOptions& options,
                                       int level) {
   if (!CompressionOf(options, level).packs_values()) return std::nullopt;
+  const auto& family = deps.source.dictionaries;
+  Packing packing = {.known = family->Known(),
+                     .pool = {family, &family->pool()},
+                     .cache = deps.source.cache};
+  if (options.ttl <= absl::ZeroDuration()) return packing;
   // `ttl` promises that deleted data leave the disk. Without a filter it never
   // rewrites the last level, where a dictionary would keep pieces of them.
-  if (options.ttl > absl::ZeroDuration() &&
-      options.compaction_filter_factory == nullptr)
+  if (options.compaction_filter_factory == nullptr || deps.now == nullptr)
     return Packing();
-  return Packing{.known = source.dictionaries->Known(),
-                 .pool = {source.dictionaries, &source.dictionaries->pool()},
-                 .cache = source.cache};
+  packing.now = static_cast<uint64_t>(
+      std::max<int64_t>(absl::ToUnixSeconds(deps.now()), 0));
+  packing.max_age = static_cast<uint64_t>(
+      std::max<int64_t>(absl::ToInt64Seconds(options.ttl), 1));
+  return packing;
 }
 
 void RecallDictionaries(const Version& version, KnownDictionaries& known) {
@@ -46,26 +53,25 @@ void RecallDictionaries(const Version& version, KnownDictionaries& known) {
 
 }  // namespace
 
-std::optional<Packing> PackingOfFlush(const TableSource& source,
+std::optional<Packing> PackingOfFlush(const OutputDeps& deps,
                                       const ColumnFamilyOptions& options,
                                       const Version* version) {
-  std::optional<Packing> packing = PackingOfLevel(source, options, 0);
+  std::optional<Packing> packing = PackingOfLevel(deps, options, 0);
   if (packing.has_value() && packing->known != nullptr && version != nullptr &&
-      source.dictionaries->ShouldRecall()) {
+      deps.source.dictionaries->ShouldRecall()) {
     RecallDictionaries(*version, *packing->known);
   }
   return packing;
 }
 
-std::optional<Packing> PackingOfCompaction(const TableSource& source,
+std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            const ColumnFamilyOptions& options,
                                            int output_level,
                                            CompactionAim aim) {
   std::optional<FamilyDictionaries::Retirement> retirement;
   if (aim == CompactionAim::kNoRemains)
-    retirement.emplace(*source.dictionaries);
-  std::optional<Packing> packing =
-      PackingOfLevel(source, options, output_level);
+    retirement.emplace(*deps.source.dictionaries);
+  std::optional<Packing> packing = PackingOfLevel(deps, options, output_level);
   if (!packing.has_value() || packing->known == nullptr) return packing;
   packing->known =
       aim == CompactionAim::kSmallTables ? nullptr : packing->known->Copy();

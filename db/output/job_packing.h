@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "db/data_files/table_file.h"
+#include "db/output/table_output.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
 #include "table/packed/known_dictionaries.h"
@@ -14,7 +14,7 @@
 namespace lissom {
 
 // `version` has the tables so far, or is null. The first call may open one.
-std::optional<Packing> PackingOfFlush(const TableSource& source,
+std::optional<Packing> PackingOfFlush(const OutputDeps& deps,
                                       const ColumnFamilyOptions& options,
                                       const Version* version);
 
@@ -24,7 +24,7 @@ enum class CompactionAim : uint8_t {
   kNoGrowth,     // Disk space is short.
   kNoRemains,  // Nothing of deleted values may stay, not even in a dictionary.
 };
-std::optional<Packing> PackingOfCompaction(const TableSource& source,
+std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            const ColumnFamilyOptions& options,
                                            int output_level, CompactionAim aim);
 

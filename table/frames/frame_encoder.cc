@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <memory>
+#include <utility>
 
 #include "table/frames/flat_code.h"
 #include "util/coding.h"
@@ -66,22 +67,16 @@ CodeLengths CodeOfLiterals(const SymbolCounts& counts) {
   return 16 * bits_with(best) > 15 * bits_with(kFlatCode) ? kFlatCode : best;
 }
 
-}  // namespace
-
-[[gnu::cold]] FrameDictionary TrainFrameDictionary(
-    std::span<const std::string_view> samples, size_t history_bytes,
-    std::span<const std::vector<uint32_t>> rows) {
-  FrameDictionary dictionary;
-  dictionary.history =
-      HistoryOf(samples, std::min(history_bytes, kMaxHistoryBytes));
+// find(finder, i) returns the steps of sample `i`.
+template <typename Find>
+FrameDictionary DictionaryWith(std::string history, size_t samples, Find find) {
+  FrameDictionary dictionary = {.history = std::move(history)};
   const auto finder = std::make_unique<MatchFinder>(dictionary.history);
   SymbolCounts literals = {};
   SymbolCounts lengths = {};
   SymbolCounts sources = {};
-  for (size_t i = 0; i < samples.size(); ++i) {
-    const MatchFinder::Found found = rows.empty()
-                                         ? finder->Find(samples[i])
-                                         : finder->Find(samples[i], rows[i]);
+  for (size_t i = 0; i < samples; ++i) {
+    const MatchFinder::Found found = find(*finder, i);
     for (const uint8_t literal : found.literals) ++literals[literal];
     for (const MatchFinder::Step& step : found.steps) {
       ++lengths[step.lengths];
@@ -92,6 +87,27 @@ CodeLengths CodeOfLiterals(const SymbolCounts& counts) {
   dictionary.lengths = ChooseCodeLengths(lengths, kLengthsCodeBits);
   dictionary.sources = ChooseCodeLengths(sources, kSourceCodeBits);
   return dictionary;
+}
+
+}  // namespace
+
+[[gnu::cold]] FrameDictionary TrainFrameDictionary(
+    std::span<const std::string_view> samples, size_t history_bytes,
+    std::span<const std::vector<uint32_t>> rows) {
+  return DictionaryWith(
+      HistoryOf(samples, std::min(history_bytes, kMaxHistoryBytes)),
+      samples.size(), [&](MatchFinder& finder, size_t i) {
+        return rows.empty() ? finder.Find(samples[i])
+                            : finder.Find(samples[i], rows[i]);
+      });
+}
+
+[[gnu::cold]] FrameDictionary TrainValueDictionary(
+    std::span<const std::string_view> samples, std::string history) {
+  return DictionaryWith(std::move(history), samples.size(),
+                        [&](MatchFinder& finder, size_t i) {
+                          return finder.FindInValue(samples[i]);
+                        });
 }
 
 [[gnu::cold]] FrameEncoder::FrameEncoder(const FrameDictionary& dictionary)
@@ -144,7 +160,10 @@ inline char* FrameEncoder::EncodeSteps(std::span<const MatchFinder::Step> steps,
 
 std::string_view FrameEncoder::Encode(std::string_view frame,
                                       std::span<const uint32_t> rows) {
-  const MatchFinder::Found found = finder_.Find(frame, rows);
+  return EncodeFound(finder_.Find(frame, rows));
+}
+
+std::string_view FrameEncoder::EncodeFound(const MatchFinder::Found& found) {
   step_count_ += found.steps.size();
   literal_count_ += found.literals.size();
   // The header is known only at the end, so it gets room before the streams.

@@ -24,6 +24,10 @@ FrameDictionary TrainFrameDictionary(
     std::span<const std::string_view> samples, size_t history_bytes,
     std::span<const std::vector<uint32_t>> rows = {});
 
+// The same for EncodeValue, with this history of at most kMaxHistoryBytes.
+FrameDictionary TrainValueDictionary(std::span<const std::string_view> samples,
+                                     std::string history);
+
 class FrameEncoder {
  public:
   explicit FrameEncoder(const FrameDictionary& dictionary);
@@ -33,6 +37,10 @@ class FrameEncoder {
   // MatchFinder.
   std::string_view Encode(std::string_view frame,
                           std::span<const uint32_t> rows = {});
+  // The same with MatchFinder::FindInValue.
+  std::string_view EncodeValue(std::string_view value) {
+    return EncodeFound(finder_.FindInValue(value));
+  }
 
   // Of all frames so far.
   uint64_t steps() const { return step_count_; }
@@ -52,6 +60,7 @@ class FrameEncoder {
     uint8_t all_bits;
   };
 
+  std::string_view EncodeFound(const MatchFinder::Found& found);
   char* EncodeLiterals(std::span<const uint8_t> literals, size_t stream,
                        char* to) const;
   char* EncodeSteps(std::span<const MatchFinder::Step> steps, char* to) const;

@@ -284,16 +284,28 @@ inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
   }
 }
 
+inline MatchFinder::Progress MatchFinder::Begin(std::string_view frame) {
+  LISSOM_DCHECK(frame.size() <= kMaxFrameBytes);
+  std::copy(frame.begin(), frame.end(), window_.data() + history_size_);
+  return {.step = steps_.data(),
+          .literal = literals_.data(),
+          .done = history_size_,
+          .distance = history_size_};
+}
+
+inline MatchFinder::Found MatchFinder::End(size_t end,
+                                           const Progress& progress) const {
+  const size_t rest = end - progress.done;
+  std::memcpy(progress.literal, window_.data() + progress.done, rest);
+  return {.steps = {steps_.data(), progress.step},
+          .literals = {literals_.data(), progress.literal + rest}};
+}
+
 MatchFinder::Found MatchFinder::Find(std::string_view frame,
                                      std::span<const uint32_t> rows) {
-  LISSOM_DCHECK(frame.size() <= kMaxFrameBytes);
   const size_t begin = history_size_;
   const size_t end = begin + frame.size();
-  std::copy(frame.begin(), frame.end(), window_.data() + begin);
-  Progress progress = {.step = steps_.data(),
-                       .literal = literals_.data(),
-                       .done = begin,
-                       .distance = history_size_};
+  Progress progress = Begin(frame);
   if (rows.size() < 2) {
     SearchByHashes(end, end, kHaste, progress);
   } else {
@@ -304,10 +316,70 @@ MatchFinder::Found MatchFinder::Find(std::string_view frame,
       SearchRows(rows, end, progress);
     }
   }
-  const size_t rest = end - progress.done;
-  std::memcpy(progress.literal, window_.data() + progress.done, rest);
-  return {.steps = {steps_.data(), progress.step},
-          .literals = {literals_.data(), progress.literal + rest}};
+  return End(end, progress);
+}
+
+// Follows the better of two sources to its end, and for up to seven bytes
+// backwards, which moves `at`. The result is empty if it cannot be used.
+[[gnu::always_inline]] inline MatchFinder::Match MatchFinder::MatchAround(
+    size_t first, size_t second, size_t done, size_t& at, size_t end) const {
+  constexpr size_t kWord = sizeof(uint64_t);
+  const char* const window = window_.data();
+  const size_t of_first = EqualBytes(window + first, window + at);
+  const size_t of_second = EqualBytes(window + second, window + at);
+  Match match = {.from = Choose(of_first >= of_second, first, second),
+                 .size = std::max(of_first, of_second)};
+  if (match.size == kSlack) Extend(at, end, match);
+  // A match stays on its side of the history's end. On the other side, these
+  // differences wrap around.
+  match.size = std::min(std::min(match.size, end - at) - 1,
+                        history_size_ - match.from - 1) +
+               1;
+  const size_t room_before = match.from - history_size_;
+  if (match.size < kMinMatchBytes || match.from >= at) [[unlikely]]
+    return {};
+  if (match.from < kWord) [[unlikely]]
+    return match;
+  const uint64_t differ = DecodeFixed64(window + at - kWord) ^
+                          DecodeFixed64(window + match.from - kWord);
+  const auto equal = static_cast<size_t>(__builtin_clzll(differ | 1)) / 8;
+  const size_t back =
+      std::min(std::min(equal, at - done),
+               std::min(room_before, kMaxMatchBytes - match.size));
+  at -= back;
+  return {.from = match.from - back, .size = match.size + back};
+}
+
+MatchFinder::Found MatchFinder::FindInValue(std::string_view value) {
+  constexpr size_t kEqualBytes = 6;  // With which a match is found.
+  constexpr int kHasteInValue = 4;
+  const char* const window = window_.data();
+  const size_t end = history_size_ + value.size();
+  Progress progress = Begin(value);
+  for (size_t at = history_size_; at + kEqualBytes <= end;) {
+    const uint64_t word = DecodeFixed64(window + at);
+    const auto differ = [&](size_t from) {
+      return (DecodeFixed64(window + from) ^ word) << (64 - 8 * kEqualBytes);
+    };
+    Places& places = places_[Hash(window + at)];
+    const size_t in_history = places.in_history;
+    const size_t in_value =
+        Choose(places.in_frame < at, size_t{places.in_frame}, in_history);
+    places.in_frame = static_cast<uint16_t>(at);
+    places_[Hash(window + at + 1)].in_frame = static_cast<uint16_t>(at + 1);
+    Match match;
+    if (std::min(differ(in_history), differ(in_value)) == 0) {
+      match = MatchAround(in_history, in_value, progress.done, at, end);
+    }
+    if (match.size == 0) {
+      at += 2 + ((at - progress.done) >> kHasteInValue);
+      continue;
+    }
+    AddLengths(at, match.size, progress);
+    SetSource(at, match, progress);
+    at = progress.done;
+  }
+  return End(end, progress);
 }
 
 }  // namespace lissom

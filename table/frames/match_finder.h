@@ -44,6 +44,9 @@ class MatchFinder {
   // With `rows`, the sizes of the frame's entries, it searches by rows.
   // Requires: at most kMaxFrameBytes.
   Found Find(std::string_view frame, std::span<const uint32_t> rows = {});
+  // A quicker search, for a single value. It tries only some places, and
+  // leaves out short matches, which also makes the value quicker to decode.
+  Found FindInValue(std::string_view value);
 
  private:
   static constexpr int kHashBits = 12;
@@ -63,6 +66,8 @@ class MatchFinder {
     size_t distance;  // Of the last match.
   };
 
+  Progress Begin(std::string_view frame);
+  Found End(size_t end, const Progress& progress) const;
   static size_t Hash(const char* at);
   // Adds the matches that begin before `stop`. The frame ends at `end`. After
   // each 2^haste places without a match, it leaves out one more at a time.
@@ -77,6 +82,8 @@ class MatchFinder {
   void AddLengths(size_t at, size_t size, Progress& progress) const;
   // Gives the last step its source.
   void SetSource(size_t at, const Match& match, Progress& progress) const;
+  Match MatchAround(size_t first, size_t second, size_t done, size_t& at,
+                    size_t end) const;
   Match BestMatch(const std::array<size_t, 3>& sources, size_t at,
                   size_t end) const;
 

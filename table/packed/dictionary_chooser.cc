@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "table/packed/common_phrases.h"
+#include "util/coding.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -16,7 +18,7 @@ double ShareLeft(FrameEncoder& encoder, DictionaryChooser::Values values) {
   size_t stored = 0;
   for (const std::string_view value : values) {
     raw += value.size();
-    stored += std::min(encoder.Encode(value).size(), value.size());
+    stored += std::min(encoder.EncodeValue(value).size(), value.size());
   }
   return static_cast<double>(stored) / static_cast<double>(raw);
 }
@@ -108,6 +110,7 @@ void DictionaryChooser::ChooseKnown(Values values) {
   double best_share = share_;
   for (const Known& known : packing_.known->List()) {
     if (known.dictionary == current_.dictionary ||
+        packing_.IsTooOld(*known.dictionary) ||
         (of_table_.all().size() >= TableDictionaries::kForKnown &&
          !of_table_.Has(*known.dictionary))) {
       continue;
@@ -130,14 +133,9 @@ bool DictionaryChooser::TakeUp(const Known& known, size_t limit) {
 }
 
 void DictionaryChooser::Collect(Values values) {
-  // A dictionary has at most one piece of each sample.
-  constexpr size_t kMaxSampleBytes = 4096;
   for (const std::string_view value : values) {
-    for (size_t at = 0; at < value.size(); at += kMaxSampleBytes) {
-      const std::string_view sample = value.substr(at, kMaxSampleBytes);
-      samples_ += sample;
-      sample_sizes_.push_back(static_cast<uint32_t>(sample.size()));
-    }
+    samples_ += value;
+    sample_sizes_.push_back(static_cast<uint32_t>(value.size()));
   }
 }
 
@@ -155,8 +153,12 @@ void DictionaryChooser::Collect(Values values) {
   const size_t for_training = samples.size() * 4 / 5;
   const Values trial = Values(samples).subspan(for_training);
   ChooseKnown(trial);
-  const FrameDictionary trained = TrainFrameDictionary(
-      Values(samples).first(for_training), kMaxHistoryBytes);
+  const Values others = Values(samples).first(for_training);
+  std::string history;
+  AppendFixed64(&history, packing_.now);  // See training_time.
+  history += CommonPhrases(others, kMaxHistoryBytes - history.size());
+  const FrameDictionary trained =
+      TrainValueDictionary(others, std::move(history));
   const double share =
       ShareLeft(*std::make_unique<FrameEncoder>(trained), trial);
   // The decoder gets the dictionary from its stored bytes, as in a reader.

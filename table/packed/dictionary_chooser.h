@@ -43,11 +43,12 @@ class DictionaryChooser {
     return current_.dictionary.get();
   }
   FrameEncoder& encoder() { return EncoderOf(current_.dictionary); }
+  // Valid until the next call of any function.
+  FrameEncoder& EncoderOf(const SharedDictionary& dictionary);
 
  private:
   using Known = KnownDictionaries::Known;
 
-  FrameEncoder& EncoderOf(const SharedDictionary& dictionary);
   bool IsUnlike(double share) const;
   void ChooseKnown(Values values);
   bool TakeUp(const Known& known, size_t limit);

@@ -6,9 +6,9 @@
 namespace lissom {
 namespace {
 
-// A training costs as much as compressing about 400 KiB.
-constexpr uint64_t kMinTrainingPauseBytes = uint64_t{512} << 10;
-constexpr uint64_t kMaxTrainingPauseBytes = uint64_t{16} << 20;
+// A training costs as much as compressing about 1 MiB.
+constexpr uint64_t kMinTrainingPauseBytes = uint64_t{2} << 20;
+constexpr uint64_t kMaxTrainingPauseBytes = uint64_t{64} << 20;
 
 }  // namespace
 
@@ -65,7 +65,7 @@ void KnownDictionaries::NoteTraining(bool in_vain) {
   state_.pause_bytes =
       !in_vain      ? 0
       : was_routine ? state_.pause_bytes / 2
-                    : std::clamp(2 * state_.pause_bytes, kMinTrainingPauseBytes,
+                    : std::clamp(4 * state_.pause_bytes, kMinTrainingPauseBytes,
                                  kMaxTrainingPauseBytes);
   state_.bytes_since_training = 0;
 }

@@ -58,6 +58,15 @@ struct Packing {
   // The table must not be larger than those that its values come from. So
   // values that had frames keep them.
   bool saves_space = false;
+  // Both in seconds. 0: dictionaries of any age may be used.
+  uint64_t now = 0;
+  uint64_t max_age = 0;
+
+  // A time far in the future comes from a wrong clock, and counts as old.
+  bool IsTooOld(const ValueDictionary& dictionary) const {
+    const uint64_t time = dictionary.training_time();
+    return max_age != 0 && (time < now ? now - time : time - now) >= max_age;
+  }
 };
 
 }  // namespace lissom

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "util/coding.h"
 #include "util/hash.h"
 
 namespace lissom {
@@ -11,6 +12,9 @@ ValueDictionary::ValueDictionary(std::string_view bytes,
                                  const FrameDictionary& decoded,
                                  std::shared_ptr<BlockCache> cache)
     : id_(static_cast<uint32_t>(Hash64(bytes))),
+      training_time_(decoded.history.size() < sizeof(uint64_t)
+                         ? 0
+                         : DecodeFixed64(decoded.history.data())),
       bytes_(bytes),
       memory_(std::move(cache), sizeof(ValueDictionary) + bytes.size()),
       decoder_(decoded) {}

@@ -33,10 +33,13 @@ class ValueDictionary : public std::enable_shared_from_this<ValueDictionary> {
   const std::string& bytes() const { return bytes_; }  // As in a table.
   // A hash of the bytes. Blocks name their dictionaries by it.
   uint32_t id() const { return id_; }
+  // In seconds since 1970, from the start of its history. 0: it was not noted.
+  uint64_t training_time() const { return training_time_; }
   const FrameDecoder& decoder() const { return decoder_; }
 
  private:
   const uint32_t id_;
+  const uint64_t training_time_;
   const std::string bytes_;
   const CacheReservation memory_;
   const FrameDecoder decoder_;

@@ -27,8 +27,10 @@ constexpr size_t kMinPackedValueBytes = 48;
 bool ValuePacker::TakesDictionaryOf(const CompressedValue& value) {
   constexpr size_t kRareBytes = size_t{64} << 10;
   const ValueDictionary& dictionary = *value.dictionary;
-  if (packing_.known == nullptr ||
-      dictionaries().size() >= TableDictionaries::kForCopies)
+  const size_t limit = packing_.saves_space ? kMaxValueDictionaries
+                                            : TableDictionaries::kForCopies;
+  if (packing_.known == nullptr || packing_.IsTooOld(dictionary) ||
+      dictionaries().size() >= limit)
     return false;
   if (!packing_.known->Has(dictionary)) {
     auto seen = std::ranges::find(refused_, dictionary.id(),
@@ -38,7 +40,7 @@ bool ValuePacker::TakesDictionaryOf(const CompressedValue& value) {
     seen->second += value.size;
     if (seen->second < kRareBytes) return false;
   }
-  if (!of_table_->Add(dictionary, TableDictionaries::kForCopies)) return false;
+  if (!of_table_->Add(dictionary, limit)) return false;
   packing_.known->Use({.dictionary = dictionary.shared_from_this()});
   return true;
 }
@@ -52,6 +54,16 @@ bool ValuePacker::TakesDictionaryOf(const CompressedValue& value) {
     values.insert(values.end(), for_dictionary_.begin(), for_dictionary_.end());
   }
   if (!values.empty()) chooser_.Begin(values);
+}
+
+[[gnu::cold]] FrameEncoder* ValuePacker::EncoderForDraft() {
+  const ValueDictionary* dictionary = chooser_.dictionary();
+  for (const CompressedValue& copy : block_.values()) {
+    if (copy.dictionary != nullptr) dictionary = copy.dictionary;
+  }
+  return dictionary == nullptr
+             ? nullptr
+             : &chooser_.EncoderOf(dictionary->shared_from_this());
 }
 
 ValuePacker::Content ValuePacker::Take(std::string_view draft) {
@@ -109,7 +121,7 @@ CompressedValue ValuePacker::Compress(std::string_view value) {
       result.bytes = compressed_;
   } else if (chooser_.dictionary() != nullptr) {
     result.dictionary = chooser_.dictionary();
-    result.bytes = chooser_.encoder().Encode(value);
+    result.bytes = chooser_.encoder().EncodeValue(value);
   }
   return IsWorthStoring(value.size(), result.bytes.size()) ? result
                                                            : CompressedValue();

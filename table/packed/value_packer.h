@@ -52,10 +52,7 @@ class ValuePacker {
   // Says that the table is large enough for dictionaries, and shows its first
   // drafts. Until then no result uses one.
   void UseDictionaries(std::span<const std::string_view> drafts);
-  // With the dictionary for the next values. Null: there is none.
-  FrameEncoder* encoder() {
-    return chooser_.dictionary() != nullptr ? &chooser_.encoder() : nullptr;
-  }
+  bool saves_space() const { return packing_.saves_space; }
 
   enum class Content : uint8_t {
     kUnsuited,    // Its entries are small, or mostly keys or operands.
@@ -65,13 +62,15 @@ class ValuePacker {
   };
   // Makes `draft` the current one. It must live as long as it is that.
   Content Take(std::string_view draft);
-  // The next two are for the current draft, unless that is kUnsuited. Learn
+  // The next three are for the current draft, unless that is kUnsuited. Learn
   // gets each draft once, even if it will not be packed.
   void Learn() {
     if (!for_dictionary_.empty()) chooser_.Next(for_dictionary_);
   }
   // False: it does not shrink enough, or a value has failed its check.
   bool Pack(std::string* out);
+  // With a dictionary of its values. Null: they have none.
+  FrameEncoder* EncoderForDraft();
 
   uint64_t check_failures() const { return check_failures_; }  // Blocks.
 

@@ -1,0 +1,21 @@
+// CommonPhrases makes the history of a dictionary for single values. It takes
+// only bytes that several values have in common, the most frequent first. So
+// matches are long, and what is unique to a value, such as a password, does not
+// outlive it in a dictionary.
+#ifndef LISSOM_TABLE_PACKED_COMMON_PHRASES_H_
+#define LISSOM_TABLE_PACKED_COMMON_PHRASES_H_
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace lissom {
+
+// Returns at most `max_bytes`. It is made for about 256 KiB of samples.
+std::string CommonPhrases(std::span<const std::string_view> samples,
+                          size_t max_bytes);
+
+}  // namespace lissom
+
+#endif  // LISSOM_TABLE_PACKED_COMMON_PHRASES_H_
