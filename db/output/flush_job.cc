@@ -109,6 +109,28 @@ bool ContinuesJournal(const FlushInput& input, const RangeDeletes& ranges,
   return bytes >= kMinJournalBytes;
 }
 
+// Will the table probably be only moved? So it is if keys are written in order.
+bool WillOnlyMove(const FlushInput& input, InternalIterator& entries) {
+  uint64_t bytes = 0;
+  for (const auto& memtable : input.memtables)
+    bytes += memtable->memory_bytes();
+  // Small tables are joined later.
+  if (input.version == nullptr ||
+      bytes < input.options.target_file_size_base / 4 ||
+      bytes < (uint64_t{8} << 20))
+    return false;
+  entries.SeekToLast();
+  if (!entries.Valid()) return false;
+  const std::string last(entries.key().user_key);
+  entries.SeekToFirst();
+  if (input.version->OverlapsBelow(0, {entries.key().user_key, last}))
+    return false;
+  for (int n = 0; n < Version::kLevels; ++n) {
+    if (!input.version->level(n).empty()) return true;
+  }
+  return false;  // The first table says nothing about the order.
+}
+
 // What a flush has written so far.
 struct FlushedParts {
   std::vector<std::unique_ptr<TableOutput>> outputs;  // They own the files.
@@ -152,6 +174,9 @@ absl::Status WriteSlice(const OutputDeps& deps, const FlushInput& input,
     options.range_deletes = &to_write;
     options.version = input.version;
   }
+  // Frames are smaller, and quicker to scan.
+  if (options.packing.has_value() && WillOnlyMove(input, *entries))
+    options.packing = Packing();
   EntryFilter filter(input.snapshots, nullptr,
                      ranges.empty() ? nullptr : &to_apply);
   PartInput part = {.entries = *entries,

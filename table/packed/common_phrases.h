@@ -1,7 +1,7 @@
 // CommonPhrases makes the history of a dictionary for single values. It takes
 // only bytes that several values have in common, the most frequent first. So
-// matches are long, and what is unique to a value, such as a password, does not
-// outlive it in a dictionary.
+// matches are long, and what fewer than three values have does not
+// outlive them in a dictionary.
 #ifndef LISSOM_TABLE_PACKED_COMMON_PHRASES_H_
 #define LISSOM_TABLE_PACKED_COMMON_PHRASES_H_
 

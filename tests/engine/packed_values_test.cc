@@ -33,6 +33,19 @@ class MarkFilter final : public CompactionFilter,
 
 class PackedValuesTest : public PackedFixture {};
 
+TEST_F(PackedValuesTest, AreNotMadeForLargeTablesOfKeysInOrder) {
+  options_.write_buffer_size = 32 << 20;
+  Open();
+  MakeTable(0);
+  for (size_t i = kKeys, bytes = 0; bytes < 8 << 20; ++i) {
+    const std::string value = RandomRecord(random_);
+    bytes += value.size();
+    Put(static_cast<int>(i), value);
+  }
+  Must(db_->Flush());
+  EXPECT_EQ(PackedTables(), 1u);
+}
+
 TEST_F(PackedValuesTest, AreCopiedAlsoForASnapshotAndIntoTheCache) {
   Open();
   MakeTable(0);
@@ -233,6 +246,24 @@ TEST_F(PackedRemainsTest, GoWithARewriteOfTheLastLevel) {
   Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
   ExpectNoRemains();
   EXPECT_GT(PackedTables(), 0u) << "values are packed again";
+}
+
+TEST_F(PackedRemainsTest, HaveNothingThatOnlyOneValueHad) {
+  Open();
+  for (int i = 0; i < kKeys / 2; ++i) {
+    Put(i,
+        "password=" + std::to_string(Hash64(Key(i))) + RandomRecord(random_));
+  }
+  Must(db_->Flush());
+  const BlockHandle place = FirstProperties().value_dictionaries.at(0).in_tail;
+  const std::string dictionary = db_on_disk::BytesOf(*disk_)
+                                     .at(FirstTable())
+                                     .substr(place.offset, place.stored_size);
+  EXPECT_NE(dictionary.find("password="), std::string::npos);
+  for (int i = 0; i < kKeys / 2; ++i) {
+    ASSERT_EQ(dictionary.find(std::to_string(Hash64(Key(i))).substr(0, 9)),
+              std::string::npos);
+  }
 }
 
 TEST_F(PackedRemainsTest, GoWithTtl) {
