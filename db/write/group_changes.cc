@@ -3,14 +3,21 @@
 #include <algorithm>
 
 #include "db/batch/batch_format.h"
+#include "db/write/write_request.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
 namespace lissom {
 
-void GroupChanges::Add(std::string_view batch) {
+void GroupChanges::Add(const WriteRequest& request) {
   const absl::Status status = Guarded([&]() -> absl::Status {
-    LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
+    if (!request.large_value.empty()) {
+      const BatchEntry put = KeyBeforeValue(request.batch);
+      keys_.emplace(put.family, put.key);
+      return absl::OkStatus();
+    }
+    LISSOM_ASSIGN_OR_RETURN(BatchReader reader,
+                            BatchReader::Open(request.batch));
     for (BatchEntry entry;;) {
       LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
       if (!more) return absl::OkStatus();

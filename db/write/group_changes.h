@@ -20,6 +20,8 @@
 
 namespace lissom {
 
+struct WriteRequest;
+
 // The keys from `begin` to `end`. nullopt: there is no limit. It may be empty.
 struct KeyInterval {
   std::optional<std::string_view> begin = std::nullopt;
@@ -35,7 +37,7 @@ struct KeyInterval {
 class GroupChanges {
  public:
   // Throws no exception.
-  void Add(std::string_view batch);
+  void Add(const WriteRequest& request);
   // May a batch change one of these keys? `order` is that of the family.
   bool MayChange(uint32_t family, const KeyOrder& order,
                  const KeyInterval& keys);

@@ -341,7 +341,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
 [[gnu::cold]] void WriteQueue::CheckGroup(Writer& leader, Writer& end) {
   GroupChanges earlier;
   for (Writer* writer = &leader; writer != &end;) {
-    if (!writer->failed_check) earlier.Add(writer->request.batch);
+    if (!writer->failed_check) earlier.Add(writer->request);
     writer = writer->next;
     const WriteCheck* const check = writer->request.check;
     writer->failed_check =

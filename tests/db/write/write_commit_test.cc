@@ -1,10 +1,13 @@
 // A write that has skipped the queue, and what comes while it runs; and which
 // leaders wait for other writers before they commit.
 #include <functional>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "db/batch/batch_format.h"
+#include "db/write/group_changes.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
@@ -123,6 +126,31 @@ TEST_F(WriteCommitTest, WritesThatFailTheirChecksDoNotDivideASyncedGroup) {
     EXPECT_EQ(syncs(), 1u);
   }
   EXPECT_EQ(sent_back_.load(), 0) << "a conflict is final";
+}
+
+TEST_F(WriteCommitTest, ACheckSeesTheKeyOfALargePutInItsGroup) {
+  Start();
+  const std::string value(size_t{16} << 10, 'v');
+  const std::string head = BatchBeforeValue(0, "large", value.size());
+  const KeyOrder order(comparator_);
+  std::vector<bool> answers;
+  const auto ask = [&](GroupChanges* earlier) {
+    for (const char* key : {"large", "other"}) {
+      if (earlier == nullptr) break;
+      answers.push_back(
+          earlier->MayChange(0, order, {.begin = key, .end = key}));
+    }
+    return absl::OkStatus();
+  };
+  const WriteCheck check = ask;
+  const WriteBatch batch = Puts({"other"});
+  WriteRequest checked = RequestOf(batch, /*sync=*/true);
+  checked.SetCheck(&check);
+  const WriteRequest large = {
+      .batch = head, .large_value = value, .count = 1, .sync = true};
+  Queued({[&] { return Write(large); }, [&] { return Write(checked); }});
+  EXPECT_THAT(answers, ElementsAre(true, false));
+  EXPECT_EQ(syncs(), 1u);
 }
 
 #ifdef LISSOM_CHECKS
