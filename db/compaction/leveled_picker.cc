@@ -262,6 +262,21 @@ class LeveledPicker {
     return plan;
   }
 
+  // Returns the bytes that are rewritten if these tables leave level 0. Range
+  // deletes wait only there, so they would go on to the deeper levels at once.
+  uint64_t BytesBelow(const CompactionPlan& plan) const {
+    uint64_t bytes = TotalBytes(plan.overlapping);
+    if (!std::ranges::all_of(
+            plan.inputs, [this](const auto& table) { return Waits(table); })) {
+      return bytes;
+    }
+    const KeySpan span = SpanOf(plan.inputs.front()->meta());
+    for (int n = plan.output_level + 1; n < Version::kLevels; ++n) {
+      bytes += TotalBytes(version_->Overlapping(n, span));
+    }
+    return bytes;
+  }
+
   // Picks the oldest table that can leave the level now, and all tables that
   // share keys with it.
   std::optional<CompactionPlan> PickLevel0() const {
@@ -279,8 +294,7 @@ class LeveledPicker {
       for (const auto& input : plan->inputs) {
         weight += Weight(input->meta(), Waits(input) ? 0 : entry_bytes);
       }
-      if (static_cast<double>(TotalBytes(plan->overlapping)) >
-          kMostBelow * weight) {
+      if (static_cast<double>(BytesBelow(*plan)) > kMostBelow * weight) {
         std::optional<CompactionPlan> merge = MergeYoungest(2);
         if (merge.has_value()) return merge;
       }

@@ -16,6 +16,13 @@ bool IsSameKey(std::string_view a, std::string_view b) {
          SameBytes(a, b);
 }
 
+// Does the tombstone only repeat the range delete over it? A table without
+// other entries gets such a one, and a merge of these tables must not collect
+// them.
+bool Repeats(SequenceNumber range_delete, const InternalKeyView& key) {
+  return key.trailer == PackTrailer(range_delete, EntryKind::kDelete);
+}
+
 }  // namespace
 
 EntryFilter::EntryFilter(std::vector<SequenceNumber> snapshots,
@@ -34,11 +41,12 @@ EntryFilter::Verdict EntryFilter::Judge(const InternalKeyView& key) {
     CopyBytes(key.user_key, user_key_);
     retention_.StartKey();
   }
-  if (range_deletes_ != nullptr &&
-      Removes(
-          range_deletes_->Newest(key.user_key, retention_.OldestReaderOf(key)),
-          key)) {
-    return Verdict::kShadowed;
+  if (range_deletes_ != nullptr) {
+    const SequenceNumber newest =
+        range_deletes_->Newest(key.user_key, retention_.OldestReaderOf(key));
+    if (newest != 0 && (Removes(newest, key) || Repeats(newest, key))) {
+      return Verdict::kShadowed;
+    }
   }
   return retention_.Judge(key, [this] { return KeyMayLieDeeper(); });
 }
