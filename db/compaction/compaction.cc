@@ -124,8 +124,9 @@ absl::Status CheckRemoval(const CompactionPlan& plan) {
                ? absl::OkStatus()
                : Broken(plan, "has values that stay, or hides older tables");
   }
+  const VersionCovers covers(*plan.version);
   for (const auto& table : plan.inputs) {
-    if (!CoverOf(*plan.version, table->meta()).has_value()) {
+    if (covers.Over(table->meta()) == nullptr) {
       return Broken(plan,
                     absl::StrCat("nothing hides table ", table->meta().number));
     }

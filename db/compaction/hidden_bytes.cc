@@ -79,12 +79,13 @@ class HiddenSample {
   // tables.
   HiddenSample(const Version& version, const TableFile* owner, PieceAt piece_at)
       : version_(version), owner_(owner), piece_at_(piece_at) {
+    const VersionCovers covers(version);
     bool is_older = owner == nullptr;
     for (int n = 0; n < Version::kLevels; ++n) {
       for (const auto& table : version.level(n)) {
         is_older = is_older || table.get() == owner;
         if (!is_older || !Touches(table->meta()) ||
-            CoverOf(version, table->meta()).has_value()) {
+            covers.Over(table->meta()) != nullptr) {
           continue;
         }
         touched_.push_back(table.get());

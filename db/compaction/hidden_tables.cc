@@ -9,17 +9,6 @@
 namespace lissom {
 namespace {
 
-// Calls visit(cover) for all covers of the version.
-template <typename Visit>
-void ForEachCover(const Version& version, Visit visit) {
-  for (int n = 0; n < Version::kLevels; ++n) {
-    for (const auto& table : version.range_delete_tables(n)) {
-      for (const Cover& cover : table->meta().covers) visit(cover);
-    }
-  }
-  for (const Cover& cover : JoinedCovers(version)) visit(cover);
-}
-
 // Calls visit(table) for all tables of a level that lie under the cover. This
 // allocates no memory, because there may be thousands of covers.
 template <typename Visit>
@@ -51,12 +40,13 @@ std::optional<CompactionPlan> PickHidden(
     std::span<const SequenceNumber> snapshots) {
   if (!version->has_range_deletes() || snapshots.empty()) return std::nullopt;
   CompactionPlan plan;
+  const VersionCovers covers(*version);
   auto taken = claims.tables;
   for (int n = 0; n < Version::kLevels && plan.inputs.empty(); ++n) {
     plan.start_level = plan.output_level = n;
     // One plan takes the tables of all covers. With a plan for each cover, the
     // search would be repeated as often.
-    ForEachCover(*version, [&](const Cover& cover) {
+    covers.ForEach([&](const Cover& cover) {
       ForEachUnder(*version, n, cover, [&](const auto& table) {
         if (!IsSeen(table->meta(), cover, snapshots) &&
             taken.insert(table->meta().number).second) {
@@ -76,7 +66,7 @@ std::optional<CompactionPlan> PickHidden(
 SequenceNumber HiddenFrom(const Version& version,
                           std::span<const SequenceNumber> snapshots) {
   SequenceNumber from = kMaxSequence;
-  ForEachCover(version, [&](const Cover& cover) {
+  VersionCovers(version).ForEach([&](const Cover& cover) {
     // Usually all snapshots see the range deletes.
     if (snapshots.empty() || snapshots.front() >= cover.newest) return;
     for (int n = 0; n < Version::kLevels && cover.newest < from; ++n) {
@@ -88,11 +78,15 @@ SequenceNumber HiddenFrom(const Version& version,
   return from;
 }
 
-std::optional<Cover> CoverOf(const Version& version,
-                             const TableMetadata& table) {
-  std::optional<Cover> found;
-  ForEachCover(version, [&](const Cover& cover) {
-    if (IsUnder(version.order(), cover, table)) found = cover;
+VersionCovers::VersionCovers(const Version& version)
+    : version_(version), joined_(JoinedCovers(version)) {}
+
+const Cover* VersionCovers::Over(const TableMetadata& table) const {
+  const Cover* found = nullptr;
+  ForEach([&](const Cover& cover) {
+    if (found == nullptr && IsUnder(version_.order(), cover, table)) {
+      found = &cover;
+    }
   });
   return found;
 }

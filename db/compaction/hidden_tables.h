@@ -17,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "db/compaction/compaction.h"
 #include "db/compaction/plan_maker.h"
@@ -37,9 +38,31 @@ std::optional<CompactionPlan> PickHidden(
 SequenceNumber HiddenFrom(const Version& version,
                           std::span<const SequenceNumber> snapshots);
 
-// Returns a cover over the table; nullopt if there is none.
-std::optional<Cover> CoverOf(const Version& version,
-                             const TableMetadata& table);
+// All covers of a version, which must outlive this. Make it once for many
+// tables, because it joins covers. Immutable.
+class VersionCovers {
+ public:
+  explicit VersionCovers(const Version& version);
+
+  // Returns a cover over the table; nullptr if there is none. It lives as long
+  // as this object.
+  const Cover* Over(const TableMetadata& table) const;
+
+  // Calls visit(cover) for each of them.
+  template <typename Visit>
+  void ForEach(Visit visit) const {
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const auto& table : version_.range_delete_tables(n)) {
+        for (const Cover& cover : table->meta().covers) visit(cover);
+      }
+    }
+    for (const Cover& cover : joined_) visit(cover);
+  }
+
+ private:
+  const Version& version_;
+  const std::vector<Cover> joined_;
+};
 
 }  // namespace lissom
 

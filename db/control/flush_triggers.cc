@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -22,7 +23,8 @@ struct TablesToFree {
   // So each of these flushes frees at least as much as usual ones write.
   uint64_t worth_a_flush = 0;
   uint64_t bytes = 0;
-  std::set<uint64_t> numbers;  // Of those that were looked at.
+  std::set<uint64_t> numbers;           // Of those that were looked at.
+  std::optional<VersionCovers> covers;  // Made when they are first needed.
 
   bool is_enough() const { return bytes >= worth_a_flush; }
   // Adds those whose keys are all in the range. Tables under a cover wait for a
@@ -41,10 +43,9 @@ void TablesToFree::Add(const KeyRange& keys) {
       const bool is_within =
           order.CompareUser(keys.begin, meta.smallest.user_key) <= 0 &&
           meta.EndsBefore(order, keys.end);
-      if (is_within && numbers.insert(meta.number).second &&
-          !CoverOf(*version, meta).has_value()) {
-        bytes += meta.size + meta.blob_bytes;
-      }
+      if (!is_within || !numbers.insert(meta.number).second) continue;
+      if (!covers.has_value()) covers.emplace(*version);
+      if (covers->Over(meta) == nullptr) bytes += meta.size + meta.blob_bytes;
     }
   }
 }

@@ -78,11 +78,20 @@ TEST(HiddenTables, OfALevelGoTogether) {
 
 TEST(HiddenTables, HaveACover) {
   const auto version = ParseShape(kShape);
-  const std::optional<Cover> cover =
-      CoverOf(*version, version->level(1)[1]->meta());
-  ASSERT_TRUE(cover.has_value());
+  const VersionCovers covers(*version);
+  const Cover* const cover = covers.Over(version->level(1)[1]->meta());
+  ASSERT_NE(cover, nullptr);
   EXPECT_EQ(cover->newest, 99u);
-  EXPECT_EQ(CoverOf(*version, version->level(1)[0]->meta()), std::nullopt);
+  EXPECT_EQ(covers.Over(version->level(1)[0]->meta()), nullptr);
+}
+
+TEST(HiddenTables, ShareACoverThatIsJoinedOnce) {
+  const auto version =
+      ParseShape("L0: 9[d-k)@90-90!1 8[a-d)@80-80!1\nL1: 2[c-e]\nL6: 1[b-f]");
+  const VersionCovers covers(*version);
+  const Cover* const joined = covers.Over(version->level(1)[0]->meta());
+  ASSERT_NE(joined, nullptr);
+  EXPECT_EQ(covers.Over(version->level(6)[0]->meta()), joined);
 }
 
 }  // namespace
