@@ -137,6 +137,12 @@ struct FlushedParts {
   std::vector<TableMetadata> tables;
   OutputCounts counts;
 
+  // After an error the last table is removed first. A repair would take it as
+  // proof that the changes of those before it are in tables, too.
+  ~FlushedParts() {
+    while (!outputs.empty()) outputs.pop_back();
+  }
+
   absl::Status Write(const OutputDeps& deps, const PartInput& part,
                      EntryFilter& filter, const OutputOptions& options) {
     outputs.push_back(std::make_unique<TableOutput>(deps, options));
