@@ -256,7 +256,7 @@ class Repairer {
     ManifestState& state = job_.state();
     if (!remains_.has_state) state.database_id = job_.NewFileId();
     NoteFamiliesOfLogs();
-    tables_ = survey.Choose();
+    tables_ = survey.Choose(*logs_);
     // Memtables are flushed oldest first. So a family's tables have all its
     // changes up to their newest one.
     std::map<uint32_t, SequenceNumber> flushed;

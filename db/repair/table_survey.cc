@@ -59,12 +59,16 @@ absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
   found.comparator = properties.comparator;
   found.is_ingested = properties.external;
   found.is_bottommost = properties.is_bottommost;
+  found.has_only_deletes =
+      meta.entries == 1 && properties.tombstones == 1 && meta.largest_exclusive;
+  found.origin = number;
   if (properties.replaces.empty()) return absl::OkStatus();
   std::vector<uint64_t> inputs;
   inputs.reserve(properties.replaces.size());
   for (const ReplacedTable& input : properties.replaces) {
     inputs.push_back(input.number);
   }
+  found.origin = std::ranges::max(inputs);
   inputs_.insert(inputs.begin(), inputs.end());
   compactions_[inputs].numbers.push_back(number);
   return absl::OkStatus();
@@ -137,6 +141,54 @@ void TableSurvey::LeaveOutLinksOfTrims() {
   }
 }
 
+// A flush may write its range deletes to one table, and then its entries to
+// another (db/output/flush_job.h). Returns the tables that look like the first,
+// and after which their family has flushed nothing.
+std::vector<TableSurvey::Found*> TableSurvey::PossibleHalves() {
+  std::map<uint32_t, Found*> newest;  // By family.
+  for (auto& [number, table] : found_) {
+    if (!table.damage.ok() || table.is_ingested) continue;
+    Found*& last = newest[table.meta.family];
+    if (last == nullptr || table.origin >= last->origin) last = &table;
+  }
+  std::vector<Found*> halves;
+  for (const auto& [family, table] : newest) {
+    if (table->has_only_deletes && table->origin == table->meta.number &&
+        !table->is_listed && !table->is_left_out &&
+        job_.sources().contains(family)) {
+      halves.push_back(table);
+    }
+  }
+  return halves;
+}
+
+void TableSurvey::LeaveOutHalfFlushes(const LogSalvage& logs) {
+  uint64_t last_unfinished = 0;
+  for (const auto& [number, table] : found_) {
+    if (!table.damage.ok() && !table.is_listed) last_unfinished = number;
+  }
+  for (Found* const half : PossibleHalves()) {
+    const TableMetadata& meta = half->meta;
+    // Logs are removed only after their flush has taken effect.
+    if (logs.begin().value_or(kMaxSequence) >= meta.smallest_sequence) continue;
+    const bool logs_have_the_rest =
+        logs.loss().ok() && logs.last_unlogged() < meta.smallest_sequence &&
+        logs.last_sequence() >= meta.largest_sequence;
+    if (logs_have_the_rest) continue;
+    // Without a trace of a second table, the flush may have had no entries.
+    half->is_left_out = last_unfinished > meta.number;
+    job_.Hurt(
+        half->is_left_out ? HurtRange::Kind::kLost
+                          : HurtRange::Kind::kUnconfirmed,
+        job_.NameOf(meta.family), meta,
+        absl::StrCat(TableFileName(job_.directory(), meta.number),
+                     ": may be half of a flush; its range deletes were ",
+                     half->is_left_out
+                         ? "left out"
+                         : "kept, perhaps without the rest of their batches"));
+  }
+}
+
 bool TableSurvey::HasUnlisted() const {
   return std::ranges::any_of(found_, [](const auto& entry) {
     const Found& table = entry.second;
@@ -193,8 +245,9 @@ bool TableSurvey::Fits(const Found& table) const {
          (!table.is_ingested || job_.state().last_family == 0);
 }
 
-std::vector<SavedTable> TableSurvey::Choose() {
+std::vector<SavedTable> TableSurvey::Choose(const LogSalvage& logs) {
   using Kind = HurtRange::Kind;
+  LeaveOutHalfFlushes(logs);
   std::vector<SavedTable> chosen;
   SequenceNumber ingested = 0;
   for (const auto& [number, table] : found_) {

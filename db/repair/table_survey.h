@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/repair/log_salvage.h"
 #include "db/repair/manifest_remains.h"
 #include "db/repair/repair_job.h"
 
@@ -46,7 +47,7 @@ class TableSurvey {
   ManifestState State() const;
   // Returns the tables that count, and reports what the others may have had.
   // Requires: the job has State(). Its last_family includes those of the logs.
-  std::vector<SavedTable> Choose();
+  std::vector<SavedTable> Choose(const LogSalvage& logs);
 
  private:
   // The outputs of one compaction.
@@ -61,6 +62,9 @@ class TableSurvey {
     std::string comparator;
     bool is_ingested = false;
     bool is_bottommost = false;
+    bool has_only_deletes = false;  // Range deletes, and their one tombstone.
+    // The number of the newest table that it replaces, or else its own.
+    uint64_t origin = 0;
     bool is_listed = false;  // `meta` is that of the manifest.
     bool is_left_out = false;
     const Outputs* replaced_by = nullptr;
@@ -72,6 +76,8 @@ class TableSurvey {
                         const std::vector<uint64_t>& blobs) const;
   void LeaveOutCompacted(const std::vector<uint64_t>& blobs);
   void LeaveOutLinksOfTrims();
+  std::vector<Found*> PossibleHalves();
+  void LeaveOutHalfFlushes(const LogSalvage& logs);
   bool Fits(const Found& table) const;
   void CheckReplaced(const Found& input);
   void ReportMissing();

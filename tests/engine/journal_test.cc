@@ -14,6 +14,8 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/write_batch.h"
 #include "tests/engine/range_delete_fixture.h"
 
 namespace lissom::journal_test {
@@ -56,6 +58,27 @@ class JournalTest : public RangeDeleteTest {
   }
   Entries Expected() const { return {model_.begin(), model_.end()}; }
 
+  void RepairWithoutManifest(const std::shared_ptr<FileSystem>& image) {
+    db_.reset();
+    const auto names = image->ListDirectory("/db");
+    ASSERT_OK(names);
+    table_files_ = 0;
+    for (const std::string& name : *names) {
+      if (name.ends_with(".sst")) ++table_files_;
+      if (!name.starts_with("MANIFEST")) continue;
+      ASSERT_OK(image->RemoveFile("/db/" + name, {}));
+    }
+    options_.file_system = image;
+    const auto report = DB::Repair(options_, "/db");
+    ASSERT_OK(report);
+    reports_half_ = std::ranges::any_of(report->hurt, [](const auto& hurt) {
+      return hurt.reason.find("half of a flush") != std::string::npos;
+    });
+    Open();
+  }
+
+  int table_files_ = 0;  // Before the last repair.
+  bool reports_half_ = false;
   std::map<std::string, std::string> model_;
   int front_ = 0;
   int end_ = 0;
@@ -98,6 +121,22 @@ INSTANTIATE_TEST_SUITE_P(All, JournalCost,
                                           testing::Values(390, 1050),
                                           testing::Bool()));
 
+TEST_F(JournalTest, ManyCutsWithinOneTableDoNotRewriteIt) {
+  Open();
+  for (int i = 0; i < 5; ++i) {
+    Append(4 * kKeysOfFlush);
+    Settle();
+  }
+  for (int i = 0; i < 40; ++i) {
+    Cut(front_, front_ + 33);
+    AppendTables(1);
+  }
+  const Metrics metrics = db_->GetMetrics();
+  EXPECT_LT(metrics.compaction_written_bytes, kKeysOfFlush * kValueBytes);
+  EXPECT_GE(metrics.hidden_tables_removed, 3u);
+  EXPECT_EQ(All(), Expected());
+}
+
 TEST_F(JournalTest, AFrontThatIsMuchOfTheFamilyDoesNotWait) {
   Open();
   AppendTables(2);
@@ -132,19 +171,59 @@ TEST_F(JournalTest, ARepairWithoutAManifestCompletesHalfAFlush) {
   for (size_t i = first, last = files->operation_count(); i <= last; ++i) {
     for (const CrashPolicy& crash :
          {CrashPolicy::Everything(), CrashPolicy::RandomSubset(i)}) {
-      db_.reset();
-      const auto image = files->CrashImage(i, crash);
-      const auto names = image->ListDirectory("/db");
-      ASSERT_OK(names);
-      for (const std::string& name : *names) {
-        if (!name.starts_with("MANIFEST")) continue;
-        ASSERT_OK(image->RemoveFile("/db/" + name, {}));
-      }
-      options_.file_system = image;
-      ASSERT_OK(DB::Repair(options_, "/db"));
-      Open();
+      RepairWithoutManifest(files->CrashImage(i, crash));
       ASSERT_TRUE(All() == Expected()) << i << " " << ToString(crash);
     }
+  }
+}
+
+TEST_F(JournalTest, ARepairLeavesOutOrReportsHalfAnUnloggedBatch) {
+  const auto files = std::make_shared<MemoryFileSystem>();
+  options_.file_system = files;
+  Open();
+  AppendTables(2);
+  WriteBatch batch;
+  batch.Put(Key(end_), "new");
+  batch.DeleteRange(Key(0), Key(20));
+  ASSERT_OK(db_->Write({.disable_wal = true}, batch));
+  const size_t first = files->operation_count();
+  Settle();
+  ASSERT_EQ(db_->GetMetrics().tables, 4u);
+  for (size_t i = first, last = files->operation_count(); i <= last; ++i) {
+    RepairWithoutManifest(files->CrashImage(i, CrashPolicy::Everything()));
+    if (db_->Get(Key(0)).ok() != db_->Get(Key(end_)).ok()) continue;
+    EXPECT_EQ(table_files_, 3) << "only if no second table was begun: " << i;
+    EXPECT_TRUE(reports_half_) << i;
+  }
+  EXPECT_OK(db_->Get(Key(end_)));
+  EXPECT_FALSE(reports_half_);
+}
+
+TEST_F(JournalTest, ARepairKeepsAFlushOfOnlyAnUnloggedRangeDelete) {
+  Open();
+  AppendTables(2);
+  ASSERT_OK(db_->DeleteRange({.disable_wal = true}, Key(0), Key(20)));
+  Settle();
+  RepairWithoutManifest(files_->CrashImageNow(CrashPolicy::Everything()));
+  EXPECT_EQ(All().size(), model_.size() - 20);
+}
+
+TEST_F(JournalTest, AFailedFlushNeverLeavesOnlyItsSecondHalf) {
+  const auto files = std::make_shared<MemoryFileSystem>();
+  const auto faults = std::make_shared<FaultInjectionFileSystem>(files);
+  options_.file_system = faults;
+  Open();
+  AppendTables(2);
+  Cut(0, 20);
+  Append(10);
+  ASSERT_OK(db_->SyncWal());
+  const size_t first = files->operation_count();
+  faults->Arm(
+      {.op = FileOp::kSync, .kind = IoContext::Kind::kTable, .skip = 1});
+  ASSERT_FALSE(db_->Flush().ok());
+  for (size_t i = first, last = files->operation_count(); i <= last; ++i) {
+    RepairWithoutManifest(files->CrashImage(i, CrashPolicy::Everything()));
+    ASSERT_TRUE(All() == Expected()) << i;
   }
 }
 
