@@ -93,7 +93,8 @@ bool HasRoomForMuchOf(const BlockCache& cache,
     for (const auto& table : tables)
       bytes += table->meta().raw_key_bytes + table->meta().raw_value_bytes;
   }
-  return cache.usage() + cache.lent() + bytes / 3 <= cache.capacity();
+  return cache.usage() + cache.reserved() + cache.lent() + bytes / 3 <=
+         cache.capacity();
 }
 
 void MoveHotBlocks(const Version& before, const VersionEdit& edit,

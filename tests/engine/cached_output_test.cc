@@ -143,7 +143,7 @@ TEST_F(CachedOutputTest, ACompactionCachesMuchOfItsOutputOrNothing) {
   Compact();
   for (const bool has_room : {false, true}) {
     db_.reset();
-    options_.block_cache_size = size_t{has_room ? 20u : 14u} << 20;
+    options_.block_cache_size = size_t{has_room ? 24u : 14u} << 20;
     db_ = OpenDb(options_);
     ASSERT_OK(db_->Put({}, "a", ""));
     ASSERT_OK(db_->Put({}, "z", ""));
