@@ -9,6 +9,7 @@
 #ifndef LISSOM_DB_DATA_FILES_FAMILY_DICTIONARIES_H_
 #define LISSOM_DB_DATA_FILES_FAMILY_DICTIONARIES_H_
 
+#include <atomic>
 #include <memory>
 #include <utility>
 
@@ -62,6 +63,25 @@ class FamilyDictionaries {
   std::shared_ptr<KnownDictionaries> known_ ABSL_GUARDED_BY(mu_);
   int retirements_ ABSL_GUARDED_BY(mu_) = 0;
   bool is_new_ ABSL_GUARDED_BY(mu_) = true;
+};
+
+// Makes them when they are first needed, so that an empty family stays small.
+class LazyDictionaries {
+ public:
+  ~LazyDictionaries() { delete made_.load(std::memory_order_acquire); }
+
+  FamilyDictionaries& Get() {
+    FamilyDictionaries* made = made_.load(std::memory_order_acquire);
+    if (made != nullptr) return *made;
+    auto own = std::make_unique<FamilyDictionaries>();
+    return made_.compare_exchange_strong(made, own.get(),
+                                         std::memory_order_acq_rel)
+               ? *own.release()
+               : *made;
+  }
+
+ private:
+  std::atomic<FamilyDictionaries*> made_{nullptr};
 };
 
 }  // namespace lissom

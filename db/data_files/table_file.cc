@@ -65,7 +65,10 @@ TableReaderOptions ReaderOptionsOf(const TableSource& source,
           .trimmed_bytes = table.trimmed_bytes,
           .first_key = table.smallest.user_key,
           .counters = counts ? source.counters : nullptr,
-          .dictionaries = counts ? &source.dictionaries->pool() : nullptr};
+          .dictionaries =
+              counts && static_cast<Codec>(table.codec) == Codec::kPacked
+                  ? &source.dictionaries->Get().pool()
+                  : nullptr};
 }
 
 // `slot` must outlive the reader.

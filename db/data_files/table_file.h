@@ -172,8 +172,8 @@ struct TableSource {
   // Of the whole database.
   std::shared_ptr<TableCounters> counters = std::make_shared<TableCounters>();
   // Of this family.
-  std::shared_ptr<FamilyDictionaries> dictionaries =
-      std::make_shared<FamilyDictionaries>();
+  std::shared_ptr<LazyDictionaries> dictionaries =
+      std::make_shared<LazyDictionaries>();
 };
 
 // Returns the source for another column family of the same database.

@@ -13,8 +13,8 @@ std::optional<Packing> PackingOfLevel(const OutputDeps& deps,
                                       int level) {
   if (!CompressionOf(options, level).packs_values()) return std::nullopt;
   const auto& family = deps.source.dictionaries;
-  Packing packing = {.known = family->Known(),
-                     .pool = {family, &family->pool()},
+  Packing packing = {.known = family->Get().Known(),
+                     .pool = {family, &family->Get().pool()},
                      .cache = deps.source.cache};
   if (options.ttl <= absl::ZeroDuration()) return packing;
   // `ttl` promises that deleted data leave the disk. Without a filter it never
@@ -58,7 +58,7 @@ std::optional<Packing> PackingOfFlush(const OutputDeps& deps,
                                       const Version* version) {
   std::optional<Packing> packing = PackingOfLevel(deps, options, 0);
   if (packing.has_value() && packing->known != nullptr && version != nullptr &&
-      deps.source.dictionaries->ShouldRecall()) {
+      deps.source.dictionaries->Get().ShouldRecall()) {
     RecallDictionaries(*version, *packing->known);
   }
   return packing;
@@ -70,7 +70,7 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            CompactionAim aim) {
   std::optional<FamilyDictionaries::Retirement> retirement;
   if (aim == CompactionAim::kNoRemains)
-    retirement.emplace(*deps.source.dictionaries);
+    retirement.emplace(deps.source.dictionaries->Get());
   std::optional<Packing> packing = PackingOfLevel(deps, options, output_level);
   if (!packing.has_value() || packing->known == nullptr) return packing;
   packing->known =

@@ -16,7 +16,9 @@ ValueDictionary::ValueDictionary(std::string_view bytes,
                          ? 0
                          : DecodeFixed64(decoded.history.data())),
       bytes_(bytes),
-      memory_(std::move(cache), sizeof(ValueDictionary) + bytes.size()),
+      // If indexes are kept beside the cache, so is this.
+      memory_(std::move(cache), sizeof(ValueDictionary) + bytes.size(),
+              /*index_bytes=*/sizeof(ValueDictionary) + bytes.size()),
       decoder_(decoded) {}
 
 SharedDictionary DictionaryPool::Share(
