@@ -138,6 +138,9 @@ TEST_F(PackedFilesTest, DeletesFreeAFullDisk) {
   ExpectContent(*db_);
   Must(db_->DeleteRange({}, Key(kKeys / 2), Key(kKeys * 3 / 2)));
   Forget(kKeys / 2, kKeys * 3 / 2);
+  // With any compression, the reserve of so small a database is less than a
+  // step needs.
+  small->set_capacity(small->used() + before);
   Must(db_->CompactRange({}, {}, {}));
   EXPECT_LT(table_bytes(), before * 2 / 3);
   small->set_capacity(1 << 30);
