@@ -762,6 +762,7 @@ absl::Status TableBuilderImpl::WriteOut() {
   uint64_t tail_at = offset();
   IndexBlockBuilder top;
   for (const Partition& partition : partitions_) {
+    if (out_.size() >= kWriteSize) LISSOM_RETURN_IF_ERROR(WriteOut());
     const BlockHandle handle = WriteBlock(partition.bytes);
     top.Add(partition.last.view(), handle);
     if (options_.filler == nullptr) continue;
