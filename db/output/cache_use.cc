@@ -86,17 +86,6 @@ bool IsMuchCached(const Version& version) {
   return SampleIsMuchCached(version.summaries());
 }
 
-bool HasRoomForMuchOf(const BlockCache& cache,
-                      std::initializer_list<Version::Tables> lists) {
-  uint64_t bytes = 0;
-  for (const Version::Tables tables : lists) {
-    for (const auto& table : tables)
-      bytes += table->meta().raw_key_bytes + table->meta().raw_value_bytes;
-  }
-  return cache.usage() + cache.reserved() + cache.lent() + bytes / 3 <=
-         cache.capacity();
-}
-
 void MoveHotBlocks(const Version& before, const VersionEdit& edit,
                    const Version& after,
                    const std::function<bool()>& cancelled) {

@@ -27,10 +27,6 @@ namespace lissom {
 bool IsMuchCached(std::initializer_list<Version::Tables> lists);
 // The same for all tables of the version.
 bool IsMuchCached(const Version& version);
-// Is there free room for a third of their entries? A second copy of only their
-// first keys would raise the peak of memory, and serve few reads.
-bool HasRoomForMuchOf(const BlockCache& cache,
-                      std::initializer_list<Version::Tables> lists);
 
 // Removes the data blocks of the tables that `edit` has removed from the cache,
 // and reads the successors of the hot ones from the tables that it has added.

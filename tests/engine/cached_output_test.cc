@@ -134,27 +134,6 @@ TEST_F(CachedOutputTest, HotBlocksNeedNoRoomForASecondCopy) {
   }
 }
 
-TEST_F(CachedOutputTest, ACompactionCachesMuchOfItsOutputOrNothing) {
-  Fill();
-  // A third of these 23 MiB is more than the buffers of a compaction.
-  for (int i = 1; i < kKeys; ++i) {
-    ASSERT_OK(db_->Put({}, Key(i), std::string(2000, 'v')));
-  }
-  Compact();
-  for (const bool has_room : {false, true}) {
-    db_.reset();
-    options_.block_cache_size = size_t{has_room ? 24u : 14u} << 20;
-    db_ = OpenDb(options_);
-    ASSERT_OK(db_->Put({}, "a", ""));
-    ASSERT_OK(db_->Put({}, "z", ""));
-    ASSERT_OK(db_->Flush());
-    // Read enough for the inputs to count as cached.
-    for (int i = kKeys * 3 / 4; i < kKeys; ++i) ASSERT_OK(db_->Get(Key(i)));
-    Compact();
-    EXPECT_EQ(usage() > 0, has_room);
-  }
-}
-
 TEST_F(CachedOutputTest, BlocksThatAreNotReadAgainDoNotMultiply) {
   Fill();
   for (int i = 0; i < 2 * kKeys; i += 200) {
