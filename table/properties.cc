@@ -34,6 +34,7 @@ enum Tag : uint64_t {
   kBlobFiles = 37,
   kIsBottommost = 38,
   kFrameDictionary = 39,  // As kDictionary.
+  kSecondHalf = 40,
   kHasLongKeys = 41,
   kPackedValues = 43,  // For each dictionary two offsets and its size.
 };
@@ -200,6 +201,7 @@ void TableProperties::AppendTo(std::string* to) const {
   }
   if (is_bottommost) PutNumber(to, kIsBottommost, 1);
   if (may_have_frames()) PutHandle(to, kFrameDictionary, dictionary);
+  if (second_half != 0) PutNumber(to, kSecondHalf, second_half);
   if (has_long_keys) PutNumber(to, kHasLongKeys, 1);
   if (codec == Codec::kPacked) PutDictionaries(to, value_dictionaries);
 }
@@ -321,6 +323,9 @@ Flaw TableProperties::Decode(std::string_view bytes) {
       case kIsBottommost:
         good = GetNumber(field, &number);
         is_bottommost = number != 0;
+        break;
+      case kSecondHalf:
+        good = GetNumber(field, &second_half);
         break;
       case kHasLongKeys:
         good = GetNumber(field, &number);

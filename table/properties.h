@@ -65,6 +65,9 @@ struct TableProperties {
   // For repairs: no table that counts has older versions of its keys. Set only
   // if sequences were raised.
   bool is_bottommost = false;
+  // For repairs. Not 0: the table has only the range deletes of a flush, and
+  // this is the sequence of an entry in the flush's second table.
+  SequenceNumber second_half = 0;
   // A key, or a bound of a range delete, has more than kMaxShortKeyBytes.
   bool has_long_keys = false;
   std::vector<BlobUse> blob_files = {};  // Those that its references name.

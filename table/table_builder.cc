@@ -237,6 +237,7 @@ double FilterBits(const FilterPolicy& policy) {
   properties_.replaces = options_.replaces;
   properties_.external = options_.external;
   properties_.is_bottommost = options_.is_bottommost;
+  properties_.second_half = options_.second_half;
 }
 
 // `order` compares the last user key with this one.
@@ -814,6 +815,7 @@ TableSummary TableBuilderImpl::Summary(uint64_t tail_at) const {
           .codec = static_cast<uint8_t>(properties_.codec),
           .filter_id = static_cast<uint8_t>(properties_.filter),
           .has_long_keys = properties_.has_long_keys,
+          .has_value_dictionaries = !properties_.value_dictionaries.empty(),
           .first_expiry = counts_.first_expiry(),
           .last_expiry = counts_.last_expiry(),
           .blob_files = properties_.blob_files};

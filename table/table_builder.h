@@ -64,6 +64,7 @@ struct TableBuilderOptions {
   std::vector<ReplacedTable> replaces = {};
   bool external = false;
   bool is_bottommost = false;
+  SequenceNumber second_half = 0;
   // Finish calls it once, if any block has failed. May be null.
   OnFrameCheckFailure on_frame_check_failure = nullptr;
   SpareThread spare_thread = {};  // It may compress some of the blocks.
@@ -90,6 +91,7 @@ struct TableSummary {
   uint8_t codec = 0;  // As in the file's properties.
   uint8_t filter_id = 0;
   bool has_long_keys = false;
+  bool has_value_dictionaries = false;
   ExpiryTime first_expiry = 0;  // See EntryCounts.
   ExpiryTime last_expiry = 0;
   std::vector<BlobUse> blob_files = {};

@@ -10,7 +10,8 @@ namespace lissom {
 
 ValueDictionary::ValueDictionary(std::string_view bytes,
                                  const FrameDictionary& decoded,
-                                 std::shared_ptr<BlockCache> cache)
+                                 std::shared_ptr<BlockCache> cache,
+                                 DictionaryBytes total)
     : id_(static_cast<uint32_t>(Hash64(bytes))),
       training_time_(decoded.history.size() < sizeof(uint64_t)
                          ? 0
@@ -19,7 +20,14 @@ ValueDictionary::ValueDictionary(std::string_view bytes,
       // If indexes are kept beside the cache, so is this.
       memory_(std::move(cache), sizeof(ValueDictionary) + bytes.size(),
               /*index_bytes=*/sizeof(ValueDictionary) + bytes.size()),
-      decoder_(decoded) {}
+      total_(std::move(total)),
+      decoder_(decoded) {
+  if (total_ != nullptr) *total_ += memory_.bytes();
+}
+
+ValueDictionary::~ValueDictionary() {
+  if (total_ != nullptr) *total_ -= memory_.bytes();
+}
 
 SharedDictionary DictionaryPool::Share(
     std::string_view bytes, const std::shared_ptr<BlockCache>& cache) {
@@ -37,7 +45,7 @@ SharedDictionary DictionaryPool::Share(
   if (!decoded.has_value()) return nullptr;
   // With make_shared, the weak pointer would keep the memory.
   known = dictionary =
-      std::make_unique<ValueDictionary>(bytes, *decoded, cache);
+      std::make_unique<ValueDictionary>(bytes, *decoded, cache, total_);
   return dictionary;
 }
 
