@@ -74,7 +74,8 @@ OutputOptions OptionsOfFlush(const FlushInput& input, size_t min_blob_size) {
 }
 
 // Do the entries continue a journal whose front the range deletes remove? One
-// table for both would overlap the whole journal.
+// table for both would overlap the whole journal. If they do, `entries` is
+// left at the first one behind the range deletes.
 bool ContinuesJournal(const FlushInput& input, const RangeDeletes& ranges,
                       InternalIterator& entries) {
   // Less than this is rewritten as quickly as another table is made.
@@ -194,12 +195,14 @@ absl::Status WriteSlice(const OutputDeps& deps, const FlushInput& input,
   }
   const std::string_view border = ranges.extent().end;
   part.end = border;
+  options.second_half = entries->key().sequence();
   LISSOM_RETURN_IF_ERROR(parts.Write(deps, part, filter, options));
   // A repair that finds the second table takes the flush as complete.
   LISSOM_RETURN_IF_ERROR(
       deps.source.file_system->SyncDirectory(deps.source.directory));
   std::swap(part.begin, part.end);
   options.range_deletes = nullptr;
+  options.second_half = 0;
   options.smallest_limit = EndLimit{.user_key = border, .inclusive = true};
   LISSOM_RETURN_IF_ERROR(parts.Write(deps, part, filter, options));
   // Listeners are told of the first table, so that one has the entries.

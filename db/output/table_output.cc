@@ -279,6 +279,7 @@ TableOutput::StartBlobFile() {
                          .prefix_extractor = options_.prefix_extractor,
                          .replaces = options_.replaces,
                          .is_bottommost = options_.is_bottommost,
+                         .second_half = options_.second_half,
                          .on_frame_check_failure = deps_.on_frame_check_failure,
                          .spare_thread = deps_.spare_thread,
                          .packing = options_.packing},

@@ -119,6 +119,7 @@ struct OutputOptions {
   BlobOutputOptions blobs = {};
   SequenceNumber common_sequence = 0;  // See raised_sequences.h. 0: none.
   bool is_bottommost = false;          // As in TableProperties.
+  SequenceNumber second_half = 0;      // The same.
   std::optional<Packing> packing = std::nullopt;  // See job_packing.h.
   TableCuts cuts = {};
 };

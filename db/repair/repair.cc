@@ -268,7 +268,8 @@ class Repairer {
           logs_->IsIngestion(meta.largest_sequence)) {
         continue;
       }
-      flushed[meta.family] = std::max(flushed[meta.family], FlushedBy(meta));
+      flushed[meta.family] =
+          std::max(flushed[meta.family], meta.largest_sequence);
     }
     state.flushed_families.clear();
     for (const auto& [id, source] : job_.sources()) {
@@ -306,15 +307,6 @@ class Repairer {
     }
     job_.Hurt({.kind = HurtRange::Kind::kUnconfirmed, .reason = reason});
     return absl::OkStatus();
-  }
-
-  // A table that has only range deletes may be the first half of a flush
-  // (db/output/flush_job.h). So it proves nothing about what the logs have.
-  SequenceNumber FlushedBy(const TableMetadata& table) {
-    const bool may_be_half = table.entries == 1 && table.largest_exclusive;
-    return may_be_half ? std::min(table.largest_sequence,
-                                  logs_->begin().value_or(kMaxSequence))
-                       : table.largest_sequence;
   }
 
   // The edits that are lost may have made the oldest logs unnecessary: if the

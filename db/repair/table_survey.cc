@@ -59,16 +59,13 @@ absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
   found.comparator = properties.comparator;
   found.is_ingested = properties.external;
   found.is_bottommost = properties.is_bottommost;
-  found.has_only_deletes =
-      meta.entries == 1 && properties.tombstones == 1 && meta.largest_exclusive;
-  found.origin = number;
+  found.second_half = properties.second_half;
   if (properties.replaces.empty()) return absl::OkStatus();
   std::vector<uint64_t> inputs;
   inputs.reserve(properties.replaces.size());
   for (const ReplacedTable& input : properties.replaces) {
     inputs.push_back(input.number);
   }
-  found.origin = std::ranges::max(inputs);
   inputs_.insert(inputs.begin(), inputs.end());
   compactions_[inputs].numbers.push_back(number);
   return absl::OkStatus();
@@ -142,50 +139,33 @@ void TableSurvey::LeaveOutLinksOfTrims() {
 }
 
 // A flush may write its range deletes to one table, and then its entries to
-// another (db/output/flush_job.h). Returns the tables that look like the first,
-// and after which their family has flushed nothing.
-std::vector<TableSurvey::Found*> TableSurvey::PossibleHalves() {
-  std::map<uint32_t, Found*> newest;  // By family.
-  for (auto& [number, table] : found_) {
-    if (!table.damage.ok() || table.is_ingested) continue;
-    Found*& last = newest[table.meta.family];
-    if (last == nullptr || table.origin >= last->origin) last = &table;
-  }
-  std::vector<Found*> halves;
-  for (const auto& [family, table] : newest) {
-    if (table->has_only_deletes && table->origin == table->meta.number &&
-        !table->is_listed && !table->is_left_out &&
-        job_.sources().contains(family)) {
-      halves.push_back(table);
-    }
-  }
-  return halves;
-}
-
+// another (db/output/flush_job.h). The first counts only with the second.
+// Compactions may have replaced that one, but they never lower a sequence.
 void TableSurvey::LeaveOutHalfFlushes(const LogSalvage& logs) {
-  uint64_t last_unfinished = 0;
+  std::map<uint32_t, SequenceNumber> newest;  // By family.
   for (const auto& [number, table] : found_) {
-    if (!table.damage.ok() && !table.is_listed) last_unfinished = number;
+    if (!table.damage.ok() || table.is_ingested || table.second_half != 0)
+      continue;
+    SequenceNumber& sequence = newest[table.meta.family];
+    sequence = std::max(sequence, table.meta.largest_sequence);
   }
-  for (Found* const half : PossibleHalves()) {
-    const TableMetadata& meta = half->meta;
-    // Logs are removed only after their flush has taken effect.
-    if (logs.begin().value_or(kMaxSequence) >= meta.smallest_sequence) continue;
-    const bool logs_have_the_rest =
-        logs.loss().ok() && logs.last_unlogged() < meta.smallest_sequence &&
+  for (auto& [number, table] : found_) {
+    const TableMetadata& meta = table.meta;
+    const bool was_installed = table.is_listed || inputs_.contains(number);
+    if (table.second_half <= newest[meta.family] || was_installed ||
+        table.is_left_out || !job_.sources().contains(meta.family)) {
+      continue;
+    }
+    table.is_left_out = true;
+    const bool logs_have_it =
+        logs.loss().ok() &&
+        logs.begin().value_or(kMaxSequence) < meta.smallest_sequence &&
+        logs.last_unlogged() < meta.smallest_sequence &&
         logs.last_sequence() >= meta.largest_sequence;
-    if (logs_have_the_rest) continue;
-    // Without a trace of a second table, the flush may have had no entries.
-    half->is_left_out = last_unfinished > meta.number;
-    job_.Hurt(
-        half->is_left_out ? HurtRange::Kind::kLost
-                          : HurtRange::Kind::kUnconfirmed,
-        job_.NameOf(meta.family), meta,
-        absl::StrCat(TableFileName(job_.directory(), meta.number),
-                     ": may be half of a flush; its range deletes were ",
-                     half->is_left_out
-                         ? "left out"
-                         : "kept, perhaps without the rest of their batches"));
+    if (logs_have_it) continue;
+    job_.Hurt(HurtRange::Kind::kLost, job_.NameOf(meta.family), meta,
+              TableFileName(job_.directory(), number) +
+                  ": is half of a flush; its range deletes were left out");
   }
 }
 

@@ -62,10 +62,8 @@ class TableSurvey {
     std::string comparator;
     bool is_ingested = false;
     bool is_bottommost = false;
-    bool has_only_deletes = false;  // Range deletes, and their one tombstone.
-    // The number of the newest table that it replaces, or else its own.
-    uint64_t origin = 0;
-    bool is_listed = false;  // `meta` is that of the manifest.
+    SequenceNumber second_half = 0;  // As in TableProperties.
+    bool is_listed = false;          // `meta` is that of the manifest.
     bool is_left_out = false;
     const Outputs* replaced_by = nullptr;
   };
@@ -76,7 +74,6 @@ class TableSurvey {
                         const std::vector<uint64_t>& blobs) const;
   void LeaveOutCompacted(const std::vector<uint64_t>& blobs);
   void LeaveOutLinksOfTrims();
-  std::vector<Found*> PossibleHalves();
   void LeaveOutHalfFlushes(const LogSalvage& logs);
   bool Fits(const Found& table) const;
   void CheckReplaced(const Found& input);

@@ -58,14 +58,15 @@ class JournalTest : public RangeDeleteTest {
   }
   Entries Expected() const { return {model_.begin(), model_.end()}; }
 
-  void RepairWithoutManifest(const std::shared_ptr<FileSystem>& image) {
+  void RepairWithoutManifest(const std::shared_ptr<FileSystem>& image,
+                             bool keeps_logs = true) {
     db_.reset();
     const auto names = image->ListDirectory("/db");
     ASSERT_OK(names);
-    table_files_ = 0;
     for (const std::string& name : *names) {
-      if (name.ends_with(".sst")) ++table_files_;
-      if (!name.starts_with("MANIFEST")) continue;
+      const bool is_lost = name.starts_with("MANIFEST") ||
+                           (!keeps_logs && name.ends_with(".log"));
+      if (!is_lost) continue;
       ASSERT_OK(image->RemoveFile("/db/" + name, {}));
     }
     options_.file_system = image;
@@ -77,7 +78,6 @@ class JournalTest : public RangeDeleteTest {
     Open();
   }
 
-  int table_files_ = 0;  // Before the last repair.
   bool reports_half_ = false;
   std::map<std::string, std::string> model_;
   int front_ = 0;
@@ -177,7 +177,7 @@ TEST_F(JournalTest, ARepairWithoutAManifestCompletesHalfAFlush) {
   }
 }
 
-TEST_F(JournalTest, ARepairLeavesOutOrReportsHalfAnUnloggedBatch) {
+TEST_F(JournalTest, ARepairNeverKeepsHalfAnUnloggedBatch) {
   const auto files = std::make_shared<MemoryFileSystem>();
   options_.file_system = files;
   Open();
@@ -189,12 +189,19 @@ TEST_F(JournalTest, ARepairLeavesOutOrReportsHalfAnUnloggedBatch) {
   const size_t first = files->operation_count();
   Settle();
   ASSERT_EQ(db_->GetMetrics().tables, 4u);
+  int reports = 0;
   for (size_t i = first, last = files->operation_count(); i <= last; ++i) {
-    RepairWithoutManifest(files->CrashImage(i, CrashPolicy::Everything()));
-    if (db_->Get(Key(0)).ok() != db_->Get(Key(end_)).ok()) continue;
-    EXPECT_EQ(table_files_, 3) << "only if no second table was begun: " << i;
-    EXPECT_TRUE(reports_half_) << i;
+    for (const CrashPolicy& crash :
+         {CrashPolicy::RandomSubset(i), CrashPolicy::Everything()}) {
+      for (const bool keeps_logs : {false, true}) {
+        RepairWithoutManifest(files->CrashImage(i, crash), keeps_logs);
+        ASSERT_NE(db_->Get(Key(0)).ok(), db_->Get(Key(end_)).ok())
+            << i << " " << ToString(crash) << " " << keeps_logs;
+        reports += reports_half_ ? 1 : 0;
+      }
+    }
   }
+  EXPECT_GT(reports, 0);
   EXPECT_OK(db_->Get(Key(end_)));
   EXPECT_FALSE(reports_half_);
 }
