@@ -335,7 +335,7 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
   }
   std::optional<FamilyDictionaries::Retirement> retirement;
   if (options.rewrite_last_level || (!begin.has_value() && !end.has_value()))
-    retirement.emplace(keyspace.source().dictionaries->Get());
+    retirement.emplace(DictionariesOf(keyspace.source()));
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(
       compactions_.CompactRange(options, *family, begin, end));

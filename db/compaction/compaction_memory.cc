@@ -8,6 +8,8 @@
 #include "db/output/table_output.h"
 #include "table/block/block_dictionary.h"
 #include "table/compression_queue.h"
+#include "table/frames/frame_encoder.h"
+#include "table/packed/value_dictionary.h"
 #include "util/threads/sync_point.h"
 #include "util/threads/thread_pool.h"
 
@@ -27,6 +29,24 @@ size_t SourcesInStartLevel(const CompactionPlan& plan) {
 // A shortcut reads one more level.
 size_t SourcesBelow(const CompactionPlan& plan) {
   return plan.shortcuts.empty() ? 1 : 2;
+}
+
+// The builder and the thread that helps it each have an encoder for every
+// dictionary, and may train another one. Dictionaries count themselves.
+size_t PackingBytes(const CompactionPlan& plan,
+                    const ColumnFamilyOptions& options) {
+  constexpr size_t kBytesOfTraining = size_t{1} << 20;
+  const auto is_packed = [](const auto& table) {
+    return table->meta().has_value_dictionaries;
+  };
+  // Values that a flush could have packed, and has not, mostly keep frames.
+  const bool packs =
+      CompressionOf(options, plan.output_level).packs_values() &&
+      (!CompressionOf(options, plan.start_level).packs_values() ||
+       std::ranges::any_of(plan.inputs, is_packed) ||
+       std::ranges::any_of(plan.overlapping, is_packed));
+  if (!packs) return 0;
+  return 2 * (kMaxValueDictionaries * sizeof(FrameEncoder) + kBytesOfTraining);
 }
 
 }  // namespace
@@ -68,7 +88,7 @@ size_t BufferBytes(const CompactionPlan& plan,
          std::clamp(plan.input_bytes() + deeper, kMinOutputBytes,
                     kMaxOutputBytes) +
          (options.min_blob_size == 0 ? 0 : 2 * BlobWriter::kWriteBytes) +
-         std::max(2 * samples, queue);
+         std::max(2 * samples, queue) + PackingBytes(plan, options);
 }
 
 CompactionMemory::Request::Request(CompactionMemory& memory, size_t bytes,

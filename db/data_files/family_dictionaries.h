@@ -29,7 +29,7 @@ class FamilyDictionaries {
       MutexLock lock(family_.mu_);
       ++family_.retirements_;
       family_.known_ = nullptr;
-      family_.is_new_ = false;
+      family_.was_retired_ = true;
     }
     ~Retirement() {
       MutexLock lock(family_.mu_);
@@ -42,6 +42,9 @@ class FamilyDictionaries {
     FamilyDictionaries& family_;
   };
 
+  explicit FamilyDictionaries(DictionaryBytes total)
+      : pool_(std::move(total)) {}
+
   DictionaryPool& pool() { return pool_; }
 
   // Null: there is a Retirement.
@@ -51,10 +54,17 @@ class FamilyDictionaries {
       known_ = std::make_shared<KnownDictionaries>();
     return known_;
   }
-  // True at most once. The caller then adds those of the newest table.
+  // Lets the list end with the jobs that have it, to free its memory.
+  void Forget() {
+    MutexLock lock(mu_);
+    known_ = nullptr;
+    is_new_ = true;
+  }
+  // True once at first and after each Forget, but never after a Retirement. The
+  // caller then adds those of the newest table.
   bool ShouldRecall() {
     MutexLock lock(mu_);
-    return std::exchange(is_new_, false);
+    return std::exchange(is_new_, false) && !was_retired_;
   }
 
  private:
@@ -63,6 +73,7 @@ class FamilyDictionaries {
   std::shared_ptr<KnownDictionaries> known_ ABSL_GUARDED_BY(mu_);
   int retirements_ ABSL_GUARDED_BY(mu_) = 0;
   bool is_new_ ABSL_GUARDED_BY(mu_) = true;
+  bool was_retired_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 // Makes them when they are first needed, so that an empty family stays small.
@@ -70,10 +81,10 @@ class LazyDictionaries {
  public:
   ~LazyDictionaries() { delete made_.load(std::memory_order_acquire); }
 
-  FamilyDictionaries& Get() {
+  FamilyDictionaries& Get(const DictionaryBytes& total) {
     FamilyDictionaries* made = made_.load(std::memory_order_acquire);
     if (made != nullptr) return *made;
-    auto own = std::make_unique<FamilyDictionaries>();
+    auto own = std::make_unique<FamilyDictionaries>(total);
     return made_.compare_exchange_strong(made, own.get(),
                                          std::memory_order_acq_rel)
                ? *own.release()

@@ -66,6 +66,13 @@ uint64_t OpenTables::MaxBytes() const {
   return std::max<uint64_t>(TableBytesFor(*cache_), byte_floor_);
 }
 
+bool OpenTables::HasRoomForDictionaries() const {
+  constexpr uint64_t kMaxFamilyBytes =
+      kMaxValueDictionaries * (sizeof(ValueDictionary) + kMaxFrameBytes);
+  const size_t sharers = cache_ == nullptr ? 1 : cache_->sharers();
+  return dictionary_bytes() + kMaxFamilyBytes <= MaxBytes() / sharers / 2;
+}
+
 void OpenTables::NoteOtherCache(const BlockCache& cache) {
   byte_floor_ = std::max<uint64_t>(TableBytesFor(cache), byte_floor_);
 }

@@ -48,6 +48,7 @@
 #include <memory>
 #include <utility>
 
+#include "table/packed/value_dictionary.h"
 #include "table/table_reader.h"
 #include "util/memory/block_cache.h"
 #include "util/os/descriptor_allowance.h"
@@ -86,6 +87,8 @@ struct OpenTableFigures {
   std::atomic<uint64_t> count{0};  // Tables that have or get a descriptor.
   std::atomic<uint64_t> bytes{0};  // The memory that they use.
   std::atomic<uint64_t> bytes_with_descriptor{0};
+  // The dictionaries of packed values, which tables, families and jobs share.
+  std::atomic<uint64_t> dictionary_bytes{0};
 };
 
 // Counts one table in the figures and in the allowance, as long as it exists.
@@ -218,7 +221,14 @@ class OpenTables final : private DescriptorHolder {
 
   uint64_t opens() const { return Get(figures_->opens); }
   uint64_t count() const { return Get(figures_->count); }
-  uint64_t bytes() const { return Get(figures_->bytes); }
+  uint64_t bytes() const { return Get(figures_->bytes) + dictionary_bytes(); }
+  uint64_t dictionary_bytes() const { return Get(figures_->dictionary_bytes); }
+  DictionaryBytes dictionary_counter() const {
+    return {figures_, &figures_->dictionary_bytes};
+  }
+  // May one more family keep its dictionaries between its jobs? Closing tables
+  // does not free these, so they get only half of the database's equal share.
+  bool HasRoomForDictionaries() const;
   uint64_t bytes_with_descriptor() const {
     return Get(figures_->bytes_with_descriptor);
   }

@@ -67,7 +67,7 @@ TableReaderOptions ReaderOptionsOf(const TableSource& source,
           .counters = counts ? source.counters : nullptr,
           .dictionaries =
               counts && static_cast<Codec>(table.codec) == Codec::kPacked
-                  ? &source.dictionaries->Get().pool()
+                  ? &DictionariesOf(source).pool()
                   : nullptr};
 }
 
@@ -123,6 +123,7 @@ bool LacksResources(const absl::Status& status) {
   table.codec = summary.codec;
   table.filter_id = summary.filter_id;
   table.has_long_keys = summary.has_long_keys;
+  table.has_value_dictionaries = summary.has_value_dictionaries;
   table.first_expiry = summary.first_expiry;
   table.last_expiry = summary.last_expiry;
   table.blob_files = std::move(summary.blob_files);

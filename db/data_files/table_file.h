@@ -81,8 +81,9 @@ struct TableMetadata {
   uint64_t raw_value_bytes = 0;
   uint8_t codec = 0;
   uint8_t filter_id = 0;
-  uint8_t temperature = 0;     // Reserved.
-  bool has_long_keys = false;  // As in its properties.
+  uint8_t temperature = 0;              // Reserved.
+  bool has_long_keys = false;           // As in its properties.
+  bool has_value_dictionaries = false;  // The same.
   // When the oldest entry was flushed, in seconds since 1970. 0: unknown. Only
   // used to choose compactions.
   uint64_t creation_time = 0;
@@ -175,6 +176,10 @@ struct TableSource {
   std::shared_ptr<LazyDictionaries> dictionaries =
       std::make_shared<LazyDictionaries>();
 };
+
+inline FamilyDictionaries& DictionariesOf(const TableSource& source) {
+  return source.dictionaries->Get(source.open_tables->dictionary_counter());
+}
 
 // Returns the source for another column family of the same database.
 std::shared_ptr<const TableSource> SourceForFamily(const TableSource& source,

@@ -59,7 +59,8 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
   if (pin != nullptr) return pin;
   const TableSource& source = *tree.source;
   if (*may_open && static_cast<size_t>(ticket_.use_count()) <= max_tables_ &&
-      source.open_tables->bytes_with_descriptor() <=
+      source.open_tables->bytes_with_descriptor() +
+              source.open_tables->dictionary_bytes() <=
           source.open_tables->MaxBytes() / 4 * 3 &&
       !source.open_tables->LacksDescriptors(1)) {
     absl::StatusOr<TablePin> opened = open();

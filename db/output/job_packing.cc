@@ -12,9 +12,9 @@ std::optional<Packing> PackingOfLevel(const OutputDeps& deps,
                                       const ColumnFamilyOptions& options,
                                       int level) {
   if (!CompressionOf(options, level).packs_values()) return std::nullopt;
-  const auto& family = deps.source.dictionaries;
-  Packing packing = {.known = family->Get().Known(),
-                     .pool = {family, &family->Get().pool()},
+  FamilyDictionaries& family = DictionariesOf(deps.source);
+  Packing packing = {.known = family.Known(),
+                     .pool = {deps.source.dictionaries, &family.pool()},
                      .cache = deps.source.cache};
   if (options.ttl <= absl::ZeroDuration()) return packing;
   // `ttl` promises that deleted data leave the disk. Without a filter it never
@@ -57,10 +57,11 @@ std::optional<Packing> PackingOfFlush(const OutputDeps& deps,
                                       const ColumnFamilyOptions& options,
                                       const Version* version) {
   std::optional<Packing> packing = PackingOfLevel(deps, options, 0);
-  if (packing.has_value() && packing->known != nullptr && version != nullptr &&
-      deps.source.dictionaries->Get().ShouldRecall()) {
+  if (!packing.has_value() || packing->known == nullptr) return packing;
+  FamilyDictionaries& family = DictionariesOf(deps.source);
+  if (version != nullptr && family.ShouldRecall())
     RecallDictionaries(*version, *packing->known);
-  }
+  if (!deps.source.open_tables->HasRoomForDictionaries()) family.Forget();
   return packing;
 }
 
@@ -70,7 +71,7 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            CompactionAim aim) {
   std::optional<FamilyDictionaries::Retirement> retirement;
   if (aim == CompactionAim::kNoRemains)
-    retirement.emplace(deps.source.dictionaries->Get());
+    retirement.emplace(DictionariesOf(deps.source));
   std::optional<Packing> packing = PackingOfLevel(deps, options, output_level);
   if (!packing.has_value() || packing->known == nullptr) return packing;
   packing->known =

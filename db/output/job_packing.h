@@ -13,7 +13,7 @@
 
 namespace lissom {
 
-// `version` has the tables so far, or is null. The first call may open one.
+// `version` has the tables so far, or is null. The call may open one.
 std::optional<Packing> PackingOfFlush(const OutputDeps& deps,
                                       const ColumnFamilyOptions& options,
                                       const Version* version);

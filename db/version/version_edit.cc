@@ -76,6 +76,7 @@ constexpr uint8_t kTableUnfilteredSequence = May(29);
 constexpr uint8_t kTableOlderSnapshots = May(30);
 constexpr uint8_t kTableHasLongKeys = May(31);
 constexpr uint8_t kTableTrimmedBytes = Must(32);
+constexpr uint8_t kTableHasValueDictionaries = May(33);
 
 // The fields of a column family.
 constexpr uint8_t kFamilyName = Must(1);
@@ -169,6 +170,8 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumberUnlessZero(to, kTableOlderSnapshots, table.older_snapshots);
   AppendNumberUnlessZero(to, kTableHasLongKeys, table.has_long_keys ? 1 : 0);
   AppendNumberUnlessZero(to, kTableTrimmedBytes, table.trimmed_bytes);
+  AppendNumberUnlessZero(to, kTableHasValueDictionaries,
+                         table.has_value_dictionaries ? 1 : 0);
 }
 
 void AppendFamily(std::string* to, const VersionEdit::Family& family) {
@@ -399,6 +402,8 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->has_long_keys);
     case kTableTrimmedBytes:
       return ReadNumber(value, &to->trimmed_bytes);
+    case kTableHasValueDictionaries:
+      return ReadNumber(value, &to->has_value_dictionaries);
     case kTableCover:
       return ReadCover(value, &to->covers.emplace_back());
     default:

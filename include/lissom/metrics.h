@@ -175,7 +175,8 @@ struct Metrics {
   uint64_t estimated_live_bytes = 0;
   uint64_t estimated_keys = 0;  // An estimate of the keys, also in memtables.
   uint64_t open_tables = 0;     // Tables whose files are open.
-  // Memory for indexes and filters of open tables that is not in the cache.
+  // Memory for indexes and filters of open tables that is not in the cache, and
+  // for dictionaries.
   uint64_t table_memory_bytes = 0;
   // Memory for what the manifest says of each table, open or not.
   uint64_t table_metadata_bytes = 0;

@@ -126,6 +126,15 @@ TEST_F(PackedValuesTest, OneDictionaryLastsThroughFlushesAndReopens) {
   ExpectContent(*db_);
 }
 
+TEST_F(PackedValuesTest, ADictionaryCountsOnceAsMemoryOfTables) {
+  Open();
+  for (int i = 0; i < 4; ++i) MakeTable(0);
+  ExpectContent(*db_);
+  const uint64_t bytes = db_->GetMetrics().table_memory_bytes;
+  EXPECT_GT(bytes, sizeof(ValueDictionary));
+  EXPECT_LT(bytes, 4 * sizeof(ValueDictionary));
+}
+
 class PackedSpaceTest : public PackedFixture {
  protected:
   static constexpr int kTables = 6;

@@ -13,6 +13,7 @@
 #include "lissom/db.h"
 #include "lissom/resource_manager.h"
 #include "lissom/testing/memory_file_system.h"
+#include "table/frames/frame_encoder.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/shape.h"
@@ -138,6 +139,18 @@ TEST(BufferBytes, DoNotGrowWithLevel0InASmallBudget) {
   EXPECT_EQ(bytes_for(3, size_t{32} << 20), 7u);
   EXPECT_EQ(bytes_for(30, size_t{32} << 20), 7u);
   EXPECT_EQ(bytes_for(30, size_t{1} << 30), 34u);
+}
+
+TEST(BufferBytes, IncludeTheEncodersForPackedValues) {
+  const auto bytes_for = [](bool has_dictionaries) {
+    TableMetadata table = testing::ParseTable("1[a-z]:9M");
+    table.has_value_dictionaries = has_dictionaries;
+    CompactionPlan plan;
+    plan.inputs = {std::make_shared<TableFile>(nullptr, table)};
+    return BufferBytes(plan, ColumnFamilyOptions());
+  };
+  EXPECT_GT(bytes_for(true), bytes_for(false) + 2 * kMaxValueDictionaries *
+                                                    sizeof(FrameEncoder));
 }
 
 #ifdef LISSOM_CHECKS

@@ -81,6 +81,7 @@ TableMetadata RandomTable(Random& random) {
   if (random.OneIn(4)) table.unfiltered_sequence = RandomNumber(random);
   if (random.OneIn(4)) table.older_snapshots = RandomNumber(random);
   table.has_long_keys = random.OneIn(4);
+  table.has_value_dictionaries = random.OneIn(4);
   if (random.OneIn(4)) table.range_deletes = RandomNumber(random);
   if (random.OneIn(4)) table.range_delete_bytes = RandomNumber(random);
   while (random.OneIn(4)) {
