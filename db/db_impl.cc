@@ -333,9 +333,8 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
       keyspace.order().CompareUser(*begin, *end) > 0) {
     return absl::InvalidArgumentError("the range ends before it begins");
   }
-  std::optional<FamilyDictionaries::Retirement> retirement;
-  if (options.rewrite_last_level || (!begin.has_value() && !end.has_value()))
-    retirement.emplace(DictionariesOf(keyspace.source()));
+  const FamilyDictionaries::Retirement retirement(
+      DictionariesOf(keyspace.source()));
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(
       compactions_.CompactRange(options, *family, begin, end));

@@ -619,7 +619,7 @@ bool CompactionScheduler::QuarantineDamaged(const absl::Status& status) {
 std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
     std::optional<std::string> begin, std::optional<std::string> end,
     const CompactRangeOptions& options, const VersionPtr& version,
-    ExpiryTime expired_by) {
+    ExpiryTime expired_by, bool has_dictionaries) {
   // A filter must see all values of the range. The running plans have filters
   // and dictionaries that were made before the request, so their tables count
   // as old ones.
@@ -627,7 +627,7 @@ std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
                         options_.compaction_filter_factory != nullptr;
   auto request = std::make_shared<ManualCompaction>(
       std::move(begin), std::move(end), rewrites, expired_by,
-      rewrites ? last_id_ : 0, options_.min_blob_size == 0);
+      rewrites || has_dictionaries ? last_id_ : 0, options_.min_blob_size == 0);
   if (options.stop.stop_requested()) {
     request->Stop(absl::CancelledError("the compaction was stopped"));
     return request;

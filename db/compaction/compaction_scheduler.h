@@ -183,10 +183,11 @@ class CompactionScheduler {
   // Requests the compaction of a range (manual_compaction.h). If there is
   // nothing to do, the request is done() when this returns. Otherwise Next,
   // Finished and Cancel may end it. `expired_by` is as in Moment.
+  // `has_dictionaries`: running plans may have some for packed values.
   std::shared_ptr<const ManualCompaction> AddManual(
       std::optional<std::string> begin, std::optional<std::string> end,
       const CompactRangeOptions& options, const VersionPtr& version,
-      ExpiryTime expired_by = 0);
+      ExpiryTime expired_by = 0, bool has_dictionaries = false);
   // Ends a request with kCancelled as soon as its running plans have ended.
   void Cancel(const ManualCompaction& request);
 

@@ -141,7 +141,9 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
 }
 
 bool ManualCompaction::NeedsRewrite(const TableMetadata& table) const {
-  return (rewrite_last_level_ && table.number <= largest_number_) ||
+  // A shared dictionary may have phrases of deleted values from any table.
+  return table.has_value_dictionaries ||
+         (rewrite_last_level_ && table.number <= largest_number_) ||
          (table.first_expiry != 0 && table.first_expiry <= expired_by_);
 }
 

@@ -10,8 +10,8 @@
 //               at a time, in the order of their keys. The stage ends at the
 //               last key that they had when it began.
 //   rewrite     Tables of the deepest level are written again in their level:
-//               those with expired values and, if that was requested, all that
-//               are older than the request.
+//               those with expired values or dictionaries of packed values and,
+//               if that was requested, all that are older than the request.
 //   join        Neighbours in the deepest level that are much smaller than a
 //               table should be are merged into one table.
 //   collect     Tables of the deepest level are written again if that frees a

@@ -757,7 +757,8 @@ absl::Status CompactionManager::CompactRange(
     const ExpiryTime expired_by = std::max(
         deps_.snapshots.ExpiredForAll(), deps_.snapshots.era().before().oldest);
     request = keyspace.compactions().AddManual(
-        owned(begin), owned(end), options, keyspace.version(), expired_by);
+        owned(begin), owned(end), options, keyspace.version(), expired_by,
+        keyspace.source().open_tables->dictionary_bytes() != 0);
     job_.Poke();
   }
   const OnStop on_stop(options.stop, [&] {

@@ -384,6 +384,12 @@ class LISSOM_EXPORT DB final {
   // the end, neighbouring tables that are much smaller than
   // target_file_size_base are merged. Returns when this is done. Entries that
   // are written meanwhile may stay in higher levels.
+  //
+  // With Compression::Auto, tables share dictionaries of phrases that at least
+  // three values had in common. The call removes them from the tables of the
+  // range. Tables outside it keep theirs, and may pass them on to new tables.
+  // So to erase such phrases of deleted values too, call it without bounds.
+  //
   // kInvalidArgument: `begin` comes after `end`. kCancelled: options.stop
   // requested it, or the database was closed. If a compaction fails, its error
   // is returned.

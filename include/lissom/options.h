@@ -513,8 +513,7 @@ struct CompactRangeOptions {
   std::stop_token stop = {};
   // Also rewrite the tables of the deepest level that existed before the call.
   // This applies the current options to them, and removes versions and
-  // tombstones that are no longer needed. Without bounds it also removes the
-  // dictionaries of packed values, which have phrases of deleted values, too.
+  // tombstones that are no longer needed.
   bool rewrite_last_level = false;
 };
 

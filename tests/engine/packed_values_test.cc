@@ -217,13 +217,16 @@ class PackedRemainsTest : public PackedFixture {
  protected:
   static constexpr std::string_view kSecret = "Q7#ZK2@XW9!JV4%HB8&MN3$T";
 
-  void WriteAndDeleteSecrets() {
+  void WriteSecrets() {
     Open();
     for (int i = 0; i < kKeys / 2; ++i)
       Put(i, RandomRecord(random_).insert(0, kSecret));
     Must(db_->Flush());
     MakeTable(kKeys);
     files_before_ = FilesWithSecret();
+  }
+  void WriteAndDeleteSecrets() {
+    WriteSecrets();
     Must(Compact());
     Must(db_->DeleteRange({}, Key(0), Key(kKeys)));
     Forget(0, kKeys);
@@ -255,6 +258,41 @@ TEST_F(PackedRemainsTest, GoWithARewriteOfTheLastLevel) {
   Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
   ExpectNoRemains();
   EXPECT_GT(PackedTables(), 0u) << "values are packed again";
+}
+
+TEST_F(PackedRemainsTest, GoWithARangeThatHasAllTheirTables) {
+  WriteAndDeleteSecrets();
+  Must(db_->CompactRange({}, Key(0), Key(2 * kKeys)));
+  ExpectNoRemains();
+  Open();
+  ExpectNoRemains();
+}
+
+TEST_F(PackedRemainsTest, MayStayOutsideARangeUntilACallWithoutBounds) {
+  WriteSecrets();
+  Must(db_->DeleteRange({}, Key(0), Key(kKeys / 2)));
+  Forget(0, kKeys);
+  Must(db_->CompactRange({}, Key(0), Key(kKeys / 2)));
+  MakeTable(3 * kKeys);
+  Must(db_->WaitForIdle());
+  EXPECT_LE(FilesWithSecret(), 1) << "the next flush has its own dictionary";
+  Open();
+  Must(db_->CompactRange({}, {}, {}));
+  EXPECT_EQ(PackedTables(), 0u);
+  Open();
+  ExpectNoRemains();
+}
+
+TEST_F(PackedRemainsTest, GoAlsoFromATableThatIsMergedWithNoOther) {
+  Open();
+  MakeTable(0);
+  Open();
+  ASSERT_EQ(PackedTables(), 1u);
+  Must(db_->CompactRange({}, Key(0), Key(1)));
+  EXPECT_EQ(PackedTables(), 0u);
+  const uint64_t written = db_->GetMetrics().compaction_written_bytes;
+  Must(db_->CompactRange({}, Key(0), Key(1)));
+  EXPECT_EQ(db_->GetMetrics().compaction_written_bytes, written);
 }
 
 TEST_F(PackedRemainsTest, HaveNothingThatOnlyOneValueHad) {
