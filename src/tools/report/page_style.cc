@@ -11,7 +11,7 @@ std::string PageStyle() {
 --age0:#efb45c;--age1:#dc8d68;--age2:#b7738c;--age3:#7f6ba3;--age4:#4c5d96;--none:#aeb6b9;
 --tomb0:#b9cfcb;--tomb1:#ecd49a;--tomb2:#e8b062;--tomb3:#d9793f;--tomb4:#b33a35;
 --size0:#bcdcd6;--size1:#86bfb8;--size2:#4d9a97;--size3:#24686f;
---codec0:#9fb0bb;--codec1:#3d8f8a;--codec2:#8a6ea3;--codec3:#c98a3c;
+--codec0:#9fb0bb;--codec1:#3d8f8a;--codec2:#8a6ea3;--codec3:#4f7fc4;--codec4:#c98a3c;
 --l0:#e3a857;--l1:#d98968;--l2:#b9738b;--l3:#8a6ea3;--l4:#5f73ab;--l5:#3f8098;--l6:#3a8f7d}
 @media(prefers-color-scheme:dark){:root{--bg:#14181a;--card:#1c2124;--ink:#e7eaea;--soft:#98a2a7;--line:#2e3538;
 --accent:#5fb3b5;--accent2:#e0ad68;--track:#293033;--none:#566067;--age3:#9a83c0;--age4:#6f80c4;--tomb0:#3f5a57;--size0:#2b4a4b;--size1:#37706f;--size2:#4fa09c;--size3:#93d6cd;--codec0:#6b7c87}}
@@ -67,6 +67,7 @@ svg{display:block;width:100%;overflow:hidden}
 #by-size:checked~.tree .s2,i.s2{fill:var(--size2);background:var(--size2)}#by-size:checked~.tree .s3,i.s3{fill:var(--size3);background:var(--size3)}
 #by-codec:checked~.tree .c0,i.c0{fill:var(--codec0);background:var(--codec0)}#by-codec:checked~.tree .c1,i.c1{fill:var(--codec1);background:var(--codec1)}
 #by-codec:checked~.tree .c2,i.c2{fill:var(--codec2);background:var(--codec2)}#by-codec:checked~.tree .c3,i.c3{fill:var(--codec3);background:var(--codec3)}
+#by-codec:checked~.tree .c4,i.c4{fill:var(--codec4);background:var(--codec4)}
 .l0{fill:var(--l0);background:var(--l0)}.l1{fill:var(--l1);background:var(--l1)}.l2{fill:var(--l2);background:var(--l2)}.l3{fill:var(--l3);background:var(--l3)}
 .l4{fill:var(--l4);background:var(--l4)}.l5{fill:var(--l5);background:var(--l5)}.l6{fill:var(--l6);background:var(--l6)}
 .delayed{fill:var(--warn);background:var(--warn)}.stopped{fill:var(--bad);background:var(--bad)}

@@ -30,7 +30,7 @@ constexpr double kOutlined = 6;      // Bars this wide get an outline.
 constexpr int kAges = 6;  // The last: unknown.
 constexpr int kTombs = 5;
 constexpr int kSizes = 4;
-constexpr int kCodecs = 4;  // None, zstd, another, several.
+constexpr int kCodecs = 5;  // As in kCodecNames.
 
 // One table, or several that are neighbours.
 struct Bar {
@@ -55,13 +55,15 @@ int CodecClass(uint8_t codec) {
       return 0;
     case Codec::kZstd:
       return 1;
+    case Codec::kPacked:
+      return 3;
     default:
       return 2;
   }
 }
 
 constexpr std::array<const char*, kCodecs> kCodecNames = {
-    "not compressed", "zstd", "frames", "several"};
+    "not compressed", "zstd", "frames", "packed values", "several"};
 
 int TombstoneClass(double share) {
   if (share <= 0) return 0;

@@ -119,6 +119,15 @@ TEST(ReportPage, ColoursByAgeTombstonesSizeAndCodec) {
   EXPECT_THAT(page, HasSubstr("<i class=\"t4\"></i>30 % and more · 1</span>"));
 }
 
+TEST(ReportPage, TellsPackedValuesFromFrames) {
+  ReportData data = DataOf("L1: 1[a-b] 2[c-d]");
+  data.manifest.tables[0].table.codec = static_cast<uint8_t>(Codec::kFrames);
+  data.manifest.tables[1].table.codec = static_cast<uint8_t>(Codec::kPacked);
+  const std::string page = Section(RenderReport(data), "tree");
+  EXPECT_THAT(page, HasSubstr("<i class=\"c2\"></i>frames · 1</span>"));
+  EXPECT_THAT(page, HasSubstr("<i class=\"c3\"></i>packed values · 1</span>"));
+}
+
 TEST(ReportPage, TablesOfLevel0ThatOverlapStandBelowOneAnother) {
   const std::string page =
       Section(RenderReport(DataOf("L0: 4[a-f] 3[c-k] 2[m-p] 1[a-z]")), "tree");
