@@ -7,6 +7,7 @@ lissom_test(random_schedules_test DEPS lissom::compaction lissom::test_support C
 lissom_test(compaction_test DEPS lissom::compaction lissom::test_support)
 lissom_test(expired_tables_test DEPS lissom::db lissom::compaction)
 lissom_test(fit_plan_test DEPS lissom::compaction lissom::test_support COMPUTES)
+lissom_test(front_deletes_test DEPS lissom::compaction lissom::test_support)
 lissom_test(hidden_tables_test DEPS lissom::compaction lissom::test_support)
 lissom_test(level_targets_test DEPS lissom::compaction lissom::test_support)
 lissom_test(leveled_picker_test DEPS lissom::compaction lissom::test_support COMPUTES)

@@ -1,2 +1,3 @@
 lissom_test(options_check_test DEPS lissom::db)
 lissom_test(options_text_test DEPS lissom::db)
+lissom_test(saved_text_test DEPS lissom::options)
