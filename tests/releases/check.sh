@@ -157,6 +157,20 @@ for release in 0.4.0 0.5.0; do
   echo "a database of $release keeps its format until the compression is set, and frames lead back to it"
 done
 
+# Records of a few hundred bytes are packed with a dictionary. Only the flush of `load` does that, not `compact`.
+awk 'BEGIN {
+  for (i = n = 1; i <= 4000; ++i) {
+    printf "key%06d\t", i
+    for (field = 1; field <= 20; ++field) printf "field%d_of_record=%d;", field * 7919, n = n * 16807 % 2147483647
+    print ""
+  }
+}' >fields.tsv
+as main load fields fields.tsv --create >/dev/null
+for release in 0.4.0 0.5.0; do is_refused fields 'packed values' "$release"; done
+as main compact fields --rewrite --compression frames >/dev/null
+for release in 0.4.0 0.5.0; do opens_whole "$release" fields fields.tsv; done
+echo "frames lead back from values with a dictionary, too"
+
 # The features of 0.3.0. `load` ingests what comes after the first 16 MiB.
 records 1 2200 8000 >ingested.tsv
 records 1 300 2000 >blobs.tsv
