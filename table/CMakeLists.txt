@@ -1,6 +1,7 @@
 # Tables (immutable sorted files), and the iterator that merges several of them.
 lissom_library(table
-  SRCS block_compressor.cc block_fetcher.cc compression_queue.cc merging_iterator.cc multi_get.cc
+  SRCS block_appender.cc block_compressor.cc block_fetcher.cc compression_queue.cc
+    data_block_writer.cc merging_iterator.cc multi_get.cc partition_builder.cc
     table_builder.cc table_iterator.cc table_reader.cc table_verifier.cc
     block/bloom_filter.cc block/cache_filler.cc block/data_block.cc block/data_block_builder.cc
     block/data_block_bytes.cc block/data_block_cursor.cc block/index_block.cc
