@@ -7,8 +7,8 @@ lissom_library(table
     block/data_block_bytes.cc block/data_block_cursor.cc block/index_block.cc
     format/blob_reference.cc format/format.cc format/internal_key.cc
     frames/flat_code.cc frames/frame_decoder.cc frames/frame_encoder.cc frames/framed_block.cc
-    frames/match_finder.cc
-    packed/common_phrases.cc packed/dictionary_chooser.cc packed/packed_block.cc packed/value_packer.cc
+    frames/common_phrases.cc frames/match_finder.cc
+    packed/dictionary_chooser.cc packed/packed_block.cc packed/value_packer.cc
     range_delete/range_delete_stream.cc range_delete/range_delete_tree.cc
     range_delete/range_deletes.cc range_delete/range_deletes_builder.cc
   COLD hot_blocks.cc key_prefix.cc properties.cc table_range_deletes.cc

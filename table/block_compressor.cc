@@ -8,6 +8,7 @@
 
 #include "table/block/block_dictionary.h"
 #include "table/block/spare_dictionary.h"
+#include "table/frames/common_phrases.h"
 #include "table/frames/flat_code.h"
 
 namespace lissom {
@@ -38,6 +39,29 @@ bool IsTurnToTry(uint64_t in_vain, uint64_t long_run) {
 // Packed values save compactions so much time that they may take more space.
 bool PackedSuits(uint64_t packed, uint64_t whole, Codec of_whole) {
   return packed <= whole + whole / (of_whole == Codec::kFrames ? 3 : 8);
+}
+
+struct FrameSamples {
+  std::vector<std::string_view> frames;
+  std::vector<std::vector<uint32_t>> rows;  // Of each frame.
+};
+
+// Takes the blocks halfway between those for the trial. Requires: there is one.
+[[gnu::cold]] FrameSamples FrameSamplesOf(
+    std::span<const std::string_view> blocks) {
+  FrameSamples samples;
+  FramedBlockBuilder framer;
+  for (size_t i = std::min(kTrialStride / 2, blocks.size() - 1);
+       i < blocks.size(); i += kTrialStride) {
+    size_t first = 0;
+    for (const FrameOfBlock& frame : framer.Divide(blocks[i])) {
+      samples.frames.push_back(frame.bytes);
+      const auto sizes = framer.sizes().subspan(first, frame.entries);
+      samples.rows.emplace_back(sizes.begin(), sizes.end());
+      first += frame.entries;
+    }
+  }
+  return samples;
 }
 
 }  // namespace
@@ -242,21 +266,9 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
 }
 
 [[gnu::cold]] BlockCompressor::Trial BlockCompressor::RunTrial(
-    std::span<const std::string_view> blocks, std::span<const size_t> plain,
-    bool by_rows) {
-  std::vector<std::string_view> samples;
-  std::vector<std::vector<uint32_t>> rows;
-  for (size_t i = 0; i < blocks.size(); ++i) {
-    if (IsForTrial(i) && blocks.size() > 1) continue;
-    size_t first = 0;
-    for (const FrameOfBlock& frame : framer_.Divide(blocks[i])) {
-      samples.push_back(frame.bytes);
-      const auto sizes = framer_.sizes().subspan(first, frame.entries);
-      if (by_rows) rows.emplace_back(sizes.begin(), sizes.end());
-      first += frame.entries;
-    }
-  }
-  Trial trial = {TrainFrameDictionary(samples, kMaxHistoryBytes, rows)};
+    FrameDictionary dictionary, std::span<const std::string_view> blocks,
+    std::span<const size_t> plain, bool by_rows) {
+  Trial trial = {std::move(dictionary)};
   trial.encoder = std::make_unique<FrameEncoder>(trial.dictionary);
   for (size_t i = 0; i < plain.size(); ++i) {
     const std::string_view block = blocks[i * kTrialStride];
@@ -301,9 +313,13 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
     raw += block.size();
     without += plain.back();
   }
-  Trial by_hashes = RunTrial(blocks, plain, /*by_rows=*/false);
+  const auto [frames, rows] = FrameSamplesOf(blocks);
+  const std::string history = CommonPhrases(frames, kMaxHistoryBytes);
+  Trial by_hashes = RunTrial(TrainFrameDictionary(frames, history), blocks,
+                             plain, /*by_rows=*/false);
   if (by_hashes.bytes == raw) return;
-  Trial by_rows = RunTrial(blocks, plain, /*by_rows=*/true);
+  Trial by_rows = RunTrial(TrainFrameDictionary(frames, history, rows), blocks,
+                           plain, /*by_rows=*/true);
   by_rows_ = tries_rows_ =
       by_rows.bytes < without && RowsSuit(by_rows.bytes, by_hashes.bytes);
   const bool has_many_literals = by_hashes.encoder->literals() >

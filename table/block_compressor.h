@@ -95,7 +95,8 @@ class BlockCompressor {
     uint64_t bytes = 0;
   };
   // `plain` has the size of each block for the trial without frames.
-  Trial RunTrial(std::span<const std::string_view> blocks,
+  Trial RunTrial(FrameDictionary dictionary,
+                 std::span<const std::string_view> blocks,
                  std::span<const size_t> plain, bool by_rows);
   bool PackingPays(std::span<const std::string_view> drafts);
   void TryFramesForRest(std::span<const std::string_view> drafts, size_t bytes);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "src/demo/package_index.h"
+#include "table/frames/common_phrases.h"
 #include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
 #include "util/memory/compression.h"
@@ -45,7 +46,7 @@ class Codecs {
     const std::vector<std::string_view> samples(frames.begin(),
                                                 frames.begin() + kSamples);
     const FrameDictionary ours =
-        TrainFrameDictionary(samples, kMaxHistoryBytes);
+        TrainFrameDictionary(samples, CommonPhrases(samples, kMaxHistoryBytes));
     encoder_ = std::make_unique<FrameEncoder>(ours);
     decoder_ = std::make_unique<FrameDecoder>(ours);
     std::string joined;

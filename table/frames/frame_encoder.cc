@@ -40,21 +40,6 @@ class BitWriter {
   unsigned count_ = 0;
 };
 
-// Takes pieces at regular distances. A search for the best pieces makes frames
-// only 2 % smaller, and takes longer than all else.
-std::string HistoryOf(std::span<const std::string_view> samples, size_t size) {
-  constexpr size_t kPieceBytes = 256;
-  const size_t pieces = std::min(size / kPieceBytes, samples.size());
-  std::string history;
-  for (size_t i = 0; i < pieces; ++i) {
-    const std::string_view sample = samples[i * samples.size() / pieces];
-    // All parts of a long entry get their turn.
-    const size_t places = std::max<size_t>(sample.size() / kPieceBytes, 1);
-    history += sample.substr(i % places * kPieceBytes, kPieceBytes);
-  }
-  return history;
-}
-
 // Another code than the flat one must save a sixteenth.
 CodeLengths CodeOfLiterals(const SymbolCounts& counts) {
   const auto bits_with = [&counts](const CodeLengths& lengths) {
@@ -67,16 +52,20 @@ CodeLengths CodeOfLiterals(const SymbolCounts& counts) {
   return 16 * bits_with(best) > 15 * bits_with(kFlatCode) ? kFlatCode : best;
 }
 
-// find(finder, i) returns the steps of sample `i`.
-template <typename Find>
-FrameDictionary DictionaryWith(std::string history, size_t samples, Find find) {
+}  // namespace
+
+FrameDictionary TrainFrameDictionary(
+    std::span<const std::string_view> samples, std::string history,
+    std::span<const std::vector<uint32_t>> rows) {
   FrameDictionary dictionary = {.history = std::move(history)};
   const auto finder = std::make_unique<MatchFinder>(dictionary.history);
   SymbolCounts literals = {};
   SymbolCounts lengths = {};
   SymbolCounts sources = {};
-  for (size_t i = 0; i < samples; ++i) {
-    const MatchFinder::Found found = find(*finder, i);
+  for (size_t i = 0; i < samples.size(); ++i) {
+    const MatchFinder::Found found = rows.empty()
+                                         ? finder->Find(samples[i])
+                                         : finder->Find(samples[i], rows[i]);
     for (const uint8_t literal : found.literals) ++literals[literal];
     for (const MatchFinder::Step& step : found.steps) {
       ++lengths[step.lengths];
@@ -87,27 +76,6 @@ FrameDictionary DictionaryWith(std::string history, size_t samples, Find find) {
   dictionary.lengths = ChooseCodeLengths(lengths, kLengthsCodeBits);
   dictionary.sources = ChooseCodeLengths(sources, kSourceCodeBits);
   return dictionary;
-}
-
-}  // namespace
-
-[[gnu::cold]] FrameDictionary TrainFrameDictionary(
-    std::span<const std::string_view> samples, size_t history_bytes,
-    std::span<const std::vector<uint32_t>> rows) {
-  return DictionaryWith(
-      HistoryOf(samples, std::min(history_bytes, kMaxHistoryBytes)),
-      samples.size(), [&](MatchFinder& finder, size_t i) {
-        return rows.empty() ? finder.Find(samples[i])
-                            : finder.Find(samples[i], rows[i]);
-      });
-}
-
-[[gnu::cold]] FrameDictionary TrainValueDictionary(
-    std::span<const std::string_view> samples, std::string history) {
-  return DictionaryWith(std::move(history), samples.size(),
-                        [&](MatchFinder& finder, size_t i) {
-                          return finder.FindInValue(samples[i]);
-                        });
 }
 
 [[gnu::cold]] FrameEncoder::FrameEncoder(const FrameDictionary& dictionary)
@@ -160,10 +128,7 @@ inline char* FrameEncoder::EncodeSteps(std::span<const MatchFinder::Step> steps,
 
 std::string_view FrameEncoder::Encode(std::string_view frame,
                                       std::span<const uint32_t> rows) {
-  return EncodeFound(finder_.Find(frame, rows));
-}
-
-std::string_view FrameEncoder::EncodeFound(const MatchFinder::Found& found) {
+  const MatchFinder::Found found = finder_.Find(frame, rows);
   step_count_ += found.steps.size();
   literal_count_ += found.literals.size();
   // The header is known only at the end, so it gets room before the streams.

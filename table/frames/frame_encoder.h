@@ -17,16 +17,13 @@
 
 namespace lissom {
 
-// Returns a dictionary with at most `history_bytes` of history, for frames like
-// `samples`. Requires: each of them has at most kMaxFrameBytes. `rows` is
-// empty, or has for each sample what FrameEncoder::Encode would get.
+// Returns a dictionary with this history (common_phrases.h), and with codes for
+// frames like `samples`. Requires: at most kMaxHistoryBytes, and kMaxFrameBytes
+// in each sample. `rows` is empty, or has for each sample what
+// FrameEncoder::Encode would get.
 FrameDictionary TrainFrameDictionary(
-    std::span<const std::string_view> samples, size_t history_bytes,
+    std::span<const std::string_view> samples, std::string history,
     std::span<const std::vector<uint32_t>> rows = {});
-
-// The same for EncodeValue, with this history of at most kMaxHistoryBytes.
-FrameDictionary TrainValueDictionary(std::span<const std::string_view> samples,
-                                     std::string history);
 
 class FrameEncoder {
  public:
@@ -37,10 +34,6 @@ class FrameEncoder {
   // MatchFinder.
   std::string_view Encode(std::string_view frame,
                           std::span<const uint32_t> rows = {});
-  // The same with MatchFinder::FindInValue.
-  std::string_view EncodeValue(std::string_view value) {
-    return EncodeFound(finder_.FindInValue(value));
-  }
 
   // Of all frames so far.
   uint64_t steps() const { return step_count_; }
@@ -60,7 +53,6 @@ class FrameEncoder {
     uint8_t all_bits;
   };
 
-  std::string_view EncodeFound(const MatchFinder::Found& found);
   char* EncodeLiterals(std::span<const uint8_t> literals, size_t stream,
                        char* to) const;
   char* EncodeSteps(std::span<const MatchFinder::Step> steps, char* to) const;

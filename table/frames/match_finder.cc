@@ -28,14 +28,6 @@ constexpr auto RangeOfEach(
 constexpr auto kRangeOfLiterals = RangeOfEach(kLiteralRanges);
 constexpr auto kRangeOfMatch = RangeOfEach(kMatchRanges);
 
-// For SearchByHashes. Digests and compressed bytes then cost little.
-constexpr int kHaste = 5;
-constexpr int kHasteInFirstRow = 3;
-
-// The same distance as before needs fewer bits. That is worth as much as this
-// many bytes of a match.
-constexpr size_t kSameDistanceBonus = 2;
-
 // Has a bit for each of the first 32 bytes that are equal.
 uint64_t EqualPlaces(const char* a, const char* b) {
 #ifdef __SSE2__
@@ -98,35 +90,6 @@ MatchFinder::MatchFinder(std::string_view history)
   }
 }
 
-// Which source wins is random, so this has few branches. It compares only the
-// beginnings of the three, and then follows the best one to its end.
-inline MatchFinder::Match MatchFinder::BestMatch(
-    const std::array<size_t, 3>& sources, size_t at, size_t end) const {
-  const char* const window = window_.data();
-  size_t best = 0;  // The score, the place, and the bytes that are equal.
-#pragma GCC unroll 3
-  for (size_t i = 0; i < sources.size(); ++i) {
-    const size_t from = sources[i];
-    const size_t size = EqualBytes(window + from, window + at);
-    const size_t score = size + (i == 2 ? kSameDistanceBonus : 0);
-    const size_t rank = Choose(from < at, score << 24 | from << 8 | size, 0);
-    best = std::max(best, Choose(size >= kMinMatchBytes, rank, 0));
-  }
-  Match match = {.from = best >> 8 & 0xffff, .size = best & 0xff};
-  // A match that begins in the history ends there. For the others, the second
-  // difference wraps around.
-  const size_t most = std::min(std::min(end - at, kMaxMatchBytes) - 1,
-                               history_size_ - match.from - 1) +
-                      1;
-  for (size_t more = match.size; more == kSlack && match.size < most;) {
-    more =
-        EqualBytes(window + match.from + match.size, window + at + match.size);
-    match.size += more;
-  }
-  match.size = std::min(match.size, most);
-  return match;
-}
-
 [[gnu::always_inline]] inline void MatchFinder::AddLengths(
     size_t at, size_t size, Progress& progress) const {
   const char* const from = window_.data() + progress.done;
@@ -170,43 +133,6 @@ inline MatchFinder::Match MatchFinder::BestMatch(
       static_cast<uint16_t>(Choose(is_same, size_t{0}, source_rest));
   step.source = static_cast<uint8_t>(Choose(is_same, kSameDistance, source));
   progress.distance = distance;
-}
-
-[[gnu::always_inline]] inline void MatchFinder::SearchByHashes(
-    size_t stop, size_t end, int haste, Progress& progress) {
-  const char* const window = window_.data();
-  const size_t begin = history_size_;
-  const size_t& done = progress.done;
-  for (size_t at = begin; at + kMinMatchBytes <= stop;) {
-    Places& places = places_[Hash(window + at)];
-    const std::array<size_t, 3> sources = {places.in_history, places.in_frame,
-                                           at - progress.distance};
-    places.in_frame = static_cast<uint16_t>(at);
-    const uint32_t word = DecodeFixed32(window + at);
-    Match match;
-    if (DecodeFixed32(window + sources[0]) == word ||
-        DecodeFixed32(window + sources[1]) == word ||
-        DecodeFixed32(window + sources[2]) == word) {
-      match = BestMatch(sources, at, end);
-    }
-    if (match.size < kMinMatchBytes) {
-      at += 1 + ((at - done) >> haste);
-      continue;
-    }
-    const size_t lowest = match.from < begin ? 0 : begin;
-    while (at > done && match.from > lowest && match.size < kMaxMatchBytes &&
-           window[at - 1] == window[match.from - 1]) {
-      --at;
-      --match.from;
-      ++match.size;
-    }
-    AddLengths(at, match.size, progress);
-    SetSource(at, match, progress);
-    for (const size_t inside : {at + 1, at + 2, done - 2, done - 1}) {
-      places_[Hash(window + inside)].in_frame = static_cast<uint16_t>(inside);
-    }
-    at = done;
-  }
 }
 
 inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
@@ -284,41 +210,6 @@ inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
   }
 }
 
-inline MatchFinder::Progress MatchFinder::Begin(std::string_view frame) {
-  LISSOM_DCHECK(frame.size() <= kMaxFrameBytes);
-  std::copy(frame.begin(), frame.end(), window_.data() + history_size_);
-  return {.step = steps_.data(),
-          .literal = literals_.data(),
-          .done = history_size_,
-          .distance = history_size_};
-}
-
-inline MatchFinder::Found MatchFinder::End(size_t end,
-                                           const Progress& progress) const {
-  const size_t rest = end - progress.done;
-  std::memcpy(progress.literal, window_.data() + progress.done, rest);
-  return {.steps = {steps_.data(), progress.step},
-          .literals = {literals_.data(), progress.literal + rest}};
-}
-
-MatchFinder::Found MatchFinder::Find(std::string_view frame,
-                                     std::span<const uint32_t> rows) {
-  const size_t begin = history_size_;
-  const size_t end = begin + frame.size();
-  Progress progress = Begin(frame);
-  if (rows.size() < 2) {
-    SearchByHashes(end, end, kHaste, progress);
-  } else {
-    SearchByHashes(begin + rows.front(), end, kHasteInFirstRow, progress);
-    if (std::equal(rows.begin() + 1, rows.end(), rows.begin())) {
-      SearchEqualRows(rows.front(), end, progress);
-    } else {
-      SearchRows(rows, end, progress);
-    }
-  }
-  return End(end, progress);
-}
-
 // Follows the better of two sources to its end, and for up to seven bytes
 // backwards, which moves `at`. The result is empty if it cannot be used.
 [[gnu::always_inline]] inline MatchFinder::Match MatchFinder::MatchAround(
@@ -350,13 +241,14 @@ MatchFinder::Found MatchFinder::Find(std::string_view frame,
   return {.from = match.from - back, .size = match.size + back};
 }
 
-MatchFinder::Found MatchFinder::FindInValue(std::string_view value) {
+[[gnu::always_inline]] inline void MatchFinder::SearchByHashes(
+    size_t stop, size_t end, Progress& progress) {
   constexpr size_t kEqualBytes = 6;  // With which a match is found.
-  constexpr int kHasteInValue = 4;
+  // After each 2^kHaste bytes without a match, it leaves out one more place at
+  // a time. Digests and compressed bytes then cost little.
+  constexpr int kHaste = 4;
   const char* const window = window_.data();
-  const size_t end = history_size_ + value.size();
-  Progress progress = Begin(value);
-  for (size_t at = history_size_; at + kEqualBytes <= end;) {
+  for (size_t at = history_size_; at + kEqualBytes <= stop;) {
     const uint64_t word = DecodeFixed64(window + at);
     const auto differ = [&](size_t from) {
       return (DecodeFixed64(window + from) ^ word) << (64 - 8 * kEqualBytes);
@@ -372,14 +264,39 @@ MatchFinder::Found MatchFinder::FindInValue(std::string_view value) {
       match = MatchAround(in_history, in_value, progress.done, at, end);
     }
     if (match.size == 0) {
-      at += 2 + ((at - progress.done) >> kHasteInValue);
+      at += 2 + ((at - progress.done) >> kHaste);
       continue;
     }
     AddLengths(at, match.size, progress);
     SetSource(at, match, progress);
     at = progress.done;
   }
-  return End(end, progress);
+}
+
+MatchFinder::Found MatchFinder::Find(std::string_view frame,
+                                     std::span<const uint32_t> rows) {
+  LISSOM_DCHECK(frame.size() <= kMaxFrameBytes);
+  const size_t begin = history_size_;
+  const size_t end = begin + frame.size();
+  std::copy(frame.begin(), frame.end(), window_.data() + begin);
+  Progress progress = {.step = steps_.data(),
+                       .literal = literals_.data(),
+                       .done = begin,
+                       .distance = begin};
+  if (rows.size() < 2) {
+    SearchByHashes(end, end, progress);
+  } else {
+    SearchByHashes(begin + rows.front(), end, progress);
+    if (std::equal(rows.begin() + 1, rows.end(), rows.begin())) {
+      SearchEqualRows(rows.front(), end, progress);
+    } else {
+      SearchRows(rows, end, progress);
+    }
+  }
+  const size_t rest = end - progress.done;
+  std::memcpy(progress.literal, window_.data() + progress.done, rest);
+  return {.steps = {steps_.data(), progress.step},
+          .literals = {literals_.data(), progress.literal + rest}};
 }
 
 }  // namespace lissom

@@ -1,10 +1,10 @@
-// MatchFinder divides the bytes of a frame into steps (frame_format.h). At each
-// place it tries three sources, and takes the longest match: the last place in
-// the frame with the same hash, one in the history, and the distance of the
-// match before.
+// MatchFinder divides the bytes of a frame into steps (frame_format.h). At
+// every second place it tries two sources, and takes the longer match: the last
+// place in the frame with the same hash, and one in the history. It leaves out
+// short matches, which also makes the frame quicker to decode.
 //
 // In many tables an entry is like the one before it. Then a search *by rows* is
-// as good, and several times as fast: it lays each entry over its neighbour,
+// as good, and faster: it lays each entry over its neighbour,
 // once from the beginning and once from the end, and compares 32 places at
 // once.
 //
@@ -44,9 +44,6 @@ class MatchFinder {
   // With `rows`, the sizes of the frame's entries, it searches by rows.
   // Requires: at most kMaxFrameBytes.
   Found Find(std::string_view frame, std::span<const uint32_t> rows = {});
-  // A quicker search, for a single value. It tries only some places, and
-  // leaves out short matches, which also makes the value quicker to decode.
-  Found FindInValue(std::string_view value);
 
  private:
   static constexpr int kHashBits = 12;
@@ -66,12 +63,9 @@ class MatchFinder {
     size_t distance;  // Of the last match.
   };
 
-  Progress Begin(std::string_view frame);
-  Found End(size_t end, const Progress& progress) const;
   static size_t Hash(const char* at);
-  // Adds the matches that begin before `stop`. The frame ends at `end`. After
-  // each 2^haste places without a match, it leaves out one more at a time.
-  void SearchByHashes(size_t stop, size_t end, int haste, Progress& progress);
+  // Adds the matches that begin before `stop`. The frame ends at `end`.
+  void SearchByHashes(size_t stop, size_t end, Progress& progress);
   // These add the matches of all entries but the first.
   void SearchRows(std::span<const uint32_t> rows, size_t end,
                   Progress& progress) const;
@@ -84,8 +78,6 @@ class MatchFinder {
   void SetSource(size_t at, const Match& match, Progress& progress) const;
   Match MatchAround(size_t first, size_t second, size_t done, size_t& at,
                     size_t end) const;
-  Match BestMatch(const std::array<size_t, 3>& sources, size_t at,
-                  size_t end) const;
 
   const size_t history_size_;
   // The history, and then the frame.

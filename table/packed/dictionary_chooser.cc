@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "table/packed/common_phrases.h"
+#include "table/frames/common_phrases.h"
 #include "util/coding.h"
 #include "util/threads/sync_point.h"
 
@@ -18,7 +18,7 @@ double ShareLeft(FrameEncoder& encoder, DictionaryChooser::Values values) {
   size_t stored = 0;
   for (const std::string_view value : values) {
     raw += value.size();
-    stored += std::min(encoder.EncodeValue(value).size(), value.size());
+    stored += std::min(encoder.Encode(value).size(), value.size());
   }
   return static_cast<double>(stored) / static_cast<double>(raw);
 }
@@ -158,7 +158,7 @@ void DictionaryChooser::Collect(Values values) {
   AppendFixed64(&history, packing_.now);  // See training_time.
   history += CommonPhrases(others, kMaxHistoryBytes - history.size());
   const FrameDictionary trained =
-      TrainValueDictionary(others, std::move(history));
+      TrainFrameDictionary(others, std::move(history));
   const double share =
       ShareLeft(*std::make_unique<FrameEncoder>(trained), trial);
   // The decoder gets the dictionary from its stored bytes, as in a reader.

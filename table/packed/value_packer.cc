@@ -121,7 +121,7 @@ CompressedValue ValuePacker::Compress(std::string_view value) {
       result.bytes = compressed_;
   } else if (chooser_.dictionary() != nullptr) {
     result.dictionary = chooser_.dictionary();
-    result.bytes = chooser_.encoder().EncodeValue(value);
+    result.bytes = chooser_.encoder().Encode(value);
   }
   return IsWorthStoring(value.size(), result.bytes.size()) ? result
                                                            : CompressedValue();

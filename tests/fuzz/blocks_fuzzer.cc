@@ -10,6 +10,7 @@
 
 #include "table/block/data_block.h"
 #include "table/block/data_block_builder.h"
+#include "table/frames/common_phrases.h"
 #include "table/frames/flat_code.h"
 #include "table/frames/frame_decoder.h"
 #include "table/frames/frame_encoder.h"
@@ -30,8 +31,8 @@ const FrameDictionary& Dictionary() {
     Random random(1);
     std::vector<std::string> rows(200);
     for (std::string& row : rows) row = RandomRow(random) + RandomRow(random);
-    return TrainFrameDictionary(
-        std::vector<std::string_view>(rows.begin(), rows.end()), 1024);
+    const std::vector<std::string_view> samples(rows.begin(), rows.end());
+    return TrainFrameDictionary(samples, CommonPhrases(samples, 1024));
   }();
   return dictionary;
 }

@@ -63,8 +63,10 @@ Coder RandomCoder(Random& random) {
     text = RandomBytes(random, 1 + random.Uniform(600));
   }
   const std::vector<std::string_view> samples(texts.begin(), texts.end());
-  FrameDictionary dictionary =
-      TrainFrameDictionary(samples, random.Uniform(20'000));
+  std::string history;
+  for (const std::string& text : texts) history += text;
+  history.resize(std::min(history.size(), kMaxHistoryBytes));
+  FrameDictionary dictionary = TrainFrameDictionary(samples, history);
   if (random.OneIn(3)) dictionary.literals = kFlatCode;
   return Coder(dictionary);
 }
@@ -141,7 +143,7 @@ TEST(Frames, HaveFlatLiteralsAsTheirPrefixCodeSays) {
 // longest codes.
 TEST(Frames, HaveRoomForTheWorstInput) {
   Random random(TestSeed());
-  FrameDictionary dictionary = TrainFrameDictionary({}, 0);
+  FrameDictionary dictionary = TrainFrameDictionary({}, "");
   dictionary.literals = ChooseCodeLengths({1000}, kLiteralCodeBits);
   const Coder coder(dictionary);
   std::string noise(kMaxFrameBytes, '\0');
@@ -158,7 +160,7 @@ TEST(Frames, HaveRoomForTheWorstInput) {
 
 TEST(Frames, UseTheHistory) {
   const std::string_view phrase = "a phrase that every row of the table has";
-  const Coder coder(TrainFrameDictionary({&phrase, 1}, 1024));
+  const Coder coder(TrainFrameDictionary({&phrase, 1}, std::string(phrase)));
   EXPECT_LE(coder.encoder->Encode(phrase).size(), 8u);
 }
 

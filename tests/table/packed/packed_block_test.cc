@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
 #include "table/block/data_block_builder.h"
+#include "table/frames/common_phrases.h"
 #include "table/packed/value_packer.h"
 #include "tests/support/records.h"
 #include "tests/table/table_testing.h"
@@ -66,8 +67,9 @@ class PackedBlockTest : public testing::Test {
     std::vector<std::string> records(60);
     for (std::string& record : records) record = RandomRecord(random, kind);
     const std::vector<std::string_view> views(records.begin(), records.end());
-    return packing_.pool->Share(TrainFrameDictionary(views, 4096).Encode(),
-                                nullptr);
+    return packing_.pool->Share(
+        TrainFrameDictionary(views, CommonPhrases(views, 4096)).Encode(),
+        nullptr);
   }
   Entries AllKinds() {
     return {Put("key", 900, Record()),   Tombstone("key", 800),

@@ -1,4 +1,4 @@
-#include "table/packed/common_phrases.h"
+#include "table/frames/common_phrases.h"
 
 #include <algorithm>
 #include <cstdint>
