@@ -1,0 +1,43 @@
+#include "table/frames/common_phrases.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gtest/gtest.h"
+
+namespace lissom::common_phrases_test {
+namespace {
+
+std::string PhrasesOf(const std::vector<std::string_view>& samples,
+                      size_t max_bytes = 1000) {
+  return CommonPhrases(samples, max_bytes);
+}
+
+TEST(CommonPhrases, HasWhatThreeSamplesShareOnce) {
+  EXPECT_EQ(PhrasesOf({"1status=open2", "3status=open", "status=open4"}),
+            "status=open");
+}
+
+TEST(CommonPhrases, LeavesOutWhatOnlyTwoSamplesHaveHoweverOften) {
+  EXPECT_EQ(PhrasesOf({"password password password", "password", "another"}),
+            "");
+}
+
+TEST(CommonPhrases, BeginsWithTheMostFrequentAndEndsAtItsLimit) {
+  std::vector<std::string_view> samples = {"uncommon", "frequent", "uncommon",
+                                           "uncommon"};
+  samples.resize(10, "frequent");
+  EXPECT_EQ(PhrasesOf(samples), "frequentuncommon");
+  EXPECT_EQ(PhrasesOf(samples, 10), "frequentun");
+  EXPECT_EQ(PhrasesOf(samples, 0), "");
+}
+
+TEST(CommonPhrases, NeedsSamplesOfSixBytes) {
+  EXPECT_EQ(PhrasesOf({}), "");
+  EXPECT_EQ(PhrasesOf({"", "12345", "12345", "12345"}), "");
+  EXPECT_EQ(PhrasesOf({"", "123456", "123456", "123456"}), "123456");
+}
+
+}  // namespace
+}  // namespace lissom::common_phrases_test

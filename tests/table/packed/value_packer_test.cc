@@ -1,0 +1,109 @@
+#include "table/packed/value_packer.h"
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "gtest/gtest.h"
+#include "table/block/data_block_builder.h"
+#include "tests/support/records.h"
+#include "util/hash.h"
+
+namespace lissom::value_packer_test {
+namespace {
+
+using Content = ValuePacker::Content;
+
+// packed_block_test has the blocks that it makes.
+class ValuePackerTest : public testing::Test {
+ protected:
+  // Valid until the next call.
+  std::string_view Draft(int count, size_t value_bytes,
+                         EntryKind kind = EntryKind::kPut) {
+    DataBlockBuilder builder;
+    for (int i = 0; i < count; ++i) {
+      const std::string key = std::to_string(1000 + i);
+      builder.Add({key, PackTrailer(1, kind)}, KeyHash(key),
+                  RandomRecord(random_, 0, value_bytes));
+    }
+    draft_.clear();
+    builder.Finish(&draft_);
+    return draft_;
+  }
+  void Train(ValuePacker& packer) {
+    const std::string_view drafts[] = {Draft(300, 600)};
+    packer.UseDictionaries(drafts);
+  }
+  SharedDictionary DictionaryWith(const std::string& history) const {
+    return packing_.pool->Share(TrainFrameDictionary({}, history).Encode(),
+                                nullptr);
+  }
+  // Of ten common dictionaries that have no training time.
+  size_t DictionariesTaken() const {
+    ValuePacker packer(packing_, 1);
+    size_t taken = 0;
+    for (int i = 0; i < 10; ++i) {
+      const SharedDictionary one = DictionaryWith(std::to_string(i));
+      packing_.known->Use({.dictionary = one});
+      if (packer.TakesCopy({.size = 600, .dictionary = one.get()})) ++taken;
+    }
+    return taken;
+  }
+
+  Random random_{1};
+  std::string draft_;
+  Packing packing_ = {.known = std::make_shared<KnownDictionaries>(),
+                      .pool = std::make_shared<DictionaryPool>()};
+  ValuePacker packer_{packing_, 1};
+};
+
+TEST_F(ValuePackerTest, TakesOnlyValuesForZstdUntilItMayUseDictionaries) {
+  EXPECT_EQ(packer_.Take(Draft(1, kMaxFrameBytes + 1)), Content::kLargeValue);
+  EXPECT_EQ(packer_.Take(Draft(1, kMaxFrameBytes)), Content::kUnsuited);
+  Train(packer_);
+  EXPECT_EQ(packer_.Take(Draft(1, kMaxFrameBytes)), Content::kNewValues);
+}
+
+TEST_F(ValuePackerTest, LeavesSmallValuesAndOperandsToFrames) {
+  Train(packer_);
+  EXPECT_EQ(packer_.Take(Draft(20, 200)), Content::kNewValues);
+  EXPECT_EQ(packer_.Take(Draft(20, 150)), Content::kUnsuited);
+  EXPECT_EQ(packer_.Take(Draft(7, 600, EntryKind::kMerge)), Content::kUnsuited);
+}
+
+TEST_F(ValuePackerTest, ToSaveSpaceItPassesCopiesOnButPacksNothingNew) {
+  Train(packer_);
+  ASSERT_EQ(packer_.Take(Draft(7, 600)), Content::kNewValues);
+  std::string packed;
+  ASSERT_TRUE(packer_.Pack(&packed));
+
+  packing_.saves_space = true;
+  ValuePacker next(packing_, 1);
+  ASSERT_TRUE(next.TakesCopy(
+      {.size = 600, .dictionary = packer_.dictionaries()[0].get()}));
+  Train(next);
+  EXPECT_EQ(next.Take(Draft(7, 600)), Content::kUnsuited);
+  ASSERT_EQ(next.Take(packed), Content::kCopies);
+  std::string again;
+  ASSERT_TRUE(next.Pack(&again));
+  EXPECT_EQ(again, packed);
+}
+
+TEST_F(ValuePackerTest, TakesAnUnknownDictionaryOnceItIsNotRare) {
+  const SharedDictionary unknown = DictionaryWith("");
+  const CompressedValue value = {.size = 1024, .dictionary = unknown.get()};
+  for (int i = 1; i < 64; ++i) ASSERT_FALSE(packer_.TakesCopy(value)) << i;
+  EXPECT_TRUE(packer_.TakesCopy(value));
+  EXPECT_TRUE(packing_.known->Has(*unknown));
+}
+
+TEST_F(ValuePackerTest, TakesFewDictionariesAndNoOldOnes) {
+  EXPECT_EQ(DictionariesTaken(), TableDictionaries::kForCopies);
+  packing_.saves_space = true;
+  EXPECT_EQ(DictionariesTaken(), kMaxValueDictionaries);
+  packing_.now = packing_.max_age = 100;
+  EXPECT_EQ(DictionariesTaken(), 0u);
+}
+
+}  // namespace
+}  // namespace lissom::value_packer_test
