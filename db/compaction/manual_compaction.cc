@@ -155,8 +155,9 @@ Version::Level ManualCompaction::SmallRun(const PlanMaker& maker) const {
   if (rest.empty()) return {};
   // These tables are neighbours in their level, because the stage includes all
   // tables between its ends.
-  const size_t offset =
-      version.FindTable(level_, rest[0]->meta().smallest.user_key);
+  const Version::Level& all = version.level(level_);
+  const auto offset =
+      static_cast<size_t>(std::ranges::find(all, rest[0]) - all.begin());
   for (size_t first = 0; first < rest.size();) {
     const size_t end = std::min(
         maker.EndOfSmallRun(level_, offset + first) - offset, rest.size());
