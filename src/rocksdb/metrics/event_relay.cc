@@ -203,7 +203,9 @@ void EventRelay::OnCompactionCompleted(const CompactionEvent& event) {
 
 void EventRelay::OnTableCreated(const TableEvent& event) {
   Pass(event, [this](const TableEvent& table) {
-    if (table.ingested_from.empty()) return;
+    if (table.ingested_from.empty()) {
+      return CallEach(&Listener::table_created, &table);
+    }
     // If a file has become several tables, the first one stands for it.
     const std::pair file(table.job, table.ingested_from);
     if (std::exchange(last_ingested_, file) == file) return;
@@ -233,12 +235,16 @@ void EventRelay::OnBackgroundError(const BackgroundErrorEvent& event) {
   });
 }
 
-// These have no callback, but they count for AwaitListeners.
 void EventRelay::OnTableDeleted(const TableEvent& event) {
-  Pass(event, [](const TableEvent&) {});
+  Pass(event, [this](const TableEvent& table) {
+    CallEach(&Listener::table_deleted, &table);
+  });
 }
+
 void EventRelay::OnResumed(const ResumedEvent& event) {
-  Pass(event, [](const ResumedEvent&) {});
+  Pass(event, [this](const ResumedEvent& resumed) {
+    CallEach(&Listener::resumed, &resumed);
+  });
 }
 
 }  // namespace lissom::rocksdb_c

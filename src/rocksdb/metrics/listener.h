@@ -29,6 +29,10 @@ struct rocksdb_eventlistener_t {
   on_background_error_cb background_error;
   on_stall_conditions_changed_cb stall_changed;
   on_memtable_sealed_cb memtable_sealed;
+  // RocksDB's C interface lacks these.
+  void (*table_created)(void*, const lissom::TableEvent*) = nullptr;
+  void (*table_deleted)(void*, const lissom::TableEvent*) = nullptr;
+  void (*resumed)(void*, const lissom::ResumedEvent*) = nullptr;
 };
 
 struct rocksdb_memtableinfo_t {

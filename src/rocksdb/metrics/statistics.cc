@@ -37,6 +37,22 @@ void Statistics::Remove(const DB& db) {
 
 Totals Statistics::Sum() const {
   const MutexLock lock(mu_);
+  Totals sum = SumWithoutResets();
+  sum.Subtract(at_reset_);
+  return sum;
+}
+
+void Statistics::Reset() {
+  const MutexLock lock(mu_);
+  at_reset_ = SumWithoutResets();
+}
+
+uint64_t Statistics::TakeTicker(std::string_view name) {
+  const MutexLock lock(mu_);
+  return at_reset_.AdvanceTicker(name, SumWithoutResets());
+}
+
+Totals Statistics::SumWithoutResets() const {
   Totals sum = of_closed_;
   for (const DB* db : open_) sum.Add(db->GetMetrics());
   sum.Add(reads_);

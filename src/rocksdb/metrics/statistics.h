@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "lissom/db.h"
@@ -28,16 +29,21 @@ class Statistics {
   // `db` must live until it is removed.
   void Add(const DB& db);
   void Remove(const DB& db);
-  // No ticker is lower than in an earlier result.
+  // No ticker is lower than in an earlier result, unless it was reset.
   Totals Sum() const;
+  void Reset();  // As far as Totals::Subtract can.
+  uint64_t TakeTicker(std::string_view name);  // Returns it, and resets it.
   std::string Text() const;  // In the form of RocksDB, with all of its names.
 
  private:
+  Totals SumWithoutResets() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
   const Numbering numbering_;
   ReadCounts reads_;
   mutable Mutex mu_;
   std::set<const DB*> open_ ABSL_GUARDED_BY(mu_);
   Totals of_closed_ ABSL_GUARDED_BY(mu_);
+  Totals at_reset_ ABSL_GUARDED_BY(mu_);
   mutable Totals highest_ ABSL_GUARDED_BY(mu_);
 };
 

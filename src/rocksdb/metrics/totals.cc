@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <utility>
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -142,6 +143,25 @@ void Totals::RaiseTo(const Totals& earlier) {
   for (auto& [name, value] : tickers_) {
     value = std::max(value, earlier.Ticker(name));
   }
+}
+
+void Totals::Subtract(const Totals& earlier) {
+  for (auto& [name, value] : tickers_) {
+    value = Without(value, earlier.Ticker(name));
+  }
+  for (auto& [name, nanos] : histograms_) {
+    const LatencySummary before = earlier.Histogram(name);
+    nanos.count = Without(nanos.count, before.count);
+    nanos.sum = Without(nanos.sum, before.sum);
+    if (nanos.count == 0) nanos = {};
+  }
+}
+
+uint64_t Totals::AdvanceTicker(std::string_view name, const Totals& later) {
+  const auto found = tickers_.find(name);
+  if (found == tickers_.end()) return 0;
+  const uint64_t now = later.Ticker(name);
+  return Without(now, std::exchange(found->second, now));
 }
 
 uint64_t Totals::Ticker(std::string_view name) const {

@@ -33,6 +33,11 @@ class Totals {
   // Raises each ticker to its value in `earlier`. Some are differences of
   // metrics, and may fall while a call is counted in only one of these.
   void RaiseTo(const Totals& earlier);
+  // Takes away the tickers of `earlier`, and the counts and sums of its
+  // histograms. Their other figures stay, unless no sample is left.
+  void Subtract(const Totals& earlier);
+  // Copies one ticker from `later`, and returns by how much it has grown.
+  uint64_t AdvanceTicker(std::string_view name, const Totals& later);
 
   // Both return zeros for what lissom does not count.
   uint64_t Ticker(std::string_view name) const;

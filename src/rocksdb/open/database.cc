@@ -6,6 +6,7 @@
 #include "src/rocksdb/written.h"
 
 rocksdb_t::~rocksdb_t() {
+  order_watcher.reset();
   if (statistics != nullptr) statistics->Remove(*db);
   if (file_manager != nullptr) file_manager->Remove(*db);
   memory.reset();
@@ -71,6 +72,12 @@ absl::Duration TimeoutOf(int64_t milliseconds) {
 }
 
 std::shared_ptr<const Family> AddFamily(rocksdb_t& handle, Family family) {
+  if (family.options.order.may_throw) {
+    const MutexLock lock(handle.options_mu);
+    if (!handle.order_watcher.has_value()) {
+      handle.order_watcher.emplace(*handle.db, *handle.refusal);
+    }
+  }
   bindings::SetCompressionSteps(*handle.db, family.handle,
                                 CompressionStepsOf(family.options));
   return handle.families.Add(std::move(family));

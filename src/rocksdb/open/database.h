@@ -18,6 +18,7 @@
 
 #include "lissom/db.h"
 #include "src/rocksdb/metrics/event_relay.h"
+#include "src/rocksdb/open/order_guard.h"
 #include "src/rocksdb/options/saved_options.h"
 #include "src/rocksdb/options/translate_options.h"
 #include "src/rocksdb/resources/memory.h"
@@ -66,7 +67,7 @@ struct rocksdb_column_family_handle_t {
 struct rocksdb_t {
   virtual ~rocksdb_t();
 
-  // In both, null stands for the default family.
+  // In these three, null stands for the default family.
   const std::shared_ptr<const lissom::rocksdb_c::Family>& FamilyOf(
       const rocksdb_column_family_handle_t* handle) const {
     return handle == nullptr ? default_family : handle->family;
@@ -75,10 +76,21 @@ struct rocksdb_t {
       const rocksdb_column_family_handle_t* handle) const {
     return FamilyOf(handle)->handle;
   }
+  const lissom::rocksdb_c::Order& OrderOf(
+      const rocksdb_column_family_handle_t* handle) const {
+    return FamilyOf(handle)->options.order;
+  }
   // Call this after a read, and before a write.
   void CheckRefusal() const {
     const char* const text = refusal->load(std::memory_order_relaxed);
     if (text != nullptr) [[unlikely]] {
+      ThrowRefusal(text);
+    }
+  }
+  // Call this after a write, and after a copy of the database.
+  void CheckComparators() const {
+    const char* const text = refusal->load(std::memory_order_relaxed);
+    if (text == lissom::rocksdb_c::kFailedComparator) [[unlikely]] {
       ThrowRefusal(text);
     }
   }
@@ -123,6 +135,9 @@ struct rocksdb_t {
   lissom::Mutex options_mu;
   // For each family that rocksdb_set_options has changed.
   std::map<uint32_t, rocksdb_options_t> changed_options
+      ABSL_GUARDED_BY(options_mu);
+  // From the first family on whose comparator may throw.
+  std::optional<lissom::rocksdb_c::OrderWatcher> order_watcher
       ABSL_GUARDED_BY(options_mu);
 };
 

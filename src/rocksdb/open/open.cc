@@ -1,4 +1,6 @@
 // The functions that open, list, destroy or repair the database in a directory.
+#include "src/rocksdb/open/open.h"
+
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -15,19 +17,11 @@
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/open/missing_operator.h"
+#include "src/rocksdb/open/order_guard.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
 namespace {
-
-struct OpenRequest {
-  const rocksdb_options_t* options = nullptr;
-  std::string path = {};
-  std::vector<FamilyRequest> families = {};
-  // Gets a handle for each of `families`. May be null.
-  rocksdb_column_family_handle_t** handles = nullptr;
-  bool read_only = false;
-};
 
 OpenRequest RequestOf(const rocksdb_options_t* options, const char* path,
                       int ttl_seconds = 0) {
@@ -194,7 +188,8 @@ Handle* OpenDatabase(
   const bool exists = HasDatabase(options, request.path);
   if (!exists) CheckMayCreate(request, options);
   CheckFamilies(request, exists, options);
-  options.file_system = handle->files = WithFileMode(given.files);
+  handle->files = WithFileMode(given.files);
+  options.file_system = WithOrderGuard(handle->files, handle->refusal);
   CreateParents(*options.file_system, request.path);
   handle->memory =
       MemoryShare::Create(given, request.families, request.read_only, options);
@@ -203,6 +198,7 @@ Handle* OpenDatabase(
     options.listeners.push_back(handle->events);
   }
   handle->db = OpenEngine(request, options);
+  handle->CheckComparators();
   if (needs_empty_log && handle->db->GetMetrics().memtable_entries != 0) {
     throw Error("Corruption: " + request.path +
                 " has changes in its log, and error_if_wal_file_exists is set");
@@ -222,6 +218,18 @@ Handle* OpenDatabase(
   return handle.release();
 }
 
+Options OnlyFileSystem(const rocksdb_options_t& given) {
+  Options options;
+  options.file_system = given.files;
+  return options;
+}
+
+}  // namespace
+
+rocksdb_t* OpenWriter(const OpenRequest& request) {
+  return OpenDatabase(request);
+}
+
 rocksdb_t* OpenReader(OpenRequest request, bool needs_empty_log) {
   request.read_only = true;
   return OpenDatabase(request, needs_empty_log);
@@ -236,13 +244,9 @@ rocksdb_transactiondb_t* OpenWithLocks(
   return OpenDatabase(request, /*needs_empty_log=*/false, std::move(handle));
 }
 
-Options OnlyFileSystem(const rocksdb_options_t& given) {
-  Options options;
-  options.file_system = given.files;
-  return options;
+rocksdb_optimistictransactiondb_t* OpenOptimistic(const OpenRequest& request) {
+  return OpenDatabase<rocksdb_optimistictransactiondb_t>(request);
 }
-
-}  // namespace
 
 rocksdb_t* Open(const rocksdb_options_t* options, const char* path) {
   return OpenDatabase(RequestOf(options, path));
@@ -315,15 +319,14 @@ rocksdb_transactiondb_t* TransactiondbOpenColumnFamilies(
 
 rocksdb_optimistictransactiondb_t* OptimistictransactiondbOpen(
     const rocksdb_options_t* options, const char* path) {
-  return OpenDatabase<rocksdb_optimistictransactiondb_t>(
-      RequestOf(options, path));
+  return OpenOptimistic(RequestOf(options, path));
 }
 
 rocksdb_optimistictransactiondb_t* OptimistictransactiondbOpenColumnFamilies(
     const rocksdb_options_t* options, const char* path, int count,
     const char* const* names, const rocksdb_options_t* const* family_options,
     rocksdb_column_family_handle_t** handles) {
-  return OpenDatabase<rocksdb_optimistictransactiondb_t>(
+  return OpenOptimistic(
       RequestOf(options, path, count, names, family_options, handles));
 }
 

@@ -1,4 +1,6 @@
 // The functions that flush and compact, and that hold such work back.
+#include "src/rocksdb/open/upkeep.h"
+
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -32,27 +34,34 @@ void FlushWal(rocksdb_t* handle, unsigned char syncs) {
   if (syncs != 0) Check(handle->db->SyncWal());
 }
 
+absl::Status CompactRange(rocksdb_t* handle,
+                          rocksdb_column_family_handle_t* family,
+                          bool rewrites_last_level, std::string_view begin,
+                          std::string_view end) {
+  const CompactRangeOptions options = {
+      .stop = handle->manual_compactions.Token(),
+      .rewrite_last_level = rewrites_last_level};
+  const auto bound = [](std::string_view key) {
+    return key.data() == nullptr ? std::nullopt : std::optional(key);
+  };
+  handle->ExpectFlush(family, FlushReason::kManualCompaction);
+  absl::Status status = handle->db->CompactRange(
+      options, handle->HandleOf(family), bound(begin), bound(end));
+  handle->NoteNewTables();
+  handle->AwaitListeners();
+  return status;
+}
+
 void CompactRangeCfOpt(rocksdb_t* handle,
                        rocksdb_column_family_handle_t* family,
                        rocksdb_compactoptions_t* given, std::string_view begin,
                        std::string_view end) {
   constexpr int kForce = 2;  // Of bottommost_level_compaction, and higher ones.
-  const CompactRangeOptions options = {
-      .stop = handle->manual_compactions.Token(),
-      .rewrite_last_level =
-          given != nullptr && given->bottommost_level_compaction >= kForce};
-  const auto bound = [](std::string_view key) {
-    return key.data() == nullptr ? std::nullopt : std::optional(key);
-  };
-  handle->ExpectFlush(family, FlushReason::kManualCompaction);
+  const bool forces =
+      given != nullptr && given->bottommost_level_compaction >= kForce;
   // The function has no way to return an error. A compaction that fails is in
   // LOG, and changes no key.
-  handle->db
-      ->CompactRange(options, handle->HandleOf(family), bound(begin),
-                     bound(end))
-      .IgnoreError();
-  handle->NoteNewTables();
-  handle->AwaitListeners();
+  CompactRange(handle, family, forces, begin, end).IgnoreError();
 }
 
 void DisableManualCompaction(rocksdb_t* handle) {

@@ -20,16 +20,22 @@ class CallbackComparator final : public Comparator {
   CallbackComparator(Order order, std::shared_ptr<Refusal> refusal)
       : order_(std::move(order)), refusal_(std::move(refusal)) {}
 
-  int Compare(std::string_view a, std::string_view b) const override {
+  int Compare(std::string_view a, std::string_view b) const override try {
     if (a == b) return 0;
     const int result = order_.compare(order_.state, NotNull(a), a.size(),
                                       NotNull(b), b.size());
     if (result != 0) return result;
-    refusal_->store(
+    const char* none = nullptr;
+    refusal_->compare_exchange_strong(
+        none,
         "Not implemented: a comparator that takes different bytes for the same "
         "key",
         std::memory_order_relaxed);
     return a.compare(b);  // So the files stay in order.
+  } catch (...) {
+    refusal_->store(kFailedComparator);  // See order_guard.h.
+    refusal_->notify_all();
+    throw;  // An invented answer would break what the engine relies on.
   }
   std::string_view Name() const override { return order_.name; }
 

@@ -47,17 +47,31 @@ class State {
 // or null. Relaxed: the text is a literal.
 using Refusal = std::atomic<const char*>;
 
+inline constexpr char kFailedComparator[] =
+    "Operation aborted: the comparator has thrown an exception. Close the "
+    "database, and open it again";
+
 // What options keep of a comparator.
 struct Order {
+  // Throws what the callback throws for this key. Writes call it first, because
+  // a log with such a key could not be recovered.
+  void TryKey(std::string_view key) const {
+    if (may_throw) [[unlikely]] {
+      compare(state, key.data(), key.size(), key.data(), key.size());
+    }
+  }
+
   void* state = nullptr;
   // Null: the order of lissom that has this name.
   int (*compare)(void*, const char*, size_t, const char*, size_t) = nullptr;
   std::string name = "leveldb.BytewiseComparator";
   bool has_timestamps = false;
+  bool may_throw = false;
+  std::shared_ptr<void> owner = nullptr;  // Of `state`. Null: the program.
 };
 
 // lissom needs an order in which only equal bytes are equal keys. If the
-// callback breaks this rule, the comparator sets `refusal`.
+// callback breaks this rule or throws, the comparator sets `refusal`.
 std::shared_ptr<const Comparator> NewComparator(
     const Order& order, const std::shared_ptr<Refusal>& refusal);
 
@@ -76,6 +90,7 @@ struct LogTarget {
   void (*callback)(void*, unsigned, char*, size_t) = nullptr;  // Null: stderr.
   void* state = nullptr;
   std::string prefix = {};
+  std::shared_ptr<void> owner = nullptr;  // Of `state`. Null: the program.
 };
 
 std::shared_ptr<Logger> NewLogger(LogTarget target);

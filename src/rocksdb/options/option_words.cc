@@ -224,6 +224,14 @@ std::string_view SettingNameOf(std::string_view name) {
   return name;
 }
 
+std::string TextNameOf(const std::string& name) {
+  for (const auto& [in_text, of_setting] : kSettingNames) {
+    if (!name.ends_with(of_setting)) continue;
+    return name.substr(0, name.size() - of_setting.size()).append(in_text);
+  }
+  return name;
+}
+
 std::string_view FindTuningOption(std::string_view name) {
   const auto* const found = std::ranges::find(kTuningOptions, name);
   return found == std::end(kTuningOptions) ? std::string_view() : *found;

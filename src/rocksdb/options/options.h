@@ -6,6 +6,7 @@
 #ifndef LISSOM_SRC_ROCKSDB_OPTIONS_OPTIONS_H_
 #define LISSOM_SRC_ROCKSDB_OPTIONS_OPTIONS_H_
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -66,6 +67,10 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   std::vector<std::shared_ptr<const rocksdb_eventlistener_t>> listeners;
 
   std::set<std::string_view> ignored_calls;  // The names are literals.
+  // What texts have given to options that only tune and have no setting. It is
+  // saved only for a binding that has getters for them.
+  std::map<std::string, std::string> tuning_values;
+  bool saves_tuning_values = false;
   lissom::rocksdb_c::Mark mark;
 };
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "src/rocksdb/options/option_words.h"
+#include "src/rocksdb/options/stock_operators.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -87,8 +88,9 @@ Number NumberOf(const Assignment& assignment) {
 
 // An option that is no setting of `table` must be one that only tunes.
 template <typename Struct, typename Table>
-void AssignSetting(const Assignment& assignment, const Table& table,
-                   Struct& settings, rocksdb_options_t& options) {
+void AssignSetting(const std::string& prefix, const Assignment& assignment,
+                   const Table& table, Struct& settings,
+                   rocksdb_options_t& options) {
   const std::string_view name = SettingNameOf(assignment.first);
   for (const auto& setting : table) {
     if (name != setting.name) continue;
@@ -103,6 +105,7 @@ void AssignSetting(const Assignment& assignment, const Table& table,
     Reject("lissom cannot take this option from a text: " + assignment.first);
   }
   options.ignored_calls.insert(known);
+  options.tuning_values[prefix + assignment.first] = assignment.second;
 }
 
 void AssignTableOption(const Assignment& assignment,
@@ -127,7 +130,8 @@ void AssignTableOption(const Assignment& assignment,
   } else if (name == "filter_policy") {
     options.ignored_calls.insert("filter_policy");  // It gives no size.
   } else if (name != "id") {
-    AssignSetting(assignment, kBlockBasedOptionsSettings, table, options);
+    AssignSetting("table_factory.", assignment, kBlockBasedOptionsSettings,
+                  table, options);
   }
 }
 
@@ -185,7 +189,8 @@ void AssignFifoOption(const Assignment& field, rocksdb_options_t& options) {
         SizeOf({"compaction_options_fifo", field.first});
     return;
   }
-  AssignSetting(field, kFifoCompactionOptionsSettings, options.fifo, options);
+  AssignSetting("compaction_options_fifo.", field,
+                kFifoCompactionOptionsSettings, options.fifo, options);
 }
 
 // False: `id` is not that of a built-in extractor.
@@ -228,9 +233,14 @@ bool AssignObject(const Assignment& assignment, rocksdb_options_t& options) {
   const std::string id = IdOf(assignment.second);
   if (name == "prefix_extractor") return AssignPrefixExtractor(id, options);
   if (id.empty()) return RemoveObject(name, options);
-  if (name == "merge_operator" &&
-      (id == "uint64add" || id == "UInt64AddOperator")) {
-    OptionsSetUint64AddMergeOperator(&options);
+  if (name == "merge_operator") {
+    std::string delimiter = ",";
+    for (const Assignment& field : FieldsOf(assignment.second)) {
+      if (field.first == "delimiter") delimiter = field.second;
+    }
+    auto found = FindStockOperator(id, delimiter);
+    if (found == nullptr) return false;
+    options.merge_operator = std::move(found);
   } else if (name == "comparator" &&
              (id == Order().name || id == kReverseOrder)) {
     options.order = {.name = id};
@@ -265,9 +275,9 @@ void AddObjects(const rocksdb_options_t& options,
                          ? kind + TextOfNumber(*prefixes->length)
                          : "noop");
   }
-  if (options.merge_operator != nullptr &&
-      options.merge_operator->Name() == MergeOperator::UInt64Add()->Name()) {
-    all.emplace_back("merge_operator", "uint64add");
+  if (options.merge_operator != nullptr) {
+    const std::string id = IdOfStockOperator(*options.merge_operator);
+    if (!id.empty()) all.emplace_back("merge_operator", id);
   }
   if (options.order.name == kReverseOrder) {
     all.emplace_back("comparator", kReverseOrder);
@@ -317,7 +327,7 @@ void AssignOption(const Assignment& assignment, rocksdb_options_t& options) {
   } else if (name == "db_log_dir") {
     options.log_directory = value;
   } else if (!AssignObject(assignment, options)) {
-    AssignSetting(assignment, kOptionsSettings, options, options);
+    AssignSetting("", assignment, kOptionsSettings, options, options);
   }
 }
 
@@ -336,6 +346,10 @@ std::vector<Assignment> AssignmentsOf(const rocksdb_options_t& options) {
   AddCompression("bottommost_compression_opts", options.of_last_level, all);
   if (!options.log_directory.empty()) {
     all.emplace_back("db_log_dir", options.log_directory);
+  }
+  if (options.saves_tuning_values) {
+    all.insert(all.end(), options.tuning_values.begin(),
+               options.tuning_values.end());
   }
   return all;
 }

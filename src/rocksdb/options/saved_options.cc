@@ -178,6 +178,12 @@ SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
   if (!IsKnownToHold(place_, AllLines())) Rewrite(/*with_space=*/false);
 }
 
+void SavedOptions::SetDatabase(const rocksdb_options_t& options) {
+  MutexLock lock(mu_);
+  database_line_ = LineOf("database", options);
+  Rewrite(/*with_space=*/false);
+}
+
 void SavedOptions::SetFamily(std::string_view name,
                              const rocksdb_options_t& options) {
   const std::string subject = SubjectOfFamily(name);
@@ -240,17 +246,8 @@ bool RemoveSavedOptions(FileSystem& files, const std::string& directory) {
 
 // A family without saved options gets the defaults. As with RocksDB, a program
 // must add its callbacks again.
-void LoadLatestOptions(const char* path, rocksdb_env_t* env, bool lenient,
-                       rocksdb_cache_t* cache, rocksdb_options_t** database,
-                       size_t* count, char*** names,
-                       rocksdb_options_t*** families) {
-  *database = nullptr;
-  *count = 0;
-  *names = nullptr;
-  *families = nullptr;
-  rocksdb_options_t base;
-  OptionsSetEnv(&base, env);
-  BlockBasedOptionsSetBlockCache(&base.table, cache);
+LoadedOptions LoadOptions(const char* path, const rocksdb_options_t& base,
+                          bool lenient) {
   Options options;
   options.file_system = base.files;
   if (LacksDatabase(options, path)) {
@@ -266,14 +263,30 @@ void LoadLatestOptions(const char* path, rocksdb_env_t* env, bool lenient,
     throw Error("Corruption: " + place.path() +
                 " is damaged; open the database once with all its options");
   }
-  auto common = subjects.OptionsOf("database", base, lenient);
-  std::vector<std::unique_ptr<rocksdb_options_t>> each;
+  LoadedOptions loaded = {subjects.OptionsOf("database", base, lenient),
+                          *stored};
   for (const std::string& name : *stored) {
-    each.push_back(subjects.OptionsOf(SubjectOfFamily(name), base, lenient));
+    loaded.families.push_back(
+        subjects.OptionsOf(SubjectOfFamily(name), base, lenient));
   }
-  *names = CopyTexts(*stored, count);
-  *families = ReleaseAll(each, count);
-  *database = common.release();
+  return loaded;
+}
+
+void LoadLatestOptions(const char* path, rocksdb_env_t* env, bool lenient,
+                       rocksdb_cache_t* cache, rocksdb_options_t** database,
+                       size_t* count, char*** names,
+                       rocksdb_options_t*** families) {
+  *database = nullptr;
+  *count = 0;
+  *names = nullptr;
+  *families = nullptr;
+  rocksdb_options_t base;
+  OptionsSetEnv(&base, env);
+  BlockBasedOptionsSetBlockCache(&base.table, cache);
+  LoadedOptions loaded = LoadOptions(path, base, lenient);
+  *names = CopyTexts(loaded.names, count);
+  *families = ReleaseAll(loaded.families, count);
+  *database = loaded.database.release();
 }
 
 void LoadLatestOptionsDestroy(rocksdb_options_t* database, char** names,

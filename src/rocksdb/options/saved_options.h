@@ -27,6 +27,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "lissom/file_system.h"
 #include "src/rocksdb/options/translate_options.h"
@@ -48,6 +49,7 @@ class SavedOptions {
                std::span<const FamilyRequest> families);
   ~SavedOptions() { Settle(); }
 
+  void SetDatabase(const rocksdb_options_t& options);
   void SetFamily(std::string_view name, const rocksdb_options_t& options);
   void RemoveFamily(std::string_view name);
   // Replaces the file if it has space for more lines, or lacks a change.
@@ -59,8 +61,8 @@ class SavedOptions {
 
   const std::shared_ptr<FileSystem> files_;
   const SavedOptionsPlace place_;
-  const std::string database_line_;
   Mutex mu_;
+  std::string database_line_ ABSL_GUARDED_BY(mu_);
   // By their subjects.
   std::map<std::string, std::string> family_lines_ ABSL_GUARDED_BY(mu_);
   // Null: the next change rewrites.
@@ -69,6 +71,16 @@ class SavedOptions {
   size_t max_file_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   bool is_behind_ ABSL_GUARDED_BY(mu_) = false;
 };
+
+struct LoadedOptions {
+  std::unique_ptr<rocksdb_options_t> database;
+  std::vector<std::string> names;  // Of the families. They may have any bytes.
+  std::vector<std::unique_ptr<rocksdb_options_t>> families = {};
+};
+
+// Returns copies of `base` with what the database in `path` has saved.
+LoadedOptions LoadOptions(const char* path, const rocksdb_options_t& base,
+                          bool lenient);
 
 // Returns whether there was a file.
 bool RemoveSavedOptions(FileSystem& files, const std::string& directory);

@@ -216,16 +216,24 @@ rocksdb_iterator_t* WritebatchWiCreateIteratorWithBaseCfReadopts(
   return base;
 }
 
-void IterRefresh(const rocksdb_iterator_t* constant) {
-  auto& handle = const_cast<rocksdb_iterator_t&>(*constant);
+void RefreshIterator(rocksdb_iterator_t& handle,
+                     const std::shared_ptr<const Snapshot>& snapshot) {
   handle.mark.Check();
   if (handle.has_batch) Refuse("rocksdb_iter_refresh with a batch");
-  handle.options.snapshot = nullptr;
-  handle.snapshot.reset();
+  if (handle.is_tailing && snapshot != nullptr) {
+    Refuse("a snapshot for a tailing iterator");
+  }
+  handle.options.snapshot = snapshot.get();
+  handle.snapshot = snapshot;
   handle.kept_snapshot.reset();
-  handle.sequence = handle.database->db->LatestSequence();
+  handle.sequence = snapshot != nullptr ? snapshot->sequence()
+                                        : handle.database->db->LatestSequence();
   if (HasNewBounds(handle)) TakeNewBounds(handle);
-  Begin(handle, nullptr);
+  Begin(handle, snapshot);
+}
+
+void IterRefresh(const rocksdb_iterator_t* handle) {
+  RefreshIterator(const_cast<rocksdb_iterator_t&>(*handle), nullptr);
 }
 
 unsigned char IterValid(const rocksdb_iterator_t* handle) {

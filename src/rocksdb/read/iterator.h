@@ -48,6 +48,10 @@ rocksdb_iterator_t* NewIteratorWithBatch(rocksdb_t& handle,
                                          rocksdb_column_family_handle_t* family,
                                          BatchIndex& index);
 
+// Makes the iterator show `snapshot`, or the current state if that is null.
+void RefreshIterator(rocksdb_iterator_t& handle,
+                     const std::shared_ptr<const Snapshot>& snapshot);
+
 }  // namespace lissom::rocksdb_c
 
 #endif  // LISSOM_SRC_ROCKSDB_READ_ITERATOR_H_

@@ -107,6 +107,13 @@ Batch::Batch(std::string_view bytes) {
   }
 }
 
+Batch Batch::Adopt(std::string bytes) {
+  if (bytes.size() < kHeaderBytes) ThrowMalformed();
+  Batch batch;
+  batch.bytes_ = std::move(bytes);
+  return batch;
+}
+
 uint32_t Batch::count() const {
   uint32_t count = 0;
   std::memcpy(&count, &bytes_[kCountOffset], sizeof(count));

@@ -45,6 +45,8 @@ class Batch {
 
   Batch() = default;
   explicit Batch(std::string_view bytes);  // They are checked when read.
+  // The same without a copy. Throws Corruption if they lack the header.
+  static Batch Adopt(std::string bytes);
 
   const std::string& bytes() const { return bytes_; }
   uint32_t count() const;

@@ -58,20 +58,25 @@ void WriteTo(rocksdb_t& handle, const rocksdb_writeoptions_t& options,
   handle.CheckRefusal();
   if (handle.has_write_rules ||
       (family != nullptr && options.ignore_missing_column_families != 0)) {
-    return WriteByRules(handle, options, family, kNeedsSpace, write);
+    WriteByRules(handle, options, family, kNeedsSpace, write);
+  } else {
+    Check(write(options.ready));
   }
-  Check(write(options.ready));
+  handle.CheckComparators();
 }
 
 // `in` is the handle of the family, or nothing for the default one.
 template <typename... Handle>
-void AddRecord(const Record& record, WriteBatch& batch, const Handle&... in) {
+void AddRecord(const Record& record, const Order& order, WriteBatch& batch,
+               const Handle&... in) {
+  if (record.kind != Record::Kind::kLogData) order.TryKey(record.key);
   switch (record.kind) {
     case Record::Kind::kPut:
       return batch.Put(in..., record.key, record.value);
     case Record::Kind::kMerge:
       return batch.Merge(in..., record.key, record.value);
     case Record::Kind::kDeleteRange:
+      order.TryKey(record.value);
       return batch.DeleteRange(in..., record.key, record.value);
     case Record::Kind::kLogData:
       return batch.PutLogData(record.key);
@@ -85,12 +90,15 @@ WriteBatch Translate(const Batch& given, const rocksdb_t& handle,
                      bool ignores_missing_families) {
   WriteBatch batch;
   std::shared_ptr<const Family> family;  // Of the last record that had one.
+  const Order& order = handle.default_family->options.order;
   given.ForEach([&](const Record& record) {
-    if (record.family == 0) return AddRecord(record, batch);
+    if (record.family == 0) return AddRecord(record, order, batch);
     if (family == nullptr || family->handle.id() != record.family) {
       family = handle.families.Find(record.family);
     }
-    if (family != nullptr) return AddRecord(record, batch, family->handle);
+    if (family != nullptr) {
+      return AddRecord(record, family->options.order, batch, family->handle);
+    }
     if (!ignores_missing_families) {
       Reject("Invalid column family specified in write batch");
     }
@@ -112,6 +120,7 @@ void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle) {
 void PutCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
            rocksdb_column_family_handle_t* family, std::string_view key,
            std::string_view value) {
+  handle->OrderOf(family).TryKey(key);
   WriteTo<true>(*handle, *options, family, [=](const WriteOptions& write) {
     return family == nullptr
                ? handle->db->Put(write, key, value)
@@ -121,6 +130,7 @@ void PutCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
 
 void DeleteCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
               rocksdb_column_family_handle_t* family, std::string_view key) {
+  handle->OrderOf(family).TryKey(key);
   WriteTo<false>(*handle, *options, family, [=](const WriteOptions& write) {
     return handle->db->Delete(write, handle->HandleOf(family), key);
   });
@@ -129,6 +139,8 @@ void DeleteCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
 void DeleteRangeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
                    rocksdb_column_family_handle_t* family,
                    std::string_view begin, std::string_view end) {
+  handle->OrderOf(family).TryKey(begin);
+  handle->OrderOf(family).TryKey(end);
   WriteTo<false>(*handle, *options, family, [=](const WriteOptions& write) {
     return handle->db->DeleteRange(write, handle->HandleOf(family), begin, end);
   });
@@ -138,8 +150,9 @@ void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
              rocksdb_column_family_handle_t* family, std::string_view key,
              std::string_view operand) {
   if (handle->FamilyOf(family)->options.merge_operator == nullptr) {
-    Refuse("Provide a merge_operator when opening DB");
+    Refuse("Provide a merge_operator when opening DB, and no TTL");
   }
+  handle->OrderOf(family).TryKey(key);
   WriteTo<true>(*handle, *options, family, [=](const WriteOptions& write) {
     return handle->db->Merge(write, handle->HandleOf(family), key, operand);
   });
