@@ -83,6 +83,7 @@ const std::vector<std::vector<std::string>> kLayers = {
     {"src/tools/report/"},
     {"src/tools/cli/", "src/demo/"},
     {"src/demo/cluster/", "src/testing/", "src/python/", "src/rocksdb/"},
+    {"src/java/native/"},
 };
 
 // The folders of one layer do not include one another, with these exceptions.
@@ -158,7 +159,9 @@ std::optional<std::string> Complaint(const std::string& file,
            "there is no such folder: if it is new, give it a layer in "
            "tests/layering_test.cc";
   }
-  if (from == "src/python/" || from == "src/rocksdb/") {
+  const bool is_java = from == "src/java/native/";
+  if (is_java && to == "src/rocksdb/") return std::nullopt;
+  if (is_java || from == "src/python/" || from == "src/rocksdb/") {
     if (to == "include/" || to.starts_with("util/") ||
         target == "db/bindings.h") {
       return std::nullopt;
@@ -379,6 +382,7 @@ TEST(LayeringRules, AllowWhatPointsDown) {
            {"src/cluster/store/a.cc", "lissom/db.h"},
            {"src/python/a.cc", "util/b.h"},
            {"src/rocksdb/open/a.cc", "db/bindings.h"},
+           {"src/java/native/a.cc", "src/rocksdb/open/b.h"},
            {"src/demo/a.cc", "db/version/b.h"},
            {"src/tools/a.cc", "db/wal/b.h"}}) {
     EXPECT_EQ(Complaint(file, target), std::nullopt);
@@ -420,6 +424,8 @@ TEST(LayeringRules, RefuseWhatPointsUpOrAside) {
            {"src/python/a.cc", "db/db_impl.h", "only the public headers"},
            {"src/rocksdb/open/a.cc", "db/open/b.h", "only the public headers"},
            {"src/rocksdb/a.cc", "src/python/b.h", "only the public headers"},
+           {"src/java/native/a.cc", "db/open/b.h", "only the public headers"},
+           {"src/rocksdb/a.cc", "src/java/native/b.h", "only the public"},
            {"src/viewer/a.cc", "util/b.h", "unknown folder"},
            {"src/server/a.cc", "table/b.h", "public headers only"},
            {"src/cluster/store/a.cc", "db/db_impl.h", "public headers only"},

@@ -1,0 +1,82 @@
+// The native methods of RocksIterator.java, which explains their results.
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "src/java/native/arguments.h"
+#include "src/rocksdb/read/iterator.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::java {
+namespace {
+
+enum class Move : uint8_t { kNext, kPrev, kFirst, kLast, kSeek, kSeekForPrev };
+
+constexpr int kAtNoEntry = -1;
+constexpr size_t kLeftOut = 0x7fff;
+constexpr size_t kMaxEntryBytes = 1024;
+
+void MakeMove(rocksdb_iterator_t* handle, Move move,
+              std::string_view target) try {
+  switch (move) {
+    case Move::kNext:
+      return c::IterNext(handle);
+    case Move::kPrev:
+      return c::IterPrev(handle);
+    case Move::kFirst:
+      return c::IterSeekToFirst(handle);
+    case Move::kLast:
+      return c::IterSeekToLast(handle);
+    case Move::kSeek:
+      return c::IterSeek(handle, target);
+    case Move::kSeekForPrev:
+      return c::IterSeekForPrev(handle, target);
+  }
+} catch (...) {
+  handle->mark.SetToException();
+}
+
+// Returns the size of `part`, or kLeftOut.
+size_t Bring(std::string_view part, size_t offset, Room& room) {
+  if (offset + part.size() > kMaxEntryBytes) return kLeftOut;
+  return part.copy(room.bytes + offset, part.size());
+}
+
+// The bounds have no data unless they may have changed.
+int MoveIterator(rocksdb_iterator_t* handle, int move, std::string_view target,
+                 std::string_view lower, std::string_view upper, Room* room) {
+  if (lower.data() != nullptr || upper.data() != nullptr) {
+    handle->given_bounds = std::make_shared<c::Bounds>(c::Bounds{lower, upper});
+  }
+  MakeMove(handle, static_cast<Move>(move), target);
+  handle->given_bounds.reset();
+  handle->database->CheckRefusal();
+  if (!handle->IsValid()) {
+    c::IterGetError(handle);
+    return kAtNoEntry;
+  }
+  const size_t key = Bring(handle->iterator->key(), 0, *room);
+  const size_t value = Bring(handle->iterator->value(), key, *room);
+  return static_cast<int>(key << 16 | value);
+}
+
+jbyteArray FetchPart(rocksdb_iterator_t* handle, bool is_value, Room* room) {
+  const rocksdb_slice_t part =
+      is_value ? c::IterValueSlice(handle) : c::IterKeySlice(handle);
+  return room->Give({part.data, part.size});
+}
+
+void RefreshTo(rocksdb_iterator_t* handle, const rocksdb_snapshot_t* given) {
+  const bool has_one = given != nullptr && given->snapshot != nullptr;
+  c::RefreshIterator(*handle, has_one ? *given->snapshot : nullptr);
+}
+
+const Natives kRocksIteratorNatives(
+    "RocksIterator",
+    {Native<c::CreateIteratorCf>("create"), Native<MoveIterator>("move"),
+     Native<FetchPart>("fetch"), Native<RefreshTo>("refreshTo"),
+     Native<c::IterGetError>("checkStatus"),
+     Native<Delete<rocksdb_iterator_t>>("free")});
+
+}  // namespace
+}  // namespace lissom::java

@@ -1,0 +1,105 @@
+// The native methods of Upkeep.java.
+#include "src/rocksdb/open/upkeep.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "db/bindings.h"
+#include "src/java/native/arguments.h"
+#include "src/rocksdb/open/database.h"
+#include "src/rocksdb/open/directories.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::java {
+namespace {
+
+std::vector<const char*> PointersTo(const std::vector<std::string>& texts) {
+  std::vector<const char*> pointers;
+  pointers.reserve(texts.size());
+  for (const std::string& text : texts) pointers.push_back(text.c_str());
+  return pointers;
+}
+
+void FlushFamilies(rocksdb_t* db, const std::vector<int64_t>& addresses,
+                   bool waits) {
+  rocksdb_flushoptions_t options;
+  options.wait = waits;
+  std::vector<rocksdb_column_family_handle_t*> families;
+  families.reserve(addresses.size());
+  for (const int64_t address : addresses) {
+    families.push_back(Type<rocksdb_column_family_handle_t*>::From(address));
+  }
+  c::FlushCfs(db, &options, families.data(), static_cast<int>(families.size()));
+}
+
+void CompactFamily(rocksdb_t* db, rocksdb_column_family_handle_t* family,
+                   bool rewrites_last_level, std::string_view begin,
+                   std::string_view end) {
+  if (begin.data() != nullptr && end.data() != nullptr &&
+      db->FamilyOf(family)->comparator->Compare(begin, end) > 0) {
+    return;  // For RocksDB this is an empty range, and no error.
+  }
+  c::Check(c::CompactRange(db, family, rewrites_last_level, begin, end));
+}
+
+void PauseCompactions(rocksdb_t* db, bool pauses) {
+  if (db->saved_options == nullptr) return;  // It is read-only.
+  for (const auto& family : db->families.All()) {
+    const MutexLock lock(db->options_mu);
+    const auto changed = db->changed_options.find(family->handle.id());
+    const rocksdb_options_t& options = changed == db->changed_options.end()
+                                           ? family->options
+                                           : changed->second;
+    if (options.disable_auto_compactions != 0) continue;
+    const absl::Status status = db->db->SetOptions(
+        family->handle,
+        {{"disable_auto_compactions", pauses ? "true" : "false"}});
+    if (!c::HasKind(status, ErrorKind::kDroppedFamily)) c::Check(status);
+  }
+  if (pauses) c::Check(db->db->WaitForIdle());
+}
+
+void ChangeOptions(rocksdb_t* db, rocksdb_column_family_handle_t* family,
+                   const std::vector<std::string>& names,
+                   const std::vector<std::string>& values) {
+  if (names.size() != values.size()) c::Reject("an option has no value");
+  c::SetOptionsCf(db, family, static_cast<int>(names.size()),
+                  PointersTo(names).data(), PointersTo(values).data());
+}
+
+void IngestFiles(rocksdb_t* db, rocksdb_column_family_handle_t* family,
+                 const std::vector<std::string>& paths, bool move_files,
+                 bool snapshot_consistency, bool allow_global_seqno,
+                 bool allow_blocking_flush) {
+  for (const std::string& path : paths) {
+    if (c::Exists(*db->files, path)) continue;
+    throw c::Error("IO error: No such file or directory: " + path);
+  }
+  rocksdb_ingestexternalfileoptions_t options;
+  options.move_files = move_files;
+  options.snapshot_consistency = snapshot_consistency;
+  options.allow_global_seqno = allow_global_seqno;
+  options.allow_blocking_flush = allow_blocking_flush;
+  c::IngestExternalFileCf(db, family, PointersTo(paths).data(), paths.size(),
+                          &options);
+}
+
+void ReleaseHeldFiles(rocksdb_t* db, bool ends_all) {
+  bindings::ReleaseFiles(*db->db, ends_all);
+}
+
+void VerifyFiles(rocksdb_t* db) { c::Check(db->db->VerifyChecksums()); }
+
+const Natives kUpkeepNatives(
+    "Upkeep",
+    {Native<FlushFamilies>("flush"), Native<c::FlushWal>("flushWal"),
+     Native<CompactFamily>("compact"), Native<PauseCompactions>("pause"),
+     Native<c::CancelAllBackgroundWork>("cancel"),
+     Native<ChangeOptions>("setOptions"), Native<IngestFiles>("ingest"),
+     Native<c::DisableFileDeletions>("holdFiles"),
+     Native<ReleaseHeldFiles>("releaseFiles"), Native<VerifyFiles>("verify"),
+     Native<c::TryCatchUpWithPrimary>("catchUp")});
+
+}  // namespace
+}  // namespace lissom::java

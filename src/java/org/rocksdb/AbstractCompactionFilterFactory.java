@@ -1,0 +1,25 @@
+package org.rocksdb;
+
+/**
+ * Makes a filter for each compaction. If it throws, that compaction fails and changes nothing. It
+ * must be thread-safe, and must not call a database.
+ */
+public abstract class AbstractCompactionFilterFactory<T extends AbstractCompactionFilter<?>>
+    extends RocksCallbackObject {
+  /** Returns the filter, or null if all values shall stay. */
+  public abstract T createCompactionFilter(AbstractCompactionFilter.Context context);
+
+  public abstract String name();
+
+  final void attachTo(long options) {
+    AbstractCompactionFilter.attach(this, false, options);
+  }
+
+  /** Native code calls this. */
+  final Object ruleForCompaction(boolean isManual) throws RocksDBException {
+    AbstractCompactionFilter.Context context =
+        new AbstractCompactionFilter.Context(false, isManual);
+    T filter = Callbacks.confined(() -> createCompactionFilter(context));
+    return filter == null ? null : filter.ruleForCompaction(isManual);
+  }
+}

@@ -1,0 +1,39 @@
+package org.rocksdb;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** An object that is open at first, and is closed once. */
+public abstract class AbstractImmutableNativeReference extends AbstractNativeReference {
+  /** It is an object of its own, so that the copies that tests make with spies share it. */
+  protected final AtomicBoolean owningHandle_;
+
+  protected AbstractImmutableNativeReference(boolean owningHandle) {
+    owningHandle_ = new AtomicBoolean(owningHandle);
+  }
+
+  /** Returns whether {@link #close} still has something to do. */
+  @Override
+  public boolean isOwningHandle() {
+    return owningHandle_.get();
+  }
+
+  protected final void disOwnNativeHandle() {
+    owningHandle_.set(false);
+  }
+
+  @Override
+  public void close() {
+    if (owningHandle_.compareAndSet(true, false)) {
+      disposeInternal();
+    }
+  }
+
+  protected abstract void disposeInternal();
+
+  /** Throws IllegalStateException after {@link #close}. A mock has no flag, and counts as open. */
+  final void checkOpen() {
+    if (owningHandle_ != null && !owningHandle_.get()) {
+      throw new IllegalStateException("The " + getClass().getSimpleName() + " is closed");
+    }
+  }
+}

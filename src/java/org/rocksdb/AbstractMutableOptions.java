@@ -1,0 +1,87 @@
+package org.rocksdb;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+
+/** Changes to the options of an open database or family. They are immutable. */
+public class AbstractMutableOptions {
+  final Map<String, String> texts = new LinkedHashMap<>(); // As src/rocksdb takes them.
+  private final Map<String, String> shown = new LinkedHashMap<>();
+
+  AbstractMutableOptions(Map<String, Object> changes) {
+    changes.forEach(
+        (key, value) -> {
+          texts.put(key, OptionText.of(value));
+          shown.put(key, value instanceof int[] ? texts.get(key) : value.toString());
+        });
+  }
+
+  String[] getKeys() {
+    return texts.keySet().toArray(new String[0]);
+  }
+
+  String[] getValues() {
+    return texts.values().toArray(new String[0]);
+  }
+
+  /** Returns a text that {@code parse} takes. */
+  @Override
+  public String toString() {
+    return OptionText.join(shown);
+  }
+
+  /** Collects changes in the order in which they are made. */
+  public abstract static class AbstractMutableOptionsBuilder<
+      T extends AbstractMutableOptions,
+      U extends AbstractMutableOptionsBuilder<T, U, K>,
+      K extends MutableOptionKey> {
+    final Map<String, Object> changes = new LinkedHashMap<>();
+    private final List<OptionString.Entry> unknown = new ArrayList<>();
+
+    public abstract T build();
+
+    protected abstract U self();
+
+    /** Returns false for an unknown key. */
+    abstract boolean assign(String key, String text);
+
+    /** Sets an option by its name in RocksDB's text. */
+    public U fromString(String key, String text) {
+      return take(Collections.singletonMap(key, text), false);
+    }
+
+    /** Returns the options that {@code parse} has skipped. */
+    public List<OptionString.Entry> getUnknown() {
+      return new ArrayList<>(unknown);
+    }
+
+    final U take(Map<String, String> fields, boolean ignoreUnknown) {
+      fields.forEach(
+          (key, text) -> {
+            if (assign(key, text)) {
+              return;
+            }
+            if (!ignoreUnknown) {
+              throw new IllegalArgumentException(key + " is no option that can change");
+            }
+            unknown.add(new OptionString.Entry(key, text));
+          });
+      return self();
+    }
+
+    final void put(String key, Object value) {
+      changes.put(key, value);
+    }
+
+    final Object get(String key) {
+      if (!changes.containsKey(key)) {
+        throw new NoSuchElementException(key + " has not been set");
+      }
+      return changes.get(key);
+    }
+  }
+}

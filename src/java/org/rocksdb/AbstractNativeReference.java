@@ -1,0 +1,15 @@
+package org.rocksdb;
+
+/** An object that a program closes when it has no more use for it. */
+public abstract class AbstractNativeReference implements AutoCloseable {
+  protected abstract boolean isOwningHandle();
+
+  /** Releases what the object holds. Closing it again does nothing. */
+  @Override
+  public abstract void close();
+
+  /** Does the same as {@link #close}. */
+  public final void dispose() {
+    close();
+  }
+}

@@ -1,0 +1,28 @@
+package org.rocksdb;
+
+/** Makes copies of a database that share its tables through hard links. */
+public class Checkpoint extends RocksObject {
+  private final NativeHandle database;
+
+  private Checkpoint(NativeHandle database) {
+    this.database = database;
+  }
+
+  public static Checkpoint create(RocksDB db) {
+    if (db == null) {
+      throw new IllegalArgumentException("The database is null");
+    }
+    db.handle.checkOpen();
+    return new Checkpoint(db.handle);
+  }
+
+  /** Makes a durable database in a new directory, with all writes so far, also unlogged ones. */
+  public void createCheckpoint(String path) throws RocksDBException {
+    checkOpen();
+    try (Call call = Call.begin()) {
+      write(call.use(database), path);
+    }
+  }
+
+  private static native void write(long database, String path) throws RocksDBException;
+}

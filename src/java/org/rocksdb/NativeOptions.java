@@ -1,0 +1,138 @@
+package org.rocksdb;
+
+import java.util.Map;
+
+/**
+ * Makes a {@code rocksdb_options_t} from options in Java. Values that differ from their defaults
+ * cross as text, and objects attach themselves. The caller closes the result.
+ */
+final class NativeOptions {
+  private NativeOptions() {}
+
+  static NativeHandle of(Options options) throws RocksDBException {
+    options.checkOpen();
+    return of(new DBOptions(options), new ColumnFamilyOptions(options));
+  }
+
+  static NativeHandle of(Env env) throws RocksDBException {
+    return of(new DBOptions().setEnv(env), null);
+  }
+
+  /** Null stands for the defaults. */
+  static NativeHandle of(DBOptions database, ColumnFamilyOptions family) throws RocksDBException {
+    NativeLibraryLoader.load();
+    long target = create();
+    try {
+      if (database != null) {
+        addDatabase(database, target);
+      }
+      if (family != null) {
+        addFamily(family, target);
+      }
+      return NativeHandle.of("options", target, NativeOptions::free);
+    } catch (RocksDBException | RuntimeException | Error e) {
+      free(target);
+      throw e;
+    }
+  }
+
+  /** Returns whether src/rocksdb knows this option and takes this value. */
+  static boolean accepts(String key, String text) {
+    try (Call call = Call.begin()) {
+      assign(call.own(of(null, null)), key, text);
+      return true;
+    } catch (RocksDBException e) {
+      return false;
+    }
+  }
+
+  /** Makes these the options that {@link OptionsUtil} loads for an open database. */
+  static void save(NativeHandle database, DBOptions options) throws RocksDBException {
+    try (Call call = Call.begin()) {
+      long target = call.own(of(null, null));
+      addValues(options, target);
+      saveOptions(call.use(database), target);
+    }
+  }
+
+  private static void addValues(DBOptions options, long target) throws RocksDBException {
+    assignAll(target, "", options.databaseTexts);
+    assignAll(target, "", options.texts(false));
+  }
+
+  private static void addDatabase(DBOptions options, long target) throws RocksDBException {
+    options.checkOpen();
+    options.checkServed();
+    addValues(options, target);
+    if (options.env.files != null) {
+      options.env.files.attachTo(target);
+    }
+    if (options.writeBufferManager != null) {
+      options.writeBufferManager.resource.attachTo(target);
+    }
+    if (options.rateLimiter != null && options.rateLimiter.limitsWrites) {
+      options.rateLimiter.resource.attachTo(target);
+    }
+    if (options.sstFileManager != null) {
+      options.sstFileManager.resource.attachTo(target);
+    }
+    if (options.statistics != null) {
+      options.statistics.attachTo(target);
+    }
+    if (options.logger != null) {
+      Logger.attach(options.logger, target);
+    }
+    for (AbstractEventListener listener : options.listeners) {
+      listener.attachTo(target);
+    }
+  }
+
+  private static void addFamily(ColumnFamilyOptions options, long target) throws RocksDBException {
+    options.checkOpen();
+    options.checkServed();
+    if (options.mergeOperator != null && !accepts("merge_operator", options.mergeOperator)) {
+      throw Errors.notSupported("the merge operator " + options.mergeOperator);
+    }
+    assignAll(target, "", options.familyTexts);
+    assignAll(target, "", options.texts(false));
+    // This is the one option whose default is another in src/rocksdb.
+    assign(target, "compression", OptionText.of(options.compressionType));
+    BlockBasedTableConfig table = options.table;
+    assignAll(target, "table_factory.", table.texts(false));
+    (table.blockCache == null ? table.defaultCaches : table.blockCache.resource).attachTo(target);
+    if (table.filterPolicy != null) {
+      assign(target, "table_factory.filter_policy", "bloomfilter:" + table.filterPolicy.bitsPerKey);
+    }
+    if (options.comparator != null) {
+      options.comparator.attachTo(target);
+    }
+    if (options.compactionFilterFactory != null) {
+      options.compactionFilterFactory.attachTo(target);
+    }
+    if (options.compactionFilter != null) {
+      options.compactionFilter.attachTo(target);
+    }
+  }
+
+  private static void assignAll(long target, String prefix, Map<String, String> texts)
+      throws RocksDBException {
+    for (Map.Entry<String, String> text : texts.entrySet()) {
+      assign(target, prefix + text.getKey(), text.getValue());
+    }
+  }
+
+  private static native long create();
+
+  private static native void saveOptions(long database, long options);
+
+  private static native void free(long options);
+
+  private static native void assign(long options, String key, String text) throws RocksDBException;
+
+  /** Returns the number of a word such as kZSTD, or -1. */
+  static native int numberOfWord(String word);
+
+  /** native/options.cc describes the result. */
+  static native byte[][] loadSaved(String directory, long options, boolean lenient)
+      throws RocksDBException;
+}

@@ -1,0 +1,60 @@
+package org.rocksdb;
+
+import java.util.concurrent.ThreadLocalRandom;
+
+/** The base of most classes here. Some are plain Java values, and some own a native object. */
+public abstract class RocksObject extends AbstractImmutableNativeReference {
+  /** Tells objects apart. It is no address. */
+  protected final long nativeHandle_;
+
+  /** Null for a plain value. It is set before the program gets the object. */
+  NativeHandle handle;
+
+  protected RocksObject(long nativeHandle) {
+    super(true);
+    nativeHandle_ = nativeHandle;
+  }
+
+  RocksObject() {
+    this(newIdentity());
+  }
+
+  RocksObject(NativeHandle handle) {
+    this();
+    this.handle = handle;
+  }
+
+  static long newIdentity() {
+    return ThreadLocalRandom.current().nextLong() >>> 1;
+  }
+
+  /** Returns a number that tells objects apart. Native code cannot use it. */
+  public long getNativeHandle() {
+    return nativeHandle_;
+  }
+
+  @Override
+  public boolean isOwningHandle() {
+    return super.isOwningHandle() && (handle == null || handle.isOpen());
+  }
+
+  /** Returns the handle. Throws unless the object belongs to this database. */
+  final NativeHandle handleIn(NativeHandle database) {
+    if (!handle.descendsFrom(database)) {
+      throw new IllegalArgumentException(
+          "The " + getClass().getSimpleName() + " belongs to another database");
+    }
+    return handle;
+  }
+
+  @Override
+  protected void disposeInternal() {
+    disposeInternal(nativeHandle_);
+  }
+
+  protected void disposeInternal(long nativeHandle) {
+    if (handle != null) {
+      handle.close();
+    }
+  }
+}

@@ -1,0 +1,351 @@
+package org.rocksdb;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+
+/**
+ * Changes several keys as one step. Closing it rolls it back, and closes its iterators and
+ * snapshots. If two threads change it at once, one gets IllegalStateException.
+ *
+ * <p>Each key that it changes or reads for update is guarded until it ends, and locks are
+ * exclusive. So a call may be busy or time out where it would succeed on RocksDB, but no conflict
+ * is missed.
+ */
+public class Transaction extends RocksObject {
+  private static final byte[] NOTHING = {};
+  private static final AtomicLong LAST_ID = new AtomicLong();
+
+  private final RocksDB db;
+  private final TransactionDB locking; // Null if the transaction is optimistic.
+  private Run run;
+
+  /** The state since the last beginTransaction. Views of the transaction share it. */
+  private static final class Run {
+    final long startNanos = System.nanoTime();
+    final TransactionSnapshots snapshots = new TransactionSnapshots();
+    long id;
+    long logNumber;
+    boolean detectsDeadlocks;
+    String name = "";
+    final WriteOptions write = new CommitOptions();
+    WriteBatchWithIndex batch; // Made when it is asked for.
+    volatile TransactionState state = TransactionState.STARTED;
+  }
+
+  Transaction(RocksDB db) {
+    this(db, newIdentity());
+  }
+
+  private Transaction(RocksDB db, long identity) {
+    super(identity);
+    this.db = db;
+    locking = db instanceof TransactionDB ? (TransactionDB) db : null;
+  }
+
+  final synchronized Transaction begin(RocksDB of, WriteOptions write, TransactionOptions options) {
+    checkOpen();
+    options.checkOpen();
+    Run next = new Run();
+    next.write.copy(write);
+    next.id = locking == null ? 0 : LAST_ID.incrementAndGet();
+    next.detectsDeadlocks = options.deadlockDetect;
+    try (Call call = Call.begin()) {
+      if (handle != null) {
+        call.useAlone(handleIn(of.handle));
+        handle.close();
+      }
+      long address =
+          create(call.use(db.handle), Call.options(write), options.lockTimeout, options.expiration);
+      run = next;
+      handle = NativeHandle.of("transaction", address, it -> release(it, next), db.handle);
+    }
+    if (options.setSnapshot) {
+      setSnapshot();
+    }
+    return this;
+  }
+
+  private void release(long address, Run ended) {
+    free(address);
+    ended.snapshots.releaseAllBut(null);
+    releaseName(ended);
+  }
+
+  static Transaction viewOf(Transaction owner) {
+    if (owner == null) {
+      return null;
+    }
+    Transaction view = new Transaction(owner.db, owner.nativeHandle_);
+    view.handle = owner.handle;
+    view.run = owner.run;
+    view.disOwnNativeHandle();
+    return view;
+  }
+
+  private Run run() {
+    handle.checkOpen();
+    return run;
+  }
+
+  /** From now on a key conflicts with all later writes, also those before it is guarded. */
+  public void setSnapshot() {
+    changeSnapshot(it -> run.snapshots.replace(Snapshot.of(db.handle)));
+  }
+
+  /**
+   * Has the next change or getForUpdate set the snapshot, and tell the notifier if there is one.
+   */
+  public void setSnapshotOnNextOperation(AbstractTransactionNotifier notifier) {
+    changeSnapshot(it -> run.snapshots.set(run.snapshots.current, true, notifier));
+  }
+
+  private void changeSnapshot(LongConsumer change) {
+    try (Call call = Call.begin()) {
+      long address = call.useAlone(handle);
+      change.accept(address);
+      useSnapshot(address, call.snapshot(db.handle, run.snapshots.current));
+    }
+  }
+
+  private void setSnapshotIfWanted() {
+    if (run.snapshots.isWanted) {
+      AbstractTransactionNotifier notifier = run.snapshots.notifier;
+      setSnapshot();
+      if (notifier != null) {
+        notifier.snapshotCreated(getSnapshot());
+      }
+    }
+  }
+
+  private void end(boolean commits) throws RocksDBException {
+    try (Call call = Call.begin()) {
+      long address = call.useAlone(handle);
+      require(run.state == TransactionState.STARTED, "The transaction has already been committed");
+      finish(address, Call.options(run.write), commits);
+      run.snapshots.releaseAllBut(run.snapshots.current);
+      if (commits && locking != null) {
+        run.state = TransactionState.COMMITTED;
+        releaseName(run);
+      }
+    }
+  }
+
+  public void setSavePoint() throws RocksDBException {
+    try (Call call = Call.begin()) {
+      save(call.useAlone(handle));
+      run.snapshots.save();
+    }
+  }
+
+  /** Goes back to the changes and the snapshot of the last save point. The locks stay. */
+  public void rollbackToSavePoint() throws RocksDBException {
+    changeSnapshot(
+        address -> {
+          revert(address); // It may throw RocksDBException.
+          run.snapshots.revert();
+        });
+  }
+
+  private byte[] read(ReadOptions options, ColumnFamilyHandle family, byte[] key)
+      throws RocksDBException {
+    try (Call call = Call.begin()) {
+      long address = call.use(handle);
+      long read = call.servedOptions(db.handle, options);
+      long in = call.family(db.handle, family);
+      return call.result(lookUp(address, read, in, call.bytes(key), call.room()));
+    }
+  }
+
+  private byte[] readForUpdate(
+      ReadOptions options, ColumnFamilyHandle family, byte[] key, boolean validates)
+      throws RocksDBException {
+    setSnapshotIfWanted();
+    try (Call call = Call.begin()) {
+      long address = call.useAlone(handle);
+      long read = call.servedOptions(db.handle, options);
+      long in = call.family(db.handle, family);
+      return call.result(lock(address, read, in, call.bytes(key), validates, call.room()));
+    }
+  }
+
+  private byte[][] readAll(
+      ReadOptions options, List<ColumnFamilyHandle> families, byte[][] keys, boolean forUpdate)
+      throws RocksDBException {
+    if (families != null && families.size() != keys.length) {
+      throw new IllegalArgumentException("Each key needs one column family");
+    }
+    if (forUpdate) {
+      byte[][] values = new byte[keys.length][];
+      for (int i = 0; i < keys.length; i++) {
+        values[i] =
+            readForUpdate(options, families == null ? null : families.get(i), keys[i], true);
+      }
+      return values;
+    }
+    try (Call call = Call.begin()) {
+      long address = call.use(handle);
+      long[] in = families == null ? new long[0] : call.families(db.handle, families);
+      return lookUpAll(address, call.servedOptions(db.handle, options), in, keys);
+    }
+  }
+
+  // Unlike RocksDB.get, a transaction moves the position behind the value.
+  private static GetStatus fill(ByteBuffer target, byte[] value) {
+    if (value == null) {
+      return new GetStatus(Status.NOT_FOUND, 0);
+    }
+    target.put(value, 0, Math.min(value.length, target.remaining()));
+    return new GetStatus(Status.OK, value.length);
+  }
+
+  private RocksIterator iterate(ReadOptions options, ColumnFamilyHandle family) {
+    NativeHandle own = handle;
+    try (Call call = Call.begin()) {
+      long address = call.use(own);
+      long read = call.options(db.handle, options);
+      long made = createIterator(address, read, call.family(db.handle, family));
+      return new RocksIterator(db, made, own).following(options);
+    }
+  }
+
+  private void change(
+      int kind, ColumnFamilyHandle family, byte[] key, byte[] value, boolean validates)
+      throws RocksDBException {
+    setSnapshotIfWanted();
+    try (Call call = Call.begin()) {
+      long address = call.useAlone(handle);
+      long in = call.family(db.handle, family);
+      write(address, kind, in, call.bytes(key), call.bytes(value), validates);
+    }
+  }
+
+  private void change(
+      int kind, ColumnFamilyHandle family, ByteBuffer key, ByteBuffer value, boolean validates)
+      throws RocksDBException {
+    change(kind, family, Call.copyOf(key), Call.copyOf(value), validates);
+    Call.consume(key);
+    Call.consume(value);
+  }
+
+  private static byte[] join(byte[][] parts) {
+    ByteArrayOutputStream whole = new ByteArrayOutputStream();
+    for (byte[] part : parts) {
+      whole.write(part, 0, part.length);
+    }
+    return whole.toByteArray();
+  }
+
+  public void putLogData(byte[] data) {
+    try (Call call = Call.begin()) {
+      log(call.useAlone(handle), call.bytes(data));
+    } catch (RocksDBException error) {
+      throw new IllegalStateException(error);
+    }
+  }
+
+  /** Adds the changes of a batch. */
+  public void rebuildFromWriteBatch(WriteBatch changes) throws RocksDBException {
+    setSnapshotIfWanted();
+    try (Call call = Call.begin()) {
+      addBatch(call.useAlone(handle), call.bytes(changes.data()));
+    }
+  }
+
+  /** Returns a view of the changes, which can only be read and need not be closed. */
+  public synchronized WriteBatchWithIndex getWriteBatch() {
+    try (Call call = Call.begin()) {
+      long address = batch(call.use(handle));
+      if (run.batch == null) {
+        run.batch = new WriteBatchWithIndex(handle, address, db);
+      }
+      return run.batch;
+    }
+  }
+
+  /** Sets how many milliseconds a call waits for a lock. It is refused once a key is locked. */
+  public void setLockTimeout(long millis) {
+    try (Call call = Call.begin()) {
+      long address = call.useAlone(handle);
+      if (locking != null && !changeTimeout(address, millis)) {
+        throw Errors.unsupported("Transaction.setLockTimeout after the first lock or save point");
+      }
+    }
+  }
+
+  private long count(int kind) {
+    try (Call call = Call.begin()) {
+      return countChanges(call.use(handle), kind);
+    }
+  }
+
+  /** Returns how many different keys it has changed or read for update. */
+  public long getNumKeys() {
+    try (Call call = Call.begin()) {
+      return countKeys(call.use(handle));
+    }
+  }
+
+  /** Names a transaction with locks, for {@link TransactionDB#getTransactionByName}. */
+  public void setName(String name) throws RocksDBException {
+    try (Call call = Call.begin()) {
+      call.useAlone(handle);
+      require(locking != null, "An optimistic transaction has no name");
+      require(run.state == TransactionState.STARTED, "The transaction has ended");
+      require(run.name.isEmpty(), "The transaction already has a name");
+      require(!name.isEmpty() && name.length() <= 512, "A name has 1 to 512 characters");
+      require(locking.named.putIfAbsent(name, viewOf(this)) == null, "The name must be unique");
+      run.name = name;
+    }
+  }
+
+  private void releaseName(Run ended) {
+    if (!ended.name.isEmpty()) {
+      locking.named.computeIfPresent(ended.name, (name, view) -> view.run == ended ? null : view);
+    }
+  }
+
+  private static void require(boolean condition, String message) throws RocksDBException {
+    if (!condition) {
+      throw Errors.of(Status.Code.InvalidArgument, message);
+    }
+  }
+
+  private static native long create(long db, long write, long lockTimeout, long expiration);
+
+  private static native void free(long it);
+
+  private static native void useSnapshot(long it, long snapshot);
+
+  private static native void write(
+      long it, int kind, long in, long key, long value, boolean checks);
+
+  private static native void log(long it, long data) throws RocksDBException;
+
+  private static native void addBatch(long it, long bytes);
+
+  private static native byte[] lookUp(long it, long options, long family, long key, long room);
+
+  private static native byte[][] lookUpAll(long it, long options, long[] families, byte[][] keys);
+
+  private static native byte[] lock(
+      long it, long read, long in, long key, boolean checks, long room);
+
+  private static native void finish(long it, long write, boolean commits);
+
+  private static native void save(long it);
+
+  private static native void revert(long it);
+
+  private static native boolean changeTimeout(long it, long millis);
+
+  private static native long countChanges(long it, int kind);
+
+  private static native long countKeys(long it);
+
+  private static native long batch(long it);
+
+  private static native long createIterator(long it, long options, long family);
+}

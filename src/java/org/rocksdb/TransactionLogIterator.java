@@ -1,0 +1,62 @@
+package org.rocksdb;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
+/**
+ * Walks the batches in the logs of a database. An ingestion or an unlogged write ends it with an
+ * error, so call {@link #status} after the last batch.
+ */
+public class TransactionLogIterator extends RocksObject {
+  private byte[] batch; // Null at the end.
+  private RocksDBException error;
+
+  TransactionLogIterator(RocksDB db, long sequence) throws RocksDBException {
+    try (Call call = Call.begin()) {
+      long feed = create(call.use(db.handle), sequence, 0);
+      handle = NativeHandle.of("log iterator", feed, TransactionLogIterator::free, db.handle);
+      batch = read(call.useAlone(handle));
+    }
+  }
+
+  public boolean isValid() {
+    handle.checkOpen();
+    return batch != null;
+  }
+
+  /** Moves to the next batch. At the end it looks whether there is a new one. */
+  public void next() {
+    try (Call call = Call.begin()) {
+      long feed = call.useAlone(handle);
+      batch = null;
+      status();
+      advance(feed);
+      batch = read(feed);
+    } catch (RocksDBException failure) {
+      error = failure;
+    }
+  }
+
+  public void status() throws RocksDBException {
+    handle.checkOpen();
+    if (error != null) {
+      throw error;
+    }
+  }
+
+  public BatchResult getBatch() {
+    if (!isValid()) {
+      throw new IllegalStateException("The log iterator is at no batch", error);
+    }
+    long sequence = ByteBuffer.wrap(batch).order(ByteOrder.LITTLE_ENDIAN).getLong();
+    return new BatchResult(sequence, new WriteBatch(batch));
+  }
+
+  private static native long create(long db, long sequence, long unused) throws RocksDBException;
+
+  private static native void free(long feed);
+
+  private static native void advance(long feed) throws RocksDBException;
+
+  private static native byte[] read(long feed);
+}

@@ -1,0 +1,179 @@
+package org.rocksdb;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Changes that a database applies atomically. They are kept on Java's heap, in RocksDB's format. It
+ * is thread-safe.
+ */
+public class WriteBatch extends AbstractWriteBatch {
+  private static final int COUNT_OFFSET = 8;
+  private static final int MAX_ARRAY_BYTES = Integer.MAX_VALUE - 32;
+  private static final int MAX_FRAME_BYTES = 16; // A tag and three varints.
+  private static final int MAX_RESERVED_BYTES = 1 << 16;
+
+  private final List<int[]> savePoints = new ArrayList<>(); // Each is a size and a count.
+  private ByteBuffer bytes; // Its position is the end of the batch.
+  private long maxBytes;
+
+  public WriteBatch() {
+    this(0);
+  }
+
+  /** Reserves little, because programs ask for megabytes even for a few changes. */
+  public WriteBatch(int reservedBytes) {
+    setBytes(
+        new byte[Math.max(128, Math.min(reservedBytes, MAX_RESERVED_BYTES))],
+        BatchReader.HEADER_BYTES);
+  }
+
+  /** Takes a copy of what {@link #data} has returned. The bytes are checked when they are used. */
+  public WriteBatch(byte[] data) {
+    int size = Math.max(data.length, BatchReader.HEADER_BYTES);
+    setBytes(Arrays.copyOf(data, size), size);
+    if (data.length < size) {
+      bytes.putInt(COUNT_OFFSET, -1); // So it stays malformed.
+    }
+  }
+
+  private void setBytes(byte[] array, int size) {
+    bytes = ByteBuffer.wrap(array).order(ByteOrder.LITTLE_ENDIAN);
+    bytes.position(size);
+  }
+
+  private int size() {
+    checkOpen();
+    return bytes.position();
+  }
+
+  @Override
+  synchronized void add(int kind, ColumnFamilyHandle family, byte[] key, byte[] value)
+      throws RocksDBException {
+    int start = size();
+    reserve((long) start + MAX_FRAME_BYTES + key.length + (value == null ? 0 : value.length));
+    if (family == null || family.id == 0) {
+      bytes.put(BatchReader.TAGS[kind]);
+    } else {
+      bytes.put(BatchReader.TAGS_WITH_FAMILY[kind]);
+      putVarint(family.id);
+    }
+    putVarint(key.length).put(key);
+    if (value != null) {
+      putVarint(value.length).put(value);
+    }
+    if (maxBytes > 0 && bytes.position() > maxBytes) {
+      bytes.position(start);
+      throw tooLarge(maxBytes);
+    }
+    if (kind != LOG_DATA) {
+      bytes.putInt(COUNT_OFFSET, bytes.getInt(COUNT_OFFSET) + 1);
+    }
+  }
+
+  private void reserve(long size) throws RocksDBException {
+    if (size > MAX_ARRAY_BYTES) {
+      throw tooLarge(MAX_ARRAY_BYTES);
+    }
+    if (size > bytes.capacity()) {
+      long capacity = Math.min(Math.max(size, 2L * bytes.capacity()), MAX_ARRAY_BYTES);
+      setBytes(Arrays.copyOf(bytes.array(), (int) capacity), bytes.position());
+    }
+  }
+
+  private static RocksDBException tooLarge(long limit) {
+    String message = "Memory limit reached: the batch would exceed " + limit + " bytes";
+    return new RocksDBException(
+        new Status(Status.Code.Aborted, Status.SubCode.MemoryLimit, message));
+  }
+
+  private ByteBuffer putVarint(int number) {
+    int rest = number;
+    for (; rest >>> 7 != 0; rest >>>= 7) {
+      bytes.put((byte) (rest | 0x80));
+    }
+    return bytes.put((byte) rest);
+  }
+
+  @Override
+  synchronized void writeTo(RocksDB db, WriteOptions options) {
+    bytes.putLong(0, db.writes.write(options, bytes.array(), size()));
+  }
+
+  @Override
+  public synchronized int count() {
+    checkOpen();
+    return bytes.getInt(COUNT_OFFSET);
+  }
+
+  public synchronized long getDataSize() {
+    return size();
+  }
+
+  public synchronized byte[] data() throws RocksDBException {
+    return Arrays.copyOf(bytes.array(), size());
+  }
+
+  @Override
+  public synchronized void clear() {
+    checkOpen();
+    bytes.clear();
+    bytes.putLong(0).putInt(0);
+    savePoints.clear();
+  }
+
+  @Override
+  public synchronized void setMaxBytes(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  @Override
+  public synchronized void setSavePoint() {
+    savePoints.add(new int[] {size(), count()});
+  }
+
+  @Override
+  public synchronized void rollbackToSavePoint() throws RocksDBException {
+    int[] point = takeSavePoint();
+    bytes.putInt(COUNT_OFFSET, point[1]).position(point[0]);
+  }
+
+  @Override
+  public synchronized void popSavePoint() throws RocksDBException {
+    takeSavePoint();
+  }
+
+  private int[] takeSavePoint() throws RocksDBException {
+    checkOpen();
+    if (savePoints.isEmpty()) {
+      throw Errors.of(Status.Code.NotFound, "The batch has no save point");
+    }
+    return savePoints.remove(savePoints.size() - 1);
+  }
+
+  /** Shows the handler each change that the batch has now, in their order. */
+  public void iterate(Handler handler) throws RocksDBException {
+    byte[] copy = data();
+    BatchReader reader = new BatchReader(copy, copy.length);
+    while (handler.shouldContinue() && reader.next()) {
+      reader.show(handler);
+    }
+  }
+
+  synchronized boolean has(int kind) {
+    try {
+      BatchReader reader = new BatchReader(bytes.array(), size());
+      while (reader.next()) {
+        if (reader.kind == kind) {
+          return true;
+        }
+      }
+      return false;
+    } catch (RocksDBException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,25 @@
+package org.rocksdb.util;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/** Helps comparators with bytes. */
+public class ByteUtil {
+  public static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Compares so many unsigned bytes from the index 0 on, whatever the positions are. */
+  public static int memcmp(ByteBuffer a, ByteBuffer b, int count) {
+    int order = 0;
+    for (int i = 0; i < count && order == 0; i++) {
+      order = Byte.toUnsignedInt(a.get(i)) - Byte.toUnsignedInt(b.get(i));
+    }
+    return order;
+  }
+
+  static int compare(ByteBuffer a, ByteBuffer b) {
+    int order = memcmp(a, b, Math.min(a.remaining(), b.remaining()));
+    return order != 0 ? order : Integer.compare(a.remaining(), b.remaining());
+  }
+}
