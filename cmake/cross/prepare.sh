@@ -8,6 +8,7 @@
 #   manylinux-x86_64, manylinux-aarch64   glibc 2.28, with conda-forge's g++
 #   musl-x86_64                           musl 1.2, with zig
 #   macos-arm64                           macOS 13, with zig
+#   host                                  this system, with its own compiler
 #
 # WORKDIR/TARGET then has toolchain.cmake for `cmake --toolchain`, the tools in bin, and the
 # libraries in prefix, with their licences in prefix/licenses. Targets can share a WORKDIR.
@@ -20,7 +21,7 @@
 set -euo pipefail
 
 usage() {
-  echo "usage: $0 manylinux-x86_64|manylinux-aarch64|musl-x86_64|macos-arm64 WORKDIR" >&2
+  echo "usage: $0 manylinux-x86_64|manylinux-aarch64|musl-x86_64|macos-arm64|host WORKDIR" >&2
   exit 2
 }
 
@@ -30,6 +31,7 @@ case $1 in
   manylinux-aarch64) system=Linux compiler=(use_gcc linux-aarch64) ;;
   musl-x86_64) system=Linux compiler=(use_zig x86_64-linux-musl) ;;
   macos-arm64) system=Darwin compiler=(use_zig aarch64-macos.13.0) ;;
+  host) system=Linux compiler=(use_host) ;;
   *) usage ;;
 esac
 here=$(dirname -- "$(realpath -- "$0")")
@@ -39,6 +41,7 @@ work=$(realpath -m -- "$2")
 home=$work/$target
 prefix=$home/prefix
 sources=$work/sources
+export CCACHE_BASEDIR=$work  # So that checkouts share what the host's compiler has built.
 
 # write FILE takes the text from its input. A file that has this text keeps its time, which
 # CMake and ccache look at.
@@ -51,6 +54,12 @@ write() {
 tool() {  # tool NAME COMMAND...
   printf '#!/bin/bash\nexec%s "$@"\n' "$(printf ' %q' "${@:2}")" | write "$home/bin/$1"
   chmod +x "$home/bin/$1"
+}
+
+use_host() {
+  local name
+  processor=$(uname -m)
+  for name in cc c++ ar ranlib; do ln -sf "$(command -v $name)" "$home/bin"; done
 }
 
 use_gcc() {  # use_gcc PLATFORM_OF_CONDA

@@ -57,5 +57,14 @@ TEST(LibraryVersion, IsThatOfTheDebianPackages) {
   }
 }
 
+TEST(LibraryVersion, IsThatOfTheJar) {
+  for (const char* name : {"src/java/pom.xml", "examples/java/first/pom.xml",
+                           "examples/java/streams/pom.xml", "docs/java.md"}) {
+    EXPECT_THAT(SourceFile(name), HasSubstr(">" LISSOM_VERSION "<")) << name;
+  }
+  EXPECT_THAT(SourceFile("docs/java.md"),
+              HasSubstr("lissom-rocksdbjni:" LISSOM_VERSION));
+}
+
 }  // namespace
 }  // namespace lissom::library_version_test

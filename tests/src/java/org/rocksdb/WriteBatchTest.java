@@ -1,0 +1,81 @@
+package org.rocksdb;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class WriteBatchTest extends DatabaseFixture {
+  private final WriteBatch batch = new WriteBatch();
+
+  @Test
+  void hasTheBytesOfRocksDb() throws Exception {
+    batch.put(bytes("k"), bytes("v"));
+    batch.delete(createFamily("other"), bytes("d"));
+    assertEquals("\0\0\0\0\0\0\0\0\2\0\0\0\1\1k\1v\4\1\1d", text(batch.data()));
+    db.write(write, batch);
+    assertEquals(db.getLatestSequenceNumber() - 1, batch.data()[0]);
+    batch.clear();
+    assertArrayEquals(new byte[12], batch.data());
+  }
+
+  @Test
+  void handlerSeesEveryKindOfChange() throws Exception {
+    ColumnFamilyHandle other = createFamily("other");
+    batch.put(KEY, new byte[70_000]);
+    batch.put(other, direct(KEY), direct(KEY));
+    batch.merge(other, KEY, KEY);
+    batch.delete(KEY);
+    batch.singleDelete(other, KEY);
+    batch.deleteRange(other, KEY, bytes("z"));
+    batch.putLogData(KEY);
+    assertEquals(6, batch.count());
+    BatchRecorder recorder = new BatchRecorder();
+    new WriteBatch(batch.data()).iterate(recorder);
+    assertEquals(
+        List.of(
+            "put 0 70000", "put 1 3", "merge 1", "delete 0", "single 1", "range 1 z", "log key"),
+        recorder.seen);
+  }
+
+  @Test
+  void savePointsUndoChanges() throws Exception {
+    batch.put(KEY, KEY);
+    batch.setSavePoint();
+    batch.delete(KEY);
+    batch.setSavePoint();
+    batch.popSavePoint();
+    assertTrue(batch.hasDelete());
+    batch.rollbackToSavePoint();
+    assertFalse(batch.hasDelete());
+    assertFails(Status.Code.NotFound, batch::rollbackToSavePoint);
+    db.write(write, batch);
+    assertArrayEquals(KEY, db.get(KEY));
+  }
+
+  @Test
+  void changeBeyondTheLimitLeavesTheRestUsable() throws Exception {
+    batch.setMaxBytes(21);
+    batch.put(KEY, KEY);
+    assertFails(Status.Code.Aborted, () -> batch.delete(KEY));
+    db.write(write, batch);
+    assertArrayEquals(KEY, db.get(KEY));
+  }
+
+  @Test
+  void truncatedBytesWriteNothing() throws Exception {
+    batch.put(KEY, KEY);
+    batch.put(KEY, new byte[130]);
+    for (int size = 0; size < batch.getDataSize(); size++) {
+      WriteBatch cut = new WriteBatch(Arrays.copyOf(batch.data(), size));
+      assertFails(Status.Code.Corruption, () -> db.write(write, cut));
+      assertFails(Status.Code.Corruption, () -> cut.iterate(new BatchRecorder()));
+    }
+    assertNull(db.get(KEY));
+  }
+}
