@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # The stage "releases" builds earlier commits.
-      - if: contains(fromJSON('["packages", "systems", "wheels", "workflows"]'), matrix.stage)
+      - if: contains(fromJSON('["jar", "java", "packages", "systems", "wheels", "workflows"]'), matrix.stage)
         uses: mamba-org/setup-micromamba@v3
       - run: .ci/long "$STAGE"
         env:

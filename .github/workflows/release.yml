@@ -1,5 +1,5 @@
-# Builds and checks the wheels and the sdist of a release. It publishes nothing: a maintainer
-# downloads the artifact "dist" of the run.
+# Builds and checks the wheels, the sdist and the jar of a release. It publishes nothing: a
+# maintainer downloads the artifacts "dist" and "maven" of the run.
 name: release
 
 on:
@@ -13,7 +13,7 @@ permissions:
 jobs:
   dist:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 240
     container:
       image: debian:12
       options: --init
@@ -26,13 +26,19 @@ jobs:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v3
       - run: ./dev install build bindings wheels
-      - run: cmake/cross/wheels.sh build/cross
+      - run: cmake/cross/wheels.sh build/long/cross
       - name: Compare the version with the tag
         if: github.ref_type == 'tag'
-        run: ls "build/cross/dist/lissom-${GITHUB_REF_NAME#v}.tar.gz"
-      - run: tests/packaging/dist.sh build/cross
+        run: ls "build/long/cross/dist/lissom-${GITHUB_REF_NAME#v}.tar.gz"
+      - run: tests/packaging/dist.sh build/long/cross
       - uses: actions/upload-artifact@v6
         with:
           name: dist
-          path: build/cross/dist
+          path: build/long/cross/dist
+          if-no-files-found: error
+      - run: .ci/long jar
+      - uses: actions/upload-artifact@v6
+        with:
+          name: maven
+          path: build/long/cross/maven
           if-no-files-found: error

@@ -47,10 +47,11 @@ git add -A
 # The gate fails if any step does, also one beside the tests, and leaves no state in git.
 .ci/run >/dev/null
 prints '' git ls-files --modified --others --exclude-standard
-for step in 'check format' 'docs --check' 'check tidy' test build bindings instructions; do
+for step in 'check format' 'docs --check' 'check tidy' test build bindings instructions \
+  'java --check lint contents unit compare'; do
   DEV="[ \"\$*\" != '$step' ]" refuses FAILED .ci/run
 done
-for verb in build bindings instructions; do
+for verb in build bindings instructions java; do
   DEV="[ \$1 != $verb ] || echo 'a.cc:1:1: warning: unused'" refuses 'without a warning' .ci/run
 done
 mkdir build/release
