@@ -40,6 +40,7 @@ search_keywords = {
     "docs/large-values": ["blob", "BlobDB"],
     "docs/bulk-loading": ["ingest"],
     "docs/followers": ["secondary"],
+    "docs/java": ["JNI", "JVM", "Kotlin", "Scala"],
     "docs/performance": ["benchmarks"],
     "docs/repair": ["corruption"],
     "docs/cluster/security": ["TLS", "SSL"],
