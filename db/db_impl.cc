@@ -72,9 +72,10 @@ DbImpl::DbImpl(OpenedDb parts)
                  .reads = ReadsOf(parts_.source, parts_.options)},
                 std::move(parts_.memtable)),
       locks_(*parts_.options.executor, *parts_.options.clock) {
-  snapshots_->Follow(parts_.versions->expired_times());
-  parts_.versions->RecordExpiredTimesOf(
-      [snapshots = snapshots_] { return snapshots->era().Expired(); });
+  snapshots_->eras().Follow(parts_.versions->expired_times());
+  parts_.versions->RecordExpiredTimesOf([snapshots = snapshots_] {
+    return snapshots->eras().current().Expired();
+  });
   logs_.kept().Adopt(std::exchange(parts_.kept_logs, {}));
   reader_ = &families_.default_keyspace().reader();
   default_family()->operator_is_named.store(parts_.has_operands);

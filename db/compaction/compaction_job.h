@@ -44,7 +44,7 @@ struct CompactionInput {
   int max_parts = 1;
   Executor* executor = nullptr;
 
-  // From SnapshotList::Expiring and Newest. See ValueRules.
+  // From ExpiringJob and SnapshotList::Newest. See ValueRules.
   ExpiryTime expired_by = 0;
   const ExpiredTimes* expired_earlier = nullptr;
   SequenceNumber newest_snapshot = 0;

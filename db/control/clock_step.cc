@@ -14,7 +14,7 @@ absl::Status BeginAndSaveEra(const DbDeps& deps) {
   const SequenceNumber last = deps.writes.last_sequence();
   // After a crash, new values must not get the sequences of the old era.
   deps.versions.RaiseLastSequence(last);
-  deps.snapshots.BeginEra(last);
+  deps.snapshots.eras().BeginEra(last);
   VersionEdit edit;  // The VersionSet adds the step.
   edit.needs_proof = true;
   absl::Status status = Guarded([&] { return deps.output.Apply(edit); });
@@ -30,7 +30,8 @@ absl::Status StepBackBefore(const DbDeps& deps, ExpiryTime expiry,
   const auto lead = [&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps.writes.latched());
     // Another write may have done it.
-    if (expiry > deps.snapshots.ExpiredForWrites()) return absl::OkStatus();
+    if (expiry > deps.snapshots.eras().ExpiredForWrites())
+      return absl::OkStatus();
     if (wait_limit.no_slowdown && deps.options.strict_no_slowdown) {
       return StalledError(StallCause::kManifest);
     }

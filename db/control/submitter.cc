@@ -161,7 +161,7 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
   std::optional<WriteBatch> expiring;
   ExpiryClock::Reading time;
   if (deps_.families.may_expire() && NeedsExpiry(given)) {
-    time = deps_.snapshots.ReadClock();
+    time = deps_.snapshots.eras().ReadClock();
     const absl::Time now = FromExpiryTime(time.wall);
     const auto expiry_of = [&](uint32_t family) -> ExpiryTime {
       const absl::Duration after = ExpireAfterOf(family);
@@ -170,8 +170,8 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
     BatchAccess::AddExpiry(given, expiry_of, &expiring.emplace());
     LISSOM_RETURN_IF_ERROR(expiring->Validate());
   } else if ((BatchAccess::FeaturesOf(given) & kExpiry) != 0 &&
-             deps_.snapshots.ExpiredForWrites() != 0) {
-    time = deps_.snapshots.ReadClock();
+             deps_.snapshots.eras().ExpiredForWrites() != 0) {
+    time = deps_.snapshots.eras().ReadClock();
   }
   const uint64_t database = BatchAccess::DatabaseOf(given);
   if (database != 0 && database != database_) return ForeignFamilyError();

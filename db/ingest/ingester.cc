@@ -45,7 +45,7 @@ absl::StatusOr<ExpiryTime> ExpiryOfPuts(const DbDeps& deps,
                                         const Family& family) {
   const absl::Duration after = family.keyspace().options().expire_after;
   if (after == absl::ZeroDuration()) return 0;
-  const ExpiryClock::Reading time = deps.snapshots.ReadClock();
+  const ExpiryClock::Reading time = deps.snapshots.eras().ReadClock();
   const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.wall) + after);
   if (time.EndsAtOnce(expiry)) {
     LISSOM_RETURN_IF_ERROR(StepBackBefore(deps, expiry, {}));

@@ -13,6 +13,7 @@
 #include "db/jobs/flush_manager.h"
 #include "db/open/resources.h"
 #include "db/output/cache_use.h"
+#include "db/read/expiring_job.h"
 #include "util/error.h"
 #include "util/excess.h"
 #include "util/guarded.h"
@@ -550,8 +551,8 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
   const auto& filters = settings.options.compaction_filter_factory;
   const bool keeps_snapshots =
       filters != nullptr && !filters->IgnoresSnapshots();
-  const SnapshotList::Expiring expiring(deps_.snapshots, step.first_expiry(),
-                                        step.last_expiry());
+  const ExpiringJob expiring(deps_.snapshots, step.first_expiry(),
+                             step.last_expiry());
   SequenceNumber newest =
       step.skips_filter ? kMaxSequence : deps_.snapshots.Newest();
   SequenceNumber common = 0;
@@ -754,8 +755,9 @@ absl::Status CompactionManager::CompactRange(
   {
     MutexLock lock(deps_.mu);
     agenda_.Add(family.id);
-    const ExpiryTime expired_by = std::max(
-        deps_.snapshots.ExpiredForAll(), deps_.snapshots.era().before().oldest);
+    const ExpiryTime expired_by =
+        std::max(deps_.snapshots.ExpiredForAll(),
+                 deps_.snapshots.eras().current().before().oldest);
     request = keyspace.compactions().AddManual(
         owned(begin), owned(end), options, keyspace.version(), expired_by,
         keyspace.source().open_tables->dictionary_bytes() != 0);

@@ -23,17 +23,16 @@
 
 namespace lissom {
 
-class SnapshotList;
+class ExpiryEras;
 
 class ExpiryEra {
  public:
-  ExpiryEra(SnapshotList& list, std::shared_ptr<Clock> wall,
-            ExpiredTimes before)
-      : list_(list), clock_(std::move(wall)), before_(std::move(before)) {
+  ExpiryEra(ExpiryEras& owner, std::shared_ptr<Clock> wall, ExpiredTimes before)
+      : owner_(owner), clock_(std::move(wall)), before_(std::move(before)) {
     clock_.Raise(before_.newest());
   }
 
-  SnapshotList& list() const { return list_; }
+  ExpiryEras& owner() const { return owner_; }
   ExpiryClock& clock() { return clock_; }
   // What had expired when the era began, and what has by now.
   const ExpiredTimes& before() const { return before_; }
@@ -62,7 +61,7 @@ class ExpiryEra {
   bool has_ended() const { return has_ended_.load(); }
 
  private:
-  SnapshotList& list_;
+  ExpiryEras& owner_;
   ExpiryClock clock_;
   const ExpiredTimes before_;
   // Both are sequentially consistent.
@@ -70,7 +69,7 @@ class ExpiryEra {
   std::atomic<bool> has_ended_{false};
 };
 
-// When a read takes place. Eras live as long as their SnapshotList.
+// When a read takes place. Eras live as long as their ExpiryEras.
 struct ReadTime {
   ExpiryEra* era = nullptr;  // Null: the time is not known.
   ExpiryTime time = 0;

@@ -116,13 +116,14 @@ Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
     return snapshot->sequence();
   }
   if (state != nullptr) {
-    if (time != nullptr) *time = deps_.snapshots->Now(state->sequence());
+    if (time != nullptr) *time = deps_.snapshots->eras().Now(state->sequence());
     return state->sequence();
   }
   while (true) {
-    if (time != nullptr) *time = deps_.snapshots->Now(LatestSequence());
+    if (time != nullptr) *time = deps_.snapshots->eras().Now(LatestSequence());
     const SequenceNumber sequence = LatestSequence();
-    if (time != nullptr && !deps_.snapshots->Extend(*time, sequence)) continue;
+    if (time != nullptr && !deps_.snapshots->eras().Extend(*time, sequence))
+      continue;
     if (IsCurrent(*view)) return sequence;
     view.Replace(*views_.current());
   }
@@ -140,7 +141,7 @@ absl::StatusOr<ReadPoint> Reader::PointOf(const Snapshot* snapshot) const {
 absl::StatusOr<ExpiryTime> Reader::TimeOfRead(
     const ReadOptions& options) const {
   if (options.snapshot == nullptr) {
-    return std::min(deps_.snapshots->expiry_clock().Wall(), kNeverExpires - 1);
+    return std::min(deps_.snapshots->eras().clock().Wall(), kNeverExpires - 1);
   }
   if (!deps_.snapshots->Owns(*options.snapshot)) return ForeignSnapshot();
   const ReadTime then = SnapshotList::TimeOf(*options.snapshot);
@@ -180,7 +181,7 @@ void Reader::Settle(absl::Status& status) const {
   };
   if (!result->expires) return finish(view, key);
   time = read.snapshot != nullptr ? SnapshotList::TimeOf(*read.snapshot)
-                                  : deps_.snapshots->Now(key.sequence);
+                                  : deps_.snapshots->eras().Now(key.sequence);
   if (read.snapshot != nullptr || deps_.shown != nullptr ||
       PendingExpiry(*result) > time.time ||
       (IsCurrent(*view) && LatestSequence() == key.sequence)) {

@@ -4,18 +4,6 @@
 #include <utility>
 
 namespace lissom {
-namespace {
-
-ExpiryTime LatestOf(const std::vector<ExpiryTime>& times) {
-  return times.empty() ? 0 : *std::max_element(times.begin(), times.end());
-}
-
-// Removes one entry of `time`, unless that is 0.
-void RemoveFrom(std::vector<ExpiryTime>& times, ExpiryTime time) {
-  if (time != 0) times.erase(std::find(times.begin(), times.end(), time));
-}
-
-}  // namespace
 
 class SnapshotList::Handle final : public Snapshot {
  public:
@@ -47,13 +35,10 @@ class SnapshotList::Handle final : public Snapshot {
 
 SnapshotList::SnapshotList(const std::atomic<SequenceNumber>& visible,
                            OpenMark::Users users, std::shared_ptr<Clock> clock)
-    : visible_(visible), mark_(users), wall_(std::move(clock)) {
-  MutexLock lock(mu_);
-  SwitchTo({});
-}
+    : visible_(visible), mark_(users), eras_(points_, std::move(clock)) {}
 
 void SnapshotList::AwaitResume() {
-  while (pauses_ > 0) resumed_.Wait(mu_);
+  while (pauses_ > 0) resumed_.Wait(eras_.mu());
 }
 
 std::unique_ptr<const Snapshot> SnapshotList::Take(
@@ -61,9 +46,9 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
   const Ref<const ShownState> shown = std::move(state);  // For all attempts.
   while (true) {
     // The user's clock is not called under the lock.
-    ReadTime now = Now(visible_.load(std::memory_order_acquire));
+    ReadTime now = eras_.Now(visible_.load(std::memory_order_acquire));
     std::unique_ptr<const Snapshot> snapshot = TakeAt(now, shown);
-    if (snapshot != nullptr && Extend(now, snapshot->sequence())) {
+    if (snapshot != nullptr && eras_.Extend(now, snapshot->sequence())) {
       return snapshot;
     }
   }
@@ -71,13 +56,12 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
 
 std::unique_ptr<const Snapshot> SnapshotList::TakeAt(
     const ReadTime& now, const Ref<const ShownState>& state) {
-  MutexLock lock(mu_);
+  MutexLock lock(eras_.mu());
   AwaitResume();
-  if (now.era != &era()) return nullptr;
+  if (now.era != &eras_.current()) return nullptr;
   // The time comes before the sequence. In the other order, a value that was
   // replaced in between could seem to have expired.
-  ExpiryTime time = now.era->clock().NotBefore(now.time);
-  for (const ExpiryTime job : job_times_) time = std::max(time, job);
+  const ExpiryTime time = eras_.TimeForSnapshot(now);
   // Acquire, pairs with the release store of the writer that published it.
   const Point point(
       state ? state->sequence() : visible_.load(std::memory_order_acquire),
@@ -92,7 +76,7 @@ std::unique_ptr<const Snapshot> SnapshotList::TakeAt(
 }
 
 std::vector<SequenceNumber> SnapshotList::ForJob() {
-  MutexLock lock(mu_);
+  MutexLock lock(eras_.mu());
   std::vector<SequenceNumber> result;
   for (const auto& [sequence, time] : points_) {
     if (result.empty() || result.back() != sequence) result.push_back(sequence);
@@ -103,7 +87,7 @@ std::vector<SequenceNumber> SnapshotList::ForJob() {
 }
 
 SequenceNumber SnapshotList::Newest() {
-  MutexLock lock(mu_);
+  MutexLock lock(eras_.mu());
   return points_.empty() ? 0 : points_.rbegin()->first;
 }
 
@@ -122,153 +106,25 @@ ExpiryTime SnapshotList::EarliestTime(ExpiryTime now) const {
 }
 
 ExpiryTime SnapshotList::ExpiredForAll() {
-  const ExpiryTime now = expiry_clock().Now();
-  MutexLock lock(mu_);
+  const ExpiryTime now = eras_.clock().Now();
+  MutexLock lock(eras_.mu());
   return EarliestTime(now);
-}
-
-[[gnu::cold]] ExpiredTimes SnapshotList::EndEra() {
-  ExpiredTimes times = era().End();
-  times.Raise(LatestOf(job_times_));
-  return times;
-}
-
-[[gnu::cold]] void SnapshotList::SwitchTo(ExpiredTimes before,
-                                          ExpiryTime claimed) {
-  eras_.push_back(std::make_unique<ExpiryEra>(*this, wall_, std::move(before)));
-  eras_.back()->Claim(claimed);
-  era_.store(eras_.back().get(), std::memory_order_release);
-  of_earlier_eras_ = points_.size();
-  job_times_.clear();
-  job_claims_.clear();
-  NoteJobTimes();
-}
-
-void SnapshotList::NoteJobTimes() {
-  latest_job_time_.store(std::max(LatestOf(job_times_), LatestOf(job_claims_)));
-}
-
-[[gnu::cold]] void SnapshotList::BeginEra(SequenceNumber last) {
-  MutexLock lock(mu_);
-  ExpiredTimes times = EndEra();
-  times.Lower({.after = last, .time = 0});
-  SwitchTo(std::move(times));
-}
-
-[[gnu::cold]] void SnapshotList::Follow(const ExpiredTimes& times,
-                                        SequenceNumber shown) {
-  const auto adds_nothing = [&](const ExpiredTimes& own) {
-    return ExpiredByEither(own, times) == own;
-  };
-  const bool has_gone_back =
-      ExpiredForWrites() > times.newest() && ReadClock().has_gone_back();
-  if (!has_gone_back && adds_nothing(era().Expired())) return;
-  MutexLock lock(mu_);
-  expiry_clock().Raise(times.newest());
-  if (!has_gone_back && adds_nothing(era().Expired())) return;
-  ExpiredTimes own = EndEra();
-  if (has_gone_back) own.Lower({.after = shown, .time = 0});
-  SwitchTo(ExpiredByEither(own, times));
-}
-
-ExpiryClock::Reading SnapshotList::ReadClock() const {
-  // The first look is needed, or a value that expires in between would seem to
-  // be a jump back. For the second one see ExpiryEra::Claim.
-  for (ExpiryTime expired = ExpiredForWrites();;) {
-    const ExpiryTime wall = expiry_clock().Wall();
-    const ExpiryTime before = std::exchange(expired, ExpiredForWrites());
-    if (expired <= std::max(before, wall)) {
-      return {.expired = expired, .wall = wall};
-    }
-  }
-}
-
-void ReadTime::NoteExpired(ExpiryTime expiry, SequenceNumber sequence) const {
-  SnapshotList& list = era->list();
-  while (true) {
-    ExpiryEra& now = list.era();
-    if (expiry <= now.before().For(sequence)) return;
-    if (expiry > now.clock().expired_time()) {
-      now.Claim(expiry);
-      if (now.clock().Wall() < expiry) return list.AdoptTimeOf(*this);
-      now.clock().Raise(expiry);
-    }
-    if (!now.has_ended()) return;
-    MutexLock lock(list.mu_);         // Waits for the next era.
-    if (&list.era() == &now) return;  // There was no memory for it.
-  }
-}
-
-// It takes the time of the read, and not that of one value, so that each read
-// begins at most one era.
-[[gnu::cold]] void SnapshotList::AdoptTimeOf(const ReadTime& read) {
-  const ExpiredTimes of_read = {.oldest = read.time,
-                                .steps = {{.after = read.last, .time = 0}}};
-  MutexLock lock(mu_);
-  const ExpiredTimes times = EndEra();
-  SwitchTo(ExpiredByEither(times, of_read), era().claimed());
-}
-
-// It delegates, so that the destructor runs if the wall clock throws.
-SnapshotList::Expiring::Expiring(SnapshotList& list, ExpiryTime first,
-                                 ExpiryTime last)
-    : Expiring(list) {
-  if (first == 0) return;
-  ExpiryTime time = std::min(clock().Now(), last);
-  if (time >= first) {
-    // A write may have come after a jump back, and before it could see the
-    // claim. See ExpiryEra::Claim.
-    Claim(time);
-    time = std::min(time, clock().Now());
-  }
-  Enter(first, time);
-}
-
-SnapshotList::Expiring::~Expiring() {
-  if (claimed_ == 0 && time_ == 0) return;
-  MutexLock lock(list_.mu_);
-  if (era_ != &list_.era()) return;
-  RemoveFrom(list_.job_claims_, claimed_);
-  RemoveFrom(list_.job_times_, time_);
-  list_.NoteJobTimes();
-}
-
-void SnapshotList::Expiring::Claim(ExpiryTime time) {
-  MutexLock lock(list_.mu_);
-  if (era_ != &list_.era()) return;
-  list_.job_claims_.push_back(time);
-  list_.NoteJobTimes();
-  claimed_ = time;
-}
-
-void SnapshotList::Expiring::Enter(ExpiryTime first, ExpiryTime latest) {
-  MutexLock lock(list_.mu_);
-  if (era_ != &list_.era()) return;  // `latest` is out of date.
-  if (list_.of_earlier_eras_ == 0 && !era_->before().steps.empty()) {
-    earlier_ = &era_->before();
-  }
-  if (const ExpiryTime time = list_.EarliestTime(latest); time >= first) {
-    list_.job_times_.push_back(time);
-    time_ = time;
-  }
-  RemoveFrom(list_.job_claims_, std::exchange(claimed_, 0));
-  list_.NoteJobTimes();
 }
 
 SnapshotList::Pause::Pause(SnapshotList& list, SequenceNumber sequence)
     : list_(list) {
-  MutexLock lock(list_.mu_);
+  MutexLock lock(list_.eras_.mu());
   ++list_.pauses_;
   // It polls, so that Release need not signal.
   for (int i = 0; i < 20; ++i) {
     if (list_.points_.empty() || list_.points_.rbegin()->first <= sequence)
       break;
-    list_.resumed_.WaitFor(list_.mu_, absl::Milliseconds(1));
+    list_.resumed_.WaitFor(list_.eras_.mu(), absl::Milliseconds(1));
   }
 }
 
 SnapshotList::Pause::~Pause() {
-  MutexLock lock(list_.mu_);
+  MutexLock lock(list_.eras_.mu());
   if (--list_.pauses_ == 0) list_.resumed_.SignalAll();
 }
 
@@ -280,7 +136,7 @@ bool SnapshotList::Owns(const Snapshot& snapshot) const {
 
 void SnapshotList::CallWhenOldest(SequenceNumber sequence,
                                   std::function<void()> reached) {
-  MutexLock lock(mu_);
+  MutexLock lock(eras_.mu());
   awaited_ = sequence;
   reached_.swap(reached);
 }
@@ -290,9 +146,9 @@ void SnapshotList::Release(Point point, const ExpiryEra* its_era) {
     return;  // In a forked child the lock may never be released.
   std::function<void()> reached;
   {
-    MutexLock lock(mu_);
+    MutexLock lock(eras_.mu());
     points_.erase(points_.find(point));
-    if (its_era != &era()) --of_earlier_eras_;
+    eras_.NoteRelease(its_era);
     if (points_.empty() || points_.begin()->first >= awaited_) {
       reached.swap(reached_);
     }

@@ -11,19 +11,18 @@
 //
 // A snapshot also keeps the time at which it was taken, and sees the values
 // that had not expired then. The same lock makes sure that a snapshot is either
-// known to an Expiring job, or has at least the time of that job.
+// known to an ExpiringJob, or has at least the time of that job. So the list
+// owns the ExpiryEras of the database, and uses their lock as its own.
 #ifndef LISSOM_DB_READ_SNAPSHOT_LIST_H_
 #define LISSOM_DB_READ_SNAPSHOT_LIST_H_
 
-#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <memory>
 #include <set>
-#include <utility>
 #include <vector>
 
-#include "db/read/expiry_era.h"
+#include "db/read/expiry_eras.h"
 #include "db/read/shown_state.h"
 #include "lissom/clock.h"
 #include "lissom/snapshot.h"
@@ -54,68 +53,12 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   // The sequence of the newest snapshot; 0 if there is none.
   SequenceNumber Newest();
 
-  ExpiryEra& era() const { return *era_.load(std::memory_order_acquire); }
-  ExpiryClock& expiry_clock() const { return era().clock(); }
-  // The time of a read that begins now, at a sequence that is visible already.
-  // This and the next one throw what the wall clock throws.
-  ReadTime Now(SequenceNumber last) const {
-    ExpiryEra& now = era();
-    return {.era = &now, .time = now.clock().Now(), .last = last};
-  }
-  // Lets the read see the writes up to `last`, too. False: its time may be
-  // wrong for them, because an era has begun or the wall clock has gone back.
-  bool Extend(ReadTime& read, SequenceNumber last) const {
-    return read.era == &era() && (std::exchange(read.last, last) >= last ||
-                                  read.era->clock().Now() >= read.time);
-  }
+  ExpiryEras& eras() { return eras_; }
   // The time by which reads at this snapshot tell what has expired.
   static ReadTime TimeOf(const Snapshot& snapshot);
-  // A new value that expires by this time would be gone at once, or when a
-  // running job or read ends.
-  ExpiryTime ExpiredForWrites() const {
-    const ExpiryTime of_jobs = latest_job_time_.load();  // First: see there.
-    ExpiryEra& now = era();
-    return std::max({of_jobs, now.claimed(), now.clock().expired_time()});
-  }
-  // That time and the wall clock, as they were at one moment.
-  ExpiryClock::Reading ReadClock() const;
-  // Begins an era for the sequences above `last`. Requires: none of them is
-  // visible.
-  void BeginEra(SequenceNumber last);
-  // Takes for expired what a manifest says, too. If the wall clock has gone
-  // back, what has expired here so far holds only up to the sequence `shown`.
-  // Requires: no later sequence is visible.
-  void Follow(const ExpiredTimes& times, SequenceNumber shown = 0);
   // Returns the time up to which values have expired for all readers. Cost: a
   // look at every snapshot, like ForJob.
   ExpiryTime ExpiredForAll();
-  // The same for a job that drops such values. While it exists, no new snapshot
-  // has an earlier time, whatever the wall clock does. Before the job installs
-  // its result, it raises the clock to the latest expiry that it has dropped.
-  class Expiring {
-   public:
-    // The inputs of the job expire from `first` to `last`; 0: they do not.
-    Expiring(SnapshotList& list, ExpiryTime first, ExpiryTime last);
-    ~Expiring();
-    Expiring(const Expiring&) = delete;
-    Expiring& operator=(const Expiring&) = delete;
-
-    ExpiryTime time() const { return time_; }  // 0: nothing may be dropped.
-    // What has expired for all readers in earlier eras. May be null.
-    const ExpiredTimes* earlier() const { return earlier_; }
-    ExpiryClock& clock() const { return era_->clock(); }
-
-   private:
-    explicit Expiring(SnapshotList& list) : list_(list), era_(&list.era()) {}
-    void Claim(ExpiryTime time);
-    void Enter(ExpiryTime first, ExpiryTime latest);
-
-    SnapshotList& list_;
-    ExpiryEra* era_;
-    ExpiryTime claimed_ = 0;  // Only between Claim and Enter.
-    ExpiryTime time_ = 0;
-    const ExpiredTimes* earlier_ = nullptr;
-  };
 
   // While it exists, Take waits. For work that changes what reads see at a
   // sequence that is visible already, as a compaction filter does: no snapshot
@@ -141,7 +84,7 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   void CallWhenOldest(SequenceNumber sequence, std::function<void()> reached);
 
   size_t count() {
-    MutexLock lock(mu_);
+    MutexLock lock(eras_.mu());
     return points_.size();
   }
 
@@ -150,45 +93,27 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
 
  private:
   class Handle;
-  friend struct ReadTime;
+  friend class ExpiringJob;
 
-  using Point = std::pair<SequenceNumber, ExpiryTime>;
+  using Point = SnapshotPoint;
 
   // Null: the era of `now` has ended.
   std::unique_ptr<const Snapshot> TakeAt(const ReadTime& now,
                                          const Ref<const ShownState>& state);
-  // Begins an era in which all has expired that has for `read`.
-  void AdoptTimeOf(const ReadTime& read);
   void Release(Point point, const ExpiryEra* its_era);
-  void AwaitResume() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Returns what has expired, also for running jobs. Call SwitchTo next.
-  ExpiredTimes EndEra() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void SwitchTo(ExpiredTimes before, ExpiryTime claimed = 0)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void NoteJobTimes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Returns the earliest of `now` and the times of all snapshots.
   ExpiryTime EarliestTime(ExpiryTime now) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(eras_.mu());
+  void AwaitResume() ABSL_EXCLUSIVE_LOCKS_REQUIRED(eras_.mu());
 
   const std::atomic<SequenceNumber>& visible_;
   const OpenMark mark_;
-  const std::shared_ptr<Clock> wall_;
-  // The last of eras_. It changes under mu_. Release in SwitchTo.
-  std::atomic<ExpiryEra*> era_{nullptr};
-  // Of job_times_ and job_claims_. Sequentially consistent: a job raises the
-  // clock before its time leaves.
-  std::atomic<ExpiryTime> latest_job_time_{0};
-  Mutex mu_;  // No other lock is taken under it.
-  std::multiset<Point> points_ ABSL_GUARDED_BY(mu_);
-  std::vector<std::unique_ptr<ExpiryEra>> eras_ ABSL_GUARDED_BY(mu_);
-  size_t of_earlier_eras_ ABSL_GUARDED_BY(mu_) = 0;  // So many of points_.
-  // Of the Expiring jobs of this era.
-  std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);
-  // Of those that are about to begin. Only writes heed these times.
-  std::vector<ExpiryTime> job_claims_ ABSL_GUARDED_BY(mu_);
-  int pauses_ ABSL_GUARDED_BY(mu_) = 0;
+  std::multiset<Point> points_ ABSL_GUARDED_BY(eras_.mu());
+  ExpiryEras eras_;  // Its constructor reads points_.
+  int pauses_ ABSL_GUARDED_BY(eras_.mu()) = 0;
   CondVar resumed_;
-  SequenceNumber awaited_ ABSL_GUARDED_BY(mu_) = 0;
-  std::function<void()> reached_ ABSL_GUARDED_BY(mu_);  // May be null.
+  SequenceNumber awaited_ ABSL_GUARDED_BY(eras_.mu()) = 0;
+  std::function<void()> reached_ ABSL_GUARDED_BY(eras_.mu());  // May be null.
 };
 
 }  // namespace lissom

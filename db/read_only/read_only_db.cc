@@ -161,7 +161,7 @@ ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
   default_family()->Borrow(reader_);
   Ref<FollowerState> first = follower_.Show();
   first->families = FamiliesOf(*first, nullptr);
-  snapshots_->Follow(ExpiredTimesOf(*first->manifest));
+  snapshots_->eras().Follow(ExpiredTimesOf(*first->manifest));
   Show(first);
 }
 
@@ -217,7 +217,8 @@ absl::Status ReadOnlyDb::CatchUp() {
       next->families = FamiliesOf(*next, before.get());
     }
     // The writer's compactions may have dropped what expired by these times.
-    snapshots_->Follow(ExpiredTimesOf(*next->manifest), before->last_sequence);
+    snapshots_->eras().Follow(ExpiredTimesOf(*next->manifest),
+                              before->last_sequence);
     // Nothing can fail from here on. A read that no longer finds its family
     // must see why.
     if (next->families != before->families) {
@@ -579,7 +580,7 @@ absl::Status ReadOnlyDb::Freeze(
 ReadOnlyState ReadOnlyDb::StateToCopy() const {
   ReadOnlyState state = State()->ToCopy();
   // What reads have taken for expired must not come back in the copy.
-  ExpiredTimes times = snapshots_->era().Expired();
+  ExpiredTimes times = snapshots_->eras().current().Expired();
   state.manifest.expired_time = times.oldest;
   state.manifest.expiry_steps = std::move(times.steps);
   return state;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "db/read/expiring_job.h"
 #include "gtest/gtest.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -208,7 +209,8 @@ TEST_F(SnapshotListTest, AJobThatBeginsAsTheClockGoesBackEndsNoNewValue) {
     list_ = std::make_shared<SnapshotList>(visible_, OpenMark::Users::kProcess,
                                            clock);
     const auto write = [&] {  // A value that expires at 140.
-      if (list_->ExpiredForWrites() >= 140) list_->BeginEra(visible_);
+      if (list_->eras().ExpiredForWrites() >= 140)
+        list_->eras().BeginEra(visible_);
       ++visible_;
     };
     std::unique_ptr<const Snapshot> snapshot;
@@ -218,12 +220,12 @@ TEST_F(SnapshotListTest, AJobThatBeginsAsTheClockGoesBackEndsNoNewValue) {
       if (reading == 2) snapshot = list_->Take();
       return reading == 1 ? 200 : 80;
     };
-    const SnapshotList::Expiring job(*list_, 150, kNeverExpires);
+    const ExpiringJob job(*list_, 150, kNeverExpires);
     EXPECT_EQ(job.time(), 0u);
     ASSERT_NE(snapshot, nullptr);
     EXPECT_FALSE(SnapshotList::TimeOf(*snapshot).HasExpired(140, 2));
-    EXPECT_FALSE(list_->Now(visible_).HasExpired(140, 2));
-    EXPECT_EQ(list_->ExpiredForWrites(), 0u);
+    EXPECT_FALSE(list_->eras().Now(visible_).HasExpired(140, 2));
+    EXPECT_EQ(list_->eras().ExpiredForWrites(), 0u);
   }
 }
 
@@ -233,16 +235,16 @@ TEST_F(SnapshotListTest, WritesHeedAJobFromItsLastLookAtTheClockToItsEnd) {
                                          clock);
   ExpiryTime at_last_look = 0;
   clock->read = [&](int) -> ExpiryTime {
-    at_last_look = list_->ExpiredForWrites();
+    at_last_look = list_->eras().ExpiredForWrites();
     return 200;
   };
   {
-    const SnapshotList::Expiring job(*list_, 150, kNeverExpires);
+    const ExpiringJob job(*list_, 150, kNeverExpires);
     EXPECT_EQ(job.time(), 200u);
     EXPECT_EQ(at_last_look, 200u);
-    EXPECT_EQ(list_->ExpiredForWrites(), 200u);
+    EXPECT_EQ(list_->eras().ExpiredForWrites(), 200u);
   }
-  EXPECT_EQ(list_->ExpiredForWrites(), 0u);
+  EXPECT_EQ(list_->eras().ExpiredForWrites(), 0u);
 }
 
 }  // namespace
