@@ -376,8 +376,8 @@ void SetAll(const absl::Status& status, std::span<absl::Status> statuses) {
 
 // For reads of several column families. Without a snapshot they could show
 // different moments, and half a batch.
-struct Moment {
-  Moment(const ReadOptions& given, Reader& reader) : options(given) {
+struct ReadAtSnapshot {
+  ReadAtSnapshot(const ReadOptions& given, Reader& reader) : options(given) {
     if (options.snapshot != nullptr) return;
     snapshot = reader.GetSnapshot();
     options.snapshot = snapshot.get();  // Null: the database is closed.
@@ -421,8 +421,8 @@ void DB::MultiGet(const ReadOptions& given,
         statuses.size() != keys.size()) {
       return absl::InvalidArgumentError("MultiGet: the spans differ in length");
     }
-    const Moment moment(given, impl_->reader());
-    if (moment.options.snapshot == nullptr) return ClosedError();
+    const ReadAtSnapshot at_snapshot(given, impl_->reader());
+    if (at_snapshot.options.snapshot == nullptr) return ClosedError();
     std::vector<bool> done(keys.size());
     for (size_t i = 0; i < keys.size(); ++i) {
       if (done[i]) continue;
@@ -437,7 +437,8 @@ void DB::MultiGet(const ReadOptions& given,
       }
       std::vector<PinnedValue> its_values(places.size());
       std::vector<absl::Status> its_statuses(places.size());
-      MultiGet(moment.options, families[i], its_keys, its_values, its_statuses);
+      MultiGet(at_snapshot.options, families[i], its_keys, its_values,
+               its_statuses);
       for (size_t k = 0; k < places.size(); ++k) {
         values[places[k]] = std::move(its_values[k]);
         statuses[places[k]] = std::move(its_statuses[k]);
@@ -471,11 +472,11 @@ absl::StatusOr<std::vector<std::unique_ptr<Iterator>>> DB::NewIterators(
     const ReadOptions& given, std::span<const ColumnFamily> families) {
   using Iterators = std::vector<std::unique_ptr<Iterator>>;
   return Forward(*impl_, [&]() -> absl::StatusOr<Iterators> {
-    const Moment moment(given, impl_->reader());
-    if (moment.options.snapshot == nullptr) return ClosedError();
+    const ReadAtSnapshot at_snapshot(given, impl_->reader());
+    if (at_snapshot.options.snapshot == nullptr) return ClosedError();
     Iterators iterators;
     for (const ColumnFamily& family : families) {
-      iterators.push_back(impl_->NewIterator(moment.options, family));
+      iterators.push_back(impl_->NewIterator(at_snapshot.options, family));
       LISSOM_RETURN_IF_ERROR(iterators.back()->status());
     }
     return iterators;

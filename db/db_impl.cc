@@ -11,7 +11,7 @@
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
 #include "db/read_only/update_feed.h"
-#include "db/write/queue_stay.h"
+#include "db/write/queue_scope.h"
 #include "db/write/write_throttle.h"
 #include "lissom/update_iterator.h"
 #include "util/error.h"
@@ -50,7 +50,7 @@ DbImpl::DbImpl(OpenedDb parts)
            .postpone =
                [this](std::function<void()> deliver) {
                  return closed() ||
-                        QueueStay::CallAfterwards(std::move(deliver));
+                        QueueScope::CallAfterwards(std::move(deliver));
                },
            .is_held = parts_.holds_events}),
       logs_({.source = *parts_.source,

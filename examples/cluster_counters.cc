@@ -18,14 +18,14 @@ namespace {
 
 using lissom::Cluster;
 
-const lissom::CallOptions kPatient = {.timeout = absl::Seconds(30)};
+const lissom::CallOptions kLongTimeout = {.timeout = absl::Seconds(30)};
 
 absl::Status BeginSession(Cluster& cluster) {
   absl::Status put =
-      cluster.PutWithExpiry("session:7", "otter", absl::Hours(1), kPatient);
+      cluster.PutWithExpiry("session:7", "otter", absl::Hours(1), kLongTimeout);
   if (!put.ok()) return put;
   const absl::StatusOr<absl::Duration> left =
-      cluster.TimeToLive("session:7", kPatient);
+      cluster.TimeToLive("session:7", kLongTimeout);
   if (left.ok()) std::cout << "the session ends in " << *left << "\n";
   return left.status();
 }
@@ -38,7 +38,7 @@ absl::Status TakeUrchin(Cluster& cluster) {
     stock.value = std::to_string(count - 1);
     return absl::OkStatus();
   };
-  return cluster.Update("urchins", take_one, kPatient);
+  return cluster.Update("urchins", take_one, kLongTimeout);
 }
 
 // One thread has all these calls under way at the same time.
@@ -50,7 +50,7 @@ absl::Status CountVisits(Cluster& cluster) {
     const auto done = [result](const absl::StatusOr<int64_t>& visits) {
       result->set_value(visits.status());
     };
-    cluster.IncrementAsync("visits", 1, done, kPatient);
+    cluster.IncrementAsync("visits", 1, done, kLongTimeout);
   }
   absl::Status status;
   for (std::future<absl::Status>& result : results) status.Update(result.get());
@@ -66,12 +66,14 @@ absl::Status Run(const std::string& path) {
 
   absl::Status status = cluster.WaitUntilReady(absl::Minutes(1));
   if (status.ok()) status = BeginSession(cluster);
-  if (status.ok()) status = cluster.Increment("urchins", 12, kPatient).status();
+  if (status.ok())
+    status = cluster.Increment("urchins", 12, kLongTimeout).status();
   if (status.ok()) status = TakeUrchin(cluster);
   if (status.ok()) status = CountVisits(cluster);
   if (!status.ok()) return status;
 
-  for (const auto& value : cluster.MultiGet({"urchins", "visits"}, kPatient)) {
+  for (const auto& value :
+       cluster.MultiGet({"urchins", "visits"}, kLongTimeout)) {
     if (!value.ok()) return value.status();
     std::cout << *value << "\n";
   }
@@ -79,7 +81,7 @@ absl::Status Run(const std::string& path) {
     std::cout << "there is a key " << key << "\n";
     return true;  // Go on.
   };
-  status = cluster.Scan(print, {.timeout = kPatient.timeout});
+  status = cluster.Scan(print, {.timeout = kLongTimeout.timeout});
   return status.ok() ? cluster.Close() : status;
 }
 

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "table/block/lone_entry.h"
+#include "table/block/single_entry.h"
 #include "table/block/spare_dictionary.h"
 #include "table/frames/framed_block.h"
 #include "util/check.h"

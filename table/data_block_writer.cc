@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "table/block/block_dictionary.h"
-#include "table/block/lone_entry.h"
+#include "table/block/single_entry.h"
 #include "util/memory/compression.h"
 #include "util/memory/page_buffer.h"
 #include "util/status_macros.h"
@@ -154,10 +154,10 @@ bool DataBlockWriter::SeemsWorthCompressing(std::string_view value) {
   return IsWorthStoring(kLargeEntryBytes, shrunk);
 }
 
-absl::StatusOr<BlockHandle> DataBlockWriter::WriteLoneEntry(
+absl::StatusOr<BlockHandle> DataBlockWriter::WriteSingleEntry(
     const InternalKeyView& key, uint64_t hash, std::string_view value) {
   front_.clear();
-  AppendLoneEntry(key, hash, value.size(), &front_);
+  AppendSingleEntry(key, hash, value.size(), &front_);
   const size_t raw_size = front_.size() + key.user_key.size() + value.size();
   std::array<std::string_view, 4> pieces = {front_, key.user_key, value};
   PageBuffer shrunk;

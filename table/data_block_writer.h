@@ -53,16 +53,16 @@ class DataBlockWriter {
   absl::Status PlaceAll();
 
   // Would a block with only this value go to the file as it is, and nowhere
-  // else? Then WriteLoneEntry must get it.
+  // else? Then WriteSingleEntry must get it.
   bool LeavesAsItIs(std::string_view value) {
     return hold_up_to_ == 0 && !fills_cache() &&
            compressor_.LeavesAsItIs(value);
   }
   // Writes an entry as a block of its own, which the caller must add to the
   // partitions. `hash` is its KeyHash. Requires: no block waits.
-  absl::StatusOr<BlockHandle> WriteLoneEntry(const InternalKeyView& key,
-                                             uint64_t hash,
-                                             std::string_view value);
+  absl::StatusOr<BlockHandle> WriteSingleEntry(const InternalKeyView& key,
+                                               uint64_t hash,
+                                               std::string_view value);
 
   // These two are called after the last block.
   void ReportFrameCheckFailures() const;
@@ -112,7 +112,7 @@ class DataBlockWriter {
   BlockCompressor compressor_;
   CompressionQueue queue_;
   std::vector<SharedDictionary> value_dictionaries_;  // As in properties_.
-  std::string front_;       // Scratch: the beginning of a lone entry's block.
+  std::string front_;       // Scratch: the beginning of a single entry's block.
   std::string compressed_;  // Scratch: a compressed block.
 };
 

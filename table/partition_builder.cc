@@ -16,7 +16,7 @@ constexpr size_t kPartitionSize = 8 << 10;
 // A partition has at least this many blocks, unless it reaches
 // kMaxPartitionSize. If separators are long, this makes fewer and larger
 // partitions, so the top index stays small.
-constexpr size_t kLeastBlocks = 8;
+constexpr size_t kMinBlocks = 8;
 constexpr size_t kMaxPartitionSize = 32 << 10;
 
 double FilterBits(const FilterPolicy& policy) {
@@ -45,8 +45,7 @@ void PartitionBuilder::AddBlock(const BlockHandle& handle,
           ? BloomFilterSize(hashes_.size() - queued_hashes_, bits_per_key_)
           : 0;
   const size_t size = partition_.size() + filter_size;
-  const bool full =
-      size >= kPartitionSize && partition_.count() >= kLeastBlocks;
+  const bool full = size >= kPartitionSize && partition_.count() >= kMinBlocks;
   if (is_last || full || size >= kMaxPartitionSize) {
     CutPartition();
   }

@@ -11,7 +11,7 @@
 #include "table/block/cache_filler.h"
 #include "table/block/data_block_builder.h"
 #include "table/block/index_block.h"
-#include "table/block/lone_entry.h"
+#include "table/block/single_entry.h"
 #include "table/block_appender.h"
 #include "table/data_block_writer.h"
 #include "table/format/entry_counts.h"
@@ -116,7 +116,7 @@ class TableBuilderImpl final : public TableBuilder {
   DataBlockBuilder block_;
   PackedBlockBuilder copies_;  // The values of block_ that came compressed.
   size_t block_room_ = block_size_;  // What they leave of its size.
-  // The block of a lone entry that is in the file, but not yet in the index.
+  // The block of a single entry that is in the file, but not yet in the index.
   std::optional<BlockHandle> large_;
   std::string last_key_;  // Of the last entry before block_.
   uint64_t last_trailer_ = 0;
@@ -241,7 +241,7 @@ absl::Status TableBuilderImpl::AddCompressed(const InternalKeyView& key,
   LISSOM_RETURN_IF_ERROR(KeepIfError(data_.PlaceAll()));
   NoteKey(key.user_key, shared, is_new);
   const absl::StatusOr<BlockHandle> handle =
-      data_.WriteLoneEntry(key, last_hash_, value);
+      data_.WriteSingleEntry(key, last_hash_, value);
   if (!handle.ok()) return Fail(handle.status());
   large_ = *handle;
   last_key_ = key.user_key;

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "table/block/lone_entry.h"
+#include "table/block/single_entry.h"
 #include "util/check.h"
 #include "util/status_macros.h"
 #include "util/threads/epoch.h"
@@ -26,7 +26,7 @@ constexpr size_t kWindowOfLongScan = 2 * ReadaheadBuffer::kFirstWindow;
 Ref<const DataBlock> BlockOfKey(const InternalKeyView& key,
                                 BlockMemory& memory) {
   std::string front;
-  AppendLoneEntry(key, /*hash=*/0, /*value_size=*/0, &front);
+  AppendSingleEntry(key, /*hash=*/0, /*value_size=*/0, &front);
   const size_t size = front.size() + key.user_key.size();
   Ref<DataBlock> block = DataBlock::Allocate(size, &memory);
   if (!block) return nullptr;

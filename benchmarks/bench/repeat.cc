@@ -13,7 +13,7 @@
 namespace lissom::bench {
 namespace {
 
-constexpr uint64_t kMostRuns = 1000;
+constexpr uint64_t kMaxRuns = 1000;
 
 absl::Status Unknown(std::string_view name) {
   std::string known;
@@ -31,7 +31,7 @@ bool ParseCount(absl::string_view part, Step* step) {
   if (part.size() < 2 || !absl::SimpleAtoi(part.substr(1), &count)) {
     return false;
   }
-  if (count < 1 || count > kMostRuns) return false;
+  if (count < 1 || count > kMaxRuns) return false;
   if (part[0] == 'X') step->runs = count;
   if (part[0] == 'W') step->warmups = count;
   return part[0] == 'X' || part[0] == 'W';
@@ -55,7 +55,7 @@ absl::StatusOr<Step> ParseStep(std::string_view text) {
   if (good) return step;
   return absl::InvalidArgumentError(
       absl::StrCat("bad suffix in '", Escape(text),
-                   "': it is [X5], [W2] or [X5-W2], counts 1 to ", kMostRuns));
+                   "': it is [X5], [W2] or [X5-W2], counts 1 to ", kMaxRuns));
 }
 
 Spread SpreadOf(std::vector<double> samples) {

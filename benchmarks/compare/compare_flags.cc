@@ -74,7 +74,7 @@ Flag List(std::string name, std::string help,
           }};
 }
 
-constexpr uint64_t kMostKeys = 1'000'000'000;
+constexpr uint64_t kMaxKeyCount = 1'000'000'000;
 constexpr uint64_t kMegabyte = 1'000'000;
 
 // The last six are those of --full; the standard comparison has `large`, too.
@@ -112,8 +112,9 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
            &flags.engines),
       List("parts", "these, with their extra rows; default: the mode's",
            PartNames(), &flags.parts),
-      Number("read_keys", "that are read", 1'000, kMostKeys, &flags.read_keys),
-      Number("write_keys", "that are written", 1'000, kMostKeys,
+      Number("read_keys", "that are read", 1'000, kMaxKeyCount,
+             &flags.read_keys),
+      Number("write_keys", "that are written", 1'000, kMaxKeyCount,
              &flags.write_keys),
       Number("real_megabytes", "of each kind of real data", 1,
              kMaxRealBytes / kMegabyte, &flags.real_megabytes),

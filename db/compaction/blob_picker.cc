@@ -12,7 +12,7 @@ namespace {
 
 // The dead bytes for each live one from which they are collected if writes wait
 // for space, and from which that is urgent.
-constexpr double kLeastDeadRatio = 1.0 / 64;
+constexpr double kMinDeadRatio = 1.0 / 64;
 constexpr double kUrgentDeadRatio = 1.25;
 
 double DeadRatio(uint64_t dead, uint64_t live) {
@@ -107,7 +107,7 @@ std::optional<CompactionPlan> PickBlobGarbage(
     const PlanMaker& maker, const CompactionSpace& space,
     const std::set<uint64_t>& quarantined) {
   const Version& version = maker.version();
-  const double least_ratio = std::max(1 - space.shortage, kLeastDeadRatio);
+  const double least_ratio = std::max(1 - space.shortage, kMinDeadRatio);
   if (DeadRatioOf(version) <= least_ratio) return std::nullopt;
   const BlobSet& blobs = version.blobs();
   std::vector<size_t> ranks(blobs.files().size(), SIZE_MAX);

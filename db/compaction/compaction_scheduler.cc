@@ -29,27 +29,27 @@ void AddAll(const Claims& from, Claims& to) {
   to.level0_merge |= from.level0_merge;
 }
 
-PickContext ContextOf(const CompactionScheduler::Moment& moment,
+PickContext ContextOf(const CompactionScheduler::Conditions& conditions,
                       Claims claims) {
   return {.claims = std::move(claims),
-          .oldest_snapshot = moment.oldest_snapshot,
-          .now = moment.wall,
-          .expired_by = moment.expired_by,
-          .newest_snapshot = moment.newest_snapshot,
-          .max_merged_bytes = moment.space.max_budget / 4,
-          .snapshots = moment.snapshots,
-          .rewrites_until = moment.rewrites_until,
-          .max_table_bytes = moment.space.max_table_bytes};
+          .oldest_snapshot = conditions.oldest_snapshot,
+          .now = conditions.wall,
+          .expired_by = conditions.expired_by,
+          .newest_snapshot = conditions.newest_snapshot,
+          .max_merged_bytes = conditions.space.max_budget / 4,
+          .snapshots = conditions.snapshots,
+          .rewrites_until = conditions.rewrites_until,
+          .max_table_bytes = conditions.space.max_table_bytes};
 }
 
 // Returns a plan that removes tables without reading them.
 std::optional<CompactionPlan> PickRemoval(
     const CompactionScheduler::VersionPtr& version, const Claims& claims,
-    const CompactionScheduler::Moment& moment) {
+    const CompactionScheduler::Conditions& conditions) {
   std::optional<CompactionPlan> plan =
-      PickHidden(version, claims, moment.snapshots);
+      PickHidden(version, claims, conditions.snapshots);
   if (plan.has_value()) return plan;
-  return PickExpiredWhole(version, ContextOf(moment, claims));
+  return PickExpiredWhole(version, ContextOf(conditions, claims));
 }
 
 // Notes whether the level of a successful plan now has the middle part of a
@@ -74,29 +74,30 @@ CompactionScheduler::CompactionScheduler(const ColumnFamilyOptions& options)
 // --- The next plan -----------------------------------------------------------
 
 std::optional<CompactionPlan> CompactionScheduler::Next(
-    const VersionPtr& version, const Moment& moment) {
+    const VersionPtr& version, const Conditions& conditions) {
   SettleRequests(version);
   LeveledPickerState state = state_;
-  std::optional<Choice> choice = Choose(version, moment, state);
+  std::optional<Choice> choice = Choose(version, conditions, state);
   if (!choice.has_value()) return std::nullopt;
   if (!choice->fits) {
-    NoteNoSpace(*choice, version, moment);
+    NoteNoSpace(*choice, version, conditions);
     return std::nullopt;
   }
   CompactionPlan& plan = choice->plan;
   // A request may be waiting for the tables that a shortcut would take.
-  if (moment.allows_shortcuts && plan.start_level == 0 && requests_.empty()) {
+  if (conditions.allows_shortcuts && plan.start_level == 0 &&
+      requests_.empty()) {
     const Claims claims = AllClaims();
     AddShortcuts(PlanMaker(version, options_, plan.output_level,
                            state_.quarantined, claims),
-                 options_, SpaceLeft(moment).target_budget, plan);
+                 options_, SpaceLeft(conditions).target_budget, plan);
   }
   LISSOM_DCHECK(CheckPlan(plan).ok());
   plan.id = last_id_ + 1;
   for (const auto& table : plan.inputs) {
     plan.skips_filter |= unfiltered_.contains(table->meta().number);
   }
-  if (!version->blobs().empty()) LimitBlobFiles(plan, SpaceLeft(moment));
+  if (!version->blobs().empty()) LimitBlobFiles(plan, SpaceLeft(conditions));
   if (choice->request == nullptr) {  // The caller of a request gets the error.
     plan.damaged_blob_files.assign(state_.quarantined.begin(),
                                    state_.quarantined.end());
@@ -124,23 +125,24 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
 }
 
 bool CompactionScheduler::HasWork(const VersionPtr& version,
-                                  const Moment& moment) const {
+                                  const Conditions& conditions) const {
   if (waits_for_space_) {  // Removing tables needs none.
-    return MayRun(moment) &&
-           PickRemoval(version, AllClaims(), moment).has_value();
+    return MayRun(conditions) &&
+           PickRemoval(version, AllClaims(), conditions).has_value();
   }
   LeveledPickerState state = state_;
-  return Choose(version, moment, state).has_value() || AnyUnsettled(version);
+  return Choose(version, conditions, state).has_value() ||
+         AnyUnsettled(version);
 }
 
-PickAgain CompactionScheduler::WhenToPickAgain(const Version& version,
-                                               const Moment& moment) const {
+PickAgain CompactionScheduler::WhenToPickAgain(
+    const Version& version, const Conditions& conditions) const {
   if (options_.disable_auto_compactions) return {};
   PickAgain again =
-      lissom::WhenToPickAgain(version, options_, ContextOf(moment, {}));
+      lissom::WhenToPickAgain(version, options_, ContextOf(conditions, {}));
   again.snapshot =
-      std::min(again.snapshot, HiddenFrom(version, moment.snapshots));
-  AwaitDeadData(version, ContextOf(moment, {}), again);
+      std::min(again.snapshot, HiddenFrom(version, conditions.snapshots));
+  AwaitDeadData(version, ContextOf(conditions, {}), again);
   return again;
 }
 
@@ -149,16 +151,16 @@ PickAgain CompactionScheduler::WhenToPickAgain(const Version& version,
 class CompactionScheduler::Search {
  public:
   Search(const CompactionScheduler& scheduler, const VersionPtr& version,
-         const Moment& moment, LeveledPickerState& state)
+         const Conditions& conditions, LeveledPickerState& state)
       : scheduler_(scheduler),
         version_(version),
-        moment_(moment),
+        conditions_(conditions),
         state_(state),
-        space_(scheduler.SpaceLeft(moment)),
+        space_(scheduler.SpaceLeft(conditions)),
         claims_(scheduler.AllClaims()) {}
 
   std::optional<Choice> Run() {
-    if (!scheduler_.MayRun(moment_)) {  // Only what a caller waits for.
+    if (!scheduler_.MayRun(conditions_)) {  // Only what a caller waits for.
       return FirstOf({
           &Search::CompactRequestedRange,
           &Search::SplitHugeTable,
@@ -196,14 +198,14 @@ class CompactionScheduler::Search {
   // the disk. Returns false if that leaves it a single input.
   bool LimitSmallTables(CompactionPlan& plan) const {
     if (plan.reason != CompactionPlan::Reason::kSmallTables) return true;
-    const uint64_t max_bytes = TenthOfSpace(*version_, moment_.space);
+    const uint64_t max_bytes = TenthOfSpace(*version_, conditions_.space);
     while (plan.inputs.size() > 1 && TotalBytes(plan.inputs) > max_bytes)
       plan.inputs.pop_back();
     return plan.inputs.size() > 1;
   }
 
   std::optional<Choice> RemoveWholeTables() {
-    return ChoiceOf(PickRemoval(version_, claims_, moment_));
+    return ChoiceOf(PickRemoval(version_, claims_, conditions_));
   }
 
   std::optional<Choice> CompactRequestedRange() {
@@ -222,9 +224,9 @@ class CompactionScheduler::Search {
 
   std::optional<Choice> SplitHugeTable() {
     const bool may_split = scheduler_.split_waiters_ > 0 ||
-                           (scheduler_.MayRun(moment_) && !Level0IsLong());
+                           (scheduler_.MayRun(conditions_) && !Level0IsLong());
     if (!may_split) return std::nullopt;
-    return scheduler_.ChooseSplit(version_, claims_, moment_);
+    return scheduler_.ChooseSplit(version_, claims_, conditions_);
   }
 
   std::optional<Choice> FreeSpaceUrgently() {
@@ -239,7 +241,7 @@ class CompactionScheduler::Search {
 
   std::optional<Choice> CompactDueLevel() {
     std::optional<CompactionPlan> plan = PickLeveledCompaction(
-        version_, options(), ContextOf(moment_, claims_), state_);
+        version_, options(), ContextOf(conditions_, claims_), state_);
     if (plan.has_value() && !LimitSmallTables(*plan)) return std::nullopt;
     std::optional<Choice> choice = FitOrSetAside(ChoiceOf(std::move(plan)));
     // If a plan waits for space, the later rules free as much as they can.
@@ -260,7 +262,7 @@ class CompactionScheduler::Search {
   std::optional<Choice> RemoveDeadData() {
     // Beside other plans it could take the tables that a due level needs next.
     if (scheduler_.running() > 0) return std::nullopt;
-    return ChoiceOf(PickDeadData(Maker(), ContextOf(moment_, {}), space_));
+    return ChoiceOf(PickDeadData(Maker(), ContextOf(conditions_, {}), space_));
   }
 
   std::optional<Choice> MergeStuckLevel0() {
@@ -308,7 +310,8 @@ class CompactionScheduler::Search {
   bool Level0IsStuck() const {
     return scheduler_.running() == 0 &&
            std::ssize(version_->level(0)) >=
-               options().level0_file_num_compaction_trigger + kLevel0Patience;
+               options().level0_file_num_compaction_trigger +
+                   kLevel0ExtraTables;
   }
 
   const PlanMaker& Maker() {
@@ -323,7 +326,7 @@ class CompactionScheduler::Search {
 
   const CompactionScheduler& scheduler_;
   const VersionPtr& version_;
-  const Moment& moment_;
+  const Conditions& conditions_;
   LeveledPickerState& state_;
   CompactionSpace space_;
   Claims claims_;  // CompactRequestedRange adds what requests wait for.
@@ -333,37 +336,39 @@ class CompactionScheduler::Search {
 };
 
 std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
-    const VersionPtr& version, const Moment& moment,
+    const VersionPtr& version, const Conditions& conditions,
     LeveledPickerState& state) const {
-  return Search(*this, version, moment, state).Run();
+  return Search(*this, version, conditions, state).Run();
 }
 
 std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseSplit(
     const VersionPtr& version, const Claims& claims,
-    const Moment& moment) const {
-  if (moment.now < std::max(split_at_, RetryAt().value_or(moment.now))) {
+    const Conditions& conditions) const {
+  if (conditions.now <
+      std::max(split_at_, RetryAt().value_or(conditions.now))) {
     return std::nullopt;
   }
   const PlanMaker maker(version, options_,
                         ComputeLevelTargets(*version, options_).base_level,
                         state_.quarantined, claims);
   std::optional<CompactionPlan> plan = PickOversized(
-      maker, SpaceLeft(moment),
+      maker, SpaceLeft(conditions),
       std::max(options_.target_file_size_base,
                options_.write_buffer_size.value_or(0)),
-      moment.now < trim_at_ ? UINT64_MAX : moment.space.max_budget / 8 * 7);
+      conditions.now < trim_at_ ? UINT64_MAX
+                                : conditions.space.max_budget / 8 * 7);
   if (!plan.has_value()) return std::nullopt;
   // Beside a reduced budget, usual tables look huge, too.
   return Choice{.plan = *std::move(plan),
-                .splits = moment.space.max_budget != UINT64_MAX};
+                .splits = conditions.space.max_budget != UINT64_MAX};
 }
 
 bool CompactionScheduler::Splits(const VersionPtr& version,
-                                 const Moment& moment) const {
+                                 const Conditions& conditions) const {
   for (const auto& [id, running] : running_) {
     if (running.splits) return true;
   }
-  const std::optional<Choice> split = ChooseSplit(version, {}, moment);
+  const std::optional<Choice> split = ChooseSplit(version, {}, conditions);
   return split.has_value() && split->splits;
 }
 
@@ -400,24 +405,29 @@ uint64_t CompactionScheduler::running_budget() const {
   return bytes;
 }
 
-CompactionSpace CompactionScheduler::SpaceLeft(const Moment& moment) const {
+CompactionSpace CompactionScheduler::SpaceLeft(
+    const Conditions& conditions) const {
   const uint64_t own = running_budget();
-  const uint64_t others = Excess(moment.running_budget, own);
+  const uint64_t others = Excess(conditions.running_budget, own);
   const auto left = [&](uint64_t bytes, uint64_t max_bytes) {
     return Excess(std::min(Excess(bytes, others), max_bytes), own);
   };
   // If the disk says what it has, or space is short, the smallest plan may
   // always try. Otherwise one failure could stop all plans that free space for
   // good.
-  const double shortage = std::max(moment.space.shortage, moment.idle_shortage);
-  const bool may_try = moment.space.max_budget != UINT64_MAX || shortage > 0;
-  return {.target_budget = left(moment.space.target_budget, largest_budget_),
-          .max_budget = left(moment.space.max_budget,
-                             may_try ? UINT64_MAX : largest_budget_),
-          .shortage = shortage,
-          .writes_wait = moment.space.writes_wait,
-          .expired_by = std::min(moment.space.expired_by, moment.expired_by),
-          .lendable = moment.space.lendable};
+  const double shortage =
+      std::max(conditions.space.shortage, conditions.idle_shortage);
+  const bool may_try =
+      conditions.space.max_budget != UINT64_MAX || shortage > 0;
+  return {
+      .target_budget = left(conditions.space.target_budget, largest_budget_),
+      .max_budget = left(conditions.space.max_budget,
+                         may_try ? UINT64_MAX : largest_budget_),
+      .shortage = shortage,
+      .writes_wait = conditions.space.writes_wait,
+      .expired_by =
+          std::min(conditions.space.expired_by, conditions.expired_by),
+      .lendable = conditions.space.lendable};
 }
 
 // Returns the next plan of a request. If that plan is not free, what it needs
@@ -469,9 +479,9 @@ Claims CompactionScheduler::AllClaims() const {
   return claims;
 }
 
-bool CompactionScheduler::MayRun(const Moment& moment) const {
+bool CompactionScheduler::MayRun(const Conditions& conditions) const {
   return !options_.disable_auto_compactions &&
-         (failures_in_a_row_ == 0 || moment.now >= retry_at_);
+         (failures_in_a_row_ == 0 || conditions.now >= retry_at_);
 }
 
 std::optional<absl::Duration> CompactionScheduler::RetryAt() const {
@@ -496,22 +506,23 @@ void CompactionScheduler::NoteSpace() {
 // Called if no plan that is due fits on the disk and no other plan frees space.
 void CompactionScheduler::NoteNoSpace(const Choice& choice,
                                       const VersionPtr& version,
-                                      const Moment& moment) {
-  if (!running_.empty() || moment.running > 0) {
+                                      const Conditions& conditions) {
+  if (!running_.empty() || conditions.running > 0) {
     waits_for_space_ = true;
     return;
   }
   largest_budget_ = UINT64_MAX;
-  const absl::Status status = WithDetail(
-      absl::ResourceExhaustedError(absl::StrCat(
-          "no space for the compaction \"", DebugString(choice.plan),
-          "\": the disk is ",
-          moment.space.max_budget == UINT64_MAX
-              ? "full"
-              : absl::StrCat("down to ", moment.space.max_budget, " bytes"))),
-      {.kind = ErrorKind::kNoSpace});
+  const absl::Status status =
+      WithDetail(absl::ResourceExhaustedError(absl::StrCat(
+                     "no space for the compaction \"", DebugString(choice.plan),
+                     "\": the disk is ",
+                     conditions.space.max_budget == UINT64_MAX
+                         ? "full"
+                         : absl::StrCat("down to ", conditions.space.max_budget,
+                                        " bytes"))),
+                 {.kind = ErrorKind::kNoSpace});
   if (choice.request == nullptr) {
-    NoteFailure(status, moment.now);
+    NoteFailure(status, conditions.now);
   } else {
     choice.request->Stop(status);
     SettleRequests(version);
@@ -521,7 +532,7 @@ void CompactionScheduler::NoteNoSpace(const Choice& choice,
 void CompactionScheduler::Finished(const CompactionPlan& plan,
                                    const absl::Status& status,
                                    const VersionPtr& version,
-                                   const Moment& moment) {
+                                   const Conditions& conditions) {
   const auto at = running_.find(plan.id);
   LISSOM_DCHECK(at != running_.end());
   if (at == running_.end()) return;
@@ -541,10 +552,10 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
         unfiltered_.erase(table->meta().number);
     }
   } else if (!absl::IsCancelled(status)) {
-    if (absl::IsResourceExhausted(status)) NoteFullDisk(ended, moment.now);
-    NoteFailure(status, moment.now);
+    if (absl::IsResourceExhausted(status)) NoteFullDisk(ended, conditions.now);
+    NoteFailure(status, conditions.now);
   } else {
-    NoteDeferral(plan, ended, DeferralOf(status), moment.now);
+    NoteDeferral(plan, ended, DeferralOf(status), conditions.now);
   }
   SettleRequests(version);
   if (!status.ok()) return;

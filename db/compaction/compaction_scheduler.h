@@ -71,7 +71,7 @@ class CompactionScheduler {
   using VersionPtr = std::shared_ptr<const Version>;
 
   // The state outside the scheduler at the time of a call.
-  struct Moment {
+  struct Conditions {
     absl::Duration now;                      // Clock::Monotonic().
     absl::Time wall = absl::InfinitePast();  // Clock::Now(); for `ttl`.
     // The oldest sequence at which a reader may read: the visible sequence if
@@ -104,22 +104,23 @@ class CompactionScheduler {
   // Returns the most urgent plan that can run now, and marks it as running;
   // nullopt if there is none. `version` is the current version, here and below.
   std::optional<CompactionPlan> Next(const VersionPtr& version,
-                                     const Moment& moment);
+                                     const Conditions& conditions);
 
   // Says that a plan of Next has ended: its edit is in `version`, or it has
   // failed. Must be called for every plan of Next. kCancelled does not count as
   // a failure. Pass it also if the edit could not be applied, because that is
   // more than a failed compaction.
   void Finished(const CompactionPlan& plan, const absl::Status& status,
-                const VersionPtr& version, const Moment& moment);
+                const VersionPtr& version, const Conditions& conditions);
 
   // Would Next return a plan, or end a request? Cost: it reads the metadata of
   // all tables.
-  bool HasWork(const VersionPtr& version, const Moment& moment) const;
+  bool HasWork(const VersionPtr& version, const Conditions& conditions) const;
 
   // Returns when Next may return a plan that it does not return now, although
   // the tree stays the same and no compaction has failed.
-  PickAgain WhenToPickAgain(const Version& version, const Moment& moment) const;
+  PickAgain WhenToPickAgain(const Version& version,
+                            const Conditions& conditions) const;
 
   // Returns when automatic compactions continue after a failure; nullopt if
   // they do not wait.
@@ -175,14 +176,14 @@ class CompactionScheduler {
   void BeginAwaitingSplits() { ++split_waiters_; }
   void EndAwaitingSplits() { --split_waiters_; }
   // Does such a split run, or is there one that has space on the disk?
-  bool Splits(const VersionPtr& version, const Moment& moment) const;
+  bool Splits(const VersionPtr& version, const Conditions& conditions) const;
 
   // For the throttle of writes; see CompactionDebt.
   uint64_t PendingBytes(const Version& version) const;
 
   // Requests the compaction of a range (manual_compaction.h). If there is
   // nothing to do, the request is done() when this returns. Otherwise Next,
-  // Finished and Cancel may end it. `expired_by` is as in Moment.
+  // Finished and Cancel may end it. `expired_by` is as in Conditions.
   // `has_dictionaries`: running plans may have some for packed values.
   std::shared_ptr<const ManualCompaction> AddManual(
       std::optional<std::string> begin, std::optional<std::string> end,
@@ -215,20 +216,21 @@ class CompactionScheduler {
   };
   class Search;  // Its Run lists the kinds of plans by priority.
 
-  std::optional<Choice> Choose(const VersionPtr& version, const Moment& moment,
+  std::optional<Choice> Choose(const VersionPtr& version,
+                               const Conditions& conditions,
                                LeveledPickerState& state) const;
   std::optional<Choice> ChooseManual(const VersionPtr& version,
                                      Claims& claims) const;
   std::optional<Choice> ChooseSplit(const VersionPtr& version,
                                     const Claims& claims,
-                                    const Moment& moment) const;
+                                    const Conditions& conditions) const;
   std::optional<Choice> ChooseUnmeasured(const VersionPtr& version) const;
-  CompactionSpace SpaceLeft(const Moment& moment) const;
+  CompactionSpace SpaceLeft(const Conditions& conditions) const;
   void NoteNoSpace(const Choice& choice, const VersionPtr& version,
-                   const Moment& moment);
+                   const Conditions& conditions);
   bool AnyUnsettled(const VersionPtr& version) const;
   bool WaitsForPlans(const ManualCompaction& request) const;
-  bool MayRun(const Moment& moment) const;
+  bool MayRun(const Conditions& conditions) const;
   void SettleRequests(const VersionPtr& version);
   void NoteSuccess(const Running& ended);
   void NoteFullDisk(const Running& ended, absl::Duration now);

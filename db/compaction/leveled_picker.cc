@@ -17,11 +17,11 @@ namespace {
 
 using Reason = CompactionPlan::Reason;
 
-constexpr size_t kLeastMerged = LevelSummary::kRunTables;
+constexpr size_t kMinMerged = LevelSummary::kRunTables;
 
 // If the tables of level 0 overlap more than this many times their own bytes in
 // the output level, they are merged within level 0 instead.
-constexpr double kMostBelow = 10;
+constexpr double kMaxBelow = 10;
 
 // Returns the time that reads have spent on skipping the tombstones of the
 // table, divided by the time of a compaction that writes `entries` entries.
@@ -36,7 +36,7 @@ double SkipScore(const TableFile& table, uint64_t entries) {
 // them. So an entry is rewritten only as many times as the number of entries in
 // its table can double.
 Version::Tables WorthMerging(Version::Tables run) {
-  if (run.size() < kLeastMerged) return {};
+  if (run.size() < kMinMerged) return {};
   uint64_t entries = 0;
   size_t largest = 0;
   for (size_t i = 0; i < run.size(); ++i) {
@@ -294,7 +294,7 @@ class LeveledPicker {
       for (const auto& input : plan->inputs) {
         weight += Weight(input->meta(), Waits(input) ? 0 : entry_bytes);
       }
-      if (static_cast<double>(BytesBelow(*plan)) > kMostBelow * weight) {
+      if (static_cast<double>(BytesBelow(*plan)) > kMaxBelow * weight) {
         std::optional<CompactionPlan> merge = MergeYoungest(2);
         if (merge.has_value()) return merge;
       }
@@ -305,10 +305,10 @@ class LeveledPicker {
     // and CompactionScheduler handles this case.
     if (context_.claims.tables.empty() ||
         std::ssize(tables) <
-            options_.level0_file_num_compaction_trigger + kLevel0Patience) {
+            options_.level0_file_num_compaction_trigger + kLevel0ExtraTables) {
       return std::nullopt;
     }
-    return MergeYoungest(kLeastMerged);
+    return MergeYoungest(kMinMerged);
   }
 
   // Merges the newest tables of level 0, at least `least` of them, into one.
@@ -499,7 +499,7 @@ class LeveledPicker {
       if (divided.size() >
               std::min(maker_.MergeableOfLevel0().size(), kMaxLevel0Inputs) ||
           bytes > context_.max_merged_bytes ||
-          kMostBelow * static_cast<double>(bytes) >=
+          kMaxBelow * static_cast<double>(bytes) >=
               static_cast<double>(TotalBytes(whole.overlapping))) {
         return std::nullopt;
       }

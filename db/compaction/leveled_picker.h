@@ -82,7 +82,7 @@ namespace lissom {
 
 // If level 0 cannot be compacted into the base level, its tables are merged
 // with each other when it has this many tables more than its trigger.
-inline constexpr int kLevel0Patience = 2;
+inline constexpr int kLevel0ExtraTables = 2;
 
 // What the policy remembers between plans. It is only in memory.
 struct LeveledPickerState {

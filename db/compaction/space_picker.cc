@@ -15,9 +15,9 @@ using Reason = CompactionPlan::Reason;
 // Assumed probability that a value hides an older value of its key.
 constexpr double kOverwrites = 0.25;
 // The bytes that a plan must free for each byte that it writes: kFirstRatio
-// when disk space begins to be short, and kLeastRatio always.
+// when disk space begins to be short, and kMinRatio always.
 constexpr double kFirstRatio = 0.5;
-constexpr double kLeastRatio = 0.001;
+constexpr double kMinRatio = 0.001;
 
 struct Candidate {
   double ratio = 0;  // Bytes that it may free per byte written.
@@ -62,8 +62,7 @@ Candidate Judge(const Version& version, int level,
 std::optional<CompactionPlan> PickForSpace(const PlanMaker& maker,
                                            const CompactionSpace& space) {
   const Version& version = maker.version();
-  const double least =
-      std::max(kFirstRatio * (1 - space.shortage), kLeastRatio);
+  const double least = std::max(kFirstRatio * (1 - space.shortage), kMinRatio);
   std::vector<Candidate> candidates;
   for (int n = 0; n + 1 < Version::kLevels; ++n) {
     for (const auto& table : version.level(n)) {

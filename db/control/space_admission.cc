@@ -455,7 +455,8 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
            !keyspace.Level0IsFull(*keyspace.version());
   };
   const auto is_compacting = [&]() LISSOM_DB_LOCKED {
-    return deps_.compactions.Compacting(keyspace, deps_.compactions.Moment());
+    return deps_.compactions.Compacting(keyspace,
+                                        deps_.compactions.CurrentConditions());
   };
   while (!over()) {
     const absl::Duration now = deps_.options.clock->Monotonic();

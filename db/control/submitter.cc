@@ -11,7 +11,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "db/batch/batch_format.h"
-#include "db/control/clock_step.h"
+#include "db/control/clock_jump.h"
 #include "db/core/db_core.h"
 #include "db/jobs/file_cleaner.h"
 #include "util/error.h"
@@ -177,7 +177,7 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
   if (database != 0 && database != database_) return ForeignFamilyError();
   const WriteBatch& batch = expiring.has_value() ? *expiring : given;
   if (time.has_gone_back()) [[unlikely]] {
-    LISSOM_RETURN_IF_ERROR(StepBackFor(options, batch, time));
+    LISSOM_RETURN_IF_ERROR(HandleClockJumpFor(options, batch, time));
   }
   WriteRequest request{.batch = batch.data(),
                        .count = CountInBatch(batch.data()),
@@ -197,12 +197,12 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
   return SubmitSpecial(options, batch, request, terms);
 }
 
-[[gnu::cold]] absl::Status Submitter::StepBackFor(const WriteOptions& options,
-                                                  const WriteBatch& batch,
-                                                  ExpiryClock::Reading time) {
+[[gnu::cold]] absl::Status Submitter::HandleClockJumpFor(
+    const WriteOptions& options, const WriteBatch& batch,
+    ExpiryClock::Reading time) {
   const ExpiryTime expiry = BatchChecker::FirstEarlyExpiry(batch, time);
   if (expiry == kNeverExpires) return absl::OkStatus();
-  return StepBackBefore(
+  return HandleClockJump(
       deps_, expiry,
       {.no_slowdown = options.no_slowdown,
        .deadline = deps_.options.clock->Monotonic() + options.timeout});

@@ -77,8 +77,9 @@ class Submitter {
   // For any batch. It may be invalid, and its puts may need an expiry.
   absl::Status SubmitAny(const WriteOptions& options, const WriteBatch& batch,
                          const CommitTerms* terms);
-  absl::Status StepBackFor(const WriteOptions& options, const WriteBatch& batch,
-                           ExpiryClock::Reading time);
+  absl::Status HandleClockJumpFor(const WriteOptions& options,
+                                  const WriteBatch& batch,
+                                  ExpiryClock::Reading time);
   absl::Status Enqueue(const WriteBatch& batch, WriteRequest& request,
                        const CommitTerms* terms);
   absl::Status AwaitPass(const WriteBatch& batch, const WaitLimit& wait_limit,

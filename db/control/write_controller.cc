@@ -67,14 +67,15 @@ std::optional<WriteController::Stall> WriteController::Obstacle(
                  .keyspace = sealing.size() == 1 ? sealing.front() : nullptr};
   }
   std::optional<Stall> stall;
-  std::optional<CompactionScheduler::Moment> moment;  // Seldom needed.
+  std::optional<CompactionScheduler::Conditions> conditions;  // Seldom needed.
   const auto stops = [&](const auto& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family->keyspace();
     const std::optional<StallCause> limit =
         keyspace.LimitReached(*keyspace.version());
     if (!limit.has_value()) return false;
-    if (!moment.has_value()) moment = deps_.compactions.Moment();
-    if (!deps_.compactions.WritesWaitFor(keyspace, *moment)) return false;
+    if (!conditions.has_value())
+      conditions = deps_.compactions.CurrentConditions();
+    if (!deps_.compactions.WritesWaitFor(keyspace, *conditions)) return false;
     stall = Stall{.cause = *limit, .keyspace = &keyspace};
     return true;
   };
@@ -105,7 +106,8 @@ void WriteController::UpdateStalls() {
 // trees count whose compactions writes wait for.
 void WriteController::UpdateThrottle() {
   budget_.UpdatePressureAfterFlush();
-  const CompactionScheduler::Moment moment = deps_.compactions.Moment();
+  const CompactionScheduler::Conditions conditions =
+      deps_.compactions.CurrentConditions();
   struct Highest {
     double pressure = 0;
     const Keyspace* keyspace = nullptr;
@@ -115,7 +117,7 @@ void WriteController::UpdateThrottle() {
     Keyspace& keyspace = family->keyspace();
     const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
     if (its.level0 <= 0 && its.pending <= 0) return false;
-    if (!deps_.compactions.WritesWaitFor(keyspace, moment)) return false;
+    if (!deps_.compactions.WritesWaitFor(keyspace, conditions)) return false;
     for (const auto& [cause, pressure] :
          {std::pair(StallCause::kLevel0Files, its.level0),
           std::pair(StallCause::kPendingCompaction, its.pending)}) {

@@ -29,7 +29,8 @@ bool AwaitSplits(const DbDeps& deps, Keyspace& keyspace) {
   };
   const auto over = [&]() LISSOM_DB_LOCKED {
     return has_failed() ||
-           !compactions.Splits(keyspace.version(), deps.compactions.Moment());
+           !compactions.Splits(keyspace.version(),
+                               deps.compactions.CurrentConditions());
   };
   if (over()) return false;
   bool has_ended = false;
@@ -69,10 +70,11 @@ void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
   const uint64_t bytes = LargestTableOf(keyspace);
   {
     MutexLock lock(deps.mu);
-    const CompactionScheduler::Moment moment = deps.compactions.Moment();
+    const CompactionScheduler::Conditions conditions =
+        deps.compactions.CurrentConditions();
     // Running plans give back what they write.
-    if (bytes - std::min(bytes, moment.running_budget) <=
-        moment.space.max_budget) {
+    if (bytes - std::min(bytes, conditions.running_budget) <=
+        conditions.space.max_budget) {
       return;
     }
   }

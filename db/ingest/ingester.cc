@@ -10,14 +10,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/level_targets.h"
-#include "db/control/clock_step.h"
+#include "db/control/clock_jump.h"
 #include "db/data_files/table_check.h"
 #include "db/ingest/held_keys.h"
 #include "db/ingest/huge_tables.h"
 #include "db/ingest/placement.h"
 #include "db/ingest/staged_tables.h"
 #include "db/read/snapshot_list.h"
-#include "db/write/queue_stay.h"
+#include "db/write/queue_scope.h"
 #include "lissom/write_batch.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -48,7 +48,7 @@ absl::StatusOr<ExpiryTime> ExpiryOfPuts(const DbDeps& deps,
   const ExpiryClock::Reading time = deps.snapshots.eras().ReadClock();
   const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.wall) + after);
   if (time.EndsAtOnce(expiry)) {
-    LISSOM_RETURN_IF_ERROR(StepBackBefore(deps, expiry, {}));
+    LISSOM_RETURN_IF_ERROR(HandleClockJump(deps, expiry, {}));
   }
   return expiry;
 }
@@ -440,8 +440,8 @@ class Ingestion {
       return !CrowdsLevel0(keyspace.current_options(), left) ||
              deps_.state.closing() || !deps_.writes.latched().ok() ||
              !keyspace.compactions().error().ok() ||
-             !deps_.compactions.WritesWaitFor(keyspace,
-                                              deps_.compactions.Moment());
+             !deps_.compactions.WritesWaitFor(
+                 keyspace, deps_.compactions.CurrentConditions());
     });
   }
 
@@ -614,8 +614,8 @@ absl::Status Ingester::Ingest(
   }
   // While this thread waits, the executor may call a listener on it. If that
   // closed the database, it would wait for this call. So it is postponed.
-  QueueStay stay;
-  stay.Begin(this);
+  QueueScope queue_scope;
+  queue_scope.Begin(this);
   if (!deps_.state.BeginFileWork()) return ClosedError();
   absl::Status status = Guarded(
       [&] { return Ingestion(deps_, controller_, parts, options).Run(); });

@@ -93,7 +93,7 @@ void CompactionAgenda::Add(uint32_t family) {
   });
 }
 
-void CompactionAgenda::Update(const Moment& moment) {
+void CompactionAgenda::Update(const Conditions& conditions) {
   // The flag stays set if a step below throws an exception.
   const bool all = std::exchange(all_have_changed_, true);
   std::set<uint32_t> changed = versions_.TakeChangedFamilies();
@@ -102,22 +102,23 @@ void CompactionAgenda::Update(const Moment& moment) {
   // A table under a range delete waits only for the snapshots that see it. The
   // oldest one need not be among them.
   const bool any_has_ended =
-      SnapshotsBefore(newest_range_delete_, moment.snapshots) <
+      SnapshotsBefore(newest_range_delete_, conditions.snapshots) <
       older_snapshots_;
   by_snapshot_.CopyUpTo(
       static_cast<int64_t>(any_has_ended ? kMaxSequence
-                                         : moment.oldest_snapshot),
+                                         : conditions.oldest_snapshot),
       changed);
-  by_time_.CopyUpTo(absl::ToUnixMicros(moment.wall), changed);
+  by_time_.CopyUpTo(absl::ToUnixMicros(conditions.wall), changed);
   if (all) {
     families_.ForEach([&](const auto& family) { changed.insert(family->id); });
   }
-  for (const uint32_t id : changed) Rank(id, moment);
-  older_snapshots_ = SnapshotsBefore(newest_range_delete_, moment.snapshots);
+  for (const uint32_t id : changed) Rank(id, conditions);
+  older_snapshots_ =
+      SnapshotsBefore(newest_range_delete_, conditions.snapshots);
   all_have_changed_ = false;
 }
 
-void CompactionAgenda::Rank(uint32_t id, const Moment& moment) {
+void CompactionAgenda::Rank(uint32_t id, const Conditions& conditions) {
   by_snapshot_.Erase(id);
   by_time_.Erase(id);
   Keyspace* const keyspace = families_.KeyspaceOf(id);
@@ -128,7 +129,7 @@ void CompactionAgenda::Rank(uint32_t id, const Moment& moment) {
   const std::shared_ptr<const Version> version = keyspace->version();
   queue_.Set(id, RankInQueue(*keyspace, *version));
   const PickAgain again =
-      keyspace->compactions().WhenToPickAgain(*version, moment);
+      keyspace->compactions().WhenToPickAgain(*version, conditions);
   if (again.snapshot < kMaxSequence) {
     by_snapshot_.Set(id, static_cast<int64_t>(again.snapshot));
     newest_range_delete_ =
@@ -140,8 +141,8 @@ void CompactionAgenda::Rank(uint32_t id, const Moment& moment) {
 }
 
 std::shared_ptr<Family> CompactionAgenda::Search(
-    const Moment& moment, absl::FunctionRef<bool(Family&)> has_work) {
-  Update(moment);
+    const Conditions& conditions, absl::FunctionRef<bool(Family&)> has_work) {
+  Update(conditions);
   for (auto next = queue_.order().begin(); next != queue_.order().end();) {
     const auto [rank, id] = *next++;
     const std::shared_ptr<Family>& family = families_.FindShared(id);
@@ -149,7 +150,7 @@ std::shared_ptr<Family> CompactionAgenda::Search(
     if (family == nullptr || (rank == 0 && !IsBusy(*family))) queue_.Erase(id);
   }
   std::shared_ptr<Family> found;
-  if (moment.space.shortage <= 0) return found;
+  if (conditions.space.shortage <= 0) return found;
   families_.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
     if (found != nullptr || queue_.Contains(family->id)) return;
     if (has_work(*family)) found = family;
@@ -158,22 +159,22 @@ std::shared_ptr<Family> CompactionAgenda::Search(
   return found;
 }
 
-std::optional<CompactionPlan> CompactionAgenda::Next(Family& family,
-                                                     const Moment& moment) {
+std::optional<CompactionPlan> CompactionAgenda::Next(
+    Family& family, const Conditions& conditions) {
   busy_.insert(family.id);  // Nothing may throw once there is a plan.
   Keyspace& keyspace = family.keyspace();
   std::optional<CompactionPlan> plan =
-      keyspace.compactions().Next(keyspace.version(), moment);
+      keyspace.compactions().Next(keyspace.version(), conditions);
   if (plan.has_value()) {
     queue_.MoveBack(family.id);
-  } else if (keyspace.compactions().HasWork(keyspace.version(), moment)) {
+  } else if (keyspace.compactions().HasWork(keyspace.version(), conditions)) {
     Add(family.id);  // A request has found no space, but there is other work.
   }
   return plan;
 }
 
-PickAgain CompactionAgenda::WhenToPickAgain(const Moment& moment) {
-  Update(moment);
+PickAgain CompactionAgenda::WhenToPickAgain(const Conditions& conditions) {
+  Update(conditions);
   PickAgain again;
   if (const auto& waiting = by_snapshot_.order(); !waiting.empty()) {
     again.snapshot = static_cast<SequenceNumber>(waiting.begin()->first);

@@ -39,7 +39,7 @@ enum class Strain : uint8_t {
 
 class CompactionAgenda {
  public:
-  using Moment = CompactionScheduler::Moment;
+  using Conditions = CompactionScheduler::Conditions;
   using Visit = absl::FunctionRef<void(const std::shared_ptr<Family>&)>;
   using VisitUntil = absl::FunctionRef<bool(const std::shared_ptr<Family>&)>;
 
@@ -52,15 +52,15 @@ class CompactionAgenda {
   void AddAll() { all_have_changed_ = true; }
 
   // Returns the first family for which has_work(family) is true, or null.
-  std::shared_ptr<Family> Search(const Moment& moment,
+  std::shared_ptr<Family> Search(const Conditions& conditions,
                                  absl::FunctionRef<bool(Family&)> has_work)
       LISSOM_DB_LOCKED;
   // CompactionScheduler::Next of the family. If there is a plan, other families
   // come first next time. For `has_work`.
-  std::optional<CompactionPlan> Next(Family& family,
-                                     const Moment& moment) LISSOM_DB_LOCKED;
+  std::optional<CompactionPlan> Next(
+      Family& family, const Conditions& conditions) LISSOM_DB_LOCKED;
   // The earliest of CompactionScheduler::WhenToPickAgain of all families.
-  PickAgain WhenToPickAgain(const Moment& moment) LISSOM_DB_LOCKED;
+  PickAgain WhenToPickAgain(const Conditions& conditions) LISSOM_DB_LOCKED;
 
   // Visits the families that were that strained at the last call of Search or
   // WhenToPickAgain, the most strained one first, until `visit` returns true.
@@ -92,8 +92,8 @@ class CompactionAgenda {
     std::map<uint32_t, Order::iterator> places_;
   };
 
-  void Update(const Moment& moment) LISSOM_DB_LOCKED;
-  void Rank(uint32_t id, const Moment& moment) LISSOM_DB_LOCKED;
+  void Update(const Conditions& conditions) LISSOM_DB_LOCKED;
+  void Rank(uint32_t id, const Conditions& conditions) LISSOM_DB_LOCKED;
 
   VersionSet& versions_;
   const FamilyRegistry& families_;

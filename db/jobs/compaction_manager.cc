@@ -130,10 +130,10 @@ CompactionManager::CompactionManager(const DbDeps& deps)
           },
           [this] { RunJob(); }) {}
 
-CompactionScheduler::Moment CompactionManager::Moment() {
+CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
   std::vector<SequenceNumber> snapshots = deps_.snapshots.ForJob();
   const SequenceNumber oldest = snapshots.front();
-  CompactionScheduler::Moment moment = {
+  CompactionScheduler::Conditions conditions = {
       .now = deps_.options.clock->Monotonic(),
       .wall = deps_.options.clock->Now(),
       .oldest_snapshot = oldest,
@@ -145,17 +145,18 @@ CompactionScheduler::Moment CompactionManager::Moment() {
       // Close waits only for small compactions.
       .allows_shortcuts = !ending_.load(std::memory_order_relaxed),
       .newest_snapshot = deps_.snapshots.Newest()};
-  if (idle_sequence_ == moment.snapshots.back()) {
-    moment.idle_shortage = kHighShortage;
+  if (idle_sequence_ == conditions.snapshots.back()) {
+    conditions.idle_shortage = kHighShortage;
   }
-  if (waiters_ > 0) rewrites_until_ = std::min(rewrites_until_, moment.wall);
-  moment.rewrites_until = rewrites_until_;
-  agenda_.ForEachBusy([&moment](const auto& family) LISSOM_DB_LOCKED {
+  if (waiters_ > 0)
+    rewrites_until_ = std::min(rewrites_until_, conditions.wall);
+  conditions.rewrites_until = rewrites_until_;
+  agenda_.ForEachBusy([&conditions](const auto& family) LISSOM_DB_LOCKED {
     const CompactionScheduler& compactions = family->keyspace().compactions();
-    moment.running += compactions.running();
-    moment.running_budget += compactions.running_budget();
+    conditions.running += compactions.running();
+    conditions.running_budget += compactions.running_budget();
   });
-  return moment;
+  return conditions;
 }
 
 uint64_t CompactionManager::MemtableBytes() {
@@ -196,9 +197,10 @@ void CompactionManager::IncludeExpiredValues() {
 }
 
 bool CompactionManager::LeavesSpaceForCopy(uint64_t bytes) {
-  const CompactionScheduler::Moment moment = Moment();
-  return moment.running == 0 ||
-         moment.running_budget <= Excess(moment.space.max_budget, bytes);
+  const CompactionScheduler::Conditions conditions = CurrentConditions();
+  return conditions.running == 0 ||
+         conditions.running_budget <=
+             Excess(conditions.space.max_budget, bytes);
 }
 
 void CompactionManager::BeginCopy(uint64_t bytes) {
@@ -224,10 +226,11 @@ void CompactionManager::NotePlanEnded() {
 }
 
 bool CompactionManager::IsDue() {
-  const CompactionScheduler::Moment moment = Moment();
-  return agenda_.Search(moment, [&moment](Family& family) LISSOM_DB_LOCKED {
+  const CompactionScheduler::Conditions conditions = CurrentConditions();
+  return agenda_.Search(conditions, [&conditions](
+                                        Family& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family.keyspace();
-    return keyspace.compactions().HasWork(keyspace.version(), moment);
+    return keyspace.compactions().HasWork(keyspace.version(), conditions);
   }) != nullptr;
 }
 
@@ -259,12 +262,12 @@ bool CompactionManager::Compacting() {
   return has_begun || (deps_.writes.latched().ok() && IsDue());
 }
 
-bool CompactionManager::Compacting(Keyspace& keyspace,
-                                   const CompactionScheduler::Moment& moment) {
+bool CompactionManager::Compacting(
+    Keyspace& keyspace, const CompactionScheduler::Conditions& conditions) {
   const CompactionScheduler& compactions = keyspace.compactions();
   return compactions.running() > 0 || compactions.waits_for_space() ||
          (deps_.writes.latched().ok() &&
-          compactions.HasWork(keyspace.version(), moment));
+          compactions.HasWork(keyspace.version(), conditions));
 }
 
 // Only while a compaction runs or is due: otherwise the wait would never end.
@@ -272,11 +275,11 @@ bool CompactionManager::Compacting(Keyspace& keyspace,
 // one has failed, the next attempt may have to wait for the compactions of
 // other families, and fail again. All writes would wait for that.
 bool CompactionManager::WritesWaitFor(
-    Keyspace& keyspace, const CompactionScheduler::Moment& moment) {
+    Keyspace& keyspace, const CompactionScheduler::Conditions& conditions) {
   const CompactionScheduler& compactions = keyspace.compactions();
   return compactions.running() > 0 ||
-         ((compactions.error().ok() || moment.running == 0) &&
-          Compacting(keyspace, moment));
+         ((compactions.error().ok() || conditions.running == 0) &&
+          Compacting(keyspace, conditions));
 }
 
 bool CompactionManager::TryPoke() {
@@ -352,13 +355,13 @@ void CompactionManager::NoteShapeSoon(uint32_t family) {
 // When a snapshot ends, or when tables reach the age of `ttl`, compactions
 // become due though no table has changed. This makes both call NoteShape.
 void CompactionManager::AwaitWhatMakesDue() {
-  const CompactionScheduler::Moment moment = Moment();
-  const PickAgain again = agenda_.WhenToPickAgain(moment);
+  const CompactionScheduler::Conditions conditions = CurrentConditions();
+  const PickAgain again = agenda_.WhenToPickAgain(conditions);
   deps_.snapshots.CallWhenOldest(again.snapshot,
                                  again.snapshot < kMaxSequence
                                      ? deps_.state.AsTask(NoteShapeCall())
                                      : nullptr);
-  if (again.time < age_timer_) SetAgeTimer(again.time, moment.wall);
+  if (again.time < age_timer_) SetAgeTimer(again.time, conditions.wall);
 }
 
 // Timers follow the monotonic clock, which stands still while the machine
@@ -435,20 +438,20 @@ void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
   std::vector<NoSpace> failures;  // Of the families before this one.
   {
     MutexLock lock(deps_.mu);
-    const CompactionScheduler::Moment moment = Moment();
-    family = agenda_.Search(moment, [&](Family& next) {
+    const CompactionScheduler::Conditions conditions = CurrentConditions();
+    family = agenda_.Search(conditions, [&](Family& next) {
       deps_.mu.AssertHeld();
       const CompactionScheduler& compactions = next.keyspace().compactions();
       const bool was_known = absl::IsResourceExhausted(compactions.error());
       const uint64_t before = compactions.failures();
-      plan = agenda_.Next(next, moment);
+      plan = agenda_.Next(next, conditions);
       if (plan.has_value()) return true;
       if (compactions.failures() == before) return false;
       failures.push_back(
           {.family = deps_.families.FindShared(next.id),
            .error = was_known ? absl::OkStatus()
                               : CopyForThread(compactions.error()),
-           .retry_at = compactions.RetryAt().value_or(moment.now)});
+           .retry_at = compactions.RetryAt().value_or(conditions.now)});
       return false;
     });
     if (plan.has_value()) TryPoke();  // Another one may run at the same time.
@@ -673,15 +676,15 @@ void CompactionManager::FinishCompaction(Family& family,
     MutexLock lock(deps_.mu);
     // If the clock or the comparator throws an exception, the tables of the
     // plan must become free all the same.
-    CompactionScheduler::Moment moment;
+    CompactionScheduler::Conditions conditions;
     Quietly([&] {
       deps_.mu.AssertHeld();
-      moment = Moment();
+      conditions = CurrentConditions();
     });
     Quietly([&] {
       deps_.mu.AssertHeld();
       keyspace.compactions().Finished(plan, CopyForThread(status),
-                                      keyspace.version(), moment);
+                                      keyspace.version(), conditions);
     });
     NotePlanEnded();
     // Its tables are the same, but may now be due or wait for a snapshot.

@@ -82,7 +82,7 @@ class CompactionManager {
     agenda_.VisitStrained(strain, visit);
   }
   // What the schedulers of all column families need to know of the database.
-  CompactionScheduler::Moment Moment() LISSOM_DB_LOCKED;
+  CompactionScheduler::Conditions CurrentConditions() LISSOM_DB_LOCKED;
   CompactionSpace SpaceForCompactions() LISSOM_DB_LOCKED;
   // DiskSpace::sizes, with those that only the mutex gives.
   SpaceSizes Sizes() LISSOM_DB_LOCKED;
@@ -104,11 +104,12 @@ class CompactionManager {
   bool Compacting() LISSOM_DB_LOCKED;
   // The same for one column family.
   bool Compacting(Keyspace& keyspace,
-                  const CompactionScheduler::Moment& moment) LISSOM_DB_LOCKED;
+                  const CompactionScheduler::Conditions& conditions)
+      LISSOM_DB_LOCKED;
   // The keyspace has reached a limit at which writes stop, or become slower. Do
   // they have to wait for its compactions?
   bool WritesWaitFor(Keyspace& keyspace,
-                     const CompactionScheduler::Moment& moment)
+                     const CompactionScheduler::Conditions& conditions)
       LISSOM_DB_LOCKED;
   // The last error of a compaction that no later success has removed.
   absl::Status LastError() LISSOM_DB_LOCKED;

@@ -88,7 +88,7 @@ void CompareWithClock(const Options& options, ManifestState& manifest) {
   const absl::Duration lead = FromExpiryTime(manifest.expired_time) - now;
   // Either way one time is then right for all values.
   if (lead <= absl::ZeroDuration() || options.reset_expiry_time) {
-    manifest.expiry_steps.clear();
+    manifest.expiry_jumps.clear();
   }
   if (lead <= absl::ZeroDuration()) return;
   if (options.reset_expiry_time) manifest.expired_time = ToExpiryTime(now);

@@ -166,7 +166,7 @@ class Attempt {
   // kUnavailable: the column families, or their merge operators, have changed
   // since the manifest was read. The frozen logs may have changes that came
   // after that. Together with the old families these would be a state that
-  // never existed. Likewise their values may need a new ExpiryStep.
+  // never existed. Likewise their values may need a new ExpiryJump.
   absl::Status CheckFamilies(const ManifestState& now) const {
     if (now.last_family == manifest_.last_family &&
         now.families == manifest_.families &&

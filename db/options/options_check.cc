@@ -41,12 +41,12 @@ constexpr size_t kMiB = 1024 * kKiB;
 constexpr size_t kGiB = 1024 * kMiB;
 
 constexpr int kDefaultWriteBuffers = 4;
-constexpr size_t kMostDerivedBuffer = 64 * kMiB;
-constexpr size_t kLeastBuffer = 64 * kKiB;
-constexpr size_t kMostDerivedBudget = 8 * kGiB;
-constexpr size_t kLeastBudget = 4 * kMiB;
+constexpr size_t kMaxDerivedBuffer = 64 * kMiB;
+constexpr size_t kMinBuffer = 64 * kKiB;
+constexpr size_t kMaxDerivedBudget = 8 * kGiB;
+constexpr size_t kMinBudget = 4 * kMiB;
 // The cache has at least this size, however much the memtables need.
-constexpr size_t kLeastCache = kMiB;
+constexpr size_t kMinCache = kMiB;
 
 // The part of the budget for memory that is not counted: freed memory that the
 // allocator keeps, buffers, stacks, code, and memtables that an iterator still
@@ -57,12 +57,12 @@ constexpr size_t kLeastCache = kMiB;
 // with an eighth 1.23 times in 22 minutes.
 size_t UncountedBytes(size_t budget) { return budget / 16 * 3; }
 
-constexpr int kLeastFiles = 64;
-constexpr int kMostDerivedFiles = 1 << 20;
+constexpr int kMinFiles = 64;
+constexpr int kMaxDerivedFiles = 1 << 20;
 
 int DerivedFiles() {
   return static_cast<int>(std::clamp<uint64_t>(ProcessFileLimit() / 2,
-                                               kLeastFiles, kMostDerivedFiles));
+                                               kMinFiles, kMaxDerivedFiles));
 }
 
 // The bytes of all memtables: from the sizes that are set, and otherwise
@@ -70,8 +70,8 @@ int DerivedFiles() {
 size_t MemtableBytes(const Options& options, size_t budget) {
   const auto buffers = static_cast<size_t>(std::max(
       1, options.max_write_buffer_number.value_or(kDefaultWriteBuffers)));
-  return buffers * options.write_buffer_size.value_or(std::clamp(
-                       budget / 16, kLeastBuffer, kMostDerivedBuffer));
+  return buffers * options.write_buffer_size.value_or(
+                       std::clamp(budget / 16, kMinBuffer, kMaxDerivedBuffer));
 }
 
 // Options that have passed WithSizes must be valid, too: they have the same
@@ -87,15 +87,14 @@ void CheckResources(const Options& options, Faults& faults) {
   faults.Add(options.block_cache_size.value_or(cache) == cache,
              "block_cache_size",
              "must not be set together with resources, which have a cache");
-  faults.Add(MemtableBytes(options, budget) + kLeastCache <= budget,
-             "resources",
+  faults.Add(MemtableBytes(options, budget) + kMinCache <= budget, "resources",
              "must have a memory_budget above write_buffer_size times "
              "max_write_buffer_number");
 }
 
 void CheckMemory(const Options& options, Faults& faults) {
   faults.Add(
-      Within(options.write_buffer_size.value_or(kMiB), kLeastBuffer, 4 * kGiB),
+      Within(options.write_buffer_size.value_or(kMiB), kMinBuffer, 4 * kGiB),
       "write_buffer_size", "must be 64 KiB to 4 GiB");
   faults.Add(Within(options.max_write_buffer_number.value_or(2), 2, 64),
              "max_write_buffer_number", "must be 2 to 64");
@@ -104,10 +103,10 @@ void CheckMemory(const Options& options, Faults& faults) {
   if (options.resources != nullptr) CheckResources(options, faults);
   if (!options.memory_budget.has_value()) return;
   const size_t budget = *options.memory_budget;
-  faults.Add(Within(budget, kLeastBudget, size_t{1} << 46), "memory_budget",
+  faults.Add(Within(budget, kMinBudget, size_t{1} << 46), "memory_budget",
              "must be 4 MiB to 64 TiB");
   faults.Add(MemtableBytes(options, budget) +
-                     options.block_cache_size.value_or(kLeastCache) <=
+                     options.block_cache_size.value_or(kMinCache) <=
                  budget,
              "memory_budget",
              "must not be less than write_buffer_size times "
@@ -169,7 +168,7 @@ Options Options::WithSizes() const {
           ? *result.memory_budget
           : std::clamp(static_cast<size_t>(
                            ProcessMemoryLimit(*PosixWithMode(file_mode)) / 4),
-                       64 * kMiB, kMostDerivedBudget);
+                       64 * kMiB, kMaxDerivedBudget);
   const size_t memtables = MemtableBytes(*this, budget);
   result.max_write_buffer_number =
       max_write_buffer_number.value_or(kDefaultWriteBuffers);
@@ -178,7 +177,7 @@ Options Options::WithSizes() const {
       static_cast<size_t>(std::max(1, *result.max_write_buffer_number));
   const size_t taken = memtables + UncountedBytes(budget);
   result.block_cache_size = result.block_cache_size.value_or(
-      budget > taken + kLeastCache ? budget - taken : kLeastCache);
+      budget > taken + kMinCache ? budget - taken : kMinCache);
   result.memory_budget = result.memory_budget.value_or(
       std::max(budget, memtables + *result.block_cache_size));
   result.max_open_files = max_open_files.value_or(DerivedFiles());
@@ -249,7 +248,7 @@ absl::Status Options::Validate() const {
              "max_total_wal_size", "must be 0 or at least 64 KiB");
   faults.Add(max_space_bytes == 0 || max_space_bytes >= kMiB, "max_space_bytes",
              "must be 0 or at least 1 MiB");
-  faults.Add(Within(max_open_files.value_or(kLeastFiles), kLeastFiles, 1 << 30),
+  faults.Add(Within(max_open_files.value_or(kMinFiles), kMinFiles, 1 << 30),
              "max_open_files", "must be 64 to 2^30");
   faults.Add(Within(max_background_jobs, 1, 256), "max_background_jobs",
              "must be 1 to 256");

@@ -24,8 +24,8 @@ Compression CompressionOf(const ColumnFamilyOptions& options, int level) {
       all[std::min(static_cast<size_t>(level), all.size() - 1)];
   // Each open table with frames takes 22 KiB more. Small tables would not stay
   // open, although their indexes fit into the cache.
-  constexpr size_t kLeastForFrames = size_t{1} << 20;
-  return wanted.automatic() && options.target_file_size_base < kLeastForFrames
+  constexpr size_t kMinForFrames = size_t{1} << 20;
+  return wanted.automatic() && options.target_file_size_base < kMinForFrames
              ? Compression::Zstd(wanted.level())
              : wanted;
 }

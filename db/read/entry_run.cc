@@ -3,14 +3,14 @@
 namespace lissom {
 
 bool EntryRun::Promising() {
-  constexpr uint32_t kMostIdle = 4;
+  constexpr uint32_t kMaxIdle = 4;
   constexpr uint32_t kPause = 32;
   // Without heads, each step would join four keys to compare them. The iterator
   // is faster by itself, because its sources have whole keys.
   if (!order_.has_heads()) return false;
-  if (++idle_ <= kMostIdle) return true;
-  if (idle_ <= kMostIdle + kPause) return false;
-  idle_ = kMostIdle;  // The next useless run begins another pause.
+  if (++idle_ <= kMaxIdle) return true;
+  if (idle_ <= kMaxIdle + kPause) return false;
+  idle_ = kMaxIdle;  // The next useless run begins another pause.
   return true;
 }
 

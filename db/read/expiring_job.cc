@@ -21,41 +21,41 @@ ExpiringJob::ExpiringJob(SnapshotList& list, ExpiryTime first, ExpiryTime last)
   ExpiryTime time = std::min(clock().Now(), last);
   if (time >= first) {
     // A write may have come after a jump back, and before it could see the
-    // claim. See ExpiryEra::Claim.
-    Claim(time);
+    // announcement. See ExpiryEra::Announce.
+    Announce(time);
     time = std::min(time, clock().Now());
   }
   Enter(first, time);
 }
 
 ExpiringJob::~ExpiringJob() {
-  if (claimed_ == 0 && time_ == 0) return;
+  if (announced_ == 0 && time_ == 0) return;
   MutexLock lock(list_.eras_.mu_);
   if (era_ != &list_.eras_.current()) return;
-  RemoveFrom(list_.eras_.job_claims_, claimed_);
+  RemoveFrom(list_.eras_.announced_job_times_, announced_);
   RemoveFrom(list_.eras_.job_times_, time_);
   list_.eras_.NoteJobTimes();
 }
 
-void ExpiringJob::Claim(ExpiryTime time) {
+void ExpiringJob::Announce(ExpiryTime time) {
   MutexLock lock(list_.eras_.mu_);
   if (era_ != &list_.eras_.current()) return;
-  list_.eras_.job_claims_.push_back(time);
+  list_.eras_.announced_job_times_.push_back(time);
   list_.eras_.NoteJobTimes();
-  claimed_ = time;
+  announced_ = time;
 }
 
 void ExpiringJob::Enter(ExpiryTime first, ExpiryTime latest) {
   MutexLock lock(list_.eras_.mu_);
   if (era_ != &list_.eras_.current()) return;  // `latest` is out of date.
-  if (list_.eras_.of_earlier_eras_ == 0 && !era_->before().steps.empty()) {
+  if (list_.eras_.of_earlier_eras_ == 0 && !era_->before().jumps.empty()) {
     earlier_ = &era_->before();
   }
   if (const ExpiryTime time = list_.EarliestTime(latest); time >= first) {
     list_.eras_.job_times_.push_back(time);
     time_ = time;
   }
-  RemoveFrom(list_.eras_.job_claims_, std::exchange(claimed_, 0));
+  RemoveFrom(list_.eras_.announced_job_times_, std::exchange(announced_, 0));
   list_.eras_.NoteJobTimes();
 }
 

@@ -28,12 +28,12 @@ class ExpiringJob {
  private:
   explicit ExpiringJob(SnapshotList& list)
       : list_(list), era_(&list.eras().current()) {}
-  void Claim(ExpiryTime time);
+  void Announce(ExpiryTime time);
   void Enter(ExpiryTime first, ExpiryTime latest);
 
   SnapshotList& list_;
   ExpiryEra* era_;
-  ExpiryTime claimed_ = 0;  // Only between Claim and Enter.
+  ExpiryTime announced_ = 0;  // Only between Announce and Enter.
   ExpiryTime time_ = 0;
   const ExpiredTimes* earlier_ = nullptr;
 };

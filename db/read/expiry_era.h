@@ -5,7 +5,7 @@
 //   values for expired. The first write of such a value begins a new era, with
 //   a new clock. What the old one had reached then holds only for the older
 //   sequences (ExpiredTimes). All expiry times remain times of the wall clock,
-//   so a restart needs to know nothing but those steps.
+//   so a restart needs to know nothing but those jumps.
 // Readers: one from before a jump keeps its later time. So a reader raises the
 //   clock only to a time that the wall clock still shows. Otherwise it begins
 //   an era in which its time holds only up to its own sequence.
@@ -42,18 +42,18 @@ class ExpiryEra {
     return times;
   }
 
-  // A reader claims a time, reads the wall clock, and only then raises the
-  // clock. A write reads the wall clock and then the claim. So at least one of
-  // them notices a jump that comes between their readings.
-  void Claim(ExpiryTime time) {
-    ExpiryTime known = claimed();
-    while (known < time && !claimed_.compare_exchange_weak(known, time)) {
+  // A reader announces a time, reads the wall clock, and only then raises the
+  // clock. A write reads the wall clock and then the announcement. So at least
+  // one of them notices a jump that comes between their readings.
+  void Announce(ExpiryTime time) {
+    ExpiryTime known = announced();
+    while (known < time && !announced_.compare_exchange_weak(known, time)) {
     }
   }
-  ExpiryTime claimed() const { return claimed_.load(); }
+  ExpiryTime announced() const { return announced_.load(); }
 
   // Returns what the next era must know. It misses nothing that was raised or
-  // claimed before has_ended() returned false.
+  // announced before has_ended() returned false.
   ExpiredTimes End() {
     has_ended_.store(true);
     return Expired();
@@ -65,7 +65,7 @@ class ExpiryEra {
   ExpiryClock clock_;
   const ExpiredTimes before_;
   // Both are sequentially consistent.
-  std::atomic<ExpiryTime> claimed_{0};
+  std::atomic<ExpiryTime> announced_{0};
   std::atomic<bool> has_ended_{false};
 };
 

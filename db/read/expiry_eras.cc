@@ -27,18 +27,19 @@ ExpiryEras::ExpiryEras(const std::multiset<SnapshotPoint>& snapshots,
 }
 
 [[gnu::cold]] void ExpiryEras::SwitchTo(ExpiredTimes before,
-                                        ExpiryTime claimed) {
+                                        ExpiryTime announced) {
   eras_.push_back(std::make_unique<ExpiryEra>(*this, wall_, std::move(before)));
-  eras_.back()->Claim(claimed);
+  eras_.back()->Announce(announced);
   current_.store(eras_.back().get(), std::memory_order_release);
   of_earlier_eras_ = snapshots_.size();
   job_times_.clear();
-  job_claims_.clear();
+  announced_job_times_.clear();
   NoteJobTimes();
 }
 
 void ExpiryEras::NoteJobTimes() {
-  latest_job_time_.store(std::max(LatestOf(job_times_), LatestOf(job_claims_)));
+  latest_job_time_.store(
+      std::max(LatestOf(job_times_), LatestOf(announced_job_times_)));
 }
 
 [[gnu::cold]] void ExpiryEras::BeginEra(SequenceNumber last) {
@@ -66,7 +67,7 @@ void ExpiryEras::NoteJobTimes() {
 
 ExpiryClock::Reading ExpiryEras::ReadClock() const {
   // The first look is needed, or a value that expires in between would seem to
-  // be a jump back. For the second one see ExpiryEra::Claim.
+  // be a jump back. For the second one see ExpiryEra::Announce.
   for (ExpiryTime expired = ExpiredForWrites();;) {
     const ExpiryTime wall = clock().Wall();
     const ExpiryTime before = std::exchange(expired, ExpiredForWrites());
@@ -82,7 +83,7 @@ void ReadTime::NoteExpired(ExpiryTime expiry, SequenceNumber sequence) const {
     ExpiryEra& now = eras.current();
     if (expiry <= now.before().For(sequence)) return;
     if (expiry > now.clock().expired_time()) {
-      now.Claim(expiry);
+      now.Announce(expiry);
       if (now.clock().Wall() < expiry) return eras.AdoptTimeOf(*this);
       now.clock().Raise(expiry);
     }
@@ -96,10 +97,10 @@ void ReadTime::NoteExpired(ExpiryTime expiry, SequenceNumber sequence) const {
 // begins at most one era.
 [[gnu::cold]] void ExpiryEras::AdoptTimeOf(const ReadTime& read) {
   const ExpiredTimes of_read = {.oldest = read.time,
-                                .steps = {{.after = read.last, .time = 0}}};
+                                .jumps = {{.after = read.last, .time = 0}}};
   MutexLock lock(mu_);
   const ExpiredTimes times = EndEra();
-  SwitchTo(ExpiredByEither(times, of_read), current().claimed());
+  SwitchTo(ExpiredByEither(times, of_read), current().announced());
 }
 
 }  // namespace lissom

@@ -52,7 +52,7 @@ class ExpiryEras {
   ExpiryTime ExpiredForWrites() const {
     const ExpiryTime of_jobs = latest_job_time_.load();  // First: see there.
     ExpiryEra& now = current();
-    return std::max({of_jobs, now.claimed(), now.clock().expired_time()});
+    return std::max({of_jobs, now.announced(), now.clock().expired_time()});
   }
   // That time and the wall clock, as they were at one moment.
   ExpiryClock::Reading ReadClock() const;
@@ -86,15 +86,15 @@ class ExpiryEras {
   void AdoptTimeOf(const ReadTime& read);
   // Returns what has expired, also for running jobs. Call SwitchTo next.
   ExpiredTimes EndEra() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void SwitchTo(ExpiredTimes before, ExpiryTime claimed = 0)
+  void SwitchTo(ExpiredTimes before, ExpiryTime announced = 0)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void NoteJobTimes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const std::shared_ptr<Clock> wall_;
   // The last of eras_. It changes under mu_. Release in SwitchTo.
   std::atomic<ExpiryEra*> current_{nullptr};
-  // Of job_times_ and job_claims_. Sequentially consistent: a job raises the
-  // clock before its time leaves.
+  // Of job_times_ and announced_job_times_. Sequentially consistent: a job
+  // raises the clock before its time leaves.
   std::atomic<ExpiryTime> latest_job_time_{0};
   mutable Mutex mu_;  // No other lock is taken under it.
   std::vector<std::unique_ptr<ExpiryEra>> eras_ ABSL_GUARDED_BY(mu_);
@@ -102,7 +102,7 @@ class ExpiryEras {
   // Of the ExpiringJobs of this era.
   std::vector<ExpiryTime> job_times_ ABSL_GUARDED_BY(mu_);
   // Of those that are about to begin. Only writes heed these times.
-  std::vector<ExpiryTime> job_claims_ ABSL_GUARDED_BY(mu_);
+  std::vector<ExpiryTime> announced_job_times_ ABSL_GUARDED_BY(mu_);
   const std::multiset<SnapshotPoint>& snapshots_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -26,9 +26,9 @@ inline TableReadOptions TableOptionsOf(const ReadOptions& options,
 // The same for an iterator. `bounds` outlive the result.
 inline TableReadOptions ScanOptionsOf(const ReadOptions& options,
                                       const KeyBounds& bounds, Clock* clock) {
-  constexpr size_t kMostReadahead = size_t{16} << 20;
+  constexpr size_t kMaxReadahead = size_t{16} << 20;
   TableReadOptions result = TableOptionsOf(options, clock);
-  result.readahead_bytes = std::min(options.readahead_size, kMostReadahead);
+  result.readahead_bytes = std::min(options.readahead_size, kMaxReadahead);
   result.auto_readahead = options.readahead_size == 0;
   if (bounds.lower.has_value()) result.lower_bound = &*bounds.lower;
   if (bounds.upper.has_value()) result.upper_bound = &*bounds.upper;

@@ -582,7 +582,7 @@ ReadOnlyState ReadOnlyDb::StateToCopy() const {
   // What reads have taken for expired must not come back in the copy.
   ExpiredTimes times = snapshots_->eras().current().Expired();
   state.manifest.expired_time = times.oldest;
-  state.manifest.expiry_steps = std::move(times.steps);
+  state.manifest.expiry_jumps = std::move(times.jumps);
   return state;
 }
 

@@ -3,10 +3,10 @@
 // must not be judged by a time that only older values have seen.
 //
 //   time  oldest ------------+
-//                            +---- steps[0] ----+
-//                                               +---- steps[1] ----> sequence
+//                            +---- jumps[0] ----+
+//                                               +---- jumps[1] ----> sequence
 //
-// A step disappears when a newer value expires at the time above it.
+// A jump disappears when a newer value expires at the time above it.
 #ifndef LISSOM_DB_VERSION_EXPIRED_TIMES_H_
 #define LISSOM_DB_VERSION_EXPIRED_TIMES_H_
 
@@ -18,44 +18,44 @@
 
 namespace lissom {
 
-struct ExpiryStep {
-  SequenceNumber after = 0;  // The step is for the later sequences.
+struct ExpiryJump {
+  SequenceNumber after = 0;  // The jump is for the later sequences.
   ExpiryTime time = 0;
-  friend bool operator==(const ExpiryStep&, const ExpiryStep&) = default;
+  friend bool operator==(const ExpiryJump&, const ExpiryJump&) = default;
 };
 
 struct ExpiredTimes {
   ExpiryTime oldest = 0;
-  std::vector<ExpiryStep> steps = {};  // Sequences rise, and times fall.
+  std::vector<ExpiryJump> jumps = {};  // Sequences rise, and times fall.
 
   // The time for values that are written now.
   ExpiryTime newest() const {
-    return steps.empty() ? oldest : steps.back().time;
+    return jumps.empty() ? oldest : jumps.back().time;
   }
   ExpiryTime For(SequenceNumber sequence) const {
     ExpiryTime time = oldest;
-    for (const ExpiryStep& step : steps) {
-      if (sequence > step.after) time = step.time;
+    for (const ExpiryJump& jump : jumps) {
+      if (sequence > jump.after) time = jump.time;
     }
     return time;
   }
 
   // All values up to `time` have expired.
   void Raise(ExpiryTime time) {
-    while (!steps.empty() &&
-           (steps.size() == 1 ? oldest : steps.end()[-2].time) <= time) {
-      steps.pop_back();
+    while (!jumps.empty() &&
+           (jumps.size() == 1 ? oldest : jumps.end()[-2].time) <= time) {
+      jumps.pop_back();
     }
-    ExpiryTime& last = steps.empty() ? oldest : steps.back().time;
+    ExpiryTime& last = jumps.empty() ? oldest : jumps.back().time;
     last = std::max(last, time);
   }
-  // Adds a step, unless newest() is that low already.
-  void Lower(const ExpiryStep& step) {
-    if (step.time >= newest()) return;
-    if (!steps.empty() && steps.back().after >= step.after) {
-      steps.back().time = step.time;
+  // Adds a jump, unless newest() is that low already.
+  void Lower(const ExpiryJump& jump) {
+    if (jump.time >= newest()) return;
+    if (!jumps.empty() && jumps.back().after >= jump.after) {
+      jumps.back().time = jump.time;
     } else {
-      steps.push_back(step);
+      jumps.push_back(jump);
     }
   }
 
@@ -66,8 +66,8 @@ struct ExpiredTimes {
 inline ExpiredTimes ExpiredByEither(const ExpiredTimes& a,
                                     const ExpiredTimes& b) {
   std::set<SequenceNumber> borders;
-  for (const ExpiryStep& step : a.steps) borders.insert(step.after);
-  for (const ExpiryStep& step : b.steps) borders.insert(step.after);
+  for (const ExpiryJump& jump : a.jumps) borders.insert(jump.after);
+  for (const ExpiryJump& jump : b.jumps) borders.insert(jump.after);
   ExpiredTimes times = {.oldest = std::max(a.oldest, b.oldest)};
   for (const SequenceNumber after : borders) {
     times.Lower(

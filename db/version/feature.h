@@ -24,8 +24,8 @@ inline constexpr Features kIngestedExpiry = 64;
 // A new manifest names this one only while that may be so.
 inline constexpr Features kIngestedAmidWrites = 1024;
 inline constexpr Features kFrames = 128;
-// A new manifest names this one only if it has an ExpiryStep.
-inline constexpr Features kExpirySteps = 256;
+// A new manifest names this one only if it has an ExpiryJump.
+inline constexpr Features kExpiryJumps = 256;
 // A key, or a bound of a range delete, has more than kMaxShortKeyBytes.
 inline constexpr Features kLongKeys = 512;
 // A new manifest names each of these two only if it has such a table.
@@ -35,7 +35,7 @@ inline constexpr Features kPackedValues = 4096;
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures =
     kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
-    kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpirySteps |
+    kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpiryJumps |
     kLongKeys | kIngestedAmidWrites | kTrimmedTables | kPackedValues;
 
 // Not a feature of the database: a write merges into a column family, and the
@@ -57,7 +57,7 @@ inline constexpr FeatureName kFeatureNames[] = {
     {kBlobFiles, "blob files"},
     {kIngestedExpiry, "ingested expiry"},
     {kFrames, "frames"},
-    {kExpirySteps, "expiry after the clock went back"},
+    {kExpiryJumps, "expiry after the clock went back"},
     {kLongKeys, "keys over 1 MiB"},
     {kIngestedAmidWrites, "tables ingested amid writes"},
     {kTrimmedTables, "trimmed tables"},

@@ -84,7 +84,7 @@ absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
   // Jobs install their edits in any order.
   if (edit.expired_time != 0 && edit.expired_time >= common_.expired_time) {
     common_.expired_time = edit.expired_time;
-    common_.expiry_steps = edit.expiry_steps;
+    common_.expiry_jumps = edit.expiry_jumps;
   }
   LISSOM_RETURN_IF_ERROR(ApplyIdentity(edit));
   LISSOM_RETURN_IF_ERROR(ApplyCounters(edit));
@@ -291,7 +291,7 @@ ManifestState ManifestNumbers::ToState() const {
   state.flushed_sequence = common_.flushed_sequence;
   state.last_sequence = common_.last_sequence;
   state.expired_time = common_.expired_time;
-  state.expiry_steps = common_.expiry_steps;
+  state.expiry_jumps = common_.expiry_jumps;
   for (const auto& [number, log] : common_.logs) state.logs.push_back(log);
   for (const auto& [number, log] : common_.closed_logs) {
     state.closed_logs.push_back(log);
@@ -313,7 +313,7 @@ SequenceNumber FlushedSequence(const ManifestState& state, uint32_t family) {
 VersionEdit SnapshotOf(const ManifestState& state) {
   VersionEdit edit;
   edit.needs =
-      state.features & ~(kExpirySteps | kTrimmedTables | kPackedValues);
+      state.features & ~(kExpiryJumps | kTrimmedTables | kPackedValues);
   const auto is_ahead_of_flushes = [&state](const VersionEdit::NewTable& it) {
     return it.level == 0 &&
            it.table.largest_sequence > FlushedSequence(state, it.table.family);
@@ -338,14 +338,14 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   }
   edit.flushed_families = state.flushed_families;
   edit.added = state.tables;
-  // A checkpoint may end before a step, and uses the later sequences again.
+  // A checkpoint may end before a jump, and uses the later sequences again.
   ExpiredTimes times = {.oldest = state.expired_time};
-  for (const ExpiryStep& step : state.expiry_steps) {
-    times.Lower({.after = std::min(step.after, state.last_sequence),
-                 .time = step.time});
+  for (const ExpiryJump& jump : state.expiry_jumps) {
+    times.Lower({.after = std::min(jump.after, state.last_sequence),
+                 .time = jump.time});
   }
   edit.expired_time = times.oldest;
-  edit.expiry_steps = std::move(times.steps);
+  edit.expiry_jumps = std::move(times.jumps);
   edit.needs |= edit.FeaturesOfFields();
   return edit;
 }

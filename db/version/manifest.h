@@ -46,7 +46,7 @@ struct ManifestState {
   std::vector<VersionEdit::FlushedFamily> flushed_families;
   std::vector<VersionEdit::NewTable> tables;
   ExpiryTime expired_time = 0;  // See VersionEdit.
-  std::vector<ExpiryStep> expiry_steps;
+  std::vector<ExpiryJump> expiry_jumps;
   // Only ReadManifest sets these: the id of the manifest, where its last valid
   // edit ends, and how many edits it has.
   FileId manifest_id = {};
@@ -64,7 +64,7 @@ struct ManifestState {
 };
 
 inline ExpiredTimes ExpiredTimesOf(const ManifestState& state) {
-  return {.oldest = state.expired_time, .steps = state.expiry_steps};
+  return {.oldest = state.expired_time, .jumps = state.expiry_jumps};
 }
 // Returns the sequence up to which the tables of a family contain all its
 // changes.
@@ -99,8 +99,8 @@ class ManifestNumbers {
   SequenceNumber flushed_sequence() const { return common_.flushed_sequence; }
   SequenceNumber last_sequence() const { return common_.last_sequence; }
   ExpiryTime expired_time() const { return common_.expired_time; }
-  const std::vector<ExpiryStep>& expiry_steps() const {
-    return common_.expiry_steps;
+  const std::vector<ExpiryJump>& expiry_jumps() const {
+    return common_.expiry_jumps;
   }
   // Of the families whose tables are, or were, ahead of flushed_sequence.
   const std::map<uint32_t, SequenceNumber>& flushed_families() const {
@@ -143,7 +143,7 @@ class ManifestNumbers {
     SequenceNumber flushed_sequence = 0;
     SequenceNumber last_sequence = 0;
     ExpiryTime expired_time = 0;
-    std::vector<ExpiryStep> expiry_steps;
+    std::vector<ExpiryJump> expiry_jumps;
     uint32_t last_family = 0;
     // By number, at or above min_log_number.
     std::map<uint64_t, VersionEdit::LogCreated> logs;

@@ -39,7 +39,7 @@ constexpr uint8_t kDroppedFamily = Must(13);
 constexpr uint8_t kFlushedFamily = Must(14);
 constexpr uint8_t kRemovedFamilyTable = Must(15);
 constexpr uint8_t kExpiredTime = Must(19);
-constexpr uint8_t kExpiryStep = Must(20);
+constexpr uint8_t kExpiryJump = Must(20);
 
 // The fields of a table. A reader may skip those that only guide compactions,
 // but not those that change what the table contains.
@@ -303,7 +303,7 @@ bool ReadFlushedFamily(std::string_view bytes, VersionEdit::FlushedFamily* to) {
          to->sequence <= kMaxSequence && in.empty();
 }
 
-bool ReadExpiryStep(std::string_view bytes, ExpiryStep* to) {
+bool ReadExpiryJump(std::string_view bytes, ExpiryJump* to) {
   Decoder in(bytes);
   return in.ReadVarint64(&to->after) && to->after <= kMaxSequence &&
          in.ReadVarint64(&to->time) && in.empty();
@@ -523,8 +523,8 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
     case kExpiredTime:
       return to->expired_time == 0 && ReadNumber(value, &to->expired_time) &&
              to->expired_time != 0;
-    case kExpiryStep:
-      return ReadExpiryStep(value, &to->expiry_steps.emplace_back());
+    case kExpiryJump:
+      return ReadExpiryJump(value, &to->expiry_jumps.emplace_back());
     case kLogCreated:
       return ReadLogCreated(value, &to->logs_created.emplace_back());
     case kLogClosed:
@@ -559,7 +559,7 @@ SequenceNumber VersionEdit::LargestSequence() const {
 
 Features VersionEdit::FeaturesOfFields() const {
   Features features = expired_time != 0 ? kExpiry : 0;
-  if (!expiry_steps.empty()) features |= kExpirySteps;
+  if (!expiry_jumps.empty()) features |= kExpiryJumps;
   for (const NewTable& table : added) {
     if (table.table.first_expiry != 0) features |= kExpiry;
     if (!table.table.blob_files.empty()) features |= kBlobFiles;
@@ -598,11 +598,11 @@ std::string VersionEdit::Encode() const {
   append_optional(kLastSequence, last_sequence);
   AppendNumberUnlessZero(&out, kExpiredTime, expired_time);
   std::string value;
-  for (const ExpiryStep& step : expiry_steps) {
+  for (const ExpiryJump& jump : expiry_jumps) {
     value.clear();
-    AppendVarint64(&value, step.after);
-    AppendVarint64(&value, step.time);
-    AppendField(&out, kExpiryStep, value);
+    AppendVarint64(&value, jump.after);
+    AppendVarint64(&value, jump.time);
+    AppendField(&out, kExpiryJump, value);
   }
   for (const Family& family : families) {
     value.clear();

@@ -101,7 +101,7 @@ struct VersionEdit {
   ExpiryTime expired_time = 0;
   // Earlier times for newer values. Those of the edit that counts replace all
   // others.
-  std::vector<ExpiryStep> expiry_steps;
+  std::vector<ExpiryJump> expiry_jumps;
   // Not stored. No other file would show the loss of this edit, so VersionSet
   // notes in the directory that it was synced (synced_edit.h).
   bool needs_proof = false;

@@ -362,13 +362,13 @@ VersionEdit VersionSet::Rep::Complete(VersionEdit edit) {
       expired_times == nullptr ? ExpiredTimes() : expired_times();
   const ExpiryTime known = std::max(numbers.expired_time(), edit.expired_time);
   if (expired.oldest > known ||
-      (expired.oldest == known && expired.steps != numbers.expiry_steps())) {
+      (expired.oldest == known && expired.jumps != numbers.expiry_jumps())) {
     edit.expired_time = expired.oldest;
-    edit.expiry_steps = std::move(expired.steps);
+    edit.expiry_jumps = std::move(expired.jumps);
   }
-  // After a crash, new values must not get the sequences before a step.
-  for (const ExpiryStep& step : edit.expiry_steps) {
-    RaiseTo(last_sequence, step.after);
+  // After a crash, new values must not get the sequences before a jump.
+  for (const ExpiryJump& jump : edit.expiry_jumps) {
+    RaiseTo(last_sequence, jump.after);
   }
   edit.needs |= edit.FeaturesOfFields();
   edit.next_file_number = next_file_number.load(std::memory_order_relaxed);
@@ -661,7 +661,7 @@ VersionSet::Pinned VersionSet::PinState() const {
   pinned.state.manifest_number = manifest_number();
   if (VersionEdit news = rep_->Complete({}); news.expired_time != 0) {
     pinned.state.expired_time = news.expired_time;
-    pinned.state.expiry_steps = std::move(news.expiry_steps);
+    pinned.state.expiry_jumps = std::move(news.expiry_jumps);
   }
   return pinned;
 }
@@ -669,7 +669,7 @@ VersionSet::Pinned VersionSet::PinState() const {
 ExpiredTimes VersionSet::expired_times() const {
   MutexLock lock(rep_->apply_mu);
   return {.oldest = rep_->numbers.expired_time(),
-          .steps = rep_->numbers.expiry_steps()};
+          .jumps = rep_->numbers.expiry_jumps()};
 }
 
 void VersionSet::RecordExpiredTimesOf(std::function<ExpiredTimes()> now) {

@@ -23,9 +23,9 @@ size_t MostFilled(size_t write_buffer_size) {
 size_t GrowthAfter(size_t bytes, size_t least_step) {
   return bytes + std::max(bytes / 8, least_step);
 }
-constexpr size_t kLeastStep = size_t{32} << 10;
+constexpr size_t kMinStep = size_t{32} << 10;
 // There may be many column families, each with a small memtable.
-constexpr size_t kLeastFamilyStep = size_t{4} << 10;
+constexpr size_t kMinFamilyStep = size_t{4} << 10;
 
 }  // namespace
 
@@ -63,7 +63,7 @@ void ActiveMemtables::set_write_buffer_size(size_t bytes) {
 
 bool ActiveMemtables::NoteGrowth() {
   const size_t bytes = memtable_->CountMemory();
-  next_growth_ = std::min(write_buffer_size_, GrowthAfter(bytes, kLeastStep));
+  next_growth_ = std::min(write_buffer_size_, GrowthAfter(bytes, kMinStep));
   return deps_.on_growth != nullptr && deps_.on_growth(bytes);
 }
 
@@ -123,14 +123,14 @@ void ActiveMemtables::NoteFamilyGrowth() {
     set_family_bytes(family_bytes() + changed.bytes - before);
     if (changed.bytes >= changed.next_growth) {
       changed.next_growth =
-          GrowthAfter(changed.memtable->CountMemory(), kLeastFamilyStep);
+          GrowthAfter(changed.memtable->CountMemory(), kMinFamilyStep);
     }
     if (changed.is_full())
       deps_.need_room.store(true, std::memory_order_relaxed);
   }
   if (family_bytes() < next_family_growth_) return;
   next_family_growth_ =
-      family_bytes() + std::max(family_bytes() / 32, kLeastFamilyStep);
+      family_bytes() + std::max(family_bytes() / 32, kMinFamilyStep);
   deps_.on_family_growth();
 }
 

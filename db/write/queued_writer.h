@@ -11,7 +11,7 @@
 
 #include "absl/status/status.h"
 #include "db/write/batch_insert.h"
-#include "db/write/queue_stay.h"
+#include "db/write/queue_scope.h"
 #include "db/write/write_request.h"
 #include "util/threads/mutex.h"
 
@@ -30,7 +30,7 @@ struct QueuedWriter {
   absl::Status status;
   QueuedWriter* next = nullptr;
   // Begins only where the thread may wait, because most writes do not wait.
-  QueueStay stay;
+  QueueScope queue_scope;
   // It leads, or it is done. Release in Call, acquire in Watch.
   std::atomic<bool> called{false};
   BatchInsert insert;

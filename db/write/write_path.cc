@@ -21,7 +21,7 @@ namespace {
 // When the logs reach max_wal_bytes, the memtable is sealed early, but only if
 // the current log has at least 1/8 of max_wal_bytes. Ending a smaller log would
 // release almost nothing.
-constexpr uint64_t kLeastLogShare = 8;
+constexpr uint64_t kMinLogShare = 8;
 
 // From this size on, the leader wakes up the other writers of its group, so
 // that they insert their batches themselves. It would need about 100
@@ -209,7 +209,8 @@ WriteOutcome WritePath::Write(const WriteRequest& request) {
   }
   LISSOM_RETURN_IF_ERROR(logs_.Write());
   if (!sync) return absl::OkStatus();
-  first.stay.Begin(&queue_);  // It may wait for a flush that syncs a log.
+  // It may wait for a flush that syncs a log.
+  first.queue_scope.Begin(&queue_);
   return SyncLogs();
 }
 
@@ -268,7 +269,7 @@ bool WritePath::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
 
 bool WritePath::logs_are_full() const {
   return logs_over_limit() &&
-         logs_.current().size() >= max_wal_bytes_ / kLeastLogShare &&
+         logs_.current().size() >= max_wal_bytes_ / kMinLogShare &&
          (!memtable()->empty() || !family_memtables().empty());
 }
 

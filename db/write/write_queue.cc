@@ -86,7 +86,7 @@ WriteOutcome WriteQueue::Write(const WriteRequest& request) {
   if (gathers) gathering_.Await(mu_);
   absl::Status status = CopyError(refusal_);
   if (status.ok() && deps_.committer.MustWait(request)) {
-    writer.stay.Begin(this);
+    writer.queue_scope.Begin(this);
     {
       MutexUnlock unlock(mu_);
       status = Guarded([&] { return deps_.committer.Admit(request); });
@@ -132,7 +132,7 @@ bool WriteQueue::TryRunExclusive(absl::FunctionRef<absl::Status()> action,
   return true;
 }
 
-bool WriteQueue::HasThisThread() const { return QueueStay::IsIn(this); }
+bool WriteQueue::HasThisThread() const { return QueueScope::IsIn(this); }
 
 absl::Status WriteQueue::LeadExclusive(
     Writer& writer, absl::FunctionRef<absl::Status()> action) {
@@ -140,7 +140,7 @@ absl::Status WriteQueue::LeadExclusive(
   if (absl::IsCancelled(refusal_)) {
     status = CopyForThread(refusal_);
   } else {
-    writer.stay.Begin(this);
+    writer.queue_scope.Begin(this);
     MutexUnlock unlock(mu_);
     status = Guarded(action);
   }
@@ -179,7 +179,7 @@ bool WriteQueue::Join(Writer& writer) {
   gathering_.NoteJoin();
   LISSOM_SYNC_POINT("WritePath:Joined");
   if (front_ == &writer) return true;
-  writer.stay.Begin(this);
+  writer.queue_scope.Begin(this);
   if (writer.request.wait_limit.no_slowdown && deps_.throttle.active()) {
     cv_.SignalAll();  // For AwaitThrottle.
   }
@@ -329,7 +329,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
     end->next->taken = true;
   }
   if (end == &last) return last;
-  leader.stay.Begin(this);  // A check may wait for a table.
+  leader.queue_scope.Begin(this);  // A check may wait for a table.
   {
     MutexUnlock unlock(mu_);
     CheckGroup(leader, *end);
@@ -407,7 +407,7 @@ void WriteQueue::RunInsert(Writer& writer) {
 void WriteQueue::AwaitInsert(Writer& leader, Writer& writer) {
   const auto is_finished = [&] { return writer.insert.is_finished(); };
   if (is_finished() || SpinUntil(is_finished)) return;
-  leader.stay.Begin(this);
+  leader.queue_scope.Begin(this);
   MutexLock lock(mu_);
   if (writer.insert.BeginWait()) {
     Await(deps_.executor, mu_, cv_, is_finished);
@@ -497,7 +497,7 @@ void WriteQueue::RequireLocks() {
     mu_.AssertHeld();
     return hold_.is_held == nullptr;
   };
-  writer.stay.Begin(this);
+  writer.queue_scope.Begin(this);
   ++hold_.writers;
   Quietly([&] {  // The clock may throw.
     mu_.AssertHeld();

@@ -14,15 +14,15 @@ constexpr double kNanosPerKibAtHalf = 1e9 / (64.0 * 1024);
 // Min and max pressure. A pressure below the min causes no delay, because
 // nobody would notice it. A pressure above the max causes no longer delay,
 // because that would be more like a stop.
-constexpr double kLeastPressure = 0.01;
-constexpr double kMostPressure = 0.99;
+constexpr double kMinPressure = 0.01;
+constexpr double kMaxPressure = 0.99;
 
-constexpr int64_t kLeastWaitNanos = 50'000;
+constexpr int64_t kMinWaitNanos = 50'000;
 // Max length of one wait, and max delay that can be due. So a huge batch does
 // not delay writes for minutes.
-constexpr int64_t kMostWaitNanos = 100'000'000;
+constexpr int64_t kMaxWaitNanos = 100'000'000;
 // If waits took too long, later waits are shorter by at most this time.
-constexpr int64_t kMostCreditNanos = 1'000'000;
+constexpr int64_t kMaxCreditNanos = 1'000'000;
 
 std::string_view Meaning(StallCause cause) {
   switch (cause) {
@@ -50,11 +50,11 @@ void WriteThrottle::Set(StallCause cause, double pressure) {
   MutexLock lock(mu_);
   pressure_[static_cast<size_t>(cause)] = pressure;
   const auto strongest = std::max_element(pressure_.begin(), pressure_.end());
-  if (!(*strongest >= kLeastPressure)) {
+  if (!(*strongest >= kMinPressure)) {
     price_.store(0, std::memory_order_relaxed);
     return;
   }
-  const double p = std::min(*strongest, kMostPressure);
+  const double p = std::min(*strongest, kMaxPressure);
   const auto nanos = static_cast<uint64_t>(kNanosPerKibAtHalf * p / (1 - p));
   const auto from = static_cast<uint64_t>(strongest - pressure_.begin());
   price_.store(from << kCauseShift | std::max<uint64_t>(nanos, 1),
@@ -64,19 +64,19 @@ void WriteThrottle::Set(StallCause cause, double pressure) {
 void WriteThrottle::Charge(size_t bytes) {
   const double price =
       static_cast<double>(nanos_per_kib()) * static_cast<double>(bytes) / 1024;
-  owed_nanos_ += static_cast<int64_t>(
-      std::min(price, static_cast<double>(kMostWaitNanos)));
-  owed_nanos_ = std::min(owed_nanos_, kMostWaitNanos);
+  owed_nanos_ +=
+      static_cast<int64_t>(std::min(price, static_cast<double>(kMaxWaitNanos)));
+  owed_nanos_ = std::min(owed_nanos_, kMaxWaitNanos);
 }
 
 absl::Duration WriteThrottle::Due() const {
-  return owed_nanos_ < kLeastWaitNanos ? absl::ZeroDuration()
-                                       : absl::Nanoseconds(owed_nanos_);
+  return owed_nanos_ < kMinWaitNanos ? absl::ZeroDuration()
+                                     : absl::Nanoseconds(owed_nanos_);
 }
 
 void WriteThrottle::Paid(absl::Duration time) {
   owed_nanos_ -= absl::ToInt64Nanoseconds(time);
-  owed_nanos_ = std::max(owed_nanos_, -kMostCreditNanos);
+  owed_nanos_ = std::max(owed_nanos_, -kMaxCreditNanos);
 }
 
 absl::Status StalledError(StallCause cause) {

@@ -326,7 +326,7 @@ void AddNoSweeps(const ClusterStatus& status, Alarms* alarms) {
   }
 }
 
-void AddLoneStart(const ClusterStatus& status, Alarms* alarms) {
+void AddSingleServerStart(const ClusterStatus& status, Alarms* alarms) {
   if (!status.awaits_join) return;
   alarms->push_back({.name = "join_unanswered",
                      .server = status.self,
@@ -348,23 +348,23 @@ void AddFailedCalls(const ClusterStatus& status, Alarms* alarms) {
 
 using AddAlarms = void (*)(const ClusterStatus&, Alarms*);
 constexpr AddAlarms kAlarmKinds[] = {
-    AddNoMajority,     //
-    AddNoVoters,       //
-    AddExpired,        //
-    AddDown,           //
-    AddNoLink,         //
-    AddRefusedWrites,  //
-    AddSlowServers,    //
-    AddWrongClocks,    //
-    AddDamage,         //
-    AddLostReplicas,   //
-    AddTooFewServers,  //
-    AddNearlyFull,     //
-    AddExpiring,       //
-    AddNoSpare,        //
-    AddNoSweeps,       //
-    AddLoneStart,      //
-    AddFailedCalls,    //
+    AddNoMajority,         //
+    AddNoVoters,           //
+    AddExpired,            //
+    AddDown,               //
+    AddNoLink,             //
+    AddRefusedWrites,      //
+    AddSlowServers,        //
+    AddWrongClocks,        //
+    AddDamage,             //
+    AddLostReplicas,       //
+    AddTooFewServers,      //
+    AddNearlyFull,         //
+    AddExpiring,           //
+    AddNoSpare,            //
+    AddNoSweeps,           //
+    AddSingleServerStart,  //
+    AddFailedCalls,        //
 };
 
 // --- Servers that catch up ---------------------------------------------------

@@ -67,7 +67,7 @@ struct ClusterStatus {
   std::vector<Alarm> certificate_alarms = {};
   std::string lasting_error =
       {};                    // Of the calls at this server: see FailedCalls.
-  bool awaits_join = false;  // That is the `problem`: see LoneStart.
+  bool awaits_join = false;  // That is the `problem`: see SingleServerStart.
 };
 
 ClusterStatus StatusOf(Member& member);

@@ -17,10 +17,10 @@
 #include "src/member/changed_directory.h"
 #include "src/member/disk_use.h"
 #include "src/member/hand_over.h"
-#include "src/member/lone_directory.h"
 #include "src/member/member_place.h"
 #include "src/member/own_records.h"
 #include "src/member/rejoin.h"
+#include "src/member/single_server_directory.h"
 #include "src/member/table_format.h"
 #include "src/net/sockets/numeric_address.h"
 #include "src/types/request.h"
@@ -204,7 +204,7 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const cluster::Map> stored,
                           ReadMap(*db_));
   if (stored != nullptr) {
-    LISSOM_RETURN_IF_ERROR(CheckLoneDirectory(options_, *stored));
+    LISSOM_RETURN_IF_ERROR(CheckSingleServerDirectory(options_, *stored));
   }
   MemberPlace place = {.join = std::move(rejoins)};
   if (!place.join.has_value()) {
@@ -229,7 +229,7 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   node.contacts = options_.servers;
   if (!options_.join.empty()) {
     node.contacts.push_back(options_.join);
-    if (!node.join.has_value()) {  // See LoneStart.
+    if (!node.join.has_value()) {  // See SingleServerStart.
       node.join = cluster::JoinOptions{.through = {options_.join}};
     }
   }

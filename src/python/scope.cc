@@ -289,7 +289,7 @@ class TransactionScope final : public Scope {
     LockWaits::Wait wait(store_->lock_waits(), family.id(), key);
     absl::Status status = store_->Read(call);
     absl::Duration waited = terms_.options.lock_timeout;
-    while (absl::IsDeadlineExceeded(status) && terms_.is_patient &&
+    while (absl::IsDeadlineExceeded(status) && terms_.extends_lock_timeout &&
            waited < kMaxLockWait && wait.TakeProgress()) {
       if (Call(PyErr_CheckSignals) != 0) throw Raised();
       status = store_->Read(call);

@@ -93,12 +93,12 @@ std::shared_ptr<Scope> NewDatabaseScope(std::shared_ptr<Store> store);
 std::shared_ptr<Scope> NewSnapshotScope(std::shared_ptr<Store> store);
 // `sync` is for the commit.
 std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store, bool sync);
-// If it `is_patient`, it waits longer than lock_timeout while a key's lock
-// passes from one transaction to the next.
+// If it `extends_lock_timeout`, it waits longer than lock_timeout while a key's
+// lock passes from one transaction to the next.
 struct TransactionTerms {
   TransactionOptions options;
   bool sync = false;
-  bool is_patient = false;
+  bool extends_lock_timeout = false;
 };
 std::shared_ptr<Scope> NewTransactionScope(std::shared_ptr<Store> store,
                                            const TransactionTerms& terms);

@@ -173,7 +173,7 @@ Ref BeginTransaction(View& view, const Arguments& arguments) {
                   .lock_timeout = absl::Seconds(seconds),
                   .move_snapshot = true},
       .sync = IsTrue(sync),
-      .is_patient = timeout == Py_None};
+      .extends_lock_timeout = timeout == Py_None};
   return Begin(view, parent,
                NewTransactionScope(parent.scope().store(), terms));
 }

@@ -34,8 +34,8 @@ absl::Status Exists(const std::string& path) {
 // Follows the symbolic links at the end of `path`. The result need not exist.
 std::string LinksFollowed(std::string path) {
   // The system's limit. Beyond it, the system reports ELOOP.
-  constexpr int kMostLinks = 40;
-  for (int i = 0; i < kMostLinks; ++i) {
+  constexpr int kMaxLinks = 40;
+  for (int i = 0; i < kMaxLinks; ++i) {
     char buffer[PATH_MAX];
     const ssize_t length =
         ::readlink(path.c_str(), buffer, sizeof(buffer));  // No NUL.

@@ -73,8 +73,8 @@ bool Pays(const Compression& compression, std::string_view dictionary,
     with +=
         (dictionary.size() + SpareDictionaryBytes(dictionary)) / kTrialStride;
   }
-  constexpr uint64_t kLeastGain = 20;  // 5 %.
-  return with + without / kLeastGain < without;
+  constexpr uint64_t kMinGain = 20;  // 5 %.
+  return with + without / kMinGain < without;
 }
 
 }  // namespace
@@ -86,7 +86,7 @@ std::string MakeBlockDictionary(const Compression& compression,
                                  kMinDictionaryBytes, kMaxDictionaryBytes);
   size_t total = 0;
   for (const std::string_view block : blocks) total += block.size();
-  if (blocks.size() < kLeastDictionaryBlocks || total < 8 * size) return {};
+  if (blocks.size() < kMinDictionaryBlocks || total < 8 * size) return {};
   const Samples samples = CutSamples(blocks);
   // Without the blocks for the trial, too few bytes may be left.
   if (samples.bytes.size() < size) return {};

@@ -30,12 +30,12 @@ inline constexpr size_t kMaxDictionaryBytes = size_t{256} << 10;
 // times the size, ratios were from 3 % worse to 2 % better. 0: no dictionary.
 constexpr size_t DictionarySampleBytes(const Compression& compression) {
   constexpr size_t kSamples = 32;
-  constexpr size_t kMost = size_t{4} << 20;
+  constexpr size_t kMax = size_t{4} << 20;
   constexpr size_t kForFrames = size_t{512} << 10;
   if (!compression.enabled()) return 0;
   if (compression.automatic()) return kForFrames;
-  return std::min(kMost, kSamples * std::min(compression.dictionary_bytes(),
-                                             kMaxDictionaryBytes));
+  return std::min(kMax, kSamples * std::min(compression.dictionary_bytes(),
+                                            kMaxDictionaryBytes));
 }
 
 // Every fourth block is used only for the trial, not for the dictionary. A
@@ -45,7 +45,7 @@ constexpr bool IsForTrial(size_t block) { return block % kTrialStride == 0; }
 
 // Returns a dictionary for a table whose first blocks are `blocks`. The result
 // is empty if the table should have no dictionary:
-// - there are fewer than kLeastDictionaryBlocks blocks;
+// - there are fewer than kMinDictionaryBlocks blocks;
 // - the blocks have fewer than 8 times the bytes of the dictionary;
 // - zstd could not make a dictionary;
 // - the dictionary does not save enough in a trial. The trial uses every fourth
@@ -54,7 +54,7 @@ constexpr bool IsForTrial(size_t block) { return block % kTrialStride == 0; }
 // `is_all`: the table has no other blocks. Then the trial also counts the size
 // of the dictionary and its spare copy. The result depends only on the
 // arguments.
-inline constexpr size_t kLeastDictionaryBlocks = 8;
+inline constexpr size_t kMinDictionaryBlocks = 8;
 std::string MakeBlockDictionary(const Compression& compression,
                                 std::span<const std::string_view> blocks,
                                 bool is_all);

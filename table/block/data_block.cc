@@ -242,9 +242,9 @@ uint32_t DataBlock::FindVisible(uint32_t first, const LookupKey& key) const {
 
 bool DataBlock::FetchLargeEntries(uint32_t from, bool forward) const {
   if (offset(count_) < kLargeEntrySize * count_) return false;
-  constexpr uint32_t kMost = 16;  // The scan may end soon.
-  const uint32_t begin = forward ? from : from - std::min(from, kMost - 1);
-  const uint32_t end = forward ? std::min(from + kMost, count_) : from + 1;
+  constexpr uint32_t kMax = 16;  // The scan may end soon.
+  const uint32_t begin = forward ? from : from - std::min(from, kMax - 1);
+  const uint32_t end = forward ? std::min(from + kMax, count_) : from + 1;
   for (uint32_t i = begin; i < end; ++i) {
     PrefetchLine(bytes() + entries_at_ + offset(i));
   }
@@ -256,9 +256,9 @@ void DataBlock::FetchHeads() const {
   const uint32_t* const heads = heads_.load(std::memory_order_relaxed);
   if (heads == nullptr) return;
   // A block of 4 KiB rarely has more entries.
-  constexpr uint32_t kMost = 64;
+  constexpr uint32_t kMax = 64;
   constexpr uint32_t kInLine = kCacheLine / sizeof(uint32_t);
-  for (uint32_t i = 0; i < std::min(count_, kMost); i += kInLine) {
+  for (uint32_t i = 0; i < std::min(count_, kMax); i += kInLine) {
     PrefetchLine(heads + i);
   }
 }

@@ -17,7 +17,7 @@ void DataBlockCursor::Attach(const DataBlock* block) {
   prefix_size_ = prefix.size();
   joined_size_ = 0;
   if (prefix_size_ == 0) return;
-  if (count_ == 1 && JoinLoneKey()) return;
+  if (count_ == 1 && JoinSingleKey()) return;
   if (buffer_.size() < prefix_size_ + kShortSuffix) {
     buffer_.resize(prefix_size_ + kShortSuffix);
   }
@@ -25,7 +25,7 @@ void DataBlockCursor::Attach(const DataBlock* block) {
 }
 
 // Returns false if there are other bytes between the prefix and the suffix.
-bool DataBlockCursor::JoinLoneKey() {
+bool DataBlockCursor::JoinSingleKey() {
   const std::string_view prefix = block_->prefix();
   if (block_->entry(0).suffix.data() != prefix.data() + prefix.size()) {
     return false;

@@ -77,7 +77,7 @@ class DataBlockCursor {
     }
     user_key_ = {to - prefix_size_, prefix_size_ + entry.suffix.size()};
   }
-  [[gnu::noinline]] bool JoinLoneKey();
+  [[gnu::noinline]] bool JoinSingleKey();
   char* LongSuffixRoom(size_t size);
 
   uint32_t SearchHeads(const InternalKeyView& target);

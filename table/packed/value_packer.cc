@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "table/block/block_dictionary.h"
-#include "table/block/lone_entry.h"
+#include "table/block/single_entry.h"
 #include "util/memory/compression.h"
 #include "util/search.h"
 

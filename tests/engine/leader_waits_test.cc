@@ -28,8 +28,8 @@ namespace {
 constexpr WriteOptions kHasty = {.no_slowdown = true};
 constexpr WriteOptions kUnlogged = {.disable_wal = true, .no_slowdown = true};
 constexpr WriteOptions kBrief = {.timeout = absl::Milliseconds(1)};
-constexpr WriteOptions kImpatient = {.no_slowdown = true,
-                                     .timeout = absl::Nanoseconds(1)};
+constexpr WriteOptions kWithoutWaiting = {.no_slowdown = true,
+                                          .timeout = absl::Nanoseconds(1)};
 
 // Is set in the threads of calls that a test expects to wait.
 thread_local std::atomic<bool>* has_waited = nullptr;
@@ -227,7 +227,7 @@ TEST_F(LeaderWaits, AConflictAfterTheEditLeavesTheLogReusable) {
 
 TEST_F(LeaderWaits, TheFirstRecordOfAReusedLogIsNoStall) {
   HoldFlush(IoContext::Kind::kManifest, kUnlogged);
-  Begin([&] { return db_->Put(kImpatient, "leads", ""); });
+  Begin([&] { return db_->Put(kWithoutWaiting, "leads", ""); });
   ASSERT_FALSE(HasFailure());
   Begin([&] { return db_->Put(kUnlogged, "is queued", ""); });
 }
@@ -242,7 +242,7 @@ TEST_F(LeaderWaits, TheEndOfAReusedLogIsNoStall) {
   Hold(IoContext::Kind::kManifest, FileOp::kRead);
   calls_.emplace_back([&] { db_->VerifyChecksums().IgnoreError(); });
   held_.wait();
-  Begin([&] { return db_->Put(kImpatient, "seals", ""); });
+  Begin([&] { return db_->Put(kWithoutWaiting, "seals", ""); });
 }
 
 class StrictProgram : public LeaderWaits {
@@ -253,7 +253,7 @@ class StrictProgram : public LeaderWaits {
 TEST_F(StrictProgram, LogsDuringAFlushOfUnloggedWrites) {
   HoldFlush(IoContext::Kind::kManifest, kUnlogged);
   files_->ResetCounters();
-  EXPECT_OK(db_->Put(kImpatient, "logged", ""));
+  EXPECT_OK(db_->Put(kWithoutWaiting, "logged", ""));
   EXPECT_EQ(files_->count(FileOp::kSync), 0u);
 }
 

@@ -333,7 +333,7 @@ TEST_F(RangeDeleteTest, ManyOfThemAmongGetsAreLittleWorkForEach) {
   options_.comparator = order;
   options_.write_buffer_size = size_t{512} << 20;
   Open();
-  constexpr uint64_t kMost = 300;
+  constexpr uint64_t kMax = 300;
   const auto comparisons_of_get = [&](std::string_view key) {
     const uint64_t before = order->comparisons;
     db_->Get(key).status().IgnoreError();
@@ -346,12 +346,12 @@ TEST_F(RangeDeleteTest, ManyOfThemAmongGetsAreLittleWorkForEach) {
       ASSERT_OK(db_->Put({}, key, "1"));
     }
     ASSERT_OK(db_->DeleteRange({}, key, key + "~"));
-    ASSERT_LT(comparisons_of_get(Key(i * 31 % 100'003)), kMost) << i;
+    ASSERT_LT(comparisons_of_get(Key(i * 31 % 100'003)), kMax) << i;
   }
   ASSERT_OK(db_->Flush());
   comparisons_of_get(Key(0));  // Opens the table, which checks its order.
   for (int i = 0; i < 1000; ++i) {
-    ASSERT_LT(comparisons_of_get(Key(i * 101)), kMost) << i;
+    ASSERT_LT(comparisons_of_get(Key(i * 101)), kMax) << i;
   }
 }
 

@@ -9,7 +9,7 @@
 namespace lissom::stress {
 namespace {
 
-constexpr size_t kMostHeld = 3;
+constexpr size_t kMaxHeld = 3;
 constexpr uint64_t kLongestStretch = 200;
 constexpr uint64_t kStretchOfAll = 4096;  // Pieces of a check of everything.
 
@@ -296,7 +296,7 @@ bool Reads::Scan(const Lease& lease) {
   const bool plain = !drawn.bounded() &&
                      drawn.options.read_tier == ReadTier::kAll &&
                      drawn.options.max_skipped_entries == 0;
-  if (plain && held_.size() < kMostHeld && random_.OneIn(16)) {
+  if (plain && held_.size() < kMaxHeld && random_.OneIn(16)) {
     held_.push_back(std::move(held));
   }
   return true;
@@ -327,7 +327,7 @@ bool Reads::ScanSets(const Lease& lease) {
     if (!picture.passed()) return true;
     picture.CompareWith(held.pictures.front(), kOperation);
   }
-  if (held_.size() < kMostHeld && random_.OneIn(8)) {
+  if (held_.size() < kMaxHeld && random_.OneIn(8)) {
     held_.push_back(std::move(held));
   }
   return true;

@@ -1,5 +1,5 @@
 // Release 0.5.0 has written *split blocks*: a frame of zstd in which only the
-// value of a lone entry is compressed. They must stay readable.
+// value of a single entry is compressed. They must stay readable.
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 #include "table/block/index_block.h"
-#include "table/block/lone_entry.h"
+#include "table/block/single_entry.h"
 #include "tests/support/records.h"
 #include "tests/table/table_testing.h"
 #include "util/coding.h"
@@ -51,7 +51,7 @@ TestTable TableWithSplitBlock(const TestEntry& entry) {
     return write(raw, Codec::kNone, raw.size());
   };
   std::string raw;
-  AppendLoneEntry(key, KeyHash(key.user_key), entry.value.size(), &raw);
+  AppendSingleEntry(key, KeyHash(key.user_key), entry.value.size(), &raw);
   raw += key.user_key;
   const BlockHandle data = write(SplitBlockOf(raw, entry.value), Codec::kZstd,
                                  raw.size() + entry.value.size());

@@ -26,7 +26,7 @@ constexpr size_t kEvictedAhead = size_t{32} << 10;
 // used. When a cache has just become full, all its blocks may have been used.
 // Then a used block is evicted after this many, so that a read that misses need
 // not wait until every block has had its rounds.
-constexpr int kMostSpared = 64;
+constexpr int kMaxSpared = 64;
 
 // So many blocks that leave the small queue can change whether a shard admits
 // blocks at their first miss.
@@ -467,7 +467,7 @@ class alignas(64) BlockCache::Shard {
                                      queues_[kSmall].bytes() > capacity_ / 10);
       const CachedBlock* block =
           from_small ? queues_[kSmall].oldest() : queues_[kMain].oldest();
-      if (spared < kMostSpared &&
+      if (spared < kMaxSpared &&
           block->uses_.load(std::memory_order_relaxed) != 0) {
         from_small ? Promote(block) : AnotherRound(block);
         ++spared;
@@ -740,7 +740,7 @@ void BlockCache::Release(const BlockSlots& slots) {
 }
 
 bool BlockCache::TooMuchWaits() {
-  const size_t most = most_retired_.load(std::memory_order_relaxed);
+  const size_t most = retired_limit_.load(std::memory_order_relaxed);
   if (retired_.size() <= most) return false;
   retired_.Reclaim();
   return retired_.size() > most;
@@ -775,8 +775,8 @@ void BlockCache::RetireEvicted(const CachedBlock* chain) {
   average_evicted_.store(average, std::memory_order_relaxed);
   const size_t together = std::clamp<size_t>(kBytesBeforeReclaim / average, 1,
                                              kRetiredBeforeReclaim);
-  most_retired_.store(std::max(4 * together, capacity() / 8 / average),
-                      std::memory_order_relaxed);
+  retired_limit_.store(std::max(4 * together, capacity() / 8 / average),
+                       std::memory_order_relaxed);
   if (retired_.size() >= together) retired_.Reclaim();
 }
 

@@ -283,8 +283,8 @@ class BlockCache final {
   class Queue;
   class Shard;
 
-  static constexpr uint8_t kMostUses = 3;
-  static constexpr size_t kLeastMostRetired = 1024;
+  static constexpr uint8_t kMaxUses = 3;
+  static constexpr size_t kMinRetiredLimit = 1024;
   // Many shards keep the hash table of each shard small: a miss may have to
   // wait until the table has doubled. This matters more than waiting for the
   // locks.
@@ -299,7 +299,7 @@ class BlockCache final {
   void KeepEmptyMemory();
   const CachedBlock* Hit(const CachedBlock* block) {
     const uint8_t uses = block->uses_.load(std::memory_order_relaxed);
-    if (uses < kMostUses) {
+    if (uses < kMaxUses) {
       block->uses_.store(uses + 1, std::memory_order_relaxed);
     }
     return block;
@@ -329,7 +329,7 @@ class BlockCache final {
   std::atomic<size_t> average_evicted_{4096};
   // If retired_ has more objects than this, new blocks are not kept. Relaxed:
   // an approximate limit.
-  std::atomic<size_t> most_retired_{kLeastMostRetired};
+  std::atomic<size_t> retired_limit_{kMinRetiredLimit};
   std::atomic<uint64_t> evictions_{0};  // Relaxed: only a count.
   std::unique_ptr<Shard[]> shards_;
   std::atomic<uint64_t> next_file_{1};  // Relaxed: only uniqueness matters.

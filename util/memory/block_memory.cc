@@ -36,13 +36,13 @@ constexpr bool kActive = true;
 
 constexpr size_t kHeaderBytes = 64;
 constexpr size_t kRoom = BlockMemory::kSlabBytes - kHeaderBytes;
-constexpr size_t kLeastObjects = 4;
+constexpr size_t kMinObjects = 4;
 // How many empty slabs are kept for later, and how many bytes are ready in huge
 // pages: more in a large cache, but no more than this.
-constexpr size_t kLeastEmpty = 4;
-constexpr size_t kMostEmpty = 64;
-constexpr size_t kMostReady = size_t{16} << 20;
-constexpr size_t kMostObjects = 500;
+constexpr size_t kMinEmpty = 4;
+constexpr size_t kMaxEmpty = 64;
+constexpr size_t kMaxReady = size_t{16} << 20;
+constexpr size_t kMaxObjects = 500;
 
 constexpr size_t SizeFor(size_t objects) {
   return kRoom / objects / BlockMemory::kAlignment * BlockMemory::kAlignment;
@@ -56,7 +56,7 @@ constexpr size_t NextCount(size_t objects) {
 
 constexpr size_t CountClasses() {
   size_t classes = 0;
-  for (size_t n = kLeastObjects; n <= kMostObjects; n = NextCount(n)) ++classes;
+  for (size_t n = kMinObjects; n <= kMaxObjects; n = NextCount(n)) ++classes;
   return classes;
 }
 
@@ -66,7 +66,7 @@ constexpr size_t kClasses = CountClasses();
 constexpr std::array<size_t, kClasses> MakeSizes() {
   std::array<size_t, kClasses> sizes{};
   size_t at = kClasses;
-  for (size_t n = kLeastObjects; n <= kMostObjects; n = NextCount(n)) {
+  for (size_t n = kMinObjects; n <= kMaxObjects; n = NextCount(n)) {
     sizes[--at] = SizeFor(n);
   }
   return sizes;
@@ -210,9 +210,9 @@ BlockMemory::Slab* BlockMemory::TakeSlab() {
   LISSOM_SYNC_POINT("BlockMemory:MapSlab");
   void* memory = TakeKeptPage();
   const size_t mapped = mapped_bytes();
-  if (memory == nullptr && mapped >= kLeastForHugePages) {
+  if (memory == nullptr && mapped >= kMinForHugePages) {
     const size_t room = most_bytes() - std::min(most_bytes(), mapped);
-    memory = pages_ahead_->Take(std::min({room, mapped / 32, kMostReady}));
+    memory = pages_ahead_->Take(std::min({room, mapped / 32, kMaxReady}));
   }
   if (memory == nullptr) memory = MapAligned(kSlabBytes, kSlabBytes);
   if (memory == nullptr) return nullptr;
@@ -249,7 +249,7 @@ void* BlockMemory::TakeKeptPage() {
 size_t BlockMemory::MaxEmpty() const {
   return std::max(allowed_empty_.load(std::memory_order_relaxed),
                   std::clamp<size_t>(mapped_bytes() / kSlabBytes / 64,
-                                     kLeastEmpty, kMostEmpty));
+                                     kMinEmpty, kMaxEmpty));
 }
 
 void BlockMemory::KeepEmpty(size_t bytes) {

@@ -54,7 +54,7 @@ class BlockMemory final : public RefCounted {
 
   // From this size on, new slabs are in huge pages if some are ready
   // (util/memory/pages_ahead.h).
-  static constexpr size_t kLeastForHugePages = size_t{64} << 20;
+  static constexpr size_t kMinForHugePages = size_t{64} << 20;
 
   // `most_bytes`: the expected size. Huge pages are prepared only up to it.
   explicit BlockMemory(size_t most_bytes = 0);

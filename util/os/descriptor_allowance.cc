@@ -34,17 +34,17 @@ struct HolderRing {
     int64_t soon = 0;
   };
 
-  // Closes `wanted` files. Gives up when `patience` holders in a row, or all,
+  // Closes `wanted` files. Gives up when `max_misses` holders in a row, or all,
   // have closed nothing. The `taker` is known to be busy, so it misses most of
   // its turns while others close files.
-  Result Close(int64_t wanted, size_t patience,
+  Result Close(int64_t wanted, size_t max_misses,
                const DescriptorHolder* taker = nullptr) {
     constexpr uint64_t kTurnsOfTaker = 16;
     using enum DescriptorHolder::Closed;
     Result closed;
     uint64_t first_waiting = 0;
     for (size_t in_vain = 0; closed.now + closed.soon < wanted &&
-                             in_vain < std::min(patience, by_turn.size());) {
+                             in_vain < std::min(max_misses, by_turn.size());) {
       auto next = by_turn.upper_bound(last_turn);
       if (next == by_turn.end()) next = by_turn.begin();
       last_turn = next->first;
@@ -93,11 +93,11 @@ class DescriptorAllowance::Holders {
 
   void Enlist(DescriptorHolder& holder, DescriptorKind kind) {
     // An open costs the same however many databases use all their tables.
-    constexpr size_t kPatience = 16;
+    constexpr size_t kMaxMisses = 16;
     MutexLock lock(mu_);
     if (holder.turn_ == 0) holder.turn_ = ++turns_;
     RingOf(kind).by_turn.try_emplace(holder.turn_, &holder);
-    RingOf(DescriptorKind::kShared).Close(-Room(), kPatience, &holder);
+    RingOf(DescriptorKind::kShared).Close(-Room(), kMaxMisses, &holder);
   }
 
   void Remove(const DescriptorHolder& holder) {

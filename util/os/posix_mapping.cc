@@ -13,7 +13,7 @@ std::atomic<int> file_mappings{0};  // Relaxed: only a count.
 
 void FileMapping::Map(int fd, uint64_t size) {
   void* const memory =
-      file_mappings.fetch_add(1, std::memory_order_relaxed) < kMostOfProcess
+      file_mappings.fetch_add(1, std::memory_order_relaxed) < kMaxOfProcess
           ? ::mmap(nullptr, size, PROT_READ, MAP_SHARED, fd, 0)
           : MAP_FAILED;
   if (memory == MAP_FAILED) {

@@ -14,7 +14,7 @@ namespace lissom {
 class FileMapping {
  public:
   // Linux allows a process 65,530 mappings, and malloc needs some of them.
-  static constexpr int kMostOfProcess = 16384;
+  static constexpr int kMaxOfProcess = 16384;
 
   FileMapping() = default;
   FileMapping(const FileMapping&) = delete;

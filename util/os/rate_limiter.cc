@@ -11,12 +11,12 @@
 namespace lissom {
 namespace {
 
-constexpr uint64_t kLeastRate = 1024;
-constexpr uint64_t kMostRate = uint64_t{1} << 50;
-constexpr uint64_t kMostInChild = uint64_t{1} << 20;  // As without a limiter.
+constexpr uint64_t kMinRate = 1024;
+constexpr uint64_t kMaxRate = uint64_t{1} << 50;
+constexpr uint64_t kMaxInChild = uint64_t{1} << 20;  // As without a limiter.
 
 absl::Status CheckRate(uint64_t bytes_per_second) {
-  if (bytes_per_second >= kLeastRate && bytes_per_second <= kMostRate) {
+  if (bytes_per_second >= kMinRate && bytes_per_second <= kMaxRate) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(
@@ -60,7 +60,7 @@ class TokenBucket final : public RateLimiter {
   }
 
   uint64_t MostBytes() const override {
-    if (!mark_.open()) return kMostInChild;
+    if (!mark_.open()) return kMaxInChild;
     MutexLock lock(mu_);
     return static_cast<uint64_t>(std::max(1.0, capacity_ / 2));
   }

@@ -27,23 +27,23 @@ void ClockAgreement::Take(ServerNumber server, const HealthCheck& answer,
   }
 }
 
-void ClockAgreement::Judge(const Moment& moment) {
+void ClockAgreement::Judge(const Conditions& conditions) {
   constexpr absl::Duration kReadingLife = absl::Seconds(3);
-  const absl::Duration own = moment.own_offset;
+  const absl::Duration own = conditions.own_offset;
   if (own - last_own_offset_.value_or(own) > kMaxClockError) {
-    jumped_ = moment.now;
+    jumped_ = conditions.now;
     readings_.clear();  // They are relative to the monotonic clock.
   }
   last_own_offset_ = own;
   std::erase_if(readings_, [&](const auto& each) {
-    return moment.now - each.second.arrived > kReadingLife;
+    return conditions.now - each.second.arrived > kReadingLife;
   });
-  std::vector<Reading> clocks = {{.offset = moment.own_offset}};
+  std::vector<Reading> clocks = {{.offset = conditions.own_offset}};
   for (const auto& [server, reading] : readings_) clocks.push_back(reading);
   std::stable_sort(
       clocks.begin() + 1, clocks.end(),
       [](const Reading& a, const Reading& b) { return a.error < b.error; });
-  if (FollowMajority(clocks, moment.servers / 2 + 1)) return Confirm(own);
+  if (FollowMajority(clocks, conditions.servers / 2 + 1)) return Confirm(own);
   doubt_.reset();
   if (offset_.has_value() && !is_guess_ &&
       own - checked_offset_ <= kMaxClockError) {
@@ -52,44 +52,45 @@ void ClockAgreement::Judge(const Moment& moment) {
   }
   if (FollowOthers(clocks)) return Confirm(own);
   if (!offset_.has_value()) {
-    if (!hears_others() && !moment.works_alone) return;
-    waits_since_ = std::min(waits_since_, moment.now);
-    if (moment.now - waits_since_ < kTimeToHearAll) return;
+    if (!hears_others() && !conditions.works_alone) return;
+    waits_since_ = std::min(waits_since_, conditions.now);
+    if (conditions.now - waits_since_ < kTimeToHearAll) return;
     if (hears_others() && FollowMajority(clocks, clocks.size() / 2 + 1))
       return Confirm(own);
-    if (!moment.works_alone) return;
+    if (!conditions.works_alone) return;
     offset_ = absl::InfiniteDuration();
     is_guess_ = true;
-    guessed_ = moment.now;
+    guessed_ = conditions.now;
   }
   // A guess follows a clock that is set back, but not into the known past.
   const absl::Duration guess = std::max(own, min_offset_.value_or(own));
   if (is_guess_ && *offset_ - guess > kMaxClockError)
     offset_ = checked_offset_ = guess;
   if (hears_others()) dissent_ = clocks.back();
-  doubt_ = FindDoubt(moment, *offset_);
+  doubt_ = FindDoubt(conditions, *offset_);
 }
 
 std::optional<ClockAgreement::Doubt> ClockAgreement::FindDoubt(
-    const Moment& moment, absl::Duration offset) const {
-  Doubt doubt = {.shown = offset,
-                 .earliest = offset,
-                 .latest = offset,
-                 .awaits_answers = moment.now - jumped_ < kTimeToHearAll / 2,
-                 .works_alone = moment.works_alone};
-  if (moment.own_offset - offset > kMaxClockError)
-    doubt.latest = moment.own_offset;
+    const Conditions& conditions, absl::Duration offset) const {
+  Doubt doubt = {
+      .shown = offset,
+      .earliest = offset,
+      .latest = offset,
+      .awaits_answers = conditions.now - jumped_ < kTimeToHearAll / 2,
+      .works_alone = conditions.works_alone};
+  if (conditions.own_offset - offset > kMaxClockError)
+    doubt.latest = conditions.own_offset;
   if (dissent_.has_value() && !Agree(*dissent_, offset)) {
     doubt.earliest = std::min(doubt.earliest, dissent_->offset);
     doubt.latest = std::max(doubt.latest, dissent_->offset);
   }
   // The stored time is ahead of the clock, and either may be wrong. Only times
   // before the guess are unconfirmed, so that new values expire in time.
-  if (is_guess_ && offset - moment.own_offset > kMaxClockError &&
-      moment.now + moment.own_offset < guessed_ + offset) {
+  if (is_guess_ && offset - conditions.own_offset > kMaxClockError &&
+      conditions.now + conditions.own_offset < guessed_ + offset) {
     if (doubt.earliest == doubt.latest)
       doubt.unconfirmed_until = guessed_ + offset;
-    doubt.earliest = std::min(doubt.earliest, moment.own_offset);
+    doubt.earliest = std::min(doubt.earliest, conditions.own_offset);
   }
   if (doubt.earliest == doubt.latest) return std::nullopt;
   if (doubt.works_alone && !doubt.awaits_answers) doubt.shown = doubt.latest;

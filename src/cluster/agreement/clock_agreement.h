@@ -36,7 +36,7 @@ namespace lissom::cluster {
 
 class ClockAgreement {
  public:
-  struct Moment {
+  struct Conditions {
     absl::Duration now;         // By the monotonic clock.
     absl::Duration own_offset;  // The wall clock, since 1970, less `now`.
     size_t servers = 1;         // Those that it may ask, and itself.
@@ -48,7 +48,7 @@ class ClockAgreement {
   // `answer` has arrived at `now`.
   void Take(ServerNumber server, const HealthCheck& answer, absl::Duration now);
   // Call it after Take, and several times a second.
-  void Judge(const Moment& moment);
+  void Judge(const Conditions& conditions);
   // For a server that compares no clocks.
   void TrustOwn(absl::Duration own_offset) {
     offset_ = own_offset;
@@ -62,7 +62,8 @@ class ClockAgreement {
   // That of a time that has certainly passed.
   std::optional<absl::Duration> CertainOffset() const;
   bool is_guess() const { return is_guess_; }
-  // A Moment::own_offset that is well beyond this one puts the time in doubt.
+  // A Conditions::own_offset that is well beyond this one puts the time in
+  // doubt.
   absl::Duration checked_offset() const { return checked_offset_; }
   // See TimeInDoubt. The first three are offsets.
   struct Doubt {
@@ -95,7 +96,7 @@ class ClockAgreement {
   // False: no other server helps with a time that is unknown or in doubt.
   bool FollowOthers(const std::vector<Reading>& clocks);
   void Confirm(absl::Duration own_offset);
-  std::optional<Doubt> FindDoubt(const Moment& moment,
+  std::optional<Doubt> FindDoubt(const Conditions& conditions,
                                  absl::Duration offset) const;
 
   std::map<ServerNumber, Reading> readings_;  // The last one, if it is recent.

@@ -13,7 +13,7 @@ std::string EncodeToken(const Token& token) {
   for (const uint64_t number :
        {uint64_t{ballot.server}, ballot.epoch, ballot.round, ballot.start,
         token.stamp.count, token.contents.low, token.contents.high,
-        token.era.epoch, token.era.servers, token.era.lone_start,
+        token.era.epoch, token.era.servers, token.era.single_server_start,
         token.era.oldest_generation, token.generation, token.reservation}) {
     AppendVarint64(&bytes, number);
   }
@@ -33,8 +33,8 @@ std::optional<Token> DecodeToken(std::string_view bytes) {
   for (uint64_t* const number :
        {&ballot.epoch, &ballot.round, &ballot.start, &token.stamp.count,
         &token.contents.low, &token.contents.high, &token.era.epoch,
-        &token.era.servers, &token.era.lone_start, &token.era.oldest_generation,
-        &token.generation, &token.reservation}) {
+        &token.era.servers, &token.era.single_server_start,
+        &token.era.oldest_generation, &token.generation, &token.reservation}) {
     if (!ReadNumber(&decoder, number)) return std::nullopt;
   }
   if (!decoder.empty()) return std::nullopt;
@@ -57,10 +57,11 @@ bool IsUntouched(const Token& earlier, const Token& later) {
   if (earlier.stamp != later.stamp || earlier.exists != later.exists) {
     return false;
   }
-  return earlier.exists || (earlier.era.epoch == later.era.epoch &&
-                            earlier.era.servers == later.era.servers &&
-                            earlier.era.lone_start == later.era.lone_start &&
-                            earlier.generation >= later.era.oldest_generation);
+  return earlier.exists ||
+         (earlier.era.epoch == later.era.epoch &&
+          earlier.era.servers == later.era.servers &&
+          earlier.era.single_server_start == later.era.single_server_start &&
+          earlier.generation >= later.era.oldest_generation);
 }
 
 bool IsUntouched(std::string_view earlier_token, std::string_view later_token) {

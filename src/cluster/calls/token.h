@@ -4,8 +4,8 @@
 // A stamp belongs to one write, so a value with the same stamp is untouched. An
 // absent key needs more: it may have been written and deleted since, and its
 // tombstone may be gone. Only a sweep removes tombstones, which has a new
-// epoch, or a server that is alone (LoneTombstones). So the tokens of an absent
-// key must also be of the same Era.
+// epoch, or a server that is alone (SingleServerTombstones). So the tokens of
+// an absent key must also be of the same Era.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_TOKEN_H_
 #define LISSOM_SRC_CLUSTER_CALLS_TOKEN_H_
 
@@ -29,7 +29,7 @@ struct Token {
     uint64_t servers = 0;
     // If the server is alone: the start number of its worker, and the oldest
     // generation of watched keys that the worker remembers.
-    uint64_t lone_start = 0;
+    uint64_t single_server_start = 0;
     uint64_t oldest_generation = 0;
   };
 

@@ -78,7 +78,7 @@ absl::Status Controller::Open() {
   if (options_.join.has_value() && place.map != nullptr &&
       place.map->servers.size() == 1) {
     MutexLock lock(mu_);
-    standing_->AskBeforeBegin(options_.join->through.front());
+    cluster_view_->AskBeforeBegin(options_.join->through.front());
   }
   return absl::OkStatus();
 }
@@ -88,16 +88,16 @@ absl::Status Controller::OpenAt(const Membership::Options& membership,
   vote_ = std::move(vote);
   LISSOM_RETURN_IF_ERROR(level_rise_.Load());
   MutexLock lock(mu_);
-  standing_.emplace(
+  cluster_view_.emplace(
       membership,
       [this] {
         mu_.AssertHeld();
-        if (!standing_->failure().ok()) ready_.store(false);
+        if (!cluster_view_->failure().ok()) ready_.store(false);
         parts_.wake();
       },
       AddressBook::Options{.address = options_.address,
                            .contacts = options_.contacts});
-  return standing_->LoadHeartbeats(db_, opened_);
+  return cluster_view_->LoadHeartbeats(db_, opened_);
 }
 
 absl::Status Controller::Start(Transport& transport, Numbers& numbers) {
@@ -175,8 +175,8 @@ void Controller::AskToJoin() {
 void Controller::FollowAddresses() {
   {
     MutexLock lock(mu_);
-    standing_->addresses().Step(options_.clock->Monotonic());
-    if (standing_->addresses().changes() == address_changes_) return;
+    cluster_view_->addresses().Step(options_.clock->Monotonic());
+    if (cluster_view_->addresses().changes() == address_changes_) return;
   }
   SetLinks();
 }
@@ -186,8 +186,8 @@ void Controller::SetLinks() {
   uint64_t changes = 0;
   {
     MutexLock lock(mu_);
-    links = standing_->addresses().Links();
-    changes = standing_->addresses().changes();
+    links = cluster_view_->addresses().Links();
+    changes = cluster_view_->addresses().changes();
   }
   transport_->SetServers(std::move(links));
   address_changes_ = changes;
@@ -197,7 +197,7 @@ absl::Status Controller::TakeLearnedMap() {
   std::shared_ptr<const Map> learned;
   {
     MutexLock lock(mu_);
-    learned = standing_->TakeLearned();
+    learned = cluster_view_->TakeLearned();
   }
   if (learned == nullptr) return absl::OkStatus();
   if (updates_.has_begun()) {
@@ -222,8 +222,8 @@ void Controller::Adopt(const std::shared_ptr<const Map>& map) {
   bool belongs = false;
   {
     MutexLock lock(mu_);
-    standing_->Adopt(map, options_.clock->Monotonic());
-    belongs = map->Find(standing_->self()) != nullptr;
+    cluster_view_->Adopt(map, options_.clock->Monotonic());
+    belongs = map->Find(cluster_view_->self()) != nullptr;
   }
   parts_.on_map(map);
   SetLinks();
@@ -237,8 +237,8 @@ absl::Status Controller::StartWorkersWhenMet() {
   if (has_workers_) return absl::OkStatus();
   {
     MutexLock lock(mu_);
-    if (!standing_->MayBegin(options_.clock->Monotonic(),
-                             options_.handshake_time)) {
+    if (!cluster_view_->MayBegin(options_.clock->Monotonic(),
+                                 options_.handshake_time)) {
       return absl::OkStatus();
     }
   }
@@ -255,8 +255,8 @@ absl::Status Controller::StartWorkers() {
   backups_.Adopt(map);
   {
     MutexLock lock(mu_);
-    standing_->Begin(options_.clock->Monotonic());
-    if (!standing_->ready()) return absl::OkStatus();
+    cluster_view_->Begin(options_.clock->Monotonic());
+    if (!cluster_view_->ready()) return absl::OkStatus();
     ready_.store(true, std::memory_order_release);
   }
   if (parts_.on_ready != nullptr) parts_.on_ready();
@@ -279,13 +279,13 @@ absl::Status Controller::UpdateMap() {
   std::vector<ServerNumber> unreachable;
   {
     MutexLock lock(mu_);
-    if (!standing_->membership().created()) return absl::OkStatus();
-    map = standing_->map();
-    self = standing_->self();
-    if (standing_->ready()) {
+    if (!cluster_view_->membership().created()) return absl::OkStatus();
+    map = cluster_view_->map();
+    self = cluster_view_->self();
+    if (cluster_view_->ready()) {
       const absl::Duration now = options_.clock->Monotonic();
-      down = standing_->Down(now);
-      unreachable = standing_->Unreachable(now);
+      down = cluster_view_->Down(now);
+      unreachable = cluster_view_->Unreachable(now);
     }
   }
   if (!updates_.has_begun()) {
@@ -296,7 +296,7 @@ absl::Status Controller::UpdateMap() {
                                           .left_out = parts_.left_out},
                                          std::move(map), vote_, *transport_);
     MutexLock lock(mu_);
-    LISSOM_RETURN_IF_ERROR(standing_->NoteFailure(std::move(status)));
+    LISSOM_RETURN_IF_ERROR(cluster_view_->NoteFailure(std::move(status)));
   }
   updates_.SetDiskShortage(disks_);
   return updates_.Run(down, unreachable);
@@ -331,31 +331,31 @@ void Controller::Scale() {
 // heartbeat.
 absl::Status Controller::Heartbeat() {
   const absl::Duration now = parts_.heartbeat_clock->Monotonic();
-  if (space_.CheckOverdue(now)) vitals_.Doubt();  // It has missed writes.
+  if (space_.CheckOverdue(now)) meter_.Doubt();  // It has missed writes.
   // Leaders must learn of a full disk before they have begun many writes.
   const std::vector<ServerNumber> full = space_.FullServers(self()).all();
   if (std::exchange(told_full_, full) == full && now < next_heartbeat_) {
     return heartbeat_write_;
   }
   // The process was paused, and the others may have dropped messages to it.
-  if (now - next_heartbeat_ > absl::Seconds(1)) vitals_.Doubt();
+  if (now - next_heartbeat_ > absl::Seconds(1)) meter_.Doubt();
   next_heartbeat_ = now + options_.heartbeat_interval;
-  if (space_.Check(now)) vitals_.Doubt();
+  if (space_.Check(now)) meter_.Doubt();
   {
     MutexLock lock(mu_);
     NoteFullOthers();  // Reports also expire.
   }
-  vitals_.Sample(options_.clock->Monotonic(), space_.Measure());
+  meter_.Sample(options_.clock->Monotonic(), space_.Measure());
   disks_ = FindDiskShortage(Reports());
-  vitals_.HasCaughtUp();  // It stays true, even if a new check begins.
+  meter_.HasCaughtUp();  // It stays true, even if a new check begins.
   heartbeat_write_ = absl::OkStatus();
   HeartbeatTable::Heartbeat heartbeat;
   {
     MutexLock lock(mu_);
-    heartbeat = standing_->NextHeartbeat(random_);
+    heartbeat = cluster_view_->NextHeartbeat(random_);
   }
   if (heartbeat.receivers.empty()) {
-    vitals_.NoteWrite(absl::OkStatus());
+    meter_.NoteWrite(absl::OkStatus());
     WriteBatch batch;
     if (map() != nullptr && map()->servers.size() > 1 &&
         health_.PutLastTime(batch)) {
@@ -378,19 +378,19 @@ absl::Status Controller::StoreAndSend(
     const HeartbeatTable::Heartbeat& heartbeat) {
   heartbeat_write_ = Timed([&] {
     WriteBatch batch;
-    batch.Put(Standing::kHeartbeatsKey, heartbeat.stored);
+    batch.Put(ClusterView::kHeartbeatsKey, heartbeat.stored);
     health_.PutLastTime(batch);
     return space_.WriteHeartbeat(batch);
   });
-  vitals_.NoteWrite(heartbeat_write_);
+  meter_.NoteWrite(heartbeat_write_);
   if (IsDiskFull(heartbeat_write_)) {
     parts_.workers.InterruptWorkers(heartbeat_write_);
   }
   Heartbeats sent = heartbeat.heartbeats;
   {
     MutexLock lock(mu_);
-    const Map& map = *standing_->map();
-    const ServerNumber self = standing_->self();
+    const Map& map = *cluster_view_->map();
+    const ServerNumber self = cluster_view_->self();
     if (!heartbeat_write_.ok()) sent.newest[self - 1] = 0;
     if (map.level >= kSecondLevel) {
       sent.reports = reports_.Next(self, OwnReport(map), sent.newest[self - 1],
@@ -428,7 +428,7 @@ absl::Status Controller::GiveUp() {
         ToStd(why.message()));
     if (options_.on_failure != nullptr) options_.on_failure();
   });
-  // Only the options were wrong: see LoneStart.
+  // Only the options were wrong: see SingleServerStart.
   if (absl::IsFailedPrecondition(why)) return absl::OkStatus();
   // The reason is stored, because the server could be started again while the
   // others are down and cannot refuse it.
@@ -439,37 +439,37 @@ absl::Status Controller::GiveUp() {
 
 std::shared_ptr<const Map> Controller::map() const {
   MutexLock lock(mu_);
-  return standing_->map();
+  return cluster_view_->map();
 }
 
 ServerNumber Controller::self() const {
   MutexLock lock(mu_);
-  return standing_->self();
+  return cluster_view_->self();
 }
 
 bool Controller::has_failed() const {
   MutexLock lock(mu_);
-  return !standing_->failure().ok();
+  return !cluster_view_->failure().ok();
 }
 
 absl::Status Controller::failure() const {
   MutexLock lock(mu_);
-  return CopyForThread(standing_->failure());
+  return CopyForThread(cluster_view_->failure());
 }
 
 absl::Status Controller::NotReadyError() const {
   MutexLock lock(mu_);
-  return standing_->NotReadyError();
+  return cluster_view_->NotReadyError();
 }
 
 std::string Controller::refusal() const {
   MutexLock lock(mu_);
-  return standing_->membership().refusal();
+  return cluster_view_->membership().refusal();
 }
 
 std::vector<ServerNumber> Controller::DownServers() const {
   MutexLock lock(mu_);
-  return standing_->Down(options_.clock->Monotonic());
+  return cluster_view_->Down(options_.clock->Monotonic());
 }
 
 std::vector<ServerNumber> Controller::UnheardServers() const {
@@ -477,7 +477,7 @@ std::vector<ServerNumber> Controller::UnheardServers() const {
   MutexLock lock(mu_);
   const absl::Duration now = options_.clock->Monotonic();
   std::vector<ServerNumber> unheard;
-  for (const ServerNumber server : standing_->Down(now)) {
+  for (const ServerNumber server : cluster_view_->Down(now)) {
     if (!reports_.Of(server, now).refuses_writes && !slow.Contains(server))
       unheard.push_back(server);
   }
@@ -486,7 +486,7 @@ std::vector<ServerNumber> Controller::UnheardServers() const {
 
 // A server that is alone has nothing to check, also before its first turn.
 ServerReport Controller::OwnReport(const Map& map) const {
-  ServerReport report = vitals_.Report();
+  ServerReport report = meter_.Report();
   if (space_.is_full()) report.is_disk_full = true;
   report.is_space_overdue = map.level >= kFourthLevel && space_.is_overdue();
   if (map.servers.size() == 1) report.partitions_to_repair = 0;
@@ -496,12 +496,12 @@ ServerReport Controller::OwnReport(const Map& map) const {
 std::vector<ServerReport> Controller::Reports() const {
   MutexLock lock(mu_);
   std::vector<ServerReport> reports;
-  if (standing_->map() == nullptr) return reports;
-  const Map& map = *standing_->map();
+  if (cluster_view_->map() == nullptr) return reports;
+  const Map& map = *cluster_view_->map();
   const absl::Duration now = options_.clock->Monotonic();
   for (const Server& server : map.servers) {
     reports.resize(server.number);
-    reports.back() = server.number == standing_->self()
+    reports.back() = server.number == cluster_view_->self()
                          ? OwnReport(map)
                          : reports_.Of(server.number, now);
   }
@@ -509,12 +509,13 @@ std::vector<ServerReport> Controller::Reports() const {
 }
 
 void Controller::NoteFullOthers() {
-  if (standing_->map() == nullptr) return;
+  if (cluster_view_->map() == nullptr) return;
   const absl::Duration now = options_.clock->Monotonic();
   SpaceGuard::FullDisks full;
-  for (const Server& server : standing_->map()->servers) {
+  for (const Server& server : cluster_view_->map()->servers) {
     const ServerReport report = reports_.Of(server.number, now);
-    if (server.number == standing_->self() || !report.is_disk_full) continue;
+    if (server.number == cluster_view_->self() || !report.is_disk_full)
+      continue;
     full.servers.Insert(server.number);
     if (report.is_space_overdue) full.overdue.Insert(server.number);
   }
@@ -530,16 +531,16 @@ std::vector<ServerNumber> Controller::LevelHeldBackBy() const {
 
 Hello Controller::OwnHello() const {
   MutexLock lock(mu_);
-  return standing_->OwnHello();
+  return cluster_view_->OwnHello();
 }
 
 absl::StatusOr<uint64_t> Controller::Handshake(const Hello& peer) {
   if (peer.joins.has_value()) return PassOnJoin(peer);
   MutexLock lock(mu_);
   LISSOM_RETURN_IF_ERROR(
-      standing_->Handshake(peer, options_.clock->Monotonic()));
+      cluster_view_->Handshake(peer, options_.clock->Monotonic()));
   // Messages were lost while there was no link.
-  vitals_.Doubt();
+  meter_.Doubt();
   const std::vector<uint64_t>& newest = peer.heartbeats.newest;
   reports_.NoteHandshake(
       peer.server, peer.server <= newest.size() ? newest[peer.server - 1] : 0);
@@ -555,12 +556,12 @@ absl::Status Controller::PassOnJoin(const Hello& hello) {
   std::shared_ptr<const Map> map;
   {
     MutexLock lock(mu_);
-    if (!standing_->ready()) {
-      standing_->TakeEarlyJoin(hello);
-      return standing_->NotReadyError();
+    if (!cluster_view_->ready()) {
+      cluster_view_->TakeEarlyJoin(hello);
+      return cluster_view_->NotReadyError();
     }
-    LISSOM_RETURN_IF_ERROR(standing_->membership().CheckJoining(hello));
-    map = standing_->map();
+    LISSOM_RETURN_IF_ERROR(cluster_view_->membership().CheckJoining(hello));
+    map = cluster_view_->map();
   }
   LISSOM_RETURN_IF_ERROR(
       CheckMissing(*map, FindDirectory(*map, hello.directory), DownServers()));
@@ -595,7 +596,7 @@ absl::Status Controller::PassOnJoin(const Hello& hello) {
 void Controller::TakeRefusal(ServerNumber server, const absl::Status& why,
                              const std::string& map) {
   MutexLock lock(mu_);
-  standing_->TakeRefusal(server, why, map);
+  cluster_view_->TakeRefusal(server, why, map);
 }
 
 bool Controller::IsControlMessage(const Body& body) {
@@ -629,12 +630,12 @@ void Controller::TakeHeartbeats(ServerNumber from,
                                 const Heartbeats& heartbeats) {
   {
     MutexLock lock(mu_);
-    if (reports_.Take(heartbeats.reports, *standing_->map(),
+    if (reports_.Take(heartbeats.reports, *cluster_view_->map(),
                       options_.clock->Monotonic())) {
       NoteFullOthers();
     }
-    if (!standing_->TakeHeartbeats(from, heartbeats,
-                                   options_.clock->Monotonic()))
+    if (!cluster_view_->TakeHeartbeats(from, heartbeats,
+                                       options_.clock->Monotonic()))
       return;
   }
   updates_.Hear(from, heartbeats.map);
@@ -644,7 +645,7 @@ void Controller::SetLinked(ServerNumber server, bool linked) {
   if (!linked) level_rise_.ForgetOffer(server);
   health_.SetLinked(server, linked);
   MutexLock lock(mu_);
-  standing_->SetLinked(server, linked, options_.clock->Monotonic());
+  cluster_view_->SetLinked(server, linked, options_.clock->Monotonic());
 }
 
 // --- From workers and operators ----------------------------------------------
@@ -712,7 +713,7 @@ absl::Status Controller::CheckChange(const MapChange& change) const {
       return absl::OkStatus();
   }
   MutexLock lock(mu_);
-  return standing_->CheckChange(change, options_.clock->Monotonic());
+  return cluster_view_->CheckChange(change, options_.clock->Monotonic());
 }
 
 void Controller::Change(MapChange change, absl::Duration timeout,

@@ -34,13 +34,13 @@
 #include "src/cluster/agreement/report_table.h"
 #include "src/cluster/controller/autoscaling.h"
 #include "src/cluster/controller/backups.h"
+#include "src/cluster/controller/cluster_view.h"
 #include "src/cluster/controller/level_rise.h"
 #include "src/cluster/controller/map_updates.h"
 #include "src/cluster/controller/membership.h"
 #include "src/cluster/controller/node_options.h"
 #include "src/cluster/controller/range_compactor.h"
 #include "src/cluster/controller/relocation.h"
-#include "src/cluster/controller/standing.h"
 #include "src/cluster/controller/sweeps.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
@@ -48,9 +48,9 @@
 #include "src/cluster/store/numbers.h"
 #include "src/cluster/sweep/sweep_ledger.h"
 #include "src/cluster/threads/health_checks.h"
+#include "src/cluster/threads/server_meter.h"
 #include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/transport.h"
-#include "src/cluster/threads/vitals.h"
 #include "src/cluster/wire/hello.h"
 #include "src/cluster/wire/message.h"
 #include "util/random.h"
@@ -144,7 +144,7 @@ class Controller {
   bool ready() const { return ready_.load(std::memory_order_acquire); }
   bool has_failed() const;  // Unlike failure(), it needs no memory.
   absl::Status failure() const;
-  absl::Status NotReadyError() const;  // See Standing.
+  absl::Status NotReadyError() const;  // See ClusterView.
   std::string refusal() const;
   // The servers that store no heartbeats, and so can take part in nothing.
   std::vector<ServerNumber> DownServers() const;
@@ -153,13 +153,13 @@ class Controller {
   std::vector<ServerNumber> UnheardServers() const;
   HealthChecks& health() { return health_; }
   const HealthChecks& health() const { return health_; }
-  Vitals& vitals() { return vitals_; }
+  ServerMeter& meter() { return meter_; }
   SpaceGuard& space() { return space_; }
   std::vector<ServerReport> Reports() const;
   std::vector<ServerNumber> SweepBlockers() const {
     return sweeps_.OverdueBlockers();
   }
-  bool caught_up() const { return ready() && vitals_.HasCaughtUp(); }
+  bool caught_up() const { return ready() && meter_.HasCaughtUp(); }
   size_t servers_wanted() const { return autoscaling_.servers_wanted(); }
   std::vector<ServerNumber> LevelHeldBackBy() const;
   // The number that Handshake has returned last.
@@ -177,7 +177,7 @@ class Controller {
   void Receive(ServerNumber from, Body body);
   void SetLinked(ServerNumber server, bool linked);
 
-  // --- From workers and operators; see MapUpdates and Standing ---------------
+  // --- From workers and operators; see MapUpdates and ClusterView ------------
 
   void NoteOwnCaughtUp(CaughtUp caught_up);
   void NoteNewerMap(ServerNumber server, uint64_t version);
@@ -235,7 +235,7 @@ class Controller {
   Relocation relocation_{options_, updates_};
   LevelRise level_rise_{options_, db_, updates_};
   std::atomic<uint64_t> newest_link_{0};
-  Vitals vitals_;
+  ServerMeter meter_;
   SpaceGuard space_{db_, *parts_.heartbeat_clock, options_.measure_disk,
                     parts_.wake};
   HealthChecks health_{options_.clock, parts_.heartbeat_clock,
@@ -259,12 +259,13 @@ class Controller {
   absl::Duration next_resume_ = -absl::InfiniteDuration();
   absl::Duration resume_wait_ = absl::ZeroDuration();
 
-  // Standing::ready, for all threads. Release after the workers have started;
-  // acquire before they are used.
+  // ClusterView::ready, for all threads. Release after the workers have
+  // started; acquire before they are used.
   std::atomic<bool> ready_{false};
 
   mutable Mutex mu_;  // Taken before Node::mu_.
-  std::optional<Standing> standing_ ABSL_GUARDED_BY(mu_);  // Set by Open.
+  std::optional<ClusterView> cluster_view_
+      ABSL_GUARDED_BY(mu_);  // Set by Open.
   ReportTable reports_ ABSL_GUARDED_BY(mu_);
   bool join_is_asked_ ABSL_GUARDED_BY(mu_) = false;  // See PassOnJoin.
 };

@@ -205,7 +205,7 @@ absl::Status Node::StartWorkerThreads(const std::shared_ptr<const Map>& map,
            [this](const Output::NewerMap& newer) {
              controller_.NoteNewerMap(newer.server, newer.version);
            },
-       .vitals = &controller_.vitals(),
+       .meter = &controller_.meter(),
        .ledger = ledger_,
        .run_request = options_.run_request,
        .on_leader =

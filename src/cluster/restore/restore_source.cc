@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
-#include "src/cluster/controller/standing.h"
+#include "src/cluster/controller/cluster_view.h"
 #include "src/cluster/restore/source_damage.h"
 #include "src/cluster/store/outside_change.h"
 #include "src/cluster/store/stored_map.h"
@@ -58,7 +58,7 @@ absl::Status ReadSourceHeartbeats(RestoreSource* source) {
       source->server, *source->map, absl::ZeroDuration());
   std::string stored;
   const absl::Status status =
-      source->db->Get(ReadOptions(), Standing::kHeartbeatsKey, &stored);
+      source->db->Get(ReadOptions(), ClusterView::kHeartbeatsKey, &stored);
   if (absl::IsNotFound(status)) return absl::OkStatus();
   return status.ok() ? table.Load(stored) : status;
 }

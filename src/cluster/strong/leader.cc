@@ -41,7 +41,8 @@ bool NeedsTime(CallGroup& group, const StrongRecord& present) {
 }  // namespace
 
 Leader::Leader(PartitionNumber partition, const Ballot& highest, Store& store,
-               QuorumCalls& calls, LoneTombstones& tombstones, Turn& turn)
+               QuorumCalls& calls, SingleServerTombstones& tombstones,
+               Turn& turn)
     : partition_(partition),
       store_(store),
       calls_(calls),

@@ -49,7 +49,7 @@
 #include "src/cluster/store/store.h"
 #include "src/cluster/strong/call_group.h"
 #include "src/cluster/strong/key_queue.h"
-#include "src/cluster/strong/lone_tombstones.h"
+#include "src/cluster/strong/single_server_tombstones.h"
 #include "src/cluster/wire/message.h"
 
 namespace lissom::cluster {
@@ -58,7 +58,7 @@ class Leader {
  public:
   // `highest` is the highest ballot of the partition that the worker knows.
   Leader(PartitionNumber partition, const Ballot& highest, Store& store,
-         QuorumCalls& calls, LoneTombstones& tombstones, Turn& turn);
+         QuorumCalls& calls, SingleServerTombstones& tombstones, Turn& turn);
 
   // Whether it has a ballot, or asks for one.
   bool active() const { return state_ != State::kIdle; }
@@ -153,7 +153,7 @@ class Leader {
   const PartitionNumber partition_;
   Store& store_;
   QuorumCalls& calls_;
-  LoneTombstones& tombstones_;
+  SingleServerTombstones& tombstones_;
   Turn& turn_;
 
   State state_ = State::kIdle;

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "lissom/metrics.h"
-#include "src/cluster/threads/vitals.h"
+#include "src/cluster/threads/server_meter.h"
 #include "util/status_macros.h"
 
 namespace lissom::cluster {

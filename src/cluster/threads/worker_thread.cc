@@ -45,8 +45,8 @@ absl::Status TooMuchToDoError() {
 WorkerThread::WorkerThread(Parts parts, uint64_t seed)
     : parts_(std::move(parts)),
       seed_(seed),
-      gauge_(parts_.vitals == nullptr ? nullptr
-                                      : &parts_.vitals->GaugeOf(parts_.worker)),
+      gauge_(parts_.meter == nullptr ? nullptr
+                                     : &parts_.meter->GaugeOf(parts_.worker)),
       stopwatch_(parts_.health == nullptr ? unwatched_
                                           : parts_.health->NewStopwatch()),
       map_(parts_.map),
@@ -245,7 +245,7 @@ void WorkerThread::Receive(ServerNumber from, uint64_t link,
       Item item = {.event = {.from = from, .message = std::move(message)},
                    .done = nullptr};
       const bool is_added = inbox_.Add(&item, parts_.clock.Monotonic());
-      if (!is_added && parts_.vitals != nullptr) parts_.vitals->Doubt();
+      if (!is_added && parts_.meter != nullptr) parts_.meter->Doubt();
     }
   }
   changed_.Signal();
@@ -318,7 +318,7 @@ absl::Status WorkerThread::RunWorker() {
   const TurnParts turn = {worker, store, ordered_, parts_.sync, send_early};
   for (std::optional<Work> work = std::exchange(left_, {}); work.has_value();
        work = TakeWork(worker.NextTimer())) {
-    if (gauge_ != nullptr) worker.CheckReplicas(parts_.vitals->doubts());
+    if (gauge_ != nullptr) worker.CheckReplicas(parts_.meter->doubts());
     if (work->new_map != nullptr) worker.Adopt(work->new_map);
     if (work->retires) worker.Retire();
     worker.waiting_puts().BeginTurn(space_.puts_wait());

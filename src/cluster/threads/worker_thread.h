@@ -41,9 +41,9 @@
 #include "src/cluster/threads/open_calls.h"
 #include "src/cluster/threads/ordered_calls.h"
 #include "src/cluster/threads/result_groups.h"
+#include "src/cluster/threads/server_meter.h"
 #include "src/cluster/threads/space_guard.h"
 #include "src/cluster/threads/transport.h"
-#include "src/cluster/threads/vitals.h"
 #include "src/cluster/worker/forwarder.h"
 #include "src/cluster/worker/link_changes.h"
 #include "src/cluster/worker/worker.h"
@@ -75,7 +75,7 @@ class WorkerThread {
     // Output::newer_map. The worker's thread calls them; they must not block.
     std::function<void(CaughtUp)> on_caught_up;
     std::function<void(Output::NewerMap)> on_newer_map;
-    Vitals* vitals = nullptr;  // Null: nothing is measured or checked.
+    ServerMeter* meter = nullptr;  // Null: nothing is measured or checked.
     std::shared_ptr<SweepLedger> ledger = nullptr;  // See Worker.
     RunRequest run_request = nullptr;
     std::function<void(PartitionNumber, ServerNumber)> on_leader = nullptr;
@@ -194,7 +194,7 @@ class WorkerThread {
 
   const Parts parts_;
   const uint64_t seed_;
-  Vitals::Gauge* const gauge_;  // Null without Parts::vitals.
+  ServerMeter::Gauge* const gauge_;  // Null without Parts::meter.
   Stopwatch unwatched_{parts_.clock};
   Stopwatch& stopwatch_;  // `unwatched_` without Parts::health.
   SpaceGuard own_space_{parts_.db, parts_.clock, nullptr, [] {}};

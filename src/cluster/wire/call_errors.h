@@ -34,7 +34,7 @@ inline Reason ReasonOf(const absl::Status& error) {
   return byte.has_value() ? static_cast<Reason>((*byte)[0]) : Reason::kNone;
 }
 
-// The payload with the address for which a server waits: see LoneStart.
+// The payload with the address for which a server waits: see SingleServerStart.
 inline constexpr char kAwaitedAddress[] = "lissom/awaits";
 
 inline constexpr char kNotWritten[] = "nothing was written: ";

@@ -22,7 +22,7 @@ struct PageRequest {
   HashSlot last_slot = 0;
   uint16_t records = 0;  // How many each owner lists at most, from 1 on.
   // The caller will delete the keys. So the worker may delete all keys of these
-  // hash slots itself, and list none (lone_flush.h).
+  // hash slots itself, and list none (single_server_flush.h).
   bool deletes = false;
 
   bool operator==(const PageRequest&) const = default;

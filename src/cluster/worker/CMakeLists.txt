@@ -8,13 +8,13 @@ lissom_library(cluster_worker
     ../eventual/copy_calls.cc ../eventual/quorum.cc ../eventual/version_calls.cc
     ../eventual/version_replica.cc
     ../keys/expirer.cc
-    ../strong/call_group.cc ../strong/key_queue.cc ../strong/leader.cc ../strong/lone_tombstones.cc
+    ../strong/call_group.cc ../strong/key_queue.cc ../strong/leader.cc ../strong/single_server_tombstones.cc
     ../strong/strong_replica.cc ../strong/succession.cc
   COLD forwarder.cc
     ../calls/growth.cc ../calls/listing.cc ../calls/waiting_puts.cc
     ../eventual/hinted_handoff.cc ../eventual/record_offers.cc
     ../keys/key_names.cc ../keys/key_pages.cc ../keys/key_walk.cc
-    ../keys/lone_flush.cc
+    ../keys/single_server_flush.cc
     ../rebalance/removal.cc ../rebalance/transfer.cc
     ../repair/anti_entropy.cc ../repair/damage_repair.cc ../repair/exchange.cc
     ../repair/replica_check.cc

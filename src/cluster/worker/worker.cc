@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "src/cluster/calls/call_rules.h"
-#include "src/cluster/keys/lone_flush.h"
+#include "src/cluster/keys/single_server_flush.h"
 #include "src/cluster/store/stored_keys.h"
 #include "src/cluster/wire/call_errors.h"
 #include "src/cluster/worker/message_check.h"
@@ -130,25 +130,27 @@ void Worker::TakeMessages(Time now, std::span<const Event> messages,
   turn_.output = nullptr;
 }
 
-Leader* Worker::LoneLeaderOf(PartitionNumber partition, const Call& call) {
+Leader* Worker::SingleCopyLeaderOf(PartitionNumber partition,
+                                   const Call& call) {
   if (next_map_ != nullptr || turn_.IsDiskFull() || !IsStrong(call.database) ||
       call.kind >= Call::Kind::kFetch || HasToken(call) ||
       waiting_puts_.MustWait(call)) {
     return nullptr;
   }
-  if (partition < lone_leaders_.size() && lone_leaders_[partition] != nullptr) {
-    return lone_leaders_[partition];
+  if (partition < single_copy_leaders_.size() &&
+      single_copy_leaders_[partition] != nullptr) {
+    return single_copy_leaders_[partition];
   }
   const auto leader = leaders_.find(partition);
   if (leader == leaders_.end() || !turn_.IsAlone(partition)) return nullptr;
-  lone_leaders_.resize(turn_.map->partitions.size());
-  return lone_leaders_[partition] = leader->second.get();
+  single_copy_leaders_.resize(turn_.map->partitions.size());
+  return single_copy_leaders_[partition] = leader->second.get();
 }
 
 std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
                                                       PartitionNumber partition,
                                                       const Call& call) {
-  Leader* const leader = LoneLeaderOf(partition, call);
+  Leader* const leader = SingleCopyLeaderOf(partition, call);
   if (leader == nullptr) return std::nullopt;
   turn_.now = now;
   absl::Status status = CheckCall(call, *turn_.map);
@@ -167,7 +169,7 @@ std::vector<std::string> Worker::RunAlone(
                            })};
   std::vector<std::string> replies;
   if (requests.empty() || turn_.options.run_request == nullptr) return replies;
-  Leader* const leader = LoneLeaderOf(partition, *requests[0]);
+  Leader* const leader = SingleCopyLeaderOf(partition, *requests[0]);
   if (leader == nullptr) return replies;
   turn_.now = now;
   leader->RunAlone(*requests[0], [&](KeyState& key) {
@@ -209,7 +211,7 @@ bool Worker::IsEmpty() const {
 // again and finds its new leader at once.
 void Worker::TakeMap() {
   if (next_map_ == nullptr) return;
-  lone_leaders_.clear();
+  single_copy_leaders_.clear();
   const std::shared_ptr<const Map> before =
       std::exchange(turn_.map, std::exchange(next_map_, nullptr));
   AwaitLinks(before.get());

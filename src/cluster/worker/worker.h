@@ -66,7 +66,7 @@
 #include "src/cluster/repair/replica_check.h"
 #include "src/cluster/store/store.h"
 #include "src/cluster/strong/leader.h"
-#include "src/cluster/strong/lone_tombstones.h"
+#include "src/cluster/strong/single_server_tombstones.h"
 #include "src/cluster/strong/strong_replica.h"
 #include "src/cluster/strong/succession.h"
 #include "src/cluster/sweep/sweep_ledger.h"
@@ -180,7 +180,7 @@ class Worker {
   bool IsAboutToLeave() const;
   bool HasCalls() const;
   // Returns null if the call cannot take the short path.
-  Leader* LoneLeaderOf(PartitionNumber partition, const Call& call);
+  Leader* SingleCopyLeaderOf(PartitionNumber partition, const Call& call);
   void TakeMap();
   void TellSweeperOpenWrites();
   void Take(const Event& event);
@@ -269,11 +269,11 @@ class Worker {
       {.highest = [this](PartitionNumber p) { return Highest(p); },
        .learn = [this](PartitionNumber p, const Ballot& b) { Learn(p, b); },
        .is_busy = [this](PartitionNumber p) { return IsBusy(p); }}};
-  LoneTombstones tombstones_{turn_};
+  SingleServerTombstones tombstones_{turn_};
   // The map is ordered, so that the simulator's runs are repeatable.
   absl::btree_map<PartitionNumber, std::unique_ptr<Leader>> leaders_;
-  // By partition: what LoneLeaderOf has found under the present map.
-  std::vector<Leader*> lone_leaders_;
+  // By partition: what SingleCopyLeaderOf has found under the present map.
+  std::vector<Leader*> single_copy_leaders_;
   absl::flat_hash_map<PartitionNumber, Ballot> highest_;
   AntiEntropy anti_entropy_;
   Transfer transfer_;

@@ -445,10 +445,10 @@ absl::Status Cli::RunVerb() {
                                    "' is not one of none, auto, frames, zstd, "
                                    "zstd:LEVEL (LEVEL: -7 to 22)"));
   }
-  constexpr uint64_t kMostBits = 64;
-  if (bloom_bits_.value_or(0) > kMostBits) {
+  constexpr uint64_t kMaxBits = 64;
+  if (bloom_bits_.value_or(0) > kMaxBits) {
     return UsageError(
-        absl::StrCat("--bloom-bits: ", *bloom_bits_, " is over ", kMostBits));
+        absl::StrCat("--bloom-bits: ", *bloom_bits_, " is over ", kMaxBits));
   }
   const uint64_t apart = min_blob_size_.value_or(0);
   if (apart != 0 && (apart < 16 || apart > uint64_t{1} << 30)) {

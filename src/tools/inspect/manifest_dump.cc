@@ -158,9 +158,9 @@ class ManifestDump {
     if (edit.last_sequence) field("last sequence", *edit.last_sequence);
     if (edit.expired_time != 0)
       field("expired up to", ShownTime(edit.expired_time));
-    for (const ExpiryStep& step : edit.expiry_steps) {
-      field("expired up to", absl::StrCat(ShownTime(step.time),
-                                          ", after sequence ", step.after));
+    for (const ExpiryJump& jump : edit.expiry_jumps) {
+      field("expired up to", absl::StrCat(ShownTime(jump.time),
+                                          ", after sequence ", jump.after));
     }
     for (const VersionEdit::LogCreated& log : edit.logs_created) {
       field("log", absl::StrCat(log.number, ", id ", Shown(log.id)));

@@ -24,8 +24,8 @@ using NewTable = VersionEdit::NewTable;
 
 // If a level has more tables than this, they share bars to keep the page small.
 constexpr size_t kMaxBars = 500;
-constexpr double kLeastWidth = 1.4;  // A narrower bar would be invisible.
-constexpr double kOutlined = 6;      // Bars this wide get an outline.
+constexpr double kMinBarWidth = 1.4;  // A narrower bar would be invisible.
+constexpr double kOutlined = 6;       // Bars this wide get an outline.
 
 constexpr int kAges = 6;  // The last: unknown.
 constexpr int kTombs = 5;
@@ -338,7 +338,7 @@ class Tree {
     of_size_[static_cast<size_t>(size)] += bar.tables;
     of_codec_[static_cast<size_t>(bar.codec)] += bar.tables;
     const double width =
-        std::max(kLeastWidth, (bar.span.end - bar.span.begin) * kWidth);
+        std::max(kMinBarWidth, (bar.span.end - bar.span.begin) * kWidth);
     const double x = std::min(bar.span.begin * kWidth, kWidth - width);
     const std::string css =
         absl::StrCat(width < kOutlined ? "n " : "", "a", age, " t", tomb, " s",

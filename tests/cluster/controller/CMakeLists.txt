@@ -1,7 +1,7 @@
 lissom_test(map_updates_test DEPS lissom::cluster_node ALONE)
 lissom_test(membership_test DEPS lissom::cluster_node)
 lissom_test(node_place_test DEPS lissom::cluster_node)
-lissom_test(standing_test DEPS lissom::cluster_node)
+lissom_test(cluster_view_test DEPS lissom::cluster_node)
 lissom_test(address_book_test DEPS lissom::cluster_node)
 lissom_test(relocation_test DEPS lissom::cluster_node)
 lissom_test(dead_bytes_test DEPS lissom::cluster_node)

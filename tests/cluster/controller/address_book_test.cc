@@ -1,4 +1,4 @@
-// Servers that move. Each process is a Standing, whose handshakes and
+// Servers that move. Each process is a ClusterView, whose handshakes and
 // heartbeats the test carries by address. The map keeps the old addresses
 // throughout.
 #include "src/cluster/controller/address_book.h"
@@ -14,7 +14,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
-#include "src/cluster/controller/standing.h"
+#include "src/cluster/controller/cluster_view.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
@@ -33,7 +33,7 @@ class AddressBookTest : public testing::Test {
   };
   struct Process {
     Directory directory;
-    std::unique_ptr<Standing> standing;
+    std::unique_ptr<ClusterView> cluster_view;
   };
 
   AddressBookTest() {
@@ -52,16 +52,16 @@ class AddressBookTest : public testing::Test {
 
   void Start(const Directory& directory, const std::string& address,
              const Addresses& contacts = {}) {
-    const std::string key = Standing::kHeartbeatsKey;
+    const std::string key = ClusterView::kHeartbeatsKey;
     EXPECT_OK((directory.heartbeats.empty()
                    ? db_->Delete({}, key)
                    : db_->Put({}, key, directory.heartbeats)));
-    auto standing = std::make_unique<Standing>(
+    auto cluster_view = std::make_unique<ClusterView>(
         Membership::Options{.directory = directory.server,
                             .map = std::make_shared<const Map>(map_)},
         [] {}, AddressBook::Options{.address = address, .contacts = contacts});
-    EXPECT_OK(standing->LoadHeartbeats(*db_, now_));
-    processes_[address] = {directory, std::move(standing)};
+    EXPECT_OK(cluster_view->LoadHeartbeats(*db_, now_));
+    processes_[address] = {directory, std::move(cluster_view)};
   }
   Directory Stop(const std::string& address) {
     BreakLinks([&](const Link& link) {
@@ -72,8 +72,8 @@ class AddressBookTest : public testing::Test {
   Directory CopyOf(const std::string& address) {
     return processes_.at(address).directory;
   }
-  Standing& At(const std::string& address) {
-    return *processes_.at(address).standing;
+  ClusterView& At(const std::string& address) {
+    return *processes_.at(address).cluster_view;
   }
   std::string ProblemAt(const std::string& address) {
     return std::string(At(address).NotReadyError().message());
@@ -93,13 +93,14 @@ class AddressBookTest : public testing::Test {
     for (int step = 0; step < 2 * seconds; ++step) {
       now_ += absl::Milliseconds(500);
       for (auto& [address, process] : processes_) {
-        Standing& standing = *process.standing;
-        if (!standing.failure().ok()) continue;
-        standing.addresses().Step(now_);
-        if (!standing.ready() && standing.MayBegin(now_, absl::Seconds(5))) {
-          standing.Begin(now_);
+        ClusterView& cluster_view = *process.cluster_view;
+        if (!cluster_view.failure().ok()) continue;
+        cluster_view.addresses().Step(now_);
+        if (!cluster_view.ready() &&
+            cluster_view.MayBegin(now_, absl::Seconds(5))) {
+          cluster_view.Begin(now_);
         }
-        for (const Server& to : standing.addresses().Links()) {
+        for (const Server& to : cluster_view.addresses().Links()) {
           Connect(address, to);
         }
         if (step % 2 == 0) SendHeartbeat(address);

@@ -100,12 +100,12 @@ TEST_F(ActiveExpiry, AntiEntropyRepairsRecordsAndTheirIndex) {
   EXPECT_TRUE(Stored(1, 'x') == Stored(3, 'x'));
 }
 
-class LoneExpiry : public ActiveExpiry {
+class SingleServerExpiry : public ActiveExpiry {
  protected:
-  LoneExpiry() : ActiveExpiry(1) {}
+  SingleServerExpiry() : ActiveExpiry(1) {}
 };
 
-TEST_F(LoneExpiry, ManyKeysGoInPiecesAndLeaveNothing) {
+TEST_F(SingleServerExpiry, ManyKeysGoInPiecesAndLeaveNothing) {
   Set("{tag}", 1000, absl::Seconds(1));
   Run(absl::Milliseconds(930));
   EXPECT_GT(Values(1), 0u);
@@ -117,7 +117,7 @@ TEST_F(LoneExpiry, ManyKeysGoInPiecesAndLeaveNothing) {
   EXPECT_EQ(servers_[1].store->expiries().next_ms(), ExpirySchedule::kNever);
 }
 
-TEST_F(LoneExpiry, AStaleEntryGoesAndItsKeyStays) {
+TEST_F(SingleServerExpiry, AStaleEntryGoesAndItsKeyStays) {
   Set("a", 1, absl::Hours(1));
   Stop(1);
   servers_[1].disk[ExpiryKey(RecordKey("a0", kThird), 5)] = "";

@@ -1,5 +1,5 @@
 // A full disk, and what servers report while they catch up. These scenarios run
-// Forwarder, ReplicaCheck, Vitals and ReportTable together.
+// Forwarder, ReplicaCheck, ServerMeter and ReportTable together.
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -83,7 +83,7 @@ class Health : public testing::Test {
   // As in a server that is overloaded, and drops messages.
   void KeepDoubting(ServerNumber number, Time end) {
     if (now() >= end) return;
-    controller(number).vitals().Doubt();
+    controller(number).meter().Doubt();
     cluster_.world().After(absl::Milliseconds(5),
                            [this, number, end] { KeepDoubting(number, end); });
   }

@@ -78,7 +78,7 @@ absl::Status SimulatedControl::Begin(const StoredPlace& place) {
                                              .map = place.map,
                                              .keep_level = parts_.keep_level},
                                             place.vote));
-  server.SetVitals(&controller_.vitals());
+  server.SetMeter(&controller_.meter());
   server.SetSpace(&controller_.space());
   server.SetHealth(controller_.health());
   RunAt(now());

@@ -114,7 +114,7 @@ absl::Status SimulatedServer::OpenAll(absl::Duration wall_clock,
   clock_->skew =
       absl::Milliseconds(absl::ToInt64Seconds(wall_clock) % kMaxClockErrorMs);
   health_ = nullptr;
-  vitals_ = nullptr;
+  meter_ = nullptr;
   space_ = nullptr;
   LISSOM_ASSIGN_OR_RETURN(
       db_, DB::Open(SmallDatabase(world_, faulty_files_), "/db"));
@@ -170,7 +170,7 @@ void SimulatedServer::Adopt(std::shared_ptr<const Map> map) {
 absl::Status SimulatedServer::BeginWorker(size_t index, bool has_links) {
   WorkerOfServer& worker = workers_[index];
   LISSOM_ASSIGN_OR_RETURN(worker.start, numbers_->Next());
-  if (vitals_ != nullptr) vitals_->GaugeOf(index);
+  if (meter_ != nullptr) meter_->GaugeOf(index);
   worker.store = std::make_unique<FaultyStore>(*db_, world_, disk_);
   if (space_ != nullptr)
     worker.store->set_writer(
@@ -206,7 +206,7 @@ void SimulatedServer::EndWorker(size_t index) {
   worker.ordered->Fail(absl::UnavailableError("the disk has failed"),
                        absl::UnknownError("the disk has failed"));
   options_.on_reconnect();
-  if (vitals_ != nullptr) vitals_->GaugeOf(index).NoteFailure(had_full_disk_);
+  if (meter_ != nullptr) meter_->GaugeOf(index).NoteFailure(had_full_disk_);
   if (had_full_disk_) return BeginForwarder(index);
   After(world_.Delay({}, absl::Seconds(1)), [this, index] {
     const absl::Status status = BeginWorker(index, /*has_links=*/true);
@@ -250,9 +250,9 @@ void SimulatedServer::FreeDisk() {
 void SimulatedServer::AddBusyTime(absl::Duration time) {
   for (size_t index = 0; index < workers_.size(); ++index) {
     const WorkerOfServer& worker = workers_[index];
-    if (vitals_ == nullptr || worker.worker == nullptr || worker.in_turn)
+    if (meter_ == nullptr || worker.worker == nullptr || worker.in_turn)
       continue;
-    vitals_->GaugeOf(index).NoteTurn({}, time, worker.worker->health(), 0);
+    meter_->GaugeOf(index).NoteTurn({}, time, worker.worker->health(), 0);
   }
 }
 
@@ -539,7 +539,7 @@ void SimulatedServer::BeginTurn(size_t index) {
   ordered_calls_wait_ =
       !worker.ordered->idle() && (ordered_calls_wait_ || lacks_space);
   if (ordered_calls_wait_) last_ordered_wait_ = world_.now();
-  if (vitals_ != nullptr) worker.worker->CheckReplicas(vitals_->doubts());
+  if (meter_ != nullptr) worker.worker->CheckReplicas(meter_->doubts());
   worker.needs_turn = false;
   const auto send_early = [this, index](std::vector<Outgoing> answers) {
     for (const Outgoing& answer : answers) {
@@ -601,9 +601,9 @@ void SimulatedServer::EndTurn(size_t index) {
   Output output = std::exchange(worker.output, {});
   worker.ordered->Deliver();
   SendAnswers(index, std::move(output.answers));
-  if (vitals_ != nullptr) {
-    vitals_->GaugeOf(index).NoteTurn({}, options_.sync_time / 2,
-                                     worker.worker->health(), output.conflicts);
+  if (meter_ != nullptr) {
+    meter_->GaugeOf(index).NoteTurn({}, options_.sync_time / 2,
+                                    worker.worker->health(), output.conflicts);
   }
   worker.has_retired = output.has_retired;
   worker.is_empty = output.caught_up.is_empty;

@@ -31,8 +31,8 @@
 #include "src/cluster/threads/health_checks.h"
 #include "src/cluster/threads/inbox.h"
 #include "src/cluster/threads/ordered_calls.h"
+#include "src/cluster/threads/server_meter.h"
 #include "src/cluster/threads/space_guard.h"
-#include "src/cluster/threads/vitals.h"
 #include "src/cluster/worker/forwarder.h"
 #include "src/cluster/worker/link_changes.h"
 #include "src/cluster/worker/worker.h"
@@ -169,8 +169,8 @@ class SimulatedServer {
   // Whether writes of this process may fail because of that.
   bool had_full_disk() const { return had_full_disk_; }
   void InterruptWorkers();  // See Controller::Workers.
-  // The workers of this process report to `vitals` and check their replicas.
-  void SetVitals(Vitals* vitals) { vitals_ = vitals; }
+  // The workers of this process report to `meter` and check their replicas.
+  void SetMeter(ServerMeter* meter) { meter_ = meter; }
   // They take the time and the slow servers from `health`, and show it their
   // commits.
   void SetHealth(HealthChecks& health);
@@ -268,7 +268,7 @@ class SimulatedServer {
   std::vector<Stopwatch*> stopwatches_;  // By worker, if there is health_.
   Slowdown slow_disk_;
   Slowdown slow_links_;
-  Vitals* vitals_ = nullptr;
+  ServerMeter* meter_ = nullptr;
   Time puts_wait_until_;
   Time last_ordered_wait_;
   bool ordered_calls_wait_ = false;

@@ -294,7 +294,7 @@ int Simulation::CountDataServers() const {
 // eventual database a write that one copy has may be lost with its server, so
 // there no server is replaced. Without faults none is replaced either.
 void Simulation::ChangeMap() {
-  constexpr int kMostServers = 7;
+  constexpr int kMaxDataServers = 7;
   MapChange change = {.server = DrawServer()};
   switch (random_.Uniform(4)) {
     case 0:
@@ -310,7 +310,7 @@ void Simulation::ChangeMap() {
       change.weight = static_cast<uint32_t>(50 << random_.Uniform(3));
       break;
     default:
-      if (CountDataServers() >= kMostServers) return;
+      if (CountDataServers() >= kMaxDataServers) return;
       (options_.voters && options_.faults && random_.OneIn(5)
            ? cluster_.JoinUnreachable()
            : cluster_.Join())

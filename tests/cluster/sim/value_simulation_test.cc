@@ -163,7 +163,7 @@ TEST(ValueScenario, ASweepHidesNoWriteFromAWatch) {
   }
 }
 
-TEST(ValueScenario, ALoneServerKeepsOnlyTheTombstonesOfWatchedKeys) {
+TEST(ValueScenario, ASingleServerKeepsOnlyTheTombstonesOfWatchedKeys) {
   for (const Rule left_out : {Rule::kNone, Rule::kW3}) {
     Scenario s(1, left_out);
     s.SetAndDelete();
@@ -175,7 +175,7 @@ TEST(ValueScenario, ALoneServerKeepsOnlyTheTombstonesOfWatchedKeys) {
   }
 }
 
-TEST(ValueScenario, ALoneServerDeletesNoRangeWithAWatchedKey) {
+TEST(ValueScenario, ASingleServerDeletesNoRangeWithAWatchedKey) {
   for (const Rule left_out : {Rule::kNone, Rule::kW3}) {
     Scenario s(1, left_out);
     const Reply watched = s.Submit(1, Watch());
@@ -191,7 +191,7 @@ TEST(ValueScenario, ALoneServerDeletesNoRangeWithAWatchedKey) {
   }
 }
 
-TEST(ValueScenario, ALoneServerThatHasForgottenAWatchFailsIt) {
+TEST(ValueScenario, ASingleServerThatHasForgottenAWatchFailsIt) {
   Scenario s(1);
   const Reply watched = s.Submit(1, Watch());
   s.cluster.Kill(1, /*power_cut=*/false);

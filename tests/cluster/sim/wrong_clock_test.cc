@@ -181,7 +181,7 @@ TEST(WrongClock, TheMajorityMayMoveTheTime) {
   EXPECT_LT(scene.HealthOf(1).SickServers()[2].clock_error_ms, 0);
 }
 
-TEST(WrongClock, ALoneServerBelievesItsOwn) {
+TEST(WrongClock, ASingleServerBelievesItsOwn) {
   Scene scene(Rule::kNone, /*servers=*/1);
   scene.SetAll(1, kDay);
   scene.SetClock(1, 2 * kDay);

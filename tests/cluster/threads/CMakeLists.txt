@@ -1,6 +1,6 @@
 lissom_test(worker_thread_test DEPS lissom::cluster_node ALONE THREADS)
 lissom_test(ordered_calls_test DEPS lissom::cluster_node)
-lissom_test(vitals_test DEPS lissom::cluster_node)
+lissom_test(server_meter_test DEPS lissom::cluster_node)
 lissom_test(cluster_clock_test DEPS lissom::cluster_node THREADS)
 lissom_test(health_checks_test DEPS lissom::cluster_node)
 lissom_test(operator_requests_test DEPS lissom::cluster_node)

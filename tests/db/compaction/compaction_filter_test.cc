@@ -152,15 +152,16 @@ TEST(FilteredRange, WaitsForThePlansThatBeganBeforeIt) {
   options.compaction_filter_factory = std::make_shared<Rules>();
   CompactionScheduler scheduler(options);
   const auto before = testing::ParseShape("L6: 1[a-c]!10 2[d-f]");
-  const CompactionScheduler::Moment moment = {.now = absl::ZeroDuration(),
-                                              .oldest_snapshot = 100};
-  const std::optional<CompactionPlan> running = scheduler.Next(before, moment);
+  const CompactionScheduler::Conditions conditions = {
+      .now = absl::ZeroDuration(), .oldest_snapshot = 100};
+  const std::optional<CompactionPlan> running =
+      scheduler.Next(before, conditions);
   ASSERT_TRUE(running.has_value());
   const auto request = scheduler.AddManual({}, {}, {}, before);
-  EXPECT_FALSE(request->done() || scheduler.HasWork(before, moment));
+  EXPECT_FALSE(request->done() || scheduler.HasWork(before, conditions));
   const auto after = testing::ParseShape("L6: 3[a-c] 2[d-f]");
-  scheduler.Finished(*running, absl::OkStatus(), after, moment);
-  EXPECT_EQ(DebugString(scheduler.Next(after, moment).value()),
+  scheduler.Finished(*running, absl::OkStatus(), after, conditions);
+  EXPECT_EQ(DebugString(scheduler.Next(after, conditions).value()),
             "rewrite 3 2 L6");
 }
 
@@ -168,13 +169,14 @@ TEST(FilteredRange, OnlyThePlanThatASnapshotHasEndedSkipsTheFilter) {
   const ColumnFamilyOptions options;
   CompactionScheduler scheduler(options);
   const auto tree = testing::ParseShape("L6: 1[a-c] 2[d-f]");
-  const CompactionScheduler::Moment moment = {.now = absl::ZeroDuration()};
+  const CompactionScheduler::Conditions conditions = {.now =
+                                                          absl::ZeroDuration()};
   const auto skips = [&](const char* key, const absl::Status& end) {
     const auto request =
         scheduler.AddManual(key, key, {.rewrite_last_level = true}, tree);
-    const CompactionPlan plan = scheduler.Next(tree, moment).value();
+    const CompactionPlan plan = scheduler.Next(tree, conditions).value();
     scheduler.Cancel(*request);
-    scheduler.Finished(plan, end, tree, moment);
+    scheduler.Finished(plan, end, tree, conditions);
     return plan.skips_filter;
   };
   EXPECT_FALSE(skips("a", Deferred(Deferral::kNewSnapshot, "")));
@@ -214,7 +216,8 @@ TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
       options.compaction_filter_factory = std::make_shared<Rules>();
     }
     CompactionScheduler scheduler(options);
-    const CompactionScheduler::Moment moment = {.now = absl::ZeroDuration()};
+    const CompactionScheduler::Conditions conditions = {
+        .now = absl::ZeroDuration()};
     const CompactionScheduler::VersionPtr versions[] = {
         TwoTables("1[a-b]:60M", 5, "2[c-d]", expiry),
         TwoTables("3[a-b]:60M", 6, "2[c-d]", expiry),
@@ -222,9 +225,10 @@ TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
     const auto request = scheduler.AddManual({}, {}, {}, versions[0], expiry);
     std::string plans;
     for (size_t i = 0; i < 2 && !request->done(); ++i) {
-      const CompactionPlan plan = scheduler.Next(versions[i], moment).value();
+      const CompactionPlan plan =
+          scheduler.Next(versions[i], conditions).value();
       plans += DebugString(plan) + "; ";
-      scheduler.Finished(plan, absl::OkStatus(), versions[i + 1], moment);
+      scheduler.Finished(plan, absl::OkStatus(), versions[i + 1], conditions);
     }
     EXPECT_EQ(plans, "rewrite 1 L5; rewrite 2 L6; ") << expiry;
     ASSERT_TRUE(request->done()) << expiry;

@@ -20,7 +20,7 @@ namespace {
 
 using testing::ParseShape;
 using VersionPtr = CompactionScheduler::VersionPtr;
-using Moment = CompactionScheduler::Moment;
+using Conditions = CompactionScheduler::Conditions;
 
 ColumnFamilyOptions SmallOptions() {
   ColumnFamilyOptions options;
@@ -31,7 +31,7 @@ ColumnFamilyOptions SmallOptions() {
   return options;
 }
 
-Moment At(double seconds) {
+Conditions At(double seconds) {
   return {.now = absl::Seconds(seconds), .oldest_snapshot = kMaxSequence};
 }
 
@@ -103,23 +103,23 @@ TEST_F(Scheduler, ForgetsAPlanOnlyOnce) {
 TEST_F(Scheduler, RemovesWhatRangeDeletesHideBeforeItMergesAnything) {
   const VersionPtr version = ParseShape(
       "L0: 9[a-n) 4[a-d] 3[a-d] 2[a-d] 1[a-d]\nL6: 5[i-l]:20M 6[m-p]:20M");
-  Moment moment = At(0);
-  moment.snapshots = {99};
-  std::optional<CompactionPlan> plan = scheduler_.Next(version, moment);
+  Conditions conditions = At(0);
+  conditions.snapshots = {99};
+  std::optional<CompactionPlan> plan = scheduler_.Next(version, conditions);
   ASSERT_TRUE(plan.has_value());
   EXPECT_EQ(DebugString(*plan), "remove 4 3 2 1 L0");
-  EXPECT_TRUE(scheduler_.HasWork(version, moment));
-  plan = scheduler_.Next(version, moment);
+  EXPECT_TRUE(scheduler_.HasWork(version, conditions));
+  plan = scheduler_.Next(version, conditions);
   ASSERT_TRUE(plan.has_value());
   EXPECT_EQ(DebugString(*plan), "remove 5 L6");
 }
 
 TEST_F(Scheduler, SaysWhenHiddenTablesMayGo) {
   const VersionPtr version = ParseShape("L0: 9[a-n)\nL6: 5[i-l]:20M");
-  Moment moment = At(0);
-  moment.snapshots = {55, 99};
-  EXPECT_FALSE(scheduler_.HasWork(version, moment));
-  EXPECT_EQ(scheduler_.WhenToPickAgain(*version, moment).snapshot, 99u);
+  Conditions conditions = At(0);
+  conditions.snapshots = {55, 99};
+  EXPECT_FALSE(scheduler_.HasWork(version, conditions));
+  EXPECT_EQ(scheduler_.WhenToPickAgain(*version, conditions).snapshot, 99u);
 }
 
 // --- Failures ---------------------------------------------------------------
@@ -200,10 +200,11 @@ TEST_F(Scheduler, WaitsIfTheSameDamageComesTwiceOrIsOfNoTable) {
 
 // --- Space ------------------------------------------------------------------
 
-Moment Holding(uint64_t mebibytes, double seconds = 0) {
-  Moment moment = At(seconds);
-  moment.space.target_budget = moment.space.max_budget = mebibytes << 20;
-  return moment;
+Conditions Holding(uint64_t mebibytes, double seconds = 0) {
+  Conditions conditions = At(seconds);
+  conditions.space.target_budget = conditions.space.max_budget = mebibytes
+                                                                 << 20;
+  return conditions;
 }
 
 TEST_F(Scheduler, PlansShareTheSpaceThereIs) {
@@ -232,11 +233,11 @@ TEST_F(Scheduler, WaitsForRunningPlansBeforeItSaysThatThereIsNoSpace) {
 
 TEST_F(Scheduler, WaitsForPlansOfOtherFamiliesToo) {
   const VersionPtr version = ParseShape(kDue);
-  Moment moment = Holding(30);
-  moment.running = 1;
-  moment.running_budget = uint64_t{30} << 20;
-  EXPECT_TRUE(scheduler_.HasWork(version, moment));
-  EXPECT_EQ(scheduler_.Next(version, moment), std::nullopt);
+  Conditions conditions = Holding(30);
+  conditions.running = 1;
+  conditions.running_budget = uint64_t{30} << 20;
+  EXPECT_TRUE(scheduler_.HasWork(version, conditions));
+  EXPECT_EQ(scheduler_.Next(version, conditions), std::nullopt);
   EXPECT_EQ(scheduler_.failures(), 0u);
   EXPECT_OK(scheduler_.error());
   EXPECT_TRUE(scheduler_.waits_for_space());
@@ -247,19 +248,21 @@ TEST_F(Scheduler, WaitsForPlansOfOtherFamiliesToo) {
 }
 
 TEST_F(Scheduler, RemovesHiddenTablesWhileItWaitsForSpace) {
-  Moment moment = Holding(30);
-  moment.running = 1;
-  moment.running_budget = uint64_t{30} << 20;
-  EXPECT_EQ(scheduler_.Next(ParseShape(kDue), moment), std::nullopt);
+  Conditions conditions = Holding(30);
+  conditions.running = 1;
+  conditions.running_budget = uint64_t{30} << 20;
+  EXPECT_EQ(scheduler_.Next(ParseShape(kDue), conditions), std::nullopt);
   ASSERT_TRUE(scheduler_.waits_for_space());
   const VersionPtr version = ParseShape("L0: 50[a-z)\nL6: 13[a-h]:20M");
-  moment.snapshots = {kMaxSequence};
-  EXPECT_TRUE(scheduler_.HasWork(version, moment));
-  const std::optional<CompactionPlan> plan = scheduler_.Next(version, moment);
+  conditions.snapshots = {kMaxSequence};
+  EXPECT_TRUE(scheduler_.HasWork(version, conditions));
+  const std::optional<CompactionPlan> plan =
+      scheduler_.Next(version, conditions);
   ASSERT_TRUE(plan.has_value());
   EXPECT_EQ(DebugString(*plan), "remove 13 L6");
   EXPECT_TRUE(scheduler_.waits_for_space());
-  EXPECT_FALSE(scheduler_.HasWork(version, moment)) << "the plan is running";
+  EXPECT_FALSE(scheduler_.HasWork(version, conditions))
+      << "the plan is running";
 }
 
 TEST_F(Scheduler, ThatThereIsNoSpaceIsAFailureUntilSomethingChanges) {
@@ -671,14 +674,14 @@ TEST_F(Dividing, IsRepeatedAfterAFailure) {
 }
 
 TEST_F(Dividing, OfOnlyTheNewerTablesTakesNothingDown) {
-  Moment moment = At(0);
-  moment.space.target_budget = 250 << 10;
+  Conditions conditions = At(0);
+  conditions.space.target_budget = 250 << 10;
   const std::optional<CompactionPlan> plan = scheduler_.Next(
-      Tree("L0: 9[a-z]:100K!1^1M 8[a-z]:100K 7[a-z]:100K"), moment);
+      Tree("L0: 9[a-z]:100K!1^1M 8[a-z]:100K 7[a-z]:100K"), conditions);
   ASSERT_TRUE(plan.has_value());
   ASSERT_EQ(DebugString(*plan), "divide 9 8 L0");
   const VersionPtr after = Tree("L0: 12[o-z] 11[l-n] 10[a-k] 7[a-z]:100K");
-  scheduler_.Finished(*plan, absl::OkStatus(), after, moment);
+  scheduler_.Finished(*plan, absl::OkStatus(), after, conditions);
   EXPECT_EQ(Next(after), "nothing");
 }
 

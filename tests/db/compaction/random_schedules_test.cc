@@ -20,7 +20,7 @@
 namespace lissom::random_schedules_test {
 namespace {
 
-using Moment = CompactionScheduler::Moment;
+using Conditions = CompactionScheduler::Conditions;
 
 class Life {
  public:
@@ -79,7 +79,7 @@ class Life {
     if (random_.OneIn(2)) options.ttl = absl::Seconds(60);
     return options;
   }
-  Moment Now() const {
+  Conditions Now() const {
     return {.now = absl::Seconds(seconds_),
             .wall = absl::FromUnixSeconds(static_cast<int64_t>(seconds_) + 1),
             .oldest_snapshot = tree_.last_sequence()};

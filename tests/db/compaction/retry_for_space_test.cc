@@ -16,13 +16,13 @@ TEST(RetryForSpace, TheSmallestPlanRunsAgainAlthoughNoLevelIsDue) {
   CompactionScheduler scheduler(options);
   const auto tree = testing::ParseShape("L0: 2[a-c]:1M\nL6: 1[a-d]:7M");
   for (int minute = 0; minute < 3; ++minute) {
-    const CompactionScheduler::Moment moment = {
+    const CompactionScheduler::Conditions conditions = {
         .now = absl::Minutes(minute),
         .space = {.max_budget = uint64_t{20} << 20, .shortage = 1}};
-    const std::optional<CompactionPlan> plan = scheduler.Next(tree, moment);
+    const std::optional<CompactionPlan> plan = scheduler.Next(tree, conditions);
     ASSERT_TRUE(plan.has_value()) << minute;
     scheduler.Finished(*plan, ErrnoError(ENOSPC, "write", "3.sst"), tree,
-                       moment);
+                       conditions);
   }
 }
 
@@ -31,13 +31,13 @@ TEST(RetryForSpace, AlsoUnderALimitIfTheDiskDoesNotSayWhatItHas) {
   CompactionScheduler scheduler(options);
   const auto tree = testing::ParseShape("L0: 2[a-c]:1M\nL6: 1[a-d]:7M");
   for (int minute = 0; minute < 9; ++minute) {
-    const CompactionScheduler::Moment moment = {
+    const CompactionScheduler::Conditions conditions = {
         .now = absl::Minutes(minute),
         .space = {.target_budget = uint64_t{20} << 20, .shortage = 1}};
-    const std::optional<CompactionPlan> plan = scheduler.Next(tree, moment);
+    const std::optional<CompactionPlan> plan = scheduler.Next(tree, conditions);
     ASSERT_TRUE(plan.has_value()) << minute;
     scheduler.Finished(*plan, ErrnoError(ENOSPC, "write", "3.sst"), tree,
-                       moment);
+                       conditions);
   }
 }
 
@@ -46,10 +46,10 @@ TEST(RetryForSpace, TablesThatWereCutSmallForTheDiskAreNotMergedAgain) {
   const CompactionScheduler scheduler(options);
   const auto tree =
       testing::ParseShape("L6: 1[a-b]:4M 2[c-d]:4M 3[e-f]:4M 4[g-h]:3M");
-  CompactionScheduler::Moment moment;
-  EXPECT_TRUE(scheduler.HasWork(tree, moment));
-  moment.space.max_table_bytes = uint64_t{5} << 20;
-  EXPECT_FALSE(scheduler.HasWork(tree, moment));
+  CompactionScheduler::Conditions conditions;
+  EXPECT_TRUE(scheduler.HasWork(tree, conditions));
+  conditions.space.max_table_bytes = uint64_t{5} << 20;
+  EXPECT_FALSE(scheduler.HasWork(tree, conditions));
 }
 
 }  // namespace

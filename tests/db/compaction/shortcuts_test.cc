@@ -39,18 +39,18 @@ struct Planner {
     options.target_file_size_base = 20 * kMiB;
     options.max_bytes_for_level_base = 10 * kMiB;
     options.level0_file_num_compaction_trigger = 2;
-    moment.allows_shortcuts = true;
+    conditions.allows_shortcuts = true;
   }
   CompactionPlan Next(const char* level0 = kNew, const char* base = kBase,
                       const char* below = kLast) {
     version =
         testing::ParseShape(absl::StrCat(level0, "\n", base, "\n", below));
-    return scheduler.Next(version, moment).value_or(CompactionPlan());
+    return scheduler.Next(version, conditions).value_or(CompactionPlan());
   }
 
   ColumnFamilyOptions options;
   CompactionScheduler scheduler{options};
-  CompactionScheduler::Moment moment;
+  CompactionScheduler::Conditions conditions;
   std::shared_ptr<const Version> version;
 };
 
@@ -125,8 +125,8 @@ struct NoFilter final : CompactionFilterFactory {
 
 TEST(Shortcuts, YieldToSpaceStallsFiltersAndOtherPlans) {
   void (*const reasons[])(Planner&) = {
-      [](Planner& p) { p.moment.allows_shortcuts = false; },
-      [](Planner& p) { p.moment.space.target_budget = 28 * kMiB - 1; },
+      [](Planner& p) { p.conditions.allows_shortcuts = false; },
+      [](Planner& p) { p.conditions.space.target_budget = 28 * kMiB - 1; },
       [](Planner& p) { p.options.level0_slowdown_writes_trigger = 3; },
       [](Planner& p) {
         p.options.compaction_filter_factory = std::make_shared<NoFilter>();
@@ -151,7 +151,7 @@ TEST(Shortcuts, YieldToSpaceStallsFiltersAndOtherPlans) {
 
 TEST(Shortcuts, ClaimTheirTablesTheirSpaceAndBothLevels) {
   Planner planner;
-  planner.moment.space.target_budget = 28 * kMiB;
+  planner.conditions.space.target_budget = 28 * kMiB;
   const CompactionPlan plan = planner.Next();
   EXPECT_EQ(plan.budget, 28 * kMiB);
   EXPECT_EQ(testing::ToString(plan.grandparents), "1[a-f] 3[n-z]");

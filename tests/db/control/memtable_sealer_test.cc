@@ -63,7 +63,7 @@ TEST(MemtableSealer, RefusesWritesIfThereIsNoNextLog) {
 
 #ifdef LISSOM_CHECKS
 // A job begins its edit when the leader has found the manifest free already.
-TEST(MemtableSealer, PatienceEndsTheWaitForAnEditThatBeginsLate) {
+TEST(MemtableSealer, ALimitEndsTheWaitForAnEditThatBeginsLate) {
   DbParts db;
   ASSERT_OK(db.Put("a", "0"));          // So the log is not reused.
   db.write_options.disable_wal = true;  // So a record ends the log.

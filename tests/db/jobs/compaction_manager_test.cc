@@ -99,8 +99,9 @@ TEST(CompactionAgenda, EachRequestThatFindsNoSpaceEnds) {
   FlushTables(db, 2);
   CompactionAgenda agenda(db.versions, db.families);
   MutexLock lock(db.state.mu());
-  CompactionScheduler::Moment moment = db.compactions.Moment();
-  moment.space = {.target_budget = 0, .max_budget = 0, .shortage = 0};
+  CompactionScheduler::Conditions conditions =
+      db.compactions.CurrentConditions();
+  conditions.space = {.target_budget = 0, .max_budget = 0, .shortage = 0};
   Keyspace& keyspace = db.KeyspaceOf();
   std::vector<std::shared_ptr<const ManualCompaction>> requests;
   requests.reserve(2);
@@ -109,8 +110,8 @@ TEST(CompactionAgenda, EachRequestThatFindsNoSpaceEnds) {
         std::nullopt, std::nullopt, {}, keyspace.version()));
   }
   for (const auto& request : requests) {
-    agenda.Search(moment, [&](Family& family) LISSOM_DB_LOCKED {
-      return agenda.Next(family, moment).has_value();
+    agenda.Search(conditions, [&](Family& family) LISSOM_DB_LOCKED {
+      return agenda.Next(family, conditions).has_value();
     });
     ASSERT_TRUE(request->done());
     EXPECT_TRUE(absl::IsResourceExhausted(request->status()));

@@ -41,7 +41,7 @@ TEST(MetricsLine, SaysTheNumbersInTheFormOfAnEvent) {
 }
 
 TEST(MetricsLine, IsNeverCutByTheLog) {
-  constexpr uint64_t kMost = std::numeric_limits<uint64_t>::max();
+  constexpr uint64_t kMax = std::numeric_limits<uint64_t>::max();
   Metrics m;
   m.keys_written = m.bytes_written = m.wal_bytes = m.wal_syncs = m.seeks =
       m.multiget_keys = m.memtable_hits = m.filter_useful =
@@ -49,11 +49,11 @@ TEST(MetricsLine, IsNeverCutByTheLog) {
               m.block_cache_usage = m.block_cache_capacity = m.flush_bytes =
                   m.compaction_read_bytes = m.compaction_written_bytes =
                       m.estimated_live_bytes = m.pending_compaction_bytes =
-                          kMost;
+                          kMax;
   for (LevelMetrics& level : m.levels) {
-    level.tables = level.bytes = level.written_bytes = level.get_hits = kMost;
+    level.tables = level.bytes = level.written_bytes = level.get_hits = kMax;
   }
-  for (StallMetrics& stall : m.stalls) stall.micros = kMost;
+  for (StallMetrics& stall : m.stalls) stall.micros = kMax;
   EXPECT_LT(MetricsAsJson(m, absl::InfiniteFuture()).size(), 4096u);
 }
 

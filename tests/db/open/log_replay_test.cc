@@ -33,7 +33,7 @@ constexpr WalRecoveryMode kModes[] = {WalRecoveryMode::kPointInTime,
                                       WalRecoveryMode::kTornTailOnly,
                                       WalRecoveryMode::kAbsolute};
 // A batch holds fewer changes than this: none is below two bytes.
-constexpr SequenceNumber kMostChanges = uint64_t{1} << 31;
+constexpr SequenceNumber kMaxChanges = uint64_t{1} << 31;
 
 LogHeader HeaderOf(uint64_t number, SequenceNumber base) {
   return {.kind = LogKind::kWal,
@@ -335,7 +335,7 @@ TEST_F(LogReplay, StopsAtAHoleAndGivesNoSequenceBehindItOutAgain) {
   const auto ends = AddLog(7, 0, {Record(1), Record(2), Record(3)});
   Damage(7, ends[1] + 20);
   ExpectReplay(WalRecoveryMode::kPointInTime, {1}, true);
-  EXPECT_GE(Result().last_seen, 3 + kMostChanges);
+  EXPECT_GE(Result().last_seen, 3 + kMaxChanges);
   ExpectDataLoss(WalRecoveryMode::kTornTailOnly, 7, ends[1]);
   ExpectDataLoss(WalRecoveryMode::kAbsolute, 7, ends[1]);
 }
@@ -378,7 +378,7 @@ TEST_F(LogReplay, StopsWhereAnOlderLogLostItsEnd) {
     SCOPED_TRACE(size);
     Cut(7, size);
     ExpectReplay(WalRecoveryMode::kPointInTime, {1}, true);
-    EXPECT_GE(Result().last_seen, 3 + kMostChanges);
+    EXPECT_GE(Result().last_seen, 3 + kMaxChanges);
     ExpectDataLoss(WalRecoveryMode::kTornTailOnly, 7, ends[1]);
     ExpectDataLoss(WalRecoveryMode::kAbsolute, 7, ends[1]);
   }

@@ -167,7 +167,7 @@ class ClockWentBack : public ExpiryWorld {
     return state;
   }
   bool NamesTheFeature() {
-    return (ReadManifest(*disk_, "/db").value().features & kExpirySteps) != 0;
+    return (ReadManifest(*disk_, "/db").value().features & kExpiryJumps) != 0;
   }
 };
 
@@ -348,7 +348,7 @@ TEST_F(ClockWentBack, AFollowersOwnTimeEndsNoNewValue) {
   }
 }
 
-TEST_F(ClockWentBack, NoReadOnlyDatabaseGetsAValueWithoutItsStep) {
+TEST_F(ClockWentBack, NoReadOnlyDatabaseGetsAValueWithoutItsJump) {
   for (const char* point :
        {"ReadOnly:ManifestRead", "StateFollower:ManifestRead"}) {
     Begin();
@@ -415,7 +415,7 @@ TEST_F(ClockWentBack, FollowersAndCheckpointsAgree) {
   }
 }
 
-TEST_F(ClockWentBack, AFollowerMayLearnOfTwoStepsAtOnce) {
+TEST_F(ClockWentBack, AFollowerMayLearnOfTwoJumpsAtOnce) {
   Begin();
   Flush();
   const auto follower = DB::OpenReadOnly(options_, "/db").value();
@@ -445,7 +445,7 @@ TEST_F(ClockWentBack, WhatHasExpiredOnlyForAFollowerStaysAwayThere) {
   }
 }
 
-TEST_F(ClockWentBack, ABackupAndARepairKeepTheStep) {
+TEST_F(ClockWentBack, ABackupAndARepairKeepTheJump) {
   Begin();
   Put("b", "2");
   const auto backups =

@@ -5,7 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "src/member/lone_directory.h"
+#include "src/member/single_server_directory.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/src/member/reserved_port.h"
 #include "tests/src/member/test_member.h"
@@ -41,7 +41,7 @@ TEST(AskOthers, SaysWhereNobodyAnswers) {
   EXPECT_THAT(std::string(answer.message()), HasSubstr(port.address()));
 }
 
-TEST(LoneDirectory, CannotJoinAnotherCluster) {
+TEST(SingleServerDirectory, CannotJoinAnotherCluster) {
   Directory directory("127.0.0.1:0");
   const std::unique_ptr<Member> member = directory.Open();
   ASSERT_NE(member, nullptr);
@@ -50,12 +50,12 @@ TEST(LoneDirectory, CannotJoinAnotherCluster) {
   options.log = std::make_shared<NullLogger>();
   absl::Status answer;  // It is OK if the other server is too slow.
   for (int i = 0; i < 50 && answer.ok(); ++i) {
-    answer = CheckLoneDirectory(options, cluster::CreatedMap(1));
+    answer = CheckSingleServerDirectory(options, cluster::CreatedMap(1));
   }
   EXPECT_TRUE(absl::IsFailedPrecondition(answer)) << answer;
   EXPECT_THAT(std::string(answer.message()), HasSubstr("name a new directory"));
-  EXPECT_OK(CheckLoneDirectory(options, *member->map()));
-  EXPECT_OK(CheckLoneDirectory(options, cluster::CreatedMap(3)));
+  EXPECT_OK(CheckSingleServerDirectory(options, *member->map()));
+  EXPECT_OK(CheckSingleServerDirectory(options, cluster::CreatedMap(3)));
   EXPECT_EQ(member->servers().size(), 1u);
 }
 

@@ -108,14 +108,14 @@ TEST(ChangedDirectory, ARepairedServerCountsOnlyWhenItIsFilledFromAllOthers) {
   EXPECT_OK(DB::OpenReadOnly(servers[0].options.db, "/db.old-1"));
 }
 
-class LoneServerTest : public testing::Test {
+class SingleServerTest : public testing::Test {
  protected:
-  LoneServerTest() { WriteKeys(*server_.Open()); }
+  SingleServerTest() { WriteKeys(*server_.Open()); }
 
   Server server_{"127.0.0.1:0"};
 };
 
-TEST_F(LoneServerTest, TheOperatorAcceptsTheLossOfARepairWithARestore) {
+TEST_F(SingleServerTest, TheOperatorAcceptsTheLossOfARepairWithARestore) {
   const std::string lost = server_.DamageAndRepair();
   ASSERT_OK(server_.files().RemoveFile(lost + "/REPORT", {}));
   EXPECT_THAT(server_.Refusal(),
@@ -135,7 +135,7 @@ TEST_F(LoneServerTest, TheOperatorAcceptsTheLossOfARepairWithARestore) {
   EXPECT_LT(count, kKeys);
 }
 
-TEST_F(LoneServerTest, CheckpointsAndBackupsOfTheEngineDoNotStart) {
+TEST_F(SingleServerTest, CheckpointsAndBackupsOfTheEngineDoNotStart) {
   const std::unique_ptr<BackupEngine> backups = *BackupEngine::Open(
       {.file_system = server_.options.db.file_system}, "/backups");
   const uint64_t id = backups->CreateBackup(*server_.OpenDb())->id;
@@ -150,12 +150,12 @@ TEST_F(LoneServerTest, CheckpointsAndBackupsOfTheEngineDoNotStart) {
 }
 
 // tests/testdata/cli/put.txt shows that the program writes this key.
-TEST_F(LoneServerTest, AWriteWithForceIsNoticed) {
+TEST_F(SingleServerTest, AWriteWithForceIsNoticed) {
   ASSERT_OK(server_.OpenDb()->Put({}, "schanged", ""));
   EXPECT_THAT(server_.Refusal(), HasSubstr("was written with --force"));
 }
 
-TEST_F(LoneServerTest, ARepairIsNoticedInTheDirectoryOfAnEarlierRelease) {
+TEST_F(SingleServerTest, ARepairIsNoticedInTheDirectoryOfAnEarlierRelease) {
   ASSERT_OK(server_.OpenDb()->Delete({}, "sdatabase"));
   server_.DamageAndRepair();
   EXPECT_THAT(server_.Refusal(), HasSubstr("move /db/lost elsewhere"));
@@ -193,7 +193,7 @@ TEST(ChangedDirectory, ARepairIsPastOnceAnEarlierReleaseHasServed) {
   EXPECT_EQ(Submit(*member, Get("otter"))->value, "urchins");
 }
 
-TEST_F(LoneServerTest, WhatChangesNoKeyIsNoChange) {
+TEST_F(SingleServerTest, WhatChangesNoKeyIsNoChange) {
   ASSERT_OK(server_.OpenDb()->Flush());
   ASSERT_OK(server_.files().RemoveFile("/db/CURRENT", {}));
   const RepairReport report = *DB::Repair(server_.options.db, "/db");

@@ -470,19 +470,19 @@ TEST(OperatorInput, Directories) {
       {"a directory that was alone joins", "To join, name a new directory",
        [](Scene&) {
          Scene other("operator_input_test_other");
-         Scene lone("operator_input_test_lone");
+         Scene single("operator_input_test_lone");
          const std::string address = OwnAddress() + ":7385";
          EXPECT_EQ(
              other.Run({"--dir=" + other.directory(), "--listen=" + address}),
              "");
-         Arguments arguments = {"--dir=" + lone.directory(),
+         Arguments arguments = {"--dir=" + single.directory(),
                                 "--listen=" + OwnAddress() + ":7386"};
-         std::string error = lone.Run(arguments);
+         std::string error = single.Run(arguments);
          EXPECT_EQ(error, "");
          arguments.push_back("--join=" + address);
          Await([&] {  // It starts if the other server answers too late.
-           lone.Stop();
-           error = lone.Run(arguments);
+           single.Stop();
+           error = single.Run(arguments);
            return !error.empty();
          });
          return error;

@@ -45,7 +45,7 @@ using ::testing::HasSubstr;
 using Words = std::vector<std::string>;
 
 constexpr char kData[] = LISSOM_RELEASED_DATA "/";
-constexpr absl::Duration kPatience = absl::Minutes(2);
+constexpr absl::Duration kWaitTimeout = absl::Minutes(2);
 constexpr int kDatabases = 16;
 constexpr int kEventualDatabase = 1;
 
@@ -151,7 +151,7 @@ class Client {
     for (const std::string& word : command) {
       absl::StrAppend(&bytes, "$", word.size(), "\r\n", word, "\r\n");
     }
-    const absl::Time end = absl::Now() + kPatience;
+    const absl::Time end = absl::Now() + kWaitTimeout;
     while (true) {
       connection_.Send(bytes);
       Words reply = ReadReply();
@@ -363,14 +363,14 @@ class ReleasedServers : public ::testing::TestWithParam<std::string> {
   absl::Status Start(const std::vector<int>& numbers) {
     for (const int number : numbers) LISSOM_RETURN_IF_ERROR(Open(number));
     for (const int number : numbers) {
-      LISSOM_RETURN_IF_ERROR(node(number).AwaitReady(kPatience));
+      LISSOM_RETURN_IF_ERROR(node(number).AwaitReady(kWaitTimeout));
     }
     return absl::OkStatus();
   }
 
   absl::Status Sweep(int number) {
     std::promise<absl::Status> done;
-    node(number).Sweep(kPatience, [&done](absl::Status status) {
+    node(number).Sweep(kWaitTimeout, [&done](absl::Status status) {
       done.set_value(std::move(status));
     });
     return done.get_future().get();
@@ -406,7 +406,7 @@ TEST_P(ReleasedServers, ThatWereKilledTakeChangesANewServerAndASweep) {
   ChangeAll(port(3), keys, /*with_contexts=*/true);
   join_ = cluster::JoinOptions{.through = {AddressOf(1)}};
   ASSERT_EQ(Start({6}), absl::OkStatus());
-  ASSERT_EQ(node(6).AwaitSettled(kPatience), absl::OkStatus());
+  ASSERT_EQ(node(6).AwaitSettled(kWaitTimeout), absl::OkStatus());
   ASSERT_EQ(Sweep(6), absl::OkStatus());
   ExpectAllKeys(port(6), keys);
 }

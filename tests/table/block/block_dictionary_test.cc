@@ -60,7 +60,7 @@ TEST(BlockDictionary, DependsOnItsArgumentsOnly) {
 TEST(BlockDictionary, IsNotMadeOfFewBlocks) {
   auto blocks = BlocksOf(AlikeEntries(1000), 2000);
   ASSERT_FALSE(Make(kSmall, blocks).empty());
-  blocks.resize(kLeastDictionaryBlocks - 1);
+  blocks.resize(kMinDictionaryBlocks - 1);
   EXPECT_EQ(Make(kSmall, blocks), "");
   EXPECT_EQ(Make(kSmall, {}), "");
 }

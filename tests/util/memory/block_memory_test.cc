@@ -187,7 +187,7 @@ TEST_F(BlockMemoryTest, ObjectsOutliveTheirOwner) {
 // As a cache does it: random sizes come, random ones go.
 TEST_F(BlockMemoryTest, ChurnLeavesFewHolesAndKeepsEveryByte) {
   Random random(TestSeed());
-  constexpr size_t kMost = size_t{16} << 20;
+  constexpr size_t kMax = size_t{16} << 20;
   std::vector<Object> objects;
   size_t taken = 0;
   for (uint64_t i = 0; i < Scaled(100'000, 20'000); ++i) {
@@ -195,7 +195,7 @@ TEST_F(BlockMemoryTest, ChurnLeavesFewHolesAndKeepsEveryByte) {
     objects.push_back(Allocate(size, static_cast<char>(i)));
     ASSERT_NE(objects.back().at, nullptr);
     taken += BlockMemory::TakenBy(size);
-    while (taken > kMost) {
+    while (taken > kMax) {
       std::swap(objects[random.Uniform(objects.size())], objects.back());
       ASSERT_TRUE(Holds(objects.back()));
       taken -= BlockMemory::TakenBy(objects.back().size);
@@ -203,7 +203,7 @@ TEST_F(BlockMemoryTest, ChurnLeavesFewHolesAndKeepsEveryByte) {
       objects.pop_back();
     }
   }
-  EXPECT_LT(memory_->mapped_bytes(), kMost * 13 / 10);
+  EXPECT_LT(memory_->mapped_bytes(), kMax * 13 / 10);
   for (const Object& object : objects) BlockMemory::Free(object.at);
   EXPECT_LE(memory_->mapped_bytes(), size_t{1} << 20);
 }
@@ -259,7 +259,7 @@ TEST_F(BlockMemoryTest, KeepsAsManyEmptySlabsAsItMay) {
 // Past a certain size slabs come from memory that was made ready.
 TEST_F(BlockMemoryTest, ALargeMemoryKeepsEveryByteToo) {
   constexpr size_t kSize = 60'000;
-  constexpr size_t kBytes = BlockMemory::kLeastForHugePages * 5 / 4;
+  constexpr size_t kBytes = BlockMemory::kMinForHugePages * 5 / 4;
   memory_ = MakeRef<BlockMemory>(kBytes);
   std::vector<Object> objects;
   while (memory_->mapped_bytes() < kBytes) {
@@ -277,9 +277,9 @@ TEST_F(BlockMemoryTest, ALargeMemoryKeepsEveryByteToo) {
 // for the thread that makes pages ready, because only the parent has it.
 TEST_F(BlockMemoryTest, AForkedChildCanFreeTheLastObject) {
   if (!kIsLinux) GTEST_SKIP() << "needs /proc";
-  memory_ = MakeRef<BlockMemory>(2 * BlockMemory::kLeastForHugePages);
+  memory_ = MakeRef<BlockMemory>(2 * BlockMemory::kMinForHugePages);
   std::vector<void*> objects;
-  while (memory_->mapped_bytes() <= BlockMemory::kLeastForHugePages) {
+  while (memory_->mapped_bytes() <= BlockMemory::kMinForHugePages) {
     objects.push_back(memory_->Allocate(60'000));
     ASSERT_NE(objects.back(), nullptr);
   }

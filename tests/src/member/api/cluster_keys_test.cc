@@ -22,7 +22,7 @@
 namespace lissom::cluster_keys_test {
 namespace {
 
-constexpr CallOptions kPatient = {.timeout = kDeadline};
+constexpr CallOptions kLongTimeout = {.timeout = kDeadline};
 
 std::unique_ptr<Cluster> OpenAlone() {
   ClusterOptions options;
@@ -41,32 +41,34 @@ absl::Status AppendX(Cluster::Entry& entry) {
 TEST(ClusterKeys, AnExpiryStaysUntilAPutAndThenDeletesTheKey) {
   const std::unique_ptr<Cluster> cluster = OpenAlone();
   const auto hours_left = [&] {
-    return absl::Ceil(cluster->TimeToLive("k", kPatient).value(),
+    return absl::Ceil(cluster->TimeToLive("k", kLongTimeout).value(),
                       absl::Hours(1));
   };
-  ASSERT_OK(cluster->PutWithExpiry("k", "5", absl::Hours(2), kPatient));
-  EXPECT_EQ(cluster->Increment("k", -7, kPatient).value(), -2);
-  EXPECT_EQ(cluster->Increment("k", 1, kPatient).value(), -1);
-  ASSERT_OK(cluster->Update("k", AppendX, kPatient));
-  EXPECT_EQ(cluster->Get("k", kPatient).value(), "-1x");
+  ASSERT_OK(cluster->PutWithExpiry("k", "5", absl::Hours(2), kLongTimeout));
+  EXPECT_EQ(cluster->Increment("k", -7, kLongTimeout).value(), -2);
+  EXPECT_EQ(cluster->Increment("k", 1, kLongTimeout).value(), -1);
+  ASSERT_OK(cluster->Update("k", AppendX, kLongTimeout));
+  EXPECT_EQ(cluster->Get("k", kLongTimeout).value(), "-1x");
   EXPECT_EQ(hours_left(), absl::Hours(2));
   const auto prolong = [](Cluster::Entry& entry) {
     entry.time_to_live += absl::Hours(1);
     return absl::OkStatus();
   };
-  ASSERT_OK(cluster->Update("k", prolong, kPatient));
+  ASSERT_OK(cluster->Update("k", prolong, kLongTimeout));
   EXPECT_EQ(hours_left(), absl::Hours(3));
-  ASSERT_OK(cluster->Put("k", "v", kPatient));
+  ASSERT_OK(cluster->Put("k", "v", kLongTimeout));
   EXPECT_EQ(hours_left(), absl::InfiniteDuration());
-  ASSERT_OK(cluster->PutWithExpiry("k", "v", absl::Nanoseconds(1), kPatient));
-  EXPECT_TRUE(Await(
-      [&] { return absl::IsNotFound(cluster->Get("k", kPatient).status()); }));
+  ASSERT_OK(
+      cluster->PutWithExpiry("k", "v", absl::Nanoseconds(1), kLongTimeout));
+  EXPECT_TRUE(Await([&] {
+    return absl::IsNotFound(cluster->Get("k", kLongTimeout).status());
+  }));
 }
 
 TEST(ClusterKeys, AFailedCallWritesNothing) {
   using Code = absl::StatusCode;
   const std::unique_ptr<Cluster> cluster = OpenAlone();
-  ASSERT_OK(cluster->Put("k", "7", kPatient));
+  ASSERT_OK(cluster->Put("k", "7", kLongTimeout));
   const auto update = [&](const Cluster::UpdateFunction& function) {
     return cluster->Update(
         "k",
@@ -74,17 +76,18 @@ TEST(ClusterKeys, AFailedCallWritesNothing) {
           entry.value = "changed";
           return function(entry);
         },
-        kPatient);
+        kLongTimeout);
   };
   const lissom::cluster::Reply hash = {
       .value = "bytes", .type = lissom::cluster::ValueType::kHash};
   const std::pair<absl::Status, Code> cases[] = {
       {cluster->PutWithExpiry("k", "v", absl::ZeroDuration()),
        Code::kInvalidArgument},
-      {cluster->Increment("k", std::numeric_limits<int64_t>::max(), kPatient)
+      {cluster
+           ->Increment("k", std::numeric_limits<int64_t>::max(), kLongTimeout)
            .status(),
        Code::kFailedPrecondition},
-      {cluster->TimeToLive("none", kPatient).status(), Code::kNotFound},
+      {cluster->TimeToLive("none", kLongTimeout).status(), Code::kNotFound},
       {cluster->Update("k", AppendX, {.r = 1}), Code::kInvalidArgument},
       {update([](Cluster::Entry&) { return absl::AbortedError(""); }),
        Code::kAborted},
@@ -101,18 +104,18 @@ TEST(ClusterKeys, AFailedCallWritesNothing) {
   };
   for (const auto& [status, code] : cases)
     EXPECT_EQ(status.code(), code) << status;
-  EXPECT_EQ(cluster->Get("k", kPatient).value(), "7");
+  EXPECT_EQ(cluster->Get("k", kLongTimeout).value(), "7");
 }
 
 TEST(ClusterKeys, MultiGetAnswersForEachKey) {
   const std::unique_ptr<Cluster> cluster = OpenAlone();
-  ASSERT_OK(cluster->Put("a", "1", kPatient));
+  ASSERT_OK(cluster->Put("a", "1", kLongTimeout));
   const std::string too_long(70'000, 'k');
   std::vector<std::string_view> keys(300, "none");
   keys[1] = too_long;
   keys[299] = "a";
   const std::vector<absl::StatusOr<std::string>> values =
-      cluster->MultiGet(keys, kPatient);
+      cluster->MultiGet(keys, kLongTimeout);
   ASSERT_EQ(values.size(), keys.size());
   EXPECT_TRUE(absl::IsNotFound(values[0].status()));
   EXPECT_TRUE(absl::IsInvalidArgument(values[1].status()));
@@ -132,11 +135,11 @@ TEST(ClusterKeys, ConcurrentUpdatesLoseNothing) {
           written += status.ok() ? 1 : 0;
           ++ended;
         },
-        kPatient);
+        kLongTimeout);
   }
   EXPECT_TRUE(Await([&] { return ended == 50; }));
   EXPECT_EQ(written, 50U);
-  EXPECT_EQ(cluster->Get("k", kPatient).value(), std::string(50, 'x'));
+  EXPECT_EQ(cluster->Get("k", kLongTimeout).value(), std::string(50, 'x'));
   EXPECT_OK(cluster->Close());
 }
 
@@ -151,7 +154,7 @@ TEST(ClusterKeys, EachCallbackIsCalledOnceAlsoAtClose) {
         cluster->DeleteAsync("k", count);
         throw std::runtime_error("ignored");
       },
-      kPatient);
+      kLongTimeout);
   for (int round = 0; round < 2; ++round) {
     for (int i = 0; i < 20; ++i) {
       cluster->PutAsync("k", "1", count);
@@ -182,7 +185,7 @@ TEST(ClusterKeys, ACallDoesNotWaitForALogThatHangs) {
                   .kind = IoContext::Kind::kInfoLog,
                   .on_hit = [thawed = thaw.get_future().share()](
                                 const std::string&) { thawed.wait(); }});
-  EXPECT_EQ(cluster->Put("k", std::string(size_t{2} << 20, 'v'), kPatient),
+  EXPECT_EQ(cluster->Put("k", std::string(size_t{2} << 20, 'v'), kLongTimeout),
             absl::OkStatus());
   EXPECT_TRUE(Await([&] { return files->hits(fault) == 1; }));
   thaw.set_value();

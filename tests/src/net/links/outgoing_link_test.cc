@@ -252,18 +252,18 @@ TEST(OutgoingLink, DropsWholeMessagesWhenTooMuchWaits) {
   Connector server({.waiting_bytes = size_t{4} << 20});
   RawPeer peer = server.Accept();
   server.Link(peer);
-  constexpr uint64_t kMost = 100;
+  constexpr uint64_t kMax = 100;
   uint64_t dropped = 1;
   std::vector<uint64_t> sent;
   while (server.transport.Send(2, {Numbered(dropped, size_t{1} << 20)})) {
     sent.push_back(dropped++);
-    ASSERT_LT(dropped, kMost);
+    ASSERT_LT(dropped, kMax);
   }
   EXPECT_GE(sent.size(), 3u);
   std::vector<uint64_t> received;
-  while (received.empty() || received.back() != kMost) {
+  while (received.empty() || received.back() != kMax) {
     // Something that comes through when there is room again.
-    server.transport.Send(2, {Numbered(kMost)});
+    server.transport.Send(2, {Numbered(kMax)});
     const std::optional<cluster::Frame> frame = peer.Read();
     ASSERT_TRUE(frame.has_value());
     for (const uint64_t number : NumbersOf(*frame)) {
@@ -271,7 +271,7 @@ TEST(OutgoingLink, DropsWholeMessagesWhenTooMuchWaits) {
       if (number != 0 && !repeated) received.push_back(number);
     }
   }
-  sent.push_back(kMost);
+  sent.push_back(kMax);
   EXPECT_EQ(received, sent);
 }
 

@@ -45,7 +45,7 @@ class AllKeys : public testing::Test {
     };
     worker_.SetWallClock(1000);
   }
-  static std::shared_ptr<const cluster::Map> LoneMap() {
+  static std::shared_ptr<const cluster::Map> SingleServerMap() {
     cluster::Map map =
         *cluster::FixedMap({.addresses = {"a"}, .copies = 1, .partitions = 64});
     map.level = cluster::kSecondLevel;
@@ -105,7 +105,7 @@ class AllKeys : public testing::Test {
     return text;
   }
 
-  const std::shared_ptr<const cluster::Map> map_ = LoneMap();
+  const std::shared_ptr<const cluster::Map> map_ = SingleServerMap();
   cluster::MapStore::Disk disk_;
   cluster::MapStore store_{disk_};
   uint64_t numbers_ = 1;

@@ -1,4 +1,4 @@
-#include "db/write/queue_stay.h"
+#include "db/write/queue_scope.h"
 
 #include <memory>
 #include <utility>
@@ -11,8 +11,8 @@ namespace {
 
 using Calls = std::vector<std::function<void()>>;
 
-// The latest stay of this thread that has not ended.
-constinit thread_local const QueueStay* innermost = nullptr;
+// The latest scope of this thread that has not ended.
+constinit thread_local const QueueScope* innermost = nullptr;
 
 // Owned; null: there are none. It is a plain pointer, so that a thread can
 // still write while its thread_local objects are being destroyed.
@@ -20,13 +20,13 @@ constinit thread_local Calls* postponed = nullptr;
 
 }  // namespace
 
-void QueueStay::Begin(const void* queue) {
+void QueueScope::Begin(const void* queue) {
   if (queue_ != nullptr) return;
   queue_ = queue;
   outer_ = std::exchange(innermost, this);
 }
 
-void QueueStay::End() {
+void QueueScope::End() {
   innermost = outer_;
   if (innermost != nullptr) return;
   const std::unique_ptr<const Calls> calls(std::exchange(postponed, nullptr));
@@ -36,13 +36,13 @@ void QueueStay::End() {
   }
 }
 
-bool QueueStay::IsIn(const void* queue) {
-  const QueueStay* stay = innermost;
-  while (stay != nullptr && stay->queue_ != queue) stay = stay->outer_;
-  return stay != nullptr;
+bool QueueScope::IsIn(const void* queue) {
+  const QueueScope* scope = innermost;
+  while (scope != nullptr && scope->queue_ != queue) scope = scope->outer_;
+  return scope != nullptr;
 }
 
-bool QueueStay::CallAfterwards(std::function<void()> call) {
+bool QueueScope::CallAfterwards(std::function<void()> call) {
   if (innermost == nullptr) return false;
   if (postponed == nullptr) postponed = new Calls;
   postponed->push_back(std::move(call));

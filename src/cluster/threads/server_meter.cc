@@ -1,4 +1,4 @@
-#include "src/cluster/threads/vitals.h"
+#include "src/cluster/threads/server_meter.h"
 
 #include <algorithm>
 #include <utility>
@@ -19,8 +19,10 @@ bool IsDiskFull(const absl::Status& error) {
   return DetailOf(error).value_or(ErrorDetail()).kind == ErrorKind::kNoSpace;
 }
 
-void Vitals::Gauge::NoteTurn(std::span<const Event> events, absl::Duration busy,
-                             const WorkerHealth& health, uint64_t conflicts) {
+void ServerMeter::Gauge::NoteTurn(std::span<const Event> events,
+                                  absl::Duration busy,
+                                  const WorkerHealth& health,
+                                  uint64_t conflicts) {
   MutexLock lock(mu_);
   for (const Event& event : events) Count(event.message.partition);
   busy_ += busy;
@@ -29,31 +31,32 @@ void Vitals::Gauge::NoteTurn(std::span<const Event> events, absl::Duration busy,
   has_failed_ = false;
 }
 
-void Vitals::Gauge::NoteCalls(std::span<const PartitionNumber> partitions) {
+void ServerMeter::Gauge::NoteCalls(
+    std::span<const PartitionNumber> partitions) {
   MutexLock lock(mu_);
   for (const PartitionNumber partition : partitions) Count(partition);
 }
 
-void Vitals::Gauge::Count(size_t partition) {
+void ServerMeter::Gauge::Count(size_t partition) {
   if (partition >= events_.size()) events_.resize(partition + 1);
   ++events_[partition];
 }
 
-void Vitals::Gauge::NoteFailure(bool is_disk_full) {
+void ServerMeter::Gauge::NoteFailure(bool is_disk_full) {
   MutexLock lock(mu_);
   has_failed_ = true;
   is_disk_full_ = is_disk_full;
   health_.doubts = 0;
 }
 
-Vitals::Gauge& Vitals::GaugeOf(size_t worker) {
+ServerMeter::Gauge& ServerMeter::GaugeOf(size_t worker) {
   MutexLock lock(mu_);
   while (gauges_.size() <= worker) gauges_.emplace_back();
   return gauges_[worker];
 }
 
 // All events of a worker count as equally expensive.
-void Vitals::Sample(absl::Duration now, const DiskUse& disk) {
+void ServerMeter::Sample(absl::Duration now, const DiskUse& disk) {
   constexpr size_t kIntervals = 3;
   MutexLock lock(mu_);
   report_.disk_percent = disk.disk_percent;
@@ -86,14 +89,14 @@ void Vitals::Sample(absl::Duration now, const DiskUse& disk) {
   report_.hottest_percent = PercentOfTime(sum.hottest, sum.busy);
 }
 
-void Vitals::NoteWrite(const absl::Status& result) {
+void ServerMeter::NoteWrite(const absl::Status& result) {
   const bool is_disk_full = IsDiskFull(result);
   MutexLock lock(mu_);
   report_.refuses_writes = !result.ok();
   report_.is_disk_full = is_disk_full;
 }
 
-ServerReport Vitals::Report() const {
+ServerReport ServerMeter::Report() const {
   MutexLock lock(mu_);
   ServerReport report = report_;
   const uint64_t doubts = doubts_.load();
@@ -116,7 +119,7 @@ ServerReport Vitals::Report() const {
   return report;
 }
 
-bool Vitals::HasCaughtUp() const {
+bool ServerMeter::HasCaughtUp() const {
   MutexLock lock(mu_);
   if (has_caught_up_ || gauges_.empty()) return has_caught_up_;
   for (const Gauge& gauge : gauges_) {

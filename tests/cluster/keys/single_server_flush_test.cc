@@ -1,4 +1,4 @@
-#include "src/cluster/keys/lone_flush.h"
+#include "src/cluster/keys/single_server_flush.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -15,16 +15,16 @@
 #include "tests/cluster/store/map_store.h"
 #include "tests/support/expect_ok.h"
 
-namespace lissom::cluster::lone_flush_test {
+namespace lissom::cluster::single_server_flush_test {
 namespace {
 
 using Kind = Call::Kind;
 
 constexpr Database kOther{5};
 
-class LoneFlushTest : public testing::Test {
+class SingleServerFlushTest : public testing::Test {
  protected:
-  LoneFlushTest() { map_->level = kSecondLevel; }
+  SingleServerFlushTest() { map_->level = kSecondLevel; }
 
   // All of them in one turn. Returns the reply of the last.
   Reply Submit(const std::vector<Call>& calls) {
@@ -86,7 +86,7 @@ class LoneFlushTest : public testing::Test {
   uint64_t calls_ = 0;
 };
 
-TEST_F(LoneFlushTest, DeletesOneDatabaseOfOnePartition) {
+TEST_F(SingleServerFlushTest, DeletesOneDatabaseOfOnePartition) {
   std::ptrdiff_t inside = 0;
   for (int i = 0; i < 2000; ++i) {
     const std::string key = std::to_string(i);
@@ -106,14 +106,14 @@ TEST_F(LoneFlushTest, DeletesOneDatabaseOfOnePartition) {
   EXPECT_EQ(Count('x'), 4000 - 2 * inside);
 }
 
-TEST_F(LoneFlushTest, TouchesAWatchedKeyThatExists) {
+TEST_F(SingleServerFlushTest, TouchesAWatchedKeyThatExists) {
   Submit({Set("k")});
   const Call write = WatchAndSet("k");
   EXPECT_EQ(Submit({Flush()}).page->deleted, 1U);
   EXPECT_EQ(Submit({write}).number, 0);
 }
 
-TEST_F(LoneFlushTest, OnlyListsWhereAnAbsentKeyIsWatched) {
+TEST_F(SingleServerFlushTest, OnlyListsWhereAnAbsentKeyIsWatched) {
   const Call write = WatchAndSet("k");
   Submit({Set("k")});
   EXPECT_EQ(Submit({Flush()}).page->keys.size(), 1U);
@@ -122,21 +122,21 @@ TEST_F(LoneFlushTest, OnlyListsWhereAnAbsentKeyIsWatched) {
   EXPECT_EQ(Submit({write}).number, 0);
 }
 
-TEST_F(LoneFlushTest, DoesNotTouchAnAbsentKeyOfAnotherDatabase) {
+TEST_F(SingleServerFlushTest, DoesNotTouchAnAbsentKeyOfAnotherDatabase) {
   const Call write = WatchAndSet("k");
   Submit({Set("k", kOther)});
   EXPECT_EQ(Submit({Flush(kOther)}).page->deleted, 1U);
   EXPECT_EQ(Submit({write}).number, 1);
 }
 
-TEST_F(LoneFlushTest, KeepsAWriteThatFollowsInItsTurn) {
+TEST_F(SingleServerFlushTest, KeepsAWriteThatFollowsInItsTurn) {
   Submit({Set("k")});
   Submit({Flush(), Set("k")});
   EXPECT_EQ(Count('d'), 1);
   EXPECT_EQ(Count('x'), 1);
 }
 
-TEST_F(LoneFlushTest, OnlyListsAfterAWriteOfItsTurnOrDuringABackup) {
+TEST_F(SingleServerFlushTest, OnlyListsAfterAWriteOfItsTurnOrDuringABackup) {
   Submit({Set("k")});
   EXPECT_EQ(Submit({Set("k"), Flush()}).page->keys.size(), 1U);
   map_->backup = "daily";
@@ -144,13 +144,13 @@ TEST_F(LoneFlushTest, OnlyListsAfterAWriteOfItsTurnOrDuringABackup) {
   EXPECT_EQ(Count('d'), 1);
 }
 
-TEST_F(LoneFlushTest, OnlyListsWhileAServerJoins) {
+TEST_F(SingleServerFlushTest, OnlyListsWhileAServerJoins) {
   Submit({Set("k")});
   map_->servers.push_back({.number = 2, .address = "b"});
   EXPECT_EQ(Submit({Flush()}).page->keys.size(), 1U);
 }
 
-TEST_F(LoneFlushTest, KeepsTheHashesRight) {
+TEST_F(SingleServerFlushTest, KeepsTheHashesRight) {
   store_.KeepHashes(1, [](HashSlot) { return true; });
   ASSERT_OK(store_.HashMore(1000));
   Submit({Set("k"), Set("{k}2")});
@@ -167,4 +167,4 @@ TEST_F(LoneFlushTest, KeepsTheHashesRight) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster::lone_flush_test
+}  // namespace lissom::cluster::single_server_flush_test

@@ -1,4 +1,4 @@
-#include "table/block/lone_entry.h"
+#include "table/block/single_entry.h"
 
 #include <limits>
 
@@ -9,8 +9,8 @@ namespace lissom {
 
 // The whole key is the common prefix of the block, so the suffix is empty. The
 // trailer is the trailer base, so no trailers are stored.
-void AppendLoneEntry(const InternalKeyView& key, uint64_t hash,
-                     size_t value_size, std::string* to) {
+void AppendSingleEntry(const InternalKeyView& key, uint64_t hash,
+                       size_t value_size, std::string* to) {
   const bool wide = value_size > std::numeric_limits<uint16_t>::max();
   to->push_back(static_cast<char>(DataBlockLayout::kEqualSuffixes |
                                   (wide ? DataBlockLayout::kWideOffsets : 0)));

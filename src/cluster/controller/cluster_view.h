@@ -1,13 +1,13 @@
-// Standing is what a server knows about itself and the other servers: its map,
-// which servers may have links, which are down, and whether it is ready or must
-// stop. It combines Membership, HeartbeatTable and AddressBook.
+// ClusterView is what a server knows about itself and the other servers: its
+// map, which servers may have links, which are down, and whether it is ready or
+// must stop. It combines Membership, HeartbeatTable and AddressBook.
 //
 //   waits --handshakes with all others, or a timeout--> ready --> failed
 //
 // It has no threads and no disk of its own. Controller owns it.
 // Thread-compatible.
-#ifndef LISSOM_SRC_CLUSTER_CONTROLLER_STANDING_H_
-#define LISSOM_SRC_CLUSTER_CONTROLLER_STANDING_H_
+#ifndef LISSOM_SRC_CLUSTER_CONTROLLER_CLUSTER_VIEW_H_
+#define LISSOM_SRC_CLUSTER_CONTROLLER_CLUSTER_VIEW_H_
 
 #include <functional>
 #include <memory>
@@ -21,8 +21,8 @@
 #include "lissom/db.h"
 #include "src/cluster/agreement/heartbeats.h"
 #include "src/cluster/controller/address_book.h"
-#include "src/cluster/controller/lone_start.h"
 #include "src/cluster/controller/membership.h"
+#include "src/cluster/controller/single_server_start.h"
 #include "src/cluster/map/change.h"
 #include "src/cluster/map/map.h"
 #include "src/cluster/wire/hello.h"
@@ -30,15 +30,15 @@
 
 namespace lissom::cluster {
 
-class Standing {
+class ClusterView {
  public:
   // Where HeartbeatTable::Heartbeat::stored is kept.
   static constexpr char kHeartbeatsKey[] = "sbeats";
 
   // The functions below call `on_news` when the server has something to do: a
   // map to store, a handshake to count, or a failure.
-  Standing(const Membership::Options& options, std::function<void()> on_news,
-           AddressBook::Options addresses = {})
+  ClusterView(const Membership::Options& options, std::function<void()> on_news,
+              AddressBook::Options addresses = {})
       : membership_(options),
         addresses_(std::move(addresses)),
         on_news_(std::move(on_news)) {
@@ -50,7 +50,7 @@ class Standing {
   absl::Status LoadHeartbeats(DB& db, absl::Duration now);
 
   // The server, which has always been alone, is told to join the one at
-  // `address`: see LoneStart. Call it before the first handshake.
+  // `address`: see SingleServerStart. Call it before the first handshake.
   void AskBeforeBegin(const std::string& address);
 
   const Membership& membership() const { return membership_; }
@@ -106,12 +106,12 @@ class Standing {
   absl::Status CheckChange(const MapChange& change, absl::Duration now) const;
 
  private:
-  void EndLoneStart();
+  void EndSingleServerStart();
 
   Membership membership_;
   AddressBook addresses_;
   std::optional<HeartbeatTable> heartbeats_;  // None without a number.
-  std::optional<LoneStart> lone_start_;
+  std::optional<SingleServerStart> single_server_start_;
   const std::function<void()> on_news_;
   absl::Duration handshake_end_ = absl::InfiniteDuration();
   bool is_ready_ = false;
@@ -120,4 +120,4 @@ class Standing {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROLLER_STANDING_H_
+#endif  // LISSOM_SRC_CLUSTER_CONTROLLER_CLUSTER_VIEW_H_

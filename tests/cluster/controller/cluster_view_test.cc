@@ -1,6 +1,6 @@
 // Handshakes, heartbeats and maps together. Membership and HeartbeatTable have
 // tests of their own.
-#include "src/cluster/controller/standing.h"
+#include "src/cluster/controller/cluster_view.h"
 
 #include <memory>
 #include <string>
@@ -12,7 +12,7 @@
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::cluster::standing_test {
+namespace lissom::cluster::cluster_view_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -23,23 +23,23 @@ constexpr absl::Duration kHandshakeTime = absl::Seconds(5);
 
 // Three servers of a cluster that exists. They have just started, with
 // directories that have no heartbeats.
-class StandingTest : public testing::Test {
+class ClusterViewTest : public testing::Test {
  protected:
-  StandingTest() {
+  ClusterViewTest() {
     Options options;
     options.create_if_missing = true;
     options.file_system = std::make_shared<MemoryFileSystem>();
     options.info_log = std::make_shared<NullLogger>();
     db_ = DB::Open(options, "/db").value();
-    for (std::unique_ptr<Standing>& server : servers_) {
+    for (std::unique_ptr<ClusterView>& server : servers_) {
       server = Start(
           {.directory = static_cast<uint64_t>(&server - servers_) + 1,
            .map = std::make_shared<const Map>(CreatedMap(/*servers=*/3))});
     }
   }
 
-  std::unique_ptr<Standing> Start(const Membership::Options& options) {
-    auto server = std::make_unique<Standing>(options, [this] { ++news_; });
+  std::unique_ptr<ClusterView> Start(const Membership::Options& options) {
+    auto server = std::make_unique<ClusterView>(options, [this] { ++news_; });
     EXPECT_OK(server->LoadHeartbeats(*db_, kNow));
     return server;
   }
@@ -53,10 +53,10 @@ class StandingTest : public testing::Test {
 
   std::unique_ptr<DB> db_;
   int news_ = 0;
-  std::unique_ptr<Standing> servers_[3];
+  std::unique_ptr<ClusterView> servers_[3];
 };
 
-TEST_F(StandingTest, BeginsWhenAllOthersHaveHandshakeed) {
+TEST_F(ClusterViewTest, BeginsWhenAllOthersHaveHandshakeed) {
   EXPECT_FALSE(MayBegin(kNow));
   const absl::Status too_early = Handshake(2);
   EXPECT_TRUE(absl::IsUnavailable(too_early)) << too_early;
@@ -69,15 +69,15 @@ TEST_F(StandingTest, BeginsWhenAllOthersHaveHandshakeed) {
   EXPECT_OK(Handshake(2));
 }
 
-TEST_F(StandingTest, DoesNotWaitLongForSilentServers) {
+TEST_F(ClusterViewTest, DoesNotWaitLongForSilentServers) {
   EXPECT_FALSE(MayBegin(kNow));
   EXPECT_FALSE(MayBegin(kNow + kHandshakeTime - absl::Milliseconds(1)));
   EXPECT_TRUE(MayBegin(kNow + kHandshakeTime));
 }
 
-TEST_F(StandingTest, StopsWhenItsDirectoryIsAnOldCopy) {
+TEST_F(ClusterViewTest, StopsWhenItsDirectoryIsAnOldCopy) {
   Random random(1);
-  Standing& second = *servers_[1];
+  ClusterView& second = *servers_[1];
   second.Begin(kNow);
   servers_[0]->Begin(kNow);
   servers_[0]->SetLinked(2, true, kNow);
@@ -96,7 +96,7 @@ TEST_F(StandingTest, StopsWhenItsDirectoryIsAnOldCopy) {
   EXPECT_TRUE(absl::IsDataLoss(servers_[0]->NotReadyError()));
 }
 
-TEST_F(StandingTest, AServerThatJoinsWaitsForNoHandshake) {
+TEST_F(ClusterViewTest, AServerThatJoinsWaitsForNoHandshake) {
   servers_[0] = Start({.directory = 4, .joining = {.address = "s4"}});
   EXPECT_THAT(std::string(servers_[0]->NotReadyError().message()),
               HasSubstr("this server is joining a cluster"));
@@ -107,8 +107,8 @@ TEST_F(StandingTest, AServerThatJoinsWaitsForNoHandshake) {
   EXPECT_TRUE(MayBegin(kNow));
 }
 
-TEST_F(StandingTest, AServerIsReplacedOnlyIfItIsDown) {
-  Standing& server = *servers_[0];
+TEST_F(ClusterViewTest, AServerIsReplacedOnlyIfItIsDown) {
+  ClusterView& server = *servers_[0];
   EXPECT_TRUE(absl::IsUnavailable(server.CheckChange(Replacing(2), kNow)));
   server.Begin(kNow);
   EXPECT_TRUE(
@@ -121,4 +121,4 @@ TEST_F(StandingTest, AServerIsReplacedOnlyIfItIsDown) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster::standing_test
+}  // namespace lissom::cluster::cluster_view_test

@@ -1,8 +1,8 @@
-// LoneStart holds back a server that has always been alone, and is now told to
-// join another one. If that belongs to another cluster, this server would miss
-// all of its keys, and take writes that it never gets. But the other server may
-// also be about to join this one, or this directory is an old copy from before
-// it did. So the server asks, and is not ready until it knows:
+// SingleServerStart holds back a server that has always been alone, and is now
+// told to join another one. If that belongs to another cluster, this server
+// would miss all of its keys, and take writes that it never gets. But the other
+// server may also be about to join this one, or this directory is an old copy
+// from before it did. So the server asks, and is not ready until it knows:
 //
 //   the other server has              this one
 //   another cluster                   stops
@@ -12,8 +12,8 @@
 //   no map, because it is joining     begins when a server asks to join it
 //
 // Thread-compatible.
-#ifndef LISSOM_SRC_CLUSTER_CONTROLLER_LONE_START_H_
-#define LISSOM_SRC_CLUSTER_CONTROLLER_LONE_START_H_
+#ifndef LISSOM_SRC_CLUSTER_CONTROLLER_SINGLE_SERVER_START_H_
+#define LISSOM_SRC_CLUSTER_CONTROLLER_SINGLE_SERVER_START_H_
 
 #include <cstdint>
 #include <string>
@@ -26,10 +26,10 @@
 
 namespace lissom::cluster {
 
-class LoneStart {
+class SingleServerStart {
  public:
   // `address` is that of the other server. `own` has one server.
-  LoneStart(std::string address, const Map& own)
+  SingleServerStart(std::string address, const Map& own)
       : address_(std::move(address)),
         cluster_(own.cluster),
         self_(own.servers.front()) {}
@@ -57,4 +57,4 @@ class LoneStart {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_CONTROLLER_LONE_START_H_
+#endif  // LISSOM_SRC_CLUSTER_CONTROLLER_SINGLE_SERVER_START_H_

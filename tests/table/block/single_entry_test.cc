@@ -1,6 +1,6 @@
 // Entries with a large value: they are written from where the value lies, read
 // back as others are, and a merge holds no value that it does not write yet.
-#include "table/block/lone_entry.h"
+#include "table/block/single_entry.h"
 
 #include <algorithm>
 #include <memory>
@@ -22,12 +22,12 @@
 #include "util/hash.h"
 #include "util/random.h"
 
-namespace lissom::lone_entry_test {
+namespace lissom::single_entry_test {
 namespace {
 
 constexpr size_t kMiB = size_t{1} << 20;
 
-TEST(LoneEntry, IsWhatTheBlockBuilderMakes) {
+TEST(SingleEntry, IsWhatTheBlockBuilderMakes) {
   for (const size_t key_size : {size_t{0}, size_t{5}, size_t{70'000}}) {
     for (const size_t value_size :
          {size_t{0}, size_t{65'535}, size_t{65'536}, kLargeEntryBytes}) {
@@ -39,18 +39,18 @@ TEST(LoneEntry, IsWhatTheBlockBuilderMakes) {
       std::string expected;
       builder.Finish(&expected);
       std::string block;
-      AppendLoneEntry(internal, KeyHash(key), value_size, &block);
+      AppendSingleEntry(internal, KeyHash(key), value_size, &block);
       EXPECT_TRUE(block.append(key).append(value) == expected)
           << key_size << " " << value_size;
     }
   }
 }
 
-TEST(LoneEntry, ItsKeyIsReadFromWhereItLies) {
+TEST(SingleEntry, ItsKeyIsReadFromWhereItLies) {
   const std::string key(kMiB, 'k');
   std::string bytes;
-  AppendLoneEntry({key, PackTrailer(77, EntryKind::kPut)}, KeyHash(key),
-                  /*value_size=*/3, &bytes);
+  AppendSingleEntry({key, PackTrailer(77, EntryKind::kPut)}, KeyHash(key),
+                    /*value_size=*/3, &bytes);
   bytes += key + "row";
   const Ref<DataBlock> block = DataBlock::Allocate(bytes.size());
   std::copy(bytes.begin(), bytes.end(), block->mutable_data());
@@ -123,7 +123,7 @@ class PlacesFile final : public WritableFile {
   std::set<const char*>* places_;
 };
 
-TEST(LoneEntry, ALargeValueGoesToTheFileFromWhereItLies) {
+TEST(SingleEntry, ALargeValueGoesToTheFileFromWhereItLies) {
   std::string bytes;
   std::set<const char*> places;
   auto builder = TableBuilder::Create(
@@ -137,7 +137,7 @@ TEST(LoneEntry, ALargeValueGoesToTheFileFromWhereItLies) {
   EXPECT_OK(builder->Finish());
 }
 
-TEST(LoneEntry, TablesWithLargeValuesReadAsOthersDo) {
+TEST(SingleEntry, TablesWithLargeValuesReadAsOthersDo) {
   for (const Compression compression :
        {Compression::None(), Compression::Zstd(1),
         Compression::Zstd(-1, 4096)}) {
@@ -174,7 +174,7 @@ TEST(LoneEntry, TablesWithLargeValuesReadAsOthersDo) {
   }
 }
 
-TEST(LoneEntry, AMergeLoadsTheValueThatItShows) {
+TEST(SingleEntry, AMergeLoadsTheValueThatItShows) {
   const std::vector<TestEntry> entries = MixedEntries(/*random=*/true);
   std::vector<TestEntry> parts[3];
   for (size_t i = 0; i < entries.size(); ++i)
@@ -200,4 +200,4 @@ TEST(LoneEntry, AMergeLoadsTheValueThatItShows) {
 }
 
 }  // namespace
-}  // namespace lissom::lone_entry_test
+}  // namespace lissom::single_entry_test

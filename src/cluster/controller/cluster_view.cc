@@ -1,4 +1,4 @@
-#include "src/cluster/controller/standing.h"
+#include "src/cluster/controller/cluster_view.h"
 
 #include <algorithm>
 
@@ -8,7 +8,7 @@
 
 namespace lissom::cluster {
 
-absl::Status Standing::LoadHeartbeats(DB& db, absl::Duration now) {
+absl::Status ClusterView::LoadHeartbeats(DB& db, absl::Duration now) {
   if (map() == nullptr) return absl::OkStatus();
   heartbeats_.emplace(self(), *map(), now);
   std::string stored;
@@ -17,23 +17,23 @@ absl::Status Standing::LoadHeartbeats(DB& db, absl::Duration now) {
   return status.ok() ? heartbeats_->Load(stored) : status;
 }
 
-void Standing::AskBeforeBegin(const std::string& address) {
-  lone_start_.emplace(address, *map());
+void ClusterView::AskBeforeBegin(const std::string& address) {
+  single_server_start_.emplace(address, *map());
   addresses_.AskOnly(address);
 }
 
-void Standing::EndLoneStart() {
-  if (!lone_start_.has_value()) return;
-  lone_start_.reset();
+void ClusterView::EndSingleServerStart() {
+  if (!single_server_start_.has_value()) return;
+  single_server_start_.reset();
   addresses_.AskOnly("");
 }
 
 // --- What the others say -----------------------------------------------------
 
-Hello Standing::OwnHello() const {
+Hello ClusterView::OwnHello() const {
   Hello hello = membership_.OwnHello();
-  if (lone_start_.has_value()) {
-    lone_start_->MakeQuestion(&hello);
+  if (single_server_start_.has_value()) {
+    single_server_start_->MakeQuestion(&hello);
     return hello;
   }
   addresses_.AddOwnAddress(&hello);
@@ -43,7 +43,7 @@ Hello Standing::OwnHello() const {
   return hello;
 }
 
-absl::Status Standing::Handshake(const Hello& peer, absl::Duration now) {
+absl::Status ClusterView::Handshake(const Hello& peer, absl::Duration now) {
   absl::Status status = membership_.Check(peer, now);
   membership_.NoteAnswer(peer.server, status);
   // Only a member is believed.
@@ -60,10 +60,10 @@ absl::Status Standing::Handshake(const Hello& peer, absl::Duration now) {
   return status.ok() && !is_ready_ ? NotReadyError() : status;
 }
 
-void Standing::TakeRefusal(ServerNumber server, const absl::Status& why,
-                           const std::string& map) {
-  if (lone_start_.has_value()) {
-    if (failure_.ok()) failure_ = lone_start_->TakeRefusal(why, map);
+void ClusterView::TakeRefusal(ServerNumber server, const absl::Status& why,
+                              const std::string& map) {
+  if (single_server_start_.has_value()) {
+    if (failure_.ok()) failure_ = single_server_start_->TakeRefusal(why, map);
     on_news_();
   }
   membership_.NoteAnswer(server, why);
@@ -76,23 +76,24 @@ void Standing::TakeRefusal(ServerNumber server, const absl::Status& why,
   if (membership_.has_learned()) on_news_();
 }
 
-void Standing::TakeEarlyJoin(const Hello& hello) {
-  if (!lone_start_.has_value()) return;
-  lone_start_->TakeJoin(hello);
+void ClusterView::TakeEarlyJoin(const Hello& hello) {
+  if (!single_server_start_.has_value()) return;
+  single_server_start_->TakeJoin(hello);
   on_news_();
 }
 
 // Impossible heartbeats are dropped.
-bool Standing::TakeHeartbeats(ServerNumber from, const Heartbeats& heartbeats,
-                              absl::Duration now) {
+bool ClusterView::TakeHeartbeats(ServerNumber from,
+                                 const Heartbeats& heartbeats,
+                                 absl::Duration now) {
   NoteFailure(heartbeats_->Take(from, heartbeats, now)).IgnoreError();
   return heartbeats.map > map()->version;
 }
 
 // --- What the server does ----------------------------------------------------
 
-void Standing::Adopt(const std::shared_ptr<const Map>& map,
-                     absl::Duration now) {
+void ClusterView::Adopt(const std::shared_ptr<const Map>& map,
+                        absl::Duration now) {
   // A directory that joins only now is no old copy, so the server need not wait
   // for handshakes.
   if (this->map() == nullptr) handshake_end_ = -absl::InfiniteDuration();
@@ -100,26 +101,26 @@ void Standing::Adopt(const std::shared_ptr<const Map>& map,
   if (!heartbeats_.has_value()) heartbeats_.emplace(self(), *map, now);
   heartbeats_->SetServers(*map, now);
   addresses_.SetMap(map, self());
-  if (map->servers.size() > 1) EndLoneStart();
+  if (map->servers.size() > 1) EndSingleServerStart();
   NoteFailure(std::move(status)).IgnoreError();
 }
 
-bool Standing::MayBegin(absl::Duration now, absl::Duration handshake_time) {
+bool ClusterView::MayBegin(absl::Duration now, absl::Duration handshake_time) {
   if (!membership_.created() || !failure_.ok()) return false;
-  if (lone_start_.has_value()) return lone_start_->MayBegin();
+  if (single_server_start_.has_value()) return single_server_start_->MayBegin();
   if (addresses_.is_waiting()) return addresses_.MayBegin(now, handshake_time);
   handshake_end_ = std::min(handshake_end_, now + handshake_time);
   return heartbeats_->HasMetAll() || now >= handshake_end_;
 }
 
-void Standing::Begin(absl::Duration now) {
+void ClusterView::Begin(absl::Duration now) {
   heartbeats_->BeginToListen(now);
   addresses_.Begin();
-  EndLoneStart();
+  EndSingleServerStart();
   is_ready_ = failure_.ok();
 }
 
-absl::Status Standing::NoteFailure(absl::Status status) {
+absl::Status ClusterView::NoteFailure(absl::Status status) {
   const bool must_stop = absl::IsDataLoss(status) || absl::IsCancelled(status);
   if (must_stop && failure_.ok()) {
     failure_ = CopyForThread(status);
@@ -129,9 +130,10 @@ absl::Status Standing::NoteFailure(absl::Status status) {
   return status;
 }
 
-absl::Status Standing::NotReadyError() const {
+absl::Status ClusterView::NotReadyError() const {
   if (!failure_.ok()) return CopyForThread(failure_);
-  if (lone_start_.has_value()) return lone_start_->WhyWaiting();
+  if (single_server_start_.has_value())
+    return single_server_start_->WhyWaiting();
   std::string why = membership_.refusal();
   if (addresses_.is_waiting()) {
     why = addresses_.WhyWaiting();
@@ -147,20 +149,20 @@ absl::Status Standing::NotReadyError() const {
   return NotWritten(why);
 }
 
-HeartbeatTable::Heartbeat Standing::NextHeartbeat(Random& random) {
+HeartbeatTable::Heartbeat ClusterView::NextHeartbeat(Random& random) {
   if (!heartbeats_.has_value()) return {};
   HeartbeatTable::Heartbeat heartbeat = heartbeats_->Next(random);
   heartbeat.heartbeats.map = map()->version;
   return heartbeat;
 }
 
-std::vector<ServerNumber> Standing::Down(absl::Duration now) const {
+std::vector<ServerNumber> ClusterView::Down(absl::Duration now) const {
   return is_ready_ ? heartbeats_->Down(now) : std::vector<ServerNumber>();
 }
 
 // A server may have joined with a wrong address. If it became a voter, the map
 // could lose its majority for good.
-std::vector<ServerNumber> Standing::Unreachable(absl::Duration now) const {
+std::vector<ServerNumber> ClusterView::Unreachable(absl::Duration now) const {
   if (!is_ready_) return {};
   std::vector<ServerNumber> servers = heartbeats_->Unreachable(now);
   for (const Server& server : map()->servers) {
@@ -174,8 +176,8 @@ std::vector<ServerNumber> Standing::Unreachable(absl::Duration now) const {
   return servers;
 }
 
-absl::Status Standing::CheckChange(const MapChange& change,
-                                   absl::Duration now) const {
+absl::Status ClusterView::CheckChange(const MapChange& change,
+                                      absl::Duration now) const {
   if (!is_ready_) return NotReadyError();
   if (change.kind != MapChange::Kind::kReplace ||
       map()->Find(change.server) == nullptr ||

@@ -1,4 +1,5 @@
-// QueueStay says that a thread is in a write queue, as the leader or behind it.
+// QueueScope says that a thread is in a write queue, as the leader or behind
+// it.
 //
 // While a thread waits in a queue, the executor may run other tasks on it
 // (Executor::Await). If such a task waited for its turn in the same queue, it
@@ -8,25 +9,25 @@
 //
 //   Put { joins the queue, waits { task: CallAfterwards(call) }, writes } call
 //
-// Threads: a QueueStay is a local variable. It belongs to the thread that has
+// Threads: a QueueScope is a local variable. It belongs to the thread that has
 // called Begin, and so do the calls that are postponed.
-#ifndef LISSOM_DB_WRITE_QUEUE_STAY_H_
-#define LISSOM_DB_WRITE_QUEUE_STAY_H_
+#ifndef LISSOM_DB_WRITE_QUEUE_SCOPE_H_
+#define LISSOM_DB_WRITE_QUEUE_SCOPE_H_
 
 #include <functional>
 
 namespace lissom {
 
-class QueueStay {
+class QueueScope {
  public:
-  QueueStay() = default;
+  QueueScope() = default;
   // The thread has left the queue. If it is in no other queue, runs the
   // postponed calls. Requires: no lock is held.
-  ~QueueStay() {
+  ~QueueScope() {
     if (queue_ != nullptr) End();
   }
-  QueueStay(const QueueStay&) = delete;
-  QueueStay& operator=(const QueueStay&) = delete;
+  QueueScope(const QueueScope&) = delete;
+  QueueScope& operator=(const QueueScope&) = delete;
 
   // Call this before the thread may wait in `queue`. A second call does
   // nothing.
@@ -41,10 +42,10 @@ class QueueStay {
  private:
   void End();
 
-  const void* queue_ = nullptr;       // Null: Begin was not called.
-  const QueueStay* outer_ = nullptr;  // The stay that began before this one.
+  const void* queue_ = nullptr;        // Null: Begin was not called.
+  const QueueScope* outer_ = nullptr;  // The scope that began before this one.
 };
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_WRITE_QUEUE_STAY_H_
+#endif  // LISSOM_DB_WRITE_QUEUE_SCOPE_H_

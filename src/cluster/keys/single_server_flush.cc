@@ -1,4 +1,4 @@
-#include "src/cluster/keys/lone_flush.h"
+#include "src/cluster/keys/single_server_flush.h"
 
 #include <memory>
 #include <optional>
@@ -6,7 +6,7 @@
 
 namespace lissom::cluster {
 
-bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
+bool FlushAlone(Store& store, SingleServerTombstones& tombstones, Turn& turn,
                 const Message& message, const Call& call) {
   const PageRequest& request = call.page;
   if (!IsStrong(call.database) ||

@@ -1,5 +1,5 @@
-// LoneTombstones, and the tokens that depend on it.
-#include "src/cluster/strong/lone_tombstones.h"
+// SingleServerTombstones, and the tokens that depend on it.
+#include "src/cluster/strong/single_server_tombstones.h"
 
 #include <cstddef>
 #include <memory>
@@ -9,12 +9,12 @@
 #include "src/cluster/calls/token.h"
 #include "src/cluster/store/stored_keys.h"
 
-namespace lissom::cluster::lone_tombstones_test {
+namespace lissom::cluster::single_server_tombstones_test {
 namespace {
 
-class LoneTombstonesTest : public testing::Test {
+class SingleServerTombstonesTest : public testing::Test {
  protected:
-  LoneTombstonesTest() { map_->level = kSecondLevel; }
+  SingleServerTombstonesTest() { map_->level = kSecondLevel; }
 
   std::string Watch(const std::string& key) {
     Token token;
@@ -26,10 +26,10 @@ class LoneTombstonesTest : public testing::Test {
   std::shared_ptr<Map> map_ =
       std::make_shared<Map>(*FixedMap({.addresses = {"a"}, .partitions = 64}));
   Turn turn_{{.self = 1, .map = map_, .start = 5}, 1};
-  LoneTombstones tombstones_{turn_};
+  SingleServerTombstones tombstones_{turn_};
 };
 
-TEST_F(LoneTombstonesTest, NeedTheSecondLevelNoBackupAndNoOtherServer) {
+TEST_F(SingleServerTombstonesTest, NeedTheSecondLevelNoBackupAndNoOtherServer) {
   EXPECT_TRUE(tombstones_.MayRemove(0, "k"));
   const Map alone = *map_;
   map_->level = kFirstLevel;
@@ -42,11 +42,11 @@ TEST_F(LoneTombstonesTest, NeedTheSecondLevelNoBackupAndNoOtherServer) {
   EXPECT_FALSE(tombstones_.MayRemove(0, "k"));
 }
 
-TEST_F(LoneTombstonesTest, AWatchHoldsAsLongAsItsKeyIsRemembered) {
+TEST_F(SingleServerTombstonesTest, AWatchHoldsAsLongAsItsKeyIsRemembered) {
   const std::string token = Watch("k");
   size_t others = 0;
   for (const bool is_remembered : {true, false}) {
-    for (size_t i = 0; i < LoneTombstones::kGenerationKeys; ++i) {
+    for (size_t i = 0; i < SingleServerTombstones::kGenerationKeys; ++i) {
       tombstones_.Watch(0, RecordKey(std::to_string(++others)));
     }
     EXPECT_NE(tombstones_.MayRemove(0, RecordKey("k")), is_remembered);
@@ -55,7 +55,7 @@ TEST_F(LoneTombstonesTest, AWatchHoldsAsLongAsItsKeyIsRemembered) {
 }
 
 // The server is alone in between, and does not know of the watch.
-TEST_F(LoneTombstonesTest, AWatchDoesNotOutlastAChangeOfCompany) {
+TEST_F(SingleServerTombstonesTest, AWatchDoesNotOutlastAChangeOfCompany) {
   map_->servers.push_back({.number = 2, .address = "b"});
   const std::string token = Watch("k");
   EXPECT_TRUE(IsUntouched(token, Watch("k")));
@@ -65,7 +65,7 @@ TEST_F(LoneTombstonesTest, AWatchDoesNotOutlastAChangeOfCompany) {
   EXPECT_FALSE(IsUntouched(token, Watch("k")));
 }
 
-TEST_F(LoneTombstonesTest, ADamagedTokenCountsAsTouched) {
+TEST_F(SingleServerTombstonesTest, ADamagedTokenCountsAsTouched) {
   const std::string token = Watch("k");
   for (const std::string& bad : {std::string(), token.substr(1), token + "x"}) {
     EXPECT_FALSE(IsUntouched(bad, bad));
@@ -73,4 +73,4 @@ TEST_F(LoneTombstonesTest, ADamagedTokenCountsAsTouched) {
 }
 
 }  // namespace
-}  // namespace lissom::cluster::lone_tombstones_test
+}  // namespace lissom::cluster::single_server_tombstones_test

@@ -1,10 +1,10 @@
-// Each large entry gets a data block of its own. AppendLoneEntry makes the
+// Each large entry gets a data block of its own. AppendSingleEntry makes the
 // beginning of such a block, up to the key. So a builder can write the key and
 // the value from where they are in memory, without copying them into a block
 // first. And an iterator can keep a block without its large value, and read the
 // value again when it is needed.
-#ifndef LISSOM_TABLE_BLOCK_LONE_ENTRY_H_
-#define LISSOM_TABLE_BLOCK_LONE_ENTRY_H_
+#ifndef LISSOM_TABLE_BLOCK_SINGLE_ENTRY_H_
+#define LISSOM_TABLE_BLOCK_SINGLE_ENTRY_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -25,9 +25,9 @@ inline constexpr size_t kUncopiedBlockBytes = size_t{16} << 10;
 // Appends the beginning of the block of this entry, up to the key. If the user
 // key and a value of `value_size` bytes follow, the block is the same as the
 // one that DataBlockBuilder makes of this entry. `hash` is the key's KeyHash.
-void AppendLoneEntry(const InternalKeyView& key, uint64_t hash,
-                     size_t value_size, std::string* to);
+void AppendSingleEntry(const InternalKeyView& key, uint64_t hash,
+                       size_t value_size, std::string* to);
 
 }  // namespace lissom
 
-#endif  // LISSOM_TABLE_BLOCK_LONE_ENTRY_H_
+#endif  // LISSOM_TABLE_BLOCK_SINGLE_ENTRY_H_

@@ -1,16 +1,16 @@
 // A server that is alone deletes all strong keys of a database in a partition
 // with range deletes. It reads one record of each hash slot and database.
 //
-// This is the removal of tombstones that LoneTombstones allows, for all keys at
-// once, so it keeps to the same rules: T7, P1 and W3. The ranges are in the
-// batch of the turn, so a crash leaves all of these keys or none. The eventual
-// database needs its tombstones for the contexts of its clients.
-#ifndef LISSOM_SRC_CLUSTER_KEYS_LONE_FLUSH_H_
-#define LISSOM_SRC_CLUSTER_KEYS_LONE_FLUSH_H_
+// This is the removal of tombstones that SingleServerTombstones allows, for all
+// keys at once, so it keeps to the same rules: T7, P1 and W3. The ranges are in
+// the batch of the turn, so a crash leaves all of these keys or none. The
+// eventual database needs its tombstones for the contexts of its clients.
+#ifndef LISSOM_SRC_CLUSTER_KEYS_SINGLE_SERVER_FLUSH_H_
+#define LISSOM_SRC_CLUSTER_KEYS_SINGLE_SERVER_FLUSH_H_
 
 #include "src/cluster/calls/turn.h"
 #include "src/cluster/store/store.h"
-#include "src/cluster/strong/lone_tombstones.h"
+#include "src/cluster/strong/single_server_tombstones.h"
 #include "src/cluster/wire/message.h"
 
 namespace lissom::cluster {
@@ -19,9 +19,9 @@ namespace lissom::cluster {
 // slots, and answers with a page without keys. Returns false and does nothing
 // if they must be deleted one by one.
 // Requires: the partition has neither open calls nor a sweep.
-bool FlushAlone(Store& store, LoneTombstones& tombstones, Turn& turn,
+bool FlushAlone(Store& store, SingleServerTombstones& tombstones, Turn& turn,
                 const Message& message, const Call& call);
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_KEYS_LONE_FLUSH_H_
+#endif  // LISSOM_SRC_CLUSTER_KEYS_SINGLE_SERVER_FLUSH_H_

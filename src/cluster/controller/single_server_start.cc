@@ -1,4 +1,4 @@
-#include "src/cluster/controller/lone_start.h"
+#include "src/cluster/controller/single_server_start.h"
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -7,15 +7,15 @@
 
 namespace lissom::cluster {
 
-void LoneStart::MakeQuestion(Hello* hello) const {
+void SingleServerStart::MakeQuestion(Hello* hello) const {
   Server joining = self_;
   joining.number = 0;
   hello->server = 0;
   hello->joins = std::move(joining);
 }
 
-absl::Status LoneStart::TakeRefusal(const absl::Status& why,
-                                    std::string_view map) {
+absl::Status SingleServerStart::TakeRefusal(const absl::Status& why,
+                                            std::string_view map) {
   if (map.empty()) {  // A server that refuses the certificate names no map.
     is_joining_ = !absl::IsUnauthenticated(why);
     return absl::OkStatus();
@@ -40,7 +40,7 @@ absl::Status LoneStart::TakeRefusal(const absl::Status& why,
       "this one and its keys, leave out --join"));
 }
 
-absl::Status LoneStart::WhyWaiting() const {
+absl::Status SingleServerStart::WhyWaiting() const {
   absl::Status why = NotWritten(absl::StrCat(
       "this directory was started alone before, and the server waits to learn "
       "whether the one that it is to join, at ",

@@ -1,5 +1,6 @@
-// LoneTombstones decides which tombstones a worker removes at once, without a
-// sweep. The disk of a single server then depends only on its live keys.
+// SingleServerTombstones decides which tombstones a worker removes at once,
+// without a sweep. The disk of a single server then depends only on its live
+// keys.
 //
 // Rule T7: only a server that is alone in its map does so. Why nothing comes
 // back: a tombstone only serves to beat older values. No other server has one,
@@ -14,8 +15,8 @@
 // generations of such keys. The tokens of an earlier generation, or of an
 // earlier worker, count as touched (token.h).
 // Thread-compatible.
-#ifndef LISSOM_SRC_CLUSTER_STRONG_LONE_TOMBSTONES_H_
-#define LISSOM_SRC_CLUSTER_STRONG_LONE_TOMBSTONES_H_
+#ifndef LISSOM_SRC_CLUSTER_STRONG_SINGLE_SERVER_TOMBSTONES_H_
+#define LISSOM_SRC_CLUSTER_STRONG_SINGLE_SERVER_TOMBSTONES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -28,12 +29,12 @@
 
 namespace lissom::cluster {
 
-class LoneTombstones {
+class SingleServerTombstones {
  public:
   static constexpr size_t kGenerationKeys = 50'000;  // They take 0.6 MiB.
 
   // `turn` must outlive this object.
-  explicit LoneTombstones(const Turn& turn) : turn_(turn) {}
+  explicit SingleServerTombstones(const Turn& turn) : turn_(turn) {}
 
   // Whether the leader may remove a tombstone that it has just written.
   bool MayRemove(PartitionNumber partition, std::string_view stored_key) const;
@@ -59,4 +60,4 @@ class LoneTombstones {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_STRONG_LONE_TOMBSTONES_H_
+#endif  // LISSOM_SRC_CLUSTER_STRONG_SINGLE_SERVER_TOMBSTONES_H_

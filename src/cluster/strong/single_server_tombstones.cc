@@ -1,4 +1,4 @@
-#include "src/cluster/strong/lone_tombstones.h"
+#include "src/cluster/strong/single_server_tombstones.h"
 
 #include <utility>
 
@@ -7,13 +7,13 @@
 
 namespace lissom::cluster {
 
-std::string LoneTombstones::FirstPlaceOf(PartitionNumber partition,
-                                         Database database) const {
+std::string SingleServerTombstones::FirstPlaceOf(PartitionNumber partition,
+                                                 Database database) const {
   return PlaceOfKey(turn_.map->FirstSlotOf(partition), database, "");
 }
 
-bool LoneTombstones::MayRemove(PartitionNumber partition,
-                               std::string_view stored_key) const {
+bool SingleServerTombstones::MayRemove(PartitionNumber partition,
+                                       std::string_view stored_key) const {
   if (turn_.map->level < kSecondLevel || turn_.IsPausedForBackup() ||
       (!turn_.IsAlone(partition) && turn_.options.left_out != Rule::kT7)) {
     return false;
@@ -23,8 +23,8 @@ bool LoneTombstones::MayRemove(PartitionNumber partition,
   return !newer_.contains(hash) && !older_.contains(hash);
 }
 
-uint64_t LoneTombstones::Watch(PartitionNumber partition,
-                               std::string_view stored_key) {
+uint64_t SingleServerTombstones::Watch(PartitionNumber partition,
+                                       std::string_view stored_key) {
   if (!turn_.IsAlone(partition)) return 0;
   if (newer_.size() >= kGenerationKeys) {
     std::swap(older_, newer_);
@@ -36,18 +36,18 @@ uint64_t LoneTombstones::Watch(PartitionNumber partition,
   return older_generation_ + 1;
 }
 
-Token::Era LoneTombstones::EraOf(PartitionNumber partition) const {
+Token::Era SingleServerTombstones::EraOf(PartitionNumber partition) const {
   Token::Era era = {.epoch = turn_.partition(partition).epoch(),
                     .servers = turn_.map->servers.size()};
   if (turn_.options.left_out == Rule::kW2) era.epoch = 0;
   if (turn_.IsAlone(partition)) {
-    era.lone_start = turn_.options.start;
+    era.single_server_start = turn_.options.start;
     era.oldest_generation = older_generation_;
   }
   return era;
 }
 
-uint64_t LoneTombstones::HashOf(std::string_view stored_key) const {
+uint64_t SingleServerTombstones::HashOf(std::string_view stored_key) const {
   return Hash64(stored_key, turn_.options.hash_seed);
 }
 

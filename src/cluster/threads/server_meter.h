@@ -1,13 +1,13 @@
-// Vitals measures a server for its ServerReport. Each worker reports its turns
-// to a gauge of its own, and the controller takes a sample once a second.
+// ServerMeter measures a server for its ServerReport. Each worker reports its
+// turns to a gauge of its own, and the controller takes a sample once a second.
 //
 // It also counts doubts: events after which the server may lack writes. Each
 // makes the workers check their replicas again. Until a worker has begun that
 // check, all its partitions count as open, so the report is never too good.
 //
 // Threads: thread-safe.
-#ifndef LISSOM_SRC_CLUSTER_THREADS_VITALS_H_
-#define LISSOM_SRC_CLUSTER_THREADS_VITALS_H_
+#ifndef LISSOM_SRC_CLUSTER_THREADS_SERVER_METER_H_
+#define LISSOM_SRC_CLUSTER_THREADS_SERVER_METER_H_
 
 #include <atomic>
 #include <cstddef>
@@ -29,7 +29,7 @@ namespace lissom::cluster {
 // Whether a write has failed because there is no space for it.
 bool IsDiskFull(const absl::Status& error);
 
-class Vitals {
+class ServerMeter {
  public:
   class Gauge {
    public:
@@ -42,7 +42,7 @@ class Vitals {
     void NoteFailure(bool is_disk_full);
 
    private:
-    friend class Vitals;
+    friend class ServerMeter;
 
     void Count(size_t partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -91,4 +91,4 @@ class Vitals {
 
 }  // namespace lissom::cluster
 
-#endif  // LISSOM_SRC_CLUSTER_THREADS_VITALS_H_
+#endif  // LISSOM_SRC_CLUSTER_THREADS_SERVER_METER_H_

@@ -25,7 +25,7 @@
 #include "util/random.h"
 #include "util/status_macros.h"
 
-namespace lissom::write_patience_test {
+namespace lissom::write_wait_test {
 namespace {
 
 using ::testing::Each;
@@ -53,7 +53,7 @@ class Gate {
   bool open_ ABSL_GUARDED_BY(mu_) = false;
 };
 
-class WritePatienceTest : public WritePathTest {
+class WriteWaitTest : public WritePathTest {
  protected:
   Call WritingUnlogged(WriteBatch batch) {
     return [this, batch = std::move(batch)] { return WriteUnlogged(batch); };
@@ -157,7 +157,7 @@ class WritePatienceTest : public WritePathTest {
 // --- Out of wait limit
 // --------------------------------------------------------
 
-TEST_F(WritePatienceTest, TheRoomMakerKnowsTheLeadersPatience) {
+TEST_F(WriteWaitTest, TheRoomMakerKnowsTheLeadersWaitLimit) {
   path_->NeedRoom();
   make_room_ = [] { return StalledError(StallCause::kLevel0Files); };
   const absl::Status status = WritingWith(Puts({"a"}), Unwilling())();
@@ -173,7 +173,7 @@ TEST_F(WritePatienceTest, TheRoomMakerKnowsTheLeadersPatience) {
   EXPECT_EQ(last_wait_limit_.deadline, absl::InfiniteDuration());
 }
 
-TEST_F(WritePatienceTest, ALeaderWhoseTimeIsOverAsksForTheNext) {
+TEST_F(WriteWaitTest, ALeaderWhoseTimeIsOverAsksForTheNext) {
   path_->NeedRoom();
   make_room_ = [] { return StallTimeoutError(StallCause::kMemtables); };
   const absl::Status status =
@@ -186,7 +186,7 @@ TEST_F(WritePatienceTest, ALeaderWhoseTimeIsOverAsksForTheNext) {
   EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1));
 }
 
-TEST_F(WritePatienceTest, WithoutAStallNobodyIsTurnedAway) {
+TEST_F(WriteWaitTest, WithoutAStallNobodyIsTurnedAway) {
   EXPECT_OK(WritingWith(Puts({"a"}), Unwilling())());
   EXPECT_OK(WritingWith(Puts({"b"}), Until(absl::ZeroDuration()))())
       << "it need not wait";
@@ -197,7 +197,7 @@ TEST_F(WritePatienceTest, WithoutAStallNobodyIsTurnedAway) {
   EXPECT_EQ(visible(), 4u);
 }
 
-TEST_F(WritePatienceTest, WhoWillNotWaitLeavesAStalledQueue) {
+TEST_F(WriteWaitTest, WhoWillNotWaitLeavesAStalledQueue) {
   const auto behind = [&](const char* key, WaitLimit wait_limit) {
     return WritingWith(Puts({key}), wait_limit);
   };
@@ -225,7 +225,7 @@ TEST_F(WritePatienceTest, WhoWillNotWaitLeavesAStalledQueue) {
   EXPECT_EQ(visible(), 4u);
 }
 
-TEST_F(WritePatienceTest, AnExclusiveCallMayLeaveAStalledQueue) {
+TEST_F(WriteWaitTest, AnExclusiveCallMayLeaveAStalledQueue) {
   BeginStall(StallCause::kMemtables);
   const absl::Status status = path_->RunExclusive(
       [] {
@@ -237,7 +237,7 @@ TEST_F(WritePatienceTest, AnExclusiveCallMayLeaveAStalledQueue) {
   EXPECT_OK(EndStall());
 }
 
-TEST_F(WritePatienceTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
+TEST_F(WriteWaitTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
   // All queue while a leader is at work, which is no reason to leave.
   Gate leads, all_there;
   std::vector<std::unique_ptr<Started>> calls;
@@ -281,7 +281,7 @@ TEST_F(WritePatienceTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
 }
 
 // The clock stands still, so only the second write can end the leader's wait.
-TEST_F(WritePatienceTest, NoSlowdownEndsTheDelayNearTheLimitOfSpace) {
+TEST_F(WriteWaitTest, NoSlowdownEndsTheDelayNearTheLimitOfSpace) {
   path_->throttle().Set(StallCause::kSpaceLimit, 0.99);
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   const absl::Duration due = path_->throttle().Due();
@@ -291,7 +291,7 @@ TEST_F(WritePatienceTest, NoSlowdownEndsTheDelayNearTheLimitOfSpace) {
   EXPECT_GE(path_->throttle().Due(), due) << "later writes pay";
 }
 
-TEST_F(WritePatienceTest, WhoseTimePassesInTheQueueLeaves) {
+TEST_F(WriteWaitTest, WhoseTimePassesInTheQueueLeaves) {
   BeginStall(StallCause::kMemtables);
   auto a = Queue1(Writing(Puts({"a"})));
   auto late = Queue1(WritingWith(Puts({"late"}), Until(absl::Milliseconds(2))));
@@ -310,7 +310,7 @@ TEST_F(WritePatienceTest, WhoseTimePassesInTheQueueLeaves) {
               ElementsAre(Pair(1, "leader"), Pair(2, "a"), Pair(3, "b")));
 }
 
-TEST_F(WritePatienceTest, TimePassesBehindALeaderAtWorkToo) {
+TEST_F(WriteWaitTest, TimePassesBehindALeaderAtWorkToo) {
   absl::Status late;
   EXPECT_OK(path_->RunExclusive([&] {
     std::thread thread([&] {
@@ -324,7 +324,7 @@ TEST_F(WritePatienceTest, TimePassesBehindALeaderAtWorkToo) {
   EXPECT_EQ(visible(), 1u);
 }
 
-TEST_F(WritePatienceTest, WhoWasTakenAlongSeesTheGroupsEnd) {
+TEST_F(WriteWaitTest, WhoWasTakenAlongSeesTheGroupsEnd) {
   bool once = true;
   comparator_->hook = [&] {  // In the midst of the group's insert.
     if (!std::exchange(once, false)) return;
@@ -348,7 +348,7 @@ TEST_F(WritePatienceTest, WhoWasTakenAlongSeesTheGroupsEnd) {
 }
 
 // Writes that returned OK are in the log once, in order; the others are not.
-TEST_F(WritePatienceTest, ManyImpatientWritersLoseNothing) {
+TEST_F(WriteWaitTest, ManyImpatientWritersLoseNothing) {
   const uint64_t seed = TestSeed();
   SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", seed));
   constexpr int kWriters = 4;
@@ -411,7 +411,7 @@ TEST_F(WritePatienceTest, ManyImpatientWritersLoseNothing) {
 
 // --- Without the log --------------------------------------------------------
 
-TEST_F(WritePatienceTest, AnUnloggedWriteTouchesNoFile) {
+TEST_F(WriteWaitTest, AnUnloggedWriteTouchesNoFile) {
   const size_t operations = disk_->operation_count();
   ASSERT_OK(WriteUnlogged(Puts({"a", "b"})));
   EXPECT_EQ(disk_->operation_count(), operations);
@@ -420,7 +420,7 @@ TEST_F(WritePatienceTest, AnUnloggedWriteTouchesNoFile) {
   EXPECT_TRUE(path_->memtable_has_unlogged());
 }
 
-TEST_F(WritePatienceTest, TheLogSkipsWhatItWasNotGiven) {
+TEST_F(WriteWaitTest, TheLogSkipsWhatItWasNotGiven) {
   const auto statuses =
       Queued({Writing(Puts({"a"})), WritingUnlogged(Puts({"b", "c"})),
               Writing(Puts({"d"})), WritingUnlogged(Puts({"e"})),
@@ -434,7 +434,7 @@ TEST_F(WritePatienceTest, TheLogSkipsWhatItWasNotGiven) {
   EXPECT_EQ(last_replayed_, 7u);
 }
 
-TEST_F(WritePatienceTest, ALogEndsWithWhatIsMissingBehindItsLastRecord) {
+TEST_F(WriteWaitTest, ALogEndsWithWhatIsMissingBehindItsLastRecord) {
   ASSERT_OK(Write(Puts({"a"})));
   ASSERT_OK(WriteUnlogged(Puts({"b", "c"})));
   SwitchAfterEnd(8);
@@ -450,14 +450,14 @@ TEST_F(WritePatienceTest, ALogEndsWithWhatIsMissingBehindItsLastRecord) {
   EXPECT_EQ(last_replayed_, 6u);
 }
 
-TEST_F(WritePatienceTest, ALogThatHasEverythingEndsWithoutAWord) {
+TEST_F(WriteWaitTest, ALogThatHasEverythingEndsWithoutAWord) {
   ASSERT_OK(Write(Puts({"a"})));
   const uint64_t before = appends();
   EXPECT_OK(path_->RunExclusive([&] { return path_->EndLog(); }));
   EXPECT_EQ(appends(), before);
 }
 
-TEST_F(WritePatienceTest, AnEndThatFailsLatches) {
+TEST_F(WriteWaitTest, AnEndThatFailsLatches) {
   ASSERT_OK(WriteUnlogged(Puts({"a"})));
   files_.Arm({.op = FileOp::kAppend});
   const absl::Status status =
@@ -466,7 +466,7 @@ TEST_F(WritePatienceTest, AnEndThatFailsLatches) {
   ExpectLatched(status);
 }
 
-TEST_F(WritePatienceTest, ASyncMakesTheLoggedOnesDurable) {
+TEST_F(WriteWaitTest, ASyncMakesTheLoggedOnesDurable) {
   ASSERT_OK(WriteUnlogged(Puts({"a"})));
   ASSERT_OK(Write(Puts({"b"}), true));
   ASSERT_OK(WriteUnlogged(Puts({"c"})));
@@ -476,7 +476,7 @@ TEST_F(WritePatienceTest, ASyncMakesTheLoggedOnesDurable) {
   EXPECT_THAT(Replayed({kFirstLog}), ElementsAre(Pair(2, "b")));
 }
 
-TEST_F(WritePatienceTest, AnyMixtureIsReplayedAsItWasLogged) {
+TEST_F(WriteWaitTest, AnyMixtureIsReplayedAsItWasLogged) {
   const uint64_t seed = TestSeed();
   SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", seed));
   Random random(seed);
@@ -507,7 +507,7 @@ TEST_F(WritePatienceTest, AnyMixtureIsReplayedAsItWasLogged) {
 
 // --- Restart ----------------------------------------------------------------
 
-class RestartTest : public WritePatienceTest {
+class RestartTest : public WriteWaitTest {
  protected:
   void Restart(uint64_t number) {
     EXPECT_OK(path_->RunExclusive([&] {
@@ -587,7 +587,7 @@ TEST_F(RestartTest, AClosedPathStaysClosed) {
 
 // --- When a memtable is full ------------------------------------------------
 
-TEST_F(WritePatienceTest, ALargeBatchGetsAMemtableOfItsOwn) {
+TEST_F(WriteWaitTest, ALargeBatchGetsAMemtableOfItsOwn) {
   Start(0, 64 * kKiB);
   uint64_t log = kFirstLog;
   make_room_ = [&] {
@@ -611,7 +611,7 @@ TEST_F(WritePatienceTest, ALargeBatchGetsAMemtableOfItsOwn) {
 }
 
 // However the sizes of batches fall, but for one that is larger by itself.
-TEST_F(WritePatienceTest, ABatchTakesAMemtableToOneAndAHalfOfItsSize) {
+TEST_F(WriteWaitTest, ABatchTakesAMemtableToOneAndAHalfOfItsSize) {
   constexpr size_t kSize = 256 * kKiB;
   for (const size_t bytes : {30 * kKiB, 90 * kKiB, 150 * kKiB, 300 * kKiB}) {
     Start(0, kSize);
@@ -628,7 +628,7 @@ TEST_F(WritePatienceTest, ABatchTakesAMemtableToOneAndAHalfOfItsSize) {
   }
 }
 
-TEST_F(WritePatienceTest, ABatchLargerThanAMemtableAsksForItsSize) {
+TEST_F(WriteWaitTest, ABatchLargerThanAMemtableAsksForItsSize) {
   Start(0, 64 * kKiB);
   ASSERT_OK(Write(PutOf("larger", 64 * kKiB)));
   EXPECT_EQ(made_room_, 0);
@@ -641,7 +641,7 @@ TEST_F(WritePatienceTest, ABatchLargerThanAMemtableAsksForItsSize) {
 }
 
 // Its log record and its entry are those of a batch with the value in it.
-TEST_F(WritePatienceTest, ALargeValueIsWrittenFromWhereItLies) {
+TEST_F(WriteWaitTest, ALargeValueIsWrittenFromWhereItLies) {
   const std::string value(300 * kKiB, 'v');
   for (const std::string& key :
        {std::string("key"), std::string(kKiB * kKiB, 'k')}) {
@@ -663,7 +663,7 @@ TEST_F(WritePatienceTest, ALargeValueIsWrittenFromWhereItLies) {
 
 // --- When others share the memory -------------------------------------------
 
-TEST_F(WritePatienceTest, WhatAMemtableHoldsIsToldAtEveryEighth) {
+TEST_F(WriteWaitTest, WhatAMemtableHoldsIsToldAtEveryEighth) {
   std::vector<size_t> told;
   on_growth_ = [&](size_t bytes) {
     told.push_back(bytes);
@@ -685,7 +685,7 @@ TEST_F(WritePatienceTest, WhatAMemtableHoldsIsToldAtEveryEighth) {
   EXPECT_EQ(made_room_, 0);
 }
 
-TEST_F(WritePatienceTest, AMemtableIsSealedWhenItIsToldThat) {
+TEST_F(WriteWaitTest, AMemtableIsSealedWhenItIsToldThat) {
   bool seal = false;
   on_growth_ = [&](size_t) { return seal; };
   Start(0, 4096 * kKiB);
@@ -697,7 +697,7 @@ TEST_F(WritePatienceTest, AMemtableIsSealedWhenItIsToldThat) {
   EXPECT_TRUE(asked_to_seal_);
 }
 
-TEST_F(WritePatienceTest, ATaskSealsAnIdleMemtableOrHasTheNextWriterDoIt) {
+TEST_F(WriteWaitTest, ATaskSealsAnIdleMemtableOrHasTheNextWriterDoIt) {
   ASSERT_OK(Write(Puts({"a"})));
   int runs = 0;
   const auto run = [&] {
@@ -719,7 +719,7 @@ TEST_F(WritePatienceTest, ATaskSealsAnIdleMemtableOrHasTheNextWriterDoIt) {
   EXPECT_EQ(made_room_, 1);
 }
 
-TEST_F(WritePatienceTest, LongLogsEndAMemtableEarly) {
+TEST_F(WriteWaitTest, LongLogsEndAMemtableEarly) {
   max_wal_bytes_ = 64 * kKiB;
   Start(0, 100 * kKiB * kKiB);
   uint64_t log = kFirstLog;
@@ -748,4 +748,4 @@ TEST_F(WritePatienceTest, LongLogsEndAMemtableEarly) {
 }
 
 }  // namespace
-}  // namespace lissom::write_patience_test
+}  // namespace lissom::write_wait_test

@@ -1,4 +1,4 @@
-#include "src/member/lone_directory.h"
+#include "src/member/single_server_directory.h"
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -7,8 +7,8 @@
 
 namespace lissom {
 
-absl::Status CheckLoneDirectory(const MemberOptions& options,
-                                const cluster::Map& stored) {
+absl::Status CheckSingleServerDirectory(const MemberOptions& options,
+                                        const cluster::Map& stored) {
   if (options.join.empty() || stored.cluster == 0 || stored.servers.size() > 1)
     return absl::OkStatus();
   ReplaceQuestion question = {

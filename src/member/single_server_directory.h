@@ -2,9 +2,10 @@
 // its keys would be lost, or mixed with those of the others. But the first
 // server of a cluster may be told to join the servers that are yet to join it.
 // Only the other server can tell the two cases apart. This check refuses the
-// start if that answers at once. Otherwise the node asks on: see LoneStart.
-#ifndef LISSOM_SRC_MEMBER_LONE_DIRECTORY_H_
-#define LISSOM_SRC_MEMBER_LONE_DIRECTORY_H_
+// start if that answers at once. Otherwise the node asks on: see
+// SingleServerStart.
+#ifndef LISSOM_SRC_MEMBER_SINGLE_SERVER_DIRECTORY_H_
+#define LISSOM_SRC_MEMBER_SINGLE_SERVER_DIRECTORY_H_
 
 #include "absl/status/status.h"
 #include "src/cluster/map/map.h"
@@ -15,9 +16,9 @@ namespace lissom {
 // Asks the server at `options.join`, if the directory has the map `stored` and
 // never had a peer. If that does not answer within 2 seconds, it logs a warning
 // and returns OK. kFailedPrecondition: that server belongs to another cluster.
-absl::Status CheckLoneDirectory(const MemberOptions& options,
-                                const cluster::Map& stored);
+absl::Status CheckSingleServerDirectory(const MemberOptions& options,
+                                        const cluster::Map& stored);
 
 }  // namespace lissom
 
-#endif  // LISSOM_SRC_MEMBER_LONE_DIRECTORY_H_
+#endif  // LISSOM_SRC_MEMBER_SINGLE_SERVER_DIRECTORY_H_

@@ -1,4 +1,4 @@
-#include "db/control/clock_step.h"
+#include "db/control/clock_jump.h"
 
 #include "db/jobs/job_output.h"
 #include "db/jobs/manifest_wait.h"
@@ -15,7 +15,7 @@ absl::Status BeginAndSaveEra(const DbDeps& deps) {
   // After a crash, new values must not get the sequences of the old era.
   deps.versions.RaiseLastSequence(last);
   deps.snapshots.eras().BeginEra(last);
-  VersionEdit edit;  // The VersionSet adds the step.
+  VersionEdit edit;  // The VersionSet adds the jump.
   edit.needs_proof = true;
   absl::Status status = Guarded([&] { return deps.output.Apply(edit); });
   // No write may rely on the era until a manifest has it.
@@ -25,8 +25,8 @@ absl::Status BeginAndSaveEra(const DbDeps& deps) {
 
 }  // namespace
 
-absl::Status StepBackBefore(const DbDeps& deps, ExpiryTime expiry,
-                            const WaitLimit& wait_limit) {
+absl::Status HandleClockJump(const DbDeps& deps, ExpiryTime expiry,
+                             const WaitLimit& wait_limit) {
   const auto lead = [&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps.writes.latched());
     // Another write may have done it.
