@@ -105,9 +105,7 @@ class JavaFilterFactory final : public CompactionFilterFactory {
   const JavaMethod<GlobalReference(bool)> ask_rule_;
 };
 
-// As in RocksDB, a single filter replaces a factory, but not the reverse.
-void AttachFilter(jobject source, bool replaces, rocksdb_options_t* options) {
-  if (!replaces && options->filter_factory != nullptr) return;
+void AttachFilter(jobject source, rocksdb_options_t* options) {
   options->filter_factory = std::make_shared<JavaFilterFactory>(source);
 }
 

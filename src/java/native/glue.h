@@ -8,9 +8,8 @@
 //   bool, unsigned char     boolean     std::string, const char*  String
 //   integers of 32 bits     int         Bytes, jbyteArray         byte[]
 //   integers of 64 bits     long        jobject                   Object
-//   double                  double      std::vector<int64_t>      long[]
-//   other pointers          long        other vectors             arrays
-//   std::optional<T>        T or null
+//   other pointers          long        std::vector<int64_t>      long[]
+//   an optional result      or null     other vectors             arrays
 //
 // arguments.h adds the types that cross in the buffer of a Call. A function may
 // throw: c::Error becomes RocksDBException, and std::bad_alloc
@@ -81,8 +80,6 @@ struct Type<T>
                          std::conditional_t<sizeof(T) == 4, Cast<T, jint, 'I'>,
                                             Cast<T, jlong, 'J'>>> {};
 template <>
-struct Type<double> : Cast<double, jdouble, 'D'> {};
-template <>
 struct Type<jbyteArray> : Cast<jbyteArray, jbyteArray, '[', 'B'> {};
 template <>
 struct Type<jobject> : Cast<jobject, jobject> {
@@ -134,10 +131,6 @@ struct Type<const char*> : Type<std::string> {
 
 template <typename T>
 struct Type<std::optional<T>> : Type<T> {
-  static std::optional<T> From(jobject object) {
-    if (object == nullptr) return std::nullopt;
-    return Type<T>::From(object);
-  }
   static jobject To(const std::optional<T>& value) {
     return value.has_value() ? Type<T>::To(*value) : nullptr;
   }
@@ -145,7 +138,6 @@ struct Type<std::optional<T>> : Type<T> {
 
 template <>
 struct Type<std::vector<int64_t>> : Named<jobject, '[', 'J'> {
-  static constexpr const char* kClass = "[J";
   static std::vector<int64_t> From(jobject array);
   static jobject To(const std::vector<int64_t>& numbers);
 };

@@ -23,7 +23,6 @@ using GlobalReference = std::shared_ptr<std::remove_pointer_t<jobject>>;
 template <>
 struct Type<GlobalReference> : Type<jobject> {
   static GlobalReference From(jobject object);
-  static jobject To(const GlobalReference& object) { return object.get(); }
 };
 
 // Surrounds a call into Java. At its end it frees the local references.
@@ -83,8 +82,6 @@ class JavaMethod<Result(Arguments...)> {
     using Java = typename Type<Result>::Java;
     if constexpr (std::is_void_v<Java>) {
       return &JNIEnv::CallVoidMethod;
-    } else if constexpr (std::is_same_v<Java, jboolean>) {
-      return &JNIEnv::CallBooleanMethod;
     } else if constexpr (std::is_same_v<Java, jint>) {
       return &JNIEnv::CallIntMethod;
     } else if constexpr (std::is_same_v<Java, jlong>) {

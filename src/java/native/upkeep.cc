@@ -70,17 +70,14 @@ void ChangeOptions(rocksdb_t* db, rocksdb_column_family_handle_t* family,
 
 void IngestFiles(rocksdb_t* db, rocksdb_column_family_handle_t* family,
                  const std::vector<std::string>& paths, bool move_files,
-                 bool snapshot_consistency, bool allow_global_seqno,
-                 bool allow_blocking_flush) {
+                 bool allow_global_seqno) {
   for (const std::string& path : paths) {
     if (c::Exists(*db->files, path)) continue;
     throw c::Error("IO error: No such file or directory: " + path);
   }
   rocksdb_ingestexternalfileoptions_t options;
   options.move_files = move_files;
-  options.snapshot_consistency = snapshot_consistency;
   options.allow_global_seqno = allow_global_seqno;
-  options.allow_blocking_flush = allow_blocking_flush;
   c::IngestExternalFileCf(db, family, PointersTo(paths).data(), paths.size(),
                           &options);
 }

@@ -20,7 +20,7 @@ public abstract class AbstractCompactionFilter<T extends AbstractSlice<?>> exten
 
   final void attachTo(long options) throws RocksDBException {
     checkServed();
-    attach(this, true, options);
+    attach(this, options);
   }
 
   /** Native code calls this. Returns a FilterRule, or null if all values stay. */
@@ -35,5 +35,5 @@ public abstract class AbstractCompactionFilter<T extends AbstractSlice<?>> exten
     }
   }
 
-  static native void attach(Object source, boolean replaces, long options);
+  static native void attach(Object source, long options);
 }

@@ -12,7 +12,7 @@ public abstract class AbstractCompactionFilterFactory<T extends AbstractCompacti
   public abstract String name();
 
   final void attachTo(long options) {
-    AbstractCompactionFilter.attach(this, false, options);
+    AbstractCompactionFilter.attach(this, options);
   }
 
   /** Native code calls this. */

@@ -2,6 +2,7 @@ package org.rocksdb;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import org.rocksdb.util.ByteUtil;
 
 /** Some bytes, such as a bound of an iterator. They stay readable after the slice is closed. */
 public abstract class AbstractSlice<T> extends RocksMutableObject {
@@ -45,15 +46,8 @@ public abstract class AbstractSlice<T> extends RocksMutableObject {
 
   /** Compares the bytes as unsigned numbers. */
   public int compare(AbstractSlice<?> other) {
-    ByteBuffer left = view();
-    ByteBuffer right = other.view();
-    while (left.hasRemaining() && right.hasRemaining()) {
-      int difference = (left.get() & 0xff) - (right.get() & 0xff);
-      if (difference != 0) {
-        return difference;
-      }
-    }
-    return Integer.compare(left.remaining(), right.remaining());
+    int order = ByteUtil.memcmp(view(), other.view(), Math.min(size(), other.size()));
+    return order != 0 ? order : Integer.compare(size(), other.size());
   }
 
   public boolean startsWith(AbstractSlice<?> prefix) {

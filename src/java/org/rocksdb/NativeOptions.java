@@ -106,11 +106,10 @@ final class NativeOptions {
     if (options.comparator != null) {
       options.comparator.attachTo(target);
     }
-    if (options.compactionFilterFactory != null) {
-      options.compactionFilterFactory.attachTo(target);
-    }
     if (options.compactionFilter != null) {
       options.compactionFilter.attachTo(target);
+    } else if (options.compactionFilterFactory != null) {
+      options.compactionFilterFactory.attachTo(target);
     }
   }
 

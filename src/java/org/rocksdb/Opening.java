@@ -49,14 +49,6 @@ final class Opening {
             RocksDB.DEFAULT_COLUMN_FAMILY, new ColumnFamilyOptions(options)));
   }
 
-  static Options creatingOptions() {
-    return new Options().setCreateIfMissing(true);
-  }
-
-  static DBOptions defaultOptions() {
-    return new DBOptions();
-  }
-
   Opening readOnly(boolean needsEmptyLog) {
     mode = needsEmptyLog ? Mode.READER_WITHOUT_LOG : Mode.READER;
     return this;

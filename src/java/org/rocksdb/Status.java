@@ -1,7 +1,6 @@
 package org.rocksdb;
 
 import java.io.Serializable;
-import java.util.Objects;
 
 /** The outcome of a call: its kind, and a text for people. */
 public class Status implements Serializable {
@@ -10,10 +9,6 @@ public class Status implements Serializable {
 
   static final Status OK = new Status(Code.Ok, SubCode.None, null);
   static final Status NOT_FOUND = new Status(Code.NotFound, SubCode.None, null);
-
-  private final Code code;
-  private final SubCode subCode;
-  private final String state;
 
   /** The kind of an outcome. */
   public enum Code {
@@ -75,12 +70,6 @@ public class Status implements Serializable {
     }
   }
 
-  public Status(Code code, SubCode subCode, String state) {
-    this.code = code;
-    this.subCode = subCode;
-    this.state = state;
-  }
-
   /** Reads an error of RocksDB's C functions, whose fixed prefixes stand for the codes. */
   static Status parse(String whole) {
     // Those functions take each error of a callback for a failed merge, and so for damage.
@@ -111,34 +100,9 @@ public class Status implements Serializable {
     return constants[Math.min(value, last)];
   }
 
-  public Code getCode() {
-    return code;
-  }
-
-  public SubCode getSubCode() {
-    return subCode;
-  }
-
-  public String getState() {
-    return state;
-  }
-
   /** Returns the names of both codes, such as {@code TimedOut(LockTimeout)}. */
   public String getCodeString() {
-    return subCode == null || subCode == SubCode.None ? code.name() : code + "(" + subCode + ")";
-  }
-
-  @Override
-  public boolean equals(Object other) {
-    if (!(other instanceof Status)) {
-      return false;
-    }
-    Status that = (Status) other;
-    return code == that.code && subCode == that.subCode && Objects.equals(state, that.state);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(code, subCode, state);
+    boolean hasCause = getSubCode() != null && getSubCode() != SubCode.None;
+    return getCode() + (hasCause ? "(" + getSubCode() + ")" : "");
   }
 }

@@ -85,9 +85,7 @@ final class Upkeep {
           family.addressIn(call, db),
           paths.toArray(new String[0]),
           options.moveFiles(),
-          options.snapshotConsistency(),
-          options.allowGlobalSeqNo(),
-          options.allowBlockingFlush());
+          options.allowGlobalSeqNo());
     }
   }
 
@@ -112,11 +110,5 @@ final class Upkeep {
   private static native void setOptions(long db, long family, String[] names, String[] values);
 
   private static native void ingest(
-      long db,
-      long family,
-      String[] paths,
-      boolean moves,
-      boolean keepsSnapshots,
-      boolean mayOverlap,
-      boolean mayFlush);
+      long db, long family, String[] paths, boolean moves, boolean mayOverlap);
 }
