@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -126,5 +127,20 @@ class CallbackTest extends DatabaseFixture {
             "deleted Ok",
             path("table")),
         Set.copyOf(seen));
+  }
+
+  @Test
+  void subclassOfOptionsNeedsOnlyTheNewerSetterOfALogger() {
+    List<LoggerInterface> given = new ArrayList<>();
+    Options adapter =
+        new Options() {
+          @Override
+          public Options setLogger(LoggerInterface logger) {
+            given.add(logger);
+            return this;
+          }
+        };
+    adapter.setLogger((Logger) null);
+    assertEquals(1, given.size());
   }
 }
