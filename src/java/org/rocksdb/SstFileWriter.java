@@ -2,13 +2,13 @@ package org.rocksdb;
 
 /**
  * Writes a table for {@link RocksDB#ingestExternalFile}, in lissom's format. Keys must ascend. A
- * file that is not finished is removed.
+ * file that is not finished is removed, but one that got no key stays as an empty file.
  */
 public class SstFileWriter extends RocksObject {
   public SstFileWriter(EnvOptions env, Options options) {
     try (Call call = Call.begin()) {
       long given = call.own(NativeOptions.of(options));
-      handle = NativeHandle.of("SstFileWriter", create(0, given), SstFileWriter::free);
+      handle = NativeHandle.of("SstFileWriter", create(given), SstFileWriter::free);
     } catch (RocksDBException refusal) {
       throw new UnsupportedOperationException(refusal.getMessage(), refusal);
     }
@@ -40,7 +40,7 @@ public class SstFileWriter extends RocksObject {
     }
   }
 
-  private static native long create(long unused, long options);
+  private static native long create(long options);
 
   private static native void free(long writer);
 

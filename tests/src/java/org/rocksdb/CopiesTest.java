@@ -139,4 +139,18 @@ class CopiesTest extends DatabaseFixture {
       assertEquals(Files.size(Path.of(path("db") + log.pathName())), log.sizeFileBytes());
     }
   }
+
+  @Test
+  void unfinishedTableStaysOnlyIfItGotNoKey() throws Exception {
+    try (SstFileWriter writer = new SstFileWriter(new EnvOptions(), options)) {
+      writer.open(path("first"));
+      writer.open(path("partial"));
+      writer.put(KEY, KEY);
+      writer.open(path("last"));
+      assertFails(Code.InvalidArgument, writer::finish);
+    }
+    assertEquals(0, Files.size(directory.resolve("first")));
+    assertEquals(0, Files.size(directory.resolve("last")));
+    assertFalse(Files.exists(directory.resolve("partial")));
+  }
 }

@@ -44,6 +44,7 @@ class PartsMisuseTest extends DatabaseFixture {
     RocksIterator iterator = batch.newIteratorWithBase(base);
     SstFileWriter writer = new SstFileWriter(new EnvOptions(), options);
     writer.open(path("table"));
+    writer.put(KEY, KEY);
     Statistics statistics = new Statistics();
     List.of(backups, batch, writer, statistics).forEach(RocksObject::close);
     assertAllThrow(
