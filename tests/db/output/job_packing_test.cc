@@ -38,7 +38,7 @@ class JobPackingTest : public ::testing::Test {
     const std::string_view samples[] = {"otters eat urchins",
                                         "stoats eat mice"};
     FrameDictionary trained =
-        TrainValueDictionary(samples, std::string(kMaxHistoryBytes, 'h'));
+        TrainFrameDictionary(samples, std::string(kMaxHistoryBytes, 'h'));
     for (size_t i = 0; i < count; ++i) {
       trained.history[0] = static_cast<char>(++trained_);
       const SharedDictionary dictionary =
