@@ -7,6 +7,8 @@
 //   DIRECTORY.old-1.kept      What was not handed over, if there is any: lines
 //                             "key KEY" and "unreadable slot NUMBER".
 //
+// Keys whose writes the cluster knows are not named. The log counts the others.
+//
 // An offer that fails holds up no others: a later attempt repeats its hash
 // slot. It holds a few MiB of records at a time. Threads: thread-safe, but only
 // the owner may call Start and Stop.

@@ -15,6 +15,12 @@
 // So a server with a wrong clock takes the right time from one other server,
 // even if the third is down.
 //
+// The servers compare their clocks twice a second. Until there is an agreed
+// time, these wait: calls that set an expiry, strong calls on keys that have
+// one, scans, scripts and WATCH. Eventual reads use the server's own clock
+// meanwhile. A server that guesses shows the alarm wrong_clock, and does not go
+// back behind the time at which it stopped.
+//
 // When the wall clock jumps ahead, the machine may have slept, and then the
 // monotonic clock is the wrong one. So the time is in doubt until another
 // server has confirmed it. A guess is in doubt when any clock differs from it.

@@ -7,6 +7,11 @@
 //   idle spare --too few servers for copies--> spare with data
 //   any spare ---a server stays down---------> it has the place of that server
 //
+// The load is the average of the servers, without each one's busiest partition.
+// If no spare is idle, one with data replaces a server, unless a disk would
+// fill beyond 90 %. A spare or a leaving server that stays down needs no
+// successor if enough servers remain.
+//
 // It asks for one change at a time. Load and disks count only when no replicas
 // move, and their times begin again after each change, because the load has to
 // be measured again. A replacement waits for no move: the move may need the

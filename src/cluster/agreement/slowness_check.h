@@ -5,7 +5,10 @@
 // server. The server is slow if the median of a delay over two seconds exceeds
 // a limit, and is ten times that of most servers that answer. So a single late
 // write changes nothing, and neither do servers that are slow alike. If a disk
-// is far above the limit, one such server is enough.
+// has three times the limit, one such server is enough.
+//
+// The server compares itself with up to six others. A write may take a second
+// more for each 16 MB, and slow reads count for the disk, too (TimedStore).
 //
 // The others name a high value of their samples, and count only if they were
 // asked after the delay began. So if all become slow together, the first one to

@@ -8,6 +8,15 @@
 // Some writes are under way when a disk becomes full. Their keys can be read
 // only once a majority has them, so a server that is needed for that majority
 // still stores a few.
+//
+// Fallbacks count as servers with space for eventual writes that are not
+// strict.
+//
+// A read cannot repair a key at a full server. If a strong read needs that
+// server, it succeeds if the leader knows that a majority has stored the value.
+// Servers tell each other so from feature level 4 on, and forget it when they
+// restart. Otherwise, as after a write with an unknown outcome, the read may be
+// refused. The key can still be deleted.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_GROWTH_H_
 #define LISSOM_SRC_CLUSTER_CALLS_GROWTH_H_
 

@@ -2,6 +2,11 @@
 // are freeing some. Their commit would wait, and with it the reads and deletes
 // of the same worker. For the protocols, such a call has only arrived late.
 //
+// Some commands still wait behind such a call, and may time out: later ones of
+// its connection, those on large values, which take turns, and scripts on its
+// key. A single server lets the call wait beyond its timeout: by five seconds,
+// or by a second timeout if that is more.
+//
 // Thread-compatible.
 #ifndef LISSOM_SRC_CLUSTER_CALLS_WAITING_PUTS_H_
 #define LISSOM_SRC_CLUSTER_CALLS_WAITING_PUTS_H_

@@ -3,6 +3,16 @@
 // answers the polls of coordinators, has swept ranges and other dead bytes
 // compacted, and finds the servers that an alarm must name.
 //
+// A periodic sweep takes the partitions in which tombstones are at least 5 % of
+// the records. While a disk is too full for copies, one begins every 15
+// seconds, and leaves out the partitions whose moves wait for space. A sweep
+// gives up a partition if more keys change meanwhile than SweepWatch can hold.
+//
+// Where a sweep removes a tenth of the records, they are compacted at once. The
+// compaction that DeadBytes asks for waits during a backup, and while a second
+// copy of the data would fill the disk beyond 90 %. An operator's sweep does
+// not wait for that space.
+//
 // Threads: thread-safe, but EndOverdue, Step and NextTimer are for the control
 // thread.
 #ifndef LISSOM_SRC_CLUSTER_CONTROLLER_SWEEPS_H_

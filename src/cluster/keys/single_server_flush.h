@@ -5,6 +5,9 @@
 // keys at once, so it keeps to the same rules: T7, P1 and W3. The ranges are in
 // the batch of the turn, so a crash leaves all of these keys or none. The
 // eventual database needs its tombstones for the contexts of its clients.
+//
+// The keys are deleted one by one instead while a backup runs, or if a client
+// has watched an absent key of the partition since the server started.
 #ifndef LISSOM_SRC_CLUSTER_KEYS_SINGLE_SERVER_FLUSH_H_
 #define LISSOM_SRC_CLUSTER_KEYS_SINGLE_SERVER_FLUSH_H_
 

@@ -55,6 +55,8 @@
 //       has agreed to. Before it gives a value an earlier time, it reads the
 //       copies of all owners. If one is silent, the value gets the stored time.
 //
+// Sweeps may have to leave such values until the clocks have caught up.
+//
 // Anti-entropy would undo a sweep that the owners have finished only in part,
 // so an owner takes part in none while IsSweeping. Nothing is removed while the
 // map names a backup. Thread-compatible.

@@ -4,6 +4,10 @@
 //
 //   client --> Bypass --> Forwarder --> the leader, on another server
 //
+// Calls that the workers had begun end after their timeout, or when the server
+// notices the slow disk, which takes over a second. Commands on all keys are
+// not forwarded, and time out while the disk hangs.
+//
 // Its calls are numbered apart from those of the workers (IsOfBypass). Other
 // servers know that from the third feature level on.
 //

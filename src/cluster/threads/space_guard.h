@@ -15,6 +15,13 @@
 // If only the wait was too long, the space is overdue: it may come at any
 // moment. So refused calls are tried again until their own timeout.
 //
+// What passes without the wait is a 64th of the tables, 256 KiB to 8 MiB. If
+// more is under way, reads wait behind it, and the disk is full as soon as
+// those writes time out. Puts that are held back make it full only after five
+// seconds, even if their timeout is shorter. Deletes that come faster than
+// compactions can follow wait up to a second at a time, and reads wait with
+// them.
+//
 // Threads: thread-safe. Check and CheckOverdue are for the control thread.
 #ifndef LISSOM_SRC_CLUSTER_THREADS_SPACE_GUARD_H_
 #define LISSOM_SRC_CLUSTER_THREADS_SPACE_GUARD_H_

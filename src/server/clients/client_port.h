@@ -7,6 +7,10 @@
 // once, and then writes once to each client. A client that violates Redis's
 // protocol gets an error and is disconnected.
 //
+// A client may leave only 64 KiB of replies unread before it authenticates. At
+// the limit that all clients share, the one with the most unread bytes is
+// disconnected first.
+//
 // If max_clients are connected, a new client gets an error and is disconnected.
 // If the system is out of file descriptors, new clients wait until one is free.
 //

@@ -23,6 +23,8 @@
 // While the server has many commands under way, each client may have only a
 // few. So none waits at a worker until it times out.
 //
+// On a single server, a command does not time out while it waits for others.
+//
 // Threads: thread-compatible, together with the other users of its Deps.
 #ifndef LISSOM_SRC_SERVER_CLIENTS_CONVERSATION_H_
 #define LISSOM_SRC_SERVER_CLIENTS_CONVERSATION_H_

@@ -11,6 +11,15 @@
 // too. In a cluster it counts towards kMaxBytes only for the timeout of a small
 // call, so that a key without a majority does not hold up the others for long.
 //
+// That timeout counts as at least a second, and a large call gets a second more
+// for each 2 MiB.
+//
+// The server learns that a key is large when it first reads or stores it. If a
+// read times out while the server learns that of its key or of many others, it
+// is repeated once. Scripts, WATCH and reads of several keys do not count
+// towards kMaxBytes. Scripts on one key share their reads, as do WATCH commands
+// (SharedWatches).
+//
 // Requires: no other call of its stream waits for the key of a large call
 //   (CallOrder), because that could overtake it.
 // Threads: thread-compatible.

@@ -8,6 +8,9 @@
 // server. An unknown handle begins its hash slot again, so keys may be repeated
 // but none is missed.
 //
+// A client that changes servers for each page may therefore never get through a
+// hash slot of over 10,000 keys.
+//
 // With --redirect a handle also stands for the partitions that the scan covers,
 // so it is needed even where a hash slot begins. Only such handles are odd.
 //

@@ -13,6 +13,11 @@
 //
 // So shares overlap after a change, and otherwise they do not.
 //
+// A SCAN begins again, with all keys, if copies move or its server restarts
+// while it runs. A restart also forgets the earlier shares. If this server has
+// sent a client a list without some server, SCAN returns that one's keys for as
+// long as the connection is open.
+//
 // Threads: thread-compatible. Only the thread of the clients uses it.
 #ifndef LISSOM_SRC_SERVER_CONTEXT_SCAN_SHARE_H_
 #define LISSOM_SRC_SERVER_CONTEXT_SCAN_SHARE_H_
