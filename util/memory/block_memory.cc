@@ -226,6 +226,18 @@ void BlockMemory::TakePagesFrom(const std::shared_ptr<ChunkPool>& pool) {
   empty_mu_.Unlock();
 }
 
+void BlockMemory::NoteGrowthOutsideSlabs(size_t bytes) {
+  if (!Lock(empty_mu_)) return;
+  size_t pages = (growth_ + bytes) / kHugePageBytes;
+  growth_ = (growth_ + bytes) % kHugePageBytes;
+  const std::shared_ptr<ChunkPool> pool = pool_.lock();
+  empty_mu_.Unlock();
+  for (; pool != nullptr && pages > 0; --pages) {
+    if (char* const page = pool->TakeHugePage())
+      UnmapPart(page, kHugePageBytes);
+  }
+}
+
 // Returns the memory for one slab, or null. The rest of the page becomes empty
 // slabs.
 void* BlockMemory::TakeKeptPage() {

@@ -65,6 +65,9 @@ class BlockMemory final : public RefCounted {
   // New slabs use the huge pages that this pool keeps, instead of those of any
   // earlier one.
   void TakePagesFrom(const std::shared_ptr<ChunkPool>& pool);
+  // Objects that are too large for a slab cannot use these pages. So as they
+  // fill the cache, as many of the pages go back to the system.
+  void NoteGrowthOutsideSlabs(size_t bytes);
 
   // Returns null if the size is not supported, if there is no memory, or if
   // there are already kMaxLargeObjects.
@@ -132,6 +135,7 @@ class BlockMemory final : public RefCounted {
   Slab* empty_ ABSL_GUARDED_BY(empty_mu_) = nullptr;
   size_t empty_count_ ABSL_GUARDED_BY(empty_mu_) = 0;
   std::weak_ptr<ChunkPool> pool_ ABSL_GUARDED_BY(empty_mu_);
+  size_t growth_ ABSL_GUARDED_BY(empty_mu_) = 0;  // Less than a huge page.
   std::unique_ptr<PagesAhead> pages_ahead_ = std::make_unique<PagesAhead>();
 };
 

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <atomic>
 #include <map>
+#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "gtest/gtest.h"
 #include "tests/support/test_env.h"
+#include "util/memory/chunk_pool.h"
+#include "util/memory/mapping.h"
 #include "util/random.h"
 
 namespace lissom::block_cache_test {
@@ -76,6 +79,16 @@ TEST(BlockCache, InsertIfRoomEvictsNothing) {
   EXPECT_TRUE(cache.InsertIfRoom({1, 1}, *Block({1, 1}, 400)));
   EXPECT_EQ(cache.usage(), 1000u);
   EXPECT_EQ(cache.counters().evictions, 0u);
+}
+
+TEST(BlockCache, LargeBlocksDisplaceKeptPagesUntilItIsFull) {
+  const auto pool = std::make_shared<ChunkPool>(4 * kHugePageBytes);
+  pool->GiveBack(pool->Take(4 * kHugePageBytes), 4 * kHugePageBytes);
+  BlockCache cache(3 * kHugePageBytes / 2);
+  cache.memory().TakePagesFrom(pool);
+  for (uint64_t i = 0; i < 100; ++i)
+    cache.Insert({1, i}, Block({1, i}, 100'000));
+  EXPECT_EQ(pool->kept_bytes(), 3 * kHugePageBytes);
 }
 
 TEST(BlockCache, APeekIsNoUse) {
