@@ -17,6 +17,13 @@
 //   lock and write nothing to the directory.
 // Errors: a call with the id of a backup that does not exist, or that is
 //   deleted meanwhile, returns kFailedPrecondition.
+//
+// Listing and deleting read no tables, only the .backup files, which a
+// BackupEngine remembers from one delete to the next. A purge also reads the
+// remaining backups, newest first, until one is sound.
+//
+// A call opens one table at a time. It needs 1 MiB of memory, plus the list of
+// tables and the largest block or value.
 #ifndef LISSOM_BACKUP_H_
 #define LISSOM_BACKUP_H_
 

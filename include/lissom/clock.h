@@ -1,5 +1,18 @@
 // A database gets the time from a Clock. Inject your own to run a database in
 // simulated time. Implementations must be thread-safe.
+//
+// If the clock goes back, a database remembers the latest expiry time that it
+// has seen pass. Until the clock reaches that time again:
+//
+// - Open warns in LOG.
+// - New values live until their time by the clock, also over a restart and in
+//   followers. The first put that expires before the remembered time waits for
+//   a sync of the log and of the manifest.
+// - A snapshot or an iterator from before the jump keeps its later time. Once
+//   it finds a value expired, all that has expired for it stays expired for
+//   later reads.
+// - Values that had expired may keep their space. CompactRange frees it, and so
+//   do other compactions of their tables.
 #ifndef LISSOM_CLOCK_H_
 #define LISSOM_CLOCK_H_
 

@@ -6,7 +6,8 @@
 // tables. It does not ask about deleted or expired values, about values that a
 // snapshot sees, or about merge operands that it cannot fold into a value. A
 // removed key reads as deleted: no older value comes back. While a snapshot is
-// older than its expiry, the filter may be asked about an expired value.
+// older than its expiry, the filter may be asked about an expired value, which
+// stays expired.
 //
 // Values that it has passed over because of a snapshot are compacted again when
 // no snapshot sees them. A program that is never without a snapshot or a
@@ -24,6 +25,15 @@
 // changes nothing, and it is tried again later. Both run on background threads.
 // They may read from the database, but must not write to it, wait for its
 // background work, or close it.
+//
+// New snapshots and transactions wait for the sync that makes a filter's
+// changes durable. They wait up to 20 ms more for snapshots that were taken
+// during the compaction. If one of those remains, the compaction runs again and
+// leaves the values for later, even in CompactRange.
+//
+// CompactRange has one exception. Rarely you need a second call, because the
+// filter does not get a value while a deeper table may have a copy of it, as
+// after an interrupted compaction.
 #ifndef LISSOM_COMPACTION_FILTER_H_
 #define LISSOM_COMPACTION_FILTER_H_
 

@@ -1,5 +1,54 @@
 // Compression says how the blocks of a table are compressed. A small value
 // type.
+//
+// Auto() packs values from about 200 bytes on, and gives frames to other rows
+// and texts. All else is stored as with Zstd(-1):
+//
+// - data with few repetitions, which zstd decompresses faster (they still get
+//   frames if these take a quarter less space, or if all but the repetitions is
+//   noise, such as digests),
+// - data that frames do not shrink at all,
+// - entries above 16 KiB, and values in blob files,
+// - tables with less than 512 KiB of entries, and all tables if
+//   target_file_size_base is below 1 MiB, because an open table needs 22 KiB of
+//   the cache for its dictionary.
+//
+// After 64 blocks that do not shrink, only each seventh is tried, until one
+// does.
+//
+// Each packed value is compressed alone. Values up to 16 KiB use a dictionary
+// that the tables of a column family share, and those up to 256 KiB use zstd.
+// If your data change, or a family has several kinds, it gets further
+// dictionaries. Each takes 35 KiB of the cache, and counts in
+// table_memory_bytes.
+//
+// Packing may take up to a third more space than frames. Values up to 16 KiB
+// keep frames
+//
+// - if packing would take more than that, because they are much like their
+//   neighbours,
+// - in all tables that their family writes during CompactRange, which may so
+//   make a database smaller,
+// - in large flushes of keys that are written in order, because no compaction
+//   rewrites these,
+// - in a family with ttl and no compaction filter.
+//
+// Merge operands are never packed, and SstFileWriter and repairs pack nothing.
+//
+// Each new frame and packed value is decoded and compared with the original. If
+// they differ, the block is stored in another way, so nothing is lost. Flushes
+// and compactions then write an error to LOG, and count the block in the metric
+// frame_check_failures. DB::Open only logs it, and so do repairs and
+// SstFileWriter if you set info_log.
+//
+// A table has two copies of its dictionary. With zstd, the first copy is part
+// of the table's first block, so damage to it loses the entries of that block.
+// It takes up to four times the dictionary's size, and makes this block slower
+// to read if the cache lacks it.
+//
+// While writes are slowed down, or a call waits for background work, an idle
+// background thread helps a flush or a compaction to compress. With a
+// rate_limiter none does.
 #ifndef LISSOM_COMPRESSION_H_
 #define LISSOM_COMPRESSION_H_
 

@@ -261,10 +261,10 @@ class LISSOM_EXPORT DB final {
   // function, versions of lissom without it refuse to open the database.
   // After an error that makes the database refuse writes, the files may be
   // there after a crash, like a write that has failed.
-  // kDataLoss: a file is damaged.
-  // kInvalidArgument: a file is missing, was not written by SstFileWriter, or
+  // kDataLoss: a file is damaged or not sorted.
+  // kInvalidArgument: a file is missing, was not finished by SstFileWriter, or
   // has another order of keys than its family; or a range of
-  // IngestOptions::replace ends before it begins.
+  // IngestOptions::replace ends before it begins; or too many files overlap.
   // kFailedPrecondition: as for Write.
   // kResourceExhausted: max_space_bytes or the disk has no space.
   // kDeadlineExceeded: a transaction has kept keys of the files locked for 10
@@ -467,6 +467,24 @@ class LISSOM_EXPORT DB final {
   // faster; try again. kFailedPrecondition: this database is the writer; or its
   // files were removed, or replaced by another or an older database.
   // docs/followers.md has more.
+  //
+  // If your options lack the comparator of a column family other than the
+  // default one, the follower goes on without that family. The same holds for a
+  // wrong merge operator, unless you have taken the family's handle. To read
+  // such a family, open the follower again with its options. Until then:
+  //
+  // - GetColumnFamily returns kInvalidArgument with the reason. So do
+  //   VerifyChecksums, backups, and checkpoints of all families.
+  // - ColumnFamilyNames lists the family, but metrics and GetLiveTables leave
+  //   it out.
+  //
+  // CatchUp reads only what is new in the unflushed logs and in the manifest,
+  // the file that lists the tables. It then opens the new tables and blob
+  // files. If nothing has changed, it reads a few KiB; after a restart of the
+  // writer, it reads the whole manifest. After a flush or compaction it also
+  // visits, in memory, all families and the tables of those that changed. A
+  // follower holds all unflushed writes in memory, and forgets a family's
+  // cached merge results when its tables change.
   absl::Status CatchUp();
   // Returns a feed of the batches in the write-ahead logs, beginning with the
   // one that has `sequence` (lissom/update_iterator.h). kUnavailable: the logs

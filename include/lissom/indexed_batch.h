@@ -12,6 +12,18 @@
 // Errors: those of DB::Get and of WriteBatch::Validate, and kInvalidArgument if
 // the batch has column families of another database.
 // Thread-compatible, and a read counts as a change of the object.
+//
+// What reads cost:
+// - Reading a batch of more than 16 changes, or iterating over any, builds an
+//   index. It holds a copy of each change plus about 150 bytes. Adding a change
+//   or rolling one back then costs O(log n).
+// - An iterator steps over each expired put of the batch, and over each key
+//   that the batch removes with Delete. Later iterators pass such deleted keys
+//   with one seek. They must step again after a delete was rolled back, after a
+//   write to the database unless they read a snapshot, and in a read-only
+//   database.
+// - A read merges all operands that the batch has for its key, unless
+//   PartialMerge combines them into a short one.
 #ifndef LISSOM_INDEXED_BATCH_H_
 #define LISSOM_INDEXED_BATCH_H_
 

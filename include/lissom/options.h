@@ -80,7 +80,7 @@ class EventListener;            // lissom/event_listener.h
 
 // Returns a quarter of the processors that the process may run on, at least 2
 // and at most 16. A container's quota of processor time counts. Open lowers
-// this default for a small memory budget.
+// this number for a small memory budget, even if you have chosen it yourself.
 LISSOM_EXPORT int DefaultBackgroundJobs();
 
 // The options of a whole database, which all its column families share.
@@ -122,6 +122,10 @@ struct DBOptions {
   // kResourceExhausted. It never stops deletes. The smallest compaction
   // that frees space may exceed the limit by the bytes that it writes.
   // docs/disk-space.md says how much space a database needs.
+  //
+  // To keep each step small, compactions limit their tables to a 64th of the
+  // available space. This never lowers target_file_size_base below a sixteenth
+  // of its value, or below 1 MiB.
   uint64_t max_space_bytes = 0;
 
   // If the write-ahead logs exceed this size, the memtable that needs the
@@ -142,6 +146,11 @@ struct DBOptions {
   // and compactions are using stay open, even beyond the limit. Unset: half of
   // the process's soft limit (RLIMIT_NOFILE, at Open), 64 to 2^20. Writable
   // databases then share that half, and a busy one takes from idle ones.
+  //
+  // Each writable database needs up to 7 descriptors for good. These count
+  // towards the half, but tables always get a quarter of what they leave. If
+  // lissom finds no free descriptor for any of its files, it closes idle tables
+  // of any writable database and tries again.
   std::optional<int> max_open_files;
 
   // How fast flushes and compactions may write tables (lissom/rate_limiter.h).
@@ -196,6 +205,13 @@ struct DBOptions {
   // that shortens the log, can then end the process with SIGBUS instead of
   // failing a write. Only ext4, XFS and tmpfs are mapped; elsewhere this has no
   // effect.
+  //
+  // Writes of up to 2 KiB are mapped, except for 64 KiB after each sync. A full
+  // disk causes no SIGBUS, because only reserved space is mapped. But on XFS a
+  // reflink copy of an open log, which plain cp makes, undoes that reservation.
+  // After the file system has failed, up to 64 KiB of writes without sync may
+  // still be acknowledged. kill -9 is more likely to leave half a record, which
+  // WalRecoveryMode::kAbsolute refuses.
   bool map_wal = false;
 
   // Each option that you leave at its default gets the value with which the
@@ -228,6 +244,9 @@ struct DBOptions {
   // Close writes the memtables to tables if the write-ahead logs have at least
   // 4 MiB and the disk has space. The closed database is then smaller, and
   // opens faster. Off: Close returns sooner, and the next Open does that work.
+  // That also happens if the disk has less free space than one and a half times
+  // the size of the logs. If the flush fails, LOG says so and Close still
+  // succeeds, because the logs have all changes.
   bool flush_on_close = true;
 
   // A write that fills a memtable needs a new write-ahead log. If no background
@@ -259,6 +278,12 @@ struct DBOptions {
   // Off: the database allocates no disk space in advance, neither for its logs
   // nor as a reserve. If the disk is then full, deletes and Open may fail, too
   // (docs/disk-space.md), and map_wal has no effect. It is not saved.
+  //
+  // While another program fills the disk, writes take space from the reserve.
+  // No file system moves space between files in one step, so the other program
+  // can gain the bytes of a write in the instant in which they are handed over.
+  // The sizes have a margin for that, which a program that wins most of these
+  // races can use up.
   bool allow_fallocate = true;
 
   // When nothing was written for a minute, flushes and compactions free the
@@ -368,6 +393,10 @@ struct ColumnFamilyOptions {
   // instead of tables, so that later compactions need not rewrite them
   // (docs/large-values.md). 16 bytes to 1 GiB; 0: all values stay in tables.
   // Releases without this option cannot open a database that has used it.
+  //
+  // A scan reads each value separately. It asks the kernel to read ahead up to
+  // 32 values or 1 MiB for each table, except with allow_unprepared_value.
+  // readahead_size applies only to tables.
   size_t min_blob_size = 0;
 };
 
@@ -386,10 +415,21 @@ struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
 
   // Returns the options as lines of `name = value`, as in the file OPTIONS of a
   // database (docs/changing-options.md).
+  //
+  // ToText omits create_if_missing, error_if_exists, use_saved_options,
+  // reset_expiry_time, lock_wait, flush_on_close, compact_when_idle,
+  // strict_no_slowdown, begin_at_sequence_zero, random_seed, the level and
+  // limits of LOG, file_mode, allow_fallocate, and objects such as the file
+  // system.
   std::string ToText() const;
   // Returns a copy of `base` with the options that the text names. Objects of
   // your own, such as a comparator, come from `base`. kInvalidArgument names
   // the line.
+  //
+  // So that older releases can read OPTIONS, the file keeps their word. There
+  // `auto` means `frames`, unless it follows the line
+  // `; auto = with packed values`. FromText applies this rule to a text that
+  // begins with the file's first comment.
   static absl::StatusOr<Options> FromText(std::string_view text,
                                           const Options& base);
   // Does the same with the default options as `base`.

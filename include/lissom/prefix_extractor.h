@@ -2,6 +2,10 @@
 // contains in addition to the keys. An iterator with ReadOptions::prefix then
 // reads no data of most tables that have no such key. It changes only the
 // speed, never a result (docs/prefix-reads.md). A small value type.
+//
+// An iterator consults the filters once, when it is created or refreshed. This
+// opens up to two tables in each level of the LSM tree below level 0, and reads
+// up to two index partitions of each table that it consults.
 #ifndef LISSOM_PREFIX_EXTRACTOR_H_
 #define LISSOM_PREFIX_EXTRACTOR_H_
 

@@ -1,4 +1,14 @@
 // What DB::Repair has done to a damaged database (docs/repair.md).
+//
+// Usually a repair rewrites only damaged tables and those that refer to a
+// damaged blob file, and it never rewrites an intact blob file. But a column
+// family with a merge operator is rewritten completely if it has lost a blob
+// value.
+//
+// All tables are rewritten if the manifest is not intact: it is missing, has an
+// invalid end, or contradicts the other files. A table that it does not list is
+// no contradiction, because a crash can leave one. It becomes one if a file or
+// the record of an ingestion is missing, too.
 #ifndef LISSOM_REPAIR_H_
 #define LISSOM_REPAIR_H_
 

@@ -12,6 +12,36 @@
 // Memory: about a fiftieth of the file, and all range deletes.
 // Threads: one thread at a time may use a writer. In a forked child its calls
 //   return kFailedPrecondition, and its destructor leaves the file alone.
+//
+// DB::IngestExternalFiles works as follows. Up to max_background_jobs threads
+// copy and check the files while writes go on; the rate limiter does not apply.
+// Writes then wait for three syncs: two of the log, and one of the manifest,
+// which lists the tables.
+//
+// Each file goes to the deepest level of the LSM tree that is above all the
+// data it overlaps. For a file that overlaps existing tables, that is usually
+// level 0. This can take extra work:
+//
+// - The family is flushed first if a file goes to level 0, or if a memtable has
+//   a change in the file's key range. A memtable over 1 MiB is flushed while
+//   writes go on, at most twice. During the final flush, writes in the key
+//   range of a file or of replace wait, and so do new locks there. The metrics
+//   count these stalls as kIngestion.
+// - Writes to other keys go on during that flush, also with no_slowdown.
+// - If level 0 is close to level0_slowdown_writes_trigger, the ingestion waits
+//   for a compaction, so as not to slow writes down.
+// - If more than 64 files would go to level 0, they go to empty levels instead.
+//   If existing tables prevent that, the key range is compacted first, even
+//   while automatic compactions are paused.
+//
+// An ingested file that is larger than the free space is trimmed: step by step,
+// its first keys move into new tables, and a hole in the file frees their
+// space. The steps wait while an iterator, a checkpoint, a read-only database
+// or a link of your own still needs those bytes. They do not begin if the
+// family compresses so much less than the file that the new tables would fill
+// the disk. LOG gives the reason, and a refused put names the size of the
+// table. Until the last step, the rest of the file has only one copy of its
+// dictionary.
 #ifndef LISSOM_SST_FILE_H_
 #define LISSOM_SST_FILE_H_
 

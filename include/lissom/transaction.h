@@ -27,6 +27,27 @@
 // kCancelled: the database was closed.
 //
 // Thread-compatible. It may outlive the DB. Destroying it rolls it back.
+//
+// What conflicts and locks cost:
+// - A conflict check reads only memtables and tables that changed after the
+//   snapshot, but for a range it visits all their entries in that range.
+//   Overlapping ranges of a commit, or of consecutive locks, are checked only
+//   once.
+// - Other writes wait while an optimistic commit, or one with tracked reads, is
+//   checked against the latest writes.
+// - When many transactions wait for one key, a commit aborts only a few of
+//   them. This is because a waiter that aborts passes the lock to the newest
+//   waiter, unless the oldest has used a quarter of its timeout.
+//
+// How calls wait for locks:
+// - Transactions cannot starve a waiting batch, range delete or ingestion. So a
+//   new transaction may have to wait behind such a write, even for a key that
+//   is not locked.
+// - The call that would complete a deadlock returns kAborted. It does so at
+//   once, unless it waits behind such a write.
+// - Stalled writes can make a lock time out, because a new lock waits for
+//   running writes that may have its key. The first lock after Open waits for
+//   all queued writes, with a timeout of at least 10 s.
 #ifndef LISSOM_TRANSACTION_H_
 #define LISSOM_TRANSACTION_H_
 

@@ -8,6 +8,10 @@
 //
 // It keeps one log open. It may outlive the database; after Close, Next returns
 // kCancelled. Thread-compatible.
+//
+// Next reads only new records, and no file if there are none. GetUpdatesSince
+// searches one log, from where an earlier feed began, so creating a new feed
+// for each poll reads each record about twice.
 #ifndef LISSOM_UPDATE_ITERATOR_H_
 #define LISSOM_UPDATE_ITERATOR_H_
 
