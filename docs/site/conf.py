@@ -39,6 +39,7 @@ search_keywords = {
     "docs/expiry": ["TTL", "time to live", "expiration"],
     "docs/large-values": ["blob", "BlobDB"],
     "docs/bulk-loading": ["ingest"],
+    "docs/durability": ["fsync", "NFS"],
     "docs/followers": ["secondary"],
     "docs/java": ["JNI", "JVM", "Kotlin", "Scala"],
     "docs/performance": ["benchmarks"],
