@@ -128,11 +128,14 @@ TEST_F(PackedValuesTest, OneDictionaryLastsThroughFlushesAndReopens) {
 
 TEST_F(PackedValuesTest, ADictionaryCountsOnceAsMemoryOfTables) {
   Open();
-  for (int i = 0; i < 4; ++i) MakeTable(0);
-  ExpectContent(*db_);
-  const uint64_t bytes = db_->GetMetrics().table_memory_bytes;
-  EXPECT_GT(bytes, sizeof(ValueDictionary));
-  EXPECT_LT(bytes, 4 * sizeof(ValueDictionary));
+  const auto bytes_of_next_table = [this] {
+    const uint64_t before = db_->GetMetrics().table_memory_bytes;
+    MakeTable(0);
+    ExpectContent(*db_);
+    return db_->GetMetrics().table_memory_bytes - before;
+  };
+  const uint64_t first = bytes_of_next_table();
+  EXPECT_GT(first, bytes_of_next_table() + sizeof(ValueDictionary));
 }
 
 class PackedSpaceTest : public PackedFixture {

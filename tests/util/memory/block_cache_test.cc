@@ -82,13 +82,18 @@ TEST(BlockCache, InsertIfRoomEvictsNothing) {
 }
 
 TEST(BlockCache, LargeBlocksDisplaceKeptPagesUntilItIsFull) {
-  const auto pool = std::make_shared<ChunkPool>(4 * kHugePageBytes);
-  pool->GiveBack(pool->Take(4 * kHugePageBytes), 4 * kHugePageBytes);
-  BlockCache cache(3 * kHugePageBytes / 2);
+  constexpr size_t kKept = 64 * kHugePageBytes;
+  const auto pool = std::make_shared<ChunkPool>(kKept);
+  std::vector<char*> pages(kKept / kHugePageBytes);
+  for (char*& page : pages) page = pool->Take(kHugePageBytes);
+  for (char* const page : pages) pool->GiveBack(page, kHugePageBytes);
+  BlockCache cache(kKept / 2);
   cache.memory().TakePagesFrom(pool);
-  for (uint64_t i = 0; i < 100; ++i)
-    cache.Insert({1, i}, Block({1, i}, 100'000));
-  EXPECT_EQ(pool->kept_bytes(), 3 * kHugePageBytes);
+  uint64_t i = 0;
+  for (; i < 25; ++i) cache.Insert({1, i}, Block({1, i}, 100'000));
+  EXPECT_EQ(pool->kept_bytes(), kKept - kHugePageBytes);
+  for (; i < 2000; ++i) cache.Insert({1, i}, Block({1, i}, 100'000));
+  EXPECT_GE(pool->kept_bytes(), kKept / 2);
 }
 
 TEST(BlockCache, APeekIsNoUse) {
