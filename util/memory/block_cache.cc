@@ -716,9 +716,9 @@ Ref<const CachedBlock> BlockCache::Insert(const Key& key,
   const CachedBlock* there =
       ShardOf(hash).Insert(key, hash, block.get(), rank, retired_, &evicted);
   RetireEvicted(evicted);
+  if (!has_evicted() && block->charge() > BlockMemory::kMaxBytes)
+    memory().NoteGrowthOutsideSlabs(block->charge());
   if (there == nullptr) return block;
-  if (there->charge() > BlockMemory::kMaxBytes && !has_evicted())
-    memory().NoteGrowthOutsideSlabs(there->charge());
   Ref<const CachedBlock> result(there);
   there->Unref();  // Shard::Insert has added it for us.
   return result;
