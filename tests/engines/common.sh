@@ -15,8 +15,10 @@ tools() {
   local -a sources=("$root"/tests/engines/{LinkCheck,Suite,SuiteRunner}.java)
   libraries=$(class_path "$root/tests/engines/pom.xml")
   classes=$work/tools-$(cat "${sources[@]}" | cksum | tr ' ' -)
-  [[ -f $classes/io/lissom/engines/SuiteRunner.class ]] ||
-    compile_java "$classes" "$libraries" "${sources[@]}"
+  if [[ ! -d $classes ]]; then  # The tests of another engine may get here at the same time.
+    compile_java "$classes.$$" "$libraries" "${sources[@]}"
+    mv "$classes.$$" "$classes"
+  fi
   echo "$classes:$libraries"
 }
 
