@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Flink, for the tests and the benchmark. The profile "suite" adds Flink's own tests. -->
+<!-- Flink, for the tests and the benchmark. The profile "suite" adds Flink's own tests.
+     test.sh chooses the version of Mockito for them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.lissom</groupId>
