@@ -27,22 +27,23 @@ public final class FlinkJob {
   private static final int RECORDS = 1_200_000;
   private static final int KEYS = 1_000_000;
   private static final int VALUE_BYTES = 200;
-  private static final int CHECKPOINTS = 3;
-  private static final Semaphore dueCheckpoints = new Semaphore(0);
+  private static final int PARTS = 4;
+  private static final Semaphore finishedParts = new Semaphore(0);
   private static final LongAdder answer = new LongAdder();
 
   private FlinkJob() {}
 
   /** Takes an empty directory and a factor for the size. */
   public static void main(String[] args) throws Exception {
-    long records = Math.round(RECORDS * Double.parseDouble(args[1]));
+    long records = PARTS * (long) Math.ceil(RECORDS * Double.parseDouble(args[1]) / PARTS);
     long keys = records * KEYS / RECORDS;
     Configuration settings = settings(Path.of(args[0]));
     var environment = new StreamExecutionEnvironment(settings).setParallelism(1);
     environment
-        .fromSequence(1, records)
+        .fromSequence(1, Long.MAX_VALUE)
+        .filter(event -> isRecord(event, records))
         .keyBy(event -> new SplittableRandom(event).nextLong(keys), Types.LONG)
-        .process(new Count(records / (CHECKPOINTS + 1)));
+        .process(new Count(records / PARTS));
     var graph = environment.getStreamGraph().getJobGraph();
     var cluster =
         new MiniCluster(
@@ -60,16 +61,30 @@ public final class FlinkJob {
     }
   }
 
+  /** After the last record the source idles, because a job that has ended takes no checkpoint. */
+  private static boolean isRecord(long event, long records) throws InterruptedException {
+    if (event > records) {
+      Thread.sleep(10);
+    }
+    return event <= records;
+  }
+
+  /** Takes a checkpoint between the parts of the input, and ends the job after the last part. */
   private static void finish(MiniCluster cluster, JobID job) throws Exception {
     var result = cluster.requestJobResult(job);
-    for (int taken = 0; taken < CHECKPOINTS && !result.isDone(); ) {
-      if (dueCheckpoints.tryAcquire(1, TimeUnit.SECONDS)) {
+    for (int part = 1; part <= PARTS; part++) {
+      while (!finishedParts.tryAcquire(1, TimeUnit.SECONDS)) {
+        if (result.isDone()) {
+          throw new IllegalStateException(
+              "The job has failed.", result.get().getSerializedThrowable().orElse(null));
+        }
+      }
+      if (part < PARTS) {
         cluster.triggerCheckpoint(job).get();
-        taken++;
       }
     }
-    // This throws if the job has failed.
-    result.get().toJobExecutionResult(FlinkJob.class.getClassLoader());
+    cluster.cancelJob(job).get();
+    result.get();
   }
 
   private static Configuration settings(Path directory) {
@@ -93,11 +108,11 @@ public final class FlinkJob {
   /** Keeps a count at the start of each value. The rest is random. */
   private static final class Count extends KeyedProcessFunction<Long, Long, Long> {
     private static final long serialVersionUID = 1;
-    private final long recordsPerCheckpoint;
+    private final long recordsPerPart;
     private transient ValueState<byte[]> state;
 
-    Count(long recordsPerCheckpoint) {
-      this.recordsPerCheckpoint = recordsPerCheckpoint;
+    Count(long recordsPerPart) {
+      this.recordsPerPart = recordsPerPart;
     }
 
     @Override
@@ -116,8 +131,8 @@ public final class FlinkJob {
       }
       state.update(value.array());
       answer.add(count * event);
-      if (event % recordsPerCheckpoint == 0) {
-        dueCheckpoints.release();
+      if (event % recordsPerPart == 0) {
+        finishedParts.release();
       }
     }
   }
