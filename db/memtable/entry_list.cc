@@ -316,6 +316,11 @@ inline void EntryList::Cursor::Fetch(uint32_t index) const {
       list_->nodes_.EntryAt(leaf_->RefOf(slots_.at[index]));
   PrefetchLine(entry);
   PrefetchLine(entry, kCacheLine);
+  // Its value is probably as large as the current one.
+  const size_t bytes = entry_ == nullptr ? 0 : entry_->value().size();
+  if (bytes <= 2 * kCacheLine) return;
+  for (size_t at = 0; at < std::min(bytes, 12 * kCacheLine); at += kCacheLine)
+    PrefetchLine(entry, 2 * kCacheLine + at);
 }
 
 void EntryList::Cursor::EnterNext() {
