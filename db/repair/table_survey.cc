@@ -146,14 +146,20 @@ void TableSurvey::LeaveOutHalfFlushes(const LogSalvage& logs) {
   for (const auto& [number, table] : found_) {
     if (!table.damage.ok() || table.is_ingested || table.second_half != 0)
       continue;
+    SequenceNumber flushed = table.meta.largest_sequence;
+    // A compaction of ingested files does not wait for older changes.
+    if (logs.IsIngestion(flushed)) flushed = logs.begin().value_or(0);
     SequenceNumber& sequence = newest[table.meta.family];
-    sequence = std::max(sequence, table.meta.largest_sequence);
+    sequence = std::max(sequence, flushed);
   }
   for (auto& [number, table] : found_) {
     const TableMetadata& meta = table.meta;
     const bool was_installed = table.is_listed || inputs_.contains(number);
-    if (table.second_half <= newest[meta.family] || was_installed ||
-        table.is_left_out || !job_.sources().contains(meta.family)) {
+    // A compaction may have dropped the entry that `second_half` names.
+    const SequenceNumber of_flush =
+        std::min(table.second_half, meta.smallest_sequence);
+    if (of_flush <= newest[meta.family] || was_installed || table.is_left_out ||
+        !job_.sources().contains(meta.family)) {
       continue;
     }
     table.is_left_out = true;

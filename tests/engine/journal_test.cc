@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
+#include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/write_batch.h"
 #include "tests/engine/range_delete_fixture.h"
@@ -175,6 +176,52 @@ TEST_F(JournalTest, ARepairWithoutAManifestCompletesHalfAFlush) {
       ASSERT_TRUE(All() == Expected()) << i << " " << ToString(crash);
     }
   }
+}
+
+// A compaction of ingested files makes a table that is newer than the flush.
+TEST_F(JournalTest, ARepairTakesNoIngestionForTheSecondHalf) {
+  const auto files = std::make_shared<MemoryFileSystem>();
+  options_.file_system = files;
+  Open();
+  AppendTables(2);
+  Append(10);
+  Cut(0, 20);
+  const std::string paths[] = {"/file"};
+  for (int i = 1000; db_->GetMetrics().compaction_written_bytes == 0; ++i) {
+    ASSERT_LT(i, 1200) << "the small tables are not joined";
+    const auto file = SstFileWriter::Create(options_, paths[0]);
+    ASSERT_OK(file);
+    ASSERT_OK((*file)->Put(Key(i), model_[Key(i)] = "ingested"));
+    ASSERT_OK((*file)->Finish());
+    ASSERT_OK(db_->IngestExternalFiles({}, paths));
+    ASSERT_OK(files->RemoveFile(paths[0], {}));
+    RunTasks();
+  }
+  ASSERT_OK(db_->SyncWal());
+  ASSERT_EQ(db_->GetMetrics().range_deletes, 0u) << "nothing is flushed yet";
+  const size_t first = files->operation_count();
+  ASSERT_OK(db_->Flush());
+  for (size_t i = first, last = files->operation_count(); i <= last; ++i) {
+    RepairWithoutManifest(files->CrashImage(i, CrashPolicy::Everything()));
+    ASSERT_TRUE(All() == Expected()) << i;
+  }
+}
+
+TEST_F(JournalTest, ARepairFindsASecondHalfThatHasLostItsFirstKey) {
+  Open();
+  AppendTables(2);
+  Cut(0, 20);
+  const int first = end_;
+  Append(10);
+  ASSERT_OK(db_->Delete({}, Key(first)));
+  model_.erase(Key(first));
+  Settle();
+  ASSERT_OK(db_->CompactRange({}, Key(first), Key(end_)));
+  RunTasks();
+  ASSERT_EQ(db_->GetMetrics().range_deletes, 1u);
+  RepairWithoutManifest(files_->CrashImageNow(CrashPolicy::Everything()));
+  EXPECT_FALSE(reports_half_);
+  EXPECT_TRUE(All() == Expected());
 }
 
 TEST_F(JournalTest, ARepairNeverKeepsHalfAnUnloggedBatch) {
