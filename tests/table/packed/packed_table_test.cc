@@ -6,6 +6,7 @@
 #include <new>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "table/key_prefix.h"
 #include "tests/support/records.h"
 #include "tests/table/table_testing.h"
+#include "util/memory/compression.h"
 #include "util/threads/epoch.h"
 #include "util/threads/sync_point.h"
 
@@ -159,6 +161,33 @@ TEST_F(PackedTableTest, ReadersShareADictionaryAndTheLastOneFreesIt) {
   EXPECT_EQ(cache->reserved(), for_first);
   second.reset();
   EXPECT_EQ(cache->reserved(), 0u);
+}
+
+// No job compresses an operand, but a file may have one. Merges expect to get
+// it as it is.
+TEST_F(PackedTableTest, OnlyTheValuesOfPutsAreOfferedForCopies) {
+  const std::string value = RandomRecord(random_, 0, 20'000);
+  std::string compressed;
+  ASSERT_TRUE(Compress(1, value, &compressed));
+  for (const EntryKind kind : {EntryKind::kPut, EntryKind::kMerge}) {
+    const auto bytes = std::make_shared<std::string>();
+    const auto builder =
+        TableBuilder::Create(options_, "test.table",
+                             std::make_unique<StringWritableFile>(bytes.get()));
+    ASSERT_OK(
+        builder->AddCompressed({"key", PackTrailer(1, kind)},
+                               {.size = value.size(), .bytes = compressed}));
+    const auto table = MustOpen({bytes, builder->Finish().value(), options_});
+    const auto it = table->NewIterator({.fill_cache = false,
+                                        .readahead_bytes = 1 << 20,
+                                        .keeps_compressed = true});
+    it->SeekToFirst();
+    ASSERT_TRUE(it->Valid()) << it->status();
+    EXPECT_EQ(it->compressed_value() != nullptr, kind == EntryKind::kPut);
+    std::string_view read = it->value();
+    ASSERT_OK(it->LoadValue(&read));
+    EXPECT_TRUE(read == value);
+  }
 }
 
 TEST_F(PackedTableTest, AnEncoderThatErrsLosesNothing) {

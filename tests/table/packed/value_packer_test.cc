@@ -1,5 +1,7 @@
 #include "table/packed/value_packer.h"
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -7,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "table/block/data_block_builder.h"
 #include "tests/support/records.h"
+#include "util/coding.h"
 #include "util/hash.h"
 
 namespace lissom::value_packer_test {
@@ -103,6 +106,25 @@ TEST_F(ValuePackerTest, TakesFewDictionariesAndNoOldOnes) {
   EXPECT_EQ(DictionariesTaken(), kMaxValueDictionaries);
   packing_.now = packing_.max_age = 100;
   EXPECT_EQ(DictionariesTaken(), 0u);
+}
+
+// A block could not say which of the two it needs.
+TEST_F(ValuePackerTest, TakesNoSecondDictionaryWithTheSameId) {
+  std::string bytes = DictionaryWith("12345678")->bytes();
+  std::map<uint32_t, std::string> by_id;
+  for (uint64_t time = 0;; ++time) {
+    EncodeFixed64(&bytes[bytes.size() - sizeof time], time);
+    if (!by_id.emplace(static_cast<uint32_t>(Hash64(bytes)), bytes).second)
+      break;
+  }
+  const SharedDictionary one = packing_.pool->Share(bytes, nullptr);
+  const SharedDictionary other =
+      packing_.pool->Share(by_id.at(one->id()), nullptr);
+  ASSERT_EQ(one->id(), other->id());
+  packing_.known->Use({.dictionary = one});
+  packing_.known->Use({.dictionary = other});
+  EXPECT_TRUE(packer_.TakesCopy({.size = 600, .dictionary = one.get()}));
+  EXPECT_FALSE(packer_.TakesCopy({.size = 600, .dictionary = other.get()}));
 }
 
 }  // namespace
