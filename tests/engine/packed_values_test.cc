@@ -8,6 +8,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/compaction_filter.h"
+#include "lissom/merge_operator.h"
 #include "lissom/sst_file.h"
 #include "tests/engine/packed_fixture.h"
 
@@ -29,6 +30,19 @@ class MarkFilter final : public CompactionFilter,
     *new_value = std::string(value) + "D";
     return Decision::kChangeValue;
   }
+};
+
+// Appends the operands, unless it is told to fail.
+class FailingAppend final : public MergeOperator {
+ public:
+  bool FullMerge(const Input& input, std::string* result) const override {
+    *result = input.existing.value_or("");
+    for (const std::string_view operand : input.operands) *result += operand;
+    return !fails;
+  }
+  std::string_view Name() const override { return "FailingAppend"; }
+
+  bool fails = false;
 };
 
 class PackedValuesTest : public PackedFixture {};
@@ -88,6 +102,29 @@ TEST_F(PackedValuesTest, AreCopiedUnlessTheyExpireOrAFilterChangesThem) {
   // The new table knows when its copies expire.
   PassHours(100);
   EXPECT_TRUE(Must(db_->GetLiveTables()).empty());
+}
+
+// The compaction seeks back for the long chain of operands.
+TEST_F(PackedValuesTest, TakeOperandsAndStayIfTheOperatorFails) {
+  const auto append = std::make_shared<FailingAppend>();
+  options_.merge_operator = append;
+  const auto merge = [this](int i, const std::string& operand) {
+    Must(db_->Merge({.disable_wal = true}, Key(i), operand));
+    model_[{"default", Key(i)}] += operand;
+  };
+  Open();
+  for (const bool fails : {true, false}) {
+    MakeTable(0);
+    for (int i = 0; i < kKeys; i += 100) merge(i, "more");
+    for (int n = 0; n < 5; ++n) merge(2, std::string(1 << 20, 'm'));
+    MakeTable(1);
+    copies_ = 0;
+    append->fails = fails;
+    Must(Compact());
+    append->fails = false;
+    EXPECT_GT(copies_, kKeys * 8 / 10);
+    ExpectContent(*db_);
+  }
 }
 
 TEST_F(PackedValuesTest, AreCopiedBesideBlobsAndIngestedValues) {
