@@ -56,7 +56,8 @@ class BuildTest(unittest.TestCase):
             shutil.copytree(ROOT / folder, self.root / folder)
         (self.root / "docs/site/contents.rst").write_text(
             ".. toctree::\n   :glob:\n\n   docs/[gop]*\n   reference/*\n")
-        for folder in ".", "util", "table", "db", "src", "benchmarks", "tests":
+        for folder in (".", "util", "table", "db", "src", "benchmarks",
+                       "tests", "cmake"):
             self.append(f"{folder}/README.md", "# Folder")
         for page in "guide", "options", "python":
             self.append(f"docs/{page}.md", "# Page")
