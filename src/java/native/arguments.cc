@@ -1,5 +1,7 @@
 #include "src/java/native/arguments.h"
 
+#include <algorithm>
+
 #include "src/java/native/java_method.h"
 #include "src/rocksdb/written.h"
 
@@ -56,6 +58,28 @@ const Natives kCallNatives("Call",
                             Native<c::Free>("free")});
 
 }  // namespace
+
+void Room::GiveInto(std::string_view result, jobject target, jint offset,
+                    jint capacity) {
+  if (result.size() > INT32_MAX) c::Reject("a value is too large for Java");
+  size = static_cast<int32_t>(result.size());
+  if (result.size() <= sizeof(bytes)) {
+    result.copy(bytes, result.size());
+    return;
+  }
+  JNIEnv& jni = Jni();
+  const jint count = std::min(size, capacity);
+  const jlong direct_bytes = jni.GetDirectBufferCapacity(target);
+  if (direct_bytes < 0) {
+    jni.SetByteArrayRegion(static_cast<jbyteArray>(target), offset, count,
+                           reinterpret_cast<const jbyte*>(result.data()));
+  } else if (count > direct_bytes - offset) {
+    c::Reject("another thread has moved the buffer");
+  } else {
+    result.copy(static_cast<char*>(AddressOfBuffer(target)) + offset,
+                static_cast<size_t>(count));
+  }
+}
 
 Type<const rocksdb_readoptions_t*>::Options::Options(jlong address) {
   if (address == 0) return;

@@ -46,6 +46,10 @@ struct Room {
     result.copy(bytes, result.size());
     return nullptr;
   }
+  // For Call.resultIn. What does not fit here goes straight to `target`, which
+  // is an array or a direct buffer.
+  void GiveInto(std::string_view result, jobject target, jint offset,
+                jint capacity);
   jbyteArray GiveNothing() {
     size = -1;
     return nullptr;

@@ -66,6 +66,13 @@ jbyteArray FetchPart(rocksdb_iterator_t* handle, bool is_value, Room* room) {
   return room->Give({part.data, part.size});
 }
 
+void FetchPartInto(rocksdb_iterator_t* handle, bool is_value, Room* room,
+                   jobject target, jint offset, jint capacity) {
+  const rocksdb_slice_t part =
+      is_value ? c::IterValueSlice(handle) : c::IterKeySlice(handle);
+  room->GiveInto({part.data, part.size}, target, offset, capacity);
+}
+
 void RefreshTo(rocksdb_iterator_t* handle, const rocksdb_snapshot_t* given) {
   const bool has_one = given != nullptr && given->snapshot != nullptr;
   c::RefreshIterator(*handle, has_one ? *given->snapshot : nullptr);
@@ -74,8 +81,8 @@ void RefreshTo(rocksdb_iterator_t* handle, const rocksdb_snapshot_t* given) {
 const Natives kRocksIteratorNatives(
     "RocksIterator",
     {Native<c::CreateIteratorCf>("create"), Native<MoveIterator>("move"),
-     Native<FetchPart>("fetch"), Native<RefreshTo>("refreshTo"),
-     Native<c::IterGetError>("checkStatus"),
+     Native<FetchPart>("fetch"), Native<FetchPartInto>("fetchInto"),
+     Native<RefreshTo>("refreshTo"), Native<c::IterGetError>("checkStatus"),
      Native<Delete<rocksdb_iterator_t>>("free")});
 
 }  // namespace

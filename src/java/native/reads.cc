@@ -19,6 +19,15 @@ jbyteArray GetValue(rocksdb_t* db, const rocksdb_readoptions_t* options,
              : room->GiveNothing();
 }
 
+void GetValueInto(rocksdb_t* db, const rocksdb_readoptions_t* options,
+                  rocksdb_column_family_handle_t* family, std::string_view key,
+                  Room* room, jobject target, jint offset, jint capacity) {
+  PinnedValue value;
+  room->GiveNothing();
+  if (!c::ReadKey(*db, *options, family, key, value)) return;
+  room->GiveInto(value.view(), target, offset, capacity);
+}
+
 bool KeyExists(rocksdb_t* db, const rocksdb_readoptions_t* options,
                rocksdb_column_family_handle_t* family, std::string_view key) {
   PinnedValue value;
@@ -29,7 +38,7 @@ bool KeyExists(rocksdb_t* db, const rocksdb_readoptions_t* options,
 // a real read can tell. That read will also report an error.
 FoundValues GetFromMemory(rocksdb_t* db, const rocksdb_readoptions_t* given,
                           rocksdb_column_family_handle_t* family,
-                          std::string_view key) {
+                          std::string_view key, bool wants_value) {
   ReadOptions options = given->Translate();
   options.read_tier = ReadTier::kCacheOnly;
   PinnedValue value;
@@ -37,7 +46,7 @@ FoundValues GetFromMemory(rocksdb_t* db, const rocksdb_readoptions_t* given,
       db->db->Get(options, db->HandleOf(family), key, &value);
   db->CheckRefusal();
   FoundValues found(absl::IsNotFound(status) ? 0 : 1);
-  if (status.ok()) found[0] = std::move(value);
+  if (status.ok() && wants_value) found[0] = std::move(value);
   return found;
 }
 
@@ -64,6 +73,7 @@ OwnedSnapshot* TakeSnapshot(rocksdb_t* db) {
 }
 
 const Natives kReadsNatives("Reads", {Native<GetValue>("get"),
+                                      Native<GetValueInto>("getInto"),
                                       Native<KeyExists>("exists"),
                                       Native<GetFromMemory>("getFromMemory"),
                                       Native<GetValues>("getAll")});

@@ -2,6 +2,7 @@ package org.rocksdb;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.ReadOnlyBufferException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
@@ -234,29 +235,45 @@ final class Call implements AutoCloseable {
     return result;
   }
 
-  /** Copies as much of the result as fits, and returns its whole size, or -1 without a result. */
-  int result(byte[] returned, byte[] target, int offset, int capacity) {
-    Errors.checkBounds(offset, capacity, target.length);
+  /**
+   * Completes {@code Room::GiveInto}, which has copied a large result itself. Returns the whole
+   * size, or -1 without a result.
+   */
+  int resultIn(byte[] target, int offset, int capacity) {
     int size = buffer.getInt(0);
-    if (returned != null) {
-      System.arraycopy(returned, 0, target, offset, Math.min(size, capacity));
-    } else if (size > 0) {
+    if (size > 0 && size <= ROOM_BYTES - Integer.BYTES) {
       copyRoom(target, offset, Math.min(size, capacity));
     }
     return size;
   }
 
   /** The same in the manner of {@link #fill}. */
-  int result(byte[] returned, ByteBuffer target) {
+  int resultIn(ByteBuffer target) {
     int size = buffer.getInt(0);
-    if (returned != null || size < 0) {
-      return fill(target, returned);
+    if (size < 0) {
+      return size;
     }
-    ByteBuffer source = buffer.duplicate();
-    source.position(Integer.BYTES).limit(Integer.BYTES + Math.min(size, target.remaining()));
-    int position = target.position();
-    target.put(source).flip().position(position);
+    int count = Math.min(size, target.remaining());
+    if (size <= ROOM_BYTES - Integer.BYTES) {
+      ByteBuffer source = buffer.duplicate();
+      source.position(Integer.BYTES).limit(Integer.BYTES + count);
+      target.duplicate().put(source);
+    }
+    target.limit(target.position() + count);
     return size;
+  }
+
+  /** Returns the target for {@code Room::GiveInto}. */
+  static Object targetOf(ByteBuffer target) {
+    if (target.isReadOnly()) {
+      throw new ReadOnlyBufferException();
+    }
+    return target.isDirect() ? target : target.array();
+  }
+
+  /** Returns where the position of the buffer is in that target. */
+  static int offsetOf(ByteBuffer target) {
+    return target.position() + (target.isDirect() ? 0 : target.arrayOffset());
   }
 
   void copyRoom(byte[] target, int offset, int size) {

@@ -21,7 +21,13 @@ final class Reads {
   byte[] get(ColumnFamilyHandle family, ReadOptions options, byte[] key, int offset, int size)
       throws RocksDBException {
     try (Call call = Call.begin()) {
-      return call.result(read(call, family, options, call.bytes(key, offset, size)));
+      return call.result(
+          get(
+              call.use(db),
+              call.servedOptions(db, options),
+              family.addressIn(call, db),
+              call.bytes(key, offset, size),
+              call.room()));
     }
   }
 
@@ -35,30 +41,37 @@ final class Reads {
       int valueOffset,
       int capacity)
       throws RocksDBException {
+    Errors.checkBounds(valueOffset, capacity, value.length);
     try (Call call = Call.begin()) {
-      byte[] returned = read(call, family, options, call.bytes(key, offset, size));
-      return call.result(returned, value, valueOffset, capacity);
+      readInto(call, family, options, call.bytes(key, offset, size), value, valueOffset, capacity);
+      return call.resultIn(value, valueOffset, capacity);
     }
   }
 
   int get(ColumnFamilyHandle family, ReadOptions options, ByteBuffer key, ByteBuffer value)
       throws RocksDBException {
-    Objects.requireNonNull(value);
+    Object target = Call.targetOf(value);
     try (Call call = Call.begin()) {
-      int size = call.result(read(call, family, options, call.bytes(key)), value);
+      readInto(
+          call, family, options, call.bytes(key), target, Call.offsetOf(value), value.remaining());
+      int size = call.resultIn(value);
       Call.consume(key);
       return size;
     }
   }
 
-  private byte[] read(Call call, ColumnFamilyHandle family, ReadOptions options, long key)
+  private void readInto(
+      Call call,
+      ColumnFamilyHandle family,
+      ReadOptions options,
+      long key,
+      Object target,
+      int offset,
+      int capacity)
       throws RocksDBException {
-    return get(
-        call.use(db),
-        call.servedOptions(db, options),
-        family.addressIn(call, db),
-        key,
-        call.room());
+    long address = call.use(db);
+    long read = call.servedOptions(db, options);
+    getInto(address, read, family.addressIn(call, db), key, call.room(), target, offset, capacity);
   }
 
   List<byte[]> getAll(ReadOptions options, List<ColumnFamilyHandle> families, List<byte[]> keys)
@@ -125,10 +138,10 @@ final class Reads {
   boolean mayExist(
       ColumnFamilyHandle family, ReadOptions options, ByteBuffer key, Holder<byte[]> value) {
     try (Call call = Call.begin()) {
-      long packedKey = call.bytes(key);
+      long address = call.use(db);
+      long read = call.options(db, options);
       byte[][] found =
-          getFromMemory(
-              call.use(db), call.options(db, options), call.family(db, family), packedKey);
+          getFromMemory(address, read, call.family(db, family), call.bytes(key), value != null);
       if (value != null) {
         value.setValue(found.length == 0 ? null : found[0]);
       }
@@ -151,9 +164,13 @@ final class Reads {
 
   private static native byte[] get(long db, long options, long family, long key, long room);
 
+  private static native void getInto(
+      long db, long options, long family, long key, long room, Object to, int offset, int capacity);
+
   private static native byte[][] getAll(long db, long options, long[] families, byte[][] keys);
 
   private static native boolean exists(long db, long options, long family, long key);
 
-  private static native byte[][] getFromMemory(long db, long options, long family, long key);
+  private static native byte[][] getFromMemory(
+      long db, long options, long family, long key, boolean wantsValue);
 }

@@ -150,8 +150,10 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
     if (size != LEFT_OUT) {
       return Call.fill(target, entry, isValue ? sizes >> 16 : 0, size);
     }
+    Object to = Call.targetOf(target);
     try (Call call = Call.begin()) {
-      return call.result(fetch(enter(call), isValue, call.room()), target);
+      fetchInto(enter(call), isValue, call.room(), to, Call.offsetOf(target), target.remaining());
+      return call.resultIn(target);
     }
   }
 
@@ -194,6 +196,9 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
       throws RocksDBException;
 
   private static native byte[] fetch(long iterator, boolean isValue, long room);
+
+  private static native void fetchInto(
+      long iterator, boolean isValue, long room, Object target, int offset, int capacity);
 
   private static native void checkStatus(long iterator) throws RocksDBException;
 

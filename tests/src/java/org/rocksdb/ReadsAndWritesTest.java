@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.nio.ReadOnlyBufferException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -139,6 +140,40 @@ class ReadsAndWritesTest extends DatabaseFixture {
     assertFails(Status.Code.NotSupported, () -> db.get(read, KEY));
     assertFails(Status.Code.NotSupported, () -> db.multiGetAsList(read, List.of(KEY)));
     assertAllThrow(UnsupportedOperationException.class, () -> db.newIterator(read));
+  }
+
+  @Test
+  void largeValuesGoStraightToTheirTargets() throws Exception {
+    byte[] value = new byte[1 << 20];
+    new Random(1).nextBytes(value);
+    db.put(KEY, value);
+    ByteBuffer start = ByteBuffer.wrap(value, 0, 5000);
+    byte[] array = new byte[5005];
+    List<ByteBuffer> targets =
+        List.of(ByteBuffer.allocateDirect(5004), ByteBuffer.allocate(5005).position(1).slice());
+    var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+    try (RocksIterator iterator = db.newIterator()) {
+      iterator.seekToFirst();
+      long before = threads.getCurrentThreadAllocatedBytes();
+      assertTrue(db.keyMayExist(KEY, null));
+      assertEquals(value.length, db.get(KEY, 0, 3, array, 2, 5000));
+      assertEquals(start, ByteBuffer.wrap(array, 2, 5000));
+      assertArrayEquals(new byte[3], Arrays.copyOfRange(array, 5002, 5005));
+      for (ByteBuffer target : targets) {
+        assertEquals(value.length, db.get(read, direct(KEY), target.limit(5002).position(2)));
+        assertEquals(start, target);
+        assertEquals(value.length, iterator.value(target.limit(5003).position(3)));
+        assertEquals(start, target);
+        assertEquals(0, target.clear().get(5003));
+      }
+      assertEquals(value.length, iterator.value(ByteBuffer.allocateDirect(0)));
+      assertTrue(threads.getCurrentThreadAllocatedBytes() - before < value.length);
+      ByteBuffer fixed = ByteBuffer.allocateDirect(9).asReadOnlyBuffer();
+      assertAllThrow(
+          ReadOnlyBufferException.class,
+          () -> db.get(read, direct(KEY), fixed),
+          () -> iterator.value(fixed));
+    }
   }
 
   @Test
