@@ -95,6 +95,9 @@ class ReadsAndWritesTest extends DatabaseFixture {
     assertEquals(5, found.get(1).requiredSize);
     assertEquals("val", text(found.get(1).value));
     assertEquals(Status.Code.Ok, found.get(1).status.getCode());
+    put("key");
+    found = db.multiGetByteBuffers(List.of(), List.of(direct(KEY), direct(KEY)), targets);
+    assertEquals("key", text(found.get(1).value));
   }
 
   @Test
