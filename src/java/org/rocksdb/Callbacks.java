@@ -27,8 +27,12 @@ final class Callbacks {
     }
   }
 
+  static boolean isConfined() {
+    return CONFINED_THREADS.get() != 0 && IS_CONFINED.get() != null;
+  }
+
   static void checkMayCall() {
-    if (CONFINED_THREADS.get() != 0 && IS_CONFINED.get() != null) {
+    if (isConfined()) {
       throw new IllegalStateException(
           "A logger, a comparator or a compaction filter must not call a database");
     }

@@ -148,7 +148,7 @@ final class NativeHandle implements AutoCloseable {
 
   /**
    * Closes the handle, stops the running calls, waits for them, and frees the object on this
-   * thread. Requires: it has no parent, and this thread is not in a callback.
+   * thread. Requires: it has no parent, and does not wait for a callback that runs on this thread.
    */
   void closeAndWait(Action stop) throws RocksDBException {
     if (!beginClosing()) {

@@ -93,7 +93,7 @@ public class RocksDB extends RocksObject {
    * error only goes to the file LOG; {@link #closeE} throws it.
    *
    * <p>A database waits for its callbacks. So if a callback closes it, the call returns at once,
-   * and another thread does the work.
+   * and another thread does the work. Only a listener waits for a database that has no listeners.
    */
   @Override
   public void close() {
@@ -118,7 +118,7 @@ public class RocksDB extends RocksObject {
       return;
     }
     boolean isFirst = owningHandle_.getAndSet(false);
-    if (!Call.isInCallback()) {
+    if (!Call.isInCallback() || (!Callbacks.isConfined() && dbOptions.listeners.isEmpty())) {
       // A second caller waits, too: it may be a shutdown hook, after which the process ends.
       synchronized (closeLock) {
         if (handle.isOpen()) {

@@ -196,6 +196,29 @@ class CallbackMisuseTest extends DatabaseFixture {
   }
 
   @Test
+  void aListenerHasClosedAnotherDatabaseWhenTheCallReturns() throws Exception {
+    CompletableFuture<String> result = new CompletableFuture<>();
+    Consumer<RocksDB> useOther =
+        its -> {
+          try {
+            for (int i = 0; i < 5; i++) {
+              try (RocksDB other = RocksDB.open(path("other"))) {
+                other.put(write.setDisableWAL(true), KEY, KEY);
+              }
+            }
+            result.complete("");
+          } catch (RocksDBException error) {
+            result.complete(error.getMessage());
+          }
+        };
+    options.setListeners(List.of(new AfterFlush(useOther)));
+    reopen();
+    put("a");
+    flush();
+    assertEquals("", result.get());
+  }
+
+  @Test
   void theJvmEndsWhileCallbacksRun() throws Exception {
     for (String how : List.of("return", "exit", "callback")) {
       assertEquals(new ChildJvm(0, ""), ChildJvm.run(directory, Exiting.class.getName(), how));
