@@ -18,6 +18,7 @@ constexpr size_t kMaxEntryBytes = 1024;
 
 void MakeMove(rocksdb_iterator_t* handle, Move move,
               std::string_view target) try {
+  if (move >= Move::kSeek) handle->family->options.order.TryKey(target);
   switch (move) {
     case Move::kNext:
       return c::IterNext(handle);

@@ -10,11 +10,19 @@
 namespace lissom::java {
 namespace {
 
+// A key that the comparator cannot read must fail only its own call.
+bool TryAndRead(const rocksdb_t& db, const rocksdb_readoptions_t& options,
+                const rocksdb_column_family_handle_t* family,
+                std::string_view key, PinnedValue& value) {
+  db.OrderOf(family).TryKey(key);
+  return c::ReadKey(db, options, family, key, value);
+}
+
 jbyteArray GetValue(rocksdb_t* db, const rocksdb_readoptions_t* options,
                     rocksdb_column_family_handle_t* family,
                     std::string_view key, Room* room) {
   PinnedValue value;
-  return c::ReadKey(*db, *options, family, key, value)
+  return TryAndRead(*db, *options, family, key, value)
              ? room->Give(value.view())
              : room->GiveNothing();
 }
@@ -24,14 +32,14 @@ void GetValueInto(rocksdb_t* db, const rocksdb_readoptions_t* options,
                   Room* room, jobject target, jint offset, jint capacity) {
   PinnedValue value;
   room->GiveNothing();
-  if (!c::ReadKey(*db, *options, family, key, value)) return;
+  if (!TryAndRead(*db, *options, family, key, value)) return;
   room->GiveInto(value.view(), target, offset, capacity);
 }
 
 bool KeyExists(rocksdb_t* db, const rocksdb_readoptions_t* options,
                rocksdb_column_family_handle_t* family, std::string_view key) {
   PinnedValue value;
-  return c::ReadKey(*db, *options, family, key, value);
+  return TryAndRead(*db, *options, family, key, value);
 }
 
 // Returns no element if the key does not exist, and one without a value if only
@@ -39,6 +47,7 @@ bool KeyExists(rocksdb_t* db, const rocksdb_readoptions_t* options,
 FoundValues GetFromMemory(rocksdb_t* db, const rocksdb_readoptions_t* given,
                           rocksdb_column_family_handle_t* family,
                           std::string_view key, bool wants_value) {
+  db->OrderOf(family).TryKey(key);
   ReadOptions options = given->Translate();
   options.read_tier = ReadTier::kCacheOnly;
   PinnedValue value;
@@ -88,8 +97,10 @@ FoundValues ReadAll(const rocksdb_t& db, const std::vector<int64_t>& families,
                     const std::vector<Bytes>& keys, c::MultiGet read) {
   std::vector<ColumnFamily> handles(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) {
-    handles[i] = db.HandleOf(Type<rocksdb_column_family_handle_t*>::From(
-        families.empty() ? 0 : families.at(i)));
+    const auto* const family = Type<rocksdb_column_family_handle_t*>::From(
+        families.empty() ? 0 : families.at(i));
+    db.OrderOf(family).TryKey(keys[i]);
+    handles[i] = db.HandleOf(family);
   }
   const std::vector<std::string_view> views(keys.begin(), keys.end());
   std::vector<PinnedValue> values(keys.size());

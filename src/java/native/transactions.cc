@@ -133,6 +133,7 @@ jbyteArray GetInTransaction(JavaTransaction* handle,
                             const rocksdb_readoptions_t* options,
                             rocksdb_column_family_handle_t* family,
                             std::string_view key, Room* room) {
+  handle->database->OrderOf(family).TryKey(key);
   const std::unique_ptr<rocksdb_pinnableslice_t> found(
       c::TransactionGetPinnedCf(handle, options, family, key));
   return found ? room->Give(found->value.view()) : room->GiveNothing();

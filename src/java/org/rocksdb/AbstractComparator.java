@@ -6,8 +6,9 @@ import java.nio.ByteBuffer;
  * A total order of keys. Only equal bytes may be equal keys. It must be thread-safe, and must not
  * call a database.
  *
- * <p>A write first compares each key with itself, and only fails if that throws. After any other
- * exception the database refuses all reads and writes until it is opened again, as after a crash.
+ * <p>A write, a get or a seek first compares each key with itself, and only fails if that throws.
+ * After any other exception the database refuses all reads and writes until it is opened again, as
+ * after a crash.
  */
 public abstract class AbstractComparator extends RocksCallbackObject {
   AbstractComparator() {}

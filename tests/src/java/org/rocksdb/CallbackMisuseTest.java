@@ -93,6 +93,24 @@ class CallbackMisuseTest extends DatabaseFixture {
   }
 
   @Test
+  void aKeyThatTheComparatorCannotReadFailsOnlyItsRead() throws Exception {
+    options.setComparator(new Descending(() -> {}));
+    try (OptimisticTransactionDB numbers = OptimisticTransactionDB.open(options, path("numbers"))) {
+      numbers.put(CallbackTest.number(1), bytes("1"));
+      assertFails(Code.IOError, () -> numbers.get(KEY));
+      assertFails(Code.IOError, () -> numbers.get(KEY, new byte[1]));
+      assertFails(Code.IOError, () -> numbers.keyExists(KEY));
+      assertFails(Code.IOError, () -> numbers.keyMayExist(KEY, null));
+      assertFails(Code.IOError, () -> numbers.multiGetAsList(List.of(KEY)));
+      assertFails(Code.IOError, () -> numbers.beginTransaction(write).get(read, KEY));
+      RocksIterator iterator = numbers.newIterator();
+      iterator.seek(new byte[0]);
+      assertFails(Code.IOError, iterator::status);
+      assertEquals("1", values(numbers.newIterator()));
+    }
+  }
+
+  @Test
   void aComparatorMayThrowAtAnyTimeWithoutHarmToTheData() throws Exception {
     AtomicLong calls = new AtomicLong();
     assertFalse(failsWith(calls::incrementAndGet, "count"));
