@@ -2,6 +2,7 @@
 // snapshot of a transaction, and lock a key without validating it.
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <new>
 #include <optional>
@@ -17,9 +18,19 @@
 namespace lissom::java {
 namespace {
 
+// Programs ask for these after each change, so only new records are counted.
+struct TransactionCounts {
+  std::map<c::Record::Kind, uint64_t> changes;
+  size_t end_of_changes = c::Batch::kHeaderBytes;
+  std::set<std::pair<uint32_t, std::string>> keys;
+  size_t end_of_changed_keys = c::Batch::kHeaderBytes;
+  size_t end_of_read_keys = c::Batch::kHeaderBytes;
+};
+
 struct JavaTransaction final : rocksdb_transaction_t {
   rocksdb_writebatch_wi_t view = rocksdb_writebatch_wi_t(batch, index);
   c::Batch read_for_update;  // Its keys are only counted.
+  TransactionCounts counts;  // Reset it before a batch shrinks.
   // The sequence number of the newest snapshot that the engine has got.
   std::optional<uint64_t> newest_snapshot;
 };
@@ -167,6 +178,7 @@ jbyteArray GetForUpdate(JavaTransaction* handle,
 void EndTransaction(JavaTransaction* handle,
                     const rocksdb_writeoptions_t* write, bool commits) {
   handle->write_options = write->ready;
+  handle->counts = {};
   commits ? c::TransactionCommit(handle) : c::TransactionRollback(handle);
   handle->read_for_update.Clear();
   if (commits) handle->database->CheckComparators();
@@ -178,6 +190,7 @@ void SaveTransaction(JavaTransaction* handle) {
 }
 
 void RevertTransaction(JavaTransaction* handle) {
+  handle->counts = {};
   c::TransactionRollbackToSavepoint(handle);
   handle->read_for_update.RollbackToSavePoint();
 }
@@ -197,22 +210,27 @@ bool ChangeLockTimeout(JavaTransaction* handle, int64_t milliseconds) {
 }
 
 uint64_t CountChanges(JavaTransaction* handle, int kind) {
-  uint64_t count = 0;
-  handle->batch.ForEach([&](const c::Record& record) {
-    if (static_cast<int>(record.kind) == kind) ++count;
-  });
-  return count;
+  const MutexLock lock(handle->read_mu);
+  TransactionCounts& counts = handle->counts;
+  while (counts.end_of_changes < handle->batch.bytes().size()) {
+    ++counts.changes[handle->batch.Read(counts.end_of_changes).kind];
+  }
+  return counts.changes[static_cast<c::Record::Kind>(kind)];
 }
 
 uint64_t CountGuardedKeys(JavaTransaction* handle) {
-  std::set<std::pair<uint32_t, std::string_view>> keys;
-  for (const c::Batch* batch : {&handle->batch, &handle->read_for_update}) {
-    batch->ForEach([&](const c::Record& record) {
-      if (record.kind == c::Record::Kind::kLogData) return;
-      keys.emplace(record.family, record.key);
-    });
-  }
-  return keys.size();
+  const MutexLock lock(handle->read_mu);
+  TransactionCounts& counts = handle->counts;
+  const auto add_keys = [&](const c::Batch& batch, size_t& end) {
+    while (end < batch.bytes().size()) {
+      const c::Record record = batch.Read(end);
+      if (record.kind == c::Record::Kind::kLogData) continue;
+      counts.keys.emplace(record.family, record.key);
+    }
+  };
+  add_keys(handle->batch, counts.end_of_changed_keys);
+  add_keys(handle->read_for_update, counts.end_of_read_keys);
+  return counts.keys.size();
 }
 
 rocksdb_writebatch_wi_t* BatchOfTransaction(JavaTransaction* handle) {

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -144,6 +146,28 @@ class TransactionTest extends TransactionFixture {
     assertSame(txn, locking.beginTransaction(write, txn));
     assertEquals(0, txn.getNumKeys());
     put("a");
+  }
+
+  @Test
+  void countsWithoutReadingAllItsChangesAgain() throws Exception {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long start = threads.getCurrentThreadCpuTime();
+    for (int i = 0; i < 20_000; i++) {
+      txn.put(bytes("" + i), A);
+    }
+    assertEquals(40_000, txn.getNumKeys() + txn.getNumPuts());
+    txn.setSavePoint();
+    long filled = threads.getCurrentThreadCpuTime();
+    for (int i = 1; i <= 500; i++) {
+      txn.put(bytes("more" + i), A);
+      assertEquals(40_000 + 2 * i, txn.getNumKeys() + txn.getNumPuts());
+    }
+    assertTrue(threads.getCurrentThreadCpuTime() - filled < filled - start);
+    txn.rollbackToSavePoint();
+    assertEquals(20_000, txn.getNumPuts());
+    txn.rollback();
+    txn.put(A, A);
+    assertEquals(2, txn.getNumKeys() + txn.getNumPuts());
   }
 
   @Test
