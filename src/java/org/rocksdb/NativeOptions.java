@@ -1,5 +1,7 @@
 package org.rocksdb;
 
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -7,6 +9,14 @@ import java.util.Map;
  * cross as text, and objects attach themselves. The caller closes the result.
  */
 final class NativeOptions {
+  // RocksDB's jar casts these to unsigned numbers, so programs may give -1 for "never".
+  private static final List<String> UNSIGNED =
+      Arrays.asList(
+          "bloom_locality",
+          "max_subcompactions",
+          "stats_dump_period_sec",
+          "stats_persist_period_sec");
+
   private NativeOptions() {}
 
   static NativeHandle of(Options options) throws RocksDBException {
@@ -116,7 +126,11 @@ final class NativeOptions {
   private static void assignAll(long target, String prefix, Map<String, String> texts)
       throws RocksDBException {
     for (Map.Entry<String, String> text : texts.entrySet()) {
-      assign(target, prefix + text.getKey(), text.getValue());
+      String value = text.getValue();
+      if (UNSIGNED.contains(text.getKey())) {
+        value = Integer.toUnsignedString(OptionText.toInt(value));
+      }
+      assign(target, prefix + text.getKey(), value);
     }
   }
 

@@ -19,6 +19,16 @@ import org.junit.jupiter.api.function.Executable;
 
 class DatabaseTest extends DatabaseFixture {
   @Test
+  void opensWithNegativeValuesOfUnsignedOptions() throws Exception {
+    options.setStatsDumpPeriodSec(-1).setStatsPersistPeriodSec(-1);
+    options.setMaxSubcompactions(-1).setBloomLocality(-1);
+    reopen();
+    DBOptions saved = new DBOptions();
+    OptionsUtil.loadLatestOptions(new ConfigOptions(), path("db"), saved, new ArrayList<>());
+    assertEquals(-1, saved.statsDumpPeriodSec());
+  }
+
+  @Test
   void familiesHaveAnyBytesInTheirNamesAndKeepUnloggedWrites() throws Exception {
     byte[] name = {0, -1, 7};
     db.put(
