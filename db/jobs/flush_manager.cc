@@ -170,13 +170,13 @@ absl::Status FlushManager::Finish(Group& group, absl::Status status) {
     FlushEvent& event = flushed.event;
     if (event.job == 0) continue;  // Another flush has failed before it began.
     event.status = status;
-    const uint64_t job = event.job;
-    deps_.events.Post(EventKind::kFlushCompleted, std::move(event));
+    // A listener that has heard of the end of a flush knows its tables.
     for (; status.ok() && table != edit.added.end() &&
            table->table.family == flushed.family->id;
          ++table) {
-      deps_.output.TellOfTable(*table, job, *flushed.family);
+      deps_.output.TellOfTable(*table, event.job, *flushed.family);
     }
+    deps_.events.Post(EventKind::kFlushCompleted, std::move(event));
   }
   // Frees the memory now: the memtable that a waiting writer begins will use
   // it.

@@ -130,6 +130,16 @@ class CallbackTest extends DatabaseFixture {
   }
 
   @Test
+  void aListenerKnowsTheTableWhenFlushReturns() throws Exception {
+    options.setListeners(List.of(new Recorder()));
+    reopen();
+    put("a", "b");
+    flush();
+    assertEquals(
+        List.of("sealed 2", "created by FLUSH", "MANUAL_FLUSH 2"), List.copyOf(seen).subList(0, 3));
+  }
+
+  @Test
   void subclassOfOptionsNeedsOnlyTheNewerSetterOfALogger() {
     List<LoggerInterface> given = new ArrayList<>();
     Options adapter =
