@@ -36,6 +36,33 @@ absl::Status DecompressGuarded(std::string_view in, std::string* out) {
   return status;
 }
 
+// Words of five random bytes, each followed by another one. Only words repeat.
+std::string ShortRepetitions(size_t size) {
+  std::string text;
+  Random random(1);
+  while (text.size() < size) {
+    Random word(random.Uniform(40));
+    for (int i = 0; i < 5; ++i) text += static_cast<char>(word.Uniform(256));
+    text += static_cast<char>(random.Uniform(256));
+  }
+  return text;
+}
+
+TEST(Compression, NegativeLevelsLeaveOutTheShortMatchesOfLargeInputs) {
+  const auto share = [](int level, size_t size) {
+    const std::string text = ShortRepetitions(size);
+    std::string small;
+    EXPECT_TRUE(Compress(level, text, &small));
+    return static_cast<double>(small.size()) / static_cast<double>(text.size());
+  };
+  const double of_small = share(-1, 16'000);
+  const double at_level_1 = share(1, 32'000);
+  EXPECT_GT(share(-1, 32'000), 1.1 * of_small);
+  // The thread's compressor keeps nothing of that call.
+  EXPECT_EQ(share(-1, 16'000), of_small);
+  EXPECT_EQ(share(1, 32'000), at_level_1);
+}
+
 TEST(Compression, GivesBackWhatWentIn) {
   Random random(1);
   for (int level : {-7, -1, 1, 3, 9, 19, 22}) {
