@@ -114,7 +114,7 @@ absl::Status LogSalvage::VisitLog(LogReader& reader, Visit visit) {
 
 absl::Status LogSalvage::Note(const LogRecord& record) {
   if (!begin_.has_value()) begin_ = record.ordinal - record.skipped - 1;
-  if (record.skipped != 0) last_unlogged_ = record.ordinal - 1;
+  if (record.skipped != 0) last_unlogged_ = last_skipped_ = record.ordinal - 1;
   LISSOM_ASSIGN_OR_RETURN(BatchReader batch, BatchReader::Open(record.payload));
   BatchEntry change;
   for (SequenceNumber sequence = record.ordinal;;) {

@@ -40,8 +40,9 @@ class LogSalvage {
   bool IsIngestion(SequenceNumber sequence) const {
     return ingestions_.contains(sequence);
   }
-  // The last sequence that may belong to an ingestion or an unlogged write, or
-  // 0.
+  // The last sequence that may belong to an unlogged write, or 0.
+  SequenceNumber last_skipped() const { return last_skipped_; }
+  // The same for an unlogged write or an ingestion.
   SequenceNumber last_unlogged() const { return last_unlogged_; }
 
   // Appends tables with the changes that are not flushed, according to the
@@ -68,6 +69,7 @@ class LogSalvage {
   std::set<SequenceNumber> ingestions_;
   std::optional<SequenceNumber> begin_;
   SequenceNumber last_ = 0;
+  SequenceNumber last_skipped_ = 0;
   SequenceNumber last_unlogged_ = 0;
   std::optional<SequenceNumber> visited_;  // The last sequence of this pass.
   absl::Status loss_;

@@ -163,10 +163,11 @@ void TableSurvey::LeaveOutHalfFlushes(const LogSalvage& logs) {
       continue;
     }
     table.is_left_out = true;
+    // An ingestion does not matter here: no flush has its changes.
     const bool logs_have_it =
         logs.loss().ok() &&
         logs.begin().value_or(kMaxSequence) < meta.smallest_sequence &&
-        logs.last_unlogged() < meta.smallest_sequence &&
+        logs.last_skipped() < meta.smallest_sequence &&
         logs.last_sequence() >= meta.largest_sequence;
     if (logs_have_it) continue;
     job_.Hurt(HurtRange::Kind::kLost, job_.NameOf(meta.family), meta,

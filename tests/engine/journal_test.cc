@@ -57,6 +57,15 @@ class JournalTest : public RangeDeleteTest {
       Settle();
     }
   }
+  void Ingest(int i) {
+    const std::string paths[] = {"/file"};
+    const auto file = SstFileWriter::Create(options_, paths[0]);
+    ASSERT_OK(file);
+    ASSERT_OK((*file)->Put(Key(i), model_[Key(i)] = "ingested"));
+    ASSERT_OK((*file)->Finish());
+    ASSERT_OK(db_->IngestExternalFiles({}, paths));
+    ASSERT_OK(options_.file_system->RemoveFile(paths[0], {}));
+  }
   Entries Expected() const { return {model_.begin(), model_.end()}; }
 
   void RepairWithoutManifest(const std::shared_ptr<FileSystem>& image,
@@ -186,15 +195,9 @@ TEST_F(JournalTest, ARepairTakesNoIngestionForTheSecondHalf) {
   AppendTables(2);
   Append(10);
   Cut(0, 20);
-  const std::string paths[] = {"/file"};
   for (int i = 1000; db_->GetMetrics().compaction_written_bytes == 0; ++i) {
     ASSERT_LT(i, 1200) << "the small tables are not joined";
-    const auto file = SstFileWriter::Create(options_, paths[0]);
-    ASSERT_OK(file);
-    ASSERT_OK((*file)->Put(Key(i), model_[Key(i)] = "ingested"));
-    ASSERT_OK((*file)->Finish());
-    ASSERT_OK(db_->IngestExternalFiles({}, paths));
-    ASSERT_OK(files->RemoveFile(paths[0], {}));
+    ASSERT_NO_FATAL_FAILURE(Ingest(i));
     RunTasks();
   }
   ASSERT_OK(db_->SyncWal());
@@ -204,6 +207,31 @@ TEST_F(JournalTest, ARepairTakesNoIngestionForTheSecondHalf) {
   for (size_t i = first, last = files->operation_count(); i <= last; ++i) {
     RepairWithoutManifest(files->CrashImage(i, CrashPolicy::Everything()));
     ASSERT_TRUE(All() == Expected()) << i;
+    ASSERT_FALSE(reports_half_) << i;
+  }
+}
+
+TEST_F(JournalTest, AfterAnIngestionARepairReportsOnlyAHalfThatNoLogHas) {
+  for (const bool is_logged : {true, false}) {
+    db_.reset();
+    const auto files = std::make_shared<MemoryFileSystem>();
+    options_.file_system = files;
+    end_ = 0;
+    Open();
+    AppendTables(2);
+    Append(10);
+    ASSERT_OK(db_->DeleteRange({.disable_wal = !is_logged}, Key(0), Key(20)));
+    ASSERT_NO_FATAL_FAILURE(Ingest(1000));
+    const size_t first = files->operation_count();
+    ASSERT_OK(db_->Flush());
+    ASSERT_EQ(db_->GetMetrics().tables, 5u);
+    bool has_reported = false;
+    for (size_t i = first, last = files->operation_count(); i <= last; ++i) {
+      RepairWithoutManifest(files->CrashImage(i, CrashPolicy::Everything()));
+      has_reported = has_reported || reports_half_;
+      ASSERT_TRUE(!is_logged || All().size() == model_.size() - 20) << i;
+    }
+    EXPECT_EQ(has_reported, !is_logged);
   }
 }
 
