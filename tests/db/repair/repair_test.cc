@@ -609,7 +609,8 @@ TEST_F(RepairTest, WithoutHardLinksAFailedCopyLeavesTheFileInPlace) {
   const uint64_t fault = faulty->Arm({.op = FileOp::kSync,
                                       .path_contains = "lost/000001/CURRENT.",
                                       .skip = 2});
-  EXPECT_FALSE(DB::Repair(OptionsOn(faulty), "/db").ok());
+  EXPECT_EQ(DB::Repair(OptionsOn(faulty), "/db").status().code(),
+            StatusCode::kInternal);
   EXPECT_EQ(faulty->hits(fault), 1u);
   EXPECT_TRUE(Must(DB::Repair(OptionsOn(faulty), "/db")).repaired);
 }
@@ -710,7 +711,8 @@ TEST_F(BlobRepairTest, TakesTheInputsOrTheOutputsOfACompaction) {
   const Disk inputs = disk_->Clone();
   Compact();
   const Disk disk = disk_->Clone();
-  ASSERT_FALSE(disk->GetBytes(FilesWith(*inputs, ".blob")[0]).ok());
+  ASSERT_EQ(disk->GetBytes(FilesWith(*inputs, ".blob")[0]).status().code(),
+            StatusCode::kDataLoss);
   for (const std::string& path : FilesWith(*inputs, ".sst")) {
     Must(disk->SetBytes(path, Must(inputs->GetBytes(path))));
   }
