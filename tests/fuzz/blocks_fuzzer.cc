@@ -1,6 +1,7 @@
 // Fuzzes the blocks of tables that are framed or packed. An input is used
 // twice: as a stored block, which must be refused or be safe to read, and as a
-// frame to compress, which must come back.
+// frame to compress, which must come back. An input that begins like a
+// dictionary is one instead, and a packed block that uses it follows.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -10,6 +11,7 @@
 
 #include "table/block/data_block.h"
 #include "table/block/data_block_builder.h"
+#include "table/block_fetcher.h"
 #include "table/frames/common_phrases.h"
 #include "table/frames/flat_code.h"
 #include "table/frames/frame_decoder.h"
@@ -18,6 +20,7 @@
 #include "table/packed/packed_block.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/support/rows.h"
+#include "util/coding.h"
 #include "util/hash.h"
 #include "util/memory/compression.h"
 
@@ -99,6 +102,16 @@ void ReadAsBlock(std::string_view input) {
           "a part has the answer of the whole");
 }
 
+void RequireDecodesTo(const FrameDecoder& decoder, std::string_view frame,
+                      std::string_view raw) {
+  const std::vector<char> stored = WithSlack(frame);
+  std::vector<char> out(raw.size() + FrameDecoder::kOutputSlack);
+  Require(decoder.Decode({stored.data(), frame.size()}, raw.size(), raw.size(),
+                         out.data()) &&
+              std::string_view(out.data(), raw.size()) == raw,
+          "a frame comes back");
+}
+
 void CompressAndDecompress(std::string_view input, bool by_rows) {
   input = input.substr(0, kMaxFrameBytes);
   std::vector<uint32_t> rows;  // Each begins with its size.
@@ -106,20 +119,29 @@ void CompressAndDecompress(std::string_view input, bool by_rows) {
     rows.push_back(std::min<uint32_t>(1 + static_cast<uint8_t>(input[at]),
                                       input.size() - at));
   }
-  const std::string_view frame = The<FrameEncoder>().Encode(input, rows);
-  const std::vector<char> stored = WithSlack(frame);
-  std::vector<char> out(input.size() + FrameDecoder::kOutputSlack);
-  Require(The<FrameDecoder>().Decode({stored.data(), frame.size()},
-                                     input.size(), input.size(), out.data()) &&
-              std::string_view(out.data(), input.size()) == input,
-          "a frame comes back");
+  RequireDecodesTo(The<FrameDecoder>(), The<FrameEncoder>().Encode(input, rows),
+                   input);
 }
 
-ValueDictionaries ForValues() {
-  static const SharedDictionary one =
-      DictionaryPool().Share(Dictionary().Encode(), nullptr);
-  return {&one, 1};
+// It has no file, because its blocks are always in a window.
+std::unique_ptr<BlockFetcher> FetcherWith(std::string_view dictionary) {
+  static const auto cache = std::make_shared<BlockCache>(0);
+  auto fetcher = std::make_unique<BlockFetcher>(
+      BlockFetcher::Source{.path = "table",
+                           .file = nullptr,
+                           .id = FileId(),
+                           .order = KeyOrder(BytewiseComparator()),
+                           .cache = cache});
+  fetcher->AddValueDictionary(dictionary, /*pool=*/nullptr);
+  return fetcher;
 }
+
+const BlockFetcher& UsualFetcher() {
+  static const auto fetcher = FetcherWith(Dictionary().Encode());
+  return *fetcher;
+}
+
+ValueDictionaries ForValues() { return UsualFetcher().value_dictionaries(); }
 
 // Null: there is a flaw.
 Ref<DataBlock> Decoded(const PackedBlock& packed, EntryRange range) {
@@ -167,6 +189,91 @@ void ReadAsPackedBlock(std::string_view input) {
   }
 }
 
+// Does a compaction, which has `keys` and `packed`, see the entries that a read
+// sees? `whole` is null if the read has failed, and then so must the compaction
+// when it decodes the values.
+bool SeesTheSame(const DataBlock& keys, const PackedBlock& packed,
+                 const DataBlock* whole) {
+  if (whole != nullptr &&
+      (whole->count() != keys.count() || whole->prefix() != keys.prefix()))
+    return false;
+  for (uint32_t i = 0; i < keys.count(); ++i) {
+    std::string_view value = keys.entry(i).value;
+    std::vector<char> out;
+    if (const CompressedValue& copy = packed.values()[i]; copy.size != 0) {
+      out.resize(copy.raw_size() + FrameDecoder::kOutputSlack);
+      if (Unpack(copy, out.data())) return whole == nullptr;
+      value = {out.data(), copy.raw_size()};
+    }
+    if (whole != nullptr && (whole->trailer(i) != keys.trailer(i) ||
+                             whole->entry(i).suffix != keys.entry(i).suffix ||
+                             whole->entry(i).value != value))
+      return false;
+  }
+  return whole != nullptr;
+}
+
+// Gives the block a right checksum, and reads it as a compaction does. Returns
+// whether that would copy its values.
+bool ReadForCopies(const BlockFetcher& fetcher, std::string_view input) {
+  const std::optional<PackedBlock::Head> head = PackedBlock::HeadOf(input);
+  if (!head.has_value() || head->raw_size > kMaxRawBytes) return false;
+  const BlockHandle handle = {
+      .stored_size = static_cast<uint32_t>(input.size()),
+      .raw_size = head->raw_size};
+  std::string sealed(input);
+  SealBlock(FileId(), handle.offset, Codec::kPacked, /*start=*/0, &sealed);
+  ReadaheadBuffer window;
+  window.bytes.Resize(sealed.size());
+  sealed.copy(window.bytes.data(), sealed.size());
+  const TableReadOptions options = {.fill_cache = false};
+  PackedBlock packed;
+  const Ref<const DataBlock> keys =
+      fetcher.FetchKeys(handle, options, window, &packed);
+  if (!keys) return false;
+
+  BlockLoad load;
+  load.in_window = sealed.data();
+  Require(fetcher.BeginData(handle, &load).ok(), "a block gets its memory");
+  Ref<const DataBlock> whole;
+  fetcher.FinishData(options, load, &whole).IgnoreError();  // It stays null.
+  Require(SeesTheSame(*keys, packed, whole.get()),
+          "a compaction sees what a read sees");
+
+  window.bytes.data()[KeyHash(input) % sealed.size()] ^= 1;
+  Require(!fetcher.FetchKeys(handle, options, window, &packed),
+          "a block with a wrong checksum is not copied");
+  return true;
+}
+
+// The checksum of the dictionary is taken as right. `size` is what its header
+// says. Zeros fill what the input lacks, so its history can have any length.
+void ReadWithDictionary(std::string_view input, size_t size) {
+  std::string bytes(input.substr(0, size));
+  std::string block(input.substr(bytes.size()));
+  bytes.resize(size);
+  const std::unique_ptr<BlockFetcher> fetcher = FetcherWith(bytes);
+  const ValueDictionaries found = fetcher->value_dictionaries();
+  const std::optional<PackedBlock::Head> head = PackedBlock::HeadOf(block);
+  if (head.has_value() && head->dictionaries != 0 &&
+      head->stored_size == block.size()) {
+    char* const id = &block[head->ids_at];
+    if (found.empty() || found[0]->id() != DecodeFixed32(id)) {
+      Require(!ReadForCopies(*fetcher, block),
+              "a block is not read with a wrong dictionary");
+    }
+    if (!found.empty()) EncodeFixed32(id, found[0]->id());
+  }
+  ReadForCopies(*fetcher, block);
+  // A flush compresses with the dictionaries that it finds in tables.
+  const std::optional<FrameDictionary> decoded = FrameDictionary::Decode(bytes);
+  if (!decoded.has_value()) return;
+  const std::string_view value =
+      input.substr(input.size() - std::min<size_t>(input.size(), 300));
+  RequireDecodesTo(found[0]->decoder(), FrameEncoder(*decoded).Encode(value),
+                   value);
+}
+
 // Its values take turns: with the dictionary, with zstd and expiry, and plain.
 std::string PackedSeed(Random& random, size_t count) {
   DataBlockBuilder keys;
@@ -208,13 +315,25 @@ std::vector<std::string> Seeds() {
     builder.Finish(&raw);
     FramedBlockBuilder().Build(The<FrameEncoder>(), raw, &seeds.emplace_back());
   }
-  for (const size_t count : {1, 3, 8})
+  for (const size_t count : {1, 3, 8}) {
     seeds.push_back(PackedSeed(random, count));
+    Require(ReadForCopies(UsualFetcher(), seeds.back()), "a seed is copied");
+  }
+  seeds.push_back(Dictionary().Encode() + PackedSeed(random, 1));
+  FrameDictionary flat = Dictionary();
+  flat.literals = kFlatCode;
+  flat.history.resize(16);
+  seeds.push_back(flat.Encode() + PackedSeed(random, 3));
   return seeds;
 }
 
 void Fuzz(std::string_view input) {
+  if (input.size() >= FrameDictionary::kHeaderBytes) {
+    if (const auto size = FrameDictionary::SizeAt(input.data()))
+      return ReadWithDictionary(input, *size);
+  }
   ReadAsPackedBlock(input);
+  ReadForCopies(UsualFetcher(), input);
   for (const bool flat : {true, false}) {
     is_flat = flat;
     ReadAsBlock(input);
