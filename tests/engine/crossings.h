@@ -103,6 +103,13 @@ enum Fact : Facts {
   // The last put that the reader sees, or passes, went to a blob file.
   kApart = Facts{1} << 58,
   kUnprepared = Facts{1} << 59,  // The iterator loads values on demand.
+
+  // That put went to a table with packed values, and no CompactRange came
+  // since.
+  kPacked = Facts{1} << 60,
+  kCopied = Facts{1} << 61,  // A compaction that copies values came since.
+  kDiskFull =
+      Facts{1} << 62,  // A compaction has just failed for lack of space.
 };
 
 struct Crossing {
@@ -262,6 +269,28 @@ inline constexpr Crossing kChanges[] = {{"a batch over families", kWideBatch},
                                         {"a transaction", kCommitted},
                                         {"an ingestion", kIngested}};
 
+// Each history with packed values must have these.
+inline constexpr Crossing kPackedCrossings[] = {
+    {"a copy that only a snapshot sees", kCopied | kHidesRange},
+    {"a snapshot between a copy and a merge", kCopied | kHidesMerge},
+    {"a merge into a packed value, compacted", kCopied | kFolded},
+    {"a range delete above a packed value", kCopied | kRangeDeleted},
+    {"a filter in a compaction that copies", kPacked | kByFilter | kCopied},
+    {"a copy that will expire", kCopied | kExpiring},
+    {"a packed value that has expired", kCopied | kExpired},
+    {"a snapshot older than the expiry of a copy", kCopied | kHidesExpiry},
+    {"a blob between copies", kCopied | kApart},
+    {"an ingestion above a copy", kCopied | kHidesIngestion},
+    {"a copy, in a follower", kCopied | kByFollower},
+    {"a packed value, read-only", kPacked | kReadOnly},
+    {"a packed value, after a reopen", kPacked | kReopened},
+    {"a packed value, in a checkpoint", kPacked | kInCheckpoint},
+    {"a packed value, in a restored backup", kPacked | kRestored},
+    {"a packed value, in a repaired database", kPacked | kRepaired},
+    {"a packed value, after a repair without manifest",
+     kPacked | kWithoutManifest},
+    {"a packed value, on a full disk", kPacked | kDiskFull}};
+
 class CrossingCounts {
  public:
   // An answer with these facts was compared with the model.
@@ -278,6 +307,13 @@ class CrossingCounts {
     std::vector<std::string> names;
     for (const auto& [name, count] : Counts()) {
       if (count == 0) names.push_back(name);
+    }
+    return names;
+  }
+  std::vector<std::string> MissingPacked() const {
+    std::vector<std::string> names;
+    for (const Crossing& crossing : kPackedCrossings) {
+      if (CountOf(crossing.facts) == 0) names.emplace_back(crossing.name);
     }
     return names;
   }

@@ -94,10 +94,15 @@ struct Family {
   Merging merging = Merging::kNone;
   // The writes after which a flush has put large values into blob files.
   std::vector<uint64_t> blob_flushes = {};
+  // The writes that went to packed tables, and whether these had blob files.
+  std::map<uint64_t, bool> packed_writes = {};
+  uint64_t copied = 0;  // Changes up to this write have met a copying job.
 };
 
 // Values of this size are large.
 inline constexpr size_t kLargeValueBytes = 64;
+// The min_blob_size of a family with packed values, if it has one.
+inline constexpr size_t kPackedBlobBytes = 4096;
 
 struct Answer {
   std::optional<std::string> value = std::nullopt;
@@ -206,6 +211,11 @@ class Model {
   void NoteBlobFlush(size_t family) {
     families_[family]->blob_flushes.push_back(now());
   }
+  // The last write went to a packed table.
+  void NotePacked(size_t family, bool has_blobs) {
+    families_[family]->packed_writes[now()] = has_blobs;
+  }
+  void NoteCopied(size_t family) { families_[family]->copied = now(); }
 
   // --- Answers
 
@@ -232,6 +242,7 @@ class Model {
       answer.why |= kRewritten;
     }
     if (IsApart(family, versions, seen)) answer.why |= kApart;
+    answer.why |= PackedFacts(family, versions, seen);
     if (LogOf(key.first) == Log::kOff) answer.why |= kWithoutLog;
     if (family.merging != kFamilies[0].merging) answer.why |= kOtherOperator;
     if (family.former.contains(key.first)) answer.why |= kFormer;
@@ -399,6 +410,21 @@ class Model {
                                         family.blob_flushes.end(), put->write);
     return flush != family.blob_flushes.end() &&
            (put.base() == versions.end() || *flush < put.base()->write);
+  }
+
+  static Facts PackedFacts(const Family& family, const Versions& versions,
+                           const Seen& seen) {
+    if (family.packed_writes.empty()) return 0;
+    const auto put = std::find_if(std::make_reverse_iterator(seen.end),
+                                  versions.rend(), IsPut);
+    if (put == versions.rend() || put->write <= family.compacted) return 0;
+    const auto packed = family.packed_writes.find(put->write);
+    if (packed == family.packed_writes.end()) return 0;
+    Facts facts = kPacked;
+    if (put->write <= family.copied) facts |= kCopied;
+    if (packed->second && put->value.size() >= kPackedBlobBytes)
+      facts |= kApart;
+    return facts;
   }
 
   Facts HiddenFacts(const Family& family, const Versions& versions,

@@ -118,13 +118,16 @@ class Draws {
   }
 
   // Gives most keys of a family a record: enough for a table with a dictionary.
+  // A few are large enough for blob files.
   void WriteRecords(size_t f) {
     const auto kind = static_cast<int>(random_.Uniform(3));
     WriteBatch batch;
     for (int i = 0; i < 900; ++i) {
       const std::string key = LoggedKey();
       BatchChange change = Value(f, key, random_.OneIn(f == kPlain ? 4 : 40));
-      change.value = RandomRecord(random_, kind, 200 + random_.Uniform(2400));
+      change.value = RandomRecord(
+          random_, kind,
+          (i % 50 == 0 ? kPackedBlobBytes : 200) + random_.Uniform(2400));
       db_.Add(batch, std::move(change));
     }
     db_.Write({}, batch);

@@ -33,6 +33,7 @@
 #include "tests/engine/key_shapes.h"
 #include "tests/engine/model_cursor.h"
 #include "tests/engine/model_draws.h"
+#include "tests/engine/model_packing.h"
 #include "tests/engine/model_readers.h"
 #include "tests/engine/model_transactions.h"
 #include "tests/engine/model_vanishing.h"
@@ -237,6 +238,8 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     ASSERT_OK(copy);
     if (read_only) reader |= kReadOnly;
     if (!pinned_.empty()) reader |= kBesideSnapshot;
+    // That copy was compacted, and so has no packed values.
+    if (kWay == CopyWay::kRepairFromTables && db_.packs()) reader = 0;
     db_.CompareAll(**copy, moment, random_.OneIn(2), reader);
     ASSERT_EQ((*copy)->Close(), absl::OkStatus());
     ASSERT_EQ(RemoveCopy(kWay, options, "/copy"), absl::OkStatus());
@@ -439,13 +442,6 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     }
   }
 
-  // CompactRange makes frames, so packed tables must come again and again.
-  void PackStep(size_t f) {
-    draws_.WriteRecords(f);
-    ASSERT_OK(db_->Flush({}, db_.families()[f]));
-    EXPECT_GT(db_.PackedTables(), 0u);
-  }
-
   void Run(uint64_t steps) {
     constexpr uint64_t kUpkeepEvery = 100;
     model().Create(0, /*is_reverse=*/random_.OneIn(4));
@@ -455,8 +451,13 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     }
     for (uint64_t i = 1; i <= steps && !HasFailure(); ++i) {
       SCOPED_TRACE(testing::Message() << "step " << i);
-      if (db_.packs() && i % (kUpkeepEvery / 2) == 0)
-        PackStep(random_.Uniform(kFamilies.size()));
+      // CompactRange makes frames, so packed tables must come again and again.
+      if (db_.packs() && i % kUpkeepEvery == 0) {
+        packing_.Pack(random_.Uniform(kFamilies.size()));
+      } else if (db_.packs() &&
+                 i % (2 * kUpkeepEvery) == kUpkeepEvery * 3 / 2) {
+        packing_.Step();
+      }
       i % kUpkeepEvery == 0 ? UpkeepStep() : Step();
       if (i != kUpkeepEvery - 1) continue;
       // So that all kinds of upkeep meet what these have left.
@@ -501,6 +502,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   TransactionSteps transactions_{db_, draws_, random_};
   VanishingSteps vanishing_{db_, draws_, random_};
   ReaderSteps readers_{db_, draws_, random_};
+  PackingSteps packing_{db_, draws_, readers_, random_};
   std::vector<Pinned> pinned_;  // Oldest first.
   std::vector<size_t> upkeep_;  // The kinds that are still to come.
   // Rare cases take turns, so that even short histories have all of them.
@@ -527,7 +529,8 @@ INSTANTIATE_TEST_SUITE_P(Histories, ModelTest,
                                   std::to_string(std::get<0>(info.param));
                          });
 
-// A history with many larger values. Each kind of upkeep meets packed tables.
+// A history with many larger values. Each kind of upkeep meets packed tables,
+// and so do the steps of model_packing.h.
 class PackedModelTest : public ModelTest {
  protected:
   static void TearDownTestSuite() {}
@@ -536,11 +539,13 @@ class PackedModelTest : public ModelTest {
 TEST_P(PackedModelTest, AnswersLikeTheModel) {
   const RaisingSmallJobs raising;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << Seed());
-  int copies = 0;
-  SyncPoints::Set("TableOutput:CopiesValue", [&] { ++copies; });
+  met_ = {};
+  SyncPoints::Set("TableOutput:CopiesValue", [this] { packing_.NoteCopy(); });
   const absl::Cleanup clear = [] { SyncPoints::ClearAll(); };
   Run(Scaled(1900, 1900));
-  EXPECT_GT(copies, 300);
+  EXPECT_GT(packing_.copies(), 300u);
+  EXPECT_THAT(std::exchange(met_, {}).MissingPacked(), testing::IsEmpty())
+      << "no answer of these kinds was compared";
 }
 
 INSTANTIATE_TEST_SUITE_P(

@@ -32,8 +32,8 @@
 #include "tests/support/operations/target.h"
 #include "tests/support/operations/wall_clock.h"
 #include "tests/support/operations/write_ways.h"
-#include "tests/support/packed_tables.h"
 #include "tests/support/simulated_executor.h"
+#include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
 #include "util/hash.h"
 #include "util/os/manual_clock.h"
@@ -57,12 +57,13 @@ class OwnOrder final : public Comparator {
   const bool is_reverse_;
 };
 
-// It keeps all values, except in a CompactRange while it has a rule.
+// It keeps all values, except while it has a rule. That is for CompactRange,
+// unless `is_automatic`.
 class RuleFilter final : public CompactionFilter,
                          public CompactionFilterFactory {
  public:
   std::unique_ptr<CompactionFilter> Create(const Context& context) override {
-    if (rule == nullptr || !context.manual) return nullptr;
+    if (rule == nullptr || context.manual == is_automatic) return nullptr;
     return std::make_unique<RuleFilter>(*this);
   }
   Decision Filter(std::string_view key, std::string_view value,
@@ -72,6 +73,7 @@ class RuleFilter final : public CompactionFilter,
   bool IgnoresSnapshots() const override { return ignores_snapshots; }
 
   bool ignores_snapshots = false;
+  bool is_automatic = false;
   std::function<Decision(std::string_view, std::string_view, std::string*)>
       rule;
 };
@@ -91,6 +93,12 @@ class ModelledDb {
   // As in kFamilies.
   const std::vector<ColumnFamily>& families() const { return families_; }
   void RunTask() { executor_->RunOne(); }
+  // A job that has failed is tried again only after a pause.
+  void RetryJobs() {
+    clock_->Advance(absl::Minutes(5));
+    while (executor_->RunOne()) {
+    }
+  }
   uint64_t hash_of_answers() const { return answers_; }
   void Note(Facts facts) { met_.Note(facts | is_paused_); }
   Target target() { return {*db_, options_, "/scratch", counts_}; }
@@ -110,12 +118,16 @@ class ModelledDb {
   }
 
   bool packs() const { return set_ == OptionSet::kPacked; }
-  size_t PackedTables() { return CountPackedTables(*db_, *files_); }
+  // Only a database that packs is on this disk. It has room until a test takes
+  // that away.
+  SmallDisk& disk() { return *disk_; }
+  static constexpr uint64_t kDiskBytes = uint64_t{1} << 40;
   void KeepPackingOn(const ColumnFamily& family) {
     if (!packs()) return;
-    ASSERT_OK(db_->SetOptions(family, {{"target_file_size_base", "1M"},
-                                       {"write_buffer_size", "4M"},
-                                       {"min_blob_size", "4K"}}));
+    ASSERT_OK(db_->SetOptions(
+        family, {{"target_file_size_base", "1M"},
+                 {"write_buffer_size", "4M"},
+                 {"min_blob_size", std::to_string(kPackedBlobBytes)}}));
   }
 
   // --- Opening
@@ -124,6 +136,7 @@ class ModelledDb {
     Options options;
     options.create_if_missing = true;
     options.file_system = files_;
+    if (packs()) options.file_system = disk_;
     options.executor =
         std::make_shared<SimulatedExecutor>(random_.Next(), clock_);
     options.clock = wall_;
@@ -387,6 +400,7 @@ class ModelledDb {
         files_->CrashImageNow(policy);
     db_.reset();
     files_ = left;
+    disk_ = std::make_shared<SmallDisk>(kDiskBytes, files_);
     Open();
     if (testing::Test::HasFatalFailure()) return;
     const States states = StatesOf(*db_);
@@ -460,6 +474,8 @@ class ModelledDb {
   OperationCounts& counts_;
   std::shared_ptr<MemoryFileSystem> files_ = std::make_shared<MemoryFileSystem>(
       MemoryFileSystem::Options{.record_operations = false});
+  std::shared_ptr<SmallDisk> disk_ =
+      std::make_shared<SmallDisk>(kDiskBytes, files_);
   const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
   const std::shared_ptr<WallClock> wall_ = std::make_shared<WallClock>(clock_);
   const std::shared_ptr<RuleFilter> filter_ = std::make_shared<RuleFilter>();
