@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
@@ -279,7 +280,7 @@ TEST_F(Guide, CutsThePowerAndMakesASyncFail) {
   ExpectOk([&]() -> absl::Status {
 #include "guide/testing.inc"
     EXPECT_EQ(Keys(**recovered), "synced ");
-    EXPECT_FALSE(s.ok());
+    EXPECT_EQ(s.code(), absl::StatusCode::kInternal);
     return absl::OkStatus();
   });
 }

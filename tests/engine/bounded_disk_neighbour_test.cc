@@ -9,6 +9,7 @@
 #include <string>
 #include <thread>
 
+#include "absl/status/status.h"
 #include "absl/synchronization/notification.h"
 #include "db/files/space_budget.h"
 #include "gmock/gmock.h"
@@ -232,7 +233,10 @@ TEST_P(SimulatedNeighbour, TheProcessDiesAtAnyMoment) {
   ASSERT_OK(Overwrite(random_.Uniform(30)));
   FillTheDisk();
   changes_left_ = random_.Uniform(400);
-  EXPECT_FALSE(Overwrite(500).ok());
+  EXPECT_THAT(Overwrite(500).code(),
+              ::testing::AnyOf(absl::StatusCode::kResourceExhausted,
+                               absl::StatusCode::kInternal,
+                               absl::StatusCode::kFailedPrecondition));
   changes_left_ = 0;
   ASSERT_OK(Reopen());
   CheckPromise();

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "lissom/merge_operator.h"
 #include "lissom/testing/fault_injection_file_system.h"
@@ -189,7 +190,7 @@ TEST_P(BoundedDisk, PutsGoOnAtTheEndOfALargeCopy) {
          EXPECT_EQ(Overwrite(3, {.no_slowdown = true}), absl::OkStatus());
        }});
   while (rows_.size() < Count(36)) rows_.push_back({.id = next_id_++});
-  EXPECT_FALSE(Ingest(rows_, {}).ok());
+  EXPECT_EQ(Ingest(rows_, {}).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(faulty->hits(fault), 1u);
 }
 

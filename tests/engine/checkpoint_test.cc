@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -419,7 +420,8 @@ TEST_F(CheckpointTest, IsRefusedWhileWritesAre) {
   const auto db = Open(OptionsOn(files));
   ASSERT_NO_FATAL_FAILURE(Fill(*db));
   files->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kWal});
-  ASSERT_FALSE(db->Put({.sync = true}, "lost", "").ok());
+  ASSERT_EQ(db->Put({.sync = true}, "lost", "").code(),
+            absl::StatusCode::kInternal);
   const absl::Status status = db->CreateCheckpoint({}, kCopy).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
   EXPECT_EQ(TypeOf(*memory_, kCopy), FileInfo::Type::kAbsent);

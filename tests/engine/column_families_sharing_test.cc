@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -84,7 +85,8 @@ TEST_F(ColumnFamiliesTest, CreatingAndDroppingArePartOfTheHistory) {
     EXPECT_EQ(db.Get("before create").value_or("lost"), "1");
   });
   ForEachCrash(dropped, [](DB& db) {
-    EXPECT_FALSE(db.GetColumnFamily("users").ok());
+    EXPECT_EQ(db.GetColumnFamily("users").status().code(),
+              absl::StatusCode::kFailedPrecondition);
     EXPECT_EQ(db.Get("before drop").value_or("lost"), "1");
   });
 }

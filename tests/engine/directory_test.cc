@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -112,7 +113,7 @@ TEST_P(DirectoryTest, ABackupInItsPlaceIsLeftAlone) {
   ExpectValue(path, "saved");
   if (OnlyPaths()) {
     EXPECT_EQ(filled.code(), absl::StatusCode::kFailedPrecondition) << filled;
-    EXPECT_FALSE(closed.ok());
+    EXPECT_EQ(closed.code(), absl::StatusCode::kFailedPrecondition);
   } else {
     EXPECT_OK(filled);
     EXPECT_OK(closed);
@@ -138,7 +139,7 @@ TEST_P(DirectoryTest, FilesPutIntoTheDirectoryAreLeftAlone) {
             absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(old->Resume().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(old->Get("0").value_or("none"), "later");  // Reads go on.
-  EXPECT_FALSE(old->Close().ok());
+  EXPECT_EQ(old->Close().code(), absl::StatusCode::kFailedPrecondition);
   old.reset();
   EXPECT_EQ(Files(path), before);
   ExpectValue(path, "saved");
@@ -152,7 +153,8 @@ TEST_P(DirectoryTest, ARefusedCompactionEndsWrites) {
     ASSERT_OK(db->Flush());
   }
   fs::remove(path + "/LOCK");
-  EXPECT_FALSE(db->CompactRange({}, std::nullopt, std::nullopt).ok());
+  EXPECT_EQ(db->CompactRange({}, std::nullopt, std::nullopt).code(),
+            absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(db->Put({}, "0", "refused").code(),
             absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(db->Get("0").value_or("none"), "before");
@@ -191,7 +193,7 @@ TEST_P(DirectoryTest, FilesCopiedOverItsOwnAreLeftAlone) {
            fs::copy_options::recursive | fs::copy_options::overwrite_existing);
   EXPECT_EQ(db->Put({.sync = true}, "0", "lost").code(),
             absl::StatusCode::kFailedPrecondition);
-  EXPECT_FALSE(db->Close().ok());
+  EXPECT_EQ(db->Close().code(), absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_P(DirectoryTest, ATouchOfTheLockEndsNoWrites) {
@@ -223,7 +225,7 @@ TEST_P(DirectoryTest, AnotherDatabaseOfItsNameIsLeftAlone) {
   EXPECT_EQ(Files(root_ + "/other/db"), twin);
   if (OnlyPaths()) {
     EXPECT_EQ(filled.code(), absl::StatusCode::kFailedPrecondition) << filled;
-    EXPECT_FALSE(closed.ok());
+    EXPECT_EQ(closed.code(), absl::StatusCode::kFailedPrecondition);
   } else {
     EXPECT_OK(filled);
     EXPECT_OK(closed);
@@ -248,7 +250,7 @@ TEST_P(DirectoryTest, DestroyRemovesNothingThatTakesItsPlace) {
                }});
   options_.file_system = hooked;
   // The directory that it has emptied has another path now.
-  EXPECT_FALSE(DB::Destroy(options_, path).ok());
+  EXPECT_EQ(DB::Destroy(options_, path).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(Files(path), before);
   EXPECT_TRUE(fs::is_empty(root_ + "/away"));
 }
@@ -282,7 +284,8 @@ TEST_P(DirectoryTest, ACheckpointThatFailsRemovesNothingThatTakesItsPlace) {
                  fs::remove_all(path);
                  fs::rename(root_ + "/other", path);
                }});
-  EXPECT_FALSE(db->CreateCheckpoint({}, path).ok());
+  EXPECT_EQ(db->CreateCheckpoint({}, path).status().code(),
+            absl::StatusCode::kAlreadyExists);
   EXPECT_EQ(Files(path), before);
   ExpectValue(path, "saved");
 }
@@ -296,7 +299,8 @@ TEST(DirectoryFaults, AreThoseOfTheFileSystemThatOpenedIt) {
   options.file_system = faulty;
   const uint64_t fault =
       faulty->Arm({.op = FileOp::kOpen, .kind = IoContext::Kind::kDirectory});
-  EXPECT_FALSE(DB::Open(options, root + "/db").ok());
+  EXPECT_EQ(DB::Open(options, root + "/db").status().code(),
+            absl::StatusCode::kInternal);
   EXPECT_EQ(faulty->hits(fault), 1u);
   std::unique_ptr<DB> db = *DB::Open(options, root + "/db");
   fs::rename(root + "/db", root + "/moved");

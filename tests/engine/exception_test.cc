@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
@@ -501,7 +502,11 @@ TEST(Exception, NoKeyComesBackIfThereIsNoMemoryForRangeDeletes) {
     std::string value;
     failed = WithFailingAllocation(n, [&] {
       db->Flush().IgnoreError();
-      EXPECT_FALSE(db->Get({}, keys[20], &value).ok());
+      // A matcher would allocate, and that allocation might be the one to fail.
+      const absl::Status deleted = db->Get({}, keys[20], &value);
+      EXPECT_TRUE(absl::IsNotFound(deleted) ||
+                  absl::IsResourceExhausted(deleted))
+          << deleted;
       EXPECT_FALSE(absl::IsNotFound(db->Get({}, keys[39], &value)));
       db->CompactRange({}, std::nullopt, std::nullopt).IgnoreError();
     });

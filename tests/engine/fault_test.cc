@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
@@ -510,7 +511,8 @@ TEST(BackgroundFault, AFailedCompactionIsAJobThatIsDoneAgain) {
   EXPECT_EQ(DetailOf(failed)->severity, Severity::kJob);
   EXPECT_GT(files->hits(fault), 0u);
   files->DisarmAll();
-  EXPECT_FALSE((*db)->WaitForIdle().ok()) << "its wait is not over";
+  EXPECT_EQ((*db)->WaitForIdle().code(), absl::StatusCode::kInternal)
+      << "its wait is not over";
   clock->Advance(absl::Seconds(2));
   EXPECT_OK((*db)->WaitForIdle());
   EXPECT_OK((*db)->Put({}, "key", "2"));
@@ -555,7 +557,7 @@ TEST(BackgroundFault, AWriterBeginsTheCompactionThatItWaitsFor) {
     ASSERT_OK((*db)->Put({}, "key", std::to_string(i)));
     ASSERT_OK((*db)->Flush());
   }
-  EXPECT_FALSE((*db)->WaitForIdle().ok());
+  EXPECT_EQ((*db)->WaitForIdle().code(), absl::StatusCode::kInternal);
   files->DisarmAll();
   clock->Advance(absl::Seconds(20));
   for (int i = 0; i < 200; ++i) {

@@ -11,6 +11,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
@@ -302,7 +303,7 @@ TEST_F(JournalTest, AFailedFlushNeverLeavesOnlyItsSecondHalf) {
   const size_t first = files->operation_count();
   faults->Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kTable, .skip = 1});
-  ASSERT_FALSE(db_->Flush().ok());
+  ASSERT_EQ(db_->Flush().code(), absl::StatusCode::kFailedPrecondition);
   for (size_t i = first, last = files->operation_count(); i <= last; ++i) {
     RepairWithoutManifest(files->CrashImage(i, CrashPolicy::Everything()));
     ASSERT_TRUE(All() == Expected()) << i;

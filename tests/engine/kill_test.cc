@@ -21,6 +21,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/support/expect_ok.h"
@@ -264,7 +265,8 @@ class KillTest : public testing::Test {
     EXPECT_EQ(values.size(), 1u) << "half a batch: " << KeyOf(thread, n, 0);
     const std::string expired =
         KeyOf(thread, n, kKeysPerBatch - 1) + "/expired";
-    EXPECT_FALSE(db.Get(FamilyOf(db, kKeysPerBatch - 1), expired).ok());
+    EXPECT_EQ(db.Get(FamilyOf(db, kKeysPerBatch - 1), expired).status().code(),
+              absl::StatusCode::kNotFound);
     if (values.contains("none")) return 0;
     const uint64_t batch = std::strtoull(values.begin()->c_str(), nullptr, 10);
     EXPECT_EQ(*values.begin(), ValueOf(batch));

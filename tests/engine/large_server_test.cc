@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/backup/db_on_disk.h"
@@ -96,7 +97,7 @@ TEST_F(LargeServerTest, OneFailedFlushAmongSeveralLosesNothingAndLeavesNoFile) {
   });
   SealFamilies(first_begun);
   all_sealed.count_down();
-  EXPECT_FALSE(db_->WaitForIdle().ok());
+  EXPECT_EQ(db_->WaitForIdle().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(faults->hits(fault), 1u);
   Must(db_->Resume());
   db_.reset();

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/bindings.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -331,7 +332,7 @@ TEST_F(LeaderWaits, TheSealOfAnIngestionDoesNotStallForTheManifest) {
 TEST_F(LeaderWaits, AResumeStalls) {
   HoldFlush(IoContext::Kind::kTable);
   files_->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
-  ASSERT_FALSE(db_->Put({}, "lost", "").ok());
+  ASSERT_EQ(db_->Put({}, "lost", "").code(), absl::StatusCode::kInternal);
   Begin([&] { return db_->Resume(); });
   ExpectStall(StallCause::kResume);
   EXPECT_OK(db_->Put(kHasty, "key", ""));

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -261,7 +262,8 @@ class MergeHistoryTest : public testing::Test {
   // The sequence of the write is skipped.
   void FailAWriteAndResume(Store& store) {
     files_->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
-    EXPECT_FALSE(store.db->Merge({}, DrawKey(), Operand(3, 5)).ok());
+    EXPECT_EQ(store.db->Merge({}, DrawKey(), Operand(3, 5)).code(),
+              absl::StatusCode::kInternal);
     files_->DisarmAll();
     EXPECT_EQ(Read(store), absl::OkStatus());
     ASSERT_EQ(store.db->Resume(), absl::OkStatus());

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/version/manifest.h"
 #include "gmock/gmock.h"
@@ -439,7 +440,7 @@ TEST_F(MergeTest, ResumeAppliesEachMergeOnce) {
   ASSERT_OK(db_->Flush());
   ASSERT_OK(Merge("k", "2"));
   faults->Arm({.op = FileOp::kAppend, .path_contains = ".log"});
-  EXPECT_FALSE(Merge("k", "failed").ok());
+  EXPECT_EQ(Merge("k", "failed").code(), StatusCode::kInternal);
   faults->DisarmAll();
   ASSERT_OK(db_->Resume());
   ASSERT_OK(Merge("k", "3"));
@@ -475,7 +476,7 @@ TEST_F(MergeTest, ReadsDuringResumeApplyEachMergeOnce) {
   ASSERT_GT(db_->GetMetrics().obsolete_bytes, 0u);
   ASSERT_OK(Merge("k", "3"));
   faults->Arm({.op = FileOp::kAppend, .path_contains = ".log"});
-  EXPECT_FALSE(Merge("k", "failed").ok());
+  EXPECT_EQ(Merge("k", "failed").code(), StatusCode::kInternal);
   faults->DisarmAll();
   std::string value;
   SyncPoints::Set("ErrorHandler:BeforeRestart", [&] {
@@ -501,7 +502,7 @@ TEST_F(MergeTest, IfTheOperatorCannotBeNamedNothingIsMerged) {
   Open(options);
   ASSERT_OK(db_->Put({}, "k", "1"));
   faults->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
-  EXPECT_FALSE(Merge("k", "2").ok());
+  EXPECT_EQ(Merge("k", "2").code(), StatusCode::kInternal);
   EXPECT_EQ(db_->Put({}, "k", "3").code(), StatusCode::kFailedPrecondition);
   faults->DisarmAll();
   ASSERT_OK(db_->Resume());

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
@@ -196,7 +197,7 @@ TEST_F(MultiGetTest, AnswersStayGoodWhileTablesAreOpened) {
   EXPECT_EQ(files_->hits(fault), 1u);
   ASSERT_OK(statuses[0]);
   EXPECT_EQ(values[0].view(), std::string(1000, 'a'));
-  EXPECT_FALSE(statuses[1].ok());
+  EXPECT_EQ(statuses[1].code(), absl::StatusCode::kInternal);
   EXPECT_EQ(db_->Get("b").value(), std::string(1000, 'b'));
 }
 

@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_format.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -383,7 +384,7 @@ TEST_F(NextLog, OneThatWasNeverUsedFollowsUnloggedWrites) {
 TEST_F(NextLog, AResumeMakesItNeedless) {
   WriteUntilSealed();
   files_->Arm({.op = FileOp::kAppend, .kind = kWal});
-  EXPECT_FALSE(db_->Put({}, "lost", "value").ok());
+  EXPECT_EQ(db_->Put({}, "lost", "value").code(), absl::StatusCode::kInternal);
   ASSERT_OK(db_->Resume());
   files_->ResetCounters();
   RunBackground();
@@ -395,7 +396,7 @@ TEST_F(NextLog, AResumeForgetsIt) {
   WriteUntilSealed();
   RunBackground();
   files_->Arm({.op = FileOp::kAppend, .kind = kWal});
-  EXPECT_FALSE(db_->Put({}, "lost", "value").ok());
+  EXPECT_EQ(db_->Put({}, "lost", "value").code(), absl::StatusCode::kInternal);
   ASSERT_OK(db_->Resume());
   for (int round = 0; round < 3; ++round) {
     WriteUntilSealed();

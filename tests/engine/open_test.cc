@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/filename.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -297,7 +298,8 @@ TEST_F(PosixOpenTest, NothingLeaks) {
     std::unique_ptr<DB> db = Open(PosixOptions(), path());
     EXPECT_OK(db->Put({}, "k", "v"));
     EXPECT_OK(db->Flush());
-    EXPECT_FALSE(DB::Open(PosixOptions(), path()).ok());
+    EXPECT_EQ(DB::Open(PosixOptions(), path()).status().code(),
+              StatusCode::kFailedPrecondition);
   };
   use();  // Whatever the first use sets up; a sanitizer has a thread of its
           // own.

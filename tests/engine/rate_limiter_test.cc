@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "gmock/gmock.h"
@@ -376,7 +377,7 @@ TEST_F(RateLimitedDb, ResumesByItselfWhileAFlushWaits) {
     files_->Arm({.op = FileOp::kAppend,
                  .kind = IoContext::Kind::kWal,
                  .error_number = EIO});
-    EXPECT_FALSE(db_->Put({}, "failed", "").ok());
+    EXPECT_EQ(db_->Put({}, "failed", "").code(), absl::StatusCode::kInternal);
   };
   ASSERT_OK(db_->Flush({.wait = false}));
   const absl::Duration start = clock_->Monotonic();
@@ -398,7 +399,7 @@ TEST_F(RateLimitedDb, ResumeIsNotLimited) {
   files_->Arm({.op = FileOp::kSync,
                .kind = IoContext::Kind::kTable,
                .error_number = EROFS});
-  EXPECT_FALSE(db_->Flush().ok());
+  EXPECT_EQ(db_->Flush().code(), absl::StatusCode::kFailedPrecondition);
   const uint64_t before = limiter_->Bytes();
   const uint64_t written = files_->bytes_appended(IoContext::Kind::kTable);
   ASSERT_OK(db_->Resume());
@@ -412,13 +413,16 @@ TEST_F(RateLimitedDb, ResumeDoesNotWaitForACompactionThatWaits) {
   MakeTablesWithoutLimit(100);
   OpenThreaded(std::make_shared<Never>());
   std::thread compacting([&] {
-    EXPECT_FALSE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
+    EXPECT_THAT(db_->CompactRange({}, std::nullopt, std::nullopt).code(),
+                ::testing::AnyOf(absl::StatusCode::kFailedPrecondition,
+                                 absl::StatusCode::kCancelled));
   });
   limiter_->AwaitCompaction(/*requests=*/1);
   files_->Arm({.op = FileOp::kSync,
                .kind = IoContext::Kind::kWal,
                .error_number = EROFS});
-  EXPECT_FALSE(db_->Put({.sync = true}, Key(0), Value(0)).ok());
+  EXPECT_EQ(db_->Put({.sync = true}, Key(0), Value(0)).code(),
+            absl::StatusCode::kPermissionDenied);
   EXPECT_OK(db_->Resume());
   EXPECT_OK(db_->Put({.sync = true}, Key(0), Value(0)));
   EXPECT_OK(db_->Close());

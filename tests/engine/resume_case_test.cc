@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/filename.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -25,6 +26,7 @@
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
+#include "util/error.h"
 #include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
@@ -61,7 +63,8 @@ class ResumeCase : public testing::Test {
                  .kind = Kind::kWal,
                  .error_number = error_number,
                  .effect = effect});
-    EXPECT_FALSE(db_->Put({}, "failed", "x").ok());
+    EXPECT_EQ(db_->Put({}, "failed", "x").code(),
+              ErrnoError(error_number, "", "").code());
     files_->DisarmAll();
   }
 
@@ -128,7 +131,9 @@ TEST_F(ResumeCase, TriesThatFailLeaveNoFiles) {
                .kind = Kind::kManifest,
                .sticky = true,
                .error_number = ENOSPC});
-  for (int i = 0; i < 10; ++i) EXPECT_FALSE(db_->Resume().ok());
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(db_->Resume().code(), absl::StatusCode::kResourceExhausted);
+  }
   EXPECT_EQ(memory_->Files().size(), before);
   files_->DisarmAll();
   EXPECT_OK(db_->Resume());
@@ -147,7 +152,8 @@ TEST_F(ResumeCase, OpeningsThatFailLeaveNoFiles) {
                .sticky = true,
                .error_number = ENOSPC});
   for (int i = 0; i < 10; ++i) {
-    EXPECT_FALSE(DB::Open(SmallOptions(faulty, 1), "/db").ok());
+    EXPECT_EQ(DB::Open(SmallOptions(faulty, 1), "/db").status().code(),
+              absl::StatusCode::kResourceExhausted);
   }
   EXPECT_EQ(image->Files().size(), before);
 }
@@ -255,7 +261,7 @@ TEST_F(ResumeCase, AMemtableWithHalfAWriteIsNotWrittenOut) {
   Open();
   ASSERT_OK(db_->Put({}, "a", "1"));
   comparator->throws = true;
-  EXPECT_FALSE(db_->Put({}, "b", "2").ok());
+  EXPECT_EQ(db_->Put({}, "b", "2").code(), absl::StatusCode::kInternal);
   comparator->throws = false;
   EXPECT_EQ(executor_->timers(), 0u);
   EXPECT_TRUE(absl::IsFailedPrecondition(db_->Resume()));
@@ -340,7 +346,8 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnWriter) {
                  leading.count_down();
                  go_on.wait();
                }});
-  std::thread leader([&] { EXPECT_FALSE(db_->SyncWal().ok()); });
+  std::thread leader(
+      [&] { EXPECT_EQ(db_->SyncWal().code(), absl::StatusCode::kInternal); });
   leading.wait();
   FailAFlushInTheNextWait([&] {
     go_on.count_down();
@@ -361,7 +368,7 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnWriter) {
 TEST_F(ResumeCase, ATimerOutlivesTheDatabase) {
   FailALogAppend(EIO);
   EXPECT_EQ(executor_->timers(), 1u);
-  EXPECT_FALSE(db_->Close().ok());
+  EXPECT_EQ(db_->Close().code(), absl::StatusCode::kFailedPrecondition);
   const uint64_t creates = files_->count(FileOp::kCreate);
   clock_->Advance(absl::Seconds(2));
   RunAll();

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/bindings.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
@@ -390,7 +391,10 @@ TEST(ReusedLog, WritesResumeAfterTheEditOrTheFirstRecordHasFailed) {
     w.files->Arm(
         {.op = FileOp::kSync, .kind = kind, .effect = Fault::Effect::kDone});
     if (kind == IoContext::Kind::kManifest) w.RunTasks();
-    EXPECT_FALSE(w.db->Put({}, "refused", "").ok());
+    EXPECT_EQ(w.db->Put({}, "refused", "").code(),
+              kind == IoContext::Kind::kManifest
+                  ? absl::StatusCode::kFailedPrecondition
+                  : absl::StatusCode::kInternal);
     ExpectKeys(w.AfterPowerCut(), {"a"});
     ASSERT_OK(w.db->Resume());
     w.FlushUnlogged("c");

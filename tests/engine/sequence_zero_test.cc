@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
@@ -207,7 +208,7 @@ TEST_F(SequenceZero, AFailedCreationLeavesNothingAfterAResume) {
   const auto follower = DB::OpenReadOnly(options_, "/db");
   ASSERT_OK(follower);
   faulty->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kManifest});
-  EXPECT_FALSE(Create("a").ok());
+  EXPECT_EQ(Create("a").code(), absl::StatusCode::kInternal);
   ASSERT_OK((*follower)->CatchUp());  // It may see the edit.
   ASSERT_OK(db_->Resume());
   ASSERT_OK(Create("b"));

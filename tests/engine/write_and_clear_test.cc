@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/transaction.h"
 #include "tests/db/backup/db_on_disk.h"
@@ -45,8 +46,9 @@ TEST_P(WriteAndClearTest, WritesAllAndReleasesWhatNothingReadsAgain) {
                 "/db") == content);
 
   batch.Put("key", "value");
-  EXPECT_FALSE(
-      db->WriteAndClear({.sync = true, .disable_wal = true}, batch).ok());
+  EXPECT_EQ(
+      db->WriteAndClear({.sync = true, .disable_wal = true}, batch).code(),
+      absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(batch.Count(), 0u);
 }
 
@@ -76,8 +78,9 @@ class LargeCommitTest : public testing::Test {
 TEST_F(LargeCommitTest, KeepsItsChangesIfItIsRefusedAndReleasesThemOtherwise) {
   int releases = 0;
   SyncPoints::Set("InsertBatch:ReleasesPages", [&] { ++releases; });
-  EXPECT_FALSE(
-      transaction_->CommitAndFree({.sync = true, .disable_wal = true}).ok());
+  EXPECT_EQ(
+      transaction_->CommitAndFree({.sync = true, .disable_wal = true}).code(),
+      absl::StatusCode::kInvalidArgument);
   Must(transaction_->Get({}, Key(7), &value_));
   EXPECT_TRUE(value_.ends_with(Key(7)));
   Must(transaction_->CommitAndFree({}));
@@ -103,7 +106,7 @@ TEST_F(LargeCommitTest, NeverUsesABatchThatWasReleasedInPart) {
     if (++releases == 3) throw std::bad_alloc();
   });
   const absl::Status failure = transaction_->CommitAndFree({});
-  ASSERT_FALSE(failure.ok());
+  ASSERT_EQ(failure.code(), absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(transaction_->Get({}, Key(7), &value_), failure);
   EXPECT_EQ(transaction_->CommitAndFree({}), failure);
   Must(transaction_->Rollback());

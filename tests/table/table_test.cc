@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "tests/support/by_length.h"
@@ -526,13 +527,14 @@ TEST(TableBuilder, RefusesWhatIsOutOfOrder) {
     ASSERT_OK(builder->Add(first, ""));
     EXPECT_EQ(builder->Add(second, "").code(), absl::StatusCode::kInternal);
     // The error stays.
-    EXPECT_FALSE(builder->Add(key("x", 1), "").ok());
-    EXPECT_FALSE(builder->Finish().ok());
+    EXPECT_EQ(builder->Add(key("x", 1), "").code(),
+              absl::StatusCode::kInternal);
+    EXPECT_EQ(builder->Finish().status().code(), absl::StatusCode::kInternal);
   }
   std::string bytes;
   auto empty = TableBuilder::Create(
       BuilderOptions(), "t", std::make_unique<StringWritableFile>(&bytes));
-  EXPECT_FALSE(empty->Finish().ok());
+  EXPECT_EQ(empty->Finish().status().code(), absl::StatusCode::kInternal);
 }
 
 TEST(TableBuilder, ForeseesTheFileSize) {

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/map/check_step.h"
@@ -51,7 +52,7 @@ TEST(BackupRequest, NeedsARouterOnlyIfItMayHaveHadData) {
   Map wrong = again;
   ++wrong.version;
   wrong.servers[3].never_had_data = true;
-  EXPECT_FALSE(CheckStep(again, wrong).ok());
+  EXPECT_EQ(CheckStep(again, wrong).code(), absl::StatusCode::kInvalidArgument);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
@@ -96,8 +97,10 @@ TEST_F(BackupWriterTest, APartHasItsNameOnlyWhenItIsWhole) {
     options_.file_system = image;
     EXPECT_OK(DB::OpenReadOnly(options_, kPart)) << n;
   }
-  EXPECT_FALSE(CheckIsNoPart(*files_, kPart).ok());
-  EXPECT_FALSE(CheckIsNoPart(*files_, "/b/server-2.unfinished/").ok());
+  EXPECT_EQ(CheckIsNoPart(*files_, kPart).code(),
+            absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(CheckIsNoPart(*files_, "/b/server-2.unfinished/").code(),
+            absl::StatusCode::kFailedPrecondition);
   EXPECT_OK(CheckIsNoPart(*files_, "/db"));
 }
 

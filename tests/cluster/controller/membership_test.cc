@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/controller/node_place.h"
@@ -317,7 +318,8 @@ TEST_F(MembershipTest, OnlyPossibleServersMayAskToJoin) {
            [](Hello& h) { h.joins->number = 4; }}) {
     hello = good;
     change(hello);
-    EXPECT_FALSE(members_[1]->CheckJoining(hello).ok());
+    EXPECT_EQ(members_[1]->CheckJoining(hello).code(),
+              absl::StatusCode::kFailedPrecondition);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "src/cluster/calls/call_rules.h"
 #include "src/cluster/map/sweep_step.h"
@@ -100,7 +101,8 @@ TEST_F(RecordOffersTest, AnUntrustedDeleteIsNamedUnlessNoOwnerHasAValue) {
 
 // A Forwarder sends only calls that pass this check.
 TEST_F(RecordOffersTest, AnOfferIsNeverForwarded) {
-  EXPECT_FALSE(CheckCall(OfferCall("k", "", std::nullopt), *map_).ok());
+  EXPECT_EQ(CheckCall(OfferCall("k", "", std::nullopt), *map_).code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 }  // namespace

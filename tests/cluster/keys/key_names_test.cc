@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "src/cluster/store/stored_keys.h"
@@ -88,7 +89,8 @@ TEST(ListNames, PagesHaveOneDatabaseAndSkipTheOthers) {
   EXPECT_GT(pages, 4);
   store.DamageBlockOf(RecordKey("{1}1", list.database));
   list.from = RecordKey("{1}", list.database);
-  EXPECT_FALSE(ListNames(store, 1, list).ok());
+  EXPECT_EQ(ListNames(store, 1, list).status().code(),
+            absl::StatusCode::kDataLoss);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/map/change.h"
@@ -31,7 +32,8 @@ TEST(BackupPause, ANameIsNeverAPath) {
   for (const char* name : {"", ".", "..", "a/b", "/a", "-a", "a b", "a\n"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(CheckBackupName(name))) << name;
   }
-  EXPECT_FALSE(CheckBackupName(std::string(65, 'a')).ok());
+  EXPECT_EQ(CheckBackupName(std::string(65, 'a')).code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 TEST(BackupPause, NeedsTheSecondLevel) {
@@ -55,10 +57,11 @@ TEST(BackupPause, HoldsBackJoinsAndSweeps) {
   const MapChange join = {.joining = {.address = "s4", .directory = 4}};
   EXPECT_TRUE(absl::IsUnavailable(Apply(map, join).status()));
   Map joined = *Apply(EndBackup(map, 7), join);
-  EXPECT_FALSE(CheckStep(map, joined).ok());
+  EXPECT_EQ(CheckStep(map, joined).code(), absl::StatusCode::kInvalidArgument);
   Map swept = map;
   swept.swept.assign(map.partitions.size(), 1);
-  EXPECT_FALSE(CheckBackupPause(map, swept).ok());
+  EXPECT_EQ(CheckBackupPause(map, swept).code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/cluster/map/check_step.h"
@@ -183,7 +184,7 @@ TEST(Change, ARiseAndAJoinExcludeEachOther) {
   Map risen = Apply(map, rise).value();
   EXPECT_THAT(Refusal(risen, old_joins), HasSubstr("a later version"));
   risen.partitions[5] = map.partitions[5];
-  EXPECT_FALSE(CheckStep(map, risen).ok());
+  EXPECT_EQ(CheckStep(map, risen).code(), absl::StatusCode::kInvalidArgument);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/map/created_map.h"
 #include "tests/support/expect_ok.h"
@@ -101,7 +102,7 @@ TEST(CheckStep, AChangedPartitionHasANewEpoch) {
   from.partitions[5] = ParsePartition("1 2 3", 1);
   EXPECT_OK(CheckStep(from, next));
   next.partitions[5] = ParsePartition("1 2 3>4", old.version);
-  EXPECT_FALSE(CheckStep(from, next).ok());
+  EXPECT_EQ(CheckStep(from, next).code(), absl::StatusCode::kInvalidArgument);
 }
 
 TEST(CheckStep, TheRestOfTheMapChangesInFewWays) {
@@ -137,9 +138,9 @@ TEST(CheckStep, AServerNeitherVanishesNorComesBack) {
   ++next.version;
   EXPECT_OK(CheckStep(old, next));
   next.servers[6].state = Server::State::kMember;
-  EXPECT_FALSE(CheckStep(old, next).ok());
+  EXPECT_EQ(CheckStep(old, next).code(), absl::StatusCode::kInvalidArgument);
   next.servers.pop_back();
-  EXPECT_FALSE(CheckStep(old, next).ok());
+  EXPECT_EQ(CheckStep(old, next).code(), absl::StatusCode::kInvalidArgument);
 }
 
 }  // namespace

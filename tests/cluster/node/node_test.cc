@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -255,7 +256,8 @@ TEST_F(NodeTest, AnOldCopyOfADirectoryIsRefused) {
   EXPECT_EQ(call, absl::DataLossError(why));
   EXPECT_EQ(server(3).node().AwaitReady(kTimeout), call);
   const Hello hello = server(1).node().OwnHello();
-  EXPECT_FALSE(server(3).node().Handshake(hello).ok());
+  EXPECT_EQ(server(3).node().Handshake(hello).status().code(),
+            absl::StatusCode::kDataLoss);
   EXPECT_EQ(server(3).failures, 1);
   EXPECT_EQ(server(2).Submit(Get("k"))->value, "v");
 }
@@ -605,7 +607,9 @@ TEST_F(NodeTest, TheDatabaseTakesWritesAgainWhenTheCauseIsGone) {
   server(1).files().Arm({.op = FileOp::kAppend,
                          .kind = IoContext::Kind::kWal,
                          .error_number = EROFS});
-  EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
+  EXPECT_THAT(server(1).Begin(Set("k", "perhaps")).get().status().code(),
+              ::testing::AnyOf(absl::StatusCode::kUnknown,
+                               absl::StatusCode::kUnavailable));
   const absl::StatusOr<Reply> after = server(1).Submit(Set("k", "after"));
   EXPECT_OK(after);
 }
@@ -617,7 +621,9 @@ TEST_F(NodeTest, AReadWithoutMemoryFailsAlone) {
   ASSERT_OK(server(1).Submit(Set("k", std::string(100, 'v'))));
   server(1).files().Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kWal, .sticky = true});
-  EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
+  EXPECT_THAT(server(1).Begin(Set("k", "perhaps")).get().status().code(),
+              ::testing::AnyOf(absl::StatusCode::kUnknown,
+                               absl::StatusCode::kUnavailable));
   for (long n = 0; n < 30; ++n) {
     server(1).Begin(Get("k"), [n] { t_allocations_left = n; }).wait();
     const absl::Status status = server(1).Begin(Get("k")).get().status();
@@ -631,11 +637,14 @@ TEST_F(NodeTest, ASingleCopyCanBeReadWhileTheDatabaseRefusesWrites) {
   ASSERT_OK(server(1).Submit(Eventual(Set("k", "eventual"))));
   server(1).files().Arm(
       {.op = FileOp::kSync, .kind = IoContext::Kind::kWal, .sticky = true});
-  EXPECT_FALSE(server(1).Begin(Set("k", "perhaps")).get().ok());
+  EXPECT_THAT(server(1).Begin(Set("k", "perhaps")).get().status().code(),
+              ::testing::AnyOf(absl::StatusCode::kUnknown,
+                               absl::StatusCode::kUnavailable));
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(server(1).Submit(Get("k"))->value, "before");
     EXPECT_EQ(server(1).Submit(Eventual(Get("k")))->value, "eventual");
-    EXPECT_FALSE(server(1).Begin(Set("k", "no")).get().ok());
+    EXPECT_EQ(server(1).Begin(Set("k", "no")).get().status().code(),
+              absl::StatusCode::kUnavailable);
   }
   server(1).files().DisarmAll();
   ASSERT_OK(server(1).Submit(Set("k", "after")));
@@ -671,7 +680,10 @@ TEST_F(NodeTest, StopEndsCallsThatWaitForOthers) {
   }
   server(1).Stop();
   for (std::future<absl::StatusOr<Reply>>& reply : replies) {
-    EXPECT_FALSE(reply.get().ok());
+    EXPECT_THAT(reply.get().status().code(),
+                ::testing::AnyOf(absl::StatusCode::kUnknown,
+                                 absl::StatusCode::kCancelled,
+                                 absl::StatusCode::kUnavailable));
   }
 }
 

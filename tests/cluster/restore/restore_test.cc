@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -213,7 +214,8 @@ TEST_F(RestoreTest, ADamagedRecordIsNamedAndLeavesTheTargetAsItWas) {
               HasSubstr("/old2 is damaged"));
   EXPECT_TRUE(files_->GetFileInfo("/new")->type == FileInfo::Type::kAbsent);
   ASSERT_OK(files_->CreateDirectory("/new"));
-  EXPECT_FALSE(Run(Target("/new")).ok());
+  EXPECT_EQ(Run(Target("/new")).status().code(),
+            absl::StatusCode::kFailedPrecondition);
   EXPECT_THAT(*files_->ListDirectory("/new"), testing::IsEmpty());
 }
 

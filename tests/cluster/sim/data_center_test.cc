@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -131,8 +132,13 @@ TEST_F(DataCenterTest, BothSidesOfACutWorkAndThenBecomeEqual) {
     EXPECT_THAT(Submit(4, GetOf(key, kLocal)).values, ElementsAre("outside"));
   }
   for (const ServerNumber server : {1, 5}) {
-    EXPECT_FALSE(cluster_.CallAndWait(server, GetOf("key0", kEach)).ok());
-    EXPECT_FALSE(cluster_.CallAndWait(server, SetOf("other", "", kEach)).ok());
+    EXPECT_EQ(
+        cluster_.CallAndWait(server, GetOf("key0", kEach)).status().code(),
+        absl::StatusCode::kUnavailable);
+    EXPECT_THAT(
+        cluster_.CallAndWait(server, SetOf("other", "", kEach)).status().code(),
+        ::testing::AnyOf(absl::StatusCode::kUnknown,
+                         absl::StatusCode::kUnavailable));
   }
   Heal();
   for (int i = 0; i < kKeys; ++i) {

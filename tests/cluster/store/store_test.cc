@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
@@ -386,7 +387,7 @@ TEST(DbStore, WhatItHasReadAheadNeedsNoDatabase) {
   ASSERT_OK(db->Close());
   EXPECT_EQ(store.Get("otter").value_or(StrongRecord()), kRecord);
   EXPECT_EQ(store.Get("seal").value_or(kRecord), StrongRecord());
-  EXPECT_FALSE(store.Get("walrus").ok());
+  EXPECT_EQ(store.Get("walrus").status().code(), absl::StatusCode::kCancelled);
 }
 
 TEST(DbStore, HashesWhatItHas) {

@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "src/cluster/calls/eventual_rules.h"
@@ -691,7 +692,8 @@ TEST(Sweeper, TheMapRecordsEachSweepOnce) {
   Map forgotten = swept;
   ++forgotten.version;
   forgotten.swept.clear();
-  EXPECT_FALSE(CheckStep(swept, forgotten).ok());
+  EXPECT_EQ(CheckStep(swept, forgotten).code(),
+            absl::StatusCode::kInvalidArgument);
   scene.map.level = kFirstLevel;
   EXPECT_TRUE(absl::IsFailedPrecondition(Apply(scene.map, change).status()));
 }

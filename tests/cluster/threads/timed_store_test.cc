@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
@@ -34,7 +35,7 @@ TEST(TimedStore, TheSlowReadsOfATurnAddUp) {
        }});
   TimedStore store(*db, /*sync=*/false, /*large_keys=*/nullptr, stopwatch);
   const auto read = [&] {
-    EXPECT_FALSE(store.Get("k").ok());
+    EXPECT_EQ(store.Get("k").status().code(), absl::StatusCode::kInternal);
     return shown;
   };
   store.BeginTurn();

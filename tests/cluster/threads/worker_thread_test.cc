@@ -15,6 +15,8 @@
 #include <variant>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
@@ -633,7 +635,11 @@ TEST_F(WorkerThreadTest, WithoutMemoryCallsStillEnd) {
   for (long n = 0; n < 40; ++n) {
     StartWorker();
     Submit(absl::ZeroDuration(), "", [n] { t_allocations_left = n; }).wait();
-    EXPECT_FALSE(Submit(absl::ZeroDuration()).get().ok()) << n;
+    EXPECT_THAT(Submit(absl::ZeroDuration()).get().status().code(),
+                ::testing::AnyOf(absl::StatusCode::kUnavailable,
+                                 absl::StatusCode::kUnknown,
+                                 absl::StatusCode::kResourceExhausted))
+        << n;
   }
 }
 
@@ -641,7 +647,9 @@ TEST_F(WorkerThreadTest, ACallbackThatThrowsKeepsNobodyWaiting) {
   Submit(absl::Hours(1), "", [] { throw std::bad_alloc(); });
   std::future<absl::StatusOr<Reply>> other = Submit(absl::Hours(1));
   worker_->Stop();
-  EXPECT_FALSE(other.get().ok());
+  EXPECT_THAT(other.get().status().code(),
+              ::testing::AnyOf(absl::StatusCode::kUnknown,
+                               absl::StatusCode::kCancelled));
 }
 
 // Answers with values, errors and questions fill it to a little less than its

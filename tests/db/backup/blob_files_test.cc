@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/sst_file.h"
@@ -54,7 +55,7 @@ TEST_F(BlobFilesTest, OpenWritesChecksAndRemovesThemAndSoDoesDestroy) {
   Must(db_->Close());
   // The replay has written its files when the new manifest fails.
   faulty_->Arm({.op = FileOp::kCreate, .path_contains = "MANIFEST"});
-  EXPECT_FALSE(DB::Open(options_, "/db").ok());
+  EXPECT_EQ(DB::Open(options_, "/db").status().code(), StatusCode::kInternal);
   EXPECT_TRUE(Blobs().empty());
   Must(disk_->SetBytes("/db/000099.blob", "lissombl, but of no table"));
   EXPECT_EQ(ContentAt(options_, "/db"), content);
@@ -107,7 +108,8 @@ TEST_F(BlobFilesTest, AFollowerReadsAndCopiesThoseThatTheWriterHasRemoved) {
     const std::vector<std::string> before = Blobs();
     PutValues('x', 2);
     Replace('y');
-    ASSERT_FALSE(disk_->GetBytes(before.at(0)).ok());
+    ASSERT_EQ(disk_->GetBytes(before.at(0)).status().code(),
+              StatusCode::kDataLoss);
     const std::string path = std::string("/copy") + c;
     Must(follower->CreateCheckpoint({}, path));
     Must(backups_->RestoreBackup(Must(backups_->CreateBackup(*follower)).id,

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
 #include "db/version/manifest.h"
@@ -174,7 +175,8 @@ TEST_F(CheckpointTest, ItsNameIsSyncedOnItsOwnDisk) {
 TEST_F(CheckpointTest, AKillLeavesAllTablesOrALineThatSaysUnfinished) {
   const size_t begin = memory_->operation_count();
   files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kCurrent});
-  ASSERT_FALSE(Write().ok());  // It also removes the files again.
+  // It also removes the files again.
+  ASSERT_EQ(Write().code(), StatusCode::kInternal);
   CrashReplayer replayer(*memory_);
   size_t partial = 0;
   for (size_t n = begin; n <= memory_->operation_count(); ++n) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/batch/batch_format.h"
 #include "gtest/gtest.h"
 #include "tests/db/batch/batch_lines.h"
@@ -84,15 +85,19 @@ TEST(WriteBatch, WhatWasMovedFromIsEmptyAndReady) {
     // NOLINTBEGIN(*-use-after-move,*.Move): the contract says what is left.
     EXPECT_EQ(from.data(), WriteBatch().data());
     EXPECT_OK(from.Validate());
-    EXPECT_FALSE(from.RollbackToSavePoint().ok());
+    EXPECT_EQ(from.RollbackToSavePoint().code(),
+              absl::StatusCode::kInvalidArgument);
     from.Put("b", "2");
     EXPECT_EQ(LinesOf(from), std::vector<std::string>{"P\"b\"=\"2\""});
     // NOLINTEND(*-use-after-move,*.Move)
-    EXPECT_FALSE(to.Validate().ok()) << "what was wrong moves along";
+    EXPECT_EQ(to.Validate().code(), absl::StatusCode::kInvalidArgument)
+        << "what was wrong moves along";
     ASSERT_OK(to.RollbackToSavePoint());
     EXPECT_OK(to.Validate());
     EXPECT_EQ(to.Count(), 1u);
-    EXPECT_FALSE(to.RollbackToSavePoint().ok()) << "its own are gone";
+    EXPECT_EQ(to.RollbackToSavePoint().code(),
+              absl::StatusCode::kInvalidArgument)
+        << "its own are gone";
   }
 }
 
@@ -203,9 +208,10 @@ TEST(WriteBatch, AnOversizedEntryMakesItInvalidAndChangesNothing) {
 
     WriteBatch other;
     other.Append(batch);
-    EXPECT_FALSE(other.Validate().ok()) << "Append hides what was lost";
+    EXPECT_EQ(other.Validate().code(), absl::StatusCode::kInvalidArgument)
+        << "Append hides what was lost";
     batch.Put("b", "2");
-    EXPECT_FALSE(batch.Validate().ok());
+    EXPECT_EQ(batch.Validate().code(), absl::StatusCode::kInvalidArgument);
     batch.Clear();
     EXPECT_OK(batch.Validate());
     EXPECT_EQ(batch.data(), WriteBatch().data());
@@ -217,7 +223,7 @@ TEST(WriteBatch, RollbackTakesAnOversizedEntryBack) {
   batch.Put("a", "1");
   batch.SetSavePoint();
   batch.Delete(Oversized(WriteBatch::kMaxKeyBytes + 1));
-  ASSERT_FALSE(batch.Validate().ok());
+  ASSERT_EQ(batch.Validate().code(), absl::StatusCode::kInvalidArgument);
   ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_OK(batch.Validate());
   EXPECT_EQ(LinesOf(batch), std::vector<std::string>{"P\"a\"=\"1\""});
@@ -255,7 +261,8 @@ TEST(WriteBatch, SavePointsNest) {
   EXPECT_EQ(batch.Count(), 1u);
   ASSERT_OK(batch.RollbackToSavePoint());
   EXPECT_EQ(batch.data(), WriteBatch().data());
-  EXPECT_FALSE(batch.RollbackToSavePoint().ok());
+  EXPECT_EQ(batch.RollbackToSavePoint().code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 TEST(WriteBatch, AppendsItselfAndOthers) {
@@ -291,7 +298,8 @@ TEST(WriteBatch, FromDataStartsWithoutSavePoints) {
   batch.Put("a", "1");
   absl::StatusOr<WriteBatch> copy = WriteBatch::FromData(batch.data());
   ASSERT_OK(copy);
-  EXPECT_FALSE(copy->RollbackToSavePoint().ok());
+  EXPECT_EQ(copy->RollbackToSavePoint().code(),
+            absl::StatusCode::kInvalidArgument);
   copy->Put("b", "2");
   EXPECT_EQ(copy->Count(), 2u);
   EXPECT_OK(ValidateBatch(copy->data()));
@@ -405,7 +413,8 @@ TEST(WriteBatch, RollbackTakesBackWhatWasAppended) {
   ASSERT_OK(batch.RollbackToSavePoint())
       << "the other's save point does not come along";
   EXPECT_EQ(LinesOf(batch), std::vector<std::string>{"P\"a\"=\"1\""});
-  EXPECT_FALSE(batch.RollbackToSavePoint().ok());
+  EXPECT_EQ(batch.RollbackToSavePoint().code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 TEST(WriteBatch, BytesThatAreNoBatchMakeNone) {

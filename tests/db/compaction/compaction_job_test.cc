@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "db/compaction/fit_plan.h"
@@ -491,7 +492,8 @@ TEST_F(CompactionJob, RefusesInputsThatHoldLessThanTheManifestSays) {
   TableMetadata meta = level(5)[0]->meta();
   ++meta.entries;
   level(5)[0] = world_.Open(meta);
-  EXPECT_FALSE(Run(PlanOf(5, 6, level(5)), {10}).ok());
+  EXPECT_EQ(Run(PlanOf(5, 6, level(5)), {10}).status().code(),
+            absl::StatusCode::kInternal);
   EXPECT_EQ(world_.disk().Files().size(), 1u);
 }
 

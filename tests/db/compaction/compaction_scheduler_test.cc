@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "tests/support/expect_ok.h"
@@ -170,7 +171,7 @@ TEST_F(Scheduler, WhatBeganBeforeAFailureDoesNotMakeItForgotten) {
   Next(version);
   Finish(0, absl::InternalError("disk"), version, 10);
   Finish(1, absl::OkStatus(), version, 10);
-  EXPECT_FALSE(scheduler_.error().ok());
+  EXPECT_EQ(scheduler_.error().code(), absl::StatusCode::kInternal);
   EXPECT_EQ(scheduler_.RetryAt(), absl::Seconds(11));
 }
 

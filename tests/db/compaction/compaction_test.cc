@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -135,7 +136,7 @@ TEST(CheckPlan, TakesStepsBetweenTables) {
   step.begin = "e";
   step.kind = CompactionPlan::Kind::kMove;
   step.overlapping.clear();
-  EXPECT_FALSE(CheckPlan(step).ok());
+  EXPECT_EQ(CheckPlan(step).code(), absl::StatusCode::kInternal);
 }
 
 TEST(CheckPlan, TakesTablesThatStayInTheirLevel) {

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/compaction/compaction_scheduler.h"
 #include "gtest/gtest.h"
@@ -181,7 +182,8 @@ TEST(Shortcuts, CheckPlanRefusesAStepThatLeavesOrCutsATable) {
   for (const auto& mistake : mistakes) {
     CompactionPlan step = FirstStep(plan);
     mistake(step);
-    EXPECT_FALSE(CheckPlan(step).ok()) << &mistake - mistakes;
+    EXPECT_EQ(CheckPlan(step).code(), absl::StatusCode::kInternal)
+        << &mistake - mistakes;
   }
 }
 

@@ -32,7 +32,8 @@ class ErrorHandlerTest : public ::testing::Test {
     db_.files->Arm({.op = FileOp::kAppend,
                     .kind = IoContext::Kind::kWal,
                     .error_number = error_number});
-    EXPECT_FALSE(db_.Put("failed", "1").ok());
+    EXPECT_EQ(db_.Put("failed", "1").code(),
+              ErrnoError(error_number, "", "").code());
     db_.RunTasks();
   }
   bool Refuses() const { return !db_.writes->latched().ok(); }

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
 #include "tests/support/expect_ok.h"
@@ -23,7 +24,8 @@ TEST(FamilyManager, NothingChangesIfItMayNotBegin) {
 TEST(FamilyManager, AnEditThatFailsRefusesWrites) {
   DbParts db;
   db.files->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kManifest});
-  EXPECT_FALSE(db.family_manager.Create({}, "new").ok());
+  EXPECT_EQ(db.family_manager.Create({}, "new").status().code(),
+            absl::StatusCode::kInternal);
   EXPECT_TRUE(db.families.others().empty());
   EXPECT_TRUE(absl::IsFailedPrecondition(db.Put("a", "1")));
 }

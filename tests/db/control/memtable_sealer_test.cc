@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/support/db_parts.h"
@@ -56,7 +57,7 @@ TEST(MemtableSealer, RefusesWritesIfThereIsNoNextLog) {
   DbParts db;
   ASSERT_OK(db.Put("a", "1"));
   db.files->Arm({.op = FileOp::kCreate, .kind = IoContext::Kind::kWal});
-  EXPECT_FALSE(db.Seal().ok());
+  EXPECT_EQ(db.Seal().code(), absl::StatusCode::kInternal);
   EXPECT_TRUE(absl::IsFailedPrecondition(db.Put("b", "1")));
   EXPECT_EQ(db.Get("a"), "1");
 }

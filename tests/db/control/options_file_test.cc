@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
@@ -71,7 +72,8 @@ TEST_F(OptionsFileTest, OpenReplacesADamagedOne) {
     Open();
     EXPECT_EQ(db_->GetOptions()->ttl, absl::ZeroDuration());
     EXPECT_EQ(*memory_->GetBytes(kFile), good);
-    EXPECT_FALSE(memory_->GetBytes(kTemp).ok());
+    EXPECT_EQ(memory_->GetBytes(kTemp).status().code(),
+              absl::StatusCode::kDataLoss);
   }
 }
 
@@ -92,7 +94,8 @@ TEST_F(OptionsFileTest, AFailureAtAnyStepFailsNoCallAndLeavesTheOldFile) {
     Set({{"block_size", absl::StrCat(old_size + 1)}});
     EXPECT_OK(db_->Put({.sync = true}, "a", ""));
     EXPECT_EQ(Saved().block_size, old_size);
-    EXPECT_FALSE(memory_->GetBytes(kTemp).ok());
+    EXPECT_EQ(memory_->GetBytes(kTemp).status().code(),
+              absl::StatusCode::kDataLoss);
     files_->DisarmAll();
     EXPECT_OK(db_->Close());
     EXPECT_EQ(Saved().block_size, old_size + 1);
@@ -128,7 +131,8 @@ TEST_F(OptionsFileTest, APowerCutLeavesACompleteOneOrNone) {
 TEST_F(OptionsFileTest, ADirectoryWithOnlyThisFileIsNoDatabaseButMayGetOne) {
   ASSERT_OK(memory_->CreateDirectory("/db"));
   ASSERT_OK(memory_->SetBytes(kFile, "# The options with"));
-  EXPECT_FALSE(DB::Destroy(options_, "/db").ok());
+  EXPECT_EQ(DB::Destroy(options_, "/db").code(),
+            absl::StatusCode::kInvalidArgument);
   Open();
   EXPECT_EQ(Saved().ToText(), options_.ToText());
 

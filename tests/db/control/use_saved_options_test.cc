@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/open/options_io.h"
 #include "db/version/feature.h"
 #include "db/version/manifest.h"
@@ -209,7 +210,8 @@ TEST_F(UseSavedOptions, NoPowerCutLeavesAFamilyWithoutItsOwnSettings) {
 TEST_F(UseSavedOptions, AFamilyIsNotCreatedIfItsSettingsCannotBeSaved) {
   Open();
   files_->Arm({.op = FileOp::kSync, .path_contains = "OPTIONS"});
-  EXPECT_FALSE(db_->CreateColumnFamily(Living(1), "carts").ok());
+  EXPECT_EQ(db_->CreateColumnFamily(Living(1), "carts").status().code(),
+            absl::StatusCode::kInternal);
   Must(db_->CreateColumnFamily(Living(2), "carts"));
   EXPECT_TRUE(absl::IsAlreadyExists(
       db_->CreateColumnFamily(Living(3), "carts").status()));

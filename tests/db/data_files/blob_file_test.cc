@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "tests/db/data_files/blob_disk.h"
 #include "tests/support/expect_ok.h"
@@ -132,7 +133,9 @@ TEST_F(BlobFileTest, AFailedReadOfABatchLeavesTheOthersAndIsNotRemembered) {
     faulty_->Arm({.op = FileOp::kRead, .skip = 1, .effect = effect});
     file_.Load(batch, {});
     EXPECT_EQ(Text(reads[0]), values_[0]);
-    EXPECT_FALSE(reads[1].status.ok());
+    EXPECT_EQ(reads[1].status.code(), effect == Fault::Effect::kNothing
+                                          ? absl::StatusCode::kInternal
+                                          : absl::StatusCode::kDataLoss);
     EXPECT_EQ(Text(reads[2]), values_[2]);
     EXPECT_FALSE(IsCached(file_, second_));
   }

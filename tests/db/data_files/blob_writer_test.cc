@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/data_files/blob_format.h"
 #include "gtest/gtest.h"
 #include "tests/db/data_files/blob_disk.h"
@@ -56,12 +57,14 @@ TEST_F(BlobWriterTest, SmallValuesAreWrittenTogetherAndSyncedOnce) {
 TEST_F(BlobWriterTest, EachFailureOfTheFileIsReturned) {
   const std::string large(BlobWriter::kWriteBytes, 'a');
   faulty_->Arm({.op = FileOp::kAppend});
-  EXPECT_FALSE(NewWriter(7)->Add(large).ok());
+  EXPECT_EQ(NewWriter(7)->Add(large).status().code(),
+            absl::StatusCode::kInternal);
   for (const FileOp op : {FileOp::kAppend, FileOp::kSync, FileOp::kClose}) {
     const std::unique_ptr<BlobWriter> writer = NewWriter(7);
     faulty_->Arm({.op = op});
     ASSERT_OK(writer->Add("small"));
-    EXPECT_FALSE(writer->Finish().ok()) << ToString(op);
+    EXPECT_EQ(writer->Finish().code(), absl::StatusCode::kInternal)
+        << ToString(op);
   }
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "db/filename.h"
@@ -301,7 +302,7 @@ TEST_F(OpenTablesTest, WithoutDescriptorsForOtherReasonsItIsResourceExhausted) {
 TEST_F(OpenTablesTest, AFailureToOpenLeavesNothingBehind) {
   MakeTables(2, {.tables = 30});
   world_.failing().FailAt(0, /*sticky=*/true);
-  EXPECT_FALSE(tables_[0]->Pin().ok());
+  EXPECT_EQ(tables_[0]->Pin().status().code(), absl::StatusCode::kInternal);
   EXPECT_EQ(open_tables().count(), 0u);
   EXPECT_EQ(open_tables().bytes(), 0u);
 }

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -112,7 +113,7 @@ TEST_F(TableFileTest, AFailureToOpenIsNotRemembered) {
     SCOPED_TRACE(ToString(op));
     const uint64_t fault =
         file_system_->Arm({.op = op, .path_contains = Path()});
-    EXPECT_FALSE(table.Pin().ok());
+    EXPECT_EQ(table.Pin().status().code(), absl::StatusCode::kInternal);
     EXPECT_EQ(file_system_->hits(fault), 1u);
   }
   const auto reader = table.Pin();

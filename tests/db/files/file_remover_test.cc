@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/filename.h"
 #include "db/files/new_log.h"
 #include "gmock/gmock.h"
@@ -178,7 +179,7 @@ TEST_F(FileRemoverTest, TriesAgainToRemoveAFileAndCountsItUntilThen) {
   EXPECT_FALSE(remover_->RemoveTables());
   events_.Close();
   ASSERT_THAT(listener_->events, SizeIs(1));
-  EXPECT_FALSE(listener_->events[0].status.ok());
+  EXPECT_EQ(listener_->events[0].status.code(), absl::StatusCode::kInternal);
 }
 
 TEST_F(FileRemoverTest, AFileThatStaysDoesNotKeepTheOthers) {

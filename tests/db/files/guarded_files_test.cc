@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
@@ -50,7 +51,8 @@ class GuardedFilesTest : public ::testing::Test {
 TEST_F(GuardedFilesTest, ChangesFilesOnlyWhileTheLockIsInPlace) {
   EXPECT_THAT(Changes(), ::testing::Each(absl::StatusCode::kOk));
   replaced_ = true;
-  EXPECT_FALSE(guarded_.lock->CheckInPlace().ok());
+  EXPECT_EQ(guarded_.lock->CheckInPlace().code(),
+            absl::StatusCode::kFailedPrecondition);
   EXPECT_THAT(Changes(),
               ::testing::Each(absl::StatusCode::kFailedPrecondition));
   EXPECT_THAT(disk_->Files(), ::testing::ElementsAre("/a"));

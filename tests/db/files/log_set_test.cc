@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "db/filename.h"
 #include "db/files/new_log.h"
 #include "gmock/gmock.h"
@@ -108,11 +109,13 @@ TEST_F(LogSetTest, AnyOtherFailureIsReturned) {
     FileOp op;
     IoContext::Kind kind;
     int error_number = EIO;
+    absl::StatusCode code = absl::StatusCode::kInternal;
   } rows[] = {{FileOp::kCreate, kWal},
               {FileOp::kSync, kWal},
               {FileOp::kSyncDirectory, IoContext::Kind::kDirectory},
               // A later sync would not repair this one.
-              {FileOp::kSyncDirectory, IoContext::Kind::kDirectory, ENOSPC},
+              {FileOp::kSyncDirectory, IoContext::Kind::kDirectory, ENOSPC,
+               absl::StatusCode::kResourceExhausted},
               // The last row: the VersionSet accepts no edit after it.
               {FileOp::kSync, IoContext::Kind::kManifest}};
   for (const auto& row : rows) {
@@ -120,7 +123,7 @@ TEST_F(LogSetTest, AnyOtherFailureIsReturned) {
     files_->Arm(
         {.op = row.op, .kind = row.kind, .error_number = row.error_number});
     logs_->WantNext(7);
-    EXPECT_FALSE(logs_->CreateNext(visible_).ok());
+    EXPECT_EQ(logs_->CreateNext(visible_).code(), row.code);
     EXPECT_EQ(logs_->TakeNext(), nullptr);
   }
 }

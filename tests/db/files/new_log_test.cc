@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/wal/log_reader.h"
@@ -73,8 +74,10 @@ TEST_F(NewLogTest, LeavesNoFileIfItCannotBeMadeDurable) {
                           FileOp::kSyncDirectory}) {
     SCOPED_TRACE(ToString(op));
     const uint64_t fault = files_->Arm({.op = op});
-    EXPECT_FALSE(
-        CreateLog(source_, *versions_, kLastSequence, kBufferBytes).ok());
+    EXPECT_EQ(CreateLog(source_, *versions_, kLastSequence, kBufferBytes)
+                  .status()
+                  .code(),
+              absl::StatusCode::kInternal);
     EXPECT_EQ(files_->hits(fault), 1u);
     EXPECT_EQ(disk_->Files(), before);
   }
@@ -83,9 +86,11 @@ TEST_F(NewLogTest, LeavesNoFileIfItCannotBeMadeDurable) {
 
 TEST_F(NewLogTest, StaysIfTheManifestMayNameIt) {
   files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kManifest});
-  EXPECT_FALSE(
+  EXPECT_EQ(
       CreateRegisteredLog(source_, *versions_, kLastSequence, kBufferBytes)
-          .ok());
+          .status()
+          .code(),
+      absl::StatusCode::kInternal);
   EXPECT_EQ(CountLogs(*disk_), 1u);
 }
 

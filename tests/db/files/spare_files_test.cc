@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "absl/status/status.h"
 #include "db/filename.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -61,9 +62,12 @@ TEST_F(SpareFilesTest, ALostDirectoryStaysUntouched) {
 
 TEST_F(SpareFilesTest, OtherErrorsAreNotHidden) {
   in_place_ = absl::FailedPreconditionError("something else");
-  EXPECT_FALSE(guarded_.lock->CheckInPlace().ok());
-  EXPECT_FALSE(files_.Create("/db/a", {}).ok());
-  EXPECT_FALSE(files_.RemoveFile("/db/old", {}).ok());
+  EXPECT_EQ(guarded_.lock->CheckInPlace().code(),
+            absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(files_.Create("/db/a", {}).status().code(),
+            absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(files_.RemoveFile("/db/old", {}).code(),
+            absl::StatusCode::kFailedPrecondition);
   EXPECT_THAT(spare_->Files(), IsEmpty());
 }
 

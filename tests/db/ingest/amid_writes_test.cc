@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/version/manifest.h"
 #include "gmock/gmock.h"
@@ -307,7 +308,8 @@ TEST(Ingester, ASnapshotNeverSeesItAfterItsViewsHaveFailed) {
   {
     const InFlushes flushes([&](int) { world.Put("a", "2"); });
     SyncPoints::Set("Ingester:BeforeViews", [] { throw std::bad_alloc(); });
-    EXPECT_FALSE(world.Ingest({{world.first, world.File("m=1")}}).ok());
+    EXPECT_EQ(world.Ingest({{world.first, world.File("m=1")}}).code(),
+              absl::StatusCode::kResourceExhausted);
   }
   const auto snapshot = world.db->GetSnapshot();
   const ReadOptions then = {.snapshot = snapshot.get()};
@@ -382,7 +384,8 @@ TEST(Ingester, WritesAroundItReachTablesOnEveryWay) {
     }
     if (way == "resume") {
       world.faults->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
-      ASSERT_FALSE(world.db->Put({}, "lost", "").ok());
+      ASSERT_EQ(world.db->Put({}, "lost", "").code(),
+                absl::StatusCode::kInternal);
       ASSERT_OK(world.db->Resume());
     }
     if (way == "repair") {  // It rewrites the ingested tables.

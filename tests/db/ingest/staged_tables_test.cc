@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "tests/db/ingest/ingest_world.h"
 #include "tests/support/small_disk.h"
@@ -293,7 +294,8 @@ TEST(StagedTables, AnErrorInALaterPieceLeavesNone) {
   const std::string file = world.HugeFile();
   world.faults->Arm(
       {.op = FileOp::kCreate, .path_contains = ".sst", .skip = 2});
-  EXPECT_FALSE(world.Ingest({{world.first, file}}).ok());
+  EXPECT_EQ(world.Ingest({{world.first, file}}).code(),
+            absl::StatusCode::kInternal);
   EXPECT_EQ(world.Count("/db", ".sst"), 0u);
 }
 

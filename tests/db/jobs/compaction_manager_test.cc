@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
@@ -66,7 +67,7 @@ TEST(CompactionManager, AFailedCompactionIsTriedAgainAndStopsNoWrite) {
   FlushTables(db, 2);
   db.files->Arm({.op = FileOp::kCreate, .kind = IoContext::Kind::kTable});
   db.RunTasks();
-  EXPECT_FALSE(LastError(db).ok());
+  EXPECT_EQ(LastError(db).code(), absl::StatusCode::kInternal);
   EXPECT_OK(db.Put("b", "1"));
   ASSERT_EQ(db.recorded->errors.size(), 1u);
   EXPECT_EQ(db.recorded->errors[0].operation, "compaction");

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -156,7 +157,8 @@ TEST_F(DbCompactionsTest, EachFamilyIsTriedAgainAfterItsOwnFailure) {
   const ColumnFamily second = Create("second");
   FailCompactions();
   AddTable(first);
-  EXPECT_FALSE(db_->CompactRange({}, first, {}, {}).ok());
+  EXPECT_EQ(db_->CompactRange({}, first, {}, {}).code(),
+            absl::StatusCode::kInternal);
   clock_->Advance(absl::Seconds(2));
   RunAll();
   for (int i = 0; i < 2; ++i) AddTable(second);

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
@@ -108,7 +109,8 @@ TEST(FlushManager, FlushingAllMemoryLeavesNoTableIfOneFails) {
   db.files->Arm(
       {.op = FileOp::kCreate, .kind = IoContext::Kind::kTable, .skip = 1});
   VersionEdit edit;
-  EXPECT_FALSE(db.flushes.FlushAllMemory(edit).ok());
+  EXPECT_EQ(db.flushes.FlushAllMemory(edit).code(),
+            absl::StatusCode::kInternal);
   EXPECT_TRUE(edit.added.empty());
   EXPECT_EQ(db.CountFiles(".sst"), 0u);
   EXPECT_OK(db.flushes.FlushAllMemory(edit));

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/backup/db_on_disk.h"
@@ -71,7 +72,8 @@ TEST_F(CleanOpenTest, AFailureLeavesNoLog) {
     const auto faults = std::make_shared<FaultInjectionFileSystem>(disk_);
     faults->Arm(
         {.op = FileOp::kSync, .path_contains = file, .error_number = EIO});
-    EXPECT_FALSE(DB::Open(OptionsOn(faults), "/db").ok());
+    EXPECT_EQ(DB::Open(OptionsOn(faults), "/db").status().code(),
+              absl::StatusCode::kInternal);
     EXPECT_EQ(FilesWith(*disk_, ".log"), before);
   }
 }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/status.h"
@@ -104,7 +105,8 @@ TEST_F(ReadOnlyStateTest, WithoutDescriptorsItOpensWhatItCan) {
   ASSERT_OK(state);
   RemoveTables();
   EXPECT_OK(state->version->level(0)[1]->Pin());
-  EXPECT_FALSE(state->version->level(0)[3]->Pin().ok());
+  EXPECT_EQ(state->version->level(0)[3]->Pin().status().code(),
+            absl::StatusCode::kDataLoss);
 }
 
 TEST_F(ReadOnlyStateTest, AMissingTableIsDamageIfNobodyIsAtWork) {

@@ -2,6 +2,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "db/options/saved_text.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -217,7 +218,8 @@ TEST(OptionsText, ObjectsOfTheUserComeFromTheBase) {
 
   // The filter of the default family must not remove the values of another.
   own.compaction_filter_factory = nullptr;
-  EXPECT_FALSE(Options::FromText(saved.ToText(), base).ok());
+  EXPECT_EQ(Options::FromText(saved.ToText(), base).status().code(),
+            absl::StatusCode::kInvalidArgument);
   EXPECT_THAT(
       Options::FromText("[family own]\nprefix_extractor = fixed:1", base)
           .status()

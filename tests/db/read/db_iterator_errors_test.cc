@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/read/db_iterator.h"
 #include "gmock/gmock.h"
@@ -70,7 +71,7 @@ TEST_F(DbIteratorTest, ASeekTouchesNoFileAfterAnError) {
       EXPECT_GT(n, 2u);
       break;
     }
-    EXPECT_FALSE(it->status().ok());
+    EXPECT_EQ(it->status().code(), absl::StatusCode::kInternal);
     EXPECT_EQ(operations, n + 1);
     it->Seek("c");
     EXPECT_EQ(Shown(*it), "c=C");
@@ -152,7 +153,7 @@ TEST_F(DbIteratorTest, AFailingReadIsNeverAnEnd) {
         EXPECT_EQ(shown, in_order);
         break;
       }
-      ASSERT_FALSE(it->status().ok());
+      ASSERT_EQ(it->status().code(), absl::StatusCode::kInternal);
       EXPECT_THAT(it->status().ToString(), HasSubstr("/db/0"));
       ASSERT_LT(shown.size(), in_order.size());
       ASSERT_TRUE(std::equal(shown.begin(), shown.end(), in_order.begin()));
@@ -194,7 +195,7 @@ TEST_F(DbIteratorTest, AFailureWhileTurningIsNeverAnEnd) {
           break;
         }
         ASSERT_FALSE(it->Valid());
-        ASSERT_FALSE(it->status().ok());
+        ASSERT_EQ(it->status().code(), absl::StatusCode::kInternal);
         it->Seek("c");
         ASSERT_EQ(Shown(*it), "c=C");
       }
@@ -338,7 +339,7 @@ TEST_F(DbIteratorTest, AnErrorThatNobodyReadIsReported) {
     world_.tables().failing().FailAt(0, /*sticky=*/true);
     it->SeekToFirst();
     if (read) {
-      EXPECT_FALSE(it->status().ok());
+      EXPECT_EQ(it->status().code(), absl::StatusCode::kInternal);
     }
     EXPECT_FALSE(it->Valid());
   };

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/read/db_iterator_world.h"
@@ -32,8 +33,9 @@ TEST(ErrorIterator, KeepsItsErrorWhateverIsCalled) {
 }
 
 TEST_F(DbIteratorTest, AnErrorIteratorReportsAnErrorThatWasNeverRead) {
-  EXPECT_FALSE(
-      NewErrorIterator(absl::DataLossError("read"), core_)->status().ok());
+  EXPECT_EQ(
+      NewErrorIterator(absl::DataLossError("read"), core_)->status().code(),
+      absl::StatusCode::kDataLoss);
   // A database may be closed at any time, so that is no mistake of the caller.
   NewErrorIterator(absl::CancelledError("closed"), core_).reset();
   EXPECT_THAT(log_->lines, IsEmpty());

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/version/manifest.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
@@ -391,8 +392,9 @@ TEST_F(ClockWentBack, NoPowerCutBringsAValueBackOrEndsOne) {
 TEST_F(ClockWentBack, AFailedEditRefusesWritesUntilAManifestHasIt) {
   Begin();
   files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kManifest});
-  EXPECT_FALSE(db_->Put({}, "b", "2").ok());
-  EXPECT_FALSE(db_->Put({}, "b", "2").ok());
+  EXPECT_EQ(db_->Put({}, "b", "2").code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(db_->Put({}, "b", "2").code(),
+            absl::StatusCode::kFailedPrecondition);
   Ok(db_->Resume());
   Put("c", "3");
   Open(disk_->Clone());

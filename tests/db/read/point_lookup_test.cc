@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -297,7 +298,7 @@ TEST_F(PointLookupTest, WhicheverReadFailsTheAnswerIsAnError) {
       const absl::Status status = PointLookup(read_view, LookupKey(key, 9),
                                               {.fill_cache = false}, &result);
       if (!AnyReadFailed()) break;
-      EXPECT_FALSE(status.ok() || absl::IsNotFound(status)) << status;
+      EXPECT_EQ(status.code(), absl::StatusCode::kInternal) << status;
       // The failure is not remembered.
       EXPECT_EQ(Answer(*view, key, 9), right);
     }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/bindings.h"
 #include "db/filename.h"
@@ -156,7 +157,8 @@ TEST_F(FeedTest, AResumeHidesNoWriteWithoutTheLog) {
   Ok(writer_->Resume());
   PutUnlogged();  // No record will name it.
   files_->Arm({.op = FileOp::kAppend, .kind = IoContext::Kind::kWal});
-  EXPECT_FALSE(writer_->Put({}, "failed", "1").ok());
+  EXPECT_EQ(writer_->Put({}, "failed", "1").code(),
+            absl::StatusCode::kInternal);
   EXPECT_EQ(Since(1), "1! 2? 3? 4? 5! ");
   Ok(writer_->Resume());
   for (int session = 0; session < 2; ++session) {
@@ -392,7 +394,7 @@ class KeptLogsFeed : public FeedTest {
         Reopen();
       } else if (round == 2) {
         files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kWal});
-        EXPECT_FALSE(Append("failed", true).ok());
+        EXPECT_EQ(Append("failed", true).code(), absl::StatusCode::kInternal);
         Ok(writer_->Resume());
       } else {
         Flush();

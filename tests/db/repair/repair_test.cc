@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "db/open/read_only_state.h"
 #include "db/wal/log_format.h"
 #include "db/wal/log_reader.h"

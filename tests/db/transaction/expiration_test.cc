@@ -1,6 +1,7 @@
 // TransactionOptions::expiration: others take the locks of one that hangs.
 #include <memory>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/transaction.h"
 #include "tests/db/ingest/ingest_world.h"
@@ -30,7 +31,8 @@ TEST_F(Expiration, AWaiterGetsTheLockAtThatTime) {
   EXPECT_EQ(clock->Monotonic() - start_, absl::Seconds(5));
   EXPECT_TRUE(absl::IsDeadlineExceeded(hanging_->Commit()));
   EXPECT_OK(hanging_->Rollback());
-  EXPECT_FALSE(db->Put({.no_slowdown = true}, "k", "").ok());
+  EXPECT_EQ(db->Put({.no_slowdown = true}, "k", "").code(),
+            absl::StatusCode::kUnavailable);
   EXPECT_OK(waiter->Commit());
   EXPECT_EQ(State(), "k=waiter |");
 }
@@ -47,13 +49,15 @@ TEST_F(Expiration, LaterWritesAndIngestionsDoNotWait) {
 TEST_F(Expiration, ACommitThatHasBegunKeepsItsLocks) {
   SyncPoints::Set("Transaction:Checked", [&] {
     clock->Advance(absl::Minutes(1));
-    EXPECT_FALSE(db->Put({.no_slowdown = true}, "k", "put").ok());
+    EXPECT_EQ(db->Put({.no_slowdown = true}, "k", "put").code(),
+              absl::StatusCode::kUnavailable);
   });
   EXPECT_OK(hanging_->Commit());
 }
 
 TEST_F(Expiration, ItStillHoldsAfterAFailedCommit) {
-  EXPECT_FALSE(hanging_->Commit({.sync = true, .disable_wal = true}).ok());
+  EXPECT_EQ(hanging_->Commit({.sync = true, .disable_wal = true}).code(),
+            absl::StatusCode::kInvalidArgument);
   EXPECT_OK(db->Put({}, "k", "put"));
 }
 

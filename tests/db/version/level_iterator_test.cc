@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -269,7 +270,7 @@ TEST_F(LevelIteratorTest, WhicheverReadFailsIsNoEndOfTheLevel) {
         EXPECT_EQ(seen, entries);
         break;
       }
-      ASSERT_FALSE(it->status().ok());
+      ASSERT_EQ(it->status().code(), absl::StatusCode::kInternal);
       ASSERT_LT(seen.size(), entries.size());
       ASSERT_TRUE(std::equal(seen.begin(), seen.end(), entries.begin()));
       ASSERT_EQ(Walk(*it), entries);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/version/manifest.h"
@@ -328,7 +329,7 @@ bool LiveUntilFault(uint64_t skip, Fault::Effect effect, bool sticky,
     }
     EXPECT_THAT(set.TakeObsoleteTables(), IsEmpty());
     EXPECT_THAT(set.TakeObsoleteManifests(), IsEmpty());
-    EXPECT_FALSE(set.Close().ok());
+    EXPECT_EQ(set.Close().code(), absl::StatusCode::kInternal);
     EXPECT_EQ(Text(set), shape);
     EXPECT_EQ(Contents(*base), files);
   }
@@ -377,7 +378,7 @@ TEST(VersionSetFault, NothingIsObsoleteAfterAnEditThatMayHaveLanded) {
   faulty->Arm({.op = FileOp::kSync, .effect = Fault::Effect::kDone});
   VersionEdit edit = Adding(2, "8[a-c]");
   edit.removed.push_back({.level = 1, .number = 7});
-  EXPECT_FALSE(set->Apply(edit).ok());
+  EXPECT_EQ(set->Apply(edit).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(Text(*set), "L1: 7[a-c]");
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty());
   const auto found =

@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -66,7 +67,7 @@ class Resumption {
     begin_ = base_->operation_count();
     const absl::Status status = Faulty(at, [&] { return set_->Apply(edit); });
     if (!met_) return false;
-    EXPECT_FALSE(status.ok());
+    EXPECT_EQ(status.code(), absl::StatusCode::kInternal);
     ExpectLatched();
     return true;
   }
@@ -77,7 +78,7 @@ class Resumption {
     const absl::Status status = Faulty(
         at, [&] { return set_->Resume(Adding(0, "10[g-i]"), &switched); });
     if (!met_) return false;
-    EXPECT_FALSE(status.ok());
+    EXPECT_EQ(status.code(), absl::StatusCode::kInternal);
     tried_ = tried_ || switched;  // Else its table is the caller's to remove.
     ExpectLatched();
     return true;
@@ -223,8 +224,8 @@ TEST(VersionSetResume, ABadEditChangesNothing) {
   const auto base = NewFileSystem();
   const auto set = CreateNew(base);
   ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
-  EXPECT_FALSE(set->Apply(Removing(1, 8)).ok());
-  EXPECT_FALSE(set->Resume(Removing(1, 8)).ok());
+  EXPECT_EQ(set->Apply(Removing(1, 8)).code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(set->Resume(Removing(1, 8)).code(), absl::StatusCode::kInternal);
   EXPECT_TRUE(absl::IsFailedPrecondition(set->Apply(VersionEdit())));
   EXPECT_OK(set->Resume(VersionEdit()));
   EXPECT_EQ(Text(*set), "L1: 7[a-c]");
@@ -244,7 +245,8 @@ TEST(VersionSetResume, WhatOthersMadeWhileItWasLatchedIsObsoleteToo) {
   const auto set = CreateNew(faulty);
   ASSERT_OK(set->Apply(Adding(1, "7[a-c]")));
   faulty->Arm({.op = FileOp::kSync});
-  EXPECT_FALSE(set->Apply(Adding(0, "8[a-c]")).ok());
+  EXPECT_EQ(set->Apply(Adding(0, "8[a-c]")).code(),
+            absl::StatusCode::kInternal);
   VersionEdit compaction = Adding(2, "9[a-c]");
   compaction.removed.push_back({.level = 1, .number = 7});
   EXPECT_TRUE(absl::IsFailedPrecondition(set->Apply(compaction)));

@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
@@ -107,7 +108,7 @@ TEST(VersionSet, AnIngestedTableNamesItsFeatures) {
   EXPECT_EQ(set->features(), kIngestedTables | kRangeDeletes);
   edit = Adding(1, "8[d-e]@29-30");
   edit.added[0].table.global_sequence = 29;  // Not its largest one.
-  EXPECT_FALSE(set->Apply(edit).ok());
+  EXPECT_EQ(set->Apply(edit).code(), absl::StatusCode::kInternal);
 }
 
 TEST(VersionSet, AnEditIsSeenAndDurable) {
@@ -551,7 +552,7 @@ TEST(VersionSet, AfterCloseEveryFlippedBitOfAnEditIsSeen) {
     ASSERT_OK(file_system->FlipBit(path, bit));
     const auto state = ReadManifest(*file_system, kDirectory);
     if (bit / 8 < end) {
-      EXPECT_FALSE(state.ok()) << bit;
+      EXPECT_EQ(state.status().code(), absl::StatusCode::kDataLoss) << bit;
     } else {
       ASSERT_OK(state);
       EXPECT_EQ(state->tables.size(), 1u);

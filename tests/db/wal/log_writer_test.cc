@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/allocation_counter.h"
@@ -120,7 +121,7 @@ TEST(LogWriter, KnowsWhatIsDurable) {
   EXPECT_LT(writer->synced_size(), writer->size());
   ASSERT_OK(writer->Close());
   EXPECT_EQ(writer->synced_size(), writer->size());
-  EXPECT_FALSE(writer->Write().ok());
+  EXPECT_EQ(writer->Write().code(), absl::StatusCode::kFailedPrecondition);
 }
 
 TEST(LogWriter, PreallocatesAheadAndTrimsAtClose) {

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "db/memtable/memtable_memory.h"
@@ -521,7 +522,7 @@ class RestartTest : public WriteWaitTest {
 TEST_F(RestartTest, WritesGoOnBehindTheSequencesOfTheFailedGroup) {
   ASSERT_OK(Write(Puts({"a"})));
   files_.Arm({.op = FileOp::kAppend, .effect = Fault::Effect::kHalf});
-  EXPECT_FALSE(Write(Puts({"b", "c"})).ok());
+  EXPECT_EQ(Write(Puts({"b", "c"})).code(), absl::StatusCode::kInternal);
   EXPECT_TRUE(path_->resumable());
   EXPECT_EQ(visible(), 1u);
   Restart(8);
@@ -539,7 +540,7 @@ TEST_F(RestartTest, TheLogsBeforeAreNotTouchedAgain) {
   SwitchTo(8);
   ASSERT_OK(Write(Puts({"b"})));
   files_.Arm({.op = FileOp::kSync, .path_contains = "000007"});
-  EXPECT_FALSE(Write(Puts({"c"}), true).ok());
+  EXPECT_EQ(Write(Puts({"c"}), true).code(), absl::StatusCode::kInternal);
   Restart(9);
   const size_t begin = disk_->operation_count();
   ASSERT_OK(Write(Puts({"d"}), true));
@@ -565,7 +566,8 @@ TEST_F(RestartTest, AfterHalfAGroupInTheMemtableThereIsNoWayBack) {
   comparator_->hook = [n = 0]() mutable {
     if (++n == 2) throw std::bad_alloc();
   };
-  EXPECT_FALSE(Write(Puts({"a", "b", "c"})).ok());
+  EXPECT_EQ(Write(Puts({"a", "b", "c"})).code(),
+            absl::StatusCode::kResourceExhausted);
   EXPECT_FALSE(path_->resumable());
 }
 

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
@@ -29,7 +30,8 @@ TEST(DirectoryLog, CreatesTheFileWithTheFirstLine) {
   EXPECT_THAT(files->GetBytes("/db/LOG").value(),
               AllOf(HasSubstr(" I one\n"), HasSubstr(" E two\n"),
                     Not(HasSubstr("dropped"))));
-  EXPECT_FALSE(files->GetBytes("/db/LOG.old").ok());
+  EXPECT_EQ(files->GetBytes("/db/LOG.old").status().code(),
+            absl::StatusCode::kDataLoss);
 }
 
 TEST(DirectoryLog, IsBounded) {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
@@ -284,7 +285,8 @@ TEST_F(PendingHandOverTest, TheNextStartFinishesAnInterruptedHandOver) {
   EXPECT_THAT(server_.log->text(),
               HasSubstr(absl::StrCat("handed over: ", kKeys - before, "\n")));
   EXPECT_EQ(server_.Kept(), kNoList);
-  EXPECT_FALSE(server_.files().GetBytes("/db.old-1.pending").ok());
+  EXPECT_EQ(server_.files().GetBytes("/db.old-1.pending").status().code(),
+            absl::StatusCode::kDataLoss);
 }
 
 TEST_F(PendingHandOverTest, AnOfferThatFailsHoldsUpNoOther) {

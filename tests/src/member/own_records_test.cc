@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "lissom/compaction_filter.h"
@@ -75,7 +76,7 @@ void ExpectStartToRemoveExpiry(const Server& server) {
     EXPECT_EQ(db->GetExpiry({}, it->key()).value(), absl::InfiniteFuture())
         << it->key();
   }
-  EXPECT_FALSE(db->Get("sexpiring").ok());
+  EXPECT_EQ(db->Get("sexpiring").status().code(), absl::StatusCode::kNotFound);
 }
 
 TEST(OwnRecords, AStartRemovesTheirExpiry) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/status.h"
@@ -146,15 +147,17 @@ TEST_F(FaultInjectionFileSystemTest, PicksByKindAndPath) {
   auto table = Create("/2.sst", kTable);
   fs_.Arm({.op = FileOp::kAppend, .kind = Kind::kTable, .sticky = true});
   EXPECT_OK(Append(*log, "x", kWal));
-  EXPECT_FALSE(Append(*table, "x", kTable).ok());
+  EXPECT_EQ(Append(*table, "x", kTable).code(), absl::StatusCode::kInternal);
   // A context of kOther stands for what the file was opened as.
-  EXPECT_FALSE(Append(*table, "x").ok());
+  EXPECT_EQ(Append(*table, "x").code(), absl::StatusCode::kInternal);
   fs_.DisarmAll();
   fs_.Arm({.path_contains = "1.log", .sticky = true});
   EXPECT_OK(Append(*table, "x", kTable));
-  EXPECT_FALSE(Append(*log, "x", kWal).ok());
-  EXPECT_FALSE(fs_.RenameFile("/2.sst", "/1.log", kTable).ok());
-  EXPECT_FALSE(fs_.LinkFile("/2.sst", "/copy-of-1.log", kTable).ok());
+  EXPECT_EQ(Append(*log, "x", kWal).code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(fs_.RenameFile("/2.sst", "/1.log", kTable).code(),
+            absl::StatusCode::kInternal);
+  EXPECT_EQ(fs_.LinkFile("/2.sst", "/copy-of-1.log", kTable).code(),
+            absl::StatusCode::kInternal);
 }
 
 TEST_F(FaultInjectionFileSystemTest, AHalfAppendLeavesAPrefix) {
@@ -172,13 +175,14 @@ TEST_F(FaultInjectionFileSystemTest, AHalfAppendLeavesAPrefix) {
 TEST_F(FaultInjectionFileSystemTest, DoneIsDoneAndStillAnError) {
   ASSERT_OK(memory_->SetBytes("/a", "x"));
   fs_.Arm({.op = FileOp::kRename, .effect = Effect::kDone});
-  EXPECT_FALSE(fs_.RenameFile("/a", "/b", kContext).ok());
+  EXPECT_EQ(fs_.RenameFile("/a", "/b", kContext).code(),
+            absl::StatusCode::kInternal);
   EXPECT_EQ(*memory_->GetBytes("/b"), "x");
   auto file = Create("/f", kWal);
   ASSERT_OK(memory_->SyncDirectory("/"));
   ASSERT_OK(Append(*file, "log"));
   fs_.Arm({.op = FileOp::kSync, .effect = Effect::kDone});
-  EXPECT_FALSE(file->Sync(kWal).ok());
+  EXPECT_EQ(file->Sync(kWal).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(*memory_->CrashImageNow(CrashPolicy::SyncedOnly())->GetBytes("/f"),
             "log");
 }
@@ -190,7 +194,7 @@ TEST_F(FaultInjectionFileSystemTest, ASyncThatLosesThePages) {
   fs_.Arm({.op = FileOp::kSync, .on_hit = [&](const std::string& path) {
              ASSERT_OK(memory_->DropUnsynced(path));
            }});
-  EXPECT_FALSE(file->Sync(kWal).ok());
+  EXPECT_EQ(file->Sync(kWal).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(fs_.uses_after_failed_sync(), 0u);
   EXPECT_OK(file->Sync(kWal));  // The lie that callers must not believe.
   EXPECT_EQ(fs_.uses_after_failed_sync(), 1u);
@@ -217,15 +221,15 @@ TEST_F(FaultInjectionFileSystemTest, ReadsComeShortOrWrong) {
   }
   file->ReadBatch(requests, kTable);
   EXPECT_OK(requests[0].status);
-  EXPECT_FALSE(requests[1].status.ok());
+  EXPECT_EQ(requests[1].status.code(), absl::StatusCode::kInternal);
   EXPECT_EQ(requests[1].result, "");
 }
 
 TEST_F(FaultInjectionFileSystemTest, AFailedCloseClosesAllTheSame) {
   auto file = Create("/f", kWal);
   fs_.Arm({.op = FileOp::kClose});
-  EXPECT_FALSE(file->Close().ok());
-  EXPECT_FALSE(Append(*file, "x").ok());
+  EXPECT_EQ(file->Close().code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(Append(*file, "x").code(), absl::StatusCode::kInternal);
 }
 
 TEST_F(FaultInjectionFileSystemTest, CountsCallsAndBytesByKind) {
@@ -236,7 +240,7 @@ TEST_F(FaultInjectionFileSystemTest, CountsCallsAndBytesByKind) {
   ASSERT_OK(log->Sync(kWal));
   ASSERT_OK(fs_.SyncDirectory("/"));
   fs_.Arm({.op = FileOp::kAppend});
-  EXPECT_FALSE(Append(*log, "never", kWal).ok());
+  EXPECT_EQ(Append(*log, "never", kWal).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(fs_.count(FileOp::kAppend), 3u);
   EXPECT_EQ(fs_.count(FileOp::kAppend, Kind::kWal), 2u);
   EXPECT_EQ(fs_.count(FileOp::kSync, Kind::kWal), 1u);
@@ -264,7 +268,8 @@ TEST_F(FaultInjectionFileSystemTest, PassesSizesTrimsAndLocksOn) {
   EXPECT_EQ(*reader->Size(), 3u);
   auto lock = fs_.LockFile("/LOCK");
   ASSERT_OK(lock);
-  EXPECT_FALSE(memory_->LockFile("/LOCK").ok());
+  EXPECT_EQ(memory_->LockFile("/LOCK").status().code(),
+            absl::StatusCode::kFailedPrecondition);
   lock->reset();
   EXPECT_OK(memory_->LockFile("/LOCK"));
 }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -152,15 +153,20 @@ TEST_F(MemoryFileSystemTest, ErrorsAreThoseOfTheContract) {
   EXPECT_EQ(fs_.CreateDirectory("/f").code(), absl::StatusCode::kAlreadyExists);
   EXPECT_EQ(fs_.CreateDirectory("/").code(), absl::StatusCode::kAlreadyExists);
   ASSERT_OK(fs_.CreateDirectory("/d"));
-  EXPECT_FALSE(fs_.OpenForRead("/d", kContext).ok());
-  EXPECT_FALSE(fs_.RemoveFile("/d", kContext).ok());
-  EXPECT_FALSE(fs_.RemoveDirectory("/f").ok());
-  EXPECT_FALSE(fs_.RemoveDirectory("/").ok());
-  EXPECT_FALSE(fs_.ListDirectory("/f").ok());
-  EXPECT_FALSE(fs_.SyncDirectory("/f").ok());
-  EXPECT_FALSE(fs_.RenameFile("/f", "/d", kContext).ok());
-  EXPECT_FALSE(fs_.RenameFile("/d", "/d/inside", kContext).ok());
-  EXPECT_FALSE(fs_.LinkFile("/d", "/x", kContext).ok());
+  EXPECT_EQ(fs_.OpenForRead("/d", kContext).status().code(),
+            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(fs_.RemoveFile("/d", kContext).code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(fs_.RemoveDirectory("/f").code(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(fs_.RemoveDirectory("/").code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(fs_.ListDirectory("/f").status().code(),
+            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(fs_.SyncDirectory("/f").code(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(fs_.RenameFile("/f", "/d", kContext).code(),
+            absl::StatusCode::kInternal);
+  EXPECT_EQ(fs_.RenameFile("/d", "/d/inside", kContext).code(),
+            absl::StatusCode::kInternal);
+  EXPECT_EQ(fs_.LinkFile("/d", "/x", kContext).code(),
+            absl::StatusCode::kPermissionDenied);
   EXPECT_TRUE(IsDataLoss(fs_.LinkFile("/f", "/no/x", kContext)));
   for (const char* name : {"/f", "/d", "/"}) {
     EXPECT_TRUE(absl::IsAlreadyExists(fs_.LinkFile("/f", name, kContext)));
@@ -175,8 +181,8 @@ TEST_F(MemoryFileSystemTest, ErrorsAreThoseOfTheContract) {
 TEST_F(MemoryFileSystemTest, AClosedFileTakesNothingMore) {
   WritablePtr file = Create("/f");
   ASSERT_OK(file->Close());
-  EXPECT_FALSE(Append(*file, "x").ok());
-  EXPECT_FALSE(file->Sync(kContext).ok());
+  EXPECT_EQ(Append(*file, "x").code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(file->Sync(kContext).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(file->size(), 0u);
 }
 
@@ -185,7 +191,7 @@ TEST_F(MemoryFileSystemTest, DirectoriesNestAndMustBeEmptyToGo) {
   ASSERT_OK(fs_.CreateDirectory("d/e/"));
   Write("/d/./e/../f", "x");
   EXPECT_THAT(*fs_.ListDirectory("/d"), UnorderedElementsAre("e", "f"));
-  EXPECT_FALSE(fs_.RemoveDirectory("/d").ok());
+  EXPECT_EQ(fs_.RemoveDirectory("/d").code(), absl::StatusCode::kInternal);
   EXPECT_OK(fs_.RemoveDirectory("/d/e"));
   EXPECT_OK(fs_.RemoveFile("/d/f", kContext));
   EXPECT_OK(fs_.RemoveDirectory("/d"));
@@ -249,8 +255,8 @@ TEST_F(MemoryFileSystemTest, DamageIsDurable) {
   ASSERT_OK(fs_.FlipBit("/f", 8));
   ASSERT_OK(fs_.Truncate("/f", 3));
   ASSERT_OK(fs_.SetBytes("/g", "new"));
-  EXPECT_FALSE(fs_.FlipBit("/f", 24).ok());
-  EXPECT_FALSE(fs_.Truncate("/f", 4).ok());
+  EXPECT_EQ(fs_.FlipBit("/f", 24).code(), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(fs_.Truncate("/f", 4).code(), absl::StatusCode::kInvalidArgument);
   const FsPtr image = fs_.CrashImageNow(CrashPolicy::SyncedOnly());
   EXPECT_EQ(Look(*image, "/f"), "acc");
   EXPECT_EQ(Look(*image, "/g"), "new");
@@ -532,7 +538,9 @@ TEST(MemoryFile, ASyncedCutIsDurable) {
 
 TEST_F(MemoryFileSystemTest, OperationsCanBeReadBack) {
   Write("/f", "data");
-  EXPECT_FALSE(fs_.RemoveFile("/no", kContext).ok());  // Not in the log.
+  // A call that fails is not in the log.
+  EXPECT_EQ(fs_.RemoveFile("/no", kContext).code(),
+            absl::StatusCode::kDataLoss);
   Rename("/f", "/g");
   Link("/g", "/h");
   ASSERT_EQ(fs_.operation_count(), 6u);

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "src/tools/words.h"
 #include "tests/support/expect_ok.h"
@@ -74,7 +75,9 @@ TEST(Escapes, ThoseOfOtherProgramsAreRead) {
 TEST(Escapes, BrokenOnesAreErrors) {
   for (const char* text :
        {"\\", "a\\", "\\x", "\\x1", "\\xg0", "\\x0g", "\\q", "\\0", "\\X41"}) {
-    EXPECT_FALSE(FromEscaped(text).ok()) << text;
+    EXPECT_EQ(FromEscaped(text).status().code(),
+              absl::StatusCode::kInvalidArgument)
+        << text;
   }
 }
 
@@ -96,7 +99,8 @@ TEST(Hex, IsWrittenAsLdbWritesIt) {
 
 TEST(Hex, BrokenDigitsAreErrors) {
   for (const char* text : {"1", "0x1", "6g", "0x0x", "6 1", "-1", "x"}) {
-    EXPECT_FALSE(FromHex(text).ok()) << text;
+    EXPECT_EQ(FromHex(text).status().code(), absl::StatusCode::kInvalidArgument)
+        << text;
   }
 }
 
@@ -146,7 +150,9 @@ TEST(Words, OfWhatIsShownAreTheBytes) {
 
 TEST(Words, BrokenOnesAreErrors) {
   for (const char* line : {"\"", "get \"a", "get \\", "get \\q", "\\x4"}) {
-    EXPECT_FALSE(SplitWords(line).ok()) << line;
+    EXPECT_EQ(SplitWords(line).status().code(),
+              absl::StatusCode::kInvalidArgument)
+        << line;
   }
 }
 

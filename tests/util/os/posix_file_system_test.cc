@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -73,8 +74,8 @@ TEST_F(PosixFileSystemTest, ReadsWhatWasAppended) {
   reader->Prefetch(~0ull, 5, kContext);
   ASSERT_OK(file->Sync(kContext));
   ASSERT_OK(file->Close());
-  EXPECT_FALSE(file->Close().ok());
-  EXPECT_FALSE(Append(*file, "x").ok());
+  EXPECT_EQ(file->Close().code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(Append(*file, "x").code(), absl::StatusCode::kInternal);
 }
 
 TEST_F(PosixFileSystemTest, MorePiecesThanOneCallTakes) {
@@ -363,7 +364,8 @@ TEST_F(PosixFileSystemTest, ListsAndRemovesDirectories) {
   ASSERT_OK(fs_->CreateDirectory(Path("d")));
   Write("d/f", "x");
   EXPECT_THAT(*fs_->ListDirectory(Path("d")), UnorderedElementsAre("f"));
-  EXPECT_FALSE(fs_->RemoveDirectory(Path("d")).ok());
+  EXPECT_EQ(fs_->RemoveDirectory(Path("d")).code(),
+            absl::StatusCode::kInternal);
   ASSERT_OK(fs_->RemoveFile(Path("d/f"), kContext));
   EXPECT_THAT(*fs_->ListDirectory(Path("d")), IsEmpty());
   ASSERT_OK(fs_->RemoveDirectory(Path("d")));
@@ -383,7 +385,8 @@ TEST_F(PosixFileSystemTest, FileInfoFollowsLinksAndKnowsAbsence) {
   EXPECT_EQ(fs_->GetFileInfo(Path("f/below"))->type, Type::kAbsent);
   EXPECT_EQ(fs_->GetFileInfo(directory_)->type, Type::kDirectory);
   EXPECT_EQ(fs_->GetFileInfo(Path("fifo"))->type, Type::kOther);
-  EXPECT_FALSE(fs_->GetFileInfo(Path("loop")).ok());
+  EXPECT_EQ(fs_->GetFileInfo(Path("loop")).status().code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 TEST_F(PosixFileSystemTest, KnowsTheFreeBytesOfItsDisk) {
@@ -411,21 +414,29 @@ TEST_F(PosixFileSystemTest, ErrorsAreThoseOfTheContract) {
   EXPECT_EQ(Contents("f"), "x");
   EXPECT_EQ(fs_->CreateDirectory(Path("f")).code(),
             absl::StatusCode::kAlreadyExists);
-  EXPECT_FALSE(fs_->SyncDirectory(Path("f")).ok());
-  EXPECT_FALSE(fs_->ListDirectory(Path("f")).ok());
-  EXPECT_FALSE(fs_->RemoveDirectory(Path("f")).ok());
-  EXPECT_FALSE(fs_->OpenForRead("", kContext).ok());
+  EXPECT_EQ(fs_->SyncDirectory(Path("f")).code(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(fs_->ListDirectory(Path("f")).status().code(),
+            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(fs_->RemoveDirectory(Path("f")).code(),
+            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(fs_->OpenForRead("", kContext).status().code(),
+            absl::StatusCode::kDataLoss);
 }
 
 TEST_F(PosixFileSystemTest, WhatIsNoFileIsAnErrorAndNeverHangs) {
   ASSERT_OK(fs_->CreateDirectory(Path("d")));
   ASSERT_EQ(::mkfifo(Path("fifo").c_str(), 0600), 0);
-  for (const char* name : {"d", "fifo"}) {
+  for (const std::string name : {"d", "fifo"}) {
     EXPECT_TRUE(IsDataLoss(fs_->OpenForRead(Path(name), kContext).status()));
-    EXPECT_FALSE(fs_->LockFile(Path(name)).ok());
-    EXPECT_FALSE(fs_->Create(Path(name), kContext).ok());
+    EXPECT_EQ(fs_->LockFile(Path(name)).status().code(),
+              name == "d" ? absl::StatusCode::kInternal
+                          : absl::StatusCode::kDataLoss);
+    EXPECT_EQ(fs_->Create(Path(name), kContext).status().code(),
+              absl::StatusCode::kAlreadyExists);
   }
-  EXPECT_FALSE(fs_->RemoveFile(Path("d"), kContext).ok());
+  EXPECT_EQ(fs_->RemoveFile(Path("d"), kContext).code(),
+            kIsLinux ? absl::StatusCode::kInternal
+                     : absl::StatusCode::kPermissionDenied);
 }
 
 // Linux has no fsync for directories of /proc.
@@ -503,7 +514,8 @@ TEST_F(PosixFileSystemTest, AnOpenedDirectoryStaysWhenTheWorkingOneChanges) {
 TEST_F(PosixFileSystemTest, OpeningWhatIsNoDirectoryFails) {
   Write("f", "x");
   EXPECT_TRUE(IsDataLoss(fs_->OpenDirectory(Path("no")).status()));
-  EXPECT_FALSE(fs_->OpenDirectory(Path("f")).ok());
+  EXPECT_EQ(fs_->OpenDirectory(Path("f")).status().code(),
+            absl::StatusCode::kDataLoss);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -156,7 +157,8 @@ TEST(Cluster, ItsMessagesAreInTheLogOfTheDirectory) {
   EXPECT_THAT(read_log(), HasSubstr("created /db"));
   // A server that cannot start leaves the log of a running one where it is.
   const std::unique_ptr<Cluster> running = Open(options);
-  EXPECT_FALSE(Cluster::Open(options, "/db").ok());
+  EXPECT_EQ(Cluster::Open(options, "/db").status().code(),
+            absl::StatusCode::kFailedPrecondition);
   EXPECT_THAT(read_log(), HasSubstr("opened /db"));
 }
 
@@ -373,7 +375,8 @@ TEST(Cluster, ChangesThatCannotBeAreRefused) {
   EXPECT_THAT(cluster->DescribeJson(), HasSubstr("\"weight\": 0.07"));
   EXPECT_THAT(cluster->DescribeHtml(), HasSubstr("Weight>0.07<"));
   EXPECT_THAT(cluster->DescribeMetrics(), HasSubstr("\nlissom_ready 1\n"));
-  EXPECT_FALSE(cluster->PutIf("k", "v", "w", {.r = 1}).ok());
+  EXPECT_EQ(cluster->PutIf("k", "v", "w", {.r = 1}).status().code(),
+            absl::StatusCode::kInvalidArgument);
   for (const char* const line :
        {"\nlissom_calls_total{call=\"PutIf\"} 1\n",
         "\nlissom_errors_total{kind=\"INVALID_ARGUMENT\"} 1\n"}) {

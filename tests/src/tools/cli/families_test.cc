@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -81,7 +82,7 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
   options.merge_operator = std::make_shared<OwnOperator>();
   ASSERT_OK(db->CreateColumnFamily(options, "merges"));
   ASSERT_OK(db->PutWithExpiry({}, "a", "1", ahead));
-  ASSERT_FALSE(db->Get("a").ok());
+  ASSERT_EQ(db->Get("a").status().code(), absl::StatusCode::kNotFound);
   ASSERT_OK(db->Close());
 
   const std::string saved = shell.Run("cat db/OPTIONS");

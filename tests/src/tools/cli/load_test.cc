@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -40,7 +41,7 @@ TEST(LoadRun, StoresTheLastPutOfEachKeyInAllFamiliesOrInNone) {
   };
   const std::vector<std::string> before = disk->Files();
   files->Arm({.op = FileOp::kLink, .skip = 1});
-  EXPECT_FALSE(ingest().ok());
+  EXPECT_EQ(ingest().code(), absl::StatusCode::kInternal);
   EXPECT_EQ(disk->Files(), before);
   EXPECT_EQ(run.count(), 0u);
   EXPECT_OK(ingest());

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
@@ -138,8 +139,9 @@ TEST(Text, KeysThatBeginLikeAMarkAreNotConverted) {
               (Entries{{key, ""}}));
   }
   std::string text;
-  EXPECT_FALSE(
-      NewRecordWriter({.name = "lines"})->Add("\xFF\xFE", "", &text).ok());
+  EXPECT_EQ(
+      NewRecordWriter({.name = "lines"})->Add("\xFF\xFE", "", &text).code(),
+      absl::StatusCode::kInvalidArgument);
 }
 
 TEST(Text, AnEncodingCanBeNamed) {

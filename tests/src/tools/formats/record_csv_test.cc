@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
@@ -51,10 +52,14 @@ TEST(Tsv, PlainHoldsWhatItCanGiveBack) {
   EXPECT_EQ(ReadAll(format, WriteAll(format, entries)), entries);
   std::string text;
   const auto writer = NewRecordWriter(format);
-  EXPECT_FALSE(writer->Add("a\tb", "", &text).ok());
-  EXPECT_FALSE(writer->Add("a", "b\n", &text).ok());
-  EXPECT_FALSE(writer->Add("a", "b\r", &text).ok());
-  EXPECT_FALSE(writer->Add("\xEF\xBB\xBF", "", &text).ok());
+  EXPECT_EQ(writer->Add("a\tb", "", &text).code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(writer->Add("a", "b\n", &text).code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(writer->Add("a", "b\r", &text).code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(writer->Add("\xEF\xBB\xBF", "", &text).code(),
+            absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(text, "");
 }
 

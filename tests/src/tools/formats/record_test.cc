@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
@@ -139,7 +140,9 @@ TEST(Deb822, WhatIsNoStanzaOfItsKeyIsNotWritten) {
   for (const char* value :
        {"", "\n", "Package: k\n", "\nPackage: k", "Package: k\n\nX: 1",
         "Package: k\n \nX: 1", "Package: other", "X: 1", "no stanza"}) {
-    EXPECT_FALSE(writer->Add("k", value, &text).ok()) << value;
+    EXPECT_EQ(writer->Add("k", value, &text).code(),
+              absl::StatusCode::kInvalidArgument)
+        << value;
   }
   EXPECT_EQ(text, "");
   EXPECT_OK(writer->Add("k", "Package: k", &text));
@@ -157,11 +160,16 @@ TEST(Lines, AnEmptyFirstLineIsReported) {
 TEST(Lines, EntriesWithValuesAreNotWritten) {
   const auto writer = NewRecordWriter({.name = "lines"});
   std::string text;
-  EXPECT_FALSE(writer->Add("k", "v", &text).ok());
-  EXPECT_FALSE(writer->Add("k\nl", "", &text).ok());
-  EXPECT_FALSE(writer->Add("k\r", "", &text).ok());
-  EXPECT_FALSE(writer->Add("", "", &text).ok());
-  EXPECT_FALSE(writer->Add("\xEF\xBB\xBFk", "", &text).ok());
+  EXPECT_EQ(writer->Add("k", "v", &text).code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(writer->Add("k\nl", "", &text).code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(writer->Add("k\r", "", &text).code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(writer->Add("", "", &text).code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(writer->Add("\xEF\xBB\xBFk", "", &text).code(),
+            absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(text, "");
 }
 

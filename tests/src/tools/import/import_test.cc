@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -268,7 +269,7 @@ TEST_F(ImportTest, AnOperatorThatIsNotReportedIsNotSaved) {
   Options options;
   options.use_saved_options = true;
   const std::unique_ptr<DB> db = DB::Open(options, request_.target).value();
-  EXPECT_FALSE(db->Merge({}, "a", "2").ok());
+  EXPECT_EQ(db->Merge({}, "a", "2").code(), absl::StatusCode::kInvalidArgument);
 }
 
 TEST_F(ImportTest, OperandsAreMergedOnlyWithAKnownOperator) {
@@ -387,7 +388,8 @@ TEST_F(ImportTest, TheTargetIsNoDatabaseUntilTheEnd) {
     // This is what a crash would leave.
     Options options;
     options.create_if_missing = true;
-    EXPECT_FALSE(DB::Open(options, request_.target).ok());
+    EXPECT_EQ(DB::Open(options, request_.target).status().code(),
+              absl::StatusCode::kInvalidArgument);
     EXPECT_THAT(Import(request_).status().ToString(),
                 HasSubstr("unfinished import"));
     // The second step reads the copy back.

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -144,7 +145,7 @@ TEST(History, IsWhatADatabaseWrites) {
   // The flush may log its end after Flush has returned.
   ASSERT_OK((*db)->WaitForIdle());
   ASSERT_OK((*db)->CompactRange({}, std::nullopt, std::nullopt));
-  EXPECT_FALSE((*db)->Get("other").ok());
+  EXPECT_EQ((*db)->Get("other").status().code(), absl::StatusCode::kNotFound);
   ASSERT_OK((*db)->Close());
   const auto history = ReadHistory(*files, "/db");
   ASSERT_OK(history);
