@@ -386,19 +386,21 @@ absl::Status WritePath::PayThrottle(const WriteRequest& request) {
     if (cause == StallCause::kSpaceLimit) return absl::OkStatus();
     return StalledError(cause);
   }
-  const absl::Duration wait = throttle_.Due();
+  const absl::Duration start = deps_.clock.Monotonic();
+  throttle_.AdvanceTo(start);
+  const absl::Duration wait =
+      throttle_.Due(request.wait_limit.deadline != absl::InfiniteDuration());
   if (wait <= absl::ZeroDuration()) return absl::OkStatus();
   // For the same reason, no write in the queue is refused near max_space_bytes.
   // One with `no_slowdown` ends the wait instead, and later leaders wait
   // longer.
   const bool accepts_all = cause == StallCause::kSpaceLimit;
   if (!accepts_all) NoteStall(cause);
-  const absl::Duration start = deps_.clock.Monotonic();
   const bool in_time =
       queue_.AwaitThrottle(start + wait, request.wait_limit, accepts_all);
-  const absl::Duration waited = deps_.clock.Monotonic() - start;
-  throttle_.Paid(waited);
-  if (deps_.on_stall != nullptr) deps_.on_stall(cause, waited);
+  const absl::Duration end = deps_.clock.Monotonic();
+  throttle_.AdvanceTo(end);
+  if (deps_.on_stall != nullptr) deps_.on_stall(cause, end - start);
   return in_time ? absl::OkStatus() : StallTimeoutError(cause);
 }
 

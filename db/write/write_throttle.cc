@@ -17,12 +17,10 @@ constexpr double kNanosPerKibAtHalf = 1e9 / (64.0 * 1024);
 constexpr double kMinPressure = 0.01;
 constexpr double kMaxPressure = 0.99;
 
-constexpr int64_t kMinWaitNanos = 50'000;
-// Max length of one wait, and max delay that can be due. So a huge batch does
-// not delay writes for minutes.
-constexpr int64_t kMaxWaitNanos = 100'000'000;
-// If waits took too long, later waits are shorter by at most this time.
-constexpr int64_t kMaxCreditNanos = 1'000'000;
+// A machine cannot wait precisely for a shorter time.
+constexpr absl::Duration kMinWait = absl::Microseconds(50);
+// So a huge batch does not delay writes for minutes.
+constexpr absl::Duration kMaxWait = absl::Milliseconds(100);
 
 std::string_view Meaning(StallCause cause) {
   switch (cause) {
@@ -64,19 +62,18 @@ void WriteThrottle::Set(StallCause cause, double pressure) {
 void WriteThrottle::Charge(size_t bytes) {
   const double price =
       static_cast<double>(nanos_per_kib()) * static_cast<double>(bytes) / 1024;
-  owed_nanos_ +=
-      static_cast<int64_t>(std::min(price, static_cast<double>(kMaxWaitNanos)));
-  owed_nanos_ = std::min(owed_nanos_, kMaxWaitNanos);
+  lead_ = std::min(lead_ + absl::Nanoseconds(price), kMaxWait);
 }
 
-absl::Duration WriteThrottle::Due() const {
-  return owed_nanos_ < kMinWaitNanos ? absl::ZeroDuration()
-                                     : absl::Nanoseconds(owed_nanos_);
+void WriteThrottle::AdvanceTo(absl::Duration now) {
+  lead_ -= std::min(now - now_, lead_);
+  now_ = now;
 }
 
-void WriteThrottle::Paid(absl::Duration time) {
-  owed_nanos_ -= absl::ToInt64Nanoseconds(time);
-  owed_nanos_ = std::max(owed_nanos_, -kMaxCreditNanos);
+absl::Duration WriteThrottle::Due(bool has_timeout) const {
+  const absl::Duration excess = lead_ - kMaxLead;
+  if (excess < kMinWait) return absl::ZeroDuration();
+  return has_timeout ? excess : lead_;
 }
 
 absl::Status StalledError(StallCause cause) {

@@ -3,7 +3,7 @@
 //
 // For each cause, the database sets a pressure p. It is 0 at the point where
 // writes begin to be slowed down, and 1 at the point where they stop. The
-// highest pressure decides how long writes are delayed for each byte:
+// highest pressure decides how much time each byte must take:
 //
 //   nanoseconds per KiB = 15,259 * p / (1 - p)
 //
@@ -11,13 +11,16 @@
 //   MiB/s  576     192     64     21      7.1     0.65
 //
 // So writes slow down until they are as fast as flushes and compactions, and
-// then stay at that rate. The leader of the write queue waits for the bytes of
-// the groups before its own. The delays are added up until they reach some tens
-// of microseconds, because a machine cannot wait precisely for a shorter time.
-// If a wait takes too long, the next waits are shorter.
+// then stay at that rate. All time counts, so slower writes never wait.
+//
+// The leader of the write queue waits for the bytes of the groups before its
+// own. Writes may get kMaxLead ahead of the rate, and then one of them waits
+// for all that time. Many short waits would delay many more writes, and cost
+// processor time. A write with a timeout waits only for what exceeds kMaxLead,
+// so that it does not fail for the delays of many others.
 //
 // Threads: any thread may call Set, active and cause. Only the leader calls
-// Charge, Due and Paid.
+// Charge, AdvanceTo and Due.
 #ifndef LISSOM_DB_WRITE_WRITE_THROTTLE_H_
 #define LISSOM_DB_WRITE_WRITE_THROTTLE_H_
 
@@ -35,6 +38,8 @@ namespace lissom {
 
 class WriteThrottle {
  public:
+  static constexpr absl::Duration kMaxLead = absl::Milliseconds(8);
+
   // Sets the pressure of `cause`. 0 or less: no delay. 1 or more: the max
   // delay.
   void Set(StallCause cause, double pressure);
@@ -56,13 +61,12 @@ class WriteThrottle {
            ((uint64_t{1} << kCauseShift) - 1);
   }
 
-  // Adds the delay for `bytes` to the delay that is due.
+  // Adds the time that `bytes` must take to the lead.
   void Charge(size_t bytes);
-  // Returns how long to wait now. Zero if the delay that is due is too short
-  // for a wait.
-  absl::Duration Due() const;
-  // Says that the leader has waited for `time`.
-  void Paid(absl::Duration time);
+  // Subtracts the time since the last call. `now` is from a monotonic clock.
+  void AdvanceTo(absl::Duration now);
+  // Returns how long to wait now, or zero.
+  absl::Duration Due(bool has_timeout) const;
 
  private:
   static constexpr int kCauseShift = 56;
@@ -72,9 +76,9 @@ class WriteThrottle {
   // The cause and the nanoseconds per KiB in one value, or 0 if there is no
   // delay. Relaxed: a write may still use the previous value.
   std::atomic<uint64_t> price_{0};
-  // The delay that is due. Below 0 if waits took too long. Only the leader uses
-  // it.
-  int64_t owed_nanos_ = 0;
+  // How far writes were ahead of the rate at now_. Only the leader uses them.
+  absl::Duration lead_;
+  absl::Duration now_;
 };
 
 // kUnavailable: the error of a write with `no_slowdown` that would have to

@@ -35,7 +35,7 @@ class SlowedWritesTest : public WritePathTest {
 };
 
 TEST_F(SlowedWritesTest, TheNextLeaderPays) {
-  path_->throttle().Set(StallCause::kLevel0Files, 0.5);
+  path_->throttle().Set(StallCause::kLevel0Files, 0.95);
   const auto price = static_cast<int64_t>(path_->throttle().nanos_per_kib());
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   EXPECT_EQ(now(), absl::ZeroDuration()) << "nothing was owed before it";
@@ -50,7 +50,7 @@ TEST_F(SlowedWritesTest, TheNextLeaderPays) {
 }
 
 TEST_F(SlowedWritesTest, ACloseIsNotHeldUp) {
-  path_->throttle().Set(StallCause::kLevel0Files, 0.5);
+  path_->throttle().Set(StallCause::kLevel0Files, 0.95);
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   path_->queue().EndThrottling();
   ASSERT_OK(Write(Puts({"b"})));
@@ -58,14 +58,14 @@ TEST_F(SlowedWritesTest, ACloseIsNotHeldUp) {
 }
 
 TEST_F(SlowedWritesTest, UnloggedBytesCostAsMuch) {
-  path_->throttle().Set(StallCause::kLevel0Files, 0.5);
+  path_->throttle().Set(StallCause::kLevel0Files, 0.95);
   ASSERT_OK(WriteUnlogged(PutOf("a", 64 * kKiB)));
   ASSERT_OK(Write(Puts({"b"})));
-  EXPECT_GT(now(), absl::Microseconds(900));
+  EXPECT_GT(now(), absl::Milliseconds(18));
 }
 
 TEST_F(SlowedWritesTest, WhoWillNotBeSlowedDownIsTurnedAway) {
-  path_->throttle().Set(StallCause::kPendingCompaction, 0.5);
+  path_->throttle().Set(StallCause::kPendingCompaction, 0.95);
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   const absl::Status status = WritingWith(Puts({"b"}), Unwilling())();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
@@ -77,7 +77,7 @@ TEST_F(SlowedWritesTest, WhoWillNotBeSlowedDownIsTurnedAway) {
 }
 
 TEST_F(SlowedWritesTest, WhoHasTooLittleTimePaysWhatItHas) {
-  path_->throttle().Set(StallCause::kLevel0Files, 0.5);
+  path_->throttle().Set(StallCause::kLevel0Files, 0.95);
   const auto price = static_cast<int64_t>(path_->throttle().nanos_per_kib());
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   const absl::Status status =
@@ -91,9 +91,19 @@ TEST_F(SlowedWritesTest, WhoHasTooLittleTimePaysWhatItHas) {
   EXPECT_EQ(visible(), 2u);
 }
 
+TEST_F(SlowedWritesTest, AShortTimeoutDoesNotFailForTheDelaysOfOthers) {
+  path_->throttle().Set(StallCause::kLevel0Files, 0.9);
+  for (int i = 0; i < 200; ++i) {
+    ASSERT_OK(Write(PutOf("a", kKiB)));
+    ASSERT_OK(WritingWith(PutOf("b", kKiB),
+                          Until(now() + absl::Microseconds(300)))());
+  }
+  EXPECT_GT(now(), absl::Milliseconds(45));
+}
+
 // Deletes free space, so the wait of one write must not turn others away.
 TEST_F(SlowedWritesTest, NearTheLimitOfSpaceNoWriteIsTurnedAway) {
-  path_->throttle().Set(StallCause::kSpaceLimit, 0.5);
+  path_->throttle().Set(StallCause::kSpaceLimit, 0.95);
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   bool turns_others_away = true;
   simulated_.ScheduleAfter(absl::Microseconds(100), Executor::Priority::kHigh,
@@ -105,7 +115,7 @@ TEST_F(SlowedWritesTest, NearTheLimitOfSpaceNoWriteIsTurnedAway) {
 }
 
 TEST_F(SlowedWritesTest, AFailureEndsTheWait) {
-  path_->throttle().Set(StallCause::kLevel0Files, 0.5);
+  path_->throttle().Set(StallCause::kLevel0Files, 0.95);
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
   simulated_.ScheduleAfter(
       absl::Microseconds(100), Executor::Priority::kHigh,

@@ -1,6 +1,7 @@
-// What a byte costs under pressure, and how the debt is paid.
+// How much time a byte must take under pressure, and which writes wait.
 #include "db/write/write_throttle.h"
 
+#include <algorithm>
 #include <cmath>
 #include <cstdint>
 #include <limits>
@@ -80,44 +81,67 @@ TEST(WriteThrottle, TheStrongestCauseCounts) {
   EXPECT_EQ(throttle.nanos_per_kib(), at_three_tenths);
 }
 
-TEST(WriteThrottle, SmallDebtsAddUpToAWait) {
+// Puts 1 KiB every `interval`, and waits as it is told.
+struct Writer {
   WriteThrottle throttle;
-  throttle.Set(StallCause::kMemtables, 0.5);  // 15,258 ns a KiB.
-  for (int i = 1; i <= 3; ++i) {
-    throttle.Charge(kKiB);
-    EXPECT_EQ(throttle.Due(), absl::ZeroDuration()) << i;
+  absl::Duration now;
+  absl::Duration longest_wait;
+  int waits = 0;
+
+  Writer() { throttle.Set(StallCause::kMemtables, 0.5); }
+
+  void Write(size_t bytes, absl::Duration interval, bool has_timeout) {
+    for (size_t i = 0; i < bytes / kKiB; ++i) {
+      throttle.AdvanceTo(now += interval);
+      const absl::Duration wait = throttle.Due(has_timeout);
+      throttle.AdvanceTo(now += wait);
+      if (wait > absl::ZeroDuration()) ++waits;
+      longest_wait = std::max(longest_wait, wait);
+      throttle.Charge(kKiB);
+    }
   }
-  throttle.Charge(kKiB);
-  EXPECT_EQ(
-      throttle.Due(),
-      absl::Nanoseconds(4 * static_cast<int64_t>(throttle.nanos_per_kib())));
+};
+
+TEST(WriteThrottle, FewWaitsKeepAFastWriterAtTheRate) {
+  Writer writer;
+  writer.Write(64 * kMiB, absl::Microseconds(5), /*has_timeout=*/false);
+  EXPECT_NEAR(absl::ToDoubleSeconds(writer.now), 1, 0.01);
+  EXPECT_LT(writer.waits, 100) << "of 65,536 writes";
+  EXPECT_LT(writer.longest_wait, absl::Milliseconds(9));
+}
+
+TEST(WriteThrottle, WritesWithATimeoutHaveTheSameRateAndShortWaits) {
+  Writer writer;
+  writer.Write(64 * kMiB, absl::Microseconds(5), /*has_timeout=*/true);
+  EXPECT_NEAR(absl::ToDoubleSeconds(writer.now), 1, 0.01);
+  EXPECT_LT(writer.longest_wait, absl::Microseconds(70));
+}
+
+TEST(WriteThrottle, AWriterBelowTheRateNeverWaits) {
+  Writer writer;
+  writer.Write(64 * kMiB, absl::Microseconds(16), /*has_timeout=*/false);
+  EXPECT_EQ(writer.waits, 0);
 }
 
 TEST(WriteThrottle, WhatWasWaitedIsPaid) {
   WriteThrottle throttle;
   throttle.Set(StallCause::kMemtables, 0.5);
-  throttle.Charge(64 * kKiB);
-  const absl::Duration due = throttle.Due();
-  throttle.Paid(due / 4);
-  EXPECT_EQ(throttle.Due(), due - due / 4);
-  throttle.Paid(due - due / 4);
-  EXPECT_EQ(throttle.Due(), absl::ZeroDuration());
+  throttle.Charge(kMiB);
+  const absl::Duration due = throttle.Due(false);
+  EXPECT_EQ(due, absl::Nanoseconds(1024 * throttle.nanos_per_kib()));
+  throttle.AdvanceTo(due / 4);
+  EXPECT_EQ(throttle.Due(false), due - due / 4);
+  throttle.AdvanceTo(due);
+  EXPECT_EQ(throttle.Due(false), absl::ZeroDuration());
 }
 
-TEST(WriteThrottle, AWaitThatTookTooLongIsCreditedButNotForLong) {
+TEST(WriteThrottle, IdleTimeIsNotSavedUp) {
   WriteThrottle throttle;
   throttle.Set(StallCause::kMemtables, 0.5);
-  const auto price = static_cast<int64_t>(throttle.nanos_per_kib());
-  throttle.Charge(64 * kKiB);
-  throttle.Paid(throttle.Due() + absl::Microseconds(500));
-  throttle.Charge(64 * kKiB);
-  EXPECT_EQ(throttle.Due(),
-            absl::Nanoseconds(64 * price) - absl::Microseconds(500));
-  throttle.Paid(absl::Seconds(10));
-  throttle.Charge(128 * kKiB);
-  EXPECT_EQ(throttle.Due(),
-            absl::Nanoseconds(128 * price) - absl::Milliseconds(1))
-      << "ten seconds buy no more than a millisecond";
+  throttle.AdvanceTo(absl::Seconds(10));
+  throttle.Charge(kMiB);
+  EXPECT_EQ(throttle.Due(false),
+            absl::Nanoseconds(1024 * throttle.nanos_per_kib()));
 }
 
 TEST(WriteThrottle, NoBatchIsMadeToPayForMinutes) {
@@ -125,16 +149,16 @@ TEST(WriteThrottle, NoBatchIsMadeToPayForMinutes) {
   throttle.Set(StallCause::kMemtables, 5);
   for (int i = 0; i < 3; ++i) {
     throttle.Charge(1024 * kMiB);
-    EXPECT_EQ(throttle.Due(), absl::Milliseconds(100));
+    EXPECT_EQ(throttle.Due(false), absl::Milliseconds(100));
   }
   throttle.Charge(std::numeric_limits<size_t>::max());
-  EXPECT_EQ(throttle.Due(), absl::Milliseconds(100));
+  EXPECT_EQ(throttle.Due(false), absl::Milliseconds(100));
 }
 
 TEST(WriteThrottle, AnInactiveOneChargesNothing) {
   WriteThrottle throttle;
   throttle.Charge(1024 * kMiB);
-  EXPECT_EQ(throttle.Due(), absl::ZeroDuration());
+  EXPECT_EQ(throttle.Due(false), absl::ZeroDuration());
 }
 
 TEST(WriteThrottle, ManyMaySetIt) {

@@ -285,11 +285,11 @@ TEST_F(WriteWaitTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
 TEST_F(WriteWaitTest, NoSlowdownEndsTheDelayNearTheLimitOfSpace) {
   path_->throttle().Set(StallCause::kSpaceLimit, 0.99);
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
-  const absl::Duration due = path_->throttle().Due();
+  const absl::Duration due = path_->throttle().Due(false);
   auto leader = Queue1(Writing(Puts({"b"})));
   EXPECT_OK(WritingWith(Puts({"c"}), Unwilling())());
   EXPECT_OK(leader->Join());
-  EXPECT_GE(path_->throttle().Due(), due) << "later writes pay";
+  EXPECT_GE(path_->throttle().Due(false), due) << "later writes pay";
 }
 
 TEST_F(WriteWaitTest, WhoseTimePassesInTheQueueLeaves) {
