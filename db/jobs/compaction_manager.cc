@@ -772,19 +772,23 @@ absl::Status CompactionManager::CompactRange(
     deps_.state.SignalAll();
   });
   MutexLock lock(deps_.mu);
+  // Keep what has ended the wait: a Resume may accept writes again right after
+  // it.
+  absl::Status refused;
   deps_.state.Await([&]() LISSOM_DB_LOCKED {
-    return request->done() || deps_.state.closing() ||
-           !deps_.writes.latched().ok() || family.reader().dropped();
+    refused = deps_.writes.latched();
+    return request->done() || deps_.state.closing() || !refused.ok() ||
+           family.reader().dropped();
   });
+  LISSOM_SYNC_POINT("CompactionManager:RangeAwaited");
   // The caller wants the space back.
   if (request->done() && request->status().ok()) deps_.cleaner.AwaitRemovals();
   if (family.reader().dropped()) return DroppedFamilyError();
   // A compaction whose edit has failed ends as cancelled. The cause is latched.
   const bool is_latched = absl::IsCancelled(request->status()) &&
-                          !options.stop.stop_requested() &&
-                          !deps_.writes.latched().ok();
+                          !options.stop.stop_requested() && !refused.ok();
   if (request->done() && !is_latched) return CopyForThread(request->status());
-  return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
+  return deps_.state.closing() ? ClosedError() : refused;
 }
 
 }  // namespace lissom

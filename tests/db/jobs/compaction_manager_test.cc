@@ -10,6 +10,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
 #include "tests/support/expect_ok.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::compaction_manager_test {
 namespace {
@@ -93,6 +94,21 @@ TEST(CompactionManager, CompactRangeWaitsForACompactionThatIsNotDue) {
                                         std::nullopt, std::nullopt));
   EXPECT_EQ(db.TablesInLevel0(), 0u);
 }
+
+#ifdef LISSOM_CHECKS
+TEST(CompactionManager, CompactRangeFailsAlthoughWritesResumeBeforeItReturns) {
+  DbParts db;
+  FlushTables(db, 1);
+  db.writes->Latch(absl::InternalError("a flush failed"));
+  SyncPoints::Set("CompactionManager:RangeAwaited",
+                  [&] { db.writes->queue().Restart(/*log_number=*/100); });
+  const absl::Status status = db.compactions.CompactRange(
+      {}, db.families.default_family(), std::nullopt, std::nullopt);
+  SyncPoints::ClearAll();
+  EXPECT_EQ(db.TablesInLevel0(), 1u);
+  EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
+}
+#endif
 
 // The disk has no room for the plan, although space does not count as short.
 TEST(CompactionAgenda, EachRequestThatFindsNoSpaceEnds) {
