@@ -21,7 +21,8 @@ inline absl::StatusOr<std::optional<Frame>> Decode(const std::string& bytes) {
 // Of a frame with this body, which must be refused.
 inline std::string ErrorOfBody(const std::string& body) {
   const absl::Status status = Decode(FrameOf(body)).status();
-  EXPECT_FALSE(status.ok());
+  EXPECT_TRUE(absl::IsDataLoss(status) || absl::IsUnimplemented(status))
+      << status;
   return std::string(status.message());
 }
 

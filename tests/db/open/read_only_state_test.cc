@@ -106,7 +106,7 @@ TEST_F(ReadOnlyStateTest, WithoutDescriptorsItOpensWhatItCan) {
   RemoveTables();
   EXPECT_OK(state->version->level(0)[1]->Pin());
   EXPECT_EQ(state->version->level(0)[3]->Pin().status().code(),
-            absl::StatusCode::kDataLoss);
+            absl::StatusCode::kUnavailable);
 }
 
 TEST_F(ReadOnlyStateTest, AMissingTableIsDamageIfNobodyIsAtWork) {

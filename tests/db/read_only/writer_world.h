@@ -55,7 +55,8 @@ class WriterWorld : public testing::Test {
   // The record is in the log, but the write is not acknowledged.
   void FailAWrite() {
     files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kWal});
-    EXPECT_FALSE(writer_->Put({.sync = true}, "failed", "1").ok());
+    EXPECT_EQ(writer_->Put({.sync = true}, "failed", "1").code(),
+              absl::StatusCode::kInternal);
   }
   // The paths of the files with this suffix.
   std::vector<std::string> Files(const std::string& suffix) {

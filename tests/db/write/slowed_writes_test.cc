@@ -125,15 +125,15 @@ TEST_F(SlowedWritesTest, AFailureEndsTheWait) {
 }
 
 TEST_F(SlowedWritesTest, TheSecondHalfOfTheLastMemtableFillsSlowly) {
-  Start(0, 256 * kKiB);
+  Start(0, 4096 * kKiB);
   path_->SetLastMemtable(true);
-  while (path_->memtable()->memory_bytes() < 120 * kKiB) {
-    ASSERT_OK(Write(PutOf("k", 4 * kKiB)));
+  while (path_->memtable()->memory_bytes() < 1920 * kKiB) {
+    ASSERT_OK(Write(PutOf("k", 64 * kKiB)));
   }
   EXPECT_FALSE(path_->throttle().active());
   std::vector<uint64_t> prices;
-  while (path_->memtable()->memory_bytes() < 240 * kKiB) {
-    ASSERT_OK(Write(PutOf("k", 16 * kKiB)));
+  while (path_->memtable()->memory_bytes() < 3840 * kKiB) {
+    ASSERT_OK(Write(PutOf("k", 256 * kKiB)));
     prices.push_back(path_->throttle().nanos_per_kib());
   }
   EXPECT_TRUE(std::is_sorted(prices.begin(), prices.end()));
