@@ -245,6 +245,9 @@ TEST(FullLevel0, PutsAreRefusedWithTheCauseUntilCompactionsGoOn) {
   options.executor = std::make_shared<SimulatedExecutor>(1, clock);
   options.level0_slowdown_writes_trigger = kStopTrigger;
   options.level0_stop_writes_trigger = kStopTrigger;
+  // The last put is accepted one table below the limit. Then each memtable may
+  // still become a table.
+  options.max_write_buffer_number = 3;
   const std::unique_ptr<DB> db = *DB::Open(options, "/db");
   const uint64_t fault = files->Arm(
       {.op = FileOp::kRead, .kind = IoContext::Kind::kTable, .sticky = true});
