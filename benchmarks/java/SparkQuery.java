@@ -10,6 +10,7 @@ import org.apache.spark.api.java.function.VoidFunction2;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.execution.streaming.state.StateStore;
 
 /**
  * A streaming aggregation of Spark in which each row updates three numbers of a uniformly random
@@ -41,6 +42,8 @@ public final class SparkQuery {
           answer.add(changed.selectExpr("sum(hash(*))").first().getLong(0));
           if (batch == BATCHES - 1) {
             meter.finish(answer.sum());
+            // Spark leaves its stores open. RocksDB aborts if a compaction runs during the exit.
+            StateStore.stop();
             // The source has no end.
             System.exit(0);
           }
