@@ -276,7 +276,8 @@ absl::StatusOr<uint64_t> DbImpl::GetIntProperty(const Family* family,
                                                 std::string_view name) {
   const Keyspace& keyspace =
       family == nullptr ? families_.default_keyspace() : family->keyspace();
-  const Metrics metrics = GetMetrics(family);
+  const Metrics metrics = IsCounterProperty(name) ? GetMetrics(family)
+                                                  : reporter_.GetGauges(family);
   return PropertyInt(name,
                      {.metrics = metrics, .version = *keyspace.version()});
 }

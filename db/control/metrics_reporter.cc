@@ -45,8 +45,13 @@ void MetricsReporter::AddGauges(Metrics* metrics) {
 }
 
 Metrics MetricsReporter::GetMetrics(const Family* only) {
-  Metrics metrics;
+  Metrics metrics = GetGauges(only);
   deps_.metrics.ReadInto(&metrics);
+  return metrics;
+}
+
+Metrics MetricsReporter::GetGauges(const Family* only) {
+  Metrics metrics;
   std::vector<MeasuredTree> trees;
   {
     MutexLock lock(deps_.mu);

@@ -32,6 +32,9 @@ class MetricsReporter {
 
   // Null: of all families.
   Metrics GetMetrics(const Family* only);
+  // The same without what the MetricsRecorder has, which takes most of the
+  // time.
+  Metrics GetGauges(const Family* only);
   // Writes the metrics to the info log, unless that was done a short time ago
   // and the database is not `closing`.
   void LogMetrics(bool closing) noexcept;

@@ -45,6 +45,7 @@ struct Property {
   std::variant<uint64_t Metrics::*, bool Metrics::*, uint64_t LevelMetrics::*,
                NumberFn, TextFn, LevelTextFn>
       value;
+  bool is_counter = false;
 };
 
 std::string Stats(const PropertySource& s) { return StatsText(s.metrics); }
@@ -151,7 +152,8 @@ std::vector<Property> MakeProperties() {
     if (const auto* flag = std::get_if<bool Metrics::*>(&field.member)) {
       properties.push_back({field.property, *flag});
     } else {
-      properties.push_back({field.property, std::get<0>(field.member)});
+      properties.push_back({field.property, std::get<0>(field.member),
+                            field.counter.has_value()});
     }
   }
   return properties;
@@ -270,6 +272,11 @@ absl::StatusOr<uint64_t> PropertyInt(std::string_view name,
                      "\" is text, not a number: ask GetProperty"));
   }
   return NumberOf(found, source);
+}
+
+bool IsCounterProperty(std::string_view name) {
+  const absl::StatusOr<Found> found = Find(name);
+  return found.ok() && found->property->is_counter;
 }
 
 }  // namespace lissom

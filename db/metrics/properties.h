@@ -35,6 +35,10 @@ absl::StatusOr<std::string> PropertyText(std::string_view name,
 absl::StatusOr<uint64_t> PropertyInt(std::string_view name,
                                      const PropertySource& source);
 
+// True if the property is a number that MetricsRecorder::ReadInto sets. All
+// other numbers need only the gauges.
+bool IsCounterProperty(std::string_view name);
+
 }  // namespace lissom
 
 #endif  // LISSOM_DB_METRICS_PROPERTIES_H_

@@ -360,8 +360,13 @@ std::map<std::string, absl::Status> ReadOnlyDb::UnreadableFamilies() {
 
 Metrics ReadOnlyDb::MetricsOf(const FollowerState& state,
                               const Family* family) {
-  Metrics metrics;
+  Metrics metrics = GaugesOf(state, family);
   metrics_.ReadInto(&metrics);
+  return metrics;
+}
+
+Metrics ReadOnlyDb::GaugesOf(const FollowerState& state, const Family* family) {
+  Metrics metrics;
   std::vector<MeasuredTree> trees;
   for (const std::shared_ptr<const ShownTree>& tree : *state.trees) {
     if (family != nullptr && family->id != tree->source->family) continue;
@@ -416,7 +421,8 @@ absl::StatusOr<uint64_t> ReadOnlyDb::GetIntProperty(const Family* family,
   const ShownTree* const tree =
       state->TreeOf(family == nullptr ? 0 : family->id);
   if (tree == nullptr) return DroppedFamilyError();
-  const Metrics metrics = MetricsOf(*state, family);
+  const Metrics metrics = IsCounterProperty(name) ? MetricsOf(*state, family)
+                                                  : GaugesOf(*state, family);
   return PropertyInt(name, {.metrics = metrics, .version = *tree->version});
 }
 

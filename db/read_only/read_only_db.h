@@ -121,6 +121,8 @@ class ReadOnlyDb final : public DbCore {
   void Show(const Ref<FollowerState>& next);
   // Of `family`, or of all.
   Metrics MetricsOf(const FollowerState& state, const Family* family);
+  // The same without what the MetricsRecorder has.
+  Metrics GaugesOf(const FollowerState& state, const Family* family);
   absl::Status VerifyFiles();
   absl::StatusOr<ManifestState> ReadPresentManifest() const;
 

@@ -51,15 +51,19 @@ std::optional<uint64_t> NumberOfProperty(const rocksdb_t& handle,
   if (name == "rocksdb.total-blob-file-size") {
     name = "rocksdb.live-blob-file-size";
   }
-  if (name == "rocksdb.estimate-num-keys") {
-    const auto metrics = handle.db->GetMetrics(family.handle);
-    if (!metrics.ok()) return std::nullopt;
+  const auto read = [&](std::string_view its_name) {
+    const auto number = handle.db->GetIntProperty(family.handle, its_name);
+    return number.ok() ? std::optional(*number) : std::nullopt;
+  };
+  std::optional<uint64_t> number = read(name);
+  if (number.has_value() && name == "rocksdb.estimate-num-keys") {
     // lissom counts a delete in a memtable as a key, but it removes one.
-    const uint64_t keys = metrics->estimated_keys;
-    return keys - std::min(keys, 2 * metrics->memtable_deletes);
+    const uint64_t deletes =
+        read("rocksdb.num-deletes-imm-mem-tables").value_or(0) +
+        read("rocksdb.num-deletes-active-mem-table").value_or(0);
+    *number -= std::min(*number, 2 * deletes);
   }
-  const auto number = handle.db->GetIntProperty(family.handle, name);
-  return number.ok() ? std::optional(*number) : std::nullopt;
+  return number;
 }
 
 }  // namespace

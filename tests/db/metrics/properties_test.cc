@@ -108,6 +108,13 @@ TEST_F(PropertiesTest, Numbers) {
   }
 }
 
+TEST_F(PropertiesTest, OnlyCountersNeedTheRecorder) {
+  EXPECT_TRUE(IsCounterProperty("rocksdb.background-errors"));
+  EXPECT_FALSE(IsCounterProperty("rocksdb.num-snapshots"));
+  EXPECT_FALSE(IsCounterProperty("rocksdb.num-files-at-level0"));
+  EXPECT_FALSE(IsCounterProperty("background-errors"));
+}
+
 TEST_F(PropertiesTest, TextsAreNoNumbers) {
   for (const char* name :
        {"lissom.stats", "leveldb.stats", "rocksdb.stats", "rocksdb.cfstats",
