@@ -1,6 +1,7 @@
 // The native methods of Writes.java.
+#include "src/rocksdb/write/writes.h"
+
 #include <cstdint>
-#include <cstring>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,22 +28,32 @@ void WriteRecord(rocksdb_t* db, const rocksdb_writeoptions_t* options,
   }
 }
 
-// Returns the sequence number for the header of the batch.
-uint64_t WriteArray(rocksdb_t* db, const rocksdb_writeoptions_t* options,
-                    jbyteArray array, jint size) {
+c::Batch CopyOfBatch(jbyteArray array, jint size) {
   std::string bytes(static_cast<size_t>(size), '\0');
   Jni().GetByteArrayRegion(array, 0, size,
                            reinterpret_cast<jbyte*>(bytes.data()));
-  c::Batch batch = c::Batch::Adopt(std::move(bytes));
-  rocksdb_writebatch_t handle(batch);
-  c::Write(db, options, &handle);
-  uint64_t sequence = 0;
-  std::memcpy(&sequence, batch.bytes().data(), sizeof(sequence));
-  return sequence;
+  return c::Batch::Adopt(std::move(bytes));
+}
+
+// Writes the batches in `earlier`, which may be null, and in `last` as one.
+// Returns the sequence number for the header.
+uint64_t WriteArrays(rocksdb_t* db, const rocksdb_writeoptions_t* options,
+                     jobject earlier, jbyteArray last, jint size) {
+  WriteBatch batch;
+  auto* const pieces = static_cast<jobjectArray>(earlier);
+  const jsize count = pieces == nullptr ? 0 : SizeOfArray(pieces);
+  for (jsize i = 0; i < count; ++i) {
+    auto* const piece =
+        static_cast<jbyteArray>(Jni().GetObjectArrayElement(pieces, i));
+    c::Translate(CopyOfBatch(piece, SizeOfArray(piece)), *db, *options, batch);
+    Jni().DeleteLocalRef(piece);
+  }
+  c::Translate(CopyOfBatch(last, size), *db, *options, batch);
+  return c::WriteTranslated(*db, *options, batch);
 }
 
 const Natives kWritesNatives("Writes", {Native<WriteRecord>("writeRecord"),
-                                        Native<WriteArray>("writeBatch")});
+                                        Native<WriteArrays>("writeBatch")});
 
 }  // namespace
 }  // namespace lissom::java

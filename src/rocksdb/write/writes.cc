@@ -86,9 +86,10 @@ void AddRecord(const Record& record, const Order& order, WriteBatch& batch,
   }
 }
 
-WriteBatch Translate(const Batch& given, const rocksdb_t& handle,
-                     bool ignores_missing_families) {
-  WriteBatch batch;
+}  // namespace
+
+void Translate(const Batch& given, const rocksdb_t& handle,
+               const rocksdb_writeoptions_t& options, WriteBatch& batch) {
   std::shared_ptr<const Family> family;  // Of the last record that had one.
   const Order& order = handle.default_family->options.order;
   given.ForEach([&](const Record& record) {
@@ -99,14 +100,12 @@ WriteBatch Translate(const Batch& given, const rocksdb_t& handle,
     if (family != nullptr) {
       return AddRecord(record, family->options.order, batch, family->handle);
     }
-    if (!ignores_missing_families) {
+    if (options.ignore_missing_column_families == 0) {
       Reject("Invalid column family specified in write batch");
     }
   });
-  return batch;
+  CheckSpaceFor(given, handle);
 }
-
-}  // namespace
 
 void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle) {
   if (handle.file_manager == nullptr) return;
@@ -158,23 +157,27 @@ void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
   });
 }
 
-void Write(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
-           rocksdb_writebatch_t* given) {
-  WriteBatch batch = Translate(*given->batch, *handle,
-                               options->ignore_missing_column_families != 0);
-  CheckSpaceFor(*given->batch, *handle);
+uint64_t WriteTranslated(rocksdb_t& handle,
+                         const rocksdb_writeoptions_t& options,
+                         WriteBatch& batch) {
   const size_t count = batch.Count();
-  const uint64_t before = handle->db->LatestSequence();
-  WriteTo<false>(*handle, *options, nullptr, [&](const WriteOptions& write) {
+  const uint64_t before = handle.db->LatestSequence();
+  WriteTo<false>(handle, options, nullptr, [&](const WriteOptions& write) {
     // Beside locks, the write may be tried again.
-    return handle->lock_timeout.has_value()
-               ? handle->db->Write(write, batch)
-               : handle->db->WriteAndClear(write, batch);
+    return handle.lock_timeout.has_value()
+               ? handle.db->Write(write, batch)
+               : handle.db->WriteAndClear(write, batch);
   });
   // lissom does not say which numbers a batch has got. They are known if no
   // other write has got any meanwhile.
-  const bool is_alone = handle->db->LatestSequence() == before + count;
-  given->batch->set_sequence(is_alone ? before + 1 : 0);
+  return handle.db->LatestSequence() == before + count ? before + 1 : 0;
+}
+
+void Write(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
+           rocksdb_writebatch_t* given) {
+  WriteBatch batch;
+  Translate(*given->batch, *handle, *options, batch);
+  given->batch->set_sequence(WriteTranslated(*handle, *options, batch));
 }
 
 }  // namespace lissom::rocksdb_c

@@ -1,6 +1,8 @@
-// What the write of a batch and the commit of a transaction have in common.
+// What the writes of batches and the commit of a transaction have in common.
 #ifndef LISSOM_SRC_ROCKSDB_WRITE_WRITES_H_
 #define LISSOM_SRC_ROCKSDB_WRITE_WRITES_H_
+
+#include <cstdint>
 
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/write/batch.h"
@@ -10,6 +12,16 @@ namespace lissom::rocksdb_c {
 // Throws if `batch` adds data, and the tables have reached the limit of the
 // database's FileManager.
 void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle);
+
+// Adds the records of `given` to `batch`. It may throw before it has added all.
+void Translate(const Batch& given, const rocksdb_t& handle,
+               const rocksdb_writeoptions_t& options, WriteBatch& batch);
+
+// Writes what Translate has added, and may clear `batch`. Returns the sequence
+// number of its first change, or 0 if that is not known.
+uint64_t WriteTranslated(rocksdb_t& handle,
+                         const rocksdb_writeoptions_t& options,
+                         WriteBatch& batch);
 
 }  // namespace lissom::rocksdb_c
 

@@ -9,15 +9,23 @@ import java.util.List;
 /**
  * Changes that a database applies atomically. They are kept on Java's heap, in RocksDB's format. It
  * is thread-safe.
+ *
+ * <p>A large batch is a row of pieces, each with its own header and count. So neither its growth
+ * nor its write copies all of it at once. No piece begins while there is a save point.
  */
 public class WriteBatch extends AbstractWriteBatch {
   private static final int COUNT_OFFSET = 8;
   private static final int MAX_ARRAY_BYTES = Integer.MAX_VALUE - 32;
   private static final int MAX_FRAME_BYTES = 16; // A tag and three varints.
   private static final int MAX_RESERVED_BYTES = 1 << 16;
+  // With Java's own header, such an array fills whole regions of the collector.
+  private static final int PIECE_BYTES = (4 << 20) - 64;
 
-  private final List<int[]> savePoints = new ArrayList<>(); // Each is a size and a count.
-  private ByteBuffer bytes; // Its position is the end of the batch.
+  private final List<int[]> savePoints = new ArrayList<>(); // A size and a count of the last piece.
+  private ByteBuffer bytes; // The last piece, up to the position. It has the sequence number.
+  private byte[][] earlier; // The other pieces, or null.
+  private int earlierBytes; // Without their headers.
+  private int earlierCount;
   private long maxBytes;
 
   public WriteBatch() {
@@ -47,14 +55,14 @@ public class WriteBatch extends AbstractWriteBatch {
 
   private int size() {
     checkOpen();
-    return bytes.position();
+    return earlierBytes + bytes.position();
   }
 
   @Override
   synchronized void add(int kind, ColumnFamilyHandle family, byte[] key, byte[] value)
       throws RocksDBException {
-    int start = size();
-    reserve((long) start + MAX_FRAME_BYTES + key.length + (value == null ? 0 : value.length));
+    reserve((long) MAX_FRAME_BYTES + key.length + (value == null ? 0 : value.length));
+    int start = bytes.position();
     if (family == null || family.id == 0) {
       bytes.put(BatchReader.TAGS[kind]);
     } else {
@@ -65,7 +73,7 @@ public class WriteBatch extends AbstractWriteBatch {
     if (value != null) {
       putVarint(value.length).put(value);
     }
-    if (maxBytes > 0 && bytes.position() > maxBytes) {
+    if (maxBytes > 0 && size() > maxBytes) {
       bytes.position(start);
       throw tooLarge(maxBytes);
     }
@@ -74,14 +82,29 @@ public class WriteBatch extends AbstractWriteBatch {
     }
   }
 
-  private void reserve(long size) throws RocksDBException {
-    if (size > MAX_ARRAY_BYTES) {
+  private void reserve(long more) throws RocksDBException {
+    if (size() + more > MAX_ARRAY_BYTES) {
       throw tooLarge(MAX_ARRAY_BYTES);
     }
+    if (bytes.position() + more > PIECE_BYTES
+        && bytes.getInt(COUNT_OFFSET) > 0
+        && savePoints.isEmpty()) {
+      beginPiece();
+    }
+    long size = bytes.position() + more;
     if (size > bytes.capacity()) {
       long capacity = Math.min(Math.max(size, 2L * bytes.capacity()), MAX_ARRAY_BYTES);
       setBytes(Arrays.copyOf(bytes.array(), (int) capacity), bytes.position());
     }
+  }
+
+  private void beginPiece() {
+    byte[][] pieces = earlier == null ? new byte[1][] : Arrays.copyOf(earlier, earlier.length + 1);
+    pieces[pieces.length - 1] = Arrays.copyOf(bytes.array(), bytes.position());
+    earlier = pieces;
+    earlierBytes += bytes.position() - BatchReader.HEADER_BYTES;
+    earlierCount = count();
+    bytes.putInt(COUNT_OFFSET, 0).position(BatchReader.HEADER_BYTES);
   }
 
   private static RocksDBException tooLarge(long limit) {
@@ -100,13 +123,14 @@ public class WriteBatch extends AbstractWriteBatch {
 
   @Override
   synchronized void writeTo(RocksDB db, WriteOptions options) {
-    bytes.putLong(0, db.writes.write(options, bytes.array(), size()));
+    checkOpen();
+    bytes.putLong(0, db.writes.write(options, earlier, bytes.array(), bytes.position()));
   }
 
   @Override
   public synchronized int count() {
     checkOpen();
-    return bytes.getInt(COUNT_OFFSET);
+    return earlierCount + bytes.getInt(COUNT_OFFSET);
   }
 
   public synchronized long getDataSize() {
@@ -114,7 +138,13 @@ public class WriteBatch extends AbstractWriteBatch {
   }
 
   public synchronized byte[] data() throws RocksDBException {
-    return Arrays.copyOf(bytes.array(), size());
+    int header = BatchReader.HEADER_BYTES;
+    ByteBuffer all = ByteBuffer.allocate(size()).order(ByteOrder.LITTLE_ENDIAN);
+    all.putLong(bytes.getLong(0)).putInt(count());
+    for (int i = 0; earlier != null && i < earlier.length; i++) {
+      all.put(earlier[i], header, earlier[i].length - header);
+    }
+    return all.put(bytes.array(), header, bytes.position() - header).array();
   }
 
   @Override
@@ -122,6 +152,9 @@ public class WriteBatch extends AbstractWriteBatch {
     checkOpen();
     bytes.clear();
     bytes.putLong(0).putInt(0);
+    earlier = null;
+    earlierBytes = 0;
+    earlierCount = 0;
     savePoints.clear();
   }
 
@@ -132,7 +165,8 @@ public class WriteBatch extends AbstractWriteBatch {
 
   @Override
   public synchronized void setSavePoint() {
-    savePoints.add(new int[] {size(), count()});
+    checkOpen();
+    savePoints.add(new int[] {bytes.position(), bytes.getInt(COUNT_OFFSET)});
   }
 
   @Override
@@ -165,7 +199,7 @@ public class WriteBatch extends AbstractWriteBatch {
 
   synchronized boolean has(int kind) {
     try {
-      BatchReader reader = new BatchReader(bytes.array(), size());
+      BatchReader reader = new BatchReader(earlier == null ? bytes.array() : data(), size());
       while (reader.next()) {
         if (reader.kind == kind) {
           return true;

@@ -64,7 +64,7 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
   @Override
   final void writeTo(RocksDB db, WriteOptions options) {
     byte[] all = data();
-    db.writes.write(options, all, all.length);
+    db.writes.write(options, null, all, all.length);
   }
 
   @Override

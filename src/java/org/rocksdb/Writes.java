@@ -50,15 +50,19 @@ final class Writes {
     writeRecord(call.use(db), Call.options(options), family.addressIn(call, db), kind, key, value);
   }
 
-  /** Returns the sequence number of the batch, or 0 if that is not known. */
-  long write(WriteOptions options, byte[] batch, int size) {
+  /**
+   * Writes the earlier batches, which may be null, and the last one as one. Returns its sequence
+   * number, or 0 if that is not known.
+   */
+  long write(WriteOptions options, byte[][] earlier, byte[] last, int size) {
     try (Call call = Call.begin()) {
-      return writeBatch(call.use(db), Call.options(options), batch, size);
+      return writeBatch(call.use(db), Call.options(options), earlier, last, size);
     }
   }
 
   private static native void writeRecord(
       long db, long options, long family, int kind, long key, long value);
 
-  private static native long writeBatch(long db, long options, byte[] batch, int size);
+  private static native long writeBatch(
+      long db, long options, Object earlier, byte[] last, int size);
 }

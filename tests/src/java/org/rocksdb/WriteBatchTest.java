@@ -68,6 +68,43 @@ class WriteBatchTest extends DatabaseFixture {
   }
 
   @Test
+  void largeBatchBehavesAsOne() throws Exception {
+    byte[] value = new byte[1 << 20];
+    WriteBatchWithIndex same = new WriteBatchWithIndex();
+    for (AbstractWriteBatch each : List.of(batch, same)) {
+      each.delete(KEY);
+      for (int i = 0; i < 20; i++) {
+        if (i == 10) {
+          each.setSavePoint();
+        } else if (i == 15) {
+          each.rollbackToSavePoint();
+        }
+        each.put(bytes("" + i), value);
+      }
+    }
+    assertArrayEquals(same.getWriteBatch().data(), batch.data());
+    same.close();
+    assertEquals(16, batch.count());
+    assertTrue(batch.hasDelete());
+    batch.setMaxBytes(batch.getDataSize() + value.length);
+    assertFails(Status.Code.Aborted, () -> batch.put(KEY, value));
+    db.write(write, batch);
+    assertEquals(16, db.getLatestSequenceNumber());
+    assertEquals(1, batch.data()[0]);
+    for (int i = 0; i < 20; i++) {
+      assertArrayEquals(i / 5 == 2 ? null : value, db.get(bytes("" + i)));
+    }
+    ColumnFamilyHandle dropped = createFamily("dropped");
+    batch.delete(dropped, KEY);
+    db.dropColumnFamily(dropped);
+    long sequence = db.getLatestSequenceNumber();
+    assertFails(Status.Code.InvalidArgument, () -> db.write(write, batch));
+    assertEquals(sequence, db.getLatestSequenceNumber());
+    batch.clear();
+    assertArrayEquals(new byte[12], batch.data());
+  }
+
+  @Test
   void truncatedBytesWriteNothing() throws Exception {
     batch.put(KEY, KEY);
     batch.put(KEY, new byte[130]);
