@@ -3,12 +3,13 @@ file(GLOB cold CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} native/*.c
 set(hot native/arguments.cc native/glue.cc native/iterators.cc native/java_method.cc
   native/reads.cc native/writes.cc)
 list(REMOVE_ITEM cold ${hot})
-lissom_library(java_parts SRCS ${hot} COLD ${cold} DEPS lissom::rocksdb_parts)
+lissom_library(java_parts SRCS ${hot} COLD ${cold}
+  DEPS lissom::rocksdb_parts absl::flat_hash_set)
 target_include_directories(lissom_java_parts SYSTEM PRIVATE
   ${JAVA_INCLUDE_PATH} ${JAVA_INCLUDE_PATH2})
 
 add_library(lissom_java SHARED $<TARGET_OBJECTS:lissom_java_parts>)
-target_link_libraries(lissom_java PRIVATE lissom::rocksdb_parts lissom_flags)
+target_link_libraries(lissom_java PRIVATE lissom::rocksdb_parts absl::flat_hash_set lissom_flags)
 if(APPLE)
   target_link_options(lissom_java PRIVATE
     LINKER:-exported_symbols_list,${CMAKE_CURRENT_SOURCE_DIR}/exports.txt)

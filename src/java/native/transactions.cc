@@ -6,31 +6,34 @@
 #include <memory>
 #include <new>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "src/java/native/reads.h"
 #include "src/rocksdb/handles.h"
+#include "util/hash.h"
 
 namespace lissom::java {
 namespace {
 
 // Programs ask for these after each change, so only new records are counted.
+// Keys are known by their hashes. Among a million keys, two have the same in
+// one of 37 million transactions, and then count as one.
 struct TransactionCounts {
   std::map<c::Record::Kind, uint64_t> changes;
   size_t end_of_changes = c::Batch::kHeaderBytes;
-  std::set<std::pair<uint32_t, std::string>> keys;
+  absl::flat_hash_set<uint64_t> keys;
   size_t end_of_changed_keys = c::Batch::kHeaderBytes;
-  size_t end_of_read_keys = c::Batch::kHeaderBytes;
+  size_t end_of_read_keys = 0;
 };
 
 struct JavaTransaction final : rocksdb_transaction_t {
   rocksdb_writebatch_wi_t view = rocksdb_writebatch_wi_t(batch, index);
-  c::Batch read_for_update;  // Its keys are only counted.
-  TransactionCounts counts;  // Reset it before a batch shrinks.
+  std::vector<uint64_t> read_for_update;  // The hashes of these keys.
+  std::vector<size_t> reads_at_save_points;
+  TransactionCounts counts;  // Reset it before changes or reads are removed.
   // The sequence number of the newest snapshot that the engine has got.
   std::optional<uint64_t> newest_snapshot;
 };
@@ -170,8 +173,8 @@ jbyteArray GetForUpdate(JavaTransaction* handle,
   PrepareKey(*handle, family, key, validates);
   const std::unique_ptr<rocksdb_pinnableslice_t> found(
       c::TransactionGetPinnedForUpdateCf(handle, options, family, key, 1));
-  handle->read_for_update.Add(
-      {.family = handle->database->HandleOf(family).id(), .key = key});
+  handle->read_for_update.push_back(
+      Hash64(key, handle->database->HandleOf(family).id()));
   return found ? room->Give(found->value.view()) : room->GiveNothing();
 }
 
@@ -180,19 +183,23 @@ void EndTransaction(JavaTransaction* handle,
   handle->write_options = write->ready;
   handle->counts = {};
   commits ? c::TransactionCommit(handle) : c::TransactionRollback(handle);
-  handle->read_for_update.Clear();
+  handle->read_for_update.clear();
+  handle->reads_at_save_points.clear();
   if (commits) handle->database->CheckComparators();
 }
 
 void SaveTransaction(JavaTransaction* handle) {
   c::TransactionSetSavepoint(handle);
-  handle->read_for_update.SetSavePoint();
+  handle->reads_at_save_points.push_back(handle->read_for_update.size());
 }
 
 void RevertTransaction(JavaTransaction* handle) {
   handle->counts = {};
   c::TransactionRollbackToSavepoint(handle);
-  handle->read_for_update.RollbackToSavePoint();
+  // It is empty if memory ran out in SaveTransaction.
+  if (handle->reads_at_save_points.empty()) return;
+  handle->read_for_update.resize(handle->reads_at_save_points.back());
+  handle->reads_at_save_points.pop_back();
 }
 
 // False: the engine's transaction has another timeout, and cannot begin anew.
@@ -201,7 +208,7 @@ bool ChangeLockTimeout(JavaTransaction* handle, int64_t milliseconds) {
   if (handle->options.lock_timeout == timeout) return true;
   if (handle->batch.bytes().size() > c::Batch::kHeaderBytes ||
       !handle->batch.SavePointOffsets().empty() ||
-      handle->read_for_update.count() != 0) {
+      !handle->read_for_update.empty()) {
     return false;
   }
   handle->End();
@@ -221,15 +228,14 @@ uint64_t CountChanges(JavaTransaction* handle, int kind) {
 uint64_t CountGuardedKeys(JavaTransaction* handle) {
   const MutexLock lock(handle->read_mu);
   TransactionCounts& counts = handle->counts;
-  const auto add_keys = [&](const c::Batch& batch, size_t& end) {
-    while (end < batch.bytes().size()) {
-      const c::Record record = batch.Read(end);
-      if (record.kind == c::Record::Kind::kLogData) continue;
-      counts.keys.emplace(record.family, record.key);
-    }
-  };
-  add_keys(handle->batch, counts.end_of_changed_keys);
-  add_keys(handle->read_for_update, counts.end_of_read_keys);
+  while (counts.end_of_changed_keys < handle->batch.bytes().size()) {
+    const c::Record record = handle->batch.Read(counts.end_of_changed_keys);
+    if (record.kind == c::Record::Kind::kLogData) continue;
+    counts.keys.insert(Hash64(record.key, record.family));
+  }
+  while (counts.end_of_read_keys < handle->read_for_update.size()) {
+    counts.keys.insert(handle->read_for_update[counts.end_of_read_keys++]);
+  }
   return counts.keys.size();
 }
 
