@@ -268,8 +268,11 @@ absl::StatusOr<std::string> DbImpl::GetProperty(const Family* family,
   const Keyspace& keyspace =
       family == nullptr ? families_.default_keyspace() : family->keyspace();
   const Metrics metrics = GetMetrics(family);
-  return PropertyText(name,
-                      {.metrics = metrics, .version = *keyspace.version()});
+  return PropertyText(name, {.metrics = metrics,
+                             .version = *keyspace.version(),
+                             .earliest_snapshot = [this] {
+                               return snapshots_->ExpiredForAll();
+                             }});
 }
 
 absl::StatusOr<uint64_t> DbImpl::GetIntProperty(const Family* family,
@@ -278,8 +281,11 @@ absl::StatusOr<uint64_t> DbImpl::GetIntProperty(const Family* family,
       family == nullptr ? families_.default_keyspace() : family->keyspace();
   const Metrics metrics = IsCounterProperty(name) ? GetMetrics(family)
                                                   : reporter_.GetGauges(family);
-  return PropertyInt(name,
-                     {.metrics = metrics, .version = *keyspace.version()});
+  return PropertyInt(name, {.metrics = metrics,
+                            .version = *keyspace.version(),
+                            .earliest_snapshot = [this] {
+                              return snapshots_->ExpiredForAll();
+                            }});
 }
 
 absl::Status DbImpl::Resume() {

@@ -111,6 +111,12 @@ uint64_t MemoryUsage(const PropertySource& s) {
 uint64_t AllTableBytes(const PropertySource& s) {
   return s.metrics.table_bytes + s.metrics.obsolete_bytes;
 }
+// In seconds since 1970. 0: there is none.
+uint64_t OldestSnapshotTime(const PropertySource& s) {
+  if (s.metrics.snapshots == 0) return 0;
+  return static_cast<uint64_t>(
+      absl::ToUnixSeconds(FromExpiryTime(s.earliest_snapshot())));
+}
 
 // The texts come first, then the numbers.
 std::vector<Property> MakeProperties() {
@@ -142,6 +148,7 @@ std::vector<Property> MakeProperties() {
       {"num-immutable-mem-table", SealedMemtables},
       {"num-entries-imm-mem-tables", SealedEntries},
       {"num-deletes-imm-mem-tables", SealedDeletes},
+      {"oldest-snapshot-time", OldestSnapshotTime},
   };
   for (const MetricField<LevelMetrics>& field : kLevelFields) {
     if (field.property == nullptr) continue;

@@ -1,6 +1,6 @@
 // Properties are the numbers and texts that DB::GetProperty and
-// DB::GetIntProperty return by name. They are pure functions of a Metrics and a
-// Version. One table has all names, and "lissom.properties" prints it.
+// DB::GetIntProperty return by name. They are pure functions of a
+// PropertySource. One table has all names, and "lissom.properties" prints it.
 //
 // Every name may begin with "lissom.", "rocksdb." or "leveldb.". So users of
 // RocksDB and LevelDB find the names that they know, with the same meaning. A
@@ -9,6 +9,7 @@
 #define LISSOM_DB_METRICS_PROPERTIES_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -18,10 +19,12 @@
 
 namespace lissom {
 
-// Both are of one moment: the gauges of `metrics` are those of `version`.
+// The gauges of `metrics` are those of `version`.
 struct PropertySource {
   const Metrics& metrics;
   const Version& version;
+  // Returns the earliest time of a snapshot. Called only if there are some.
+  std::function<ExpiryTime()> earliest_snapshot = nullptr;
 };
 
 // Returns the text of a property; if it is a number, its digits.

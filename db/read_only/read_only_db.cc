@@ -412,7 +412,11 @@ absl::StatusOr<std::string> ReadOnlyDb::GetProperty(const Family* family,
       state->TreeOf(family == nullptr ? 0 : family->id);
   if (tree == nullptr) return DroppedFamilyError();
   const Metrics metrics = MetricsOf(*state, family);
-  return PropertyText(name, {.metrics = metrics, .version = *tree->version});
+  return PropertyText(name, {.metrics = metrics,
+                             .version = *tree->version,
+                             .earliest_snapshot = [this] {
+                               return snapshots_->ExpiredForAll();
+                             }});
 }
 
 absl::StatusOr<uint64_t> ReadOnlyDb::GetIntProperty(const Family* family,
@@ -423,7 +427,11 @@ absl::StatusOr<uint64_t> ReadOnlyDb::GetIntProperty(const Family* family,
   if (tree == nullptr) return DroppedFamilyError();
   const Metrics metrics = IsCounterProperty(name) ? MetricsOf(*state, family)
                                                   : GaugesOf(*state, family);
-  return PropertyInt(name, {.metrics = metrics, .version = *tree->version});
+  return PropertyInt(name, {.metrics = metrics,
+                            .version = *tree->version,
+                            .earliest_snapshot = [this] {
+                              return snapshots_->ExpiredForAll();
+                            }});
 }
 
 absl::StatusOr<Options> ReadOnlyDb::GetOptions() {

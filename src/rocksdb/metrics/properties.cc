@@ -34,6 +34,18 @@ std::string DatabaseStats(const Metrics& metrics) {
       static_cast<double>(metrics.wal_bytes) / kGigabyte);
 }
 
+std::string BlobStats(const Metrics& metrics) {
+  const uint64_t bytes = metrics.blob_file_bytes;
+  const uint64_t live = bytes - std::min(bytes, metrics.dead_blob_bytes);
+  return absl::StrCat(
+      "Number of blob files: ", metrics.blob_files,
+      "\nTotal size of blob files: ", bytes,
+      "\nTotal size of garbage in blob files: ", metrics.dead_blob_bytes,
+      "\nBlob file space amplification: ",
+      live == 0 ? 0 : static_cast<double>(bytes) / static_cast<double>(live),
+      "\n");
+}
+
 // Returns nullopt if there is no such property, or if it is a text.
 std::optional<uint64_t> NumberOfProperty(const rocksdb_t& handle,
                                          const Family& family,
@@ -75,6 +87,9 @@ char* PropertyValueCf(rocksdb_t* handle, rocksdb_column_family_handle_t* named,
   if (wanted == "rocksdb.options-statistics") {
     const Statistics* const statistics = handle->statistics.get();
     return statistics == nullptr ? nullptr : CopyText(statistics->Text());
+  }
+  if (wanted == "rocksdb.blob-stats") {
+    return CopyText(BlobStats(Check(handle->db->GetMetrics(family))));
   }
   const bool has_both = wanted == "rocksdb.stats";
   std::string stats;

@@ -25,11 +25,15 @@ constexpr uint64_t kMiB = 1 << 20;
 
 class PropertiesTest : public ::testing::Test {
  protected:
+  PropertySource Source() {
+    return {metrics_, *version_,
+            [] { return ToExpiryTime(absl::FromUnixMillis(1'700'900)); }};
+  }
   absl::StatusOr<std::string> Text(std::string_view name) {
-    return PropertyText(name, {metrics_, *version_});
+    return PropertyText(name, Source());
   }
   absl::StatusOr<uint64_t> Int(std::string_view name) {
-    return PropertyInt(name, {metrics_, *version_});
+    return PropertyInt(name, Source());
   }
   std::string Refusal(std::string_view name) {
     const absl::Status status = Text(name).status();
@@ -89,6 +93,7 @@ TEST_F(PropertiesTest, Numbers) {
       {"wal-files-size", 90 * kMiB},
       {"num-open-iterators", 2},
       {"num-snapshots", 1},
+      {"oldest-snapshot-time", 1700},
       {"oldest-snapshot-sequence", 123456}};
   std::set<std::string> tested;
   for (const auto& [name, value] : rows) {
@@ -184,7 +189,7 @@ TEST_F(PropertiesTest, EveryNameInTheListIsAnswered) {
     EXPECT_OK(Text(name)) << name;
     EXPECT_EQ(Int(name).ok(), kind == "number") << name;
   }
-  EXPECT_EQ(count, 53);
+  EXPECT_EQ(count, 54);
 }
 
 TEST_F(PropertiesTest, AnUnknownNameGetsTheNearest) {

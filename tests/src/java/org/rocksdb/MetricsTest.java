@@ -113,6 +113,35 @@ class MetricsTest extends DatabaseFixture {
   }
 
   @Test
+  void theOldestSnapshotHasItsTime() throws Exception {
+    String name = "rocksdb.oldest-snapshot-time";
+    try (RocksDB reader = RocksDB.openReadOnly(path("db"))) {
+      for (RocksDB each : List.of(db, reader)) {
+        long before = System.currentTimeMillis() / 1000;
+        Snapshot snapshot = each.getSnapshot();
+        long after = System.currentTimeMillis() / 1000;
+        long seconds = each.getLongProperty(name);
+        assertTrue(before <= seconds && seconds <= after, seconds + " at " + after);
+        each.releaseSnapshot(snapshot);
+        assertEquals("0", each.getProperty(name));
+      }
+    }
+  }
+
+  @Test
+  void blobFilesAreDescribed() throws Exception {
+    options.setEnableBlobFiles(true);
+    reopen();
+    db.put(KEY, new byte[1000]);
+    flush();
+    assertEquals(
+        "Number of blob files: 1\nTotal size of blob files: "
+            + db.getLongProperty("rocksdb.live-blob-file-size")
+            + "\nTotal size of garbage in blob files: 0\nBlob file space amplification: 1\n",
+        db.getProperty("rocksdb.blob-stats"));
+  }
+
+  @Test
   void mapsHaveTheFiguresOfLevelsAndWrites() throws Exception {
     put("a", "b");
     flush();
