@@ -236,8 +236,15 @@ TEST(Engines, AnUnknownNameIsRefusedWithThoseThereAre) {
 TEST(Engines, AnEngineThatCannotOpenSaysSo) {
   EngineSettings settings;
   settings.path = "/nonexistent/of/mine";
-  for (const char* name : {"lissom", "rocksdb", "leveldb", "lmdb"}) {
-    EXPECT_FALSE(OpenEngine(name, settings).ok()) << name;
+  EXPECT_EQ(OpenEngine("lissom", settings).status().code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(OpenEngine("lmdb", settings).status().code(),
+            absl::StatusCode::kNotFound);
+  // These adapters do not translate the I/O errors of their engines.
+  for (const char* name : {"rocksdb", "leveldb"}) {
+    EXPECT_EQ(OpenEngine(name, settings).status().code(),
+              absl::StatusCode::kUnknown)
+        << name;
   }
 }
 
