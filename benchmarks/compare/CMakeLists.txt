@@ -8,8 +8,9 @@ endif()
 
 # The results, and the pages and charts made from them. Needs no engine.
 lissom_library(compare_result
-  COLD charts.cc headline.cc machine.cc markdown.cc page.cc processes.cc protocol.cc
-       result.cc result_json.cc shape_summary.cc statistics.cc summary.cc svg.cc
+  COLD charts.cc headline.cc machine.cc markdown.cc merge.cc page.cc pictures.cc processes.cc
+       protocol.cc result.cc result_json.cc shape_summary.cc statistics.cc summary.cc svg.cc
+       terminal_report.cc
   DEPS lissom::util lissom::markup lissom::terminal absl::status absl::statusor absl::strings
        absl::str_format absl::time)
 

@@ -91,8 +91,9 @@ struct Frame {  // The plot's area.
 };
 
 // Legend and axis words; returns the area between them.
-Frame Begin(Svg& svg, const PlotWords& words, const std::vector<Line>& lines) {
-  const double below = Legend(svg, 0, EnginesOf(lines), true);
+Frame Begin(Svg& svg, double top, const PlotWords& words,
+            const std::vector<Line>& lines) {
+  const double below = Legend(svg, top, EnginesOf(lines), true);
   Frame frame;
   svg.Text(0, below + 12, words.y, Anchor::kStart, "dim");
   frame.top = below + 26;
@@ -141,7 +142,7 @@ std::string ChartStyle() {
       {"rocksdb", "#c2571a", "#f0935a", "7 4"},
       {"rocksdb-defaults", "#d99a6c", "#a8643a", "2 3"},
       {"rocksdb-blobs", "#8c3d10", "#ffb98a", "9 3 2 3"},
-      {"rocksdb-tuned", "#a8431c", "#ff9d5c", "5 2"},
+      {"rocksdb-tuned", "#5c3a1e", "#ffe0bd", "5 2"},
       {"rocksdb-mmap", "#c99700", "#f2cf5b", "12 3"},
       {"rocksdb-zstd", "#b0304a", "#f58a9d", "2 3"},
       {"leveldb", "#3b5bb5", "#8aa5f5", "3 3"},
@@ -227,7 +228,7 @@ std::string RatioBars(std::string_view title, std::string_view engine,
 
 std::string LinePlot(const PlotWords& words, const std::vector<Line>& lines) {
   Svg svg(kWidth, words.title);
-  const Frame frame = Begin(svg, words, lines);
+  const Frame frame = Begin(svg, 0, words, lines);
   double most_x = 1e-9;
   double most_y = 1e-9;
   for (const Line& line : lines) {
@@ -263,7 +264,14 @@ std::string LogPlot(const PlotWords& words,
                     const std::vector<std::string>& places,
                     const std::vector<Line>& lines) {
   Svg svg(kWidth, words.title);
-  const Frame frame = Begin(svg, words, lines);
+  return svg.Finish(DrawLogPlot(svg, 0, words, places, lines));
+}
+
+double DrawLogPlot(Svg& svg, double top, const PlotWords& words,
+                   const std::vector<std::string>& places,
+                   const std::vector<Line>& lines) {
+  constexpr size_t kMaxDots = 10;
+  const Frame frame = Begin(svg, top, words, lines);
   double least = 1e300;
   double most = 0;
   for (const Line& line : lines) {
@@ -292,6 +300,7 @@ std::string LogPlot(const PlotWords& words,
     svg.Text(frame.left - 6, y + 4, TickText(value), Anchor::kEnd, "dim");
   }
   for (size_t i = 0; i < places.size(); ++i) {
+    if (places[i].empty()) continue;
     svg.Text(place_x(static_cast<double>(i)), frame.bottom + 17, places[i],
              Anchor::kMiddle, "dim");
   }
@@ -302,17 +311,23 @@ std::string LogPlot(const PlotWords& words,
       if (y > 0) points.emplace_back(place_x(x), place_y(y));
     }
     svg.Path(points, "line " + line.engine);
+    if (points.size() > kMaxDots) continue;
     for (const auto& [x, y] : points) svg.Dot(x, y, "fill " + line.engine);
   }
-  return svg.Finish(frame.bottom + 40);
+  return frame.bottom + 40;
 }
 
 std::string GroupedBars(std::string_view title,
                         const std::vector<BarGroup>& groups, BarScale scale) {
+  Svg svg(kWidth, title);
+  return svg.Finish(DrawGroupedBars(svg, 0, groups, scale));
+}
+
+double DrawGroupedBars(Svg& svg, double top,
+                       const std::vector<BarGroup>& groups, BarScale scale) {
   constexpr double kBar = 16;
   constexpr double kLeft = 4;
   constexpr double kForText = 78;
-  Svg svg(kWidth, title);
   double most_of_all = 1e-9;
   std::vector<std::string> engines;
   for (const BarGroup& group : groups) {
@@ -324,7 +339,7 @@ std::string GroupedBars(std::string_view title,
       }
     }
   }
-  double y = Legend(svg, 0, engines, false);
+  double y = Legend(svg, top, engines, false);
   for (const BarGroup& group : groups) {
     svg.Text(kLeft, y + 13, group.label, Anchor::kStart);
     y += 20;
@@ -341,7 +356,7 @@ std::string GroupedBars(std::string_view title,
     }
     y += 9;
   }
-  return svg.Finish(y);
+  return y;
 }
 
 }  // namespace lissom::bench

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "benchmarks/compare/statistics.h"
+#include "benchmarks/compare/svg.h"
 
 namespace lissom::bench {
 
@@ -54,6 +55,10 @@ std::string LinePlot(const PlotWords& words, const std::vector<Line>& lines);
 std::string LogPlot(const PlotWords& words,
                     const std::vector<std::string>& places,
                     const std::vector<Line>& lines);
+// Draws the same into a larger picture, below `top`. Returns the y below it.
+double DrawLogPlot(Svg& svg, double top, const PlotWords& words,
+                   const std::vector<std::string>& places,
+                   const std::vector<Line>& lines);
 
 // Groups of bars, each with its number.
 struct Bar {
@@ -71,6 +76,10 @@ enum class BarScale { kAllGroups, kEachGroup };
 std::string GroupedBars(std::string_view title,
                         const std::vector<BarGroup>& groups,
                         BarScale scale = BarScale::kAllGroups);
+// Draws the same into a larger picture, below `top`. Returns the y below it.
+double DrawGroupedBars(Svg& svg, double top,
+                       const std::vector<BarGroup>& groups,
+                       BarScale scale = BarScale::kAllGroups);
 
 }  // namespace lissom::bench
 

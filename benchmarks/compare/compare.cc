@@ -49,6 +49,9 @@ absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
   if (!plan.size_factors.empty()) {
     LISSOM_RETURN_IF_ERROR(CompareSizes(bench, voice, result));
   }
+  if (plan.tails_rate > 0) {
+    LISSOM_RETURN_IF_ERROR(CompareTails(bench, voice, result));
+  }
   if (plan.ycsb_records > 0) {
     LISSOM_RETURN_IF_ERROR(CompareYcsb(bench, voice, result));
   }

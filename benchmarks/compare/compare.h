@@ -46,6 +46,9 @@ absl::Status CompareBeyondMemory(Bench& bench, Voice& voice, Result* result);
 // As CompareShapes, for the shape `profiles` at each size. A size for which the
 // disk has no room is left out, with a note.
 absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result);
+// Latencies of a load of real records at full speed, and then of Gets and puts
+// at a fixed rate. It has the engines, settings and rounds of the shapes.
+absl::Status CompareTails(Bench& bench, Voice& voice, Result* result);
 
 // Opens the database in subdirectory `name` again as `loaded` says, so that its
 // memtables are empty, and warms its cache and the kernel's. kInternal: it does

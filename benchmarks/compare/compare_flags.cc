@@ -33,6 +33,16 @@ Flag Text(std::string name, std::string wants, std::string help,
           }};
 }
 
+// A flag that may be given several times.
+Flag Texts(std::string name, std::string wants, std::string help,
+           std::vector<std::string>* to) {
+  return {std::move(name), std::move(wants), std::move(help),
+          [to](const std::string& value) {
+            to->push_back(value);
+            return !value.empty();
+          }};
+}
+
 Flag Switch(std::string name, std::string help, std::function<void()> set) {
   return {std::move(name), "", std::move(help),
           [set = std::move(set)](const std::string&) {
@@ -77,11 +87,11 @@ Flag List(std::string name, std::string help,
 constexpr uint64_t kMaxKeyCount = 1'000'000'000;
 constexpr uint64_t kMegabyte = 1'000'000;
 
-// The last six are those of --full; the standard comparison has `large`, too.
+// The last seven are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write",     "read", "latency", "uncached", "real",     "shapes",
-      "sustained", "ycsb", "large",   "beyond",   "features", "sizes"};
+      "write", "read",  "latency", "uncached", "real",  "shapes", "sustained",
+      "ycsb",  "large", "beyond",  "features", "sizes", "tails"};
   return names;
 }
 constexpr size_t kPartsOfAll = 6;
@@ -95,7 +105,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Switch(
           "full",
           "adds 10 minutes of overwriting, YCSB, up to 9 GB of records, data "
-          "larger than memory, transactions, ingestion and backups; hours",
+          "larger than memory, transactions, ingestion, backups and tail "
+          "latency; hours",
           mode(Mode::kFull)),
       Switch("ci", "50 k keys: does everything run and agree?",
              mode(Mode::kCi)),
@@ -106,8 +117,16 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Text("svg", "a file", "writes the headline's picture", &flags.svg),
       Text("markdown", "a file", "writes the tables for the manual",
            &flags.markdown),
-      Text("render", "a JSON file", "draws it instead of measuring",
-           &flags.render),
+      Text("latency_svg", "a file", "writes the picture of the part tails",
+           &flags.latency_svg),
+      Text("growth_svg", "a file", "writes the picture of the part sizes",
+           &flags.growth_svg),
+      Texts("render", "a JSON file",
+            "draws it instead of measuring; repeat it to merge several",
+            &flags.render),
+      Text("java_jobs", "a file",
+           "with --render: the output of benchmarks/java/compare.sh, for --svg",
+           &flags.java_jobs),
       List("engines", "these; the first two in every round", EngineNames(),
            &flags.engines),
       List("parts", "these, with their extra rows; default: the mode's",
@@ -120,13 +139,18 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
              kMaxRealBytes / kMegabyte, &flags.real_megabytes),
       List("shapes", "these in the part shapes; default: all", ShapeNames(),
            &flags.shapes),
-      Factor("shape_scale",
-             "multiplies the counts of shapes and sizes; the standard is 1",
-             0.001, 100, &flags.shape_scale),
+      Factor(
+          "shape_scale",
+          "multiplies the counts of shapes, sizes and tails; the standard is 1",
+          0.001, 100, &flags.shape_scale),
       Text("contents", "a file",
            "Debian's Contents index, unpacked, for the shape paths",
            &flags.contents),
       Number("rounds", "of each question", 1, 1'000, &flags.rounds),
+      Switch("every_round", "LevelDB and LMDB take part in every round, too",
+             [&flags] { flags.every_round = true; }),
+      Number("tails_rate", "Gets a second in the part tails, and as many puts",
+             100, 1'000'000, &flags.tails_rate),
       Number("slice_seconds", "of each slice of reads", 1, 3'600,
              &flags.slice_seconds),
       Text("commit", "a text", "lissom's commit, for the result",
@@ -191,12 +215,13 @@ absl::Status CheckTogether(const CompareFlags& flags,
       "--quick",         "--full",           "--ci",         "--engines",
       "--parts",         "--read_keys",      "--write_keys", "--rounds",
       "--slice_seconds", "--real_megabytes", "--shapes",     "--shape_scale",
-      "--contents"};
+      "--contents",      "--every_round",    "--tails_rate"};
   if (flags.calibrate) {
     std::vector<std::string> others = of_a_comparison;
     std::erase(others, "--read_keys");  // It is of a size, too.
     others.insert(others.end(),
-                  {"--render", "--json", "--html", "--svg", "--markdown"});
+                  {"--render", "--json", "--html", "--svg", "--markdown",
+                   "--latency_svg", "--growth_svg"});
     const std::string other = FirstOf(others, arguments);
     if (!other.empty()) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -214,10 +239,15 @@ absl::Status CheckTogether(const CompareFlags& flags,
       return absl::InvalidArgumentError(
           absl::StrCat("--render draws what was measured, without ", other));
     }
-    if (flags.html.empty() && flags.svg.empty() && flags.markdown.empty()) {
+    if (FirstOf(
+            {"--html", "--svg", "--markdown", "--latency_svg", "--growth_svg"},
+            arguments)
+            .empty()) {
       return absl::InvalidArgumentError(
           "--render wants --html=FILE, --svg=FILE or --markdown=FILE");
     }
+  } else if (!flags.java_jobs.empty()) {
+    return absl::InvalidArgumentError("--java_jobs is --render's: give both");
   }
   for (size_t i = kPartsOfAll; i < PartNames().size(); ++i) {
     const std::string& part = PartNames()[i];
@@ -235,6 +265,10 @@ void PlanShapes(const CompareFlags& flags, Plan& plan) {
   if (flags.shape_scale > 0) plan.shape_scale = flags.shape_scale;
   if (flags.rounds > 0) plan.shape_rounds = flags.rounds;
   plan.contents_index = flags.contents;
+  if (plan.tails_rate > 0 && flags.tails_rate > 0)
+    plan.tails_rate = flags.tails_rate;
+  if (flags.engines.empty()) return;
+  plan.shape_engines = {"lissom", "rocksdb", "rocksdb-tuned"};
   std::erase_if(plan.shape_engines, [&plan](const std::string& engine) {
     return !Has(plan.engines, engine);
   });
@@ -280,8 +314,9 @@ Plan PlanOf(const CompareFlags& flags) {
     plan.uncached_readers.clear();
     plan.writers.clear();
   }
+  const bool has_fewer_rounds = flags.rounds > 0 && flags.rounds < plan.rounds;
   plan.altered = flags.read_keys > 0 || flags.write_keys > 0 ||
-                 flags.real_megabytes > 0 || flags.rounds > 0 ||
+                 flags.real_megabytes > 0 || has_fewer_rounds ||
                  flags.slice_seconds > 0 || flags.shape_scale > 0 ||
                  !flags.shapes.empty();
   if (flags.read_keys > 0) plan.read_keys = flags.read_keys;
@@ -289,7 +324,11 @@ Plan PlanOf(const CompareFlags& flags) {
   if (flags.real_megabytes > 0) {
     plan.real_bytes = flags.real_megabytes * kMegabyte;
   }
-  if (flags.rounds > 0) plan.rounds = plan.full_rounds = flags.rounds;
+  if (flags.rounds > 0) {
+    plan.rounds = plan.full_rounds = flags.rounds;
+    plan.latency_rounds = plan.put_latency_rounds = flags.rounds;
+  }
+  if (flags.every_round) plan.others_read_every = plan.others_write_every = 1;
   if (flags.slice_seconds > 0) {
     plan.slice_seconds = static_cast<double>(flags.slice_seconds);
   }
@@ -308,6 +347,7 @@ Plan PlanOf(const CompareFlags& flags) {
     if (!has("real")) plan.real_bytes = 0;
     if (!has("shapes")) plan.shapes.clear();
     if (!has("sizes")) plan.size_factors.clear();
+    if (!has("tails")) plan.tails_rate = 0;
     if (!has("sustained")) plan.sustained_seconds = 0;
     if (!has("ycsb")) plan.ycsb_records = 0;
     if (!has("large")) plan.large_bytes = 0;

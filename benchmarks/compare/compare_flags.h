@@ -19,7 +19,11 @@ struct CompareFlags {
   std::string html;
   std::string svg;
   std::string markdown;
-  std::string render;  // A JSON file to draw, instead of measuring.
+  std::string latency_svg;
+  std::string growth_svg;
+  std::vector<std::string> render;  // JSON files to draw, instead of measuring.
+  std::string
+      java_jobs;  // A file with the output of benchmarks/java/compare.sh.
   std::string commit;
   bool quiet = false;
   bool help = false;
@@ -35,7 +39,9 @@ struct CompareFlags {
   uint64_t write_keys = 0;
   uint64_t real_megabytes = 0;
   uint64_t rounds = 0;
+  bool every_round = false;
   uint64_t slice_seconds = 0;
+  uint64_t tails_rate = 0;
   std::vector<std::string> shapes;
   double shape_scale = 0;
   std::string contents;

@@ -27,7 +27,7 @@ namespace {
 constexpr uint64_t kMinRepeatedBytes = 4'000'000;
 static_assert(kMaxRealBytes / kMinRepeatedBytes < RealData::kMaxCopies);
 
-// Six engines read three kinds of data, so the slices are short.
+// Many engines read three kinds of data, so the slices are short.
 constexpr double kRealSlice = 0.25;
 constexpr ReadCell kRealCells[] = {{.id = "readrandom",
                                     .title = "random reads",

@@ -1,5 +1,5 @@
-// The parts `shapes` and `sizes`: each run has its own process and an empty
-// directory.
+// The parts `shapes`, `sizes` and `tails`: each run has its own process and an
+// empty directory.
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
@@ -204,7 +204,88 @@ std::string ShapeSettingsText(const Plan& plan) {
       "seconds are processor time, with background threads.");
 }
 
+absl::Status MeasureTails(Bench& bench, Child& child, Request request,
+                          uint64_t round, Result& result) {
+  const auto add_latencies = [&](const Measured& measured) {
+    for (LatencyRun run : measured.reply.latencies) {
+      run.engine = child.engine();
+      run.round = round;
+      run.busy = measured.busy;
+      result.latencies.push_back(std::move(run));
+    }
+  };
+  request.what = "tails_load";
+  request.seed = 1000 * round;
+  LISSOM_ASSIGN_OR_RETURN(const Measured load, bench.Measure(child, request));
+  LISSOM_ASSIGN_OR_RETURN(const Measured drain, bench.Settle(child));
+  add_latencies(load);
+  CellNamed(result, "tails_load", "Putting real records until settled", "tails")
+      .samples.push_back(
+          SampleOf(child.engine(), round, bench.Together(load, drain)));
+  request.what = "tails_mixed";
+  request.seed += 500;
+  LISSOM_ASSIGN_OR_RETURN(const Measured mixed, bench.Measure(child, request));
+  add_latencies(mixed);
+  return absl::OkStatus();
+}
+
+// Each run begins with `request`.
+absl::Status AllTailsRounds(Bench& bench, Voice& voice, const Request& request,
+                            Result& result) {
+  constexpr char kDatabase[] = "tails";
+  const Plan& plan = bench.plan();
+  voice.Part("Tails", plan.shape_rounds * plan.shape_engines.size());
+  for (uint64_t round = 0; round < plan.shape_rounds; ++round) {
+    for (const std::string& engine : RoundOrder(plan.shape_engines, round)) {
+      voice.Step(absl::StrCat("round ", round + 1, ": ", engine));
+      LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<Child> child,
+                              bench.Start(engine, kDatabase, request));
+      const absl::Status status =
+          MeasureTails(bench, *child, request, round, result);
+      bench.End(std::move(child), kDatabase);
+      LISSOM_RETURN_IF_ERROR(status);
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status CompareTails(Bench& bench, Voice& voice, Result* result) {
+  constexpr char kRecords[] = "tails-records";
+  const Plan& plan = bench.plan();
+  if (plan.shape_engines.empty()) {
+    result->notes.emplace_back(
+        "The tails were left out: they run only on lissom and rocksdb.");
+    return absl::OkStatus();
+  }
+  const std::unique_ptr<RealData> records =
+      RecordsOfShape(ProfilesShape(), bench, voice, *result);
+  if (records == nullptr) return absl::OkStatus();
+  Request request;
+  request.shape = ProfilesShape().name;
+  request.cache_size = kShapeCacheSize;
+  request.real_data = bench.PathOf(kRecords);
+  request.keys = ScaledCount(2'000'000, plan.shape_scale);
+  request.rate = static_cast<double>(plan.tails_rate);
+  request.seconds = 60 * plan.shape_scale;
+  const uint64_t bytes = records->BytesOf(request.keys);
+  const absl::Status room = CheckFreeDisk(bench.PathOf(""), bytes);
+  if (!room.ok()) {
+    NoteLeftOut("of the tails", room, voice, *result);
+    return absl::OkStatus();
+  }
+  result->notes.push_back(absl::StrCat(
+      "Tails: ", tools::WithCommas(request.keys), " real records with ",
+      BytesText(bytes, ByteUnits::kPowersOfTen), " are loaded. Then come ",
+      tools::WithCommas(plan.tails_rate),
+      " Gets and as many puts a second, for ", request.seconds,
+      " seconds. The settings are those of the shapes."));
+  absl::Status status = records->Write(request.real_data, records->records());
+  if (status.ok()) status = AllTailsRounds(bench, voice, request, *result);
+  bench.Remove(kRecords);
+  return status;
+}
 
 absl::Status CompareShapes(Bench& bench, Voice& voice, Result* result) {
   const Plan& plan = bench.plan();

@@ -1,9 +1,9 @@
-// What a result comes to in one picture, and in one table for the terminal.
+// The picture of the README: lissom's speed in multiples of RocksDB's, in
+// groups of rows.
 #include <algorithm>
-#include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -18,14 +18,150 @@
 namespace lissom::bench {
 namespace {
 
-// "rocksdb 7.8.3 of ...": which one it is that the ratios speak of.
-std::string AnchorVersion(const Result& result) {
-  for (const EngineFacts& facts : result.engines) {
-    if (facts.engine == kAnchor) {
-      return absl::StrCat(facts.engine, " ", facts.version);
-    }
+constexpr double kHeadlineWidth = 376;
+
+// What a newcomer calls a shape or a Java job.
+struct PlainName {
+  const char* name;
+  const char* words;
+};
+constexpr PlainName kPlainNames[] = {
+    {"chain", "blockchain state"},
+    {"metrics", "time series"},
+    {"paths", "file index"},
+    {"edges", "graph edges"},
+    {"queue", "message queues"},
+    {"state", "stream state"},
+    {"versions", "versioned rows"},
+    {"windows", "event windows"},
+    {"journal", "replicated log"},
+    {"objects", "large objects"},
+    {"key-value", "Kafka Streams: key-value"},
+    {"window", "Kafka Streams: windows"},
+    {"session", "Kafka Streams: sessions"},
+    {"partitions", "Kafka Streams: 100 stores"},
+    {"topology", "Kafka Streams: topology"},
+    {"flink", "a job of Flink"},
+    {"spark", "a query of Spark"}};
+
+std::string PlainWords(const std::string& name) {
+  for (const PlainName& plain : kPlainNames) {
+    if (name == plain.name) return plain.words;
   }
-  return "";
+  return name;
+}
+
+struct RowGroup {
+  std::string title;
+  std::string method;
+  std::vector<RatioRow> rows = {};
+  bool begins_with_mean = false;
+  bool lacks_tuned = false;  // In some row.
+};
+
+// Adds one row for the mean of the cells, unless none of them has a pair.
+void AddHeadlineRow(std::string label, const std::vector<const Cell*>& cells,
+                    RowGroup& group) {
+  const std::vector<RatioRow> rows = BetterRatioRows(cells);
+  if (rows.empty()) return;
+  if (!std::all_of(cells.begin(), cells.end(),
+                   [](const Cell* cell) { return HasTunedPair(*cell); })) {
+    label += "†";
+    group.lacks_tuned = true;
+  }
+  group.rows.push_back({.label = label,
+                        .ratio = GeometricMean(rows),
+                        .disturbed = std::any_of(rows.begin(), rows.end(),
+                                                 [](const RatioRow& row) {
+                                                   return row.disturbed;
+                                                 })});
+}
+
+RowGroup WorkloadRows(const Result& result) {
+  RowGroup group{
+      .title = "Whole workloads",
+      .method =
+          "Imitations of programs, by processor time with all background work. "
+          "Each is the geometric mean of its phases.",
+      .begins_with_mean = true};
+  const std::vector<const Cell*> cells = CellsOf(result, "shapes");
+  AddHeadlineRow(absl::StrCat("mean of all ", cells.size(), " phases"), cells,
+                 group);
+  const auto shape_of = [](const Cell* cell) {
+    return cell->title.substr(0, cell->title.find(':'));
+  };
+  for (auto first = cells.begin(); first != cells.end();) {
+    const std::string shape = shape_of(*first);
+    const auto end = std::find_if(first, cells.end(), [&](const Cell* cell) {
+      return shape_of(cell) != shape;
+    });
+    AddHeadlineRow(PlainWords(shape), {first, end}, group);
+    first = end;
+  }
+  return group;
+}
+
+RowGroup JavaRows(const Result& result) {
+  RowGroup group{.title = "Jobs of Java engines",
+                 .method =
+                     "By processor time without the JIT compiler, beside the "
+                     "RocksDB that each engine comes with."};
+  for (const JavaJob& job : result.java_jobs) {
+    group.rows.push_back({.label = PlainWords(job.workload),
+                          .ratio = {.count = job.pairs,
+                                    .least = job.min,
+                                    .median = job.median,
+                                    .most = job.max}});
+  }
+  return group;
+}
+
+RowGroup OperationRows(const Result& result) {
+  RowGroup group{.title = "Single operations",
+                 .method = absl::StrCat(
+                     "One thread, by the clock. Cached reads are of ",
+                     tools::WithCommas(result.read_keys), " keys; ",
+                     tools::WithCommas(result.write_keys), " are written.")};
+  for (const HeadlineCell& row : kHeadlineCells) {
+    const Cell* cell = FindCell(result, row.cell);
+    if (cell != nullptr) AddHeadlineRow(std::string(row.words), {cell}, group);
+  }
+  return group;
+}
+
+// Returns the y below the group.
+double DrawRowGroup(Svg& svg, double y, const RowGroup& group) {
+  constexpr double kRow = 20;
+  constexpr double kBarsLeft = 204;
+  constexpr double kBarsWidth = 108;
+  constexpr double kRatiosRight = 354;
+  double max = 1;
+  for (const RatioRow& row : group.rows) max = std::max(max, row.ratio.most);
+  const auto x = [max](double ratio) {
+    return kBarsLeft + kBarsWidth * ratio / max;
+  };
+  svg.Segment(0, y + 8, kHeadlineWidth, y + 8, "grid");
+  svg.Text(0, y + 27, group.title, Anchor::kStart, "strong");
+  y = svg.Paragraph(y + 31, group.method) + kRow;
+  svg.Text(x(1) + 4, y - 5, "RocksDB = 1", Anchor::kEnd, "dim");
+  svg.Text(kRatiosRight, y - 5, "ratio", Anchor::kEnd, "dim");
+  svg.Text(kHeadlineWidth, y - 5, "n", Anchor::kEnd, "dim");
+  const double top = y;
+  for (const RatioRow& row : group.rows) {
+    const bool is_mean = group.begins_with_mean && &row == group.rows.data();
+    svg.Text(0, y + 14, row.disturbed ? row.label + "*" : row.label,
+             Anchor::kStart, is_mean ? "strong" : "");
+    svg.Rect(x(0), y + 3, x(row.ratio.median) - x(0), 14, "fill lissom");
+    svg.Segment(x(row.ratio.least), y + 10, x(row.ratio.most), y + 10,
+                "whisker");
+    svg.Text(kRatiosRight, y + 14, RatioText(row.ratio.median), Anchor::kEnd,
+             "strong");
+    svg.Text(kHeadlineWidth, y + 14, absl::StrCat(row.ratio.count),
+             Anchor::kEnd, "dim");
+    y += kRow;
+  }
+  svg.Segment(x(1), top - 2, x(1), y, "rule");
+  return y;
 }
 
 // Empty if it was not measured for both engines.
@@ -34,158 +170,50 @@ std::string SizeSentence(const Result& result) {
   const TableSize* theirs = FindTableSize(result, kJsonRows, kAnchor);
   if (ours == nullptr || theirs == nullptr) return "";
   return absl::StrFormat(
-      "The tables of the JSON rows take %.2f times RocksDB's bytes (%s : %s).",
+      "The tables of the JSON rows take %.2f times RocksDB's bytes with LZ4 "
+      "(%s : %s; n=1).",
       SizeRatioOf(result, *ours), SizeText(*ours), SizeText(*theirs));
 }
 
-// The bytes that `engine` wrote for a cell, divided by the anchor's.
-std::string WrittenText(const Result& result, const Cell& cell,
-                        const std::string& engine) {
-  double own = 0;
-  double anchor = 0;
-  for (const AmplificationSummary& sum : AmplificationsOf(result, cell.id)) {
-    if (sum.engine == engine) own = sum.write;
-    if (sum.engine == kAnchor) anchor = sum.write;
+std::string HeadlineMethod(std::span<const RowGroup> groups) {
+  bool lacks_tuned = false;
+  bool disturbed = false;
+  for (const RowGroup& group : groups) {
+    lacks_tuned = lacks_tuned || group.lacks_tuned;
+    for (const RatioRow& row : group.rows)
+      disturbed = disturbed || row.disturbed;
   }
-  return own > 0 && anchor > 0 ? absl::StrFormat("%.2f", own / anchor) : "";
-}
-
-// The part `real` is about the variants, too, so each has its ratios here.
-std::string RealText(const Result& result) {
-  Result real;
-  for (const Cell* cell : CellsOf(result, "real")) real.cells.push_back(*cell);
-  if (real.cells.empty()) return "";
-  const std::vector<std::string> engines = EnginesIn(real);
-  std::vector<std::string> header = {"real data, x rocksdb"};
-  header.insert(header.end(), engines.begin(), engines.end());
-  tools::Table table(header);
-  const auto add_row = [&](const std::string& title, const auto& text_of) {
-    std::vector<std::string> row = {title};
-    for (const std::string& engine : engines) row.push_back(text_of(engine));
-    table.AddRow(std::move(row));
-  };
-  for (const Cell& cell : real.cells) {
-    add_row(cell.title, [&](const std::string& engine) {
-      if (engine == kAnchor) return std::string();
-      return RangeText(RatiosOf(cell, engine, kAnchor));
-    });
-    if (AmplificationsOf(result, cell.id).empty()) continue;
-    add_row("  bytes written", [&](const std::string& engine) {
-      return WrittenText(result, cell, engine);
-    });
-  }
-  table.AddLine();
-  for (const TableSize& first : result.table_sizes) {
-    if (first.engine != result.table_sizes.front().engine) continue;
-    add_row(first.data + ": compacted tables", [&](const std::string& engine) {
-      const TableSize* size = FindTableSize(result, first.data, engine);
-      return size == nullptr ? "" : SizeText(*size, SizeRatioOf(result, *size));
-    });
-  }
-  return table.ToString();
-}
-
-std::string ShapesText(const Result& result) {
-  std::string text;
-  for (const ShapeTable& shapes : ShapeTables(result)) {
-    tools::Table table(shapes.header);
-    for (const std::vector<std::string>& row : shapes.rows) table.AddRow(row);
-    absl::StrAppend(&text, shapes.title, "\n", table.ToString());
-  }
-  return text;
+  return absl::StrCat(
+      "A bar is the median of n pairs of runs, and its line is their range. "
+      "Each group has its own scale. "
+      "Outside Java, each phase or operation is compared with the faster of a "
+      "plain and a tuned RocksDB.",
+      lacks_tuned ? " † No tuned RocksDB took part." : "",
+      disturbed ? " * Other programs disturbed the runs." : "");
 }
 
 }  // namespace
 
 std::string ToHeadlineSvg(const Result& result) {
-  constexpr double kWidth = 720;
-  constexpr double kRow = 34;
-  constexpr double kMargin = 20;
-  constexpr double kRight = kWidth - kMargin;
-  constexpr double kLabels = 210;
-  constexpr double kNumbers = 190;
-  std::vector<RatioRow> rows;
-  std::vector<std::string> numbers;
-  double most = 1;
-  size_t pairs = 0;
-  for (const HeadlineCell& tile : kHeadlineCells) {
-    const Cell* cell = FindCell(result, tile.cell);
-    if (cell == nullptr) continue;
-    const Spread ratio = RatiosOf(*cell, kOurs, kAnchor);
-    if (ratio.count == 0) continue;
-    most = std::max(most, ratio.most);
-    pairs = std::max(pairs, ratio.count);
-    rows.push_back({.label = std::string(tile.words), .ratio = ratio});
-    numbers.push_back(
-        absl::StrCat(ShortNumber(ValuesOf(*cell, kOurs).median), " : ",
-                     ShortNumber(ValuesOf(*cell, kAnchor).median), "/s"));
+  constexpr char kTitle[] = "Speed, in multiples of RocksDB's";
+  const RowGroup groups[] = {WorkloadRows(result), JavaRows(result),
+                             OperationRows(result)};
+  Svg svg(kHeadlineWidth, kTitle);
+  svg.Text(0, 16, kTitle, Anchor::kStart, "large");
+  double y = 22;
+  if (!IsPublishable(result)) {
+    y = svg.Paragraph(
+        y, absl::StrCat("Do not quote this ",
+                        result.checks_on ? "debug" : result.mode, " run."));
   }
-  const std::string size = SizeSentence(result);
-  const double height =
-      108 + kRow * static_cast<double>(rows.size()) + (size.empty() ? 0 : kRow);
-  Svg svg(kWidth, "lissom's throughput in multiples of RocksDB's");
-  // A ground of its own: a page's theme need not be the reader's.
-  svg.Rect(0.5, 0.5, kWidth - 1, height - 1, "paper");
-  svg.Text(kMargin, 32, "Throughput, in multiples of RocksDB's", Anchor::kStart,
-           "large");
-  double y = 46;
-  const double scale = (kRight - kLabels - kNumbers - 50) / most;
-  for (size_t i = 0; i < rows.size(); ++i) {
-    const double width = rows[i].ratio.median * scale;
-    svg.Text(kLabels - 10, y + 17, rows[i].label, Anchor::kEnd);
-    svg.Rect(kLabels, y + 3, width, 20, "fill lissom");
-    const double end = kLabels + rows[i].ratio.most * scale;
-    svg.Segment(kLabels + rows[i].ratio.least * scale, y + 13, end, y + 13,
-                "whisker");
-    svg.Text(std::max(kLabels + width, end) + 8, y + 18,
-             RatioText(rows[i].ratio.median), Anchor::kStart, "strong");
-    svg.Text(kRight, y + 18, numbers[i], Anchor::kEnd, "dim");
-    y += kRow;
+  for (const RowGroup& group : groups) {
+    if (!group.rows.empty()) y = DrawRowGroup(svg, y, group);
   }
-  svg.Segment(kLabels + scale, 44, kLabels + scale, y - 4, "rule");
-  if (!size.empty()) {
-    svg.Text(kMargin, y + 20, size, Anchor::kStart, "strong");
-    y += kRow;
-  }
-  svg.Text(kMargin, y + 20,
-           absl::StrCat(result.date.substr(0, 10), " · ",
-                        tools::WithCommas(result.read_keys), " keys read, ",
-                        tools::WithCommas(result.write_keys), " written · ",
-                        result.machine.cores, " cores · medians of ", pairs,
-                        " pairs, least to most",
-                        result.mode == "standard" || result.mode == "full"
-                            ? ""
-                            : " · " + result.mode + " run"),
-           Anchor::kStart, "dim");
-  svg.Text(kMargin, y + 38, AnchorVersion(result), Anchor::kStart, "dim");
-  return svg.Finish(height, ChartStyle());
-}
-
-std::string ToText(const Result& result) {
-  std::vector<std::string> engines = EnginesIn(result);
-  std::vector<std::string> header = {"operations a second"};
-  header.insert(header.end(), engines.begin(), engines.end());
-  for (const std::string& engine : engines) {
-    if (IsPeer(engine)) header.push_back("x " + engine);
-  }
-  tools::Table table(header);
-  for (const Cell& cell : result.cells) {
-    if (cell.samples.empty()) continue;
-    std::vector<std::string> row = {cell.title};
-    for (const std::string& engine : engines) {
-      const Spread values = ValuesOf(cell, engine);
-      row.push_back(values.count == 0
-                        ? ""
-                        : absl::StrCat(ShortNumber(values.median),
-                                       IsDisturbed(cell, engine) ? "*" : ""));
-    }
-    for (const std::string& engine : engines) {
-      if (!IsPeer(engine)) continue;
-      row.push_back(RangeText(RatiosOf(cell, kOurs, engine)));
-    }
-    table.AddRow(std::move(row));
-  }
-  return table.ToString() + RealText(result) + ShapesText(result);
+  svg.Segment(0, y + 8, kHeadlineWidth, y + 8, "grid");
+  y = svg.Paragraph(y + 14, HeadlineMethod(groups));
+  y = svg.Paragraph(y, SizeSentence(result));
+  y = svg.Paragraph(y, ConditionsText(result));
+  return svg.Finish(y, ChartStyle());
 }
 
 }  // namespace lissom::bench

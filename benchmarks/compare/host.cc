@@ -181,6 +181,12 @@ absl::Status Host::Do(const Request& request, Reply* reply) {
     if (request.what == "run") {
       return RunReal(*engine().NewSession(), data, request, reply);
     }
+    if (request.what == "tails_load") {
+      return LoadTails(*engine().NewSession(), data, request, reply);
+    }
+    if (request.what == "tails_mixed") {
+      return OfferTails(*engine().NewSession(), data, request, reply);
+    }
     if (request.what == "check") {
       return CheckReal(*engine().NewSession(), data, request);
     }

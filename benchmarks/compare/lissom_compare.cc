@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstddef>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -23,6 +24,7 @@
 #include "benchmarks/compare/compare_flags.h"
 #include "benchmarks/compare/host.h"
 #include "benchmarks/compare/interrupt.h"
+#include "benchmarks/compare/merge.h"
 #include "benchmarks/compare/page.h"
 #include "benchmarks/compare/result.h"
 #include "benchmarks/compare/summary.h"
@@ -88,6 +90,15 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
   return text.str();
 }
 
+// Does nothing without a path. An empty picture means that its part is missing.
+absl::Status WritePicture(const std::string& path, const std::string& picture,
+                          const char* part) {
+  if (path.empty()) return absl::OkStatus();
+  if (!picture.empty()) return WriteFile(path, picture);
+  return absl::FailedPreconditionError(
+      absl::StrCat(path, " needs the part ", part, ", which was not measured"));
+}
+
 absl::Status WriteOutputs(const CompareFlags& flags, const Result& result) {
   if (!flags.json.empty()) {
     LISSOM_RETURN_IF_ERROR(WriteFile(flags.json, ToJson(result)));
@@ -101,17 +112,35 @@ absl::Status WriteOutputs(const CompareFlags& flags, const Result& result) {
   if (!flags.markdown.empty()) {
     LISSOM_RETURN_IF_ERROR(WriteFile(flags.markdown, ToMarkdown(result)));
   }
-  return absl::OkStatus();
+  absl::Status status =
+      WritePicture(flags.latency_svg, ToLatencySvg(result), "tails");
+  status.Update(WritePicture(flags.growth_svg, ToGrowthSvg(result), "sizes"));
+  return status;
+}
+
+absl::Status InFile(const std::string& path, const absl::Status& status) {
+  if (status.ok()) return status;
+  return absl::InvalidArgumentError(absl::StrCat(path, ": ", status.message()));
+}
+
+absl::StatusOr<Result> ReadResult(const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const std::string text, ReadFile(path));
+  absl::StatusOr<Result> result = FromJson(text);
+  LISSOM_RETURN_IF_ERROR(InFile(path, result.status()));
+  return result;
 }
 
 absl::Status Render(const CompareFlags& flags) {
-  LISSOM_ASSIGN_OR_RETURN(const std::string text, ReadFile(flags.render));
-  absl::StatusOr<Result> result = FromJson(text);
-  if (!result.ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(flags.render, ": ", result.status().message()));
+  LISSOM_ASSIGN_OR_RETURN(Result result, ReadResult(flags.render.front()));
+  for (size_t i = 1; i < flags.render.size(); ++i) {
+    LISSOM_ASSIGN_OR_RETURN(const Result later, ReadResult(flags.render[i]));
+    MergeInto(later, result);
   }
-  return WriteOutputs(flags, *result);
+  if (!flags.java_jobs.empty()) {
+    LISSOM_ASSIGN_OR_RETURN(const std::string text, ReadFile(flags.java_jobs));
+    LISSOM_RETURN_IF_ERROR(InFile(flags.java_jobs, AddJavaJobs(text, result)));
+  }
+  return WriteOutputs(flags, result);
 }
 
 absl::Status RunCalibration(const CompareFlags& flags,
@@ -164,7 +193,8 @@ absl::Status RunComparison(const CompareFlags& flags,
   }
   LISSOM_RETURN_IF_ERROR(WriteOutputs(flags, result));
   for (const std::string& file :
-       {flags.json, flags.html, flags.svg, flags.markdown}) {
+       {flags.json, flags.html, flags.svg, flags.markdown, flags.latency_svg,
+        flags.growth_svg}) {
     if (!file.empty()) std::printf("written: %s\n", file.c_str());
   }
   return status;

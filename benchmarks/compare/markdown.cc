@@ -1,8 +1,6 @@
 // A result as the Markdown tables of README.md and docs/performance.md.
 #include <algorithm>
-#include <cmath>
 #include <cstddef>
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,7 +12,6 @@
 #include "benchmarks/compare/page.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
-#include "src/tools/terminal.h"
 
 namespace lissom::bench {
 namespace {
@@ -62,30 +59,30 @@ class MarkdownTable {
   std::vector<std::vector<std::string>> fields_;
 };
 
-// "7.44", "19.7", "18,200".
-std::string ThreeDigits(double value) {
-  if (value < 99.95) {
-    return absl::StrFormat("%.*f", value < 9.995 ? 2 : 1, value);
-  }
-  double unit = 1;
-  while (value >= 1000 * unit) unit *= 10;
-  return tools::WithCommas(
-      static_cast<uint64_t>(std::llround(std::round(value / unit) * unit)));
+// "1.5 (n=5)".
+std::string WithCount(const std::string& figure, size_t samples) {
+  return absl::StrCat(figure, " (n=", samples, ")");
+}
+
+// "1.5 (1.2–1.7; n=5)". `text_of` writes each number.
+template <typename TextOf>
+std::string SpreadText(const Spread& spread, TextOf text_of) {
+  if (spread.count == 0) return "";
+  if (spread.count == 1) return WithCount(text_of(spread.median), 1);
+  return absl::StrCat(text_of(spread.median), " (", text_of(spread.least), "–",
+                      text_of(spread.most), "; n=", spread.count, ")");
 }
 
 std::string ThousandsText(const Spread& values) {
-  if (values.count == 0) return "";
-  std::string median = ThreeDigits(values.median / 1000);
-  if (values.count == 1) return median;
-  return absl::StrCat(median, " (", ThreeDigits(values.least / 1000), "–",
-                      ThreeDigits(values.most / 1000), ")");
+  return SpreadText(values,
+                    [](double value) { return ThreeDigits(value / 1000); });
 }
 
 std::string RatiosText(const Spread& ratios) {
   const int digits = ratios.median < 2 ? 2 : 1;
-  if (ratios.count == 1) return absl::StrFormat("%.*f", digits, ratios.median);
-  return absl::StrFormat("%.*f (%.*f–%.*f)", digits, ratios.median, digits,
-                         ratios.least, digits, ratios.most);
+  return SpreadText(ratios, [digits](double ratio) {
+    return absl::StrFormat("%.*f", digits, ratio);
+  });
 }
 
 // " (tuned)" for "rocksdb-tuned"; empty for an engine with the common settings.
@@ -101,6 +98,7 @@ std::string ColumnName(const std::string& engine) {
 // Empty for an engine that the README does not show.
 std::string ReadmeColumn(const EngineFacts& facts) {
   if (facts.engine == kOurs) return DisplayName(facts.engine);
+  if (facts.engine == kTunedAnchor) return ColumnName(facts.engine);
   if (!IsPeer(facts.engine)) return "";
   return DisplayName(facts.engine) + " " +
          facts.version.substr(0, facts.version.find(','));
@@ -127,7 +125,7 @@ std::string ReadmeTable(const Result& result) {
       const Spread values = ValuesOf(*cell, facts.engine);
       if (values.count == 0 || ReadmeColumn(facts).empty()) continue;
       table.Set(row.title, ReadmeColumn(facts),
-                ShortNumber(values.median) +
+                WithCount(ShortNumber(values.median), values.count) +
                     (IsDisturbed(*cell, facts.engine) ? "\\*" : ""));
     }
   }
@@ -135,7 +133,7 @@ std::string ReadmeTable(const Result& result) {
     const TableSize* size = FindTableSize(result, kJsonRows, facts.engine);
     if (size == nullptr || ReadmeColumn(facts).empty()) continue;
     table.Set("Size of the tables with the JSON rows", ReadmeColumn(facts),
-              SizeText(*size));
+              WithCount(SizeText(*size), 1));
   }
   return table.Text("## For README.md", "operations a second");
 }
@@ -145,7 +143,7 @@ std::string Conditions(const Result& result) {
       "## For docs/performance.md\n\n%s, %d processors, %s, commit %s. %s %d "
       "of %d samples were discarded because other processes disturbed them; "
       "an asterisk marks a figure without an undisturbed sample. Ratios below "
-      "1 are bold.\n\n",
+      "1 are bold, and n is the number of samples.\n\n",
       result.machine.cpu, result.machine.cores, result.date.substr(0, 10),
       result.lissom_commit.empty() ? "unknown" : result.lissom_commit,
       result.label, SlicesThrownAway(result), Slices(result));
@@ -157,25 +155,37 @@ std::string Conditions(const Result& result) {
   return text + "\n";
 }
 
+std::string MarkedRatios(const Cell& cell, std::string_view ours,
+                         std::string_view other) {
+  const bool disturbed = IsDisturbed(cell, ours) || IsDisturbed(cell, other);
+  return RatiosText(RatiosOf(cell, ours, other)) + (disturbed ? "\\*" : "");
+}
+
+std::string BoldIfBehind(const Cell& cell, std::string_view ours,
+                         std::string_view other) {
+  const std::string text = MarkedRatios(cell, ours, other);
+  return RatiosOf(cell, ours, other).median < 1 ? "**" + text + "**" : text;
+}
+
 // Adds the row of `ours`, which is lissom or a variant of it.
 void AddSpeedRow(const Cell& cell, const std::string& ours,
                  MarkdownTable& table, MarkdownTable& behind) {
   const std::string row = cell.title + VariantText(ours);
   table.Set(row, "lissom", ThousandsText(ValuesOf(cell, ours)));
   table.Set(row, "RocksDB", ThousandsText(ValuesOf(cell, kAnchor)));
+  if (ours == kOurs && HasTunedPair(cell)) {
+    table.Set(row, "÷ the better RocksDB",
+              BoldIfBehind(cell, ours, BetterAnchor(cell)));
+  }
   for (const std::string& other : EnginesIn(cell)) {
     const Spread ratios = RatiosOf(cell, ours, other);
     if (other.starts_with(kOurs) || other == "null" || ratios.count == 0) {
       continue;
     }
     const std::string column = "÷ " + ColumnName(other);
-    std::string text = RatiosText(ratios);
-    if (IsDisturbed(cell, ours) || IsDisturbed(cell, other)) text += "\\*";
-    if (ratios.median < 1) {
-      behind.Set(row, column, text);
-      text = absl::StrCat("**", text, "**");
-    }
-    table.Set(row, column, text);
+    table.Set(row, column, BoldIfBehind(cell, ours, other));
+    if (ratios.median < 1)
+      behind.Set(row, column, MarkedRatios(cell, ours, other));
   }
 }
 
@@ -198,20 +208,25 @@ std::string SpeedTables(const Result& result) {
 
 std::string LatencyTable(const Result& result) {
   MarkdownTable table;
-  for (const char* operation : {"get", "put"}) {
-    for (const LatencyCurve& curve : CurvesOf(result, operation)) {
+  std::string warnings;
+  for (const LatencyOperation& operation : kLatencyOperations) {
+    for (const LatencyCurve& curve : CurvesOf(result, operation.id)) {
       const std::string row =
-          absl::StrCat(operation, ", ", ShortNumber(curve.offered),
-                       "/s: ", ColumnName(curve.engine));
-      for (const Percentile& one : curve.percentiles) {
-        table.Set(row,
-                  one.percent < 100 ? absl::StrCat("p", one.percent)
-                                    : std::string("maximum"),
-                  ThreeDigits(one.micros));
+          absl::StrCat(operation.title, ", ", RateText(curve), ": ",
+                       ColumnName(curve.engine), curve.disturbed ? "\\*" : "");
+      for (size_t i = 0; i < curve.percentiles.size(); ++i) {
+        const double percent = curve.percentiles[i].percent;
+        table.Set(
+            row,
+            percent < 100 ? absl::StrCat("p", percent) : std::string("maximum"),
+            SpreadText(curve.spreads[i], ThreeDigits));
       }
     }
+    for (const std::string& warning : RateWarnings(result, operation)) {
+      absl::StrAppend(&warnings, "**", warning, "**\n\n");
+    }
   }
-  return table.Text("### Latency", "microseconds");
+  return table.Text("### Latency", "microseconds") + warnings;
 }
 
 std::string AmplificationTable(const Result& result,
@@ -222,7 +237,7 @@ std::string AmplificationTable(const Result& result,
     const Cell* cell = FindCell(result, id);
     for (const AmplificationSummary& sum : AmplificationsOf(result, id)) {
       table.Set(cell == nullptr ? id : cell->title, ColumnName(sum.engine),
-                ThreeDigits(sum.*figure));
+                WithCount(ThreeDigits(sum.*figure), sum.samples));
     }
   }
   return table.Text(heading, corner);
@@ -234,17 +249,17 @@ std::string SizeTable(const Result& result) {
     table.Set(size.data, ColumnName(size.engine),
               SizeText(size, SizeRatioOf(result, size)));
   }
-  return table.Text("### Compacted tables", "bytes (÷ RocksDB's)");
+  return table.Text("### Compacted tables", "bytes (÷ RocksDB's), n=1");
 }
 
 std::string MemoryTable(const Result& result) {
   MarkdownTable table;
   for (const std::string_view phase : {"write", "read"}) {
     for (const std::string& engine : EnginesIn(result)) {
-      const double peak = PeakMemoryOf(result, engine, phase);
-      if (peak == 0) continue;
+      const Spread peak = PeakMemoryOf(result, engine, phase);
+      if (peak.median == 0) continue;
       table.Set(phase == "write" ? "Writing" : "Reading", ColumnName(engine),
-                ThreeDigits(peak / (1 << 20)));
+                WithCount(ThreeDigits(peak.median / (1 << 20)), peak.count));
     }
   }
   return table.Text("### Memory", "MiB at the peak");
@@ -270,12 +285,11 @@ std::string ShapesMarkdown(const Result& result) {
 }  // namespace
 
 std::string ToMarkdown(const Result& result) {
-  const bool may_be_published =
-      (result.mode == "standard" || result.mode == "full") && !result.checks_on;
   return absl::StrCat(
-      may_be_published ? ""
-                       : "**Do not publish this: it is not the standard or the "
-                         "full comparison of a release build.**\n\n",
+      IsPublishable(result)
+          ? ""
+          : "**Do not publish this: it is not the standard or the "
+            "full comparison of a release build.**\n\n",
       ReadmeTable(result), Conditions(result), SpeedTables(result),
       LatencyTable(result),
       AmplificationTable(result, &AmplificationSummary::write,

@@ -9,8 +9,11 @@
 #include <span>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "benchmarks/bench/engine.h"
+#include "benchmarks/compare/protocol.h"
+#include "benchmarks/compare/real_data.h"
 #include "benchmarks/compare/result.h"
 
 namespace lissom::bench {
@@ -36,6 +39,18 @@ struct Offered {
 // One thread, which spins while it waits. What is still due after twice the
 // time is left out: the engine cannot carry the load, and the latencies say so.
 absl::StatusOr<Offered> OfferLoad(Engine& engine, const Offer& offer);
+
+// The two steps of the part `tails`. Each value is a random one of `records`.
+// They set the operations, the seconds and the latencies of the reply, but not
+// the engine and the round of these.
+//
+// Puts request.keys keys one by one, in random order and at full speed.
+absl::Status LoadTails(Session& session, const RealData& records,
+                       const Request& request, Reply* reply);
+// Gets and replaces random ones of these keys in turn, each at request.rate for
+// request.seconds. It waits and gives up as OfferLoad does.
+absl::Status OfferTails(Session& session, const RealData& records,
+                        const Request& request, Reply* reply);
 
 // Of latencies in nanoseconds; sorts them. 0 if there are none.
 std::vector<Percentile> PercentilesOf(std::span<uint64_t> nanos);

@@ -114,14 +114,16 @@ std::string Tiles(const Result& result) {
   for (const HeadlineCell& tile : kHeadlineCells) {
     const Cell* cell = FindCell(result, tile.cell);
     if (cell == nullptr) continue;
-    const Spread ratio = RatiosOf(*cell, kOurs, kAnchor);
+    const std::string_view anchor = BetterAnchor(*cell);
+    const Spread ratio = RatiosOf(*cell, kOurs, anchor);
     if (ratio.count == 0) continue;
     absl::StrAppend(&html, "<div class=\"tile\"><b>", RatioText(ratio.median),
-                    "</b><span>RocksDB's ", ToAbsl(tile.words),
+                    "</b><span>", anchor == kAnchor ? "" : "tuned ",
+                    "RocksDB's ", ToAbsl(tile.words),
                     "</span><span class=\"dim\">",
                     ShortNumber(ValuesOf(*cell, kOurs).median), " beside ",
-                    ShortNumber(ValuesOf(*cell, kAnchor).median),
-                    " a second</span></div>\n");
+                    ShortNumber(ValuesOf(*cell, anchor).median),
+                    " a second; n=", ratio.count, "</span></div>\n");
   }
   if (html.empty()) return "";
   return absl::StrCat("<div class=\"tiles\">\n", html, "</div>\n");
@@ -151,7 +153,8 @@ std::string ValueCell(const Spread& spread) {
   if (spread.count == 0) return "<td>–</td>";
   return absl::StrCat("<td>", ShortNumber(spread.median), " <small>(",
                       ShortNumber(spread.least), " – ",
-                      ShortNumber(spread.most), ")</small></td>");
+                      ShortNumber(spread.most), "; n=", spread.count,
+                      ")</small></td>");
 }
 
 // All cells: medians and spreads, then the ratio to the anchor.
@@ -175,7 +178,8 @@ std::string FigureTable(const Result& result) {
   }
   return absl::StrCat(
       "<h2>All figures</h2>\n<p>Operations a second: the median, and the least "
-      "and the most. Null is an engine that does nothing: what the harness "
+      "and the most, of n samples. Null is an engine that does nothing: what "
+      "the harness "
       "itself costs.</p>\n",
       html, "</table></div>\n");
 }
@@ -235,8 +239,8 @@ std::string PlaceOf(double percent) {
 
 std::string LatencySection(const Result& result) {
   std::vector<std::string> figures;
-  for (const std::string_view operation : {"get", "put"}) {
-    const std::vector<LatencyCurve> curves = CurvesOf(result, operation);
+  for (const LatencyOperation& operation : kLatencyOperations) {
+    const std::vector<LatencyCurve> curves = CurvesOf(result, operation.id);
     if (curves.empty()) continue;
     std::vector<std::string> places;
     places.reserve(curves.front().percentiles.size());
@@ -245,8 +249,7 @@ std::string LatencySection(const Result& result) {
     }
     std::vector<Line> lines;
     std::string caption =
-        absl::StrCat("Offered: ", ShortNumber(curves.front().offered),
-                     " a second to each. Done: ");
+        absl::StrCat("Offered: ", RateText(curves.front()), ". Done: ");
     for (const LatencyCurve& curve : curves) {
       Line line{.engine = curve.engine, .points = {}};
       line.points.reserve(curve.percentiles.size());
@@ -255,21 +258,24 @@ std::string LatencySection(const Result& result) {
                                  curve.percentiles[i].micros);
       }
       absl::StrAppend(&caption, lines.empty() ? "" : ", ", curve.engine, " ",
-                      ShortNumber(curve.done));
+                      ShortNumber(curve.done), " (n=", curve.samples, ")");
       lines.push_back(std::move(line));
     }
-    const std::string title = operation == "get" ? "Get" : "Put";
-    figures.push_back(Figure(title,
-                             LogPlot({.title = title + " latency",
-                                      .x = "percentile",
-                                      .y = "microseconds"},
-                                     places, lines),
-                             caption + "."));
+    caption += ".";
+    for (const std::string& warning : RateWarnings(result, operation)) {
+      absl::StrAppend(&caption, " ", warning);
+    }
+    const std::string title = absl::StrCat("Latency: ", operation.title);
+    figures.push_back(
+        Figure(title,
+               LogPlot({.title = title, .x = "percentile", .y = "microseconds"},
+                       places, lines),
+               caption));
   }
   if (figures.empty()) return "";
   return absl::StrCat(
       "<h2>Latency at a fixed load</h2>\n<p>Each engine is offered the same "
-      "load, 70 % of RocksDB's peak, at moments that were fixed beforehand; "
+      "load, at moments that were fixed beforehand; "
       "time counts from the moment an operation was due, so that waiting "
       "behind a slow one counts too. Median of the runs, at each percentile. "
       "The scale is logarithmic.</p>\n",
@@ -384,7 +390,7 @@ std::string MemoryFigure(const Result& result) {
         .label = phase == "write" ? "Writing" : "Reading, cache warm",
         .bars = {}};
     for (const std::string& engine : EnginesIn(result)) {
-      const double peak = PeakMemoryOf(result, engine, phase);
+      const double peak = PeakMemoryOf(result, engine, phase).median;
       if (peak == 0) continue;
       group.bars.push_back(
           {engine, peak, BytesText(static_cast<uint64_t>(peak))});

@@ -1,5 +1,5 @@
 // A Result as something to look at: one HTML page that needs nothing beside
-// itself, the picture for the README, tables for the manual, and a table for
+// itself, pictures and tables for the README and the manual, and a table for
 // the terminal. Drawing is apart from measuring: all come from the JSON alone.
 //
 // Pure functions.
@@ -14,8 +14,13 @@ namespace lissom::bench {
 
 std::string ToHtml(const Result& result);
 
-// The most telling ratios to RocksDB, for light and dark backgrounds.
+// These pictures stand alone, on light and dark backgrounds, and fit a phone.
+// The most telling ratios to the better RocksDB, and those of the Java jobs.
 std::string ToHeadlineSvg(const Result& result);
+// The part `tails` over time. Empty if it was not measured.
+std::string ToLatencySvg(const Result& result);
+// Speed and bytes written in the part `sizes`. Empty if it was not measured.
+std::string ToGrowthSvg(const Result& result);
 
 // The tables of README.md and docs/performance.md, under headings that name
 // these files. What was not measured has no row.

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "benchmarks/compare/shapes.h"
+#include "benchmarks/compare/summary.h"
 #include "src/tools/terminal.h"
 #include "util/strings.h"
 
@@ -62,9 +63,12 @@ Plan PlanFor(Mode mode) {
       plan.beyond_left_bytes = uint64_t{4} << 30;
       plan.feature_keys = 4'000'000;
       plan.size_factors = {1, 6, 18};
+      plan.tails_rate = 15'000;
       [[fallthrough]];
     case Mode::kStandard:
       plan.writers = {"lissom-mapped"};
+      plan.real_engines.emplace_back(kTunedAnchor);
+      plan.shape_engines.emplace_back(kTunedAnchor);
       plan.read_keys = 10'000'000;
       plan.write_keys = 3'000'000;
       plan.uncached_keys = 4'000'000;
@@ -83,6 +87,7 @@ Plan PlanFor(Mode mode) {
     // It spends its time on lissom and RocksDB.
     plan.engines = {"lissom", "rocksdb", "leveldb"};
     plan.readers = {"rocksdb-tuned", "lmdb"};
+    plan.writers.emplace_back(kTunedAnchor);
     plan.others_read_every = 3;  // Once in each order.
     plan.others_write_every = 5;
     plan.large_bytes = uint64_t{1} << 30;
@@ -198,7 +203,9 @@ std::vector<std::string> RoundOrder(const std::vector<std::string>& engines,
   std::vector<std::string> order;
   for (size_t i = 0; i < engines.size(); ++i) {
     const bool now =
-        engines[i] == "null" ? round == 0 : i < 2 || round % every == 0;
+        engines[i] == "null"
+            ? round == 0
+            : i < 2 || engines[i] == kTunedAnchor || round % every == 0;
     if (now) order.push_back(engines[i]);
   }
   if (round % 2 == 1) std::reverse(order.begin(), order.end());

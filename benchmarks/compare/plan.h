@@ -17,7 +17,7 @@ inline constexpr uint64_t kMaxRealBytes = 10'000'000'000;
 
 struct Plan {
   Mode mode = Mode::kStandard;
-  bool altered = false;              // Sizes or rounds are not the mode's.
+  bool altered = false;              // Other sizes or fewer rounds.
   std::vector<std::string> engines;  // The first two in every round.
   // Further engines that take part only in the reads. Their loads are not
   // measured.
@@ -75,6 +75,9 @@ struct Plan {
   uint64_t feature_keys = 0;  // That are ingested; transactions use a quarter.
   // The part `sizes` runs at these multiples of shape_scale.
   std::vector<double> size_factors = {};
+  // The Gets a second in the part `tails`, which has as many puts. 0: that part
+  // is left out.
+  uint64_t tails_rate = 0;
 };
 
 Plan PlanFor(Mode mode);
@@ -109,8 +112,9 @@ const std::vector<ReadCell>& UncachedCells();
 std::vector<ReadCell> PlannedCells(const Plan& plan,
                                    std::vector<ReadCell> cells);
 
-// Engines of a round, in its order: A B C, then C B A. The first two are in
-// every round, null in the first, others in one of `every` rounds.
+// Engines of a round, in its order: A B C, then C B A. The first two and
+// the tuned RocksDB are in every round, null in the first, others in one of
+// `every` rounds.
 std::vector<std::string> RoundOrder(const std::vector<std::string>& engines,
                                     uint64_t round, uint64_t every = 2);
 // The same for the writes of a plan, with its writers.

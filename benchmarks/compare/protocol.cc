@@ -49,6 +49,7 @@ void Fields(Reply& r, Visit visit) {
   visit("percentiles", r.percentiles);
   visit("memory_before_open", r.memory_before_open);
   visit("digest", r.digest);
+  visit("latencies", r.latencies);
 }
 
 namespace {

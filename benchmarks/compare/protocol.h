@@ -20,6 +20,7 @@ struct Request {
   // "run": the workload below, once, or again and again for some seconds.
   // "phase": of a shape; then it waits for background work, without a flush.
   // "offer": gets or puts at a fixed load.
+  // "tails_load", "tails_mixed": the two steps of the part `tails`.
   // "settle": until flushes and compactions are done.
   // "compact": all tables, into the last level.
   // "check": that the database has all its real data, byte for byte.
@@ -73,8 +74,9 @@ struct Reply {
   uint64_t peak_memory = 0;    // Of the process, since the last open.
   std::vector<double> series;  // Operations a second.
   std::vector<Percentile> percentiles;
-  uint64_t memory_before_open = 0;  // The program and its real data.
-  uint64_t digest = 0;              // Of all that a phase has read.
+  uint64_t memory_before_open = 0;    // The program and its real data.
+  uint64_t digest = 0;                // Of all that a phase has read.
+  std::vector<LatencyRun> latencies;  // Of a step of `tails`.
 };
 
 std::string Encode(const Request& request);

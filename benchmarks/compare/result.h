@@ -64,13 +64,27 @@ void Fields(Percentile& p, Visit visit) {
 // A run at a fixed load, that each engine was offered alike.
 struct LatencyRun {
   std::string engine;
-  std::string operation;  // "get" or "put".
-  double offered = 0;     // Operations a second.
+  std::string operation;  // An id of kLatencyOperations (summary.h).
+  double offered = 0;     // Operations a second; 0: as many as it takes.
   double done = 0;        // The same, as it came out.
   uint64_t round = 0;
   std::vector<Percentile> percentiles;  // Rising; the last is 100.
   bool busy = false;
+  // In microseconds, of the calls that were due in each second. Only the fixed
+  // rate of the part `tails` has them.
+  std::vector<double> p99_by_second = {};
 };
+template <typename Visit>
+void Fields(LatencyRun& l, Visit visit) {
+  visit("engine", l.engine);
+  visit("operation", l.operation);
+  visit("offered", l.offered);
+  visit("done", l.done);
+  visit("round", l.round);
+  visit("percentiles", l.percentiles);
+  visit("busy", l.busy);
+  visit("p99_by_second", l.p99_by_second);
+}
 
 // Bytes behind the bytes that were put.
 struct Amplification {
@@ -109,6 +123,16 @@ struct ShapeBytes {
   uint64_t peak_memory = 0;     // Resident, above that before the open.
 };
 
+// A workload of benchmarks/java/compare.sh, which prints no single samples.
+struct JavaJob {
+  std::string workload;  // "flink".
+  uint64_t pairs = 0;
+  // Of lissom's speed divided by RocksDB's, by processor time.
+  double median = 0;
+  double min = 0;
+  double max = 0;
+};
+
 struct Fact {
   std::string name;
   std::string value;
@@ -140,6 +164,7 @@ struct Result {
   std::vector<Memory> memory;
   std::vector<ShapeBytes> shape_bytes;  // The runs of a shape are together.
   std::vector<ShapeBytes> size_bytes;   // The same for the part `sizes`.
+  std::vector<JavaJob> java_jobs;
   std::vector<std::string> notes;  // What was left out or fell short, and why.
 };
 

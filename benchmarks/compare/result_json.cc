@@ -41,17 +41,6 @@ void Fields(Series& s, Visit visit) {
 }
 
 template <typename Visit>
-void Fields(LatencyRun& l, Visit visit) {
-  visit("engine", l.engine);
-  visit("operation", l.operation);
-  visit("offered", l.offered);
-  visit("done", l.done);
-  visit("round", l.round);
-  visit("percentiles", l.percentiles);
-  visit("busy", l.busy);
-}
-
-template <typename Visit>
 void Fields(Amplification& a, Visit visit) {
   visit("engine", a.engine);
   visit("cell", a.cell);
@@ -87,6 +76,15 @@ void Fields(ShapeBytes& s, Visit visit) {
   visit("peak_files", s.peak_files);
   visit("peak_allocated", s.peak_allocated);
   visit("peak_memory", s.peak_memory);
+}
+
+template <typename Visit>
+void Fields(JavaJob& j, Visit visit) {
+  visit("workload", j.workload);
+  visit("pairs", j.pairs);
+  visit("median", j.median);
+  visit("min", j.min);
+  visit("max", j.max);
 }
 
 template <typename Visit>
@@ -133,12 +131,25 @@ void Fields(Result& r, Visit visit) {
   visit("memory", r.memory);
   visit("shape_bytes", r.shape_bytes);
   visit("size_bytes", r.size_bytes);
+  visit("java_jobs", r.java_jobs);
   visit("notes", r.notes);
 }
 
 namespace {
 
 constexpr int kSchema = 1;
+
+// Results of older releases lack these members.
+void AddNewerMembers(Json& json) {
+  for (const char* name :
+       {"table_sizes", "shape_bytes", "size_bytes", "java_jobs"}) {
+    json.emplace(name, Json::array());
+  }
+  if (!json.contains("latencies")) return;
+  for (Json& run : json["latencies"]) {
+    if (run.is_object()) run.emplace("p99_by_second", Json::array());
+  }
+}
 
 }  // namespace
 
@@ -160,10 +171,7 @@ absl::StatusOr<Result> FromJson(std::string_view text) {
     return absl::InvalidArgumentError(absl::StrCat(
         "this has another schema; this program reads schema ", kSchema));
   }
-  // Results of older releases lack some of these members.
-  for (const char* name : {"table_sizes", "shape_bytes", "size_bytes"}) {
-    if (!json.contains(name)) json[name] = Json::array();
-  }
+  AddNewerMembers(json);
   Result result;
   LISSOM_RETURN_IF_ERROR(ReadFields(json, "result", result));
   return result;

@@ -147,9 +147,13 @@ rocksdb::Options OptionsFor(const EngineSettings& settings) {
   if (settings.tuned) {
     // Hits without a lock; Gets without a search in the block, or in memtables
     // that do not have the key.
-    table.block_cache = rocksdb::HyperClockCacheOptions(settings.cache_size,
-                                                        settings.block_size)
-                            .MakeSharedCache();
+    // The blocks of a shape can have any size. For those, newer releases advise
+    // a table that grows by itself, which an estimate of 0 selects.
+    const bool grows = ROCKSDB_MAJOR >= 9 && settings.shape.has_value();
+    table.block_cache =
+        rocksdb::HyperClockCacheOptions(settings.cache_size,
+                                        grows ? 0 : settings.block_size)
+            .MakeSharedCache();
     table.data_block_index_type =
         rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
     options.memtable_whole_key_filtering = true;

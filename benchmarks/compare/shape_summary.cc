@@ -52,22 +52,18 @@ std::string MedianBytesText(const Cell& cell, std::string_view engine) {
 void AddBytesRow(const Cell& cell, ShapeTable& table) {
   table.rows.push_back({cell.title, MedianBytesText(cell, kOurs),
                         MedianBytesText(cell, kAnchor),
-                        RangeText(RatiosOf(cell, kOurs, kAnchor))});
+                        RangeText(RatiosOf(cell, kOurs, kAnchor)),
+                        absl::StrCat(ValuesOf(cell, kOurs).count)});
 }
 
 enum class Worst { kMin, kMax };
 
-void AddMeanRow(const char* title, const std::vector<const Cell*>& cells,
+void AddMeanRow(const char* title, const std::vector<RatioRow>& rows,
                 Worst worst_is, ShapeTable& table) {
-  const std::vector<RatioRow> rows = RatioRows(cells, kAnchor);
   if (rows.empty()) return;
-  double log_sum = 0;
   bool disturbed = false;
-  for (const RatioRow& row : rows) {
-    log_sum += std::log(row.ratio.median);
-    disturbed = disturbed || row.disturbed;
-  }
-  const double mean = std::exp(log_sum / static_cast<double>(rows.size()));
+  for (const RatioRow& row : rows) disturbed = disturbed || row.disturbed;
+  const Spread mean = GeometricMean(rows);
   const auto [min, max] = std::minmax_element(
       rows.begin(), rows.end(), [](const RatioRow& a, const RatioRow& b) {
         return a.ratio.median < b.ratio.median;
@@ -75,24 +71,45 @@ void AddMeanRow(const char* title, const std::vector<const Cell*>& cells,
   const RatioRow& worst = worst_is == Worst::kMin ? *min : *max;
   table.rows.push_back(
       {title, absl::StrCat(rows.size()),
-       absl::StrFormat("%.2f%s", mean, disturbed ? "*" : ""),
+       absl::StrFormat("%.2f%s", mean.median, disturbed ? "*" : ""),
        absl::StrFormat("%.2f%s", worst.ratio.median,
                        worst.disturbed ? "*" : ""),
-       std::string(absl::StripSuffix(worst.label, kByProcessorTime))});
+       std::string(absl::StripSuffix(worst.label, kByProcessorTime)),
+       absl::StrCat(mean.count)});
 }
 
 }  // namespace
 
+Spread GeometricMean(const std::vector<RatioRow>& rows) {
+  Spread mean{
+      .count = rows.front().ratio.count, .least = 1, .median = 1, .most = 1};
+  const double weight = 1 / static_cast<double>(rows.size());
+  for (const RatioRow& row : rows) {
+    mean.count = std::min(mean.count, row.ratio.count);
+    mean.least *= std::pow(row.ratio.least, weight);
+    mean.median *= std::pow(row.ratio.median, weight);
+    mean.most *= std::pow(row.ratio.most, weight);
+  }
+  return mean;
+}
+
 std::vector<ShapeTable> ShapeTables(const Result& result) {
   std::vector<ShapeTable> tables;
-  ShapeTable means{
-      .title = "All shapes",
-      .header = {"x RocksDB", "ratios", "geometric mean", "worst", "worst in"}};
-  AddMeanRow("Speed by processor time", CellsOf(result, "shapes"), Worst::kMin,
+  ShapeTable means{.title = "All shapes",
+                   .header = {"x RocksDB", "ratios", "geometric mean", "worst",
+                              "worst in", "min samples"}};
+  const std::vector<const Cell*> phases = CellsOf(result, "shapes");
+  AddMeanRow("Speed by processor time", RatioRows(phases, kAnchor), Worst::kMin,
              means);
+  if (std::all_of(phases.begin(), phases.end(),
+                  [](const Cell* cell) { return HasTunedPair(*cell); })) {
+    AddMeanRow("The same, beside the better RocksDB", BetterRatioRows(phases),
+               Worst::kMin, means);
+  }
   for (const ShapeFigure& figure : kShapeFigures) {
-    ShapeTable table{.title = figure.title,
-                     .header = {"shape", "lissom", "RocksDB", "x RocksDB"}};
+    ShapeTable table{
+        .title = figure.title,
+        .header = {"shape", "lissom", "RocksDB", "x RocksDB", "samples"}};
     const std::vector<Cell> cells = CellsOfFigure(result.shape_bytes, figure);
     std::vector<const Cell*> pointers;
     for (const Cell& cell : cells) {
@@ -102,7 +119,7 @@ std::vector<ShapeTable> ShapeTables(const Result& result) {
     for (const Cell& cell : CellsOfFigure(result.size_bytes, figure)) {
       AddBytesRow(cell, table);
     }
-    AddMeanRow(figure.title, pointers, Worst::kMax, means);
+    AddMeanRow(figure.title, RatioRows(pointers, kAnchor), Worst::kMax, means);
     if (!table.rows.empty()) tables.push_back(std::move(table));
   }
   if (!means.rows.empty()) tables.push_back(std::move(means));

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "benchmarks/compare/charts.h"
 #include "benchmarks/compare/result.h"
 
 namespace lissom::bench {
@@ -26,6 +27,10 @@ struct ShapeTable {
 // in these, so that all modes have the same means. Tables without rows are left
 // out.
 std::vector<ShapeTable> ShapeTables(const Result& result);
+
+// Returns the geometric means of the medians, minima and maxima, and the lowest
+// count. Requires: there is a row.
+Spread GeometricMean(const std::vector<RatioRow>& rows);
 
 }  // namespace lissom::bench
 

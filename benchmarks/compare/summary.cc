@@ -1,9 +1,12 @@
 #include "benchmarks/compare/summary.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
+#include <cstdint>
 
 #include "absl/strings/str_format.h"
+#include "src/tools/terminal.h"
 #include "util/strings.h"
 
 namespace lissom::bench {
@@ -18,7 +21,68 @@ void AddOnce(std::vector<std::string>& names, const std::string& name) {
   }
 }
 
+double MicrosIn(const std::vector<Percentile>& percentiles, double percent) {
+  for (const Percentile& one : percentiles) {
+    if (one.percent == percent) return one.micros;
+  }
+  return 0;
+}
+
+// Requires: there is a run, and all are of one engine and operation.
+LatencyCurve CurveOf(std::vector<const LatencyRun*> runs) {
+  constexpr double kSustained = 0.99;
+  std::sort(runs.begin(), runs.end(), [](const auto* a, const auto* b) {
+    return MicrosIn(a->percentiles, 99.9) < MicrosIn(b->percentiles, 99.9);
+  });
+  const LatencyRun& middle = *runs[runs.size() / 2];
+  LatencyCurve curve{.engine = middle.engine,
+                     .offered = middle.offered,
+                     .percentiles = middle.percentiles,
+                     .samples = runs.size(),
+                     .disturbed = middle.busy,
+                     .p99_by_second = middle.p99_by_second};
+  std::vector<double> values(runs.size());
+  for (size_t i = 0; i < runs.size(); ++i) {
+    values[i] = runs[i]->done;
+    if (runs[i]->done < kSustained * runs[i]->offered) ++curve.behind;
+  }
+  curve.done = Median(values);
+  for (Percentile& one : curve.percentiles) {
+    for (size_t i = 0; i < runs.size(); ++i) {
+      values[i] = MicrosIn(runs[i]->percentiles, one.percent);
+    }
+    one.micros = curve.spreads.emplace_back(SpreadOf(values)).median;
+  }
+  return curve;
+}
+
 }  // namespace
+
+std::string_view BetterAnchor(const Cell& cell) {
+  const Spread plain = RatiosOf(cell, kOurs, kAnchor);
+  const Spread tuned = RatiosOf(cell, kOurs, kTunedAnchor);
+  return tuned.count > 0 && (plain.count == 0 || tuned.median < plain.median)
+             ? kTunedAnchor
+             : kAnchor;
+}
+
+bool HasTunedPair(const Cell& cell) {
+  return RatiosOf(cell, kOurs, kTunedAnchor).count > 0;
+}
+
+bool IsPublishable(const Result& result) {
+  return (result.mode == "standard" || result.mode == "full") &&
+         !result.checks_on;
+}
+
+std::string ConditionsText(const Result& result) {
+  std::string text;
+  for (const EngineFacts& facts : result.engines) {
+    if (facts.engine == kAnchor) text = "RocksDB " + facts.version + "; ";
+  }
+  return absl::StrFormat("%s%d processors; %s.", text, result.machine.cores,
+                         result.date.substr(0, 10));
+}
 
 bool IsPeer(std::string_view engine) {
   return engine != kOurs && engine != "null" &&
@@ -68,10 +132,29 @@ std::vector<RatioRow> RatioRows(const std::vector<const Cell*>& cells,
   return rows;
 }
 
+std::vector<RatioRow> BetterRatioRows(const std::vector<const Cell*>& cells) {
+  std::vector<RatioRow> rows;
+  for (const Cell* cell : cells) {
+    const std::vector<RatioRow> row = RatioRows({cell}, BetterAnchor(*cell));
+    rows.insert(rows.end(), row.begin(), row.end());
+  }
+  return rows;
+}
+
 std::string RangeText(const Spread& ratio) {
   if (ratio.count == 0) return "";
   return absl::StrFormat("%.2f (%.2f - %.2f)", ratio.median, ratio.least,
                          ratio.most);
+}
+
+std::string ThreeDigits(double value) {
+  if (value < 99.95) {
+    return absl::StrFormat("%.*f", value < 9.995 ? 2 : 1, value);
+  }
+  double unit = 1;
+  while (value >= 1000 * unit) unit *= 10;
+  return tools::WithCommas(
+      static_cast<uint64_t>(std::llround(std::round(value / unit) * unit)));
 }
 
 std::vector<LatencyCurve> CurvesOf(const Result& result,
@@ -89,27 +172,30 @@ std::vector<LatencyCurve> CurvesOf(const Result& result,
       all.push_back(&run);
       if (!run.busy) calm.push_back(&run);
     }
-    const std::vector<const LatencyRun*>& runs = calm.empty() ? all : calm;
-    LatencyCurve curve{.engine = engine, .percentiles = {}};
-    std::vector<double> done;
-    done.reserve(runs.size());
-    for (const LatencyRun* run : runs) done.push_back(run->done);
-    curve.offered = runs.front()->offered;
-    curve.done = Median(done);
-    for (size_t i = 0; i < runs.front()->percentiles.size(); ++i) {
-      std::vector<double> micros;
-      for (const LatencyRun* run : runs) {
-        if (i < run->percentiles.size()) {
-          micros.push_back(run->percentiles[i].micros);
-        }
-      }
-      curve.percentiles.push_back(
-          {.percent = runs.front()->percentiles[i].percent,
-           .micros = Median(micros)});
-    }
-    curves.push_back(std::move(curve));
+    curves.push_back(CurveOf(calm.empty() ? all : calm));
   }
   return curves;
+}
+
+double MicrosAt(const LatencyCurve& curve, double percent) {
+  return MicrosIn(curve.percentiles, percent);
+}
+
+std::string RateText(const LatencyCurve& curve) {
+  return curve.offered > 0 ? ShortNumber(curve.offered) + "/s" : "full speed";
+}
+
+std::vector<std::string> RateWarnings(const Result& result,
+                                      const LatencyOperation& operation) {
+  std::vector<std::string> warnings;
+  for (const LatencyCurve& curve : CurvesOf(result, operation.id)) {
+    if (curve.behind == 0) continue;
+    warnings.push_back(
+        absl::StrFormat("%s did not sustain %s (%s) in %d of %d samples.",
+                        DisplayName(curve.engine), RateText(curve),
+                        operation.title, curve.behind, curve.samples));
+  }
+  return warnings;
 }
 
 std::vector<std::string> AmplifiedCells(const Result& result) {
@@ -135,8 +221,10 @@ std::vector<AmplificationSummary> AmplificationsOf(const Result& result,
       write.push_back(one.written_bytes / std::max(one.put_bytes, 1.0));
       space.push_back(one.disk_bytes / std::max(one.live_bytes, 1.0));
     }
-    sums.push_back(
-        {.engine = engine, .write = Median(write), .space = Median(space)});
+    sums.push_back({.engine = engine,
+                    .write = Median(write),
+                    .space = Median(space),
+                    .samples = write.size()});
   }
   return sums;
 }
@@ -162,7 +250,7 @@ std::string SizeText(const TableSize& size, double ratio) {
   return text;
 }
 
-double PeakMemoryOf(const Result& result, std::string_view engine,
+Spread PeakMemoryOf(const Result& result, std::string_view engine,
                     std::string_view phase) {
   std::vector<double> peaks;
   for (const Memory& one : result.memory) {
@@ -170,7 +258,7 @@ double PeakMemoryOf(const Result& result, std::string_view engine,
       peaks.push_back(one.peak_bytes);
     }
   }
-  return Median(peaks);
+  return SpreadOf(peaks);
 }
 
 }  // namespace lissom::bench

@@ -5,6 +5,7 @@
 #ifndef LISSOM_BENCHMARKS_COMPARE_SUMMARY_H_
 #define LISSOM_BENCHMARKS_COMPARE_SUMMARY_H_
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,18 @@ namespace lissom::bench {
 // The engine that is compared, and the one that its targets are set against.
 inline constexpr std::string_view kOurs = "lissom";
 inline constexpr std::string_view kAnchor = "rocksdb";
+inline constexpr std::string_view kTunedAnchor = "rocksdb-tuned";
+
+// Returns kAnchor or kTunedAnchor, whichever gives lissom the lower median
+// ratio in this cell. It is kAnchor if neither has a pair.
+std::string_view BetterAnchor(const Cell& cell);
+bool HasTunedPair(const Cell& cell);
+
+// Is it a standard or a full comparison of a release build?
+bool IsPublishable(const Result& result);
+
+// For the foot of a picture: RocksDB's version, the processors and the day.
+std::string ConditionsText(const Result& result);
 
 // Another store: not ours, not null, and not one of them with other settings,
 // which stand in tables only.
@@ -31,11 +44,10 @@ struct HeadlineCell {
   std::string_view words;
 };
 inline constexpr HeadlineCell kHeadlineCells[] = {
-    {"readrandom", "cached random reads"},
-    {"uncached_multireadrandom", "uncached reads in batches"},
-    {"real_rows_readrandom", "uncached reads of JSON rows"},
-    {"multireadrandom", "cached reads in batches"},
     {"fillrandom_settled", "writes with compactions"},
+    {"real_rows_readrandom", "uncached reads of JSON rows"},
+    {"uncached_multireadrandom", "uncached reads in batches"},
+    {"readrandom", "cached random reads"},
     {"seekrandom", "cached seeks"},
     {"readseq", "cached forward scan"}};
 // The TableSize::data whose size is in the headline.
@@ -53,6 +65,7 @@ inline constexpr CellGroup kCellGroups[] = {
     {"real", "Real data, more than the cache holds"},
     {"shapes", "Shapes of programs"},
     {"sizes", "Real records at three sizes"},
+    {"tails", "The load before the fixed rate"},
     {"ycsb", "YCSB"},
     {"large", "Large values"},
     {"features", "Transactions, ingestion and backups"},
@@ -68,9 +81,28 @@ std::vector<const Cell*> CellsOf(const Result& result, std::string_view group);
 // One row a cell that both engines took part in.
 std::vector<RatioRow> RatioRows(const std::vector<const Cell*>& cells,
                                 std::string_view other);
+// The same, but each cell is compared with its BetterAnchor.
+std::vector<RatioRow> BetterRatioRows(const std::vector<const Cell*>& cells);
 
 // "1.50 (1.25 - 2.00)": median, minimum and maximum. Empty without a ratio.
 std::string RangeText(const Spread& ratio);
+
+// "7.44", "19.7", "18,200".
+std::string ThreeDigits(double value);
+
+// The values of LatencyRun::operation, in the order in which they are shown.
+struct LatencyOperation {
+  const char* id;
+  const char* title;
+};
+inline constexpr LatencyOperation kTailsGet = {"tails_get",
+                                               "mixed get of real records"};
+inline constexpr LatencyOperation kTailsPut = {"tails_put",
+                                               "mixed put of real records"};
+inline constexpr LatencyOperation kTailsLoad = {"tails_load",
+                                                "load of real records"};
+inline constexpr LatencyOperation kLatencyOperations[] = {
+    kTailsGet, kTailsPut, kTailsLoad, {"get", "get"}, {"put", "put"}};
 
 // The percentiles of an operation, each the median of its runs: undisturbed
 // ones, unless there are none.
@@ -79,15 +111,29 @@ struct LatencyCurve {
   double offered = 0;
   double done = 0;
   std::vector<Percentile> percentiles;
+  std::vector<Spread> spreads = {};  // One for each percentile.
+  size_t samples = 0;
+  size_t behind = 0;  // The samples that did less than 99 % of the rate.
+  bool disturbed = false;
+  // Of the run with the median p99.9; of two, the worse one.
+  std::vector<double> p99_by_second = {};
 };
 std::vector<LatencyCurve> CurvesOf(const Result& result,
                                    std::string_view operation);
+// The median at this percentile; 0 if the curve does not have it.
+double MicrosAt(const LatencyCurve& curve, double percent);
+// "15.0 k/s", or "full speed".
+std::string RateText(const LatencyCurve& curve);
+// Returns a sentence for each engine that did not sustain an offered rate.
+std::vector<std::string> RateWarnings(const Result& result,
+                                      const LatencyOperation& operation);
 
 // Medians over the rounds.
 struct AmplificationSummary {
   std::string engine;
   double write = 0;  // Bytes written a byte put.
   double space = 0;  // Bytes on disk a byte that can be read.
+  size_t samples = 0;
 };
 std::vector<AmplificationSummary> AmplificationsOf(const Result& result,
                                                    std::string_view cell);
@@ -101,8 +147,8 @@ double SizeRatioOf(const Result& result, const TableSize& size);
 // "98.1 MB", and with a ratio "98.1 MB (0.78)".
 std::string SizeText(const TableSize& size, double ratio = 0);
 
-// The median over the rounds, in bytes; 0 for null, or if it was not measured.
-double PeakMemoryOf(const Result& result, std::string_view engine,
+// Over the rounds, in bytes; empty for null, or if it was not measured.
+Spread PeakMemoryOf(const Result& result, std::string_view engine,
                     std::string_view phase);
 
 }  // namespace lissom::bench

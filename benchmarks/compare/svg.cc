@@ -1,5 +1,8 @@
 #include "benchmarks/compare/svg.h"
 
+#include <algorithm>
+#include <cstddef>
+
 #include "absl/strings/str_cat.h"
 #include "src/tools/markup.h"
 #include "util/strings.h"
@@ -67,21 +70,43 @@ void Svg::Text(double x, double y, std::string_view text, Anchor anchor,
   body_ += element.Around(tools::EscapeMarkup(text));
 }
 
+double Svg::Paragraph(double y, std::string_view text) {
+  constexpr double kCharacter = 6.5;  // The mean width in a wide font.
+  constexpr double kLine = 16;
+  const auto max_size = static_cast<size_t>(width_ / kCharacter);
+  while (!text.empty()) {
+    const size_t end = text.size() <= max_size
+                           ? text.size()
+                           : std::min(text.rfind(' ', max_size), text.size());
+    y += kLine;
+    Text(0, y - 4, text.substr(0, end), Anchor::kStart, "dim");
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return y;
+}
+
 std::string Svg::Finish(double height, std::string_view style_sheet) const {
+  const bool alone = !style_sheet.empty();
+  const double margin = alone ? 12 : 0;
+  const double left = 0 - margin;
+  const double width = width_ + 2 * margin;
+  height += 2 * margin;
   SvgElement svg("svg");
   svg.Set("xmlns", "http://www.w3.org/2000/svg")
       .Set("class", "chart")
-      .Set("viewBox", absl::StrCat("0 0 ", At(width_), " ", At(height)))
+      .Set("viewBox", absl::StrCat(At(left), " ", At(left), " ", At(width), " ",
+                                   At(height)))
       .Set("role", "img")
       .Set("aria-label", title_);
-  if (!style_sheet.empty()) {  // It stands alone, and needs a size.
-    svg.Set("width", At(width_)).Set("height", At(height));
-  }
-  std::string text = svg.StartTag();
-  if (!style_sheet.empty()) {
-    absl::StrAppend(&text, "<style>", ToAbsl(style_sheet), "</style>\n");
-  }
-  return absl::StrCat(text, body_, "</svg>\n");
+  if (!alone) return absl::StrCat(svg.StartTag(), body_, "</svg>\n");
+  // A page shrinks it to fit a phone, but does not enlarge it for a desktop.
+  constexpr double kZoom = 1.25;
+  svg.Set("width", At(kZoom * width)).Set("height", At(kZoom * height));
+  // The theme of a page need not be the reader's, so it has its own background.
+  Svg paper(width, "");
+  paper.Rect(left + 0.5, left + 0.5, width - 1, height - 1, "paper");
+  return absl::StrCat(svg.StartTag(), "<style>", ToAbsl(style_sheet),
+                      "</style>\n", paper.body_, body_, "</svg>\n");
 }
 
 }  // namespace lissom::bench

@@ -26,8 +26,12 @@ class Svg {
   void Dot(double x, double y, std::string_view style);
   void Text(double x, double y, std::string_view text, Anchor anchor,
             std::string_view style = "");
+  // Writes small text below `y`, broken into lines of the chart's width.
+  // Returns the y below it.
+  double Paragraph(double y, std::string_view text);
 
-  // The whole, as an element. `style_sheet`, if any, is put inside.
+  // The whole, as an element. With a `style_sheet` it stands alone, and gets a
+  // size, a margin and a background.
   std::string Finish(double height, std::string_view style_sheet = "") const;
 
  private:

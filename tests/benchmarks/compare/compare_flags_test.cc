@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -96,6 +97,44 @@ TEST(CompareFlags, OnlyTheFullComparisonHasTheSizes) {
   EXPECT_EQ(sizes({"--full", "--parts=shapes"}), 0u);
 }
 
+TEST(CompareFlags, OnlyTheFullComparisonHasTheTails) {
+  const auto rate = [](const Arguments& arguments) {
+    return PlanOf(*ParseCompareFlags(arguments)).tails_rate;
+  };
+  EXPECT_EQ(rate({"--tails_rate=500"}), 0u);
+  EXPECT_EQ(rate({"--full", "--parts=tails"}), 15'000u);
+  EXPECT_EQ(rate({"--full", "--tails_rate=500"}), 500u);
+  EXPECT_EQ(rate({"--full", "--parts=sizes"}), 0u);
+}
+
+TEST(CompareFlags, FiveRoundsGiveFiveSamplesThatMayBeQuoted) {
+  const Plan plan = PlanOf(*ParseCompareFlags({"--rounds=5", "--every_round"}));
+  EXPECT_EQ(NameOf(plan), "standard");
+  EXPECT_EQ(plan.latency_rounds, 5u);
+  EXPECT_EQ(plan.put_latency_rounds, 5u);
+  EXPECT_EQ(plan.shape_rounds, 5u);
+  EXPECT_THAT(WriteOrder(plan, 1), testing::Contains("leveldb"));
+  EXPECT_THAT(RoundOrder(EnginesThatRead(plan), 1, plan.others_read_every),
+              testing::Contains("lmdb"));
+}
+
+TEST(CompareFlags, TheTunedRocksDbIsInEveryRoundOfEveryPartOfTheHeadline) {
+  for (const Arguments& arguments :
+       {Arguments{}, Arguments{"--full"},
+        Arguments{"--engines=lissom,rocksdb,rocksdb-tuned"}}) {
+    const Plan plan = PlanOf(*ParseCompareFlags(arguments));
+    const auto has_tuned = testing::Contains("rocksdb-tuned").Times(1);
+    for (uint64_t round = 0; round < plan.rounds; ++round) {
+      EXPECT_THAT(WriteOrder(plan, round), has_tuned);
+      EXPECT_THAT(
+          RoundOrder(EnginesThatRead(plan), round, plan.others_read_every),
+          has_tuned);
+      EXPECT_THAT(RoundOrder(plan.real_engines, round), has_tuned);
+      EXPECT_THAT(RoundOrder(plan.shape_engines, round), has_tuned);
+    }
+  }
+}
+
 TEST(CompareFlags, ANamedPartHasItsExtraRows) {
   EXPECT_FALSE(PlanOf({}).extra_rows);
   EXPECT_FALSE(PlanOf(*ParseCompareFlags({"--quick"})).extra_rows);
@@ -106,7 +145,8 @@ TEST(CompareFlags, ANamedPartHasItsExtraRows) {
 
 TEST(CompareFlags, ServingIsSaidAlone) {
   EXPECT_TRUE(ParseCompareFlags({"--serve"})->serve);
-  EXPECT_FALSE(ParseCompareFlags({"--serve", "--quick"}).ok());
+  EXPECT_EQ(ParseCompareFlags({"--serve", "--quick"}).status().code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 TEST(CompareFlags, MistakesAreNamed) {
@@ -121,7 +161,7 @@ TEST(CompareFlags, MistakesAreNamed) {
   const std::string parts =
       "some of "
       "write,read,latency,uncached,real,shapes,sustained,ycsb,large,beyond,"
-      "features,sizes";
+      "features,sizes,tails";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help shows those there are"},
       {{"quick"}, "unknown flag 'quick'; --help shows those there are"},
@@ -183,6 +223,8 @@ TEST(CompareFlags, MistakesAreNamed) {
        "--calibrate is a measurement of its own, without --markdown"},
       {{"--calibrate", "--rounds=2"},
        "--calibrate is a measurement of its own, without --rounds"},
+      {{"--java_jobs=a"}, "--java_jobs is --render's: give both"},
+      {{"--parts=tails"}, "--parts=tails is a part of --full: give both"},
       {{"--pairs=2"}, "--pairs is --calibrate's: give both"},
       {{"--db_bench=x"}, "--db_bench is --calibrate's: give both"},
       {{"--render=a.json", "--quick", "--html=b"},

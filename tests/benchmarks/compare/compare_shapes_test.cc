@@ -1,10 +1,12 @@
-// The parts `shapes` and `sizes` at a tiny scale, on sources made by the test.
+// The parts `shapes`, `sizes` and `tails` at a tiny scale, on sources made by
+// the test.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "benchmarks/compare/compare.h"
@@ -13,6 +15,7 @@
 #include "benchmarks/compare/page.h"
 #include "benchmarks/compare/real_sources.h"
 #include "benchmarks/compare/shape_client.h"
+#include "benchmarks/compare/summary.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 
@@ -110,6 +113,34 @@ TEST_F(CompareShapesTest, BothEnginesFindWhatEachPhaseLooksFor) {
   EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
 }
 
+TEST_F(CompareShapesTest, TheTunedRocksDbReadsTheSameBytesInEveryShape) {
+  MakeSources();
+  plan_.shape_engines = {"lissom", "rocksdb-tuned"};
+  ASSERT_OK(Run());
+  EXPECT_EQ(result_.cells.size(), 22u);
+}
+
+TEST_F(CompareShapesTest, TailsTimeTheLoadAndTheGetsAndThePutsApart) {
+  MakeSources();
+  plan_.tails_rate = 1000;
+  plan_.shape_rounds = 2;
+  Bench bench(plan_, LISSOM_COMPARE_PROGRAM, work_.path());
+  Voice voice(/*quiet=*/true);
+  ASSERT_OK(CompareTails(bench, voice, &result_));
+  const Result result = FromJson(ToJson(result_)).value();
+  EXPECT_EQ(FindCell(result, "tails_load")->samples[0].operations, 2000u);
+  for (const LatencyOperation& operation : {kTailsLoad, kTailsGet, kTailsPut}) {
+    const bool is_load = operation.id == std::string(kTailsLoad.id);
+    const std::vector<LatencyCurve> curves = CurvesOf(result, operation.id);
+    ASSERT_EQ(curves.size(), 2u);
+    EXPECT_EQ(curves[1].samples, 2u);
+    EXPECT_EQ(curves[1].offered, is_load ? 0 : 1000);
+    EXPECT_THAT(ToText(result), HasSubstr(operation.title));
+  }
+  EXPECT_THAT(ToLatencySvg(result), HasSubstr(">Puts at 1.00 k/s<"));
+  EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+}
+
 TEST_F(CompareShapesTest, AShapeWithoutItsSourceIsLeftOutAndNoted) {
   plan_.shapes = {"paths", "documents", "journal", "state"};
   plan_.shape_rounds = 2;
@@ -139,6 +170,7 @@ TEST_F(CompareShapesTest, EachSizeHasItsSpeedsAndBytesButIsInNoMean) {
     EXPECT_THAT(text, HasSubstr("Bytes written"));
     EXPECT_THAT(text, testing::Not(HasSubstr("All shapes")));
   }
+  EXPECT_THAT(ToGrowthSvg(result), HasSubstr(">" + largest.shape + "<"));
   EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
 }
 
@@ -219,8 +251,10 @@ TEST_F(CompareShapesTest, PathsMayHaveBlanks) {
       sources_.Write("Contents", "a b/c   x/y\n\nword\n  z\nd\tp,q\ne f\n");
   EXPECT_EQ(PackagePaths(file, 2).value(),
             (RealData::Records{{"a b/c", "x/y"}, {"d", "p,q"}}));
-  EXPECT_FALSE(PackagePaths(file + ".absent", 2).ok());
-  EXPECT_FALSE(PackagePaths(sources_.path(), 2).ok());
+  for (const std::string& unreadable : {file + ".absent", sources_.path()}) {
+    EXPECT_EQ(PackagePaths(unreadable, 2).status().code(),
+              absl::StatusCode::kFailedPrecondition);
+  }
 }
 
 TEST_F(CompareShapesTest, ThePeakHasFilesThatAreGone) {
@@ -252,8 +286,8 @@ TEST_F(CompareShapesTest, EachOutputHasSpreadsMeansAndTheWorst) {
   add_pair("queue", 0, 80);
   const Result result = FromJson(ToJson(result_)).value();
   for (const char* row :
-       {"| chain | 20 B | 10 B | 2.00 (1.00–3.00) |",
-        "| Speed by processor time | 2 | 4.00 | 2.00 | chain |",
+       {"| chain | 20 B | 10 B | 2.00 (1.00–3.00) | 2 |",
+        "| Speed by processor time | 2 | 4.00 | 2.00 | chain | 1 |",
         "| Peak of memory | 2 | 4.00 | 8.00 | queue |"}) {
     EXPECT_THAT(ToMarkdown(result), HasSubstr(row));
   }

@@ -242,6 +242,23 @@ TEST(OfferedLoad, AStallCountsForAllWhoCameMeanwhile) {
   EXPECT_GT(offered->percentiles[1].micros, 5'000);
 }
 
+TEST(OfferedLoad, TailsCountAStallForTheGetsAndPutsThatCameMeanwhile) {
+  HiccupEngine engine;
+  Request request;
+  request.keys = 10;
+  request.rate = 5'000;
+  request.seconds = 1.1;
+  Reply reply;
+  ASSERT_OK(OfferTails(*engine.NewSession(),
+                       RealData(RealData::Records{{"key", "value"}}), request,
+                       &reply));
+  ASSERT_EQ(reply.latencies.size(), 2u);
+  for (const LatencyRun& run : reply.latencies) {
+    ASSERT_EQ(run.p99_by_second.size(), 2u);
+    EXPECT_GT(run.p99_by_second[0], 5'000) << run.operation;
+  }
+}
+
 TEST(ExpectedKeys, IsWhatRandomPutsLeave) {
   EXPECT_NEAR(ExpectedKeys(1000, 0), 0, 1e-9);
   EXPECT_NEAR(ExpectedKeys(1, 1), 1, 1e-9);

@@ -159,6 +159,28 @@ TEST_F(LissomCompareTest, DrawsWhatWasMeasuredBefore) {
   EXPECT_THAT(TextOf("a.md"), HasSubstr("\n| Random reads, 2 threads | "));
 }
 
+TEST_F(LissomCompareTest, DrawsSeveralRunsAndTheJavaJobsAsOne) {
+  Result shapes;
+  shapes.cells = {
+      {"shape_queue_mixed",
+       "queue: mixed",
+       "shapes",
+       1,
+       {{.engine = "lissom", .value = 2}, {.engine = "rocksdb", .value = 1}}}};
+  std::ofstream(PathOf("shapes.json")) << ToJson(shapes);
+  std::ofstream(PathOf("java.txt"))
+      << "Medians (min to max); pairs: 5; scale: 1.\nspark, beside a.jar\n1.43 "
+         "(1.38 to 1.51) times as fast\n";
+  const Outcome outcome =
+      Run("--render=" LISSOM_TESTDATA "/result.json --render=" +
+          PathOf("shapes.json") + " --java_jobs=" + PathOf("java.txt") +
+          " --svg=" + PathOf("a.svg"));
+  EXPECT_EQ(outcome.exit_code, 0) << outcome.out;
+  for (const char* row : {"random reads", "message queues", "Spark"}) {
+    EXPECT_THAT(TextOf("a.svg"), HasSubstr(row));
+  }
+}
+
 TEST_F(LissomCompareTest, HelpIsNoMistake) {
   const Outcome outcome = Run("--help");
   EXPECT_EQ(outcome.exit_code, 0);
@@ -192,6 +214,11 @@ TEST_F(LissomCompareTest, MistakesHaveAMessageAndAnExitCodeAndNoOutput) {
        1,
        "lissom_compare: writing " + PathOf("no/where.html") +
            ": No such file or directory\n"},
+      {"--render=" LISSOM_TESTDATA "/result.json --latency_svg=" +
+           PathOf("out.html"),
+       1,
+       "lissom_compare: " + PathOf("out.html") +
+           " needs the part tails, which was not measured\n"},
       {"--ci --quiet --dir=" + PathOf("file") + html, 1,
        "lissom_compare: --dir=" + PathOf("file") + ": Not a directory\n"},
       {"--calibrate --quiet --pairs=1 --read_keys=1000 "

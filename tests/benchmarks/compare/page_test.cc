@@ -121,7 +121,7 @@ TEST(Page, SaysWhatMayNotBeQuoted) {
   EXPECT_THAT(ToHeadlineSvg(result), HasSubstr("quick run"));
   result.mode = "standard";
   EXPECT_THAT(ToHtml(result), Not(HasSubstr("class=\"warn\"")));
-  EXPECT_THAT(ToHeadlineSvg(result), Not(HasSubstr("run<")));
+  EXPECT_THAT(ToHeadlineSvg(result), Not(HasSubstr("Do not quote")));
   result.checks_on = true;
   EXPECT_THAT(ToHtml(result), HasSubstr("built with its debug checks"));
 }
@@ -173,21 +173,23 @@ TEST(Page, MarkdownHasTheTablesOfTheManual) {
   const std::string text = ToMarkdown(result);
   for (const char* part :
        {"| operations a second | lissom | RocksDB 11.8.1 |\n|---|---|---|\n"
-        "| Random reads, compressed and not cached | 817 k | 75.0 k |\n\n",
+        "| Random reads, compressed and not cached | 817 k (n=2) | 75.0 k "
+        "(n=2) |\n\n",
         "- RocksDB 11.8.1, assertions off.\n",
-        " | lissom | RocksDB | ÷ RocksDB | ÷ RocksDB (tuned) "
-        "|\n|---|---|---|---|---|\n"
-        "| Misses | 817 (400–1,230) | 75.0 (50.0–100) | 10.2 (8.0–12.3) | "
-        "**0.50\\*** |\n"
-        "| Misses (defaults) | 150 | 75.0 (50.0–100) | 1.50 | **0.06\\*** "
-        "|\n\n",
-        "| lissom's speed | ÷ RocksDB (tuned) |\n|---|---|\n| Misses | 0.50\\* "
-        "|\n",
-        "| p99.9 | maximum |\n|---|---|---|\n| get, 70.0 k/s: lissom | 2.50 | "
-        "260 |\n",
-        "with the log | RocksDB |\n|---|---|\n| load | 4.60 |\n",
-        "live byte | RocksDB |\n|---|---|\n| load | 1.06 |\n",
-        "| Writing | 160 |\n"}) {
+        " | lissom | RocksDB | ÷ the better RocksDB | ÷ RocksDB | ÷ RocksDB "
+        "(tuned) "
+        "|\n|---|---|---|---|---|---|\n"
+        "| Misses | 817 (400–1,230; n=2) | 75.0 (50.0–100; n=2) | **0.50 "
+        "(n=1)\\*** | 10.2 (8.0–12.3; n=2) | **0.50 (n=1)\\*** |\n"
+        "| Misses (defaults) | 150 (n=1) | 75.0 (50.0–100; n=2) | | 1.50 (n=1) "
+        "| **0.06 (n=1)\\*** |\n\n",
+        "| lissom's speed | ÷ RocksDB (tuned) |\n|---|---|\n| Misses | 0.50 "
+        "(n=1)\\* |\n",
+        "| p99.9 | maximum |\n|---|---|---|\n| get, 70.0 k/s: lissom | 2.50 "
+        "(n=1) | 260 (n=1) |\n",
+        "with the log | RocksDB |\n|---|---|\n| load | 4.60 (n=1) |\n",
+        "live byte | RocksDB |\n|---|---|\n| load | 1.06 (n=1) |\n",
+        "| Writing | 160 (n=1) |\n"}) {
     EXPECT_THAT(text, HasSubstr(part));
   }
   EXPECT_TRUE(text.starts_with("## For README.md"));
@@ -212,17 +214,82 @@ TEST(Page, EveryOutputHasTheRealRowsAndTheirSize) {
   EXPECT_THAT(ToText(result), HasSubstr(" 1.30 (1.30 - 1.30) "));
   EXPECT_THAT(ToText(result), HasSubstr(" 95.0 MB (0.95) "));
   EXPECT_THAT(ToMarkdown(result),
-              HasSubstr("| Random reads of JSON rows, not cached | 220 k | 100 "
-                        "k |\n| Size of the tables with the JSON rows | 75.0 "
-                        "MB | 100.0 MB |\n"));
+              HasSubstr("| Random reads of JSON rows, not cached | 220 k (n=1) "
+                        "| 100 k (n=1) |\n| Size of the tables with the JSON "
+                        "rows | 75.0 MB (n=1) | 100.0 MB (n=1) |\n"));
   EXPECT_THAT(ToMarkdown(result),
               HasSubstr("| JSON rows | 75.0 MB (0.75) | 100.0 MB (1.00) | 95.0 "
                         "MB (0.95) |\n"));
   const std::string svg = ToHeadlineSvg(result);
-  EXPECT_THAT(svg, HasSubstr(">uncached reads of JSON rows<"));
+  EXPECT_THAT(svg, HasSubstr(">uncached reads of JSON rows†<"));
   EXPECT_THAT(svg, HasSubstr("JSON rows take 0.75 times"));
   EXPECT_THAT(ToHtml(result), HasSubstr(">0.75×<"));
   EXPECT_EQ(UnbalancedTag(ToHtml(result)), "");
+}
+
+// One round of the three engines of the headline.
+Cell CellOf(const char* id, const char* title, const char* group, double plain,
+            double tuned) {
+  return {id,
+          title,
+          group,
+          1,
+          {{.engine = "lissom", .value = 800, .operations = 100},
+           {.engine = "rocksdb", .value = plain},
+           {.engine = "rocksdb-tuned", .value = tuned}}};
+}
+
+TEST(Page, TheHeadlineIsAgainstTheBetterRocksDbOfEachPhase) {
+  Result result;
+  result.cells = {CellOf("readrandom", "Reads", "read", 100, 160),
+                  CellOf("a", "chain: load", "shapes", 400, 100),
+                  CellOf("b", "chain: mixed", "shapes", 50, 100),
+                  CellOf("c", "queue: mixed", "shapes", 1600, 100)};
+  result.java_jobs = {{"flink", 7, 2.2, 1.9, 2.3}};
+  const std::string svg = ToHeadlineSvg(result);
+  size_t at = 0;
+  for (const char* text : {"mean of all 3 phases", "2.0×", "blockchain state",
+                           "4.0×", "message queues", "0.50×", "a job of Flink",
+                           "2.2×", "7", "cached random reads", "5.0×"}) {
+    at = svg.find(std::string(">") + text + "<", at);
+    ASSERT_NE(at, std::string::npos) << text;
+  }
+  EXPECT_EQ(Count(svg, ">RocksDB = 1<"), 3u);
+  EXPECT_THAT(svg, Not(HasSubstr("†")));
+  EXPECT_THAT(ToHtml(result), HasSubstr("<b>5.0×</b><span>tuned RocksDB's"));
+  EXPECT_THAT(ToMarkdown(result),
+              HasSubstr("beside the better RocksDB | 3 | 2.00 | 0.50 |"));
+}
+
+TEST(Page, EveryOutputSaysWhoDidNotSustainTheRate) {
+  Result result;
+  for (const double done : {1000, 995, 980}) {
+    result.latencies.push_back(
+        {"lissom", "tails_get", 1000, 1000, 0, {{99.9, 5}}, false, {1, 2}});
+    result.latencies.push_back(
+        {"rocksdb", "tails_get", 1000, done, 0, {{99.9, 5}}, false, {3, 4}});
+  }
+  for (const std::string& text : {ToText(result), ToMarkdown(result),
+                                  ToHtml(result), ToLatencySvg(result)}) {
+    EXPECT_EQ(Count(text, "did not sustain"), 1u);
+    EXPECT_THAT(text, HasSubstr("RocksDB did not sustain 1.00 k/s"));
+  }
+  EXPECT_THAT(ToText(result), HasSubstr(" in 1 of 3 samples."));
+  EXPECT_EQ(Count(ToLatencySvg(result), "<polyline"), 2u);
+  EXPECT_EQ(UnbalancedTag(ToLatencySvg(result)), "");
+}
+
+TEST(Page, GrowthHasTheBytesOfEachPutAndLeavesOutAnUnfinishedSize) {
+  Result result;
+  result.cells = {CellOf("size_1_load", "small: load", "sizes", 1, 1),
+                  CellOf("size_1_mixed", "small: mixed", "sizes", 1, 1),
+                  CellOf("size_6_load", "unfinished: load", "sizes", 1, 1)};
+  result.size_bytes = {
+      {.engine = "lissom", .shape = "small", .written = 300'000}};
+  const std::string svg = ToGrowthSvg(result);
+  EXPECT_THAT(svg, HasSubstr(">2.00 k, n=1<"));
+  EXPECT_THAT(svg, Not(HasSubstr("unfinished")));
+  EXPECT_EQ(UnbalancedTag(svg), "");
 }
 
 TEST(Charts, NumbersHaveThreeDigits) {

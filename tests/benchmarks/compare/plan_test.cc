@@ -33,8 +33,10 @@ TEST(Plan, OthersTakePartInEverySecondRoundAndNullInOne) {
 
 TEST(Plan, WritersTakePartInEveryRound) {
   const Plan plan = PlanFor(Mode::kStandard);
-  EXPECT_EQ(WriteOrder(plan, 1), (Names{"lissom-mapped", "rocksdb", "lissom"}));
-  EXPECT_EQ(WriteOrder(plan, 2), (Names{"lissom", "rocksdb", "lissom-mapped"}));
+  EXPECT_EQ(WriteOrder(plan, 1),
+            (Names{"lissom-mapped", "rocksdb-tuned", "rocksdb", "lissom"}));
+  EXPECT_EQ(WriteOrder(plan, 2),
+            (Names{"lissom", "rocksdb", "lissom-mapped", "rocksdb-tuned"}));
 }
 
 TEST(Plan, EveryModeAsksOfEnginesThatThereAre) {

@@ -6,7 +6,9 @@
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <vector>
 
+#include "benchmarks/compare/merge.h"
 #include "benchmarks/compare/summary.h"
 #include "tests/support/expect_ok.h"
 
@@ -173,6 +175,76 @@ TEST(Summary, ACurveIsTheMedianOfItsRunsWithoutTheBusyOnes) {
   ASSERT_EQ(curves.size(), 1u);
   EXPECT_EQ(curves[0].percentiles[0].micros, 2);
   EXPECT_TRUE(CurvesOf(result, "put").empty());
+}
+
+TEST(Summary, TheCurveOverTimeIsThatOfTheMedianRun) {
+  Result result;
+  for (const double micros : {2, 3, 1}) {
+    result.latencies.push_back({.engine = "lissom",
+                                .operation = "get",
+                                .percentiles = {{99.9, micros}},
+                                .p99_by_second = {micros}});
+  }
+  EXPECT_EQ(CurvesOf(result, "get")[0].p99_by_second, std::vector<double>{2});
+}
+
+TEST(Merge, ALaterRunAddsItsRowsAndReplacesThoseThatItRepeats) {
+  Result result = Example();
+  result.mode = "standard";
+  Result later = result;
+  later.cells = {CellOf({10}, {5}, {false}), CellOf({30}, {10}, {false})};
+  later.cells[1].id = "readrandom";
+  later.mode = "full";
+  MergeInto(later, result);
+  EXPECT_EQ(result.cells.size(), Example().cells.size() + 1);
+  EXPECT_EQ(RatiosOf(*FindCell(result, "readrandom"), kOurs, kAnchor).median,
+            3);
+  EXPECT_EQ(result.latencies.size(), Example().latencies.size());
+  EXPECT_EQ(result.notes, Example().notes);
+  EXPECT_EQ(result.lissom_commit, "0123abc");
+  EXPECT_TRUE(IsPublishable(result));
+}
+
+TEST(Merge, RunsThatDifferAreNotPassedOffAsOne) {
+  Result result = Example();
+  result.mode = "standard";
+  Result later = Example();
+  later.lissom_commit = "4567def";
+  later.engines[1].version = "99";
+  MergeInto(later, result);
+  EXPECT_EQ(result.mode, "quick");
+  EXPECT_EQ(result.lissom_commit, "0123abc and 4567def");
+  EXPECT_TRUE(result.engines[1].version.ends_with(" and 99"));
+}
+
+TEST(Merge, ReadsWhatTheComparisonOfJavaPrints) {
+  const std::string head =
+      "Medians (min to max); pairs: 5; scale: 1. The JIT compiler's time is "
+      "not counted.\n";
+  const std::string job =
+      "flink, beside frocksdbjni-8.10.0.jar\n"
+      "  processor seconds   9.1 (9.0 to 9.9)  20.0 (18.8 to 21.0)  2.20 (1.90 "
+      "to 2.30) times as fast\n"
+      "  peak resident MiB   98 (97 to 99)  100 (99 to 101)  0.98 (0.97 to "
+      "0.99) times as large\n";
+  Result result;
+  ASSERT_OK(AddJavaJobs(head + job + head + job, result));
+  result = FromJson(ToJson(result)).value();
+  ASSERT_EQ(result.java_jobs.size(), 1u);
+  const JavaJob& flink = result.java_jobs[0];
+  EXPECT_EQ(flink.workload, "flink");
+  EXPECT_EQ(flink.pairs, 5u);
+  EXPECT_EQ((std::vector{flink.min, flink.median, flink.max}),
+            (std::vector{1.9, 2.2, 2.3}));
+  EXPECT_EQ(result.mode, "");
+  ASSERT_OK(AddJavaJobs("Medians (min to max); pairs: 1; scale: 0.1.\n" + job,
+                        result));
+  EXPECT_EQ(result.mode, "custom");
+  for (const std::string& wrong :
+       {head, job, head + "flink, beside a.jar\n2 times as fast\n"}) {
+    EXPECT_EQ(AddJavaJobs(wrong, result).code(),
+              absl::StatusCode::kInvalidArgument);
+  }
 }
 
 TEST(Summary, AmplificationIsBytesOverBytes) {
