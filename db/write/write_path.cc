@@ -388,8 +388,7 @@ absl::Status WritePath::PayThrottle(const WriteRequest& request) {
   }
   const absl::Duration start = deps_.clock.Monotonic();
   throttle_.AdvanceTo(start);
-  const absl::Duration wait =
-      throttle_.Due(request.wait_limit.deadline != absl::InfiniteDuration());
+  const absl::Duration wait = throttle_.Due();
   if (wait <= absl::ZeroDuration()) return absl::OkStatus();
   // For the same reason, no write in the queue is refused near max_space_bytes.
   // One with `no_slowdown` ends the wait instead, and later leaders wait

@@ -15,6 +15,14 @@
 namespace lissom {
 namespace {
 
+bool HasNoSlowdown(const WaitLimit& limit) { return limit.no_slowdown; }
+bool HasTimeout(const WaitLimit& limit) {
+  return limit.deadline != absl::InfiniteDuration();
+}
+
+}  // namespace
+namespace {
+
 // A group has at most kMaxGroupBytes, so that one write does not take long. If
 // the leader's own batch has at most kSmallBatchBytes, the other batches have
 // at most kSmallBatchBytes together, so that the leader does not wait for
@@ -180,7 +188,8 @@ bool WriteQueue::Join(Writer& writer) {
   LISSOM_SYNC_POINT("WritePath:Joined");
   if (front_ == &writer) return true;
   writer.queue_scope.Begin(this);
-  if (writer.request.wait_limit.no_slowdown && deps_.throttle.active()) {
+  if (deps_.throttle.active() && (writer.request.wait_limit.no_slowdown ||
+                                  HasTimeout(writer.request.wait_limit))) {
     cv_.SignalAll();  // For AwaitThrottle.
   }
   // A sync takes long, and so does a leader that waits for room.
@@ -254,10 +263,10 @@ bool WriteQueue::WillNotWait(const Writer& writer) const {
          !writer.taken;
 }
 
-bool WriteQueue::IsNoSlowdownQueued() const {
+bool WriteQueue::IsQueued(bool (*matches)(const WaitLimit&)) const {
   for (const Writer* writer = front_; writer != nullptr;
        writer = writer->next) {
-    if (writer->request.wait_limit.no_slowdown) return true;
+    if (matches(writer->request.wait_limit)) return true;
   }
   return false;
 }
@@ -435,13 +444,21 @@ bool WriteQueue::stopped() const {
 bool WriteQueue::AwaitThrottle(absl::Duration end, const WaitLimit& wait_limit,
                                bool accepts_all) {
   MutexLock lock(mu_);
-  Pause(deps_.executor, deps_.clock, std::min(end, wait_limit.deadline), mu_,
-        cv_, [this, accepts_all] {
-          mu_.AssertHeld();
-          return !refusal_.ok() || throttling_ended_ ||
-                 (accepts_all && IsNoSlowdownQueued());
-        });
-  return accepts_all || end <= wait_limit.deadline || !refusal_.ok() ||
+  const auto is_over = [this, accepts_all] {
+    mu_.AssertHeld();
+    return !refusal_.ok() || throttling_ended_ ||
+           (accepts_all && IsQueued(HasNoSlowdown));
+  };
+  const absl::Duration min_end = end - WriteThrottle::kMaxLead;
+  Pause(deps_.executor, deps_.clock, std::min(min_end, wait_limit.deadline),
+        mu_, cv_, is_over);
+  if (!HasTimeout(wait_limit)) {
+    Pause(deps_.executor, deps_.clock, end, mu_, cv_, [&] {
+      mu_.AssertHeld();
+      return is_over() || IsQueued(HasTimeout);
+    });
+  }
+  return accepts_all || min_end <= wait_limit.deadline || !refusal_.ok() ||
          throttling_ended_;
 }
 

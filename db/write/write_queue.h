@@ -166,9 +166,11 @@ class WriteQueue {
   void EndStall();
   // Is the leader waiting for room or for the throttle?
   bool stopped() const;
-  // The leader waits for the throttle until `end`. A refusal and EndThrottling
-  // end the wait. Returns false if the deadline of `wait_limit` ends it. With
-  // `accepts_all` it returns true, and a write with `no_slowdown` ends it, too.
+  // The leader waits for the throttle until `end`, or WriteThrottle::kMaxLead
+  // less if it or a write in the queue has a timeout. A refusal and
+  // EndThrottling end the wait. Returns false if the deadline of `wait_limit`
+  // ends it. With `accepts_all` it returns true, and a write with `no_slowdown`
+  // ends it, too.
   bool AwaitThrottle(absl::Duration end, const WaitLimit& wait_limit,
                      bool accepts_all);
   // Ends all waits for the throttle, because the database is being closed.
@@ -198,7 +200,8 @@ class WriteQueue {
   void GiveUp(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool WillNotWait(const Writer& writer) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsNoSlowdownQueued() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsQueued(bool (*matches)(const WaitLimit&)) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Unlink(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Removes the writers from the front up to `last` from the queue, and gives
   // them `status`. The next writer becomes the leader.

@@ -66,14 +66,12 @@ void WriteThrottle::Charge(size_t bytes) {
 }
 
 void WriteThrottle::AdvanceTo(absl::Duration now) {
-  lead_ -= std::min(now - now_, lead_);
+  lead_ -= std::clamp(now - now_, absl::ZeroDuration(), lead_);
   now_ = now;
 }
 
-absl::Duration WriteThrottle::Due(bool has_timeout) const {
-  const absl::Duration excess = lead_ - kMaxLead;
-  if (excess < kMinWait) return absl::ZeroDuration();
-  return has_timeout ? excess : lead_;
+absl::Duration WriteThrottle::Due() const {
+  return lead_ < kMaxLead + kMinWait ? absl::ZeroDuration() : lead_;
 }
 
 absl::Status StalledError(StallCause cause) {

@@ -16,8 +16,9 @@
 // The leader of the write queue waits for the bytes of the groups before its
 // own. Writes may get kMaxLead ahead of the rate, and then one of them waits
 // for all that time. Many short waits would delay many more writes, and cost
-// processor time. A write with a timeout waits only for what exceeds kMaxLead,
-// so that it does not fail for the delays of many others.
+// processor time. While a write with a timeout is in the queue, the leader
+// waits only for what exceeds kMaxLead. So that write does not fail for the
+// delays of many others.
 //
 // Threads: any thread may call Set, active and cause. Only the leader calls
 // Charge, AdvanceTo and Due.
@@ -66,7 +67,7 @@ class WriteThrottle {
   // Subtracts the time since the last call. `now` is from a monotonic clock.
   void AdvanceTo(absl::Duration now);
   // Returns how long to wait now, or zero.
-  absl::Duration Due(bool has_timeout) const;
+  absl::Duration Due() const;
 
  private:
   static constexpr int kCauseShift = 56;

@@ -90,10 +90,10 @@ struct Writer {
 
   Writer() { throttle.Set(StallCause::kMemtables, 0.5); }
 
-  void Write(size_t bytes, absl::Duration interval, bool has_timeout) {
+  void Write(size_t bytes, absl::Duration interval) {
     for (size_t i = 0; i < bytes / kKiB; ++i) {
       throttle.AdvanceTo(now += interval);
-      const absl::Duration wait = throttle.Due(has_timeout);
+      const absl::Duration wait = throttle.Due();
       throttle.AdvanceTo(now += wait);
       if (wait > absl::ZeroDuration()) ++waits;
       longest_wait = std::max(longest_wait, wait);
@@ -104,22 +104,15 @@ struct Writer {
 
 TEST(WriteThrottle, FewWaitsKeepAFastWriterAtTheRate) {
   Writer writer;
-  writer.Write(64 * kMiB, absl::Microseconds(5), /*has_timeout=*/false);
+  writer.Write(64 * kMiB, absl::Microseconds(5));
   EXPECT_NEAR(absl::ToDoubleSeconds(writer.now), 1, 0.01);
   EXPECT_LT(writer.waits, 100) << "of 65,536 writes";
   EXPECT_LT(writer.longest_wait, absl::Milliseconds(9));
 }
 
-TEST(WriteThrottle, WritesWithATimeoutHaveTheSameRateAndShortWaits) {
-  Writer writer;
-  writer.Write(64 * kMiB, absl::Microseconds(5), /*has_timeout=*/true);
-  EXPECT_NEAR(absl::ToDoubleSeconds(writer.now), 1, 0.01);
-  EXPECT_LT(writer.longest_wait, absl::Microseconds(70));
-}
-
 TEST(WriteThrottle, AWriterBelowTheRateNeverWaits) {
   Writer writer;
-  writer.Write(64 * kMiB, absl::Microseconds(16), /*has_timeout=*/false);
+  writer.Write(64 * kMiB, absl::Microseconds(16));
   EXPECT_EQ(writer.waits, 0);
 }
 
@@ -127,12 +120,12 @@ TEST(WriteThrottle, WhatWasWaitedIsPaid) {
   WriteThrottle throttle;
   throttle.Set(StallCause::kMemtables, 0.5);
   throttle.Charge(kMiB);
-  const absl::Duration due = throttle.Due(false);
+  const absl::Duration due = throttle.Due();
   EXPECT_EQ(due, absl::Nanoseconds(1024 * throttle.nanos_per_kib()));
   throttle.AdvanceTo(due / 4);
-  EXPECT_EQ(throttle.Due(false), due - due / 4);
+  EXPECT_EQ(throttle.Due(), due - due / 4);
   throttle.AdvanceTo(due);
-  EXPECT_EQ(throttle.Due(false), absl::ZeroDuration());
+  EXPECT_EQ(throttle.Due(), absl::ZeroDuration());
 }
 
 TEST(WriteThrottle, IdleTimeIsNotSavedUp) {
@@ -140,8 +133,14 @@ TEST(WriteThrottle, IdleTimeIsNotSavedUp) {
   throttle.Set(StallCause::kMemtables, 0.5);
   throttle.AdvanceTo(absl::Seconds(10));
   throttle.Charge(kMiB);
-  EXPECT_EQ(throttle.Due(false),
-            absl::Nanoseconds(1024 * throttle.nanos_per_kib()));
+  EXPECT_EQ(throttle.Due(), absl::Nanoseconds(1024 * throttle.nanos_per_kib()));
+}
+
+TEST(WriteThrottle, AClockMayBeginBelowZero) {
+  WriteThrottle throttle;
+  throttle.Set(StallCause::kMemtables, 0.5);
+  throttle.AdvanceTo(-absl::Hours(1));
+  EXPECT_EQ(throttle.Due(), absl::ZeroDuration());
 }
 
 TEST(WriteThrottle, NoBatchIsMadeToPayForMinutes) {
@@ -149,16 +148,16 @@ TEST(WriteThrottle, NoBatchIsMadeToPayForMinutes) {
   throttle.Set(StallCause::kMemtables, 5);
   for (int i = 0; i < 3; ++i) {
     throttle.Charge(1024 * kMiB);
-    EXPECT_EQ(throttle.Due(false), absl::Milliseconds(100));
+    EXPECT_EQ(throttle.Due(), absl::Milliseconds(100));
   }
   throttle.Charge(std::numeric_limits<size_t>::max());
-  EXPECT_EQ(throttle.Due(false), absl::Milliseconds(100));
+  EXPECT_EQ(throttle.Due(), absl::Milliseconds(100));
 }
 
 TEST(WriteThrottle, AnInactiveOneChargesNothing) {
   WriteThrottle throttle;
   throttle.Charge(1024 * kMiB);
-  EXPECT_EQ(throttle.Due(false), absl::ZeroDuration());
+  EXPECT_EQ(throttle.Due(), absl::ZeroDuration());
 }
 
 TEST(WriteThrottle, ManyMaySetIt) {

@@ -285,11 +285,23 @@ TEST_F(WriteWaitTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
 TEST_F(WriteWaitTest, NoSlowdownEndsTheDelayNearTheLimitOfSpace) {
   path_->throttle().Set(StallCause::kSpaceLimit, 0.99);
   ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
-  const absl::Duration due = path_->throttle().Due(false);
+  const absl::Duration due = path_->throttle().Due();
   auto leader = Queue1(Writing(Puts({"b"})));
   EXPECT_OK(WritingWith(Puts({"c"}), Unwilling())());
   EXPECT_OK(leader->Join());
-  EXPECT_GE(path_->throttle().Due(false), due) << "later writes pay";
+  EXPECT_GE(path_->throttle().Due(), due) << "later writes pay";
+}
+
+// The clock stops before the end of the leader's wait.
+TEST_F(WriteWaitTest, ATimeoutInTheQueueShortensTheDelayOfTheLeader) {
+  path_->throttle().Set(StallCause::kLevel0Files, 0.95);
+  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
+  const absl::Duration due = path_->throttle().Due();
+  auto leader = Queue1(Writing(Puts({"b"})));
+  while (!path_->stopped()) std::this_thread::yield();
+  clock_.Advance(due - WriteThrottle::kMaxLead);
+  EXPECT_OK(WritingWith(Puts({"c"}), Until(due - absl::Milliseconds(7)))());
+  EXPECT_OK(leader->Join());
 }
 
 TEST_F(WriteWaitTest, WhoseTimePassesInTheQueueLeaves) {
