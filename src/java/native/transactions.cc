@@ -18,6 +18,11 @@
 namespace lissom::java {
 namespace {
 
+// The family is no seed, because short keys would then collide.
+uint64_t HashOfKey(uint32_t family, std::string_view key) {
+  return Hash64(key) + family;
+}
+
 // Programs ask for these after each change, so only new records are counted.
 // Keys are known by their hashes. Among a million keys, two have the same in
 // one of 37 million transactions, and then count as one.
@@ -174,7 +179,7 @@ jbyteArray GetForUpdate(JavaTransaction* handle,
   const std::unique_ptr<rocksdb_pinnableslice_t> found(
       c::TransactionGetPinnedForUpdateCf(handle, options, family, key, 1));
   handle->read_for_update.push_back(
-      Hash64(key, handle->database->HandleOf(family).id()));
+      HashOfKey(handle->database->HandleOf(family).id(), key));
   return found ? room->Give(found->value.view()) : room->GiveNothing();
 }
 
@@ -231,7 +236,7 @@ uint64_t CountGuardedKeys(JavaTransaction* handle) {
   while (counts.end_of_changed_keys < handle->batch.bytes().size()) {
     const c::Record record = handle->batch.Read(counts.end_of_changed_keys);
     if (record.kind == c::Record::Kind::kLogData) continue;
-    counts.keys.insert(Hash64(record.key, record.family));
+    counts.keys.insert(HashOfKey(record.family, record.key));
   }
   while (counts.end_of_read_keys < handle->read_for_update.size()) {
     counts.keys.insert(handle->read_for_update[counts.end_of_read_keys++]);

@@ -171,6 +171,16 @@ class TransactionTest extends TransactionFixture {
   }
 
   @Test
+  void countsTheKeysOfEachFamily() throws Exception {
+    ColumnFamilyHandle family = createFamily("other");
+    for (int i = 0; i < 100; i++) {
+      txn.put(bytes("k" + i), A);
+      txn.put(family, bytes("k" + i), A);
+    }
+    assertEquals(200, txn.getNumKeys());
+  }
+
+  @Test
   void hasAUniqueName() throws Exception {
     txn.setName("first");
     try (Transaction other = locking.beginTransaction(write)) {
