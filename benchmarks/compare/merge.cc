@@ -41,6 +41,7 @@ std::string CommitOrUnknown(const Result& result) {
 
 void MergeConditions(const Result& later, Result& result) {
   if (IsPublishable(result) && !IsPublishable(later)) result.mode = later.mode;
+  if (result.machine.cores != later.machine.cores) result.mode = "custom";
   result.checks_on = result.checks_on || later.checks_on;
   result.date = std::max(result.date, later.date);
   result.seconds += later.seconds;
