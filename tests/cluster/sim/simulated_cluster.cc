@@ -88,6 +88,12 @@ void SimulatedCluster::AddServer() {
                 controls_[number - 1]->controller().NoteNewerMap(newer.server,
                                                                  newer.version);
               },
+          .on_wait_for_space =
+              [this](CallId id) {
+                const auto it = calls_.find(id);
+                if (it == calls_.end()) return;  // Its connection broke.
+                it->second.last_wait_for_space = world_.now();
+              },
           .sweep_interval = options_.sweep_interval,
           .is_spare = map_->servers[number - 1].weight == 0,
           .orders_calls = options_.orders_calls,
@@ -362,6 +368,7 @@ void SimulatedCluster::EndCall(CallId id, const absl::StatusOr<Reply>& reply) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return world_.Fail("a call was answered twice");
   const Answer answer = std::move(it->second.answer);
+  last_wait_for_space_ = it->second.last_wait_for_space;
   calls_.erase(it);
   answer(reply);
 }

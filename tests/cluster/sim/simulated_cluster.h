@@ -110,7 +110,10 @@ class SimulatedCluster {
 
   // Calls a server. Requires: it is up.
   void Submit(ServerNumber number, const Call& call, Answer answer);
-  // The same, and waits for the answer.
+  // For use in an Answer: the last time when its call waited for disk space, or
+  // behind a put of its stream that did. Zero: it never did.
+  Time last_wait_for_space() const { return last_wait_for_space_; }
+  // Like Submit, and waits for the answer.
   absl::StatusOr<Reply> CallAndWait(ServerNumber number, const Call& call);
   // Of all messages between servers that have found a link.
   uint64_t message_count() const { return message_count_; }
@@ -171,6 +174,7 @@ class SimulatedCluster {
   struct OpenCall {
     ServerNumber server;
     Answer answer;
+    Time last_wait_for_space = {};
   };
 
   // False: there is no link.
@@ -236,6 +240,7 @@ class SimulatedCluster {
   absl::flat_hash_map<Link, Time> last_arrival_;
   std::map<CallId, OpenCall> calls_;
   uint64_t last_call_ = 0;
+  Time last_wait_for_space_;  // Of the call that has ended last.
   uint64_t message_count_ = 0;
 };
 

@@ -64,28 +64,48 @@ class SimulatedServer::Streams final : public ResultSink {
  public:
   explicit Streams(SimulatedServer& server) : server_(server) {}
 
-  CallTag Begin(CallId call) {
+  CallTag Begin(CallId id, const Call& call) {
     constexpr uint64_t kStreams = 3;
     const uint64_t stream = server_.world_.random.Uniform(kStreams);
-    open_[stream].push_back(call);
-    return {.stream = stream, .number = call.number};
+    const bool is_put = !call.only_reads() && call.kind != Call::Kind::kDelete;
+    open_[stream].push_back({.id = id, .is_put = is_put});
+    return {.stream = stream, .number = id.number};
+  }
+
+  // A put that runs while space is short gets a longer timeout. If it is still
+  // open in the next turn, it holds up its stream.
+  void BeginTurn(bool lacks_space) {
+    for (auto& [stream, open] : open_) {
+      const bool waits = !open.empty() && open.front().may_wait;
+      for (OpenCall& call : open) {
+        if (waits) server_.options_.on_wait_for_space(call.id);
+        call.may_wait = call.is_put && lacks_space;
+      }
+      if (waits) open.front().may_wait = true;
+    }
   }
 
   void Take(std::vector<TaggedResult> results) override {
     for (TaggedResult& result : results) {
-      std::deque<CallId>& open = open_[result.tag.stream];
-      if (open.empty() || open.front().number != result.tag.number) {
+      std::deque<OpenCall>& open = open_[result.tag.stream];
+      if (open.empty() || open.front().id.number != result.tag.number) {
         return server_.world_.Fail("a call has overtaken one of its stream");
       }
-      const CallId call = open.front();
+      const CallId call = open.front().id;
       open.pop_front();
       server_.AnswerClient(call, std::move(result.reply));
     }
   }
 
  private:
+  struct OpenCall {
+    CallId id;
+    bool is_put = false;
+    bool may_wait = false;  // For disk space.
+  };
+
   SimulatedServer& server_;
-  std::map<uint64_t, std::deque<CallId>> open_;  // By stream.
+  std::map<uint64_t, std::deque<OpenCall>> open_;  // By stream.
 };
 
 SimulatedServer::SimulatedServer(World& world, Options options, Send send)
@@ -471,7 +491,8 @@ void SimulatedServer::Receive(Event event) {
 void SimulatedServer::ReceiveInOrder(Message message) {
   const WorkerOfServer& worker = workers_[0];
   ClientCall& request = std::get<ClientCall>(message.body);
-  const TaggedCall tagged = {.tag = worker.streams->Begin(message.call),
+  const CallTag tag = worker.streams->Begin(message.call, request.call);
+  const TaggedCall tagged = {.tag = tag,
                              .call = std::move(request.call),
                              .timeout = request.timeout,
                              .alone = true};
@@ -535,10 +556,7 @@ void SimulatedServer::BeginTurn(size_t index) {
     if (compacts && !full.empty()) lacks_space = true;
     stopwatches_[index]->Start();
   }
-  // A put that begins now gets a longer timeout, and may hold up its stream.
-  ordered_calls_wait_ =
-      !worker.ordered->idle() && (ordered_calls_wait_ || lacks_space);
-  if (ordered_calls_wait_) last_ordered_wait_ = world_.now();
+  worker.streams->BeginTurn(lacks_space);
   if (meter_ != nullptr) worker.worker->CheckReplicas(meter_->doubts());
   worker.needs_turn = false;
   const auto send_early = [this, index](std::vector<Outgoing> answers) {

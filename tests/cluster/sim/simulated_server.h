@@ -72,6 +72,9 @@ class SimulatedServer {
     std::function<void()> on_reconnect;
     // It has heard of a map that it does not have.
     std::function<void(const Output::NewerMap&)> on_newer_map;
+    // This call keeps its order, and is a put that waits for disk space now, or
+    // is behind such a put in its stream.
+    std::function<void(CallId)> on_wait_for_space;
     absl::Duration sweep_interval = absl::InfiniteDuration();
     bool is_spare = false;
     // While its map has no other server, most calls go through OrderedCalls.
@@ -143,8 +146,6 @@ class SimulatedServer {
   // The end of the last pause of the process or of one of its workers, or of
   // the last time when its disk was slow and nothing rescued its calls.
   Time stalled_until() const;
-  // The last time when calls that keep their order may have waited for space.
-  Time last_ordered_wait() const { return last_ordered_wait_; }
   // Does what WorkerThread::RescueCalls does, if the server has noticed that
   // its disk is slow. Requires: SetHealth was called.
   void RescueCalls(Bypass& bypass);
@@ -270,8 +271,6 @@ class SimulatedServer {
   Slowdown slow_links_;
   ServerMeter* meter_ = nullptr;
   Time puts_wait_until_;
-  Time last_ordered_wait_;
-  bool ordered_calls_wait_ = false;
   SpaceGuard* space_ = nullptr;
   uint64_t max_space_bytes_ = 0;
   std::unique_ptr<DB> db_;

@@ -569,7 +569,7 @@ void Simulation::BeginCall(ServerNumber number) {
 // A server that was not paused answers when the client's timeout ends, at the
 // latest. It may have to end a turn first, or wait for its watchdog. A single
 // server lets a put wait five seconds longer for disk space, and the timeout of
-// a call behind it begins only then.
+// a call behind it in its stream begins only then.
 void Simulation::CheckTime(ServerNumber number, Time begin) {
   constexpr absl::Duration kTurn = absl::Milliseconds(5);
   const absl::Duration time = cluster_.world().now() - begin;
@@ -578,7 +578,7 @@ void Simulation::CheckTime(ServerNumber number, Time begin) {
                                       ? SlownessCheck::kInterval
                                       : absl::ZeroDuration();
   const absl::Duration for_space =
-      std::clamp(server.last_ordered_wait() - begin, absl::ZeroDuration(),
+      std::clamp(cluster_.last_wait_for_space() - begin, absl::ZeroDuration(),
                  timeout_ + absl::Seconds(5));
   if (time <= timeout_ + kTurn + watchdog + for_space ||
       server.stalled_until() >= begin)
