@@ -64,11 +64,13 @@ class Draws {
     return change;
   }
 
-  // Deletes the keys from `begin` on, mostly a few.
-  BatchChange RangeDelete(size_t f, const std::string& begin) {
+  // Deletes the keys from `begin` on: up to 20, or seldom any number if
+  // `may_be_wide`.
+  BatchChange RangeDelete(size_t f, const std::string& begin,
+                          bool may_be_wide = true) {
     const Model& model = db_.model();
     std::string end = model.KeyAfter(f, begin, 1 + random_.Uniform(20));
-    if (random_.OneIn(20)) end = Key();
+    if (may_be_wide && random_.OneIn(20)) end = Key();
     // Keys with a log and others must not be in one range.
     const auto side = [](std::string_view key) {
       return LogOf(key) == Log::kOff ? 0 : key < kUnlogged ? -1 : 1;

@@ -96,14 +96,20 @@ class PackingSteps {
   }
 
   // Adds tables with all kinds of changes, which overlap the packed one.
-  void ChangeSomeKeys(size_t f) {
+  //
+  // A compaction copies values of a dictionary that the family has forgotten
+  // only after it has met 64 KiB of them (ValuePacker::TakesCopy). So most
+  // packed values must remain, and a range delete may be wide only if a
+  // snapshot keeps them.
+  void ChangeSomeKeys(size_t f, bool has_snapshot) {
     for (const WriteWay way : {WriteWay::kIngestion, WriteWay::kBatch}) {
       WriteBatch batch;
       for (int i = 0; i < 30; ++i) {
         const std::string key = draws_.LoggedKey();
         db_.Add(batch,
-                i % 10 == 0 ? draws_.RangeDelete(f, key)
-                            : draws_.Value(f, key, way == WriteWay::kBatch),
+                i % 10 == 0
+                    ? draws_.RangeDelete(f, key, /*may_be_wide=*/has_snapshot)
+                    : draws_.Value(f, key, way == WriteWay::kBatch),
                 way);
       }
       db_.Write({}, batch, way);
@@ -140,7 +146,7 @@ class PackingSteps {
     readers_.CatchUp();
     const uint64_t moment = db_.model().now();
     const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
-    ChangeSomeKeys(f);
+    ChangeSomeKeys(f, /*has_snapshot=*/true);
     LetCompact(f);
     if (fills_disk) {
       disk_full_at_ = copies_ + 1 + random_.Uniform(100);
@@ -152,13 +158,14 @@ class PackingSteps {
     ASSERT_NO_FATAL_FAILURE(WaitForCopies(f, /*has_failed=*/fills_disk));
     Compare(f, snapshot.get(), moment, 0);
     Compare(f, nullptr, db_.model().now(), 0);
-    readers_.CompareFollower();
+    readers_.CompareFollower(/*must_flush=*/!fills_disk);
+    if (!fills_disk) readers_.CompareReadOnly(/*must_flush=*/true);
   }
 
   // The model learns afterwards which values the filter was asked about.
   void CopyWithFilter(size_t f) {
     ASSERT_NO_FATAL_FAILURE(PauseAndPack(f));
-    ChangeSomeKeys(f);
+    ChangeSomeKeys(f, /*has_snapshot=*/false);
     Model& model = db_.model();
     std::map<std::string, Kind> results;
     db_.filter().is_automatic = true;

@@ -34,8 +34,10 @@ class ReaderSteps {
   ReaderSteps(ModelledDb& db, Draws& draws, Random& random)
       : db_(db), draws_(draws), random_(random) {}
 
-  void CompareReadOnly() {
-    const bool is_flushed = random_.OneIn(2);
+  // Here and in CompareFollower, answers count for crossings only after a
+  // flush. Without `must_flush`, chance decides whether there is one.
+  void CompareReadOnly(bool must_flush = false) {
+    const bool is_flushed = must_flush || random_.OneIn(2);
     if (is_flushed) db_.Flush();
     const auto reader = DB::OpenReadOnly(db_.MakeOptions(), "/db");
     ASSERT_OK(reader);
@@ -60,8 +62,8 @@ class ReaderSteps {
     db_.target().counts.Add(Operation::kCatchUp);
   }
 
-  void CompareFollower() {
-    const bool is_flushed = !random_.OneIn(3);
+  void CompareFollower(bool must_flush = false) {
+    const bool is_flushed = must_flush || !random_.OneIn(3);
     if (is_flushed) db_.Flush();
     is_new_ = false;
     CatchUp();

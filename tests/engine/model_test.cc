@@ -56,8 +56,12 @@ namespace {
 class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
  protected:
   static constexpr size_t kRuns = size_t{3} * kKeyShapes;
+  static constexpr size_t kUpkeepKinds = 18;
+  static constexpr uint64_t kUpkeepEvery = 100;  // Steps.
+  // So many steps have each kind of upkeep, and some reads after the last.
+  static constexpr uint64_t kMinSteps = (kUpkeepKinds + 1) * kUpkeepEvery;
 
-  static uint64_t Steps() { return Scaled(5500, 1900); }
+  static uint64_t Steps() { return Scaled(5500, kMinSteps); }
 
   // Tells which crossings were met, unless only some of the tests ran.
   static void TearDownTestSuite() {
@@ -212,6 +216,13 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     db_.Close();
     db_.set_expire_after(absl::Seconds(random_.OneIn(3) ? 5 : 0));
     if (!HasFatalFailure()) db_.Open();
+  }
+
+  // Random reads could miss the packed table that Run has just made.
+  void ReopenAndCompare() {
+    Reopen();
+    if (!db_.packs() || HasFatalFailure()) return;
+    db_.CompareAll(db_.target().db, model().now(), random_.OneIn(2), 0);
   }
 
   // A copy has the present state, and no later write.
@@ -395,13 +406,13 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // Each kind comes once before any of them comes again.
   void UpkeepStep() {
     using Upkeep = void (ModelTest::*)();
-    static constexpr std::array<Upkeep, 18> kAll = {
+    static constexpr std::array<Upkeep, kUpkeepKinds> kAll = {
         &ModelTest::Flush,
         &ModelTest::FlushOne,
         &ModelTest::SyncWal,
         &ModelTest::WaitForIdle,
         &ModelTest::Compact,
-        &ModelTest::Reopen,
+        &ModelTest::ReopenAndCompare,
         &ModelTest::CutPower,
         &ModelTest::CompareCopy<CopyWay::kCheckpoint>,
         &ModelTest::CompareReadOnly,
@@ -443,7 +454,6 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   }
 
   void Run(uint64_t steps) {
-    constexpr uint64_t kUpkeepEvery = 100;
     model().Create(0, /*is_reverse=*/random_.OneIn(4));
     db_.Open();
     for (size_t f = 1; f < kFamilies.size() && !HasFailure(); ++f) {
@@ -542,9 +552,11 @@ TEST_P(PackedModelTest, AnswersLikeTheModel) {
   met_ = {};
   SyncPoints::Set("TableOutput:CopiesValue", [this] { packing_.NoteCopy(); });
   const absl::Cleanup clear = [] { SyncPoints::ClearAll(); };
-  Run(Scaled(1900, 1900));
+  Run(Scaled(kMinSteps, kMinSteps));
+  const CrossingCounts met = std::exchange(met_, {});
+  if (HasFailure()) return;  // A history that has ended early lacks crossings.
   EXPECT_GT(packing_.copies(), 300u);
-  EXPECT_THAT(std::exchange(met_, {}).MissingPacked(), testing::IsEmpty())
+  EXPECT_THAT(met.MissingPacked(), testing::IsEmpty())
       << "no answer of these kinds was compared";
 }
 
