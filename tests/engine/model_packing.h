@@ -18,6 +18,7 @@
 #include "lissom/compaction_filter.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
+#include "lissom/status.h"
 #include "tests/engine/crossings.h"
 #include "tests/engine/model.h"
 #include "tests/engine/model_cursor.h"
@@ -126,6 +127,18 @@ class PackingSteps {
                                {"disable_auto_compactions", "false"}}));
   }
 
+  // The full disk has no reserve either. So if a table is then moved to free
+  // space, the manifest cannot be written, and writes are refused until
+  // RetryJobs.
+  void WaitForFullDisk() {
+    const absl::Status status = db_->WaitForIdle();
+    if (absl::IsResourceExhausted(status)) return;
+    ASSERT_TRUE(absl::IsFailedPrecondition(status)) << status;
+    const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
+    ASSERT_EQ(detail.kind, ErrorKind::kNoSpace) << status;
+    ASSERT_TRUE(detail.file.starts_with("/db/MANIFEST")) << status;
+  }
+
   void WaitForCopies(size_t f, bool has_failed = false) {
     const uint64_t before = copies_;
     if (has_failed) db_.RetryJobs();
@@ -150,8 +163,7 @@ class PackingSteps {
     LetCompact(f);
     if (fills_disk) {
       disk_full_at_ = copies_ + 1 + random_.Uniform(100);
-      ASSERT_EQ(db_->WaitForIdle().code(),
-                absl::StatusCode::kResourceExhausted);
+      ASSERT_NO_FATAL_FAILURE(WaitForFullDisk());
       Compare(f, nullptr, db_.model().now(), kDiskFull);
       db_.disk().set_capacity(ModelledDb::kDiskBytes);
     }
