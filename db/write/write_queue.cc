@@ -20,9 +20,6 @@ bool HasTimeout(const WaitLimit& limit) {
   return limit.deadline != absl::InfiniteDuration();
 }
 
-}  // namespace
-namespace {
-
 // A group has at most kMaxGroupBytes, so that one write does not take long. If
 // the leader's own batch has at most kSmallBatchBytes, the other batches have
 // at most kSmallBatchBytes together, so that the leader does not wait for
