@@ -462,11 +462,11 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     for (uint64_t i = 1; i <= steps && !HasFailure(); ++i) {
       SCOPED_TRACE(testing::Message() << "step " << i);
       // CompactRange makes frames, so packed tables must come again and again.
-      if (db_.packs() && i % kUpkeepEvery == 0) {
-        packing_.Pack(random_.Uniform(kFamilies.size()));
-      } else if (db_.packs() &&
-                 i % (2 * kUpkeepEvery) == kUpkeepEvery * 3 / 2) {
+      // Each Step packs, too.
+      if (db_.packs() && i % (2 * kUpkeepEvery) == kUpkeepEvery * 3 / 2) {
         packing_.Step();
+      } else if (db_.packs() && i % (kUpkeepEvery / 2) == 0) {
+        packing_.Pack(random_.Uniform(kFamilies.size()));
       }
       i % kUpkeepEvery == 0 ? UpkeepStep() : Step();
       if (i != kUpkeepEvery - 1) continue;
