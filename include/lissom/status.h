@@ -9,14 +9,14 @@
 //                        offset.
 //   kInternal            The system reported an I/O error (the detail has its
 //                        errno), or a callback of yours threw an exception, or
-//                        a merge operator failed.
+//                        a merge operator or a check of lissom's own failed.
 //   kResourceExhausted   There was no disk space, file descriptor or memory for
 //                        this call.
 //   kFailedPrecondition  The database is already open elsewhere; or it was
-//                        opened read-only; or writes are refused after an
-//                        earlier failure, until Resume; or a forked child used
-//                        a database of its parent. Or the column family or the
-//                        backup does not exist, or the transaction has ended.
+//                        opened read-only; or a write, flush or compaction is
+//                        refused after a failure, until Resume; or a forked
+//                        child used its parent's database. Or there is no such
+//                        column family or backup, or the transaction has ended.
 //   kPermissionDenied    The system reported EROFS, EACCES or EPERM.
 //   kInvalidArgument     An argument or option is wrong, and nothing was
 //                        changed. The functions that open or destroy a database
