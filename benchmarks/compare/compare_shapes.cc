@@ -28,11 +28,14 @@ namespace {
 
 constexpr uint64_t kShapeCacheSize = uint64_t{128} << 20;
 constexpr uint64_t kMaxRecords = 4'000'000;  // Of a source, at scale 1.
+// A larger size takes more than five minutes, so it has only one round.
+constexpr uint64_t kMaxRepeatedBytes = 5'000'000'000;
 
 // A shape at one scale, and where its figures go.
 struct ShapeTask {
   const Shape& shape;
   double scale;
+  uint64_t rounds;
   const RealData* records;  // Null if the shape needs none.
   std::string id;           // The ids of its cells begin with this.
   std::string title;
@@ -60,9 +63,9 @@ class ShapeRun {
 
   absl::Status Go() {
     voice_.Part("Shape " + task_.title,
-                plan_.shape_rounds * plan_.shape_engines.size());
+                task_.rounds * plan_.shape_engines.size());
     if (task_.records != nullptr) LISSOM_RETURN_IF_ERROR(WriteRecords());
-    for (uint64_t round = 0; round < plan_.shape_rounds; ++round) {
+    for (uint64_t round = 0; round < task_.rounds; ++round) {
       for (const std::string& engine : RoundOrder(plan_.shape_engines, round)) {
         voice_.Step(absl::StrCat("round ", round + 1, ": ", engine));
         LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<Child> child,
@@ -302,6 +305,7 @@ absl::Status CompareShapes(Bench& bench, Voice& voice, Result* result) {
     if (records == nullptr && shape->source != Shape::Source::kNone) continue;
     const ShapeTask task{.shape = *shape,
                          .scale = plan.shape_scale,
+                         .rounds = plan.shape_rounds,
                          .records = records.get(),
                          .id = "shape_" + name,
                          .title = name,
@@ -319,7 +323,10 @@ absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result) {
         "The sizes were left out: they run only on lissom and rocksdb.");
     return absl::OkStatus();
   }
-  result->notes.push_back("Sizes: " + ShapeSettingsText(plan));
+  result->notes.push_back(
+      absl::StrCat("Sizes: ", ShapeSettingsText(plan), " One above ",
+                   BytesText(kMaxRepeatedBytes, ByteUnits::kPowersOfTen),
+                   " has a single round."));
   const Shape& shape = ProfilesShape();
   const std::unique_ptr<RealData> records =
       RecordsOfShape(shape, bench, voice, *result);
@@ -330,6 +337,7 @@ absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result) {
     const ShapeTask task{
         .shape = shape,
         .scale = scale,
+        .rounds = bytes > kMaxRepeatedBytes ? 1 : plan.shape_rounds,
         .records = records.get(),
         .id = absl::StrCat("size_", factor),
         .title = absl::StrCat(shape.name, " of ",
