@@ -70,6 +70,16 @@ def link_cpp_names(app: Sphinx, page: nodes.document, folder: Path) -> None:
                 refuri=os.path.relpath(address, folder)))
 
 
+def mark_tables_of_sentences(page: nodes.document) -> None:
+    """Marks the tables whose rows style.css wraps on a phone."""
+    for table in page.findall(nodes.table):
+        rows = [row for body in table.findall(nodes.tbody) for row in body]
+        letters = sum(len(row[-1].astext()) for row in rows)
+        # With more columns, nobody could tell which heading a cell has.
+        if letters > 35 * len(rows) and len(rows[0]) <= 3:
+            table["classes"].append("sentences")
+
+
 def add_keywords(page: nodes.document, words: list[str]) -> None:
     page += addnodes.index(
         entries=[("single", word, "", "", None) for word in words])
@@ -83,6 +93,7 @@ def adapt(app: Sphinx, page: nodes.document) -> None:
     resolve_links(app, page, Path(name).parent)
     if "python" not in name:  # Python has classes of the same names.
         link_cpp_names(app, page, Path(name).parent)
+    mark_tables_of_sentences(page)
     add_keywords(page, app.config.search_keywords.get(name, []))
 
 

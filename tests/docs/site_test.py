@@ -48,6 +48,13 @@ class SiteTest(unittest.TestCase):
     def test_a_named_block_of_code_has_colours(self) -> None:
         self.assertIn('<span class="k">auto</span>', read("docs/guide.html"))
 
+    def test_only_tables_of_sentences_wrap_on_a_phone(self) -> None:
+        mark = '<table class="sentences'
+        options = read("docs/options.html")
+        self.assertEqual(options.count(mark), options.count("<table"))
+        self.assertIn(mark, read("docs/tuning.html"))
+        self.assertNotIn(mark, read("docs/performance.html"))
+
 
 class BuildTest(unittest.TestCase):
     def setUp(self) -> None:
