@@ -78,7 +78,7 @@ interrupt_demo() {  # interrupt_demo SIGNAL
 }
 
 cd "$examples/go"
-[[ -z $(gofmt -d . | tee /dev/stderr) ]] || fail "gofmt complains"
+[[ -z $(gofmt -l .) ]] || fail "gofmt complains: $(gofmt -d .)"
 go vet .
 go build -o "$work/go-quickstart" .
 run_quickstart "$work/go-quickstart" "$data/go"
