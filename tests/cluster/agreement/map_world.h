@@ -56,7 +56,15 @@ class MapWorld {
   const std::map<uint64_t, std::shared_ptr<const Map>>& maps() const {
     return maps_;
   }
-  const Map& newest() const { return *maps_.rbegin()->second; }
+  // The newest map that a server has stored. One that was decided just before a
+  // crash is known to nobody, until the next proposer finds it in the votes.
+  const Map& newest() const {
+    const Map* newest = maps_.begin()->second.get();
+    for (const auto& [number, member] : members_) {
+      if (member.map->version > newest->version) newest = member.map.get();
+    }
+    return *newest;
+  }
   // The map that the server has stored.
   const Map& map(ServerNumber server) const { return *members_.at(server).map; }
   // Changes when it starts again.
