@@ -215,16 +215,16 @@ class Script {
   }
 
  private:
-  struct Moment {
+  struct Progress {
     size_t operations;
     size_t batches;
   };
 
-  static size_t At(const std::vector<Moment>& moments, size_t operations) {
+  static size_t At(const std::vector<Progress>& timeline, size_t operations) {
     const auto it = std::upper_bound(
-        moments.begin(), moments.end(), operations,
-        [](size_t value, const Moment& m) { return value < m.operations; });
-    return it == moments.begin() ? 0 : std::prev(it)->batches;
+        timeline.begin(), timeline.end(), operations,
+        [](size_t value, const Progress& p) { return value < p.operations; });
+    return it == timeline.begin() ? 0 : std::prev(it)->batches;
   }
 
   void Open() {
@@ -244,11 +244,11 @@ class Script {
     return *db_->GetColumnFamily(FamilyName(key));
   }
 
-  void Note(std::vector<Moment>& moments) {
-    moments.push_back({files_->operation_count(), history_.batches()});
+  void Note(std::vector<Progress>& timeline) {
+    timeline.push_back({files_->operation_count(), history_.batches()});
   }
-  void NoteUnlogged(std::vector<Moment>& moments) {
-    moments.push_back({files_->operation_count(), unlogged_.batches()});
+  void NoteUnlogged(std::vector<Progress>& timeline) {
+    timeline.push_back({files_->operation_count(), unlogged_.batches()});
   }
   void NoteDurable() { Note(durable_); }
   // A Flush or Close came after everything.
@@ -480,11 +480,11 @@ class Script {
   std::pair<size_t, size_t> at_snapshot_ = {};  // Batches, logged and not.
   History history_;
   History unlogged_;
-  std::vector<Moment> started_;
-  std::vector<Moment> acknowledged_;
-  std::vector<Moment> durable_;
-  std::vector<Moment> started_unlogged_;
-  std::vector<Moment> flushed_unlogged_;
+  std::vector<Progress> started_;
+  std::vector<Progress> acknowledged_;
+  std::vector<Progress> durable_;
+  std::vector<Progress> started_unlogged_;
+  std::vector<Progress> flushed_unlogged_;
 };
 
 class CrashTest : public testing::Test {

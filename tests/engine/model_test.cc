@@ -84,7 +84,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // --- Reads ---
 
   // The present, or the moment of one of the snapshots.
-  uint64_t DrawMoment(ReadOptions* options) {
+  uint64_t DrawReadTime(ReadOptions* options) {
     if (pinned_.empty() || random_.OneIn(2)) return model().now();
     const Pinned& pinned = pinned_[random_.Uniform(pinned_.size())];
     options->snapshot = pinned.snapshot.get();
@@ -93,7 +93,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 
   void GetStep() {
     ReadOptions options;
-    const uint64_t moment = DrawMoment(&options);
+    const uint64_t moment = DrawReadTime(&options);
     options.fill_cache = !random_.OneIn(4);
     const std::string key = draws_.Key();
     SCOPED_TRACE(Escape(key));
@@ -133,7 +133,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // Moves an iterator at random, and compares each position.
   void WalkStep() {
     ReadOptions options;
-    const uint64_t moment = DrawMoment(&options);
+    const uint64_t moment = DrawReadTime(&options);
     const size_t f = random_.Uniform(kFamilies.size());
     Facts reader = draws_.Narrow(f, &options);
     std::unique_ptr<Iterator> it;
@@ -152,7 +152,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 
   void IndexedBatchStep() {
     ReadOptions options;
-    const uint64_t moment = DrawMoment(&options);
+    const uint64_t moment = DrawReadTime(&options);
     transactions_.UseIndexedBatch(options, moment);
   }
 

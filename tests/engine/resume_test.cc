@@ -128,7 +128,7 @@ class ResumingRun {
   size_t images() const { return images_; }
 
  private:
-  struct Moment {
+  struct Progress {
     size_t operations;
     size_t batches;
   };
@@ -139,10 +139,10 @@ class ResumingRun {
     size_t until = kNever;
   };
 
-  static size_t At(const std::vector<Moment>& moments, size_t operations) {
+  static size_t At(const std::vector<Progress>& timeline, size_t operations) {
     size_t batches = 0;
-    for (const Moment& m : moments) {
-      if (m.operations <= operations) batches = m.batches;
+    for (const Progress& p : timeline) {
+      if (p.operations <= operations) batches = p.batches;
     }
     return batches;
   }
@@ -415,9 +415,9 @@ class ResumingRun {
   ColumnFamily other_;
   History history_;  // Of acknowledged batches.
   std::vector<Failed> failed_;
-  std::vector<Moment> started_;
-  std::vector<Moment> acknowledged_;
-  std::vector<Moment> durable_;
+  std::vector<Progress> started_;
+  std::vector<Progress> acknowledged_;
+  std::vector<Progress> durable_;
   std::optional<Fault> resume_fault_;
   bool resume_failed_ = false;
   bool resume_fault_met_ = false;

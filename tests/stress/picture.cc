@@ -15,7 +15,7 @@ Picture::Picture(Oracle& oracle, Tally& tally, Stretch stretch)
       stretch_(stretch),
       windows_(stretch.count) {}
 
-void Picture::BeforeMoment(Least least) {
+void Picture::BeforeSnapshot(Least least) {
   passed_ = false;
   least_ = least;
   for (uint64_t i = 0; i < stretch_.count; ++i) {
@@ -25,7 +25,7 @@ void Picture::BeforeMoment(Least least) {
   }
 }
 
-void Picture::AfterMoment() {
+void Picture::AfterSnapshot() {
   for (uint64_t i = 0; i < stretch_.count; ++i) {
     windows_[i].high = oracle_.Begun(stretch_.first + i);
   }

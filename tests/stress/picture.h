@@ -36,8 +36,8 @@ class Picture {
 
   // To be called around the moment: before the snapshot or iterator is made,
   // and when it is there. Forgets an earlier pass.
-  void BeforeMoment(Least least = Least::kFloor);
-  void AfterMoment();
+  void BeforeSnapshot(Least least = Least::kFloor);
+  void AfterSnapshot();
 
   // Bounds that hold just the stretch.
   std::string Lower() const;

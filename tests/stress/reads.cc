@@ -32,8 +32,8 @@ void ForAllPictures(Stage& stage, Visit visit) {
 
 void ScanAtRest(DB& db, const Families& families, Picture& picture,
                 Picture::Least least, std::string_view operation) {
-  picture.BeforeMoment(least);
-  picture.AfterMoment();
+  picture.BeforeSnapshot(least);
+  picture.AfterSnapshot();
   ReadOptions options;
   options.iterate_lower_bound = picture.Lower();
   options.iterate_upper_bound = picture.Upper();
@@ -280,10 +280,10 @@ bool Reads::Scan(const Lease& lease) {
   Drawn drawn = Draw();
   drawn.options.iterate_lower_bound = picture.Lower();
   drawn.options.iterate_upper_bound = picture.Upper();
-  picture.BeforeMoment();
+  picture.BeforeSnapshot();
   held.iterator = lease.db->NewIterator(drawn.options,
                                         lease.families[picture.stretch().part]);
-  picture.AfterMoment();
+  picture.AfterSnapshot();
   stage_.tally.Add(Count::kScans);
   absl::Status status =
       picture.Scan(*held.iterator, random_.OneIn(2), kOperation);
@@ -310,14 +310,14 @@ bool Reads::ScanSets(const Lease& lease) {
   for (uint32_t part = 0; part < Oracle::kSetKeys; ++part) {
     stretch.part = part;
     held.pictures.emplace_back(stage_.oracle, stage_.tally, stretch);
-    held.pictures.back().BeforeMoment();
+    held.pictures.back().BeforeSnapshot();
   }
   held.snapshot = lease.db->GetSnapshot();
   if (held.snapshot == nullptr) {
     if (stage_.session.MayBeClosed(lease)) return false;
     Report({"GetSnapshot", "", "a snapshot", "null"});
   }
-  for (Picture& picture : held.pictures) picture.AfterMoment();
+  for (Picture& picture : held.pictures) picture.AfterSnapshot();
   stage_.tally.Add(Count::kSetPictures);
   for (Picture& picture : held.pictures) {
     Drawn drawn = Draw();
@@ -390,9 +390,9 @@ bool Reads::LookByIterator(const Lease& lease, Held& held) {
   absl::Status status;
   if (random_.OneIn(4)) {
     stage_.tally.Add(Count::kRefreshes);
-    picture.BeforeMoment();
+    picture.BeforeSnapshot();
     status = held.iterator->Refresh();
-    picture.AfterMoment();
+    picture.AfterSnapshot();
     if (status.ok()) {
       status = picture.Scan(*held.iterator, random_.OneIn(2), kOperation);
     }

@@ -219,7 +219,7 @@ bool Upkeep::LookElsewhere(
     pictures.emplace_back(
         stage_.oracle, stage_.tally,
         Stretch{.part = part, .first = first, .count = count});
-    pictures.back().BeforeMoment(least);
+    pictures.back().BeforeSnapshot(least);
   }
   const auto db = open();
   if (IsClose(stage_, lease, db.status())) return false;
@@ -228,7 +228,7 @@ bool Upkeep::LookElsewhere(
   if (!db.ok()) ReportStatus(operation, "", db.status());
   const Families families = FamiliesOf(**db);
   for (Picture& picture : pictures) {
-    picture.AfterMoment();
+    picture.AfterSnapshot();
     ReadOptions options;
     options.iterate_lower_bound = picture.Lower();
     options.iterate_upper_bound = picture.Upper();

@@ -127,7 +127,7 @@ void TakeNewBounds(rocksdb_iterator_t& handle) {
 
 // Returns a snapshot with which a new iterator shows what the handle does, or
 // null. A compaction filter changes keys even under a snapshot.
-std::shared_ptr<const Snapshot> MomentOf(const rocksdb_iterator_t& handle) {
+std::shared_ptr<const Snapshot> SnapshotOf(const rocksdb_iterator_t& handle) {
   const rocksdb_options_t& options = handle.family->options;
   if (options.filter.has_value() || options.filter_factory != nullptr)
     return nullptr;
@@ -142,7 +142,7 @@ std::shared_ptr<const Snapshot> MomentOf(const rocksdb_iterator_t& handle) {
 // Returns the old one, because the target of the seek may be its key.
 [[gnu::noinline]] std::unique_ptr<Iterator> FollowBounds(
     rocksdb_iterator_t& handle) {
-  if (!handle.is_tailing) handle.kept_snapshot = MomentOf(handle);
+  if (!handle.is_tailing) handle.kept_snapshot = SnapshotOf(handle);
   if (handle.has_batch ||
       (!handle.is_tailing && handle.kept_snapshot == nullptr)) {
     Refuse(

@@ -173,8 +173,8 @@ class HalfWrittenSpreadsTest : public ScenarioTest,
   }
 
   void Add(RecordedCall call, std::optional<int64_t> answer) {
-    call.begin = ++moments_;
-    if (answer.has_value()) call.end = ++moments_;
+    call.begin = ++last_timestamp_;
+    if (answer.has_value()) call.end = ++last_timestamp_;
     call.answer = answer;
     history_.Add(call);
   }
@@ -196,7 +196,7 @@ class HalfWrittenSpreadsTest : public ScenarioTest,
   }
 
   History history_;
-  uint64_t moments_ = 0;
+  uint64_t last_timestamp_ = 0;
 };
 
 TEST_P(HalfWrittenSpreadsTest, IsSeenByClients) {

@@ -554,7 +554,7 @@ void Simulation::BeginCall(ServerNumber number) {
   RecordedCall call;
   call.kind = kKinds[random_.Uniform(std::size(kKinds))];
   if (options_.sweeps && random_.OneIn(4)) call.kind = Kind::kDelete;
-  call.begin = Moment();
+  call.begin = NextTimestamp();
   call.argument = static_cast<int64_t>(1000 * call.begin);
   call.expected = last_seen_[key];
   cluster_.Submit(number, CallOf(call, key),
@@ -603,7 +603,7 @@ void Simulation::EndCall(const std::string& key, RecordedCall call,
                          const absl::StatusOr<Reply>& reply) {
   Count(reply.status());
   if (reply.ok()) {
-    call.end = Moment();
+    call.end = NextTimestamp();
     call.answer = AnswerOf(call.kind, *reply);
     if (call.kind == RecordedCall::Kind::kGet ||
         call.kind == RecordedCall::Kind::kIncrement) {
@@ -699,7 +699,7 @@ std::string Simulation::FinishSweeps() {
 
 bool Simulation::CallAfterAll(ServerNumber number, RecordedCall::Kind kind,
                               const std::string& key) {
-  const RecordedCall call = {.kind = kind, .begin = Moment()};
+  const RecordedCall call = {.kind = kind, .begin = NextTimestamp()};
   const absl::StatusOr<Reply> reply =
       cluster_.CallAndWait(number, CallOf(call, key));
   EndCall(key, call, reply);

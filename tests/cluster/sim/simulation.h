@@ -68,7 +68,7 @@ class Simulation {
   SimulationResult Run();
 
  private:
-  uint64_t Moment() { return ++moments_; }
+  uint64_t NextTimestamp() { return ++last_timestamp_; }
   ServerNumber DrawServer() { return cluster_.DrawServer(); }
 
   void RunAndCountServers();
@@ -140,7 +140,7 @@ class Simulation {
   std::optional<SimulatedBackups> backups_;
   std::optional<SimulatedWaits> waits_;
   std::optional<RollingUpgrade> upgrade_;
-  uint64_t moments_ = 0;
+  uint64_t last_timestamp_ = 0;
   SimulationResult result_;
 };
 

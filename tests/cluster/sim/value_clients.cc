@@ -162,7 +162,7 @@ Call ValueClients::CallOf(const Key& key, const ValueCall& recorded) {
 }
 
 void ValueClients::NoteBegin(Key& key, ValueCall* call) {
-  call->begin = ++moments_;
+  call->begin = ++last_timestamp_;
   call->begin_ms = absl::ToInt64Milliseconds(cluster_.world().now());
   ++key.calls;
   ++key.unsettled;
@@ -177,7 +177,7 @@ void ValueClients::NoteEnd(Key& key, ValueCall call,
   }
   --key.unsettled;
   if (!reply.ok()) return;
-  call.end = ++moments_;
+  call.end = ++last_timestamp_;
   call.end_ms = absl::ToInt64Milliseconds(cluster_.world().now());
   const std::optional<std::string>& value = reply->value;
   if (is_fetch) {

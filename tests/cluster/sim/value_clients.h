@@ -60,7 +60,7 @@ class ValueClients {
   std::deque<Key> keys_;
   Key* present_[4] = {};  // The keys that are in use.
   size_t calls_ahead_ = 0;
-  int64_t moments_ = 0;
+  int64_t last_timestamp_ = 0;
 };
 
 }  // namespace lissom::cluster

@@ -72,7 +72,7 @@ void VersionClients::Read(ServerNumber number, const std::string& name,
                           Done done) {
   const Call call = CallOf(Call::Kind::kGet, name);
   cluster_.Submit(number, call,
-                  [this, name, begin = Moment(), level = call.level.read,
+                  [this, name, begin = NextTimestamp(), level = call.level.read,
                    done = std::move(done)](const absl::StatusOr<Reply>& reply) {
                     if (reply.ok()) {
                       TakeRead(name,
@@ -86,7 +86,7 @@ void VersionClients::Read(ServerNumber number, const std::string& name,
 void VersionClients::TakeRead(const std::string& name, VersionRead read,
                               const Reply& reply) {
   Key& key = keys_.at(name);
-  read.end = Moment();
+  read.end = NextTimestamp();
   if (reply.has_fallback) read.copies = 0;
   for (const std::string& value : reply.values) {
     read.values.insert(std::stoll(value));
@@ -122,7 +122,7 @@ void VersionClients::Put(ServerNumber number, const std::string& name,
     put.seen_copies = seen.copies;
     put.own = seen.own;
   }
-  put.begin = Moment();
+  put.begin = NextTimestamp();
   put.number = static_cast<int64_t>(put.begin);
   if (!put.deletes) call.value = std::to_string(put.number);
   cluster_.Submit(
@@ -140,7 +140,7 @@ void VersionClients::TakePut(const std::string& name, VersionPut put,
   if (absl::IsUnavailable(reply.status())) return;  // Nothing was written.
   Key& key = keys_.at(name);
   if (reply.ok()) {
-    put.end = Moment();
+    put.end = NextTimestamp();
     put.copies = reply->has_fallback ? 0 : Copies(name, write_level);
     key.contexts.push_back({.context = reply->context,
                             .values = put.seen,
@@ -165,7 +165,7 @@ std::string VersionClients::ReadAll() {
     number = cluster_.NextUp(number);
     Call call = CallOf(Call::Kind::kGet, name);
     call.level = {.read = Consistency::kAll, .strict = true};
-    const VersionRead read = {.begin = Moment(),
+    const VersionRead read = {.begin = NextTimestamp(),
                               .copies = key.history.owners() + 1};
     const absl::StatusOr<Reply> reply = cluster_.CallAndWait(number, call);
     if (!reply.ok()) {

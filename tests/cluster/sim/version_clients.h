@@ -45,7 +45,7 @@ class VersionClients {
     size_t calls = 0;
   };
 
-  uint64_t Moment() { return ++moments_; }
+  uint64_t NextTimestamp() { return ++last_timestamp_; }
   // N. While a small cluster grows, it differs between partitions.
   size_t OwnersOf(const std::string& name) const;
   // What a call with this quorum, which ends now, counts as in the key's
@@ -65,7 +65,7 @@ class VersionClients {
   Random& random_;
   std::vector<std::string> names_;
   std::map<std::string, Key> keys_;
-  uint64_t moments_ = 0;
+  uint64_t last_timestamp_ = 0;
 };
 
 }  // namespace lissom::cluster

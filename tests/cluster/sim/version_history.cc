@@ -16,17 +16,18 @@ size_t VersionHistory::CountOf(size_t copies, size_t present_owners) const {
 }
 
 // For all calls that have an owner in common with one that reached `copies`.
-void VersionHistory::Note(size_t copies, uint64_t end, Moments* moments) const {
-  for (size_t other = 0; other < moments->size(); ++other) {
+void VersionHistory::Note(size_t copies, uint64_t end,
+                          Timestamps* since) const {
+  for (size_t other = 0; other < since->size(); ++other) {
     if (copies + other > owners_) {
-      (*moments)[other] = std::min((*moments)[other], end);
+      (*since)[other] = std::min((*since)[other], end);
     }
   }
 }
 
-VersionHistory::Moments VersionHistory::KnownSince(const VersionPut& put,
-                                                   uint64_t read_from) const {
-  Moments known(owners_ + 2, VersionPut::kNoEnd);
+VersionHistory::Timestamps VersionHistory::KnownSince(
+    const VersionPut& put, uint64_t read_from) const {
+  Timestamps known(owners_ + 2, VersionPut::kNoEnd);
   Note(put.copies, put.end, &known);
   for (const VersionRead& read : reads_) {
     if (read.begin >= read_from && read.values.contains(put.number)) {
@@ -39,14 +40,15 @@ VersionHistory::Moments VersionHistory::KnownSince(const VersionPut& put,
 // A plain put may write its value a second time. So only who has read the value
 // after the end of the put, and from enough owners, has certainly seen all of
 // it.
-VersionHistory::Moments VersionHistory::GoneSince(const VersionPut& put) const {
+VersionHistory::Timestamps VersionHistory::GoneSince(
+    const VersionPut& put) const {
   const uint64_t last_write = put.is_plain ? put.end : 0;
-  const Moments known = KnownSince(put, last_write);
+  const Timestamps known = KnownSince(put, last_write);
   const auto has_seen_all = [&](const VersionPut& other) {
     return !put.is_plain || (other.seen_at >= last_write &&
                              other.seen_copies + put.copies > owners_);
   };
-  Moments gone(owners_ + 2, VersionPut::kNoEnd);
+  Timestamps gone(owners_ + 2, VersionPut::kNoEnd);
   for (const VersionPut& other : puts_) {
     if (other.number == put.number || other.begin < last_write) continue;
     const bool if_known = other.is_plain || other.own == put.number;
@@ -75,8 +77,8 @@ bool VersionHistory::MayBeReplaced(const VersionPut& put,
 }
 
 std::string VersionHistory::FindErrorOf(const VersionPut& put) const {
-  const Moments known = KnownSince(put, 0);
-  const Moments gone = GoneSince(put);
+  const Timestamps known = KnownSince(put, 0);
+  const Timestamps gone = GoneSince(put);
   for (const VersionRead& read : reads_) {
     const bool shown = read.values.contains(put.number);
     if (shown && gone.at(read.copies) < read.begin) {

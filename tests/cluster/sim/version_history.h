@@ -39,7 +39,7 @@ struct VersionPut {
   // The last write of the same client. It is replaced as well, if the servers
   // that are asked know it.
   std::optional<int64_t> own = std::nullopt;
-  uint64_t begin = 0;     // Moments of the run; no two are the same.
+  uint64_t begin = 0;     // Timestamps; no two are the same.
   uint64_t end = kNoEnd;  // kNoEnd: its fate is unknown.
   size_t copies = 0;      // Owners that have it; 0: a fallback took part.
 };
@@ -72,12 +72,12 @@ class VersionHistory {
 
  private:
   // From when on a call that reaches so many owners must know something.
-  using Moments = std::vector<uint64_t>;
+  using Timestamps = std::vector<uint64_t>;
 
-  void Note(size_t copies, uint64_t end, Moments* moments) const;
+  void Note(size_t copies, uint64_t end, Timestamps* since) const;
   // Reads that began before `read_from` prove nothing.
-  Moments KnownSince(const VersionPut& put, uint64_t read_from) const;
-  Moments GoneSince(const VersionPut& put) const;
+  Timestamps KnownSince(const VersionPut& put, uint64_t read_from) const;
+  Timestamps GoneSince(const VersionPut& put) const;
   bool MayBeReplaced(const VersionPut& put, uint64_t before) const;
   std::string FindErrorOf(const VersionPut& put) const;
   std::string FindWrongContext() const;
