@@ -3,6 +3,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include <fstream>
 #include <string>
 #include <string_view>
 
@@ -13,10 +14,25 @@
 namespace lissom::hash_avx2_test {
 namespace {
 
+#ifdef __x86_64__
+bool SystemReportsAvx2() {
+#ifdef __linux__
+  // With zig's runtime, which the build for musl uses, the builtin is always 0.
+  std::ifstream processors("/proc/cpuinfo");
+  for (std::string word; processors >> word;) {
+    if (word == "avx2") return true;
+  }
+  return false;
+#else
+  return __builtin_cpu_supports("avx2") != 0;
+#endif
+}
+#endif
+
 // The sizes cover each way of XXH3, and two of its blocks of 1 KiB.
 TEST(HashWithAvx2, AgreesWithTheLibraryAtEachSizeAndAnyAlignment) {
 #ifdef __x86_64__
-  ASSERT_EQ(HasAvx2(), __builtin_cpu_supports("avx2") != 0);
+  ASSERT_EQ(HasAvx2(), SystemReportsAvx2());
   if (!HasAvx2()) GTEST_SKIP() << "this processor has no AVX2";
   Random random(TestSeed());
   std::string noise(2300, '\0');
