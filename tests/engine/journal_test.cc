@@ -6,7 +6,6 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <random>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -19,6 +18,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/write_batch.h"
 #include "tests/engine/range_delete_fixture.h"
+#include "util/random.h"
 
 namespace lissom::journal_test {
 namespace {
@@ -314,9 +314,9 @@ class JournalModel : public JournalTest,
                      public testing::WithParamInterface<unsigned> {};
 
 TEST_P(JournalModel, ReadersSeeWhatAMapHas) {
-  std::mt19937 random(GetParam());
+  Random random(GetParam());
   const auto below = [&](int n) {
-    return static_cast<int>(random() % static_cast<unsigned>(n));
+    return static_cast<int>(random.Uniform(static_cast<uint64_t>(n)));
   };
   Open();
   AppendTables(6);
