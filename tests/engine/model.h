@@ -1,12 +1,12 @@
 // Model knows how a database must answer, and why. It has the changes of each
 // key in each column family, oldest first, and finds an answer by reading them.
 //
-// Writes are numbered. A reader sees the changes up to one write, its moment:
+// Writes are numbered. A reader sees the changes up to one write, its sequence:
 // now(), or what now() was when the snapshot or the iterator was made. Changes
 // that were added since the last EndWrite belong to the next write.
 //
 // What expires when the time passes, and what a compaction filter does, are
-// writes for the model. So a reader at an earlier moment does not see them.
+// writes for the model. So a reader at an earlier sequence does not see them.
 //
 // Power cuts: the model knows the hash of the state after each write since the
 // last one that is surely durable. A cut must leave one of these states. Writes
@@ -190,13 +190,13 @@ class Model {
     NoteDurable(Log::kOn);
   }
 
-  // Another model with one family, which has its values of `moment`.
-  Model CopyOf(size_t family, uint64_t moment) const {
+  // Another model with one family, which has its values of `sequence`.
+  Model CopyOf(size_t family, uint64_t sequence) const {
     Model copy;
     copy.Create(family, order(family).is_reverse);
     const Family& its = *families_[family];
     for (const auto& [name, key] : its.keys) {
-      const auto value = Fold(its.merging, SeenAt(key.versions, moment));
+      const auto value = Fold(its.merging, SeenAt(key.versions, sequence));
       if (value.has_value()) copy.Add(family, name, Kind::kPut, *value);
     }
     copy.EndWrite();
@@ -205,7 +205,7 @@ class Model {
   }
 
   // There are no more reads at moments before this one.
-  void KeepFrom(uint64_t moment) { oldest_ = moment; }
+  void KeepFrom(uint64_t sequence) { oldest_ = sequence; }
   void NoteOpen() { opened_ = now(); }
   void NoteCompacted(size_t family) { families_[family]->compacted = now(); }
   void NoteBlobFlush(size_t family) {
@@ -219,21 +219,21 @@ class Model {
 
   // --- Answers
 
-  Answer Get(size_t family, const std::string& key, uint64_t moment) const {
+  Answer Get(size_t family, const std::string& key, uint64_t sequence) const {
     const Family& its = *families_[family];
     const auto it = its.keys.find(key);
-    if (it != its.keys.end()) return Look(its, *it, moment);
+    if (it != its.keys.end()) return Look(its, *it, sequence);
     Answer answer{.why = kAbsent};
     if (its.former.contains(key)) answer.why |= kFormer;
     return answer;
   }
   Answer Look(const Family& family, const Keys::value_type& key,
-              uint64_t moment) const {
+              uint64_t sequence) const {
     const Versions& versions = key.second.versions;
-    const Seen seen = SeenAt(versions, moment);
+    const Seen seen = SeenAt(versions, sequence);
     Answer answer{.value = Fold(family.merging, seen),
                   .why = FactsOf(versions, seen) |
-                         HiddenFacts(family, versions, seen, moment)};
+                         HiddenFacts(family, versions, seen, sequence)};
     if (!answer.value.has_value()) answer.why |= kAbsent;
     if (seen.begin != seen.end) answer.expires_at = seen.begin->expires_at;
     if (answer.expires_at != absl::InfiniteFuture()) answer.why |= kExpiring;
@@ -323,10 +323,10 @@ class Model {
     }
   }
 
-  static Seen SeenAt(const Versions& versions, uint64_t moment) {
+  static Seen SeenAt(const Versions& versions, uint64_t sequence) {
     const Place end = std::partition_point(
         versions.begin(), versions.end(),
-        [moment](const Change& change) { return change.write <= moment; });
+        [sequence](const Change& change) { return change.write <= sequence; });
     Place begin = end;
     while (begin != versions.begin() &&
            std::prev(begin)->kind == Kind::kMerge) {
@@ -428,12 +428,12 @@ class Model {
   }
 
   Facts HiddenFacts(const Family& family, const Versions& versions,
-                    const Seen& seen, uint64_t moment) const {
+                    const Seen& seen, uint64_t sequence) const {
     if (seen.end == versions.end()) return 0;
     Facts facts = 0;
     if ((OriginOf(*seen.end) & kWideBatch) != 0) facts |= kHidesWideBatch;
     if ((OriginOf(*seen.end) & kIngested) != 0) facts |= kHidesIngestion;
-    if (family.created > moment) facts |= kOlderThanFamily;
+    if (family.created > sequence) facts |= kOlderThanFamily;
     if (versions.back().write <= family.compacted) facts |= kCompacted;
     if (seen.begin == seen.end) return facts;
     if (seen.end->kind == Kind::kMerge) facts |= kHidesMerge;

@@ -1,6 +1,6 @@
 // Cursor moves over the keys of a model's family as an iterator must.
 //
-// It stays at its moment while the model changes, also if the family is
+// It stays at its sequence while the model changes, also if the family is
 // dropped. The model must outlive it.
 // Thread-compatible.
 #ifndef LISSOM_TESTS_ENGINE_MODEL_CURSOR_H_
@@ -25,11 +25,11 @@ namespace lissom::model {
 class Cursor {
  public:
   // With the bounds and the prefix of `options`.
-  Cursor(const Model& model, size_t family, uint64_t moment,
+  Cursor(const Model& model, size_t family, uint64_t sequence,
          const ReadOptions& options = {})
       : model_(model),
         family_(model.family(family)),
-        moment_(moment),
+        sequence_(sequence),
         lower_(options.iterate_lower_bound),
         upper_(options.iterate_upper_bound),
         prefix_(options.prefix.value_or("")) {
@@ -97,14 +97,14 @@ class Cursor {
   bool Look(Place place) {
     if (!place->first.starts_with(prefix_)) return false;
     at_ = place;
-    answer_ = model_.Look(*family_, *place, moment_);
+    answer_ = model_.Look(*family_, *place, sequence_);
     passed_.push_back(answer_.why);
     return Valid();
   }
 
   const Model& model_;
   const std::shared_ptr<const Family> family_;
-  const uint64_t moment_;
+  const uint64_t sequence_;
   std::optional<std::string> lower_;
   std::optional<std::string> upper_;
   const std::string prefix_;

@@ -147,17 +147,17 @@ class PackingSteps {
     db_.model().NoteCopied(f);
   }
 
-  void Compare(size_t f, const Snapshot* snapshot, uint64_t moment,
+  void Compare(size_t f, const Snapshot* snapshot, uint64_t sequence,
                Facts facts) {
     db_.CompareAll(*db_->NewIterator({.snapshot = snapshot}, db_.families()[f]),
-                   Cursor(db_.model(), f, moment), random_.OneIn(2), facts);
+                   Cursor(db_.model(), f, sequence), random_.OneIn(2), facts);
   }
 
   // `fills_disk`: the first attempt fails after it has copied some values.
   void CopyBesideSnapshot(size_t f, bool fills_disk) {
     ASSERT_NO_FATAL_FAILURE(PauseAndPack(f));
     readers_.CatchUp();
-    const uint64_t moment = db_.model().now();
+    const uint64_t sequence = db_.model().now();
     const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
     ChangeSomeKeys(f, /*has_snapshot=*/true);
     LetCompact(f);
@@ -168,7 +168,7 @@ class PackingSteps {
       db_.disk().set_capacity(ModelledDb::kDiskBytes);
     }
     ASSERT_NO_FATAL_FAILURE(WaitForCopies(f, /*has_failed=*/fills_disk));
-    Compare(f, snapshot.get(), moment, 0);
+    Compare(f, snapshot.get(), sequence, 0);
     Compare(f, nullptr, db_.model().now(), 0);
     readers_.CompareFollower(/*must_flush=*/!fills_disk);
     if (!fills_disk) readers_.CompareReadOnly(/*must_flush=*/true);

@@ -83,21 +83,21 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 
   // --- Reads ---
 
-  // The present, or the moment of one of the snapshots.
-  uint64_t DrawReadTime(ReadOptions* options) {
+  // The present, or the sequence of one of the snapshots.
+  uint64_t DrawSequence(ReadOptions* options) {
     if (pinned_.empty() || random_.OneIn(2)) return model().now();
     const Pinned& pinned = pinned_[random_.Uniform(pinned_.size())];
     options->snapshot = pinned.snapshot.get();
-    return pinned.moment;
+    return pinned.sequence;
   }
 
   void GetStep() {
     ReadOptions options;
-    const uint64_t moment = DrawReadTime(&options);
+    const uint64_t sequence = DrawSequence(&options);
     options.fill_cache = !random_.OneIn(4);
     const std::string key = draws_.Key();
     SCOPED_TRACE(Escape(key));
-    if (random_.OneIn(8)) return MultiGetStep(options, moment, key);
+    if (random_.OneIn(8)) return MultiGetStep(options, sequence, key);
     const size_t f = random_.Uniform(kFamilies.size());
     const ColumnFamily& family = db_.families()[f];
     std::string value;
@@ -111,21 +111,21 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     }
     const size_t other = (f + 1) % kFamilies.size();
     Facts reader = 0;
-    if (model().Get(other, key, moment).value.has_value()) {
+    if (model().Get(other, key, sequence).value.has_value()) {
       reader = kInOtherFamily;
     }
-    db_.Compare(status, value, model().Get(f, key, moment), reader);
+    db_.Compare(status, value, model().Get(f, key, sequence), reader);
   }
 
   // Gets the key from all families.
-  void MultiGetStep(const ReadOptions& options, uint64_t moment,
+  void MultiGetStep(const ReadOptions& options, uint64_t sequence,
                     const std::string& key) {
     const std::vector<std::string_view> keys(kFamilies.size(), key);
     std::vector<PinnedValue> values(kFamilies.size());
     std::vector<absl::Status> statuses(kFamilies.size());
     db_->MultiGet(options, db_.families(), keys, values, statuses);
     for (size_t f = 0; f < kFamilies.size(); ++f) {
-      db_.Compare(statuses[f], values[f].view(), model().Get(f, key, moment),
+      db_.Compare(statuses[f], values[f].view(), model().Get(f, key, sequence),
                   kOverFamilies);
     }
   }
@@ -133,7 +133,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // Moves an iterator at random, and compares each position.
   void WalkStep() {
     ReadOptions options;
-    const uint64_t moment = DrawReadTime(&options);
+    const uint64_t sequence = DrawSequence(&options);
     const size_t f = random_.Uniform(kFamilies.size());
     Facts reader = draws_.Narrow(f, &options);
     std::unique_ptr<Iterator> it;
@@ -145,15 +145,15 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     } else {
       it = db_->NewIterator(options, db_.families()[f]);
     }
-    const Cursor expected(model(), f, moment, options);
+    const Cursor expected(model(), f, sequence, options);
     if (random_.OneIn(4)) draws_.Write();  // The iterator does not show it.
     draws_.Walk(*it, expected, reader);
   }
 
   void IndexedBatchStep() {
     ReadOptions options;
-    const uint64_t moment = DrawReadTime(&options);
-    transactions_.UseIndexedBatch(options, moment);
+    const uint64_t sequence = DrawSequence(&options);
+    transactions_.UseIndexedBatch(options, sequence);
   }
 
   void SnapshotStep() {
@@ -163,7 +163,8 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
       pinned_.erase(pinned_.begin() +
                     static_cast<ptrdiff_t>(random_.Uniform(pinned_.size())));
     }
-    model().KeepFrom(pinned_.empty() ? model().now() : pinned_.front().moment);
+    model().KeepFrom(pinned_.empty() ? model().now()
+                                     : pinned_.front().sequence);
   }
 
   // --- Upkeep ---
@@ -182,7 +183,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // A compaction with a filter, in both families that have one.
   void Filter() {
     std::optional<uint64_t> newest;
-    if (!pinned_.empty()) newest = pinned_.back().moment;
+    if (!pinned_.empty()) newest = pinned_.back().sequence;
     for (const size_t f : {size_t{0}, kPlain}) {
       vanishing_.Filter(f, newest);
       CompareSnapshots(f);
@@ -195,7 +196,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     for (const Pinned& pinned : pinned_) {
       const std::unique_ptr<Iterator> it = db_->NewIterator(
           {.snapshot = pinned.snapshot.get()}, db_.families()[f]);
-      db_.CompareAll(*it, Cursor(model(), f, pinned.moment), random_.OneIn(2),
+      db_.CompareAll(*it, Cursor(model(), f, pinned.sequence), random_.OneIn(2),
                      kByIterator);
     }
   }
@@ -232,15 +233,15 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
                                  kWithoutManifest};
     Facts reader = kCopies[static_cast<size_t>(kWay)];
     if (kWay == CopyWay::kCheckpoint) {
-      const auto sequence = db_->CreateCheckpoint({}, "/copy");
-      ASSERT_OK(sequence);
-      ASSERT_EQ(*sequence, db_->LatestSequence());
+      const auto copied = db_->CreateCheckpoint({}, "/copy");
+      ASSERT_OK(copied);
+      ASSERT_EQ(*copied, db_->LatestSequence());
       counts_.Add(Operation::kCheckpoint);
     } else {
       ASSERT_EQ(CopyBy(kWay, db_.target(), "/copy"), absl::OkStatus());
     }
     db_.NoteFlushed();
-    const uint64_t moment = model().now();
+    const uint64_t sequence = model().now();
     draws_.Write();
     const bool read_only = random_.OneIn(2);
     const Options options = db_.MakeOptions();
@@ -251,7 +252,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     if (!pinned_.empty()) reader |= kBesideSnapshot;
     // That copy was compacted, and so has no packed values.
     if (kWay == CopyWay::kRepairFromTables && db_.packs()) reader = 0;
-    db_.CompareAll(**copy, moment, random_.OneIn(2), reader);
+    db_.CompareAll(**copy, sequence, random_.OneIn(2), reader);
     ASSERT_EQ((*copy)->Close(), absl::OkStatus());
     ASSERT_EQ(RemoveCopy(kWay, options, "/copy"), absl::OkStatus());
   }
@@ -285,7 +286,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     const size_t f = 1 + renewals_++ % (kFamilies.size() - 1);
     const std::string key = draws_.LoggedKey();
     db_.Write(draws_.Value(f, key, /*special=*/false));
-    const uint64_t moment = model().now();
+    const uint64_t sequence = model().now();
     std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
     WriteBatch batch;
     batch.Put("refused", "");
@@ -318,7 +319,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     db_.CompareKey({}, model().now(), f, key, 0);
     db_.Write(draws_.Value(f, key, /*special=*/true));
     if (snapshot != nullptr) {
-      db_.CompareKey({.snapshot = snapshot.get()}, moment, f, key, 0);
+      db_.CompareKey({.snapshot = snapshot.get()}, sequence, f, key, 0);
     }
     readers_.CompareFollower();
   }
@@ -333,11 +334,11 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     db_.Write({}, batch, WriteWay::kIngestion);
     db_.CompareKey({}, model().now(), 0, key, 0);
     db_.Write(draws_.Value(0, key, /*special=*/true));
-    const uint64_t moment = model().now();
+    const uint64_t sequence = model().now();
     const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
     db_.Write(draws_.Value(0, key, /*special=*/true));
     db_.Compact(0, /*rewrite_last_level=*/false);
-    db_.CompareKey({.snapshot = snapshot.get()}, moment, 0, key, 0);
+    db_.CompareKey({.snapshot = snapshot.get()}, sequence, 0, key, 0);
     db_.CompareKey({}, model().now(), 0, key, 0);
   }
 
@@ -500,7 +501,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 
   struct Pinned {
     std::unique_ptr<const Snapshot> snapshot;
-    uint64_t moment;
+    uint64_t sequence;
   };
 
   const KeyShape shape_ = static_cast<KeyShape>(std::get<0>(GetParam()));

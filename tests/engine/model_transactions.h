@@ -31,12 +31,12 @@ class TransactionSteps {
   TransactionSteps(ModelledDb& db, Draws& draws, Random& random)
       : db_(db), draws_(draws), random_(random) {}
 
-  // Fills a batch, reads it above the state of `moment`, and writes it.
-  void UseIndexedBatch(ReadOptions options, uint64_t moment) {
+  // Fills a batch, reads it above the state of `sequence`, and writes it.
+  void UseIndexedBatch(ReadOptions options, uint64_t sequence) {
     const size_t f = random_.Uniform(kFamilies.size());
     const ColumnFamily& family = db_.families()[f];
     DB& db = db_.target().db;
-    Model seen = db_.model().CopyOf(f, moment);
+    Model seen = db_.model().CopyOf(f, sequence);
     const Facts reader =
         options.snapshot != nullptr ? kBesideSnapshot : Facts{0};
     IndexedBatch batch;

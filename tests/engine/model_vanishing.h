@@ -40,13 +40,13 @@ class VanishingSteps {
   void Expire() {
     const std::string key = draws_.LoggedKey();
     db_.Write({What::kExpiring, kPlain, key, "brief", InASecond()});
-    const uint64_t moment = db_.model().now();
+    const uint64_t sequence = db_.model().now();
     const std::unique_ptr<const Snapshot> snapshot = db_->GetSnapshot();
     const std::unique_ptr<Transaction> t = db_->BeginTransaction();
     db_.PassTime();
     if (random_.OneIn(4)) db_.Compact(kPlain, random_.OneIn(2));
     db_.CompareKey({}, db_.model().now(), kPlain, key, 0);
-    db_.CompareKey({.snapshot = snapshot.get()}, moment, kPlain, key, 0);
+    db_.CompareKey({.snapshot = snapshot.get()}, sequence, kPlain, key, 0);
     db_.wall().Move(-absl::Hours(1));
     db_.CompareKey({}, db_.model().now(), kPlain, key, kClockBack);
     db_.wall().Move(absl::Hours(1));
@@ -58,7 +58,7 @@ class VanishingSteps {
   }
 
   // Compacts a family with a filter that removes and changes some values.
-  // `snapshot` is the moment of the newest one.
+  // `snapshot` is the sequence of the newest one.
   void Filter(size_t f, std::optional<uint64_t> snapshot) {
     HideValues(f, /*expire=*/f == kPlain && !snapshot.has_value());
     db_.Flush();

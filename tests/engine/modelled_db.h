@@ -346,20 +346,20 @@ class ModelledDb {
   }
 
   // The same for all families of another database, which has the state of
-  // `moment`.
-  void CompareAll(DB& other, uint64_t moment, bool forward, Facts reader) {
+  // `sequence`.
+  void CompareAll(DB& other, uint64_t sequence, bool forward, Facts reader) {
     for (size_t f = 0; f < kFamilies.size(); ++f) {
       const auto family = other.GetColumnFamily(kFamilies[f].name);
       ASSERT_OK(family);
       const std::unique_ptr<Iterator> it = other.NewIterator({}, *family);
-      CompareAll(*it, Cursor(model_, f, moment), forward, reader);
+      CompareAll(*it, Cursor(model_, f, sequence), forward, reader);
     }
   }
 
-  // Reads a key and its expiry, now or at a snapshot of `moment`.
-  void CompareKey(const ReadOptions& options, uint64_t moment, size_t f,
+  // Reads a key and its expiry, now or at a snapshot of `sequence`.
+  void CompareKey(const ReadOptions& options, uint64_t sequence, size_t f,
                   const std::string& key, Facts reader) {
-    const Answer expected = model_.Get(f, key, moment);
+    const Answer expected = model_.Get(f, key, sequence);
     const auto expiry = db_->GetExpiry(options, families_[f], key);
     Compare(expiry.status(), expected.value.value_or(""), expected, reader);
     ASSERT_EQ(expiry.value_or(absl::InfiniteFuture()), expected.expires_at);

@@ -34,8 +34,8 @@ class Picture {
   // Borrowed.
   Picture(Oracle& oracle, Tally& tally, Stretch stretch);
 
-  // To be called around the moment: before the snapshot or iterator is made,
-  // and when it is there. Forgets an earlier pass.
+  // To be called before the snapshot or iterator is made, and when it is there.
+  // Forgets an earlier pass.
   void BeforeSnapshot(Least least = Least::kFloor);
   void AfterSnapshot();
 

@@ -32,7 +32,7 @@ struct RecordedCall {
   Kind kind = Kind::kGet;
   int64_t argument = 0;   // Of a SET.
   int64_t expected = 0;   // Of kSetIfEqual.
-  uint64_t begin = 0;     // Moments of the run; no two are the same.
+  uint64_t begin = 0;     // Timestamps; no two are the same.
   uint64_t end = kNoEnd;  // kNoEnd: its fate is unknown.
   // What it answered: of a GET the value, else a number. GET: nullopt: absent.
   std::optional<int64_t> answer = std::nullopt;

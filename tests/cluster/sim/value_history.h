@@ -45,7 +45,7 @@ struct ValueCall {
   int64_t fetched = 0;      // kIfSame: what that fetch has returned,
   bool had_expiry = false;  // and whether it had an expiry.
 
-  int64_t begin = 0;     // Moments of the run; no two are the same.
+  int64_t begin = 0;     // Timestamps; no two are the same.
   int64_t end = kNever;  // kNever: its fate is unknown.
   int64_t begin_ms = 0;  // By the true time.
   int64_t end_ms = kNever;

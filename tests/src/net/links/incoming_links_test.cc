@@ -20,8 +20,9 @@ using ::testing::HasSubstr;
 using Events = RecordingReceiver::Events;
 
 // Server 1 of a cluster of one: it connects to nobody.
-struct Lonely : TestServer {
-  explicit Lonely(const LinkLimits& limits = {}) : TestServer(1, 0, limits) {
+struct SingleServer : TestServer {
+  explicit SingleServer(const LinkLimits& limits = {})
+      : TestServer(1, 0, limits) {
     Start(MapOf({port()}));
   }
 };
@@ -48,7 +49,7 @@ std::unique_ptr<RawPeer> HandshakeDone(const TestServer& server,
 }
 
 TEST(IncomingLinks, AnswerAHandshakeAndTakeMessages) {
-  Lonely server;
+  SingleServer server;
   const auto peer = HandshakeDone(server, 2);
   // One byte at a time at first, then several frames at once.
   const std::string bytes = Messages({Numbered(1), Numbered(2)});
@@ -65,7 +66,7 @@ TEST(IncomingLinks, AnswerAHandshakeAndTakeMessages) {
 }
 
 TEST(IncomingLinks, TellAServerWhyItIsRefused) {
-  Lonely server;
+  SingleServer server;
   RawPeer peer(server.port());
   peer.Send(cluster::EncodeHello(HelloOf(2, kOtherMap)));
   EXPECT_EQ(
@@ -79,7 +80,7 @@ TEST(IncomingLinks, TellAServerWhyItIsRefused) {
 
 // The receiver of this test welcomes it, which a real one does not.
 TEST(IncomingLinks, RefuseAServerWithoutANumber) {
-  Lonely server;
+  SingleServer server;
   for (int i = 1; i <= 2; ++i) {
     RawPeer peer(server.port());
     peer.Send(cluster::EncodeHello(HelloOf(0)));
@@ -92,7 +93,7 @@ TEST(IncomingLinks, RefuseAServerWithoutANumber) {
 }
 
 TEST(IncomingLinks, CloseOnWhatIsNoHandshake) {
-  Lonely server;
+  SingleServer server;
   Random random(TestSeed());
   std::string noise(1000, '\0');
   for (char& byte : noise) byte = static_cast<char>(random.Next());
@@ -118,7 +119,7 @@ TEST(IncomingLinks, CloseOnWhatIsNoHandshake) {
 }
 
 TEST(IncomingLinks, CloseOnWhatIsNoMessage) {
-  Lonely server;
+  SingleServer server;
   std::string damaged = Messages({Numbered(2)});
   damaged.back() = static_cast<char>(damaged.back() ^ 1);
   const std::vector<std::string> cases = {
@@ -136,7 +137,7 @@ TEST(IncomingLinks, CloseOnWhatIsNoMessage) {
 }
 
 TEST(IncomingLinks, DropAMessageThatWasCut) {
-  Lonely server;
+  SingleServer server;
   const std::string cut = Messages({Numbered(2, 1000)});
   for (const size_t size : {size_t{1}, size_t{8}, cut.size() - 1}) {
     const auto peer = HandshakeDone(server, 2);
@@ -151,7 +152,7 @@ TEST(IncomingLinks, DropAMessageThatWasCut) {
 }
 
 TEST(IncomingLinks, CloseTheEarlierLinkOfAServer) {
-  Lonely server;
+  SingleServer server;
   const auto first = HandshakeDone(server, 2);
   first->Send(Messages({Numbered(1)}));
   server.receiver.AwaitMessage(1);
@@ -172,7 +173,7 @@ TEST(IncomingLinks, CloseTheEarlierLinkOfAServer) {
 
 // Whoever only claims to be server 2 does not harm the link of server 2.
 TEST(IncomingLinks, ARefusedServerDoesNotCloseTheEarlierLink) {
-  Lonely server;
+  SingleServer server;
   const auto good = HandshakeDone(server, 2);
   RawPeer bad(server.port());
   bad.Send(cluster::EncodeHello(HelloOf(2, kOtherMap)));
@@ -183,7 +184,7 @@ TEST(IncomingLinks, ARefusedServerDoesNotCloseTheEarlierLink) {
 }
 
 TEST(IncomingLinks, DropWhatComesWhileTheLinkIsCut) {
-  Lonely server;
+  SingleServer server;
   const auto peer = HandshakeDone(server, 2);
   peer->Send(Messages({Numbered(1)}));
   server.receiver.AwaitMessage(1);
@@ -200,7 +201,7 @@ TEST(IncomingLinks, DropWhatComesWhileTheLinkIsCut) {
 }
 
 TEST(IncomingLinks, CloseOnSilence) {
-  Lonely server({.handshake = absl::Milliseconds(20)});
+  SingleServer server({.handshake = absl::Milliseconds(20)});
   RawPeer silent(server.port());
   RawPeer slow(server.port());
   slow.Send(cluster::EncodeHello(HelloOf(2)).substr(0, 10));
@@ -209,7 +210,7 @@ TEST(IncomingLinks, CloseOnSilence) {
 }
 
 TEST(IncomingLinks, HaveALimitForStrangers) {
-  Lonely server({.handshake = kDeadline * 2, .strangers = 3});
+  SingleServer server({.handshake = kDeadline * 2, .strangers = 3});
   const auto known = HandshakeDone(server, 2);
   std::vector<std::unique_ptr<RawPeer>> strangers(5);
   for (std::unique_ptr<RawPeer>& stranger : strangers) {
