@@ -16,7 +16,7 @@
 // The first number of the version. The build reads these three definitions.
 #define LISSOM_VERSION_MAJOR 0
 // The second number of the version.
-#define LISSOM_VERSION_MINOR 6
+#define LISSOM_VERSION_MINOR 7
 // The third number of the version.
 #define LISSOM_VERSION_PATCH 0
 
