@@ -166,10 +166,10 @@ function(lissom_optimize_for_tests target)
   get_target_property(level ${target} LISSOM_OPTIMIZATION)
   get_target_property(folder ${target} SOURCE_DIR)
   cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-  if(NOT level AND (folder MATCHES "^(examples|src/demo|src/member|src/tools/report|src/tools/inspect)(/|$)"
+  if(NOT level AND (folder MATCHES "^(examples|src/demo|src/distributed/member|src/tools/report|src/tools/inspect)(/|$)"
                     OR target MATCHES "^lissom_(cli|compare_result|bench_report|http|lissomd_parts|tls)$"))
     set(level -O0)
-  elseif(NOT level AND NOT folder MATCHES "^(util|table|db|src/cluster|src/testing)(/|$)")
+  elseif(NOT level AND NOT folder MATCHES "^(util|table|db|src/distributed/cluster|src/testing)(/|$)")
     set(level -O1)
   endif()
   if(level)

@@ -1,13 +1,7 @@
 # Programs and the cluster layer. They use the public headers. Tools and demonstrations
 # may also use the headers of the engine, and the cluster layer those of util.
 if(LISSOM_CLUSTER)
-  add_subdirectory(cluster)
-  add_subdirectory(net)
-  add_subdirectory(types)
-  add_subdirectory(member)
-  if(LISSOM_SERVER)
-    add_subdirectory(server)
-  endif()
+  add_subdirectory(distributed)
 endif()
 add_subdirectory(tools)
 if(LISSOM_BUILD_TOOLS OR LISSOM_BUILD_BENCHMARKS)

@@ -14,11 +14,11 @@ allowed() {
     util/os/system/libraries.h) echo 4 ;;         # The same.
     # These replace a temporary path by the one that the user knows.
     db/ingest/staged_tables.cc | src/tools/import/import.cc) echo 1 ;;
-    src/server/lissomd_flags.cc) echo 2 ;;   # The messages of CLI11.
-    src/server/lissomd_server.cc) echo 1 ;;  # It explains the ports if a message shows one.
+    src/distributed/server/lissomd_flags.cc) echo 2 ;;   # The messages of CLI11.
+    src/distributed/server/lissomd_server.cc) echo 1 ;;  # It explains the ports if a message shows one.
     # These only cut off a beginning, such as Redis's ERR, to quote the rest.
-    src/cluster/wire/call_errors.h | src/server/routing/key_routes.cc | \
-      src/server/commands/transaction_plan.cc) echo 1 ;;
+    src/distributed/cluster/wire/call_errors.h | src/distributed/server/routing/key_routes.cc | \
+      src/distributed/server/commands/transaction_plan.cc) echo 1 ;;
     *) echo 0 ;;
   esac
 }

@@ -12,7 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "src/net/http/http_exchange.h"
+#include "src/distributed/net/http/http_exchange.h"
 #include "tests/fuzz/fuzzer.h"
 #include "util/strings.h"
 

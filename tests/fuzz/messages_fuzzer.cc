@@ -11,13 +11,13 @@
 #include <variant>
 #include <vector>
 
-#include "src/cluster/map/map_bytes.h"
-#include "src/cluster/record/context.h"
-#include "src/cluster/wire/frames.h"
-#include "tests/cluster/map/created_map.h"
-#include "tests/cluster/wire/raw_frames.h"
-#include "tests/cluster/wire/samples.h"
+#include "src/distributed/cluster/map/map_bytes.h"
+#include "src/distributed/cluster/record/context.h"
+#include "src/distributed/cluster/wire/frames.h"
 #include "tests/fuzz/fuzzer.h"
+#include "tests/src/distributed/cluster/map/created_map.h"
+#include "tests/src/distributed/cluster/wire/raw_frames.h"
+#include "tests/src/distributed/cluster/wire/samples.h"
 #include "util/coding.h"
 
 namespace lissom::cluster {

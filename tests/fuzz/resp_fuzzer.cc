@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "src/net/resp/reader.h"
-#include "src/net/resp/writer.h"
+#include "src/distributed/net/resp/reader.h"
+#include "src/distributed/net/resp/writer.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace lissom::fuzz {

@@ -25,8 +25,8 @@ new_server=$(readlink -f -- "$2")
 "$here/build.sh" 40251b01 "$work/0.4.0"
 "$here/build.sh" a4af802f "$work/0.5.0"
 
-# shellcheck source=tests/cluster/tasks/lib.sh
-source "$here/../cluster/tasks/lib.sh" "$new_server"
+# shellcheck source=tests/src/distributed/cluster/tasks/lib.sh
+source "$here/../src/distributed/cluster/tasks/lib.sh" "$new_server"
 export LC_ALL=C
 
 as() {  # as VERSION ARGUMENT... runs that version of lissom, and shows stderr only if it fails.
@@ -287,5 +287,5 @@ done
 
 for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
   printf 'upgrade from %s: ' "$release"
-  bash "$here/../cluster/tasks/upgrade.sh" "$new_server" "$work/$release/lissomd"
+  bash "$here/../src/distributed/cluster/tasks/upgrade.sh" "$new_server" "$work/$release/lissomd"
 done

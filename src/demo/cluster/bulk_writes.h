@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "src/demo/cluster/redis_client.h"
-#include "src/net/sockets/numeric_address.h"
+#include "src/distributed/net/sockets/numeric_address.h"
 
 namespace lissom::tools {
 

@@ -24,7 +24,7 @@
 
 #include "absl/time/time.h"
 #include "src/demo/cluster/known_key.h"
-#include "src/net/sockets/numeric_address.h"
+#include "src/distributed/net/sockets/numeric_address.h"
 
 namespace lissom::tools {
 

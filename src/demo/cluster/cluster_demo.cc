@@ -25,7 +25,7 @@
 #include "src/demo/cluster/server_changes.h"
 #include "src/demo/cluster/server_failures.h"
 #include "src/demo/package_index.h"
-#include "src/net/sockets/numeric_address.h"
+#include "src/distributed/net/sockets/numeric_address.h"
 #include "src/tools/arguments.h"
 #include "src/tools/terminal.h"
 #include "util/error.h"

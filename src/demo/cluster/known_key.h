@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/net/sockets/numeric_address.h"
+#include "src/distributed/net/sockets/numeric_address.h"
 #include "src/tools/terminal.h"
 
 namespace lissom::tools {

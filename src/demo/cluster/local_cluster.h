@@ -18,7 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "src/net/sockets/numeric_address.h"
+#include "src/distributed/net/sockets/numeric_address.h"
 #include "src/tools/child_process.h"
 
 namespace lissom::tools {

@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/db.h"
-#include "src/cluster/store/stored_map.h"
+#include "src/distributed/cluster/store/stored_map.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {

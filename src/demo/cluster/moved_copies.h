@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "src/cluster/map/map.h"
+#include "src/distributed/cluster/map/map.h"
 
 namespace lissom::tools {
 

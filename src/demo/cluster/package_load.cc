@@ -12,7 +12,7 @@
 #include "src/demo/cluster/known_key.h"
 #include "src/demo/cluster/redis_client.h"
 #include "src/demo/cluster/wait_until.h"
-#include "src/net/sockets/numeric_address.h"
+#include "src/distributed/net/sockets/numeric_address.h"
 #include "src/tools/child_process.h"
 #include "src/tools/terminal.h"
 #include "util/status_macros.h"

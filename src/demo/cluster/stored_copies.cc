@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "lissom/db.h"
-#include "src/cluster/store/stored_keys.h"
+#include "src/distributed/cluster/store/stored_keys.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -42,7 +42,7 @@ std::optional<std::string> FirstKey(const Records& all) {
 }
 
 // Returns the part of a record that is equal in all its copies: all but the
-// first byte (src/cluster/record/FORMAT.md).
+// first byte (src/distributed/cluster/record/FORMAT.md).
 std::string_view SharedBytes(std::string_view record) {
   return record.substr(std::min<size_t>(1, record.size()));
 }

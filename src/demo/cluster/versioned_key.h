@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/net/sockets/numeric_address.h"
+#include "src/distributed/net/sockets/numeric_address.h"
 
 namespace lissom::tools {
 

@@ -1,6 +1,6 @@
 // The directory of a lissomd is a database, too. But the server gives its keys
-// a meaning (src/cluster/record/FORMAT.md): after a change from outside it
-// would disagree with the other servers, so it refuses to start.
+// a meaning (src/distributed/cluster/record/FORMAT.md): after a change from
+// outside it would disagree with the other servers, so it refuses to start.
 #ifndef LISSOM_SRC_TOOLS_CLI_SERVER_DIRECTORY_H_
 #define LISSOM_SRC_TOOLS_CLI_SERVER_DIRECTORY_H_
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "src/cluster/map/map.h"
+#include "src/distributed/cluster/map/map.h"
 
 namespace lissom::tools::moved_copies_test {
 namespace {

@@ -12,7 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
-#include "src/cluster/store/stored_keys.h"
+#include "src/distributed/cluster/store/stored_keys.h"
 #include "tests/support/expect_ok.h"
 
 namespace lissom::tools::stored_copies_test {

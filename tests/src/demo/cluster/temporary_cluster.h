@@ -11,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "src/demo/cluster/local_cluster.h"
-#include "src/net/sockets/numeric_address.h"
-#include "tests/src/server/test_client.h"
+#include "src/distributed/net/sockets/numeric_address.h"
+#include "tests/src/distributed/server/test_client.h"
 #include "tests/support/temporary_directory.h"
 
 namespace lissom::tools {

@@ -1,0 +1,153 @@
+// The rise of the feature level, and what the second level changes for voters.
+#include <cstdint>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "src/distributed/cluster/store/stored_map.h"
+#include "tests/src/distributed/cluster/sim/run_and_check.h"
+#include "tests/src/distributed/cluster/sim/simulated_cluster.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/test_env.h"
+
+namespace lissom::cluster::level_rise_test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+void Pass(SimulatedCluster& cluster, double seconds) {
+  cluster.RunUntil(cluster.world().now() + absl::Seconds(seconds));
+  EXPECT_EQ(cluster.world().error, "");
+}
+
+class LevelRiseTest : public testing::Test {
+ protected:
+  void Restart(ServerNumber number, bool keep_level = false) {
+    cluster_.KeepLevel(number, keep_level);
+    cluster_.Kill(number, /*power_cut=*/false);
+    cluster_.Start(number);
+  }
+  FeatureLevel AcceptedBy(ServerNumber number) {
+    return ReadPlace(cluster_.server(number).db())->accepted;
+  }
+  std::vector<ServerNumber> HeldBackBy(ServerNumber asked) {
+    return cluster_.control_of(asked)->controller().LevelHeldBackBy();
+  }
+
+  SimulatedCluster cluster_{{.seed = 1, .voters = true, .level = kFirstLevel}};
+};
+
+TEST_F(LevelRiseTest, NoDirectoryChangesUntilAllServersOfferTheLevel) {
+  Restart(1);
+  Restart(2);
+  Pass(cluster_, 10);
+  EXPECT_EQ(cluster_.map().version, 1u);
+  for (const ServerNumber number : {1, 2, 3}) {
+    EXPECT_EQ(AcceptedBy(number), kFirstLevel);
+    EXPECT_THAT(HeldBackBy(number), ElementsAre(3));
+  }
+
+  Restart(3);
+  Pass(cluster_, 0.5 * (kMaxLevel - kFirstLevel));
+  // One map for each level.
+  EXPECT_EQ(cluster_.map().level, kMaxLevel);
+  EXPECT_EQ(cluster_.map().version, kMaxLevel);
+  EXPECT_EQ(cluster_.map().partitions[7].epoch(), kMaxLevel);
+  EXPECT_THAT(HeldBackBy(1), IsEmpty());
+}
+
+TEST_F(LevelRiseTest, AServerThatHasStoppedMayBeGoingBack) {
+  Restart(1);
+  Restart(2);
+  Pass(cluster_, 3);
+  cluster_.Kill(2, /*power_cut=*/false);
+  Restart(3);
+  Pass(cluster_, 20);
+  EXPECT_EQ(AcceptedBy(1), kFirstLevel);
+  EXPECT_THAT(HeldBackBy(1), ElementsAre(2));
+}
+
+TEST_F(LevelRiseTest, AnOfferIsNotEnough) {
+  cluster_.Cut(2, 3, absl::InfiniteDuration());
+  for (const ServerNumber number : {1, 2, 3}) Restart(number);
+  Pass(cluster_, 20);
+  EXPECT_EQ(AcceptedBy(1), kSecondLevel);
+  EXPECT_EQ(cluster_.map().level, kFirstLevel);
+
+  // Server 3 goes back, and the cluster works as before.
+  Restart(3, /*keep_level=*/true);
+  cluster_.EndCuts();
+  Pass(cluster_, 10);
+  EXPECT_EQ(AcceptedBy(3), kFirstLevel);
+  EXPECT_EQ(cluster_.map().level, kFirstLevel);
+  Call set;
+  set.kind = Call::Kind::kSet;
+  EXPECT_OK(cluster_.CallAndWait(3, set));
+}
+
+// The mark of the directory must never sink, because the voters rely on it.
+TEST(LevelRise, AnAcceptanceSurvivesAMapThatArrivesBeforeTheFirstStep) {
+  SimulatedCluster cluster({.seed = 1, .voters = true, .level = kSecondLevel});
+  Pass(cluster, 1);
+  ASSERT_OK(StorePlace(cluster.server(1).db(),
+                       {.directory = 1, .accepted = kThirdLevel}));
+  cluster.Kill(1, /*power_cut=*/false);
+  Pass(cluster, 10);
+  ASSERT_OK(cluster.Change(
+      {.kind = MapChange::Kind::kSetWeight, .server = 2, .weight = 200}));
+  Pass(cluster, 3);
+  ASSERT_GT(cluster.map().version, 1u);
+
+  cluster.Start(1);
+  const Hello hello = cluster.control_of(2)->controller().OwnHello();
+  // Only the map in it matters.
+  cluster.control_of(1)->controller().Handshake(hello).IgnoreError();
+  Pass(cluster, 1);
+  EXPECT_EQ(ReadPlace(cluster.server(1).db())->accepted, kThirdLevel);
+}
+
+TEST_F(LevelRiseTest, AServerThatJoinsHoldsTheLevelBack) {
+  ASSERT_OK(cluster_.Join());
+  Pass(cluster_, 3);
+  for (const ServerNumber number : {1, 2, 3}) Restart(number);
+  Pass(cluster_, 10);
+  EXPECT_THAT(HeldBackBy(2), ElementsAre(4));
+  Restart(4);
+  Pass(cluster_, 5);
+  EXPECT_EQ(cluster_.map().level, kMaxLevel);
+}
+
+TEST(LevelRise, NothingIsLostWhileTheLevelRisesUnderFaults) {
+  const uint64_t seed = TestSeed();
+  for (uint64_t i = 0;
+       i < Scaled(12, /*least=*/4) && !testing::Test::HasFailure(); ++i) {
+    SimulationOptions options = {
+        .seed = seed + i,
+        .servers = 3 + i % 3,
+        .changes = i % 2 == 1,
+        .voters = true,
+        .database = i % 4 < 2 ? Database::kStrong : Database::kEventual,
+        .level = i % 5 < 3 ? kFirstLevel : kSecondLevel};
+    options.upgrades = true;
+    RunAndCheck(options);
+  }
+}
+
+TEST(Voters, FiveCopiesSurviveTheLossOfTheFirstTwoServers) {
+  SimulatedCluster cluster(
+      {.seed = 1, .servers = 5, .copies = 5, .voters = true});
+  cluster.Kill(1, /*power_cut=*/true);
+  cluster.Kill(2, /*power_cut=*/true);
+  for (const ServerNumber lost : {1, 2}) {
+    Pass(cluster, 10);
+    ASSERT_OK(
+        cluster.Change({.kind = MapChange::Kind::kReplace, .server = lost}));
+  }
+  Pass(cluster, 10);
+  EXPECT_THAT(cluster.map().voters, testing::UnorderedElementsAre(3, 4, 5));
+  EXPECT_EQ(cluster.map().Find(2), nullptr);
+}
+
+}  // namespace
+}  // namespace lissom::cluster::level_rise_test

@@ -1,0 +1,151 @@
+#!/usr/bin/env bash
+# Three servers are upgraded in turn while clients write, and no acknowledged write may be
+# missing in the end.
+#
+#   tests/src/distributed/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_AN_EARLIER_RELEASE]
+#
+# One server goes back and forth while --keep-level is set, and a release from 0.3.0 on joins the
+# mixed cluster. Then the level rises, and the old program is refused, unless it knows that level.
+#
+# ctest gives no old program, and the new one with --keep-level stands for it. That tests the
+# manual's commands and the rise of the level, but not that two releases understand each
+# other. tests/releases/check.sh runs this script with the real releases.
+old=(lissomd --keep-level)
+has_old=0 pause=0.1 writers=1
+if (($# > 1)); then
+  old=("$(readlink -f -- "$2")")
+  has_old=1 pause=0.01 writers=3
+fi
+# shellcheck source=tests/src/distributed/cluster/tasks/lib.sh
+source "$(dirname -- "$0")/lib.sh"
+servers=$host:7101,$host:7102,$host:7103
+
+# The manual waits a second between attempts.
+sleep() { command sleep "${1/#1/0.1}"; }
+
+start_old() {  # start_old N OPTION...
+  "${old[@]}" --dir "server$1" --listen "$host:710$1" "${@:2}" 2>"server$1.log" &
+  pid_of[$1]=$!
+}
+
+upgrade() {  # upgrade N [OPTION]
+  # shellcheck disable=SC2034  # The manual's block uses them.
+  local n=$1 options="--servers $servers ${2:-}"
+  stop "$n"
+  from_manual operating.md upgrade 2>>upgrade.log
+  pid_of[$n]=$!
+}
+
+write() {  # write NAME
+  local i count
+  for ((i = 0; ; ++i)); do
+    [[ ! -e enough ]] || return 0
+    if prints OK redis-cli -p $((7101 + i % 3)) SET "$1:$i" "$i"; then echo "$1:$i" >>keys; fi
+    count=$(redis-cli -p $((7101 + (i + 1) % 3)) INCR counter 2>&1) || true
+    if [[ $count =~ ^[0-9]+$ ]]; then echo "$count" >>counts; fi
+    sleep "$pause"
+  done
+}
+
+has_lines() { (($(wc -l <"$1") >= $2)); }
+await_writes() { await has_lines counts $(($(wc -l <counts) + 2 * writers ** 3)); }
+status_of() { redis-cli -p "710$1" LISSOM STATUS | tr -d ' \n'; }
+has_keys() { [[ $(sed 's/^/GET /' keys | redis-cli -p "710$1") == "$(cut -d: -f2 keys)" ]]; }
+
+has_counted() {
+  local highest
+  highest=$(sort -n counts | tail -n 1)
+  [ "$(redis-cli -p "710$1" GET counter)" -ge "$highest" ]
+}
+
+go_back() {  # go_back N
+  stop "$1"
+  start_old "$1" --servers "$servers"
+  await prints OK redis-cli -p "710$1" LISSOM WAIT 1000
+  await_writes
+}
+
+join_with_the_old_program() {
+  start_old 5 --join "$host:7101"
+  await prints OK redis-cli -p 7105 LISSOM WAIT 1000
+  await_writes
+  await has_counted 5
+  stop 5
+  start 5
+  await prints OK redis-cli -p 7105 LISSOM WAIT 1000
+}
+
+upgrade_at_the_same_level() {
+  for n in 1 2 3; do
+    upgrade "$n"
+    await_writes
+  done
+  go_back 2
+  join_with_the_old_program
+  upgrade 2
+  await_writes
+}
+
+upgrade_to_a_higher_level() {
+  upgrade 1 --keep-level
+  await_writes
+  upgrade 2
+  await_writes
+  await prints '"level_held_back_by":[1,3]' status_of 2
+  upgrade 3
+  await_writes
+  await prints '"level_held_back_by":[1]' status_of 2
+
+  if ((has_old)); then
+    go_back 2
+    if ((old_level > 1)); then join_with_the_old_program; fi
+    upgrade 2
+    await_writes
+  fi
+  expect "\"level\":$old_level" status_of 3
+
+  upgrade 1
+  for n in 1 2 3; do await prints "\"level\":$new_level" status_of "$n"; done
+  await_writes
+
+  if ((has_old)); then
+    stop 3
+    expect 'written by a later version' "${old[@]}" --dir server3 --listen "$host:7103"
+    start 3
+    start_old 4 --join "$host:7101"
+    await grep -q 'written by a later version' server4.log
+    stop 4
+    start 4 --join "$host:7101"
+    await prints OK redis-cli -p 7104 LISSOM WAIT 1000
+    await_writes
+  fi
+}
+
+for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
+await_ready 1 2 3
+touch keys counts
+writing=()
+for ((w = 0; w < writers; ++w)); do
+  write "writer$w" &
+  writing+=($!)
+done
+await_writes
+
+old_level=1 new_level=5
+if ((has_old)) && prints --keep-level "${old[@]}" --help; then old_level=2; fi
+if ((has_old)) && prints 0.4.0 "${old[@]}" --version; then old_level=3; fi
+if ((has_old)) && prints 0.5.0 "${old[@]}" --version; then old_level=4; fi
+if ((old_level == new_level)); then
+  upgrade_at_the_same_level
+else
+  upgrade_to_a_higher_level
+fi
+
+touch enough
+wait "${writing[@]}"
+[[ -z $(sort counts | uniq -d) ]] || fail "two increments got the same count"
+for n in 1 2 3; do
+  await has_keys "$n"
+  await has_counted "$n"
+done
+echo "$(wc -l <keys) keys and $(wc -l <counts) increments were acknowledged; 0 are lost"
