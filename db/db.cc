@@ -157,7 +157,7 @@ absl::StatusOr<RepairReport> DB::Repair(const Options& options,
   Quietly([&] {
     impl_->log().Log(
         LogLevel::kError,
-        absl::StrCat("close failed, in the destructor: ", PlainText(status)));
+        absl::StrCat("close failed in the destructor: ", PlainText(status)));
   });
 }
 

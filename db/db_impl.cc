@@ -434,7 +434,8 @@ absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {
   if (state_.closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(writes_->latched());
   LISSOM_RETURN_IF_ERROR(sealed);
-  if (!is_idle) return absl::DeadlineExceededError("background work goes on");
+  if (!is_idle)
+    return absl::DeadlineExceededError("background work is still running");
   return compactions_.LastError();
 }
 

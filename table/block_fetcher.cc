@@ -49,7 +49,7 @@ absl::Status CheckDeadline(const TableReadOptions& options) {
 absl::Status CheckMayRead(const TableReadOptions& options) {
   if (options.cache_only) {
     return absl::UnavailableError(
-        "what the read needs is not in memory, and it may not do I/O");
+        "the data is not in memory, and the read options do not allow I/O");
   }
   return CheckDeadline(options);
 }
@@ -61,7 +61,7 @@ absl::Status BlockFetcher::Error(uint64_t offset, const Flaw& flaw) const {
 absl::Status BlockFetcher::OutOfMemory(uint64_t offset) const {
   return WithDetail(
       absl::ResourceExhaustedError(absl::StrCat(
-          source_.path, ": no memory for the block at offset ", offset)),
+          source_.path, ": out of memory for the block at offset ", offset)),
       {.kind = ErrorKind::kNoResources,
        .file = source_.path,
        .offset = offset});
@@ -71,7 +71,7 @@ absl::Status BlockFetcher::Read(uint64_t offset, size_t size,
                                 const IoContext& io, char* to) const {
   LISSOM_ASSIGN_OR_RETURN(std::string_view got,
                           source_.file->Read(offset, size, to, io));
-  if (got.size() != size) return Error(offset, {.what = "file cut short"});
+  if (got.size() != size) return Error(offset, {.what = "file is truncated"});
   // The file may return bytes that are not in `to`.
   if (got.data() != to) std::memcpy(to, got.data(), size);
   return absl::OkStatus();
@@ -168,10 +168,11 @@ absl::Status BlockFetcher::CheckTrailer(uint64_t offset, std::string_view bytes,
   const bool known = codec <= Codec::kPacked;
   if (known && compressed == (codec != Codec::kNone)) return absl::OkStatus();
   if (known) {
-    return Error(offset, {.what = "block size does not suit its compression"});
+    return Error(offset,
+                 {.what = "block size does not match its compression type"});
   }
-  return Error(offset,
-               {.what = "block of an unknown compression", .newer = verify});
+  return Error(offset, {.what = "block has an unknown compression type",
+                        .newer = verify});
 }
 
 absl::Status BlockFetcher::OpenBlock(const BlockHandle& handle,
@@ -286,7 +287,7 @@ void BlockFetcher::ReadBatch(std::span<BlockLoad* const> loads,
     load.status = request.status;
     if (!load.status.ok()) continue;
     if (request.result.size() != load.size) {
-      load.status = Error(load.handle.offset, {.what = "file cut short"});
+      load.status = Error(load.handle.offset, {.what = "file is truncated"});
     } else if (request.result.data() != load.to()) {
       std::memcpy(load.to(), request.result.data(), load.size);
     }
@@ -312,7 +313,7 @@ Flaw BlockFetcher::ParsePacked(const BlockHandle& handle, const char* stored,
           packed->Parse({stored, handle.stored_size}, value_dictionaries_))
     return flaw;
   if (packed->raw_size() == handle.raw_size) return {};
-  return {.what = "block has another size than the index says"};
+  return {.what = "block size does not match the index"};
 }
 
 Flaw BlockFetcher::InflatePacked(BlockLoad& load, size_t* size) const {
@@ -377,8 +378,9 @@ absl::Status BlockFetcher::Inflate(BlockLoad& load, size_t* size) const {
   const bool needs_dictionary = codec == Codec::kZstdDictionary;
   if ((needs_dictionary && dictionary_ == nullptr) ||
       (codec == Codec::kFrames && frames_ == nullptr)) {
-    return Error(handle.offset,
-                 {.what = "block needs a dictionary that the table has not"});
+    return Error(
+        handle.offset,
+        {.what = "block needs a dictionary that is missing from the table"});
   }
   if (codec == Codec::kPacked) {
     const Flaw flaw = InflatePacked(load, size);

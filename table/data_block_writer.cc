@@ -194,9 +194,9 @@ absl::StatusOr<BlockHandle> DataBlockWriter::WriteSingleEntry(
       blocks,
       absl::StrCat(path_, ": the frames of ", blocks,
                    blocks == 1 ? " block" : " blocks",
-                   " did not decode to what was written. The table has these "
-                   "entries without frames, so nothing is lost. The cause is "
-                   "faulty hardware or a bug in lissom"));
+                   " did not decode to what was written. The table stores "
+                   "these entries without frames, so nothing is lost. The "
+                   "cause is faulty hardware or a bug in lissom"));
 }
 
 [[gnu::cold]] void DataBlockWriter::AddDictionariesToTail() {

@@ -56,8 +56,9 @@ class IndexedTable : public TableReader {
 // Checks that the search in the partition has found a block.
 inline absl::Status IndexedTable::CheckBlockAt(const Walk& walk) const {
   if (walk.block_at < walk.partition->count()) return absl::OkStatus();
-  return fetcher_.Error(top_->handle(walk.partition_at).offset,
-                        {.what = "partition ends before the top index says"});
+  return fetcher_.Error(
+      top_->handle(walk.partition_at).offset,
+      {.what = "index partition ends earlier than the top-level index says"});
 }
 
 // Reads the answer from the block. No other block can contain it: see

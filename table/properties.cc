@@ -337,7 +337,7 @@ Flaw TableProperties::Decode(std::string_view bytes) {
         break;
       default:
         if (tag % 2 == 1) {
-          return {.what = "property that must be understood", .newer = true};
+          return {.what = "unknown required property", .newer = true};
         }
     }
     if (!good) return malformed;

@@ -436,8 +436,8 @@ absl::Status TableBuilderImpl::CutBlock(const InternalKeyView* next) {
     const std::optional<EndLimit>& largest_limit) {
   if (!status_.ok()) return status_;
   if (properties_.entries == 0 || finished_) {
-    return Fail(absl::InternalError(
-        absl::StrCat(path_, ": a table is finished once, with entries")));
+    return Fail(absl::InternalError(absl::StrCat(
+        path_, ": Finish was called twice, or on a table without entries")));
   }
   if (absl::Status status = CutBlock(nullptr); !status.ok()) return status;
   data_.ReportFrameCheckFailures();

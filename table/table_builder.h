@@ -120,7 +120,8 @@ class TableBuilder {
   // Requires: TakesCompressed.
   virtual absl::Status AddCompressed(const InternalKeyView& /*key*/,
                                      const CompressedValue& /*value*/) {
-    return absl::InternalError("this builder takes no compressed values");
+    return absl::InternalError(
+        "this builder does not accept compressed values");
   }
 
   // Adds range deletes to the table. Call it at most once, before Finish.

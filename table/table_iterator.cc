@@ -286,7 +286,8 @@ absl::Status TableIterator::LoadValue(std::string_view* value) {
   if (b == partition_->count()) {
     return Fail(index_.fetcher->Error(
         index_.top->handle(partition_index_).offset,
-        {.what = "partition ends before the top index says"}));
+        {.what =
+             "index partition ends earlier than the top-level index says"}));
   }
   sought_ = b;
   if (const void* const cached = partition_->AddressOf(b)) {

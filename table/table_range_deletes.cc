@@ -88,7 +88,7 @@ RangeDeletes TableRangeDeletes::Trimmed(RangeDeletes set) const {
 
 // The blocks must end at or before the offset `limit`.
 Flaw TableRangeDeletes::ParseIndex(std::string_view index, uint64_t limit) {
-  constexpr Flaw kShort = {.what = "index of range deletes cut short"};
+  constexpr Flaw kShort = {.what = "index of range deletes is truncated"};
   Decoder in(index);
   uint64_t flags, offset;
   if (!in.ReadVarint64(&flags) || !in.ReadVarint64(&offset)) return kShort;
@@ -98,7 +98,7 @@ Flaw TableRangeDeletes::ParseIndex(std::string_view index, uint64_t limit) {
     if (!in.ReadLengthPrefixed(&key) || !in.ReadVarint64(&size)) return kShort;
     if (size > kMaxRangeDeletesSize || offset > limit ||
         size + kBlockTrailerSize > limit - offset) {
-      return {.what = "index of range deletes names an impossible block"};
+      return {.what = "index of range deletes has an invalid block handle"};
     }
     if (is_divided() && fetcher_.order().CompareUser(
                             FirstKeyOf(handles_.size() - 1), key) >= 0) {

@@ -167,7 +167,7 @@ absl::Status TableReaderImpl::TailBlock(const BlockHandle& handle, Tail* tail,
                                         std::string_view* content) const {
   LISSOM_RETURN_IF_ERROR(CheckHandle(handle,
                                      fetcher_.file_size() - Footer::kSize,
-                                     "footer names an impossible block"));
+                                     "footer has an invalid block handle"));
   const size_t size = handle.stored_size + kBlockTrailerSize;
   if (handle.offset >= tail->offset) {
     return fetcher_.OpenBlock(handle,
@@ -191,7 +191,7 @@ absl::Status TableReaderImpl::LoadProperties(Tail* tail) {
   const std::string_view ours = fetcher_.order().comparator().Name();
   if (properties_.comparator == ours) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat(fetcher_.path(), ": written in the order of comparator \"",
+      absl::StrCat(fetcher_.path(), ": written with comparator \"",
                    ToAbsl(Escape(properties_.comparator)), "\", opened with \"",
                    ToAbsl(ours), "\""));
 }
@@ -199,7 +199,7 @@ absl::Status TableReaderImpl::LoadProperties(Tail* tail) {
 absl::Status TableReaderImpl::LoadDictionary(Tail* tail) {
   if (!properties_.dictionary.has_value()) return absl::OkStatus();
   const BlockHandle& handle = *properties_.dictionary;
-  constexpr char kFlaw[] = "properties name an impossible dictionary";
+  constexpr char kFlaw[] = "properties have an invalid dictionary handle";
   if (handle.stored_size > kMaxDictionaryBytes) {
     return fetcher_.Error(footer_.properties.offset, {.what = kFlaw});
   }
@@ -261,7 +261,7 @@ absl::Status TableReaderImpl::LoadRangeDeletes(Tail* tail) {
   const BlockHandle& handle = *properties_.range_deletes;
   LISSOM_RETURN_IF_ERROR(
       CheckHandle(handle, footer_.properties.offset,
-                  "properties name an impossible block of range deletes"));
+                  "properties have an invalid block handle for range deletes"));
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(TailBlock(handle, tail, &content));
   if (Flaw flaw = range_deletes_.Parse(content, handle.offset)) {
@@ -364,8 +364,9 @@ absl::Status TableReaderImpl::Load(const TableReaderOptions& options) {
       b < partition->count() ? partition->handle(b).offset : data_end;
   if (offset > data_end || offset < trimmed_bytes_ ||
       data_end == trimmed_bytes_) {
-    return fetcher_.Error(top_->handle(p).offset,
-                          {.what = "partition names a block behind the data"});
+    return fetcher_.Error(
+        top_->handle(p).offset,
+        {.what = "index partition points to a block outside the data"});
   }
   return static_cast<uint64_t>(static_cast<double>(offset - trimmed_bytes_) /
                                static_cast<double>(data_end - trimmed_bytes_) *

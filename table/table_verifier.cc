@@ -90,9 +90,9 @@ class Verifier {
       // this separator must be the same as the one in the top index.
       if (order_.Compare(partition->separator(partition->count() - 1),
                          top.separator(p)) != 0) {
-        return Flawed(top.handle(p),
-                      "partition does not end where the top "
-                      "index says");
+        return Flawed(
+            top.handle(p),
+            "index partition does not end where the top-level index says");
       }
     }
     uint64_t before_partitions = next_data_;
@@ -167,7 +167,7 @@ class Verifier {
       if (std::max(copies.spare.offset, copies.in_tail.offset) >
           fetcher_.file_size()) {
         return Flawed(table_.footer.properties,
-                      "properties name an impossible dictionary");
+                      "properties have an invalid dictionary handle");
       }
       LISSOM_ASSIGN_OR_RETURN(const std::string used,
                               fetcher_.ReadBlock(copies.in_tail, options_.io));
@@ -198,11 +198,11 @@ class Verifier {
       LISSOM_RETURN_IF_ERROR(VisitBlock(handle, *block, partition.filter()));
       CopyKey(last_.view(), &largest_);
       if (order_.Compare(largest_.view(), partition.separator(b)) > 0) {
-        return Flawed(handle, "entries behind the block's separator");
+        return Flawed(handle, "block has entries after its separator key");
       }
       // Such a trailer would not move with the sequences of the entries.
       if (table_.properties.external && partition.separator(b).trailer != 0) {
-        return Flawed(handle, "a key is twice in a file to ingest");
+        return Flawed(handle, "duplicate key in a file to ingest");
       }
       CopyKey(partition.separator(b), &last_);
     }
@@ -251,13 +251,14 @@ class Verifier {
     }
     const std::string_view value = cursor_.value();
     if (key.kind() == EntryKind::kPutWithExpiry && ExpiryOf(value) == 0) {
-      return Flawed(handle, "a put with expiry has no time");
+      return Flawed(handle, "a put with expiry has no expiry time");
     }
     if (key.kind() == EntryKind::kBlobReference && !blob_uses_.Add(value)) {
-      return Flawed(handle, "a reference that the properties do not cover");
+      return Flawed(handle,
+                    "a blob reference that the properties do not cover");
     }
     if (properties.external && !IsExternalEntry(properties, key, value)) {
-      return Flawed(handle, "an entry that a file to ingest cannot have");
+      return Flawed(handle, "an entry that is not allowed in a file to ingest");
     }
     if (entries_ == 0) smallest_ = InternalKey(key);
     CopyKey(key, &last_);
@@ -302,7 +303,7 @@ class Verifier {
       return absl::OkStatus();
     }
     return Flawed(table_.footer.properties,
-                  "properties are not what the table holds");
+                  "properties do not match the contents of the table");
   }
 
   const OpenedTable& table_;

@@ -159,7 +159,7 @@ absl::Status Reworded(const absl::Status& status, std::string_view message) {
 }
 
 absl::Status KeyTooLongError() {
-  return WithDetail(absl::InvalidArgumentError("the key is over 8 MiB"),
+  return WithDetail(absl::InvalidArgumentError("the key is larger than 8 MiB"),
                     {.kind = ErrorKind::kKeyTooLong});
 }
 
@@ -244,12 +244,11 @@ absl::Status PathError(ErrorKind kind, std::string_view path,
 absl::Status LatchedError(const absl::Status& cause) {
   ErrorDetail detail = KnownDetail(cause);
   detail.severity = Severity::kWrites;
-  return WithDetail(
-      absl::FailedPreconditionError(absl::StrCat(
-          "writes are refused because of an earlier failure, until Resume or a "
-          "reopen: ",
-          PlainText(cause))),
-      detail);
+  return WithDetail(absl::FailedPreconditionError(absl::StrCat(
+                        "writes are rejected because of an earlier failure, "
+                        "until you call Resume or reopen the database: ",
+                        PlainText(cause))),
+                    detail);
 }
 
 absl::Status ClosedError() {

@@ -25,7 +25,7 @@ absl::Status Describe() {
   } catch (const std::exception& e) {
     return CallbackThrew(e.what());
   } catch (...) {
-    return CallbackThrew("something that is no std::exception");
+    return CallbackThrew("an exception that is not a std::exception");
   }
 }
 

@@ -48,9 +48,9 @@ absl::Status BackupDirectory::Enter(bool create) const {
     }
     std::erase_if(names, IsFileOfSystem);
     if (!names.empty()) {
-      return PathError(ErrorKind::kForeignFiles, path_,
-                       "is not a directory of backups, and is not empty" +
-                           HintAtFiles(names));
+      return PathError(
+          ErrorKind::kForeignFiles, path_,
+          "is not a backup directory, and is not empty" + HintAtFiles(names));
     }
   } else if (info.type != FileInfo::Type::kAbsent) {
     return PathError(ErrorKind::kForeignFiles, path_,
@@ -169,8 +169,8 @@ absl::Status BackupDirectory::Purge(
     if (info.type != FileInfo::Type::kFile) {
       return MissingFileError(
           TablePath(name),
-          absl::StrCat("a backup that would stay has this ", DataFileNoun(name),
-                       ", and it is gone"));
+          absl::StrCat("this ", DataFileNoun(name),
+                       " is missing, but a remaining backup needs it"));
     }
   }
   if (keep > 0 && keep < ids.backups.size()) {

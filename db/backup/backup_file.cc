@@ -37,15 +37,16 @@ absl::StatusOr<CheckedBackup> ReadCheckedBackup(FileSystem& files,
   };
   if (start.size() < kBackupHeaderBytes || !start.starts_with(kBackupMagic) ||
       word(9) != Hash64(start.substr(0, 9 * kWord))) {
-    return CorruptionError(path, 0, "the header of the backup is damaged");
+    return CorruptionError(path, 0, "the header of the backup is corrupt");
   }
   const uint64_t blob_files = word(1) >> 32;
   if (static_cast<uint32_t>(word(1)) != 0) {
     return absl::UnimplementedError(
-        absl::StrCat(path, ": a newer lissom has made this backup"));
+        absl::StrCat(path, ": this backup was made by a newer lissom"));
   }
   if (word(2) != id) {
-    return CorruptionError(path, 2 * kWord, "this is another backup");
+    return CorruptionError(path, 2 * kWord,
+                           "the file belongs to a different backup");
   }
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
   if (word(8) > size || size - word(8) != kBackupHeaderBytes + kWord ||

@@ -114,7 +114,9 @@ class BackupWriter {
     const TableToCopy stored = {.file = *file, .path = path, .table = its.data};
     LISSOM_ASSIGN_OR_RETURN(const uint64_t hash, HashOfEnds(stored));
     if (hash != its.hash) {
-      return CorruptionError(path, 0, "the file has other ends");
+      return CorruptionError(
+          path, 0,
+          "the hash of the file's first and last bytes does not match");
     }
     if (!options_.verify_shared_tables) return absl::OkStatus();
     return CopyChecked(stored, nullptr, [this] { return MayGoOn(); });

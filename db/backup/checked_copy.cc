@@ -37,7 +37,7 @@ absl::StatusOr<std::string_view> ReadExactly(const TableToCopy& from,
       const std::string_view bytes,
       from.file.Read(offset, size, buffer.data(), kCheckpointIo));
   if (bytes.size() == size) return bytes;
-  return CorruptionError(from.path, offset + bytes.size(), "ends too early");
+  return CorruptionError(from.path, offset + bytes.size(), "file is truncated");
 }
 
 constexpr uint64_t kCopyStepBytes = uint64_t{1} << 20;
@@ -148,7 +148,7 @@ class CheckedCopier {
     }
     if (is_valid) return absl::OkStatus();
     return CorruptionError(from_.path, index.offset,
-                           "index of range deletes cut short");
+                           "index of range deletes is truncated");
   }
 
   absl::Status CheckPlace(const BlockHandle& block) const {

@@ -279,8 +279,8 @@ absl::Status CheckCheckpointPath(FileSystem& files, const std::string& path) {
   if (names.empty()) return absl::OkStatus();
   return TakenPathError(
       path, IsUnfinishedCheckpoint(files, path)
-                ? "contains an unfinished checkpoint, or one "
-                  "that is being made"
+                ? "contains an unfinished checkpoint, or one that is still "
+                  "being created"
                 : "the directory is not empty" + HintAtFiles(names));
 }
 
@@ -337,7 +337,7 @@ absl::Status CopyTable(const RandomAccessFile& table, const std::string& from,
         const std::string_view bytes,
         table.Read(at, std::min<uint64_t>(size - at, buffer.size()),
                    buffer.data(), kCheckpointIo));
-    if (bytes.empty()) return CorruptionError(from, at, "ends too early");
+    if (bytes.empty()) return CorruptionError(from, at, "file is truncated");
     LISSOM_RETURN_IF_ERROR(copy->Append({&bytes, 1}, kCheckpointIo));
   }
   LISSOM_RETURN_IF_ERROR(copy->Sync(kCheckpointIo));

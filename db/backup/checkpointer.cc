@@ -211,8 +211,8 @@ absl::Status Checkpointer::CheckpointTables(ManifestState state,
   Quietly([&] {
     deps_.options.info_log->Log(
         LogLevel::kInfo,
-        absl::StrCat("made a checkpoint in ", path, ": ", tables,
-                     " tables, last sequence ", sequence));
+        absl::StrCat("created a checkpoint in ", path, ": ", tables,
+                     " tables, last sequence number ", sequence));
   });
   return absl::OkStatus();
 }

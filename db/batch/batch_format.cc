@@ -76,7 +76,7 @@ bool ReadFamily(std::string_view* body, uint32_t* family) {
     Decoder put(*body);
     std::string_view key;
     if (!put.ReadLengthPrefixed(&key) || ExpiryOf(put.rest()) == 0) {
-      return Malformed("write batch: a put with expiry has no time");
+      return Malformed("write batch: a put with expiry has no expiry time");
     }
   }
   return true;
@@ -115,7 +115,7 @@ absl::StatusOr<BatchReader> BatchReader::Open(std::string_view bytes) {
     return absl::UnimplementedError("write batch: written by a newer lissom");
   }
   if (!in.ReadFixed32(&count))
-    return Malformed("write batch: header cut short");
+    return Malformed("write batch: header is truncated");
   return BatchReader(in.rest(), count);
 }
 
@@ -125,7 +125,7 @@ absl::StatusOr<bool> BatchReader::Next(BatchEntry* entry) {
     uint8_t tag;
     std::string_view body;
     if (!in.ReadByte(&tag) || !in.ReadLengthPrefixed(&body)) {
-      return Malformed("write batch: entry cut short");
+      return Malformed("write batch: entry is truncated");
     }
     rest_ = in.rest();
     entry->kind = static_cast<EntryKind>(tag & kBatchKindMask);
@@ -151,7 +151,7 @@ absl::StatusOr<bool> BatchReader::Next(BatchEntry* entry) {
     if (entry->kind != EntryKind::kDelete) {
       Decoder put(body);
       if (!put.ReadLengthPrefixed(&entry->key)) {
-        return Malformed("write batch: key cut short");
+        return Malformed("write batch: key is truncated");
       }
       entry->value = put.rest();
     } else {
@@ -160,13 +160,15 @@ absl::StatusOr<bool> BatchReader::Next(BatchEntry* entry) {
     }
     if (entry->key.size() > WriteBatch::kMaxKeyBytes ||
         entry->value.size() > max_value) {
-      return Malformed("write batch: key or value over its limit");
+      return Malformed("write batch: key or value exceeds the size limit");
     }
-    if (left_ == 0) return Malformed("write batch: more changes than counted");
+    if (left_ == 0)
+      return Malformed("write batch: more changes than its header says");
     --left_;
     return true;
   }
-  if (left_ != 0) return Malformed("write batch: fewer changes than counted");
+  if (left_ != 0)
+    return Malformed("write batch: fewer changes than its header says");
   return false;
 }
 

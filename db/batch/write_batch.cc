@@ -85,28 +85,28 @@ WriteBatch& WriteBatch::operator=(WriteBatch&& other) noexcept {
 absl::Status WriteBatch::Handler::PutCF(uint32_t, std::string_view,
                                         std::string_view) {
   return absl::UnimplementedError(
-      "the batch has a put of another column family, and the handler does not "
-      "implement PutCF");
+      "the batch has a put in a non-default column family, and the handler "
+      "does not implement PutCF");
 }
 
 absl::Status WriteBatch::Handler::MergeCF(uint32_t, std::string_view,
                                           std::string_view) {
   return absl::UnimplementedError(
-      "the batch has a merge of another column family, and the handler does "
-      "not implement MergeCF");
+      "the batch has a merge in a non-default column family, and the handler "
+      "does not implement MergeCF");
 }
 
 absl::Status WriteBatch::Handler::DeleteRangeCF(uint32_t, std::string_view,
                                                 std::string_view) {
   return absl::UnimplementedError(
-      "the batch has a range delete of another column family, and the handler "
-      "does not implement DeleteRangeCF");
+      "the batch has a range delete in a non-default column family, and the "
+      "handler does not implement DeleteRangeCF");
 }
 
 absl::Status WriteBatch::Handler::DeleteCF(uint32_t, std::string_view) {
   return absl::UnimplementedError(
-      "the batch has a delete of another column family, and the handler does "
-      "not implement DeleteCF");
+      "the batch has a delete in a non-default column family, and the handler "
+      "does not implement DeleteCF");
 }
 
 absl::Status WriteBatch::Handler::PutWithExpiry(std::string_view,
@@ -120,7 +120,7 @@ absl::Status WriteBatch::Handler::PutWithExpiryCF(uint32_t, std::string_view,
                                                   std::string_view,
                                                   absl::Time) {
   return absl::UnimplementedError(
-      "the batch has a put with expiry of another column family, and the "
+      "the batch has a put with expiry in a non-default column family, and the "
       "handler does not implement PutWithExpiryCF");
 }
 
@@ -388,12 +388,13 @@ absl::Status WriteBatch::Iterate(Handler* handler) const {
 
 absl::StatusOr<WriteBatch> WriteBatch::FromData(std::string_view data) {
   if (data.size() > kMaxBatchBytes) {
-    return absl::InvalidArgumentError("write batch: over its limit");
+    return absl::InvalidArgumentError("write batch: exceeds the size limit");
   }
   LISSOM_ASSIGN_OR_RETURN(const Features features, FeaturesOfBatch(data));
   if ((features & kIngestedTables) != 0) {
     return absl::UnimplementedError(
-        "write batch: only a log can have the marker of an ingestion");
+        "write batch: contains an ingestion marker, which is valid only in the "
+        "WAL");
   }
   return Guarded([&]() -> absl::StatusOr<WriteBatch> {
     WriteBatch batch;
@@ -409,14 +410,15 @@ absl::Status WriteBatch::Validate() const {
       return absl::OkStatus();
     case Flaw::kNoMemory:
       return absl::ResourceExhaustedError(
-          "write batch: there was no memory for one of its changes");
+          "write batch: ran out of memory while a change was added");
     case Flaw::kMixedDatabases:
       return absl::InvalidArgumentError(
-          "write batch: its column families are not all of one open database");
+          "write batch: its column families do not all belong to the same open "
+          "database");
     default:
       return absl::InvalidArgumentError(
-          "write batch: a key is over 8 MiB, a value over 1 GiB, or all "
-          "together over 4 GiB");
+          "write batch: a key exceeds 8 MiB, a value exceeds 1 GiB, or the "
+          "whole batch exceeds 4 GiB");
   }
 }
 

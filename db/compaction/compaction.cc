@@ -122,7 +122,9 @@ absl::Status CheckRemoval(const CompactionPlan& plan) {
   if (plan.reason == CompactionPlan::Reason::kExpiry) {
     return MayExpireWhole(*plan.version, plan.start_level, plan.inputs)
                ? absl::OkStatus()
-               : Broken(plan, "has values that stay, or hides older tables");
+               : Broken(
+                     plan,
+                     "has values that have not expired, or hides older tables");
   }
   const VersionCovers covers(*plan.version);
   for (const auto& table : plan.inputs) {
@@ -244,7 +246,7 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
   // no key with the inputs.
   for (int n = plan.start_level + 1; n < plan.LevelOfOverlapping(0); ++n) {
     if (!plan.begin.has_value() && !plan.version->level(n).empty()) {
-      return Broken(plan, absl::StrCat("passes by tables of level ", n));
+      return Broken(plan, absl::StrCat("skips tables of level ", n));
     }
   }
   // In a level below 0, each user key is in one table only. So a plan may take

@@ -342,7 +342,7 @@ class Merge {
                                       table.smallest.user_key)) {
           return absl::InternalError(
               absl::StrCat("new table ", table.number,
-                           " does not begin behind the part before it"));
+                           " does not begin after the part before it"));
         }
         NoteSnapshots(table);
         tables.push_back(std::move(table));

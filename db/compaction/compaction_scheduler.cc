@@ -512,15 +512,14 @@ void CompactionScheduler::NoteNoSpace(const Choice& choice,
     return;
   }
   largest_budget_ = UINT64_MAX;
-  const absl::Status status =
-      WithDetail(absl::ResourceExhaustedError(absl::StrCat(
-                     "no space for the compaction \"", DebugString(choice.plan),
-                     "\": the disk is ",
-                     conditions.space.max_budget == UINT64_MAX
-                         ? "full"
-                         : absl::StrCat("down to ", conditions.space.max_budget,
-                                        " bytes"))),
-                 {.kind = ErrorKind::kNoSpace});
+  const absl::Status status = WithDetail(
+      absl::ResourceExhaustedError(absl::StrCat(
+          "no space for the compaction \"", DebugString(choice.plan), "\": ",
+          conditions.space.max_budget == UINT64_MAX
+              ? "the disk is full"
+              : absl::StrCat("only ", conditions.space.max_budget,
+                             " bytes are available"))),
+      {.kind = ErrorKind::kNoSpace});
   if (choice.request == nullptr) {
     NoteFailure(status, conditions.now);
   } else {
@@ -671,8 +670,8 @@ void CompactionScheduler::SettleRequests(const VersionPtr& version) {
     if (!plan.has_value()) continue;
     const std::optional<uint64_t> damaged = maker.QuarantinedIn(*plan);
     if (!damaged.has_value()) continue;
-    request->Stop(absl::DataLossError(absl::StrCat(
-        "table ", *damaged, " in the range was found to be damaged")));
+    request->Stop(absl::DataLossError(
+        absl::StrCat("table ", *damaged, " in the range is corrupt")));
   }
   std::erase_if(requests_, [](const auto& there) { return there->done(); });
 }

@@ -138,10 +138,11 @@ absl::Status Closer::CloseDurably() {
   Quietly([&] {
     deps_.options.info_log->Log(
         LogLevel::kWarning,
-        absl::StrCat(flushes_ && needs_logs_
-                         ? "the logs stay, because the last flush has failed: "
-                         : "could not write a new manifest: ",
-                     PlainText(flushed)));
+        absl::StrCat(
+            flushes_ && needs_logs_
+                ? "the WAL files are kept, because the last flush failed: "
+                : "could not write a new manifest: ",
+            PlainText(flushed)));
   });
   return absl::OkStatus();
 }

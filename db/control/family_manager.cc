@@ -87,7 +87,7 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
     }
     const uint32_t last = deps_.versions.last_family();
     if (last == std::numeric_limits<uint32_t>::max()) {
-      return absl::ResourceExhaustedError("column family ids are used up");
+      return absl::ResourceExhaustedError("no column family ids are left");
     }
     // Before `sized` is moved.
     std::shared_ptr<const TableSource> source = SourceForFamily(

@@ -24,7 +24,7 @@ absl::Status CheckMayReplace(FileSystem& files, const std::string& directory) {
                           HasForeignOptionsFile(files, directory));
   if (!is_foreign) return absl::OkStatus();
   return absl::AlreadyExistsError(
-      "OPTIONS was not written by lissom, or is damaged; remove or rename it");
+      "OPTIONS was not written by lissom, or is corrupt; remove or rename it");
 }
 
 }  // namespace

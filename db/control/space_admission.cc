@@ -40,11 +40,11 @@ bool HoldsPut(const WriteBatch& batch,
 absl::Status Level0Error(const absl::Status& cause) {
   const ErrorKind kind = DetailOf(cause).value_or(ErrorDetail{}).kind;
   return WithDetail(
-      absl::ResourceExhaustedError(absl::StrCat(
-          "level 0 has as many tables as it may have "
-          "(level0_stop_writes_trigger), and they cannot be compacted. Deletes "
-          "are accepted, puts again when this has passed: ",
-          PlainText(cause))),
+      absl::ResourceExhaustedError(
+          absl::StrCat("level 0 has reached level0_stop_writes_trigger, and "
+                       "its tables cannot be compacted. Deletes are accepted. "
+                       "Puts fail until this error clears: ",
+                       PlainText(cause))),
       {.kind = kind == ErrorKind::kNoSpace ? kind : ErrorKind::kStalled,
        .stall_cause = StallCause::kLevel0Files});
 }
@@ -150,7 +150,7 @@ absl::Status SpaceAdmission::BeginCopies(uint64_t bytes, bool frees_space) {
       status = WithDetail(absl::ResourceExhaustedError(absl::StrCat(
                               deps_.path,
                               ": compactions or other ingestions need the free "
-                              "space of the disk; try again later")),
+                              "disk space; try again later")),
                           {.kind = ErrorKind::kNoSpace, .file = deps_.path});
     }
     if (!status.ok() && !frees_space) return status;
@@ -279,11 +279,11 @@ absl::Status SpaceAdmission::SpaceLimitError(uint64_t bytes) {
       used + bytes <= limit + deps_.cleaner.remover().unremoved_bytes();
   return WithDetail(
       absl::ResourceExhaustedError(absl::StrCat(
-          "max_space_bytes (", limit, ") is used up: tables and logs have ",
+          "max_space_bytes (", limit, ") is used up: tables and WAL files use ",
           used, " bytes, and compactions can free none of them. ",
-          is_stuck ? "Files that are not needed any more cannot be removed: "
-                   : "Delete something, close iterators that are old, end a "
-                     "pause of compactions, or raise the limit",
+          is_stuck ? "Obsolete files cannot be removed: "
+                   : "Delete data, close old iterators, resume paused "
+                     "compactions, or raise the limit",
           is_stuck ? PlainText(deps_.cleaner.remover().last_error()) : "",
           WhatHoldsSpace())),
       {.kind = ErrorKind::kNoSpace});
@@ -301,11 +301,12 @@ absl::Status SpaceAdmission::FullDiskError(const DiskAllowance::Write& write,
                 "when "
           : FitOf(deps_.space.sizes(), kFewDeletes).lacking == 0 &&
                   write.has_put
-              ? ": the disk is full. Deletes are accepted, puts again when "
+              ? ": the disk is full. Deletes are accepted. Puts are accepted "
+                "again when "
               : ": the disk is full, and deletes have used up their part of "
                 "the reserve. This write is accepted when ",
-          lacking, " bytes more are free", WhatHoldsSpace(),
-          ". Checkpoints on this disk keep replaced files, too")),
+          lacking, " more bytes are free", WhatHoldsSpace(),
+          ". Checkpoints on this disk also keep replaced files")),
       {.kind = ErrorKind::kNoSpace, .file = deps_.path});
 }
 
@@ -326,8 +327,8 @@ std::string SpaceAdmission::WhatHoldsSpace() {
     }
   });
   std::string text =
-      absl::StrCat(". Tables and blob files have ", deps_.space.table_bytes(),
-                   " bytes, and logs ", deps_.writes.wal_bytes());
+      absl::StrCat(". Tables and blob files use ", deps_.space.table_bytes(),
+                   " bytes, and WAL files ", deps_.writes.wal_bytes());
   if (const uint64_t bytes = deps_.space.obsolete_bytes(); bytes > 0) {
     absl::StrAppend(&text, ". Iterators hold ", bytes,
                     " bytes of replaced files");
@@ -338,7 +339,7 @@ std::string SpaceAdmission::WhatHoldsSpace() {
   }
   if (largest > deps_.compactions.SpaceForCompactions().max_budget) {
     absl::StrAppend(&text, ". One table has ", largest,
-                    " bytes, and a compaction of it needs as many free ones");
+                    " bytes, and compacting it needs that much free space");
   }
   if (is_paused) text += ". Compactions are paused";
   if (const absl::Status failure = deps_.compactions.LastError();

@@ -60,7 +60,7 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
     const CommitTerms* terms) {
   if (options.sync && options.disable_wal) {
     return absl::InvalidArgumentError(
-        "a write with sync needs the log: disable_wal must be off");
+        "a write with sync needs the WAL: disable_wal must be off");
   }
   // If the batch changes several families, CheckFamilies checks their orders.
   if (!has_stock_order_ && (request.features & kColumnFamilies) == 0)
@@ -304,7 +304,7 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
   if (!absl::IsDeadlineExceeded(status)) return status;
   if (wait_limit.no_slowdown) {
     return absl::UnavailableError(
-        "the write would have to wait for the lock of a transaction");
+        "the write would have to wait for a lock that a transaction holds");
   }
   deps_.metrics.Add(Counter::kLockTimeouts);
   return status;

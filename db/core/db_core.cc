@@ -45,8 +45,8 @@ std::unique_ptr<Iterator> NewIteratorOf(
 
 absl::Status ForeignFamilyError() {
   return absl::InvalidArgumentError(
-      "the column family is of another database, or of an earlier open of this "
-      "one");
+      "the column family handle belongs to another database, or to an earlier "
+      "open of this one");
 }
 
 DbCore::DbCore(OpenMark::Users users)

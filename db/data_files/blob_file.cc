@@ -121,7 +121,7 @@ absl::Status BlobFile::Begin(const BlobReference& reference, Loading& loading,
   if (request.scratch != nullptr) return absl::OkStatus();
   return WithDetail(
       absl::ResourceExhaustedError(absl::StrCat(
-          path_, ": no memory for the value at offset ", reference.offset)),
+          path_, ": out of memory for the value at offset ", reference.offset)),
       {.kind = ErrorKind::kNoResources,
        .file = path_,
        .offset = reference.offset});

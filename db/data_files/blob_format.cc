@@ -20,7 +20,7 @@ absl::Status ReadBlobBytes(const BlobSource& source, uint64_t offset,
   LISSOM_ASSIGN_OR_RETURN(const std::string_view got,
                           source.file.Read(offset, size, to, source.io));
   if (got.size() != size) {
-    return CorruptionError(source.path, offset, "file cut short");
+    return CorruptionError(source.path, offset, "file is truncated");
   }
   if (got.data() != to) std::memcpy(to, got.data(), size);
   return absl::OkStatus();
@@ -58,13 +58,14 @@ absl::Status CheckBlobHeader(const BlobSource& source, char* header) {
   LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo found,
                           ReadBlobHeader(source, header));
   if (found.id != source.info.id) {
-    return CorruptionError(source.path, 0,
-                           "another blob file stands here: wrong id");
+    return CorruptionError(
+        source.path, 0,
+        "file is a different blob file than expected: wrong id");
   }
   if (found.size == source.info.size) return absl::OkStatus();
   return CorruptionError(source.path, std::min(found.size, source.info.size),
                          found.size < source.info.size
-                             ? "file cut short"
+                             ? "file is truncated"
                              : "bytes after the last record");
 }
 
@@ -83,7 +84,7 @@ absl::StatusOr<size_t> VisitBlobs(const BlobSource& source, uint64_t offset,
                                   .size = DecodeFixed32(sizes + 4)};
     if (!record.HasValidSizes() || !source.info.Holds(record)) {
       return CorruptionError(source.path, record.offset,
-                             "record of an impossible size");
+                             "record has an invalid size");
     }
     if (record.record_bytes() > window.size() - used) {
       *next_bytes = record.record_bytes();
@@ -129,7 +130,7 @@ absl::StatusOr<std::string_view> OpenBlobRecord(const BlobSource& source,
                                                 bool verify) {
   const char* flaw = nullptr;
   if (record.size() != reference.record_bytes()) {
-    flaw = "file cut short";
+    flaw = "file is truncated";
   } else if (verify &&
              !EndsWithChecksum(source.info.id, reference.offset, record)) {
     flaw = "record checksum mismatch";
@@ -177,7 +178,7 @@ absl::Status CheckBlobFile(const BlobSource& source, WritableFile* copy,
   for (uint64_t offset = kBlobHeaderBytes; offset < source.info.size;) {
     const uint64_t left = source.info.size - offset;
     if (left < kBlobFramingBytes) {
-      return CorruptionError(source.path, offset, "record cut short");
+      return CorruptionError(source.path, offset, "record is truncated");
     }
     buffer.Resize(std::min(left, std::max(kWindowBytes, next_bytes)));
     LISSOM_RETURN_IF_ERROR(

@@ -31,7 +31,7 @@ absl::StatusOr<std::string> ReadTablePart(const RandomAccessFile& file,
       const std::string_view bytes,
       file.Read(offset, size, scratch.data(), kWholeTable.io));
   if (bytes.size() != size) {
-    return CorruptionError(path, offset, "file cut short");
+    return CorruptionError(path, offset, "file is truncated");
   }
   return std::string(bytes);
 }
@@ -44,7 +44,8 @@ absl::StatusOr<TableProperties> ReadProperties(const RandomAccessFile& file,
   const uint64_t size = uint64_t{handle.stored_size} + kBlockTrailerSize;
   if (size > footer_at || handle.offset > footer_at - size ||
       size > kMaxBlockSize) {
-    return CorruptionError(path, footer_at, "footer names an impossible block");
+    return CorruptionError(path, footer_at,
+                           "footer has an invalid block handle");
   }
   LISSOM_ASSIGN_OR_RETURN(const std::string block,
                           ReadTablePart(file, path, handle.offset, size));

@@ -118,8 +118,8 @@ absl::StatusOr<size_t> BatchChecker::CheckRanges(const WriteBatch& batch) {
         key_bytes += keys.begin.size() + keys.end.size();
         if (key_bytes > WriteBatch::kMaxRangeKeyBytes) {
           return absl::InvalidArgumentError(
-              "DeleteRange: the keys of all ranges in a batch have more than "
-              "256 MiB");
+              "DeleteRange: the keys of all ranges in a batch exceed 256 MiB "
+              "in total");
         }
         const Family* const family =
             id == 0 ? &families_.default_family() : families.Find(id).get();

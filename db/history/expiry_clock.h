@@ -67,7 +67,7 @@ class ExpiryClock {
 // The error for a kPutWithExpiry whose ExpiryOf is 0.
 inline absl::Status MalformedExpiryError() {
   return absl::DataLossError(
-      "a table has a put with expiry but without a time");
+      "a table has a put with expiry that has no expiry time");
 }
 
 }  // namespace lissom

@@ -131,8 +131,8 @@ absl::StatusOr<TableMetadata> CheckExternalFile(
   const TableProperties& properties = identity.properties;
   // With a list of blob files it would make the database depend on these.
   if (!properties.external || !properties.blob_files.empty()) {
-    return NotExternal(path,
-                       "is a table of a database, not a file of SstFileWriter");
+    return NotExternal(
+        path, "is a table of a database, not a file written by SstFileWriter");
   }
   const std::string_view name = order.comparator().Name();
   if (properties.comparator != name) {

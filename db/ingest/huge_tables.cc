@@ -80,10 +80,11 @@ void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
   }
   deps.options.info_log->Log(
       LogLevel::kWarning,
-      absl::StrCat("column family ", Escape(FamilyNameOf(keyspace.source())),
-                   " has a table of ", bytes,
-                   " bytes, and the disk has less free. Until it can be split, "
-                   "the space of its overwritten values does not come back"));
+      absl::StrCat(
+          "column family ", Escape(FamilyNameOf(keyspace.source())),
+          " has a table of ", bytes,
+          " bytes, which is more than the free disk space. Until the table can "
+          "be split, the space of its overwritten values cannot be reclaimed"));
 }
 
 }  // namespace

@@ -562,8 +562,8 @@ class Ingestion {
     }
     deps_.options.info_log->Log(
         LogLevel::kInfo,
-        absl::StrCat("ingested ", edit.added.size(), " tables, last sequence ",
-                     *edit.last_sequence));
+        absl::StrCat("ingested ", edit.added.size(),
+                     " tables, last sequence number ", *edit.last_sequence));
     for (const Target& target : targets_) WarnOfLastingValues(*target.part);
   }
 

@@ -111,7 +111,7 @@ class ExternalFileWriter final : public SstFileWriter {
     try {
       if (mark_.inherited()) return InheritedError();
       if (!unfinished_) {
-        return absl::FailedPreconditionError("the file is finished");
+        return absl::FailedPreconditionError("the file is already finished");
       }
       return step();
     } catch (...) {
@@ -138,7 +138,7 @@ class ExternalFileWriter final : public SstFileWriter {
                         std::string_view value) {
     LISSOM_RETURN_IF_ERROR(CheckKeySize(key));
     if (value.size() > WriteBatch::kMaxValueBytes) {
-      return absl::InvalidArgumentError("the value is over 1 GiB");
+      return absl::InvalidArgumentError("the value is larger than 1 GiB");
     }
     if (builder_ != nullptr && options_.order.CompareUser(last_, key) >= 0) {
       return absl::InvalidArgumentError(absl::StrCat(

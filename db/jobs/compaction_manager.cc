@@ -651,9 +651,9 @@ absl::StatusOr<bool> CompactionManager::CompactStep(
     Quietly([&] {
       deps_.options.info_log->Log(
           LogLevel::kInfo,
-          absl::StrCat("job ", event.job, " has kept ", skipped,
-                       " values from the compaction filter until no snapshot "
-                       "sees them"));
+          absl::StrCat("job ", event.job,
+                       " did not apply the compaction filter to ", skipped,
+                       " values, because a snapshot still sees them"));
     });
   }
   for (const VersionEdit::NewTable& added : result.edit.added) {

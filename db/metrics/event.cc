@@ -115,9 +115,9 @@ std::string Text(const BackgroundErrorEvent& e) {
 
 std::string Text(const ResumedEvent& e) {
   return absl::StrCat("writes are accepted again",
-                      e.automatic ? ", by itself, after " : ", after ",
+                      e.automatic ? ", automatically, after " : ", after ",
                       DurationText(e.refused),
-                      "; had been refused for: ", Plain(e.cause));
+                      "; they were rejected because of: ", Plain(e.cause));
 }
 
 // --- JSON

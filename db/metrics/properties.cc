@@ -210,10 +210,10 @@ absl::Status NoSuchProperty(std::string_view name) {
       nearest = &property;
     }
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat("no property \"", Escape(name), "\"; the nearest is \"",
-                   ToAbsl(parts.prefix), nearest->Shown(),
-                   "\", and \"lissom.properties\" lists all"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "no property \"", Escape(name), "\"; the closest match is \"",
+      ToAbsl(parts.prefix), nearest->Shown(),
+      "\", and \"lissom.properties\" lists all properties"));
 }
 
 struct Found {
@@ -276,7 +276,7 @@ absl::StatusOr<uint64_t> PropertyInt(std::string_view name,
   if (!found.property->is_number()) {
     return absl::InvalidArgumentError(
         absl::StrCat("property \"", Escape(name),
-                     "\" is text, not a number: ask GetProperty"));
+                     "\" is text, not a number: use GetProperty"));
   }
   return NumberOf(found, source);
 }

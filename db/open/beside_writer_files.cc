@@ -23,7 +23,7 @@ absl::Status ReadFully(const RandomAccessFile& file, uint64_t offset,
   LISSOM_ASSIGN_OR_RETURN(const std::string_view got,
                           file.Read(offset, size, to, context));
   if (got.size() != size) {
-    return CorruptionError(path, offset + got.size(), "the file was cut short");
+    return CorruptionError(path, offset + got.size(), "the file was truncated");
   }
   if (got.data() != to) std::memcpy(to, got.data(), size);
   return absl::OkStatus();
@@ -196,9 +196,9 @@ BesideWriterFiles::OpenForRead(const std::string& path,
         !IsMissingFile(file.status())) {
       return file;
     }
-    return WithDetail(absl::UnavailableError(
-                          absl::StrCat(path, ": the writer has removed this ",
-                                       DataFileNoun(path), "; open again")),
+    return WithDetail(absl::UnavailableError(absl::StrCat(
+                          path, ": the writer has removed this ",
+                          DataFileNoun(path), "; reopen the database")),
                       {.kind = ErrorKind::kMissingFile, .file = path});
   }
   if (context.kind == IoContext::Kind::kTable && notes_tables_) {

@@ -53,8 +53,8 @@ const char* DataFileNoun(const std::string& path) {
 
 absl::Status GoneFileError(const std::string& path) {
   return MissingFileError(
-      path, absl::StrCat("the manifest names this ", DataFileNoun(path),
-                         ", and it is gone"));
+      path, absl::StrCat("the manifest lists this ", DataFileNoun(path),
+                         ", but it is missing"));
 }
 
 }  // namespace lissom

@@ -83,8 +83,9 @@ absl::StatusOr<Proof> FindProof(FileSystem& files, const std::string& path) {
   LISSOM_RETURN_IF_ERROR(RefuseOtherEngines(files, path));
   return ProofBesideCurrent(
       files, path,
-      PathError(ErrorKind::kForeignFiles, path,
-                "is not a lissom database (CURRENT is not lissom's)"));
+      PathError(
+          ErrorKind::kForeignFiles, path,
+          "is not a lissom database (CURRENT was not written by lissom)"));
 }
 
 // Does this result of RemoveDirectory say that the directory is not ours to

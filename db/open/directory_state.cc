@@ -157,9 +157,10 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
     }
   }
   if (!ours.empty()) {
-    return MissingFileError(CurrentFileName(directory),
-                            absl::StrCat("the file is gone, but ", ours,
-                                         " of a database is there"));
+    return MissingFileError(
+        CurrentFileName(directory),
+        absl::StrCat("the file is missing, but the database file ", ours,
+                     " exists"));
   }
   // Destroy leaves what a repair has put aside in "lost".
   const auto count =
@@ -189,9 +190,9 @@ absl::StatusOr<std::string> FindFileOfLissom(FileSystem& files,
                                        /*is_whole=*/false));
   if (const std::string name = FindFileOfOtherDatabase(files, directory, found);
       !name.empty()) {
-    return PathError(
-        ErrorKind::kForeignFiles, directory,
-        absl::StrCat("is not a lissom database (", name, " is not lissom's)"));
+    return PathError(ErrorKind::kForeignFiles, directory,
+                     absl::StrCat("is not a lissom database (", name,
+                                  " was not written by lissom)"));
   }
   std::string manifest;
   std::string data_file;

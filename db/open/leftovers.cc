@@ -107,11 +107,12 @@ std::vector<std::string> RemoveObsolete(FileSystem& files,
     if (file.type == FileType::kReserve) continue;  // It keeps its space.
     if (!file.unread.ok()) {
       log.Log(LogLevel::kWarning,
-              absl::StrCat("a file is left alone: ", PlainText(file.unread)));
+              absl::StrCat("keeping a file that cannot be read: ",
+                           PlainText(file.unread)));
       continue;
     }
     if (file.evidence != FileEvidence::kProof) {
-      log.Log(LogLevel::kInfo, "removing the leftover " + file.name);
+      log.Log(LogLevel::kInfo, "removing the leftover file " + file.name);
     }
     names.push_back(file.name);
   }

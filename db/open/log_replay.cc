@@ -69,8 +69,9 @@ class Replay {
     for (const auto& log : input_.manifest.logs) {
       if (!std::binary_search(input_.present.begin(), input_.present.end(),
                               log.number)) {
-        return MissingFileError(PathOf(log.number),
-                                "the manifest names this log, and it is gone");
+        return MissingFileError(
+            PathOf(log.number),
+            "the manifest lists this WAL file, but it is missing");
       }
     }
     return absl::OkStatus();
@@ -94,7 +95,7 @@ class Replay {
     result_.last_seen = std::max(result_.last_seen, header.base_sequence);
     if (registered != nullptr && header.id != registered->id) {
       return CorruptionError(PathOf(number), 0,
-                             "this is another log of this name");
+                             "this is a different WAL file with the same name");
     }
     if (registered == nullptr) {
       // An unregistered log without records need not continue the chain either.
@@ -107,15 +108,16 @@ class Replay {
                             BeginOf(header));
     if (begin.has_value() && *begin < result_.last_applied) {
       return CorruptionError(PathOf(number), 0,
-                             "the log does not follow the one before it");
+                             "the WAL file does not continue the previous one");
     }
     if (Continues(begin, header.base_sequence)) {
       LISSOM_RETURN_IF_ERROR(ApplyLog(**reader, number));
     } else {
       if (!break_.has_value()) {
         if (!last_end_.has_value()) {
-          return CorruptionError(PathOf(number), 0,
-                                 "the log begins after a gap: one is missing");
+          return CorruptionError(
+              PathOf(number), 0,
+              "the WAL file begins after a gap: an earlier one is missing");
         }
         break_ = last_end_;
       }
@@ -162,7 +164,8 @@ class Replay {
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
     if (!more) return std::nullopt;
     if (record.skipped >= record.ordinal) {
-      return CorruptionError(path, 0, "a record skips more than there was");
+      return CorruptionError(
+          path, 0, "a record skips more sequence numbers than precede it");
     }
     return record.ordinal - record.skipped - 1;
   }
@@ -224,19 +227,19 @@ class Replay {
     if (record.ordinal != expected) {
       return CorruptionError(
           PathOf(number), offset,
-          absl::StrCat("a record with sequence ", record.ordinal, " where ",
-                       expected, " follows"));
+          absl::StrCat("a record has sequence number ", record.ordinal,
+                       " instead of ", expected));
     }
     if (record.skipped > kMaxSequence - result_.last_applied) {
       return CorruptionError(PathOf(number), offset,
-                             "a record's sequences are too large");
+                             "a record's sequence numbers are too large");
     }
     result_.last_applied += record.skipped;
     absl::StatusOr<BatchReader> batch = BatchReader::Open(record.payload);
     absl::Status status = batch.status();
     if (status.ok() && batch->count() > kMaxSequence - result_.last_applied) {
       return CorruptionError(PathOf(number), offset,
-                             "a record's sequences are too large");
+                             "a record's sequence numbers are too large");
     }
     if (status.ok()) status = apply_(record.payload, record.ordinal);
     if (absl::IsInvalidArgument(status)) {
@@ -263,7 +266,7 @@ class Replay {
     }
     return CorruptionError(
         PathOf(number), end.offset,
-        absl::StrCat("the log was closed with ", closed->length,
+        absl::StrCat("the WAL file was closed with ", closed->length,
                      " bytes, but its content does not match that"));
   }
 
@@ -313,8 +316,8 @@ class Replay {
         behind_break ? break_->at : SyncMark{end->first, end->second};
     return CorruptionError(
         PathOf(at.log_number), at.offset,
-        absl::StrCat("the log is damaged: it had been durable up to offset ",
-                     greatest_mark_.offset, " of log ",
+        absl::StrCat("the WAL is corrupt: it had been durable up to offset ",
+                     greatest_mark_.offset, " of WAL file ",
                      greatest_mark_.log_number));
   }
 
@@ -335,9 +338,9 @@ class Replay {
     const SyncMark& at = break_.has_value() ? break_->at : last_end_->at;
     return CorruptionError(
         PathOf(at.log_number), at.offset,
-        absl::StrCat("the log is damaged: tables have changes up to sequence ",
-                     needed, ", and the logs only up to ",
-                     result_.last_applied));
+        absl::StrCat(
+            "the WAL is corrupt: tables have changes up to sequence number ",
+            needed, ", but the WAL only up to ", result_.last_applied));
   }
 
   // Does the recovery mode accept this break as the end of the logs?
@@ -352,7 +355,7 @@ class Replay {
   absl::Status AcceptBreak() {
     if (!ModeAllowsBreak()) {
       return CorruptionError(PathOf(break_->at.log_number), break_->at.offset,
-                             "the end of the log is incomplete or invalid, and "
+                             "the end of the WAL is incomplete or invalid, and "
                              "wal_recovery_mode does not accept that");
     }
     result_.torn = true;
@@ -387,7 +390,7 @@ absl::StatusOr<LogReplayResult> ReplayLogs(
 
 std::string DescribeTornTail(const LogReplayResult& replay) {
   std::string text =
-      absl::StrCat("the log is incomplete from ", replay.torn_where, " on");
+      absl::StrCat("the WAL is incomplete, starting in ", replay.torn_where);
   const uint64_t count = replay.records_left_out;
   if (count == 0) return text;
   return absl::StrCat(
@@ -401,9 +404,9 @@ std::vector<std::string> WarningsOfEnds(const ManifestState& manifest,
   std::vector<std::string> warnings;
   if (manifest.is_torn) {
     warnings.push_back(absl::StrCat(
-        "the manifest is incomplete from ",
+        "the manifest is incomplete, starting in ",
         ManifestFileName(directory, manifest.manifest_number), " at offset ",
-        manifest.manifest_bytes, " on; the edit there does not take effect"));
+        manifest.manifest_bytes, "; the edit there is ignored"));
   }
   if (replay.torn) {
     warnings.push_back(DescribeTornTail(replay) +
@@ -421,7 +424,7 @@ absl::Status CheckHasIngestions(const ManifestState& manifest,
   return CorruptionError(
       ManifestFileName(directory, manifest.manifest_number),
       manifest.manifest_bytes,
-      "the edit of a finished ingestion is damaged or missing");
+      "the edit of a finished ingestion is corrupt or missing");
 }
 
 bool IsIngestMarker(std::string_view batch) {

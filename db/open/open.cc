@@ -483,7 +483,7 @@ class Opener {
         LogLevel::kInfo,
         absl::StrCat(exists_ ? "opened" : "created", " ", path_, ": ",
                      versions->TableCount(), " tables, ", state.replay.records,
-                     " log records replayed, last sequence ", last));
+                     " WAL records replayed, last sequence number ", last));
     // macOS gives a process only 256 descriptors.
     if (const uint64_t max_tables = TableLimits(options_).tables;
         versions->TableCount() > max_tables) {

@@ -24,8 +24,8 @@ absl::Status CheckFilters(const Options& options, const SavedOptions& saved,
       if (change.name != kFilterOption || change.now != "none") continue;
       return absl::InvalidArgumentError(
           absl::StrCat(directory, ": column family ", Escape(name),
-                       " was last used with a compaction filter; give it "
-                       "again, or open once without use_saved_options"));
+                       " was last used with a compaction filter; pass the "
+                       "filter again, or open once without use_saved_options"));
     }
   }
   return absl::OkStatus();
@@ -50,9 +50,9 @@ absl::Status CheckExpiry(const Options& options, const std::string& directory,
         {.kind = ErrorKind::kMergeOperator,
          .file = directory,
          .family = source->family_name},
-        absl::StrCat("column family ", Escape(FamilyNameOf(*source)),
-                     " has values with an expiry, and is opened with a merge "
-                     "operator"));
+        absl::StrCat(
+            "column family ", Escape(FamilyNameOf(*source)),
+            " has values with an expiry, but is opened with a merge operator"));
   }
   return absl::OkStatus();
 }
@@ -75,8 +75,8 @@ void LogChangedSettings(const Options& options, const SavedOptions& saved,
     for (const SavedOptions::Change& change : saved.ChangesIn(options, name)) {
       options.info_log->Log(
           ChangesResults(change.name) ? LogLevel::kWarning : LogLevel::kInfo,
-          absl::StrCat("column family ", Escape(name), " drops its saved ",
-                       ToAbsl(change.name), " = ", change.saved, " for ",
+          absl::StrCat("column family ", Escape(name), " changes its saved ",
+                       ToAbsl(change.name), " = ", change.saved, " to ",
                        change.now));
     }
   }

@@ -32,11 +32,12 @@ std::string EndOfAddition(std::string_view section) {
 
 absl::Status DamagedOptionsError(
     const std::string& directory,
-    const char* what = "is damaged, or was not written by lissom") {
+    const char* what = "is corrupt, or was not written by lissom") {
   const std::string path = OptionsFileName(directory);
   return WithDetail(
-      absl::DataLossError(absl::StrCat(
-          path, ": ", what, "; remove it, and give all options once")),
+      absl::DataLossError(absl::StrCat(path, ": ", what,
+                                       "; remove it, and open the database "
+                                       "once with all options set explicitly")),
       {.kind = ErrorKind::kCorruption, .file = path});
 }
 

@@ -118,7 +118,7 @@ absl::StatusOr<FileEvidence> EvidenceOfHeader(FileSystem& files,
 
 std::string FoundFiles::DescribeForeign() const {
   constexpr size_t kMaxNames = 20;
-  std::string text = "files that are not the database's are left alone:";
+  std::string text = "ignoring files that do not belong to the database:";
   for (size_t i = 0; i < std::min(foreign.size(), kMaxNames); ++i) {
     absl::StrAppend(&text, " ", foreign[i].name);
   }

@@ -7,7 +7,7 @@ namespace lissom {
 
 absl::Status MissingParentError(const std::string& path) {
   return PathError(ErrorKind::kMissingFile, path,
-                   "the directory that it is to be made in does not exist");
+                   "the parent directory does not exist");
 }
 
 absl::StatusOr<bool> MakeDirectory(FileSystem& files, const std::string& path) {
@@ -26,7 +26,7 @@ absl::StatusOr<bool> MakeDirectory(FileSystem& files, const std::string& path) {
 absl::Status CheckPath(const std::string& path) {
   if (path.empty()) return absl::InvalidArgumentError("the path is empty");
   if (path.find('\0') != std::string::npos) {
-    return absl::InvalidArgumentError("the path holds a NUL byte");
+    return absl::InvalidArgumentError("the path contains a NUL byte");
   }
   return absl::OkStatus();
 }

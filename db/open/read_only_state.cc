@@ -178,7 +178,7 @@ class Attempt {
     return WithDetail(absl::UnavailableError(absl::StrCat(
                           path,
                           ": the writer has changed the column families, or "
-                          "its clock has gone back; open again")),
+                          "its clock has gone back; reopen the database")),
                       {.file = path});
   }
 

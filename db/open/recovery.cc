@@ -134,7 +134,7 @@ absl::Status CheckComparator(const ManifestState& manifest,
        .file = directory,
        .stored_name = manifest.comparator},
       absl::StrCat("was created with comparator ", manifest.comparator,
-                   ", and is opened with ", ToAbsl(name)));
+                   ", but is opened with ", ToAbsl(name)));
 }
 
 absl::Status CheckMergeOperator(const VersionEdit::Family& family,
@@ -154,7 +154,7 @@ absl::Status CheckMergeOperator(const VersionEdit::Family& family,
           family.id == 0
               ? ""
               : absl::StrCat("column family ", Escape(family.name), " "),
-          "has data of the merge operator ", stored, ", and is opened ",
+          "has data of the merge operator ", stored, ", but is opened ",
           merge_operator == nullptr
               ? "without a merge operator"
               : absl::StrCat("with ", ToAbsl(merge_operator->Name()))));

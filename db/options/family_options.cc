@@ -18,7 +18,7 @@ absl::Status CheckFamilyName(std::string_view name) {
 absl::Status FamilyExistsError(std::string_view name) {
   return WithDetail(
       absl::AlreadyExistsError(
-          absl::StrCat("the column family ", Escape(name), " exists")),
+          absl::StrCat("the column family ", Escape(name), " already exists")),
       {.kind = ErrorKind::kFamilyExists, .family = std::string(name)});
 }
 
@@ -52,8 +52,8 @@ absl::StatusOr<ColumnFamilyOptions> SizedFamilyOptions(
   }
   if (status.ok() && alone.block_cache_size != database.block_cache_size) {
     status = absl::InvalidArgumentError(
-        "options: block_cache_size must be that of the database, which has one "
-        "cache for all column families");
+        "options: block_cache_size must equal the database's, because the "
+        "database has one cache for all column families");
   }
   if (status.ok()) return static_cast<ColumnFamilyOptions&>(alone);
   return absl::InvalidArgumentError(
@@ -73,7 +73,7 @@ absl::StatusOr<KeyOrder> OrderOfSavedFamily(const Options& database,
        .stored_name = family.comparator},
       absl::StrCat("column family ", Escape(family.name),
                    " was created with comparator ", Escape(family.comparator),
-                   ", and is opened with ", ToAbsl(name)));
+                   ", but is opened with ", ToAbsl(name)));
 }
 
 }  // namespace lissom

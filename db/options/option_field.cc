@@ -131,7 +131,8 @@ struct FieldParser {
       *v = object;
       return nullptr;
     }
-    return "the name of a stock object, or of the one in the base options";
+    return "the name of a built-in object, or of the object in the base "
+           "options";
   }
 
   Wanted operator()(std::monostate) const {
@@ -344,8 +345,9 @@ absl::StatusOr<size_t> FindOption(const std::vector<OptionField>& fields,
         ToAbsl(name),
         " is an option of the whole database, not of a column family"));
   }
-  absl::Status status = absl::InvalidArgumentError(absl::StrCat(
-      "no option \"", Escape(name), "\"; the nearest is ", ToAbsl(nearest)));
+  absl::Status status = absl::InvalidArgumentError(
+      absl::StrCat("no option \"", Escape(name), "\"; the closest match is ",
+                   ToAbsl(nearest)));
   // Python may have a keyword of its own that is nearer.
   const std::string names = absl::StrCat(Escape(name), " ", ToAbsl(nearest));
   status.SetPayload("lissom/options/unknown", absl::Cord(names));

@@ -115,7 +115,7 @@ void CheckMemory(const Options& options, Faults& faults) {
 
 void CheckFileOptions(const DBOptions& options, Faults& faults) {
   faults.Add(options.info_log_level <= LogLevel::kError, "info_log_level",
-             "is not a level");
+             "is not a valid level");
   faults.Add(options.keep_log_file_num >= 1, "keep_log_file_num",
              "must be at least 1");
   faults.Add(IsFileMode(options.file_mode), "file_mode",
@@ -134,7 +134,7 @@ void CheckFeatures(const ColumnFamilyOptions& options, Faults& faults) {
              "must have a length of at most 1 MiB");
   faults.Add(prefix == 0 || options.comparator == nullptr ||
                  KeyOrder(options.comparator).is_stock(),
-             "prefix_extractor", "needs one of the two stock comparators");
+             "prefix_extractor", "needs one of the two built-in comparators");
   faults.Add(options.min_blob_size == 0 ||
                  Within(options.min_blob_size, size_t{16}, kGiB),
              "min_blob_size", "must be 0, or 16 bytes to 1 GiB");
@@ -191,12 +191,12 @@ absl::Status Options::Validate() const {
   faults.Add(lock_wait >= absl::ZeroDuration(), "lock_wait",
              "must not be negative");
   faults.Add(Within<int>(static_cast<int>(wal_recovery_mode), 0, 2),
-             "wal_recovery_mode", "is not a mode");
+             "wal_recovery_mode", "is not a valid mode");
   faults.Add(
       std::find(listeners.begin(), listeners.end(), nullptr) == listeners.end(),
       "listeners", "must not be null");
   faults.Add(Within<int>(static_cast<int>(statistics_level), 0, 2),
-             "statistics_level", "is not a level");
+             "statistics_level", "is not a valid level");
   faults.Add(comparator != nullptr, "comparator", "must not be null");
   faults.Add(comparator == nullptr || !comparator->Name().empty(), "comparator",
              "must have a name");
@@ -204,7 +204,7 @@ absl::Status Options::Validate() const {
              "merge_operator", "must have a name");
   CheckMemory(*this, faults);
   faults.Add(Within<int>(static_cast<int>(memtable_rep), 0, 1), "memtable_rep",
-             "is not a kind of memtable");
+             "is not a valid memtable type");
   faults.Add(Within(block_size, size_t{512}, kMiB), "block_size",
              "must be 512 bytes to 1 MiB");
   faults.Add(!compression.empty(), "compression",
@@ -223,7 +223,7 @@ absl::Status Options::Validate() const {
              "compression", "must have dictionaries of 1 to 256 KiB, or none");
   const double bits = filter_policy.bits_per_key();
   faults.Add(bits == 0 || Within(bits, 1.0, 64.0), "filter_policy",
-             "must have 1 to 64 bits a key, or none");
+             "must have 1 to 64 bits per key, or none");
   faults.Add(Within(target_file_size_base, 16 * kKiB, 64 * kGiB),
              "target_file_size_base", "must be 16 KiB to 64 GiB");
   faults.Add(
@@ -259,7 +259,8 @@ absl::Status Options::Validate() const {
   CheckFeatures(*this, faults);
   CheckFileOptions(*this, faults);
   faults.Add(!column_families.contains("default"), "column_families",
-             "must not name the default one, whose options are outside");
+             "must not name the default column family, which uses the "
+             "top-level options");
   faults.Add(std::all_of(column_families.begin(), column_families.end(),
                          [](const auto& family) {
                            return CheckFamilyName(family.first).ok();

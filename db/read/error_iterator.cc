@@ -51,7 +51,7 @@ void ReportUnreadError(const IteratorCore* core, const absl::Status& status) {
   if (core != nullptr && core->log != nullptr) {
     core->log->Log(
         LogLevel::kError,
-        absl::StrCat("an iterator was dropped with an unread error: ",
+        absl::StrCat("an iterator was destroyed with an unread error: ",
                      PlainText(status)));
   }
   LISSOM_DCHECK(status.ok() && "iterator error was never read");

@@ -37,7 +37,8 @@ absl::Status NotFound() {
     // Sequences begin at 1. As operand_sequence, 0 would say that there is no
     // operand.
     if (entry.sequence == 0) {
-      return absl::DataLossError("a table has a merge operand with sequence 0");
+      return absl::DataLossError(
+          "a table has a merge operand with sequence number 0");
     }
     result->value = entry.value;
     result->owner = entry.owner;

@@ -22,7 +22,7 @@ namespace lissom {
 namespace {
 
 absl::Status ForeignSnapshot() {
-  return absl::InvalidArgumentError("the snapshot is of another database");
+  return absl::InvalidArgumentError("the snapshot belongs to another database");
 }
 
 // Gives the value to the caller: a small one is copied, a larger one is pinned.

@@ -103,7 +103,7 @@ std::unique_ptr<InternalIterator> NewViewIterator(
   const bool has_prefix = !bounds.prefix.empty();
   if (has_prefix && !order.is_stock()) {
     *status = absl::InvalidArgumentError(
-        "ReadOptions::prefix needs one of the two stock comparators");
+        "ReadOptions::prefix needs one of the two built-in comparators");
     return nullptr;
   }
   const PrefixFilters filters = {bounds.prefix, options, metrics};

@@ -97,12 +97,11 @@ absl::StatusOr<std::optional<ManifestNews>> ReadNewEdits(
 }  // namespace
 
 absl::Status ReplacedDatabaseError(const std::string& directory) {
-  return WithDetail(
-      absl::FailedPreconditionError(absl::StrCat(
-          directory,
-          ": the database was removed, or replaced by another one or by an "
-          "older state; open it again")),
-      {.file = directory});
+  return WithDetail(absl::FailedPreconditionError(absl::StrCat(
+                        directory,
+                        ": the database was removed, or replaced by another "
+                        "one or by an older state; reopen it")),
+                    {.file = directory});
 }
 
 absl::StatusOr<std::optional<ManifestNews>> ReadManifestNews(

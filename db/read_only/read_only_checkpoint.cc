@@ -38,7 +38,7 @@ absl::StatusOr<std::string> OptionsOfWriter(
   Quietly([&] {
     deps.options.info_log->Log(
         LogLevel::kWarning,
-        "the copy gets no saved options: " + PlainText(text.status()));
+        "the saved options are not copied: " + PlainText(text.status()));
   });
   return std::string();
 }

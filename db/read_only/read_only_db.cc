@@ -122,8 +122,8 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
     options.info_log->Log(
         LogLevel::kInfo,
         absl::StrCat("opened read-only ", path, ": ",
-                     state.version->TableCount(), " tables, last sequence ",
-                     state.last_sequence));
+                     state.version->TableCount(),
+                     " tables, last sequence number ", state.last_sequence));
   });
   return DbCore::Share(
       new ReadOnlyDb(given, options, std::move(deps), std::move(state)));

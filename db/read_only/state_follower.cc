@@ -300,7 +300,8 @@ StateFollower::OpenLogs() {
                       log->number));
     const bool is_current = log->number == position_.number;
     if (tail->header().id != log->id) {
-      return RecordError(*tail, "this is another log of this name");
+      return RecordError(*tail,
+                         "this is a different WAL file with the same name");
     }
     // A power cut has taken back records that were read here.
     if (is_current && !tail->MoveTo(position_.offset)) {
@@ -334,8 +335,9 @@ absl::Status StateFollower::ReadLogs() {
         WalFileName(deps_.directory,
                     std::max(position_.number, manifest_->min_log_number)),
         position_.offset,
-        absl::StrCat("the log is damaged: tables have changes up to sequence ",
-                     flushed.sequence, ", and the logs only up to ", logged_));
+        absl::StrCat(
+            "the WAL is corrupt: tables have changes up to sequence number ",
+            flushed.sequence, ", but the WAL only up to ", logged_));
   }
   return absl::OkStatus();
 }
@@ -350,8 +352,8 @@ absl::StatusOr<bool> StateFollower::ReadLog(LogTail& tail) {
     if (record.ordinal != logged_ + record.skipped + 1) {
       if (is_torn_ && header.number != position_.number) return false;
       return RecordError(
-          tail, absl::StrCat("a record has sequence ", record.ordinal,
-                             ", and the logs before it end with ", logged_));
+          tail, absl::StrCat("a record has sequence number ", record.ordinal,
+                             ", but the WAL before it ends at ", logged_));
     }
     if (WaitsForTables(*manifest_, record.payload, record.ordinal))
       return false;
@@ -374,7 +376,8 @@ absl::Status StateFollower::AddBatch(const LogRecord& record, uint64_t log) {
   LISSOM_ASSIGN_OR_RETURN(BatchReader reader,
                           BatchReader::Open(record.payload));
   if (record.ordinal - 1 > kMaxSequence - reader.count()) {
-    return absl::InvalidArgumentError("a record's sequences are too large");
+    return absl::InvalidArgumentError(
+        "a record's sequence numbers are too large");
   }
   BatchEntry change;
   for (SequenceNumber next = record.ordinal; !reader.AtEnd();) {

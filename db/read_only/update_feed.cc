@@ -252,8 +252,8 @@ class UpdateFeed final : public UpdateIterator {
 
   absl::Status GoneError() const {
     return absl::UnavailableError(absl::StrCat(
-        deps_.source.directory, ": the logs no longer have sequence ", next_,
-        "; see keep_wal_bytes"));
+        deps_.source.directory, ": the WAL no longer contains sequence number ",
+        next_, "; see keep_wal_bytes"));
   }
 
   const UpdateFeedDeps deps_;
@@ -280,8 +280,9 @@ absl::StatusOr<std::unique_ptr<UpdateIterator>> NewUpdateIterator(
   if (deps.reader.closed()) return ClosedError();
   const SequenceNumber last = deps.reader.LatestSequence();
   if (sequence > last + 1) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "there is no sequence ", sequence, ": the latest one is ", last));
+    return absl::InvalidArgumentError(
+        absl::StrCat("there is no sequence number ", sequence,
+                     ": the latest one is ", last));
   }
   auto feed = std::make_unique<UpdateFeed>(std::move(deps),
                                            std::max<uint64_t>(sequence, 1));

@@ -23,9 +23,9 @@ absl::Status LogSalvage::Survey() {
   // The newest log may have no record that would show a gap before it.
   if (visited_.has_value() && *visited_ < last_ &&
       !IsAbandoned(*visited_ + 1, last_)) {
-    loss_.Update(absl::DataLossError(
-        absl::StrCat(job_.directory(), ": no log has the sequences ",
-                     *visited_ + 1, " to ", last_)));
+    loss_.Update(absl::DataLossError(absl::StrCat(
+        job_.directory(), ": no WAL file contains the sequence numbers ",
+        *visited_ + 1, " to ", last_)));
   }
   last_ = std::max(last_, visited_.value_or(0));
   return absl::OkStatus();
@@ -86,7 +86,7 @@ absl::Status LogSalvage::VisitLog(LogReader& reader, Visit visit) {
       const bool is_bad = reader.end().kind == LogReader::End::Kind::kBad;
       LISSOM_ASSIGN_OR_RETURN(more, reader.SkipDamage());
       if (more || is_bad) {
-        loss_.Update(CorruptionError(path, offset, "a record is damaged"));
+        loss_.Update(CorruptionError(path, offset, "a record is corrupt"));
       }
       if (more) continue;
       return absl::OkStatus();
@@ -105,7 +105,8 @@ absl::Status LogSalvage::VisitLog(LogReader& reader, Visit visit) {
     const SequenceNumber before = record.ordinal - record.skipped - 1;
     if (visited_.has_value() && *visited_ < before &&
         !IsAbandoned(*visited_ + 1, before)) {
-      loss_.Update(CorruptionError(path, offset, "records before are missing"));
+      loss_.Update(
+          CorruptionError(path, offset, "earlier records are missing"));
     }
     LISSOM_RETURN_IF_ERROR(visit(record));
     visited_ = record.ordinal + CountInBatch(record.payload) - 1;

@@ -44,7 +44,7 @@ absl::StatusOr<std::string> ReadWholeFile(FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
                           file->Read(0, size, scratch.data(), {}));
   if (bytes.size() == size) return std::string(bytes);
-  return CorruptionError(path, bytes.size(), "ends too early");
+  return CorruptionError(path, bytes.size(), "file is truncated");
 }
 
 std::string ReportText(const RepairReport& report) {
@@ -289,7 +289,7 @@ absl::StatusOr<RepairReport> LostDirectory::ReadReport() {
     if (line.empty() || ParseReportLine(line, report)) continue;
     return CorruptionError(path,
                            static_cast<uint64_t>(line.data() - text.data()),
-                           "is not what a repair writes there");
+                           "has content that a repair does not write");
   }
   return report;
 }

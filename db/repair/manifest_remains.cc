@@ -27,7 +27,8 @@ class EditPrefix {
     for (uint64_t ordinal = 1;; ++ordinal) {
       LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
       if (!more) break;
-      if (record.ordinal != ordinal) return absl::DataLossError("a gap");
+      if (record.ordinal != ordinal)
+        return absl::DataLossError("an edit is missing");
       LISSOM_ASSIGN_OR_RETURN(const VersionEdit edit,
                               VersionEdit::Decode(record.payload));
       LISSOM_RETURN_IF_ERROR(Apply(edit));
@@ -39,7 +40,7 @@ class EditPrefix {
     return edits_ >= synced &&
                    reader->end().kind == LogReader::End::Kind::kClean
                ? absl::OkStatus()
-               : absl::DataLossError("an invalid end");
+               : absl::DataLossError("the end of the manifest is invalid");
   }
 
   bool has_state() const { return numbers_.complete(); }

@@ -250,7 +250,7 @@ class Repairer {
         !logs_->begin().has_value()) {
       // Other programs use the same file names.
       return PathError(ErrorKind::kForeignFiles, job_.directory(),
-                       "no file there can be read as one of lissom");
+                       "contains no readable lissom file");
     }
     LISSOM_RETURN_IF_ERROR(job_.SetState(survey.State()));
     ManifestState& state = job_.state();
@@ -288,10 +288,10 @@ class Repairer {
         continue;
       log_damage_.Update(CorruptionError(
           WalFileName(job_.directory(), log), 0,
-          "if this was a log of the database, its writes are lost"));
+          "if this was a WAL file of the database, its writes are lost"));
     }
     std::string reason = remains_.damage.ok()
-                             ? "the manifest does not fit the other files"
+                             ? "the manifest does not match the other files"
                              : std::string(remains_.damage.message());
     if (remains_.damage.ok() && remains_.state.is_torn) {
       reason = "the end of the manifest is invalid";
@@ -299,7 +299,7 @@ class Repairer {
     if (!survey.KnowsDefaultComparator()) {
       absl::StrAppend(&reason,
                       "; no file names the comparator of column family "
-                      "default, so it now has that of the options, ",
+                      "default, so it now uses the comparator in the options, ",
                       Escape(state.comparator));
     }
     if (!found_.foreign.empty()) {
@@ -335,9 +335,10 @@ class Repairer {
         continue;
       }
       state.last_family = std::max(state.last_family, id);
-      job_.Hurt({.reason = absl::StrCat(
-                     "the logs have changes of column family ", id,
-                     ", which was dropped, or whose name no file has")});
+      job_.Hurt(
+          {.reason = absl::StrCat("the WAL has changes to column family ", id,
+                                  ", which was dropped, or whose name is not "
+                                  "recorded in any file")});
     }
   }
 
@@ -410,8 +411,8 @@ class Repairer {
           table.meta.smallest_sequence < logs_->last_unlogged()) {
         job_.Hurt(HurtRange::Kind::kLost, job_.NameOf(table.meta.family),
                   table.meta,
-                  "these keys come from the logs; a later ingestion or write "
-                  "without the log may have deleted them");
+                  "these keys come from the WAL; a later ingestion or a write "
+                  "without the WAL may have deleted them");
       }
     }
   }
@@ -442,8 +443,8 @@ class Repairer {
       if (alive.contains(table.meta.family)) continue;
       job_.Hurt(HurtRange::Kind::kOlderValues, job_.NameOf(table.meta.family),
                 table.meta,
-                "only the logs have keys of this column family; a lost edit "
-                "may have dropped it");
+                "only the WAL has keys of this column family; a lost edit may "
+                "have dropped it");
     }
     return absl::OkStatus();
   }

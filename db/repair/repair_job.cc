@@ -32,7 +32,7 @@ absl::StatusOr<KeyOrder> OrderForRepair(const Options& options,
                        absl::StrCat("column family ",
                                     family.empty() ? "default" : Escape(family),
                                     " has the comparator ", Escape(comparator),
-                                    ", which the options lack"));
+                                    ", which is missing from the options"));
 }
 
 RepairJob::RepairJob(const Options& options, std::string directory)

@@ -317,8 +317,9 @@ class TableSalvager {
 
   // The versions of a key can be in two blocks, so both ends are in doubt.
   void ReportLoss(std::string_view up_to) {
-    loss_.Update(absl::DataLossError(
-        TableFileName(source_.directory, table_.number) + ": lacks entries"));
+    loss_.Update(
+        absl::DataLossError(TableFileName(source_.directory, table_.number) +
+                            ": some entries are missing"));
     has_reported_ = true;
     Report(last_key_, up_to, std::exchange(loss_, absl::OkStatus()));
   }

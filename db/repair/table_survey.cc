@@ -40,7 +40,7 @@ absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
   if (properties.family > UINT32_MAX ||
       (properties.family == 0) != properties.family_name.empty() ||
       properties.smallest_sequence > properties.largest_sequence) {
-    return CorruptionError(path, identity.size, "has impossible properties");
+    return CorruptionError(path, identity.size, "has invalid properties");
   }
   TableMetadata& meta = found.meta;
   meta.size = identity.size;
@@ -172,7 +172,8 @@ void TableSurvey::LeaveOutHalfFlushes(const LogSalvage& logs) {
     if (logs_have_it) continue;
     job_.Hurt(HurtRange::Kind::kLost, job_.NameOf(meta.family), meta,
               TableFileName(job_.directory(), number) +
-                  ": is half of a flush; its range deletes were left out");
+                  ": is only half of the output of a flush; its range deletes "
+                  "were left out");
   }
 }
 
@@ -253,21 +254,22 @@ std::vector<SavedTable> TableSurvey::Choose(const LogSalvage& logs) {
                                         "; this may also be a table that was "
                                         "never finished")});
     } else if (!Fits(table)) {
-      job_.Hurt(Kind::kLost, "", table.meta,
-                path + (table.is_ingested
-                            ? ": was ingested into an unknown column family"
-                            : ": has another comparator than its family"));
+      job_.Hurt(
+          Kind::kLost, "", table.meta,
+          path + (table.is_ingested
+                      ? ": was ingested into an unknown column family"
+                      : ": has a different comparator than its column family"));
     } else {
       if (table.is_ingested) {
         saved.from = SavedTable::From::kIngested;
         // Among themselves they are in the order of their numbers.
         ingested += SequencesOf(saved.meta);
         AssignSequence(ingested, &saved.meta);
-        job_.Hurt(
-            Kind::kLost, "", table.meta,
-            path +
-                ": was ingested, perhaps into a column family that no "
-                "file names; it now is below all other tables of default");
+        job_.Hurt(Kind::kLost, "", table.meta,
+                  path +
+                      ": was ingested, perhaps into a column family that no "
+                      "file names; it is now below all other tables of the "
+                      "default column family");
       }
       chosen.push_back(std::move(saved));
     }
@@ -312,7 +314,7 @@ void TableSurvey::ReportMissing() {
     }
     job_.Hurt(HurtRange::Kind::kLost, job_.NameOf(table.family), table,
               TableFileName(job_.directory(), table.number) +
-                  ": the manifest names this table, and it is gone");
+                  ": the manifest lists this table, but it is missing");
   }
 }
 

@@ -53,7 +53,7 @@ absl::Status CheckChange(const Family& family, const Change& change) {
   if (change.key.size() > WriteBatch::kMaxKeyBytes ||
       change.value.size() > max_value) {
     return absl::InvalidArgumentError(
-        "a key is over 8 MiB, or a value over 1 GiB");
+        "a key exceeds 8 MiB, or a value exceeds 1 GiB");
   }
   if (is_range &&
       family.keyspace().order().CompareUser(change.key, change.value) > 0) {
@@ -309,7 +309,7 @@ absl::Status TransactionImpl::Begin() {
   if (core_->inherited()) return InheritedError();
   if (submitter_ == nullptr) {
     return absl::FailedPreconditionError(
-        "a database that is open for reading only has no transactions");
+        "a database that was opened read-only does not support transactions");
   }
   if (options_.read_latest && options_.track_reads) {
     return absl::InvalidArgumentError(
@@ -706,8 +706,9 @@ void Transaction::MultiGet(const ReadOptions&, std::span<const ColumnFamily>,
                            std::span<const std::string_view>,
                            std::span<PinnedValue>,
                            std::span<absl::Status> statuses) {
-  std::fill(statuses.begin(), statuses.end(),
-            absl::UnimplementedError("this transaction has no MultiGet"));
+  std::fill(
+      statuses.begin(), statuses.end(),
+      absl::UnimplementedError("this transaction does not implement MultiGet"));
 }
 
 absl::Status Transaction::CommitAndFree(const WriteOptions& options) {
@@ -715,11 +716,13 @@ absl::Status Transaction::CommitAndFree(const WriteOptions& options) {
 }
 
 absl::Status Transaction::PopSavePoint() {
-  return absl::UnimplementedError("this transaction has no PopSavePoint");
+  return absl::UnimplementedError(
+      "this transaction does not implement PopSavePoint");
 }
 
 absl::Status Transaction::SetSnapshot(const std::shared_ptr<const Snapshot>&) {
-  return absl::UnimplementedError("this transaction has no SetSnapshot");
+  return absl::UnimplementedError(
+      "this transaction does not implement SetSnapshot");
 }
 
 std::unique_ptr<Transaction> NewTransaction(

@@ -153,20 +153,22 @@ absl::Status ManifestNumbers::ApplyIdentity(const VersionEdit& edit) {
 }
 
 absl::Status ManifestNumbers::ApplyCounters(const VersionEdit& edit) {
-  LISSOM_RETURN_IF_ERROR(
-      Advance("the oldest log", edit.min_log_number, &common_.min_log_number));
+  LISSOM_RETURN_IF_ERROR(Advance("the oldest WAL number", edit.min_log_number,
+                                 &common_.min_log_number));
   LISSOM_RETURN_IF_ERROR(Advance("the next file number", edit.next_file_number,
                                  &common_.next_file_number));
-  LISSOM_RETURN_IF_ERROR(Advance("the flushed sequence", edit.flushed_sequence,
+  LISSOM_RETURN_IF_ERROR(Advance("the flushed sequence number",
+                                 edit.flushed_sequence,
                                  &common_.flushed_sequence));
-  LISSOM_RETURN_IF_ERROR(
-      Advance("the last sequence", edit.last_sequence, &common_.last_sequence));
+  LISSOM_RETURN_IF_ERROR(Advance("the last sequence number", edit.last_sequence,
+                                 &common_.last_sequence));
   if (common_.min_log_number > common_.next_file_number ||
       common_.flushed_sequence > common_.last_sequence) {
     return absl::DataLossError(absl::StrCat(
-        "the oldest log is ", common_.min_log_number, " and the next file ",
-        common_.next_file_number, "; sequence ", common_.flushed_sequence,
-        " was flushed and ", common_.last_sequence, " the last given out"));
+        "the oldest WAL number is ", common_.min_log_number,
+        " and the next file number ", common_.next_file_number,
+        "; sequence number ", common_.flushed_sequence, " was flushed and ",
+        common_.last_sequence, " is the last one assigned"));
   }
   return absl::OkStatus();
 }
@@ -176,15 +178,16 @@ absl::Status ManifestNumbers::ApplyLogs(const VersionEdit& edit) {
     if (log.number >= common_.next_file_number ||
         !common_.logs.emplace(log.number, log).second) {
       return absl::DataLossError(absl::StrCat(
-          "log ", log.number, " was created twice, or never numbered"));
+          "WAL file ", log.number, " was created twice, or never numbered"));
     }
   }
   for (const VersionEdit::LogClosed& log : edit.logs_closed) {
     const auto [entry, is_new] = common_.closed_logs.emplace(log.number, log);
     if (log.number >= common_.next_file_number ||
         (!is_new && !(entry->second == log))) {
-      return absl::DataLossError(absl::StrCat(
-          "log ", log.number, " was closed in two ways, or never numbered"));
+      return absl::DataLossError(
+          absl::StrCat("WAL file ", log.number,
+                       " was closed in two ways, or never numbered"));
     }
   }
   common_.logs.erase(common_.logs.begin(),
@@ -245,24 +248,25 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
   if (table.number >= common_.next_file_number ||
       table.largest_sequence > common_.last_sequence) {
     return absl::DataLossError(
-        absl::StrCat("table ", table.number, " with sequences up to ",
-                     table.largest_sequence, ", when files are numbered below ",
-                     common_.next_file_number, " and sequences up to ",
-                     common_.last_sequence));
+        absl::StrCat("table ", table.number, " has sequence numbers up to ",
+                     table.largest_sequence, ", but files are numbered below ",
+                     common_.next_file_number,
+                     " and sequence numbers go up to ", common_.last_sequence));
   }
   if (table.largest_exclusive != (table.largest.trailer == kRangeEnd) ||
       (table.range_deletes == 0 && (table.largest.trailer == kRangeEnd ||
                                     table.smallest.trailer == kRangeEnd))) {
     return absl::DataLossError(
         absl::StrCat("table ", table.number, " with ", table.range_deletes,
-                     " range deletes has ends that contradict this"));
+                     " range deletes has key bounds that contradict this"));
   }
   if (table.global_sequence != 0 &&
       (table.global_sequence != table.largest_sequence ||
        table.smallest_sequence == 0)) {
-    return absl::DataLossError(absl::StrCat(
-        "table ", table.number, " was ingested at sequence ",
-        table.global_sequence, " and has sequences that contradict this"));
+    return absl::DataLossError(
+        absl::StrCat("table ", table.number,
+                     " was ingested at sequence number ", table.global_sequence,
+                     " and has sequence numbers that contradict this"));
   }
   if (!table.blob_files.empty() &&
       table.blob_files.back().file.number >= common_.next_file_number) {
@@ -359,7 +363,8 @@ absl::StatusOr<std::string> EncodeChecked(const VersionEdit& edit) {
                      read_back.status().message()));
   }
   if (!(*read_back == edit)) {
-    return absl::InternalError("a version edit would be read as another one");
+    return absl::InternalError(
+        "a version edit would not be read back as it was written");
   }
   return bytes;
 }
@@ -466,9 +471,9 @@ std::string FormatCurrent(uint64_t manifest_number) {
 absl::StatusOr<uint64_t> ParseCurrent(const std::string& path,
                                       std::string_view body) {
   if (body == kUnfinishedCheckpoint) {
-    return MissingFileError(path,
-                            "this is an unfinished checkpoint, or one that is "
-                            "being made");
+    return MissingFileError(
+        path,
+        "this is an unfinished checkpoint, or one that is still being created");
   }
   // Take only the number from the file. The whole file must then be equal to
   // what lissom writes for that number. So CURRENT cannot name any other path.
@@ -489,7 +494,7 @@ absl::StatusOr<uint64_t> ParseCurrent(const std::string& path,
   const auto [wrong, _] =
       std::mismatch(body.begin(), body.end(), expected.begin(), expected.end());
   return CorruptionError(path, static_cast<uint64_t>(wrong - body.begin()),
-                         "is not what lissom writes there");
+                         "has content that lissom does not write");
 }
 
 // --- Reading ----------------------------------------------------------------
@@ -513,8 +518,9 @@ absl::Status CheckIsFile(FileSystem& file_system, const std::string& path,
 absl::StatusOr<std::string> ReadCurrentFile(FileSystem& file_system,
                                             const std::string& directory) {
   const std::string path = CurrentFileName(directory);
-  LISSOM_RETURN_IF_ERROR(CheckIsFile(
-      file_system, path, "is missing, and with it what the database holds"));
+  LISSOM_RETURN_IF_ERROR(
+      CheckIsFile(file_system, path,
+                  "is missing, so the contents of the database are unknown"));
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
                           file_system.OpenForRead(path, kCurrentIo));
   std::array<char, kMaxCurrentBytes> scratch;
@@ -552,9 +558,9 @@ class ManifestFold {
       if (found == tables_.end() || found->second.level != removed.level ||
           found->second.table.family != removed.family ||
           numbers_.WasDropped(removed.family)) {
-        return absl::DataLossError(
-            absl::StrCat("table ", removed.number, " is removed from level ",
-                         removed.level, " and does not stand there"));
+        return absl::DataLossError(absl::StrCat(
+            "table ", removed.number, " cannot be removed from level ",
+            removed.level, ": it is not in that level"));
       }
       tables_.erase(found);
     }
@@ -619,7 +625,7 @@ absl::Status CheckEnd(LogReader& reader, const std::string& path) {
   // follows the invalid bytes, these bytes were durable once.
   if (any_record || (mark.has_value() && mark->offset > end)) {
     return CorruptionError(path, end,
-                           "an edit is damaged, and there are later ones");
+                           "an edit is corrupt, and there are later ones");
   }
   return absl::OkStatus();
 }
@@ -639,7 +645,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
                           ReadCurrent(file_system, directory));
   const std::string path = ManifestFileName(directory, number);
   LISSOM_RETURN_IF_ERROR(
-      CheckIsFile(file_system, path, "is missing, and CURRENT names it"));
+      CheckIsFile(file_system, path, "is missing, but CURRENT names it"));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t synced,
                           ReadSyncedEdit(file_system, directory, number));
   LISSOM_ASSIGN_OR_RETURN(
@@ -656,8 +662,8 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
     if (record.ordinal != ++ordinal) {
       return CorruptionError(
           path, offset,
-          absl::StrCat("edit ", record.ordinal, " stands where edit ", ordinal,
-                       " should"));
+          absl::StrCat("edit ", record.ordinal, " was found where edit ",
+                       ordinal, " was expected"));
     }
     const absl::StatusOr<VersionEdit> edit =
         VersionEdit::Decode(record.payload);
@@ -666,8 +672,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
     if (!applied.ok()) return Locate(applied, path, offset);
     if (!fold.numbers().complete() ||
         fold.numbers().next_file_number() <= number) {
-      return CorruptionError(path, offset,
-                             "the first edit does not say everything");
+      return CorruptionError(path, offset, "the first edit is incomplete");
     }
   }
   LISSOM_RETURN_IF_ERROR(CheckEnd(*reader, path));
@@ -676,7 +681,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   }
   if (ordinal < synced) {
     return CorruptionError(path, reader->end().offset,
-                           "an edit that was synced is damaged or missing");
+                           "an edit that was synced is corrupt or missing");
   }
   ManifestState state = fold.ToState();
   state.manifest_number = number;
@@ -727,8 +732,9 @@ absl::Status RefuseOtherEngines(FileSystem& file_system,
   if (absl::IsDataLoss(body.status())) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(body.status());
   if (!body->starts_with(kOthersCurrentPrefix)) return absl::OkStatus();
-  return PathError(ErrorKind::kForeignFiles, directory,
-                   "is not a lissom database (CURRENT is not lissom's)");
+  return PathError(
+      ErrorKind::kForeignFiles, directory,
+      "is not a lissom database (CURRENT was not written by lissom)");
 }
 
 }  // namespace lissom

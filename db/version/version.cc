@@ -60,7 +60,7 @@ bool EndsAfter(const KeyOrder& order, const TableMetadata& table,
       !within(table.largest)) {
     return Broken(
         level, table,
-        absl::StrCat("its ends lie outside its sequences ",
+        absl::StrCat("its key bounds lie outside its sequence numbers ",
                      table.smallest_sequence, " to ", table.largest_sequence));
   }
   return absl::OkStatus();
@@ -113,7 +113,7 @@ bool IsNewer(const TableMetadata& a, const TableMetadata& b) {
     if (next != open.end() &&
         next->second->smallest_sequence <= table->largest_sequence) {
       return Broken(0, *table,
-                    absl::StrCat("shares keys and sequences with table ",
+                    absl::StrCat("shares keys and sequence numbers with table ",
                                  Describe(*next->second)));
     }
     open.emplace(table->largest_sequence, table);
@@ -134,7 +134,7 @@ bool IsNewer(const TableMetadata& a, const TableMetadata& b) {
                              });
     if (twice == few.end()) continue;
     return absl::InternalError(
-        absl::StrCat("table ", *twice, " stands in two places"));
+        absl::StrCat("table ", *twice, " appears in two places"));
   }
   return absl::OkStatus();
 }
@@ -395,11 +395,11 @@ Version::Tables Version::TablesIn(int level,
       if (i == 0) continue;
       const TableMetadata& previous = tables[i - 1]->meta();
       if (n == 0 && !IsNewer(previous, table)) {
-        return Broken(n, table, "stands behind an older one");
+        return Broken(n, table, "comes after an older table");
       }
       if (n > 0 && !previous.EndsBefore(order_, table.smallest.user_key)) {
         return Broken(n, table,
-                      absl::StrCat("does not begin behind the end of ",
+                      absl::StrCat("does not begin after the end of ",
                                    Describe(previous)));
       }
     }

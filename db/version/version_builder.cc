@@ -100,9 +100,9 @@ absl::Status VersionBuilder::Apply(const TableChanges& changes) {
     TakeOut(&MutableLevel(n), &removed[n]);
     for (auto& [number, table] : removed[n]) {
       if (table == nullptr) {
-        return absl::InternalError(absl::StrCat("table ", number,
-                                                " is removed from level ", n,
-                                                " and does not stand there"));
+        return absl::InternalError(
+            absl::StrCat("table ", number, " cannot be removed from level ", n,
+                         ": it is not in that level"));
       }
       all_removed[number] = std::move(table);
     }
@@ -120,7 +120,7 @@ absl::Status VersionBuilder::Apply(const TableChanges& changes) {
       MutableLevel(n).push_back(moved->second);
     } else {
       return absl::InternalError(absl::StrCat(
-          "table ", table.number, " is moved and not the same any more"));
+          "table ", table.number, " was moved, but its metadata has changed"));
     }
     ++growth[n];
   }

@@ -420,12 +420,12 @@ absl::Status CheckTable(const TableMetadata& table, uint64_t seen) {
   if (table.tail_size > table.size || table.file_size() < table.size ||
       table.smallest_sequence > table.largest_sequence ||
       table.tombstones > table.entries) {
-    return absl::DataLossError(
-        absl::StrCat("malformed version edit: table ", table.number,
-                     " contradicts itself: tail ", table.tail_size, " of ",
-                     table.size, " bytes, sequences ", table.smallest_sequence,
-                     " to ", table.largest_sequence, ", ", table.tombstones,
-                     " tombstones of ", table.entries, " entries"));
+    return absl::DataLossError(absl::StrCat(
+        "malformed version edit: table ", table.number,
+        " contradicts itself: tail ", table.tail_size, " of ", table.size,
+        " bytes, sequence numbers ", table.smallest_sequence, " to ",
+        table.largest_sequence, ", ", table.tombstones, " tombstones of ",
+        table.entries, " entries"));
   }
   return absl::OkStatus();
 }
@@ -656,7 +656,7 @@ absl::StatusOr<VersionEdit> VersionEdit::Decode(std::string_view bytes) {
     std::string_view value;
     if (!ReadField(&in, &tag, &value)) {
       return absl::DataLossError(
-          "malformed version edit: a field runs over its end");
+          "malformed version edit: a field extends past the end of the edit");
     }
     if (tag == kNewTable) {
       LISSOM_RETURN_IF_ERROR(ReadTable(value, &edit.added.emplace_back()));

@@ -32,7 +32,7 @@ void RaiseTo(std::atomic<uint64_t>& to, uint64_t value) {
 // this mistake.
 absl::Status BadEdit(const absl::Status& status) {
   return absl::InternalError(
-      absl::StrCat("refused to install a version edit: ", status.message()));
+      absl::StrCat("rejected an invalid version edit: ", status.message()));
 }
 
 // The error for a manifest whose state is impossible.
@@ -206,8 +206,9 @@ absl::StatusOr<Step> VersionSet::Rep::Begin(const ManifestState& state,
   // The manifest takes one number, and the database needs many more to be
   // useful.
   if (state.next_file_number >= kMaxFileNumber / 2) {
-    return CorruptionError(CurrentFileName(deps.source->directory), 0,
-                           "names a manifest that has used up all numbers");
+    return CorruptionError(
+        CurrentFileName(deps.source->directory), 0,
+        "names a manifest that has used up all file numbers");
   }
   RaiseTo(next_file_number, state.next_file_number + 1);
   foreign_numbers = state.foreign_numbers;
@@ -222,7 +223,7 @@ absl::StatusOr<Step> VersionSet::Rep::Begin(const ManifestState& state,
   if (!step.ok()) return BadEdit(step.status());
   if (!step->numbers.complete()) {
     return absl::InternalError(
-        "a new database needs the name of its order and an id");
+        "a new database needs a comparator name and an id");
   }
   const std::string_view order = deps.source->order.comparator().Name();
   if (step->numbers.comparator() != order) {
@@ -528,7 +529,7 @@ absl::Status VersionSet::VerifyManifest() {
       state.tables.size() != TableCount()) {
     return CorruptionError(
         CurrentFileName(rep.deps.source->directory), 0,
-        "names another state than the one that was made durable");
+        "names a different state than the one that was made durable");
   }
   return absl::OkStatus();
 }

@@ -94,7 +94,7 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
     uint64_t number) {
   if (bytes.size() < kLogHeaderBytes) {
     return CorruptionError(path, bytes.size(),
-                           "the log ends within its header");
+                           "the file ends within its header");
   }
   if (bytes.substr(0, kMagicBytes) != Magic(kind)) {
     return CorruptionError(
@@ -104,7 +104,7 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
   DecodedLogHeader out;
   out.length = DecodeFixed32(from + kLengthAt);
   if (out.length < kLogHeaderBytes || out.length > bytes.size()) {
-    return CorruptionError(path, kLengthAt, "bad length of the log's header");
+    return CorruptionError(path, kLengthAt, "bad header length");
   }
   const size_t checked_bytes = out.length - kChecksumBytes;
   out.header = {.kind = kind,
@@ -114,7 +114,7 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
                 .base_sequence = DecodeFixed64(from + kBaseAt)};
   out.checksum = FileChecksum(out.header.id, 0, bytes.substr(0, checked_bytes));
   if (out.checksum != DecodeFixed64(from + checked_bytes)) {
-    return CorruptionError(path, 0, "bad checksum of the log's header");
+    return CorruptionError(path, 0, "bad header checksum");
   }
   if (DecodeFixed16(from + kMinReaderAt) > kLogVersion) {
     return WithDetail(
@@ -124,9 +124,10 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
         {.file = path, .offset = kMinReaderAt});
   }
   if (out.header.number != number) {
-    return CorruptionError(path, kNumberAt,
-                           ToStd(absl::StrCat("this is log ", out.header.number,
-                                              " under another's name")));
+    return CorruptionError(
+        path, kNumberAt,
+        ToStd(absl::StrCat("the header has file number ", out.header.number,
+                           ", which does not match the file name")));
   }
   if (out.length >= kLongHeaderBytes) {
     out.header.abandoned =

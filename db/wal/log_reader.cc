@@ -79,7 +79,7 @@ class FileView {
       if (large_ == nullptr) {
         return WithDetail(
             absl::ResourceExhaustedError(absl::StrCat(
-                path_, ": no memory for a record of ", n, " bytes")),
+                path_, ": out of memory for a record of ", n, " bytes")),
             {.kind = ErrorKind::kNoResources, .file = path_, .offset = offset});
       }
       large_capacity_ = n;
@@ -99,7 +99,7 @@ class FileView {
                             file_->Read(offset, n, to, context_));
     if (got.size() != n) {
       return CorruptionError(path_, offset + got.size(),
-                             "the log shrank while it was read");
+                             "the file shrank while it was read");
     }
     if (got.data() != to) std::memmove(to, got.data(), n);
     return absl::OkStatus();
@@ -308,10 +308,9 @@ absl::StatusOr<uint64_t> LogReader::Rep::TryRecord(uint64_t at, Scan* scan) {
   LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> size, RecordSizeAt(at));
   if (!size.has_value()) return at + 1;
   if (*size > scan->budget) {
-    return CorruptionError(
-        file.path(), at,
-        "too many pieces that look like records; the scan for what was synced "
-        "behind the damage was given up");
+    return CorruptionError(file.path(), at,
+                           "gave up looking for synced records after the "
+                           "corruption: too many fragments look like records");
   }
   scan->budget -= *size;
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,

@@ -151,7 +151,7 @@ absl::Status LogTail::SearchRest(Proof proof) const {
                               : mark > SyncMark{header_.number, offset_};
   if (!is_damaged) return absl::OkStatus();
   return CorruptionError(path_, offset_,
-                         "a record is damaged, and there are later ones");
+                         "a record is corrupt, and there are later ones");
 }
 
 }  // namespace lissom

@@ -251,7 +251,7 @@ uint64_t LogWriter::Rep::Borrow(std::string_view own, std::string_view a,
   const size_t head_bytes = static_cast<size_t>(to - head);
   if (payload_bytes > kMaxLogBodyBytes - (head_bytes - kLogRecordHeaderBytes)) {
     status =
-        absl::InvalidArgumentError("a log record holds less than four GiB");
+        absl::InvalidArgumentError("a log record must be smaller than 4 GiB");
     return;
   }
   buffered += head_bytes + copied;

@@ -490,10 +490,10 @@ absl::Status LockTable::Wait(CondVar& cv, const LockedKeys& keys,
     }
     if (closed_) return ClosedError();
     if (done()) return absl::OkStatus();
-    return WithDetail(absl::DeadlineExceededError(
-                          absl::StrCat("the time to wait for the lock on ",
-                                       NameOfKeys(keys), " has passed")),
-                      {.kind = ErrorKind::kLockTimeout});
+    return WithDetail(
+        absl::DeadlineExceededError(absl::StrCat(
+            "timed out waiting for the lock on ", NameOfKeys(keys))),
+        {.kind = ErrorKind::kLockTimeout});
   });
   --waiters_;
   return status;

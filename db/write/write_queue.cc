@@ -214,7 +214,7 @@ void WriteQueue::GiveUp(Writer& writer) {
     writer.status = StallTimeoutError(*stalled_);
   } else {
     writer.status = absl::DeadlineExceededError(
-        "the write's timeout passed while others were written");
+        "the write timed out while it waited for other writes");
   }
 }
 

@@ -25,15 +25,16 @@ constexpr absl::Duration kMaxWait = absl::Milliseconds(100);
 std::string_view Meaning(StallCause cause) {
   switch (cause) {
     case StallCause::kMemtables:
-      return "the memtables are full, and their flush is not done";
+      return "the memtables are full, and their flush has not finished";
     case StallCause::kLevel0Files:
       return "level 0 has too many tables";
     case StallCause::kPendingCompaction:
-      return "compactions have too much to do";
+      return "too much compaction work is pending";
     case StallCause::kSpaceLimit:
       return "max_space_bytes is used up, or the disk is full";
     case StallCause::kManifest:
-      return "another thread is using the manifest, or adding the next log";
+      return "another thread is using the manifest, or creating the next WAL "
+             "file";
     case StallCause::kIngestion:
       return "an ingestion is flushing a memtable that is in its way";
     case StallCause::kResume:
@@ -85,7 +86,7 @@ absl::Status StalledError(StallCause cause) {
 absl::Status StallTimeoutError(StallCause cause) {
   return WithDetail(
       absl::DeadlineExceededError(absl::StrCat(
-          "the write's timeout passed while writes stall (",
+          "the write timed out during a write stall (",
           ToAbsl(StallCauseName(cause)), "): ", ToAbsl(Meaning(cause)))),
       {.kind = ErrorKind::kStalled, .stall_cause = cause});
 }

@@ -384,7 +384,8 @@ absl::Status MemoryFileSystem::PunchHole(const std::string& path,
   for (const ReadHandle* const reader : state_->against_holes) {
     if (reader->HasOtherNameOf(node, path)) ++names;
   }
-  if (names > 1) return absl::UnavailableError(path + ": has another name");
+  if (names > 1)
+    return absl::UnavailableError(path + ": has another hard link");
   if (offset >= node->AsFile()->size()) return absl::OkStatus();
   std::string bytes = ReadAll(*node->AsFile());
   size = std::min(size, bytes.size() - offset);

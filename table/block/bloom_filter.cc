@@ -94,10 +94,11 @@ void AppendBloomFilter(std::span<const uint64_t> hashes, double bits_per_key,
 
 const char* BloomFilterView::Parse(std::string_view bytes) {
   if (bytes.size() < kBloomLineSize + 1 || bytes.size() % kBloomLineSize != 1) {
-    return "filter size is not a number of lines";
+    return "filter size is not a whole number of cache lines";
   }
   const int probes = static_cast<uint8_t>(bytes.back());
-  if (probes < 1 || probes > kMaxBloomProbes) return "bad filter probes";
+  if (probes < 1 || probes > kMaxBloomProbes)
+    return "bad number of filter probes";
   data_ = bytes.data();
   lines_ = bytes.size() / kBloomLineSize;
   probes_ = probes;

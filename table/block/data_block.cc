@@ -110,7 +110,7 @@ Flaw DataBlock::Parse(size_t size, uint64_t sequence_shift) {
 
 Flaw DataBlock::ParseHeader(size_t size) {
   if (size < kTagsAt || size > kMaxBlockSize) {
-    return {.what = "data block of an impossible size"};
+    return {.what = "data block has an invalid size"};
   }
   const uint8_t flags = static_cast<uint8_t>(bytes()[0]);
   if ((flags & ~DataBlockLayout::kKnownFlags) != 0 ||
@@ -182,7 +182,8 @@ Flaw DataBlock::CheckTrailers() const {
   const uint32_t distinct = alike ? 1 : count_;
   for (uint32_t i = 0; i < distinct; ++i) {
     const uint64_t t = trailer(i);
-    if (t < trailer_base_ || t > kMaxTrailer) return {.what = "bad sequence"};
+    if (t < trailer_base_ || t > kMaxTrailer)
+      return {.what = "bad sequence number"};
     if (!IsStoredKind(TrailerKind(t))) {
       return {.what = "entry of an unknown kind", .newer = true};
     }

@@ -34,7 +34,7 @@ Flaw IndexBlock::Parse(std::string_view bytes, const KeyOrder& order,
   if (!in.ReadVarint64(&flags) || !in.ReadVarint64(&header.count) ||
       !in.ReadVarint64(&header.offset) ||
       !in.ReadLengthPrefixed(&header.filter)) {
-    return {.what = "index block cut short"};
+    return {.what = "index block is truncated"};
   }
   if ((flags & ~kHasTrailers) != 0) {
     return {.what = "index block with unknown flags", .newer = true};
@@ -96,7 +96,7 @@ void IndexBlock::MakeRoom(const Header& header, bool has_heads) {
 }
 
 Flaw IndexBlock::ParseEntries(const Header& header, uint64_t limit) {
-  constexpr Flaw kCutShort = {.what = "index entry cut short"};
+  constexpr Flaw kCutShort = {.what = "index entry is truncated"};
   Decoder in(header.entries);
   uint64_t offset = header.offset;
   size_t key_end = 0;
@@ -127,13 +127,13 @@ Flaw IndexBlock::ParseEntries(const Header& header, uint64_t limit) {
         handle.stored_size > limit - offset - kBlockTrailerSize ||
         handle.stored_size == 0 ||
         handle.raw_size > MaxRawSize(handle.stored_size)) {
-      return {.what = "index entry names an impossible block"};
+      return {.what = "index entry has an invalid block handle"};
     }
     offset += handle.stored_size + kBlockTrailerSize;
     raw_bytes += handle.raw_size;
     handles_[i] = handle;
   }
-  if (!in.empty()) return {.what = "bytes behind the last index entry"};
+  if (!in.empty()) return {.what = "extra bytes after the last index entry"};
   count_ = static_cast<uint32_t>(header.count);
   mean_block_bytes_ = static_cast<uint32_t>(raw_bytes / count_);
   return {};

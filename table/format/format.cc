@@ -76,7 +76,8 @@ FileId Footer::IdIn(std::string_view bytes) {
   if (FileChecksum(id, offset, bytes.substr(0, kCovered)) != checksum) {
     return {.what = "footer checksum mismatch"};
   }
-  if (id != expected) return {.what = "another table stands here: wrong id"};
+  if (id != expected)
+    return {.what = "file is a different table than expected: wrong id"};
   if (min_reader_version > kVersion) {
     return {.what = "table of a newer format", .newer = true};
   }

@@ -130,7 +130,7 @@ Flaw PackedBlock::Parse(std::string_view stored,
     const auto found = std::ranges::find(
         dictionaries, DecodeFixed32(stored.data()), &ValueDictionary::id);
     if (found == dictionaries.end())
-      return {.what = "block needs a dictionary that is missing or damaged"};
+      return {.what = "block needs a dictionary that is missing or corrupt"};
     ways[way] = found->get();
     stored.remove_prefix(sizeof(uint32_t));
   }

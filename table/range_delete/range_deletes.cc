@@ -12,9 +12,9 @@
 namespace lissom {
 namespace {
 
-constexpr Flaw kCutShort = {.what = "range deletes cut short"};
+constexpr Flaw kCutShort = {.what = "range deletes are truncated"};
 constexpr Flaw kImpossibleSequence = {
-    .what = "range delete with an impossible sequence"};
+    .what = "range delete with an invalid sequence number"};
 
 // Reads the key of boundary `i`. *key has that of the boundary before it.
 Flaw ReadBoundary(Decoder& in, const KeyOrder& order, uint64_t i,
@@ -31,7 +31,7 @@ Flaw ReadBoundary(Decoder& in, const KeyOrder& order, uint64_t i,
 Flaw EndBlock(const Decoder& in, RangeDeletesBuilder& builder,
               RangeDeletes* set) {
   if (builder.HasOpen()) return {.what = "range delete without an end"};
-  if (!in.empty()) return {.what = "bytes behind the last range delete"};
+  if (!in.empty()) return {.what = "extra bytes after the last range delete"};
   *set = builder.Finish();
   return {};
 }

@@ -84,7 +84,8 @@ class JournalTest : public RangeDeleteTest {
     const auto report = DB::Repair(options_, "/db");
     ASSERT_OK(report);
     reports_half_ = std::ranges::any_of(report->hurt, [](const auto& hurt) {
-      return hurt.reason.find("half of a flush") != std::string::npos;
+      return hurt.reason.find("half of the output of a flush") !=
+             std::string::npos;
     });
     Open();
   }

@@ -475,8 +475,9 @@ TEST_F(OpenTest, OtherEnginesDatabasesAreNotOpenedAndUntouched) {
     for (const auto& opened : {DB::Open(options, "/db").status(),
                                DB::OpenReadOnly(options, "/db").status()}) {
       EXPECT_EQ(opened.code(), StatusCode::kInvalidArgument);
-      EXPECT_EQ(opened.message(),
-                "/db: is not a lissom database (CURRENT is not lissom's)");
+      EXPECT_EQ(
+          opened.message(),
+          "/db: is not a lissom database (CURRENT was not written by lissom)");
       EXPECT_EQ(files_->Files(), names);
     }
   }

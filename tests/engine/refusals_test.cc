@@ -167,7 +167,7 @@ std::vector<FamilyCall> FamilyWrites() {
 
 // Each of these calls with each handle that it must refuse.
 Rows WrongFamilyRows() {
-  constexpr char kForeign[] = "another database|one open database";
+  constexpr char kForeign[] = "another database|same open database";
   const struct {
     const char* name;
     ColumnFamily World::*handle;
@@ -208,12 +208,12 @@ Rows NameRows() {
   return {
       {"CreateColumnFamily: the family exists",
        [](World& w) { return w.db->CreateColumnFamily({}, "two").status(); },
-       StatusCode::kAlreadyExists, "two exists"},
+       StatusCode::kAlreadyExists, "two already exists"},
       {"CreateColumnFamily: the default family",
        [](World& w) {
          return w.db->CreateColumnFamily({}, "default").status();
        },
-       StatusCode::kAlreadyExists, "default exists"},
+       StatusCode::kAlreadyExists, "default already exists"},
       {"CreateColumnFamily: no name",
        [](World& w) { return w.db->CreateColumnFamily({}, "").status(); },
        StatusCode::kInvalidArgument, "name .* must have 1 to 1024 bytes"},

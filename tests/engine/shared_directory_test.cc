@@ -184,7 +184,7 @@ TEST_F(SharedDirectory, OpenRemovesLeftoversAndNamesWhatItSpares) {
   }
   EXPECT_LT(Own("MANIFEST").back(), "/db/MANIFEST-000070");
   EXPECT_THAT(All()["/db/LOG"], HasSubstr(" 20270102.log"));
-  EXPECT_THAT(All()["/db/LOG"], HasSubstr("leftover 000054.sst"));
+  EXPECT_THAT(All()["/db/LOG"], HasSubstr("leftover file 000054.sst"));
   ASSERT_OK(DB::Destroy(options_, "/db"));
   EXPECT_EQ(All(), theirs);
   Fill();

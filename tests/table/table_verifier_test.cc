@@ -211,7 +211,7 @@ TEST(TableVerifier, FindsKeysBehindOrBeforeTheirSeparators) {
   ExpectFound(before, "out of order");
   Forgery top;
   top.top_separator = InternalKey("f", 0);
-  ExpectFound(top, "top index");
+  ExpectFound(top, "top-level index");
 }
 
 TEST(TableVerifier, FindsKeysThatPointReadsDoNot) {

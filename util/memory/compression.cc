@@ -214,7 +214,7 @@ DecompressionDictionary::Create(std::string_view bytes) {
     const std::unique_ptr<char[]> probe(
         new (std::nothrow) char[bytes.size() + (size_t{64} << 10)]);
     if (probe != nullptr) return absl::DataLossError("not a zstd dictionary");
-    return absl::ResourceExhaustedError("no memory for a zstd dictionary");
+    return absl::ResourceExhaustedError("out of memory for a zstd dictionary");
   }
   return std::unique_ptr<DecompressionDictionary>(
       new DecompressionDictionary(made));
@@ -233,7 +233,8 @@ absl::Status Decompress(std::string_view in, size_t raw_size, char* out,
   if (!IsOneFrame(in)) return absl::DataLossError("not a zstd frame");
   Decompressor decompressor;
   if (decompressor.get() == nullptr) {
-    return absl::ResourceExhaustedError("no memory for a zstd decompressor");
+    return absl::ResourceExhaustedError(
+        "out of memory for a zstd decompressor");
   }
   // This function of zstd writes directly to `out`, and never more than
   // raw_size bytes. Wrong sizes in the frame can only make it fail.
@@ -249,7 +250,7 @@ absl::Status Decompress(std::string_view in, size_t raw_size, char* out,
   }
   if (n != raw_size) {
     return absl::DataLossError(
-        absl::StrCat("zstd gave ", n, " bytes instead of ", raw_size));
+        absl::StrCat("zstd decompressed ", n, " bytes instead of ", raw_size));
   }
   return absl::OkStatus();
 }

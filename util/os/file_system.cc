@@ -41,7 +41,8 @@ std::optional<uint64_t> FileSystem::FreeBytes(const std::string&) {
 
 absl::Status FileSystem::LinkFile(const std::string&, const std::string&,
                                   const IoContext&) {
-  return absl::UnimplementedError("this file system has no hard links");
+  return absl::UnimplementedError(
+      "this file system does not support hard links");
 }
 
 absl::Status FileSystem::SyncFile(const std::string&, const IoContext&) {

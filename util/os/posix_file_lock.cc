@@ -211,12 +211,12 @@ class PosixFileLock final : public FileLock {
     }
     if (error == 0) return absl::OkStatus();
     if (error != ENOENT) return ErrnoError(error, "stat", path_);
-    return WithDetail(
-        absl::FailedPreconditionError(absl::StrCat(
-            path_,
-            ": was removed or replaced while the database was open; what is "
-            "there now belongs to others, and is not changed")),
-        {.file = path_});
+    return WithDetail(absl::FailedPreconditionError(absl::StrCat(
+                          path_,
+                          ": was removed or replaced while the database was "
+                          "open; the files that are there now are not this "
+                          "database's, so they are not modified")),
+                      {.file = path_});
   }
 
  private:

@@ -44,7 +44,8 @@ absl::Status LockAndPunch(const Descriptor& file, const std::string& path,
   });
   if (result == 0) return absl::OkStatus();
   return errno == EOPNOTSUPP
-             ? absl::UnimplementedError(path + ": cannot have holes")
+             ? absl::UnimplementedError(
+                   path + ": the file system does not support punching holes")
              : ErrnoError(errno, "punch a hole", path, offset);
 }
 
@@ -63,7 +64,7 @@ absl::Status PunchHoleIn(const Descriptor& file, const std::string& path,
   struct stat info;
   if (::fstat(file.get(), &info) < 0) return ErrnoError(errno, "stat", path);
   if (info.st_nlink > 1) {
-    return absl::UnavailableError(path + ": has another name");
+    return absl::UnavailableError(path + ": has another hard link");
   }
   absl::Status status = LockAndPunch(file, path, offset, size);
   LockBytes(file, F_UNLCK, 0, 0);  // A forked child may share the descriptor.

@@ -190,7 +190,8 @@ class TokenBucket final : public RateLimiter {
 }  // namespace
 
 absl::Status RateLimiter::SetBytesPerSecond(uint64_t) {
-  return absl::UnimplementedError("this rate limiter has no rate to set");
+  return absl::UnimplementedError(
+      "this rate limiter does not implement SetBytesPerSecond");
 }
 
 absl::StatusOr<std::shared_ptr<RateLimiter>> RateLimiter::NewTokenBucket(

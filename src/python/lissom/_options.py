@@ -101,7 +101,8 @@ def errors_with_keywords(*keywords: str) -> Iterator[None]:
             name, nearest = names.rsplit(" ", 1)
             known = {*keywords, "merge", nearest} - {name}
             if near := difflib.get_close_matches(name.lower(), known, 1, 0.7):
-                error.args = (f'no option "{name}"; the nearest is {near[0]}',)
+                error.args = (
+                    f'no option "{name}"; the closest match is {near[0]}',)
         raise
 
 

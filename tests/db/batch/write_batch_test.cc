@@ -314,7 +314,7 @@ TEST(WriteBatch, HoldsItsEntriesToOneLimitTogether) {
   EXPECT_EQ(batch.data(), WriteBatch().data());
   EXPECT_EQ(
       WriteBatch::FromData(Oversized(WriteBatch::kMaxBatchBytes + 1)).status(),
-      absl::InvalidArgumentError("write batch: over its limit"));
+      absl::InvalidArgumentError("write batch: exceeds the size limit"));
 }
 
 TEST(WriteBatch, AnEmptyRangeAddsNothing) {

@@ -199,7 +199,7 @@ TEST(CheckPlan, RefusesNoPlanAtAll) {
 
 TEST(CheckPlan, RefusesToPassByTablesOnTheWay) {
   const char* kShape = "L0: 9[a-c]\nL2: 3[x-z]\nL4: 1[a-z]";
-  ExpectBroken(PlanOf(kShape, 0, {9}, 4, {1}), "passes by tables of level 2");
+  ExpectBroken(PlanOf(kShape, 0, {9}, 4, {1}), "skips tables of level 2");
   ExpectFine(PlanOf(kShape, 0, {9}, 2));
   ExpectFine(PlanOf(kShape, 0, {9}, 1));
 }

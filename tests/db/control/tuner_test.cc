@@ -57,7 +57,7 @@ TEST_F(TunerTest, ACallIsAllOrNothing) {
     const char* value;
     const char* message;
   } cases[] = {
-      {"tll", "1h", "the nearest is ttl"},
+      {"tll", "1h", "the closest match is ttl"},
       {"ttl", "soon", "ttl takes a time"},
       {"level0_stop_writes_trigger", "2", "must be above"},
       {"max_space_bytes", "1", "at least 1 MiB"},

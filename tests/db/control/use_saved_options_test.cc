@@ -108,7 +108,7 @@ TEST_F(UseSavedOptions, APlainOpenLogsWhatItDrops) {
   EXPECT_THAT(
       log_->text,
       HasSubstr(
-          "column family carts drops its saved expire_after = 1h for 0\n"));
+          "column family carts changes its saved expire_after = 1h to 0\n"));
 }
 
 TEST_F(UseSavedOptions, AFilterMustBeGivenAgainAndReachesNoOtherFamily) {

@@ -203,8 +203,8 @@ TEST(Event, ABackgroundErrorAndItsEnd) {
                           .automatic = true,
                           .refused = absl::Seconds(3)};
   EXPECT_EQ(EventAsText(Make(EventKind::kResumed, resumed)),
-            "writes are accepted again, by itself, after 3.0 s; had been "
-            "refused for: INTERNAL: EIO");
+            "writes are accepted again, automatically, after 3.0 s; they were "
+            "rejected because of: INTERNAL: EIO");
   EXPECT_EQ(EventAsJson(Make(EventKind::kResumed, resumed)),
             R"({"event":"resumed","time_micros":1795231843123456,)"
             R"("automatic":true,"refused_micros":3000000,)"

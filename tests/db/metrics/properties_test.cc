@@ -133,7 +133,7 @@ TEST_F(PropertiesTest, TextsAreNoNumbers) {
     EXPECT_EQ(
         Int(name).status(),
         absl::InvalidArgumentError(absl::StrCat(
-            "property \"", name, "\" is text, not a number: ask GetProperty")));
+            "property \"", name, "\" is text, not a number: use GetProperty")));
   }
 }
 
@@ -201,13 +201,15 @@ TEST_F(PropertiesTest, AnUnknownNameGetsTheNearest) {
            {"stats", "lissom.stats"},
            {"numfilesatlevel", "lissom.num-files-at-level<N>"},
            {"rocksdb.block_cache_usage", "rocksdb.block-cache-usage"}}) {
-    EXPECT_EQ(Refusal(wrong),
-              absl::StrCat("no property \"", wrong, "\"; the nearest is \"",
-                           nearest, "\", and \"lissom.properties\" lists all"));
+    EXPECT_EQ(
+        Refusal(wrong),
+        absl::StrCat("no property \"", wrong, "\"; the closest match is \"",
+                     nearest,
+                     "\", and \"lissom.properties\" lists all properties"));
   }
   for (const char* wrong : {"", ".", "lissom.", "rocksdb", "lissom.stats ",
                             "lissom.stats0", "LISSOM.stats"}) {
-    EXPECT_THAT(Refusal(wrong), HasSubstr("the nearest is \"")) << wrong;
+    EXPECT_THAT(Refusal(wrong), HasSubstr("the closest match is \"")) << wrong;
   }
 }
 

@@ -99,7 +99,7 @@ TEST(OptionsCheck, WalRecoveryModeIsOneOfThree) {
                   [](Options& o) {
                     o.wal_recovery_mode = static_cast<WalRecoveryMode>(255);
                   }}},
-                "wal_recovery_mode is not a mode");
+                "wal_recovery_mode is not a valid mode");
 }
 
 TEST(OptionsCheck, ListenersAreAllThere) {
@@ -124,7 +124,7 @@ TEST(OptionsCheck, StatisticsLevelIsOneOfThree) {
                   [](Options& o) {
                     o.statistics_level = static_cast<StatisticsLevel>(3);
                   }}},
-                "statistics_level is not a level");
+                "statistics_level is not a valid level");
 }
 
 TEST(OptionsCheck, ComparatorHasAName) {
@@ -167,7 +167,7 @@ TEST(OptionsCheck, MemtableRep) {
   ExpectRefused(
       {{"unknown",
         [](Options& o) { o.memtable_rep = static_cast<MemtableRep>(2); }}},
-      "memtable_rep is not a kind of memtable");
+      "memtable_rep is not a valid memtable type");
 }
 
 TEST(OptionsCheck, MaxWriteBufferNumber) {
@@ -290,7 +290,7 @@ TEST(OptionsCheck, FilterPolicy) {
         [](Options& o) { o.filter_policy = FilterPolicy::Bloom(kInfinity); }},
        {"not a number",
         [](Options& o) { o.filter_policy = FilterPolicy::Bloom(kNaN); }}},
-      "filter_policy must have 1 to 64 bits a key, or none");
+      "filter_policy must have 1 to 64 bits per key, or none");
 }
 
 TEST(OptionsCheck, TargetFileSizeBase) {
@@ -485,8 +485,8 @@ TEST(OptionsCheck, TheOptionsOfEachColumnFamilyMustBeValid) {
   ExpectRefused(
       {{"default",
         [](Options& o) { o.column_families["default"].block_size = 512; }}},
-      "column_families must not name the default one, whose options are "
-      "outside");
+      "column_families must not name the default column family, which uses the "
+      "top-level options");
   ExpectRefused(
       {{"no name", [](Options& o) { o.column_families[""] = {}; }},
        {"a long name",
@@ -501,8 +501,8 @@ TEST(OptionsCheck, NamesTheFaultsOfAllColumnFamilies) {
   options.column_families["users"].block_cache_size = 1;
   const std::string faults =
       "column family posts: options: block_size must be 512 bytes to 1 MiB; "
-      "column family users: options: block_cache_size must be that of the "
-      "database, which has one cache for all column families";
+      "column family users: options: block_cache_size must equal the "
+      "database's, because the database has one cache for all column families";
   EXPECT_EQ(options.Validate(), absl::InvalidArgumentError(faults));
   // The families would have this number, too, but it is one fault.
   options.max_write_buffer_number = 1;
@@ -517,7 +517,7 @@ TEST(OptionsCheck, TheLimitsOfLog) {
                 "keep_log_file_num must be at least 1");
   ExpectRefused(
       {{"3", [](Options& o) { o.info_log_level = static_cast<LogLevel>(3); }}},
-      "info_log_level is not a level");
+      "info_log_level is not a valid level");
 }
 
 TEST(OptionsCheck, FileModeLetsTheOwnerWriteAndNobodyExecute) {

@@ -158,9 +158,9 @@ TEST(OptionsText, RefusesWhatItDoesNotUnderstand) {
     const char* message;
   } cases[] = {
       {"\r\n\r\nwrite_bufer_size = 1M",
-       "line 3: no option \"write_bufer_size\"; the nearest is "
+       "line 3: no option \"write_bufer_size\"; the closest match is "
        "write_buffer_size"},
-      {std::string(100'000, 'x') + "=1", "the nearest is"},
+      {std::string(100'000, 'x') + "=1", "the closest match is"},
       {"block_size 4096", "is not NAME = VALUE"},
       {"block_size =", "block_size takes a size"},
       {"block_size = -1", "takes a size"},
@@ -176,14 +176,14 @@ TEST(OptionsText, RefusesWhatItDoesNotUnderstand) {
       {"compression = none,none,none,none,none,none,none,none", "takes a list"},
       {"filter_policy = bloom", "takes none or bloom:BITS"},
       {"memtable_rep = hash", "takes tree or skip_list"},
-      {"comparator = test.ByLength", "the one in the base options"},
+      {"comparator = test.ByLength", "the object in the base options"},
       {"compaction_filter_factory = custom", "if the base options have one"},
       {"clock = system", "only a program can set"},
       {"[DBOptions]", "is not [family \"NAME\"]"},
       {"[family \"a]", "is not [family"},
       {"[family \"\\x4\"]", "is not [family"},
       {"[family \"\"]", "must have 1 to 1024 bytes"},
-      {"[family default]", "must not name the default one"},
+      {"[family default]", "must not name the default column family"},
       {"[family a]\nmax_open_files = 99", "of the whole database"},
       {"\xff\xfet", "UTF-16"},
       {"block_size = 1", "block_size must be 512 bytes"},
@@ -224,7 +224,7 @@ TEST(OptionsText, ObjectsOfTheUserComeFromTheBase) {
       Options::FromText("[family own]\nprefix_extractor = fixed:1", base)
           .status()
           .ToString(),
-      HasSubstr("needs one of the two stock comparators"));
+      HasSubstr("needs one of the two built-in comparators"));
 }
 
 TEST(OptionsText, DamagedTextIsRefusedOrGivesValidOptions) {

@@ -251,10 +251,9 @@ TEST(Current, SaysThatACheckpointIsUnfinishedUntilThereIsAManifest) {
   EXPECT_TRUE(*CurrentIsOurs(*after_cut, "/db"));
   const absl::Status status = ReadManifest(*after_cut, "/db").status();
   EXPECT_TRUE(IsDataLoss(status));
-  EXPECT_EQ(
-      status.message(),
-      "/db/CURRENT: this is an unfinished checkpoint, or one that is being "
-      "made");
+  EXPECT_EQ(status.message(),
+            "/db/CURRENT: this is an unfinished checkpoint, or one that is "
+            "still being created");
   WriteManifest(*file_system, {FirstEdit().Encode()});
   EXPECT_FALSE(IsUnfinishedCheckpoint(*file_system, "/db"));
   EXPECT_OK(ReadManifest(*file_system, "/db"));
@@ -339,35 +338,35 @@ TEST(Manifest, EditsThatCannotFollowAreDataLoss) {
     const char* message;
     std::vector<VersionEdit> edits;
   } cases[] = {
-      {"table 7 is removed from level 1", {Removing(1, 7)}},
-      {"table 7 is removed from level 2",
+      {"table 7 cannot be removed from level 1", {Removing(1, 7)}},
+      {"table 7 cannot be removed from level 2",
        {Adding(1, "7[a-b]"), Removing(2, 7)}},
-      {"table 7 is removed from level 1",
+      {"table 7 cannot be removed from level 1",
        {Adding(1, "7[a-b]"), Removing(1, 7), Removing(1, 7)}},
       {"table 7 is added twice", {Adding(1, "7[a-b]"), Adding(2, "7[a-b]")}},
       {"table 7 is added twice", {same_twice}},
-      {"the oldest log goes back from 4 to 3",
+      {"the oldest WAL number goes back from 4 to 3",
        {with([](VersionEdit& e) { e.min_log_number = 3; })}},
       {"the next file number goes back from 10 to 9",
        {with([](VersionEdit& e) { e.next_file_number = 9; })}},
-      {"the flushed sequence goes back from 50 to 49",
+      {"the flushed sequence number goes back from 50 to 49",
        {with([](VersionEdit& e) { e.flushed_sequence = 49; })}},
-      {"the last sequence goes back from 100 to 99",
+      {"the last sequence number goes back from 100 to 99",
        {with([](VersionEdit& e) { e.last_sequence = 99; })}},
-      {"the oldest log is 11",
+      {"the oldest WAL number is 11",
        {with([](VersionEdit& e) { e.min_log_number = 11; })}},
-      {"sequence 101 was flushed",
+      {"sequence number 101 was flushed",
        {with([](VersionEdit& e) { e.flushed_sequence = 101; })}},
-      {"table 10 with sequences", {Adding(1, "10[a-b]@1-2")}},
-      {"table 9 with sequences up to 101", {Adding(1, "9[a-b]@1-101")}},
+      {"table 10 has sequence numbers", {Adding(1, "10[a-b]@1-2")}},
+      {"table 9 has sequence numbers up to 101", {Adding(1, "9[a-b]@1-101")}},
       {"the comparator changes",
        {with([](VersionEdit& e) { e.comparator = "other"; })}},
       {"the database's id changes",
        {with([](VersionEdit& e) { e.database_id = FileId{}; })}},
-      {"log 6 was created twice", {with([&](VersionEdit& e) {
+      {"WAL file 6 was created twice", {with([&](VersionEdit& e) {
          e.logs_created = {{.number = 6, .id = id}, {.number = 6, .id = id}};
        })}},
-      {"log 10 was created twice, or never numbered",
+      {"WAL file 10 was created twice, or never numbered",
        {with([&](VersionEdit& e) {
          e.logs_created = {{.number = 10, .id = id}};
        })}},
@@ -386,12 +385,12 @@ TEST(Manifest, EditsThatCannotFollowAreDataLoss) {
        {Creating(1, "a"), Flushing(1, 101)}},
       {"column family 1 was flushed", {Flushing(1, 60)}},
       {"table 7 is in column family 1", {AddingTo(1, "7[a-b]")}},
-      {"table 7 is removed from level 1",
+      {"table 7 cannot be removed from level 1",
        {Creating(1, "a"), AddingTo(1, "7[a-b]"), Removing(1, 7)}},
-      {"table 7 is removed from level 1",
+      {"table 7 cannot be removed from level 1",
        {Creating(1, "a"), AddingTo(1, "7[a-b]"), Dropping(1),
         Removing(1, 7, 1)}},
-      {"log 6 was closed in two ways", {with([](VersionEdit& e) {
+      {"WAL file 6 was closed in two ways", {with([](VersionEdit& e) {
          e.logs_closed = {{.number = 6, .length = 1},
                           {.number = 6, .length = 2}};
        })}},

@@ -285,19 +285,19 @@ TEST(VersionInvariants, NameWhatIsWrong) {
     const char* message;
   } cases[] = {
       {"L1: 3[d-a]", "its smallest key comes after its largest"},
-      {"L0: 7[a-b] 9[c-d]", "stands behind an older one"},
-      {"L0: 7[a-b]@1-5 9[c-d]@1-5", "stands behind an older one"},
-      {"L1: 3[e-z] 4[a-d]", "does not begin behind the end of 3[e..z]"},
-      {"L1: 3[a-e] 4[d-z]", "does not begin behind the end of 3[a..e]"},
-      {"L5: 3[a-e]\nL6: 3[f-g]", "table 3 stands in two places"},
-      {"L0: 3[a-e]\nL1: 4[a-b]\nL6: 3[f-g]", "table 3 stands in two places"},
+      {"L0: 7[a-b] 9[c-d]", "comes after an older table"},
+      {"L0: 7[a-b]@1-5 9[c-d]@1-5", "comes after an older table"},
+      {"L1: 3[e-z] 4[a-d]", "does not begin after the end of 3[e..z]"},
+      {"L1: 3[a-e] 4[d-z]", "does not begin after the end of 3[a..e]"},
+      {"L5: 3[a-e]\nL6: 3[f-g]", "table 3 appears in two places"},
+      {"L0: 3[a-e]\nL1: 4[a-b]\nL6: 3[f-g]", "table 3 appears in two places"},
       // A user key in two tables of a level.
-      {"L2: 3[a-e]@1-9 4[e-z]@1-9", "does not begin behind"},
+      {"L2: 3[a-e]@1-9 4[e-z]@1-9", "does not begin after"},
       // Which of them has the newest version of a key?
-      {"L0: 9[a-f]@10-30 7[c-k]@20-29", "shares keys and sequences"},
-      {"L0: 9[a-f]@10-30 7[f-k]@1-10", "shares keys and sequences"},
+      {"L0: 9[a-f]@10-30 7[c-k]@20-29", "shares keys and sequence numbers"},
+      {"L0: 9[a-f]@10-30 7[f-k]@1-10", "shares keys and sequence numbers"},
       {"L0: 9[a-c]@50-60 8[d-f]@50-60 7[b-e]@30-40 2[a-z]@1-30",
-       "shares keys and sequences"},
+       "shares keys and sequence numbers"},
   };
   for (const auto& c : cases) {
     const absl::Status status = ParseShape(c.text)->CheckInvariants();
@@ -313,7 +313,7 @@ TEST(VersionInvariants, LookAtTheSequencesOfTheEnds) {
   levels[1].push_back(std::make_shared<TableFile>(nullptr, table));
   const Version version(KeyOrder(BytewiseComparator()), std::move(levels));
   EXPECT_THAT(version.CheckInvariants().message(),
-              HasSubstr("its ends lie outside its sequences"));
+              HasSubstr("its key bounds lie outside its sequence numbers"));
 }
 
 // Two tables of level 0 are in order or they are not: the sweep must say what a
@@ -411,7 +411,7 @@ TEST(VersionBuilder, RefusesWhatCannotBe) {
   };
   VersionEdit edit;
   edit.removed.push_back({.level = 1, .number = 5});
-  EXPECT_THAT(message(edit), HasSubstr("does not stand there"));
+  EXPECT_THAT(message(edit), HasSubstr("it is not in that level"));
   edit.removed = {{.level = 2, .number = 3}};
   EXPECT_THAT(message(edit), HasSubstr("removed from level 2"));
   edit.removed = {{.level = 7, .number = 3}};
@@ -423,7 +423,7 @@ TEST(VersionBuilder, RefusesWhatCannotBe) {
   EXPECT_THAT(message(Adding(2, "3[a-d]")), HasSubstr("in two places"));
   edit = Adding(2, "3[a-e]");
   edit.removed.push_back({.level = 1, .number = 3});
-  EXPECT_THAT(message(edit), HasSubstr("not the same any more"));
+  EXPECT_THAT(message(edit), HasSubstr("its metadata has changed"));
 }
 
 TEST(TableFile, AFailureToOpenIsNotRemembered) {

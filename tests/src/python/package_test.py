@@ -365,10 +365,10 @@ class OptionsTest(WithDatabase):
             self.db.put("k", "", ttl=1)
 
     def test_errors_name_the_keywords_of_python(self) -> None:
-        for keywords, words in [({"readonly": True}, "nearest is read_only$"),
-                                ({"creat": True}, "nearest is create$"),
-                                ({"merger": "add"}, "nearest is merge$"),
-                                ({"blocksize": 1}, "nearest is block_size$"),
+        for keywords, words in [({"readonly": True}, "match is read_only$"),
+                                ({"creat": True}, "match is create$"),
+                                ({"merger": "add"}, "match is merge$"),
+                                ({"blocksize": 1}, "match is block_size$"),
                                 ({"block_size": "x"}, "^block_size"),
                                 ({}, "create=True")]:
             with self.assertRaisesRegex(lissom.InvalidArgument, words):

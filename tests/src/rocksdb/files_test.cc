@@ -145,7 +145,7 @@ TEST_F(CFiles, AFeedReadsTheLogsThatAreHeld) {
     ASSERT_EQ(WaitForCompact(), "");
     EXPECT_EQ(Since(1), "1 2 3 4 ");
     ASSERT_EQ(ErrorOf(rocksdb_enable_file_deletions, db_), "");
-    EXPECT_THAT(Since(1), HasSubstr("no longer have"));
+    EXPECT_THAT(Since(1), HasSubstr("no longer contains"));
     Close();
     std::filesystem::remove_all(path_);
   }

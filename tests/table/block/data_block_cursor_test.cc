@@ -49,7 +49,7 @@ TEST(DataBlock, FindsEachWrongOffsetAndSequenceAmongEqualEntries) {
   };
   EXPECT_EQ(with_base(kMaxSequence - kCount + 1, EntryKind::kPut), "");
   EXPECT_EQ(with_base(kMaxSequence - kCount + 2, EntryKind::kPut),
-            "bad sequence");
+            "bad sequence number");
   EXPECT_EQ(with_base(1, EntryKind{0x77}), "entry of an unknown kind");
 }
 

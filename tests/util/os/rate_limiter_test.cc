@@ -269,7 +269,8 @@ TEST_F(RateLimiterTest, OneOfYourOwnNeedsNoRate) {
     }
   } limiter;
   EXPECT_EQ(limiter.SetBytesPerSecond(kRate),
-            absl::UnimplementedError("this rate limiter has no rate to set"));
+            absl::UnimplementedError(
+                "this rate limiter does not implement SetBytesPerSecond"));
 }
 
 // Its lock may have been held by a thread that the child does not have.

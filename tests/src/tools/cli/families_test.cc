@@ -49,7 +49,7 @@ TEST(Families, AreListedWithoutTheirComparators) {
 )");
   EXPECT_EQ(shell.Run("cat message"),
             "lissom: families: entries in logs are not counted: db: column "
-            "family words was created with comparator test.ByLength, and is "
+            "family words was created with comparator test.ByLength, but is "
             "opened with lissom.BytewiseComparator\n");
 }
 

@@ -209,8 +209,8 @@ TEST_F(WalDump, AMarkBehindIsWhatMakesDamage) {
   Write(bytes);
   const Dumped dumped = RunWal(*files_, kPath);
   EXPECT_EQ(PlainMessage(dumped.status),
-            "/000007.log: the log is damaged: it had been durable up to offset "
-            "110 of log 7 at offset 104");
+            "/000007.log: the WAL is corrupt: it had been durable up to offset "
+            "110 of WAL file 7 at offset 104");
   EXPECT_EQ(dumped.lines[2],
             "  at 104: 65 bytes that do not read back (no record), and records "
             "behind them, the last with sequence 50: damage, because all was "
