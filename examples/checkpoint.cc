@@ -38,7 +38,7 @@ absl::Status Run(const std::string& path) {
   std::cout << "then the otter " << *then << ", now it " << *now << "\n";
   return *then == "eats urchins" && *now == "sleeps"
              ? absl::OkStatus()
-             : absl::InternalError("the databases are not apart");
+             : absl::InternalError("the databases are not independent");
 }
 
 }  // namespace

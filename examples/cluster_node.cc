@@ -81,7 +81,7 @@ absl::Status Run(const std::string& path, int number) {
 int main(int argc, char** argv) {
   const int number = argc > 2 ? std::atoi(argv[2]) : 0;
   if (number < 0 || number > 9) {
-    std::cerr << "the number is one from 1 to 9\n";
+    std::cerr << "the number must be from 1 to 9\n";
     return 2;
   }
   const absl::Status status =

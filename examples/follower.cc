@@ -37,7 +37,7 @@ absl::Status Run(const std::string& path) {
     if (!more.ok()) return more.status();
     if (!*more) break;  // A later call would find later writes.
     if (update.kind != lissom::Update::Kind::kBatch) {
-      return absl::InternalError("some changes are in no log");
+      return absl::InternalError("some changes are not in the WAL");
     }
     changes += update.batch.Count();
   }

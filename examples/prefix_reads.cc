@@ -39,7 +39,7 @@ absl::Status Run(const std::string& path) {
             << "\ntables skipped: " << (*db)->GetMetrics().prefix_filter_useful
             << "\n";
   return found == "0042/mon 0042/wed " ? absl::OkStatus()
-                                       : absl::InternalError("other orders");
+                                       : absl::InternalError("wrong orders");
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ constexpr const char* kUsage =
     "lissom_demo [--input=FILE] [--dir=DIRECTORY] [--kills=N] [--seed=N]\n"
     "  --input  Debian package stanzas (default: what apt-cache dumpavail "
     "prints)\n"
-    "  --dir    where the demo's databases go; they are made anew\n";
+    "  --dir    where the demo's databases go; they are recreated\n";
 
 // One step of the demo, for the closing table.
 struct Step {
@@ -434,7 +434,7 @@ class Demo {
     sum("compression ratio of the tables", [](const Settled& when) {
       return absl::StrFormat("%.2f", when.metrics.CompressionRatio());
     });
-    sum("write amplification, with the log", [](const Settled& when) {
+    sum("write amplification, with the WAL", [](const Settled& when) {
       return absl::StrFormat("%.2f", when.metrics.WriteAmplificationWithWal());
     });
     table.AddLine();
@@ -466,8 +466,8 @@ class Demo {
     ReportSteps();
     ReportFiles();
     std::printf(
-        "The tree after overwriting, a bar's length by the logarithm "
-        "of its bytes:\n%s\n",
+        "The tree after overwriting, with bar lengths on a logarithmic "
+        "scale:\n%s\n",
         overwritten_.shape.c_str());
     std::printf(
         "%s kills with -9: %s acknowledged records, %s lost; %s were written "

@@ -183,8 +183,9 @@ class Bank {
                             DB::Open(BankOptions(), directory_));
     LISSOM_ASSIGN_OR_RETURN(const std::vector<uint64_t> receipts, Audit(*db));
     if (receipts == saved.receipts) return db->Close();
-    return absl::DataLossError(absl::StrCat(
-        "backup ", saved.backup, " has other transfers than the database had"));
+    return absl::DataLossError(
+        absl::StrCat("backup ", saved.backup,
+                     " has different transfers than the database had"));
   }
 
   const KillOptions& options_;

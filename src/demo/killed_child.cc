@@ -87,7 +87,7 @@ absl::StatusOr<std::vector<uint64_t>> RunAndKill(
   while (child.ReadAck(&number)) numbers.push_back(number);
   if (was_alive) return numbers;
   return absl::InternalError(
-      "the loading child ended by itself; its message stands above");
+      "the loading child process exited unexpectedly; see its message above");
 }
 
 absl::Status Acknowledge(int ack_descriptor, uint64_t number) {

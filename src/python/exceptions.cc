@@ -50,9 +50,9 @@ std::string_view AdviceFor(const ErrorDetail& detail) {
     case ErrorKind::kForked:
       return ". In a child process, open the database with read_only=True";
     case ErrorKind::kForeignFiles:
-      return ". If it is a database of RocksDB or LevelDB, copy it with "
-             "`lissom import NEW OLD`. pip does not install that program; "
-             "`./dev build` in lissom's repository builds it";
+      return ". If it is a RocksDB or LevelDB database, copy it with `lissom "
+             "import NEW OLD`. pip does not install that program; `./dev "
+             "build` in lissom's repository builds it";
     default:
       return "";
   }

@@ -21,7 +21,7 @@ class FileWriter {
   void Create(const Options& options, const std::string& path) {
     const Exclusive exclusive(&is_busy_);
     if (order_ != nullptr) {
-      Raise(absl::InvalidArgumentError("this object is in use already"));
+      Raise(absl::InvalidArgumentError("this object is already in use"));
     }
     file_ = Check(WithoutGil(Fork::kMayHappen, [&] {
       return SstFileWriter::Create(options, path);

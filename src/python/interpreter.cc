@@ -280,7 +280,7 @@ void Arguments::Match(std::span<const char* const> names, size_t required,
     const auto index = static_cast<size_t>(
         std::find(names.begin(), names.end(), name) - names.begin());
     if (index == names.size()) {
-      std::string message = "the argument '" + name + "' is none of ";
+      std::string message = "the argument '" + name + "' is not one of ";
       for (const char* const known : names) {
         message.append(known == names.front() ? "" : ", ").append(known);
       }

@@ -41,7 +41,7 @@ void CheckInterpreter() {
   PyErr_SetString(PyExc_ImportError,
                   "this lissom was built for a Python with the GIL, and this "
                   "Python is free-threaded. Install lissom from its source "
-                  "with this Python's pip, which builds it anew");
+                  "with this Python's pip, which rebuilds it");
   throw Raised();
 #endif
 }

@@ -37,7 +37,7 @@ class Scanner {
     if (is_busy_) RaiseBusy();
     if (scope_ != nullptr && (has_lost_entry_ || scope_->store()->closed())) {
       status_ = has_lost_entry_
-                    ? absl::ResourceExhaustedError("the scan has had no memory")
+                    ? absl::ResourceExhaustedError("the scan ran out of memory")
                     : absl::CancelledError("the database is closed");
       End();
     }

@@ -30,7 +30,7 @@ Options ReadOptionsText(const std::string& text, const Options& base) {
 
 Ref Attach(View& view, View content) {
   if (view.shared_scope != nullptr) {
-    Raise(absl::InvalidArgumentError("this object is in use already"));
+    Raise(absl::InvalidArgumentError("this object is already in use"));
   }
   view = std::move(content);
   return None();
@@ -136,7 +136,8 @@ Ref AttachToFamily(View& view, const Arguments& arguments) {
   }
   const View& other = ViewOf(family);
   if (&other.store() != &store) {
-    Raise(absl::InvalidArgumentError("the family is of another database"));
+    Raise(absl::InvalidArgumentError(
+        "the column family belongs to another database"));
   }
   return Attach(view, {parent.shared_scope, other.family, other.has_counters});
 }

@@ -79,7 +79,7 @@ absl::Status Interruptibly(
       // A handler has forked, and the child has no such thread.
       std::ignore = thread.release();
       if (has_raised) throw Raised();
-      return absl::CancelledError("the call goes on in the parent process");
+      return absl::CancelledError("the call continues in the parent process");
     }
     if (has_raised) stop.request_stop();
   }

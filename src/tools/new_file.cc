@@ -169,7 +169,7 @@ absl::Status NewFile::Commit() {
   if (synced.ok()) return synced;
   return absl::InternalError(
       absl::StrCat(synced.message(), "; ", names_.given,
-                   " is complete, but a power cut may take its name away"));
+                   " is complete, but it may not survive power loss"));
 }
 
 }  // namespace lissom::tools

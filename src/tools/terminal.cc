@@ -132,9 +132,9 @@ void Progress::Finish(const std::string& noun) {
   Erase();
   const double rate = static_cast<double>(done_) / std::max(seconds(), 1e-9);
   PrintFact(label_,
-            absl::StrCat(WithCommas(done_), " ", noun, " in ",
-                         HumanSeconds(seconds()), ", ",
-                         WithCommas(static_cast<uint64_t>(rate)), " a second"),
+            absl::StrCat(
+                WithCommas(done_), " ", noun, " in ", HumanSeconds(seconds()),
+                ", ", WithCommas(static_cast<uint64_t>(rate)), " per second"),
             to_);
 }
 

@@ -31,7 +31,7 @@ absl::StatusOr<std::string> TakeWord(std::string_view* line) {
     word += next;
   }
   if (quoted) {
-    return absl::InvalidArgumentError("a \" without its end");
+    return absl::InvalidArgumentError("a \" is never closed");
   }
   line->remove_prefix(at);
   return FromEscaped(word);

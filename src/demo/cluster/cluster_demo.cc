@@ -76,7 +76,7 @@ absl::Status StartServers(CheckedCluster& cluster) {
   const std::vector<NumericAddress> addresses = cluster.servers().addresses();
   PrintFact("start",
             absl::StrCat(addresses.size(), " servers from ",
-                         addresses.front().ToString(), " on in ",
+                         addresses.front().ToString(), " upwards, started in ",
                          HumanSeconds(progress.seconds()), "; each key is on ",
                          CheckedCluster::kCopies, " of them"));
   return absl::OkStatus();

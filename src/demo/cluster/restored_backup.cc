@@ -17,7 +17,7 @@ absl::Status BackUpUnderWrites(CheckedCluster& cluster) {
   LISSOM_RETURN_IF_ERROR(Administer({"LISSOM", "BACKUP", "demo"}, cluster));
   PrintFact("backup", absl::StrCat("LISSOM BACKUP returns after ",
                                    HumanSeconds(progress.seconds()),
-                                   "; clients go on writing"));
+                                   "; clients keep writing"));
   return absl::OkStatus();
 }
 
@@ -38,10 +38,10 @@ absl::Status BackUpAndRestore(CheckedCluster& cluster) {
   {
     const Progress progress("restore", 0);
     LISSOM_RETURN_IF_ERROR(restored.Create());
-    PrintFact(
-        "restore",
-        absl::StrCat("3 new servers from ", options.first.ToString(),
-                     " on answer after ", HumanSeconds(progress.seconds())));
+    PrintFact("restore",
+              absl::StrCat("3 new servers from ", options.first.ToString(),
+                           " upwards answer after ",
+                           HumanSeconds(progress.seconds())));
   }
   LISSOM_RETURN_IF_ERROR(cluster.ReadOnceAt(restored.addresses()));
   return restored.End();

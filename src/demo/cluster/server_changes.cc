@@ -173,10 +173,10 @@ absl::Status ReplaceServer(size_t number, CheckedCluster& cluster) {
     cluster.servers().Remove(number);
     LISSOM_RETURN_IF_ERROR(AwaitSettled(cluster));
     PrintFact(absl::StrCat("server ", number, " is lost"),
-              absl::StrCat("kill -9 for good; LISSOM REPLACE removes it after ",
-                           HumanSeconds(replaced),
-                           "; its copies are made again after ",
-                           HumanSeconds(progress.seconds())));
+              absl::StrCat(
+                  "kill -9, never restarted; LISSOM REPLACE removes it after ",
+                  HumanSeconds(replaced), "; its copies are made again after ",
+                  HumanSeconds(progress.seconds())));
     return absl::OkStatus();
   });
 }

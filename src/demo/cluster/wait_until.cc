@@ -18,8 +18,9 @@ absl::Status WaitUntil(const std::string& what, absl::Duration timeout,
     if (is_done) return absl::OkStatus();
     absl::SleepFor(absl::Milliseconds(5));
   }
-  return absl::DeadlineExceededError(absl::StrCat(
-      "waited ", absl::FormatDuration(timeout), " in vain until ", what));
+  return absl::DeadlineExceededError(absl::StrCat("timed out after ",
+                                                  absl::FormatDuration(timeout),
+                                                  " of waiting until ", what));
 }
 
 }  // namespace lissom::tools

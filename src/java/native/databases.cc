@@ -22,11 +22,12 @@ enum class OpenMode : uint8_t {
 };
 
 constexpr const char* kWayFromRocksDb =
-    " holds a database of RocksDB, whose files lissom cannot open. Nothing was "
-    "changed. Copy it with `lissom import NEW OLD`. Kafka Streams: or remove "
-    "the state directory, and the changelog restores it. Flink: take a "
-    "canonical savepoint with RocksDB's jar, and start from it. Spark: start a "
-    "new query with a new checkpoint location. The cause: ";
+    " contains a RocksDB database, whose files lissom cannot open. Nothing was "
+    "changed. Copy it with `lissom import NEW OLD`. Kafka Streams: "
+    "alternatively, remove the state directory, which is then restored from "
+    "the changelog. Flink: take a canonical savepoint with RocksDB's jar, and "
+    "start from it. Spark: start a new query with a new checkpoint location. "
+    "The cause: ";
 
 // Returns no names if there is no database.
 std::vector<Bytes> ListFamilies(const rocksdb_options_t* given,

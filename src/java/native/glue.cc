@@ -162,7 +162,7 @@ std::string Type<std::string>::From(jobject text) {
   jni.DeleteLocalRef(array);
   if (result.find('\0') != std::string::npos) {
     ThrowJava("java/lang/IllegalArgumentException",
-              "A string contains the character zero");
+              "A string contains a NUL character");
   }
   return result;
 }

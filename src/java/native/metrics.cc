@@ -72,7 +72,7 @@ std::string NameOfManifest(FileSystem& files, const std::string& directory) {
   const std::string_view line =
       c::Check(current->Read(0, sizeof(buffer), buffer, {}));
   const size_t begin = line.find("MANIFEST");
-  if (begin == line.npos) throw c::Error("Corruption: CURRENT is damaged");
+  if (begin == line.npos) throw c::Error("Corruption: CURRENT is corrupt");
   return std::string(line.substr(begin, line.find(' ', begin) - begin));
 }
 

@@ -86,8 +86,8 @@ def warn_of_ttl(*given: Options) -> None:
     level, frame = 1, sys._getframe()
     while frame.f_back and frame.f_globals.get("__package__") == "lissom":
         level, frame = level + 1, frame.f_back
-    warnings.warn("ttl lets no key expire; it only compacts old tables. For "
-                  "expiry use expire_after", stacklevel=level)
+    warnings.warn("ttl does not expire keys; it only compacts old tables. "
+                  "For expiry use expire_after", stacklevel=level)
 
 
 @contextlib.contextmanager

@@ -84,7 +84,8 @@ class Reader(_core.Reader, _Mapping):
         """Returns a number in a family with merge="add". It begins at 0."""
         value = self.get(key, bytes(8))
         if len(value) != 8:
-            raise _core.InvalidArgument(f"the value of {key!r} is no counter")
+            raise _core.InvalidArgument(
+                f"the value of {key!r} is not a counter")
         return int.from_bytes(value, "little", signed=True)
 
     def _keys(self, reverse: bool = False) -> _core.Scan[bytes]:
@@ -171,7 +172,7 @@ class _Part(_core.View):
     _is_first = True  # It is not the result of `family`.
 
     def __init__(self) -> None:
-        raise TypeError("a database makes these objects")
+        raise TypeError("only a database creates these objects")
 
     def family(self: _View, family: _core.View | str) -> _View:
         """Returns the same for another column family, or for its name."""

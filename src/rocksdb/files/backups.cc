@@ -28,7 +28,7 @@ rocksdb_backup_engine_t OpenBackups(
     }
     if (Exists(*files, path + "/meta") && Exists(*files, path + "/private")) {
       Reject(path +
-             " has backups of RocksDB. Restore one with RocksDB, and copy it "
+             " contains RocksDB backups. Restore one with RocksDB, and copy it "
              "with `lissom import NEW OLD`");
     }
   }
@@ -115,12 +115,13 @@ void CheckNoLogsToKeep(const std::shared_ptr<FileSystem>& files,
   };
   if (wal_path != nullptr && *wal_path != '\0' &&
       trimmed(wal_path) != trimmed(path)) {
-    Refuse("keep_log_files with a wal_dir other than that of the database");
+    Refuse("keep_log_files with a wal_dir other than the database directory");
   }
   Options options;
   options.file_system = files;
   if (HasLogs(*files, path) || !LacksDatabase(options, path)) {
-    Refuse("keep_log_files in a directory that has logs or a database");
+    Refuse(
+        "keep_log_files in a directory that contains WAL files or a database");
   }
 }
 

@@ -86,8 +86,9 @@ void WalIterNext(rocksdb_wal_iterator_t* feed) {
   for (Update update; Check(feed->updates->Next(&update));) {
     if (update.kind == Update::Kind::kIngestion || update.may_have_writes) {
       throw Error(
-          "NotFound: Gap in sequence numbers: no log has the keys of an "
-          "ingestion or of a write with disable_WAL. The logs continue at " +
+          "NotFound: Gap in sequence numbers: the WAL does not contain the "
+          "keys of an ingestion or of a write with disable_WAL. The WAL "
+          "continues at " +
           std::to_string(update.next_sequence));
     }
     if (update.kind != Update::Kind::kBatch) continue;

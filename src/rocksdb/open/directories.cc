@@ -91,9 +91,9 @@ std::shared_ptr<FileSystem> OpenedOrSame(
 void CheckOpened(const absl::Status& status, FileSystem& files,
                  const std::string& path) {
   if (IsForeign(status) && HasCurrentFile(files, path)) {
-    throw Error(TextOf(status) +
-                ". If it is a database of RocksDB, copy it with `lissom import "
-                "NEW OLD`");
+    throw Error(
+        TextOf(status) +
+        ". If it is a RocksDB database, copy it with `lissom import NEW OLD`");
   }
   Check(status);
 }

@@ -201,7 +201,7 @@ Handle* OpenDatabase(
   handle->CheckComparators();
   if (needs_empty_log && handle->db->GetMetrics().memtable_entries != 0) {
     throw Error("Corruption: " + request.path +
-                " has changes in its log, and error_if_wal_file_exists is set");
+                " has changes in its WAL, and error_if_wal_file_exists is set");
   }
   handle->path = request.path;
   AddToWatchers(request, *handle);

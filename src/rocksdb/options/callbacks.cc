@@ -26,11 +26,10 @@ class CallbackComparator final : public Comparator {
                                       NotNull(b), b.size());
     if (result != 0) return result;
     const char* none = nullptr;
-    refusal_->compare_exchange_strong(
-        none,
-        "Not implemented: a comparator that takes different bytes for the same "
-        "key",
-        std::memory_order_relaxed);
+    refusal_->compare_exchange_strong(none,
+                                      "Not implemented: a comparator that "
+                                      "treats different bytes as the same key",
+                                      std::memory_order_relaxed);
     return a.compare(b);  // So the files stay in order.
   } catch (...) {
     refusal_->store(kFailedComparator);  // See order_guard.h.

@@ -102,7 +102,8 @@ void AssignSetting(const std::string& prefix, const Assignment& assignment,
   }
   const std::string_view known = FindTuningOption(name);
   if (known.empty()) {
-    Reject("lissom cannot take this option from a text: " + assignment.first);
+    Reject("lissom does not accept this option in an options string: " +
+           assignment.first);
   }
   options.ignored_calls.insert(known);
   options.tuning_values[prefix + assignment.first] = assignment.second;

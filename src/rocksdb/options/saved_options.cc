@@ -261,7 +261,7 @@ LoadedOptions LoadOptions(const char* path, const rocksdb_options_t& base,
   const Subjects subjects(bytes.value_or(""));
   if (bytes.has_value() && subjects.is_damaged) {
     throw Error("Corruption: " + place.path() +
-                " is damaged; open the database once with all its options");
+                " is corrupt; open the database once with all its options");
   }
   LoadedOptions loaded = {subjects.OptionsOf("database", base, lenient),
                           *stored};

@@ -216,7 +216,7 @@ void AddIgnored(const rocksdb_options_t& given, std::set<std::string>& names) {
     names.insert("compaction_style: FIFO, so old tables are never deleted");
   }
   if (given.wal_recovery_mode == rocksdb_skip_any_corrupted_records_recovery) {
-    names.insert("wal_recovery_mode: a damaged record is an error");
+    names.insert("wal_recovery_mode: a corrupt record is an error");
   }
 }
 
@@ -346,7 +346,7 @@ std::vector<std::string> NotesOnOptions(
   }
   if (has_ttl) {
     lines.emplace_back(
-        "The TTL holds for new values. Earlier ones keep the TTL with which "
+        "The TTL applies to new values. Earlier ones keep the TTL with which "
         "they were written.");
   }
   return lines;

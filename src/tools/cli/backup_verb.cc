@@ -171,7 +171,7 @@ void AddBackup(Cli& cli) {
            "process may\n                         have DIR open.\n"
            "  list BACKUPS           Oldest first.\n"
            "  verify BACKUPS         Reads all backups; exit code 4 if one is "
-           "damaged.\n"
+           "corrupt.\n"
            "  restore BACKUPS DIR    The newest one. DIR must not exist, or be "
            "empty.\n"
            "  delete BACKUPS --id N\n"
@@ -189,7 +189,7 @@ void AddBackup(Cli& cli) {
   AddNumber(verb, "--id", flags->id,
             "The backup to verify, restore or delete.");
   AddNumber(verb, "--keep", flags->keep,
-            "So many of the newest backups stay after a purge.");
+            "How many of the newest backups a purge keeps.");
   verb.AddFlag("--quick", flags->quick,
                "Do not read the tables that a new backup shares with others.");
 }

@@ -153,11 +153,11 @@ void AddCompact(Cli& cli) {
   auto flags = std::make_shared<CompactFlags>();
   Arguments verb = cli.AddVerb(
       {.name = "compact",
-       .what = "Remove deleted and overwritten data from the disk: move all "
+       .what = "Remove deleted and overwritten data from disk: move all "
                "entries, or those of a range, to the last level.",
-       .footer = "Tables are rewritten whole, so keys next to the range may be "
-                 "rewritten,\ntoo. Ctrl-C stops it; what was done by then "
-                 "stays.",
+       .footer =
+           "Tables are rewritten whole, so keys next to the range may be "
+           "rewritten,\ntoo. Ctrl-C stops it and keeps the work done so far.",
        .family = true,
        .hex = true,
        .escapes = true,
@@ -166,7 +166,7 @@ void AddCompact(Cli& cli) {
       [&cli, flags] { return Compact(cli, *flags); });
   AddRange(verb, flags->range);
   verb.AddFlag("--rewrite", flags->rewrite,
-               "Also rewrite what is in the last level already.");
+               "Also rewrite tables that are already in the last level.");
 }
 
 }  // namespace lissom::tools

@@ -50,8 +50,8 @@ absl::StatusOr<std::vector<WalkOptions>> WalksOf(const Cli& cli,
     if (flags.format.all_families &&
         cli.FamilyOptions(name).compaction_filter_factory != nullptr) {
       cli.Warn(
-          absl::StrCat("the dump does not carry the compaction filter of "
-                       "the column family ",
+          absl::StrCat("the dump does not include the compaction filter of the "
+                       "column family ",
                        ToReadable(name, 64)));
     }
   }
@@ -84,8 +84,8 @@ class DumpedTimes {
   void Report() const {
     if (lost_ == 0) return;
     cli_.Warn(
-        absl::StrCat("values that were written without their time of expiry: ",
-                     WithCommas(lost_), "; --format jsonl carries it"));
+        absl::StrCat("values that were written without their expiry time: ",
+                     WithCommas(lost_), "; --format jsonl includes it"));
   }
 
  private:
@@ -152,12 +152,12 @@ absl::Status DumpToFile(Cli& cli, const DumpFlags& flags, DB& db,
 }
 
 absl::Status CheckFile(const Cli& cli, const std::string& file) {
-  if (file.empty()) return UsageError("FILE: its name is empty");
+  if (file.empty()) return UsageError("FILE: the name is empty");
   if (file == "-" || !WouldBeIn(cli.directory(), file)) return absl::OkStatus();
   return UsageError(
       absl::StrCat("FILE: ", file,
-                   " would be in the directory of the database, which "
-                   "removes what it does not need"));
+                   " would be inside the database directory, where lissom may "
+                   "delete it; choose another path"));
 }
 
 absl::Status Dump(Cli& cli, DumpFlags& flags) {
@@ -168,7 +168,8 @@ absl::Status Dump(Cli& cli, DumpFlags& flags) {
   if (flags.format.all_families &&
       (range.from || range.to || range.prefix || range.limit)) {
     return UsageError(
-        "--all-families excludes --from, --to, --prefix and --limit");
+        "--all-families cannot be combined with --from, --to, --prefix and "
+        "--limit");
   }
   WalkOptions walk;
   LISSOM_ASSIGN_OR_RETURN(walk.read, BoundsOf(cli, range));
@@ -207,7 +208,8 @@ void AddDump(Cli& cli) {
         flags->format.hex = cli.hex();
         return Dump(cli, *flags);
       });
-  verb.AddOption("FILE", flags->file, "Where to; -, or none: to stdout.");
+  verb.AddOption("FILE", flags->file,
+                 "The file to write (default, or -: stdout).");
   AddFormat(verb, flags->format);
   AddRange(verb, flags->range);
   AddLimit(verb, flags->range);

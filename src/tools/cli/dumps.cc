@@ -49,7 +49,7 @@ absl::Status TableDump(Cli& cli, const TableFlags& flags) {
   const bool ranged = flags.range.from || flags.range.to ||
                       flags.range.prefix || flags.range.limit;
   if (ranged && !flags.entries) {
-    return UsageError("--from, --to, --prefix and --limit go with --entries");
+    return UsageError("--from, --to, --prefix and --limit require --entries");
   }
   TableDumpOptions options{.style = StyleOf(cli)};
   options.entries = flags.entries;
@@ -78,7 +78,8 @@ void AddWalDump(Cli& cli) {
   auto flags = std::make_shared<WalFlags>();
   Arguments verb = cli.AddVerb(
       {.name = "wal-dump",
-       .what = "Show the records of a log, or of all logs of a database.",
+       .what =
+           "Show the records of a WAL file, or of all WAL files of a database.",
        .database = false,
        .hex = true,
        .json = true},
@@ -90,7 +91,7 @@ void AddWalDump(Cli& cli) {
                         .values = flags->values},
                        sink);
       });
-  verb.AddOption("PATH", flags->path, "A log, or a database's directory.")
+  verb.AddOption("PATH", flags->path, "A WAL file, or a database's directory.")
       .Required();
   verb.AddFlag("--keys", flags->keys, "Show each change and its key.");
   verb.AddFlag("--values", flags->values,
@@ -101,7 +102,7 @@ void AddManifestDump(Cli& cli) {
   auto path = std::make_shared<std::string>();
   Arguments verb = cli.AddVerb(
       {.name = "manifest-dump",
-       .what = "Show the edits of a manifest, and the tree they make.",
+       .what = "Show the edits of a manifest, and the resulting LSM tree.",
        .database = false,
        .hex = true,
        .json = true},
@@ -118,7 +119,7 @@ void AddTableDump(Cli& cli) {
   auto flags = std::make_shared<TableFlags>();
   Arguments verb = cli.AddVerb(
       {.name = "table-dump",
-       .what = "Show a table: properties, blocks, entries.",
+       .what = "Show an SSTable: properties, blocks, entries.",
        .footer = "Blocks are shown unless --entries or --verify ask for "
                  "something else.",
        .database = false,
@@ -129,9 +130,9 @@ void AddTableDump(Cli& cli) {
   verb.AddOption("FILE", flags->path, "A table.").Required();
   verb.AddFlag("--layout", flags->layout, "Show every block.");
   verb.AddFlag("--entries", flags->entries,
-               "Show the entries: key, sequence, kind, value.");
+               "Show the entries: key, sequence number, kind, value.");
   verb.AddFlag("--verify", flags->verify,
-               "Check everything that the table says of itself.");
+               "Verify the table's blocks, key order, filters and properties.");
   AddRange(verb, flags->range);
   AddLimit(verb, flags->range);
 }

@@ -37,13 +37,13 @@ absl::Status Get(Cli& cli, const GetFlags& flags) {
   LISSOM_ASSIGN_OR_RETURN(const std::string key,
                           cli.ParseBytes("KEY", flags.key));
   if (flags.raw && (cli.json() || cli.hex())) {
-    return UsageError("--raw excludes --hex and --json");
+    return UsageError("--raw cannot be combined with --hex or --json");
   }
   if (flags.number && (flags.raw || cli.json())) {
-    return UsageError("--number excludes --raw and --json");
+    return UsageError("--number cannot be combined with --raw or --json");
   }
   if (flags.expiry && (flags.raw || flags.number)) {
-    return UsageError("--expiry excludes --raw and --number");
+    return UsageError("--expiry cannot be combined with --raw or --number");
   }
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(*db));
@@ -140,7 +140,8 @@ absl::Status Put(Cli& cli, const PutFlags& flags) {
                              : db->Put({}, family, key, value));
   // A short duration may be over by now, but that is no mistake.
   if (time <= absl::Now() && ParseExpiry(*flags.expires).has_value()) {
-    cli.Warn("--expires: this time has passed, so the key has no value now");
+    cli.Warn(
+        "--expires: this time is in the past, so the key has no value now");
   }
   return db->Close();  // Close makes the entry durable.
 }
@@ -198,7 +199,7 @@ absl::Status Delete(Cli& cli, const DeleteFlags& flags) {
   // In a script, an empty prefix usually comes from an unset variable.
   if (range.prefix &&
       cli.ParseBytes("--prefix", *range.prefix).value_or("-").empty()) {
-    return UsageError("--prefix: it is empty, so it would delete all keys");
+    return UsageError("--prefix: an empty prefix would delete all keys");
   }
   LISSOM_ASSIGN_OR_RETURN(const ReadOptions bounds, BoundsOf(cli, range));
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
@@ -226,7 +227,7 @@ void AddGet(Cli& cli) {
                                [&cli, flags] { return Get(cli, *flags); });
   verb.AddOption("KEY", flags->key, "The key.").Required();
   verb.AddFlag("--raw", flags->raw,
-               "Print the value's bytes as they are, and no newline.");
+               "Print the value's raw bytes, without a newline.");
   verb.AddFlag("--number", flags->number,
                "Print a counter of lissom.UInt64Add as a signed number.");
   verb.AddFlag("--expiry", flags->expiry,
@@ -245,11 +246,11 @@ void AddPut(Cli& cli) {
   verb.AddOption("KEY", flags->key, "The key.").Required();
   verb.AddOption("VALUE", flags->value, "The value.");
   verb.AddFlag("--stdin", flags->from_stdin,
-               "The value is what stdin holds, byte for byte.");
+               "Read the value from stdin, byte for byte.");
   verb.AddOption("--expires", flags->expires,
                  "After a duration such as 24h, at a time such as "
-                 "2031-05-01T12:00:00Z, or never (default: as the family's "
-                 "expire_after says).")
+                 "2031-05-01T12:00:00Z, or never (default: the column family's "
+                 "expire_after).")
       .ValueName("WHEN");
   verb.AddFlag("--create", flags->create,
                "Create the database and the column family if they do not "
@@ -258,18 +259,18 @@ void AddPut(Cli& cli) {
 
 void AddDelete(Cli& cli) {
   auto flags = std::make_shared<DeleteFlags>();
-  Arguments verb = cli.AddVerb(
-      {.name = "delete",
-       .what = "Delete a key, or a range of keys, for good. A key that is not "
-               "there is no error.",
-       .family = true,
-       .hex = true,
-       .escapes = true,
-       .changes_keys = true},
-      [&cli, flags] { return Delete(cli, *flags); });
+  Arguments verb =
+      cli.AddVerb({.name = "delete",
+                   .what = "Delete a key or a range of keys, durably. A "
+                           "missing key is not an error.",
+                   .family = true,
+                   .hex = true,
+                   .escapes = true,
+                   .changes_keys = true},
+                  [&cli, flags] { return Delete(cli, *flags); });
   verb.AddOption("KEY", flags->key, "The key.");
   verb.AddOption("--from", flags->range.from,
-                 "Delete the keys from this one on (inclusive).")
+                 "Delete the keys starting at this one (inclusive).")
       .ValueName("KEY");
   verb.AddOption("--to", flags->range.to,
                  "Delete the keys before this one (exclusive).")

@@ -10,7 +10,8 @@ namespace lissom::tools {
 void AddResetClock(Cli& cli) {
   cli.AddVerb(
       {.name = "reset-clock",
-       .what = "Let values expire by the clock again, after it was ahead.",
+       .what = "Base expiry on the current time again, after the clock was set "
+               "too far ahead.",
        .footer = "Values that have expired too early come back, unless a "
                  "compaction has\nremoved them.",
        .makes_files = true},

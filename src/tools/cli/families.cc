@@ -49,7 +49,7 @@ absl::Status PrintJson(Cli& cli) {
   const absl::StatusOr<EntryCounts> in_logs = CountEntriesInLogs(cli);
   if (!in_logs.ok()) {
     if (!HasUnknownOrder(in_logs.status())) return in_logs.status();
-    cli.Warn(absl::StrCat("entries in logs are not counted: ",
+    cli.Warn(absl::StrCat("entries in the WAL are not counted: ",
                           MessageOf(in_logs.status())));
   }
   LISSOM_ASSIGN_OR_RETURN(
@@ -113,7 +113,7 @@ void AddDropFamily(Cli& cli) {
   auto force = std::make_shared<bool>(false);
   Arguments verb =
       cli.AddVerb({.name = "drop-family",
-                   .what = "Remove a column family, for good.",
+                   .what = "Permanently remove a column family.",
                    .escapes = true,
                    .makes_files = true},
                   [&cli, force] { return DropFamily(cli, *force); });

@@ -18,7 +18,7 @@ absl::Status CheckDelimiter(const RecordFormat& format) {
       delimiter != '\0' && static_cast<unsigned char>(delimiter) < 0x80) {
     return absl::OkStatus();
   }
-  return UsageError("--delimiter: give one character of ASCII, or TAB");
+  return UsageError("--delimiter: give one ASCII character, or TAB");
 }
 
 // An option that would be without effect is a mistake of the user.
@@ -122,8 +122,9 @@ void AddFormat(Arguments verb, RecordFormat& format) {
             return absl::InvalidArgumentError(absl::StrCat(
                 "'", Escape(name), "' is not one of ", kFormatNames));
           },
-          absl::StrCat("One of ", kFormatNames,
-                       " (default: as FILE ends: .csv, .tsv, .jsonl)."))
+          absl::StrCat(
+              "One of ", kFormatNames,
+              " (default: from the extension of FILE: .csv, .tsv, .jsonl)."))
       .ValueName("NAME");
   verb.AddFlag("--all-families", format.all_families,
                "The whole database, as jsonl in which each record names its "
@@ -134,8 +135,8 @@ void AddFormat(Arguments verb, RecordFormat& format) {
             format.key_fields = absl::StrSplit(names, ',');
             return absl::OkStatus();
           },
-          "deb822: the field that is the key (default: Package); of several, "
-          "A,B, the texts are joined by '/'.")
+          "deb822: the field that is the key (default: Package); with several, "
+          "A,B, their values are joined by '/'.")
       .ValueName("FIELD");
   const Argument quotes = AddTsvText(
       verb, "--quotes", TsvText::kQuoted, format,
@@ -154,17 +155,18 @@ void AddFormat(Arguments verb, RecordFormat& format) {
                                                   : '\0';
             return absl::OkStatus();
           },
-          "csv: what stands between fields, one character or TAB (load: by "
-          "default the comma, semicolon or TAB of the header).")
+          "csv: the field delimiter, one character or TAB (load: by default "
+          "the comma, semicolon or TAB of the header).")
       .ValueName("CHAR");
   verb.AddOption("--key-column", format.key_column,
-                 "csv: the column that is the key, by name or number "
-                 "(default: the first); of several, A,B, load joins the texts "
-                 "by '/'. jsonl: load stores any object under this member.")
+                 "csv: the column that is the key, by name or number (default: "
+                 "the first); with several, A,B, load joins their values by "
+                 "'/'. jsonl: load stores any object under this member.")
       .ValueName("COLUMN");
-  verb.AddOption("--value-column", format.value_column,
-                 "csv: the column that is the value (default: the other one "
-                 "of two; of more, a JSON object of all but the key).")
+  verb.AddOption(
+          "--value-column", format.value_column,
+          "csv: the column that is the value (default: with two columns, the "
+          "other one; with more, a JSON object of all but the key).")
       .ValueName("COLUMN");
 }
 
@@ -174,8 +176,8 @@ void AddReading(Arguments verb, RecordFormat& format, std::string& encoding) {
             "one that is not empty); 0: there is none.");
   verb.AddFlagCallback(
       "--no-count", [&format] { format.counted = false; },
-      "ldb, --all-families: the input need not end with the number of its "
-      "records, as that of 'ldb scan' does not.");
+      "ldb, --all-families: accept input that does not end with a record "
+      "count, such as the output of 'ldb scan'.");
   verb.AddOption("--encoding", encoding,
                  "Encoding of the files, as 'iconv -l' lists them (default: "
                  "UTF-8, or as their byte-order marks say); bytes: take them "
@@ -187,7 +189,7 @@ absl::Status ChooseFormat(const Cli& cli, Direction direction,
                           const std::vector<std::string>& files,
                           RecordFormat* format) {
   if (format->all_families && cli.one_family()) {
-    return UsageError("--all-families and --family exclude each other");
+    return UsageError("--all-families cannot be combined with --family");
   }
   if (format->name.empty()) {
     LISSOM_ASSIGN_OR_RETURN(format->name,

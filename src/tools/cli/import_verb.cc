@@ -42,9 +42,9 @@ absl::Status AddSourceOperator(const std::string& text,
       return absl::OkStatus();
     }
   }
-  return UsageError(absl::StrCat("--operator: '", ToReadable(text),
-                                 "' names none of uint64add, max, put, "
-                                 "bytesxor and stringappend:DELIMITER"));
+  return UsageError(absl::StrCat(
+      "--operator: '", ToReadable(text),
+      "' is not one of uint64add, max, put, bytesxor, stringappend:DELIMITER"));
 }
 
 const char* OrderOfImported(const ImportedFamily& family) {
@@ -121,11 +121,10 @@ void AddImport(Cli& cli) {
   ImportRequest& request = flags->request;
   Arguments verb = cli.AddVerb(
       {.name = "import",
-       .what = "Make a new database from one of RocksDB or LevelDB.",
-       .footer =
-           "All column families are copied, read back and compared. SOURCE is "
-           "not changed,\nand must not be in use. DIR is a database only when "
-           "all has succeeded.",
+       .what = "Copy a RocksDB or LevelDB database into a new lissom database.",
+       .footer = "All column families are copied, read back and compared. "
+                 "SOURCE is not changed,\nand must not be in use. DIR becomes "
+                 "a database only if every step succeeds.",
        .database = false,
        .json = true,
        .tables = true},
@@ -134,7 +133,7 @@ void AddImport(Cli& cli) {
                  "The new directory. It must not exist, or be empty.")
       .Required();
   verb.AddOption("SOURCE", request.source,
-                 "The directory of RocksDB or LevelDB.")
+                 "The directory of the RocksDB or LevelDB database.")
       .Required();
   verb.AddOption("--library", request.library,
                  "The librocksdb.so or libleveldb.so that reads SOURCE "
@@ -155,7 +154,7 @@ void AddImport(Cli& cli) {
       "expire.");
   verb.AddFlagCallback(
           "--keep-ttl", [&request] { request.ttl = TtlChoice::kKeep; },
-          "SOURCE has a TTL: keep these four bytes.")
+          "SOURCE has a TTL: keep the 4-byte timestamp in each value.")
       .Excludes(strip);
 }
 

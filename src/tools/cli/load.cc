@@ -308,13 +308,13 @@ class Loader {
       cli_.Warn(MessageOf(settled));
     }
     return Reworded(
-        status,
-        absl::StrCat(status.message(), "; ",
-                     loaded_ == 0
-                         ? "nothing was loaded"
-                         : absl::StrCat("records loaded before: ",
-                                        WithCommas(loaded_), "; '--skip ",
-                                        read_and_written_, "' goes on there")));
+        status, absl::StrCat(status.message(), "; ",
+                             loaded_ == 0
+                                 ? "nothing was loaded"
+                                 : absl::StrCat("records loaded before: ",
+                                                WithCommas(loaded_),
+                                                "; '--skip ", read_and_written_,
+                                                "' resumes from there")));
   }
 
   // More warnings would hide the other messages.
@@ -384,29 +384,30 @@ void AddLoad(Cli& cli) {
   Arguments verb = cli.AddVerb(
       {.name = "load",
        .what = "Store the records of files or of a pipe.",
-       .footer =
-           "A broken record ends the load and names its line; the batch it is\n"
-           "in is not written, those before it are. All is durable when the\n"
-           "verb ends. Records that replace a value are counted on stderr.",
+       .footer = "An invalid record stops the load, and the error names its "
+                 "line. Its batch\nis not written, but earlier batches are. "
+                 "Everything is durable when the\ncommand exits. Records that "
+                 "replace a value are counted on stderr.",
        .family = true,
        .json = true,
        .tables = true,
        .changes_keys = true},
       [&cli, flags] { return Load(cli, *flags); });
-  verb.AddOption("FILE", flags->files, "Files to read; -, or none: stdin.");
+  verb.AddOption("FILE", flags->files,
+                 "The files to read (default, or -: stdin).");
   AddFormat(verb, flags->format);
   AddReading(verb, flags->format, flags->encoding);
   verb.AddFlag("--create", flags->create,
                "Create the database and the column family if they do not "
                "exist. The parent directory must exist.");
   verb.AddFlag("--skip-bad", flags->skip_bad,
-               "Pass over broken records, and say how many there were.");
+               "Skip invalid records, and report how many there were.");
   AddNumber(verb, "--skip", flags->skip,
-            "Pass over the first N records, for example those that an earlier "
-            "load stored before it stopped.");
+            "Skip the first N records, for example those that an earlier load "
+            "stored before it stopped.");
   AddNumber(verb, "--batch", flags->batch,
-            "Records that are written at once, all or none (default: 1000, or "
-            "4 MiB of them).");
+            "How many records are written in one atomic batch (default: 1000, "
+            "or 4 MiB of them).");
   verb.AddOptionCallback(
           "--memory",
           [flags](const std::string& text) {

@@ -68,7 +68,7 @@ absl::Status LoadTarget::Open() {
     absl::StatusOr<std::unique_ptr<DB>> db =
         cli_.OpenToWrite({.create = create_, .memory_budget = memory_budget_});
     if (IsNoDatabase(db.status())) {
-      return WithAdvice(db.status(), "--create makes one");
+      return WithAdvice(db.status(), "--create creates one");
     }
     LISSOM_ASSIGN_OR_RETURN(db_, std::move(db));
   }
@@ -76,7 +76,7 @@ absl::Status LoadTarget::Open() {
     const absl::StatusOr<ColumnFamily> handle =
         cli_.FamilyNamed(*db_, name, create_);
     if (!handle.ok() && !create_) {
-      return WithAdvice(handle.status(), "--create makes it");
+      return WithAdvice(handle.status(), "--create creates it");
     }
     Family& family = families_[name];
     LISSOM_ASSIGN_OR_RETURN(family.handle, handle);

@@ -36,10 +36,10 @@ absl::StatusOr<std::shared_ptr<const MergeOperator>> OperatorOf(
     auto named = FindSourceOperator(*flags.merge_operator);
     if (named != nullptr) named = FindStockMergeOperator(named->Name());
     if (named != nullptr) return named;
-    return UsageError(
-        absl::StrCat("--operator: '", ToReadable(*flags.merge_operator, 64),
-                     "' is none of lissom.UInt64Add, lissom.Max and "
-                     "lissom.StringAppend:HH"));
+    return UsageError(absl::StrCat("--operator: '",
+                                   ToReadable(*flags.merge_operator, 64),
+                                   "' is not one of lissom.UInt64Add, "
+                                   "lissom.Max, lissom.StringAppend:HH"));
   }
   const std::string stored = cli.StoredMergeOperator(cli.family());
   if (!stored.empty()) return FindStockMergeOperator(stored);
@@ -108,7 +108,7 @@ absl::StatusOr<std::string> NumberText(std::string_view value) {
     return absl::StrCat(static_cast<int64_t>(DecodeFixed64(value.data())));
   return absl::FailedPreconditionError(
       absl::StrCat("the value '", ToReadable(value, 64),
-                   "' is no counter: that has eight bytes"));
+                   "' is not a counter: a counter has 8 bytes"));
 }
 
 absl::Status CheckMerge(DB& db, const ColumnFamily& family,
@@ -128,7 +128,7 @@ void AddMerge(Cli& cli) {
   auto flags = std::make_shared<MergeFlags>();
   Arguments verb = cli.AddVerb(
       {.name = "merge",
-       .what = "Merge an operand into the value of a key, for good.",
+       .what = "Merge an operand into the value of a key, durably.",
        .footer = "The merge operator decides what that does: lissom.UInt64Add "
                  "adds numbers,\nlissom.Max keeps the largest value, and "
                  "lissom.StringAppend:HH appends, with\nthe byte HH "

@@ -9,7 +9,7 @@
 namespace lissom::tools {
 
 void AddLimit(Arguments verb, RangeFlags& flags) {
-  AddNumber(verb, "--limit", flags.limit, "Stop after so many entries.");
+  AddNumber(verb, "--limit", flags.limit, "Stop after this many entries.");
 }
 
 void AddRange(Arguments verb, RangeFlags& flags) {

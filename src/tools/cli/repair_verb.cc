@@ -35,7 +35,7 @@ absl::Status GiveOperator(const std::string& argument, Options& options) {
   its.merge_operator = FindStockMergeOperator(name);
   if (its.merge_operator != nullptr) return absl::OkStatus();
   return UsageError(absl::StrCat("--operator: '", ToReadable(name, 64),
-                                 "' is none of lissom's merge operators"));
+                                 "' is not a built-in merge operator"));
 }
 
 std::string HurtText(const Cli& cli, const HurtRange& range) {
@@ -86,14 +86,14 @@ absl::Status RunRepair(Cli& cli, const RepairFlags& flags) {
   LISSOM_RETURN_IF_ERROR(report.status());
   if (!report->repaired) {
     LISSOM_RETURN_IF_ERROR(cli.options_damage());
-    cli.out().Write("No damage. Nothing was changed.\n");
+    cli.out().Write("No corruption found. Nothing was changed.\n");
     return absl::OkStatus();
   }
   for (const HurtRange& range : report->hurt) {
     cli.out().Write(HurtText(cli, range));
   }
   cli.out().Write(absl::StrCat(
-      report->hurt.empty() ? "Repaired. No key was hurt."
+      report->hurt.empty() ? "Repaired. No keys were affected."
                            : "Repaired. Check the keys above.",
       " The old files are in ", PrintableText(report->lost_directory), ".\n"));
   if (report->hurt.empty()) return absl::OkStatus();
@@ -106,8 +106,8 @@ void AddRepair(Cli& cli) {
   auto flags = std::make_shared<RepairFlags>();
   Arguments verb = cli.AddVerb(
       {.name = "repair",
-       .what = "Save what can be saved of a damaged database, and list the "
-               "keys to check.",
+       .what = "Recover as much as possible of a corrupt database, and list "
+               "the keys to check.",
        .footer = "No file is deleted: those that are not used any more are "
                  "moved to DIR/lost.\nIf it is interrupted, run it again.",
        .hex = true,
@@ -115,7 +115,7 @@ void AddRepair(Cli& cli) {
       [&cli, flags] { return RunRepair(cli, *flags); });
   verb.AddOption("--operator", flags->operators,
                  "The merge operator, if its name was lost with the manifest. "
-                 "FAMILY=NAME gives that of one column family.")
+                 "FAMILY=NAME sets it for one column family.")
       .ValueName("NAME");
   verb.AddFlag("--force", flags->force,
                "Repair the directory of a lissomd even if it has only the "

@@ -20,13 +20,13 @@ struct Flags {
 };
 
 absl::Status Report(Cli& cli, const Flags& flags) {
-  if (flags.html.empty()) return UsageError("--html: its name is empty");
+  if (flags.html.empty()) return UsageError("--html: the name is empty");
   const bool to_stdout = flags.html == "-";
   if (!to_stdout && WouldBeIn(cli.directory(), flags.html)) {
-    return UsageError(absl::StrCat("--html: ", flags.html,
-                                   " would be in the directory of the "
-                                   "database, which removes what it does not "
-                                   "need"));
+    return UsageError(
+        absl::StrCat("--html: ", flags.html,
+                     " would be inside the database directory, where lissom "
+                     "may delete it; choose another path"));
   }
   LISSOM_RETURN_IF_ERROR(cli.CheckFamily());
   const Signals signals;  // An interrupted report leaves no file.
@@ -49,14 +49,14 @@ void AddReport(Cli& cli) {
   auto flags = std::make_shared<Flags>();
   Arguments verb = cli.AddVerb(
       {.name = "report",
-       .what = "Draw the database as a page of HTML.",
-       .footer = "The page shows the tree and what LOG tells of the past. It "
-                 "loads nothing and needs no script.",
+       .what = "Draw the database as an HTML page.",
+       .footer = "The page shows the LSM tree and the history recorded in LOG. "
+                 "It loads nothing and needs no script.",
        .family = true},
       [&cli, flags] { return Report(cli, *flags); });
   verb.AddOption("--html", flags->html,
-                 "The page to write; -: to stdout. A file that is there is "
-                 "replaced if it is a report.")
+                 "The page to write; -: to stdout. An existing file is "
+                 "replaced only if it is a report.")
       .ValueName("FILE")
       .Required();
   verb.AddFlag("--force", flags->force, "Replace any file.");

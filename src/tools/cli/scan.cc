@@ -33,7 +33,7 @@ absl::Status PrintCount(Cli& cli, DB& db, const WalkOptions& walk) {
 
 absl::Status Scan(Cli& cli, const ScanFlags& flags) {
   if (flags.keys_only && cli.json()) {
-    return UsageError("--keys and --json exclude each other");
+    return UsageError("--keys cannot be combined with --json");
   }
   WalkOptions walk;
   LISSOM_ASSIGN_OR_RETURN(walk.read, BoundsOf(cli, flags.range));

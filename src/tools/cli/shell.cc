@@ -173,7 +173,7 @@ class Session {
         {"checkpoint", "COPY", "make a second database in a new directory", 1,
          1, kNoKeys, &Session::Checkpoint},
         {"help", "", "print this", 0, 0, 0, &Session::Help},
-        {"quit", "", "leave; so does the end of the input", 0, 0, 0,
+        {"quit", "", "exit; so does the end of the input", 0, 0, 0,
          &Session::Quit},
     };
     return kCommands;
@@ -393,7 +393,7 @@ absl::Status Shell(Cli& cli, const ShellFlags& flags) {
   const bool terminal = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
   std::unique_ptr<LineSource> lines;
   if (terminal) {
-    cli.out().Write("help lists the commands; Ctrl-D leaves.\n");
+    cli.out().Write("help lists the commands; Ctrl-D exits.\n");
     LISSOM_RETURN_IF_ERROR(cli.out().Flush());
     lines = std::make_unique<TerminalLines>();
   } else {
@@ -416,7 +416,7 @@ void AddShell(Cli& cli) {
        .what = "Get, put, delete, merge, scan and count, line by line.",
        .footer = "Commands come from the terminal or from a pipe. A command "
                  "that fails\ndoes not end the shell; if they came from a "
-                 "pipe, the exit code is that\nof the last one that failed.",
+                 "pipe, the last one that failed\ndetermines the exit code.",
        .family = true,
        .hex = true,
        .makes_files = true},

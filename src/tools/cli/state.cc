@@ -115,7 +115,7 @@ absl::Status Shape(Cli& cli) {
   cli.out().Write(picture);
   cli.out().Write(Summary(metrics, live));
   cli.out().Write(LevelsTable(metrics));
-  cli.out().Write(absl::StrCat("entries in logs, not in tables yet: ",
+  cli.out().Write(absl::StrCat("entries in the WAL, not in tables yet: ",
                                WithCommas(metrics.memtable_entries), "\n"));
   return absl::OkStatus();
 }
@@ -176,10 +176,10 @@ std::string FilesJson(const Metrics& metrics) {
 
 void AddStats(Cli& cli) {
   cli.AddVerb({.name = "stats",
-               .what = "Print what the database says of itself.",
-               .footer = "Counters begin with this opening, so they are those "
-                         "of a\nrecovery; sizes, levels and estimates are the "
-                         "database's.",
+               .what = "Print the statistics of the database.",
+               .footer = "Counters start when this command opens the database, "
+                         "so they cover only\nrecovery. Sizes, levels and "
+                         "estimates describe the whole database.",
                .family = true,
                .json = true},
               [&cli] { return Stats(cli); });
@@ -201,8 +201,9 @@ void AddProperty(Cli& cli) {
        .family = true,
        .json = true},
       [&cli, flags] { return Property(cli, *flags); });
-  verb.AddOption("NAME", flags->name, "lissom.stats, say.");
-  verb.AddFlag("--list", flags->list, "Print the names that there are.");
+  verb.AddOption("NAME", flags->name,
+                 "The property, for example lissom.stats.");
+  verb.AddFlag("--list", flags->list, "List the names of all properties.");
 }
 
 }  // namespace lissom::tools

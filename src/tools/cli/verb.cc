@@ -60,7 +60,8 @@ constexpr char kExamples[] =
 // This is also shown below the help of each verb.
 constexpr char kExitCodes[] =
     "Exit codes: 0 done; 1 no such key; 2 the command is wrong; 3 an error\n"
-    "(I/O, locked, no database, a broken record); 4 the database is damaged.\n"
+    "(I/O, locked, no database, an invalid record); 4 the database is "
+    "corrupt.\n"
     "Put '--' before arguments that begin with '-'.";
 
 class NoLog final : public Logger {
@@ -239,7 +240,7 @@ std::string Cli::Advice(const absl::Status& status) const {
   if (detail.kind == ErrorKind::kForeignFiles &&
       absl::IsInvalidArgument(
           RefuseOtherEngines(*FileSystem::Posix(), detail.file))) {
-    return "; 'lissom import' copies a database of RocksDB or LevelDB";
+    return "; 'lissom import' copies a RocksDB or LevelDB database";
   }
   // A repair helps neither a backup nor an unfinished checkpoint.
   if (IsDataLoss(status) && !directory_.empty() && verb_ != "repair" &&
@@ -324,14 +325,15 @@ Arguments Cli::AddVerb(const VerbInfo& info,
   if (info.json) verb.AddFlag("--json", json_, "Show JSON.");
   if (info.changes_keys) AddForceForServers(verb, force_);
   if (info.tables) {
-    verb.AddOption(
-            "--compression", compression_,
-            "Of the tables that this writes: none, auto, frames, zstd or "
-            "zstd:LEVEL (default: as the database was last used).")
+    verb.AddOption("--compression", compression_,
+                   "Compression of the tables that this command writes: none, "
+                   "auto, frames, zstd or zstd:LEVEL (default: as the database "
+                   "was last used).")
         .ValueName("CODEC");
-    AddNumber(verb, "--bloom-bits", bloom_bits_,
-              "Filter bits a key of the tables that this writes; 0: no filter "
-              "(default: as the database was last used, or 10).");
+    AddNumber(
+        verb, "--bloom-bits", bloom_bits_,
+        "Bloom filter bits per key in the tables that this command writes; 0: "
+        "no filter (default: as the database was last used, or 10).");
     AddNumber(verb, "--min-blob-size", min_blob_size_,
               "Store values of at least this many bytes in blob files; 0: none "
               "(default: as the database was last used).");
@@ -361,12 +363,12 @@ absl::Status Cli::CheckVerb(const std::vector<std::string>& arguments) const {
       return absl::OkStatus();
     }
     if (argument.starts_with("--db=")) continue;
-    return UsageError(
-        absl::StrCat(argument.starts_with('-') ? "before the verb there is no '"
-                                               : "there is no verb '",
-                     Named(argument), "'; 'lissom --help' lists the verbs"));
+    return UsageError(absl::StrCat(
+        argument.starts_with('-') ? "unknown flag before the verb: '"
+                                  : "there is no verb '",
+        Named(argument), "'; 'lissom --help' lists the verbs"));
   }
-  return UsageError("there is no verb; 'lissom --help' lists them");
+  return UsageError("no verb was given; 'lissom --help' lists them");
 }
 
 absl::Status Cli::Parse(int argc, char** argv, bool* done) {
@@ -426,7 +428,7 @@ absl::Status Cli::Refused(const std::string& complaint) {
                                    ": it takes no value"));
   }
   if (absl::StrContains(message, "At Most 1 required")) {
-    return UsageError(option + ": it can be given once");
+    return UsageError(option + ": it can be given only once");
   }
   return UsageError(
       absl::StrReplaceAll(message, {{"--db is required", "DIR is required"}}));
@@ -447,8 +449,8 @@ absl::Status Cli::RunVerb() {
   }
   constexpr uint64_t kMaxBits = 64;
   if (bloom_bits_.value_or(0) > kMaxBits) {
-    return UsageError(
-        absl::StrCat("--bloom-bits: ", *bloom_bits_, " is over ", kMaxBits));
+    return UsageError(absl::StrCat("--bloom-bits: ", *bloom_bits_,
+                                   " is more than ", kMaxBits));
   }
   const uint64_t apart = min_blob_size_.value_or(0);
   if (apart != 0 && (apart < 16 || apart > uint64_t{1} << 30)) {
@@ -531,11 +533,11 @@ void Cli::ReadStored() {
   if (!absl::IsInvalidArgument(saved.status()) &&
       !HasForeignOptionsFile(*FileSystem::Posix(), directory_)
            .value_or(false)) {
-    options_damage_ =
-        WithAdvice(Reworded(saved.status(),
-                            directory_ + ": settings such as expire_after may "
-                                         "be lost with the file OPTIONS"),
-                   "restore it, or remove it and give all options once");
+    options_damage_ = WithAdvice(
+        Reworded(saved.status(),
+                 directory_ + ": settings such as expire_after may be lost, "
+                              "because the OPTIONS file cannot be used"),
+        "restore it, or remove it and set all options explicitly once");
   }
 }
 
@@ -625,7 +627,7 @@ absl::Status Cli::SetOptionsIfNew(const std::string& family,
       comparator != ReverseBytewiseComparator()->Name()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the column family ", Named(family), " has the comparator ",
-        Named(comparator), ", which is none of lissom's own"));
+        Named(comparator), ", which is not built in"));
   }
   LISSOM_ASSIGN_OR_RETURN(ColumnFamilyOptions options,
                           SettingsOfDump(settings));
@@ -720,7 +722,7 @@ absl::StatusOr<std::string> Cli::ParseBytes(std::string_view what,
                                             std::string_view argument) const {
   if (!hex_ && !escapes_) return std::string(argument);
   if (hex_ && escapes_) {
-    return UsageError("--hex and --escapes exclude each other");
+    return UsageError("--hex cannot be combined with --escapes");
   }
   absl::StatusOr<std::string> bytes =
       hex_ ? FromHex(argument) : FromEscaped(argument);

@@ -69,22 +69,21 @@ absl::Status Verify(Cli& cli) {
     return absl::OkStatus();
   }
   cli.out().Write(absl::StrCat(
-      "No damage: ", FilesText(metrics),
-      "; entries in logs: ", WithCommas(metrics.memtable_entries), ".\n"));
+      "No corruption: ", FilesText(metrics),
+      "; entries in the WAL: ", WithCommas(metrics.memtable_entries), ".\n"));
   return absl::OkStatus();
 }
 
 }  // namespace
 
 void AddVerify(Cli& cli) {
-  cli.AddVerb(
-      {.name = "verify",
-       .what = "Read everything and compare checksums; exit code 4 if it is "
-               "damaged.",
-       .footer = "The first flaw is named by file and offset. Nothing is "
-                 "written.",
-       .json = true},
-      [&cli] { return Verify(cli); });
+  cli.AddVerb({.name = "verify",
+               .what = "Read everything and verify checksums; exit code 4 if "
+                       "the database is corrupt.",
+               .footer = "The first error is reported with its file and "
+                         "offset. Nothing is written.",
+               .json = true},
+              [&cli] { return Verify(cli); });
 }
 
 }  // namespace lissom::tools

@@ -30,8 +30,8 @@ void JoinedRows::EndRow(uint64_t number, const Row& row) {
 void JoinedRows::Report(std::string_view file,
                         std::vector<std::string>* messages) const {
   doubt_.Report(file,
-                absl::StrCat("begins a row in which a quote has taken in the "
-                             "next lines, although they look like rows; ",
+                absl::StrCat("begins a row in which a quoted field includes "
+                             "the next lines, although they look like rows; ",
                              taken_in_, taken_in_ == 1 ? " line" : " lines",
                              " of the file became part of a field, and --plain "
                              "takes quotes as text"),

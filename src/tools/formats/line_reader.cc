@@ -174,7 +174,7 @@ void LineReader::BeginRecord() {
 void LineReader::Report(std::vector<std::string>* messages) const {
   marks_.Report(name_,
                 "began with a byte-order mark, as in files that were joined; "
-                "it was taken off, and '--encoding bytes' keeps it",
+                "it was removed, and '--encoding bytes' keeps it",
                 messages);
   no_utf8_.Report(name_,
                   "is not UTF-8 text, and its bytes were taken as they are; "

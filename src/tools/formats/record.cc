@@ -37,12 +37,12 @@ absl::Status CheckSizes(const RecordFormat& format, size_t key_bytes,
                         size_t value_bytes) {
   if (key_bytes > format.max_key_bytes) {
     return absl::InvalidArgumentError(absl::StrCat("the key has ", key_bytes,
-                                                   " bytes, and may have ",
+                                                   " bytes, but the limit is ",
                                                    format.max_key_bytes));
   }
   if (value_bytes > format.max_value_bytes) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the value has ", value_bytes, " bytes, and may have ",
+        absl::StrCat("the value has ", value_bytes, " bytes, but the limit is ",
                      format.max_value_bytes));
   }
   return absl::OkStatus();
@@ -82,7 +82,7 @@ class TsvReader final : public LineFormatReader {
                    messages);
     empty_.Report(lines().name(),
                   "was read as the empty key with an empty value; --quotes "
-                  "passes over empty rows",
+                  "skips empty rows",
                   messages);
   }
 
@@ -268,11 +268,10 @@ class PlainTsvWriter final : public RecordWriter {
     if (key.find_first_of(kSigns) != std::string_view::npos ||
         value.find_first_of(kSigns) != std::string_view::npos ||
         !MayBegin(key)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", Escape(key),
-                       "' or its value has a TAB or an end of a line in it, or "
-                       "begins with a "
-                       "byte-order mark: leave --plain out, or use --quotes"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", Escape(key),
+          "' or its value contains a TAB or a line break, or begins with a "
+          "byte-order mark: omit --plain, or use --quotes"));
     }
     absl::StrAppend(text, ToAbsl(key), "\t", ToAbsl(value), "\n");
     return absl::OkStatus();
@@ -290,8 +289,8 @@ class LinesReader final : public LineFormatReader {
     if (begins_empty()) {
       messages->push_back(absl::StrCat(
           lines().name(),
-          ":1: the line is empty and was passed over; if it stands for the "
-          "empty key, add that with: lissom put DIR '' ''"));
+          ":1: the line is empty and was skipped; if it stands for the empty "
+          "key, add that with: lissom put DIR '' ''"));
     }
     returns_.Report(lines().name(),
                     "has carriage returns in it, which were taken as part of "
@@ -324,16 +323,15 @@ class LinesWriter final : public RecordWriter {
   absl::Status Add(std::string_view key, std::string_view value,
                    std::string* text) override {
     if (!value.empty()) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "'", Escape(key),
-          "' has a value, for which lines have no room: use another format, "
-          "or scan --keys"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", Escape(key),
+                       "' has a value, which the lines format cannot store: "
+                       "use another format, or scan --keys"));
     }
     // Refuse entries that would not be read back unchanged.
     if (key.empty()) {
       return absl::InvalidArgumentError(
-          "there is an empty key, and load passes over empty lines: use "
-          "another "
+          "there is an empty key, and load skips empty lines: use another "
           "format");
     }
     if (key.ends_with('\r') || !MayBegin(key)) {
@@ -395,9 +393,9 @@ class LdbReader final : public LineFormatReader {
     const uint64_t read = std::exchange(count_, 0);
     if (read == 0 || !may_be_dump_ || !counted_) return absl::OkStatus();
     return absl::InvalidArgumentError(absl::StrCat(
-        "the end after ", read,
-        " records is not 'Keys in range: N': a dump was cut short; if this is "
-        "from 'ldb scan', which has no such line, give --no-count"));
+        "the input ends after ", read,
+        " records without 'Keys in range: N', so the dump is truncated; if "
+        "this is from 'ldb scan', which has no such line, give --no-count"));
   }
 
   // Checks the count at the end, which reveals a dump that has lost lines.
@@ -410,8 +408,9 @@ class LdbReader final : public LineFormatReader {
     if (parsed.ec == std::errc() && parsed.ptr == end && said == read) {
       return false;
     }
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", Escape(line), "', and ", read, " came before it"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "'", Escape(line), "' does not match the number of records before it, ",
+        read));
   }
 
   const bool counted_;

@@ -116,7 +116,7 @@ class RowReader final : public RecordReader {
       const bool has_lines = lines_.number() > first_line_;
       if (!made.ok() && has_lines) {
         return Bad(absl::StrCat(made.message(),
-                                "; a quote makes the row go on to line ",
+                                "; a quote extends the row to line ",
                                 lines_.number(), PlainAdvice()));
       }
       if (!made.ok()) return Bad(made.message());
@@ -201,8 +201,8 @@ absl::StatusOr<bool> RowReader::Begin() {
   const absl::Status added = row.AddLine(text);
   if (!added.ok()) return Bad(absl::StrCat(added.message(), PlainAdvice()));
   if (row.open()) {
-    return Bad(absl::StrCat("there is a quote in the row that has no end",
-                            PlainAdvice()));
+    return Bad(
+        absl::StrCat("the row has an unterminated quote", PlainAdvice()));
   }
   joined_.emplace(*delimiter_, row.size());
   if (lines_.number() > first_line_) {
@@ -261,7 +261,7 @@ absl::StatusOr<bool> RowReader::ReadFirstRow(std::string* text,
     if (!open) first_line_ = lines_.number();
     if (found == LineReader::Found::kTooLong ||
         text->size() + lines_.line().size() > max_row_bytes_) {
-      return Bad("the first row is too long, or a quote in it has no end");
+      return Bad("the first row is too long, or has an unterminated quote");
     }
     if (!open) lines_.BeginRecord();
     const std::string_view line = lines_.line();
@@ -320,8 +320,8 @@ absl::Status RowReader::ChooseColumns() {
                                           : absl::StrCat(i + 1));
   }
   if (has_header() && blanks) {
-    Say("the blanks around the names of columns were taken away; those around "
-        "the fields below are part of the text");
+    Say("the blanks around the column names were removed; blanks around the "
+        "fields below are part of the text");
   }
   // Sheets often end with columns that have no name. They may contain anything
   // if --value-column names the column that is wanted.
@@ -381,7 +381,7 @@ absl::StatusOr<size_t> RowReader::ColumnOf(const char* option,
     if (std::find(found + 1, names.end(), name) != names.end()) {
       return absl::InvalidArgumentError(
           absl::StrCat(option, ": two columns are called ", Quoted(name),
-                       ": give the number of one, from 1"));
+                       ": give the column's number instead, counting from 1"));
     }
     if (is_number && number != index + 1) {
       Say(absl::StrCat(option, " ", name, " was read as the name of column ",
@@ -432,11 +432,11 @@ absl::StatusOr<bool> RowReader::ReadRow() {
       if (!row().open()) return false;
       row_->Clear();
       return Bad(absl::StrCat(
-          "a quote that opens in this row has no end",
+          "a quote that opens in this row is never closed",
           lines_.number() == first_line_
               ? ""
               : absl::StrCat(
-                    ", so the row goes on to the end of the file, line ",
+                    ", so the row continues to the end of the file, line ",
                     lines_.number()),
           PlainAdvice()));
     }
@@ -445,7 +445,7 @@ absl::StatusOr<bool> RowReader::ReadRow() {
         row().bytes() + lines_.line().size() > max_row_bytes_) {
       row_.emplace(*delimiter_, is_plain());  // This frees its memory, too.
       return Bad(absl::StrCat("the row is longer than ", max_row_bytes_,
-                              " bytes, or a quote in it has no end"));
+                              " bytes, or has an unterminated quote"));
     }
     if (row().open()) {
       row_->AddLineEnd(end);
@@ -512,7 +512,7 @@ absl::Status RowReader::MakeKey(std::string* key) const {
   if (given) return absl::OkStatus();
   return absl::InvalidArgumentError(
       is_plain() ? "the key is empty"
-                 : "the key is empty; where that is meant it is written \"\"");
+                 : "the key is empty; if that is intended, write it as \"\"");
 }
 
 absl::Status RowReader::AppendObject(std::string* json) const {

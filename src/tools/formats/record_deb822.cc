@@ -130,11 +130,11 @@ class StanzaReader final : public RecordReader {
   }
 
   void Report(std::vector<std::string>* messages) const override {
-    returns_.Report(lines_.name(),
-                    "begins a stanza with carriage returns, which were kept "
-                    "because the line after it has none; 'tr -d '\\r'' takes "
-                    "them away",
-                    messages);
+    returns_.Report(
+        lines_.name(),
+        "begins a stanza with carriage returns, which were kept because the "
+        "line after it has none; 'tr -d '\\r'' removes them",
+        messages);
   }
 
  private:
@@ -230,7 +230,7 @@ class StanzaWriter final : public RecordWriter {
     LISSOM_ASSIGN_OR_RETURN(const std::string bytes, found.Key());
     if (bytes == key) return absl::OkStatus();
     return absl::InvalidArgumentError(
-        absl::StrCat("its fields make '", Escape(bytes), "'"));
+        absl::StrCat("its fields give the key '", Escape(bytes), "'"));
   }
 
   const RecordFormat format_;

@@ -309,8 +309,8 @@ class JsonReader final : public LineFormatReader {
 
   void Report(std::vector<std::string>* messages) const override {
     expired_.Report(lines().name(),
-                    "has passed, so the record has expired at once, and its "
-                    "key has no value now, not even an earlier one",
+                    "is in the past, so the record expired immediately, and "
+                    "its key has no value now, not even an earlier one",
                     messages);
   }
 
@@ -397,7 +397,7 @@ class JsonReader final : public LineFormatReader {
   absl::Status End() override {
     if (!std::exchange(needs_end_, false)) return absl::OkStatus();
     return Invalid(
-        "the last line is not {\"records\":N}, so the dump was cut short; if "
+        "the last line is not {\"records\":N}, so the dump is truncated; if "
         "lines were removed on purpose, give --no-count");
   }
 

@@ -34,10 +34,10 @@ absl::Status Row::AddLine(std::string_view line) {
         const size_t text = field.text.find_first_not_of(' ');
         if (!plain_ && text != 0 && text != std::string::npos &&
             field.text[text] == '"') {
-          return absl::InvalidArgumentError(absl::StrCat(
-              Quoted(field.text),
-              ": a blank stands before the quote: take it away if the field is "
-              "in quotes, or write all of it in quotes"));
+          return absl::InvalidArgumentError(
+              absl::StrCat(Quoted(field.text),
+                           ": there is a blank before the quote: remove it if "
+                           "the field is quoted, or quote the whole field"));
         }
         if (end == line.size()) return absl::OkStatus();
         at = end + 1;

@@ -162,7 +162,7 @@ absl::Status TextSource::OpenConverter(const std::string& encoding) {
   if (converter_ != nullptr) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("the text is in ", encoding,
-                   ", which iconv of this system does not convert"));
+                   ", which this system's iconv cannot convert"));
 }
 
 absl::Status TextSource::Begin() {

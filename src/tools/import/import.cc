@@ -290,7 +290,7 @@ absl::Status CheckTtlChoice(const ImportRequest& request,
   if (request.ttl == TtlChoice::kStrip && !recorded.ttl) {
     request.note(
         "no OPTIONS file says that the database has a TTL; --strip-ttl removes "
-        "the last four bytes of each value all the same");
+        "the last four bytes of each value anyway");
   }
   if (request.ttl != TtlChoice::kUnset || !recorded.ttl)
     return absl::OkStatus();

@@ -166,8 +166,8 @@ bool MergeRule::HasCounterpart() const {
 std::string MergeRule::Note() const {
   if (operator_ == nullptr && !recorded_.empty()) {
     return absl::StrCat(
-        "no key has merge operands; the new family has no "
-        "merge operator, because ",
+        "no key has merge operands; the new column family has no merge "
+        "operator, because ",
         WhyUnknown());
   }
   if (given_ || merged_keys_ == 0) return "";

@@ -42,7 +42,7 @@ absl::Status CheckNoWideColumns(const StoreLibrary& library,
   return absl::FailedPreconditionError(absl::StrCat(
       "key '", ToReadable(key, kMaxBytes), "' has wide columns, such as '",
       ToReadable(column, kMaxBytes),
-      "', and lissom has one value for a key; let the database's own program "
+      "', but lissom stores one value per key; let the database's own program "
       "rewrite such keys with Put"));
 }
 

@@ -138,8 +138,8 @@ absl::Status SourceFiles::ReadNames() {
   }
   if (info.type != FileInfo::Type::kFile || current.starts_with("lissom ")) {
     return absl::FailedPreconditionError(absl::StrCat(
-        directory_, ": is not a database of RocksDB or LevelDB (",
-        current.empty() ? "there is no CURRENT" : "it is one of lissom",
+        directory_, ": is not a RocksDB or LevelDB database (",
+        current.empty() ? "there is no CURRENT" : "it is a lissom database",
         "); the new directory is the first argument, the source the second"));
   }
   if (!NumberInName(current, "MANIFEST-", "\n").has_value()) {
@@ -205,10 +205,10 @@ absl::Status SourceFiles::CheckLogs(const TakeNote& note) {
       manifest_, ReadSourceManifest(directory_ + "/" + manifest_name_));
   for (const std::string& name : tables_) {
     if (TableNumber(name) < manifest_.next_file_number) continue;
-    note(absl::StrCat(directory_, "/", name,
-                      " is newer than the manifest, and is left out; that is "
-                      "right after a crash, but otherwise the manifest has "
-                      "lost its end"));
+    note(absl::StrCat(
+        directory_, "/", name,
+        " is newer than the manifest, and is left out; this is expected after "
+        "a crash, but otherwise it means that the manifest is truncated"));
     break;
   }
   std::string torn;
@@ -217,10 +217,10 @@ absl::Status SourceFiles::CheckLogs(const TakeNote& note) {
     LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                             FileSystem::Posix()->GetFileInfo(path));
     if (!torn.empty() && info.size > 0) {
-      return absl::DataLossError(absl::StrCat(
-          torn, ": its last record is incomplete, but ", name,
-          " has later ones; if a crash has left it so, let the database's own "
-          "program recover it first"));
+      return absl::DataLossError(
+          absl::StrCat(torn, ": its last record is incomplete, but ", name,
+                       " has later ones; if a crash caused this, let the "
+                       "database's own program recover it first"));
     }
     LISSOM_ASSIGN_OR_RETURN(const LogEnd end, CheckSourceWal(path, number));
     if (end == LogEnd::kTorn) torn = path;

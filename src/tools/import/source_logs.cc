@@ -119,10 +119,10 @@ bool IsAllZeros(std::string_view bytes) {
 }
 
 absl::Status DamagedLog(const std::string& path, uint64_t offset) {
-  return absl::DataLossError(absl::StrCat(
-      path, ": the record at offset ", offset,
-      " is damaged or incomplete; if a crash has left it so, let the "
-      "database's own program recover it first"));
+  return absl::DataLossError(
+      absl::StrCat(path, ": the record at offset ", offset,
+                   " is corrupt or incomplete; if a crash caused this, let the "
+                   "database's own program recover it first"));
 }
 
 struct LogWalk {

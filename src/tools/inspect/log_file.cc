@@ -50,7 +50,7 @@ absl::StatusOr<OpenedLog> OpenFrozenLog(BesideWriterFiles& files,
 
 absl::StatusOr<OpenedLog> OpenLog(FileSystem& files, const std::string& path,
                                   LogKind kind) {
-  const char* noun = kind == LogKind::kWal ? "a log" : "a manifest";
+  const char* noun = kind == LogKind::kWal ? "a WAL file" : "a manifest";
   const FileType type =
       kind == LogKind::kWal ? FileType::kWal : FileType::kManifest;
   LISSOM_RETURN_IF_ERROR(CheckIsFile(files, path, noun));

@@ -86,8 +86,8 @@ class ManifestDump {
     if (record.ordinal != edits_ + 1) {
       return CorruptionError(
           path_, at,
-          ToStd(absl::StrCat("edit ", record.ordinal, " stands where edit ",
-                             edits_ + 1, " follows")));
+          ToStd(absl::StrCat("edit ", record.ordinal, " was found where edit ",
+                             edits_ + 1, " was expected")));
     }
     absl::StatusOr<VersionEdit> edit = VersionEdit::Decode(record.payload);
     if (!edit.ok()) return Located(edit.status(), at);
@@ -119,9 +119,9 @@ class ManifestDump {
     for (const VersionEdit::RemovedTable& removed : edit.removed) {
       const auto found = tables_.find(removed.number);
       if (found == tables_.end() || found->second.level != removed.level) {
-        return absl::DataLossError(
-            absl::StrCat("table ", removed.number, " is removed from level ",
-                         removed.level, " and does not stand there"));
+        return absl::DataLossError(absl::StrCat(
+            "table ", removed.number, " cannot be removed from level ",
+            removed.level, ": it is not in that level"));
       }
       tables_.erase(found);
     }
@@ -357,13 +357,13 @@ class ManifestDump {
       return ShowFlaw(
           end.offset,
           CorruptionError(path_, end.offset,
-                          "an edit is damaged, and there are later ones"));
+                          "an edit is corrupt, and there are later ones"));
     }
     if (edits_ == 0) {
       return ShowFlaw(
           end.offset,
           CorruptionError(path_, end.offset,
-                          "the first edit is incomplete or damaged"));
+                          "the first edit is incomplete or corrupt"));
     }
     if (size_ != end.offset) {
       ShowNote(end.offset,
@@ -472,7 +472,7 @@ absl::StatusOr<std::string> ManifestIn(FileSystem& files,
     // kDataLoss: other files of a database are there.
     LISSOM_RETURN_IF_ERROR(InspectDirectory(files, directory).status());
     return absl::InvalidArgumentError(
-        absl::StrCat(directory, ": no database is in there: no CURRENT"));
+        absl::StrCat(directory, ": contains no database: there is no CURRENT"));
   }
   if (info.type != FileInfo::Type::kFile) {
     return CorruptionError(current, 0, "is not a file");
@@ -487,7 +487,7 @@ absl::StatusOr<std::string> ManifestIn(FileSystem& files,
   std::string path = ManifestFileName(directory, number);
   LISSOM_ASSIGN_OR_RETURN(const FileInfo manifest, files.GetFileInfo(path));
   if (manifest.type == FileInfo::Type::kAbsent) {
-    return MissingFileError(path, "is missing, and CURRENT names it");
+    return MissingFileError(path, "is missing, but CURRENT names it");
   }
   return path;
 }

@@ -77,7 +77,7 @@ TableLayout::Block TableLayout::Read(const BlockHandle& handle) const {
   const uint64_t end = file_size_ - Footer::kSize;
   if (handle.offset > end || end - handle.offset < kBlockTrailerSize ||
       handle.stored_size > end - handle.offset - kBlockTrailerSize) {
-    block.flaw = Error(handle.offset, {.what = "no block can stand here"});
+    block.flaw = Error(handle.offset, {.what = "block lies outside the file"});
     return block;
   }
   const size_t size = handle.stored_size + kBlockTrailerSize;

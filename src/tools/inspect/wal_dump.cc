@@ -231,21 +231,23 @@ class LogDump {
     const SyncMark mark = std::max(
         {reader_->mark().value_or(SyncMark{}), behind->value_or(SyncMark{})});
     std::string text = absl::StrCat(
-        size_ - end.offset, " bytes that do not read back (",
-        end.kind == End::Kind::kBad ? "no record" : "a record cut short", ")");
+        size_ - end.offset, " bytes that cannot be parsed (",
+        end.kind == End::Kind::kBad ? "no record" : "a truncated record", ")");
     if (any_record) {
       absl::StrAppend(
-          &text, ", and records behind them, the last with sequence ", largest);
+          &text, ", and records after them, the last with sequence number ",
+          largest);
     }
     if (mark > here) {
-      absl::StrAppend(&text, ": damage, because all was durable up to ",
+      absl::StrAppend(&text,
+                      ": corruption, because everything was durable up to ",
                       mark.offset, " of log ", mark.log_number);
       ShowVerdict("damage", text);
       flaw_.Note(CorruptionError(
           path_, end.offset,
-          ToStd(absl::StrCat("the log is damaged: it had been durable up to "
-                             "offset ",
-                             mark.offset, " of log ", mark.log_number))));
+          ToStd(absl::StrCat(
+              "the WAL is corrupt: it had been durable up to offset ",
+              mark.offset, " of WAL file ", mark.log_number))));
       return absl::OkStatus();
     }
     ShowVerdict("torn", absl::StrCat(text,
@@ -368,7 +370,7 @@ class LogsTogether {
     if (!replay_.ok()) {
       ShowTogether(
           options, sink, "damage",
-          absl::StrCat("an open refuses: ", PlainMessage(replay_.status())));
+          absl::StrCat("Open would fail: ", PlainMessage(replay_.status())));
       return replay_.status();
     }
     std::string text =
@@ -419,7 +421,7 @@ absl::Status DumpDirectory(FileSystem& files, const std::string& directory,
                           files.GetFileInfo(CurrentFileName(directory)));
   if (listed.empty() && current.type == FileInfo::Type::kAbsent) {
     return absl::InvalidArgumentError(
-        absl::StrCat(directory, ": no log and no database is in there"));
+        absl::StrCat(directory, ": contains no WAL file and no database"));
   }
   LogsTogether logs(files, directory);
   absl::Status read =

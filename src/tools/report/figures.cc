@@ -159,10 +159,10 @@ std::string Tiles(const ReportData& data) {
   html +=
       Tile(totals.users > 0 ? Decimal(Sum(totals.levels) / totals.users) : "–",
            "write amplification");
-  html +=
-      Tile(BytesText(data.log_bytes),
-           data.log_files == 1 ? "in 1 log"
-                               : absl::StrCat("in ", data.log_files, " logs"));
+  html += Tile(BytesText(data.log_bytes),
+               data.log_files == 1
+                   ? "in 1 WAL file"
+                   : absl::StrCat("in ", data.log_files, " WAL files"));
   return html + "</div>\n";
 }
 

@@ -44,10 +44,10 @@ absl::Status CheckIsDatabase(FileSystem& files, const std::string& directory) {
   LISSOM_ASSIGN_OR_RETURN(const DirectoryState state,
                           InspectDirectory(files, directory));
   if (state == DirectoryState::kDatabase) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat(directory, state == DirectoryState::kAbsent
-                                  ? ": no such directory"
-                                  : ": no database is in there: no CURRENT"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      directory, state == DirectoryState::kAbsent
+                     ? ": no such directory"
+                     : ": contains no database: there is no CURRENT"));
 }
 
 // Logs that the manifest still needs.
@@ -93,7 +93,7 @@ absl::Status CheckTarget(FileSystem& files, const std::string& path,
       file->Read(0, scratch.size(), scratch.data(), IoContext{}));
   if (head == kReportMark) return absl::OkStatus();
   return absl::AlreadyExistsError(absl::StrCat(
-      path, ": is there and is no report; --force writes over it"));
+      path, ": exists and is not a report; --force overwrites it"));
 }
 
 std::vector<ReportData::Other> OthersThan(const std::string& name,
@@ -176,8 +176,8 @@ std::string FamilyNote(const ReportData& data) {
   if (data.others.empty()) return "";
   const size_t named = std::min<size_t>(data.others.size(), 10);
   std::string html = absl::StrCat(
-      "<p class=\"soft\">The verdict is of the whole database. Keys, tables "
-      "and levels below are those of <code>",
+      "<p class=\"soft\">The verdict covers the whole database. The keys, "
+      "tables and levels below belong to <code>",
       KeyText(data.family, 80),
       "</code>; <code>--family</code> draws another: ");
   for (size_t i = 0; i < named; ++i) {

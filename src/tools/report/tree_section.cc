@@ -194,8 +194,8 @@ class Tree {
         "keys is as wide as the bytes in it.";
     if (!order_is_known_) {
       text +=
-          " The order of the keys is not known here: bars stand in the order "
-          "of bytes.";
+          " The order of the keys is not known here: bars are in bytewise "
+          "order.";
     }
     if (merged_) text += " Where a level has many, a bar stands for several.";
     return text;
@@ -360,15 +360,15 @@ class Tree {
       absl::StrAppend(&title, " · ",
                       Decimal(static_cast<double>(bar.raw_bytes) /
                               static_cast<double>(bar.bytes)),
-                      " bytes in one");
+                      " compression ratio");
     }
     if (bar.created != 0) {
       absl::StrAppend(&title, " · ",
                       AgeText(absl::Seconds(ages_.AgeOf(bar.created))), " old");
     }
-    absl::StrAppend(&title, "\nsequences ", bar.smallest_sequence, " to ",
-                    bar.largest_sequence, "\n", Label(smallest, largest),
-                    " to ", Label(largest, smallest));
+    absl::StrAppend(&title, "\nsequence numbers ", bar.smallest_sequence,
+                    " to ", bar.largest_sequence, "\n",
+                    Label(smallest, largest), " to ", Label(largest, smallest));
     return title;
   }
 

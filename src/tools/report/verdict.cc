@@ -57,9 +57,9 @@ void AddError(const ReportData& data, const Part& part,
       absl::StrCat(part.where, MessageText(status.message()), ".");
   if (absl::IsDataLoss(status)) {
     findings->push_back(
-        {true, "The database is damaged",
+        {true, "The database is corrupt",
          absl::StrCat(text, " ", Command("verify", data),
-                      " reads everything and names what is damaged.")});
+                      " reads everything and reports what is corrupt.")});
   } else {
     findings->push_back({true, "The database could not be read", text});
   }
@@ -70,10 +70,10 @@ void AddFailure(const ReportData& data, std::vector<Finding>* findings) {
   if (sessions.empty() || !sessions.back().failure.has_value()) return;
   const BackgroundFailure& failure = *sessions.back().failure;
   findings->push_back(
-      {true, "An error is not solved",
+      {true, "An error is unresolved",
        absl::StrCat("LOG ends with a failed ", MessageText(failure.operation),
                     ": ", MessageText(failure.status),
-                    ". Writes may be refused until it is solved.")});
+                    ". Writes may be rejected until it is resolved.")});
 }
 
 // Bytes that compactions should have moved on: those of a level 0 that is due,
@@ -105,7 +105,7 @@ void AddBacklog(const ReportData& data, const Part& part,
       level0 == 1 ? " table" : " tables", ". Reads have more tables to search");
   if (level0 >= slow) text += ", and writes are slowed down";
   absl::StrAppend(&text,
-                  ". Compactions go on while a program has the database open; ",
+                  ". Compactions run while a program has the database open; ",
                   Command("compact", data), " does them all now.");
   findings->push_back({level0 >= slow, "Compactions are behind", text});
 }
@@ -121,8 +121,8 @@ void AddWaste(const ReportData& data, const Part& part,
       {false, "Disk space can be freed",
        absl::StrCat(part.where, live.exact ? "" : "About ", BytesText(dead),
                     " of ", BytesText(live.file_bytes),
-                    " is deleted or overwritten data. Compactions remove it in "
-                    "time; ",
+                    " is deleted or overwritten data. Compactions remove it "
+                    "eventually; ",
                     Command("compact", data), " removes it now.")});
 }
 

@@ -66,7 +66,7 @@ public class AbstractMutableOptions {
               return;
             }
             if (!ignoreUnknown) {
-              throw new IllegalArgumentException(key + " is no option that can change");
+              throw new IllegalArgumentException(key + " is not a mutable option");
             }
             unknown.add(new OptionString.Entry(key, text));
           });

@@ -76,7 +76,7 @@ public class NativeLibraryLoader {
         throw new UnsatisfiedLinkError(
             "This jar of lissom has no native library for "
                 + system()
-                + ". On Linux or macOS with 64 bits, build a jar there with `./dev java`."
+                + ". On 64-bit Linux or macOS, build a jar there with `./dev java`."
                 + " On other systems, keep RocksDB's jar.");
       }
       byte[] chunk = new byte[1 << 16];

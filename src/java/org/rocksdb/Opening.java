@@ -99,7 +99,7 @@ final class Opening {
         return family;
       }
     }
-    throw new IllegalArgumentException("The descriptors lack the default column family");
+    throw new IllegalArgumentException("The descriptors must include the default column family");
   }
 
   private long openEngine() throws RocksDBException {

@@ -72,7 +72,7 @@ final class OptionText {
         return number;
       }
     }
-    throw new NumberFormatException(text + " is no whole number of " + bits + " bits");
+    throw new NumberFormatException(text + " is not an integer of " + bits + " bits");
   }
 
   /** Takes the name in Java, the name in C++, or the number. */
@@ -84,7 +84,7 @@ final class OptionText {
         return constant;
       }
     }
-    throw new IllegalArgumentException(text + " is none of " + Arrays.toString(constants));
+    throw new IllegalArgumentException(text + " is not one of " + Arrays.toString(constants));
   }
 
   static int[] toInts(String text) {

@@ -135,7 +135,7 @@ public class OptionsUtil {
       Map<String, String> fields, boolean lenient, T options, Assigner<T> assigner) {
     for (Map.Entry<String, String> field : fields.entrySet()) {
       if (!assigner.assign(options, field.getKey(), field.getValue()) && !lenient) {
-        throw new IllegalArgumentException("lissom cannot take the option " + field);
+        throw new IllegalArgumentException("lissom does not accept the option " + field);
       }
     }
     return options;

@@ -295,7 +295,7 @@ public class Transaction extends RocksObject {
       require(locking != null, "An optimistic transaction has no name");
       require(run.state == TransactionState.STARTED, "The transaction has ended");
       require(run.name.isEmpty(), "The transaction already has a name");
-      require(!name.isEmpty() && name.length() <= 512, "A name has 1 to 512 characters");
+      require(!name.isEmpty() && name.length() <= 512, "A name must have 1 to 512 characters");
       require(locking.named.putIfAbsent(name, viewOf(this)) == null, "The name must be unique");
       run.name = name;
     }

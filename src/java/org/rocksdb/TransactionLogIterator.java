@@ -46,7 +46,7 @@ public class TransactionLogIterator extends RocksObject {
 
   public BatchResult getBatch() {
     if (!isValid()) {
-      throw new IllegalStateException("The log iterator is at no batch", error);
+      throw new IllegalStateException("The log iterator is not at a batch", error);
     }
     long sequence = ByteBuffer.wrap(batch).order(ByteOrder.LITTLE_ENDIAN).getLong();
     return new BatchResult(sequence, new WriteBatch(batch));

@@ -44,7 +44,7 @@ public class WBWIRocksIterator extends AbstractRocksIterator<WriteBatchWithIndex
   /** Returns a copy of the current record. */
   public WriteEntry entry() {
     if (!isValid()) {
-      throw new IllegalStateException("The iterator is at no record");
+      throw new IllegalStateException("The iterator is not at a record");
     }
     return records.get(index);
   }

@@ -48,7 +48,7 @@ TEST(Families, AreListedWithoutTheirComparators) {
 ]
 )");
   EXPECT_EQ(shell.Run("cat message"),
-            "lissom: families: entries in logs are not counted: db: column "
+            "lissom: families: entries in the WAL are not counted: db: column "
             "family words was created with comparator test.ByLength, but is "
             "opened with lissom.BytewiseComparator\n");
 }

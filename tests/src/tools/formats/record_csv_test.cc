@@ -145,15 +145,15 @@ TEST(Csv, BrokenRowsArePassedOver) {
            "quotes"},
           {"!", "in:4: there is no ',' in 'Total'"},
           {"!",
-           "in:5: the key is empty; where that is meant it is written \"\""},
+           "in:5: the key is empty; if that is intended, write it as \"\""},
           {"!",
-           "in:6: ' \"x\"': a blank stands before the quote: take it away if "
-           "the field is in quotes, or write all of it in quotes"},
+           "in:6: ' \"x\"': there is a blank before the quote: remove it if "
+           "the field is quoted, or quote the whole field"},
           {"", "x"},
           {"4", "5\" pipe"},
           {"!",
-           "in:9: a quote that opens in this row has no end, so the row goes "
-           "on to the end of the file, line 10"}}));
+           "in:9: a quote that opens in this row is never closed, so the row "
+           "continues to the end of the file, line 10"}}));
 }
 
 TEST(Csv, ShortRowsAreReported) {
@@ -275,7 +275,8 @@ TEST(Plain, LookingAheadLosesNoRowAndNoError) {
 // Returns the report about lines that a quote has taken in, or nothing.
 std::string JoinedIn(const RecordFormat& format, const std::string& text) {
   for (const auto& [key, message] : ReadAll(format, text)) {
-    if (key == "(report)" && message.find("taken in") != std::string::npos) {
+    if (key == "(report)" &&
+        message.find("includes the next lines") != std::string::npos) {
       return message;
     }
   }

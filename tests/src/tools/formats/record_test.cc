@@ -183,7 +183,9 @@ TEST(Ldb, BothFormsOfLdbAreRead) {
 TEST(Ldb, MissingRecordsAreNoticed) {
   EXPECT_EQ(ReadAll({.name = "ldb"}, "0x61 ==> 0x31\nKeys in range: 2\n"),
             (Entries{{"a", "1"},
-                     {"!", "in:2: 'Keys in range: 2', and 1 came before it"}}));
+                     {"!",
+                      "in:2: 'Keys in range: 2' does not match the number of "
+                      "records before it, 1"}}));
 }
 
 TEST(Jsonl, BrokenLinesSayWhatIsWrong) {
@@ -256,8 +258,8 @@ TEST(Sizes, OverTheLimitIsABrokenRecordAndNotKept) {
   const std::string long_line(1'000'000, 'x');
   EXPECT_EQ(
       ReadAll(format, "12345\tv\nk\t12345678901\n" + long_line + "\t\nk\tv\n"),
-      (Entries{{"!", "in:1: the key has 5 bytes, and may have 4"},
-               {"!", "in:2: the value has 11 bytes, and may have 10"},
+      (Entries{{"!", "in:1: the key has 5 bytes, but the limit is 4"},
+               {"!", "in:2: the value has 11 bytes, but the limit is 10"},
                {"!", "in:3: the line is longer than 312 bytes"},
                {"k", "v"}}));
   format.name = "deb822";

@@ -199,7 +199,7 @@ TEST_F(WalDump, ATornTailIsNoDamage) {
   const Dumped dumped = RunWal(*files_, kPath);
   EXPECT_OK(dumped.status);
   EXPECT_EQ(dumped.lines[3],
-            "  at 131: 37 bytes that do not read back (a record cut short): a "
+            "  at 131: 37 bytes that cannot be parsed (a truncated record): a "
             "torn tail, because no mark in this log says that it was durable");
 }
 
@@ -212,9 +212,9 @@ TEST_F(WalDump, AMarkBehindIsWhatMakesDamage) {
             "/000007.log: the WAL is corrupt: it had been durable up to offset "
             "110 of WAL file 7 at offset 104");
   EXPECT_EQ(dumped.lines[2],
-            "  at 104: 65 bytes that do not read back (no record), and records "
-            "behind them, the last with sequence 50: damage, because all was "
-            "durable up to 110 of log 7");
+            "  at 104: 65 bytes that cannot be parsed (no record), and records "
+            "after them, the last with sequence number 50: corruption, because "
+            "everything was durable up to 110 of log 7");
 }
 
 TEST_F(WalDump, ARecordThatIsNoBatchIsDamageWhereItStands) {
@@ -299,7 +299,7 @@ TEST_F(SmallDatabase, ItsLogsAreJudgedTogether) {
   EXPECT_OK(RunWal(*files_, log_).status);
   const Dumped torn = RunWal(*files_, "/db");
   EXPECT_TRUE(absl::IsDataLoss(torn.status));
-  EXPECT_THAT(torn.lines.back(), StartsWith("together: an open refuses: "));
+  EXPECT_THAT(torn.lines.back(), StartsWith("together: Open would fail: "));
 }
 
 TEST_F(SmallDatabase, ALogWithoutAManifestIsShownAllTheSame) {

@@ -291,10 +291,11 @@ TEST(Verdict, NamesWhatIsWrongFirst) {
   EXPECT_THAT(Verdict(data), HasSubstr("class=\"bad\">\n<h2>Compactions are "
                                        "behind</h2><p>9.0 MiB of 40.0 MiB"));
   data.inside->status = absl::DataLossError("/data/db/7.sst: <bad>");
-  EXPECT_THAT(Verdict(data),
-              HasSubstr("class=\"bad\">\n<h2>The database is damaged</h2>"
-                        "<p>/data/db/7.sst: &lt;bad&gt;. <code>lissom verify "
-                        "/data/db</code>"));
+  EXPECT_THAT(
+      Verdict(data),
+      HasSubstr(
+          "class=\"bad\">\n<h2>The database is corrupt</h2><p>/data/db/7.sst: "
+          "&lt;bad&gt;. <code>lissom verify /data/db</code>"));
   EXPECT_TRUE(IsNested(RenderReport(data)));
 }
 
