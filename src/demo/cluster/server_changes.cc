@@ -93,7 +93,7 @@ absl::StatusOr<uint64_t> AwaitSpare(size_t spare, bool is_used,
       RedisClient::Connect(cluster.servers().address(spare)));
   uint64_t copies = 0;
   absl::Status status = WaitUntil(
-      is_used ? "the spare is taken in" : "the spare is released",
+      is_used ? "the spare is activated" : "the spare is released",
       absl::Minutes(2), [&]() -> absl::StatusOr<bool> {
         meanwhile();
         if (!client->Ask({"LISSOM", "WAIT", is_used ? "1" : "200"}).ok())
@@ -240,7 +240,7 @@ absl::Status ScaleByLoad(CheckedCluster& cluster) {
                               SetAll(*client, names, "more");
                             }));
     PrintFact("the load rises",
-              absl::StrCat("spare server ", spare, " is taken in; after ",
+              absl::StrCat("spare server ", spare, " is activated; after ",
                            HumanSeconds(progress.seconds()), " it has ", copies,
                            " copies of partitions"));
   }

@@ -26,8 +26,9 @@ void AlarmLog::Update() {
   }
   for (const auto& [key, logged] : logged_) {
     if (raised.contains(key)) continue;
-    log_.Log(LogLevel::kInfo, absl::StrCat("this alarm is over: ", key.first,
-                                           ": ", logged.text));
+    log_.Log(
+        LogLevel::kInfo,
+        absl::StrCat("this alarm has cleared: ", key.first, ": ", logged.text));
   }
   logged_ = std::move(raised);
 }

@@ -144,12 +144,12 @@ void AddRefusedWrites(const ClusterStatus& status, Alarms* alarms) {
                    ? ""
                    : ". Or delete keys, or let another server join")});
     } else {
-      alarms->push_back(
-          {.name = "writes_refused",
-           .server = server,
-           .text = absl::StrCat("the database of server ", server,
-                                " refuses writes"),
-           .advice = "its log names the cause; remove that, or replace it"});
+      alarms->push_back({.name = "writes_refused",
+                         .server = server,
+                         .text = absl::StrCat("the database of server ", server,
+                                              " rejects writes"),
+                         .advice = "its log output gives the cause; fix that, "
+                                   "or replace the server"});
     }
   }
 }
@@ -167,8 +167,8 @@ void AddSlowServers(const ClusterStatus& status, Alarms* alarms) {
            .advice = advice});
     };
     constexpr char kOfDisk[] =
-        "check the disk and what else uses it. If it stays so, stop the server "
-        "and replace it";
+        "check the disk and what else uses it. If the problem persists, stop "
+        "the server and replace it";
     // From here on, writes may wait for compactions to free space.
     constexpr int kTightPercent = 70;
     const ServerReport report = status.ReportOf(server);
@@ -187,8 +187,7 @@ void AddSlowServers(const ClusterStatus& status, Alarms* alarms) {
           "a --dc of its own");
     } else if (health.slowness == Slowness::kProcessor) {
       add("process", "is paused too often or too long",
-          "check the load of its machine, its limit on processor time, and "
-          "swapping");
+          "check the load of its machine, its CPU limit, and swapping");
     }
   }
 }
@@ -199,23 +198,21 @@ void AddWrongClocks(const ClusterStatus& status, Alarms* alarms) {
       alarms->push_back(
           {.name = "wrong_clock",
            .server = server,
-           .text =
-               absl::StrCat("server ", server,
-                            " finds no majority of clocks, so it may refuse "
-                            "calls on keys with an expiry"),
+           .text = absl::StrCat("server ", server,
+                                " finds no majority of clocks that agree, so "
+                                "it may reject calls on keys with an expiry"),
            .advice = "set the clocks of all servers, or start those that are "
                      "down"});
     } else if (health.clock_error_ms != 0) {
       const absl::Duration error = absl::Seconds(health.clock_error_ms / 1000);
-      alarms->push_back(
-          {.name = "wrong_clock",
-           .server = server,
-           .text =
-               absl::StrCat("the clock of server ", server, " is ",
-                            absl::FormatDuration(absl::AbsDuration(error)),
-                            health.clock_error_ms > 0 ? " ahead" : " behind"),
-           .advice = "set it, and check its NTP. Until then the server goes by "
-                     "the time of the majority"});
+      alarms->push_back({.name = "wrong_clock",
+                         .server = server,
+                         .text = absl::StrCat(
+                             "the clock of server ", server, " is ",
+                             absl::FormatDuration(absl::AbsDuration(error)),
+                             health.clock_error_ms > 0 ? " ahead" : " behind"),
+                         .advice = "set it, and check its NTP. Until then the "
+                                   "server uses the time of the majority"});
     }
   }
 }
@@ -238,7 +235,7 @@ void AddDamage(const ClusterStatus& status, Alarms* alarms) {
           {.name = "damaged_records",
            .server = server,
            .text = absl::StrCat("server ", server, " has ",
-                                report.damaged_records, " damaged records"),
+                                report.damaged_records, " corrupt records"),
            .advice = "a majority of the other copies repairs them; without "
                      "one, SET the keys again, eventual ones at this server "
                      "with LISSOM SET key value CONTEXT damaged"});
@@ -269,8 +266,8 @@ void AddLostReplicas(const ClusterStatus& status, Alarms* alarms) {
   alarms->push_back(
       {.name = "lost_replicas",
        .text = absl::StrCat(lost, " copies of partitions are lost"),
-       .advice = "the cluster makes them again if it has a server for each "
-                 "copy; let one join if it has not" +
+       .advice = "the cluster rebuilds them if it has a server for each copy; "
+                 "otherwise let another server join" +
                  OrCallOffLeave(status)});
 }
 
@@ -310,7 +307,7 @@ void AddNoSpare(const ClusterStatus& status, Alarms* alarms) {
       }));
   if (status.servers_wanted <= machines) return;
   alarms->push_back({.name = "no_spare",
-                     .text = "the cluster wants a spare, and has none",
+                     .text = "the cluster needs a spare, but has none",
                      .advice = "start a server with --join and --spare"});
 }
 
@@ -379,7 +376,7 @@ void DescribeHealing(const ClusterStatus& status,
     } else if (report.partitions_to_repair != 0) {
       texts->push_back(absl::StrCat("server ", server, " may lack writes in ",
                                     report.partitions_to_repair,
-                                    " partitions, and catches up"));
+                                    " partitions, and is catching up"));
     } else if (report.silent_servers != 0) {
       texts->push_back(absl::StrCat("server ", server, " gets no answers from ",
                                     report.silent_servers, " of the others"));

@@ -24,7 +24,7 @@ std::vector<Alarm> FindCertificateAlarms(const net::TlsContext& tls,
                                 "call ReloadCertificates")});
   };
   check("tls.crt", ends.own,
-        "put a new certificate there, which lissomd --make-certificates makes");
+        "put a new certificate there; lissomd --make-certificates creates one");
   check("ca.crt", ends.authorities,
         "change to a new authority, and remove the old one from that file");
   return alarms;

@@ -18,7 +18,7 @@ namespace {
 std::string AdviceAfterChange(const cluster::StoredPlace& place,
                               const std::string& directory) {
   const std::string restore = absl::StrCat(
-      "make a new cluster of what is left: lissomd --dir NEW --restore ",
+      "create a new cluster from what is left: lissomd --dir NEW --restore ",
       directory, " --accept-loss");
   const std::string restore_all = absl::StrCat(
       "stop all servers, and ", restore, ", with their directories, too");
@@ -34,14 +34,14 @@ std::string AdviceAfterChange(const cluster::StoredPlace& place,
         restore);
   }
   if (place.map->servers.size() == 1) {
-    return absl::StrCat("No other server has its keys. To go on, ", restore);
+    return absl::StrCat("No other server has its keys. To continue, ", restore);
   }
   const cluster::MapChange replace = {
       .kind = cluster::MapChange::Kind::kReplace,
       .server = self,
       .only_whole = true};
   if (!cluster::Apply(*place.map, replace).ok()) {
-    return absl::StrCat("It may have the only copy of some keys. To go on, ",
+    return absl::StrCat("It may have the only copy of some keys. To continue, ",
                         restore_all);
   }
   return absl::StrCat(
@@ -96,11 +96,11 @@ absl::Status CheckIsUnchanged(DB& db, FileSystem& files,
                           FindChanges(db, files, directory));
   const std::string change = traces.Describe();
   if (change.empty()) return absl::OkStatus();
-  std::string text = absl::StrCat(
-      directory, " ", change,
-      ". So it may lack writes that its server has acknowledged, and no server "
-      "starts with it. ",
-      AdviceAfterChange(place, directory));
+  std::string text =
+      absl::StrCat(directory, " ", change,
+                   ". So it may lack writes that its server has acknowledged, "
+                   "and a server cannot start with it. ",
+                   AdviceAfterChange(place, directory));
   // Release 0.3.0 may have served since, and a copy has lost the time of that.
   if (!traces.has_other_id && !traces.is_marked) {
     absl::StrAppend(&text,

@@ -242,7 +242,7 @@ void HandOver::LogUnfinished() const {
             "the hand-over of ", path,
             " has not finished, so the cluster may lack eventual writes that "
             "only it has. Keep it: the next server that runs in ",
-            parts_.options.directory, " goes on with it"));
+            parts_.options.directory, " resumes the hand-over"));
   }
 }
 
@@ -267,7 +267,7 @@ void HandOver::LogOutcome(const std::string& path, const OldDirectory& old,
   if (outcome.unreadable_slots > 0) {
     absl::StrAppend(
         &text,
-        ". It is damaged. Hash slots whose eventual writes may be missing: ",
+        ". It is corrupt. Hash slots whose eventual writes may be missing: ",
         outcome.unreadable_slots);
   }
   const bool has_list = outcome.kept + outcome.unreadable_slots > 0;

@@ -82,10 +82,10 @@ absl::Status CheckIsAlone(DB& db, const std::string& address) {
       map->level < cluster::kSecondLevel || map->CountServers() == 1) {
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat("this directory belongs to a cluster of several servers, "
-                   "which cannot find it at any free port, such as ",
-                   address, ": name a port other than 0"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "this directory belongs to a cluster of several servers, which could not "
+      "find this server on an arbitrary free port, such as ",
+      address, ": name a port other than 0"));
 }
 
 // Only the errors of the database have a detail. Ours name their own remedies.
@@ -95,7 +95,7 @@ absl::Status WithWayOn(const absl::Status& error) {
       error,
       absl::StrCat(
           error.message(),
-          ". The directory is damaged. If other servers have its keys, run "
+          ". The directory is corrupt. If other servers have its keys, run "
           "`lissom repair` on it, and start with --rejoin. Otherwise restore a "
           "backup, or save the rest with --restore --accept-loss"));
 }
@@ -127,8 +127,9 @@ Member::~Member() {
   if (closed_) return;
   const absl::Status status = Close();
   if (status.ok()) return;
-  options_.log->Log(LogLevel::kError,
-                    absl::StrCat("closing the server: ", status.ToString()));
+  options_.log->Log(
+      LogLevel::kError,
+      absl::StrCat("closing the server failed: ", status.ToString()));
 }
 
 absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
@@ -294,7 +295,7 @@ absl::Status Member::CheckChange(const cluster::MapChange& change) const {
   if (change.kind == Kind::kLeave && change.server <= reports.size() &&
       reports[change.server - 1].refuses_writes) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "server ", change.server, " cannot leave while its database refuses ",
+        "server ", change.server, " cannot leave while its database rejects ",
         "writes: remove the cause, or use LISSOM REPLACE ", change.server));
   }
   return absl::OkStatus();

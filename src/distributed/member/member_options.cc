@@ -91,7 +91,7 @@ absl::Status CheckShare(const MemberOptions& options) {
   if (std::max(options.rack.size(), options.data_center.size()) >
       kMaxTextBytes) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the names of racks and data centres have at most ",
+        absl::StrCat("the names of racks and data centres must have at most ",
                      kMaxTextBytes, " bytes"));
   }
   return absl::OkStatus();
@@ -126,13 +126,13 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
   if (options.db.comparator != nullptr &&
       options.db.comparator->Name() != BytewiseComparator()->Name()) {
     return absl::InvalidArgumentError(
-        "the database of a server has an order of keys that the cluster "
-        "needs: leave the comparator as it is");
+        "the cluster depends on the default key order: do not change the "
+        "comparator");
   }
   ProtectRecords(options.db);
   if (options.rejoin < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "the server that is to come back has a number from 1 on, not ",
+        "the number of the server that rejoins must be at least 1, not ",
         options.rejoin));
   }
   LISSOM_RETURN_IF_ERROR(CheckJoin(own, &options));
@@ -144,10 +144,9 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
   }
   if (std::find(options.servers.begin(), options.servers.end(),
                 options.advertised()) == options.servers.end()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the list of servers does not have the address of this "
-                     "one, ",
-                     options.advertised(), ": add it, on all servers"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the list of servers does not contain the address of this one, ",
+        options.advertised(), ": add it, on all servers"));
   }
   // Run the remaining checks as if a new cluster were being created.
   LISSOM_RETURN_IF_ERROR(FindPlace(options, nullptr).status());

@@ -114,7 +114,7 @@ absl::StatusOr<MemberPlace> FindPlace(const MemberOptions& options,
   if (!options.join.empty()) {
     if (options.copies.has_value() || options.partitions.has_value()) {
       return absl::InvalidArgumentError(
-          "the number of copies and that of partitions are fixed when a "
+          "the number of copies and the number of partitions are fixed when a "
           "cluster is created: leave them out when a new server joins it");
     }
     cluster::JoinOptions join = {.through = {options.join}};

@@ -19,7 +19,8 @@ absl::StatusOr<OldDirectory> OldDirectory::Open(const MemberOptions& options,
   LISSOM_ASSIGN_OR_RETURN(const cluster::StoredPlace place,
                           cluster::ReadPlace(*old.db));
   if (place.map == nullptr || place.map->cluster != map.cluster) {
-    return absl::DataLossError("it belongs to no server of this cluster");
+    return absl::DataLossError(
+        "it does not belong to a server of this cluster");
   }
   LISSOM_ASSIGN_OR_RETURN(const cluster::OutsideTraces traces,
                           FindChanges(*old.db, *options.db.file_system, path));

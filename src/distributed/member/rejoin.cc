@@ -115,8 +115,8 @@ absl::StatusOr<cluster::JoinOptions> JoinInPlaceOf(
   }
   if (!join.through.empty()) return join;
   return absl::FailedPreconditionError(
-      "the directory knows no other server of its cluster, which could take "
-      "this one back: name one that it is to join");
+      "the directory lists no other server of its cluster through which this "
+      "one could rejoin: name a server to join");
 }
 
 // Handles a new directory. An earlier start may have renamed the old directory
@@ -139,9 +139,10 @@ absl::StatusOr<std::optional<Rejoin>> GoOn(FileSystem& files,
         .join = std::move(join), .directory = directory, .old_directory = name};
   }
   return absl::FailedPreconditionError(absl::StrCat(
-      directory, " has no server of a cluster, so server ", options.rejoin,
-      " cannot come back with it. Is the disk mounted that has the right one? "
-      "If a new server is to begin there, leave out --rejoin"));
+      directory, " is not the directory of a cluster server, so server ",
+      options.rejoin,
+      " cannot rejoin with it. Is the right disk mounted? To start a new "
+      "server there, leave out --rejoin"));
 }
 
 absl::Status Rename(FileSystem& files, const std::string& from,
@@ -156,8 +157,8 @@ absl::Status Rename(FileSystem& files, const std::string& from,
   files.RemoveFile(to + kPendingSuffix, {}).IgnoreError();
   return absl::FailedPreconditionError(absl::StrCat(
       renamed.message(), ". Is ", from,
-      " a mount point, or may this program not write to ", ParentOf(from),
-      "? Then move the files in ", from,
+      " a mount point, or does this program lack permission to write to ",
+      ParentOf(from), "? Then move the files in ", from,
       " to another place yourself, use LISSOM REPLACE ", server,
       " at another server, and start this one with --join and without "
       "--rejoin. Eventual writes that only those files have are then not "
@@ -198,8 +199,8 @@ absl::StatusOr<std::optional<Rejoin>> PutDirectoryAside(
     return absl::Status(
         answer.code(),
         absl::StrCat("server ", options.rejoin,
-                     " cannot come back as a new one now, so ", directory,
-                     " stays as it is: ", answer.message(),
+                     " cannot rejoin as a new server now, so ", directory,
+                     " is left unchanged: ", answer.message(),
                      ". To use that directory, leave out --rejoin"));
   }
   db.reset();

@@ -47,7 +47,7 @@ absl::StatusOr<std::string> RestoreMember(MemberOptions options,
       cluster::FindAddress(map, options.advertised());
   if (self == 0) {
     return absl::InvalidArgumentError(
-        "the list of servers does not have the address of this one");
+        "the list of servers does not contain the address of this one");
   }
   return cluster::Restore(plan,
                           {.directory = options.directory,

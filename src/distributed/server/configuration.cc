@@ -57,7 +57,7 @@ absl::StatusOr<Setting> ParseSetting(const SettingsLine& line) {
   setting.value = std::string(rest.substr(1, quote - 1));
   rest = absl::StripLeadingAsciiWhitespace(rest.substr(quote + 1));
   if (rest.empty() || rest[0] == '#') return setting;
-  return line.Error("there is text behind the closing quote");
+  return line.Error("there is text after the closing quote");
 }
 
 // The argument that the setting stands for. Empty: it is a flag that is off.
@@ -75,7 +75,7 @@ absl::StatusOr<std::string> ArgumentOf(tools::Arguments app,
   }
   bool is_on = true;
   if (!setting.value.empty() && !absl::SimpleAtob(setting.value, &is_on)) {
-    return line.Error(name + " is yes or no");
+    return line.Error(name + " must be yes or no");
   }
   return is_on ? setting.option : "";
 }

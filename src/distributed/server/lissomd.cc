@@ -108,7 +108,7 @@ absl::Status Serve(LissomdOptions options) {
   Notify("STOPPING=1", *log);
   absl::Status failure = server->failure();
   if (failure.ok()) {
-    log->Log(LogLevel::kInfo, absl::StrCat("ends after signal ", signal));
+    log->Log(LogLevel::kInfo, absl::StrCat("exiting after signal ", signal));
   }
   absl::Status closed = server->Close();
   return failure.ok() ? closed : failure;

@@ -91,7 +91,7 @@ absl::StatusOr<std::vector<HostAddress>> ParseList(const Flags& flags) {
                             ParseServer(kOption, text, flags));
     const std::string address = servers.back().ToString();
     if (!seen.insert(address).second) {
-      return UsageError(kOption, address + " is there twice");
+      return UsageError(kOption, address + " is listed twice");
     }
   }
   return servers;
@@ -119,8 +119,7 @@ absl::StatusOr<std::vector<std::string>> ParseServers(const Flags& flags,
   if (for_clients.contains(self.ToString())) return servers;
   return UsageError(
       kOption,
-      absl::StrCat("the list does not have this server, "
-                   "which ",
+      absl::StrCat("the list does not contain this server, which ",
                    flags.advertise.empty() ? "listens on " : "advertises ",
                    self.ToString()));
 }
@@ -167,8 +166,9 @@ absl::Status ParseHttpAddress(const Flags& flags, LissomdOptions* options) {
   if (clients != 0 &&
       (http->port == clients || http->port == clients + kServerPortOffset)) {
     return UsageError(
-        kOption, absl::StrCat("the port ", http->port, " is that for ",
-                              http->port == clients ? "clients" : "servers"));
+        kOption,
+        absl::StrCat("the port ", http->port, " is already the port for ",
+                     http->port == clients ? "clients" : "servers"));
   }
   options->http = *http;
   if (http->loopback) return absl::OkStatus();

@@ -14,25 +14,24 @@ namespace lissom::server {
 namespace {
 
 constexpr char kFooter[] =
-    "A cluster begins with one server, or with three and more that all get "
-    "the\n"
+    "A cluster begins with one server, or with three or more that all get the\n"
     "same --servers. Later servers enter it with --join. Each has its own "
     "--dir\n"
     "and --listen. Give the same options at every start: if the disk of a "
     "server\n"
-    "is not mounted, the others then refuse its empty directory.\n"
+    "is not mounted, the others then reject its empty directory.\n"
     "The commands LISSOM LEAVE and LISSOM REPLACE remove a server, and LISSOM\n"
     "STATUS shows all.\n"
     "\n"
     "Servers meet each other on the port for clients + 10000.\n"
-    "SIGINT and SIGTERM end the server. SIGHUP reloads users and "
+    "SIGINT and SIGTERM stop the server. SIGHUP reloads users and "
     "certificates.\n"
     "\n"
     "Exit codes: 0 success, or the server has left the cluster; 2 the command "
     "is\n"
     "wrong; 3 an error (I/O, or the address or the directory is in use); 4 "
     "the\n"
-    "database is damaged, an old copy, or missing, or the server was "
+    "database is corrupt, an old copy, or missing, or the server was "
     "replaced.\n";
 
 void AddFlags(tools::Arguments app, Flags& flags) {
@@ -42,8 +41,8 @@ void AddFlags(tools::Arguments app, Flags& flags) {
       .ValueName("DIR");
   app.AddOption("--listen", flags.listen,
                 "Where clients connect: an IP address or localhost, or with "
-                "--advertise 0.0.0.0 or [::]. Port 0: any that is free, for a "
-                "server that is alone.")
+                "--advertise 0.0.0.0 or [::]. Port 0 picks any free port, for "
+                "a single server only.")
       .ValueName("ADDRESS:PORT")
       .ShowDefault();
   app.AddOption("--advertise", flags.advertise,
@@ -51,53 +50,52 @@ void AddFlags(tools::Arguments app, Flags& flags) {
                 "its port for clients. --servers and --join take names, too. "
                 "(default: --listen)")
       .ValueName("NAME:PORT");
-  app.AddOption("--servers", flags.servers,
-                "Creates a cluster of these servers: where clients connect to "
-                "each of them, with this one. (default: the list from the "
-                "first start in this directory; in a new directory, this "
-                "server alone)")
+  app.AddOption(
+         "--servers", flags.servers,
+         "Creates a cluster of these servers. List the client address of each, "
+         "including this one. (default: the list from the first start in this "
+         "directory; in a new directory, this server alone)")
       .ValueName("A,B,C");
-  app.AddOption("--copies", flags.copies,
-                "How many servers keep each key, as soon as there are so "
-                "many: 1, 3, 5 or 7. Fixed when the cluster is created. "
-                "(default: 3)")
+  app.AddOption(
+         "--copies", flags.copies,
+         "How many servers keep each key, once the cluster has that many: 1, "
+         "3, 5 or 7. Fixed when the cluster is created. (default: 3)")
       .ValueName("N");
-  app.AddOption("--partitions", flags.partitions,
-                "Into how many parts the keys are divided: a power of two from "
-                "64 to 16384. Fixed when the cluster is created. (default: "
-                "1024)")
+  app.AddOption(
+         "--partitions", flags.partitions,
+         "How many partitions the keys are divided into: a power of two from "
+         "64 to 16384. Fixed when the cluster is created. (default: 1024)")
       .ValueName("N");
   app.AddOption("--join", flags.join,
-                "Joins a cluster that exists: where clients connect to any of "
-                "its servers. Without effect when the directory belongs to a "
+                "Joins an existing cluster through the client address of any "
+                "of its servers. Ignored if the directory already belongs to a "
                 "cluster of several servers.")
       .ValueName("ADDRESS:PORT");
-  app.AddOption("--rejoin", flags.rejoin,
-                "Brings server N back as a new one, without data: it was "
-                "replaced, has left, or has an old copy of its directory. "
-                "That gets another name, such as DIR.old-1, and its eventual "
-                "writes are handed over. Without effect "
-                "when the directory is that of another server, so the option "
-                "can stay at later starts.")
+  app.AddOption(
+         "--rejoin", flags.rejoin,
+         "Brings server N back as a new server without data. Use it if N was "
+         "replaced, has left, or has an old copy of its directory. The old "
+         "directory is renamed, for example to DIR.old-1, and its eventual "
+         "writes are handed over. Ignored if the directory belongs to another "
+         "server, so the option can stay at later starts.")
       .ValueName("N");
   app.AddOption(
          "--weight", flags.weight,
-         "The server's share of the data: 2 is twice the usual one. "
-         "0: it keeps none, and passes calls on. Up to 1000, with up "
-         "to two decimals. It counts at the first start, and a server that "
-         "begins alone cannot have 0; later use LISSOM WEIGHT. (default: "
-         "1)")
+         "The server's share of the data: 2 is twice the usual one. With 0 it "
+         "keeps no data and forwards calls. Up to 1000, with up to two "
+         "decimals. It applies only at the first start, and a server that "
+         "starts alone cannot have 0; later use LISSOM WEIGHT. (default: 1)")
       .ValueName("W");
   app.AddOption("--rack", flags.rack,
                 "The rack of the server, which may change at a restart. The "
                 "copies of a key are in different racks if there are enough.")
       .ValueName("NAME");
   app.AddOption("--dc", flags.data_center,
-                "Its data centre. The copies of a key are in different ones "
-                "if there are enough.")
+                "The data centre of the server. The copies of a key are in "
+                "different data centres if there are enough.")
       .ValueName("NAME");
   app.AddOption("--sync", flags.sync,
-                "When writes are made safe from a power cut: always (before "
+                "When writes are synced to survive power loss: always (before "
                 "they are acknowledged) or second (once a second).")
       .ValueName("WHEN")
       .ShowDefault();
@@ -109,9 +107,10 @@ void AddFlags(tools::Arguments app, Flags& flags) {
   app.AddFlag("--enable-debug", flags.debug,
               "Allow the command DEBUG, which makes links between servers "
               "fail, or the disk slow.");
-  app.AddFlag("--trusted-network", flags.trusted_network,
-              "Allow addresses that other machines can reach, even without TLS "
-              "and users. Everybody there can then read and write everything.");
+  app.AddFlag(
+      "--trusted-network", flags.trusted_network,
+      "Allow addresses that other machines can reach, even without TLS and "
+      "users. Anyone on that network can then read and write everything.");
   app.AddFlag("--keep-level", flags.keep_level,
               "Keep the feature level of the cluster from rising, so that its "
               "servers can go back to the previous release.");
@@ -119,32 +118,32 @@ void AddFlags(tools::Arguments app, Flags& flags) {
                 "A file with further options, one on each line and without "
                 "the dashes: \"sync = second\". The command line overrides it.")
       .ValueName("FILE");
-  app.AddOption("--memory", flags.memory,
-                "The memory budget of the database, such as 4GiB. A single "
-                "server takes up to 1.5 times as much, four times "
-                "--client-buffer, 256MiB, and for each client 2MiB, one "
-                "command and its reply. In a cluster, all clients together add "
-                "the replies of 64 writes and the values of 1024 reads under "
-                "way, or more in proportion if --client-buffer is above "
-                "256MiB. The manual has the rest for a cluster. For a small "
-                "bound, set --client-buffer to an eighth of this.")
-      .ValueName("SIZE");
   app.AddOption(
-         "--sweep-interval", flags.sweep_interval,
-         "So often the records of deleted keys are removed; inf: only by "
-         "LISSOM SWEEP. (default: 1h)")
+         "--memory", flags.memory,
+         "The memory budget of the database, such as 4GiB. A single server "
+         "takes up to 1.5 times as much, four times --client-buffer, 256MiB, "
+         "and for each client 2MiB, one command and its reply. In a cluster, "
+         "all clients together add the replies of 64 writes and the values of "
+         "1024 reads in progress, or more in proportion if --client-buffer is "
+         "above 256MiB. The manual has the rest for a cluster. For a small "
+         "bound, set --client-buffer to 1/8 of this.")
+      .ValueName("SIZE");
+  app.AddOption("--sweep-interval", flags.sweep_interval,
+                "How often the records of deleted keys are removed; inf: only "
+                "by LISSOM SWEEP. (default: 1h)")
       .ValueName("TIME");
   app.AddOption("--max-disk", flags.max_disk,
-                "Refuse writes while the database takes more space than this, "
+                "Reject writes while the database takes more space than this, "
                 "such as 500GB. (default: no limit)")
       .ValueName("SIZE");
   app.AddOption("--file-mode", flags.file_mode,
                 "The permissions of new files of the database and its backups, "
                 "such as 640. (default: 600)")
       .ValueName("MODE");
-  app.AddOption("--http", flags.http,
-                "Where to serve the status page, /metrics, /live and /ready, "
-                "with the TLS and the users of clients. (default: nowhere)")
+  app.AddOption(
+         "--http", flags.http,
+         "Where to serve the status page, /metrics, /live and /ready, with the "
+         "same TLS and users as for clients. (default: nowhere)")
       .ValueName("ADDRESS:PORT");
 }
 
@@ -162,7 +161,7 @@ void AddClientFlags(tools::Arguments app, Flags& flags) {
       .ShowDefault();
   app.AddFlag("--split-transactions", flags.split_transactions,
               "Run a MULTI over several keys as one transaction for each key, "
-              "instead of refusing it.");
+              "instead of rejecting it.");
   app.AddFlag("--redirect", flags.redirect,
               "Answer MOVED instead of forwarding a command, for clients in "
               "cluster mode.");
@@ -175,12 +174,12 @@ void AddClientFlags(tools::Arguments app, Flags& flags) {
 
 void AddSecurityFlags(tools::Arguments app, Flags& flags) {
   app.AddOption("--users", flags.users,
-                "A file with the users, one of which each client must be. "
-                "SIGHUP reads it again.")
+                "A file of users. Every client must authenticate as one of "
+                "them. SIGHUP reads it again.")
       .ValueName("FILE");
   app.AddOption("--make-user", flags.make_user,
                 "Reads a password from standard input, prints a line for the "
-                "file of users, and ends. The rights are read, write, script "
+                "file of users, and exits. The rights are read, write, script "
                 "and admin: app:read,write.")
       .ValueName("NAME:RIGHTS");
   app.AddOption(
@@ -194,7 +193,7 @@ void AddSecurityFlags(tools::Arguments app, Flags& flags) {
               "With --tls-dir: also serve clients without TLS.");
   app.AddOption("--make-certificates", flags.make_certificates,
                 "Makes a directory for --tls-dir in DIR for each of --names, "
-                "and ends. It uses the authority in DIR, or creates one.")
+                "and exits. It uses the authority in DIR, or creates one.")
       .ValueName("DIR");
   app.AddOption("--names", flags.names,
                 "The servers that need a certificate. A plus joins several "
@@ -209,11 +208,11 @@ void AddSecurityFlags(tools::Arguments app, Flags& flags) {
 void AddBackupFlags(tools::Arguments app, Flags& flags) {
   app.AddOption("--backup-dir", flags.backup_directory,
                 "Where LISSOM BACKUP writes this server's part. (default: "
-                "DIR.backups, beside --dir)")
+                "DIR.backups, next to --dir)")
       .ValueName("DIR");
   app.AddOption(
          "--restore", flags.restore,
-         "Writes --dir for a server of a new cluster, and ends. It reads all "
+         "Writes --dir for a server of a new cluster, and exits. It reads all "
          "parts of a backup, or the directories that are left of a cluster.")
       .ValueName("DIR");
   app.AddOption("--restore-id", flags.restore_id,
@@ -222,31 +221,33 @@ void AddBackupFlags(tools::Arguments app, Flags& flags) {
       .ValueName("WORD");
   app.AddFlag(
       "--accept-loss", flags.accept_loss,
-      "With --restore: go on even if acknowledged writes may be missing.");
+      "With --restore: continue even if acknowledged writes may be missing.");
 }
 
 void AddScalingFlags(tools::Arguments app, Flags& flags) {
   app.AddFlag("--spare", flags.spare,
               "With --join: keep no data until the cluster needs this server.");
   app.AddOption("--scale-up-load", flags.scale_up_load,
-                "Take a spare in if the load stays above this. (default: 70)")
+                "Activate a spare if the load stays above this. (default: 70)")
       .ValueName("PERCENT");
-  app.AddOption("--scale-up-after", flags.scale_up_after,
-                "For so long. (default: 10m)")
+  app.AddOption(
+         "--scale-up-after", flags.scale_up_after,
+         "How long the load must stay above --scale-up-load. (default: 10m)")
       .ValueName("TIME");
   app.AddOption("--scale-up-disk", flags.scale_up_disk,
-                "Take a spare in if a disk is so full. (default: 80)")
+                "Activate a spare if a disk is this full. (default: 80)")
       .ValueName("PERCENT");
   app.AddOption("--scale-down-load", flags.scale_down_load,
                 "Release a spare if the load would stay below this without it. "
                 "(default: 50)")
       .ValueName("PERCENT");
-  app.AddOption("--scale-down-after", flags.scale_down_after,
-                "For so long. (default: 1h)")
+  app.AddOption(
+         "--scale-down-after", flags.scale_down_after,
+         "How long the load must stay below --scale-down-load. (default: 1h)")
       .ValueName("TIME");
   app.AddOption("--replace-after", flags.replace_after,
-                "Let a spare replace a server that is down for so long, such "
-                "as 30m. (default: never)")
+                "Let a spare replace a server that has been down for this "
+                "long, such as 30m. (default: never)")
       .ValueName("TIME");
 }
 
@@ -266,7 +267,7 @@ absl::Status Refused(tools::Arguments app, const std::string& message) {
   const std::string option = message.substr(0, message.find_first_of(": "));
   if (absl::EndsWith(message, " missing")) return UsageError(option, kNoValue);
   if (absl::StrContains(message, "At Most 1 required")) {
-    return UsageError(option, "it can be given once");
+    return UsageError(option, "it can be given only once");
   }
   return absl::InvalidArgumentError(message);
 }

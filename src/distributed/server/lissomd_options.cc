@@ -127,8 +127,7 @@ absl::Status ParsePercent(std::string_view option, const std::string& text,
     return absl::OkStatus();
   }
   return UsageError(
-      option,
-      absl::StrCat("\"", Escape(text), "\" is not a whole number of percent"));
+      option, absl::StrCat("\"", Escape(text), "\" is not a whole percentage"));
 }
 
 absl::Status ParseTime(std::string_view option, const std::string& text,

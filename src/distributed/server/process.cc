@@ -37,7 +37,7 @@ absl::Status NotifyServiceManager(std::string_view address,
   if ((address[0] != '/' && address[0] != '@') ||
       address.size() >= sizeof(to.sun_path)) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "NOTIFY_SOCKET is no local socket: \"", Escape(address), "\""));
+        "NOTIFY_SOCKET is not a local socket: \"", Escape(address), "\""));
   }
   address.copy(to.sun_path, address.size());
   if (address[0] == '@') to.sun_path[0] = '\0';

@@ -15,8 +15,9 @@ std::string DescribeRefusedWrites(const Map& map,
     return report.is_disk_full
                ? absl::StrCat("the disk of server ", server,
                               " is full: free some space there")
-               : absl::StrCat("the database of server ", server,
-                              " refuses writes: its log names the cause");
+               : absl::StrCat(
+                     "the database of server ", server,
+                     " rejects writes: its log output gives the cause");
   }
   return "";
 }

@@ -151,35 +151,38 @@ bool HasSpace(const Scaler::View& view, const std::vector<size_t>& copies,
 absl::Status CheckScaling(const ScalingOptions& options) {
   for (const int percent : {options.up_load, options.up_disk}) {
     if (percent > kScalingMargin && percent <= 100) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the load and the disk use at which a spare is taken in are from ",
-        kScalingMargin + 1, " to 100 percent, not ", percent));
+    return absl::InvalidArgumentError(
+        absl::StrCat("the load and the disk usage at which a spare is "
+                     "activated must be from ",
+                     kScalingMargin + 1, " to 100 percent, not ", percent));
   }
   if (options.down_load < 0 ||
       options.down_load > options.up_load - kScalingMargin) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "a spare would come and go again and again: it is taken in above a "
-        "load of ",
-        options.up_load, " percent, so the load below which it is released is ",
+        "a spare would be activated and released repeatedly: it is activated "
+        "above a load of ",
+        options.up_load,
+        " percent, so the load below which it is released must be ",
         "from 0 to ", options.up_load - kScalingMargin, ", not ",
         options.down_load));
   }
   if (options.up_after < absl::Seconds(1)) {
     return absl::InvalidArgumentError(
-        "the time after which a spare is taken in is at least 1s");
+        "the time after which a spare is activated must be at least 1s");
   }
   if (options.down_after < options.up_after) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "a spare would come and go again and again: it is taken in after ",
-        absl::FormatDuration(options.up_after),
-        ", so it cannot be released after only ",
-        absl::FormatDuration(options.down_after)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("a spare would be activated and released repeatedly: it "
+                     "is activated after ",
+                     absl::FormatDuration(options.up_after),
+                     ", so it cannot be released after only ",
+                     absl::FormatDuration(options.down_after)));
   }
   if (options.replace_after < kMinReplaceAfter) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "each restart would replace a server: the time after which one is "
-        "replaced is at least ",
-        absl::FormatDuration(kMinReplaceAfter)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("each restart would replace a server: the time after "
+                     "which a server is replaced must be at least ",
+                     absl::FormatDuration(kMinReplaceAfter)));
   }
   return absl::OkStatus();
 }
@@ -363,7 +366,7 @@ std::optional<Scaler::Decision> Scaler::Choose(const View& view,
     if (spare == nullptr) return std::nullopt;
     return Decision{
         {.kind = Kind::kTakeIn, .server = spare->number},
-        absl::StrCat("spare server ", spare->number, " is taken in: ", why)};
+        absl::StrCat("spare server ", spare->number, " is activated: ", why)};
   }
   if (!low_load_.HasLasted(options_.down_after, now)) return std::nullopt;
   const ServerNumber newest = NewestBusySpare(view.map)->number;

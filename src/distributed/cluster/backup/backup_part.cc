@@ -127,7 +127,7 @@ absl::StatusOr<std::optional<PartLabel>> ReadLabel(FileSystem& files,
   if (label.has_value()) return label;
   return WithDetail(
       absl::DataLossError(
-          path + " is a part of a backup, but its file BACKUP is damaged"),
+          path + " is a part of a backup, but its BACKUP file is corrupt"),
       {.kind = ErrorKind::kCorruption});
 }
 
@@ -139,7 +139,7 @@ absl::Status CheckIsNoPart(FileSystem& files, const std::string& path) {
   }
   return absl::FailedPreconditionError(absl::StrCat(
       path,
-      " is a part of a backup, and no server starts with one. Restore all "
+      " is a part of a backup, and a server cannot start from it. Restore all "
       "parts into a new directory (lissomd --restore)"));
 }
 

@@ -196,7 +196,7 @@ void Backups::EndAbandonedPause() {
   heard_ += kTimeToAgreeOnPause;  // It asks again after that time.
   parts_.options.log->Log(
       LogLevel::kError,
-      absl::StrCat("ends the pause for the backup ", map_->backup,
+      absl::StrCat("ending the pause for the backup ", map_->backup,
                    ", because the server that was making it is silent"));
   parts_.updates.Change(EndOfBackup(map_->backup_id), kTimeToAgreeOnPause,
                         [](const absl::Status&) {});

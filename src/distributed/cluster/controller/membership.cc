@@ -178,8 +178,8 @@ absl::Status Membership::Refusal(const Hello& hello, const Map& theirs,
         who,
         " belongs to a cluster that has another server at this address. This "
         "server began as a cluster of its own, with an empty directory. Is the "
-        "disk mounted that has the right one? If this is to be a new cluster, "
-        "remove the directory and use another address"));
+        "right disk mounted? If this is to be a new cluster, remove the "
+        "directory and use another address"));
   }
   if (!both_exist && !HaveSameList(*map_, theirs)) {
     return absl::FailedPreconditionError(absl::StrCat(

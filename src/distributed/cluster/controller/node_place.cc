@@ -22,7 +22,7 @@ absl::StatusOr<StoredPlace> AtAddress(const StoredPlace& stored,
   const ServerNumber self = FindDirectory(*stored.map, stored.directory);
   if (self == 0) {
     return absl::DataLossError(
-        "the stored map does not have the server that has stored it");
+        "the stored map does not contain the server that stored it");
   }
   const Server& server = stored.map->servers[self - 1];
   if (server.state == Server::State::kGone) return GoneError(*stored.map, self);
@@ -50,7 +50,7 @@ absl::Status CheckList(const Map& list, const std::string& address) {
   for (const Server& server : list.servers) addresses.push_back(server.address);
   return absl::FailedPreconditionError(absl::StrCat(
       "the servers that are to create the cluster are ",
-      absl::StrJoin(addresses, ","), ", and ", address, " is none of them"));
+      absl::StrJoin(addresses, ","), ", and ", address, " is not one of them"));
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
   }
   if (place.map == nullptr) {
     return absl::InvalidArgumentError(
-        "this directory belongs to no cluster yet: name the servers");
+        "this directory does not belong to a cluster yet: name the servers");
   }
   LISSOM_RETURN_IF_ERROR(CheckList(*place.map, options.address));
   if (place.map->servers.size() ==

@@ -23,7 +23,7 @@ void RangeCompactor::Start(std::vector<Range> ranges) {
         if (!status.ok() && !absl::IsCancelled(status)) {
           Quietly([&] {
             log_.Log(LogLevel::kError,
-                     absl::StrCat("the compaction of removed records: ",
+                     absl::StrCat("the compaction of removed records failed: ",
                                   status.ToString()));
           });
         }

@@ -29,7 +29,7 @@ absl::Status CheckAddresses(const std::vector<std::string>& addresses) {
     }
     if (!seen.insert(address).second) {
       return absl::InvalidArgumentError(
-          absl::StrCat("the list of servers has ", address, " twice"));
+          absl::StrCat("the list of servers contains ", address, " twice"));
     }
   }
   return absl::OkStatus();

@@ -164,10 +164,10 @@ std::vector<std::string> DescribeLoss(const RestorePlan& plan,
   // Without any eventual key, the cluster evidently does not use that database.
   const bool has_lost_eventual = !lines.empty() && counts.eventual != 0;
   for (const auto& [path, malformed] : counts.malformed) {
-    lines.push_back(
-        absl::StrCat(path, " is damaged: ", malformed.count,
-                     " of its records cannot be decoded, first that of \"",
-                     Escape(malformed.first_key), "\"."));
+    lines.push_back(absl::StrCat(
+        path, " is corrupt: ", malformed.count,
+        " of its records cannot be decoded, starting with the key \"",
+        Escape(malformed.first_key), "\"."));
   }
   lines.insert(lines.end(), plan.risks().begin(), plan.risks().end());
   if (counts.has_lost_malformed) {
@@ -177,13 +177,15 @@ std::vector<std::string> DescribeLoss(const RestorePlan& plan,
   }
   if (has_lost_eventual) {
     lines.emplace_back(
-        "Writes to the eventual database are missing if only a damaged copy "
+        "Writes to the eventual database are missing if only a corrupt copy "
         "had them.");
   }
   *may_have_lost =
       !plan.risks().empty() || counts.has_lost_malformed || has_lost_eventual;
   if (!lines.empty() && !*may_have_lost) {
-    lines.emplace_back("The other copies have all strong keys of the damage.");
+    lines.emplace_back(
+        "The other copies have all the strong keys that the corruption "
+        "affects.");
   }
   return lines;
 }
@@ -197,7 +199,7 @@ absl::Status CheckLossIsAccepted(const RestorePlan& plan,
   if (!may_have_lost || target.accept_loss) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       "nothing was restored, because acknowledged writes may be missing. ",
-      absl::StrJoin(lines, " "), " To go on, add --accept-loss"));
+      absl::StrJoin(lines, " "), " To restore anyway, add --accept-loss"));
 }
 
 absl::Status FillTarget(const RestorePlan& plan, const Map& map,
@@ -241,8 +243,8 @@ std::string RestoreReport(const RestorePlan& plan, const Map& map,
   };
   if (std::any_of(plan.sources().begin(), plan.sources().end(), is_hurt)) {
     report +=
-        "All servers must read equal sources, with the same damage. If another "
-        "machine has an intact copy, restore from that instead.\n";
+        "All servers must read identical sources, including any corruption. If "
+        "another machine has an intact copy, restore from that instead.\n";
   }
   // The cluster's id itself is the secret of the contexts.
   const auto check = static_cast<uint32_t>(Hash64("restore", map.cluster));

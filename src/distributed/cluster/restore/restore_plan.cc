@@ -48,7 +48,7 @@ absl::Status CheckSourcesFit(const RestoreSource& a, const RestoreSource& b) {
   }
   if (a.directory != b.directory) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      both, " are both of server ", a.server, ": name each server once"));
+      both, " both belong to server ", a.server, ": name each server once"));
 }
 
 bool IsOlderThanRemembered(const RestoreSource& source,
@@ -205,8 +205,8 @@ void RestorePlan::FindMissingServers() {
   has_all_servers_ = missing.empty() && !may_lack_gone_server;
   if (may_lack_gone_server) {
     risks_.emplace_back(
-        "No part has an intact file BACKUP, so the part of a server that "
-        "was removed during the backup may be missing.");
+        "No part has an intact BACKUP file, so the part of a server that was "
+        "removed during the backup may be missing.");
   }
   if (missing.empty()) return;
   const bool is_one = missing.size() == 1;
@@ -317,7 +317,7 @@ void RestorePlan::FindWeakPartitions() {
     (has_copy ? weak : lost).push_back(p);
   }
   if (!lost.empty()) {
-    risks_.push_back(absl::StrCat("There is no whole copy of ",
+    risks_.push_back(absl::StrCat("There is no complete copy of ",
                                   PartitionsText(lost, *map_),
                                   ": their keys are lost."));
   }
@@ -359,7 +359,7 @@ void RestorePlan::FindSharedDamage() {
   if (weak.empty()) return;
   risks_.push_back(absl::StrCat(
       "In ", PartitionsText(weak, *map_),
-      " too few copies of the damaged keys are intact: they may be missing or "
+      " too few copies of the corrupt keys are intact: they may be missing or "
       "have older values, and deleted ones may come back."));
 }
 

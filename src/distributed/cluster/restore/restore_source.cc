@@ -91,7 +91,7 @@ absl::Status ReadSourcePlace(RestoreSource* source) {
   source->server = FindDirectory(*place.map, place.directory);
   source->has_failed = !place.failure.ok();
   if (source->server == 0) {
-    return absl::DataLossError("its map does not have its own server");
+    return absl::DataLossError("its map does not contain its own server");
   }
   if (!source->label.has_value()) return ReadSourceHeartbeats(source);
   PartLabel& label = *source->label;
@@ -100,7 +100,7 @@ absl::Status ReadSourcePlace(RestoreSource* source) {
       label.server == source->server) {
     return absl::OkStatus();
   }
-  return absl::DataLossError("its file BACKUP belongs to another part");
+  return absl::DataLossError("its BACKUP file belongs to another part");
 }
 
 absl::Status ReadSource(FileSystem& files, RestoreSource* source) {
@@ -114,7 +114,7 @@ absl::Status ReadSource(FileSystem& files, RestoreSource* source) {
   source->doubt = traces.Describe();
   if (hides_id && source->doubt.empty()) {
     source->doubt =
-        "is too damaged to show that it is no checkpoint and was not repaired";
+        "is too corrupt to rule out that it is a checkpoint or was repaired";
   }
   absl::Status status = ReadSourcePlace(source);
   source->has_lost_map =
@@ -210,7 +210,7 @@ absl::StatusOr<std::vector<RestoreSource>> OpenSources(
 absl::Status SourceError(const std::string& path, const absl::Status& error) {
   return absl::Status(error.code(), absl::StrCat(path,
                                                  absl::IsDataLoss(error)
-                                                     ? " is damaged: "
+                                                     ? " is corrupt: "
                                                      : " cannot be restored: ",
                                                  error.message()));
 }

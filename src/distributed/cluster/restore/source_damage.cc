@@ -84,7 +84,7 @@ std::string DescribeDamage(const RestoreSource& source) {
         absl::StrCat("from ", DescribeLimit(range.first, "the first one"),
                      " to ", DescribeLimit(range.last, "the last one")));
   }
-  return absl::StrCat(source.path, " is damaged, and may lack keys ",
+  return absl::StrCat(source.path, " is corrupt, and may lack keys ",
                       absl::StrJoin(ranges, ", and "), ".");
 }
 

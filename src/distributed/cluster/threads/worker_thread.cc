@@ -280,9 +280,10 @@ void WorkerThread::Run() {
     if (status.ok()) return;
     Quietly([&] {
       if (gauge_ != nullptr) gauge_->NoteFailure(IsDiskFull(status));
-      parts_.log.Log(LogLevel::kError,
-                     absl::StrCat("a worker could not write and starts again: ",
-                                  status.ToString()));
+      parts_.log.Log(
+          LogLevel::kError,
+          absl::StrCat("a worker could not write and is restarting: ",
+                       status.ToString()));
     });
     parts_.transport.Reconnect();
     if (!ForwardCalls(status)) return EndWorker(absl::OkStatus());

@@ -138,7 +138,7 @@ void Cluster::Impl::CloseAndLog() {
   if (!was_open || status.ok()) return;
   Quietly([&] {
     log_->Log(LogLevel::kError,
-              absl::StrCat("closing the server: ", status.ToString()));
+              absl::StrCat("closing the server failed: ", status.ToString()));
   });
 }
 

@@ -35,7 +35,8 @@ void WriteOwnMetrics(const Overview::Row& own, PrometheusText& out) {
   out.Gauge("lissom_partitions_to_repair",
             "Partitions of which this server may lack writes.",
             report.partitions_to_repair);
-  out.Gauge("lissom_damaged_records", "Records that wait for their repair.",
+  out.Gauge("lissom_damaged_records",
+            "Corrupt records that are waiting for repair.",
             report.damaged_records);
   out.Counter("lissom_conflicts_total",
               "Reads of eventual keys that have met siblings.",
@@ -81,13 +82,15 @@ void WriteAlarmMetrics(const ClusterStatus& status, PrometheusText& out) {
   out.Gauge("lissom_alarms", "Alarms that are raised.", status.alarms.size());
   std::map<std::string, size_t> by_name;
   for (const Alarm& alarm : status.alarms) ++by_name[alarm.name];
-  out.Begin("lissom_alarm", MetricType::kGauge, "The same, by their kind.");
+  out.Begin("lissom_alarm", MetricType::kGauge,
+            "Alarms that are raised, by kind.");
   for (const auto& [name, count] : by_name) out.Add({{"name", name}}, count);
 }
 
 void WriteLargeKeys(const cluster::LargeKeys& keys, PrometheusText& out) {
   out.Begin("lissom_large_key_bytes", MetricType::kGauge,
-            "The largest keys from 1 MiB on that were used in 10 minutes.");
+            "The largest keys of 1 MiB or more that were used in the last 10 "
+            "minutes.");
   for (const cluster::LargeKeys::Named& key : keys.Largest()) {
     out.Add({{"db", absl::StrCat(static_cast<int>(key.database))},
              {"key", key.name}},
@@ -177,7 +180,7 @@ void WriteEngineMetrics(const Metrics& engine, PrometheusText& out) {
     out.Add({{"level", absl::StrCat(i)}}, engine.levels[i].tables);
   }
   out.Gauge("lissom_engine_writes_refused",
-            "1 while the database refuses writes after a failure.",
+            "1 while the database rejects writes after a failure.",
             engine.writes_refused ? 1 : 0);
 }
 

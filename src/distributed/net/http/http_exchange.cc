@@ -82,7 +82,7 @@ HttpResponse HttpResponseTo(absl::string_view head,
   if (!has_end || words.size() != 3 || !IsHttpMethod(words[0]) ||
       (words[2] != "HTTP/1.1" && words[2] != "HTTP/1.0") ||
       authorization.size() >= kMaxHttpLineBytes) {
-    return {400, "this is not a valid request of HTTP/1.1\n"};
+    return {400, "this is not a valid HTTP/1.1 request\n"};
   }
   if (words[0] != "GET" && words[0] != "HEAD") {
     return {405, "nothing can be changed through HTTP\n"};
@@ -92,7 +92,7 @@ HttpResponse HttpResponseTo(absl::string_view head,
   try {
     return handler(request);
   } catch (...) {
-    return {500, "the server has no memory for the answer\n"};
+    return {500, "the server ran out of memory for the response\n"};
   }
 }
 

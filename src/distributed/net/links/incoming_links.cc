@@ -59,7 +59,7 @@ class IncomingLinks::Link final : public Connection {
         refusal != nullptr && server_ != 0) {
       return absl::Status(
           refusal->status.code(),
-          absl::StrCat("it refuses this server: ", refusal->status.message()));
+          absl::StrCat("it rejects this server: ", refusal->status.message()));
     }
     return absl::DataLossError(server_ == 0
                                    ? "it sent something before its handshake"

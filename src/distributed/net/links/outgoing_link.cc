@@ -81,7 +81,7 @@ class OutgoingLink::Attempt final : public Connection {
               "begins with a server that joins none");
         }
         return absl::Status(refusal->status.code(),
-                            absl::StrCat("it refuses this server: ",
+                            absl::StrCat("it rejects this server: ",
                                          refusal->status.message()));
       }
     }

@@ -15,7 +15,7 @@ void RefusalLog::Tell(uint32_t server, const std::string& line) {
   log_.Log(LogLevel::kWarning, PrintableText(line));
   if (++lines_ < kMaxLines) return;
   log_.Log(LogLevel::kWarning,
-           "further troubles with connections are not logged for an hour");
+           "further connection problems are not logged for an hour");
 }
 
 void RefusalLog::Forget(uint32_t server) {

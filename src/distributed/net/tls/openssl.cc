@@ -65,7 +65,7 @@ absl::StatusOr<std::string> WritePem(const Write& write) {
 std::string TakeOpenSslError() {
   const char* const reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  return reason == nullptr ? "an unknown error of OpenSSL" : reason;
+  return reason == nullptr ? "an unknown OpenSSL error" : reason;
 }
 
 std::optional<int> PeekPeerAlert() {
@@ -107,7 +107,7 @@ absl::StatusOr<std::vector<Certificate>> ReadCertificates(
   }
   if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
     return absl::InvalidArgumentError(
-        absl::StrCat(path, " is damaged: ", TakeOpenSslError()));
+        absl::StrCat(path, " is corrupt: ", TakeOpenSslError()));
   }
   ERR_clear_error();
   if (!certificates.empty()) return certificates;

@@ -153,7 +153,7 @@ absl::Status TlsSession::Fail() {
   if (verdict != X509_V_OK) {
     why = absl::StrCat("its certificate ", DescribeCertificateError(verdict));
   } else if (alert.has_value()) {
-    why = absl::StrCat("it refuses this server (",
+    why = absl::StrCat("it rejects this server (",
                        SSL_alert_desc_string_long(*alert), ")");
   }
   return absl::UnauthenticatedError(absl::StrCat("TLS: ", why));

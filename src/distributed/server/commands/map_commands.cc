@@ -88,7 +88,7 @@ std::string ResultText(const MapChange& change, const cluster::Map& map,
     const double weight = static_cast<double>(server.weight);
     absl::StrAppend(&text, " has the weight ", weight / Server::kUsualWeight);
   } else if (server.state == Server::State::kGone) {
-    text += " is no server of the cluster any more";
+    text += " is no longer a server of the cluster";
   } else if (change.kind == MapChange::Kind::kReplace) {
     text += StaysText(map, server.number);
   } else {
@@ -152,9 +152,9 @@ void BeginWait(Invocation& call,
   if (call.arguments.size() == 3) {
     const std::optional<int64_t> millis = resp::ParseInteger(call.arguments[2]);
     if (!millis.has_value() || *millis < 0 || *millis > kMaxWaitMillis) {
-      return call.reply.Error(
-          absl::StrCat("ERR the time is a number of milliseconds from 0 to ",
-                       kMaxWaitMillis));
+      return call.reply.Error(absl::StrCat(
+          "ERR the time must be a number of milliseconds from 0 to ",
+          kMaxWaitMillis));
     }
     wanted = absl::Milliseconds(*millis);
   }
@@ -199,7 +199,8 @@ void RunLissomBackup(Invocation& call) {
     const std::optional<int64_t> millis = resp::ParseInteger(call.arguments[i]);
     if (!millis.has_value() || *millis < 1 || *millis > kMaxMillis) {
       return call.reply.Error(absl::StrCat(
-          "ERR the time is a number of milliseconds from 1 to ", kMaxMillis));
+          "ERR the time must be a number of milliseconds from 1 to ",
+          kMaxMillis));
     }
     request.timeout = absl::Milliseconds(*millis);
   }
@@ -312,9 +313,8 @@ constexpr CommandInfo kMapCommands[] = {
      .run = RunLissomLeave,
      .group = "cluster",
      .syntax = "server",
-     .summary =
-         "Moves the data of a server to the others. Then it is no server "
-         "of the cluster any more, and ends",
+     .summary = "Moves the data of a server to the others. Then it is no "
+                "longer a server of the cluster, and exits",
      .answer = kChangeAnswer,
      .flags = "admin noscript loading stale"},
     {.name = "lissom|owners",

@@ -211,7 +211,7 @@ class ListCommand final : public WalkCommand {
     }
     if (cursors_ == nullptr && *all_bytes_ > kMaxBytesOfAll) {
       return absl::UnavailableError(
-          "the KEYS commands under way need more than 256 MiB: use SCAN");
+          "the running KEYS commands need more than 256 MiB: use SCAN");
     }
     return absl::OkStatus();
   }

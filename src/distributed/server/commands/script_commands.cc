@@ -24,7 +24,8 @@ namespace lissom::server {
 namespace {
 
 constexpr std::string_view kScriptHasWaited =
-    "TRYAGAIN nothing was written: other scripts have taken all the time";
+    "TRYAGAIN nothing was written: the script timed out while it waited for "
+    "other scripts";
 
 // Runs a script outside of MULTI. It fetches the first declared key. If the
 // script turns to another one first, it begins again with that.

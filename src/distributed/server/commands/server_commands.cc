@@ -212,7 +212,7 @@ void RunDebugDisk(Invocation& call) {
     return call.reply.Error(kNoDebugError);
   const std::optional<int64_t> delay = resp::ParseInteger(call.arguments[2]);
   if (!delay.has_value() || *delay < 0) {
-    return call.reply.Error("ERR a delay is a number of milliseconds");
+    return call.reply.Error("ERR the delay must be a number of milliseconds");
   }
   call.server.delay_syncs(absl::Milliseconds(*delay));
   call.reply.Simple("OK");
@@ -241,7 +241,8 @@ void RunDebugLink(Invocation& call) {
     const std::optional<int64_t> delay = resp::ParseInteger(arguments[4]);
     if (!delay.has_value() || *delay < 0 || *delay > kMaxDelay) {
       return call.reply.Error(absl::StrCat(
-          "ERR a delay is a number of milliseconds from 0 to ", kMaxDelay));
+          "ERR the delay must be a number of milliseconds from 0 to ",
+          kMaxDelay));
     }
     server.faults->Delay(to, absl::Milliseconds(*delay));
   } else {
@@ -329,7 +330,7 @@ constexpr CommandInfo kServerCommands[] = {
      .run = RunDebugDisk,
      .group = "server",
      .syntax = "milliseconds",
-     .summary = "Makes each sync of this server take so much longer",
+     .summary = "Makes each sync of this server take this much longer",
      .flags = "admin noscript loading stale"},
     {.name = "debug|help",
      .arity = 2,

@@ -46,7 +46,7 @@ absl::StatusOr<std::vector<SettingsLine>> ReadSettings(
   LISSOM_ASSIGN_OR_RETURN(const std::string bytes, ReadSmallFile(path));
   if (bytes.find('\0') != std::string::npos) {
     return absl::InvalidArgumentError(
-        absl::StrCat(path, " is in UTF-16, or is no text. Save it as UTF-8"));
+        absl::StrCat(path, " is UTF-16, or is not text. Save it as UTF-8"));
   }
   const std::string text = absl::StrReplaceAll(
       absl::StripPrefix(bytes, "\xEF\xBB\xBF"), {{"\r\n", "\n"}, {"\r", "\n"}});

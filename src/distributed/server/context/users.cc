@@ -61,7 +61,7 @@ absl::Status CheckUserName(std::string_view name) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("the name of a user has 1 to ", kMaxUserNameBytes,
+      absl::StrCat("a user name must have 1 to ", kMaxUserNameBytes,
                    " ASCII characters, without blanks, colons and #"));
 }
 
@@ -99,8 +99,8 @@ absl::StatusOr<std::shared_ptr<User>> ParseUser(const std::string& line) {
       fields.size() == 3 ? ParseHash(fields[2]) : std::nullopt;
   if (!hash.has_value()) {
     return absl::InvalidArgumentError(
-        "a line has a name, rights, and the hash of a password. "
-        "lissomd --make-user prints one");
+        "a line must have a name, rights, and a password hash. lissomd "
+        "--make-user prints one");
   }
   LISSOM_RETURN_IF_ERROR(CheckUserName(fields[0]));
   LISSOM_ASSIGN_OR_RETURN(const uint8_t rights, ParseRights(fields[1]));
@@ -186,7 +186,7 @@ absl::StatusOr<std::string> MakeUserLine(std::string_view user,
   LISSOM_RETURN_IF_ERROR(ParseRights(rights).status());
   if (password.empty() || password.size() > Users::kMaxPasswordBytes) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "a password has 1 to ", Users::kMaxPasswordBytes, " bytes"));
+        "a password must have 1 to ", Users::kMaxPasswordBytes, " bytes"));
   }
   std::string salt(kSaltBytes, '\0');
   const bool has_salt = RAND_bytes(BytesAt(salt), kSaltBytes) == 1;

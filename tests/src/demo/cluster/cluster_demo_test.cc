@@ -50,7 +50,7 @@ TEST(ClusterDemo, LosesNothing) {
   EXPECT_THAT(output,
               HasSubstr("512 copies of partitions; the minimum is 512"));
   EXPECT_THAT(output, HasSubstr("exit code 0, and has 0 records"));
-  EXPECT_THAT(output, HasSubstr("spare server 7 is taken in"));
+  EXPECT_THAT(output, HasSubstr("spare server 7 is activated"));
   EXPECT_THAT(output, HasSubstr("the spare is released"));
   EXPECT_THAT(output, HasSubstr("3 new servers from"));
   EXPECT_THAT(output, HasSubstr(" acknowledged writes, missing: 0\n"));

@@ -78,14 +78,14 @@ TEST_F(CertificateAlarmsTest, WarnsDailyForThirtyDaysAndFollowsAReload) {
   EXPECT_THAT(After(kDay / 2, watch), warning);
   EXPECT_THAT(After(29 * kDay, watch),
               ElementsAre(HasSubstr("ALARM certificate_expired: "),
-                          HasSubstr("is over: certificate_expiring")));
+                          HasSubstr("has cleared: certificate_expiring")));
 
   const std::string renewed = Make(ours_, "new", 100 * kDay);
   net::CopyFile("tls.crt", renewed, own);
   net::CopyFile("tls.key", renewed, own);
   ASSERT_OK(tls->Reload());
   EXPECT_THAT(After({}, watch),
-              ElementsAre(HasSubstr("is over: certificate_expired")));
+              ElementsAre(HasSubstr("has cleared: certificate_expired")));
   EXPECT_THAT(After(2 * kDay, watch), IsEmpty());
 }
 
@@ -97,7 +97,7 @@ TEST_F(CertificateAlarmsTest, WatchesItsAuthority) {
               ElementsAre(MatchesRegex(".*_expiring: .*/ca.crt expires.*")));
   EXPECT_THAT(After(11 * kDay, watch),
               ElementsAre(MatchesRegex(".*_expired: .*/ca.crt expired.*"),
-                          HasSubstr("is over")));
+                          HasSubstr("has cleared")));
 }
 
 TEST_F(CertificateAlarmsTest, AnExpiredAuthorityThatItDoesNotNeedIsAWarning) {

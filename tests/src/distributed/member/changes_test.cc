@@ -217,7 +217,8 @@ TEST_F(MemberChanges, AServerWithTheOnlyCopyKeepsItsDirectory) {
   options.rejoin = 3;
   const absl::Status refusal = Member::Open(options).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(refusal)) << refusal;
-  EXPECT_THAT(std::string(refusal.message()), HasSubstr("/db stays as it is"));
+  EXPECT_THAT(std::string(refusal.message()),
+              HasSubstr("/db is left unchanged"));
   options.rejoin = 0;
   members[2] = directories_[2]->Open();
   ASSERT_OK(members[2]->AwaitReady(kDeadline));

@@ -366,7 +366,7 @@ TEST_F(PendingHandOverTest, DamageCostsOnlyItsHashSlots) {
   EXPECT_THAT(server_.Kept(),
               HasSubstr(absl::StrCat("unreadable slot ",
                                      cluster::HashSlotOf("2"), "\n")));
-  EXPECT_THAT(server_.log->text(), HasSubstr("It is damaged"));
+  EXPECT_THAT(server_.log->text(), HasSubstr("It is corrupt"));
 }
 
 TEST_F(PendingHandOverTest, AMissingDirectoryHoldsUpNoOther) {

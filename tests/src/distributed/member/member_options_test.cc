@@ -58,7 +58,7 @@ TEST(MemberOptions, ImpossibleOnesAreRefusedByName) {
          o.trusted_network = true;
          o.address = o.servers[1] = "10.0.0.2:7000";
        }},
-      {"does not have the address of this one, 127.0.0.9:7000",
+      {"does not contain the address of this one, 127.0.0.9:7000",
        [](auto& o) { o.address = "127.0.0.9:7000"; }},
       {"has 127.0.0.1:7000 twice",
        [](auto& o) { o.servers[2] = "127.0.0.1:07000"; }},
@@ -73,14 +73,14 @@ TEST(MemberOptions, ImpossibleOnesAreRefusedByName) {
        [](auto& o) { o.advertise = std::exchange(o.address, "0.0.0.0:7000"); }},
       {"other machines can reach 10.0.0.1:7000",
        [](auto& o) { o.advertise = "10.0.0.1:7000"; }},
-      {"does not have the address of this one, otter:7000",
+      {"does not contain the address of this one, otter:7000",
        [](auto& o) { o.advertise = "Otter:7000"; }},
       {"the weight of a server is at most 1000",
        [](auto& o) { o.weight = cluster::Server::kMaxWeight + 1; }},
       {"have at most 255 bytes",
        [](auto& o) { o.data_center.assign(256, 'x'); }},
       {"at most 256 workers, not 257", [](auto& o) { o.workers = 257; }},
-      {"leave the comparator as it is",
+      {"do not change the comparator",
        [](auto& o) { o.db.comparator = ReverseBytewiseComparator(); }},
   };
   ExpectRefusals(GoodOptions(), rows);
@@ -110,7 +110,7 @@ TEST(MemberOptions, AServerJoinsThroughAnotherOneThatItCanReach) {
       {"is not an IP address or a name", [](auto& o) { o.join = "ott er:1"; }},
       {"the port of this one: it cannot be 0",
        [](auto& o) { o.address = "127.0.0.2:0"; }},
-      {"has a number from 1 on, not -1", [](auto& o) { o.rejoin = -1; }},
+      {"must be at least 1, not -1", [](auto& o) { o.rejoin = -1; }},
   };
   ExpectRefusals(options, rows);
 }

@@ -130,18 +130,18 @@ TEST_F(RejoinTest, ADirectoryThatTheOthersNeedStaysWhereItIs) {
   StoreServer();
   answer_ = absl::FailedPreconditionError("it has the only copy");
   EXPECT_EQ(Refusal(),
-            "server 2 cannot come back as a new one now, so /data/db stays as "
-            "it is: it has the only copy. To use that directory, leave out "
+            "server 2 cannot rejoin as a new server now, so /data/db is left "
+            "unchanged: it has the only copy. To use that directory, leave out "
             "--rejoin");
   EXPECT_TRUE(Exists("/data/db"));
 }
 
 TEST_F(RejoinTest, OnlyAServerOfAClusterCanComeBack) {
-  EXPECT_THAT(Refusal(), HasSubstr("has no server of a cluster"));
+  EXPECT_THAT(Refusal(), HasSubstr("is not the directory of a cluster server"));
   map_.cluster = 0;
   for (cluster::Server& server : map_.servers) server.directory = 0;
   StoreServer();
-  EXPECT_THAT(Refusal(), HasSubstr("has no server of a cluster"));
+  EXPECT_THAT(Refusal(), HasSubstr("is not the directory of a cluster server"));
   EXPECT_TRUE(Exists("/data/db"));
 }
 
@@ -150,7 +150,7 @@ TEST_F(RejoinTest, SomebodyMustBeThereToTakeItBack) {
   map_.voters = {2};
   map_.partitions.assign(64, cluster::PartitionMap::Of(1, {2}));
   StoreServer();
-  EXPECT_THAT(Refusal(), HasSubstr("name one that it is to join"));
+  EXPECT_THAT(Refusal(), HasSubstr("name a server to join"));
   EXPECT_TRUE(Exists("/data/db"));
   options_.join = "127.0.0.9:7";
   const auto rejoin = PutAside();

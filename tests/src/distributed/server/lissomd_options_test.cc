@@ -172,7 +172,7 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
       {{"--copies="}, "--copies: its value is missing"},
       {{"--copies"}, "--copies: its value is missing"},
       {{"--servers", ""}, "--servers: its value is missing"},
-      {{"--copies=3", "--copies=3"}, "--copies: it can be given once"},
+      {{"--copies=3", "--copies=3"}, "--copies: it can be given only once"},
       {{"--partitions=99999999999"}, "--partitions: \"99999999999\" is not"},
       {{"--timeout=0"}, "--timeout: \"0\" is not a whole number"},
       {{"--sync=never"}, "--sync: \"never\" is neither always nor second"},
@@ -184,10 +184,10 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
       {{"--listen=10.0.0.1:1"},
        "--listen: other machines can reach 10.0.0.1:1"},
       {{"--servers=" + three},
-       "--servers: the list does not have this server, which listens on "
+       "--servers: the list does not contain this server, which listens on "
        "127.0.0.1:6379"},
       {{"--servers=127.0.0.1:6379,127.0.0.1:6379"},
-       "--servers: 127.0.0.1:6379 is there twice"},
+       "--servers: 127.0.0.1:6379 is listed twice"},
       {{"--servers=127.0.0.1:6379,,"}, "--servers: \"\" is not an IP address"},
       {{"--servers=127.0.0.1:0"}, "--servers: others must know the port"},
       {{"--servers=127.0.0.1:60000"}, "--servers: servers meet each other on"},

@@ -179,7 +179,7 @@ TEST_F(LissomdTest, AServerThatWasReplacedComesBackAsANewOne) {
               StartsWith("-ERR server 3 was heard in"));
   third.reset();
   EXPECT_THAT(AskUntil(client, "lissom replace 3", "+"),
-              StartsWith("+server 3 is no server of the cluster any more"));
+              StartsWith("+server 3 is no longer a server of the cluster"));
   third = std::make_unique<LissomdProcess>(arguments[2]);
   EXPECT_EQ(third->Await(), 4);
   EXPECT_THAT(third->unread(), HasSubstr("--rejoin"));
@@ -237,7 +237,7 @@ TEST_F(LissomdTest, EndsWhenItBeginsAnewInPlaceOfAServerOfACluster) {
   for (int start = 0; start < 2; ++start) {
     LissomdProcess alone(arguments[2]);
     EXPECT_EQ(alone.Await(), 4);
-    EXPECT_THAT(alone.unread(), HasSubstr("Is the disk mounted"));
+    EXPECT_THAT(alone.unread(), HasSubstr("Is the right disk mounted"));
   }
 }
 

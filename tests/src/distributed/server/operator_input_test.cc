@@ -185,7 +185,7 @@ TEST(OperatorInput, Tls) {
        WithCertificates([](Path own, Files&) {
          std::ofstream(own + "/tls.crt") << net::BytesOfFile(own + "/tls.key");
        })},
-      {"a second authority that is cut", "ca.crt is damaged",
+      {"a second authority that is cut", "ca.crt is corrupt",
        WithCertificates([](Path own, Files& files) {
          net::AddAuthority(files.Make("next"), own);
          const std::string path = own + "/ca.crt";
@@ -244,7 +244,7 @@ TEST(OperatorInput, Tls) {
 
 TEST(OperatorInput, Users) {
   Check({
-      {"a password in the file", "line 1: a line has a name, rights, and",
+      {"a password in the file", "line 1: a line must have a name, rights, and",
        WithFile("--users", absl::StrCat("app read ", kPassword))},
       {"no user", "has no user", WithFile("--users", "# None yet.\n")},
       {"no password", "-NOAUTH",
@@ -313,7 +313,7 @@ TEST(OperatorInput, BackupsAndRestores) {
       {"a name that exists", "a backup is never overwritten",
        ask("LISSOM BACKUP a")},
       {"a wrong time", "a number of milliseconds", ask("LISSOM BACKUP c soon")},
-      {"a part as a server's directory", "no server starts with one",
+      {"a part as a server's directory", "a server cannot start from it",
        [&](Scene& scene) {
          return scene.Run({"--dir", part, "--listen=" + OwnAddress() + ":0"});
        }},
@@ -321,7 +321,7 @@ TEST(OperatorInput, BackupsAndRestores) {
        WithFlags({"--restore", "/no/such/part"})},
       {"a foreign part", "parts of different backups: a and b",
        WithFlags({"--restore", part, backups + "/b"})},
-      {"a part twice", "are both of server 1",
+      {"a part twice", "both belong to server 1",
        WithFlags({"--restore", part, backups + "/a"})},
       {"a missing part", "The part of server 2 is missing",
        with_copy("part",
@@ -335,7 +335,7 @@ TEST(OperatorInput, BackupsAndRestores) {
                  })},
       {"an incomplete part", "is an incomplete part",
        with_copy("server-1.unfinished", [](const fs::path&) {})},
-      {"a damaged part", "part is damaged",
+      {"a damaged part", "part is corrupt",
        with_copy("part",
                  [](const fs::path& copy) {
                    for (const auto& file : fs::directory_iterator(copy)) {
@@ -365,7 +365,8 @@ TEST(OperatorInput, Http) {
       {"a port without an address", "--http: ", WithFlags({"--http=8379"})},
       {"all addresses without TLS", "--http: other machines can reach",
        WithFlags({"--http=0.0.0.0:8379"})},
-      {"the port for servers", "--http: the port 17379 is that for servers",
+      {"the port for servers",
+       "--http: the port 17379 is already the port for servers",
        [](Scene& scene) {
          return scene.Run({"--dir=" + scene.directory(),
                            "--listen=" + OwnAddress() + ":7379",
@@ -397,7 +398,7 @@ TEST(OperatorInput, Sweeps) {
        WithFlags({"--sweep-interval=0"})},
       {"a time without a unit", "--sweep-interval: \"60\" is not a time",
        WithFlags({"--sweep-interval=60"})},
-      {"a wait that is no number", "the time is a number of milliseconds",
+      {"a wait that is no number", "the time must be a number of milliseconds",
        [](Scene& scene) {
          EXPECT_EQ(scene.Start({}), "");
          return scene.Ask("LISSOM SWEEP now");
@@ -452,9 +453,10 @@ TEST(OperatorInput, Addresses) {
 
 TEST(OperatorInput, Spares) {
   Check({
-      {"loads that are too near", "would come and go again and again",
+      {"loads that are too near", "would be activated and released repeatedly",
        WithFlags({"--scale-up-load=55"})},
-      {"a release that is too early", "would come and go again and again",
+      {"a release that is too early",
+       "would be activated and released repeatedly",
        WithFlags({"--scale-down-after=1m"})},
       {"a replacement that is too early", "each restart would replace",
        WithFlags({"--replace-after=1s"})},

@@ -24,7 +24,7 @@ TEST(DiskReports, NameOnlyAServerThatRefusesAllWrites) {
   EXPECT_EQ(DescribeRefusedWrites(map, reports), "");
   reports[1].refuses_writes = true;
   EXPECT_THAT(DescribeRefusedWrites(map, reports),
-              HasSubstr("server 2 refuses writes"));
+              HasSubstr("server 2 rejects writes"));
   reports[1].is_disk_full = true;
   EXPECT_THAT(DescribeRefusedWrites(map, reports),
               HasSubstr("server 2 is full"));

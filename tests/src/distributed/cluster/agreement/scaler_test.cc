@@ -90,7 +90,7 @@ TEST_F(ScalerTest, ASpareComesAndGoesWithTheLoad) {
   work_ = 240;
   EXPECT_THAT(Run(10), IsEmpty());
   EXPECT_EQ(scaler_.servers_wanted(), 3u);
-  EXPECT_THAT(Run(200), ElementsAre("spare server 4 is taken in: the load has "
+  EXPECT_THAT(Run(200), ElementsAre("spare server 4 is activated: the load has "
                                     "been above 70 % for 10m, and is 80 %"));
   EXPECT_EQ(scaler_.servers_wanted(), 4u);
   EXPECT_EQ(DecodeMap(EncodeMap(map_)).value(), map_);
@@ -115,10 +115,10 @@ TEST_F(ScalerTest, IgnoresShortPeaksAndAHotPartition) {
 TEST_F(ScalerTest, MakesOneChangeAtATimeAndAsksForMoreMachines) {
   work_ = 1000;
   moves_ = false;
-  EXPECT_THAT(Run(100), ElementsAre(StartsWith("spare server 4 is taken in")));
+  EXPECT_THAT(Run(100), ElementsAre(StartsWith("spare server 4 is activated")));
   Move();
   moves_ = true;
-  EXPECT_THAT(Run(100), ElementsAre(StartsWith("spare server 5 is taken in")));
+  EXPECT_THAT(Run(100), ElementsAre(StartsWith("spare server 5 is activated")));
   EXPECT_EQ(scaler_.servers_wanted(), 6u);
 }
 
@@ -151,7 +151,7 @@ TEST_F(ScalerTest, ASpareNearbyReplacesAServerThatStaysDown) {
 TEST_F(ScalerTest, ASpareWithDataReplacesAServerOnlyIfTheDisksHaveSpace) {
   map_ = *Apply(map_, Weighing(5, 0));
   data_ = 290;
-  EXPECT_THAT(Run(1), ElementsAre(StartsWith("spare server 4 is taken in")));
+  EXPECT_THAT(Run(1), ElementsAre(StartsWith("spare server 4 is activated")));
   down_ = {2};
   EXPECT_THAT(Run(100), IsEmpty());
   EXPECT_EQ(scaler_.servers_wanted(), 6u);  // With the router.

@@ -217,7 +217,8 @@ TEST_F(MembershipTest, AServerThatBeganAloneStopsWhenAClusterKnowsItsAddress) {
        .alone_until = kNow + absl::Minutes(1)});
   const absl::Status status = alone.Check(members_[2]->OwnHello(), kNow);
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
-  EXPECT_THAT(std::string(status.message()), HasSubstr("Is the disk mounted"));
+  EXPECT_THAT(std::string(status.message()),
+              HasSubstr("Is the right disk mounted"));
   // Later it has data of its own.
   EXPECT_TRUE(absl::IsFailedPrecondition(
       alone.Check(members_[2]->OwnHello(), kNow + absl::Minutes(2))));

@@ -62,7 +62,7 @@ TEST(NodePlace, AListOfServersIsNoClusterYet) {
   ASSERT_OK(place);
   EXPECT_EQ(*place->map, list);
   EXPECT_THAT(Refusal({}, OptionsOf("d", list)),
-              HasSubstr("are a,b,c, and d is none of them"));
+              HasSubstr("are a,b,c, and d is not one of them"));
   EXPECT_TRUE(absl::IsInvalidArgument(Choose({}, OptionsOf("a")).status()));
 }
 

@@ -58,7 +58,7 @@ TEST(RestorePlan, OnlyAllServersTogetherAreWithoutRisk) {
               AllOf(HasSubstr("The data of the servers 1, 3 are missing"),
                     HasSubstr("too few copies of all partitions")));
   EXPECT_THAT(Says({Directory(CreatedMap(4), 2)}),
-              HasSubstr("no whole copy of 16 of 64 partitions"));
+              HasSubstr("no complete copy of 16 of 64 partitions"));
 }
 
 TEST(RestorePlan, AnIntactLabelNamesTheParts) {
@@ -88,7 +88,7 @@ TEST(RestorePlan, RefusesSourcesThatDoNotBelongTogether) {
               HasSubstr("different backups: monday and another monday"));
   EXPECT_THAT(Says({Part(map, 1), Directory(map, 2)}), HasSubstr("only one"));
   EXPECT_THAT(Says({Part(map, 1), Part(map, 2), Part(map, 1)}),
-              HasSubstr("both of server 1"));
+              HasSubstr("both belong to server 1"));
 }
 
 TEST(RestorePlan, CountsReplicasAsWritesDo) {

@@ -211,7 +211,7 @@ TEST_F(RestoreTest, ADamagedRecordIsNamedAndLeavesTheTargetAsItWas) {
   Put(2, RecordKey("a"), std::string("\0\1", 2));
   Put(3, RecordKey("a"), std::string("\0\1", 2));
   EXPECT_THAT(Run(Target("/new")).status().ToString(),
-              HasSubstr("/old2 is damaged"));
+              HasSubstr("/old2 is corrupt"));
   EXPECT_TRUE(files_->GetFileInfo("/new")->type == FileInfo::Type::kAbsent);
   ASSERT_OK(files_->CreateDirectory("/new"));
   EXPECT_EQ(Run(Target("/new")).status().code(),

@@ -154,9 +154,9 @@ TEST_F(SourceDamageTest, DamageAtDifferentKeysOfAllPartsLosesNothing) {
   Flip("/part3", ValueOf(3));
   EXPECT_THAT(
       Run(/*accept_loss=*/false),
-      AllOf(HasSubstr("/part1 is damaged, and may lack keys from"),
-            HasSubstr("/part2 is damaged"), HasSubstr("/part3 is damaged"),
-            HasSubstr("The other copies have all strong keys"),
+      AllOf(HasSubstr("/part1 is corrupt, and may lack keys from"),
+            HasSubstr("/part2 is corrupt"), HasSubstr("/part3 is corrupt"),
+            HasSubstr("The other copies have all the strong keys"),
             HasSubstr("Restored 600 strong")));
 }
 
@@ -164,7 +164,7 @@ TEST_F(SourceDamageTest, TwoPartsWithDamageAtOneKeyNeedConsent) {
   Flip("/part1", ValueOf(1));
   Flip("/part3", ValueOf(1));
   EXPECT_THAT(Run(/*accept_loss=*/false),
-              AllOf(HasSubstr("too few copies of the damaged keys"),
+              AllOf(HasSubstr("too few copies of the corrupt keys"),
                     HasSubstr("add --accept-loss")));
   EXPECT_THAT(Run(/*accept_loss=*/true), HasSubstr("Restored 600 strong"));
 }
@@ -188,7 +188,7 @@ TEST_F(SourceDamageTest, TheOnlySourceGivesAllButTheDamagedBlock) {
   ASSERT_OK(files_->RemoveFile("/part2/BACKUP", {}));
   Flip("/part2", ValueOf(1));
   EXPECT_THAT(Run(/*accept_loss=*/true),
-              AllOf(HasSubstr("/part2 is damaged"), HasSubstr("in hash slot")));
+              AllOf(HasSubstr("/part2 is corrupt"), HasSubstr("in hash slot")));
   const Contents restored = Restored();
   EXPECT_FALSE(restored.contains("1"));
   EXPECT_GT(restored.size(), kKeys * 3 / 4);
@@ -232,7 +232,7 @@ TEST_F(SourceDamageTest, ASweptKeyStaysDeletedIfItsDeleteIsDamaged) {
 TEST_F(SourceDamageTest, AMalformedRecordCostsOnlyItself) {
   Put("/part2", RecordKey("1"), std::string("\0\1", 2));
   EXPECT_THAT(Run(/*accept_loss=*/false),
-              AllOf(HasSubstr("cannot be decoded, first that of \"1\""),
+              AllOf(HasSubstr("cannot be decoded, starting with the key \"1\""),
                     HasSubstr("Restored 600 strong")));
 }
 
@@ -273,7 +273,7 @@ TEST_F(SourceDamageTest, DamageOnOnlySomeMachinesMakesAnotherCluster) {
   Flip("/part1", ValueOf(1));
   for (ServerNumber self = 2; self <= 9; ++self) {
     ASSERT_THAT(Run(/*accept_loss=*/false, 9, self),
-                HasSubstr("All servers must read equal sources"));
+                HasSubstr("All servers must read identical sources"));
     EXPECT_NE(cluster_of(self), cluster_of(1));
     EXPECT_EQ(cluster_of(self), cluster_of(2));
   }

@@ -23,6 +23,6 @@ expect 'the authority of tls/db1.old/tls.crt is missing' from_manual security.md
 diff -r before tls
 mv ca.* tls
 ! prints authority from_manual security.md renew || fail "a renewal names an authority"
-await grep -q 'is over: certificate_expiring' server1.log
+await grep -q 'has cleared: certificate_expiring' server1.log
 [[ $(status) == *'is ready'* && $(status) != *ALARM* ]] || fail "the alarm stays"
 stop 1

@@ -47,7 +47,7 @@ stop 3 KILL
 damage server3/*.log
 for option in --rejoin=3 --sync=always; do
   start 3 "$option"
-  await grep -q '\.log.*is damaged.*lissom repair.*--rejoin' server3.log
+  await grep -q '\.log.*is corrupt.*lissom repair.*--rejoin' server3.log
   wait "${pid_of[3]}" || (($? == 4)) || fail "the exit code is not that of damage"
 done
 "$lissom" repair server3 >repair.log 2>&1 || true  # It reports the loss.

@@ -86,7 +86,7 @@ fsfreeze -u disk
 await prints ' 200 ' http 3 /ready
 await prints OK ask 1 LISSOM WAIT 1000
 await grep -q 'script restarted' server3.log
-await grep -q 'is over: slow_server' server3.log
+await grep -q 'has cleared: slow_server' server3.log
 stop 1
 for key in key{1..20}; do await prints restarted2 ask 3 GET "$key"; done
 stop 3

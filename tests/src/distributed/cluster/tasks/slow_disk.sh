@@ -46,4 +46,4 @@ for n in 3 4; do
   await prints OK ask "$n" SET key newer
 done
 expect 0 ask 4 EXISTS other
-await grep -q 'is over: slow_server' server2.log
+await grep -q 'has cleared: slow_server' server2.log

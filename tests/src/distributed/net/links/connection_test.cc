@@ -73,7 +73,7 @@ TEST_F(ConnectionTest, WorksInTheSecondRoundOfAChangeToTls) {
 TEST_F(ConnectionTest, NamesAServerWithoutTls) {
   Start({files_.Load()}, {});
   ExpectNoLinks(ToTwo("it has no TLS"),
-                ToOne("it refuses this server: plain text on a port that"));
+                ToOne("it rejects this server: plain text on a port that"));
   EXPECT_EQ(AwaitLines(*one_.log, "plain text on a port that requires TLS"), 1);
   EXPECT_EQ(AwaitLines(*two_.log, "TLS on a port that has no TLS"), 1);
 }
@@ -87,7 +87,7 @@ TEST_F(ConnectionTest, RefusesAForeignCertificate) {
   Start({net::TlsContext::Load(ours).value(), true},
         {net::TlsContext::Load(foreign).value(), true});
   ExpectNoLinks(ToTwo("TLS: its certificate is from an authority that is not"),
-                ToOne("TLS: it refuses this server (unknown CA)"));
+                ToOne("TLS: it rejects this server (unknown CA)"));
 }
 
 TEST_F(ConnectionTest, RefusesAnExpiredCertificate) {
@@ -96,7 +96,7 @@ TEST_F(ConnectionTest, RefusesAnExpiredCertificate) {
                              absl::ToTimeT(absl::Now() + absl::Hours(31 * 24)));
   Start({later}, {files_.Load()});
   ExpectNoLinks(ToTwo("TLS: its certificate has expired"),
-                ToOne("TLS: it refuses this server (certificate expired)"));
+                ToOne("TLS: it rejects this server (certificate expired)"));
 }
 
 TEST_F(ConnectionTest, RefusesAPeerWithoutACertificate) {

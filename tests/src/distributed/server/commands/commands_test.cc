@@ -156,7 +156,7 @@ TEST_F(CommandsTest, SaysWhatIsWrong) {
   const std::string weight =
       "a weight is a number from 0 to 1000 with up to two decimals";
   const std::string time =
-      "the time is a number of milliseconds from 0 to 3600000";
+      "the time must be a number of milliseconds from 0 to 3600000";
   const std::vector<Row> rows = {
       {1, "select 16", "DB index is out of range"},
       {1, "incr a", "INCR" + strong},
@@ -362,13 +362,13 @@ TEST_F(CommandsTest, ChangesOfTheMapSayWhatWillMove) {
             "+server 4 has the weight 0. " + moves + "\r\n");
   SetMap(cluster::CreatedMap(4));
   EXPECT_EQ(AskLate("lissom replace 4"),
-            "+server 4 is no server of the cluster any more. " + moves +
+            "+server 4 is no longer a server of the cluster. " + moves +
                 ". If server 4 is cut off but alive, reads with R below a "
                 "majority may be stale\r\n");
   // Nobody can read there what was removed before.
   EXPECT_EQ(
       AskLate("lissom replace 4"),
-      "+server 4 is no server of the cluster any more. " + moves + "\r\n");
+      "+server 4 is no longer a server of the cluster. " + moves + "\r\n");
   EXPECT_THAT(Ask("info cluster"), HasSubstr("\r\nlissom_servers:1,2,3\r\n"));
 }
 
@@ -410,8 +410,9 @@ TEST_F(CommandsTest, DebugLinkDisturbsLinks) {
   EXPECT_EQ(Ask("debug link 5 drop"), "-ERR there is no link to server 5\r\n");
   EXPECT_EQ(Ask("debug link 2 drop 1"), "-ERR syntax error\r\n");
   EXPECT_EQ(Ask("debug link 2 delay"), "-ERR syntax error\r\n");
-  EXPECT_EQ(Ask("debug link 2 delay -1"),
-            "-ERR a delay is a number of milliseconds from 0 to 60000\r\n");
+  EXPECT_EQ(
+      Ask("debug link 2 delay -1"),
+      "-ERR the delay must be a number of milliseconds from 0 to 60000\r\n");
   EXPECT_THAT(links_.done, IsEmpty());
 }
 
