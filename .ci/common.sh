@@ -20,7 +20,7 @@ timed() (  # timed NAME COMMAND...: exits if the command fails.
   name=$1 started=$SECONDS
   shift
   printf '== %s\n' "$name"
-  TIMEFORMAT="== $name: processor time %0U s user, %0S s system"
+  TIMEFORMAT="== $name: CPU time %0U s user, %0S s system"
   # Not in a condition, where bash would ignore `set -e` in a function that it calls.
   set +e
   { time (set -e; "$@" </dev/null); } 2>&1

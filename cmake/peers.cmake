@@ -17,7 +17,7 @@ if(LISSOM_ROCKSDB_PREFIX)
     PATH_SUFFIXES lib lib64 lib/${CMAKE_LIBRARY_ARCHITECTURE} NO_DEFAULT_PATH NO_CACHE)
   set(LISSOM_ROCKSDB_INCLUDE ${LISSOM_ROCKSDB_PREFIX}/include)
   if(NOT rocksdb_in_prefix OR NOT EXISTS ${LISSOM_ROCKSDB_INCLUDE}/rocksdb/db.h)
-    message(FATAL_ERROR "${LISSOM_ROCKSDB_PREFIX} is no installation of RocksDB: "
+    message(FATAL_ERROR "${LISSOM_ROCKSDB_PREFIX} is not a RocksDB installation: "
       "it must have include/rocksdb/db.h and lib/librocksdb.so")
   endif()
   # RocksDB may need the libraries beside it, such as a newer libstdc++. But lissom and

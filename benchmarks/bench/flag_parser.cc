@@ -129,7 +129,7 @@ class Pass {
   Pass(const FlagTable& table, int argc, const char* const* argv)
       : table_(table), arguments_(argv + 1, argv + argc) {
     undefok_flag_ = {"undefok", &undefok_, 0, 0,
-                     "unknown flags that are passed over, with commas"};
+                     "comma-separated unknown flags to ignore"};
   }
 
   absl::Status Go() {
@@ -235,11 +235,11 @@ class Pass {
                    "'s and has no meaning here", Excuse(name));
     }
     return Wrong("unknown flag --", Escape(given.name), "; ",
-                 ToAbsl(table_.program), " --help lists those there are");
+                 ToAbsl(table_.program), " --help lists the flags");
   }
 
   static std::string Excuse(std::string_view name) {
-    return absl::StrCat("; --undefok=", ToAbsl(name), " has it passed over");
+    return absl::StrCat("; --undefok=", ToAbsl(name), " ignores it");
   }
 
   const FlagTable& table_;

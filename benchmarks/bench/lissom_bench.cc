@@ -90,9 +90,9 @@ class Bench {
     }
     return absl::AlreadyExistsError(
         absl::StrCat(flags_.db,
-                     ": a database is there; --use_existing_db works on it, a "
-                     "fill workload before ",
-                     ToAbsl(first.name), " makes it anew"));
+                     ": a database exists there; use it with "
+                     "--use_existing_db, or put a fill workload before ",
+                     ToAbsl(first.name), " to recreate it"));
   }
 
   absl::Status RunStep(const Step& step) {

@@ -135,7 +135,7 @@ std::vector<Workload> MixedWorkloads() {
              return TransactRandom(worker, Transactions::kLocks);
            }},
       {.name = "optimistictransaction",
-       .help = "the same in an optimistic transaction",
+       .help = "get and put 4 random keys in an optimistic transaction",
        .run =
            [](Worker& worker) {
              return TransactRandom(worker, Transactions::kOptimistic);

@@ -127,18 +127,20 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Text("java_jobs", "a file",
            "with --render: the output of benchmarks/java/compare.sh, for --svg",
            &flags.java_jobs),
-      List("engines", "these; the first two in every round", EngineNames(),
-           &flags.engines),
-      List("parts", "these, with their extra rows; default: the mode's",
+      List("engines", "engines to run; the first two run in every round",
+           EngineNames(), &flags.engines),
+      List("parts",
+           "parts to run, with their extra rows; default: depends on the mode",
            PartNames(), &flags.parts),
-      Number("read_keys", "that are read", 1'000, kMaxKeyCount,
+      Number("read_keys", "keys that are read", 1'000, kMaxKeyCount,
              &flags.read_keys),
-      Number("write_keys", "that are written", 1'000, kMaxKeyCount,
+      Number("write_keys", "keys that are written", 1'000, kMaxKeyCount,
              &flags.write_keys),
-      Number("real_megabytes", "of each kind of real data", 1,
+      Number("real_megabytes", "megabytes of each kind of real data", 1,
              kMaxRealBytes / kMegabyte, &flags.real_megabytes),
-      List("shapes", "these in the part shapes; default: all", ShapeNames(),
-           &flags.shapes),
+      List("shapes",
+           "application workloads to run in the part shapes; default: all",
+           ShapeNames(), &flags.shapes),
       Factor(
           "shape_scale",
           "multiplies the counts of shapes, sizes and tails; the standard is 1",
@@ -146,21 +148,22 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Text("contents", "a file",
            "Debian's Contents index, unpacked, for the shape paths",
            &flags.contents),
-      Number("rounds", "of each question", 1, 1'000, &flags.rounds),
+      Number("rounds", "rounds of each measurement", 1, 1'000, &flags.rounds),
       Switch("every_round", "LevelDB and LMDB take part in every round, too",
              [&flags] { flags.every_round = true; }),
-      Number("tails_rate", "Gets a second in the part tails, and as many puts",
-             100, 1'000'000, &flags.tails_rate),
-      Number("slice_seconds", "of each slice of reads", 1, 3'600,
+      Number("tails_rate",
+             "Gets per second in the part tails, and as many puts", 100,
+             1'000'000, &flags.tails_rate),
+      Number("slice_seconds", "seconds of each slice of reads", 1, 3'600,
              &flags.slice_seconds),
       Text("commit", "a text", "lissom's commit, for the result",
            &flags.commit),
       Switch("calibrate", "compares the RocksDB adapter with db_bench instead",
              [&flags] { flags.calibrate = true; }),
-      Number("pairs", "of --calibrate", 1, 1'000, &flags.pairs),
+      Number("pairs", "paired runs of --calibrate", 1, 1'000, &flags.pairs),
       Text("db_bench", "a program", "RocksDB's db_bench, for --calibrate",
            &flags.db_bench),
-      Switch("quiet", "says nothing but the result",
+      Switch("quiet", "prints only the result",
              [&flags] { flags.quiet = true; }),
       Switch("help", "shows this", [&flags] { flags.help = true; }),
   };
@@ -185,8 +188,8 @@ absl::Status ParseOne(const std::string& argument,
     return absl::InvalidArgumentError(absl::StrCat(
         "--", flag.name, " wants ", flag.wants, ", not '", value, "'"));
   }
-  return absl::InvalidArgumentError(absl::StrCat(
-      "unknown flag '", argument, "'; --help shows those there are"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("unknown flag '", argument, "'; --help lists the flags"));
 }
 
 // The first of the flags that was given, as "--name"; empty: none was.
@@ -295,7 +298,7 @@ absl::StatusOr<CompareFlags> ParseCompareFlags(
 std::string CompareHelp() {
   CompareFlags unused;
   std::string help =
-      "lissom_compare: lissom beside RocksDB, LevelDB and LMDB\n\n"
+      "lissom_compare: compares lissom with RocksDB, LevelDB and LMDB\n\n"
       "Without a mode: 10 M keys to read, 3 M to write, 5 rounds.\n\n";
   for (const Flag& flag : TableOf(unused)) {
     const std::string left =

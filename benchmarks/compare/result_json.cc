@@ -162,10 +162,11 @@ std::string ToJson(const Result& result) {
 
 absl::StatusOr<Result> FromJson(std::string_view text) {
   Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded()) return absl::InvalidArgumentError("this is no JSON");
+  if (json.is_discarded())
+    return absl::InvalidArgumentError("this is not JSON");
   if (!json.is_object() || !json.contains("program") ||
       json["program"] != "lissom_compare") {
-    return absl::InvalidArgumentError("this is no result of lissom_compare");
+    return absl::InvalidArgumentError("this is not a result of lissom_compare");
   }
   if (!json.contains("schema") || json["schema"] != kSchema) {
     return absl::InvalidArgumentError(absl::StrCat(

@@ -103,7 +103,7 @@ echo "Medians (min to max); pairs: $pairs; scale: $scale. The JIT compiler's tim
 row '' lissom RocksDB 'lissom is'
 for workload in ${workloads//,/ }; do
   prepare
-  echo "$workload, beside ${jar[rocksdb]##*/}"
+  echo "$workload, compared with ${jar[rocksdb]##*/}"
   for ((pair = 1; pair <= pairs; ++pair)); do measure_pair "$pair"; done >"$scratch/pairs"
   row 'processor seconds' "$(spread %.1f our_time)" "$(spread %.1f their_time)" \
     "$(spread %.2f 'their_time / our_time') times as fast"

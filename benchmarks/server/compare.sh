@@ -132,7 +132,7 @@ measure() {  # measure ROW COLUMN NAME CALLS [ARGUMENT...]
   load "$name" "$calls" "${@:5}"
   for each in "${servers[@]}"; do after=$((after + $(busy "$each"))); done
   note "$row, thousand a second" "$column" "$rate"
-  note "$row, processor us a call" "$column" "$(awk "BEGIN { print ($after - $before) / $calls }")"
+  note "$row, CPU us per call" "$column" "$(awk "BEGIN { print ($after - $before) / $calls }")"
 }
 
 # Prints each row's medians and ranges, and the first column divided by the others.
@@ -250,7 +250,7 @@ part_three() {
     measure GET lissomd lissomd 50000 -t get -d 100 -r 20000
     measure "GET in pipelines of 16" lissomd lissomd 100000 -t get -d 100 -r 20000 -P 16
   done
-  report "Three servers that sync each write; the processor time is that of all three"
+  report "Three servers that sync each write; CPU time is the total of all three"
 }
 
 part_large() {

@@ -148,7 +148,7 @@ def neighbour() -> None:
         for command in "ZADD z __rand_int__ m__rand_int__", "ZRANK z none":
             with server.benchmark(f"-c 50 -r 500000 -l {command}") as load:
                 time.sleep(0.5)
-                print(f"INCR beside 50 x {command} waits", waits("INCR n"))
+                print(f"INCR during 50 x {command} waits", waits("INCR n"))
                 load.kill()
 
 

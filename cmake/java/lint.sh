@@ -16,6 +16,6 @@ formatter=$(artifact com.google.googlejavaformat:google-java-format:1.28.0:jar:a
 checkstyle=$(class_path "$root/cmake/java/checkstyle.pom")
 
 find "$@" -name '*.java' -print0 | xargs -0 java "${quick_jvm[@]}" -jar "$formatter" "${mode[@]}" ||
-  fail "these sources are not as google-java-format wants them. Run: ./dev java --format"
+  fail "these sources are not formatted with google-java-format. Run: ./dev java --format"
 java "${quick_jvm[@]}" -cp "$checkstyle" com.puppycrawl.tools.checkstyle.Main \
   -c "$root/cmake/java/checkstyle.xml" "$@" || fail "Checkstyle complains"

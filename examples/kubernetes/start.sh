@@ -41,7 +41,7 @@ remove_directory_if_gone() {
   [[ -s $leaving ]] && founder=$(ready_founder) || return 0
   is_true "$founder" "any(.servers[]; .number == $(<"$leaving") and .state == \"gone\")" ||
     return 0
-  say "server $(<"$leaving") has left the cluster, so this pod begins anew"
+  say "server $(<"$leaving") has left the cluster, so this pod starts over as a new server"
   rm -rf "$data/db"
   rm "$leaving"
   sync -f "$data"

@@ -64,7 +64,7 @@ shows "-DLISSOM_WERROR=ON -DLISSOM_REQUIRE_SERVER=ON"
 dev 0 CI=true -- build  # A user's own CI sets this, too.
 lacks LISSOM_WERROR
 dev 1 LISSOM_WERROR=maybe -- build
-shows "is ON or OFF"
+shows "must be ON or OFF"
 
 for verb in asan tsan; do
   dev 0 LISSOM_WERROR=OFF -- "$verb"
@@ -88,7 +88,7 @@ lacks --fresh
 dev 0 -- check --tidy-base HEAD benchmarks --tidy-part engine --tidy-all
 shows "clang: no warnings"
 dev 1 -- check --tidy-base
-shows "wants a value"
+shows "needs a value"
 dev 0 -- help
 lacks --tidy-
 

@@ -25,19 +25,16 @@ struct Mistake {
 std::vector<Mistake> Mistakes() {
   return {
       // Names.
-      {{"--foo=1"},
-       "unknown flag --foo; lissom_bench --help lists those there are"},
-      {{"-foo"},
-       "unknown flag --foo; lissom_bench --help lists those there are"},
-      {{"--Num=1"},
-       "unknown flag --Num; lissom_bench --help lists those there are"},
+      {{"--foo=1"}, "unknown flag --foo; lissom_bench --help lists the flags"},
+      {{"-foo"}, "unknown flag --foo; lissom_bench --help lists the flags"},
+      {{"--Num=1"}, "unknown flag --Num; lissom_bench --help lists the flags"},
       {{"--nonum"},
-       "unknown flag --nonum; lissom_bench --help lists those there are"},
-      {{"--=3"}, "unknown flag --; lissom_bench --help lists those there are"},
+       "unknown flag --nonum; lissom_bench --help lists the flags"},
+      {{"--=3"}, "unknown flag --; lissom_bench --help lists the flags"},
       {{"--n\xffm=1"},
-       "unknown flag --n\\xffm; lissom_bench --help lists those there are"},
+       "unknown flag --n\\xffm; lissom_bench --help lists the flags"},
       {{"--undefok=bar", "--foo"},
-       "unknown flag --foo; lissom_bench --help lists those there are"},
+       "unknown flag --foo; lissom_bench --help lists the flags"},
       // What is no flag.
       {{"readrandom"}, "unexpected argument 'readrandom'"},
       {{"--histogram", "1"}, "unexpected argument '1'"},
@@ -87,32 +84,30 @@ std::vector<Mistake> Mistakes() {
       // Of db_bench, and not ours.
       {{"--cache_type=lru_cache"},
        "--cache_type is db_bench's and has no meaning here; "
-       "--undefok=cache_type has it passed over"},
+       "--undefok=cache_type ignores it"},
       {{"--nouse_blob_db"},
        "--use_blob_db is db_bench's and has no meaning here; "
-       "--undefok=use_blob_db has it passed over"},
+       "--undefok=use_blob_db ignores it"},
       {{"--compaction_style=1"},
        "--compaction_style can only be 0: compactions are leveled; "
-       "--undefok=compaction_style has it passed over"},
+       "--undefok=compaction_style ignores it"},
       {{"--disable_auto_compactions"},
        "--disable_auto_compactions can only be false: there is no database "
-       "without compactions; --undefok=disable_auto_compactions has it passed "
-       "over"},
+       "without compactions; --undefok=disable_auto_compactions ignores it"},
       {{"--nocache_index_and_filter_blocks"},
        "--cache_index_and_filter_blocks can only be true: indexes and filters "
-       "are charged to the cache; --undefok=cache_index_and_filter_blocks has "
-       "it passed over"},
+       "are charged to the cache; --undefok=cache_index_and_filter_blocks "
+       "ignores it"},
       {{"--multiread_batched=false"},
        "--multiread_batched can only be true: multireadrandom reads each batch "
-       "with one call; --undefok=multiread_batched has it passed over"},
+       "with one call; --undefok=multiread_batched ignores it"},
       {{"--enable_pipelined_write=true"},
        "--enable_pipelined_write can only be false: a group is inserted before "
-       "the next one is logged; --undefok=enable_pipelined_write has it passed "
-       "over"},
+       "the next one is logged; --undefok=enable_pipelined_write ignores it"},
       {{"--bytes_per_sync=8388608"},
        "--bytes_per_sync can only be 0: tables are written back every 1 MiB "
        "while they are made, then synced as a whole; --undefok=bytes_per_sync "
-       "has it passed over"},
+       "ignores it"},
       // What the options say.
       {{"--write_buffer_size=1"},
        "options: write_buffer_size must be 64 KiB to 4 GiB"},

@@ -320,10 +320,11 @@ TEST_F(LissomBench, ADatabaseIsWorkedOnOnlyWhenAsked) {
   ASSERT_EQ(Bench({"--num=100", "--benchmarks=fillseq"}).code, 0);
   const Ended unasked = Bench({"--num=100", "--benchmarks=readrandom"});
   EXPECT_EQ(unasked.code, 1);
-  EXPECT_THAT(unasked.err,
-              HasSubstr("lissom_bench: " + db_ +
-                        ": a database is there; --use_existing_db works on it, "
-                        "a fill workload before readrandom makes it anew\n"));
+  EXPECT_THAT(
+      unasked.err,
+      HasSubstr("lissom_bench: " + db_ +
+                ": a database exists there; use it with --use_existing_db, or "
+                "put a fill workload before readrandom to recreate it\n"));
   const Ended asked = Bench(
       {"--num=100", "--use_existing_db", "--benchmarks=fillseq,readrandom"});
   EXPECT_EQ(asked.code, 0);

@@ -163,12 +163,12 @@ TEST(CompareFlags, MistakesAreNamed) {
       "write,read,latency,uncached,real,shapes,sustained,ycsb,large,beyond,"
       "features,sizes,tails";
   const Row rows[] = {
-      {{"--fast"}, "unknown flag '--fast'; --help shows those there are"},
-      {{"quick"}, "unknown flag 'quick'; --help shows those there are"},
-      {{""}, "unknown flag ''; --help shows those there are"},
-      {{"--quick", "--"}, "unknown flag '--'; --help shows those there are"},
-      {{"-quick"}, "unknown flag '-quick'; --help shows those there are"},
-      {{"--jso=x"}, "unknown flag '--jso=x'; --help shows those there are"},
+      {{"--fast"}, "unknown flag '--fast'; --help lists the flags"},
+      {{"quick"}, "unknown flag 'quick'; --help lists the flags"},
+      {{""}, "unknown flag ''; --help lists the flags"},
+      {{"--quick", "--"}, "unknown flag '--'; --help lists the flags"},
+      {{"-quick"}, "unknown flag '-quick'; --help lists the flags"},
+      {{"--jso=x"}, "unknown flag '--jso=x'; --help lists the flags"},
       {{"--quick=1"}, "--quick takes no value"},
       {{"--help="}, "--help takes no value"},
       {{"--json"}, "--json wants a file: --json=..."},

@@ -198,7 +198,7 @@ TEST_F(LissomCompareTest, MistakesHaveAMessageAndAnExitCodeAndNoOutput) {
   const std::string html = " --html=" + PathOf("out.html");
   const Row rows[] = {
       {"--fast" + html, 2,
-       "lissom_compare: unknown flag '--fast'; --help shows those there are\n"},
+       "lissom_compare: unknown flag '--fast'; --help lists the flags\n"},
       {"--ci --quick" + html, 2,
        "lissom_compare: --quick, --full and --ci exclude each other\n"},
       {"--render=" + PathOf("none.json") + html, 1,
@@ -208,7 +208,7 @@ TEST_F(LissomCompareTest, MistakesHaveAMessageAndAnExitCodeAndNoOutput) {
        "lissom_compare: reading " LISSOM_TESTDATA ": Is a directory\n"},
       {"--render=" + PathOf("bad.json") + html, 2,
        "lissom_compare: " + PathOf("bad.json") +
-           ": this is no result of lissom_compare\n"},
+           ": this is not a result of lissom_compare\n"},
       {"--render=" LISSOM_TESTDATA "/result.json --html=" +
            PathOf("no/where.html"),
        1,

@@ -73,9 +73,9 @@ TEST(Result, WhatIsWrongWithAFileIsNamed) {
     std::string message;
   };
   const Row rows[] = {
-      {"{\"program\"", "\"program\"", "this is no JSON"},
+      {"{\"program\"", "\"program\"", "this is not JSON"},
       {"lissom_compare\"", "lissom_bench\"",
-       "this is no result of lissom_compare"},
+       "this is not a result of lissom_compare"},
       {"\"schema\":1", "\"schema\":2",
        "this has another schema; this program reads schema 1"},
       {"\"schema\":1", "\"schema\":\"1\"",
@@ -107,9 +107,9 @@ TEST(Result, WhatIsWrongWithAFileIsNamed) {
     text.replace(at, row.from.size(), row.to);
     EXPECT_EQ(FromJson(text).status(), absl::InvalidArgumentError(row.message));
   }
-  EXPECT_EQ(FromJson("").status().message(), "this is no JSON");
+  EXPECT_EQ(FromJson("").status().message(), "this is not JSON");
   EXPECT_EQ(FromJson("[]").status().message(),
-            "this is no result of lissom_compare");
+            "this is not a result of lissom_compare");
 }
 
 TEST(Result, RatiosAreTakenWithinARound) {
