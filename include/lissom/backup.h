@@ -4,26 +4,28 @@
 //   auto made = (*backups)->CreateBackup(*db);
 //   (*backups)->RestoreBackup(made->id, "/data/restored");
 //
-// Each backup is complete, but a table that several of them have is stored only
-// once. So a new backup writes only the tables that are new. It shares no file
-// with the database. Blob files (min_blob_size) are treated like tables.
+// Each backup is complete, but an SSTable that belongs to several backups is
+// stored only once. A new backup therefore copies only the new tables. A backup
+// shares no file with the database. Blob files (min_blob_size) are treated like
+// tables.
 //
-// A call that fails or is interrupted, even by a power cut, harms no other
-// backup. A backup is either there and whole, or not there.
+// A call that fails or is interrupted, even by power loss, does not affect
+// other backups. A backup either exists completely or does not exist.
 //
-// Threads: thread-safe, and several processes may use one directory. Only one
-//   call at a time can create, delete or purge; another one returns
-//   kFailedPrecondition (ErrorKind::kLocked) at once. The other calls take no
-//   lock and write nothing to the directory.
-// Errors: a call with the id of a backup that does not exist, or that is
-//   deleted meanwhile, returns kFailedPrecondition.
+// Threads: thread-safe, and several processes may use the same directory. Only
+// one call at a time can create, delete or purge backups; a second one
+// immediately returns kFailedPrecondition (ErrorKind::kLocked). The other calls
+// take no lock and write nothing to the directory.
+// Errors: a call returns kFailedPrecondition if the backup with the given id
+// does not exist, or is deleted during the call.
 //
-// Listing and deleting read no tables, only the .backup files, which a
-// BackupEngine remembers from one delete to the next. A purge also reads the
-// remaining backups, newest first, until one is sound.
+// Cost: listing and deleting backups read only the .backup files, not the
+// tables. A BackupEngine caches these files from one delete to the next. A
+// purge also reads the remaining backups, newest first, until it finds an
+// intact one.
 //
-// A call opens one table at a time. It needs 1 MiB of memory, plus the list of
-// tables and the largest block or value.
+// A call opens one table at a time. It needs 1 MiB of memory, plus enough for
+// the list of tables and for the largest block or value.
 #ifndef LISSOM_BACKUP_H_
 #define LISSOM_BACKUP_H_
 
@@ -48,79 +50,89 @@ class KeptFileIndex;
 
 // The options of BackupEngine::Open.
 struct BackupOptions {
-  // The file system that has the directory of the backups. Null:
-  // FileSystem::Posix().
+  // The file system that holds the backup directory. If null,
+  // FileSystem::Posix() is used.
   std::shared_ptr<FileSystem> file_system = nullptr;
-  // Gives each backup its time. Null: Clock::System().
+  // The clock for the timestamps of backups. If null, Clock::System() is used.
   std::shared_ptr<Clock> clock = nullptr;
   // Create the directory if it does not exist. Its parent must exist.
   bool create_if_missing = true;
-  // CreateBackup reads each stored table that it is going to share, and copies
-  // it again if it is damaged. That mends the older backups, too. If this is
-  // off, only its size and its two ends are checked.
+  // Let CreateBackup read each stored SSTable that the new backup will share,
+  // and copy it again if it is corrupt. That also repairs the older backups. If
+  // false, only the size of the table and its beginning and end are checked.
   bool verify_shared_tables = true;
-  // Called now and then while tables are read, in the thread of the call. If it
-  // returns true, the call removes what it has made and returns kCancelled.
+  // Called periodically on the calling thread while tables are read. If it
+  // returns true, the call removes what it has created and returns kCancelled.
   std::function<bool()> should_stop = nullptr;
-  // As DBOptions::file_mode, for backups and for restored databases.
+  // The permissions of the files of backups and restored databases; see
+  // DBOptions::file_mode.
   int file_mode = 0600;
 };
 
 // Describes one backup.
 struct BackupInfo {
-  uint64_t id = 0;  // Its number, from 1 on. A directory uses none twice.
-  // OK, or kDataLoss if the backup's own file is damaged. Then the fields below
-  // are not known. Only VerifyBackup looks at the tables.
+  // The backup's id, starting at 1. Ids are never reused within a directory.
+  uint64_t id = 0;
+  // OK, or kDataLoss if the backup's .backup file is corrupt, in which case the
+  // fields below are unknown. This status does not cover the SSTables; only
+  // VerifyBackup checks those.
   absl::Status status = {};
-  absl::Time time = absl::UnixEpoch();  // When it was begun.
-  uint64_t last_sequence = 0;           // It has all changes up to this one.
-  uint64_t tables = 0;                  // The number of its tables.
+  absl::Time time = absl::UnixEpoch();  // When the backup was started.
+  // The backup contains all changes up to this sequence number.
+  uint64_t last_sequence = 0;
+  uint64_t tables = 0;        // The number of its tables.
   uint64_t bytes = 0;         // The size of all its files, shared or not.
-  uint64_t copied_bytes = 0;  // The size of those that were written for it.
+  uint64_t copied_bytes = 0;  // The size of the files that were copied for it.
   uint64_t blob_files = 0;    // The number of its blob files.
 };
 
 class LISSOM_EXPORT BackupEngine {
  public:
-  // Opens the directory of backups at `path`. kInvalidArgument: `path` has
-  // other files and no backups (kForeignFiles), or there is nothing and
-  // create_if_missing is off (kNoDatabase).
+  // Opens the backup directory at `path`.
+  // kInvalidArgument: `path` contains other files and no backups
+  // (kForeignFiles), or there is nothing at `path` and create_if_missing is
+  // false (kNoDatabase).
   static absl::StatusOr<std::unique_ptr<BackupEngine>> Open(
       const BackupOptions& options, const std::string& path);
   BackupEngine(const BackupEngine&) = delete;
   BackupEngine& operator=(const BackupEngine&) = delete;
 
-  // Makes a durable backup of all column families at one moment, while writes
-  // go on. It has what DB::CreateCheckpoint would have. `db` may be read-only,
-  // beside a writer in another process. All checksums of a table are verified
-  // while it is copied. kDataLoss: one of them is damaged. kCancelled: `db`
-  // was closed. kUnavailable: see DB::OpenReadOnly.
+  // Creates a durable point-in-time backup of all column families, while writes
+  // continue. It contains the same data as a checkpoint from
+  // DB::CreateCheckpoint. `db` may be a read-only database whose writer is
+  // another process. All checksums of an SSTable are verified while it is
+  // copied.
+  // kDataLoss: a table is corrupt.
+  // kCancelled: `db` was closed.
+  // kUnavailable: see DB::OpenReadOnly.
   absl::StatusOr<BackupInfo> CreateBackup(DB& db);
 
-  // Returns all backups, the oldest first.
+  // Returns all backups, oldest first.
   absl::StatusOr<std::vector<BackupInfo>> ListBackups() const;
 
-  // Reads and checks every byte of a backup. kDataLoss names the first damaged
-  // file.
+  // Reads and verifies every byte of a backup.
+  // kDataLoss: the backup is corrupt. The error names the first corrupt file.
   absl::Status VerifyBackup(uint64_t id) const;
 
-  // Makes a durable database in `path` from a backup, and verifies all that it
-  // copies. If `file_system` is null, it is that of the backups. After an error
-  // nothing is left in `path`. A power cut may leave an unfinished checkpoint
-  // there, which DB::Open refuses and DB::Destroy removes. kAlreadyExists:
-  // `path` exists and is not an empty directory. kDataLoss: the backup is
-  // damaged.
+  // Restores a backup as a durable database in `path`, and verifies everything
+  // that it copies. If `file_system` is null, the file system of the backups is
+  // used. After an error, nothing is left in `path`. Power loss may leave an
+  // unfinished checkpoint there, which DB::Open rejects and DB::Destroy
+  // removes.
+  // kAlreadyExists: `path` exists and is not an empty directory.
+  // kDataLoss: the backup is corrupt.
   absl::Status RestoreBackup(
       uint64_t id, const std::string& path,
       const std::shared_ptr<FileSystem>& file_system = nullptr) const;
 
-  // Removes a backup, and the tables that no other one has. As long as the file
-  // of another backup is damaged, all tables may stay.
+  // Deletes a backup, and the SSTables that no other backup uses. While the
+  // .backup file of another backup is corrupt, all tables may be kept.
   absl::Status DeleteBackup(uint64_t id);
-  // Removes all backups but the `keep` newest, and what interrupted calls have
-  // left. kDataLoss, and nothing is removed: the file of one of those that
-  // would stay is damaged, one of their tables is missing, or none of them
-  // passes VerifyBackup. So a purge that removes a backup reads the newest one.
+  // Deletes all backups except the `keep` newest, and any leftovers from
+  // interrupted calls. A purge that deletes a backup first reads the newest
+  // backup to verify it.
+  // kDataLoss: among the backups that would remain, one has a corrupt .backup
+  // file, one lacks a table, or none passes VerifyBackup. Nothing was deleted.
   absl::Status PurgeOldBackups(size_t keep);
 
  private:

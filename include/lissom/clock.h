@@ -1,18 +1,19 @@
 // A database gets the time from a Clock. Inject your own to run a database in
 // simulated time. Implementations must be thread-safe.
 //
-// If the clock goes back, a database remembers the latest expiry time that it
-// has seen pass. Until the clock reaches that time again:
+// A database remembers the latest expiry time that it has seen pass. If the
+// clock jumps back, the following applies until the clock reaches that time
+// again:
 //
-// - Open warns in LOG.
-// - New values live until their time by the clock, also over a restart and in
-//   followers. The first put that expires before the remembered time waits for
-//   a sync of the log and of the manifest.
-// - A snapshot or an iterator from before the jump keeps its later time. Once
-//   it finds a value expired, all that has expired for it stays expired for
-//   later reads.
-// - Values that had expired may keep their space. CompactRange frees it, and so
-//   do other compactions of their tables.
+// - Open writes a warning to the LOG file.
+// - New values still live until the clock reaches their expiry time, even
+//   across a restart and in followers. The first put whose expiry time is
+//   before the remembered time waits for a sync of the WAL and of the manifest.
+// - A snapshot or an iterator that was created before the jump keeps using its
+//   later time. Once it encounters an expired value, everything that is expired
+//   from its point of view also stays expired for later reads.
+// - Values that had already expired may keep their disk space. CompactRange
+//   frees it, as does any other compaction of their SSTables.
 #ifndef LISSOM_CLOCK_H_
 #define LISSOM_CLOCK_H_
 
@@ -27,8 +28,8 @@ class LISSOM_EXPORT Clock {
  public:
   virtual ~Clock() = default;
 
-  // Returns the time of the wall clock, which may jump in both directions. It
-  // is used only in logs, in properties, for expiry and for the `ttl` option.
+  // Returns the wall-clock time, which may jump in either direction. It is used
+  // only in log messages, in properties, for expiry and for the `ttl` option.
   virtual absl::Time Now() = 0;
 
   // Returns the time since an arbitrary start. It never goes backwards. It is

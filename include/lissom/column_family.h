@@ -1,7 +1,7 @@
-// ColumnFamily refers to a column family: a set of keys with an order and
-// options of its own. All families of a database share one write-ahead log, so
-// a WriteBatch can change several of them atomically. Snapshots are of all
-// families.
+// ColumnFamily is a handle to a column family: a set of keys with its own key
+// order and options. All families of a database share one write-ahead log
+// (WAL), so a WriteBatch can change several of them atomically. A snapshot
+// covers all families.
 //
 //   absl::StatusOr<lissom::ColumnFamily> users =
 //       db->CreateColumnFamily({}, "users");
@@ -9,11 +9,11 @@
 //
 // Every database has the family "default". Calls that name no family use it.
 //
-// Copies refer to the same family, and are cheap. A handle belongs to the DB
-// object that it comes from: with another one, calls return kInvalidArgument,
-// even if both have opened the same directory, one after the other. When the
-// family was dropped, calls return kFailedPrecondition. A handle may outlive
-// its DB.
+// Copies are cheap, and refer to the same family. A handle belongs to the DB
+// object that returned it. Using it with another DB object returns
+// kInvalidArgument, even if that object has reopened the same directory. After
+// the family has been dropped, calls return kFailedPrecondition. A handle may
+// outlive its DB.
 // Threads: thread-compatible.
 #ifndef LISSOM_COLUMN_FAMILY_H_
 #define LISSOM_COLUMN_FAMILY_H_
@@ -30,7 +30,7 @@ namespace lissom {
 
 class LISSOM_EXPORT ColumnFamily {
  public:
-  // Makes a handle that refers to no family. Calls with it return
+  // Creates a handle that refers to no family. Calls that use it return
   // kInvalidArgument.
   ColumnFamily() = default;
 
@@ -38,9 +38,9 @@ class LISSOM_EXPORT ColumnFamily {
   std::string_view name() const {
     return core_ == nullptr ? std::string_view() : core_->name;
   }
-  // Returns the number of the family in the database, as WriteBatch::Handler
-  // gets it. The default family has 0. The number of a dropped family is never
-  // used again.
+  // Returns the family's id in the database, as it is passed to
+  // WriteBatch::Handler. The default family has the id 0. The id of a dropped
+  // family is never reused.
   uint32_t id() const { return core_ == nullptr ? 0 : core_->id; }
 
   // Returns whether both refer to the same family.

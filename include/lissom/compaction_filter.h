@@ -1,39 +1,42 @@
 // CompactionFilter lets a program remove or change values while compactions
-// rewrite them, for example the rows of a table that it has dropped. That needs
-// no writes of its own. Set ColumnFamilyOptions::compaction_filter_factory.
+// rewrite them, without issuing any writes. For example, an application can use
+// it to remove the rows of a table that it has dropped. To install a filter,
+// set ColumnFamilyOptions::compaction_filter_factory.
 //
-// A compaction asks the filter once for each key, about the newest value in its
-// tables. It does not ask about deleted or expired values, about values that a
-// snapshot sees, or about merge operands that it cannot fold into a value. A
-// removed key reads as deleted: no older value comes back. While a snapshot is
-// older than its expiry, the filter may be asked about an expired value, which
-// stays expired.
+// A compaction calls the filter once for each key, with the newest value in its
+// input SSTables. It does not call the filter for deleted or expired values,
+// for values that are visible to a snapshot, or for merge operands that it
+// cannot merge into a value. A removed key reads as deleted, so no older value
+// reappears. While a snapshot exists that is older than a value's expiry time,
+// the filter may be called for that expired value; the value stays expired.
 //
-// Values that it has passed over because of a snapshot are compacted again when
-// no snapshot sees them. A program that is never without a snapshot or a
-// transaction needs CompactionFilterFactory::IgnoresSnapshots.
+// Values that were skipped because of a snapshot are compacted again once no
+// snapshot sees them. A program that always has a snapshot or a transaction
+// open needs CompactionFilterFactory::IgnoresSnapshots.
 //
-// Reads show a value until a compaction has come to it. DB::CompactRange passes
-// all values of its range through the filter. Later compactions ask again, also
-// about values that the filter has changed.
+// Reads return a value until a compaction reaches it. DB::CompactRange passes
+// all values in its range through the filter. Later compactions call the filter
+// again, even for values that it has already changed.
 //
-// What a filter does is no write. It is in no log, and it is no conflict for a
-// transaction. If a snapshot was taken while the compaction ran, and still
-// exists at its end, the decisions are discarded and asked for again later.
+// A filter's changes are not writes: they do not appear in the WAL, and do not
+// conflict with transactions. If a snapshot was taken while the compaction ran,
+// and still exists when it finishes, the filter's decisions are discarded, and
+// the filter is called again later.
 //
-// If a filter or its factory throws an exception, that compaction fails and
-// changes nothing, and it is tried again later. Both run on background threads.
-// They may read from the database, but must not write to it, wait for its
-// background work, or close it.
+// If a filter or its factory throws an exception, that compaction fails without
+// changing anything, and is retried later. Filters and factories run on
+// background threads. They may read from the database, but must not write to
+// it, wait for its background work, or close it.
 //
 // New snapshots and transactions wait for the sync that makes a filter's
-// changes durable. They wait up to 20 ms more for snapshots that were taken
-// during the compaction. If one of those remains, the compaction runs again and
-// leaves the values for later, even in CompactRange.
+// changes durable. They also wait up to 20 ms longer while the compaction waits
+// for the release of snapshots that were taken during it. If one of those
+// snapshots remains, the compaction runs again and leaves the values to be
+// filtered later, even in CompactRange.
 //
-// CompactRange has one exception. Rarely you need a second call, because the
-// filter does not get a value while a deeper table may have a copy of it, as
-// after an interrupted compaction.
+// In rare cases you need to call CompactRange twice to filter all values. The
+// reason is that the filter is not called for a value while a deeper table may
+// hold a copy of it, which can happen after an interrupted compaction.
 #ifndef LISSOM_COMPACTION_FILTER_H_
 #define LISSOM_COMPACTION_FILTER_H_
 
@@ -46,44 +49,47 @@
 
 namespace lissom {
 
-// One thread calls a filter, with ascending keys.
+// Each filter is called by a single thread, with keys in ascending order.
 class LISSOM_EXPORT CompactionFilter {
  public:
-  // What becomes of a value: it stays, its key is deleted, or it is replaced.
+  // What to do with a value: keep it, delete its key, or replace it.
   enum class Decision : uint8_t { kKeep, kRemove, kChangeValue };
 
-  // Describes the compaction that a filter is made for.
+  // Describes the compaction for which a filter is created.
   struct Context {
     // The name of the column family. It is valid as long as the filter lives.
     std::string_view family;
-    int output_level = 0;     // The level that the compaction writes to.
-    bool bottommost = false;  // No older table has keys of this compaction.
-    bool manual = false;      // DB::CompactRange has requested it.
+    int output_level = 0;  // The level that the compaction writes to.
+    // No older SSTable contains keys of this compaction.
+    bool bottommost = false;
+    bool manual = false;  // DB::CompactRange requested the compaction.
   };
 
   virtual ~CompactionFilter() = default;
 
-  // Decides what becomes of the value of `key`. For kChangeValue, write the new
-  // value to *new_value, which is empty before the call. It keeps the expiry of
-  // the old one, and may have at most 1 GiB. The views are valid only during
-  // the call.
+  // Decides what to do with the value of `key`. For kChangeValue, write the new
+  // value to *new_value, which is empty before the call. The new value keeps
+  // the expiry time of the old one, and may be at most 1 GiB. The views are
+  // valid only during the call.
   virtual Decision Filter(std::string_view key, std::string_view value,
                           std::string* new_value) = 0;
 };
 
-// Makes the filters for compactions. It must be thread-safe. The database
+// Creates the filters for compactions. It must be thread-safe. The database
 // shares ownership of it.
 class LISSOM_EXPORT CompactionFilterFactory {
  public:
   virtual ~CompactionFilterFactory() = default;
 
-  // Returns the filter for one compaction, or for one of its parts if several
-  // threads share it. Null: all values are kept.
+  // Returns the filter for one compaction, or for one of its parts if the
+  // compaction is split across several threads. If it returns null, all values
+  // are kept.
   virtual std::unique_ptr<CompactionFilter> Create(
       const CompactionFilter::Context& context) = 0;
 
-  // Returns whether the filters also get values that snapshots and transactions
-  // see, as in RocksDB. What these read may then change. The default is false.
+  // Returns whether the filters are also called for values that are visible to
+  // snapshots and transactions, as in RocksDB. What those snapshots and
+  // transactions read may then change. The default is false.
   virtual bool IgnoresSnapshots() const { return false; }
 };
 

@@ -1,17 +1,17 @@
 // Comparator orders the keys of a database. Its name is stored with the data,
-// and a database cannot be opened with a comparator of another name.
+// and a database cannot be opened with a comparator that has a different name.
 //
 // An implementation must meet these requirements:
-// - It is a total order that never changes.
+// - It defines a total order that never changes.
 // - Two keys compare equal only if their bytes are equal. (The engine checks
-//   this for some of the writes. If a key breaks this rule, the write returns
+//   this for some writes. If a key breaks this rule, the write returns
 //   kInvalidArgument.)
 // - It is thread-safe, and Compare does not throw.
 //
-// The database shares ownership of it. So do iterators and other objects that
-// outlive the database.
+// The database shares ownership of the comparator, as do iterators and other
+// objects that outlive the database.
 //
-// Example, shorter keys first:
+// This example sorts shorter keys first:
 //
 //   class ByLength final : public lissom::Comparator {
 //    public:
@@ -54,17 +54,18 @@ class LISSOM_EXPORT Comparator {
   // changes nothing.
   virtual void FindShortSuccessor(std::string* key) const;
 
-  // Returns whether Head is implemented, which is optional and only for speed.
-  // It may return true only if for all keys p+x and p+y with any prefix p,
+  // Returns whether Head is implemented. Head is an optional speed
+  // optimisation. Return true only if, for any prefix p and all keys p+x and
+  // p+y,
   //   Head(x) < Head(y)  implies  Compare(p+x, p+y) < 0.
   virtual bool HasHeads() const { return false; }
-  // Returns an integer for the rest of a key after a prefix. With it the engine
-  // compares most keys as integers.
+  // Returns an integer that represents the part of a key after a prefix. It
+  // lets the engine compare most keys as integers.
   virtual uint64_t Head(std::string_view /*suffix*/) const { return 0; }
 };
 
 // Returns the default comparator, which compares keys as unsigned bytes. If one
-// key is the beginning of another, the shorter one comes first.
+// key is a prefix of another, the shorter one comes first.
 LISSOM_EXPORT std::shared_ptr<const Comparator> BytewiseComparator();
 
 // Returns the comparator with the reverse order of BytewiseComparator.

@@ -1,54 +1,56 @@
-// Compression says how the blocks of a table are compressed. A small value
-// type.
+// Compression specifies how the blocks of an SSTable are compressed. It is a
+// small value type.
 //
-// Auto() packs values from about 200 bytes on, and gives frames to other rows
-// and texts. All else is stored as with Zstd(-1):
+// Auto() chooses among three formats. Values of about 200 bytes or more are
+// packed, which means that each is compressed on its own. Other rows and text
+// are stored in frames, which are small units that are compressed with a
+// dictionary. The following data is stored as with Zstd(-1):
 //
-// - data with few repetitions, which zstd decompresses faster (they still get
-//   frames if these take a quarter less space, or if all but the repetitions is
-//   noise, such as digests),
-// - data that frames do not shrink at all,
-// - entries above 16 KiB, and values in blob files,
-// - tables with less than 512 KiB of entries, and all tables if
+// - Data with little repetition, which zstd decompresses faster. It is still
+//   stored in frames if they take 25% less space, or if everything apart from
+//   the repetitions is random bytes, such as digests.
+// - Data that frames do not shrink at all.
+// - Entries larger than 16 KiB, and values in blob files.
+// - Tables with less than 512 KiB of entries, and all tables if
 //   target_file_size_base is below 1 MiB, because an open table needs 22 KiB of
-//   the cache for its dictionary.
+//   the block cache for its dictionary.
 //
-// After 64 blocks that do not shrink, only each seventh is tried, until one
-// does.
+// After 64 blocks that do not shrink, compression is attempted on only every
+// seventh block, until one does shrink.
 //
-// Each packed value is compressed alone. Values up to 16 KiB use a dictionary
-// that the tables of a column family share, and those up to 256 KiB use zstd.
-// If your data change, or a family has several kinds, it gets further
-// dictionaries. Each takes 35 KiB of the cache, and counts in
-// table_memory_bytes.
+// Packed values up to 16 KiB are compressed with a dictionary that the tables
+// of a column family share. Larger values up to 256 KiB are packed with zstd.
+// If your data changes, or a family holds several kinds of data, the family
+// gets additional dictionaries. Each takes 35 KiB of the block cache, and is
+// counted in table_memory_bytes.
 //
-// Packing may take up to a third more space than frames. Values up to 16 KiB
-// keep frames
+// Packing may take up to 33% more space than frames. Values up to 16 KiB are
+// stored in frames instead of being packed in these cases:
 //
-// - if packing would take more than that, because they are much like their
-//   neighbours,
-// - in all tables that their family writes during CompactRange, which may so
-//   make a database smaller,
-// - in large flushes of keys that are written in order, because no compaction
-//   rewrites these,
-// - in a family with ttl and no compaction filter.
+// - Packing would exceed that overhead, because the values are very similar to
+//   their neighbours.
+// - The family writes the table during CompactRange. CompactRange can therefore
+//   make a database smaller.
+// - The table comes from a large flush of keys that were written in order,
+//   because no compaction rewrites such tables.
+// - The family has a ttl and no compaction filter.
 //
 // Merge operands are never packed, and SstFileWriter and repairs pack nothing.
 //
 // Each new frame and packed value is decoded and compared with the original. If
-// they differ, the block is stored in another way, so nothing is lost. Flushes
-// and compactions then write an error to LOG, and count the block in the metric
-// frame_check_failures. DB::Open only logs it, and so do repairs and
-// SstFileWriter if you set info_log.
+// they differ, the block is stored in another format, so nothing is lost.
+// Flushes and compactions then write an error to the LOG file, and count the
+// block in the metric frame_check_failures. DB::Open only logs the error.
+// Repairs and SstFileWriter log it if you set info_log.
 //
-// A table has two copies of its dictionary. With zstd, the first copy is part
-// of the table's first block, so damage to it loses the entries of that block.
-// It takes up to four times the dictionary's size, and makes this block slower
-// to read if the cache lacks it.
+// A table stores two copies of its dictionary. With zstd, the first copy is
+// part of the table's first block, so corruption in that copy loses the entries
+// of that block. This copy takes up to four times the dictionary's size, and
+// makes the block slower to read when it is not cached.
 //
-// While writes are slowed down, or a call waits for background work, an idle
-// background thread helps a flush or a compaction to compress. With a
-// rate_limiter none does.
+// While writes are slowed down, or a call is waiting for background work, an
+// idle background thread helps a flush or a compaction with compression. This
+// does not happen if a rate_limiter is set.
 #ifndef LISSOM_COMPRESSION_H_
 #define LISSOM_COMPRESSION_H_
 
@@ -58,45 +60,47 @@ namespace lissom {
 
 class Compression {
  public:
-  // Stores blocks as they are.
+  // Stores blocks uncompressed.
   static constexpr Compression None() { return Compression(false, 0, 0); }
 
-  // Compresses with zstd at `level`, -7 to 22. 0 is zstd's default, level 3,
-  // and does not mean "no compression". Negative levels are fast (about 1 GB/s
-  // to compress, 4 GB/s to decompress); 1 to 3 are the usual compromise. A
-  // block that does not shrink by at least an eighth is stored uncompressed.
+  // Compresses with zstd at `level`, -7 to 22. Level 0 selects zstd's default,
+  // level 3, and does not mean "no compression". Negative levels are fast
+  // (about 1 GB/s to compress, 4 GB/s to decompress); 1 to 3 are the usual
+  // compromise. A block that does not shrink by at least 12.5% is stored
+  // uncompressed.
   //
-  // `dictionary_bytes` is 0 for no dictionary, or 1 KiB to 256 KiB. Then each
-  // table gets a dictionary of at most that size, which is made from its own
-  // first blocks. Use it for blocks of 4 KiB with many small, similar values; 4
-  // to 16 KiB are enough. Larger blocks gain little from a dictionary. A table
-  // gets none if it is too small, or if a trial on its own blocks does not make
-  // them at least 5 % smaller.
-  // Cost of a dictionary of 4 to 16 KiB: 1 to 5 ms for each table that is
-  // written. Meanwhile the builder holds blocks of 32 times the dictionary's
-  // size (at most 4 MiB) in memory, and another 50 to 500 KiB. An open table
-  // needs the dictionary's size and 30 KiB, which are taken from the block
-  // cache.
+  // `dictionary_bytes` is 0 for no dictionary, or 1 KiB to 256 KiB. Each table
+  // then gets a dictionary of at most that size, which is built from the
+  // table's first blocks. Use a dictionary for 4 KiB blocks with many small,
+  // similar values; 4 to 16 KiB is enough. Larger blocks gain little from it. A
+  // table gets no dictionary if it is too small, or if a trial on its own
+  // blocks does not make them at least 5% smaller.
+  //
+  // Cost: a dictionary of 4 to 16 KiB takes 1 to 5 ms for each table that is
+  // written. During that time, the table builder holds blocks totalling 32
+  // times the dictionary's size (at most 4 MiB) in memory, plus another 50 to
+  // 500 KiB. An open table needs the dictionary's size plus 30 KiB, which is
+  // charged to the block cache.
   static constexpr Compression Zstd(int level, size_t dictionary_bytes = 0) {
     return Compression(true, level, dictionary_bytes);
   }
 
-  // Lets lissom choose, by trials on the data. Larger values are *packed*: each
-  // is compressed alone and only once, and compactions copy it. All else is
-  // stored as with Frames(). Releases up to 0.5.0 refuse a database while it
-  // has packed values.
+  // Lets lissom choose the format by running trials on the data. Larger values
+  // are *packed*: each is compressed on its own and only once, and compactions
+  // copy it unchanged. Everything else is stored as with Frames(). Releases up
+  // to 0.5.0 cannot open a database while it contains packed values.
   static constexpr Compression Auto() {
     Compression compression = Frames();
     compression.packs_values_ = true;
     return compression;
   }
 
-  // Lets each table choose, by a trial on its own first blocks. Rows and texts
-  // are stored in small frames with a dictionary: they take less space, and a
-  // Get that misses the cache decompresses only one frame. All else is stored
-  // as with Zstd(-1), and so are small tables, large values and blob files.
-  // Each compaction compresses all values again. Releases up to 0.3.0 refuse a
-  // database that has had frames.
+  // Chooses the format for each table by running a trial on its first blocks.
+  // Rows and text are stored in small frames with a dictionary. They take less
+  // space that way, and a Get that misses the cache decompresses only one
+  // frame. Other data, small tables, large values and blob files are stored as
+  // with Zstd(-1). Each compaction compresses all values again. Releases up to
+  // 0.3.0 cannot open a database that has ever contained frames.
   static constexpr Compression Frames() {
     Compression compression = Zstd(-1);
     compression.automatic_ = true;
@@ -111,7 +115,7 @@ class Compression {
   constexpr bool packs_values() const { return packs_values_; }
   // Returns the `level` that was given to Zstd(), -1 if automatic(), or 0.
   constexpr int level() const { return level_; }
-  // Returns the `dictionary_bytes` that were given to Zstd(), or 0.
+  // Returns the `dictionary_bytes` that was given to Zstd(), or 0.
   constexpr size_t dictionary_bytes() const { return dictionary_bytes_; }
   // Returns whether both have the same settings.
   friend constexpr bool operator==(Compression, Compression) = default;

@@ -1,18 +1,20 @@
-// The default pool has the threads of all databases of the process whose
-// options set no executor. It exists while one of them does.
+// The default thread pool runs the background work of all databases in the
+// process whose options set no executor. It exists as long as at least one such
+// database does.
 //
-// Flushes, compactions and listeners have separate threads: for each kind up to
-// half as many as the process has processors, and at least two. A container's
-// quota of processor time counts. The pool grows to the largest
-// max_background_jobs, so that one database cannot take all threads of a kind.
-// The databases take turns.
+// Flushes, compactions and listeners have separate threads. Each kind of work
+// gets up to half as many threads as the process has CPUs, and at least two. A
+// container's CPU quota is taken into account. The pool grows to the largest
+// max_background_jobs, so that one database cannot occupy all threads of a
+// kind. The databases take turns.
 //
-// While a job or a listener waits inside lissom, another thread takes its
-// place. But a job that waits for a rate limiter or for memory keeps its place
-// among the databases that share that limiter or budget. A blocked compaction
-// filter or disk keeps its thread. If several databases may block for long,
-// give each its own Executor::NewThreadPool. A listener that runs for more than
-// 100 ms gives its place to another thread.
+// While a job or a listener is waiting inside lissom, another thread takes its
+// place. However, a job that waits for a rate limiter or for memory still
+// occupies its slot among the databases that share that limiter or memory
+// budget. A job that is blocked in a compaction filter or by the disk keeps its
+// thread. If several databases may block for a long time, give each its own
+// Executor::NewThreadPool. A listener that runs for more than 100 ms gives up
+// its slot to another thread.
 #ifndef LISSOM_DEFAULT_POOL_H_
 #define LISSOM_DEFAULT_POOL_H_
 

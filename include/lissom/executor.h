@@ -1,8 +1,8 @@
-// Executor runs lissom's background work (flushes, compactions). All waits of
-// lissom go through it, too. Inject one to run a database in a thread pool of
-// your own, or to run a whole database in one thread, in an order that a test
-// chooses. (Only a block cache of more than 64 MiB has a thread of its own. It
-// prepares memory.)
+// Executor runs lissom's background work (flushes and compactions). Whenever
+// lissom waits, it also does so through the executor. Inject one to run a
+// database on your own thread pool, or to run a whole database on one thread,
+// in an order that a test chooses. (The only other thread belongs to a block
+// cache of more than 64 MiB, which uses it to prepare memory.)
 #ifndef LISSOM_EXECUTOR_H_
 #define LISSOM_EXECUTOR_H_
 
@@ -14,9 +14,9 @@
 
 namespace lissom {
 
-// What a thread of lissom waits for. lissom passes it to Executor::Await, which
-// calls these functions on the waiting thread. The wait's lock is held when
-// Await is called, and must be held when it returns.
+// A condition that a thread is waiting for inside lissom. lissom passes it to
+// Executor::Await, which calls these functions on the waiting thread. The
+// wait's lock is held when Await is called, and must be held when it returns.
 class LISSOM_EXPORT Wait {
  public:
   virtual ~Wait() = default;
@@ -28,12 +28,13 @@ class LISSOM_EXPORT Wait {
   // Releases the lock, so that the executor can run a task meanwhile.
   virtual void Unlock() = 0;
   virtual void Lock() = 0;  // Takes the lock again after Unlock.
-  // Returns the time of Clock::Monotonic at which the wait ends by itself. This
-  // is for executors that simulate time and advance that clock.
+  // Returns the Clock::Monotonic time at which the wait times out. This is for
+  // executors that simulate time and advance that clock.
   virtual absl::Duration Until() const { return absl::InfiniteDuration(); }
-  // Returns true if the wait only lets time pass, so that it ends without any
-  // queued task. Executors with threads should then run no other task on this
-  // thread, because that task could wait for the one that waits here.
+  // Returns true if the wait is only a delay, which ends without any queued
+  // task having to run. An executor with threads should then run no other task
+  // on this thread, because that task could end up waiting for the task that is
+  // paused here.
   virtual bool IsPause() const { return false; }
 };
 
@@ -44,38 +45,41 @@ class LISSOM_EXPORT Executor {
 
   virtual ~Executor() = default;
 
-  // Runs `task` once, later, on any thread, never inside this call. Tasks of
-  // one priority start in the order in which they were scheduled. A task may
-  // call Schedule and Await. If this throws an exception, `task` must not run.
-  // Thread-safe.
+  // Runs `task` once, later, on any thread, and never inside this call. Tasks
+  // of the same priority start in the order in which they were scheduled. A
+  // task may call Schedule and Await. If this function throws an exception,
+  // `task` must not run. Thread-safe.
   virtual void Schedule(Priority priority, std::function<void()> task) = 0;
 
-  // Schedules `task` when `delay` has passed. Returns false and does nothing if
-  // the executor has no timers, or none at the moment. Then lissom does not
-  // retry by itself after a failure: a failed compaction is tried again when a
-  // later flush or call needs it, and refused writes need a call of DB::Resume.
-  // When the executor is destroyed, tasks whose time has not come are dropped.
-  // Thread-safe.
+  // Schedules `task` to run after `delay`. Returns false and does nothing if
+  // the executor has no timers, or none are currently available. In that case
+  // lissom does not retry automatically after a failure: a failed compaction is
+  // retried when a later flush or call needs it, and a database that rejects
+  // writes needs a call to DB::Resume. When the executor is destroyed, tasks
+  // that are not due yet are dropped. Thread-safe.
   virtual bool ScheduleAfter(absl::Duration delay, Priority priority,
                              std::function<void()> task);
 
-  // Returns once wait.Done(). The default blocks the thread; a simulated
-  // executor unlocks, runs a queued task, locks and asks again. An executor
-  // with threads should not do that: a task may take minutes, and all writes
-  // may be waiting for this thread. Do not run tasks of your own here if they
-  // write to a database: they could wait for this thread forever.
+  // Returns once wait.Done() is true. The default implementation blocks the
+  // thread. A simulated executor instead unlocks, runs a queued task, locks,
+  // and checks again. An executor with threads should not do that, because a
+  // task may take minutes while all writes are waiting for this thread. Do not
+  // run your own tasks here if they write to a database, because they could
+  // wait for this thread forever.
   virtual void Await(Wait& wait) {
     while (!wait.Done()) wait.Block();
   }
 
-  // Makes a pool with one thread for kHigh and up to `low_threads` for kLow.
-  // While a task waits in Await, of this pool or of another one, another thread
-  // takes its place. So the pool may get an additional thread for each task
-  // that waits at the same time. These end again when they are idle. The
-  // pool's destructor runs the queued tasks, then joins the threads. The
-  // threads block most signals, so that your signal handlers run on your own
-  // threads. They do not block SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP,
-  // SIGSYS, SIGABRT and SIGPROF, so that crash handlers and profilers work in
+  // Creates a thread pool with one thread for kHigh and up to `low_threads` for
+  // kLow. While a task waits in Await, of this pool or any other, another
+  // thread takes its place. The pool may therefore gain one extra thread for
+  // each task that is waiting at the same time. The extra threads exit when
+  // they are idle. The pool's destructor runs the queued tasks, and then joins
+  // the threads.
+  //
+  // The threads block most signals, so that your signal handlers run on your
+  // own threads. They do not block SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP,
+  // SIGSYS, SIGABRT and SIGPROF, so that crash handlers and profilers work on
   // them.
   static std::shared_ptr<Executor> NewThreadPool(int low_threads = 1);
 };

@@ -1,6 +1,6 @@
-// LISSOM_EXPORT marks the symbols that lissom exports when it is a shared
-// library; all others are hidden. In a static library it has no effect: a
-// library of yours that links lissom does not export lissom's symbols.
+// LISSOM_EXPORT marks the symbols that lissom exports when it is built as a
+// shared library; all others are hidden. In a static library it has no effect,
+// so a library of your own that links lissom does not export lissom's symbols.
 #ifndef LISSOM_EXPORT_H_
 #define LISSOM_EXPORT_H_
 

@@ -1,5 +1,6 @@
-// FilterPolicy chooses the filter of each table. With a filter, a Get of a key
-// that the table does not contain rarely reads a block. A small value type.
+// FilterPolicy selects the Bloom filter of each SSTable. With a filter, a Get
+// rarely has to read a block from a table that does not contain the key. It is
+// a small value type.
 #ifndef LISSOM_FILTER_POLICY_H_
 #define LISSOM_FILTER_POLICY_H_
 
@@ -7,12 +8,12 @@ namespace lissom {
 
 class FilterPolicy {
  public:
-  // Gives tables no filter. This suits databases that are only scanned.
+  // Builds no filter. This suits databases that are only scanned.
   static constexpr FilterPolicy None() { return FilterPolicy(0); }
 
-  // Gives tables a Bloom filter with 1 to 64 bits per key. All bits of a key
-  // are in one cache line. With 10 bits about one Get of a missing key in 100
-  // still reads a block; each further bit makes that about 1.6 times rarer.
+  // Builds a Bloom filter with 1 to 64 bits per key. All bits of a key are in
+  // one cache line. With 10 bits, about 1% of the Gets for a missing key still
+  // read a block. Each additional bit divides that rate by about 1.6.
   static constexpr FilterPolicy Bloom(double bits_per_key) {
     return FilterPolicy(bits_per_key);
   }

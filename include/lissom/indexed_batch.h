@@ -1,29 +1,30 @@
-// IndexedBatch is a WriteBatch that can be read together with a database. A
-// read answers as if the batch had been written on top of the database's
-// current state, or of ReadOptions::snapshot. DB::Write applies it like any
-// other batch; it takes no locks and finds no conflicts (lissom/transaction.h).
+// IndexedBatch is a WriteBatch that can be read together with a database. Reads
+// return what they would if the batch had been written on top of the database's
+// current state, or on top of ReadOptions::snapshot. DB::Write applies it like
+// any other batch. Unlike a transaction (lissom/transaction.h), it takes no
+// locks and detects no conflicts.
 //
 //   lissom::IndexedBatch batch;
 //   batch.DeleteRange("a", "m");
 //   batch.Put("b", "new");
 //   auto it = batch.NewIterator(*db);  // "b", then the keys from "m" on.
 //
-// A read first adds the new changes to an index, which has a copy of them.
-// Errors: those of DB::Get and of WriteBatch::Validate, and kInvalidArgument if
-// the batch has column families of another database.
-// Thread-compatible, and a read counts as a change of the object.
+// A read first adds any new changes to an index, which holds a copy of them.
+// Errors: reads return the same errors as DB::Get and WriteBatch::Validate, and
+// kInvalidArgument if the batch uses column families of another database.
+// Threads: thread-compatible. A read counts as a modification of the object.
 //
-// What reads cost:
-// - Reading a batch of more than 16 changes, or iterating over any, builds an
-//   index. It holds a copy of each change plus about 150 bytes. Adding a change
-//   or rolling one back then costs O(log n).
-// - An iterator steps over each expired put of the batch, and over each key
-//   that the batch removes with Delete. Later iterators pass such deleted keys
-//   with one seek. They must step again after a delete was rolled back, after a
-//   write to the database unless they read a snapshot, and in a read-only
-//   database.
+// The cost of reads:
+// - Reading a batch of more than 16 changes, or iterating over a batch of any
+//   size, builds the index. It takes about 150 bytes per change in addition to
+//   the copy. Adding a change or rolling one back then costs O(log n).
+// - An iterator steps over each expired put in the batch, and over each key
+//   that the batch removes with Delete. Later iterators skip such deleted keys
+//   with a single seek. They have to step over them again after a delete was
+//   rolled back, after a write to the database (unless they read a snapshot),
+//   and in a read-only database.
 // - A read merges all operands that the batch has for its key, unless
-//   PartialMerge combines them into a short one.
+//   PartialMerge combines them into one short operand.
 #ifndef LISSOM_INDEXED_BATCH_H_
 #define LISSOM_INDEXED_BATCH_H_
 
@@ -45,9 +46,9 @@ class DB;
 
 class LISSOM_EXPORT IndexedBatch final : public WriteBatch {
  public:
-  IndexedBatch();  // Makes an empty batch.
+  IndexedBatch();  // Creates an empty batch.
   ~IndexedBatch();
-  // Copies the changes of `other`, or takes them.
+  // Copies or moves the changes of `other`.
   IndexedBatch(const IndexedBatch& other);
   IndexedBatch& operator=(const IndexedBatch& other);
   IndexedBatch(IndexedBatch&& other) noexcept;
@@ -65,8 +66,9 @@ class LISSOM_EXPORT IndexedBatch final : public WriteBatch {
                    const ColumnFamily& family, std::string_view key,
                    PinnedValue* value);
 
-  // Returns an iterator over `db` and the batch, never null. It shows the batch
-  // as it is now, also after Refresh, and may outlive it.
+  // Returns an iterator over `db` and the batch; the result is never null. The
+  // iterator sees the batch as it is now, even after Refresh, and may outlive
+  // the batch.
   std::unique_ptr<Iterator> NewIterator(DB& db,
                                         const ReadOptions& options = {});
   std::unique_ptr<Iterator> NewIterator(DB& db, const ReadOptions& options,

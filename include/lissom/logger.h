@@ -1,6 +1,7 @@
-// Logger receives the log for operators: opens, flushes, compactions, errors.
-// Each event (lissom/event_listener.h) is a line of text and a line of JSON.
-// Implementations must be thread-safe and must not call the database.
+// Logger receives the log messages for operators, which cover opens, flushes,
+// compactions and errors. Each event (lissom/event_listener.h) produces one
+// line of text and one line of JSON. Implementations must be thread-safe and
+// must not call the database.
 #ifndef LISSOM_LOGGER_H_
 #define LISSOM_LOGGER_H_
 
@@ -11,7 +12,7 @@
 
 namespace lissom {
 
-// How serious a message is.
+// The severity of a message.
 enum class LogLevel : uint8_t { kInfo, kWarning, kError };
 
 class LISSOM_EXPORT Logger {

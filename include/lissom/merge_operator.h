@@ -1,27 +1,30 @@
-// MergeOperator computes the value of a key from changes to it. A program
+// MergeOperator computes the value of a key from a series of changes. A program
 // writes only the change, called an operand, without reading the old value.
 // This suits counters, lists and maxima. The engine stores the operands, and
-// merges them into the value when the key is read, and in the background.
+// merges them into the value when the key is read, as well as in the
+// background.
 //
-// Set Options::merge_operator, and call DB::Merge. The database stores the name
-// of the operator at the first merge, and from then on opens for writing only
-// with an operator of this name, or with one that is compatible.
+// Set Options::merge_operator, and call DB::Merge. The database stores the
+// operator's name at the first merge. From then on, it can be opened for
+// writing only with an operator that has this name or is compatible with it.
 //
 // An implementation must meet these requirements:
-// - Its results depend on nothing but the arguments.
+// - Its results depend only on the arguments.
 // - Operands can be merged in steps: merging a, b and c into a value gives the
-//   same as merging a and b into it, and then c into the result.
+//   same result as merging a and b into it, and then merging c into that.
 // - It is thread-safe.
-// If a function throws an exception, the merge has failed. A failed merge loses
-// nothing: the engine keeps the value and the operands as they are. But reads
-// of that key return an error, and an iterator that comes to it ends with this
-// error. ErrorDetail::key has the key, so the program can go on behind it:
+//
+// If a function throws an exception, the merge fails. A failed merge loses no
+// data, because the engine keeps the value and the operands unchanged. However,
+// reads of that key return an error, and an iterator that reaches the key stops
+// with that error. ErrorDetail::key contains the key, so the program can
+// continue after it:
 //
 //   it->Seek(lissom::DetailOf(it->status())->key + '\0');
 //
-// The database shares ownership of it.
+// The database shares ownership of the operator.
 //
-// Example, the smallest value is kept:
+// This example keeps the smallest value:
 //
 //   class Min final : public lissom::MergeOperator {
 //    public:
@@ -57,11 +60,12 @@ namespace lissom {
 
 class LISSOM_EXPORT MergeOperator {
  public:
-  // What FullMerge is to merge. The views are valid only during the call.
+  // The input of FullMerge. The views are valid only during the call.
   struct Input {
     std::string_view key;  // The key whose value is computed.
-    // The value before the operands. Unset: the key had no value, because it
-    // was never written or was deleted. An empty value is set.
+    // The value to which the operands are applied. It is nullopt if the key had
+    // no value, because it was never written or was deleted. An empty value is
+    // an empty view, not nullopt.
     std::optional<std::string_view> existing = std::nullopt;
     // The operands, oldest first. There is at least one.
     std::span<const std::string_view> operands;
@@ -70,22 +74,23 @@ class LISSOM_EXPORT MergeOperator {
   virtual ~MergeOperator() = default;
 
   // Writes the new value to *result, which is empty before the call. Returns
-  // false if the existing value or an operand is malformed. Then reads of this
-  // key return kInternal until it is written or deleted again.
+  // false if the existing value or an operand is malformed. Reads of the key
+  // then return kInternal until it is overwritten or deleted.
   virtual bool FullMerge(const Input& input, std::string* result) const = 0;
 
-  // Combines operands while the value before them is not known. This is
-  // optional, and saves space and time. It writes one operand to *result, which
-  // is empty before the call. For every value, and also for none, this operand
-  // must have the same effect as `operands` have together. They are the oldest
-  // first, at least two. Returns false if there is no such operand: the engine
-  // then keeps `operands`. The default returns false.
+  // Combines operands when the value before them is not known. Implementing it
+  // is optional, and saves space and time. `operands` has at least two
+  // elements, oldest first. The function writes one operand to *result, which
+  // is empty before the call. That operand must have the same effect as all of
+  // `operands` together, on every value and also on a missing value. Returns
+  // false if there is no such operand, in which case the engine keeps
+  // `operands`. The default returns false.
   virtual bool PartialMerge(std::string_view key,
                             std::span<const std::string_view> operands,
                             std::string* result) const;
 
-  // Returns the name of what the operator does, not of the class. An operator
-  // that gives stored operands another meaning needs a new name.
+  // Returns a name that identifies the operator's behaviour, not its class. An
+  // operator that interprets stored operands differently needs a new name.
   virtual std::string_view Name() const = 0;
 
   // Returns the names of other operators whose values and operands this one can
@@ -93,10 +98,10 @@ class LISSOM_EXPORT MergeOperator {
   virtual std::vector<std::string> CompatibleNames() const;
 
   // Returns an operator that adds numbers. Each value and operand is an
-  // unsigned integer of eight bytes, the lowest byte first. If there is no
-  // value, it begins at 0. The sum wraps around at 2^64, so to subtract n, add
-  // 2^64 - n. The merge fails if a value or an operand has another length. Its
-  // name is "lissom.UInt64Add".
+  // unsigned 8-byte little-endian integer. A missing value counts as 0. The sum
+  // wraps around at 2^64, so to subtract n, add 2^64 - n. The merge fails if a
+  // value or an operand has any other length. The operator's name is
+  // "lissom.UInt64Add".
   static std::shared_ptr<const MergeOperator> UInt64Add();
 
   // Returns an operator that appends each operand to the value, with
@@ -108,8 +113,9 @@ class LISSOM_EXPORT MergeOperator {
   static std::shared_ptr<const MergeOperator> StringAppend(char separator);
 
   // Returns an operator that keeps the largest of the value and the operands,
-  // in the order of BytewiseComparator. So numbers need a fixed length and the
-  // highest byte first, unlike those of UInt64Add. Its name is "lissom.Max".
+  // in the order of BytewiseComparator. Numbers must therefore be fixed-length
+  // and big-endian, unlike the numbers for UInt64Add. The operator's name is
+  // "lissom.Max".
   static std::shared_ptr<const MergeOperator> Max();
 };
 

@@ -1,10 +1,9 @@
-// PinnedValue holds a value that was read from a database. It copies a small
-// value. A large one is not copied: it stays in the memtable or the cached
-// block where it was found, and PinnedValue keeps that in memory. Reuse one
-// object for many reads.
+// PinnedValue holds a value that was read from a database. A small value is
+// copied. A large value stays in the memtable or the cached block where it was
+// found, and PinnedValue pins that memory. Reuse one object for many reads.
 //
-// Thread-compatible. The bytes stay valid until the object is reset, assigned,
-// reused or destroyed, even if the database is closed.
+// It is thread-compatible. The bytes stay valid until the object is reset,
+// assigned to, reused or destroyed, even if the database is closed.
 #ifndef LISSOM_PINNED_VALUE_H_
 #define LISSOM_PINNED_VALUE_H_
 
@@ -22,10 +21,10 @@ class LISSOM_EXPORT PinnedValue {
   // Values up to this size are copied inline, larger ones are pinned.
   static constexpr size_t kInlineBytes = 256;
 
-  PinnedValue() = default;  // Makes an empty value.
+  PinnedValue() = default;  // Creates an empty value.
   ~PinnedValue() { Reset(); }
-  // Takes the value of `other`, which is then empty. Its views are not valid
-  // any more.
+  // Moves the value from `other`, which is left empty. Views that `other`
+  // returned become invalid.
   PinnedValue(PinnedValue&& other) noexcept { *this = std::move(other); }
   PinnedValue& operator=(PinnedValue&& other) noexcept;
   PinnedValue(const PinnedValue&) = delete;
@@ -35,12 +34,12 @@ class LISSOM_EXPORT PinnedValue {
   std::string_view view() const { return view_; }
   // Returns a copy of the value.
   std::string ToString() const { return std::string(view_); }
-  void Reset();  // Makes it empty and releases the memory that it has pinned.
+  void Reset();  // Empties the value and releases any pinned memory.
 
-  // For the engine: copies `value`, which has at most kInlineBytes.
+  // For internal use: copies `value`, which is at most kInlineBytes long.
   void CopyInline(std::string_view value);
-  // For the engine: refers to `value`, and calls release(owner) once at the
-  // end.
+  // For internal use: refers to `value`, and calls release(owner) once when the
+  // value is no longer needed.
   void Pin(std::string_view value, void* owner, void (*release)(void*));
 
  private:

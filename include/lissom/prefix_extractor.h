@@ -1,7 +1,8 @@
-// PrefixExtractor chooses the prefixes of keys that the filter of each table
-// contains in addition to the keys. An iterator with ReadOptions::prefix then
-// reads no data of most tables that have no such key. It changes only the
-// speed, never a result (docs/prefix-reads.md). A small value type.
+// PrefixExtractor selects the key prefixes that each SSTable's Bloom filter
+// contains in addition to the whole keys. An iterator with ReadOptions::prefix
+// can then skip most tables that have no key with that prefix, without reading
+// their data. This affects only speed, never a result (docs/prefix-reads.md).
+// It is a small value type.
 //
 // An iterator consults the filters once, when it is created or refreshed. This
 // opens up to two tables in each level of the LSM tree below level 0, and reads
@@ -15,19 +16,19 @@ namespace lissom {
 
 class PrefixExtractor {
  public:
-  // Chooses no prefixes, so that filters contain only whole keys.
+  // Selects no prefixes, so that filters contain only whole keys.
   static constexpr PrefixExtractor None() { return PrefixExtractor(0); }
 
-  // Chooses the first `length` bytes of each key that has so many, at most 1
-  // MiB. It helps reads whose prefix is at least as long. 0 is the same as
-  // None().
+  // Selects the first `length` bytes of each key that is at least that long.
+  // `length` may be at most 1 MiB, and 0 is the same as None(). This speeds up
+  // reads whose prefix has at least `length` bytes.
   static constexpr PrefixExtractor FixedLength(size_t length) {
     return PrefixExtractor(length);
   }
 
   // Returns the length of the prefixes, or 0 for None().
   constexpr size_t length() const { return length_; }
-  // Returns whether both choose the same prefixes.
+  // Returns whether both select the same prefixes.
   friend constexpr bool operator==(PrefixExtractor, PrefixExtractor) = default;
 
  private:

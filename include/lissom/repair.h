@@ -1,14 +1,15 @@
-// What DB::Repair has done to a damaged database (docs/repair.md).
+// The report that DB::Repair returns for a corrupt database (docs/repair.md).
 //
-// Usually a repair rewrites only damaged tables and those that refer to a
-// damaged blob file, and it never rewrites an intact blob file. But a column
+// A repair usually rewrites only the SSTables that are corrupt or refer to a
+// corrupt blob file. It never rewrites an intact blob file. However, a column
 // family with a merge operator is rewritten completely if it has lost a blob
 // value.
 //
-// All tables are rewritten if the manifest is not intact: it is missing, has an
-// invalid end, or contradicts the other files. A table that it does not list is
-// no contradiction, because a crash can leave one. It becomes one if a file or
-// the record of an ingestion is missing, too.
+// All tables are rewritten if the manifest is not intact, which means that it
+// is missing, has an invalid end, or contradicts the other files. A table that
+// the manifest does not list is not a contradiction by itself, because a crash
+// can leave one behind. It counts as a contradiction if a file or the record of
+// an ingestion is also missing.
 #ifndef LISSOM_REPAIR_H_
 #define LISSOM_REPAIR_H_
 
@@ -19,29 +20,34 @@
 
 namespace lissom {
 
-// Keys that may read differently than before the damage.
+// A range of keys for which reads may return different results than before the
+// corruption.
 struct HurtRange {
-  // Why the keys may read differently.
+  // Why the results may differ.
   enum class Kind : uint8_t {
-    // Changes of these keys were lost. A key may be missing or have an older
-    // value, and a deleted key may be back.
+    // Changes to these keys were lost. A key may be missing or have an older
+    // value, and a deleted key may reappear.
     kLost,
-    // All changes are there, but their order is in doubt. A key may have an
-    // older value, be back or be missing, and a merge operand may count twice.
+    // All changes are present, but their order is uncertain. A key may have an
+    // older value, reappear or be missing, and a merge operand may be applied
+    // twice.
     kOlderValues,
-    // There was no whole manifest. So a table that is gone without a trace, or
-    // an outdated one that was not yet removed, may not have been noticed.
+    // There was no complete manifest. The repair may therefore have failed to
+    // notice a table that vanished without a trace, or an obsolete table that
+    // had not been removed yet.
     kUnconfirmed,
   };
 
   Kind kind = Kind::kLost;  // What has happened to these keys.
-  // The name of the column family. Empty: it may be any of them.
+  // The name of the column family. If empty, any family may be affected.
   std::string family = {};
-  // The first key of the range, in the order of the family; nullopt: no limit.
+  // The first key of the range, in the family's key order, or nullopt if the
+  // range has no lower bound.
   std::optional<std::string> first = std::nullopt;
-  // The last key that belongs to the range; nullopt: no limit.
+  // The last key of the range, inclusive, or nullopt if the range has no upper
+  // bound.
   std::optional<std::string> last = std::nullopt;
-  std::string reason = {};  // The cause, for people. It names the file.
+  std::string reason = {};  // A human-readable cause, which names the file.
 
   // Returns whether all fields are equal.
   friend bool operator==(const HurtRange&, const HurtRange&) = default;
@@ -49,13 +55,13 @@ struct HurtRange {
 
 // What DB::Repair has done, and which keys to check.
 struct RepairReport {
-  // Whether there was damage. If not, nothing was changed.
+  // Whether corruption was found. If not, nothing was changed.
   bool repaired = false;
-  // The keys that may be missing or wrong. Every key outside of these ranges
-  // reads as before. They may overlap.
+  // The ranges of keys that may be missing or wrong. The ranges may overlap.
+  // Every key outside them reads as before.
   std::vector<HurtRange> hurt = {};
-  // The directory with the files that the database does not use any more. The
-  // file REPORT there has the ranges as text.
+  // The directory that holds the files which the database no longer uses. The
+  // file REPORT in it lists the ranges as text.
   std::string lost_directory = {};
   // The names of the files that were moved there.
   std::vector<std::string> moved_files = {};

@@ -1,5 +1,5 @@
-// ResourceManager is one memory budget, and one block cache within it, for
-// several databases of a process.
+// ResourceManager lets several databases in a process share one memory budget,
+// and one block cache within that budget.
 //
 //   auto resources = lissom::ResourceManager::Create(size_t{1} << 30);
 //   if (!resources.ok()) return resources.status();
@@ -8,30 +8,32 @@
 //   auto users = lissom::DB::Open(options, "/data/users");
 //   auto orders = lissom::DB::Open(options, "/data/orders");
 //
-// The budget counts what DBOptions::memory_budget counts, for all these
+// The budget covers the same memory as DBOptions::memory_budget, for all these
 // databases together:
-// - All databases put their blocks into the one cache. Blocks that are used
-//   again stay there.
-// - When the memtables of all databases together hold too much, large and old
-//   ones are flushed, even if their database is idle.
-// - What a flush frees serves the next memtable of any database, or makes room
-//   for the cache. If neither needs it for seconds, it goes back to the system.
-// - The buffers of running compactions take about a quarter of the budget at
-//   most. Further compactions wait, in the order in which they became due.
-//   Databases with a rate limiter have another quarter, so that they do not
-//   hold the others up. Up to four different limiters can each have a
-//   compaction running, even beyond that quarter.
-// - A database gives its share back when its DB object and its iterators are
-//   destroyed. The ResourceManager itself lives as long as a shared_ptr to it.
+// - All databases put their blocks into the same cache. Blocks that are reused
+//   stay in it.
+// - When the memtables of all databases together use too much memory, large and
+//   old ones are flushed, even if their database is idle.
+// - Memory that a flush frees is reused for the next memtable of any database,
+//   or makes room for the cache. If neither needs it within seconds, it is
+//   returned to the operating system.
+// - The buffers of running compactions take at most about 25% of the budget.
+//   Further compactions wait, in the order in which they became due. Databases
+//   with a rate limiter get a separate 25%, so that they do not delay the
+//   others. Up to four different limiters can each have a compaction running,
+//   even beyond that share.
+// - A database releases its share when its DB object and its iterators have
+//   been destroyed. The ResourceManager itself lives as long as any shared_ptr
+//   refers to it.
 //
 // Databases whose options set neither `resources` nor `memory_budget` share a
-// default budget of the process in the same way. It exists while one of them is
-// open. So together they take no more than a quarter of the memory that the
-// process may use, however many there are. Databases that are opened for
-// reading only share a second budget of this kind.
+// process-wide default budget in the same way. That budget exists while at
+// least one of them is open. However many such databases there are, they
+// together take no more than 25% of the memory available to the process.
+// Read-only databases share a second default budget.
 //
-// Threads: thread-safe. A forked child must create its own. Do not derive from
-// this class.
+// Threads: thread-safe. A forked child must create its own ResourceManager. Do
+// not derive from this class.
 #ifndef LISSOM_RESOURCE_MANAGER_H_
 #define LISSOM_RESOURCE_MANAGER_H_
 
@@ -46,8 +48,8 @@ namespace lissom {
 
 class LISSOM_EXPORT ResourceManager {
  public:
-  // Makes a manager with a budget of so many bytes. kInvalidArgument: it is not
-  // 4 MiB to 64 TiB.
+  // Creates a manager with a memory budget of the given number of bytes.
+  // kInvalidArgument: the budget is not between 4 MiB and 64 TiB.
   static absl::StatusOr<std::shared_ptr<ResourceManager>> Create(
       size_t memory_budget);
 
@@ -57,27 +59,30 @@ class LISSOM_EXPORT ResourceManager {
 
   // Returns the budget that was given to Create.
   virtual size_t memory_budget() const = 0;
-  // Returns the bytes that cached blocks may take.
+  // Returns the capacity of the block cache, in bytes.
   virtual size_t block_cache_capacity() const = 0;
-  // Returns the bytes that they take now.
+  // Returns the bytes that cached blocks currently use.
   virtual size_t block_cache_usage() const = 0;
-  // Returns the bytes that the memtables of all databases hold. Each is counted
-  // to within an eighth of its size.
+  // Returns the bytes that the memtables of all databases use. Each memtable is
+  // counted to within 12.5% of its size.
   virtual size_t memtable_bytes() const = 0;
-  // Returns the bytes of flushed memtables that are kept for the next ones.
+  // Returns the bytes of flushed memtables that are kept for reuse by new ones.
   size_t kept_memtable_bytes() const;
-  // Returns the bytes that all memtables may take, including the kept ones.
+  // Returns the limit on the bytes of all memtables, including the memory that
+  // is kept for reuse.
   size_t memtable_limit() const;
 
-  // Changes the capacity of the cache, also while databases use it. Blocks that
-  // no longer fit are evicted at once. The databases then take as much more or
-  // less memory. The cache keeps its number of shards, which is at most 64. So
-  // after it has shrunk, blocks above a 64th of it may not be cached.
-  // kInvalidArgument: it is more than 64 TiB.
+  // Changes the capacity of the block cache, even while databases are using it.
+  // Blocks that no longer fit are evicted immediately. The databases' total
+  // memory use grows or shrinks by the same amount. The cache keeps its number
+  // of shards, which is at most 64. After it has shrunk, blocks larger than
+  // 1/64 of its capacity may therefore not be cached.
+  // kInvalidArgument: the capacity is more than 64 TiB.
   absl::Status SetBlockCacheCapacity(size_t bytes);
-  // Changes the limit for memtables in the same way. If they hold too much,
-  // flushes begin. A database never takes more than its own options allow.
-  // kInvalidArgument: it is not 128 KiB to 64 TiB.
+  // Changes the memory limit for memtables in the same way. If the memtables
+  // exceed the new limit, flushes start. A database never uses more than its
+  // own options allow.
+  // kInvalidArgument: the limit is not between 128 KiB and 64 TiB.
   absl::Status SetMemtableLimit(size_t bytes);
 
  private:
@@ -85,7 +90,7 @@ class LISSOM_EXPORT ResourceManager {
   friend struct Options;
   ResourceManager() = default;
 
-  // Options have this size, so they stay valid when the capacity changes.
+  // Options use this initial capacity, so they stay valid when it changes.
   size_t first_cache_capacity_ = 0;
 };
 

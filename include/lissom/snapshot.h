@@ -3,8 +3,8 @@
 // the snapshot was taken, and the values that had not expired then. Its only
 // cost is that compactions must keep the old versions that it needs.
 //
-// Immutable, thread-safe. Destroy it to release it. It may outlive the
-// database.
+// A snapshot is immutable and thread-safe. Destroy it to release it. It may
+// outlive the database.
 #ifndef LISSOM_SNAPSHOT_H_
 #define LISSOM_SNAPSHOT_H_
 

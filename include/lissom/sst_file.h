@@ -1,47 +1,47 @@
-// SstFileWriter writes sorted changes to a table file, without a database.
-// DB::IngestExternalFiles then makes the file part of a database in one step.
+// SstFileWriter writes sorted changes to an SSTable file, without a database.
+// DB::IngestExternalFiles then adds the file to a database atomically.
 //
 //   auto writer = lissom::SstFileWriter::Create(options, "/data/part1.sst");
 //   (*writer)->Put("a", "1");  // Check each status.
 //   (*writer)->Put("b", "2");
 //   (*writer)->Finish();
 //
-// Errors: a call that returns kInvalidArgument has changed nothing, and the
-//   writer can go on. After any other error the file is removed, and all later
-//   calls return that error. Calls after Finish return kFailedPrecondition.
-// Memory: about a fiftieth of the file, and all range deletes.
-// Threads: one thread at a time may use a writer. In a forked child its calls
-//   return kFailedPrecondition, and its destructor leaves the file alone.
+// Errors: a call that returns kInvalidArgument has changed nothing, and you can
+// keep using the writer. After any other error the file is removed, and all
+// later calls return that error. Calls after Finish return kFailedPrecondition.
+// Memory: a writer needs about 2% of the file's size, plus all range deletes.
+// Threads: only one thread at a time may use a writer. In a forked child, its
+// calls return kFailedPrecondition, and its destructor leaves the file alone.
 //
 // DB::IngestExternalFiles works as follows. Up to max_background_jobs threads
-// copy and check the files while writes go on; the rate limiter does not apply.
-// Writes then wait for three syncs: two of the log, and one of the manifest,
-// which lists the tables.
+// copy and verify the files while writes continue; the rate limiter does not
+// apply. Writes then wait for three syncs: two of the WAL, and one of the
+// manifest, which lists the tables.
 //
 // Each file goes to the deepest level of the LSM tree that is above all the
 // data it overlaps. For a file that overlaps existing tables, that is usually
 // level 0. This can take extra work:
 //
-// - The family is flushed first if a file goes to level 0, or if a memtable has
-//   a change in the file's key range. A memtable over 1 MiB is flushed while
-//   writes go on, at most twice. During the final flush, writes in the key
-//   range of a file or of replace wait, and so do new locks there. The metrics
-//   count these stalls as kIngestion.
-// - Writes to other keys go on during that flush, also with no_slowdown.
+// - The column family is flushed first if a file goes to level 0, or if a
+//   memtable has a change in the file's key range. A memtable larger than 1 MiB
+//   is flushed while writes continue, at most twice. During the final flush,
+//   writes and new locks wait if they fall in the key range of a file or in
+//   IngestOptions::replace. The metrics count these write stalls as kIngestion.
+// - Writes to other keys continue during that flush, even with no_slowdown.
 // - If level 0 is close to level0_slowdown_writes_trigger, the ingestion waits
-//   for a compaction, so as not to slow writes down.
+//   for a compaction, to avoid slowing down writes.
 // - If more than 64 files would go to level 0, they go to empty levels instead.
 //   If existing tables prevent that, the key range is compacted first, even
 //   while automatic compactions are paused.
 //
-// An ingested file that is larger than the free space is trimmed: step by step,
-// its first keys move into new tables, and a hole in the file frees their
-// space. The steps wait while an iterator, a checkpoint, a read-only database
-// or a link of your own still needs those bytes. They do not begin if the
-// family compresses so much less than the file that the new tables would fill
-// the disk. LOG gives the reason, and a refused put names the size of the
-// table. Until the last step, the rest of the file has only one copy of its
-// dictionary.
+// An ingested file that is larger than the free disk space is trimmed in steps.
+// Each step moves the file's first keys into new tables, and punches a hole in
+// the file to free their space. The steps wait while an iterator, a checkpoint,
+// a read-only database or one of your own hard links still needs those bytes.
+// Trimming does not start if the family's compression is so much weaker than
+// the file's that the new tables would fill the disk. The LOG file gives the
+// reason, and the error of a rejected put states the size of the table. Until
+// the last step, the rest of the file has only one copy of its dictionary.
 #ifndef LISSOM_SST_FILE_H_
 #define LISSOM_SST_FILE_H_
 
@@ -59,35 +59,39 @@ namespace lissom {
 
 class LISSOM_EXPORT SstFileWriter {
  public:
-  // Creates the file. Of `options` it uses file_system, comparator, block_size,
-  // filter_policy, prefix_extractor and the last element of compression. The
-  // comparator must be that of the column family that will get the file.
-  // All values are stored in the file, whatever min_blob_size says.
-  // kAlreadyExists: `path` exists. kInvalidArgument: an option is wrong, or the
-  // directory does not exist.
+  // Creates the file. The only options that it uses are file_system,
+  // comparator, block_size, filter_policy, prefix_extractor and the last
+  // element of compression. The comparator must match the column family that
+  // will ingest the file. All values are stored in the file, regardless of
+  // min_blob_size.
+  // kAlreadyExists: `path` exists.
+  // kInvalidArgument: an option is invalid, or the directory does not exist.
   static absl::StatusOr<std::unique_ptr<SstFileWriter>> Create(
       const Options& options, const std::string& path);
 
   // Removes the file, unless Finish has succeeded.
   virtual ~SstFileWriter() = default;
 
-  // Adds a value. Its key must come after the key of the last Put or Delete, in
-  // the order of the comparator. It expires only with
-  // IngestOptions::apply_expire_after.
-  // kInvalidArgument: the key is out of order, or the key or the value is over
-  // its limit (WriteBatch).
+  // Adds a value. Its key must come after the key of the previous Put or
+  // Delete, in the comparator's order. The value expires only if the file is
+  // ingested with IngestOptions::apply_expire_after.
+  // kInvalidArgument: the key is out of order, or the key or the value exceeds
+  // its size limit (see WriteBatch).
   virtual absl::Status Put(std::string_view key, std::string_view value) = 0;
-  // Adds the deletion of a key. The order and the errors are those of Put.
+  // Adds the deletion of a key. It has the same ordering requirement and errors
+  // as Put.
   virtual absl::Status Delete(std::string_view key) = 0;
 
-  // Deletes the keys in [begin, end) that the database has before it gets the
-  // file. The puts of this file stay, whenever they were added. Ranges may come
-  // in any order, and overlap. kInvalidArgument: `end` is before `begin`.
+  // Deletes the keys in [begin, end) that the database contains before it
+  // ingests the file. Puts in this file are not affected, whether they were
+  // added before or after this call. Ranges may be added in any order, and may
+  // overlap.
+  // kInvalidArgument: `end` is before `begin`.
   virtual absl::Status DeleteRange(std::string_view begin,
                                    std::string_view end) = 0;
 
-  // Completes the file, and makes it and its name durable. kInvalidArgument: it
-  // has no changes.
+  // Completes the file, and syncs both the file and its directory entry.
+  // kInvalidArgument: no changes were added.
   virtual absl::Status Finish() = 0;
 
   // Returns the size of the file. Before Finish it is an estimate.

@@ -1,17 +1,17 @@
-// UpdateIterator is a feed of the changes of a database, read from its
-// write-ahead logs (DB::GetUpdatesSince, docs/followers.md).
+// UpdateIterator is a feed of a database's changes, read from its write-ahead
+// log (WAL). See DB::GetUpdatesSince and docs/followers.md.
 //
-// It returns only what was acknowledged, in the order of the sequences, and it
-// accounts for every sequence: each Update begins where the one before it
-// ended. Changes that no log has are never left out silently. They come as an
-// Update of another kind than kBatch, so always look at the kind.
+// It returns only acknowledged changes, in order of their sequence numbers. It
+// accounts for every sequence number: each Update begins where the previous one
+// ended. Changes that are not in the WAL are never skipped silently. They are
+// reported as an Update whose kind is not kBatch, so always check the kind.
 //
-// It keeps one log open. It may outlive the database; after Close, Next returns
-// kCancelled. Thread-compatible.
+// The iterator keeps one WAL file open. It may outlive the database; after
+// Close, Next returns kCancelled. It is thread-compatible.
 //
-// Next reads only new records, and no file if there are none. GetUpdatesSince
-// searches one log, from where an earlier feed began, so creating a new feed
-// for each poll reads each record about twice.
+// Cost: Next reads only new records, and does no file I/O if there are none.
+// GetUpdatesSince searches one WAL file, starting where an earlier feed began,
+// so creating a new feed for each poll reads each record about twice.
 #ifndef LISSOM_UPDATE_ITERATOR_H_
 #define LISSOM_UPDATE_ITERATOR_H_
 
@@ -23,27 +23,30 @@
 
 namespace lissom {
 
-// One step of a feed: a batch, or sequence numbers that no batch explains.
+// One item of a feed: either a batch, or a range of sequence numbers for which
+// the WAL has no batch.
 struct Update {
   // What the sequence numbers of an update were used for.
   enum class Kind : uint8_t {
     // A write. Its changes may be for a column family that was dropped later.
-    // Batches without any change have no sequence, and are not returned.
+    // Batches without any changes have no sequence number, and are not
+    // returned.
     kBatch,
-    // Files were ingested, unless a crash came between. No log has their keys.
+    // Files were ingested, unless a crash interrupted the ingestion. Their keys
+    // are not in the WAL.
     kIngestion,
-    // No log says what these sequences were used for: writes with disable_wal,
-    // column families that were created or dropped, or no change at all, as
-    // after a failed write.
+    // The WAL does not record what these sequence numbers were used for. They
+    // may belong to writes with disable_wal, to creating or dropping a column
+    // family, or to no change at all, as after a failed write.
     kNotLogged,
   };
 
-  Kind kind = Kind::kBatch;     // What this update is.
+  Kind kind = Kind::kBatch;     // The kind of this update.
   uint64_t first_sequence = 0;  // The first sequence number that it covers.
   uint64_t next_sequence = 0;   // Where a new feed would continue.
-  WriteBatch batch = {};        // The changes; empty unless it is a kBatch.
-  // For kNotLogged: writes with disable_wal may be among these sequences. If it
-  // is false, none of them has put or deleted a key.
+  WriteBatch batch = {};        // The changes; empty unless the kind is kBatch.
+  // For kNotLogged, whether writes with disable_wal may be among these sequence
+  // numbers. If false, none of them put or deleted a key.
   bool may_have_writes = false;
 };
 
@@ -53,11 +56,12 @@ class LISSOM_EXPORT UpdateIterator {
   UpdateIterator(const UpdateIterator&) = delete;
   UpdateIterator& operator=(const UpdateIterator&) = delete;
 
-  // Writes the next update to *update and returns true, or returns false if
-  // there is none at the moment. It does not wait: call it again later, and it
-  // continues where it was. The same holds after an error. kUnavailable: the
-  // logs no longer have the next update (Options::keep_wal_bytes). kDataLoss: a
-  // log is damaged.
+  // Stores the next update in *update and returns true, or returns false if
+  // there is currently none. It does not wait. After false or an error, you can
+  // call it again later, and it continues from the same position.
+  // kUnavailable: the next update is no longer in the WAL
+  // (Options::keep_wal_bytes).
+  // kDataLoss: a WAL file is corrupt.
   virtual absl::StatusOr<bool> Next(Update* update) = 0;
 
  protected:

@@ -1,11 +1,12 @@
-// The version of lissom. The macros say which headers a program is compiled
-// with, and the functions which library it runs with. The two can differ if
-// the library is shared.
+// The version of lissom. The macros give the version of the headers that a
+// program is compiled with, and the functions give the version of the library
+// that it runs with. The two can differ if the library is shared.
 //
 //   #if LISSOM_VERSION_NUMBER >= LISSOM_MAKE_VERSION(0, 4, 0)
 //
-// Releases before 0.4.0 lack this header: ask __has_include. Until 1.0 a new
-// minor version may change the binary interface, and so has a new soname.
+// Releases before 0.4.0 do not have this header, so check for it with
+// __has_include. Until 1.0, a new minor version may change the ABI, and
+// therefore has a new soname.
 #ifndef LISSOM_VERSION_H_
 #define LISSOM_VERSION_H_
 
@@ -13,17 +14,17 @@
 
 #include "lissom/export.h"
 
-// The first number of the version. The build reads these three definitions.
+// The major version. The build reads this definition and the next two.
 #define LISSOM_VERSION_MAJOR 0
-// The second number of the version.
+// The minor version.
 #define LISSOM_VERSION_MINOR 7
-// The third number of the version.
+// The patch version.
 #define LISSOM_VERSION_PATCH 0
 
-// Makes one number of a version, for comparisons: 1.2.3 is 1002003.
+// Encodes a version as a single number for comparisons: 1.2.3 is 1002003.
 #define LISSOM_MAKE_VERSION(major, minor, patch) \
   (1000000 * (major) + 1000 * (minor) + (patch))
-// The version of these headers as such a number.
+// The version of these headers, encoded by LISSOM_MAKE_VERSION.
 #define LISSOM_VERSION_NUMBER                                     \
   LISSOM_MAKE_VERSION(LISSOM_VERSION_MAJOR, LISSOM_VERSION_MINOR, \
                       LISSOM_VERSION_PATCH)

@@ -1,5 +1,5 @@
-// FaultInjectionFileSystem passes calls on to another FileSystem and counts
-// them. A test can choose calls that fail.
+// FaultInjectionFileSystem forwards calls to another FileSystem and counts
+// them. A test can make selected calls fail.
 //
 //   auto faulty = std::make_shared<FaultInjectionFileSystem>(base);
 //   options.file_system = faulty;
@@ -39,7 +39,7 @@ namespace lissom {
 enum class FileOp : uint8_t {
   kOpen,
   kCreate,
-  kRead,  // Each request of a ReadBatch counts as one.
+  kRead,  // Each request of a ReadBatch counts as one read.
   kAppend,
   kSync,
   kAllocate,
@@ -66,21 +66,21 @@ struct Fault {
   // What a failing call does.
   enum class Effect : uint8_t {
     kNothing,      // Does nothing and returns the error.
-    kHalf,         // As kNothing, but an append writes half its bytes.
+    kHalf,         // Like kNothing, but an append writes half its bytes.
     kDone,         // Does the work, but returns the error.
     kShortRead,    // Reads only: returns OK and half the bytes.
     kCorruptRead,  // Reads only: returns OK, with a flipped bit in the middle.
   };
 
-  // Only calls of this kind match. Unset: all do.
+  // Only calls of this kind match. If unset, all calls match.
   std::optional<FileOp> op = std::nullopt;
-  // Only calls on files of this kind match. Unset: all do.
+  // Only calls on files of this kind match. If unset, all files match.
   std::optional<IoContext::Kind> kind = std::nullopt;
-  // Only calls whose path contains this text match. Of a rename or a link,
+  // Only calls whose path contains this text match. For a rename or a link,
   // either path may contain it.
   std::string path_contains = {};
 
-  uint64_t skip = 0;       // This many matching calls are passed on first.
+  uint64_t skip = 0;       // This many matching calls are forwarded first.
   bool sticky = false;     // All later matching calls fail, not just one.
   int error_number = EIO;  // The errno of the error.
   Effect effect = Effect::kNothing;  // What the failing call does.
@@ -90,17 +90,17 @@ struct Fault {
 
 class LISSOM_EXPORT FaultInjectionFileSystem final : public FileSystem {
  public:
-  // Passes all calls on to `base`, until a fault is armed.
+  // Forwards all calls to `base` until a fault is armed.
   explicit FaultInjectionFileSystem(std::shared_ptr<FileSystem> base);
   ~FaultInjectionFileSystem() override;
 
-  // Adds a fault, and returns a number for Disarm and hits. Several faults may
-  // be armed at once. Each counts its own matching calls. If several apply to
+  // Adds a fault, and returns an id for Disarm and hits. Several faults may be
+  // armed at once, and each counts its own matching calls. If several apply to
   // one call, the one that was armed first is used.
   uint64_t Arm(Fault fault);
   void Disarm(uint64_t fault);  // Removes a fault.
   void DisarmAll();             // Removes all faults.
-  // Returns how many calls this fault has made fail; 0 for an unknown number.
+  // Returns how many calls this fault has made fail, or 0 for an unknown id.
   uint64_t hits(uint64_t fault) const;
 
   // Returns the number of calls since the start or ResetCounters, including
@@ -111,13 +111,13 @@ class LISSOM_EXPORT FaultInjectionFileSystem final : public FileSystem {
   uint64_t bytes_appended(IoContext::Kind kind) const;
   // Returns the bytes that reads returned.
   uint64_t bytes_read(IoContext::Kind kind) const;
-  // Returns how often a file was appended to or synced after a failed Sync of
-  // it. This is always a bug of the caller, because the content of the file is
-  // unknown then.
+  // Returns how often a file was appended to or synced after a Sync of that
+  // file had failed. This is always a bug in the caller, because the file's
+  // content is unknown after a failed sync.
   uint64_t uses_after_failed_sync() const;
-  void ResetCounters();  // Sets the counters to 0, but not the hits of faults.
+  void ResetCounters();  // Resets the counters, but not the faults' hit counts.
 
-  FileSystem& base() const;  // Returns the file system that gets the calls.
+  FileSystem& base() const;  // Returns the underlying file system.
 
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
       const std::string& path, const IoContext& context) override;
@@ -139,7 +139,7 @@ class LISSOM_EXPORT FaultInjectionFileSystem final : public FileSystem {
   // and counters of this file system.
   absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
       const std::string& path) override;
-  // Is not counted and never fails.
+  // This call is not counted and never fails.
   std::optional<uint64_t> FreeBytes(const std::string& path) override;
   absl::Status LinkFile(const std::string& from, const std::string& to,
                         const IoContext& context) override;

@@ -1,5 +1,5 @@
-// MemoryFileSystem is a complete FileSystem in memory. It can also show what a
-// power cut after any of its operations might have left:
+// MemoryFileSystem is a complete in-memory FileSystem. It can also produce the
+// state that power loss after any of its operations might have left:
 //
 //   auto fs = std::make_shared<MemoryFileSystem>();
 //   options.file_system = fs;
@@ -11,24 +11,25 @@
 //     ... open the database again and check it ...
 //   }
 //
-// Every change is an operation in a log, so its bytes stay in memory as long as
-// the file system exists. An image is a file system of its own: everything in
-// it is durable, nothing is locked, and its log is empty. It shares unchanged
-// pages with the original.
+// Every change is recorded in an operation log, so its bytes stay in memory for
+// as long as the file system exists. A crash image is a separate file system in
+// which everything is durable, nothing is locked, and the operation log is
+// empty. It shares unchanged pages with the original.
 //
-// After a crash each page of 4 KiB that was not synced is old or new,
-// independently of the others. A file has any length that it may have had
-// meanwhile. Each changed name has any of its states. But if a rename has
-// removed a name, the new name has the renamed file or a newer state. Synced
-// bytes and names are always there.
+// After a crash, each unsynced 4 KiB page has either its old or its new
+// content, independently of the other pages. A file can have any length that it
+// may have had since it was synced. Each changed name can be in any of the
+// states that it went through. However, if a rename has removed the old name,
+// the new name refers to the renamed file or to a later state. Synced bytes and
+// names always survive.
 //
-// A file may have several names (hard links), also in several directories. Each
-// name is durable after a sync of its own directory. So if a file is linked and
-// its old name is removed, a crash may lose both names, unless the new one was
-// synced before.
+// A file may have several names (hard links), even in different directories.
+// Each name becomes durable when its own directory is synced. If a file is
+// linked and its old name is removed, a crash may therefore lose both names,
+// unless the new one was synced first.
 //
 // The root directory always exists, and relative paths start there. Open files
-// stay usable after they were removed or renamed, as in POSIX.
+// stay usable after they are removed or renamed, as in POSIX.
 //
 // Link: lissom::testing (pkg-config: lissom-testing).
 // Threads: thread-safe, as FileSystem requires. Open files may outlive the file
@@ -52,12 +53,13 @@ namespace lissom {
 
 // Which unsynced changes survive a crash.
 struct CrashPolicy {
-  // Which pages, lengths and names that were not synced are kept.
+  // Which unsynced pages, lengths and names are kept.
   enum class Kind : uint8_t {
     kSyncedOnly,    // None.
     kEverything,    // All, as after kill -9.
     kRandomSubset,  // A random choice for each page, length and name.
-    kTorn,          // The same, and pages may be torn, even inside a sector.
+    // Like kRandomSubset, but pages may also be torn, even inside a sector.
+    kTorn,
   };
 
   Kind kind = Kind::kSyncedOnly;  // What survives.
@@ -75,10 +77,10 @@ struct CrashPolicy {
   static CrashPolicy Torn(uint64_t seed) { return {Kind::kTorn, seed}; }
 };
 
-// Describes a policy, for the message of a test.
+// Describes a policy, for use in a test's failure message.
 LISSOM_EXPORT std::string ToString(const CrashPolicy& policy);
 
-// One change of a MemoryFileSystem, as its log records it.
+// One change to a MemoryFileSystem, as recorded in its operation log.
 struct MemoryOperation {
   // The calls that change a file system.
   enum class Kind : uint8_t {
@@ -95,12 +97,14 @@ struct MemoryOperation {
     kRemoveDirectory,
     kSyncDirectory,
     kDropUnsynced,  // A sync failed. The dirty pages now count as clean.
-    kSetBytes,      // Made by a test. Name and bytes are durable at once.
-    kSyncFile,      // By its name.
+    // Made by a test. The name and the bytes are durable immediately.
+    kSetBytes,
+    kSyncFile,  // A file was synced by its path.
   };
 
   Kind kind = Kind::kCreate;  // What was done.
-  // The path concerned. An open file has the path with which it was created.
+  // The affected path. For an open file, this is the path with which it was
+  // created.
   std::string path;
   std::string to;       // The new name, for kRename and kLink.
   uint64_t handle = 0;  // The open file, for kCreate to kClose.
@@ -118,12 +122,12 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
  public:
   // The options of a MemoryFileSystem.
   struct Options {
-    // Keep a log of the operations. Without it CrashImageNow works, but
-    // CrashImage and CrashReplayer do not.
+    // Keep an operation log. Without it, CrashImageNow works, but CrashImage
+    // and CrashReplayer do not.
     bool record_operations = true;
   };
 
-  // Makes a file system that has only an empty root directory.
+  // Creates a file system that has only an empty root directory.
   MemoryFileSystem();
   explicit MemoryFileSystem(const Options& options);
   MemoryFileSystem(const MemoryFileSystem&) = delete;
@@ -151,29 +155,31 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
                         const IoContext& context) override;
   absl::Status SyncFile(const std::string& path,
                         const IoContext& context) override;
-  // Is durable at once. The log of operations has it as kSetBytes.
+  // The hole is durable immediately. The operation log records it as kSetBytes.
   absl::Status PunchHole(const std::string& path, uint64_t offset,
                          uint64_t size, const IoContext& context) override;
 
   // Returns the number of operations that have succeeded. Crash point n lies
   // after the first n operations.
   size_t operation_count() const;
-  // Returns operation `index` of the log. Requires: index < operation_count(),
-  // and operations are recorded.
+  // Returns entry `index` of the operation log. Requires: index <
+  // operation_count(), and operations are recorded.
   MemoryOperation operation(size_t index) const;
 
-  // Returns what a power cut after the first `after_operations` operations
-  // might have left. Requires: after_operations <= operation_count(). Cost:
-  // replays all of them. If you need many images, use a CrashReplayer.
+  // Returns the state that power loss after the first `after_operations`
+  // operations might have left. It replays all of these operations, so use a
+  // CrashReplayer if you need many images.
+  // Requires: after_operations <= operation_count().
   std::shared_ptr<MemoryFileSystem> CrashImage(size_t after_operations,
                                                const CrashPolicy& policy) const;
-  // Returns what a power cut at this moment might leave, without replaying.
+  // Returns the state that power loss at this moment might leave, without
+  // replaying any operations.
   std::shared_ptr<MemoryFileSystem> CrashImageNow(
       const CrashPolicy& policy) const;
   // Returns a copy of the current state.
   std::shared_ptr<MemoryFileSystem> Clone() const;
 
-  // Does to a file what a failed fsync does: its dirty pages stay readable but
+  // Simulates a failed fsync of a file: its dirty pages stay readable, but
   // count as clean. No later Sync makes them durable, so a crash loses them.
   // kDataLoss: the file does not exist.
   absl::Status DropUnsynced(const std::string& path);
@@ -181,11 +187,13 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
   // Returns the whole content of a file.
   absl::StatusOr<std::string> GetBytes(const std::string& path) const;
   // Replaces the content of a file, or creates the file in an existing
-  // directory. The change is durable at once.
+  // directory. The change is durable immediately.
   absl::Status SetBytes(const std::string& path, std::string_view bytes);
-  // Inverts one bit of a file, durably. kInvalidArgument: the file is shorter.
+  // Durably inverts one bit of a file.
+  // kInvalidArgument: the bit is beyond the end of the file.
   absl::Status FlipBit(const std::string& path, uint64_t bit);
-  // Shortens a file, durably. kInvalidArgument: it has fewer than `size` bytes.
+  // Durably truncates a file.
+  // kInvalidArgument: the file has fewer than `size` bytes.
   absl::Status Truncate(const std::string& path, uint64_t size);
   // Returns the full paths of all files, ordered by name in each directory.
   std::vector<std::string> Files() const;
@@ -201,11 +209,11 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
   std::shared_ptr<State> state_;
 };
 
-// Replays the log of a MemoryFileSystem step by step, and makes crash images at
-// its current position. Cost of an image: proportional to the number of files
-// and of unsynced pages.
-// Threads: thread-compatible. Several replayers may read one log, even while it
-//   grows.
+// Replays the operation log of a MemoryFileSystem step by step, and creates
+// crash images at its current position. The cost of an image is proportional to
+// the number of files and of unsynced pages.
+// Threads: thread-compatible. Several replayers may read the same operation
+// log, even while it grows.
 class LISSOM_EXPORT CrashReplayer {
  public:
   // Starts at operation 0. `fs` may be destroyed before the replayer.
@@ -216,10 +224,11 @@ class LISSOM_EXPORT CrashReplayer {
 
   // Returns the number of operations that were replayed.
   size_t position() const { return position_; }
-  // Replays the log up to this number of operations. Requires: position() <=
-  // after_operations <= the log's length.
+  // Replays the operation log up to this number of operations.
+  // Requires: position() <= after_operations <= the length of the operation
+  // log.
   void AdvanceTo(size_t after_operations);
-  // Returns what a power cut at position() might have left.
+  // Returns the state that power loss at position() might have left.
   std::shared_ptr<MemoryFileSystem> Image(const CrashPolicy& policy) const;
 
  private:
