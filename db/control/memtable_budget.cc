@@ -9,12 +9,29 @@
 namespace lissom {
 
 bool MemtableBudget::MemtableHasGrown(size_t bytes) {
-  if (deps_.memory.IsCrowded()) deps_.writes.NeedRoom();
-  if (deps_.families.others().empty()) {
-    return deps_.memory.Grown(deps_.member, bytes);
-  }
+  if (deps_.families.others().empty()) return ReportGrowth(bytes);
   NoteFamilyGrowth();
   return false;
+}
+
+bool MemtableBudget::ReportGrowth(size_t bytes) {
+  const bool must_seal = deps_.memory.Grown(deps_.member, bytes);
+  if (!deps_.memory.IsCrowded()) return must_seal;
+  MutexLock lock(deps_.mu);
+  if (!ExceedsEqualShare()) return must_seal;
+  // Writes wait only for a flush of their own database, so there must be one.
+  deps_.writes.NeedRoom();
+  return must_seal || queue_.sealed_bytes() == 0;
+}
+
+size_t MemtableBudget::ActiveBytes() const {
+  return deps_.families.default_keyspace().active_bytes() +
+         deps_.writes.family_bytes();
+}
+
+bool MemtableBudget::ExceedsEqualShare() const {
+  return deps_.memory.IsCrowded() &&
+         ActiveBytes() + queue_.sealed_bytes() > deps_.memory.equal_share();
 }
 
 // If the active memtables of all families use more than their part of the
@@ -29,13 +46,11 @@ void MemtableBudget::NoteFamilyGrowth() {
   const size_t part = are_many ? share / 4 * 3 : share / 2;
   const size_t bytes =
       deps_.writes.memtable()->memory_bytes() + deps_.writes.family_bytes();
-  const bool is_crowded =
-      deps_.memory.Grown(deps_.member, bytes) || bytes > part;
+  const bool is_crowded = ReportGrowth(bytes) || bytes > part;
   // An empty memtable uses memory, too. If there are so many of them that they
   // use most of it, sealing one frees little and makes a tiny table. So their
   // content must be as large as they were when they were empty.
   const size_t min_bytes = 2 * deps_.writes.empty_family_bytes();
-  if (deps_.memory.IsCrowded()) deps_.writes.NeedRoom();
   if (is_crowded && bytes >= min_bytes) {
     seal_largest_ = true;
     deps_.writes.NeedRoom();
@@ -120,9 +135,7 @@ void MemtableBudget::WatchKeptMemory() {
 }
 
 bool MemtableBudget::MaySeal(const Keyspaces& sealing) {
-  const size_t active_bytes = deps_.families.default_keyspace().active_bytes() +
-                              deps_.writes.family_bytes();
-  return !FlushesHoldTheirPart(active_bytes) && !queue_.is_full() &&
+  return !FlushesHoldTheirPart(ActiveBytes()) && !queue_.is_full() &&
          std::all_of(sealing.begin(), sealing.end(),
                      [](const Keyspace* keyspace)
                          LISSOM_DB_LOCKED { return keyspace->MaySeal(); });
@@ -138,7 +151,7 @@ bool MemtableBudget::FlushesHoldTheirPart(size_t active_bytes) const {
 bool MemtableBudget::FlushesHoldTooMuch(size_t large_bytes) {
   const size_t sealed_bytes = queue_.sealed_bytes();
   if (sealed_bytes == 0) return false;
-  if (deps_.memory.IsCrowded()) return true;
+  if (ExceedsEqualShare()) return true;
   const size_t others =
       sealed_bytes - deps_.families.default_keyspace().sealed_bytes();
   return large_bytes != 0 &&

@@ -44,6 +44,9 @@ class MemtableBudget {
   void NoteSealed() LISSOM_DB_LOCKED;
   void ReportActiveBytes() LISSOM_DB_LOCKED;
   void NoteShape() LISSOM_DB_LOCKED;
+  // Do the memtables of all databases exceed their common limit, while this
+  // database holds more than its equal share of it?
+  bool ExceedsEqualShare() const LISSOM_DB_LOCKED;
   // Are there so few sealed memtables that these may be sealed, too?
   bool MaySeal(const Keyspaces& sealing) LISSOM_DB_LOCKED;
   // Do the memtables that are being flushed need so much memory that writes
@@ -58,6 +61,10 @@ class MemtableBudget {
   // use more than half of the share, or more than the active ones leave. No
   // other may be sealed until a flush has ended.
   bool FlushesHoldTheirPart(size_t active_bytes) const LISSOM_DB_LOCKED;
+  // Tells the shared memory that the active memtables use `bytes`. True: the
+  // largest ones must be sealed.
+  bool ReportGrowth(size_t bytes);
+  size_t ActiveBytes() const LISSOM_DB_LOCKED;
   void WatchKeptMemory() LISSOM_DB_LOCKED;
 
   const DbDeps deps_;

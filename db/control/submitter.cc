@@ -98,6 +98,9 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
   metrics.Add(Counter::kBatchesWritten);
   metrics.Add(Counter::kKeysWritten, request.count);
   metrics.Add(Counter::kBytesWritten, request.bytes());
+  if (request.memtable_bytes() > deps_.memory.equal_share()) [[unlikely]] {
+    controller_.MakeRoomAfterLargeWrite(request.wait_limit);
+  }
   return std::move(outcome.status);
 }
 

@@ -25,6 +25,29 @@ absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit) {
                                      : WaitForRoom(/*sealing=*/{}, wait_limit);
 }
 
+void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
+  const auto exceeds_share = [this] {
+    MutexLock lock(deps_.mu);
+    return budget_.ExceedsEqualShare();
+  };
+  const auto flush = [&]() -> absl::Status {
+    budget_.MemtableHasGrown(deps_.writes.memtable()->CountMemory());
+    while (exceeds_share()) {
+      const Keyspaces largest = deps_.sealer.LargestKeyspaces();
+      if (largest.empty()) break;
+      budget_.TakeSealLargest();  // The next leader need not repeat this seal.
+      LISSOM_RETURN_IF_ERROR(WaitForRoom(largest, wait_limit));
+      LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+      LISSOM_RETURN_IF_ERROR(
+          deps_.sealer.SealMemtables(largest, /*more=*/true, wait_limit));
+      LISSOM_RETURN_IF_ERROR(WaitForRoom(/*sealing=*/{}, wait_limit));
+    }
+    return absl::OkStatus();
+  };
+  // The write has succeeded. An error that lasts fails the next one.
+  Quietly([&] { deps_.writes.RunExclusive(flush, wait_limit).IgnoreError(); });
+}
+
 absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
                                           const WaitLimit& wait_limit) {
   std::optional<Stall> stall;
@@ -61,8 +84,8 @@ absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
 
 std::optional<WriteController::Stall> WriteController::Obstacle(
     const Keyspaces& sealing, size_t large_bytes) {
-  if (sealing.empty() ? budget_.FlushesHoldTooMuch(large_bytes)
-                      : !budget_.MaySeal(sealing)) {
+  if (budget_.FlushesHoldTooMuch(sealing.empty() ? large_bytes : 0) ||
+      (!sealing.empty() && !budget_.MaySeal(sealing))) {
     return Stall{.cause = StallCause::kMemtables,
                  .keyspace = sealing.size() == 1 ? sealing.front() : nullptr};
   }

@@ -41,8 +41,11 @@ void MemtableMemory::SetSizes(const Sizes& sizes) {
 
 void MemtableMemory::PublishLimits() {
   share_ = sizes_.share;
-  crowded_at_ =
-      sizes_.limits_one || members_.size() > 1 ? sizes_.limit : SIZE_MAX;
+  const size_t members = std::max<size_t>(members_.size(), 1);
+  const bool is_limited = sizes_.limits_one || members > 1;
+  crowded_at_ = is_limited ? sizes_.limit : SIZE_MAX;
+  equal_share_ = is_limited ? std::max(sizes_.limit / members, kMinBytesToFlush)
+                            : SIZE_MAX;
   max_with_kept_ = watcher_ == nullptr ? sizes_.kept : sizes_.limit;
   chunks_->set_max_early(
       std::clamp<size_t>(sizes_.limit / 16 / kHugePageBytes, 1, 8));
@@ -79,15 +82,7 @@ bool MemtableMemory::Grown(Member& member, size_t bytes) {
   if (member.active_bytes_ < kMinBytesToFlush) member.since_ = written_;
   written_ += Excess(bytes, member.active_bytes_);
   SetActive(member, bytes);
-  if (!IsCrowded()) asked_bytes_ = 0;
-  // A writer that only has others flushed would never wait, however far their
-  // flushes fall behind. Its own flush takes its turn after theirs.
-  const bool seals =
-      (asked_bytes_ > sizes_.limit / 32 && bytes >= kMinBytesToFlush &&
-       bytes * members_.size() >= sizes_.limit / 8) ||
-      FlushExcessFor(&member);
-  if (seals) asked_bytes_ = 0;
-  return seals;
+  return FlushExcessFor(&member);
 }
 
 void MemtableMemory::StillHolds(Member& member, size_t bytes) {
@@ -95,8 +90,6 @@ void MemtableMemory::StillHolds(Member& member, size_t bytes) {
   // If only some families were sealed, the others keep a part of the age.
   if (bytes < member.active_bytes_) {
     member.since_ += (written_ - member.since_) / 2;
-  } else {
-    asked_bytes_ = Excess(asked_bytes_, bytes - member.active_bytes_);
   }
   SetActive(member, bytes);
 }
@@ -112,7 +105,6 @@ bool MemtableMemory::FlushExcessFor(const Member* caller) {
     Member* const next = NextToFlush();
     if (next == nullptr) return false;
     if (next == caller) return true;
-    asked_bytes_ += next->active_bytes_;
     SetActive(*next, 0);
     next->FlushSoon();
   }

@@ -8,8 +8,12 @@
 // those of one database must be sealed: the one whose bytes, times the bytes
 // that all have written since its last seal, are the most. So the memory of
 // idle databases goes to busy ones. The last quarter is for memtables that are
-// being flushed. When all memtables together exceed the limit (IsCrowded),
-// writers wait for a flush of their own database, never for that of another.
+// being flushed.
+//
+// If the flushes fall behind, all memtables together exceed the limit
+// (IsCrowded). A database that holds more than its equal share of the limit
+// then flushes its memtables, and its writers wait for that. Other databases do
+// not wait, so the total can reach twice the limit.
 //
 // What the memtables leave of the limit may stay in chunks(), but only while a
 // member watches that it is used. What memtables and kept chunks take beyond
@@ -78,9 +82,13 @@ class MemtableMemory {
   void StillHolds(Member& member, size_t bytes);
   // Begins more flushes if the active memtables still use too much.
   void FlushExcess();
-  // Do memtables use so much memory that writers must wait for a flush?
+  // Do all memtables together exceed the limit?
   bool IsCrowded() const {
     return bytes() > crowded_at_.load(std::memory_order_relaxed);
+  }
+  // The limit divided by the number of members. SIZE_MAX if no limit applies.
+  size_t equal_share() const {
+    return equal_share_.load(std::memory_order_relaxed);
   }
 
   // Reports that the memory of a memtable has changed from `before` to `now`
@@ -111,9 +119,10 @@ class MemtableMemory {
   std::atomic<size_t> bytes_{0};
   std::atomic<size_t> lent_{0};
   std::atomic<size_t> balances_{0};  // Calls of Balance that are not served.
-  // PublishLimits derives these three for those who do not hold mu_.
+  // PublishLimits derives these four for those who do not hold mu_.
   std::atomic<size_t> share_{0};
   std::atomic<size_t> crowded_at_{0};
+  std::atomic<size_t> equal_share_{0};
   std::atomic<size_t> max_with_kept_{0};
 
   mutable Mutex mu_;  // Taken after a database's, and before an executor's.
@@ -122,8 +131,6 @@ class MemtableMemory {
   const Member* watcher_ ABSL_GUARDED_BY(mu_) = nullptr;
   size_t active_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // Of all members.
   uint64_t written_ ABSL_GUARDED_BY(mu_) = 0;     // All their growth.
-  // What others were asked to flush since a writer has last sealed its own.
-  size_t asked_bytes_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 }  // namespace lissom

@@ -229,6 +229,61 @@ TEST_F(ResourceManagerTest, MemoryAndFlushesGrowNoFasterThanTheDatabases) {
   }
 }
 
+// No task runs in this test, as if a slow rate limiter held up every flush.
+TEST_F(ResourceManagerTest, SlowFlushesStopOnlyDatabasesAboveTheirEqualShare) {
+  const auto resources = *ResourceManager::Create(16 * kMiB);
+  std::vector<std::unique_ptr<DB>> all(30);
+  for (size_t i = 0; i < all.size(); ++i) {
+    all[i] = Open(absl::StrCat(i), With(resources));
+  }
+  const std::unique_ptr<DB> small = Open("small", With(resources));
+  const std::string value(1000, 'v');
+  for (size_t i = 0; i < all.size(); ++i) {
+    const ColumnFamily family = i % 3 == 0
+                                    ? *all[i]->CreateColumnFamily({}, "other")
+                                    : all[i]->DefaultColumnFamily();
+    absl::Status status;
+    for (int key = 0; status.ok(); ++key) {
+      status =
+          all[i]->Put({.no_slowdown = true}, family, absl::StrCat(key), value);
+    }
+    ASSERT_TRUE(absl::IsUnavailable(status)) << status;
+  }
+  EXPECT_LE(resources->memtable_bytes(), resources->memtable_limit() / 4 * 9);
+
+  // Its flush has to queue behind those of the other databases.
+  ASSERT_OK(small->Put({.no_slowdown = true}, "key", value));
+  ASSERT_OK(small->Flush({.wait = false}));
+  for (int key = 0; key < 50; ++key) {
+    ASSERT_OK(small->Put({.no_slowdown = true}, absl::StrCat(key), value));
+  }
+  for (const auto& db : all) ASSERT_OK(db->Put({}, "key", value));
+}
+
+TEST_F(ResourceManagerTest, OneLargeBatchInEachDatabaseStaysWithinTheBudget) {
+  const auto resources = *ResourceManager::Create(16 * kMiB);
+  std::vector<std::unique_ptr<DB>> all(20);
+  for (size_t i = 0; i < all.size(); ++i) {
+    all[i] = Open(absl::StrCat(i), With(resources));
+  }
+  for (size_t i = 0; i < all.size(); ++i) {
+    std::vector<ColumnFamily> families = {all[i]->DefaultColumnFamily()};
+    while (i % 2 == 0 && families.size() < 4) {
+      families.push_back(
+          *all[i]->CreateColumnFamily({}, absl::StrCat(families.size())));
+    }
+    WriteBatch batch;
+    for (size_t key = 0; key < 900; ++key) {
+      batch.Put(families[key % families.size()], absl::StrCat(key),
+                std::string(1000, 'v'));
+    }
+    ASSERT_OK(all[i]->Write({}, batch));
+    uint64_t bytes = 0;
+    for (const auto& db : all) bytes += db->GetMetrics().memtable_bytes;
+    ASSERT_LE(bytes, 2 * resources->memtable_limit()) << i;
+  }
+}
+
 TEST_F(ResourceManagerTest, TheCacheIsResizedWhileInUse) {
   const auto resources = *ResourceManager::Create(64 * kMiB);
   std::unique_ptr<DB> db = Open("db", With(resources));

@@ -128,17 +128,18 @@ TEST_F(MemtableMemoryTest, TheCacheGivesWayToMoreThanTheShare) {
   EXPECT_EQ(FillCache(), full);
 }
 
-TEST_F(MemtableMemoryTest, AWriterSealsItsOwnIfTheFlushesOfOthersFallBehind) {
-  std::vector<Database> all(100);
-  size_t written = 0;
+TEST_F(MemtableMemoryTest, TheEqualShareFollowsTheMembersAndTheLimit) {
+  memory_->Join(a_);
+  EXPECT_EQ(memory_->equal_share(), SIZE_MAX);
+  memory_->Join(b_);
+  EXPECT_EQ(memory_->equal_share(), 8 * kMiB);
+  memory_->Leave(b_);
+  memory_->SetSizes({.limit = kMiB, .limits_one = true});
+  EXPECT_EQ(memory_->equal_share(), kMiB);
+  std::vector<Database> all(1000);
   for (Database& database : all) memory_->Join(database);
-  for (Database& database : all) {
-    memory_->Count(0, kMiB / 2);
-    written += kMiB / 2;
-    if (memory_->Grown(database, kMiB / 2)) break;
-  }
-  EXPECT_GT(written, 16 * kMiB);
-  EXPECT_LE(written, 18 * kMiB);
+  EXPECT_GT(memory_->equal_share(), size_t{16} << 10)
+      << "more than an empty memtable";
 }
 
 TEST_F(MemtableMemoryTest, KeptMemoryCountsWithinTheLimitAndForTheCache) {
