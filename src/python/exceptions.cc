@@ -83,20 +83,21 @@ void AddExceptions(PyObject* module) {
                     "offset", Py_None, "key", Py_None, "transient", Py_False));
   PyObject* const error =
       add("Error", PyExc_OSError,
-          "A call has failed. If `transient` is true, it may succeed later.",
+          "A call failed. If `transient` is true, a retry may succeed.",
           attributes.get());
   const Ref also_value_error = Own(PyTuple_Pack(2, error, PyExc_ValueError));
   exception_classes = {
       error,
       add("InvalidArgument", also_value_error.get(),
-          "An argument or an option is wrong. Nothing was changed."),
-      add("Conflict", error, "The transaction cannot commit. Begin it again."),
-      add("Timeout", error, "The time to wait for a lock has passed."),
-      add("Damage", error, "The file `filename` is damaged or missing."),
+          "An argument or an option is invalid. Nothing was changed."),
+      add("Conflict", error,
+          "The transaction cannot commit. Retry it from the beginning."),
+      add("Timeout", error, "The wait for a lock timed out."),
+      add("Damage", error, "The file `filename` is corrupt or missing."),
       add("Locked", error, "The database is open for writing elsewhere."),
       add("Forked", error, "The database belongs to the parent process."),
       add("Closed", error,
-          "The database, or another object of lissom, has ended.")};
+          "The database or another lissom object is closed or has finished.")};
 }
 
 void Raise(const absl::Status& status) {

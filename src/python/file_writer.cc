@@ -169,19 +169,20 @@ Ref EndFile(FileWriter& writer, const Arguments&) {
 
 void AddFileWriterType(PyObject* module) {
   static PyMethodDef methods[] = {
-      Method<PutInFile>("put",
-                        "put($self, key, value)\n--\n\n"
-                        "Adds a value. Its key must come after the last one."),
+      Method<PutInFile>(
+          "put",
+          "put($self, key, value)\n--\n\n"
+          "Adds a value. Its key must sort after the previous key."),
       Method<DeleteInFile>(
           "delete",
           "delete($self, key)\n--\n\n"
-          "Adds the deletion of a key, which must come after the last one."),
+          "Adds a deletion. Its key must sort after the previous key."),
       Method<DeleteRangeInFile>(
           "delete_range",
           "delete_range($self, start, stop)\n--\n\n"
-          "Deletes the keys from `start` on and before `stop` that the "
-          "database has.\n\n"
-          "The file's own values stay. Ranges may come in any order."),
+          "Deletes the database's existing keys in the range [start, stop).\n\n"
+          "Values in this file are not affected. Ranges may be added in any "
+          "order."),
       Method<CreateFile>("_create"),
       Method<SizeOfFile>("_size"),
       Method<HasFileEnded>("_has_ended"),

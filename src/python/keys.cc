@@ -151,19 +151,22 @@ void AddReaderAndWriter(PyObject* module, PyTypeObject* view_type) {
       Method<Put>(
           "put",
           "put($self, key, value, *, sync=False, expire_after=None)\n--\n\n"
-          "Sets the value of a key. With `sync` it survives a power cut.\n\n"
-          "It is gone after `expire_after`, in seconds or as a timedelta."),
+          "Sets the value of a key. With `sync`, the write survives power "
+          "loss.\n\n"
+          "The value expires after `expire_after`, given in seconds or as a "
+          "timedelta."),
       Method<Merge>("merge",
                     "merge($self, key, operand, *, sync=False)\n--\n\n"
-                    "Changes a value with the family's merge operator, without "
-                    "reading it."),
+                    "Changes a key's value without reading it.\n\n"
+                    "The column family's merge operator combines `operand` "
+                    "with the old value."),
       Method<Delete>("delete",
                      "delete($self, key, *, sync=False)\n--\n\n"
                      "Deletes a key, which need not exist."),
       Method<DeleteRange>(
           "delete_range",
           "delete_range($self, start, stop, *, sync=False)\n--\n\n"
-          "Deletes all keys from `start` on and before `stop`, in one step."),
+          "Atomically deletes all keys in the range [start, stop)."),
       Method<Encode>("_encode"),
       {}};
   PyType_Slot reader[] = {Slot(Py_mp_subscript, Entry<GetItem>::Run),

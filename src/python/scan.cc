@@ -277,16 +277,16 @@ void AddIteratorTypes(PyObject* module) {
   static const PyMethodDef kClose = Method<CloseScanner>(
       "close",
       "close($self)\n--\n\n"
-      "Ends the scan early, and releases the memory and files it keeps.");
+      "Ends the scan early, and releases the memory and files it holds.");
   static PyMethodDef of_scan[] = {kClose, {}};
   static PyMethodDef of_iterator[] = {
       kClose,
-      Method<SeekScanner>(
-          "seek",
-          "seek($self, key=None, *, reverse=None)\n--\n\n"
-          "Goes on at `key`, or at the next key in its direction, and returns "
-          "itself.\n\n"
-          "Without a key it begins again. `reverse` sets the direction."),
+      Method<SeekScanner>("seek",
+                          "seek($self, key=None, *, reverse=None)\n--\n\n"
+                          "Seeks to `key` or the next key in its direction, "
+                          "and returns itself.\n\n"
+                          "Without a key, it restarts from the beginning. "
+                          "`reverse` sets the direction."),
       Method<EnterScanner>("__enter__"),
       Method<ExitScanner>("__exit__"),
       {}};

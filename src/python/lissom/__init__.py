@@ -7,8 +7,8 @@
         for key, value in db.items(prefix=b"o"):
             print(key, value)
 
-A write survives the end of the process. With sync=True it also survives a
-power cut. The manual's page "Python" has the rest.
+A write survives if the process exits or crashes. With sync=True it also
+survives power loss. See the page "Python" in the manual for more.
 """
 from __future__ import annotations
 
@@ -44,28 +44,36 @@ def open(path: StrOrBytesPath, *, create: bool = False,
          read_only: bool = False, wait: float | timedelta = 0,
          families: Mapping[str, _options.Options] | None = None,
          **options: object) -> Database:
-    """Opens the database in a directory. With `create` it makes one if needed.
+    """Opens the database in a directory. With `create`, creates it if needed.
 
-    One process can write to it. Any others can open it with `read_only`. A
-    second writer waits `wait` seconds for the first to close it, and then
-    raises Locked.
+    Only one process at a time can write to a database. Any number of others
+    can open it with `read_only`. A second writer waits up to `wait` seconds
+    for the first one to close the database, and then raises Locked.
 
-    The options are those of the manual, such as memory_budget=256 << 20 or
-    expire_after=3600. Those that belong to the data are saved, and hold at the
-    next open, too. `families` has the options of other column families by
-    their names.
+    The other keyword arguments are the options that the manual describes, such
+    as memory_budget=256 << 20 or expire_after=3600. Options that belong to the
+    data are saved, and also apply the next time the database is opened.
+    `families` maps the names of other column families to their options.
     """
     return Database(path, create=create, read_only=read_only, wait=wait,
                     families=families, **options)
 
 
 def destroy(path: StrOrBytesPath) -> None:
-    """Removes a database that is not open. It removes no other files."""
+    """Deletes a database that is not open.
+
+    Other files in the directory are left alone, unless they have names that
+    lissom uses for its own files.
+    """
     _core.destroy(os.fsencode(path))
 
 
 class Backup(NamedTuple):
-    """One backup. If it is `damaged`, its time and size are not known."""
+    """Describes one backup.
+
+    If `damaged` is true, the backup is corrupt, and its time and size are
+    unknown.
+    """
 
     number: int
     time: float
@@ -74,15 +82,16 @@ class Backup(NamedTuple):
 
 
 def backups(directory: StrOrBytesPath) -> list[Backup]:
-    """Returns the backups in a directory, the oldest first."""
+    """Returns the backups in a directory, oldest first."""
     return [Backup(*row) for row in _core.list_backups(os.fsencode(directory))]
 
 
 def restore(directory: StrOrBytesPath, path: StrOrBytesPath, *,
             number: int | None = None, file_mode: int = 0o600) -> None:
-    """Makes a database of the newest backup, or of the one with this number.
+    """Restores the newest backup, or the one with the given `number`.
 
-    `path` must be absent or an empty directory. Ctrl-C stops it.
+    `path` must be an empty directory or must not exist. Ctrl-C interrupts the
+    call.
     """
     if number is None:
         found = backups(directory)
@@ -94,10 +103,10 @@ def restore(directory: StrOrBytesPath, path: StrOrBytesPath, *,
 
 
 class DoubtfulRange(NamedTuple):
-    """Keys that may be missing or wrong after a repair.
+    """A range of keys that may be missing or wrong after a repair.
 
-    It includes `first` and `last`; None means no limit. An empty `family`
-    stands for any.
+    The range includes `first` and `last`; None means that it is unbounded on
+    that side. If `family` is empty, any column family may be affected.
     """
 
     family: str
@@ -107,7 +116,7 @@ class DoubtfulRange(NamedTuple):
 
 
 class Repair(NamedTuple):
-    """What a repair has done. If not `repaired`, there was no damage."""
+    """The result of a repair. If `repaired` is false, nothing was corrupt."""
 
     repaired: bool
     ranges: list[DoubtfulRange]
@@ -117,10 +126,11 @@ class Repair(NamedTuple):
 def repair(path: StrOrBytesPath, *,
            families: Mapping[str, _options.Options] | None = None,
            **options: object) -> Repair:
-    """Saves what can be saved of a damaged database that is not open.
+    """Salvages as much data as possible from a corrupt database.
 
-    It deletes nothing: files that it cannot use go to `lost_directory`. It
-    needs options only if the database's file of options is damaged, too.
+    The database must not be open. The repair deletes nothing: files that it
+    cannot use are moved to `lost_directory`. You need to pass options only if
+    the database's OPTIONS file is also corrupt.
     """
     repaired, ranges, lost = _core.repair(
         os.fsencode(path), _options.of_database(False, options),

@@ -20,7 +20,7 @@ version: str
 
 
 class Error(OSError):
-    """A call has failed. If `transient` is true, it may succeed later."""
+    """A call failed. If `transient` is true, a retry may succeed."""
 
     offset: int | None
     key: bytes | None
@@ -28,19 +28,19 @@ class Error(OSError):
 
 
 class InvalidArgument(Error, ValueError):
-    """An argument or an option is wrong. Nothing was changed."""
+    """An argument or an option is invalid. Nothing was changed."""
 
 
 class Conflict(Error):
-    """The transaction cannot commit. Begin it again."""
+    """The transaction cannot commit. Retry it from the beginning."""
 
 
 class Timeout(Error):
-    """The time to wait for a lock has passed."""
+    """The wait for a lock timed out."""
 
 
 class Damage(Error):
-    """The file `filename` is damaged or missing."""
+    """The file `filename` is corrupt or missing."""
 
 
 class Locked(Error):
@@ -52,7 +52,7 @@ class Forked(Error):
 
 
 class Closed(Error):
-    """The database, or another object of lissom, has ended."""
+    """The database or another lissom object is closed or has finished."""
 
 
 class Scan(abc.Iterator[_T_co]):
@@ -62,25 +62,25 @@ class Scan(abc.Iterator[_T_co]):
     def __contains__(self, entry: object, /) -> bool: ...
 
     def close(self) -> None:
-        """Ends the scan early, and releases the memory and files it keeps."""
+        """Ends the scan early, and releases the memory and files it holds."""
 
 
 class Iterator(abc.Iterator[tuple[bytes, bytes]]):
-    """An iterator over keys and values that can also seek and turn around."""
+    """An iterator over keys and values that can seek and change direction."""
 
     def __next__(self) -> tuple[bytes, bytes]: ...
     def __contains__(self, entry: object, /) -> bool: ...
 
     def seek(self, key: _Data | None = None, *,
              reverse: bool | None = None) -> Iterator:
-        """Goes on at `key`, or at the next key in its direction, and returns
-        itself.
+        """Seeks to `key` or the next key in its direction, and returns itself.
 
-        Without a key it begins again. `reverse` sets the direction.
+        Without a key, it restarts from the beginning. `reverse` sets the
+        direction.
         """
 
     def close(self) -> None:
-        """Ends the scan early, and releases the memory and files it keeps."""
+        """Ends the scan early, and releases the memory and files it holds."""
 
     def __enter__(self) -> Iterator: ...
     def __exit__(self, *exception: object) -> None: ...
@@ -156,15 +156,18 @@ class Reader(View):
 class Writer(View):
     def put(self, key: _Data, value: _Data | int, *, sync: bool = False,
             expire_after: float | timedelta | None = None) -> None:
-        """Sets the value of a key. With `sync` it survives a power cut.
+        """Sets the value of a key. With `sync`, the write survives power loss.
 
-        It is gone after `expire_after`, in seconds or as a timedelta.
+        The value expires after `expire_after`, given in seconds or as a
+        timedelta.
         """
 
     def merge(self, key: _Data, operand: _Data | int, *,
               sync: bool = False) -> None:
-        """Changes a value with the family's merge operator, without reading
-        it.
+        """Changes a key's value without reading it.
+
+        The column family's merge operator combines `operand` with the old
+        value.
         """
 
     def delete(self, key: _Data, *, sync: bool = False) -> None:
@@ -172,7 +175,7 @@ class Writer(View):
 
     def delete_range(self, start: _Data, stop: _Data, *,
                      sync: bool = False) -> None:
-        """Deletes all keys from `start` on and before `stop`, in one step."""
+        """Atomically deletes all keys in the range [start, stop)."""
 
     def __setitem__(self, key: _Data, value: _Data | int, /) -> None: ...
     def __delitem__(self, key: _Data, /) -> None: ...
@@ -181,16 +184,15 @@ class Writer(View):
 
 class FileWriter:
     def put(self, key: _Data, value: _Data | int) -> None:
-        """Adds a value. Its key must come after the last one."""
+        """Adds a value. Its key must sort after the previous key."""
 
     def delete(self, key: _Data) -> None:
-        """Adds the deletion of a key, which must come after the last one."""
+        """Adds a deletion. Its key must sort after the previous key."""
 
     def delete_range(self, start: _Data, stop: _Data) -> None:
-        """Deletes the keys from `start` on and before `stop` that the database
-        has.
+        """Deletes the database's existing keys in the range [start, stop).
 
-        The file's own values stay. Ranges may come in any order.
+        Values in this file are not affected. Ranges may be added in any order.
         """
 
     def __setitem__(self, key: _Data, value: _Data | int, /) -> None: ...

@@ -31,9 +31,10 @@ class _Origin(NamedTuple):
 
 
 def when_unlocked(call: Callable[[], _T], wait: float | timedelta) -> _T:
-    """Repeats a call that raises Locked, for `wait` seconds.
+    """Retries a call that raises Locked, for up to `wait` seconds.
 
-    The engine's own lock_wait would not end at Ctrl-C or another signal.
+    The engine's own lock_wait cannot be interrupted by Ctrl-C or another
+    signal.
     """
     if isinstance(wait, timedelta):
         wait = wait.total_seconds()
@@ -72,25 +73,28 @@ class Family(ReaderWriter):
         return self._family_name()
 
     def expiry(self, key: Data) -> float:
-        """Returns when a value expires, as time.time() counts, or math.inf."""
+        """Returns a key's expiry time as a Unix timestamp, or math.inf."""
         seconds = self._expiry(key)
         if seconds is None:
             raise KeyError(key)
         return seconds
 
     def clear(self) -> None:
-        """Deletes all keys of this family in one step, however many."""
+        """Deletes all keys of this column family in one atomic step."""
         with self.batch() as batch, self.snapshot() as now:
             now._clear_through(batch)
 
     def snapshot(self) -> Snapshot:
-        """Returns this family as it is now; `family` gives the others."""
+        """Returns a snapshot of this column family.
+
+        Use the snapshot's `family` method to read other column families.
+        """
         snapshot = Snapshot.__new__(Snapshot)
         snapshot._begin_snapshot(self)
         return snapshot
 
     def batch(self, *, sync: bool = False) -> Batch:
-        """Begins a batch. With `sync` its changes survive a power cut."""
+        """Begins a batch. With `sync`, its changes survive power loss."""
         batch = Batch.__new__(Batch)
         batch._begin_batch(self, sync)
         return batch
@@ -99,14 +103,16 @@ class Family(ReaderWriter):
                     track_reads: bool = False,
                     lock_timeout: float | timedelta | None = None
                     ) -> Transaction:
-        """Begins a transaction. `transact` also repeats it after a conflict.
+        """Begins a transaction. Use `transact` to retry after conflicts.
 
-        It locks the keys that it changes or reads for update, and waits
-        `lock_timeout` seconds for each lock. By default it waits a second, and
-        up to a minute while a key's lock passes between other transactions.
-        An `optimistic` one takes no locks, and finds conflicts when it
-        commits. With `track_reads`, a change to anything that it has read is a
-        conflict, too.
+        The transaction locks the keys that it changes or reads for update, and
+        waits up to `lock_timeout` seconds for each lock. By default it waits
+        for one second, or for up to a minute as long as the lock keeps passing
+        from one transaction to another.
+
+        An `optimistic` transaction takes no locks, and detects conflicts when
+        it commits. With `track_reads`, a change to anything that the
+        transaction has read is also a conflict.
         """
         if isinstance(lock_timeout, timedelta):
             lock_timeout = lock_timeout.total_seconds()
@@ -119,9 +125,9 @@ class Family(ReaderWriter):
                  attempts: int = 100, **options: Any) -> _T:
         """Calls `work` with a transaction, commits it, and returns the result.
 
-        After a Conflict it begins again, so `work` must have no other effects.
-        The Conflict of the last attempt is raised. The options are those of
-        `transaction`.
+        After a Conflict it starts over, so `work` must have no other side
+        effects. If the last of the `attempts` also conflicts, its Conflict is
+        raised. The other options are passed to `transaction`.
         """
         attempt = 1
         while True:
@@ -138,12 +144,13 @@ class Family(ReaderWriter):
     def ingest(self, paths: StrOrBytesPath | Iterable[StrOrBytesPath], *,
                move: bool = False, replace: tuple[Data, Data] | None = None,
                expire: bool = True) -> None:
-        """Adds one or more files of SstFileWriter, all of them or none.
+        """Atomically adds one or more files that SstFileWriter has written.
 
-        They are newer than all earlier writes, and survive a power cut. With
-        `move` the database takes the files instead of copying them. `replace`
-        has the start and the stop of a range that is emptied in the same step.
-        The values expire as if they were put now, unless `expire` is false.
+        Their entries are newer than all earlier writes, and survive power
+        loss. With `move`, the files are moved into the database instead of
+        being copied. `replace` is the (start, stop) of a key range that is
+        deleted in the same atomic step. The values expire as if they had been
+        put now, unless `expire` is false.
         """
         if isinstance(paths, (str, bytes, os.PathLike)):
             paths = [paths]
@@ -154,31 +161,34 @@ class Family(ReaderWriter):
                      tuple(replace or ()))
 
     def flush(self) -> None:
-        """Writes the changes in memory to tables; a database's, for all."""
+        """Writes the changes in memory (the memtables) to SSTables.
+
+        On a Database, this flushes all column families.
+        """
         self._flush(self._is_database)
 
     def compact(self, first: Data | None = None,
                 last: Data | None = None) -> None:
-        """Frees the space of deleted, expired and overwritten values.
+        """Reclaims the disk space of deleted, expired and overwritten values.
 
-        It covers the keys of this family from `first` to `last`, both
-        included. Ctrl-C stops it.
+        It compacts the keys of this column family from `first` to `last`
+        inclusive. Ctrl-C interrupts the call.
         """
         self._compact(first, last)
 
     def metrics(self) -> dict[str, float]:
-        """Returns the counters and gauges, as lissom/metrics.h names them."""
+        """Returns the counters and gauges, named as in lissom/metrics.h."""
         text = self._property("lissom.metrics", self._is_database)
         return {name: int(value) if value.isdigit() else float(value)
                 for name, value in map(str.split, text.splitlines())}
 
     def set_options(self, **options: object) -> None:
-        """Changes options of the open database, all of them or none."""
+        """Changes options of the open database, either all of them or none."""
         _options.warn_of_ttl(options)
         self._set_options(_options.flat(_options.values_of(options)))
 
     def _enforce(self, options: Options) -> None:
-        """Sets the options that do not hold yet, or says that it cannot."""
+        """Applies the options that are not in effect yet, or raises."""
         given = _options.values_of(options)
         if not given:
             return
@@ -220,7 +230,7 @@ class Family(ReaderWriter):
 class Database(Family):
     """An open database, which is also its column family "default".
 
-    Threads may share it. lissom.open has the arguments.
+    Threads may share it. See lissom.open for the arguments.
     """
 
     _is_database = True
@@ -246,10 +256,10 @@ class Database(Family):
 
     def family(self, name: str, *, create: bool = False,
                **options: object) -> Family:
-        """Returns a column family, which has a set of keys of its own.
+        """Returns a column family, which is a separate set of keys.
 
-        With `create` it is made if it is missing. It keeps its options for
-        good, so later calls need not repeat them.
+        With `create`, the family is created if it does not exist. Its options
+        are saved with the database, so later calls need not repeat them.
         """
         encoded = _options.encode_name(name)
         _options.warn_of_ttl(options)
@@ -270,31 +280,35 @@ class Database(Family):
         Family(self, name)._drop_family()
 
     def sync(self) -> None:
-        """Makes all earlier writes survive a power cut."""
+        """Syncs all earlier writes, so that they survive power loss."""
         self._sync()
 
     def catch_up(self) -> None:
-        """Lets a read-only database show what its writer has written since."""
+        """Brings a read-only database up to date with its writer."""
         self._catch_up()
 
     def resume(self) -> None:
-        """Accepts writes again after an error whose cause you have removed."""
+        """Accepts writes again after an error whose cause you have fixed."""
         self._resume()
 
     def verify(self) -> None:
-        """Reads all tables from the disk, and raises Damage if one has any."""
+        """Reads all SSTables from disk. Raises Damage if one is corrupt."""
         self._verify()
 
     def checkpoint(self, path: StrOrBytesPath) -> None:
-        """Makes a second database at `path`, with hard links if it can."""
+        """Creates a second database at `path` with the current state.
+
+        It uses hard links instead of copying files if possible.
+        """
         self._checkpoint(os.fsencode(path))
 
     def backup(self, directory: StrOrBytesPath, *,
                keep: int | None = None) -> int:
-        """Adds a backup to a directory of backups, and returns its number.
+        """Adds a backup to a backup directory, and returns its number.
 
-        It copies only what the others lack. With `keep`, only so many of the
-        newest backups stay. Ctrl-C stops it.
+        It copies only the files that earlier backups do not already have. With
+        `keep`, only that many of the newest backups are kept. Ctrl-C
+        interrupts the call.
         """
         if keep is not None and keep < 1:
             raise _core.InvalidArgument("keep must be at least 1")
@@ -308,7 +322,8 @@ class Database(Family):
     def close(self) -> None:
         """Makes all writes durable, and lets others open the database.
 
-        Calls in other threads, and all later ones but `metrics`, raise Closed.
+        Calls in progress in other threads raise Closed, as do all later calls
+        except `metrics`.
         """
         self._close()
 

@@ -1,4 +1,4 @@
-"""Turns keywords into the text of options that the engine reads."""
+"""Converts keyword arguments to the options text that the engine reads."""
 import contextlib
 import math
 import sys
@@ -79,7 +79,7 @@ def values_of(options: Options) -> dict[str, str]:
 
 
 def warn_of_ttl(*given: Options) -> None:
-    """Warns the program's own line if it seems to take ttl for expiry."""
+    """Warns, at the caller's line, if ttl seems to be mistaken for expiry."""
     if all(_duration("ttl", options.get("ttl")) in ("0", "0s")
            or "expire_after" in options for options in given):
         return
@@ -92,7 +92,7 @@ def warn_of_ttl(*given: Options) -> None:
 
 @contextlib.contextmanager
 def errors_with_keywords(*keywords: str) -> Iterator[None]:
-    """Lets errors name the `keywords` of a call, which the engine lacks."""
+    """Lets errors suggest a call's `keywords`, which the engine lacks."""
     try:
         yield
     except InvalidArgument as error:

@@ -1,4 +1,4 @@
-"""Table files for bulk loading."""
+"""SSTable files for bulk loading."""
 from __future__ import annotations
 
 import os
@@ -14,14 +14,14 @@ if TYPE_CHECKING:
 
 
 class SstFileWriter(_core.FileWriter):
-    """Writes sorted keys to a new file, which a family can then `ingest`.
+    """Writes sorted keys to a new SSTable that a column family can `ingest`.
 
-    It needs no database. Give it the family's `comparator`, and merge="add" if
-    the values are counters. Of the other options it uses those for tables,
+    It needs no database. Pass the family's `comparator`, and merge="add" if
+    the values are counters. It also uses the options that apply to SSTables,
     such as `compression`.
 
-    A `with` block finishes the file at its end, unless it raises an exception.
-    A file that was not finished is removed.
+    A `with` block finishes the file when it exits, unless the block raises an
+    exception. An unfinished file is removed.
     """
 
     def __init__(self, path: StrOrBytesPath, **options: object) -> None:
@@ -30,20 +30,20 @@ class SstFileWriter(_core.FileWriter):
                          _options.to_text(options))
 
     def update(self, other: Pairs = (), /, **more: Data | int) -> None:
-        """Puts each key of a mapping, or each pair. They must be in order."""
+        """Puts all items of a mapping, or all pairs. They must be sorted."""
         put_all(self, other, more)
 
     @property
     def size(self) -> int:
-        """The bytes of the file. Before `finish` it is an estimate."""
+        """The size of the file in bytes. Before `finish` it is an estimate."""
         return self._size()
 
     def finish(self) -> None:
-        """Completes the file, which must have a change, and syncs it."""
+        """Completes and syncs the file, which must not be empty."""
         self._finish()
 
     def discard(self) -> None:
-        """Ends the writer, and removes the file unless it is finished."""
+        """Closes the writer, and removes the file unless it is finished."""
         self._discard()
 
     def __enter__(self) -> SstFileWriter:

@@ -27,7 +27,7 @@ _MISSING = object()
 
 
 def put_all(target: Any, pairs: Any, more: Mapping[str, object]) -> None:
-    """Puts what dict.update would."""
+    """Puts the same items as dict.update would."""
     if hasattr(pairs, "items"):
         pairs = pairs.items()
     elif hasattr(pairs, "keys"):
@@ -57,31 +57,36 @@ class Reader(_core.Reader, _Mapping):
             self, start: Data | None = None, stop: Data | None = None, *,
             prefix: Data | None = None,
             reverse: bool = False) -> _core.Scan[tuple[bytes, bytes]]:
-        """Returns an iterator over keys and values as they are now.
+        """Returns an iterator over the keys and values as they are now.
 
-        It has the keys from `start` on and before `stop` that begin with
-        `prefix`. With `reverse` it has the same keys, the last one first.
+        It yields the keys from `start` up to but excluding `stop` that begin
+        with `prefix`. With `reverse`, it yields the same keys in reverse
+        order.
         """
         return self._scan(True, True, start, stop, prefix, reverse, False)
 
     def iterator(self, start: Data | None = None, stop: Data | None = None, *,
                  prefix: Data | None = None,
                  reverse: bool = False) -> _core.Iterator:
-        """Is like `items`, but the result can also `seek` and turn around.
+        """Like `items`, but the iterator can also `seek` and change direction.
 
-        So it keeps its memory and files beyond the last entry, until it is
-        closed or freed. A `with` block closes it.
+        For that reason it holds on to its memory and files after the last
+        entry, until it is closed or garbage-collected. A `with` block closes
+        it.
         """
         return self._scan(True, True, start, stop, prefix, reverse, True)
 
     def get_many(self, keys: Iterable[Data]) -> list[bytes | None]:
-        """Returns the value of each key or None, all from the same moment."""
+        """Returns each key's value, or None, all read from the same state."""
         if isinstance(keys, (str, bytes)):
             raise TypeError("get_many takes several keys, not one")
         return self._get_many(tuple(keys))
 
     def counter(self, key: Data) -> int:
-        """Returns a number in a family with merge="add". It begins at 0."""
+        """Returns the value of a counter, or 0 if the key does not exist.
+
+        This is for column families with merge="add".
+        """
         value = self.get(key, bytes(8))
         if len(value) != 8:
             raise _core.InvalidArgument(
@@ -89,7 +94,7 @@ class Reader(_core.Reader, _Mapping):
         return int.from_bytes(value, "little", signed=True)
 
     def _keys(self, reverse: bool = False) -> _core.Scan[bytes]:
-        """Is `keys` for the methods here, because lissom.dbm replaces that."""
+        """Like `keys`, for internal use, because lissom.dbm overrides it."""
         return self._scan(True, False, None, None, None, reverse, False)
 
     def _clear_through(self, writer: _core.Writer) -> None:
@@ -106,7 +111,7 @@ class Reader(_core.Reader, _Mapping):
         return self._keys(reverse=True)
 
     def __len__(self) -> int:
-        """Counts the keys, and must scan all of them for that."""
+        """Counts the keys, which requires scanning all of them."""
         return sum(1 for _ in self._keys())
 
     def __bool__(self) -> bool:
@@ -117,10 +122,9 @@ class Reader(_core.Reader, _Mapping):
 
 
 class ReaderWriter(Reader, _core.Writer, _MutableMapping):
-    """The keys of one column family, as a mapping that can be changed.
+    """The keys of one column family, as a mutable mapping.
 
-    Outside of a transaction, the methods that read and then write are not
-    atomic.
+    Outside a transaction, the methods that read and then write are not atomic.
     """
 
     def _read_to_change(self, key: Data) -> bytes | None:
@@ -150,7 +154,7 @@ class ReaderWriter(Reader, _core.Writer, _MutableMapping):
 
     def setdefault(  # type: ignore[override]
             self, key: Data, default: Data | int) -> bytes:
-        """Sets the value of a key that has none, and returns the value."""
+        """Sets a key to `default` if it is missing, and returns its value."""
         value = self._read_to_change(key)
         if value is not None:
             return value
@@ -158,7 +162,7 @@ class ReaderWriter(Reader, _core.Writer, _MutableMapping):
         return value
 
     def update(self, other: Pairs = (), /, **more: Data | int) -> None:
-        """Puts keys one after the other. A batch would put all or none."""
+        """Puts the keys one by one. Use a batch to put them atomically."""
         put_all(self, other, more)
 
 
@@ -175,7 +179,10 @@ class _Part(_core.View):
         raise TypeError("only a database creates these objects")
 
     def family(self: _View, family: _core.View | str) -> _View:
-        """Returns the same for another column family, or for its name."""
+        """Returns a view of this object for another column family.
+
+        `family` is a Family or its name.
+        """
         other = type(self).__new__(type(self))
         other._attach(self, family if isinstance(family, _core.View)
                       else encode_name(family))
@@ -190,10 +197,10 @@ class _Part(_core.View):
 
 
 class Snapshot(Reader, _Part):
-    """All column families as they were at one moment."""
+    """A read-only view of all column families at one point in time."""
 
     def close(self) -> None:
-        """Lets compactions remove what only this snapshot sees."""
+        """Releases the snapshot, so that compactions can drop old versions."""
         self._drop()
 
     def __exit__(self, *exception: object) -> None:
@@ -201,9 +208,10 @@ class Snapshot(Reader, _Part):
 
 
 class Batch(_core.Writer, _Part):
-    """Changes that are written together: all of them, or none.
+    """A group of changes that are written atomically: all of them or none.
 
-    A `with` block writes them at its end, unless it raises an exception.
+    A `with` block writes them when it exits, unless the block raises an
+    exception.
     """
 
     def update(self, other: Pairs = (), /, **more: Data | int) -> None:
@@ -211,11 +219,11 @@ class Batch(_core.Writer, _Part):
         put_all(self, other, more)
 
     def __len__(self) -> int:
-        """Returns how many changes wait to be written, in all families."""
+        """Returns the number of pending changes, in all column families."""
         return self._count_changes()
 
     def __bool__(self) -> bool:
-        """Is always true, so that `(batch or db).put` uses an empty batch."""
+        """Always true, so that `(batch or db).put` uses an empty batch."""
         return True
 
     def write(self) -> None:
@@ -233,10 +241,11 @@ class Batch(_core.Writer, _Part):
 
 
 class Transaction(ReaderWriter, _Part):
-    """Reads and changes that act as one step.
+    """A group of reads and changes that take effect as one atomic step.
 
-    A `with` block commits at its end, unless it raises an exception. Any call
-    may raise Conflict; then the transaction must begin again.
+    A `with` block commits when it exits, unless the block raises an exception.
+    Any call may raise Conflict, after which the transaction must be retried
+    from the beginning.
     """
 
     @overload
@@ -245,14 +254,18 @@ class Transaction(ReaderWriter, _Part):
     def get_for_update(self, key: Data, default: _T) -> bytes | _T: ...
 
     def get_for_update(self, key: Data, default: object = None) -> object:
-        """Reads a key, and keeps others from changing it unnoticed."""
+        """Reads a key, and guards it against concurrent changes.
+
+        The key is locked, or in an optimistic transaction it is checked for
+        conflicts at commit.
+        """
         return self._get_for_update(key, default)
 
     def _read_to_change(self, key: Data) -> bytes | None:
         return self.get_for_update(key)
 
     def clear(self) -> None:
-        """Deletes all keys of the family that the transaction sees."""
+        """Deletes all keys of the column family that the transaction sees."""
         self._clear_through(self)
 
     def commit(self) -> None:

@@ -29,22 +29,25 @@ error = lissom.Error
 
 
 class Dbm(lissom.Database):
-    """A database with the habits that users of dbm expect."""
+    """A database that behaves as users of the dbm modules expect."""
 
     _no_create = "the flag is neither 'c' nor 'n'"
 
     def keys(  # type: ignore[override]
             self, start: Data | None = None, stop: Data | None = None, *,
             prefix: Data | None = None, reverse: bool = False) -> list[bytes]:
-        """Returns a list of the keys. Iterating over this needs no list."""
+        """Returns a list of the keys.
+
+        To avoid building a list, iterate over the database itself.
+        """
         return list(super().keys(start, stop, prefix=prefix, reverse=reverse))
 
     def setdefault(self, key: Data, default: Data | int = b"") -> bytes:
-        """Sets the value of a key that has none, and returns the value."""
+        """Sets a key to `default` if it is missing, and returns its value."""
         return super().setdefault(key, default)
 
     def sync(self) -> None:
-        """Makes all earlier writes survive a power cut."""
+        """Syncs all earlier writes, so that they survive power loss."""
         if not self._origin.read_only and not self.closed:
             super().sync()
 
@@ -60,10 +63,11 @@ class _DbmCopy(Dbm):
 
 
 def _popitem(shelf: Any) -> tuple[str, Any]:
-    """Removes a key of a Shelf, and returns it with its value.
+    """Removes a key from a Shelf, and returns it with its value.
 
-    Shelf.clear does that for each key, and Shelf's own way lists all keys of a
-    Dbm each time. Other shelves keep that way.
+    Shelf.clear calls this for each key, and the inherited implementation lists
+    all keys of a Dbm on every call. Other shelves still use that
+    implementation.
     """
     if (isinstance(getattr(shelf, "dict", None), Dbm)
             and type(shelf).__iter__ is shelve.Shelf.__iter__):
@@ -94,10 +98,11 @@ def _destroy(file: StrOrBytesPath) -> None:
 
 
 def _move_in_new_database(directory: str, options: _options.Options) -> None:
-    """Replaces a destroyed database where the engine would create none.
+    """Replaces a destroyed database where the engine would not create one.
 
-    It refuses beside files that may be of another database. But it opens one
-    there, and ours has lived beside them until now.
+    The engine does not create a database next to files that may belong to
+    another database. It does open an existing one there, and the destroyed
+    database had been sharing the directory with those files.
     """
     import tempfile  # It takes long, and is seldom needed.
     with tempfile.TemporaryDirectory(dir=directory) as new:
@@ -135,9 +140,10 @@ def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
          wait: float | timedelta = 0, **options: object) -> Dbm:
     """Opens the database in the directory `file`.
 
-    The flag is "r" to read, "w" to write, "c" to create it if needed, or "n"
-    for a new and empty one. A new directory lets those in whom `mode` allows
-    to read. The options are those of lissom.open.
+    The flag is "r" to read, "w" to read and write, "c" to create the database
+    if needed, or "n" for a new, empty one. A new directory can be entered by
+    every user whom `mode` allows to read. The other options are the same as
+    for lissom.open.
     """
     if flag not in ("r", "w", "c", "n"):
         raise lissom.InvalidArgument("the flag must be 'r', 'w', 'c' or 'n'")
