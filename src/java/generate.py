@@ -22,8 +22,8 @@ MODIFIERS = (r'(?:(?:public|protected|private|package|static|final|abstract'
 ZEROS = {'boolean': 'false', 'int': '0', 'long': '0', 'double': '0'}
 USES = {
     'served': '',
-    'tunes': ' It only tunes RocksDB, and has no effect on lissom.',
-    'refused': ' Any other value is refused when the options are used.',
+    'tunes': ' This RocksDB tuning option has no effect on lissom.',
+    'refused': ' Any other value is rejected when the options are used.',
     'hidden': '',
 }
 # The functions of OptionText that read the types other than enums.

@@ -3,13 +3,13 @@ package org.rocksdb;
 import java.util.function.Supplier;
 
 /**
- * Has compactions remove or change values. Filters are native code, so there are only {@link
- * RemoveEmptyValueCompactionFilter} and {@link FlinkCompactionFilter}.
+ * Lets compactions remove or change values. Filters are implemented in native code, so the only
+ * ones available are {@link RemoveEmptyValueCompactionFilter} and {@link FlinkCompactionFilter}.
  */
 public abstract class AbstractCompactionFilter<T extends AbstractSlice<?>> extends RocksObject {
   private final Supplier<FilterRule> rules;
 
-  /** A filter from this constructor is refused when a database is opened with it. */
+  /** Opening a database fails with a filter that was created by this constructor. */
   protected AbstractCompactionFilter(long nativeHandle) {
     this(null);
   }

@@ -1,12 +1,12 @@
 package org.rocksdb;
 
 /**
- * Makes a filter for each compaction. If it throws, that compaction fails and changes nothing. It
- * must be thread-safe, and must not call a database.
+ * Creates a filter for each compaction. If the factory throws, that compaction fails and changes
+ * nothing. The factory must be thread-safe, and must not call a database.
  */
 public abstract class AbstractCompactionFilterFactory<T extends AbstractCompactionFilter<?>>
     extends RocksCallbackObject {
-  /** Returns the filter, or null if all values shall stay. */
+  /** Returns the filter, or null to keep all values. */
   public abstract T createCompactionFilter(AbstractCompactionFilter.Context context);
 
   public abstract String name();

@@ -3,12 +3,12 @@ package org.rocksdb;
 import java.nio.ByteBuffer;
 
 /**
- * A total order of keys. Only equal bytes may be equal keys. It must be thread-safe, and must not
- * call a database.
+ * Defines a total order of keys. Two keys may compare equal only if their bytes are equal. A
+ * comparator must be thread-safe, and must not call a database.
  *
- * <p>A write, a get or a seek first compares each key with itself, and only fails if that throws.
- * After any other exception the database refuses all reads and writes until it is opened again, as
- * after a crash.
+ * <p>A write, a get or a seek first compares each key with itself. If that comparison throws, only
+ * that call fails. After an exception at any other time, the database rejects all reads and writes
+ * until it is reopened, as after a crash.
  */
 public abstract class AbstractComparator extends RocksCallbackObject {
   AbstractComparator() {}
@@ -16,19 +16,22 @@ public abstract class AbstractComparator extends RocksCallbackObject {
   protected AbstractComparator(ComparatorOptions options) {}
 
   /**
-   * Returns the name of the order. A database opens only with the name that it was created with.
+   * Returns the name of the order. A database can be opened only with a comparator that has the
+   * same name as the one it was created with.
    */
   public abstract String name();
 
   public abstract int compare(ByteBuffer a, ByteBuffer b);
 
-  /** Is never called, because it only makes indexes smaller. */
+  /** lissom never calls this method, whose only purpose is to make indexes smaller. */
   public void findShortestSeparator(ByteBuffer start, ByteBuffer limit) {}
 
-  /** Is never called, because it only makes indexes smaller. */
+  /** lissom never calls this method, whose only purpose is to make indexes smaller. */
   public void findShortSuccessor(ByteBuffer key) {}
 
-  /** Returns false: each key is a copy on the heap, which the comparator may keep or change. */
+  /**
+   * Returns false, because each key is a copy on the heap that the comparator may keep or modify.
+   */
   public final boolean usingDirectBuffers() {
     return false;
   }

@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Gets the events of a database, one at a time and shortly after they happened. It may call the
- * database. Its exceptions go to the thread's handler of uncaught exceptions.
+ * Receives the events of a database, one at a time and shortly after they happen. A listener may
+ * call the database. Exceptions that it throws go to the thread's uncaught exception handler.
  */
 public abstract class AbstractEventListener extends RocksCallbackObject implements EventListener {
   private final Set<EnabledEventCallback> enabled = EnumSet.noneOf(EnabledEventCallback.class);

@@ -2,16 +2,19 @@ package org.rocksdb;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** An object that is open at first, and is closed once. */
+/** An object that starts out open, and can be closed once. */
 public abstract class AbstractImmutableNativeReference extends AbstractNativeReference {
-  /** It is an object of its own, so that the copies that tests make with spies share it. */
+  /**
+   * Whether this object is still open. The flag is a separate object, so that the copies that tests
+   * make with spies share it.
+   */
   protected final AtomicBoolean owningHandle_;
 
   protected AbstractImmutableNativeReference(boolean owningHandle) {
     owningHandle_ = new AtomicBoolean(owningHandle);
   }
 
-  /** Returns whether {@link #close} still has something to do. */
+  /** Returns whether {@link #close} still has something to release. */
   @Override
   public boolean isOwningHandle() {
     return owningHandle_.get();

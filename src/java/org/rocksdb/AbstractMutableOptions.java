@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 
-/** Changes to the options of an open database or family. They are immutable. */
+/** An immutable set of changes to the options of an open database or column family. */
 public class AbstractMutableOptions {
   final Map<String, String> texts = new LinkedHashMap<>(); // As src/rocksdb takes them.
   private final Map<String, String> shown = new LinkedHashMap<>();
@@ -28,7 +28,7 @@ public class AbstractMutableOptions {
     return texts.values().toArray(new String[0]);
   }
 
-  /** Returns a text that {@code parse} takes. */
+  /** Returns a string that {@code parse} accepts. */
   @Override
   public String toString() {
     return OptionText.join(shown);
@@ -49,7 +49,7 @@ public class AbstractMutableOptions {
     /** Returns false for an unknown key. */
     abstract boolean assign(String key, String text);
 
-    /** Sets an option by its name in RocksDB's text. */
+    /** Sets an option by the name that it has in RocksDB's option strings. */
     public U fromString(String key, String text) {
       return take(Collections.singletonMap(key, text), false);
     }

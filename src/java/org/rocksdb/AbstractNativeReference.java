@@ -1,6 +1,6 @@
 package org.rocksdb;
 
-/** An object that a program closes when it has no more use for it. */
+/** An object that must be closed when it is no longer needed. */
 public abstract class AbstractNativeReference implements AutoCloseable {
   protected abstract boolean isOwningHandle();
 

@@ -1,6 +1,6 @@
 package org.rocksdb;
 
-/** The base of the iterators over a database and over an indexed batch. */
+/** The base class of the iterators over a database and over an indexed batch. */
 public abstract class AbstractRocksIterator<P extends RocksObject> extends RocksObject
     implements RocksIteratorInterface {
   final P parent;

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.rocksdb.util.ByteUtil;
 
-/** Some bytes, such as a bound of an iterator. They stay readable after the slice is closed. */
+/** A sequence of bytes, such as an iterator bound. It stays readable after it is closed. */
 public abstract class AbstractSlice<T> extends RocksMutableObject {
   /** The slice is from its position to its limit. */
   final ByteBuffer bytes;
@@ -56,7 +56,7 @@ public abstract class AbstractSlice<T> extends RocksMutableObject {
         && view().limit(prefix.size()).equals(prefix.bytes);
   }
 
-  /** Returns the bytes as hexadecimal digits, or reads them as UTF-8. */
+  /** Returns the bytes as hexadecimal digits if {@code hex} is true, or else decoded as UTF-8. */
   public String toString(boolean hex) {
     if (!hex) {
       return StandardCharsets.UTF_8.decode(view()).toString();

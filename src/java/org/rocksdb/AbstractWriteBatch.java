@@ -2,7 +2,7 @@ package org.rocksdb;
 
 import java.util.Objects;
 
-/** The base of plain and indexed batches. */
+/** The base class of plain and indexed batches. */
 public abstract class AbstractWriteBatch extends RocksObject implements WriteBatchInterface {
   // The kinds of records, as in src/rocksdb/write/batch.h. The first three have a value.
   static final int PUT = 0;

@@ -4,14 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps backups in one directory, in lissom's format. They share their tables. It is thread-safe.
+ * Keeps backups in one directory, in lissom's format. The backups share their SSTables. This class
+ * is thread-safe.
  */
 public class BackupEngine extends RocksObject {
   private BackupEngine(NativeHandle handle) {
     super(handle);
   }
 
-  /** Opens the backups. Databases are restored into the file system of {@code env}. */
+  /** Opens the backup directory. Databases are restored into the file system of {@code env}. */
   public static BackupEngine open(Env env, BackupEngineOptions options) throws RocksDBException {
     options.checkOpen();
     try (Call call = Call.begin()) {
@@ -22,7 +23,10 @@ public class BackupEngine extends RocksObject {
     }
   }
 
-  /** Makes a durable backup. It has all writes so far, also unlogged ones, and needs no flush. */
+  /**
+   * Creates a durable backup. It contains all writes so far, including writes that skipped the WAL,
+   * so you need not flush first.
+   */
   public synchronized void createNewBackupWithMetadata(RocksDB db, String metadata, boolean flushes)
       throws RocksDBException {
     try (Call call = Call.begin()) {
@@ -30,7 +34,7 @@ public class BackupEngine extends RocksObject {
     }
   }
 
-  /** Removes all backups but so many of the newest. */
+  /** Deletes all backups except the {@code keep} newest. */
   public synchronized void purgeOldBackups(int keep) throws RocksDBException {
     try (Call call = Call.begin()) {
       purge(call.use(handle), keep);

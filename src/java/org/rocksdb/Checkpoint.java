@@ -1,6 +1,6 @@
 package org.rocksdb;
 
-/** Makes copies of a database that share its tables through hard links. */
+/** Creates copies of a database that share its SSTables through hard links. */
 public class Checkpoint extends RocksObject {
   private final NativeHandle database;
 
@@ -16,7 +16,10 @@ public class Checkpoint extends RocksObject {
     return new Checkpoint(db.handle);
   }
 
-  /** Makes a durable database in a new directory, with all writes so far, also unlogged ones. */
+  /**
+   * Creates a durable database in a new directory. It contains all writes so far, including writes
+   * that skipped the WAL.
+   */
   public void createCheckpoint(String path) throws RocksDBException {
     checkOpen();
     try (Call call = Call.begin()) {

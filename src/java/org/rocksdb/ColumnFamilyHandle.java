@@ -1,6 +1,6 @@
 package org.rocksdb;
 
-/** Stands for a column family of one open database. It is thread-safe. */
+/** A handle to a column family of one open database. It is thread-safe. */
 public class ColumnFamilyHandle extends RocksObject {
   final ColumnFamilyOptions options; // With the changes of RocksDB.setOptions.
   final int id;

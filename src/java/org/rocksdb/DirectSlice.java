@@ -3,7 +3,7 @@ package org.rocksdb;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** A slice that shares the bytes of a buffer, from its start and whatever its position is. */
+/** A slice that shares the bytes of a buffer, starting at index 0 regardless of its position. */
 public class DirectSlice extends AbstractSlice<ByteBuffer> {
   public static final DirectSlice NONE = new DirectSlice(new byte[0]);
 
@@ -19,7 +19,7 @@ public class DirectSlice extends AbstractSlice<ByteBuffer> {
     bytes.clear().limit(size);
   }
 
-  /** The slice ends before the first zero byte. */
+  /** Creates a slice that ends before the first zero byte in the buffer. */
   public DirectSlice(ByteBuffer data) {
     this(data, data.capacity());
     int size = 0;

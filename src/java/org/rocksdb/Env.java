@@ -1,6 +1,9 @@
 package org.rocksdb;
 
-/** Where files are kept. All environments of a process have the same background threads. */
+/**
+ * An environment, which determines where files are stored. All environments in a process share the
+ * same background threads.
+ */
 public abstract class Env extends RocksObject {
   private static final int[] THREADS = {0, 1, 1, 0}; // For each priority. Guarded by itself.
 
@@ -20,7 +23,7 @@ public abstract class Env extends RocksObject {
     return setBackgroundThreads(threads, Priority.LOW);
   }
 
-  /** Sets the size of a pool. lissom has only the pools LOW and HIGH. */
+  /** Sets the size of a thread pool. lissom has only the pools LOW and HIGH. */
   public Env setBackgroundThreads(int threads, Priority pool) {
     NativeLibraryLoader.load();
     synchronized (THREADS) {
@@ -32,7 +35,7 @@ public abstract class Env extends RocksObject {
     return this;
   }
 
-  /** Returns the number that was set last. */
+  /** Returns the number of threads that was last set for this pool. */
   public int getBackgroundThreads(Priority pool) {
     synchronized (THREADS) {
       return THREADS[pool.ordinal()];

@@ -4,20 +4,23 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * Removes Flink's expired state in compactions. Elements that were merged into a list are filtered
- * once a compaction joins them with the beginning of that list.
+ * Removes Flink's expired state during compactions. Elements that were merged into a list are
+ * filtered once a compaction combines them with the beginning of that list.
  */
 public class FlinkCompactionFilter extends AbstractCompactionFilter<Slice> {
   public FlinkCompactionFilter(ConfigHolder holder, TimeProvider clock) {
     super(() -> holder.newRule(clock));
   }
 
-  /** The filter writes nothing to the logger. */
+  /** Creates a filter. It writes nothing to the logger. */
   public FlinkCompactionFilter(ConfigHolder holder, TimeProvider clock, Logger logger) {
     this(holder, clock);
   }
 
-  /** Makes the filters of one column family. They keep all values until it is configured. */
+  /**
+   * Creates the filters for one column family. They keep all values until the factory is
+   * configured.
+   */
   public static class FlinkCompactionFilterFactory
       extends AbstractCompactionFilterFactory<FlinkCompactionFilter> {
     private final ConfigHolder holder = new ConfigHolder();
@@ -28,13 +31,13 @@ public class FlinkCompactionFilter extends AbstractCompactionFilter<Slice> {
       this(clock, null);
     }
 
-    /** The logger may be null. It is closed with the factory. */
+    /** Creates a factory. The logger may be null, and is closed together with the factory. */
     public FlinkCompactionFilterFactory(TimeProvider clock, Logger logger) {
       this.clock = clock;
       this.logger = logger;
     }
 
-    /** Throws IllegalStateException if it was called before. */
+    /** Configures the filters. Throws IllegalStateException if it was called before. */
     public void configure(Config config) {
       checkOpen();
       holder.set(Objects.requireNonNull(config));

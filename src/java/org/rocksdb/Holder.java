@@ -1,6 +1,6 @@
 package org.rocksdb;
 
-/** Takes a second result of a call. */
+/** Receives an additional result of a call. */
 public class Holder<T> {
   private T value;
 

@@ -4,8 +4,9 @@ import java.util.Objects;
 import org.rocksdb.util.StdErrLogger;
 
 /**
- * Takes the messages of a database in place of the file LOG. It is called on any thread, and must
- * not call a database. Its exceptions go to the thread's handler of uncaught exceptions.
+ * Receives a database's log messages instead of the LOG file. It may be called on any thread, and
+ * must not call a database. Exceptions that it throws go to the thread's uncaught exception
+ * handler.
  */
 public abstract class Logger extends RocksCallbackObject implements LoggerInterface {
   private volatile InfoLogLevel level;

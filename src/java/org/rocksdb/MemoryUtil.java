@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Adds up the memory of databases and caches. */
+/** Reports the total memory use of databases and caches. */
 public class MemoryUtil {
-  /** Either argument may be null. The result has only the types that the arguments have. */
+  /**
+   * Returns the approximate memory use by type. Either argument may be null. The result contains
+   * only the types that apply to the given arguments.
+   */
   public static Map<MemoryUsageType, Long> getApproximateMemoryUsageByType(
       List<RocksDB> databases, Set<Cache> caches) {
     Map<MemoryUsageType, Long> bytes = new EnumMap<>(MemoryUsageType.class);

@@ -11,10 +11,11 @@ import java.util.Locale;
 import org.rocksdb.util.Environment;
 
 /**
- * Loads the native library from the jar. The first call that needs it does that by itself.
+ * Loads the native library from the jar. The first call that needs the library does this
+ * automatically.
  *
- * <p>Each class loader gets its own copy, in a temporary file that is removed at once. The
- * environment variable {@code ROCKSDB_SHAREDLIB_DIR} names another directory for that file.
+ * <p>Each class loader gets its own copy, in a temporary file that is removed immediately. Set the
+ * environment variable {@code ROCKSDB_SHAREDLIB_DIR} to use a different directory for that file.
  */
 public class NativeLibraryLoader {
   private static final NativeLibraryLoader INSTANCE = new NativeLibraryLoader();
@@ -42,7 +43,10 @@ public class NativeLibraryLoader {
     }
   }
 
-  /** Unpacks the library into a directory, or the temporary one for null, and loads it. */
+  /**
+   * Unpacks the library into a directory, and loads it. If {@code directory} is null, the temporary
+   * directory is used.
+   */
   public synchronized void loadLibrary(String directory) throws IOException {
     if (!isLoaded) {
       boolean isGiven = directory != null && !directory.isEmpty();

@@ -16,8 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the options that a database has saved, or a file of options in RocksDB's format. As with
- * RocksDB, a program must add its callbacks and shared objects, such as caches, again.
+ * Reads the options that a database has saved, or an options file in RocksDB's format. As with
+ * RocksDB, the program must set its callbacks and shared objects, such as caches, again.
  */
 public class OptionsUtil {
   private static final String SAVED_FILE = "rocksdb-options";
@@ -27,7 +27,10 @@ public class OptionsUtil {
 
   private OptionsUtil() {}
 
-  /** Replaces {@code options} by those of the last open, and adds each family to the list. */
+  /**
+   * Replaces {@code options} with the options that the database was last opened with, and adds each
+   * column family to the list.
+   */
   public static void loadLatestOptions(
       ConfigOptions config,
       String directory,
@@ -52,7 +55,7 @@ public class OptionsUtil {
     return SAVED_FILE;
   }
 
-  /** Reads a file in RocksDB's format, or the saved options within a database's directory. */
+  /** Reads an options file in RocksDB's format, or the saved options in a database's directory. */
   public static void loadOptionsFromFile(
       ConfigOptions config, String file, DBOptions options, List<ColumnFamilyDescriptor> families)
       throws RocksDBException {

@@ -1,7 +1,8 @@
 package org.rocksdb;
 
 /**
- * Limits how fast flushes and compactions write, to no less than 1 KiB a second. Reads are free.
+ * Limits how fast flushes and compactions write. The lowest rate is 1 KiB per second. Reads are not
+ * limited.
  */
 public class RateLimiter extends RocksObject {
   public static final long DEFAULT_REFILL_PERIOD_MICROS = 100_000;
@@ -31,12 +32,12 @@ public class RateLimiter extends RocksObject {
     return bytesPerSecond;
   }
 
-  /** Returns the bytes that the rate allows in one period. */
+  /** Returns the number of bytes that the rate allows in one period. */
   public synchronized long getSingleBurstBytes() {
     return (long) ((double) bytesPerSecond * refillMicros / 1e6);
   }
 
-  /** Waits until the rate allows so many bytes, for the program's own writes. */
+  /** Waits until the rate allows this many bytes. Use it for the program's own writes. */
   public void request(long bytes) {
     checkOpen();
     resource.run(it -> Resource.request(it, Math.max(bytes, 0)));

@@ -1,8 +1,8 @@
 package org.rocksdb;
 
-/** The base of the classes that programs extend in order to be called by a database. */
+/** The base class of the callbacks that programs implement and a database calls. */
 public abstract class RocksCallbackObject extends AbstractImmutableNativeReference {
-  /** Tells objects apart. It is no address. */
+  /** A number that identifies this object. It is not a native address. */
   protected final long nativeHandle_ = RocksObject.newIdentity();
 
   protected RocksCallbackObject(long... nativeParameterHandles) {
@@ -13,7 +13,7 @@ public abstract class RocksCallbackObject extends AbstractImmutableNativeReferen
     return nativeHandle_;
   }
 
-  /** Does nothing: a database keeps its callbacks for as long as it needs them. */
+  /** Does nothing, because a database keeps its callbacks for as long as it needs them. */
   @Override
   protected void disposeInternal() {}
 }

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A database of lissom: a sorted map from bytes to bytes, in a directory.
+ * A lissom database: a sorted map from bytes to bytes that is stored in a directory.
  *
- * <p>It is thread-safe. Closing it also closes its iterators, snapshots, transactions and handles
- * of families. Any later use of them throws IllegalStateException.
+ * <p>It is thread-safe. Closing it also closes its iterators, snapshots, transactions and column
+ * family handles. Any later use of them throws IllegalStateException.
  */
 public class RocksDB extends RocksObject {
   public static final byte[] DEFAULT_COLUMN_FAMILY = "default".getBytes(StandardCharsets.UTF_8);
@@ -25,7 +25,7 @@ public class RocksDB extends RocksObject {
   private DatabaseProperties properties;
   String path;
 
-  /** The version of RocksDB whose interface this jar has. */
+  /** The version of RocksDB whose API this jar implements. */
   public static class Version {
     private final int[] numbers;
 
@@ -74,12 +74,15 @@ public class RocksDB extends RocksObject {
     properties = new DatabaseProperties(opened);
   }
 
-  /** Loads the native library now, and not with its first use. */
+  /** Loads the native library now, instead of at its first use. */
   public static void loadLibrary() {
     NativeLibraryLoader.load();
   }
 
-  /** Ignores the paths: only the library in the jar fits these classes. */
+  /**
+   * Loads the native library from the jar. It ignores the paths, because only that library matches
+   * these classes.
+   */
   public static void loadLibrary(List<String> paths) {
     NativeLibraryLoader.load();
   }
@@ -89,18 +92,22 @@ public class RocksDB extends RocksObject {
   }
 
   /**
-   * Makes all writes durable, and releases the directory. Calls that wait in other threads fail. An
-   * error only goes to the file LOG; {@link #closeE} throws it.
+   * Makes all writes durable, and releases the directory. Calls that are waiting in other threads
+   * fail. An error is only written to the LOG file; use {@link #closeE} to have it thrown.
    *
-   * <p>A database waits for its callbacks. So if a callback closes it, the call returns at once,
-   * and another thread does the work. Only a listener waits for a database that has no listeners.
+   * <p>Closing waits for the database's callbacks. If a callback closes a database, the call
+   * therefore returns immediately, and another thread does the work. The exception is a listener
+   * that closes a database that has no listeners; that call waits as usual.
    */
   @Override
   public void close() {
     shutDownQuietly();
   }
 
-  /** Does the same as {@link #close}, but throws its error. The database is closed even then. */
+  /**
+   * Closes the database like {@link #close}, but throws any error. The database is closed even
+   * then.
+   */
   public void closeE() throws RocksDBException {
     shutDown();
   }
@@ -142,7 +149,10 @@ public class RocksDB extends RocksObject {
     return createFamily(family, 0);
   }
 
-  /** Creates the families one by one. After an error the earlier ones exist. */
+  /**
+   * Creates the column families one by one. After an error, the ones that were already created
+   * remain.
+   */
   public List<ColumnFamilyHandle> createColumnFamilies(List<ColumnFamilyDescriptor> families)
       throws RocksDBException {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
@@ -168,7 +178,7 @@ public class RocksDB extends RocksObject {
     }
   }
 
-  /** Removes a family with all its keys. Only iterators that exist can still read it. */
+  /** Removes a column family and all its keys. Only existing iterators can still read it. */
   public void dropColumnFamily(ColumnFamilyHandle family) throws RocksDBException {
     try (Call call = Call.begin()) {
       dropFamily(call.use(handle), family.addressIn(call, handle));
@@ -192,7 +202,7 @@ public class RocksDB extends RocksObject {
     return chosen;
   }
 
-  /** Ends a snapshot. Iterators that were made with it go on. Null is ignored. */
+  /** Releases a snapshot. Iterators that were created with it keep working. Null is ignored. */
   public void releaseSnapshot(Snapshot snapshot) {
     if (snapshot != null) {
       snapshot.handleIn(handle).close();
@@ -209,7 +219,10 @@ public class RocksDB extends RocksObject {
     }
   }
 
-  /** Only records the values, which all tune. A new avoidFlushDuringShutdown is refused. */
+  /**
+   * Only records the new values, because they are all RocksDB tuning options. A change to
+   * avoidFlushDuringShutdown is rejected.
+   */
   public void setDBOptions(MutableDBOptions options) throws RocksDBException {
     handle.checkOpen();
     DBOptions changed = new DBOptions(dbOptions);

@@ -1,6 +1,6 @@
 package org.rocksdb;
 
-/** An error of a database. Decide by its {@link #getStatus status}, not by its message. */
+/** An error from a database. Handle it by its {@link #getStatus status}, not by its message. */
 public class RocksDBException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -19,7 +19,7 @@ public class RocksDBException extends Exception {
     this(status.getState() == null ? status.getCodeString() : status.getState(), status);
   }
 
-  /** Returns the status. Only an exception that a program has made may lack one. */
+  /** Returns the status. It can be null only if the program created the exception itself. */
   public Status getStatus() {
     return status;
   }

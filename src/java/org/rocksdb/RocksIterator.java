@@ -6,10 +6,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Walks the keys of a column family as they were when it was made. One thread may use it at a time.
+ * Iterates over the keys of a column family as they were when the iterator was created. Only one
+ * thread at a time may use it.
  *
- * <p>An error ends the walk as if there were no more keys, so call {@link #status} afterwards. If a
- * program never does, {@link #close} throws the error, so that a short scan cannot go unnoticed.
+ * <p>An error ends the iteration as if there were no more keys, so call {@link #status} afterwards.
+ * If the program never does, {@link #close} throws the error, so that an incomplete scan cannot go
+ * unnoticed.
  */
 public class RocksIterator extends AbstractRocksIterator<RocksDB> {
   // The moves, as in native/iterators.cc.

@@ -1,13 +1,13 @@
 package org.rocksdb;
 
-/** The base of slices. */
+/** The base class of slices. */
 public abstract class RocksMutableObject extends AbstractNativeReference {
   private final long identity = RocksObject.newIdentity();
   private volatile boolean isClosed;
 
   protected RocksMutableObject() {}
 
-  /** Returns a number that tells objects apart. Native code cannot use it. */
+  /** Returns a number that identifies this object. Native code cannot use it. */
   protected long getNativeHandle() {
     return identity;
   }
@@ -25,6 +25,6 @@ public abstract class RocksMutableObject extends AbstractNativeReference {
     }
   }
 
-  /** Tells a subclass of the first close. */
+  /** Called when the object is closed for the first time. Subclasses may override it. */
   protected void disposeInternal() {}
 }

@@ -2,9 +2,12 @@ package org.rocksdb;
 
 import java.util.concurrent.ThreadLocalRandom;
 
-/** The base of most classes here. Some are plain Java values, and some own a native object. */
+/**
+ * The base class of most classes in this package. Some are plain Java values, and some own a native
+ * object.
+ */
 public abstract class RocksObject extends AbstractImmutableNativeReference {
-  /** Tells objects apart. It is no address. */
+  /** A number that identifies this object. It is not a native address. */
   protected final long nativeHandle_;
 
   /** Null for a plain value. It is set before the program gets the object. */
@@ -28,7 +31,7 @@ public abstract class RocksObject extends AbstractImmutableNativeReference {
     return ThreadLocalRandom.current().nextLong() >>> 1;
   }
 
-  /** Returns a number that tells objects apart. Native code cannot use it. */
+  /** Returns a number that identifies this object. Native code cannot use it. */
   public long getNativeHandle() {
     return nativeHandle_;
   }

@@ -1,8 +1,8 @@
 package org.rocksdb;
 
 /**
- * A state of a database, for {@link ReadOptions#setSnapshot}. {@link RocksDB#releaseSnapshot} ends
- * it; closing it does not.
+ * The state of a database at one point in time, for use with {@link ReadOptions#setSnapshot}.
+ * Release it with {@link RocksDB#releaseSnapshot}; closing it does not release it.
  */
 public class Snapshot extends RocksObject {
   private final long sequence;

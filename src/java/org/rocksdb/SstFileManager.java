@@ -1,6 +1,9 @@
 package org.rocksdb;
 
-/** Adds up the tables and blob files of open databases, and ends their growth at a limit. */
+/**
+ * Tracks the total size of the SSTables and blob files of open databases, and stops their growth at
+ * a limit.
+ */
 public final class SstFileManager extends RocksObject {
   public static final long RATE_BYTES_PER_SEC_DEFAULT = 0;
   public static final boolean DELETE_EXISTING_TRASH_DEFAULT = true;
@@ -10,7 +13,10 @@ public final class SstFileManager extends RocksObject {
   final Resource resource = new Resource(Resource::newFileManager);
   private long maxBytes; // Guarded by this.
 
-  /** From this size on, puts and merges fail, but not deletes. 0 is no limit. */
+  /**
+   * Sets the total size at which puts and merges start to fail. Deletes are still accepted. 0 means
+   * no limit.
+   */
   public synchronized void setMaxAllowedSpaceUsage(long bytes) {
     checkOpen();
     resource.run(it -> Resource.limitFiles(it, bytes));
@@ -21,7 +27,9 @@ public final class SstFileManager extends RocksObject {
     return getTotalSize() >= maxBytes && maxBytes > 0;
   }
 
-  /** The same as {@link #isMaxAllowedSpaceReached}, because compactions reserve no space. */
+  /**
+   * Returns the same as {@link #isMaxAllowedSpaceReached}, because compactions reserve no space.
+   */
   public boolean isMaxAllowedSpaceReachedIncludingCompactions() {
     return isMaxAllowedSpaceReached();
   }

@@ -7,8 +7,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Reads a table that an {@link SstFileWriter} has written; the tables of a database are refused. It
- * copies the table into a database in {@code java.io.tmpdir}, which {@link #close} removes.
+ * Reads an SSTable that an {@link SstFileWriter} has written. A database's own SSTables are not
+ * supported. The reader copies the table into a temporary database in {@code java.io.tmpdir}, which
+ * {@link #close} removes.
  */
 public class SstFileReader extends RocksObject {
   private final Options options = new Options();
@@ -20,7 +21,7 @@ public class SstFileReader extends RocksObject {
     options.comparatorName = given.comparatorName;
   }
 
-  /** Opens a table, and verifies all its checksums. */
+  /** Opens an SSTable, and verifies all its checksums. */
   public synchronized void open(String path) throws RocksDBException {
     checkOpen();
     removeCopy();
@@ -39,7 +40,7 @@ public class SstFileReader extends RocksObject {
     return new SstFileReaderIterator(this, copy().newIterator(read));
   }
 
-  /** Has nothing left to verify after {@link #open}. */
+  /** Verifies nothing further, because {@link #open} has already verified all checksums. */
   public void verifyChecksum() throws RocksDBException {
     copy();
   }

@@ -1,8 +1,9 @@
 package org.rocksdb;
 
 /**
- * Writes a table for {@link RocksDB#ingestExternalFile}, in lissom's format. Keys must ascend. A
- * file that is not finished is removed, but one that got no key stays as an empty file.
+ * Writes an SSTable for {@link RocksDB#ingestExternalFile}, in lissom's format. Keys must be added
+ * in ascending order. An unfinished file is removed, except that a file to which no key was added
+ * remains as an empty file.
  */
 public class SstFileWriter extends RocksObject {
   public SstFileWriter(EnvOptions env, Options options) {
@@ -14,7 +15,7 @@ public class SstFileWriter extends RocksObject {
     }
   }
 
-  /** Begins a file, and replaces one that has this path. */
+  /** Starts a new file, replacing any existing file at this path. */
   public void open(String path) throws RocksDBException {
     try (Call call = Call.begin()) {
       begin(call.useAlone(handle), path);

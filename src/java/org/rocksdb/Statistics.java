@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Adds up the counts and latencies of all databases that are opened with it. What lissom does not
- * count is 0. It is thread-safe.
+ * Aggregates the counters and latencies of all databases that are opened with it. Statistics that
+ * lissom does not track are 0. This class is thread-safe.
  */
 public class Statistics extends RocksObject {
   // The names that are not just those of their constants, in lower case and with dots.
@@ -42,7 +42,7 @@ public class Statistics extends RocksObject {
     this(EnumSet.noneOf(HistogramType.class));
   }
 
-  /** These histograms stay empty. */
+  /** Creates statistics in which the given histograms stay empty. */
   public Statistics(EnumSet<HistogramType> ignored) {
     this(
         new Resource(Statistics::create, Statistics::free),
@@ -70,7 +70,7 @@ public class Statistics extends RocksObject {
     return level.get();
   }
 
-  /** lissom measures the same at all three levels. */
+  /** Sets the level. lissom measures the same statistics at all three levels. */
   public void setStatsLevel(StatsLevel level) {
     this.level.set(Objects.requireNonNull(level));
   }
@@ -123,8 +123,8 @@ public class Statistics extends RocksObject {
   }
 
   /**
-   * Sets all figures to 0. Once a histogram has a new sample, its percentiles, extremes and
-   * deviation include the earlier samples again.
+   * Resets all statistics to 0. Once a histogram gets a new sample, its percentiles, minimum,
+   * maximum and standard deviation include the earlier samples again.
    */
   public void reset() throws RocksDBException {
     checkOpen();

@@ -6,7 +6,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Passes all figures of some statistics to callbacks, at intervals and on a thread of its own. */
+/**
+ * Periodically passes all values of some {@link Statistics} objects to callbacks, on its own
+ * thread.
+ */
 public class StatisticsCollector {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final List<StatsCollectorInput> inputs;
@@ -22,7 +25,7 @@ public class StatisticsCollector {
     timer.scheduleWithFixedDelay(round, 0, intervalMillis, TimeUnit.MILLISECONDS);
   }
 
-  /** Stops the collector, and waits at most so long for its last round. */
+  /** Stops the collector, and waits at most {@code timeoutMillis} for its last round to finish. */
   public void shutDown(int timeoutMillis) throws InterruptedException {
     timer.shutdownNow();
     timer.awaitTermination(timeoutMillis, TimeUnit.MILLISECONDS);

@@ -2,7 +2,7 @@ package org.rocksdb;
 
 import java.io.Serializable;
 
-/** The outcome of a call: its kind, and a text for people. */
+/** The outcome of a call: a code, and a human-readable message. */
 public class Status implements Serializable {
   private static final long serialVersionUID = 1L;
   private static final byte UNDEFINED = 0x7f;
@@ -10,7 +10,7 @@ public class Status implements Serializable {
   static final Status OK = new Status(Code.Ok, SubCode.None, null);
   static final Status NOT_FOUND = new Status(Code.NotFound, SubCode.None, null);
 
-  /** The kind of an outcome. */
+  /** The kind of outcome. */
   public enum Code {
     Ok("OK"),
     NotFound("NotFound"),
@@ -43,7 +43,7 @@ public class Status implements Serializable {
     }
   }
 
-  /** The cause of an error, where its code has several. */
+  /** The cause of an error, for codes that can have several causes. */
   public enum SubCode {
     None(null),
     MutexTimeout(null),

@@ -2,13 +2,13 @@ package org.rocksdb;
 
 import java.nio.charset.StandardCharsets;
 
-/** Appends each operand to the value, after a delimiter. That is a comma by default. */
+/** Appends each operand to the value, after a delimiter. The default delimiter is a comma. */
 public class StringAppendOperator extends MergeOperator {
   public StringAppendOperator() {
     this(',');
   }
 
-  /** As in RocksDB, only the low byte of the character counts. */
+  /** Uses the given delimiter. As in RocksDB, only the low byte of the character is used. */
   public StringAppendOperator(char delimiter) {
     super(nameFor((byte) delimiter));
   }

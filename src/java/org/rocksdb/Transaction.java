@@ -7,12 +7,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
- * Changes several keys as one step. Closing it rolls it back, and closes its iterators and
- * snapshots. If two threads change it at once, one gets IllegalStateException.
+ * Changes several keys atomically. Closing a transaction rolls it back, and closes its iterators
+ * and snapshots. If two threads modify it at the same time, one of them gets an
+ * IllegalStateException.
  *
- * <p>Each key that it changes or reads for update is guarded until it ends, and locks are
- * exclusive. So a call may be busy or time out where it would succeed on RocksDB, but no conflict
- * is missed.
+ * <p>Each key that the transaction changes or reads for update is guarded against other writes
+ * until the transaction ends, and all locks are exclusive. A call may therefore fail with Busy or
+ * TimedOut where it would succeed on RocksDB, but no conflict is missed.
  */
 public class Transaction extends RocksObject {
   private static final byte[] NOTHING = {};
@@ -90,13 +91,16 @@ public class Transaction extends RocksObject {
     return run;
   }
 
-  /** From now on a key conflicts with all later writes, also those before it is guarded. */
+  /**
+   * Sets a snapshot for conflict checks. From now on, any later write to a key is a conflict, even
+   * if it happens before the transaction guards that key.
+   */
   public void setSnapshot() {
     changeSnapshot(it -> run.snapshots.replace(Snapshot.of(db.handle)));
   }
 
   /**
-   * Has the next change or getForUpdate set the snapshot, and tell the notifier if there is one.
+   * Makes the next change or getForUpdate set the snapshot, and call the notifier if there is one.
    */
   public void setSnapshotOnNextOperation(AbstractTransactionNotifier notifier) {
     changeSnapshot(it -> run.snapshots.set(run.snapshots.current, true, notifier));
@@ -140,7 +144,10 @@ public class Transaction extends RocksObject {
     }
   }
 
-  /** Goes back to the changes and the snapshot of the last save point. The locks stay. */
+  /**
+   * Restores the changes and the snapshot to their state at the last save point. Locks are not
+   * released.
+   */
   public void rollbackToSavePoint() throws RocksDBException {
     changeSnapshot(
         address -> {
@@ -254,7 +261,7 @@ public class Transaction extends RocksObject {
     }
   }
 
-  /** Returns a view of the changes, which can only be read and need not be closed. */
+  /** Returns a read-only view of the changes, which need not be closed. */
   public synchronized WriteBatchWithIndex getWriteBatch() {
     try (Call call = Call.begin()) {
       long address = batch(call.use(handle));
@@ -265,7 +272,10 @@ public class Transaction extends RocksObject {
     }
   }
 
-  /** Sets how many milliseconds a call waits for a lock. It is refused once a key is locked. */
+  /**
+   * Sets how many milliseconds a call waits for a lock. The call is rejected once the transaction
+   * has locked a key.
+   */
   public void setLockTimeout(long millis) {
     try (Call call = Call.begin()) {
       long address = call.useAlone(handle);
@@ -281,14 +291,14 @@ public class Transaction extends RocksObject {
     }
   }
 
-  /** Returns how many different keys it has changed or read for update. */
+  /** Returns the number of distinct keys that the transaction has changed or read for update. */
   public long getNumKeys() {
     try (Call call = Call.begin()) {
       return countKeys(call.use(handle));
     }
   }
 
-  /** Names a transaction with locks, for {@link TransactionDB#getTransactionByName}. */
+  /** Names a pessimistic transaction, for {@link TransactionDB#getTransactionByName}. */
   public void setName(String name) throws RocksDBException {
     try (Call call = Call.begin()) {
       call.useAlone(handle);

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Walks the batches in the logs of a database. An ingestion or an unlogged write ends it with an
- * error, so call {@link #status} after the last batch.
+ * Iterates over the batches in a database's WAL. An ingestion, or a write that skipped the WAL,
+ * ends the iteration with an error, so call {@link #status} after the last batch.
  */
 public class TransactionLogIterator extends RocksObject {
   private byte[] batch; // Null at the end.
@@ -24,7 +24,9 @@ public class TransactionLogIterator extends RocksObject {
     return batch != null;
   }
 
-  /** Moves to the next batch. At the end it looks whether there is a new one. */
+  /**
+   * Moves to the next batch. At the end of the WAL, it checks whether a new batch has been written.
+   */
   public void next() {
     try (Call call = Call.begin()) {
       long feed = call.useAlone(handle);

@@ -5,8 +5,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Shows the records of a {@link WriteBatchWithIndex} by key, and the newest of a key first. No
- * other thread may use the batch while it moves.
+ * Iterates over the records of a {@link WriteBatchWithIndex} in key order, with the newest record
+ * of each key first. No other thread may use the batch while the iterator moves.
  */
 public class WBWIRocksIterator extends AbstractRocksIterator<WriteBatchWithIndex> {
   // The index is the kind of a record.

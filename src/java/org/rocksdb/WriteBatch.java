@@ -7,11 +7,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Changes that a database applies atomically. They are kept on Java's heap, in RocksDB's format. It
- * is thread-safe.
+ * A group of changes that a database applies atomically. They are kept on the Java heap, in
+ * RocksDB's format. This class is thread-safe.
  *
- * <p>A large batch is a row of pieces, each with its own header and count. So neither its growth
- * nor its write copies all of it at once. No piece begins while there is a save point.
+ * <p>A large batch is stored as a series of pieces, each with its own header and count, so that
+ * neither growing it nor writing it copies the whole batch at once. No new piece is started while a
+ * save point exists.
  */
 public class WriteBatch extends AbstractWriteBatch {
   private static final int COUNT_OFFSET = 8;
@@ -32,14 +33,20 @@ public class WriteBatch extends AbstractWriteBatch {
     this(0);
   }
 
-  /** Reserves little, because programs ask for megabytes even for a few changes. */
+  /**
+   * Creates an empty batch. It reserves only a little memory, because programs often request
+   * megabytes for just a few changes.
+   */
   public WriteBatch(int reservedBytes) {
     setBytes(
         new byte[Math.max(128, Math.min(reservedBytes, MAX_RESERVED_BYTES))],
         BatchReader.HEADER_BYTES);
   }
 
-  /** Takes a copy of what {@link #data} has returned. The bytes are checked when they are used. */
+  /**
+   * Creates a batch from a copy of bytes that {@link #data} returned. The bytes are validated when
+   * they are used.
+   */
   public WriteBatch(byte[] data) {
     int size = Math.max(data.length, BatchReader.HEADER_BYTES);
     setBytes(Arrays.copyOf(data, size), size);
@@ -188,7 +195,7 @@ public class WriteBatch extends AbstractWriteBatch {
     return savePoints.remove(savePoints.size() - 1);
   }
 
-  /** Shows the handler each change that the batch has now, in their order. */
+  /** Passes each change that is currently in the batch to the handler, in order. */
   public void iterate(Handler handler) throws RocksDBException {
     byte[] copy = data();
     BatchReader reader = new BatchReader(copy, copy.length);

@@ -3,8 +3,9 @@ package org.rocksdb;
 import java.util.function.LongConsumer;
 
 /**
- * A batch that can be read, alone or on top of a database. Several threads may read it while none
- * changes it; otherwise a call throws IllegalStateException. Closing it closes its iterators.
+ * A batch that can be read, alone or on top of a database. Several threads may read it as long as
+ * none modifies it; otherwise a call throws IllegalStateException. Closing the batch closes its
+ * iterators.
  */
 public class WriteBatchWithIndex extends AbstractWriteBatch {
   final boolean overwrites;
@@ -12,7 +13,10 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
   final NativeHandle owner; // Its own handle, or that of the transaction whose changes it shows.
   private NativeHandle iterated; // The database of its last iterator. Guarded by this.
 
-  /** The comparator and {@code overwrites} matter only for a {@link WBWIRocksIterator}. */
+  /**
+   * Creates an empty batch. The comparator and {@code overwrites} affect only a {@link
+   * WBWIRocksIterator}.
+   */
   public WriteBatchWithIndex(AbstractComparator comparator, int reservedBytes, boolean overwrites) {
     NativeLibraryLoader.load();
     this.overwrites = overwrites;

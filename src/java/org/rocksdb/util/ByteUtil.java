@@ -3,13 +3,16 @@ package org.rocksdb.util;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Helps comparators with bytes. */
+/** Byte utilities for comparators. */
 public class ByteUtil {
   public static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Compares so many unsigned bytes from the index 0 on, whatever the positions are. */
+  /**
+   * Compares {@code count} unsigned bytes starting at index 0, regardless of the buffers'
+   * positions.
+   */
   public static int memcmp(ByteBuffer a, ByteBuffer b, int count) {
     int order = 0;
     for (int i = 0; i < count && order == 0; i++) {

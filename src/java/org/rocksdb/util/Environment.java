@@ -5,13 +5,13 @@ import java.io.IOException;
 import java.util.Locale;
 import java.util.Scanner;
 
-/** Tells on which system the program runs, and how RocksDB names its libraries there. */
+/** Reports which system the program is running on, and how RocksDB names its libraries there. */
 public class Environment {
   private static boolean has(String property, String part) {
     return System.getProperty(property).toLowerCase(Locale.ROOT).contains(part);
   }
 
-  /** Returns whether this process uses musl. That it is installed would not be enough. */
+  /** Returns whether this process uses musl, not merely whether musl is installed. */
   public static boolean isMuslLibc() {
     try (Scanner maps = new Scanner(new FileInputStream("/proc/self/maps"), "ISO-8859-1")) {
       return maps.findWithinHorizon("/ld-musl-", 0) != null;
@@ -20,7 +20,7 @@ public class Environment {
     }
   }
 
-  /** Returns the name of a library of RocksDB. This jar has no file of that name. */
+  /** Returns RocksDB's name for a native library. This jar contains no file with that name. */
   public static String getJniLibraryName(String name) {
     if (isMac()) {
       return name + (isAarch64() ? "jni-osx-arm64" : "jni-osx-x86_64");
