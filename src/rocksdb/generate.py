@@ -162,7 +162,7 @@ def either_slicetransform_create(table: Table) -> str:
     last = function.last_old_version
     return f"""
 #if !({is_version_until(last)})
-/* Accepts the arguments of RocksDB {last}, too. The last ones are not read. */
+/* Also accepts the extra arguments of RocksDB {last}, and ignores them. */
 static inline rocksdb_slicetransform_t* lissom_slicetransform_create(
     void* state, void (*destructor)(void*),
     char* (*transform)(void*, const char*, size_t, size_t*),
@@ -201,10 +201,11 @@ def header(table: Table) -> Iterator[str]:
     declared = "\n".join(declarations(table))
     yield f"""/* {NOTICE}
  *
- * RocksDB's C functions, served by lissom: link with -llissom-rocksdb. A few
- * had other arguments before RocksDB 11. To get these, define LISSOM_ROCKSDB_7
- * (up to 8.4), LISSOM_ROCKSDB_8 (from 8.5 on), LISSOM_ROCKSDB_9 or
- * LISSOM_ROCKSDB_10. */
+ * RocksDB's C API, implemented by lissom. Link with -llissom-rocksdb.
+ *
+ * A few functions had different signatures before RocksDB 11. To get the older
+ * signatures, define LISSOM_ROCKSDB_7 (up to 8.4), LISSOM_ROCKSDB_8 (8.5 and
+ * later), LISSOM_ROCKSDB_9 or LISSOM_ROCKSDB_10. */
 #ifndef LISSOM_ROCKSDB_C_H_
 #define LISSOM_ROCKSDB_C_H_
 
