@@ -18,13 +18,15 @@ absl::Status Run(const std::string& path) {
 
   return lissom::ForEach(**db, {}, [](auto key, auto value) {
     std::cout << key << ": " << value << "\n";
-    return true;  // Go on.
+    return true;  // Continue.
   });
   // [/README]
 }
 
 int main(int argc, char** argv) {
   const absl::Status status = Run(argc > 1 ? argv[1] : "quickstart.db");
-  if (!status.ok()) std::cerr << status << "\n";
+  if (!status.ok()) {
+    std::cerr << status.code() << ": " << status.message() << "\n";
+  }
   return status.ok() ? 0 : 1;
 }
