@@ -79,7 +79,7 @@ absl::Status Run(const std::string& path) {
   }
   const auto print = [](std::string_view key) {
     std::cout << "there is a key " << key << "\n";
-    return true;  // Go on.
+    return true;  // Continue.
   };
   status = cluster.Scan(print, {.timeout = kLongTimeout.timeout});
   return status.ok() ? cluster.Close() : status;
@@ -89,6 +89,8 @@ absl::Status Run(const std::string& path) {
 
 int main(int argc, char** argv) {
   const absl::Status status = Run(argc > 1 ? argv[1] : "cluster_counters.db");
-  if (!status.ok()) std::cerr << status << "\n";
+  if (!status.ok()) {
+    std::cerr << status.code() << ": " << status.message() << "\n";
+  }
   return status.ok() ? 0 : 1;
 }

@@ -36,6 +36,12 @@ absl::StatusOr<int> CountUp(lissom::Cluster& cluster, const std::string& key) {
   }
 }
 
+// Prints the code and the message of `status`, without its payload.
+void Print(const absl::Status& status) {
+  std::cout << status.ToString(absl::StatusToStringMode::kWithNoExtraData)
+            << "\n";
+}
+
 // "leave NUMBER" removes a server, "KEY VALUE" puts, "KEY" gets.
 void Obey(lissom::Cluster& cluster, const std::string& line) {
   const size_t space = line.find(' ');
@@ -43,13 +49,13 @@ void Obey(lissom::Cluster& cluster, const std::string& line) {
   if (line.empty()) {
     std::cout << cluster.DescribeJson() << "\n";
   } else if (space != std::string::npos && key == "leave") {
-    std::cout << cluster.Leave(std::atoi(line.c_str() + space)) << "\n";
+    Print(cluster.Leave(std::atoi(line.c_str() + space)));
   } else if (space != std::string::npos) {
-    std::cout << cluster.Put(key, line.substr(space + 1)) << "\n";
+    Print(cluster.Put(key, line.substr(space + 1)));
   } else if (const auto value = cluster.Get(key); value.ok()) {
     std::cout << *value << "\n";
   } else {
-    std::cout << value.status() << "\n";
+    Print(value.status());
   }
 }
 
@@ -86,6 +92,8 @@ int main(int argc, char** argv) {
   }
   const absl::Status status =
       Run(argc > 1 ? argv[1] : "cluster_node.db", number);
-  if (!status.ok()) std::cerr << status << "\n";
+  if (!status.ok()) {
+    std::cerr << status.code() << ": " << status.message() << "\n";
+  }
   return status.ok() ? 0 : 1;
 }

@@ -75,6 +75,6 @@ int main(int argc, char** argv) {
   std::signal(SIGTERM, [](int) { stopping = true; });
   const int seconds = argc > 2 ? std::atoi(argv[2]) : 1;
   const absl::Status s = Run(argc > 1 ? argv[1] : "service.db", seconds);
-  if (!s.ok()) std::cerr << s << "\n";
+  if (!s.ok()) std::cerr << s.code() << ": " << s.message() << "\n";
   return s.ok() ? 0 : 1;
 }

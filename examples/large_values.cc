@@ -55,6 +55,8 @@ absl::Status Run(const std::string& path) {
 
 int main(int argc, char** argv) {
   const absl::Status status = Run(argc > 1 ? argv[1] : "photos.db");
-  if (!status.ok()) std::cerr << status << "\n";
+  if (!status.ok()) {
+    std::cerr << status.code() << ": " << status.message() << "\n";
+  }
   return status.ok() ? 0 : 1;
 }

@@ -71,6 +71,8 @@ int main(int argc, char** argv) {
   const int megabytes = argc > 2 ? std::atoi(argv[2]) : 64;
   const absl::Status status =
       Run(argc > 1 ? argv[1] : "options.db", static_cast<size_t>(megabytes));
-  if (!status.ok()) std::cerr << status << "\n";
+  if (!status.ok()) {
+    std::cerr << status.code() << ": " << status.message() << "\n";
+  }
   return status.ok() ? 0 : 1;
 }
