@@ -389,27 +389,33 @@ void rocksdb_{setting.setter}({handle}, {c_type(setting.type)} value) {{
 
 def lists_by_use(title: str, named: list[tuple[str, str]]) -> Iterator[str]:
     yield f"\n### {title}\n"
-    for use in ("served", "ignored", "refused"):
+    for use, label in (("served", "Supported"), ("ignored", "Ignored"),
+                       ("refused", "Not supported")):
         names = ", ".join(f"`{name}`" for its, name in named if its == use)
         if names:
-            yield textwrap.fill(f"- **{use.title()}:** {names}.", 120,
+            yield textwrap.fill(f"- **{label}:** {names}.", 120,
                                 subsequent_indent="  ")
 
 
 def page(table: Table) -> Iterator[str]:
-    yield """# RocksDB's C functions in lissom
+    yield """# RocksDB's C API in lissom
 
-This generated page lists all functions of \
-[`liblissom-rocksdb`](c-go-rust.md), without their prefix `rocksdb_`. A
-program that calls any other one does not link.
+This page is generated from `src/rocksdb/functions.txt`. Do not edit it; \
+change that file, and run
+`python3 src/rocksdb/generate.py --page >docs/rocksdb-functions.md`.
 
-- A *served* function or setting does what it does in RocksDB, apart from the
-  [differences](c-go-rust.md#what-differs).
-- An *ignored* one is accepted and has no effect, because RocksDB promises no \
-key or value that depends on it. An ignored
-  function returns zero or an empty text.
-- A *refused* one makes a call fail with `Not implemented` and its name. A \
-setting does so unless it has its default.
+It lists all functions of [`liblissom-rocksdb`](c-go-rust.md), without their \
+prefix `rocksdb_`. A program that calls any
+other function does not link.
+
+- A *supported* function or setting does what it does in RocksDB, apart from
+  the [differences](c-go-rust.md#what-differs).
+- An *ignored* one is accepted and has no effect, because RocksDB guarantees \
+no key or value that depends on it. An
+  ignored function returns zero or an empty string.
+- One that is *not supported* makes a call fail with `Not implemented` and \
+its name. A setting causes this error only if
+  you change it from its default.
 
 ## Functions"""
     functions = table.functions.values()
@@ -421,7 +427,7 @@ setting does so unless it has its default.
 ## Settings
 
 Each setting has two functions, such as `options_set_ttl` and \
-`options_get_ttl`. The second returns what was set, even if
+`options_get_ttl`. The getter returns what was set, even if
 the setting is ignored."""
     for settings in table.settings:
         yield from lists_by_use(settings.prefix, [
