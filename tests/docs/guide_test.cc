@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -92,6 +94,15 @@ std::string Keys(lissom::DB& db) {
   return status.ok() ? keys : status.ToString();
 }
 
+bool AnyFileContains(const std::string& directory, const std::string& text) {
+  for (const auto& file : std::filesystem::directory_iterator(directory)) {
+    std::ostringstream bytes;
+    bytes << std::ifstream(file.path(), std::ios::binary).rdbuf();
+    if (bytes.str().find(text) != std::string::npos) return true;
+  }
+  return false;
+}
+
 // A block of the guide may return an error, so each one is in a lambda that
 // returns a status, which is called here.
 template <typename Code>
@@ -104,6 +115,15 @@ TEST_F(Guide, OpensADatabase) {
 #include "guide/open.inc"
     return db->Close();
   });
+}
+
+TEST_F(Guide, PrintsAnErrorWithoutItsPayload) {
+  options.create_if_missing = false;
+#include "guide/print_error.inc"
+  EXPECT_TRUE(lissom::DetailOf(s).has_value());
+  EXPECT_TRUE(printed().starts_with("INVALID_ARGUMENT: ")) << printed();
+  EXPECT_EQ(printed(),
+            s.ToString(absl::StatusToStringMode::kWithNoExtraData) + "\n");
 }
 
 TEST_F(Guide, ReadsAndWrites) {
@@ -200,6 +220,35 @@ TEST_F(Guide, ScansAndDeletesAPrefix) {
     return s;
   });
   EXPECT_EQ(Keys(*db), "user user0 ");
+}
+
+TEST_F(Guide, CompactsARange) {
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  ASSERT_EQ(db->Delete({}, "user/ada"), absl::OkStatus());
+  ExpectOk([&]() -> absl::Status {
+#include "guide/compact_range.inc"
+    return s;
+  });
+  const std::vector<lissom::LiveTable> tables = db->GetLiveTables().value();
+  ASSERT_EQ(tables.size(), 1u);
+  EXPECT_EQ(tables[0].entries, 3u);
+}
+
+TEST_F(Guide, ErasesAValueFromAllFiles) {
+  const std::string secret = "41 Quince Orchard Lane";
+  options.compression = {lissom::Compression::None()};
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  // An unflushed write to another column family keeps the WAL file in use.
+  const auto other = db->CreateColumnFamily({}, "other").value();
+  ASSERT_EQ(db->Put({}, other, "key", "value"), absl::OkStatus());
+  ASSERT_EQ(db->Put({}, "user/ada", secret), absl::OkStatus());
+  ASSERT_TRUE(AnyFileContains(path, secret));
+  ExpectOk([&]() -> absl::Status {
+#include "guide/erase.inc"
+    return s;
+  });
+  ASSERT_EQ(db->Close(), absl::OkStatus());
+  EXPECT_FALSE(AnyFileContains(path, secret));
 }
 
 TEST_F(Guide, ReadsAnEarlierState) {
