@@ -34,7 +34,7 @@ html_copy_source = html_show_copyright = False
 html_use_index = html_domain_indices = False
 
 html_search_scorer = os.path.join(here, "scorer.js")
-# What readers search for, where the title of the page has another word.
+# Words that readers search for, and the page or section that they find first.
 search_keywords = {
     "docs/expiry": ["TTL", "time to live", "expiration"],
     "docs/large-values": ["blob", "BlobDB"],
@@ -43,7 +43,15 @@ search_keywords = {
     "docs/followers": ["secondary"],
     "docs/java": ["JNI", "JVM", "Kotlin", "Scala"],
     "docs/performance": ["benchmarks"],
-    "docs/repair": ["corruption"],
+    "docs/performance#eleven-application-workloads": ["CPU", "CPU time"],
+    "docs/errors#corruption": ["corruption", "corrupt"],
+    "docs/repair": ["corruption repair"],
+    "docs/concepts#the-write-path": [
+        "WAL", "write-ahead log", "SSTable", "SST"],
+    "docs/tuning#write-stalls": ["write stall"],
+    "docs/tuning#memory-mapped-io": ["mmap", "SIGBUS"],
+    "docs/guide#erase-data-from-the-disk": ["GDPR", "erasure"],
+    "docs/upgrading#going-back": ["downgrade"],
     "docs/cluster/security": ["TLS", "SSL"],
 }
 

@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 from docutils import nodes
 from sphinx import addnodes
 from sphinx.application import Sphinx
+from sphinx.util import logging
 
 from cpp_reference import addresses
 
@@ -80,9 +81,18 @@ def mark_tables_of_sentences(page: nodes.document) -> None:
             table["classes"].append("sentences")
 
 
-def add_keywords(page: nodes.document, words: list[str]) -> None:
-    page += addnodes.index(
-        entries=[("single", word, "", "", None) for word in words])
+def add_keywords(page: nodes.document, name: str,
+                 keywords: dict[str, list[str]]) -> None:
+    anchors = ["", *(s["ids"][0] for s in page.findall(nodes.section))]
+    for address, words in keywords.items():
+        target, _, anchor = address.partition("#")
+        if target != name:
+            continue
+        if anchor not in anchors:
+            logging.getLogger(__name__).warning(
+                "search_keywords: there is no section %s", address)
+        page += addnodes.index(
+            entries=[("single", word, anchor, "", None) for word in words])
 
 
 def adapt(app: Sphinx, page: nodes.document) -> None:
@@ -94,7 +104,7 @@ def adapt(app: Sphinx, page: nodes.document) -> None:
     if "python" not in name:  # Python has classes of the same names.
         link_cpp_names(app, page, Path(name).parent)
     mark_tables_of_sentences(page)
-    add_keywords(page, app.config.search_keywords.get(name, []))
+    add_keywords(page, name, app.config.search_keywords)
 
 
 def setup(app: Sphinx) -> None:

@@ -5,8 +5,9 @@ var Scorer = {
    * @param {[string, string, string, ?string, number]} result page, title, anchor, kind and score
    * @returns {number} the higher the better
    */
-  score([page, , , , score]) {
-    if (/^docs\/(?!internals)|^index$/.test(page)) return score;
+  score([page, title, , , score]) {
+    // A keyword from conf.py comes before a section that has the same word as its heading.
+    if (/^docs\/(?!internals)|^index$/.test(page)) return title.includes(' > ') ? score - 0.5 : score;
     if (page.endsWith('_1DB')) return score * 0.8;  // Many classes have a Put or a Get.
     // The page of a header repeats its class.
     return page.startsWith('reference/') && !page.endsWith('_8h') ? score * 0.75 : score / 4;

@@ -25,6 +25,17 @@ class SiteTest(unittest.TestCase):
     def test_ttl_finds_expiry_first(self) -> None:
         self.assertEqual(list(search("ttl"))[0], "docs/expiry.html")
 
+    def test_common_terms_find_their_section_first(self) -> None:
+        for query, address in {
+                "CPU": "performance.html#eleven-application-workloads",
+                "corruption": "errors.html#corruption",
+                "WAL": "concepts.html#the-write-path",
+                "SSTable": "concepts.html#the-write-path",
+                "write stall": "tuning.html#write-stalls",
+                "GDPR": "guide.html#erase-data-from-the-disk"}.items():
+            with self.subTest(query):
+                self.assertEqual(list(search(query))[0], f"docs/{address}")
+
     def test_ttl_does_not_find_settled(self) -> None:
         found = search("ttl")
         self.assertTrue(search("settled").keys() - found.keys())
@@ -68,6 +79,7 @@ class BuildTest(unittest.TestCase):
             self.append(f"{folder}/README.md", "# Folder")
         for page in "guide", "options", "python":
             self.append(f"docs/{page}.md", "# Page")
+        self.append("docs/site/conf.py", "search_keywords = {}")
         self.append("include/lissom/version.h",
                     "// File.\n#pragma once\nnamespace lissom {\n"
                     "// Settings.\nstruct Options {};\n}")
@@ -88,11 +100,14 @@ class BuildTest(unittest.TestCase):
                     "namespace lissom {\nvoid Bare();\n}")
         self.assertRegex(self.failure(), "Bare.* is not documented")
 
-    def test_no_page_or_name_of_python_may_be_left_out(self) -> None:
+    def test_no_page_section_or_name_of_python_may_be_missing(self) -> None:
         self.append("docs/new.md", "# New")
         self.append("src/python/lissom/__init__.py",
                     "__all__ += ['new']\nFamily.put.__doc__ = None")
+        self.append("docs/site/conf.py",
+                    "search_keywords = {'docs/guide#gone': ['word']}")
         errors = self.failure()
+        self.assertIn("there is no section docs/guide#gone", errors)
         self.assertRegex(errors, "docs/new.md.* isn't included in any toctree")
         self.assertIn("lissom.new is missing in python.rst", errors)
         self.assertIn("lissom.Family.put has no docstring", errors)
