@@ -83,44 +83,17 @@ DbImpl::DbImpl(OpenedDb parts)
 }
 
 WritePathDeps DbImpl::WriteDeps() {
-  return {
-      .executor = *parts_.options.executor,
-      .clock = *parts_.options.clock,
-      .room_maker = *this,
-      .write_buffer_size = *parts_.options.write_buffer_size,
-      .lock = parts_.lock.get(),
-      .max_wal_bytes = parts_.options.max_total_wal_size,
-      .on_latched = [this](const absl::Status& why) { errors_.OnLatched(why); },
-      .on_growth =
-          [this](size_t bytes) {
-            sealer_.NoteGrowth();
-            return controller_.budget().MemtableHasGrown(bytes);
-          },
-      .on_stall = [this](StallCause cause,
-                         auto time) { metrics_.AddStall(cause, time); },
-      .metrics = &metrics_,
-      // The edit that creates a family names its feature, so the first write to
-      // it needs no edit and no sync.
-      .features = parts_.versions->features() | kColumnFamilies,
-      .name_features =
-          [this](Features features, std::span<const uint32_t> merged) {
-            return family_manager_.NameFeatures(features, merged);
-          },
-      .with_manifest =
-          [this](const WaitLimit& wait_limit, auto use) {
-            if (wait_limit.no_slowdown && parts_.options.strict_no_slowdown) {
-              return StalledError(StallCause::kManifest);
-            }
-            return WithManifest(state_, *writes_, wait_limit, use);
-          },
-      .begin_memtable =
-          [this](uint32_t family) { return sealer_.BeginMemtable(family); },
-      .on_family_growth =
-          [this] {
-            sealer_.NoteGrowth();
-            controller_.budget().NoteFamilyGrowth();
-          },
-      .strict_no_slowdown = parts_.options.strict_no_slowdown};
+  return {.executor = *parts_.options.executor,
+          .clock = *parts_.options.clock,
+          .owner = *this,
+          .metrics = metrics_,
+          .write_buffer_size = *parts_.options.write_buffer_size,
+          .lock = parts_.lock.get(),
+          .max_wal_bytes = parts_.options.max_total_wal_size,
+          // The edit that creates a family names its feature, so the first
+          // write to it needs no edit and no sync.
+          .features = parts_.versions->features() | kColumnFamilies,
+          .strict_no_slowdown = parts_.options.strict_no_slowdown};
 }
 
 DbDeps DbImpl::SharedDeps() {
@@ -201,6 +174,14 @@ absl::Status DbImpl::SealForCheckpoint(Options* options) {
   LISSOM_RETURN_IF_ERROR(controller_.SealChanged(nullptr));
   *options = tuner_.OptionsToSave();
   return absl::OkStatus();
+}
+
+absl::Status DbImpl::UseManifest(const WaitLimit& wait_limit,
+                                 absl::FunctionRef<absl::Status()> use) {
+  if (wait_limit.no_slowdown && parts_.options.strict_no_slowdown) {
+    return StalledError(StallCause::kManifest);
+  }
+  return WithManifest(state_, *writes_, wait_limit, use);
 }
 
 absl::Status DbImpl::ApplyAsLeader(const VersionEdit& edit) {

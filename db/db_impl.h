@@ -55,7 +55,6 @@ namespace lissom {
 
 class DbImpl final : public DbCore,
                      private DbOwner,
-                     private RoomMaker,
                      private MemtableMemory::Member {
  public:
   // DB::Open without the facade.
@@ -130,9 +129,31 @@ class DbImpl final : public DbCore,
   DbDeps SharedDeps();
 
   void FlushSoon() override { triggers_.FlushSoon(); }
+
+  // As in WriteOwner.
   absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) override {
     family_manager_.SetWriteLimits();
     return controller_.MakeRoom(seal, wait_limit);
+  }
+  bool OnGrowth(size_t bytes) override {
+    sealer_.NoteGrowth();
+    return controller_.budget().MemtableHasGrown(bytes);
+  }
+  void OnFamilyGrowth() override {
+    sealer_.NoteGrowth();
+    controller_.budget().NoteFamilyGrowth();
+  }
+  FamilyMemtable BeginMemtable(uint32_t family) override {
+    return sealer_.BeginMemtable(family);
+  }
+  absl::Status NameFeatures(Features features,
+                            std::span<const uint32_t> merged) override {
+    return family_manager_.NameFeatures(features, merged);
+  }
+  absl::Status UseManifest(const WaitLimit& wait_limit,
+                           absl::FunctionRef<absl::Status()> use) override;
+  void OnLatched(const absl::Status& cause) override {
+    errors_.OnLatched(cause);
   }
 
   // As in DbOwner.

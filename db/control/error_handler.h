@@ -32,7 +32,7 @@ class ErrorHandler {
  public:
   explicit ErrorHandler(const DbDeps& deps) : deps_(deps) {}
 
-  // As WritePathDeps::on_latched: wakes the threads that wait, tells the
+  // As WriteOwner::OnLatched: wakes the threads that wait, tells the
   // listeners, and plans to resume if the cause may pass.
   void OnLatched(const absl::Status& cause);
   // Latches if `status` says that the directory belongs to another opener

@@ -64,7 +64,7 @@ std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
 // and so in the logs, for a long time. So the logs always have a limit then.
 void FamilyManager::SetWriteLimits() {
   MutexLock lock(deps_.mu);
-  deps_.writes.set_write_buffer_size(
+  deps_.writes.memtables().set_write_buffer_size(
       deps_.families.default_keyspace().write_buffer_size());
   const uint64_t limit = max_total_wal_size_;
   const size_t share = CurrentMemtableShare(deps_.options);
@@ -142,7 +142,7 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   }
   LISSOM_RETURN_IF_ERROR(
       InstallFamilies(edit, deps_.families.Dropping(family)));
-  deps_.writes.ForgetMemtable(family.id);
+  deps_.writes.memtables().Forget(family.id);
   MutexLock lock(deps_.mu);
   // If there is no memory for this, the family keeps its memory until the
   // handles are gone.

@@ -43,7 +43,7 @@ class FamilyManager {
   absl::StatusOr<ColumnFamily> Create(const ColumnFamilyOptions& options,
                                       std::string_view name);
   absl::Status Drop(Family& family);
-  // As WritePathDeps::name_features.
+  // As WriteOwner::NameFeatures.
   absl::Status NameFeatures(Features features,
                             std::span<const uint32_t> merged);
 

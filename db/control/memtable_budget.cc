@@ -26,7 +26,7 @@ bool MemtableBudget::ReportGrowth(size_t bytes) {
 
 size_t MemtableBudget::ActiveBytes() const {
   return deps_.families.default_keyspace().active_bytes() +
-         deps_.writes.family_bytes();
+         deps_.writes.memtables().family_bytes();
 }
 
 bool MemtableBudget::ExceedsEqualShare() const {
@@ -41,16 +41,16 @@ void MemtableBudget::NoteFamilyGrowth() {
   // that they may keep makes their tables larger.
   constexpr size_t kManyMemtables = 16;
   const bool are_many =
-      deps_.writes.family_memtables().size() >= kManyMemtables;
+      deps_.writes.memtables().families().size() >= kManyMemtables;
   const size_t share = CurrentMemtableShare(deps_.options);
   const size_t part = are_many ? share / 4 * 3 : share / 2;
-  const size_t bytes =
-      deps_.writes.memtable()->memory_bytes() + deps_.writes.family_bytes();
+  const size_t bytes = deps_.writes.memtable()->memory_bytes() +
+                       deps_.writes.memtables().family_bytes();
   const bool is_crowded = ReportGrowth(bytes) || bytes > part;
   // An empty memtable uses memory, too. If there are so many of them that they
   // use most of it, sealing one frees little and makes a tiny table. So their
   // content must be as large as they were when they were empty.
-  const size_t min_bytes = 2 * deps_.writes.empty_family_bytes();
+  const size_t min_bytes = 2 * deps_.writes.memtables().empty_family_bytes();
   if (is_crowded && bytes >= min_bytes) {
     seal_largest_ = true;
     deps_.writes.NeedRoom();

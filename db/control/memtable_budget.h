@@ -27,7 +27,7 @@ class MemtableBudget {
   explicit MemtableBudget(const DbDeps& deps)
       : deps_(deps), queue_(deps.flushes.queue()) {}
 
-  // As WritePathDeps::on_growth and on_family_growth.
+  // As WriteOwner::OnGrowth and OnFamilyGrowth.
   bool MemtableHasGrown(size_t bytes);
   void NoteFamilyGrowth();
   // Have these found that the largest memtables must be sealed? True only once

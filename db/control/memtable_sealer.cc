@@ -1,6 +1,7 @@
 #include "db/control/memtable_sealer.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <utility>
 #include <vector>
@@ -15,15 +16,6 @@
 
 namespace lissom {
 namespace {
-
-// Calls visit(family, memtable) for each active memtable that has changes.
-template <typename Visit>
-void ForEachActive(const WritePath& writes, Visit visit) {
-  if (!writes.memtable()->empty()) visit(uint32_t{0}, *writes.memtable());
-  for (const FamilyMemtable& active : writes.family_memtables()) {
-    visit(active.family, *active.memtable);
-  }
-}
 
 bool HasSmallerId(const Keyspace* a, const Keyspace* b) {
   return a->family() < b->family();
@@ -49,6 +41,7 @@ bool HasFamily(const Keyspaces& keyspaces, uint32_t family) {
 
 MemtableSealer::MemtableSealer(const DbDeps& deps)
     : deps_(deps),
+      memtables_(deps.writes.memtables()),
       log_job_(
           deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
           deps_.state.cv(),
@@ -59,8 +52,8 @@ MemtableSealer::MemtableSealer(const DbDeps& deps)
 
 Keyspaces MemtableSealer::ChangedKeyspaces() {
   Keyspaces changed;
-  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable&) {
-    changed.push_back(deps_.families.KeyspaceOf(family));
+  memtables_.ForEach([&](const FamilyMemtable& active) {
+    changed.push_back(deps_.families.KeyspaceOf(active.family));
   });
   return changed;
 }
@@ -68,7 +61,7 @@ Keyspaces MemtableSealer::ChangedKeyspaces() {
 Keyspaces MemtableSealer::FullKeyspaces(bool seal_default, bool is_crowded) {
   Keyspaces full;
   if (seal_default) full.push_back(&deps_.families.default_keyspace());
-  for (const FamilyMemtable& active : deps_.writes.family_memtables()) {
+  for (const FamilyMemtable& active : memtables_.families()) {
     if (active.is_full())
       full.push_back(deps_.families.KeyspaceOf(active.family));
   }
@@ -92,9 +85,9 @@ void MemtableSealer::AddTinyKeepers(Keyspaces* sealing) {
   if (max_bytes < kCostOfTable) return;
   SortById(sealing);
   uint64_t bytes = 0;
-  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
-    if (HasFamily(*sealing, family)) return;
-    bytes += kCostOfTable + memtable.memory_bytes();
+  memtables_.ForEach([&](const FamilyMemtable& active) {
+    if (HasFamily(*sealing, active.family)) return;
+    bytes += kCostOfTable + active.memtable->memory_bytes();
   });
   if (bytes == 0 || bytes > max_bytes) return;
   Keyspaces all = ChangedKeyspaces();
@@ -109,8 +102,8 @@ void MemtableSealer::AddTinyKeepers(Keyspaces* sealing) {
 // Otherwise a family that is never full would keep the logs forever.
 void MemtableSealer::AddKeepersOfOldestLog(Keyspaces* sealing) {
   uint64_t oldest = std::numeric_limits<uint64_t>::max();
-  ForEachActive(deps_.writes, [&](uint32_t, const Memtable& memtable) {
-    oldest = std::min(oldest, memtable.log_number());
+  memtables_.ForEach([&](const FamilyMemtable& active) {
+    oldest = std::min(oldest, active.memtable->log_number());
   });
   // Those that need only the current log do not keep older ones.
   if (!sealing->empty() && oldest == deps_.writes.log_number()) return;
@@ -120,9 +113,9 @@ void MemtableSealer::AddKeepersOfOldestLog(Keyspaces* sealing) {
 // Leaves `sealing` sorted by id.
 void MemtableSealer::AddKeepersOfLogsBelow(uint64_t number,
                                            Keyspaces* sealing) {
-  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
-    if (memtable.log_number() >= number) return;
-    sealing->push_back(deps_.families.KeyspaceOf(family));
+  memtables_.ForEach([&](const FamilyMemtable& active) {
+    if (active.memtable->log_number() >= number) return;
+    sealing->push_back(deps_.families.KeyspaceOf(active.family));
   });
   SortById(sealing);
 }
@@ -132,8 +125,8 @@ void MemtableSealer::AddKeepersOfLogsBelow(uint64_t number,
 Keyspaces MemtableSealer::LargestKeyspaces() {
   std::vector<std::pair<size_t, uint32_t>> heap;  // The bytes and the family.
   size_t all_bytes = 0;
-  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable& memtable) {
-    heap.emplace_back(memtable.memory_bytes(), family);
+  memtables_.ForEach([&](const FamilyMemtable& active) {
+    heap.emplace_back(active.memtable->memory_bytes(), active.family);
     all_bytes += heap.back().first;
   });
   std::make_heap(heap.begin(), heap.end());
@@ -151,21 +144,14 @@ Keyspaces MemtableSealer::LargestKeyspaces() {
 // be lost. So their memtables are sealed, flushed and installed together.
 // `sealing` is sorted by id, before and afterwards.
 void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
-  std::vector<uint32_t> unlogged;
-  if (deps_.writes.memtable_has_unlogged() &&
-      !deps_.writes.memtable()->empty()) {
-    unlogged.push_back(0);
-  }
-  for (const auto& active : deps_.writes.family_memtables()) {
-    if (active.has_unlogged) unlogged.push_back(active.family);
-  }
-  const auto is_sealed = [sealing](uint32_t family) {
-    return HasFamily(*sealing, family);
+  const auto is_sealed = [sealing](const FamilyMemtable& active) {
+    return active.has_unlogged && HasFamily(*sealing, active.family);
   };
-  if (std::none_of(unlogged.begin(), unlogged.end(), is_sealed)) return;
-  for (const uint32_t family : unlogged) {
-    sealing->push_back(deps_.families.KeyspaceOf(family));
-  }
+  if (!memtables_.Any(is_sealed)) return;
+  memtables_.ForEach([&](const FamilyMemtable& active) {
+    if (active.has_unlogged)
+      sealing->push_back(deps_.families.KeyspaceOf(active.family));
+  });
   SortById(sealing);
 }
 
@@ -174,13 +160,10 @@ void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
 // that are kept for it. The first record of a reused log may need a sync, for
 // which strict_no_slowdown would refuse its write.
 bool MemtableSealer::MayReuseLog() const {
-  const WritePath& writes = deps_.writes;
-  return writes.logs_are_empty() && deps_.options.keep_wal_bytes == 0 &&
+  return deps_.writes.logs_are_empty() && deps_.options.keep_wal_bytes == 0 &&
          (!deps_.options.strict_no_slowdown || deps_.repeats_refused_writes) &&
          (deps_.hold == nullptr || !deps_.hold->is_held()) &&
-         (writes.memtable()->empty() || writes.memtable_has_unlogged()) &&
-         std::ranges::all_of(writes.family_memtables(),
-                             &FamilyMemtable::has_unlogged);
+         !memtables_.Any(std::not_fn(&FamilyMemtable::has_unlogged));
 }
 
 void MemtableSealer::NoteHold() {
@@ -198,18 +181,13 @@ void MemtableSealer::NoteHold() {
 }
 
 bool MemtableSealer::HasHalfFullMemtable() const {
-  const auto is_half_full = [](size_t bytes, size_t full) {
+  return memtables_.Any([](const FamilyMemtable& active) {
     // The second half of a smaller one is full before the job has ended.
     constexpr size_t kMinBytes = size_t{256} << 10;
-    return bytes >= std::max(full / 2, kMinBytes) && bytes < full;
-  };
-  return is_half_full(deps_.writes.memtable()->memory_bytes(),
-                      deps_.families.default_keyspace().write_buffer_size()) ||
-         std::ranges::any_of(deps_.writes.family_memtables(),
-                             [&](const FamilyMemtable& active) {
-                               return is_half_full(active.bytes,
-                                                   active.write_buffer_size);
-                             });
+    return !active.is_full() &&
+           active.memtable->memory_bytes() >=
+               std::max(active.write_buffer_size / 2, kMinBytes);
+  });
 }
 
 void MemtableSealer::NoteGrowth() {
@@ -250,8 +228,8 @@ absl::Status MemtableSealer::RequestLogFor(const Family* only,
                                            bool* is_missing) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (deps_.logs.has_next() || MayReuseLog()) return absl::OkStatus();
-  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable&) {
-    if (only == nullptr || only->id == family) *is_missing = true;
+  memtables_.ForEach([&](const FamilyMemtable& active) {
+    if (only == nullptr || only->id == active.family) *is_missing = true;
   });
   if (!*is_missing) return absl::OkStatus();
   // The current log must reach the base in the header of the next one.
@@ -286,18 +264,12 @@ bool MemtableSealer::RequestNextLog() {
 }
 
 bool MemtableSealer::HasUnlogged() {
-  const auto& others = deps_.writes.family_memtables();
   MutexLock lock(deps_.mu);
-  return deps_.writes.memtable_has_unlogged() ||
-         std::any_of(others.begin(), others.end(),
-                     [](const auto& active) { return active.has_unlogged; }) ||
+  return memtables_.Any(std::mem_fn(&FamilyMemtable::has_unlogged)) ||
          deps_.families.AnyKeyspace(
              [](const Keyspace& keyspace) LISSOM_DB_LOCKED {
-               const auto& sealed = keyspace.sealed();
-               return std::any_of(sealed.begin(), sealed.end(),
-                                  [](const Keyspace::Sealed& memtable) {
-                                    return memtable.has_unlogged;
-                                  });
+               return std::ranges::any_of(keyspace.sealed(),
+                                          &Keyspace::Sealed::has_unlogged);
              });
 }
 
@@ -332,9 +304,8 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
                                               const WaitLimit& wait_limit) {
   // A seal without changes would take no other memtable with it.
   SortById(&sealing);
-  bool has_changes = false;
-  ForEachActive(deps_.writes, [&](uint32_t family, const Memtable&) {
-    if (HasFamily(sealing, family)) has_changes = true;
+  const bool has_changes = memtables_.Any([&](const FamilyMemtable& active) {
+    return HasFamily(sealing, active.family);
   });
   const bool reuses_log = has_changes && MayReuseLog();
   if (!reuses_log && wait_limit.no_slowdown &&
@@ -390,12 +361,12 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
     // First, so that the queue has every sealed memtable after an exception.
     queue.NoteSeal(sealing, {.number = number, .after = last});
     if (seals_default) {
-      deps_.families.default_keyspace().Seal(
-          last, deps_.writes.memtable_has_unlogged(), number, fresh);
+      deps_.families.default_keyspace().Seal(last, memtables_.has_unlogged(),
+                                             number, fresh);
     } else if (fresh->empty()) {
       fresh->set_log_number(number);  // It needs no earlier log.
     }
-    for (const auto& active : deps_.writes.family_memtables()) {
+    for (const auto& active : memtables_.families()) {
       if (!HasFamily(sealing, active.family)) continue;
       deps_.families.KeyspaceOf(active.family)
           ->Seal(last, active.has_unlogged, number, nullptr);
@@ -410,7 +381,7 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
   }
   // The last one first: then few of the others have to move.
   for (auto it = sealing.rbegin(); it != sealing.rend(); ++it) {
-    deps_.writes.ForgetMemtable((*it)->family());
+    memtables_.Forget((*it)->family());
   }
   if (log == nullptr) return deps_.writes.ReuseLog(std::move(fresh));
   deps_.writes.SwitchTo(std::move(fresh), std::move(log));

@@ -62,7 +62,7 @@ class MemtableSealer {
   // start of a log, so a log continues each manifest that was copied before it.
   // May wait like a write.
   void NoteHold();
-  // As WritePathDeps::begin_memtable.
+  // As WriteOwner::BeginMemtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 
   BackgroundJob& log_job() { return log_job_; }
@@ -90,6 +90,7 @@ class MemtableSealer {
   void RunLogJob();
 
   const DbDeps deps_;
+  ActiveMemtables& memtables_;
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;
   uint64_t reused_log_ = 0;    // The last one that a seal has reused.

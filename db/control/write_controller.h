@@ -55,7 +55,7 @@ class WriteController {
   }
   bool writes_wait() const LISSOM_DB_LOCKED { return admission_.writes_wait(); }
 
-  // As RoomMaker::MakeRoom. This and the next one are for the leader.
+  // As WriteOwner::MakeRoom. This and the next one are for the leader.
   absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit);
   // Call this after the write of a batch that is larger than the database's
   // equal share of the memory, because no further write may come that would

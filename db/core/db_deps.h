@@ -43,7 +43,7 @@ class MemtableSealer;
 class PoolExecutor;
 
 // The object that owns the parts. It passes their calls on to higher ones.
-class DbOwner {
+class DbOwner : public WriteOwner {
  public:
   // Do writes wait for space?
   virtual bool WritesWaitForSpace() LISSOM_DB_LOCKED = 0;

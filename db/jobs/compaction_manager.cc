@@ -161,7 +161,8 @@ CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
 
 uint64_t CompactionManager::MemtableBytes() {
   return deps_.families.default_keyspace().active_bytes() +
-         deps_.writes.family_bytes() + deps_.flushes.queue().sealed_bytes();
+         deps_.writes.memtables().family_bytes() +
+         deps_.flushes.queue().sealed_bytes();
 }
 
 SpaceSizes CompactionManager::Sizes() {

@@ -29,42 +29,45 @@ constexpr size_t kMinFamilyStep = size_t{4} << 10;
 
 }  // namespace
 
-ActiveMemtables::ActiveMemtables(const ActiveMemtablesDeps& deps,
+ActiveMemtables::ActiveMemtables(WriteOwner& owner,
+                                 std::atomic<bool>& need_room,
                                  Ref<Memtable> memtable,
                                  size_t write_buffer_size)
-    : deps_(deps),
-      memtable_(std::move(memtable)),
-      write_buffer_size_(write_buffer_size),
+    : owner_(owner),
+      need_room_(need_room),
+      default_{.memtable = std::move(memtable),
+               .write_buffer_size = write_buffer_size},
       most_filled_(MostFilled(write_buffer_size)) {}
 
 [[gnu::cold]] void ActiveMemtables::Restart(Ref<Memtable> memtable) {
-  memtable_ = std::move(memtable);
-  has_unlogged_ = false;
-  next_growth_ = 0;
+  default_.memtable = std::move(memtable);
+  default_.has_unlogged = false;
+  default_.next_growth = 0;
   families_.clear();
   set_family_bytes(0);
   empty_family_bytes_ = next_family_growth_ = 0;
 }
 
 [[gnu::cold]] void ActiveMemtables::SwitchTo(Ref<Memtable> memtable) {
-  if (memtable.get() == memtable_.get()) return;
-  memtable_->CountMemory();
-  memtable_ = std::move(memtable);
-  has_unlogged_ = false;
-  next_growth_ = 0;
+  if (memtable.get() == default_.memtable.get()) return;
+  default_.memtable->CountMemory();
+  default_.memtable = std::move(memtable);
+  default_.has_unlogged = false;
+  default_.next_growth = 0;
 }
 
 void ActiveMemtables::set_write_buffer_size(size_t bytes) {
-  if (bytes == write_buffer_size_) return;
-  write_buffer_size_ = bytes;
+  if (bytes == default_.write_buffer_size) return;
+  default_.write_buffer_size = bytes;
   most_filled_ = MostFilled(bytes);
-  next_growth_ = 0;
+  default_.next_growth = 0;
 }
 
 bool ActiveMemtables::NoteGrowth() {
-  const size_t bytes = memtable_->CountMemory();
-  next_growth_ = std::min(write_buffer_size_, GrowthAfter(bytes, kMinStep));
-  return deps_.on_growth != nullptr && deps_.on_growth(bytes);
+  const size_t bytes = default_.memtable->CountMemory();
+  default_.next_growth =
+      std::min(default_.write_buffer_size, GrowthAfter(bytes, kMinStep));
+  return owner_.OnGrowth(bytes);
 }
 
 absl::Status ActiveMemtables::Insert(const WriteRequest& request,
@@ -73,14 +76,15 @@ absl::Status ActiveMemtables::Insert(const WriteRequest& request,
     return InsertIntoFamilies(request, first);
   if (request.releases_batch) [[unlikely]] {
     request.has_released_batch = true;
-    return InsertBatchAndRelease(request.batch, first,
-                                 [this](uint32_t) { return memtable_.get(); });
+    return InsertBatchAndRelease(request.batch, first, [this](uint32_t) {
+      return default_.memtable.get();
+    });
   }
   if (request.large_value.empty()) {
-    return InsertBatch(request.batch, first, *memtable_);
+    return InsertBatch(request.batch, first, *default_.memtable);
   }
   InsertLargePut(request.batch, request.large_value, first,
-                 [this](uint32_t) { return memtable_.get(); });
+                 [this](uint32_t) { return default_.memtable.get(); });
   return absl::OkStatus();
 }
 
@@ -89,8 +93,8 @@ absl::Status ActiveMemtables::InsertIntoFamilies(const WriteRequest& request,
   changed_families_.clear();
   const auto memtable_of = [&](uint32_t family) -> Memtable* {
     if (family == 0) {
-      has_unlogged_ = has_unlogged_ || request.disable_wal;
-      return memtable_.get();
+      default_.has_unlogged = default_.has_unlogged || request.disable_wal;
+      return default_.memtable.get();
     }
     FamilyMemtable* const to = MemtableOfFamily(family);
     if (to == nullptr) return nullptr;
@@ -125,13 +129,12 @@ void ActiveMemtables::NoteFamilyGrowth() {
       changed.next_growth =
           GrowthAfter(changed.memtable->CountMemory(), kMinFamilyStep);
     }
-    if (changed.is_full())
-      deps_.need_room.store(true, std::memory_order_relaxed);
+    if (changed.is_full()) need_room_.store(true, std::memory_order_relaxed);
   }
   if (family_bytes() < next_family_growth_) return;
   next_family_growth_ =
       family_bytes() + std::max(family_bytes() / 32, kMinFamilyStep);
-  deps_.on_family_growth();
+  owner_.OnFamilyGrowth();
 }
 
 // Returns where the memtable of the family is, or where it would be.
@@ -155,7 +158,7 @@ FamilyMemtable* ActiveMemtables::MemtableOfFamily(uint32_t family) {
     families_.reserve(2 * count);
   }
   changed_families_.reserve(families_.capacity());
-  FamilyMemtable begun = deps_.begin_memtable(family);
+  FamilyMemtable begun = owner_.BeginMemtable(family);
   LISSOM_DCHECK(begun.memtable);
   if (!begun.memtable) return nullptr;
   begun.empty_bytes = begun.bytes = begun.memtable->memory_bytes();

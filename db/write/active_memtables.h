@@ -9,20 +9,21 @@
 #ifndef LISSOM_DB_WRITE_ACTIVE_MEMTABLES_H_
 #define LISSOM_DB_WRITE_ACTIVE_MEMTABLES_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "db/memtable/memtable.h"
+#include "db/write/write_owner.h"
 #include "db/write/write_request.h"
 #include "table/format/internal_key.h"
 
 namespace lissom {
 
-// The active memtable of another column family than the default one.
+// The active memtable of a column family.
 struct FamilyMemtable {
   uint32_t family = 0;
   Ref<Memtable> memtable = nullptr;
@@ -34,20 +35,14 @@ struct FamilyMemtable {
   size_t bytes = 0;               // Of its memory after the last batch.
   size_t next_growth = 0;  // The size at which its memory is counted again.
 
-  bool is_full() const { return bytes >= write_buffer_size; }
-};
-
-struct ActiveMemtablesDeps {  // The functions are those of WritePathDeps.
-  const std::function<bool(size_t)>& on_growth;
-  const std::function<FamilyMemtable(uint32_t)>& begin_memtable;
-  const std::function<void()>& on_family_growth;
-  std::atomic<bool>& need_room;  // Is set when a FamilyMemtable is full.
+  bool is_full() const { return memtable->memory_bytes() >= write_buffer_size; }
 };
 
 class ActiveMemtables {
  public:
-  ActiveMemtables(const ActiveMemtablesDeps& deps, Ref<Memtable> memtable,
-                  size_t write_buffer_size);
+  // Sets `need_room` whenever it fills a memtable of families().
+  ActiveMemtables(WriteOwner& owner, std::atomic<bool>& need_room,
+                  Ref<Memtable> memtable, size_t write_buffer_size);
 
   // Adds the changes of any request, with the sequences from `first` on. After
   // an error or an exception, some of them may have been added.
@@ -55,31 +50,50 @@ class ActiveMemtables {
   // Forgets all memtables, and gives this one to the default column family.
   void Restart(Ref<Memtable> memtable);
 
+  // Calls visit(const FamilyMemtable&) for each memtable that has changes, in
+  // the order of the column families' ids.
+  template <typename Visit>
+  void ForEach(Visit visit) const {
+    if (!memtable()->empty()) visit(default_);
+    for (const FamilyMemtable& active : families_) visit(active);
+  }
+  // Returns whether `matches` is true for one of these memtables.
+  template <typename Matches>
+  bool Any(Matches matches) const {
+    return (!memtable()->empty() && matches(default_)) ||
+           std::ranges::any_of(families_, matches);
+  }
+  bool has_changes() const {
+    return !memtable()->empty() || !families_.empty();
+  }
+
   // The functions from here to IsLarge are about the default column family.
-  const Ref<Memtable>& memtable() const { return memtable_; }
+  const Ref<Memtable>& memtable() const { return default_.memtable; }
   // Replaces its memtable, unless `memtable` is the same one.
   void SwitchTo(Ref<Memtable> memtable);
-  // Does the memtable hold changes that no log has?
-  bool has_unlogged() const { return has_unlogged_; }
-  void NoteUnlogged() { has_unlogged_ = true; }
-  size_t write_buffer_size() const { return write_buffer_size_; }
+  // Does the memtable hold changes that are in no WAL?
+  bool has_unlogged() const { return default_.has_unlogged; }
+  void NoteUnlogged() { default_.has_unlogged = true; }
+  size_t write_buffer_size() const { return default_.write_buffer_size; }
   void set_write_buffer_size(size_t bytes);
   // If this is false, so are the results of the next three functions.
   bool MayNeedRoom(const WriteRequest& request) const {
-    const size_t filled = memtable_->memory_bytes();
-    return filled >= next_growth_ ||
+    const size_t filled = default_.memtable->memory_bytes();
+    return filled >= default_.next_growth ||
            request.memtable_bytes() > most_filled_ - filled;
   }
-  // Calls on_growth if that is due, and returns its result.
+  // Calls OnGrowth if that is due, and returns its result.
   bool ReportGrowth() {
-    return memtable_->memory_bytes() >= next_growth_ && NoteGrowth();
+    return default_.memtable->memory_bytes() >= default_.next_growth &&
+           NoteGrowth();
   }
   // Must it be sealed before the request is inserted?
   bool IsFullFor(const WriteRequest& request) const {
-    const size_t filled = memtable_->memory_bytes();
-    return filled >= write_buffer_size_ ||
+    const size_t filled = default_.memtable->memory_bytes();
+    return filled >= default_.write_buffer_size ||
            (request.memtable_bytes() > most_filled_ - filled &&
-            request.changes_only_default_family() && !memtable_->empty());
+            request.changes_only_default_family() &&
+            !default_.memtable->empty());
   }
   // Is the request larger than a memtable should be?
   bool IsLarge(const WriteRequest& request) const {
@@ -108,17 +122,15 @@ class ActiveMemtables {
     family_bytes_.store(bytes, std::memory_order_relaxed);
   }
 
-  const ActiveMemtablesDeps deps_;
+  WriteOwner& owner_;
+  std::atomic<bool>& need_room_;
 
-  Ref<Memtable> memtable_;
-  size_t write_buffer_size_;
-  size_t most_filled_;      // Bytes up to which a batch may fill memtable_.
-  size_t next_growth_ = 0;  // Its size at which on_growth is called.
-  bool has_unlogged_ = false;
+  FamilyMemtable default_;
+  size_t most_filled_;  // Bytes up to which a batch may fill its memtable.
 
   std::vector<FamilyMemtable> families_;
   size_t empty_family_bytes_ = 0;
-  size_t next_family_growth_ = 0;  // The family_bytes_ for on_family_growth.
+  size_t next_family_growth_ = 0;  // The family_bytes_ for OnFamilyGrowth.
   // The families, without the default one, that the last batch has changed. It
   // has room for all of families_.
   std::vector<uint32_t> changed_families_;

@@ -94,13 +94,9 @@ void WriteLogs::Restart(std::unique_ptr<LogWriter> log) {
 }
 
 absl::Status WriteLogs::SyncLog(LogWriter& log, Then then) {
-  const auto sync = [&] {
-    return then == Then::kClose ? log.Close() : log.Sync();
-  };
-  if (deps_.metrics == nullptr) return sync();
-  const LatencyTimer timer(*deps_.metrics, Operation::kWalSync);
-  absl::Status status = sync();
-  if (status.ok()) deps_.metrics->Add(Counter::kWalSyncs);
+  const LatencyTimer timer(deps_.metrics, Operation::kWalSync);
+  absl::Status status = then == Then::kClose ? log.Close() : log.Sync();
+  if (status.ok()) deps_.metrics.Add(Counter::kWalSyncs);
   return status;
 }
 

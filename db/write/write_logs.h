@@ -43,7 +43,7 @@ namespace lissom {
 struct WriteLogsDeps {  // As in WritePathDeps.
   Executor& executor;
   const FileLock* lock = nullptr;
-  MetricsRecorder* metrics = nullptr;
+  MetricsRecorder& metrics;
 };
 
 class WriteLogs {
@@ -162,8 +162,8 @@ class WriteLogs {
   const uint64_t size = log_->size();
   const uint64_t bytes = size - current_bytes_.load(std::memory_order_relaxed);
   current_bytes_.store(size, std::memory_order_relaxed);
-  if (deps_.metrics != nullptr && bytes != 0) {
-    MetricsRecorder::Local metrics = deps_.metrics->local();
+  if (bytes != 0) {
+    MetricsRecorder::Local metrics = deps_.metrics.local();
     metrics.Add(Counter::kWalWrites);
     metrics.Add(Counter::kWalBytes, bytes);
   }

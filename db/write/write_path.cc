@@ -56,10 +56,10 @@ Sharing SharingOf(const QueuedWriter& first, const QueuedWriter& last) {
 
 }  // namespace
 
-WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
+WritePath::WritePath(const WritePathDeps& deps, Ref<Memtable> memtable,
                      std::unique_ptr<LogWriter> log,
                      SequenceNumber last_sequence)
-    : deps_(std::move(deps)),
+    : deps_(deps),
       queue_({.executor = deps_.executor,
               .clock = deps_.clock,
               .metrics = deps_.metrics,
@@ -67,11 +67,8 @@ WritePath::WritePath(WritePathDeps deps, Ref<Memtable> memtable,
               .throttle = throttle_,
               .unnamed_features = unnamed_features_},
              log->header().number),
-      memtables_({.on_growth = deps_.on_growth,
-                  .begin_memtable = deps_.begin_memtable,
-                  .on_family_growth = deps_.on_family_growth,
-                  .need_room = need_room_},
-                 std::move(memtable), deps_.write_buffer_size),
+      memtables_(deps_.owner, need_room_, std::move(memtable),
+                 deps_.write_buffer_size),
       logs_({.executor = deps_.executor,
              .lock = deps_.lock,
              .metrics = deps_.metrics},
@@ -270,7 +267,7 @@ bool WritePath::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
 bool WritePath::logs_are_full() const {
   return logs_over_limit() &&
          logs_.current().size() >= max_wal_bytes_ / kMinLogShare &&
-         (!memtable()->empty() || !family_memtables().empty());
+         memtables_.has_changes();
 }
 
 void WritePath::SetHint(uint8_t bit, bool on) {
@@ -318,16 +315,16 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   const bool asked = need_room_.exchange(false, std::memory_order_acquire);
   const bool wanted = seal_wanted_.exchange(false, std::memory_order_relaxed);
   // `seal` is for the default column family. If the logs are full and other
-  // families have memtables, the RoomMaker chooses a family.
+  // families have memtables, the owner chooses a family.
   const bool seal = memtables_.IsFullFor(request) ||
-                    (family_memtables().empty() && logs_are_full()) ||
+                    (memtables_.families().empty() && logs_are_full()) ||
                     ((grown || wanted) && !memtable()->empty());
   WaitLimit wait_limit = request.wait_limit;
   if (memtables_.IsLarge(request)) {
     wait_limit.large_bytes = request.memtable_bytes();
   }
   if (asked || seal || wait_limit.large_bytes != 0 || logs_are_full()) {
-    absl::Status status = deps_.room_maker.MakeRoom(seal, wait_limit);
+    absl::Status status = deps_.owner.MakeRoom(seal, wait_limit);
     // The next leader may be allowed to wait longer, so it has to try again.
     if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
       NeedRoom();
@@ -343,10 +340,8 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
     LISSOM_RETURN_IF_ERROR((*request.check)(nullptr));
   }
   if (unnamed_features_.Of(request) == 0) return absl::OkStatus();
-  const auto name = [&] { return NameFeatures(request); };
-  return deps_.with_manifest == nullptr
-             ? name()
-             : deps_.with_manifest(request.wait_limit, name);
+  return deps_.owner.UseManifest(request.wait_limit,
+                                 [&] { return NameFeatures(request); });
 }
 
 // Every logged write comes here, or follows a logged leader in its group.
@@ -358,15 +353,15 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
     LISSOM_RETURN_IF_ERROR(latched());
     return Latching([this] { return logs_.FixStart(last_sequence_ + 1); });
   };
-  if (!logs_.start_may_move() || deps_.with_manifest == nullptr) return fix();
+  if (!logs_.start_may_move()) return fix();
   return ForReusedLog(request.wait_limit, [&](const WaitLimit& limit) {
-    return deps_.with_manifest(limit, fix);
+    return deps_.owner.UseManifest(limit, fix);
   });
 }
 
 absl::Status WritePath::NameFeatures(const WriteRequest& request) {
   absl::Status status =
-      deps_.name_features(unnamed_features_.Of(request), request.merged);
+      deps_.owner.NameFeatures(unnamed_features_.Of(request), request.merged);
   if (status.ok()) {
     unnamed_features_.NoteNamed(request);
   } else {
@@ -399,7 +394,7 @@ absl::Status WritePath::PayThrottle(const WriteRequest& request) {
       queue_.AwaitThrottle(start + wait, request.wait_limit, accepts_all);
   const absl::Duration end = deps_.clock.Monotonic();
   throttle_.AdvanceTo(end);
-  if (deps_.on_stall != nullptr) deps_.on_stall(cause, end - start);
+  deps_.metrics.AddStall(cause, end - start);
   return in_time ? absl::OkStatus() : StallTimeoutError(cause);
 }
 
@@ -413,9 +408,7 @@ absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
   NoteStall(cause);
   const bool in_time = wait();
   queue_.EndStall();
-  if (deps_.on_stall != nullptr) {
-    deps_.on_stall(cause, deps_.clock.Monotonic() - start);
-  }
+  deps_.metrics.AddStall(cause, deps_.clock.Monotonic() - start);
   return in_time ? absl::OkStatus() : StallTimeoutError(cause);
 }
 
@@ -507,7 +500,7 @@ absl::Status WritePath::EndLog() {
 
 void WritePath::Latch(const absl::Status& cause) {
   if (!queue_.Refuse(cause)) return;
-  if (deps_.on_latched != nullptr) Quietly([&] { deps_.on_latched(cause); });
+  Quietly([&] { deps_.owner.OnLatched(cause); });
 }
 
 }  // namespace lissom

@@ -17,10 +17,7 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <span>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -31,6 +28,7 @@
 #include "db/write/active_memtables.h"
 #include "db/write/unnamed_features.h"
 #include "db/write/write_logs.h"
+#include "db/write/write_owner.h"
 #include "db/write/write_queue.h"
 #include "db/write/write_request.h"
 #include "db/write/write_throttle.h"
@@ -41,22 +39,11 @@
 
 namespace lissom {
 
-// Makes room for more writes. The leader calls it without holding a lock. It
-// may wait, and may give the write path a new memtable and log (SwitchTo). An
-// error fails only the leader's own write.
-class RoomMaker {
- public:
-  virtual ~RoomMaker() = default;
-  // If `seal` is true, the memtable of the default column family must be
-  // sealed. Otherwise NeedRoom was called, the batch is large, or
-  // logs_are_full.
-  virtual absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) = 0;
-};
-
 struct WritePathDeps {
   Executor& executor;
   Clock& clock;
-  RoomMaker& room_maker;
+  WriteOwner& owner;
+  MetricsRecorder& metrics;
   size_t write_buffer_size;
   // The lock of the directory. After each sync, and before the sync is
   // acknowledged, it tells whether the log is still where Open will look for
@@ -65,38 +52,8 @@ struct WritePathDeps {
   // If the logs have this many bytes, the memtable is sealed early. 0: no
   // limit.
   uint64_t max_wal_bytes = 0;
-  // Called without holding a lock when the write path begins to refuse writes.
-  // The argument is the cause.
-  std::function<void(const absl::Status&)> on_latched = nullptr;
-  // The leader calls this, with the bytes of the memtable, whenever the
-  // memtable has grown by an eighth. If it returns true, the memtable is sealed
-  // although it is not full. May be null.
-  std::function<bool(size_t)> on_growth = nullptr;
-  // The leader calls this after it has waited for the throttle or in Stall,
-  // with the cause and the time that it has waited. May be null.
-  std::function<void(StallCause, absl::Duration)> on_stall = nullptr;
-  MetricsRecorder* metrics = nullptr;  // Null: nothing is counted.
   // The features that the manifest names already.
   Features features = 0;
-  // The leader calls this before the first write that needs these features. It
-  // makes the manifest name them, and the merge operators of the families in
-  // WriteRequest::merged. If it fails, later writes are refused.
-  std::function<absl::Status(Features, std::span<const uint32_t> merged)>
-      name_features = nullptr;
-  // The leader calls name_features through this, which waits for the manifest.
-  // If the wait limit ends first, only the leader's own write fails. May be
-  // null.
-  std::function<absl::Status(const WaitLimit&,
-                             absl::FunctionRef<absl::Status()>)>
-      with_manifest = nullptr;
-  // The leader calls this for the first change of a column family that has no
-  // active memtable. Returns a new one, which reads see already. Its memtable
-  // is null if there is no such family.
-  std::function<FamilyMemtable(uint32_t family)> begin_memtable = nullptr;
-  // The leader calls this whenever the memtables of the other column families
-  // have grown by some KiB together. If one must be sealed although it is not
-  // full, this calls NeedRoom.
-  std::function<void()> on_family_growth = nullptr;
   bool strict_no_slowdown = false;  // As in Options.
 };
 
@@ -107,7 +64,7 @@ class WritePath final : private GroupCommitter {
   // Requires: `memtable` is empty. `log` is registered in the manifest, and its
   // header is durable. `last_sequence` is the last sequence that was used
   // before.
-  WritePath(WritePathDeps deps, Ref<Memtable> memtable,
+  WritePath(const WritePathDeps& deps, Ref<Memtable> memtable,
             std::unique_ptr<LogWriter> log, SequenceNumber last_sequence);
   ~WritePath() override;
 
@@ -131,18 +88,10 @@ class WritePath final : private GroupCommitter {
   bool TryRunExclusive(absl::FunctionRef<absl::Status()> action);
 
   // The functions from here to CloseLogs are for the leader: for MakeRoom, or
-  // for an action of RunExclusive. ActiveMemtables describes the first ones.
+  // for an action of RunExclusive.
+  ActiveMemtables& memtables() { return memtables_; }
+  // The memtable of the default column family.
   const Ref<Memtable>& memtable() const { return memtables_.memtable(); }
-  bool memtable_has_unlogged() const { return memtables_.has_unlogged(); }
-  const std::vector<FamilyMemtable>& family_memtables() const {
-    return memtables_.families();
-  }
-  size_t family_bytes() const { return memtables_.family_bytes(); }
-  size_t empty_family_bytes() const { return memtables_.empty_family_bytes(); }
-  void ForgetMemtable(uint32_t family) { memtables_.Forget(family); }
-  void set_write_buffer_size(size_t bytes) {
-    memtables_.set_write_buffer_size(bytes);
-  }
   SequenceNumber last_sequence() const { return last_sequence_; }
   uint64_t log_number() const { return logs_.current().header().number; }
   // Do the logs have more bytes than they should?
@@ -190,8 +139,8 @@ class WritePath final : private GroupCommitter {
   // stay failed, and their sequences are not used again.
   void Restart(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
   // Runs `wait`, in which the leader waits for background work, as a stall:
-  // queued writes with `no_slowdown` leave, and on_stall gets the time. `wait`
-  // returns false if the deadline of `wait_limit` has passed. With
+  // queued writes with `no_slowdown` leave, and the metrics get the time.
+  // `wait` returns false if the deadline of `wait_limit` has passed. With
   // `no_slowdown` it is not called. The errors are those of Write.
   absl::Status Stall(StallCause cause, const WaitLimit& wait_limit,
                      absl::FunctionRef<bool()> wait);

@@ -519,9 +519,7 @@ void WriteQueue::RequireLocks() {
                hold_.changed, has_ended);
   });
   if (--hold_.writers == 0) hold_.changed.SignalAll();
-  if (deps_.metrics != nullptr) {
-    deps_.metrics->AddStall(kCause, deps_.clock.Monotonic() - start);
-  }
+  deps_.metrics.AddStall(kCause, deps_.clock.Monotonic() - start);
   return has_ended() ? absl::OkStatus() : StallTimeoutError(kCause);
 }
 

@@ -58,7 +58,7 @@ class GroupCommitter {
 struct WriteQueueDeps {
   Executor& executor;
   Clock& clock;
-  MetricsRecorder* metrics;  // Null: nothing is counted.
+  MetricsRecorder& metrics;
   GroupCommitter& committer;
   const WriteThrottle& throttle;
   const UnnamedFeatures& unnamed_features;

@@ -79,26 +79,11 @@ DbParts::DbParts(const Options& given)
             .write_buffer_size = *options.write_buffer_size},
            *opened.log),
       writes(std::make_unique<WritePath>(
-          WritePathDeps{
-              .executor = *executor,
-              .clock = *clock,
-              .room_maker = *this,
-              .write_buffer_size = *options.write_buffer_size,
-              .on_latched =
-                  [this](const absl::Status& why) {
-                    {
-                      MutexLock lock(state.mu());
-                      state.SignalAll();
-                    }
-                    hooks.on_latched(why);
-                  },
-              .name_features =
-                  [this](Features features, std::span<const uint32_t> merged) {
-                    return family_manager.NameFeatures(features, merged);
-                  },
-              .begin_memtable =
-                  [this](uint32_t id) { return sealer.BeginMemtable(id); },
-              .on_family_growth = [] {}},
+          WritePathDeps{.executor = *executor,
+                        .clock = *clock,
+                        .owner = *this,
+                        .metrics = metrics,
+                        .write_buffer_size = *options.write_buffer_size},
           opened.memtable, std::move(opened.log), opened.last_sequence)),
       snapshots(std::make_shared<SnapshotList>(writes->visible())),
       state(*executor, *clock),

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,12 +57,12 @@ class EventRecorder final : public EventListener {
   std::vector<ResumedEvent> resumes;
 };
 
-struct DbParts final : DbOwner, RoomMaker, MemtableMemory::Member {
+struct DbParts final : DbOwner, MemtableMemory::Member {
   // Memtables have 64 KiB, and there are at most three. Level 0 is compacted
   // from two tables on, slows writes down from three, and stops them at four.
   static Options SmallOptions();
   explicit DbParts(const Options& given = SmallOptions());
-  ~DbParts() override;
+  ~DbParts();
 
   // Writes through the queue. Null: into the default family.
   absl::Status Put(std::string_view key, std::string_view value,
@@ -134,6 +135,26 @@ struct DbParts final : DbOwner, RoomMaker, MemtableMemory::Member {
 
   absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) override {
     return hooks.make_room(seal, wait_limit);
+  }
+  bool OnGrowth(size_t /*bytes*/) override { return false; }
+  void OnFamilyGrowth() override {}
+  FamilyMemtable BeginMemtable(uint32_t family) override {
+    return sealer.BeginMemtable(family);
+  }
+  absl::Status NameFeatures(Features features,
+                            std::span<const uint32_t> merged) override {
+    return family_manager.NameFeatures(features, merged);
+  }
+  absl::Status UseManifest(const WaitLimit& /*wait_limit*/,
+                           absl::FunctionRef<absl::Status()> use) override {
+    return use();
+  }
+  void OnLatched(const absl::Status& cause) override {
+    {
+      MutexLock lock(state.mu());
+      state.SignalAll();
+    }
+    hooks.on_latched(cause);
   }
   void FlushSoon() override {}
   bool WritesWaitForSpace() override { return false; }

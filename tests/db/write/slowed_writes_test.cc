@@ -15,10 +15,7 @@
 namespace lissom::slowed_writes_test {
 namespace {
 
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using ::testing::IsEmpty;
-using ::testing::Pair;
 
 // In one thread; time passes only during waits.
 class SlowedWritesTest : public WritePathTest {
@@ -29,6 +26,11 @@ class SlowedWritesTest : public WritePathTest {
   }
 
   absl::Duration now() { return clock_.Monotonic(); }
+  StallMetrics Stalls(StallCause cause) {
+    Metrics metrics;
+    metrics_.ReadInto(&metrics);
+    return metrics.stall(cause);
+  }
 
   SimulatedExecutor simulated_{
       1, std::shared_ptr<ManualClock>(std::shared_ptr<void>(), &clock_)};
@@ -41,8 +43,7 @@ TEST_F(SlowedWritesTest, TheNextLeaderPays) {
   EXPECT_EQ(now(), absl::ZeroDuration()) << "nothing was owed before it";
   ASSERT_OK(Write(Puts({"b"})));
   EXPECT_EQ(now(), absl::Nanoseconds(64 * price));
-  EXPECT_THAT(stalls_, ElementsAre(Pair(StallCause::kLevel0Files,
-                                        absl::Nanoseconds(64 * price))));
+  EXPECT_EQ(Stalls(StallCause::kLevel0Files).count, 1u);
   ASSERT_OK(Write(Puts({"c"})));
   EXPECT_EQ(now(), absl::Nanoseconds(64 * price)) << "too little to wait for";
   EXPECT_FALSE(path_->stopped());
@@ -70,7 +71,7 @@ TEST_F(SlowedWritesTest, WhoWillNotBeSlowedDownIsTurnedAway) {
   const absl::Status status = WritingWith(Puts({"b"}), Unwilling())();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
   EXPECT_EQ(now(), absl::ZeroDuration());
-  EXPECT_THAT(stalls_, IsEmpty());
+  EXPECT_EQ(Stalls(StallCause::kPendingCompaction).count, 0u);
   EXPECT_EQ(visible(), 1u);
   path_->throttle().Set(StallCause::kPendingCompaction, 0);
   EXPECT_OK(WritingWith(Puts({"c"}), Unwilling())());

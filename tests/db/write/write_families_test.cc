@@ -54,7 +54,7 @@ class WriteFamiliesTest : public WritePathTest {
   // The entries in the memtable of each family but the default one.
   std::vector<uint64_t> Entries() const {
     std::vector<uint64_t> entries;
-    for (const auto& active : path_->family_memtables()) {
+    for (const auto& active : path_->memtables().families()) {
       entries.push_back(active.memtable->entries());
     }
     return entries;
@@ -82,7 +82,7 @@ TEST_F(WriteFamiliesTest, EachChangeGoesToTheMemtableOfItsFamily) {
 
 TEST_F(WriteFamiliesTest, AMemtableThatWasSealedIsFollowedByAnother) {
   ASSERT_OK(WriteChecked(PutIn(3, "a")));
-  path_->ForgetMemtable(3);
+  path_->memtables().Forget(3);
   EXPECT_THAT(Entries(), IsEmpty());
   ASSERT_OK(WriteChecked(PutIn(3, "b")));
   EXPECT_THAT(begun_, ElementsAre(3, 3));
@@ -95,19 +95,19 @@ TEST_F(WriteFamiliesTest, KnowsWhichMemtablesHaveChangesWithoutALog) {
   WriteRequest request = Checked(batch);
   request.disable_wal = true;
   ASSERT_OK(Write(request));
-  ASSERT_EQ(path_->family_memtables().size(), 2u);
-  EXPECT_FALSE(path_->family_memtables()[0].has_unlogged);
-  EXPECT_TRUE(path_->family_memtables()[1].has_unlogged);
-  EXPECT_FALSE(path_->memtable_has_unlogged());
+  ASSERT_EQ(path_->memtables().families().size(), 2u);
+  EXPECT_FALSE(path_->memtables().families()[0].has_unlogged);
+  EXPECT_TRUE(path_->memtables().families()[1].has_unlogged);
+  EXPECT_FALSE(path_->memtables().has_unlogged());
 
   WriteBatch both = PutIn(5, "b");
   both.Put("b", "v");
   ASSERT_OK(WriteChecked(both));
-  EXPECT_FALSE(path_->memtable_has_unlogged());
+  EXPECT_FALSE(path_->memtables().has_unlogged());
   request = Checked(both);
   request.disable_wal = true;
   ASSERT_OK(Write(request));
-  EXPECT_TRUE(path_->memtable_has_unlogged());
+  EXPECT_TRUE(path_->memtables().has_unlogged());
 }
 
 TEST_F(WriteFamiliesTest, TellsWhenAMemtableHasGrown) {
@@ -133,7 +133,7 @@ TEST_F(WriteFamiliesTest, AFullMemtableNeedsRoomBeforeTheNextWrite) {
 TEST_F(WriteFamiliesTest, KnowsWhatTheMemtablesUseTogether) {
   const auto sum = [this] {
     size_t bytes = 0;
-    for (const FamilyMemtable& active : path_->family_memtables()) {
+    for (const FamilyMemtable& active : path_->memtables().families()) {
       bytes += active.memtable->memory_bytes();
     }
     return bytes;
@@ -145,17 +145,18 @@ TEST_F(WriteFamiliesTest, KnowsWhatTheMemtablesUseTogether) {
     batch.Put(FamilyHandle(4), "a", "v");
     batch.Delete(FamilyHandle(family), "b");
     ASSERT_OK(WriteChecked(batch));
-    EXPECT_EQ(path_->family_bytes(), sum());
-    EXPECT_GT(path_->family_bytes(), path_->empty_family_bytes());
+    EXPECT_EQ(path_->memtables().family_bytes(), sum());
+    EXPECT_GT(path_->memtables().family_bytes(),
+              path_->memtables().empty_family_bytes());
   }
   for (const uint32_t family : {4u, 9u, 3u}) {
-    path_->ForgetMemtable(family);
-    EXPECT_EQ(path_->family_bytes(), sum());
+    path_->memtables().Forget(family);
+    EXPECT_EQ(path_->memtables().family_bytes(), sum());
   }
-  EXPECT_EQ(path_->family_memtables().size(), 1u);
-  path_->ForgetMemtable(5);
-  EXPECT_EQ(path_->family_bytes(), 0u);
-  EXPECT_EQ(path_->empty_family_bytes(), 0u);
+  EXPECT_EQ(path_->memtables().families().size(), 1u);
+  path_->memtables().Forget(5);
+  EXPECT_EQ(path_->memtables().family_bytes(), 0u);
+  EXPECT_EQ(path_->memtables().empty_family_bytes(), 0u);
 }
 
 TEST_F(WriteFamiliesTest, ADropEndsBatchesThatWereCheckedBeforeIt) {

@@ -645,7 +645,7 @@ TEST_F(WritePathTest, WhileTheMemtableIsFullEveryLeaderAsks) {
   EXPECT_EQ(appends(), 0u);
 }
 
-TEST_F(WritePathTest, ARoomMakerThatThrowsHoldsNobodyUp) {
+TEST_F(WritePathTest, AnOwnerThatThrowsHoldsNobodyUp) {
   path_->NeedRoom();
   make_room_ = []() -> absl::Status { throw std::runtime_error("mine"); };
   const auto statuses = Queued({Writing(Puts({"a"})), Writing(Puts({"b"}))});

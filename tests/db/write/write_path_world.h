@@ -91,7 +91,7 @@ inline LogHeader HeaderOf(uint64_t number, SequenceNumber base = 0) {
           .base_sequence = base};
 }
 
-class WritePathTest : public ::testing::Test, protected RoomMaker {
+class WritePathTest : public ::testing::Test, protected WriteOwner {
  protected:
   using Call = std::function<absl::Status()>;
 
@@ -110,21 +110,11 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
     path_ = std::make_unique<WritePath>(
         WritePathDeps{.executor = *use_executor_,
                       .clock = clock_,
-                      .room_maker = *this,
+                      .owner = *this,
+                      .metrics = metrics_,
                       .write_buffer_size = write_buffer_size,
                       .max_wal_bytes = max_wal_bytes_,
-                      .on_growth = on_growth_,
-                      .on_stall =
-                          [this](StallCause cause, absl::Duration time) {
-                            stalls_.emplace_back(cause, time);
-                          },
-                      .features = features_,
-                      .name_features =
-                          [this](Features features, std::span<const uint32_t>) {
-                            return name_features_(features);
-                          },
-                      .begin_memtable = begin_memtable_,
-                      .on_family_growth = on_family_growth_},
+                      .features = features_},
         NewMemtable(kFirstLog), NewLog(kFirstLog, last), last);
     files_.ResetCounters();
     made_room_ = 0;
@@ -136,6 +126,22 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
     last_wait_limit_ = wait_limit;
     return make_room_ ? make_room_() : absl::OkStatus();
   }
+  bool OnGrowth(size_t bytes) override {
+    return on_growth_ && on_growth_(bytes);
+  }
+  void OnFamilyGrowth() override { on_family_growth_(); }
+  FamilyMemtable BeginMemtable(uint32_t family) override {
+    return begin_memtable_(family);
+  }
+  absl::Status NameFeatures(Features features,
+                            std::span<const uint32_t> /*merged*/) override {
+    return name_features_(features);
+  }
+  absl::Status UseManifest(const WaitLimit& /*wait_limit*/,
+                           absl::FunctionRef<absl::Status()> use) override {
+    return use();
+  }
+  void OnLatched(const absl::Status& /*cause*/) override {}
 
   Ref<Memtable> NewMemtable(uint64_t log_number) const {
     return Memtable::Create(KeyOrder(comparator_), log_number);
@@ -288,7 +294,7 @@ class WritePathTest : public ::testing::Test, protected RoomMaker {
   std::function<absl::Status(Features)> name_features_;
   std::function<FamilyMemtable(uint32_t)> begin_memtable_;
   std::function<void()> on_family_growth_;
-  std::vector<std::pair<StallCause, absl::Duration>> stalls_;
+  MetricsRecorder metrics_{StatisticsLevel::kOff, clock_};
   std::unique_ptr<WritePath> path_;
 };
 
