@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
 #include "db/control/live_tables.h"
@@ -57,7 +58,8 @@ DbImpl::DbImpl(OpenedDb parts)
              .versions = *parts_.versions,
              .write_buffer_size = *parts_.options.write_buffer_size,
              .keep_bytes = parts_.options.keep_wal_bytes,
-             .map = parts_.options.map_wal},
+             .map = parts_.options.map_wal,
+             .write_back_bytes = parts_.options.wal_bytes_per_sync},
             *parts_.log),
       writes_(std::make_unique<WritePath>(WriteDeps(), parts_.memtable,
                                           std::move(parts_.log),
@@ -275,11 +277,12 @@ absl::Status DbImpl::Resume() {
 }
 
 absl::Status DbImpl::SyncWal() {
-  if (closed()) return ClosedError();
-  return writes_->RunExclusive([this]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(writes_->latched());
-    return writes_->SyncLogs();
-  });
+  // A listener that closes the database must not run on this thread meanwhile.
+  QueueScope scope;
+  scope.Begin(this);
+  if (!state_.BeginFileWork()) return ClosedError();
+  const absl::Cleanup end = [this] { state_.EndFileWork(); };
+  return writes_->SyncWal();
 }
 
 absl::Status DbImpl::VerifyChecksums() {

@@ -130,7 +130,9 @@ class DiskReserve::File final : public RetryingFile {
   }
 
   absl::Status ReturnLargeAdvance(const IoContext& context) {
-    if (!std::exchange(has_large_advance_, false)) return absl::OkStatus();
+    // A WAL has none, and may be appended to during its sync.
+    if (!has_large_advance_) return absl::OkStatus();
+    has_large_advance_ = false;
     MutexLock lock(reserve_.mu_);
     absl::Status status = TrimToSize(context);
     reserve_.TakeBack();

@@ -13,6 +13,7 @@ namespace lissom {
 LogSet::LogSet(const LogSetDeps& deps, LogWriter& first)
     : deps_(deps), kept_(deps.keep_bytes) {
   if (deps_.map) first.AllowMapping();
+  first.WriteBackEvery(deps_.write_back_bytes);
   MutexLock lock(mu_);
   files_[first.header().number] = LogFile::Of(first.header());
   restarts_.push_back(LogFile::Of(first.header()));
@@ -43,6 +44,7 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base,
                           CreateLog(deps_.source, deps_.versions, base,
                                     deps_.write_buffer_size, abandoned));
   if (deps_.map) log->AllowMapping();
+  log->WriteBackEvery(deps_.write_back_bytes);
   MutexLock lock(mu_);
   files_[log->header().number] = LogFile::Of(log->header());
   return log;

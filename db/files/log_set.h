@@ -46,8 +46,9 @@ struct LogSetDeps {  // Everything that creating a log may touch.
   VersionSet& versions;
   // Logs take space from it when the disk is full, also after their creation.
   size_t write_buffer_size;
-  uint64_t keep_bytes = 0;  // Options::keep_wal_bytes.
-  bool map = false;         // Options::map_wal.
+  uint64_t keep_bytes = 0;        // Options::keep_wal_bytes.
+  bool map = false;               // Options::map_wal.
+  uint64_t write_back_bytes = 0;  // Options::wal_bytes_per_sync.
 };
 
 class LogSet {

@@ -100,9 +100,9 @@ class DbState {
     return waiters_.load(std::memory_order_relaxed) > 0;
   }
 
-  // A checkpoint, a backup or an ingestion writes files between these calls.
-  // Close waits for it, because it must remove them after an error. False: the
-  // database closes, and the work must not begin.
+  // SyncWal, a checkpoint, a backup or an ingestion works on files between
+  // these calls, and Close waits for it. False: the database closes, and the
+  // work must not begin.
   bool BeginFileWork() LISSOM_DB_UNLOCKED;
   void EndFileWork() LISSOM_DB_UNLOCKED;
   bool has_file_work() const LISSOM_DB_LOCKED { return file_work_ > 0; }

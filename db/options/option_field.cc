@@ -301,6 +301,7 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"file_mode", OptionField::FileMode{&o.file_mode}, kOneOpen},
       {"allow_fallocate", &o.allow_fallocate, kOneOpen},
       {"compact_when_idle", &o.compact_when_idle, kOneOpen},
+      {"wal_bytes_per_sync", &o.wal_bytes_per_sync, kOneOpen},
       {"wal_recovery_mode", &o.wal_recovery_mode},
       {"memory_budget", &o.memory_budget},
       {"max_open_files", &o.max_open_files},

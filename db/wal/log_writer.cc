@@ -73,6 +73,8 @@ struct LogWriter::Rep {
   uint64_t allocated = 0;
   uint64_t expected_size = 0;  // 0: no space is reserved.
   bool has_reserved = false;   // Or has tried to.
+  uint64_t write_back_bytes = 0;
+  uint64_t next_write_back = UINT64_MAX;  // The size at which it is due.
 
   // The collected records. The buffer and the vectors keep their capacity.
   std::unique_ptr<char[]> buffer;
@@ -300,6 +302,11 @@ void LogWriter::ExpectSize(uint64_t bytes) { rep_->expected_size = bytes; }
 
 void LogWriter::AllowMapping() { rep_->file->AllowMapping(); }
 
+void LogWriter::WriteBackEvery(uint64_t bytes) {
+  rep_->write_back_bytes = bytes;
+  rep_->next_write_back = bytes == 0 ? UINT64_MAX : bytes;
+}
+
 void LogWriter::NoteKeyless(SequenceNumber sequence) {
   if (sequence != rep_->keyless_end) rep_->keyless_begin = sequence;
   rep_->keyless_end = sequence + 1;
@@ -341,15 +348,27 @@ absl::Status LogWriter::Write() {
   rep.size = end;
   rep.written_chain = rep.chain;
   rep.buffered = 0;
+  if (end >= rep.next_write_back) [[unlikely]] {
+    rep.file->StartWriteBack();
+    rep.next_write_back = end + rep.write_back_bytes;
+  }
   return absl::OkStatus();
 }
 
 absl::Status LogWriter::Sync() {
   Rep& rep = *rep_;
   if (!rep.status.ok()) return rep.status;
-  rep.status = rep.file->Sync(rep.context);
-  if (rep.status.ok()) rep.synced_size = rep.size;
-  return rep.status;
+  return rep.status = SyncUpTo(rep.size);
+}
+
+absl::Status LogWriter::SyncUpTo(uint64_t size) {
+  LISSOM_RETURN_IF_ERROR(rep_->file->Sync(rep_->context));
+  rep_->synced_size = size;
+  return absl::OkStatus();
+}
+
+bool LogWriter::MayAppendDuringSync() const {
+  return rep_->file->MayAppendDuringSync();
 }
 
 absl::Status LogWriter::Close() {

@@ -37,6 +37,9 @@ class LogWriter {
 
   // Lets the file store later records through a mapping (Options::map_wal).
   void AllowMapping();
+  // Starts the write-back of the file whenever it has grown by `bytes`. 0:
+  // never.
+  void WriteBackEvery(uint64_t bytes);
 
   // Collects a record. Copies the payload, unless it is large (above 64 KiB):
   // then it must live until Write. `mark` is the newest mark that is known. It
@@ -54,6 +57,12 @@ class LogWriter {
 
   // Makes everything written durable, but not the file's name.
   absl::Status Sync();
+  // Does the same for the first `size` bytes, which must have been written. If
+  // MayAppendDuringSync() is true, another thread may call Add and Write
+  // meanwhile. Therefore a failure does not affect later calls: the caller must
+  // abandon the log.
+  absl::Status SyncUpTo(uint64_t size);
+  bool MayAppendDuringSync() const;
 
   // Removes the reserved space after the records, makes all durable, closes the
   // file, and frees the buffer. If all records are durable already, other

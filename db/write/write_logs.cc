@@ -8,6 +8,7 @@
 
 #include "db/batch/batch_format.h"
 #include "util/check.h"
+#include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
@@ -25,7 +26,9 @@ WriteLogs::WriteLogs(const WriteLogsDeps& deps, std::unique_ptr<LogWriter> log)
     : deps_(deps),
       log_(std::move(log)),
       mark_{log_->header().number, log_->synced_size()},
-      current_bytes_(log_->size()) {}
+      current_bytes_(log_->size()),
+      durable_(mark_),
+      may_overlap_(log_->MayAppendDuringSync()) {}
 
 WriteLogs::~WriteLogs() = default;
 
@@ -34,7 +37,7 @@ absl::Status WriteLogs::WriteMarker(SequenceNumber first,
   LISSOM_RETURN_IF_ERROR(FixStart(first));
   Add(first, batch);
   absl::Status status = log_->Write();
-  current_bytes_.store(log_->size(), std::memory_order_relaxed);
+  current_bytes_.store(log_->size(), std::memory_order_release);
   return status;
 }
 
@@ -53,7 +56,7 @@ absl::Status WriteLogs::FixStart(SequenceNumber next) {
     // the current log. There is no older one.
     forget_flushed();
     LISSOM_RETURN_IF_ERROR(End(next));
-    return SyncLog(*log_, Then::kKeepOpen);
+    return Sync();
   };
   LISSOM_RETURN_IF_ERROR(
       start_.Fix(log_->header().number, std::exchange(reused_at_, 0), write));
@@ -64,11 +67,9 @@ absl::Status WriteLogs::FixStart(SequenceNumber next) {
 void WriteLogs::SwitchTo(std::unique_ptr<LogWriter> log) {
   LISSOM_DCHECK(skipped_ == 0);
   LISSOM_DCHECK(!is_reused());
-  header_bytes_ = log->size();
-  // Set this before CountOlder, so that no log is counted twice.
-  current_bytes_.store(log->size(), std::memory_order_relaxed);
-  std::shared_ptr<LogWriter> ended = std::exchange(log_, std::move(log));
+  std::shared_ptr<LogWriter> ended = std::move(log);
   MutexLock lock(mu_);
+  SwapCurrent(ended);
   // If the memtable of the old log was flushed already, the log is released,
   // and perhaps no later call would close it. Then it is closed at the end of
   // this function, after the lock is released.
@@ -78,66 +79,107 @@ void WriteLogs::SwitchTo(std::unique_ptr<LogWriter> log) {
   // is durable.
 }
 
-void WriteLogs::Restart(std::unique_ptr<LogWriter> log) {
-  log_ = std::move(log);
-  current_bytes_.store(log_->size(), std::memory_order_relaxed);
-  mark_ = {log_->header().number, log_->synced_size()};
-  skipped_ = 0;
+void WriteLogs::SwapCurrent(std::shared_ptr<LogWriter>& log) {
+  log_.swap(log);
   header_bytes_ = log_->size();
+  current_bytes_.store(log_->size(), std::memory_order_release);
+  may_overlap_ = log_->MayAppendDuringSync();
+}
+
+void WriteLogs::Restart(std::unique_ptr<LogWriter> log) {
+  skipped_ = 0;
   reused_at_ = 0;
   start_.Restart();
   // Declared before the lock, so that the logs are closed after it is released.
+  std::shared_ptr<LogWriter> replaced = std::move(log);
   std::deque<std::shared_ptr<LogWriter>> closed;
   MutexLock lock(mu_);
+  AwaitTurn([] { return false; });
+  failure_ = absl::OkStatus();
+  SwapCurrent(replaced);
+  durable_ = mark_ = {log_->header().number, log_->synced_size()};
   closed.swap(older_);
   CountOlder();
 }
 
-absl::Status WriteLogs::SyncLog(LogWriter& log, Then then) {
-  const LatencyTimer timer(deps_.metrics, Operation::kWalSync);
-  absl::Status status = then == Then::kClose ? log.Close() : log.Sync();
-  if (status.ok()) deps_.metrics.Add(Counter::kWalSyncs);
-  return status;
+void WriteLogs::TakeMark() {
+  MutexLock lock(mu_);
+  has_new_mark_.store(false, std::memory_order_relaxed);
+  mark_ = durable_;
 }
 
-// Syncs the oldest log before the current one and below `below` that is not
-// durable, and returns it. Null: there is none.
-absl::StatusOr<std::shared_ptr<LogWriter>> WriteLogs::SyncOldest(uint64_t below,
-                                                                 Then then) {
-  std::shared_ptr<LogWriter> log;
+void WriteLogs::AwaitTurn(absl::FunctionRef<bool()> is_done) {
+  const auto may_continue = [&] {
+    mu_.AssertHeld();
+    return !is_syncing_ || is_done();
+  };
+  if (!may_continue()) Await(deps_.executor, mu_, synced_, may_continue);
+}
+
+absl::Status WriteLogs::SyncOldest(bool closes) {
+  if (!failure_.ok()) return CopyForThread(failure_);
+  std::shared_ptr<LogWriter> log = OldestUnsynced();
+  const bool is_current = log == log_;
+  const SyncMark end = EndOf(*log);
+  const bool is_durable = end <= durable_;
+  absl::Status status;
+  is_syncing_ = true;
   {
-    MutexLock lock(mu_);
-    const auto may_begin = [this] {
-      mu_.AssertHeld();
-      return !syncs_older_;
-    };
-    if (!may_begin()) Await(deps_.executor, mu_, older_synced_, may_begin);
-    const auto found =
-        std::find_if(older_.begin(), older_.end(), [&](const auto& older) {
-          mu_.AssertHeld();
-          return !IsReleased(*older) && older->synced_size() != older->size();
-        });
-    if (found == older_.end() || (*found)->header().number >= below) {
-      return log;
-    }
-    log = *found;
-    syncs_older_ = true;
+    MutexUnlock unlock(mu_);
+    status = Guarded([&]() -> absl::Status {
+      if (!is_durable && log->synced_size() != end.offset) {
+        LISSOM_SYNC_POINT(is_current ? "WritePath:BeforeSync"
+                                     : "WritePath:BeforeOlderSync");
+        const LatencyTimer timer(deps_.metrics, Operation::kWalSync);
+        LISSOM_RETURN_IF_ERROR(closes ? log->Close()
+                                      : log->SyncUpTo(end.offset));
+        deps_.metrics.Add(Counter::kWalSyncs);
+      }
+      return is_current && deps_.lock != nullptr ? deps_.lock->CheckInPlace()
+                                                 : absl::OkStatus();
+    });
+    log.reset();  // This closes it if it was released meanwhile.
   }
-  LISSOM_SYNC_POINT("WritePath:BeforeOlderSync");
-  absl::Status status = Guarded([&] { return SyncLog(*log, then); });
-  MutexLock lock(mu_);
-  syncs_older_ = false;
-  older_synced_.SignalAll();
-  if (!status.ok()) return status;
-  return log;
+  is_syncing_ = false;
+  synced_.SignalAll();
+  if (!status.ok()) {
+    failure_ = std::move(status);
+    return CopyForThread(failure_);
+  }
+  durable_ = std::max(durable_, end);
+  if (is_current) {
+    ++rounds_;
+    has_new_mark_.store(true, std::memory_order_relaxed);
+  }
+  return absl::OkStatus();
+}
+
+const std::shared_ptr<LogWriter>& WriteLogs::OldestUnsynced() const {
+  for (const std::shared_ptr<LogWriter>& log : older_) {
+    if (!IsReleased(*log) && durable_ < EndOf(*log)) return log;
+  }
+  return log_;
+}
+
+SyncMark WriteLogs::EndOf(const LogWriter& log) const {
+  return {log.header().number,
+          &log == log_.get() ? current_bytes_.load(std::memory_order_acquire)
+                             : log.size()};
 }
 
 absl::Status WriteLogs::SyncEnded(uint64_t number) {
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<LogWriter> log,
-                            SyncOldest(number, Then::kClose));
-    if (log == nullptr) return CloseSynced(number);
+  {
+    MutexLock lock(mu_);
+    const auto is_done = [&] {
+      mu_.AssertHeld();
+      const std::shared_ptr<LogWriter>& log = OldestUnsynced();
+      return log == log_ || log->header().number >= number;
+    };
+    for (AwaitTurn(is_done); !is_done(); AwaitTurn(is_done)) {
+      LISSOM_RETURN_IF_ERROR(SyncOldest(/*closes=*/true));
+    }
   }
+  return CloseSynced(number);
 }
 
 // Closes the logs that were durable already. The leader does not use their
@@ -159,21 +201,20 @@ absl::Status WriteLogs::CloseSynced(uint64_t below) {
   }
 }
 
-absl::Status WriteLogs::Sync() {
-  // Oldest first, so that a prefix of the writes survives a power cut between
-  // two syncs.
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<LogWriter> log,
-                            SyncOldest(UINT64_MAX, Then::kKeepOpen));
-    if (log == nullptr) break;
-    mark_ = {log->header().number, log->synced_size()};
+absl::Status WriteLogs::Sync(bool* must_lead) {
+  MutexLock lock(mu_);
+  const auto is_done = [&, written = EndOf(*log_), rounds = rounds_] {
+    mu_.AssertHeld();
+    return written <= durable_ && rounds_ != rounds;
+  };
+  for (AwaitTurn(is_done); !is_done(); AwaitTurn(is_done)) {
+    if (must_lead != nullptr && !may_overlap_) {
+      *must_lead = true;
+      break;
+    }
+    LISSOM_RETURN_IF_ERROR(SyncOldest(/*closes=*/false));
   }
-  if (log_->synced_size() != log_->size()) {
-    LISSOM_SYNC_POINT("WritePath:BeforeSync");
-    LISSOM_RETURN_IF_ERROR(SyncLog(*log_, Then::kKeepOpen));
-  }
-  mark_ = {log_->header().number, log_->synced_size()};
-  return deps_.lock == nullptr ? absl::OkStatus() : deps_.lock->CheckInPlace();
+  return absl::OkStatus();
 }
 
 absl::Status WriteLogs::Close(absl::FunctionRef<void(const LogWriter&)> visit) {
@@ -181,6 +222,7 @@ absl::Status WriteLogs::Close(absl::FunctionRef<void(const LogWriter&)> visit) {
   std::deque<std::shared_ptr<LogWriter>> older_logs;
   {
     MutexLock lock(mu_);
+    if (!failure_.ok()) return CopyForThread(failure_);
     older_logs = older_;
   }
   for (const std::shared_ptr<LogWriter>& log : older_logs) {

@@ -7,12 +7,15 @@
 //   the writes. A released log is not synced, and its bytes do not count. The
 //   mark in a record never names bytes that are not durable. Sequences that are
 //   in no log are named by the next record, at the latest by End.
+// Syncs: one thread at a time has the turn to sync. It syncs all that has been
+//   written when it begins, so the threads that wait meanwhile share the next
+//   sync. A failed sync is never repeated: all later ones fail until Restart.
 // Errors: after one, no record may be added until Restart. The caller sees to
 //   that; this class does not latch.
 // Threads: the functions from current() to Close are for the leader of the
-//   write queue, the others for any thread. mu_ protects the list of the older
-//   logs. It is never held during I/O, and a write without sync does not take
-//   it. Do not call with the mutex of the queue held, except for bytes().
+//   write queue, the others for any thread. mu_ is never held during I/O, and a
+//   write without sync takes it only once after each sync. Do not call with the
+//   mutex of the queue held, except for bytes().
 // Owns: the logs.
 #ifndef LISSOM_DB_WRITE_WRITE_LOGS_H_
 #define LISSOM_DB_WRITE_WRITE_LOGS_H_
@@ -65,6 +68,8 @@ class WriteLogs {
   // Requires: !is_reused().
   void Add(SequenceNumber first, std::string_view batch,
            std::string_view large_value = {}) {
+    if (has_new_mark_.load(std::memory_order_relaxed)) [[unlikely]]
+      TakeMark();
     log_->Add({.ordinal = first,
                .payload = batch,
                .skipped = std::exchange(skipped_, 0),
@@ -95,15 +100,18 @@ class WriteLogs {
   absl::Status FixStart(SequenceNumber next);
   // Makes `log` the only log. The others are closed without a sync.
   void Restart(std::unique_ptr<LogWriter> log) ABSL_LOCKS_EXCLUDED(mu_);
-  // Makes all written records durable, and then checks that the directory is
-  // still in its place. May wait in the executor while SyncEnded syncs a log.
-  absl::Status Sync() ABSL_LOCKS_EXCLUDED(mu_);
   // Syncs, trims and closes every log that is not released, oldest first. Calls
-  // `visit` for each one when its length and hash are final.
+  // `visit` for each one when its length and hash are final. Requires: no other
+  // thread syncs.
   absl::Status Close(absl::FunctionRef<void(const LogWriter&)> visit)
       ABSL_LOCKS_EXCLUDED(mu_);
 
   LogStart& start() { return start_; }
+  // Makes all written records durable, and then checks that the directory is
+  // still in its place. A caller that is not the leader must pass `must_lead`.
+  // That is set to true, instead of a sync, if the current file does not allow
+  // appends during a sync.
+  absl::Status Sync(bool* must_lead = nullptr) ABSL_LOCKS_EXCLUDED(mu_);
   // Syncs the older logs below `number`, oldest first, and closes their files.
   // One thread at a time may call it, and not during Restart or Close.
   absl::Status SyncEnded(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
@@ -119,11 +127,18 @@ class WriteLogs {
   }
 
  private:
-  enum class Then : uint8_t { kKeepOpen, kClose };
-  absl::Status SyncLog(LogWriter& log, Then then);
-  absl::StatusOr<std::shared_ptr<LogWriter>> SyncOldest(uint64_t below,
-                                                        Then then)
-      ABSL_LOCKS_EXCLUDED(mu_);
+  void SwapCurrent(std::shared_ptr<LogWriter>& log)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void TakeMark() ABSL_LOCKS_EXCLUDED(mu_);
+  // Waits until no thread syncs, or `is_done` returns true.
+  void AwaitTurn(absl::FunctionRef<bool()> is_done)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Syncs OldestUnsynced(), without holding mu_. Requires: no thread syncs.
+  absl::Status SyncOldest(bool closes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // The oldest log that is needed and not durable, or else the current one.
+  const std::shared_ptr<LogWriter>& OldestUnsynced() const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  SyncMark EndOf(const LogWriter& log) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status CloseSynced(uint64_t below) ABSL_LOCKS_EXCLUDED(mu_);
   bool IsReleased(const LogWriter& log) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -131,25 +146,30 @@ class WriteLogs {
 
   const WriteLogsDeps deps_;
 
-  // Only the leader uses these three.
-  std::unique_ptr<LogWriter> log_;
-  SyncMark mark_;         // How far the logs are durable.
+  // The leader changes it under mu_, and other threads read it under mu_.
+  std::shared_ptr<LogWriter> log_;
+  // Only the leader uses these two.
+  SyncMark mark_;         // durable_, as the leader has last read it.
   uint64_t skipped_ = 0;  // Sequences after the last record.
+  std::atomic<bool> has_new_mark_{false};  // Changes under mu_.
 
-  // The size of log_, which only the leader sets. Relaxed, like the next one:
-  // other threads do not need exact values.
+  // The size of log_, which only the leader sets. Release after an append,
+  // acquire before a sync, which therefore covers these bytes.
   std::atomic<uint64_t> current_bytes_;
   std::atomic<uint64_t> older_bytes_{0};  // Changes under mu_.
 
   Mutex mu_;  // No other lock is taken under it, except in Await.
-  CondVar older_synced_;
+  CondVar synced_;
   // The logs before the current one, oldest first. Those below release_below_
   // are released. A thread that uses one of the others holds a shared_ptr to
   // it, because the log may be released meanwhile.
   std::deque<std::shared_ptr<LogWriter>> older_ ABSL_GUARDED_BY(mu_);
   uint64_t release_below_ ABSL_GUARDED_BY(mu_) = 0;
-  // A thread syncs one of the older logs. Only one at a time may do so.
-  bool syncs_older_ ABSL_GUARDED_BY(mu_) = false;
+  SyncMark durable_ ABSL_GUARDED_BY(mu_);  // What finished syncs have covered.
+  bool may_overlap_ ABSL_GUARDED_BY(mu_);  // Appends and syncs of log_.
+  bool is_syncing_ ABSL_GUARDED_BY(mu_) = false;  // A thread has the turn.
+  uint64_t rounds_ ABSL_GUARDED_BY(mu_) = 0;      // Checks of the directory.
+  absl::Status failure_ ABSL_GUARDED_BY(mu_);
 
   LogStart start_;
   // Only the leader uses these two.
@@ -161,7 +181,7 @@ class WriteLogs {
   LISSOM_RETURN_IF_ERROR(log_->Write());
   const uint64_t size = log_->size();
   const uint64_t bytes = size - current_bytes_.load(std::memory_order_relaxed);
-  current_bytes_.store(size, std::memory_order_relaxed);
+  current_bytes_.store(size, std::memory_order_release);
   if (bytes != 0) {
     MetricsRecorder::Local metrics = deps_.metrics.local();
     metrics.Add(Counter::kWalWrites);

@@ -445,6 +445,17 @@ absl::Status WritePath::SyncLogs() {
   return Latching([this] { return logs_.Sync(); });
 }
 
+absl::Status WritePath::SyncWal() {
+  LISSOM_RETURN_IF_ERROR(latched());
+  bool must_lead = false;
+  absl::Status status = Latching([&] { return logs_.Sync(&must_lead); });
+  if (!must_lead) return status;
+  return RunExclusive([this]() -> absl::Status {
+    LISSOM_RETURN_IF_ERROR(latched());
+    return SyncLogs();
+  });
+}
+
 [[gnu::cold]] absl::Status WritePath::LogIngestion(uint32_t sequences) {
   if (sequences > kMaxSequence - last_sequence_) {
     return absl::InternalError("sequence numbers are used up");

@@ -158,6 +158,9 @@ class WritePath final : private GroupCommitter {
   absl::Status CloseLogs(absl::FunctionRef<void(const LogWriter&)> visit);
 
   LogStart& log_start() { return logs_.start(); }
+  // Does what SyncLogs does, for a thread that is not the leader. Writes
+  // continue meanwhile if the file allows that. Not during CloseLogs.
+  absl::Status SyncWal();
   // Syncs the logs below `number`, oldest first, and closes their files. They
   // have ended, so writes do not wait for this. One thread at a time may call
   // it, and not during Restart or CloseLogs.

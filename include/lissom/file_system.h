@@ -150,6 +150,18 @@ class LISSOM_EXPORT WritableFile {
   // it appends.
   virtual bool MayRepeatAppend() const;
 
+  // Returns whether one thread may call Append, Allocate and StartWriteBack
+  // while another thread is in Sync. That Sync then has to cover only the
+  // appends that finished before it began. If it fails, a few more appends may
+  // still arrive. If this returns true, writes continue during DB::SyncWal. The
+  // default returns false.
+  virtual bool MayAppendDuringSync() const;
+
+  // Gives the hint (Options::wal_bytes_per_sync) to start writing the appended
+  // bytes to the device now, so that a later Sync has less to do. It must not
+  // wait for them. The default does nothing.
+  virtual void StartWriteBack();
+
   // Returns the number of bytes that were appended so far.
   uint64_t size() const { return size_; }
 

@@ -330,6 +330,12 @@ struct DBOptions {
   // SSTable, as with incremental checkpoints. This option is not saved with the
   // database.
   bool compact_when_idle = true;
+
+  // Start writing the WAL to the device whenever it has grown by this many
+  // bytes, without waiting for that. A synced write after many unsynced ones
+  // then has little left to write. This makes no write durable. 0 turns it off.
+  // This option is not saved with the database.
+  uint64_t wal_bytes_per_sync = 0;
 };
 
 // The options of one column family.
@@ -471,8 +477,8 @@ struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
   // ToText omits create_if_missing, error_if_exists, use_saved_options,
   // reset_expiry_time, lock_wait, flush_on_close, compact_when_idle,
   // strict_no_slowdown, begin_at_sequence_zero, random_seed, the level and
-  // limits of the LOG file, file_mode, allow_fallocate, and objects such as the
-  // file system.
+  // limits of the LOG file, file_mode, allow_fallocate, wal_bytes_per_sync, and
+  // objects such as the file system.
   std::string ToText() const;
   // Returns a copy of `base` with the options in the text applied to it. Custom
   // objects, such as a comparator, come from `base`. If the text is invalid, it
@@ -592,6 +598,11 @@ struct WriteOptions {
   // compactions need. After the first such write, the disk reserve also
   // includes the space for one compaction step.
   bool frees_space = false;
+
+  // Slow this write down earlier and more than others when compactions fall
+  // behind, so that they can catch up before other writes are delayed. Use it
+  // for bulk loads in the background. It has no effect with `no_slowdown`.
+  bool low_pri = false;
 };
 
 // The options of DB::Flush.

@@ -1,6 +1,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -314,6 +315,11 @@ class FaultInjectionFileSystem::WriteHandle final : public WritableFile {
     return verdict.hit ? Injector::Error(verdict, call) : absl::OkStatus();
   }
 
+  bool MayAppendDuringSync() const override {
+    return base_->MayAppendDuringSync();
+  }
+  void StartWriteBack() override { base_->StartWriteBack(); }
+
  private:
   void NoteUse() {
     if (sync_failed_) injector_->CountUseAfterFailedSync();
@@ -332,7 +338,7 @@ class FaultInjectionFileSystem::WriteHandle final : public WritableFile {
   const std::string path_;
   const IoContext::Kind kind_;
   const std::unique_ptr<WritableFile> base_;
-  bool sync_failed_ = false;
+  std::atomic<bool> sync_failed_{false};
 };
 
 FaultInjectionFileSystem::FaultInjectionFileSystem(

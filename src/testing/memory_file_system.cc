@@ -122,6 +122,7 @@ class MemoryFileSystem::WriteHandle final : public WritableFile {
     return state_->Apply(Make(Kind::kTrim, size_));
   }
   absl::Status Close() override { return state_->Apply(Make(Kind::kClose)); }
+  bool MayAppendDuringSync() const override { return true; }
 
  private:
   MemoryOperation Make(Kind kind, uint64_t offset = 0) const {

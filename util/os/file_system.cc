@@ -28,6 +28,10 @@ absl::Status WritableFile::Deallocate(uint64_t size, const IoContext& context) {
 
 bool WritableFile::MayRepeatAppend() const { return false; }
 
+bool WritableFile::MayAppendDuringSync() const { return false; }
+
+void WritableFile::StartWriteBack() {}
+
 absl::Status FileLock::CheckInPlace() const { return absl::OkStatus(); }
 
 absl::StatusOr<std::shared_ptr<FileSystem>> FileSystem::OpenDirectory(

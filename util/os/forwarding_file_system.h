@@ -201,6 +201,10 @@ class ForwardingWritableFile : public WritableFile {
     return base_->Deallocate(size, context);
   }
   bool MayRepeatAppend() const final { return base_->MayRepeatAppend(); }
+  bool MayAppendDuringSync() const override {
+    return base_->MayAppendDuringSync();
+  }
+  void StartWriteBack() override { base_->StartWriteBack(); }
   absl::Status Close() override { return base_->Close(); }
   void AllowMapping() override { base_->AllowMapping(); }
 

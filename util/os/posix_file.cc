@@ -185,8 +185,10 @@ class PosixWritableFile final : public WritableFile {
   absl::Status Sync(const IoContext&) override {
     // After a sync each store would fault, which is slower than a write. So the
     // file is mapped again only if no further sync comes soon.
-    window_.Unmap();
-    next_window_ = size_ + FileWindow::kBytes;
+    if (maps_) {
+      window_.Unmap();
+      next_window_ = size_ + FileWindow::kBytes;
+    }
     // Not retried, not even after EINTR: a second fsync may report success for
     // pages that the first one lost.
     if (sys::file::SyncData(file_.get()) < 0) {
@@ -237,6 +239,14 @@ class PosixWritableFile final : public WritableFile {
   }
 
   bool MayRepeatAppend() const override { return true; }
+  bool MayAppendDuringSync() const override { return !maps_; }
+
+  void StartWriteBack() override {
+    // A hint: Sync reports the errors.
+    sys::file::StartWriteBack(file_.get(), static_cast<off_t>(written_back_),
+                              static_cast<off_t>(size_ - written_back_));
+    written_back_ = size_;
+  }
 
   absl::Status Close() override {
     window_.Unmap();
@@ -288,17 +298,6 @@ class PosixWritableFile final : public WritableFile {
       if (errno != EINTR || attempt == kAttempts) return errno;
     }
     return 0;
-  }
-
-  // Starts to write a table to the device before it is synced. Otherwise the
-  // device would get tens of megabytes at once, and a sync of the WAL or the
-  // manifest would have to wait for them.
-  void StartWriteBack() {
-    if (size_ - written_back_ < kWriteBackStep) return;
-    // A hint: Sync reports the errors.
-    sys::file::StartWriteBack(file_.get(), static_cast<off_t>(written_back_),
-                              static_cast<off_t>(size_ - written_back_));
-    written_back_ = size_;
   }
 
   // A full Btrfs may return EAGAIN if it has to copy a block of reserved space.
@@ -356,7 +355,12 @@ class PosixWritableFile final : public WritableFile {
       LISSOM_RETURN_IF_ERROR(WritePieces(pieces, &at));
       size_ = at;
     }
-    if (context.kind == IoContext::Kind::kTable) StartWriteBack();
+    // Otherwise the device would get tens of megabytes of a table at once, and
+    // a sync of the WAL or the manifest would have to wait for them.
+    if (context.kind == IoContext::Kind::kTable &&
+        size_ - written_back_ >= kWriteBackStep) {
+      StartWriteBack();
+    }
     if (is_small && size_ >= next_window_) MoveWindow();
     return absl::OkStatus();
   }

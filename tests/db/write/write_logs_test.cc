@@ -138,7 +138,49 @@ TEST_F(WriteLogsTest, ASyncWaitsForAFlushThatSyncsAnOlderLog) {
   SyncPoints::ClearAll();
   EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(1), Name(2), Name(3)));
 }
+
+TEST_F(WriteLogsTest, ThreadsThatWaitDuringASyncShareTheNextOne) {
+  ASSERT_OK(logs_.Sync());
+  Append();
+  begin_ = disk_->operation_count();
+  const auto sync = [this] {
+    bool must_lead = false;
+    EXPECT_OK(logs_.Sync(&must_lead));
+    EXPECT_FALSE(must_lead);
+  };
+  std::vector<std::thread> threads;
+  SyncPoints::Set("WritePath:BeforeSync", [&] {
+    if (!threads.empty()) return;
+    Append();
+    for (int i = 0; i < 8; ++i) threads.emplace_back(sync);
+    executor_.UntilWaits(8);
+  });
+  sync();
+  for (std::thread& thread : threads) thread.join();
+  SyncPoints::ClearAll();
+  EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(3), Name(3)));
+}
+
+TEST_F(WriteLogsTest, AMarkDoesNotClaimWhatWasAppendedDuringTheSync) {
+  const SyncMark covered{3, BytesOf(3)};
+  SyncPoints::Set("WritePath:BeforeSync", [&] { Append(); });
+  ASSERT_OK(logs_.Sync());
+  SyncPoints::ClearAll();
+  Append();
+  EXPECT_EQ(ReadLog(3).mark, covered);
+}
 #endif
+
+TEST_F(WriteLogsTest, AFailedSyncIsNotRepeatedBeforeARestart) {
+  files_.Arm({.op = FileOp::kSync, .path_contains = "000003"});
+  const absl::Status failure = logs_.Sync();
+  EXPECT_EQ(failure.code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(logs_.Sync(), failure);
+  EXPECT_EQ(logs_.Close([](const LogWriter&) {}), failure);
+  EXPECT_EQ(files_.uses_after_failed_sync(), 0u);
+  logs_.Restart(NewLog(4, 0));
+  EXPECT_OK(logs_.Sync());
+}
 
 }  // namespace
 }  // namespace lissom::write_logs_test
