@@ -307,6 +307,7 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
     LISSOM_ASSIGN_OR_RETURN(only, UseFamily(*handle));
   }
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(only.get()));
+  controller_.AwaitRoomToSeal(only.get());
   LISSOM_RETURN_IF_ERROR(writes_->RunExclusive(
       [&] { return controller_.SealChanged(only.get()); }));
   if (!options.wait) return absl::OkStatus();
@@ -347,12 +348,14 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
     families.push_back(family.id());
   }
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
+  controller_.AwaitRoomToSeal(nullptr);
   return checkpointer_.Create(path, families);
 }
 
 absl::Status DbImpl::Freeze(FrozenDbUser use) {
   if (closed()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
+  controller_.AwaitRoomToSeal(nullptr);
   return checkpointer_.Freeze(use);
 }
 

@@ -2,13 +2,13 @@
 // together. It owns them, gives them what they share (DbDeps), and turns each
 // call of the user into calls of the parts, in the right order.
 //
-// The life of a change: Submitter checks it, and WritePath writes it to the WAL
-// and to the memtable.
-// When the memtable is full, WriteController waits for room and MemtableSealer
-// seals it. FlushManager writes it to a table, VersionSet::Apply makes that
-// durable, and a new View shows the table instead of the memtable.
-// CompactionManager then moves the change to deeper levels.
-// As their DbOwner it passes the calls of lower parts on to higher ones.
+// The life of a change: Submitter checks it, Backpressure admits it, and
+// WritePath writes it to the WAL and to the memtable. When the memtable is
+// full, WriteController has MemtableSealer seal it. FlushManager writes it to a
+// table, VersionSet::Apply makes that durable, and a new View shows the table
+// instead of the memtable. CompactionManager then moves the change to deeper
+// levels. As their DbOwner it passes the calls of lower parts on to higher
+// ones.
 //
 // Threads: thread-safe. db/jobs/db_state.h has the order of the locks.
 #ifndef LISSOM_DB_DB_IMPL_H_
@@ -131,17 +131,18 @@ class DbImpl final : public DbCore,
   void FlushSoon() override { triggers_.FlushSoon(); }
 
   // As in WriteOwner.
-  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) override {
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+                        const WriteRequest& request) override {
     family_manager_.SetWriteLimits();
-    return controller_.MakeRoom(seal, wait_limit);
+    return controller_.MakeRoom(seal, wait_limit, request);
   }
   bool OnGrowth(size_t bytes) override {
     sealer_.NoteGrowth();
-    return controller_.budget().MemtableHasGrown(bytes);
+    return budget_.MemtableHasGrown(bytes);
   }
   void OnFamilyGrowth() override {
     sealer_.NoteGrowth();
-    controller_.budget().NoteFamilyGrowth();
+    budget_.NoteFamilyGrowth();
   }
   FamilyMemtable BeginMemtable(uint32_t family) override {
     return sealer_.BeginMemtable(family);
@@ -158,19 +159,20 @@ class DbImpl final : public DbCore,
 
   // As in DbOwner.
   bool WritesWaitForSpace() override LISSOM_DB_LOCKED {
-    return controller_.writes_wait();
+    return backpressure_.space().writes_wait();
   }
   void OnShape() override LISSOM_DB_LOCKED {
-    controller_.UpdateStalls();
-    controller_.budget().NoteShape();
+    backpressure_.NoteShape();
+    budget_.NoteShape();
     idle_watch_.Watch();
   }
   void OnSealed() override LISSOM_DB_LOCKED {
-    controller_.budget().NoteSealed();
+    budget_.NoteSealed();
+    backpressure_.NoteFlushes();
   }
   void OnFamilyDropped() override LISSOM_DB_LOCKED {
     compactions_.NoteShape();
-    controller_.budget().ReportActiveBytes();
+    budget_.ReportActiveBytes();
     state_.SignalAll();  // A Flush or a CompactRange of the family may wait.
   }
   void OnRestart(SequenceNumber last) override LISSOM_DB_LOCKED {
@@ -212,7 +214,9 @@ class DbImpl final : public DbCore,
   FlushManager flushes_{deps_};
   MemtableSealer sealer_{deps_};
   Checkpointer checkpointer_{deps_};
-  WriteController controller_{deps_};
+  MemtableBudget budget_{deps_};
+  Backpressure backpressure_{deps_, budget_};
+  WriteController controller_{deps_, budget_, backpressure_};
   FlushTriggers triggers_{deps_, controller_};
   IdleWatch idle_watch_{deps_};
   ErrorHandler errors_{deps_};
@@ -220,7 +224,7 @@ class DbImpl final : public DbCore,
   Submitter submitter_{deps_, number(), controller_, triggers_};
   Ingester ingester_{deps_, *this, controller_};
   Tuner tuner_{deps_, family_manager_, std::move(parts_.given)};
-  MetricsReporter reporter_{deps_, controller_, submitter_, *batch_bytes()};
+  MetricsReporter reporter_{deps_, backpressure_, submitter_, *batch_bytes()};
   Closer closer_{deps_, tuner_};
 };
 

@@ -1,6 +1,6 @@
 # Admits, stalls and resumes writes, changes options, and closes a database.
 lissom_library(control
-  SRCS submitter.cc
+  SRCS backpressure.cc submitter.cc
   COLD clock_jump.cc closer.cc disk_allowance.cc error_handler.cc family_manager.cc
     flush_triggers.cc idle_watch.cc live_tables.cc
     memtable_budget.cc memtable_sealer.cc metrics_reporter.cc options_file.cc space_admission.cc

@@ -84,7 +84,6 @@ bool Closer::BeginClose(absl::Status* status) {
   deps_.state.BeginClose();
   deps_.families.CloseReaders();
   deps_.state.set_stopping(true);
-  deps_.writes.queue().EndThrottling();
   deps_.sealer.log_job().Stop();
   deps_.flushes.job().Stop();
   deps_.compactions.job().Stop();

@@ -159,7 +159,6 @@ void ErrorHandler::RestartWith(Ref<Memtable> memtable,
     deps_.owner.OnRestart(log->header().base_sequence);
     deps_.flushes.NoteRestart(log->header().number,
                               log->header().base_sequence);
-    deps_.writes.SetLastMemtable(false);
   }
   LISSOM_SYNC_POINT("ErrorHandler:MemtablesReplaced");
   deps_.writes.Restart(std::move(memtable), std::move(log));

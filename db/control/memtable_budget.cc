@@ -9,9 +9,14 @@
 namespace lissom {
 
 bool MemtableBudget::MemtableHasGrown(size_t bytes) {
-  if (deps_.families.others().empty()) return ReportGrowth(bytes);
-  NoteFamilyGrowth();
-  return false;
+  if (!deps_.families.others().empty()) {
+    NoteFamilyGrowth();
+    return false;
+  }
+  const bool must_seal = ReportGrowth(bytes);
+  MutexLock lock(deps_.mu);
+  UpdatePressure();
+  return must_seal;
 }
 
 bool MemtableBudget::ReportGrowth(size_t bytes) {
@@ -61,29 +66,29 @@ void MemtableBudget::NoteFamilyGrowth() {
   UpdatePressure();
 }
 
-// As in WritePath::UpdateThrottle, the first half of the memory that is left
-// does not slow writes down.
-void MemtableBudget::UpdatePressure() {
-  const auto part = [](size_t bytes, size_t of) {
-    return static_cast<double>(bytes) / static_cast<double>(of);
+MemtableBudget::Room MemtableBudget::RoomOf(const Keyspace& keyspace) const {
+  const auto room = [](size_t bytes, size_t of) {
+    return Room{.bytes = of - std::min(bytes, of), .of = of};
   };
+  const size_t active_bytes = ActiveBytes();
+  const bool is_shared = FlushesHoldTheirPart(active_bytes);
+  if (!is_shared && keyspace.MaySeal() && !queue_.is_full()) return {};
+  const size_t size = keyspace.write_buffer_size();
+  const Room own =
+      room(keyspace.is_full() ? size : keyspace.active_bytes(), size);
+  const Room all = is_shared ? room(active_bytes, max_active_bytes_) : Room{};
+  return all.pressure() > own.pressure() ? all : own;
+}
+
+void MemtableBudget::UpdatePressure() {
   flushes_seen_ = queue_.flushes();
-  size_t active_bytes = 0;
-  double max_fill = 0;
-  double fill = 0;  // Of the memtables that may not be sealed.
-  queue_.ForEachWithMemtables([&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
-    const size_t bytes = keyspace.active_bytes();
-    const double its = part(bytes, keyspace.write_buffer_size());
-    active_bytes += bytes;
-    max_fill = std::max(max_fill, its);
-    if (keyspace.family() != 0 && !keyspace.MaySeal()) {
-      fill = std::max(fill, its);
-    }
-  });
-  if (FlushesHoldTheirPart(active_bytes)) {
-    fill = std::max(max_fill, part(active_bytes, max_active_bytes_));
+  double pressure = 0;
+  if (!queue_.empty()) {
+    queue_.ForEachWithMemtables([&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+      pressure = std::max(pressure, RoomOf(keyspace).pressure());
+    });
   }
-  deps_.writes.SetFamilyPressure(2 * fill - 1);
+  deps_.state.throttle().Set(StallCause::kMemtables, pressure);
 }
 
 void MemtableBudget::UpdatePressureAfterFlush() {

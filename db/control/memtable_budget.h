@@ -24,6 +24,8 @@ namespace lissom {
 
 class MemtableBudget {
  public:
+  static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
+
   explicit MemtableBudget(const DbDeps& deps)
       : deps_(deps), queue_(deps.flushes.queue()) {}
 
@@ -34,9 +36,17 @@ class MemtableBudget {
   // for each time that they have.
   bool TakeSealLargest() { return std::exchange(seal_largest_, false); }
 
-  // Tells the throttle how close the memtables are to the point where writes
-  // wait for a flush. WritePath does that for the default family if it is
-  // alone.
+  // What is left of some memory before writes must wait for a flush.
+  struct Room {
+    size_t bytes = kNoLimit;
+    size_t of = kNoLimit;
+    // The first half of the memory does not slow writes down.
+    double pressure() const {
+      return 1 - 2 * static_cast<double>(bytes) / static_cast<double>(of);
+    }
+  };
+  Room RoomOf(const Keyspace& keyspace) const LISSOM_DB_LOCKED;
+  // Tells the throttle the highest pressure of all column families.
   void UpdatePressure() LISSOM_DB_LOCKED;
   // The same, but only if a flush has ended since.
   void UpdatePressureAfterFlush() LISSOM_DB_LOCKED;
@@ -55,8 +65,6 @@ class MemtableBudget {
   bool FlushesHoldTooMuch(size_t large_bytes) LISSOM_DB_LOCKED;
 
  private:
-  static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
-
   // There are several column families, and the memtables that are being flushed
   // use more than half of the share, or more than the active ones leave. No
   // other may be sealed until a flush has ended.

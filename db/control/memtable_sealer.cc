@@ -58,22 +58,25 @@ Keyspaces MemtableSealer::ChangedKeyspaces() {
   return changed;
 }
 
-Keyspaces MemtableSealer::FullKeyspaces(bool seal_default, bool is_crowded) {
+Keyspaces MemtableSealer::FullKeyspaces(bool seal_default) {
   Keyspaces full;
   if (seal_default) full.push_back(&deps_.families.default_keyspace());
   for (const FamilyMemtable& active : memtables_.families()) {
     if (active.is_full())
       full.push_back(deps_.families.KeyspaceOf(active.family));
   }
-  if (full.empty() && is_crowded) full = LargestKeyspaces();
+  return full;
+}
+
+void MemtableSealer::AddOverdue(bool is_crowded, Keyspaces* sealing) {
+  if (sealing->empty() && is_crowded) *sealing = LargestKeyspaces();
   // Sealing the first memtable ends a log, so the current log must be long
   // enough. Further memtables cost no further log.
-  if (full.empty() ? deps_.writes.logs_are_full()
-                   : deps_.writes.logs_over_limit()) {
-    AddKeepersOfOldestLog(&full);
+  if (sealing->empty() ? deps_.writes.logs_are_full()
+                       : deps_.writes.logs_over_limit()) {
+    AddKeepersOfOldestLog(sealing);
   }
-  if (!full.empty()) AddTinyKeepers(&full);
-  return full;
+  if (!sealing->empty()) AddTinyKeepers(sealing);
 }
 
 // Adds all other memtables if they would keep logs of many times their size.
@@ -372,7 +375,6 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
           ->Seal(last, active.has_unlogged, number, nullptr);
     }
     if (log != nullptr) queue.NoteLog({.number = number, .after = last});
-    deps_.writes.SetLastMemtable(!deps_.families.default_keyspace().MaySeal());
     deps_.owner.OnSealed();
     if (more && log != nullptr) deps_.logs.WantNext(last);
     // The log job comes first: it is short, and the flush is not.

@@ -34,9 +34,12 @@ class MemtableSealer {
 
   // Those with changes in their active memtables.
   Keyspaces ChangedKeyspaces();
-  // Those whose memtables must be sealed now: they are full, or keep too many
-  // logs. `is_crowded`: all memtables together use too much memory.
-  Keyspaces FullKeyspaces(bool seal_default, bool is_crowded);
+  // Those whose memtables are full.
+  Keyspaces FullKeyspaces(bool seal_default);
+  // Adds those that must be sealed for the sake of the whole database, because
+  // they keep too many logs. `is_crowded`: all memtables together use too much
+  // memory.
+  void AddOverdue(bool is_crowded, Keyspaces* sealing);
   // Those with the largest active memtables, as many as have an eighth of the
   // memory of all. Empty: there are no changes.
   Keyspaces LargestKeyspaces();

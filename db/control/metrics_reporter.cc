@@ -39,7 +39,7 @@ void AddMemtables(Keyspace& keyspace, Metrics* metrics) LISSOM_DB_LOCKED {
 void MetricsReporter::AddGauges(Metrics* metrics) {
   metrics->running_flushes = static_cast<uint64_t>(deps_.flushes.running());
   metrics->compaction_pending = deps_.compactions.IsPending();
-  metrics->writes_stopped = controller_.writes_stopped();
+  metrics->writes_stopped = backpressure_.writes_stopped();
   metrics->wal_files = deps_.logs.count();
   metrics->kept_wal_bytes = deps_.logs.kept().bytes();
 }
@@ -59,6 +59,9 @@ Metrics MetricsReporter::GetGauges(const Family* only) {
     const auto add = [&](const auto& family) LISSOM_DB_LOCKED {
       Keyspace& keyspace = family->keyspace();
       AddMemtables(keyspace, &metrics);
+      const uint64_t rate = backpressure_.DelayedRate(keyspace);
+      uint64_t& lowest = metrics.delayed_write_rate;
+      if (rate != 0 && (lowest == 0 || rate < lowest)) lowest = rate;
       trees.push_back({.version = keyspace.version(),
                        .options = keyspace.current_options(),
                        .cache = keyspace.source().cache});
@@ -83,10 +86,6 @@ Metrics MetricsReporter::GetGauges(const Family* only) {
   metrics.min_log_number = deps_.versions.min_log_number();
   metrics.wal_file_bytes = deps_.writes.wal_bytes();
   metrics.writes_refused = !deps_.writes.latched().ok();
-  const uint64_t price = deps_.writes.throttle().nanos_per_kib();
-  if (price != 0) {
-    metrics.delayed_write_rate = uint64_t{1'000'000'000} * 1024 / price;
-  }
   submitter_.AddMetrics(&metrics);
   metrics.listener_events = deps_.events.queued();
   metrics.indexed_batch_bytes = batch_bytes_.load();

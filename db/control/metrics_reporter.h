@@ -10,8 +10,8 @@
 #include <cstdint>
 #include <limits>
 
+#include "db/control/backpressure.h"
 #include "db/control/submitter.h"
-#include "db/control/write_controller.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/flush_manager.h"
@@ -22,11 +22,11 @@ namespace lissom {
 class MetricsReporter {
  public:
   // `batch_bytes`: as in DbCore.
-  MetricsReporter(const DbDeps& deps, const WriteController& controller,
+  MetricsReporter(const DbDeps& deps, Backpressure& backpressure,
                   const Submitter& submitter,
                   const std::atomic<uint64_t>& batch_bytes)
       : deps_(deps),
-        controller_(controller),
+        backpressure_(backpressure),
         submitter_(submitter),
         batch_bytes_(batch_bytes) {}
 
@@ -43,7 +43,7 @@ class MetricsReporter {
   void AddGauges(Metrics* metrics) LISSOM_DB_LOCKED;
 
   const DbDeps deps_;
-  const WriteController& controller_;
+  Backpressure& backpressure_;
   const Submitter& submitter_;
   const std::atomic<uint64_t>& batch_bytes_;
   // When the metrics may be logged again, in microseconds of the monotonic

@@ -50,6 +50,7 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
     : deps_(deps),
       database_(database),
       controller_(controller),
+      backpressure_(controller.backpressure()),
       triggers_(triggers),
       reader_(deps.families.default_keyspace().reader()),
       has_stock_order_(deps.families.default_keyspace().order().is_stock()),
@@ -77,22 +78,23 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
   if (options.frees_space) [[unlikely]] {
     ReserveStep(deps_);
   }
-  DiskAllowance::PendingPut pending;
-  if (deps_.space.checks_writes() || controller_.level0_is_full() ||
-      deps_.reserve.held() < deps_.space.WantedReserve(
-                                 deps_.writes.wal_bytes() + request.bytes())) {
-    LISSOM_RETURN_IF_ERROR(
-        controller_.AdmitWrite(options.frees_space ? nullptr : &batch,
-                               request.bytes(), request.wait_limit, &pending));
-  }
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite, &metrics);
-  WriteOutcome outcome = (request.features & kColumnFamilies) == 0
-                             ? deps_.writes.Write(request)
-                             : WriteOutcome{Enqueue(batch, request, terms)};
-  if (!outcome.status.ok()) [[unlikely]] {
-    if (outcome.must_prepare_again) outcome = {Enqueue(batch, request, terms)};
-    if (!outcome.status.ok()) return std::move(outcome.status);
+  DiskAllowance::PendingPut pending;
+  if (deps_.space.checks_writes() || deps_.state.throttle().active() ||
+      options.low_pri || backpressure_.level0_is_full() ||
+      deps_.reserve.held() <
+          deps_.space.WantedReserve(deps_.writes.wal_bytes() + request.bytes()))
+      [[unlikely]] {
+    LISSOM_RETURN_IF_ERROR(
+        backpressure_.Admit(options, batch, request, &pending));
+  }
+  absl::Status status = (request.features & kColumnFamilies) == 0
+                            ? deps_.writes.Write(request)
+                            : Enqueue(batch, request, terms);
+  if (!status.ok()) [[unlikely]] {
+    if (IsSentBack(status)) status = Enqueue(batch, request, terms);
+    if (!status.ok()) return status;
   }
   if (request.disable_wal) deps_.space.AddUnlogged(request.bytes());
   metrics.Add(Counter::kBatchesWritten);
@@ -101,7 +103,7 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
   if (request.memtable_bytes() > deps_.memory.equal_share()) [[unlikely]] {
     controller_.MakeRoomAfterLargeWrite(request.wait_limit);
   }
-  return std::move(outcome.status);
+  return status;
 }
 
 absl::Status Submitter::Write(const WriteOptions& options,
@@ -263,7 +265,8 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
   return SubmitSpecial(options, batch, request, nullptr);
 }
 
-// Writes a request that changes other families, or must honour locks.
+// Writes a request that changes other families, or that the queue has sent
+// back.
 [[gnu::noinline]] absl::Status Submitter::Enqueue(const WriteBatch& batch,
                                                   WriteRequest& request,
                                                   const CommitTerms* terms) {
@@ -284,10 +287,12 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
       request.releases_batch = false;  // The pass shows its keys to others.
       LISSOM_SYNC_POINT("Submitter:Passed");
     }
-    WriteOutcome outcome = deps_.writes.Write(request);
-    // A family was dropped meanwhile, perhaps one of the batch; or a
-    // transaction has taken the first lock.
-    if (!outcome.must_prepare_again) return std::move(outcome.status);
+    absl::Status status = deps_.writes.Write(request);
+    if (!IsSentBack(status)) return status;
+    // Transactions must not wait for the pass of a write that is stopped.
+    if (pass.has_value()) request.honours_locks = false;
+    pass.reset();
+    LISSOM_RETURN_IF_ERROR(backpressure_.AwaitRoom(request));
   }
 }
 

@@ -1,4 +1,8 @@
-// Submitter takes a batch from the user to the queue of writes.
+// Submitter takes a batch from the user through the three stages of a write:
+//
+//   admit   it is checked, and waits for Backpressure and for locks
+//   commit  WritePath queues it, and adds it to the WAL and the memtables
+//   sync    WriteLogs makes it durable, within the commit or for SyncWal
 //
 // Writes ignore the LockTable until a transaction wants its first lock. From
 // then on the queue refuses each write that has no Pass, and the write gets one
@@ -90,6 +94,7 @@ class Submitter {
   const DbDeps deps_;
   const uint64_t database_;
   WriteController& controller_;
+  Backpressure& backpressure_;
   FlushTriggers& triggers_;
   const Reader& reader_;        // Of the default family.
   const bool has_stock_order_;  // Likewise.

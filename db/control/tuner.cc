@@ -189,7 +189,7 @@ void Tuner::Apply(const Family& family, Options options) {
   if (options.max_space_bytes != deps_.space.limit()) {
     deps_.space.set_limit(options.max_space_bytes);
     // If there is a limit, NoteOptions sets the pressure again.
-    deps_.writes.throttle().Set(StallCause::kSpaceLimit, 0);
+    deps_.state.throttle().Set(StallCause::kSpaceLimit, 0);
   }
   family_manager_.set_max_total_wal_size(options.max_total_wal_size);
   deps_.compactions.set_max_parts(options.max_subcompactions);

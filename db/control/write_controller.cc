@@ -1,28 +1,35 @@
 #include "db/control/write_controller.h"
 
-#include <algorithm>
-#include <array>
-#include <utility>
+#include <optional>
+#include <vector>
 
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/threads/pool_executor.h"
 
 namespace lissom {
 
-absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit) {
-  Keyspaces full = deps_.sealer.FullKeyspaces(seal, budget_.TakeSealLargest());
+absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit,
+                                       const WriteRequest& request) {
+  Keyspaces full = deps_.sealer.FullKeyspaces(seal);
+  // A large batch keeps its place. Outside the queue, smaller writes would
+  // always take the room that it waits for.
+  if (wait_limit.large_bytes == 0 && StopFamilies(&full)) {
+    deps_.writes.NeedRoom();  // So the next leader looks at its families, too.
+    if (backpressure_.IsStopped(request)) return SentBackError();
+  }
+  deps_.sealer.AddOverdue(budget_.TakeSealLargest(), &full);
   // A large batch would have to wait until these are flushed.
   if (full.empty() && wait_limit.large_bytes == 0) full = RequestedKeyspaces();
-  LISSOM_RETURN_IF_ERROR(WaitForRoom(full, wait_limit));
+  LISSOM_RETURN_IF_ERROR(WaitForMemory(full, wait_limit));
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (full.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(
       deps_.sealer.SealMemtables(full, /*more=*/true, wait_limit));
   // The memtable that was just sealed may be large, too.
-  return wait_limit.large_bytes == 0 ? absl::OkStatus()
-                                     : WaitForRoom(/*sealing=*/{}, wait_limit);
+  return wait_limit.large_bytes == 0
+             ? absl::OkStatus()
+             : WaitForMemory(/*sealing=*/{}, wait_limit);
 }
 
 void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
@@ -36,11 +43,11 @@ void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
       const Keyspaces largest = deps_.sealer.LargestKeyspaces();
       if (largest.empty()) break;
       budget_.TakeSealLargest();  // The next leader need not repeat this seal.
-      LISSOM_RETURN_IF_ERROR(WaitForRoom(largest, wait_limit));
+      LISSOM_RETURN_IF_ERROR(WaitForMemory(largest, wait_limit));
       LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
       LISSOM_RETURN_IF_ERROR(
           deps_.sealer.SealMemtables(largest, /*more=*/true, wait_limit));
-      LISSOM_RETURN_IF_ERROR(WaitForRoom(/*sealing=*/{}, wait_limit));
+      LISSOM_RETURN_IF_ERROR(WaitForMemory(/*sealing=*/{}, wait_limit));
     }
     return absl::OkStatus();
   };
@@ -48,145 +55,57 @@ void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
   Quietly([&] { deps_.writes.RunExclusive(flush, wait_limit).IgnoreError(); });
 }
 
-absl::Status WriteController::WaitForRoom(const Keyspaces& sealing,
-                                          const WaitLimit& wait_limit) {
-  std::optional<Stall> stall;
-  {
-    MutexLock lock(deps_.mu);
-    stall = Obstacle(sealing, wait_limit.large_bytes);
-    if (deps_.state.closing()) return ClosedError();
-  }
-  if (!stall.has_value()) return absl::OkStatus();
-  if (wait_limit.no_slowdown) return StalledError(stall->cause);
-  // One obstacle may follow another, as a full level 0 follows a flush.
-  while (true) {
-    const Stall current = *stall;
-    deps_.writes.NoteStall(current.cause);
-    const absl::Duration start = deps_.options.clock->Monotonic();
-    MutexLock lock(deps_.mu);
-    deps_.flushes.PokeWithCompactions();
-    NoteStallCondition(StallCondition::kStopped, current);
-    const auto over = [&]() LISSOM_DB_LOCKED {
-      stall = deps_.state.closing() || !deps_.writes.latched().ok()
-                  ? std::nullopt
-                  : Obstacle(sealing, wait_limit.large_bytes);
-      return !stall.has_value() || stall->cause != current.cause;
-    };
-    const bool in_time = deps_.state.AwaitUntil(wait_limit.deadline, over);
-    NoteStallCondition(StallCondition::kNormal, current);
-    deps_.metrics.AddStall(current.cause,
-                           deps_.options.clock->Monotonic() - start);
-    if (deps_.state.closing()) return ClosedError();
-    if (!in_time) return StallTimeoutError(current.cause);
-    if (!stall.has_value()) return absl::OkStatus();
-  }
-}
-
-std::optional<WriteController::Stall> WriteController::Obstacle(
-    const Keyspaces& sealing, size_t large_bytes) {
-  if (budget_.FlushesHoldTooMuch(sealing.empty() ? large_bytes : 0) ||
-      (!sealing.empty() && !budget_.MaySeal(sealing))) {
-    return Stall{.cause = StallCause::kMemtables,
-                 .keyspace = sealing.size() == 1 ? sealing.front() : nullptr};
-  }
-  std::optional<Stall> stall;
-  std::optional<CompactionScheduler::Conditions> conditions;  // Seldom needed.
-  const auto stops = [&](const auto& family) LISSOM_DB_LOCKED {
-    Keyspace& keyspace = family->keyspace();
-    const std::optional<StallCause> limit =
-        keyspace.LimitReached(*keyspace.version());
-    if (!limit.has_value()) return false;
-    if (!conditions.has_value())
-      conditions = deps_.compactions.CurrentConditions();
-    if (!deps_.compactions.WritesWaitFor(keyspace, *conditions)) return false;
-    stall = Stall{.cause = *limit, .keyspace = &keyspace};
+bool WriteController::StopFamilies(Keyspaces* full) {
+  if (full->empty()) return false;
+  MutexLock lock(deps_.mu);
+  const auto stops = [this](Keyspace* keyspace) LISSOM_DB_LOCKED {
+    if (budget_.MaySeal({keyspace})) return false;
+    keyspace->NoteFull();
     return true;
   };
-  deps_.compactions.VisitStrained(Strain::kStopsWrites, stops);
-  return stall;
+  if (std::erase_if(*full, stops) == 0) return false;
+  deps_.state.throttle().Set(StallCause::kMemtables, 1);
+  return true;
 }
 
-void WriteController::UpdateStalls() {
-  bool is_full = false;
-  deps_.compactions.VisitStrained(
-      Strain::kStopsWrites, [&](const auto& family) LISSOM_DB_LOCKED {
-        const Keyspace& keyspace = family->keyspace();
-        is_full = is_full || keyspace.Level0IsFull(*keyspace.version());
-        return is_full;
-      });
-  level0_is_full_.store(is_full, std::memory_order_relaxed);
-  UpdateThrottle();
-  // A put during a flush may have found no room for a requested one. Without
-  // timers only the next put can begin it.
-  if (Obstacle(/*sealing=*/{}).has_value() ||
-      !deps_.flushes.queue().Requested().empty()) {
-    deps_.writes.NeedRoom();
-  }
-}
-
-// Tells the throttle how far the trees are between the limits at which writes
-// are slowed down and the limits at which they stop. As in Obstacle, only those
-// trees count whose compactions writes wait for.
-void WriteController::UpdateThrottle() {
-  budget_.UpdatePressureAfterFlush();
-  const CompactionScheduler::Conditions conditions =
-      deps_.compactions.CurrentConditions();
-  struct Highest {
-    double pressure = 0;
-    const Keyspace* keyspace = nullptr;
-  };
-  std::array<Highest, kStallCauses> highest;  // By cause.
-  const auto slows = [&](const auto& family) LISSOM_DB_LOCKED {
-    Keyspace& keyspace = family->keyspace();
-    const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
-    if (its.level0 <= 0 && its.pending <= 0) return false;
-    if (!deps_.compactions.WritesWaitFor(keyspace, conditions)) return false;
-    for (const auto& [cause, pressure] :
-         {std::pair(StallCause::kLevel0Files, its.level0),
-          std::pair(StallCause::kPendingCompaction, its.pending)}) {
-      Highest& so_far = highest[static_cast<size_t>(cause)];
-      if (pressure > so_far.pressure) so_far = {pressure, &keyspace};
+absl::Status WriteController::WaitForMemory(const Keyspaces& sealing,
+                                            const WaitLimit& wait_limit) {
+  const auto obstacle =
+      [&]() LISSOM_DB_LOCKED -> std::optional<Backpressure::Stall> {
+    if (!budget_.FlushesHoldTooMuch(sealing.empty() ? wait_limit.large_bytes
+                                                    : 0) &&
+        (sealing.empty() || budget_.MaySeal(sealing))) {
+      return std::nullopt;
     }
-    return true;  // Only the highest pressure decides.
+    return Backpressure::Stall{.keyspace = sealing.size() == 1 ? sealing.front()
+                                                               : nullptr};
   };
-  deps_.compactions.VisitStrained(Strain::kSlowsWrites, slows);
-  WriteThrottle& throttle = deps_.writes.throttle();
-  for (const StallCause cause :
-       {StallCause::kLevel0Files, StallCause::kPendingCompaction}) {
-    throttle.Set(cause, highest[static_cast<size_t>(cause)].pressure);
-  }
-  if (deps_.pool != nullptr) {
-    deps_.pool->SetUrgent(level0_is_full_.load(std::memory_order_relaxed) ||
-                          std::ranges::any_of(highest, [](const Highest& it) {
-                            return it.pressure > 0;
-                          }));
-  }
-  if (stall_condition_ == StallCondition::kStopped) return;
-  const StallCause cause = throttle.cause();
-  NoteStallCondition(
-      throttle.active() ? StallCondition::kDelayed : StallCondition::kNormal,
-      {.cause = cause,
-       .keyspace = highest[static_cast<size_t>(cause)].keyspace});
+  MutexLock lock(deps_.mu);
+  if (deps_.state.closing()) return ClosedError();
+  if (!obstacle().has_value()) return absl::OkStatus();
+  if (!wait_limit.no_slowdown) deps_.writes.NoteStall(StallCause::kMemtables);
+  return backpressure_.Await(wait_limit, obstacle);
 }
 
-void WriteController::NoteStallCondition(StallCondition now,
-                                         const Stall& stall) {
-  if (now == stall_condition_) return;
-  const StallCondition before = std::exchange(stall_condition_, now);
-  Quietly([&] {  // There may be no memory for the name.
-    deps_.mu.AssertHeld();
-    if (now > before) {
-      stall_cause_ = stall.cause;
-      stalling_family_ = stall.keyspace == nullptr
-                             ? ""
-                             : FamilyNameOf(stall.keyspace->source());
-    }
-    deps_.events.PostLocked(EventKind::kStallConditionChanged,
-                            StallEvent{.before = before,
-                                       .now = now,
-                                       .cause = stall_cause_,
-                                       .family = stalling_family_});
-  });
+void WriteController::AwaitRoomToSeal(const Family* only) {
+  MutexLock lock(deps_.mu);
+  const auto has_room =
+      [&, flushes = deps_.flushes.queue().flushes(),
+       seals = deps_.flushes.queue().seals().size()]() LISSOM_DB_LOCKED {
+        bool may_seal = true;
+        deps_.flushes.queue().ForEachWithMemtables(
+            [&](Keyspace& keyspace) LISSOM_DB_LOCKED {
+              if (only != nullptr && &keyspace != &only->keyspace()) return;
+              may_seal = may_seal &&
+                         (keyspace.active_is_empty() || keyspace.MaySeal());
+            });
+        // Writers may take the room each time, so later seals do not count.
+        return may_seal || deps_.flushes.queue().flushes() >= flushes + seals ||
+               deps_.state.closing() || !deps_.writes.latched().ok();
+      };
+  if (has_room()) return;
+  deps_.flushes.PokeWithCompactions();
+  deps_.state.Await(has_room);
 }
 
 // Waits until one more memtable may be sealed, as a write does. It does not

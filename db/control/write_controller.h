@@ -1,31 +1,18 @@
-// WriteController decides when writes are slowed down and when they wait, so
-// that they do not outrun flushes and compactions. There are three kinds of
-// limits:
+// WriteController makes room in the memtables: the leader of the write queue
+// calls it to seal memtables that are full, or that a flush was asked for.
 //
-//   the trees  too many tables in level 0, or too many bytes to compact
-//   memory     too many sealed memtables, or too large ones (MemtableBudget)
-//   space      max_space_bytes, or a full disk (SpaceAdmission)
+// The leader waits only for limits of the whole database, such as its memory,
+// because all writes wait behind it. If only one column family has no room, its
+// writes are sent back to Backpressure, and wait outside the queue.
 //
-// Near a limit it sets the pressure of the WriteThrottle. At one of the first
-// two, the leader of the writes waits in MakeRoom, and all others behind it.
-// The listeners hear of each change between normal, delayed and stopped.
-//
-// Invariant: a write waits only for a job that runs or is due.
-// Threads: thread-safe. A function that may wait or seal requires that the
-//   database's mutex is not held.
+// Threads: thread-safe. The database's mutex must not be held.
 #ifndef LISSOM_DB_CONTROL_WRITE_CONTROLLER_H_
 #define LISSOM_DB_CONTROL_WRITE_CONTROLLER_H_
 
-#include <atomic>
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <string>
-
 #include "absl/status/status.h"
+#include "db/control/backpressure.h"
 #include "db/control/memtable_budget.h"
 #include "db/control/memtable_sealer.h"
-#include "db/control/space_admission.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
@@ -35,28 +22,16 @@ namespace lissom {
 
 class WriteController {
  public:
-  explicit WriteController(const DbDeps& deps)
-      : deps_(deps), budget_(deps), admission_(deps) {}
+  WriteController(const DbDeps& deps, MemtableBudget& budget,
+                  Backpressure& backpressure)
+      : deps_(deps), budget_(budget), backpressure_(backpressure) {}
 
   MemtableBudget& budget() { return budget_; }
-  SpaceAdmission& admission() { return admission_; }
+  Backpressure& backpressure() { return backpressure_; }
 
-  // Has level 0 of a column family reached level0_stop_writes_trigger? Relaxed:
-  // SpaceAdmission checks it again.
-  bool level0_is_full() const {
-    return level0_is_full_.load(std::memory_order_relaxed);
-  }
-  // As in SpaceAdmission.
-  absl::Status AdmitWrite(const WriteBatch* batch, uint64_t bytes,
-                          const WaitLimit& wait_limit,
-                          DiskAllowance::PendingPut* pending = nullptr) {
-    return admission_.AdmitWrite(batch, bytes, wait_limit, level0_is_full(),
-                                 pending);
-  }
-  bool writes_wait() const LISSOM_DB_LOCKED { return admission_.writes_wait(); }
-
-  // As WriteOwner::MakeRoom. This and the next one are for the leader.
-  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit);
+  // As WriteOwner::MakeRoom. This, SealChanged and Seal are for the leader.
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+                        const WriteRequest& request = {});
   // Call this after the write of a batch that is larger than the database's
   // equal share of the memory, because no further write may come that would
   // count it and wait. Becomes the leader, and flushes while the database
@@ -71,43 +46,21 @@ class WriteController {
   absl::Status SealRequested();
   // Those with a requested flush whose memtables may be sealed now.
   Keyspaces RequestedKeyspaces();
-
-  // The tables or the compactions have changed: sets how much writes are slowed
-  // down, and whether the next leader must wait.
-  void UpdateStalls() LISSOM_DB_LOCKED;
-  // Does the leader wait in MakeRoom?
-  bool writes_stopped() const LISSOM_DB_LOCKED {
-    return stall_condition_ == StallCondition::kStopped;
-  }
+  // Waits until the memtable of this family, or of each one, may be sealed.
+  // Call it before you lead for such a seal, so that writes continue meanwhile.
+  void AwaitRoomToSeal(const Family* only);
 
  private:
-  // Why writes wait, or are slowed down.
-  struct Stall {
-    StallCause cause = StallCause::kMemtables;
-    // The column family that is the cause. Null: it is not a single one.
-    const Keyspace* keyspace = nullptr;
-  };
-
-  // What writes must wait for; nullopt: nothing. `large_bytes` as in WaitLimit.
-  std::optional<Stall> Obstacle(const Keyspaces& sealing,
-                                size_t large_bytes = 0) LISSOM_DB_LOCKED;
-  absl::Status WaitForRoom(const Keyspaces& sealing,
-                           const WaitLimit& wait_limit);
+  // Removes the full memtables that cannot be sealed now, and stops the writes
+  // to their column families. Returns whether there were any.
+  bool StopFamilies(Keyspaces* full);
+  absl::Status WaitForMemory(const Keyspaces& sealing,
+                             const WaitLimit& wait_limit);
   absl::Status WaitForMemtables(const Keyspaces& sealing);
-  void UpdateThrottle() LISSOM_DB_LOCKED;
-  // Tells the listeners if the condition has changed.
-  void NoteStallCondition(StallCondition now,
-                          const Stall& stall) LISSOM_DB_LOCKED;
 
   const DbDeps deps_;
-  MemtableBudget budget_;
-  SpaceAdmission admission_;
-  std::atomic<bool> level0_is_full_{false};
-  StallCondition stall_condition_ ABSL_GUARDED_BY(db_mutex) =
-      StallCondition::kNormal;
-  // Of the last event that the condition has become worse.
-  StallCause stall_cause_ ABSL_GUARDED_BY(db_mutex) = StallCause::kMemtables;
-  std::string stalling_family_ ABSL_GUARDED_BY(db_mutex);
+  MemtableBudget& budget_;
+  Backpressure& backpressure_;
 };
 
 }  // namespace lissom

@@ -1,10 +1,9 @@
 #include "db/family/keyspace.h"
 
+#include <algorithm>
 #include <array>
 #include <iterator>
 #include <utility>
-
-#include "db/write/write_throttle.h"
 
 namespace lissom {
 
@@ -14,6 +13,7 @@ Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
       order_(source_.order),
       versions_(deps.versions),
       mu_(deps.mu),
+      metrics_(deps.reads.metrics),
       before_new_view_(std::move(deps.before_new_view)),
       active_(std::move(memtable)),
       current_options_(deps.options),
@@ -74,17 +74,26 @@ std::optional<StallCause> Keyspace::LimitReached(const Version& version) const {
 
 // Level 0 and the pending compactions each count from the limit at which writes
 // are slowed down to the limit at which they stop.
-Keyspace::Pressure Keyspace::PressureOf(const Version& version) const {
+Keyspace::Pressure Keyspace::PressureOf(const Version& version,
+                                        bool low_pri) const {
   const ColumnFamilyOptions& options = current_options_;
   if (options.disable_auto_compactions) return {};
+  const int slowdown = options.level0_slowdown_writes_trigger;
+  const int level0 =
+      low_pri
+          ? std::min(slowdown,
+                     std::max(slowdown / 2,
+                              options.level0_file_num_compaction_trigger + 1))
+          : slowdown;
+  const uint64_t pending =
+      options.soft_pending_compaction_bytes_limit / (low_pri ? 2 : 1);
   return {
-      .level0 =
-          WriteThrottle::Pressure(static_cast<double>(version.level(0).size()),
-                                  options.level0_slowdown_writes_trigger - 1,
-                                  options.level0_stop_writes_trigger),
+      .level0 = WriteThrottle::Pressure(
+          static_cast<double>(version.level(0).size()), level0 - 1,
+          options.level0_stop_writes_trigger),
       .pending = WriteThrottle::Pressure(
           static_cast<double>(compactions_.PendingBytes(version)),
-          static_cast<double>(options.soft_pending_compaction_bytes_limit),
+          static_cast<double>(pending),
           static_cast<double>(options.hard_pending_compaction_bytes_limit))};
 }
 
@@ -143,6 +152,10 @@ void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,
                                          .next_log_number = next_log_number,
                                          .last_sequence = last_sequence,
                                          .has_unlogged = has_unlogged});
+  const size_t bytes = active_bytes();
+  throttle_.table_bytes =
+      throttle_.table_bytes == 0 ? bytes : (throttle_.table_bytes + bytes) / 2;
+  is_full_ = false;
   active_ = std::move(next);
   PublishView();
   sealed_sequence_ = last_sequence;
@@ -165,6 +178,7 @@ void Keyspace::DropAllSealed() {
 
 void Keyspace::RestartWith(Ref<const Memtable> memtable) {
   sealed_.clear();
+  is_full_ = false;
   active_ = std::move(memtable);
 }
 
@@ -188,6 +202,13 @@ void Keyspace::Show(VersionSet::Flushed current) {
   // The family does not exist yet, or was dropped.
   if (current.version == nullptr) current.version = version();
   TakeCompressionSteps(*current.version);
+  const size_t tables = current.version->level(0).size();
+  const bool is_due =
+      !current_options_.disable_auto_compactions &&
+      std::cmp_greater_equal(
+          tables, current_options_.level0_file_num_compaction_trigger);
+  if (is_due || throttle_.level0.is_due())
+    throttle_.level0.Note(metrics_.Now(), tables, is_due);
   std::vector<Ref<const Memtable>> memtables;
   if (active_) memtables.push_back(active_);
   for (const Sealed& sealed : sealed_) {

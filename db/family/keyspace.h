@@ -38,6 +38,7 @@
 #include "db/memtable/memtable.h"
 #include "db/read/reader.h"
 #include "db/version/version_set.h"
+#include "db/write/write_throttle.h"
 #include "lissom/metrics.h"
 #include "lissom/options.h"
 
@@ -108,7 +109,13 @@ class Keyspace {
   // none.
   std::optional<StallCause> LimitReached(const Version& version) const
       LISSOM_DB_LOCKED;
-  Pressure PressureOf(const Version& version) const LISSOM_DB_LOCKED;
+  // For writes with `low_pri`, the pressure begins at half of the limits.
+  Pressure PressureOf(const Version& version,
+                      bool low_pri = false) const LISSOM_DB_LOCKED;
+  FamilyThrottle& throttle() LISSOM_DB_LOCKED { return throttle_; }
+  // Writes to this family must wait until its active memtable is sealed.
+  void NoteFull() LISSOM_DB_LOCKED { is_full_ = true; }
+  bool is_full() const LISSOM_DB_LOCKED { return is_full_; }
 
   // Null: no change came since the last Seal.
   const Ref<const Memtable>& active() const LISSOM_DB_LOCKED { return active_; }
@@ -181,6 +188,7 @@ class Keyspace {
   const KeyOrder& order_;
   const VersionSet& versions_;
   DbMutex& mu_;
+  const MetricsRecorder& metrics_;
   const std::function<void()> before_new_view_;
   Ref<const Memtable> active_ ABSL_GUARDED_BY(db_mutex);
   std::vector<Sealed> sealed_ ABSL_GUARDED_BY(db_mutex);  // Newest first.
@@ -190,6 +198,8 @@ class Keyspace {
   ColumnFamilyOptions current_options_ ABSL_GUARDED_BY(db_mutex);
   std::vector<CompressionStep> steps_ ABSL_GUARDED_BY(db_mutex);  // To come.
   std::atomic<size_t> write_buffer_size_;  // Relaxed: only a number.
+  bool is_full_ ABSL_GUARDED_BY(db_mutex) = false;
+  FamilyThrottle throttle_ ABSL_GUARDED_BY(db_mutex);
   CompactionScheduler compactions_ ABSL_GUARDED_BY(db_mutex);
   Reader reader_;  // Only Publish needs mu_.
 };

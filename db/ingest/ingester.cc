@@ -180,7 +180,8 @@ class Ingestion {
     if (put_bytes_ == 0) return absl::OkStatus();
     Keyspaces keyspaces;
     for (const Target& target : targets_) keyspaces.push_back(target.keyspace);
-    return controller_.admission().AdmitTables(put_bytes_, keyspaces);
+    return controller_.backpressure().space().AdmitTables(put_bytes_,
+                                                          keyspaces);
   }
 
   // Only the size of the files was admitted, and their pieces may be larger.
@@ -189,7 +190,7 @@ class Ingestion {
     absl::Status status = StageOnce();
     if (!staged_.has_split()) return status;
     if (status.ok() && put_bytes_ > admitted) {
-      status = controller_.admission().CheckLimit(put_bytes_);
+      status = controller_.backpressure().space().CheckLimit(put_bytes_);
     }
     if (!absl::IsResourceExhausted(status)) return status;
     staged_.BeginAgainWithoutSplits();
@@ -208,7 +209,7 @@ class Ingestion {
       copies |= target.part->expiry != 0;
       replaces |= !target.part->replace.empty();
     }
-    SpaceAdmission& admission = controller_.admission();
+    SpaceAdmission& admission = controller_.backpressure().space();
     const auto stage = [this](SpaceAdmission::OnWritten on_written) {
       LISSOM_SYNC_POINT("Ingester:BeforeStage");
       return staged_.Stage(on_written);
@@ -309,6 +310,11 @@ class Ingestion {
   }
 
   absl::Status Attempt(bool holds_writes) {
+    // Like writes, ingestions must not outrun compactions.
+    for (const Target& target : targets_) {
+      LISSOM_RETURN_IF_ERROR(
+          controller_.backpressure().AwaitRoom(*target.keyspace));
+    }
     // A checkpoint that waits for its flush must not get the new tables.
     return deps_.owner.LeadWithoutPins([&] { return Lead(holds_writes); });
   }
@@ -316,7 +322,6 @@ class Ingestion {
   // Installs the tables, or seals memtables that are in the way.
   absl::Status Lead(bool holds_writes) {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    // Like writes, ingestions must not outrun compactions.
     LISSOM_RETURN_IF_ERROR(controller_.MakeRoom(/*seal=*/false, {}));
     deps_.writes.queue().EndStall();  // Its cause is gone.
     for (const Target& target : targets_) {
@@ -324,7 +329,7 @@ class Ingestion {
     }
     // Other writes may have used the space since Admit.
     if (put_bytes_ != 0) {
-      space_ = controller_.admission().CheckLimit(put_bytes_);
+      space_ = controller_.backpressure().space().CheckLimit(put_bytes_);
     }
     absl::Status status = Guarded([&] {
       return Place(holds_writes) && space_.ok() ? Install() : absl::OkStatus();

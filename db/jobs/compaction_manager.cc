@@ -510,7 +510,7 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
           [&] {
             return cancelled() || ending_.load(std::memory_order_relaxed);
           },
-          [this] { return deps_.writes.throttle().active(); })) {
+          [this] { return deps_.state.throttle().active(); })) {
     return absl::CancelledError("the job was cancelled");
   }
   const CacheReservation buffers(cache, bytes);

@@ -26,6 +26,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "db/db_mutex.h"
+#include "db/write/write_throttle.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "lissom/metrics.h"
@@ -80,6 +81,8 @@ class DbState {
   // database closes.
   CondVar& cv() { return cv_; }
 
+  WriteThrottle& throttle() { return throttle_; }
+
   void SignalAll() LISSOM_DB_LOCKED { cv_.SignalAll(); }
   bool closing() const LISSOM_DB_LOCKED { return closing_; }
   void BeginClose() LISSOM_DB_LOCKED { closing_ = true; }
@@ -130,6 +133,7 @@ class DbState {
   std::weak_ptr<const void> owner_;
   std::atomic<bool> stopping_{false};
   std::atomic<int> waiters_{0};  // Only a hint.
+  WriteThrottle throttle_;
   DbMutex mu_;
   CondVar cv_;
   bool closing_ ABSL_GUARDED_BY(db_mutex) = false;

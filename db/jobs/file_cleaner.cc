@@ -91,7 +91,7 @@ void FileCleaner::CountSpace() {
   deps_.space.CountTables(
       deps_.versions, remover_.unremoved_bytes() + deps_.logs.kept().bytes());
   if (const SpaceSizes sizes = deps_.space.sizes(); sizes.limit != 0) {
-    deps_.writes.throttle().Set(StallCause::kSpaceLimit, LimitPressure(sizes));
+    deps_.state.throttle().Set(StallCause::kSpaceLimit, LimitPressure(sizes));
   }
 }
 

@@ -150,7 +150,6 @@ void FlushManager::DropFlushed(const Group& group, const VersionEdit& edit) {
     });
     keyspace.compactions().NoteSpace();
   }
-  deps_.writes.SetLastMemtable(false);
   deps_.space.NoteFlushed(deps_.compactions.MemtableBytes());
   deps_.compactions.NoteShape();
 }

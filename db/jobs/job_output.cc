@@ -98,7 +98,7 @@ SpareThread JobOutput::SpareThreadFor(IoContext::Priority job) {
           : Executor::Priority::kLow;
   return {.is_wanted =
               [this] {
-                return deps_.writes.throttle().active() ||
+                return deps_.state.throttle().active() ||
                        deps_.state.has_waiters();
               },
           .run =

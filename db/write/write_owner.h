@@ -23,8 +23,11 @@ class WriteOwner {
   // Makes room for more writes. It may wait, and may give the write path a new
   // memtable and WAL. An error fails only the leader's own write. If `seal` is
   // true, the memtable of the default column family must be sealed. Otherwise
-  // NeedRoom was called, the batch is large, or the WALs are full.
-  virtual absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) = 0;
+  // NeedRoom was called, the batch is large, or the WALs are full. If only the
+  // column families of `request` lack room, it returns SentBackError() instead
+  // of waiting.
+  virtual absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+                                const WriteRequest& request) = 0;
   // The memtable of the default column family has grown by an eighth, to
   // `bytes`. Returns whether it must be sealed although it is not full.
   virtual bool OnGrowth(size_t bytes) = 0;

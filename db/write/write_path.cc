@@ -64,7 +64,6 @@ WritePath::WritePath(const WritePathDeps& deps, Ref<Memtable> memtable,
               .clock = deps_.clock,
               .metrics = deps_.metrics,
               .committer = *this,
-              .throttle = throttle_,
               .unnamed_features = unnamed_features_},
              log->header().number),
       memtables_(deps_.owner, need_room_, std::move(memtable),
@@ -84,9 +83,8 @@ WritePath::~WritePath() = default;
     const WriteRequest& request) const {
   return memtables_.MayNeedRoom(request) ||
          need_room_.load(std::memory_order_relaxed) ||
-         (HasHint(UINT8_MAX) &&
-          (!request.disable_wal || HasHint(kLastMemtable))) ||
-         throttle_.active() || (logs_over_limit() && logs_are_full()) ||
+         (logs_.is_reused() && !request.disable_wal) ||
+         (logs_over_limit() && logs_are_full()) ||
          unnamed_features_.NeedsNamingOrCheck(request);
 }
 
@@ -119,13 +117,10 @@ template <typename Append, typename Insert>
 
 // Call this before anything is added to the log, because the log must write
 // everything that was added.
-inline absl::Status WritePath::BeginAppend(uint64_t count, size_t bytes) {
+inline absl::Status WritePath::BeginAppend(uint64_t count) {
   // Sequences have far fewer than 64 bits, so the sum cannot overflow.
   if (last_sequence_ + count > kMaxSequence) [[unlikely]] {
     return absl::InternalError("sequence numbers are used up");
-  }
-  if (throttle_.active()) [[unlikely]] {
-    throttle_.Charge(bytes);
   }
   return absl::OkStatus();
 }
@@ -164,7 +159,7 @@ inline void WritePath::AddToLog(const WriteRequest& request) {
     const WriteRequest& request) {
   absl::Status status = Commit(
       [&]() ABSL_ATTRIBUTE_ALWAYS_INLINE -> absl::Status {
-        LISSOM_RETURN_IF_ERROR(BeginAppend(request.count, request.bytes()));
+        LISSOM_RETURN_IF_ERROR(BeginAppend(request.count));
         AddToLog(request);
         return logs_.Write();
       },
@@ -175,7 +170,7 @@ inline void WritePath::AddToLog(const WriteRequest& request) {
   return status;
 }
 
-WriteOutcome WritePath::Write(const WriteRequest& request) {
+absl::Status WritePath::Write(const WriteRequest& request) {
   if (!queue_.TryTakeGate(request) && !queue_.AwaitGate(request)) {
     return queue_.Write(request);
   }
@@ -185,21 +180,19 @@ WriteOutcome WritePath::Write(const WriteRequest& request) {
     queue_.ReleaseGate();
     return queue_.Write(request);
   }
-  return {CommitAlone(request)};
+  return CommitAlone(request);
 }
 
 [[gnu::always_inline]] inline absl::Status WritePath::AppendGroup(
     Writer& first, Writer& last) {
   bool sync = false;
   uint64_t count = 0;
-  size_t bytes = 0;
   for (Writer* writer = &first;; writer = writer->next) {
     count += writer->request.count;
-    bytes += writer->request.bytes();
     sync = sync || writer->request.sync;
     if (writer == &last) break;
   }
-  LISSOM_RETURN_IF_ERROR(BeginAppend(count, bytes));
+  LISSOM_RETURN_IF_ERROR(BeginAppend(count));
   for (Writer* writer = &first;; writer = writer->next) {
     AddToLog(writer->request);
     if (writer == &last) break;
@@ -270,45 +263,6 @@ bool WritePath::logs_are_full() const {
          memtables_.has_changes();
 }
 
-void WritePath::SetHint(uint8_t bit, bool on) {
-  if (on) {
-    hints_.fetch_or(bit, std::memory_order_relaxed);
-  } else {
-    hints_.fetch_and(static_cast<uint8_t>(~bit), std::memory_order_relaxed);
-  }
-}
-
-void WritePath::SetLastMemtable(bool last) {
-  SetHint(kLastMemtable, last);
-  if (last) return;  // UpdateThrottle sets the pressure.
-  throttle_.Set(StallCause::kMemtables,
-                family_pressure_.load(std::memory_order_relaxed));
-}
-
-void WritePath::SetFamilyPressure(double pressure) {
-  family_pressure_.store(pressure, std::memory_order_relaxed);
-  if (HasHint(kLastMemtable)) return;  // As above.
-  throttle_.Set(StallCause::kMemtables, pressure);
-}
-
-// While the first half of the last memtable is filled, writes are not slowed
-// down.
-void WritePath::UpdateThrottle() {
-  const double fill = static_cast<double>(memtable()->memory_bytes()) /
-                      static_cast<double>(memtables_.write_buffer_size());
-  const double families = family_pressure_.load(std::memory_order_relaxed);
-  LISSOM_SYNC_POINT("WritePath:PressureRead");
-  throttle_.Set(StallCause::kMemtables, std::max(2 * fill - 1, families));
-  // The database may have made room meanwhile, and may change the pressure at
-  // any time. The latest pressure must be set last, because perhaps no later
-  // call corrects an older one.
-  while (!HasHint(kLastMemtable)) {
-    const double now = family_pressure_.load(std::memory_order_relaxed);
-    throttle_.Set(StallCause::kMemtables, now);
-    if (now == family_pressure_.load(std::memory_order_relaxed)) break;
-  }
-}
-
 absl::Status WritePath::Admit(const WriteRequest& request) {
   const bool grown = memtables_.ReportGrowth();
   // Acquire, pairs with the release in TryRunExclusive: seal_wanted_ is seen.
@@ -324,16 +278,14 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
     wait_limit.large_bytes = request.memtable_bytes();
   }
   if (asked || seal || wait_limit.large_bytes != 0 || logs_are_full()) {
-    absl::Status status = deps_.owner.MakeRoom(seal, wait_limit);
+    absl::Status status = deps_.owner.MakeRoom(seal, wait_limit, request);
     // The next leader may be allowed to wait longer, so it has to try again.
     if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
       NeedRoom();
     }
     LISSOM_RETURN_IF_ERROR(status);
   }
-  if (HasHint(kLastMemtable)) UpdateThrottle();
-  if (throttle_.active()) LISSOM_RETURN_IF_ERROR(PayThrottle(request));
-  if (HasHint(kLogMayBeReused)) {
+  if (logs_.is_reused() && !request.disable_wal) {
     LISSOM_RETURN_IF_ERROR(AdmitToReusedLog(request));
   }
   if (request.check != nullptr) {
@@ -347,8 +299,6 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
 // Every logged write comes here, or follows a logged leader in its group.
 [[gnu::cold]] absl::Status WritePath::AdmitToReusedLog(
     const WriteRequest& request) {
-  SetHint(kLogMayBeReused, logs_.is_reused());
-  if (request.disable_wal) return absl::OkStatus();
   const auto fix = [this]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(latched());
     return Latching([this] { return logs_.FixStart(last_sequence_ + 1); });
@@ -368,34 +318,6 @@ absl::Status WritePath::NameFeatures(const WriteRequest& request) {
     Latch(status);  // The edit may be in the manifest, completely or in part.
   }
   return status;
-}
-
-// The leader waits for the bytes of the groups before its own, and so do all
-// writers behind it in the queue.
-absl::Status WritePath::PayThrottle(const WriteRequest& request) {
-  const StallCause cause = throttle_.cause();
-  if (request.wait_limit.no_slowdown) {
-    // Near max_space_bytes, a write with `no_slowdown` is accepted without a
-    // wait. Writes should only become slower there, and deletes, which free
-    // space, must not be refused.
-    if (cause == StallCause::kSpaceLimit) return absl::OkStatus();
-    return StalledError(cause);
-  }
-  const absl::Duration start = deps_.clock.Monotonic();
-  throttle_.AdvanceTo(start);
-  const absl::Duration wait = throttle_.Due();
-  if (wait <= absl::ZeroDuration()) return absl::OkStatus();
-  // For the same reason, no write in the queue is refused near max_space_bytes.
-  // One with `no_slowdown` ends the wait instead, and later leaders wait
-  // longer.
-  const bool accepts_all = cause == StallCause::kSpaceLimit;
-  if (!accepts_all) NoteStall(cause);
-  const bool in_time =
-      queue_.AwaitThrottle(start + wait, request.wait_limit, accepts_all);
-  const absl::Duration end = deps_.clock.Monotonic();
-  throttle_.AdvanceTo(end);
-  deps_.metrics.AddStall(cause, end - start);
-  return in_time ? absl::OkStatus() : StallTimeoutError(cause);
 }
 
 absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
@@ -482,7 +404,6 @@ absl::Status WritePath::EndLog() {
 
 [[gnu::cold]] void WritePath::ReuseLog(Ref<Memtable> memtable) {
   logs_.Reuse(last_sequence_);
-  SetHint(kLogMayBeReused, true);  // Keeps logged writes from CommitAlone.
   memtables_.SwitchTo(std::move(memtable));
 }
 

@@ -2,7 +2,7 @@
 // visible.
 //
 // WriteQueue chooses one leader at a time, and forms its group. WritePath is
-// what the leader does: it waits for room and for the throttle, gives the group
+// what the leader does: it makes room in the memtables, gives the group
 // its sequences, and commits it with one write and at most one sync. WriteLogs
 // has the logs, and ActiveMemtables the memtables.
 //
@@ -71,8 +71,8 @@ class WritePath final : private GroupCommitter {
   // Applies a batch atomically. kFailedPrecondition: an earlier failure has
   // latched. kCancelled: the logs were closed. kUnavailable (no_slowdown) or
   // kDeadlineExceeded (timeout): the write would have to wait longer than it
-  // may; nothing was written.
-  WriteOutcome Write(const WriteRequest& request);
+  // may; nothing was written. It may also return SentBackError().
+  absl::Status Write(const WriteRequest& request);
 
   // Writes must not go to the queue directly, but through Write.
   WriteQueue& queue() { return queue_; }
@@ -180,15 +180,6 @@ class WritePath final : private GroupCommitter {
   // Returns OK, or why writes are refused.
   absl::Status latched() const { return queue_.refusal(); }
 
-  WriteThrottle& throttle() { return throttle_; }
-  // `last`: there is no room for another memtable after the active one. Then
-  // writes become slower as the active memtable fills. Thread-safe.
-  void SetLastMemtable(bool last);
-  // The same for the memtables of other column families: how close they are to
-  // the size at which writes wait for a flush (WriteThrottle::Set).
-  // Thread-safe.
-  void SetFamilyPressure(double pressure);
-
   // Bytes of the logs that are needed. Thread-safe.
   uint64_t wal_bytes() const { return logs_.bytes(); }
 
@@ -203,18 +194,9 @@ class WritePath final : private GroupCommitter {
  private:
   using Writer = QueuedWriter;
 
-  // The bits of hints_. They share a byte, so that a put tests both at once.
-  static constexpr uint8_t kLastMemtable = 1;
-  static constexpr uint8_t kLogMayBeReused = 2;  // Only the leader uses it.
-  bool HasHint(uint8_t bits) const {
-    return (hints_.load(std::memory_order_relaxed) & bits) != 0;
-  }
-  void SetHint(uint8_t bit, bool on);
-
   bool MustWait(const WriteRequest& request) const override;
-  // Waits for room and for the throttle, runs the check, and names features.
+  // Makes room, runs the check, and names features.
   absl::Status Admit(const WriteRequest& request) override;
-  absl::Status PayThrottle(const WriteRequest& request);
   absl::Status AdmitToReusedLog(const WriteRequest& request);
   absl::Status NameFeatures(const WriteRequest& request);
 
@@ -222,7 +204,7 @@ class WritePath final : private GroupCommitter {
   absl::Status Commit(Append append, Insert insert);
   absl::Status CommitGroup(Writer& first, Writer& last) override;
   absl::Status CommitAlone(const WriteRequest& request);
-  absl::Status BeginAppend(uint64_t count, size_t bytes);
+  absl::Status BeginAppend(uint64_t count);
   void AddToLog(const WriteRequest& request);
   absl::Status InsertRequest(const WriteRequest& request, SequenceNumber first);
   absl::Status AppendGroup(Writer& first, Writer& last);
@@ -231,19 +213,17 @@ class WritePath final : private GroupCommitter {
   absl::Status InsertTogether(Writer& first, Writer& last,
                               SequenceNumber sequence, bool wakes);
   absl::Status Latching(absl::FunctionRef<absl::Status()> step);
-  void UpdateThrottle();
 
   const WritePathDeps deps_;
   WriteQueue queue_;
 
-  // Only the leader uses the members from here to throttle_, except for those
-  // of their functions that allow other threads.
+  // Only the leader uses the members from here to max_wal_bytes_, except for
+  // those of their functions that allow other threads.
   ActiveMemtables memtables_;
   WriteLogs logs_;
   UnnamedFeatures unnamed_features_;
   SequenceNumber last_sequence_;  // The last one that was used.
   uint64_t max_wal_bytes_;
-  WriteThrottle throttle_;
 
   // Release in Commit and Restart, acquire in readers. Every read loads it. So
   // it is in another cache line than the members above, which a commit changes
@@ -251,9 +231,7 @@ class WritePath final : private GroupCommitter {
   alignas(64) std::atomic<SequenceNumber> visible_;
   // Relaxed: only a hint, because MakeRoom checks the state itself.
   std::atomic<bool> need_room_{false};
-  std::atomic<uint8_t> hints_{0};           // Relaxed: only a hint.
-  std::atomic<double> family_pressure_{0};  // Likewise.
-  std::atomic<bool> seal_wanted_{false};    // Set together with need_room_.
+  std::atomic<bool> seal_wanted_{false};  // Set together with need_room_.
   // True if a part of a failed group is in the memtable. Relaxed: only the
   // leader relies on it, and the same leader or one before it has set it. For
   // other threads it is a hint.

@@ -7,6 +7,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "db/write/group_changes.h"
 #include "db/write/queued_writer.h"
+#include "db/write/write_throttle.h"
 #include "util/check.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -14,11 +15,6 @@
 
 namespace lissom {
 namespace {
-
-bool HasNoSlowdown(const WaitLimit& limit) { return limit.no_slowdown; }
-bool HasTimeout(const WaitLimit& limit) {
-  return limit.deadline != absl::InfiniteDuration();
-}
 
 // A group has at most kMaxGroupBytes, so that one write does not take long. If
 // the leader's own batch has at most kSmallBatchBytes, the other batches have
@@ -35,10 +31,6 @@ absl::Status CopyError(const absl::Status& status) {
 // Lets a few microseconds pass without giving up the processor.
 void PauseBriefly() {
   for (int left = SpinTries(); left > 0; --left) PauseProcessor();
-}
-
-WriteOutcome PrepareAgain() {
-  return {.status = absl::AbortedError(""), .must_prepare_again = true};
 }
 
 }  // namespace
@@ -72,18 +64,18 @@ bool WriteQueue::AwaitGate(const WriteRequest& request) {
   return has_gate;
 }
 
-WriteOutcome WriteQueue::Write(const WriteRequest& request) {
+absl::Status WriteQueue::Write(const WriteRequest& request) {
   Writer writer(request);
   MutexLock lock(mu_);
   if (is_restricted_) {
     if (hold_.is_held != nullptr) {
       absl::Status status = AwaitHold(writer);
-      if (!status.ok()) return {std::move(status)};
+      if (!status.ok()) return status;
     }
-    if (requires_locks() && !request.honours_locks) return PrepareAgain();
+    if (requires_locks() && !request.honours_locks) return SentBackError();
   }
-  if (IsOutOfDate(request)) return PrepareAgain();
-  if (!Join(writer)) return {writer.status};
+  if (IsOutOfDate(request)) return SentBackError();
+  if (!Join(writer)) return writer.status;
   // A large write would wait for others that cannot join.
   const bool gathers = request.sync && request.bytes() <= kSmallBatchBytes &&
                        !request.wait_limit.no_slowdown &&
@@ -107,7 +99,7 @@ WriteOutcome WriteQueue::Write(const WriteRequest& request) {
   }
   if (gathers && status.ok()) gathering_.NoteGroup(writer.CountUpTo(*last));
   Leave(*last, status);
-  return {std::move(status)};
+  return status;
 }
 
 absl::Status WriteQueue::RunExclusive(absl::FunctionRef<absl::Status()> action,
@@ -185,10 +177,6 @@ bool WriteQueue::Join(Writer& writer) {
   LISSOM_SYNC_POINT("WritePath:Joined");
   if (front_ == &writer) return true;
   writer.queue_scope.Begin(this);
-  if (deps_.throttle.active() && (writer.request.wait_limit.no_slowdown ||
-                                  HasTimeout(writer.request.wait_limit))) {
-    cv_.SignalAll();  // For AwaitThrottle.
-  }
   // A sync takes long, and so does a leader that waits for room.
   if (!writer.request.sync && !stalled_.has_value()) Watch(writer);
   while (!writer.done && front_ != &writer) {
@@ -258,14 +246,6 @@ void WriteQueue::AwaitCall(Writer& writer) {
 bool WriteQueue::WillNotWait(const Writer& writer) const {
   return stalled_.has_value() && writer.request.wait_limit.no_slowdown &&
          !writer.taken;
-}
-
-bool WriteQueue::IsQueued(bool (*matches)(const WaitLimit&)) const {
-  for (const Writer* writer = front_; writer != nullptr;
-       writer = writer->next) {
-    if (matches(writer->request.wait_limit)) return true;
-  }
-  return false;
 }
 
 void WriteQueue::Unlink(Writer& writer) {
@@ -436,33 +416,6 @@ void WriteQueue::EndStall() {
 bool WriteQueue::stopped() const {
   MutexLock lock(mu_);
   return stalled_.has_value();
-}
-
-bool WriteQueue::AwaitThrottle(absl::Duration end, const WaitLimit& wait_limit,
-                               bool accepts_all) {
-  MutexLock lock(mu_);
-  const auto is_over = [this, accepts_all] {
-    mu_.AssertHeld();
-    return !refusal_.ok() || throttling_ended_ ||
-           (accepts_all && IsQueued(HasNoSlowdown));
-  };
-  const absl::Duration min_end = end - WriteThrottle::kMaxLead;
-  Pause(deps_.executor, deps_.clock, std::min(min_end, wait_limit.deadline),
-        mu_, cv_, is_over);
-  if (!HasTimeout(wait_limit)) {
-    Pause(deps_.executor, deps_.clock, end, mu_, cv_, [&] {
-      mu_.AssertHeld();
-      return is_over() || IsQueued(HasTimeout);
-    });
-  }
-  return accepts_all || min_end <= wait_limit.deadline || !refusal_.ok() ||
-         throttling_ended_;
-}
-
-void WriteQueue::EndThrottling() {
-  MutexLock lock(mu_);
-  throttling_ended_ = true;
-  cv_.SignalAll();
 }
 
 void WriteQueue::NoteDrop() {

@@ -33,7 +33,6 @@
 #include "db/write/sync_gathering.h"
 #include "db/write/unnamed_features.h"
 #include "db/write/write_request.h"
-#include "db/write/write_throttle.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "util/threads/mutex.h"
@@ -60,7 +59,6 @@ struct WriteQueueDeps {
   Clock& clock;
   MetricsRecorder& metrics;
   GroupCommitter& committer;
-  const WriteThrottle& throttle;
   const UnnamedFeatures& unnamed_features;
 };
 
@@ -70,7 +68,7 @@ class WriteQueue {
   ~WriteQueue();
 
   // Queues the request, and returns when it is committed or has failed.
-  WriteOutcome Write(const WriteRequest& request);
+  absl::Status Write(const WriteRequest& request);
 
   // If this returns true, the caller is the leader until it calls ReleaseGate.
   // It may commit only if neither IsOutOfDate nor MustWait is true.
@@ -164,17 +162,8 @@ class WriteQueue {
   // exclusive action.
   void NoteStall(StallCause cause);
   void EndStall();
-  // Is the leader waiting for room or for the throttle?
+  // Is the leader waiting for background work?
   bool stopped() const;
-  // The leader waits for the throttle until `end`, or WriteThrottle::kMaxLead
-  // less if it or a write in the queue has a timeout. A refusal and
-  // EndThrottling end the wait. Returns false if the deadline of `wait_limit`
-  // ends it. With `accepts_all` it returns true, and a write with `no_slowdown`
-  // ends it, too.
-  bool AwaitThrottle(absl::Duration end, const WaitLimit& wait_limit,
-                     bool accepts_all);
-  // Ends all waits for the throttle, because the database is being closed.
-  void EndThrottling();
 
   // The leader runs the inserts that it has offered to the writers of its
   // group, except those that they begin themselves, and waits for all of them.
@@ -199,8 +188,6 @@ class WriteQueue {
   void AwaitCall(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void GiveUp(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool WillNotWait(const Writer& writer) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsQueued(bool (*matches)(const WaitLimit&)) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Unlink(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Removes the writers from the front up to `last` from the queue, and gives
@@ -252,7 +239,6 @@ class WriteQueue {
   // OK, or why writes are refused: a latched error, or kCancelled.
   absl::Status refusal_ ABSL_GUARDED_BY(mu_);
   std::optional<StallCause> stalled_ ABSL_GUARDED_BY(mu_);  // The leader waits.
-  bool throttling_ended_ ABSL_GUARDED_BY(mu_) = false;
   uint64_t log_number_ ABSL_GUARDED_BY(mu_);  // Of the current log.
   std::atomic<uint64_t> drops_{1};            // Changes under mu_.
   std::atomic<bool> requires_locks_{false};   // Changes under mu_, too.

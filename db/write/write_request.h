@@ -80,12 +80,13 @@ struct WriteRequest {
   static_assert((kCheckBit & (kSupportedFeatures | kNewMergeOperator)) == 0);
 };
 
-struct [[nodiscard]] WriteOutcome {
-  absl::Status status;
-  // Nothing was written, and `status` is kAborted: a column family was dropped
-  // since WriteRequest::drops was read, or the request must honour locks.
-  bool must_prepare_again = false;
-};
+// The status of a write that must be admitted again; nothing was written. A
+// column family was dropped since WriteRequest::drops was read, the request
+// must honour locks, or one of its column families has no room.
+inline absl::Status SentBackError() { return absl::AbortedError(""); }
+inline bool IsSentBack(const absl::Status& status) {
+  return absl::IsAborted(status) && status.message().empty();
+}
 
 }  // namespace lissom
 

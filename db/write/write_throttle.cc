@@ -9,19 +9,6 @@
 namespace lissom {
 namespace {
 
-// The delay per KiB at pressure 1/2, which allows 64 MiB per second.
-constexpr double kNanosPerKibAtHalf = 1e9 / (64.0 * 1024);
-// Min and max pressure. A pressure below the min causes no delay, because
-// nobody would notice it. A pressure above the max causes no longer delay,
-// because that would be more like a stop.
-constexpr double kMinPressure = 0.01;
-constexpr double kMaxPressure = 0.99;
-
-// A machine cannot wait precisely for a shorter time.
-constexpr absl::Duration kMinWait = absl::Microseconds(50);
-// So a huge batch does not delay writes for minutes.
-constexpr absl::Duration kMaxWait = absl::Milliseconds(100);
-
 std::string_view Meaning(StallCause cause) {
   switch (cause) {
     case StallCause::kMemtables:
@@ -46,33 +33,53 @@ std::string_view Meaning(StallCause cause) {
 }  // namespace
 
 void WriteThrottle::Set(StallCause cause, double pressure) {
-  MutexLock lock(mu_);
-  pressure_[static_cast<size_t>(cause)] = pressure;
-  const auto strongest = std::max_element(pressure_.begin(), pressure_.end());
-  if (!(*strongest >= kMinPressure)) {
-    price_.store(0, std::memory_order_relaxed);
-    return;
+  pressure_[static_cast<size_t>(cause)] =
+      pressure >= kMinPressure ? pressure : 0;
+  active_.store(std::ranges::max(pressure_) > 0, std::memory_order_relaxed);
+}
+
+StallCause WriteThrottle::cause() const {
+  return static_cast<StallCause>(std::ranges::max_element(pressure_) -
+                                 pressure_.begin());
+}
+
+void DebtTimer::Note(absl::Duration now, uint64_t debt, bool is_due) {
+  if (now == absl::InfiniteDuration()) return;  // The clock has failed.
+  const bool was_removed = is_due_ && debt < debt_;
+  if (was_removed) {
+    time_ = time_ / 2 + (now - since_);
+    removed_ = removed_ / 2 + static_cast<double>(debt_ - debt);
   }
-  const double p = std::min(*strongest, kMaxPressure);
-  const auto nanos = static_cast<uint64_t>(kNanosPerKibAtHalf * p / (1 - p));
-  const auto from = static_cast<uint64_t>(strongest - pressure_.begin());
-  price_.store(from << kCauseShift | std::max<uint64_t>(nanos, 1),
-               std::memory_order_relaxed);
+  if (was_removed || !is_due_) {
+    since_ = now;
+    next_removal_ = std::min(debt, max_removal_);
+  }
+  debt_ = debt;
+  is_due_ = is_due;
 }
 
-void WriteThrottle::Charge(size_t bytes) {
-  const double price =
-      static_cast<double>(nanos_per_kib()) * static_cast<double>(bytes) / 1024;
-  lead_ = std::min(lead_ + absl::Nanoseconds(price), kMaxWait);
+absl::Duration DebtTimer::Horizon(absl::Duration now) const {
+  const absl::Duration expected =
+      removed_ > 0 ? time_ * (static_cast<double>(next_removal_) / removed_)
+                   : absl::ZeroDuration();
+  const absl::Duration usual = std::max(expected, absl::Milliseconds(30));
+  const absl::Duration spent =
+      is_due_ ? std::max(now - since_, absl::ZeroDuration())
+              : absl::ZeroDuration();
+  return usual / 3 + (spent < usual ? usual - spent : (spent - usual) / 2);
 }
 
-void WriteThrottle::AdvanceTo(absl::Duration now) {
-  lead_ -= std::clamp(now - now_, absl::ZeroDuration(), lead_);
-  now_ = now;
-}
-
-absl::Duration WriteThrottle::Due() const {
-  return lead_ < kMaxLead + kMinWait ? absl::ZeroDuration() : lead_;
+absl::Duration Pacer::Admit(absl::Duration now, size_t bytes,
+                            double bytes_per_second) {
+  // A huge batch must not delay other writes for minutes.
+  constexpr absl::Duration kMaxPrice = absl::Milliseconds(100);
+  constexpr absl::Duration kMaxWait = absl::Seconds(1);
+  const absl::Duration lead =
+      std::clamp(paid_at_ - now, absl::ZeroDuration(), kMaxWait);
+  const absl::Duration price =
+      absl::Seconds(static_cast<double>(bytes) / bytes_per_second);
+  paid_at_ = now + lead + std::min(price, kMaxPrice);
+  return lead > kMaxLead ? lead : absl::ZeroDuration();
 }
 
 absl::Status StalledError(StallCause cause) {

@@ -1,27 +1,8 @@
-// WriteThrottle slows writes down when flushes and compactions do not keep up.
-// It begins with short delays, so that writes seldom have to stop completely.
+// The parts of the arithmetic by which writes are slowed down. Backpressure, in
+// db/control, puts them together.
 //
-// For each cause, the database sets a pressure p. It is 0 at the point where
-// writes begin to be slowed down, and 1 at the point where they stop. The
-// highest pressure decides how much time each byte must take:
-//
-//   nanoseconds per KiB = 15,259 * p / (1 - p)
-//
-//   p      0.1     0.25    0.5    0.75    0.9     0.99
-//   MiB/s  576     192     64     21      7.1     0.65
-//
-// So writes slow down until they are as fast as flushes and compactions, and
-// then stay at that rate. All time counts, so slower writes never wait.
-//
-// The leader of the write queue waits for the bytes of the groups before its
-// own. Writes may get kMaxLead ahead of the rate, and then one of them waits
-// for all that time. Many short waits would delay many more writes, and cost
-// processor time. While a write with a timeout is in the queue, the leader
-// waits only for what exceeds kMaxLead. So that write does not fail for the
-// delays of many others.
-//
-// Threads: any thread may call Set, active and cause. Only the leader calls
-// Charge, AdvanceTo and Due.
+// Threads: the database's mutex guards all of them, unless a function says
+//   otherwise.
 #ifndef LISSOM_DB_WRITE_WRITE_THROTTLE_H_
 #define LISSOM_DB_WRITE_WRITE_THROTTLE_H_
 
@@ -33,53 +14,90 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "lissom/metrics.h"
-#include "util/threads/mutex.h"
 
 namespace lissom {
 
+// WriteThrottle knows the highest pressure in the database for each cause. A
+// pressure is 0 where writes begin to be slowed down, and 1 where they stop.
 class WriteThrottle {
  public:
-  static constexpr absl::Duration kMaxLead = absl::Milliseconds(8);
+  // A lower pressure causes no delay, because nobody would notice it.
+  static constexpr double kMinPressure = 0.01;
 
-  // Sets the pressure of `cause`. 0 or less: no delay. 1 or more: the max
-  // delay.
-  void Set(StallCause cause, double pressure);
-  // Returns the pressure of a value that slows writes down from `slow` on and
-  // should not pass `stop`.
+  // Returns the pressure of a value that slows writes down at `slow` and stops
+  // them at `stop`.
   static double Pressure(double value, double slow, double stop) {
     return stop > slow ? (value - slow) / (stop - slow) : 0;
   }
-
-  // Are writes slowed down at all? One relaxed load.
-  bool active() const { return price_.load(std::memory_order_relaxed) != 0; }
-  // Returns the cause with the highest pressure. Requires: active() was true.
-  StallCause cause() const {
-    return static_cast<StallCause>(price_.load(std::memory_order_relaxed) >>
-                                   kCauseShift);
+  void Set(StallCause cause, double pressure);
+  double pressure(StallCause cause) const {
+    return pressure_[static_cast<size_t>(cause)];
   }
-  uint64_t nanos_per_kib() const {
-    return price_.load(std::memory_order_relaxed) &
-           ((uint64_t{1} << kCauseShift) - 1);
-  }
-
-  // Adds the time that `bytes` must take to the lead.
-  void Charge(size_t bytes);
-  // Subtracts the time since the last call. `now` is from a monotonic clock.
-  void AdvanceTo(absl::Duration now);
-  // Returns how long to wait now, or zero.
-  absl::Duration Due() const;
+  // Returns the cause with the highest pressure.
+  StallCause cause() const;
+  // Are any writes slowed down or stopped? Any thread may ask, without a lock.
+  bool active() const { return active_.load(std::memory_order_relaxed); }
 
  private:
-  static constexpr int kCauseShift = 56;
+  std::array<double, kStallCauses> pressure_ = {};
+  std::atomic<bool> active_{false};  // Relaxed: a write may use the old value.
+};
 
-  Mutex mu_;
-  std::array<double, kStallCauses> pressure_ ABSL_GUARDED_BY(mu_) = {};
-  // The cause and the nanoseconds per KiB in one value, or 0 if there is no
-  // delay. Relaxed: a write may still use the previous value.
-  std::atomic<uint64_t> price_{0};
-  // How far writes were ahead of the rate at now_. Only the leader uses them.
-  absl::Duration lead_;
-  absl::Duration now_;
+// DebtTimer measures the rate at which flushes or compactions have recently
+// removed debt, such as sealed memtables or the tables of level 0.
+class DebtTimer {
+ public:
+  // One job removes all the debt that there is when it begins, up to this much.
+  explicit DebtTimer(uint64_t max_removal = UINT64_MAX)
+      : max_removal_(max_removal) {}
+
+  // The debt is `debt` at the time `now`. `is_due`: a job is removing it, or
+  // should be. Time without such work does not count.
+  void Note(absl::Duration now, uint64_t debt, bool is_due);
+  // Returns the time for which the room that is left for writes must last.
+  // That is what the running job still needs at that rate, and a third of its
+  // whole time as a margin.
+  // If a removal is late, the result grows, so the room never runs out.
+  absl::Duration Horizon(absl::Duration now) const;
+  bool is_due() const { return is_due_; }
+
+ private:
+  const uint64_t max_removal_;
+  uint64_t debt_ = 0;
+  bool is_due_ = false;
+  absl::Duration since_;       // The last removal, or when the work became due.
+  uint64_t next_removal_ = 0;  // What the job since then should remove.
+  // The recent rate is removed_ / time_. Each removal halves the older ones.
+  double removed_ = 0;
+  absl::Duration time_;
+};
+
+// Pacer keeps writes at a rate. They may get kMaxLead ahead of it, and then
+// wait for all that time, because many short waits would delay many more writes
+// and cost CPU time. Writes that are slower than the rate never wait.
+class Pacer {
+ public:
+  static constexpr absl::Duration kMaxLead = absl::Milliseconds(8);
+
+  // Returns how long a write must wait at the time `now` for the writes before
+  // it. Its own bytes delay later writes.
+  absl::Duration Admit(absl::Duration now, size_t bytes,
+                       double bytes_per_second);
+
+ private:
+  absl::Duration paid_at_ = -absl::InfiniteDuration();
+};
+
+// What is known about the writes to one column family.
+struct FamilyThrottle {
+  DebtTimer level0;
+  size_t table_bytes = 0;  // A moving average of the sizes of its memtables.
+  Pacer pacer;
+  Pacer low_pri_pacer;
+  // Do writes wait for its compactions? The answer is expensive, so it is kept
+  // until `answered_at` differs from the number of changes of the trees.
+  bool waits_for_compactions = false;
+  uint64_t answered_at = 0;
 };
 
 // kUnavailable: the error of a write with `no_slowdown` that would have to

@@ -67,7 +67,7 @@ class SyncWal : public testing::Test {
   SyncWal() {
     options_.create_if_missing = true;
     options_.file_system = disk_;
-    options_.executor = std::make_shared<SimulatedExecutor>(TestSeed());
+    options_.executor = std::make_shared<SimulatedExecutor>(seed_);
     options_.info_log = std::make_shared<NullLogger>();
   }
 
@@ -96,9 +96,8 @@ class SyncWal : public testing::Test {
   void ExpectAtLeast(int keys) {
     EXPECT_GE(DurableKeys(), keys);
     for (uint64_t i = 0; i < 8; ++i) {
-      EXPECT_GE(
-          KeysIn(memory_->CrashImageNow(CrashPolicy::Torn(TestSeed() + i))),
-          keys);
+      EXPECT_GE(KeysIn(memory_->CrashImageNow(CrashPolicy::Torn(seed_ + i))),
+                keys);
     }
   }
 
@@ -108,6 +107,7 @@ class SyncWal : public testing::Test {
       std::make_shared<FaultInjectionFileSystem>(memory_);
   const std::shared_ptr<WatchedDisk> disk_ =
       std::make_shared<WatchedDisk>(files_);
+  const uint64_t seed_ = TestSeed();
   Options options_;
   std::unique_ptr<DB> db_;
   int keys_ = 0;

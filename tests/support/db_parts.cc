@@ -141,15 +141,19 @@ absl::Status DbParts::Put(std::string_view key, std::string_view value,
       batch.Put(FamilyAccess::HandleOf(other), key, value);
     }
   }
-  const WriteOutcome outcome = writes->Write(
-      {.batch = batch.data(),
-       .count = 1,
-       .features = BatchAccess::FeaturesOf(batch),
-       .disable_wal = write_options.disable_wal,
-       .wait_limit = {.no_slowdown = write_options.no_slowdown,
-                      .deadline = clock->Monotonic() + write_options.timeout},
-       .drops = family == nullptr ? 0 : writes->queue().drops()});
-  return outcome.status;
+  const WriteRequest request = {
+      .batch = batch.data(),
+      .count = 1,
+      .features = BatchAccess::FeaturesOf(batch),
+      .disable_wal = write_options.disable_wal,
+      .wait_limit = {.no_slowdown = write_options.no_slowdown,
+                     .deadline = clock->Monotonic() + write_options.timeout},
+      .drops = family == nullptr ? 0 : writes->queue().drops()};
+  while (true) {
+    absl::Status status = hooks.admit(batch, request);
+    if (status.ok()) status = writes->Write(request);
+    if (!IsSentBack(status)) return status;
+  }
 }
 
 std::string DbParts::Get(std::string_view key, const Family* family) {

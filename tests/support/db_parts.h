@@ -86,13 +86,19 @@ struct DbParts final : DbOwner, MemtableMemory::Member {
   size_t CountFiles(std::string_view suffix);
 
   struct Hooks {
-    std::function<absl::Status(bool, const WaitLimit&)> make_room =
-        [](bool, const WaitLimit&) { return absl::OkStatus(); };
+    // Put calls it before the write, and again if the write is sent back.
+    std::function<absl::Status(const WriteBatch&, const WriteRequest&)> admit =
+        [](const WriteBatch&, const WriteRequest&) { return absl::OkStatus(); };
+    std::function<absl::Status(bool, const WaitLimit&, const WriteRequest&)>
+        make_room = [](bool, const WaitLimit&, const WriteRequest&) {
+          return absl::OkStatus();
+        };
     std::function<void(const absl::Status&)> on_latched =
         [](const absl::Status&) {};
     std::function<void(const absl::Status&)> on_compaction =
         [](const absl::Status&) {};
     std::function<void()> on_shape = [] {};
+    std::function<void()> on_sealed = [] {};
     std::function<void(SequenceNumber)> on_restart = [](SequenceNumber) {};
     std::function<void()> pin_tables = [] {};
     std::function<absl::Status()> before_family_change = [] {
@@ -133,8 +139,9 @@ struct DbParts final : DbOwner, MemtableMemory::Member {
   OpenedDb Open(Options given);
   DbDeps SharedDeps();
 
-  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) override {
-    return hooks.make_room(seal, wait_limit);
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+                        const WriteRequest& request) override {
+    return hooks.make_room(seal, wait_limit, request);
   }
   bool OnGrowth(size_t /*bytes*/) override { return false; }
   void OnFamilyGrowth() override {}
@@ -159,7 +166,7 @@ struct DbParts final : DbOwner, MemtableMemory::Member {
   void FlushSoon() override {}
   bool WritesWaitForSpace() override { return false; }
   void OnShape() override { hooks.on_shape(); }
-  void OnSealed() override {}
+  void OnSealed() override { hooks.on_sealed(); }
   void OnFamilyDropped() override {}
   void OnRestart(SequenceNumber last) override { hooks.on_restart(last); }
   void OnJobResult(const absl::Status& end) override {

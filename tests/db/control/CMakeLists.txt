@@ -1,3 +1,4 @@
+lissom_test(backpressure_test DEPS lissom::db_parts)
 lissom_test(error_handler_test DEPS lissom::db_parts)
 lissom_test(family_manager_test DEPS lissom::db_parts)
 lissom_test(flush_triggers_test DEPS lissom::db)

@@ -1,12 +1,11 @@
 #include "db/control/write_controller.h"
 
 #include <string>
-#include <vector>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
-#include "tests/support/db_parts.h"
+#include "tests/db/control/controlled.h"
 #include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
 
@@ -14,39 +13,6 @@ namespace lissom::write_controller_test {
 namespace {
 
 using ::testing::ElementsAre;
-
-// The parts of a database with a WriteController, whose jobs run only while a
-// write waits for them.
-struct Controlled {
-  explicit Controlled(const Options& options = DbParts::SmallOptions())
-      : db(options) {
-    db.hooks.make_room = [this](bool seal, const WaitLimit& wait_limit) {
-      return controller.MakeRoom(seal, wait_limit);
-    };
-    db.hooks.on_shape = [this]()
-                            LISSOM_DB_LOCKED { controller.UpdateStalls(); };
-  }
-
-  // Writes until a write fails, or `memtables` are sealed.
-  absl::Status FillUntil(size_t memtables) {
-    absl::Status status;
-    for (int i = 0; i < 1000 && status.ok(); ++i) {
-      if (db.SealedMemtables() == memtables) break;
-      status = db.Put(std::to_string(i), std::string(1000, 'v'));
-    }
-    return status;
-  }
-  std::vector<StallCondition> Conditions() {
-    db.events.Close();  // Delivers them, and runs no job.
-    std::vector<StallCondition> conditions;
-    for (const StallEvent& event : db.recorded->stalls)
-      conditions.push_back(event.now);
-    return conditions;
-  }
-
-  DbParts db;
-  WriteController controller{db.deps};
-};
 
 TEST(WriteController, SealsFullMemtablesUntilThereAreTooMany) {
   Controlled test;
@@ -59,8 +25,9 @@ TEST(WriteController, SealsFullMemtablesUntilThereAreTooMany) {
 TEST(WriteController, AWriteWaitsForOneFlushAndNoMore) {
   Controlled test;
   ASSERT_OK(test.FillUntil(2));
-  ASSERT_OK(test.db.writes->RunExclusive(
-      [&] { return test.controller.MakeRoom(/*seal=*/true, {}); }));
+  for (int i = 0; i < 100 && test.db.TablesInLevel0() == 0; ++i) {
+    ASSERT_OK(test.db.Put(std::to_string(i), std::string(1000, 'v')));
+  }
   EXPECT_EQ(test.db.TablesInLevel0(), 1u);
   EXPECT_EQ(test.db.SealedMemtables(), 2u);
 }
@@ -70,19 +37,19 @@ TEST(WriteController, Level0SlowsWritesDownAndThenStopsThem) {
   DbParts& db = test.db;
   db.FlushTable("a");
   db.FlushTable("a");
-  EXPECT_FALSE(db.writes->throttle().active());
+  EXPECT_FALSE(db.state.throttle().active());
   db.FlushTable("a");
-  EXPECT_TRUE(db.writes->throttle().active());
-  EXPECT_EQ(db.writes->throttle().cause(), StallCause::kLevel0Files);
-  EXPECT_FALSE(test.controller.level0_is_full());
+  EXPECT_TRUE(db.state.throttle().active());
+  EXPECT_EQ(db.state.throttle().cause(), StallCause::kLevel0Files);
+  EXPECT_FALSE(test.backpressure.level0_is_full());
   db.FlushTable("a");
-  EXPECT_TRUE(test.controller.level0_is_full());
+  EXPECT_TRUE(test.backpressure.level0_is_full());
   db.write_options.no_slowdown = true;
   EXPECT_EQ(db.Put("b", "1"), StalledError(StallCause::kLevel0Files));
   db.write_options.no_slowdown = false;
   EXPECT_OK(db.Put("b", "1"));
   EXPECT_EQ(db.TablesInLevel0(), 0u) << "it has waited for the compaction";
-  EXPECT_FALSE(db.writes->throttle().active());
+  EXPECT_FALSE(db.state.throttle().active());
   EXPECT_THAT(test.Conditions(),
               ElementsAre(StallCondition::kDelayed, StallCondition::kStopped,
                           StallCondition::kNormal));
@@ -108,8 +75,8 @@ TEST(WriteController, AStallGetsTheCauseOfEachObstacleInTurn) {
   // The first flush makes room for a memtable, and fills level 0.
   SyncPoints::Set("FlushManager:BeforeFlushInstall",
                   [&] { pause_compactions(false); });
-  EXPECT_OK(db.writes->RunExclusive(
-      [&] { return test.controller.MakeRoom(/*seal=*/true, {}); }));
+  ASSERT_OK(db.Put("a", std::string(size_t{64} << 10, 'v')));
+  EXPECT_OK(db.Put("b", ""));
   SyncPoints::ClearAll();
   Metrics metrics;
   db.metrics.ReadInto(&metrics);
@@ -124,18 +91,16 @@ TEST(WriteController, NoWriteWaitsForACompactionThatHasFailed) {
   db.files->Arm(
       {.op = FileOp::kCreate, .kind = IoContext::Kind::kTable, .sticky = true});
   db.RunTasks();
-  ASSERT_TRUE(test.controller.level0_is_full());
-  EXPECT_OK(db.writes->RunExclusive([&] {
-    return test.controller.MakeRoom(/*seal=*/false, {.no_slowdown = true});
-  }));
-  // Puts are kept out of the queue instead, and deletes are not.
+  ASSERT_TRUE(test.backpressure.level0_is_full());
   WriteBatch batch;
   batch.Delete("a");
-  EXPECT_OK(test.controller.AdmitWrite(&batch, 20, {}));
+  EXPECT_OK(test.backpressure.AwaitRoom(
+      {.batch = batch.data(), .wait_limit = {.no_slowdown = true}}));
+  // Puts are kept out of the queue instead, and deletes are not.
+  EXPECT_OK(test.AdmitToDisk(&batch, 20));
   batch.Put("a", "1");
-  EXPECT_TRUE(
-      absl::IsResourceExhausted(test.controller.AdmitWrite(&batch, 20, {})));
-  EXPECT_OK(test.controller.AdmitWrite(/*batch=*/nullptr, 20, {}));
+  EXPECT_TRUE(absl::IsResourceExhausted(test.AdmitToDisk(&batch, 20)));
+  EXPECT_OK(test.AdmitToDisk(/*batch=*/nullptr, 20));
 }
 
 TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
@@ -145,14 +110,14 @@ TEST(WriteController, FlushesBeforeItRefusesAPutForLackOfSpace) {
   ASSERT_OK(test.db.Put("a", "1"));
   WriteBatch batch;
   batch.Put("b", "1");
-  EXPECT_OK(test.controller.AdmitWrite(&batch, 20, {}));
+  EXPECT_OK(test.AdmitToDisk(&batch, 20));
   EXPECT_EQ(test.db.TablesInLevel0(), 0u);
   EXPECT_TRUE(absl::IsResourceExhausted(
-      test.controller.AdmitWrite(&batch, options.max_space_bytes, {})));
+      test.AdmitToDisk(&batch, options.max_space_bytes)));
   EXPECT_EQ(test.db.versions.TableCount(), 1u);
   {
     MutexLock lock(test.db.state.mu());
-    EXPECT_FALSE(test.controller.writes_wait());
+    EXPECT_FALSE(test.backpressure.space().writes_wait());
   }
 }
 

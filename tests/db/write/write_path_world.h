@@ -120,7 +120,8 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
     made_room_ = 0;
   }
 
-  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit) override {
+  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+                        const WriteRequest& /*request*/) override {
     ++made_room_;
     asked_to_seal_ = seal;
     last_wait_limit_ = wait_limit;
@@ -163,9 +164,9 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
     return Write(RequestOf(batch, sync));
   }
   absl::Status Write(const WriteRequest& request) {
-    WriteOutcome outcome = path_->Write(request);
-    if (outcome.must_prepare_again) ++sent_back_;
-    return std::move(outcome.status);
+    absl::Status status = path_->Write(request);
+    if (IsSentBack(status)) ++sent_back_;
+    return status;
   }
   static WriteRequest RequestOf(const WriteBatch& batch, bool sync = false) {
     return {.batch = batch.data(),
@@ -285,7 +286,7 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
       std::make_shared<HookedComparator>();
   std::function<absl::Status()> make_room_;
   int made_room_ = 0;
-  std::atomic<int> sent_back_{0};  // Writes with must_prepare_again.
+  std::atomic<int> sent_back_{0};  // Writes with SentBackError().
   bool asked_to_seal_ = false;
   WaitLimit last_wait_limit_;
   uint64_t max_wal_bytes_ = 0;

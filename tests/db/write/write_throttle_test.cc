@@ -4,10 +4,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
-#include <limits>
 #include <string>
-#include <thread>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "gmock/gmock.h"
@@ -19,30 +16,9 @@ namespace {
 constexpr size_t kKiB = 1024;
 constexpr size_t kMiB = 1024 * kKiB;
 
-double MibPerSecond(uint64_t nanos_per_kib) {
-  return 1e9 / static_cast<double>(nanos_per_kib) / 1024;
-}
+constexpr double kRate = 64 * kMiB;
 
-TEST(WriteThrottle, ThePriceIsAsTheTableSays) {
-  struct Row {
-    double pressure;
-    double mib_per_second;
-  };
-  for (const Row& row : std::vector<Row>{{0.1, 576},
-                                         {0.25, 192},
-                                         {0.5, 64},
-                                         {0.75, 21.3},
-                                         {0.9, 7.11},
-                                         {0.99, 0.646}}) {
-    WriteThrottle throttle;
-    throttle.Set(StallCause::kMemtables, row.pressure);
-    EXPECT_NEAR(MibPerSecond(throttle.nanos_per_kib()), row.mib_per_second,
-                row.mib_per_second / 100)
-        << row.pressure;
-  }
-}
-
-TEST(WriteThrottle, CostsNothingUnderNoPressure) {
+TEST(WriteThrottle, IsInactiveUnderNoPressure) {
   WriteThrottle throttle;
   EXPECT_FALSE(throttle.active());
   for (const double pressure :
@@ -54,55 +30,37 @@ TEST(WriteThrottle, CostsNothingUnderNoPressure) {
   EXPECT_TRUE(throttle.active());
 }
 
-TEST(WriteThrottle, NoPressureCostsMoreThanTheMost) {
-  WriteThrottle throttle;
-  throttle.Set(StallCause::kMemtables, 0.99);
-  const uint64_t most = throttle.nanos_per_kib();
-  for (const double pressure :
-       {1.0, 7.5, 1e300, std::numeric_limits<double>::infinity()}) {
-    throttle.Set(StallCause::kMemtables, pressure);
-    EXPECT_EQ(throttle.nanos_per_kib(), most) << pressure;
-    EXPECT_EQ(throttle.cause(), StallCause::kMemtables);
-  }
-}
-
 TEST(WriteThrottle, TheStrongestCauseCounts) {
   WriteThrottle throttle;
   throttle.Set(StallCause::kLevel0Files, 0.3);
-  const uint64_t at_three_tenths = throttle.nanos_per_kib();
   EXPECT_EQ(throttle.cause(), StallCause::kLevel0Files);
   throttle.Set(StallCause::kPendingCompaction, 0.6);
   EXPECT_EQ(throttle.cause(), StallCause::kPendingCompaction);
-  EXPECT_GT(throttle.nanos_per_kib(), at_three_tenths);
   throttle.Set(StallCause::kMemtables, 0.2);
   EXPECT_EQ(throttle.cause(), StallCause::kPendingCompaction);
   throttle.Set(StallCause::kPendingCompaction, 0);
   EXPECT_EQ(throttle.cause(), StallCause::kLevel0Files);
-  EXPECT_EQ(throttle.nanos_per_kib(), at_three_tenths);
 }
 
 // Puts 1 KiB every `interval`, and waits as it is told.
 struct Writer {
-  WriteThrottle throttle;
+  Pacer pacer;
   absl::Duration now;
   absl::Duration longest_wait;
   int waits = 0;
 
-  Writer() { throttle.Set(StallCause::kMemtables, 0.5); }
-
   void Write(size_t bytes, absl::Duration interval) {
     for (size_t i = 0; i < bytes / kKiB; ++i) {
-      throttle.AdvanceTo(now += interval);
-      const absl::Duration wait = throttle.Due();
-      throttle.AdvanceTo(now += wait);
+      now += interval;
+      const absl::Duration wait = pacer.Admit(now, kKiB, kRate);
+      now += wait;
       if (wait > absl::ZeroDuration()) ++waits;
       longest_wait = std::max(longest_wait, wait);
-      throttle.Charge(kKiB);
     }
   }
 };
 
-TEST(WriteThrottle, FewWaitsKeepAFastWriterAtTheRate) {
+TEST(Pacer, FewWaitsKeepAFastWriterAtTheRate) {
   Writer writer;
   writer.Write(64 * kMiB, absl::Microseconds(5));
   EXPECT_NEAR(absl::ToDoubleSeconds(writer.now), 1, 0.01);
@@ -110,73 +68,79 @@ TEST(WriteThrottle, FewWaitsKeepAFastWriterAtTheRate) {
   EXPECT_LT(writer.longest_wait, absl::Milliseconds(9));
 }
 
-TEST(WriteThrottle, AWriterBelowTheRateNeverWaits) {
+TEST(Pacer, AWriterBelowTheRateNeverWaits) {
   Writer writer;
   writer.Write(64 * kMiB, absl::Microseconds(16));
   EXPECT_EQ(writer.waits, 0);
 }
 
-TEST(WriteThrottle, WhatWasWaitedIsPaid) {
-  WriteThrottle throttle;
-  throttle.Set(StallCause::kMemtables, 0.5);
-  throttle.Charge(kMiB);
-  const absl::Duration due = throttle.Due();
-  EXPECT_EQ(due, absl::Nanoseconds(1024 * throttle.nanos_per_kib()));
-  throttle.AdvanceTo(due / 4);
-  EXPECT_EQ(throttle.Due(), due - due / 4);
-  throttle.AdvanceTo(due);
-  EXPECT_EQ(throttle.Due(), absl::ZeroDuration());
-}
-
-TEST(WriteThrottle, IdleTimeIsNotSavedUp) {
-  WriteThrottle throttle;
-  throttle.Set(StallCause::kMemtables, 0.5);
-  throttle.AdvanceTo(absl::Seconds(10));
-  throttle.Charge(kMiB);
-  EXPECT_EQ(throttle.Due(), absl::Nanoseconds(1024 * throttle.nanos_per_kib()));
-}
-
-TEST(WriteThrottle, AClockMayBeginBelowZero) {
-  WriteThrottle throttle;
-  throttle.Set(StallCause::kMemtables, 0.5);
-  throttle.AdvanceTo(-absl::Hours(1));
-  EXPECT_EQ(throttle.Due(), absl::ZeroDuration());
-}
-
-TEST(WriteThrottle, NoBatchIsMadeToPayForMinutes) {
-  WriteThrottle throttle;
-  throttle.Set(StallCause::kMemtables, 5);
-  for (int i = 0; i < 3; ++i) {
-    throttle.Charge(1024 * kMiB);
-    EXPECT_EQ(throttle.Due(), absl::Milliseconds(100));
+TEST(Pacer, WritesThatComeTogetherShareTheRate) {
+  Pacer pacer;
+  for (int i = 0; i < 32; ++i) {
+    EXPECT_EQ(pacer.Admit(absl::ZeroDuration(), kMiB, kRate),
+              absl::Seconds(i) / 64);
   }
-  throttle.Charge(std::numeric_limits<size_t>::max());
-  EXPECT_EQ(throttle.Due(), absl::Milliseconds(100));
 }
 
-TEST(WriteThrottle, AnInactiveOneChargesNothing) {
-  WriteThrottle throttle;
-  throttle.Charge(1024 * kMiB);
-  EXPECT_EQ(throttle.Due(), absl::ZeroDuration());
+TEST(Pacer, IdleTimeIsNotSavedUp) {
+  for (const absl::Duration now : {absl::Seconds(10), -absl::Hours(1)}) {
+    Pacer pacer;
+    EXPECT_EQ(pacer.Admit(now - absl::Hours(1), kMiB, kRate),
+              absl::ZeroDuration());
+    EXPECT_EQ(pacer.Admit(now, kMiB, kRate), absl::ZeroDuration());
+    EXPECT_EQ(pacer.Admit(now, kMiB, kRate), absl::Seconds(1) / 64);
+  }
 }
 
-TEST(WriteThrottle, ManyMaySetIt) {
-  WriteThrottle throttle;
-  std::vector<std::thread> threads;
-  threads.reserve(kStallCauses);
-  for (size_t c = 0; c < kStallCauses; ++c) {
-    threads.emplace_back([&throttle, c] {
-      for (int i = 0; i < 1000; ++i) {
-        throttle.Set(static_cast<StallCause>(c), (i % 10) / 10.0);
-        if (throttle.active()) {
-          EXPECT_LT(static_cast<size_t>(throttle.cause()), kStallCauses);
-        }
+TEST(Pacer, NoBatchDelaysOthersForMinutes) {
+  Pacer pacer;
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(pacer.Admit(absl::ZeroDuration(), SIZE_MAX, 1),
+              absl::Milliseconds(100) * std::min(i, 10));
+  }
+}
+
+TEST(DebtTimer, CountsOnlyTheTimeInWhichWorkIsDue) {
+  DebtTimer timer;
+  timer.Note(absl::Seconds(100), 4, /*is_due=*/true);
+  timer.Note(absl::Seconds(101), 5, /*is_due=*/true);
+  timer.Note(absl::Seconds(103), 1, /*is_due=*/false);
+  timer.Note(absl::Seconds(500), 4, /*is_due=*/true);
+  EXPECT_EQ(timer.Horizon(absl::Seconds(500)), absl::Seconds(4));
+  EXPECT_EQ(timer.Horizon(absl::Seconds(502)), absl::Seconds(2));
+  EXPECT_EQ(timer.Horizon(absl::Seconds(523)), absl::Seconds(11))
+      << "it is late";
+}
+
+// A model of level 0 under a writer that is twice as fast as compactions. It is
+// slowed down from 20 tables, and would stop at 36. Each compaction takes all
+// tables.
+TEST(DebtTimer, KeepsWritesSteadyOnADiskOfAnySpeed) {
+  for (const double tables_per_second : {0.1, 3.0, 100.0}) {
+    DebtTimer timer;
+    const absl::Duration step = absl::Seconds(0.01 / tables_per_second);
+    absl::Duration now;
+    double tables = 4;
+    double lowest_rate = HUGE_VAL;
+    for (int compaction = 0; compaction < 20; ++compaction) {
+      const double inputs = std::floor(tables);
+      timer.Note(now, static_cast<uint64_t>(tables), /*is_due=*/true);
+      for (int i = 0; i < 100 * static_cast<int>(inputs); ++i) {
+        double rate = 2 * tables_per_second;
+        if (tables >= 20)
+          rate = std::min(
+              rate, (36 - tables) / absl::ToDoubleSeconds(timer.Horizon(now)));
+        if (compaction >= 5) lowest_rate = std::min(lowest_rate, rate);
+        tables += rate * absl::ToDoubleSeconds(step);
+        now += step;
       }
-      throttle.Set(static_cast<StallCause>(c), 0.1 * static_cast<double>(c));
-    });
+      ASSERT_LT(tables, 35);
+      timer.Note(now, static_cast<uint64_t>(tables), /*is_due=*/true);
+      tables -= inputs;
+    }
+    EXPECT_GT(lowest_rate, tables_per_second / 2);
+    EXPECT_LT(lowest_rate, tables_per_second);
   }
-  for (std::thread& thread : threads) thread.join();
-  EXPECT_EQ(throttle.cause(), static_cast<StallCause>(kStallCauses - 1));
 }
 
 TEST(StallErrors, NameTheCause) {

@@ -1,5 +1,5 @@
 // Writers that do not wait, and writes that are not logged. Groups and their
-// failures are tested in write_path_test, the throttle in slowed_writes_test.
+// failures are tested in write_path_test, the throttle in backpressure_test.
 #include <algorithm>
 #include <atomic>
 #include <map>
@@ -279,29 +279,6 @@ TEST_F(WriteWaitTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
   EXPECT_THAT(
       Replayed({kFirstLog}),
       ElementsAre(Pair(1, "leader"), Pair(2, "a"), Pair(3, "b"), Pair(4, "c")));
-}
-
-// The clock stands still, so only the second write can end the leader's wait.
-TEST_F(WriteWaitTest, NoSlowdownEndsTheDelayNearTheLimitOfSpace) {
-  path_->throttle().Set(StallCause::kSpaceLimit, 0.99);
-  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
-  const absl::Duration due = path_->throttle().Due();
-  auto leader = Queue1(Writing(Puts({"b"})));
-  EXPECT_OK(WritingWith(Puts({"c"}), Unwilling())());
-  EXPECT_OK(leader->Join());
-  EXPECT_GE(path_->throttle().Due(), due) << "later writes pay";
-}
-
-// The clock stops before the end of the leader's wait.
-TEST_F(WriteWaitTest, ATimeoutInTheQueueShortensTheDelayOfTheLeader) {
-  path_->throttle().Set(StallCause::kLevel0Files, 0.95);
-  ASSERT_OK(Write(PutOf("a", 64 * kKiB)));
-  const absl::Duration due = path_->throttle().Due();
-  auto leader = Queue1(Writing(Puts({"b"})));
-  while (!path_->stopped()) std::this_thread::yield();
-  clock_.Advance(due - WriteThrottle::kMaxLead);
-  EXPECT_OK(WritingWith(Puts({"c"}), Until(due - absl::Milliseconds(7)))());
-  EXPECT_OK(leader->Join());
 }
 
 TEST_F(WriteWaitTest, WhoseTimePassesInTheQueueLeaves) {
