@@ -51,6 +51,16 @@ void SetCompressionSteps(DB& db, const ColumnFamily& family,
   }
 }
 
+absl::Status IngestWithWriteTimes(
+    DB& db, const IngestOptions& options,
+    std::span<const std::pair<ColumnFamily, std::string>> files) {
+  DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return db.IngestExternalFiles(options, files);
+  return Guarded([&] {
+    return writer->ingester().Ingest(options, files, /*uses_write_times=*/true);
+  });
+}
+
 bool HoldFiles(DB& db) {
   FileHold* const hold = HoldOf(db);
   if (hold == nullptr) return false;

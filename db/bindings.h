@@ -8,7 +8,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -38,6 +40,13 @@ absl::Status OpenAllTables(DB& db);
 // ascend.
 void SetCompressionSteps(DB& db, const ColumnFamily& family,
                          std::vector<CompressionStep> steps);
+
+// As DB::IngestExternalFiles. But if the values of a file end with the write
+// times that RocksDB's TtlDB expects (db/ingest/external_file.h), these are
+// removed, and the family's expire_after counts from them.
+absl::Status IngestWithWriteTimes(
+    DB& db, const IngestOptions& options,
+    std::span<const std::pair<ColumnFamily, std::string>> files);
 
 // No table, blob file, log or manifest is removed until each hold is released.
 // Feeds can read these logs. False: `db` was opened without can_hold_files.

@@ -120,6 +120,7 @@ class DbImpl final : public DbCore,
   Submitter* submitter() override { return &submitter_; }
   Logger& log() override { return *parts_.options.info_log; }
   const DbDeps& deps() const { return deps_; }  // For db/bindings.h.
+  Ingester& ingester() { return ingester_; }    // For db/bindings.h.
 
  private:
   explicit DbImpl(OpenedDb parts);

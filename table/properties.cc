@@ -37,6 +37,7 @@ enum Tag : uint64_t {
   kSecondHalf = 40,
   kHasLongKeys = 41,
   kPackedValues = 43,  // For each dictionary two offsets and its size.
+  kHasWriteTimes = 44,
 };
 
 constexpr uint64_t kFixedLengthExtractor = 1;
@@ -204,6 +205,7 @@ void TableProperties::AppendTo(std::string* to) const {
   if (second_half != 0) PutNumber(to, kSecondHalf, second_half);
   if (has_long_keys) PutNumber(to, kHasLongKeys, 1);
   if (codec == Codec::kPacked) PutDictionaries(to, value_dictionaries);
+  if (has_write_times) PutNumber(to, kHasWriteTimes, 1);
 }
 
 std::optional<BlockHandle> TableProperties::SpareDictionary() const {
@@ -334,6 +336,10 @@ Flaw TableProperties::Decode(std::string_view bytes) {
       case kPackedValues:
         good = codec == Codec::kPacked &&
                GetDictionaries(field, &value_dictionaries);
+        break;
+      case kHasWriteTimes:
+        good = GetNumber(field, &number);
+        has_write_times = number != 0;
         break;
       default:
         if (tag % 2 == 1) {

@@ -72,6 +72,9 @@ struct TableProperties {
   bool has_long_keys = false;
   std::vector<BlobUse> blob_files = {};  // Those that its references name.
   std::vector<DictionaryCopies> value_dictionaries = {};  // Only with kPacked.
+  // Each value of this external file ends with a write time
+  // (db/ingest/external_file.h).
+  bool has_write_times = false;
 
   void AppendTo(std::string* to) const;
   // If the file says that an unknown filter may be ignored, `filter` is kNone.

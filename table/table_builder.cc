@@ -59,6 +59,7 @@ class TableBuilderImpl final : public TableBuilder {
   void SetBlobFiles(std::span<const BlobUse> uses) override {
     properties_.blob_files.assign(uses.begin(), uses.end());
   }
+  void SetHasWriteTimes() override { properties_.has_write_times = true; }
   absl::StatusOr<TableSummary> Finish(
       const std::optional<EndLimit>& largest_limit) override;
   uint64_t EstimatedFileSize() const override;

@@ -128,6 +128,8 @@ class TableBuilder {
   virtual void SetRangeDeletes(RangeDeletes range_deletes) = 0;
   // Names the files of its blob references. Call it before Finish.
   virtual void SetBlobFiles(std::span<const BlobUse> /*uses*/) {}
+  // Sets TableProperties::has_write_times. Call it before Finish.
+  virtual void SetHasWriteTimes() {}
 
   // Writes the rest, syncs and closes the file. The caller must sync the
   // directory. `largest_limit` is the limit for the largest end (table_ends.h).

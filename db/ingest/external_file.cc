@@ -170,6 +170,10 @@ absl::StatusOr<TableMetadata> RewriteExternalFile(const std::string& from,
                          .id = checked.id,
                          .file_size = checked.size},
                         from, std::move(file)));
+  if (terms.expiry.after_write_time.has_value() &&
+      !reader->properties().has_write_times) {
+    return NotExternal(from, "was replaced during the ingestion");
+  }
   LISSOM_RETURN_IF_ERROR(CopyChanges(*reader, order, terms));
   return checked;
 }

@@ -3,16 +3,24 @@
 // once. (If it has only range deletes, its one entry has the sequence 1.) So
 // the range deletes never remove the file's own entries, by the same rule as in
 // any other table. AssignSequence moves both sequences when it is ingested.
+//
+// A program that loads RocksDB's TtlDB appends a write time to each value: the
+// seconds since 1970 as a fixed32. Nothing but the bytes tells such a file from
+// others. So the writer sets TableProperties::has_write_times if the last four
+// bytes of every value are a time from a day before Finish to five minutes
+// after it. Only an ingestion into a TtlDB looks at that property.
 #ifndef LISSOM_DB_INGEST_EXTERNAL_FILE_H_
 #define LISSOM_DB_INGEST_EXTERNAL_FILE_H_
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "db/data_files/table_check.h"
 #include "db/data_files/table_file.h"
 #include "lissom/file_system.h"
@@ -33,14 +41,26 @@ absl::StatusOr<TableMetadata> CheckExternalFile(
     FileSystem& file_system, const std::string& path, const KeyOrder& order,
     absl::FunctionRef<absl::Status()> may_go_on, bool has_expiry = false);
 
-// As SstFileWriter::Create. All puts expire at `expiry`, unless that is 0.
+// When the puts of a rewritten file expire.
+struct PutExpiry {
+  ExpiryTime time = 0;  // 0: never.
+  // If this is set, `time` is ignored. Each value loses its write time, and
+  // expires this long after it. Zero: never.
+  std::optional<absl::Duration> after_write_time = std::nullopt;
+
+  bool changes_puts() const {
+    return time != 0 || after_write_time.has_value();
+  }
+};
+
+// As SstFileWriter::Create.
 absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
-    const Options& options, const std::string& path, ExpiryTime expiry);
+    const Options& options, const std::string& path, PutExpiry expiry);
 
 // How RewriteExternalFile writes.
 struct RewriteTerms {
   const Options& options;
-  ExpiryTime expiry = 0;  // Of all puts; 0: none.
+  PutExpiry expiry = {};
   // A new file begins when the last one has this size.
   uint64_t piece_bytes = UINT64_MAX;
   // kResourceExhausted if the new files have more together.

@@ -42,13 +42,16 @@ bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
 
 // The expiry of a value that is put now. 0: it has none.
 absl::StatusOr<ExpiryTime> ExpiryOfPuts(const DbDeps& deps,
-                                        const Family& family) {
-  const absl::Duration after = family.keyspace().options().expire_after;
+                                        const IngestPart& part) {
+  const absl::Duration after = part.family->keyspace().options().expire_after;
   if (after == absl::ZeroDuration()) return 0;
   const ExpiryClock::Reading time = deps.snapshots.eras().ReadClock();
   const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.wall) + after);
-  if (time.EndsAtOnce(expiry)) {
-    LISSOM_RETURN_IF_ERROR(HandleClockJump(deps, expiry, {}));
+  // A value with a write time may expire at any moment from now on.
+  const ExpiryTime first =
+      part.files_with_write_times != 0 ? time.wall + 1 : expiry;
+  if (time.EndsAtOnce(first)) {
+    LISSOM_RETURN_IF_ERROR(HandleClockJump(deps, first, {}));
   }
   return expiry;
 }
@@ -170,7 +173,7 @@ class Ingestion {
     for (const Target& target : targets_) {
       IngestPart& part = *target.part;
       if (!options_.apply_expire_after || !part.has_puts) continue;
-      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(deps_, *part.family));
+      LISSOM_ASSIGN_OR_RETURN(part.expiry, ExpiryOfPuts(deps_, part));
     }
     return absl::OkStatus();
   }
@@ -206,7 +209,8 @@ class Ingestion {
     bool copies = !options_.move_files;
     bool replaces = false;
     for (const Target& target : targets_) {
-      copies |= target.part->expiry != 0;
+      copies |=
+          target.part->expiry != 0 || target.part->files_with_write_times != 0;
       replaces |= !target.part->replace.empty();
     }
     SpaceAdmission& admission = controller_.backpressure().space();
@@ -569,7 +573,22 @@ class Ingestion {
         LogLevel::kInfo,
         absl::StrCat("ingested ", edit.added.size(),
                      " tables, last sequence number ", *edit.last_sequence));
-    for (const Target& target : targets_) WarnOfLastingValues(*target.part);
+    for (const Target& target : targets_) {
+      WarnOfLastingValues(*target.part);
+      LogWriteTimes(*target.part);
+    }
+  }
+
+  void LogWriteTimes(const IngestPart& part) const {
+    if (part.files_with_write_times == 0) return;
+    deps_.options.info_log->Log(
+        LogLevel::kInfo,
+        absl::StrCat("removed the 4-byte write time that RocksDB's TtlDB "
+                     "expects from each value in ",
+                     part.files_with_write_times, " of ", part.paths.size(),
+                     " files ingested into column family ",
+                     Escape(part.family->name),
+                     "; the TTL counts from that time"));
   }
 
   void WarnOfLastingValues(const IngestPart& part) const {
@@ -606,10 +625,12 @@ class Ingestion {
 
 absl::Status Ingester::Ingest(
     const IngestOptions& options,
-    std::span<const std::pair<ColumnFamily, std::string>> files) {
+    std::span<const std::pair<ColumnFamily, std::string>> files,
+    bool uses_write_times) {
   if (deps_.families.closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(std::vector<IngestPart> parts,
                           PartsOf(core_, options, files));
+  for (IngestPart& part : parts) part.uses_write_times = uses_write_times;
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (parts.empty()) {
     return deps_.writes.RunExclusive([this]() -> absl::Status {

@@ -45,10 +45,11 @@ class Ingester {
   Ingester(const DbDeps& deps, const DbCore& core, WriteController& controller)
       : deps_(deps), core_(core), controller_(controller) {}
 
-  // As DB::IngestExternalFiles.
+  // As DB::IngestExternalFiles. `uses_write_times`: see IngestPart.
   absl::Status Ingest(
       const IngestOptions& options,
-      std::span<const std::pair<ColumnFamily, std::string>> files);
+      std::span<const std::pair<ColumnFamily, std::string>> files,
+      bool uses_write_times = false);
 
  private:
   const DbDeps deps_;

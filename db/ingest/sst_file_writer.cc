@@ -30,6 +30,7 @@ namespace {
 
 constexpr SequenceNumber kExternalRangeSequence = 1;
 constexpr SequenceNumber kExternalEntrySequence = 2;
+constexpr size_t kWriteTimeBytes = 4;
 constexpr IoContext kExternalIo = {.kind = IoContext::Kind::kTable};
 
 absl::Status CheckKeySize(std::string_view key) {
@@ -37,13 +38,19 @@ absl::Status CheckKeySize(std::string_view key) {
   return KeyTooLongError();
 }
 
+// Returns the last bytes of `value` as a write time. 0: it is too short.
+uint32_t WriteTimeOf(std::string_view value) {
+  if (value.size() < kWriteTimeBytes) return 0;
+  return DecodeFixed32(value.data() + value.size() - kWriteTimeBytes);
+}
+
 class ExternalFileWriter final : public SstFileWriter {
  public:
-  ExternalFileWriter(const Options& options, std::string path,
-                     ExpiryTime expiry)
+  ExternalFileWriter(const Options& options, std::string path, PutExpiry expiry)
       : file_system_(WithDescriptorRetries(FileSystemFor(options))),
         path_(std::move(path)),
         expiry_(expiry),
+        clock_(options.clock != nullptr ? options.clock : Clock::System()),
         // The id is not from Options::random_seed. Else all files that are
         // written with these options would have the same one.
         options_{
@@ -144,13 +151,41 @@ class ExternalFileWriter final : public SstFileWriter {
       return absl::InvalidArgumentError(absl::StrCat(
           "the key ", Escape(key), " does not come after ", Escape(last_)));
     }
-    if (expiry_ != 0 && kind == EntryKind::kPut) {
+    if (kind == EntryKind::kPut) return AddPut(key, value);
+    return Append({key, PackTrailer(kExternalEntrySequence, kind)}, value);
+  }
+
+  absl::Status AddPut(std::string_view key, std::string_view value) {
+    const uint32_t written = WriteTimeOf(value);
+    ExpiryTime expiry = expiry_.time;
+    if (const auto& after = expiry_.after_write_time) {
+      if (written == 0) {
+        return Fail(absl::DataLossError(absl::StrCat(
+            "the ingested value of key ", Escape(key), " has no write time")));
+      }
+      value.remove_suffix(kWriteTimeBytes);
+      // As in RocksDB, the value lasts until the end of its last second.
+      const absl::Time end = absl::FromUnixSeconds(int64_t{written} + 1);
+      expiry = *after == absl::ZeroDuration() ? 0 : ToExpiryTime(end + *after);
+    } else {
+      oldest_write_ = std::min(oldest_write_, written);
+      newest_write_ = std::max(newest_write_, written);
+    }
+    EntryKind kind = EntryKind::kPut;
+    if (expiry != 0) {
       expiring_.assign(value);
-      AppendFixed64(&expiring_, expiry_);
+      AppendFixed64(&expiring_, expiry);
       kind = EntryKind::kPutWithExpiry;
       value = expiring_;
     }
     return Append({key, PackTrailer(kExternalEntrySequence, kind)}, value);
+  }
+
+  bool HasWriteTimes() const {
+    if (oldest_write_ == 0 || newest_write_ == 0) return false;
+    const absl::Time now = clock_->Now();
+    return absl::FromUnixSeconds(oldest_write_) >= now - absl::Hours(24) &&
+           absl::FromUnixSeconds(newest_write_) <= now + absl::Minutes(5);
   }
 
   absl::Status Append(const InternalKeyView& key, std::string_view value) {
@@ -216,6 +251,7 @@ class ExternalFileWriter final : public SstFileWriter {
                  {}));
     }
     builder_->SetRangeDeletes(std::move(ranges));
+    if (HasWriteTimes()) builder_->SetHasWriteTimes();
     const absl::StatusOr<TableSummary> summary =
         builder_->Finish(EndLimit{.user_key = last_, .inclusive = true});
     if (!summary.ok()) return Fail(summary.status());
@@ -229,8 +265,12 @@ class ExternalFileWriter final : public SstFileWriter {
 
   const std::shared_ptr<FileSystem> file_system_;
   const std::string path_;
-  const ExpiryTime expiry_;  // Of all puts, or 0.
-  std::string expiring_;     // The last value with its expiry.
+  const PutExpiry expiry_;
+  const std::shared_ptr<Clock> clock_;
+  std::string expiring_;  // The last value with its expiry.
+  // The extremes of WriteTimeOf over all values.
+  uint32_t oldest_write_ = UINT32_MAX;
+  uint32_t newest_write_ = 0;
   OpenMark mark_;
   TableBuilderOptions options_;
   std::unique_ptr<WritableFile> file_;     // Until the builder takes it.
@@ -247,11 +287,11 @@ class ExternalFileWriter final : public SstFileWriter {
 
 absl::StatusOr<std::unique_ptr<SstFileWriter>> SstFileWriter::Create(
     const Options& options, const std::string& path) {
-  return CreateExternalFile(options, path, /*expiry=*/0);
+  return CreateExternalFile(options, path, /*expiry=*/{});
 }
 
 absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
-    const Options& options, const std::string& path, ExpiryTime expiry) {
+    const Options& options, const std::string& path, PutExpiry expiry) {
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<SstFileWriter>> {
     LISSOM_RETURN_IF_ERROR(options.Validate());
     if (path.empty() || path.find('\0') != std::string::npos) {

@@ -79,7 +79,7 @@ void StagedTables::RemoveTables(File& file) {
 
 bool StagedTables::has_split() const {
   return std::any_of(files_.begin(), files_.end(), [](const File& file) {
-    return file.whole.has_value() && file.part->expiry == 0;
+    return file.whole.has_value() && !file.expiry.changes_puts();
   });
 }
 
@@ -100,18 +100,18 @@ absl::StatusOr<uint64_t> StagedTables::Inspect() {
   for (IngestPart& part : parts_) {
     for (const std::string& path : part.paths) {
       if (deps_.closed()) return ClosedError();
-      LISSOM_ASSIGN_OR_RETURN(
-          const uint64_t more,
-          InspectFile(path, part.family->keyspace().order()));
-      bytes += more;
-      part.has_puts |= more > 0;
+      LISSOM_ASSIGN_OR_RETURN(const Source source, InspectFile(path, part));
+      bytes += source.put_bytes;
+      part.has_puts |= source.put_bytes > 0;
+      if (source.has_write_times) ++part.files_with_write_times;
     }
   }
   return bytes;
 }
 
-absl::StatusOr<uint64_t> StagedTables::InspectFile(
-    const std::string& path, const KeyOrder& order) const {
+absl::StatusOr<StagedTables::Source> StagedTables::InspectFile(
+    const std::string& path, const IngestPart& part) const {
+  const KeyOrder& order = part.family->keyspace().order();
   LISSOM_RETURN_IF_ERROR(CheckPath(path));
   const absl::StatusOr<TableIdentity> found =
       ReadTableIdentity(file_system_, path);
@@ -136,7 +136,10 @@ absl::StatusOr<uint64_t> StagedTables::InspectFile(
     }
   }
   const TableProperties& properties = found->properties;
-  return properties.entries > properties.tombstones ? found->size : 0;
+  if (properties.entries <= properties.tombstones) return Source();
+  return Source{
+      .put_bytes = found->size,
+      .has_write_times = part.uses_write_times && properties.has_write_times};
 }
 
 absl::Status StagedTables::Stage(
@@ -210,10 +213,18 @@ absl::Status StagedTables::StageFile(File& file,
 absl::Status StagedTables::MakeTables(File& file,
                                       const std::function<bool()>& cancelled) {
   if (file.source == nullptr) return WriteReplace(*file.part, NextPath(file));
-  const bool expires = file.part->expiry != 0;
-  if (expires) {
-    LISSOM_ASSIGN_OR_RETURN(const uint64_t put_bytes, PutBytesOf(file));
-    if (put_bytes != 0) return Rewrite(file, put_bytes, cancelled);
+  const IngestPart& part = *file.part;
+  if (part.expiry != 0 || part.files_with_write_times != 0) {
+    LISSOM_ASSIGN_OR_RETURN(const Source source,
+                            InspectFile(*file.source, part));
+    file.expiry.time = part.expiry;
+    if (source.has_write_times) {
+      file.expiry.after_write_time =
+          part.family->keyspace().options().expire_after;
+    }
+    if (source.put_bytes != 0 && file.expiry.changes_puts()) {
+      return Rewrite(file, source.put_bytes, cancelled);
+    }
   }
   if (move_) {
     LISSOM_ASSIGN_OR_RETURN(const bool linked,
@@ -224,19 +235,16 @@ absl::Status StagedTables::MakeTables(File& file,
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                           file_system_.GetFileInfo(*file.source));
   if (may_split_ && IsHuge(info.size)) {
-    LISSOM_ASSIGN_OR_RETURN(const uint64_t put_bytes, PutBytesOf(file));
-    if (put_bytes != 0) {
-      absl::Status status = Rewrite(file, put_bytes, cancelled);
+    LISSOM_ASSIGN_OR_RETURN(const Source source,
+                            InspectFile(*file.source, part));
+    if (source.put_bytes != 0) {
+      absl::Status status = Rewrite(file, source.put_bytes, cancelled);
       if (!absl::IsResourceExhausted(status)) return status;
       RemoveTables(file);  // The family may compress less than its writer.
       file.first_number = deps_.versions.NewFileNumber();
     }
   }
   return Copy(*file.source, NextPath(file), cancelled);
-}
-
-absl::StatusOr<uint64_t> StagedTables::PutBytesOf(const File& file) const {
-  return InspectFile(*file.source, file.part->family->keyspace().order());
 }
 
 std::string StagedTables::NextPath(File& file) {
@@ -271,6 +279,7 @@ absl::Status StagedTables::Rewrite(File& file, uint64_t bytes,
   const ColumnFamilyOptions its = file.part->family->keyspace().CopyOfOptions();
   Options options;
   options.file_system = copies_;
+  options.clock = deps_.options.clock;
   options.comparator = its.comparator;
   options.block_size = its.block_size;
   options.compression = its.compression;
@@ -280,20 +289,19 @@ absl::Status StagedTables::Rewrite(File& file, uint64_t bytes,
   const auto may_go_on = [&] {
     return cancelled() ? ClosedError() : absl::OkStatus();
   };
-  const ExpiryTime expiry = file.part->expiry;
   // With this size, a file that fills the disk does not fill level 0.
   const uint64_t piece_bytes =
       may_split_ && IsHuge(bytes) ? 2 * max_table_bytes_ : UINT64_MAX;
   LISSOM_ASSIGN_OR_RETURN(
       file.whole,
-      RewriteExternalFile(
-          *file.source,
-          {.options = options,
-           .expiry = expiry,
-           .piece_bytes = piece_bytes,
-           .max_bytes = expiry != 0 ? UINT64_MAX : bytes + bytes / 8,
-           .next_path = next_path,
-           .may_go_on = may_go_on}));
+      RewriteExternalFile(*file.source, {.options = options,
+                                         .expiry = file.expiry,
+                                         .piece_bytes = piece_bytes,
+                                         .max_bytes = file.expiry.changes_puts()
+                                                          ? UINT64_MAX
+                                                          : bytes + bytes / 8,
+                                         .next_path = next_path,
+                                         .may_go_on = may_go_on}));
   return absl::OkStatus();
 }
 

@@ -31,6 +31,7 @@
 #include "db/family/family.h"
 #include "db/files/disk_space.h"
 #include "db/files/file_remover.h"
+#include "db/ingest/external_file.h"
 #include "db/version/version_set.h"
 #include "lissom/options.h"
 
@@ -41,7 +42,11 @@ struct IngestPart {
   std::shared_ptr<Family> family = nullptr;
   std::vector<KeyRange> replace = {};  // None of them is empty.
   std::vector<std::string> paths = {};
-  bool has_puts = false;  // Set by Inspect.
+  // The write times in the values of a file (external_file.h) are removed, and
+  // decide their expiry.
+  bool uses_write_times = false;
+  bool has_puts = false;              // Set by Inspect.
+  size_t files_with_write_times = 0;  // Set by Inspect, if they are used.
   ExpiryTime expiry = 0;  // Not 0: the files are rewritten with this expiry.
   // Set by Stage: a file with the range deletes of `replace`, if there are any,
   // and then one for each path. Only their keys and sequences are of use.
@@ -95,13 +100,18 @@ class StagedTables {
     std::vector<uint64_t> numbers = {};  // Of its tables that may exist.
     std::optional<TableMetadata> whole = std::nullopt;  // If it was rewritten.
     std::vector<TableMetadata> tables = {};
+    PutExpiry expiry = {};
   };
 
-  absl::StatusOr<uint64_t> InspectFile(const std::string& path,
-                                       const KeyOrder& order) const;
+  struct Source {
+    uint64_t put_bytes = 0;        // Its size, or 0 if it has no put.
+    bool has_write_times = false;  // False if its part does not use them.
+  };
+
+  absl::StatusOr<Source> InspectFile(const std::string& path,
+                                     const IngestPart& part) const;
   absl::Status StageFile(File& file, const std::function<bool()>& cancelled);
   absl::Status MakeTables(File& file, const std::function<bool()>& cancelled);
-  absl::StatusOr<uint64_t> PutBytesOf(const File& file) const;
   // Returns the path of one more table of `file`.
   std::string NextPath(File& file);
   void RemoveTables(File& file);

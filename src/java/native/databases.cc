@@ -75,11 +75,12 @@ rocksdb_t* OpenForJava(const rocksdb_options_t* options,
                        const std::vector<int64_t>& family_options,
                        const std::vector<int64_t>& ttl_seconds, int mode,
                        const std::vector<int64_t>& lock_timeouts) {
-  c::OpenRequest request = {.options = options, .path = path};
+  c::OpenRequest request = {
+      .options = options, .path = path, .is_ttl_db = !ttl_seconds.empty()};
   for (size_t i = 0; i < names.size(); ++i) {
     request.families.push_back(RequestForFamily(
         names[i], Type<rocksdb_options_t*>::From(family_options.at(i)),
-        ttl_seconds.at(i)));
+        request.is_ttl_db ? ttl_seconds.at(i) : 0));
   }
   return OpenInMode(request, static_cast<OpenMode>(mode), lock_timeouts);
 }

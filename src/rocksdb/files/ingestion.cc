@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "db/bindings.h"
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
@@ -110,11 +111,14 @@ void IngestExternalFileCf(rocksdb_t* handle,
   DB& db = *handle->db;
   CheckNeedsNoOverlap(*options, db, handle->HandleOf(family));
   handle->ExpectFlush(family, FlushReason::kIngestion);
-  const absl::Status status = db.IngestExternalFiles(
-      {.move_files = options->move_files != 0, .apply_expire_after = true},
-      files);
+  const auto ingest = [&](bool moves) {
+    const IngestOptions how = {.move_files = moves, .apply_expire_after = true};
+    return handle->is_ttl_db ? bindings::IngestWithWriteTimes(db, how, files)
+                             : db.IngestExternalFiles(how, files);
+  };
+  const absl::Status status = ingest(options->move_files != 0);
   if (MistakesForTable(status, db, files)) {
-    Check(db.IngestExternalFiles({.apply_expire_after = true}, files));
+    Check(ingest(/*moves=*/false));
     // The keys are in the database, so a file that stays is no failure.
     for (const auto& [its, path] : files) {
       handle->files->RemoveFile(path, {}).IgnoreError();

@@ -120,6 +120,7 @@ struct rocksdb_t {
   const std::shared_ptr<lissom::rocksdb_c::Refusal> refusal =
       std::make_shared<lissom::rocksdb_c::Refusal>();
   bool flushes_at_shutdown = true;
+  bool is_ttl_db = false;  // As in OpenRequest.
   // How long a plain write waits for locks. nullopt: there are none.
   std::optional<absl::Duration> lock_timeout;
   // Writes must look at lock_timeout or at file_manager.

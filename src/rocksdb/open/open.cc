@@ -23,9 +23,8 @@
 namespace lissom::rocksdb_c {
 namespace {
 
-OpenRequest RequestOf(const rocksdb_options_t* options, const char* path,
-                      int ttl_seconds = 0) {
-  return {options, path, {{"default", options, ttl_seconds}}};
+OpenRequest RequestOf(const rocksdb_options_t* options, const char* path) {
+  return {options, path, {{"default", options}}};
 }
 
 OpenRequest RequestOf(const rocksdb_options_t* options, const char* path,
@@ -33,7 +32,10 @@ OpenRequest RequestOf(const rocksdb_options_t* options, const char* path,
                       const rocksdb_options_t* const* family_options,
                       rocksdb_column_family_handle_t** handles,
                       const int* ttl_seconds = nullptr) {
-  OpenRequest request = {.options = options, .path = path, .handles = handles};
+  OpenRequest request = {.options = options,
+                         .path = path,
+                         .handles = handles,
+                         .is_ttl_db = ttl_seconds != nullptr};
   for (int i = 0; i < count; ++i) {
     request.families.push_back({names[i], family_options[i],
                                 ttl_seconds == nullptr ? 0 : ttl_seconds[i]});
@@ -185,6 +187,7 @@ Handle* OpenDatabase(
   const rocksdb_options_t& given = *request.options;
   Options options = TranslateDatabase(given, request.families, handle->refusal);
   handle->flushes_at_shutdown = given.avoid_flush_during_shutdown == 0;
+  handle->is_ttl_db = request.is_ttl_db;
   const bool exists = HasDatabase(options, request.path);
   if (!exists) CheckMayCreate(request, options);
   CheckFamilies(request, exists, options);
@@ -254,7 +257,10 @@ rocksdb_t* Open(const rocksdb_options_t* options, const char* path) {
 
 rocksdb_t* OpenWithTtl(const rocksdb_options_t* options, const char* path,
                        int ttl_seconds) {
-  return OpenDatabase(RequestOf(options, path, ttl_seconds));
+  return OpenDatabase({.options = options,
+                       .path = path,
+                       .families = {{"default", options, ttl_seconds}},
+                       .is_ttl_db = true});
 }
 
 rocksdb_t* OpenForReadOnly(const rocksdb_options_t* options, const char* path,

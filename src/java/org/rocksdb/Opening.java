@@ -22,7 +22,7 @@ final class Opening {
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
   private final List<ColumnFamilyHandle> handles;
   private Mode mode = Mode.WRITER;
-  private long[] ttlSeconds;
+  private long[] ttlSeconds = {}; // Empty unless it is a TtlDB.
   private long[] lockTimeouts = {};
 
   Opening(Options options, String path) {
@@ -39,7 +39,6 @@ final class Opening {
     this.path = path;
     families.forEach(family -> this.families.add(family.copy()));
     this.handles = Objects.requireNonNull(handles);
-    ttlSeconds = new long[families.size()];
   }
 
   private static List<ColumnFamilyDescriptor> onlyDefaultFamily(Options options) {

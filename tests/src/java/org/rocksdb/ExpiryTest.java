@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -134,5 +136,26 @@ class ExpiryTest extends DatabaseFixture {
       timed.merge(lasting, KEY, KEY);
       assertArrayEquals(KEY, timed.get(lasting, KEY));
     }
+  }
+
+  @Test
+  void aTtlDatabaseRemovesTheWriteTimesOfIngestedValues() throws Exception {
+    ByteBuffer stamped = ByteBuffer.allocate(KEY.length + 4).order(ByteOrder.LITTLE_ENDIAN);
+    stamped.put(KEY).putInt((int) (System.currentTimeMillis() / 1000));
+    try (SstFileWriter writer = new SstFileWriter(new EnvOptions(), options)) {
+      writer.open(path("table"));
+      writer.put(KEY, stamped.array());
+      writer.finish();
+    }
+    List<String> files = List.of(path("table"));
+    try (TtlDB timed = TtlDB.open(options, path("timed"), 1000, false);
+        ColumnFamilyHandle lasting = timed.createColumnFamily(new ColumnFamilyDescriptor(KEY))) {
+      for (ColumnFamilyHandle family : List.of(timed.getDefaultColumnFamily(), lasting)) {
+        timed.ingestExternalFile(family, files, new IngestExternalFileOptions());
+        assertArrayEquals(KEY, timed.get(family, KEY));
+      }
+    }
+    db.ingestExternalFile(files, new IngestExternalFileOptions());
+    assertArrayEquals(stamped.array(), db.get(KEY));
   }
 }
