@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "db/db_impl.h"
+#include "db/filename.h"
+#include "db/open/data_files.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -19,6 +21,19 @@ DbImpl* WriterOf(const DB& db) {
 FileHold* HoldOf(const DB& db) {
   const DbImpl* const writer = WriterOf(db);
   return writer == nullptr ? nullptr : writer->deps().hold;
+}
+
+absl::StatusOr<ManifestState> CurrentManifestOf(const DB& db) {
+  if (const DbImpl* const writer = WriterOf(db)) {
+    return writer->deps().versions.PinState().state;
+  }
+  // A writer may append to the manifest or replace it during the read.
+  constexpr int kAttempts = 10;
+  const TableSource& source = *DbAccess::CoreOf(db)->reader().deps().source;
+  for (int attempt = 1;; ++attempt) {
+    auto state = ReadManifest(*source.file_system, source.directory);
+    if (state.ok() || attempt == kAttempts) return state;
+  }
 }
 
 }  // namespace
@@ -82,6 +97,20 @@ void ReleaseFiles(DB& db, bool ends_all) {
 bool HoldsFiles(const DB& db) {
   const FileHold* const hold = HoldOf(db);
   return hold != nullptr && hold->is_held();
+}
+
+absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db) {
+  LISSOM_ASSIGN_OR_RETURN(const ManifestState state, CurrentManifestOf(db));
+  NamedFiles files = {.manifest = ManifestFileName("", state.manifest_number),
+                      .manifest_bytes = state.manifest_bytes,
+                      .min_log_number = state.min_log_number};
+  for (const DataFile& file : DataFilesOf(state.tables)) {
+    files.data_files.push_back(file.PathIn(""));
+  }
+  for (const VersionEdit::LogCreated& log : state.logs) {
+    files.logs.push_back(WalFileName("", log.number));
+  }
+  return files;
 }
 
 void ReleaseEvents(DB& db) {

@@ -55,6 +55,17 @@ bool HoldFiles(DB& db);
 void ReleaseFiles(DB& db, bool ends_all);
 bool HoldsFiles(const DB& db);
 
+// The first bytes of the manifest, and the files that they name. All names
+// begin with a slash.
+struct NamedFiles {
+  std::string manifest = {};
+  uint64_t manifest_bytes = 0;
+  std::vector<std::string> data_files = {};  // Tables and blob files.
+  std::vector<std::string> logs = {};        // Oldest first.
+  uint64_t min_log_number = 0;  // Logs with lower numbers are obsolete.
+};
+absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db);
+
 // See BindingOptions::holds_events. Throws no exception.
 void ReleaseEvents(DB& db);
 

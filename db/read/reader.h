@@ -153,6 +153,7 @@ class Reader {
   // calls this function again.
   void DeleteAfterIterators();
   uint64_t open_iterators() const { return iterators_.Get(); }
+  const ReaderDeps& deps() const { return deps_; }  // For db/bindings.h.
 
  private:
   // With kExpiry a value in a blob file is not read.

@@ -48,7 +48,7 @@ struct ManifestState {
   ExpiryTime expired_time = 0;  // See VersionEdit.
   std::vector<ExpiryJump> expiry_jumps;
   // Only ReadManifest sets these: the id of the manifest, where its last valid
-  // edit ends, and how many edits it has.
+  // edit ends (PinState sets that, too), and how many edits it has.
   FileId manifest_id = {};
   uint64_t manifest_bytes = 0;
   uint64_t manifest_edits = 0;

@@ -660,6 +660,7 @@ VersionSet::Pinned VersionSet::PinState() const {
   Pinned pinned{.versions = {}, .state = StateOf(rep_->numbers, trees)};
   for (const auto& [family, tree] : trees) pinned.versions.push_back(tree);
   pinned.state.manifest_number = manifest_number();
+  pinned.state.manifest_bytes = ManifestBytes();
   if (VersionEdit news = rep_->Complete({}); news.expired_time != 0) {
     pinned.state.expired_time = news.expired_time;
     pinned.state.expiry_jumps = std::move(news.expiry_jumps);

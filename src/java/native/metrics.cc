@@ -1,4 +1,5 @@
 // The natives of Statistics, Metadata and MemoryUtil.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -6,6 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/strip.h"
+#include "db/bindings.h"
 #include "src/java/native/fields.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
@@ -66,16 +68,6 @@ Fields DescribeTables(rocksdb_t* database,
   return fields;
 }
 
-std::string NameOfManifest(FileSystem& files, const std::string& directory) {
-  char buffer[128];
-  const auto current = c::Check(files.OpenForRead(directory + "/CURRENT", {}));
-  const std::string_view line =
-      c::Check(current->Read(0, sizeof(buffer), buffer, {}));
-  const size_t begin = line.find("MANIFEST");
-  if (begin == line.npos) throw c::Error("Corruption: CURRENT is corrupt");
-  return std::string(line.substr(begin, line.find(' ', begin) - begin));
-}
-
 // Returns the size of the manifest, and the names of all that a copy needs.
 Fields DescribeFiles(rocksdb_t* database, bool flushes) {
   // Only a database that can write has saved options.
@@ -85,25 +77,27 @@ Fields DescribeFiles(rocksdb_t* database, bool flushes) {
     }
   }
   database->SettleSavedOptions();
-  FileSystem& files = *database->files;
-  const std::string manifest = NameOfManifest(files, database->path);
-  // The size comes first, so that the list has all files that this part names.
-  const uint64_t size =
-      c::Check(files.GetFileInfo(database->path + "/" + manifest)).size;
-  std::vector<std::string> names = {"/CURRENT", "/" + manifest};
-  for (const auto& name : c::Check(files.ListDirectory(database->path))) {
-    if (name.ends_with(".sst") || name.ends_with(".blob") ||
-        name.ends_with(".log") || name == "rocksdb-options") {
-      names.push_back("/" + name);
-    }
+  const bindings::NamedFiles named =
+      c::Check(bindings::NamedFilesOf(*database->db));
+  std::vector<std::string> names = {"/CURRENT", named.manifest};
+  // The newest log comes first. If a copy of it has any write, the older logs
+  // were complete by then, so a copy in this order has no gap.
+  names.insert(names.end(), named.logs.rbegin(), named.logs.rend());
+  names.insert(names.end(), named.data_files.begin(), named.data_files.end());
+  constexpr const char* kSavedOptions = "/rocksdb-options";
+  if (c::Exists(*database->files, database->path + kSavedOptions)) {
+    names.emplace_back(kSavedOptions);
   }
   Fields fields;
-  AddFields(fields, size, names);
+  AddFields(fields, named.manifest_bytes, names);
   return fields;
 }
 
+// Returns the logs that the manifest names, and the obsolete ones that are
+// kept.
 Fields DescribeLogs(rocksdb_t* database) {
-  const uint64_t first_alive = database->db->GetMetrics().min_log_number;
+  const bindings::NamedFiles named =
+      c::Check(bindings::NamedFilesOf(*database->db));
   FileSystem& files = *database->files;
   Fields fields;
   for (const auto& name : c::Check(files.ListDirectory(database->path))) {
@@ -113,11 +107,12 @@ Fields DescribeLogs(rocksdb_t* database) {
         !absl::SimpleAtoi(digits, &number)) {
       continue;
     }
+    const bool is_alive = number >= named.min_log_number;
+    if (is_alive && std::ranges::count(named.logs, "/" + name) == 0) continue;
     const std::string path = database->path + "/" + name;
     auto info = files.GetFileInfo(path);
     if (!info.ok() && !c::Exists(files, path)) continue;  // It was flushed.
-    AddFields(fields, number >= first_alive, name, number,
-              c::Check(std::move(info)).size);
+    AddFields(fields, is_alive, name, number, c::Check(std::move(info)).size);
   }
   return fields;
 }

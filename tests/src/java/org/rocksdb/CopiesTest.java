@@ -8,10 +8,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.rocksdb.Status.Code;
 
-/** Tests checkpoints, backups, tables and the feed. These tests also pass on RocksDB 11.8. */
+/** Tests checkpoints, backups, tables and the feed. Most tests also pass on RocksDB 11.8. */
 class CopiesTest extends DatabaseFixture {
   private String valuesIn(String name) throws RocksDBException {
     try (RocksDB copy = RocksDB.open(new Options(), path(name))) {
@@ -71,13 +72,49 @@ class CopiesTest extends DatabaseFixture {
     db.disableFileDeletions();
     RocksDB.LiveFiles live = db.getLiveFiles();
     db.compactRange();
+    assertEquals("a", valuesInCopyOf(live));
+  }
+
+  @Test
+  void unfinishedAndReplacedFilesAreNotLive() throws Exception {
+    db.disableFileDeletions();
+    for (int i = 0; i < 2; i++) {
+      put("a", "b");
+      flush();
+    }
+    db.compactRange();
+    for (String unfinished : List.of("900001.sst", "900002.blob")) {
+      Files.write(Path.of(path("db"), unfinished), KEY);
+    }
+    Files.createFile(Path.of(path("db"), "900003.log"));
+    List<String> tables = db.getLiveFilesMetaData().stream().map(it -> it.fileName()).toList();
+    try (RocksDB reader = RocksDB.openReadOnly(options, path("db"))) {
+      for (RocksDB each : List.of(db, reader)) {
+        TreeSet<String> names = new TreeSet<>(each.getLiveFiles(false).files);
+        assertEquals(tables, names.stream().filter(name -> name.endsWith(".sst")).toList());
+        assertFalse(names.stream().anyMatch(name -> name.startsWith("/9")), names.toString());
+      }
+    }
+    assertFalse(db.getSortedWalFiles().stream().anyMatch(log -> log.logNumber() == 900003));
+  }
+
+  @Test
+  void liveFilesHaveWritesThatWereNotFlushed() throws Exception {
+    put("a");
+    flush();
+    put("b");
+    db.disableFileDeletions();
+    assertEquals("a b", valuesInCopyOf(db.getLiveFiles(false)));
+  }
+
+  private String valuesInCopyOf(RocksDB.LiveFiles live) throws Exception {
     Files.createDirectory(directory.resolve("copy"));
     for (String name : live.files) {
       byte[] all = Files.readAllBytes(Path.of(path("db") + name));
       int size = name.contains("MANIFEST") ? (int) live.manifestFileSize : all.length;
       Files.write(Path.of(path("copy") + name), Arrays.copyOf(all, size));
     }
-    assertEquals("a", valuesIn("copy"));
+    return valuesIn("copy");
   }
 
   @Test
