@@ -64,20 +64,6 @@ std::string OptionsOfFamiliesIn(const ManifestState& state,
   return kept;
 }
 
-bool FileHasBytes(FileSystem& files, const std::string& path,
-                  std::string_view bytes) {
-  // Opening a pipe could block.
-  const FileInfo info = files.GetFileInfo(path).value_or(FileInfo());
-  if (info.type != FileInfo::Type::kFile || info.size != bytes.size()) {
-    return false;
-  }
-  const auto file = files.OpenForRead(path, {});
-  if (!file.ok()) return false;
-  std::string scratch(bytes.size(), '\0');
-  const auto read = (*file)->Read(0, scratch.size(), scratch.data(), {});
-  return read.ok() && *read == bytes;
-}
-
 class CheckpointWriter {
  public:
   CheckpointWriter(const CheckpointDeps& deps, ManifestState state,
@@ -148,7 +134,6 @@ class CheckpointWriter {
       LISSOM_RETURN_IF_ERROR(deps_.add_tables(files_, state_));
     }
     LISSOM_RETURN_IF_ERROR(AddOptions());
-    LISSOM_RETURN_IF_ERROR(AddRocksDbOptions());
     LISSOM_RETURN_IF_ERROR(WriteManifest());
     is_unmarked_ = true;
     LISSOM_RETURN_IF_ERROR(
@@ -178,42 +163,14 @@ class CheckpointWriter {
     return lock.type == FileInfo::Type::kAbsent ? absl::OkStatus() : status;
   }
 
+  // Users edit these files, so they are never links to those of the source.
   absl::Status AddOptions() {
-    if (deps_.options.empty()) return absl::OkStatus();
-    const std::string text = OptionsOfFamiliesIn(state_, deps_.options);
-    // A file that still gets additions has other bytes.
-    LISSOM_ASSIGN_OR_RETURN(
-        const bool is_linked,
-        LinkOptions(OptionsFileName(""), OptionsFileBytes(text)));
-    return is_linked ? absl::OkStatus() : WriteSavedText(*files_, path_, text);
-  }
-
-  absl::Status AddRocksDbOptions() {
+    if (!deps_.options.empty()) {
+      LISSOM_RETURN_IF_ERROR(WriteSavedText(
+          *files_, path_, OptionsOfFamiliesIn(state_, deps_.options)));
+    }
     if (!deps_.rocksdb_options.has_value()) return absl::OkStatus();
-    const std::string& bytes = *deps_.rocksdb_options;
-    if (AreRocksDbOptionsFinal(bytes)) {
-      LISSOM_ASSIGN_OR_RETURN(const bool is_linked,
-                              LinkOptions(kRocksDbOptionsName, bytes));
-      if (is_linked) return absl::OkStatus();
-    }
-    return WriteRocksDbOptions(*files_, path_, bytes);
-  }
-
-  // Links the source's file if it has these bytes. `name` begins with a slash.
-  absl::StatusOr<bool> LinkOptions(const std::string& name,
-                                   std::string_view bytes) {
-    if (!deps_.links_options) return false;
-    const std::string to = path_ + name;
-    // Compare afterwards, because the source may replace its file at any time.
-    if (files_->LinkFile(deps_.source + name, to, {}).ok() &&
-        FileHasBytes(*files_, to, bytes)) {
-      return true;
-    }
-    LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files_->GetFileInfo(to));
-    if (info.type != FileInfo::Type::kAbsent) {
-      LISSOM_RETURN_IF_ERROR(files_->RemoveFile(to, {}));
-    }
-    return false;
+    return WriteRocksDbOptions(*files_, path_, *deps_.rocksdb_options);
   }
 
   absl::Status MarkUnfinished() {

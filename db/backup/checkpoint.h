@@ -4,8 +4,8 @@
 // tables are treated in the same way.
 //
 //   directory, LOCK, the marks "unfinished"     sync: directory, its parent
-//   tables, options, manifest, empty CURRENT    sync: manifest, directory
-//   the line in CURRENT                         sync: CURRENT
+//   tables, options, manifest, empty CURRENT    sync: options, manifest,
+//   directory the line in CURRENT                         sync: CURRENT
 //   CURRENT.unfinished and LOCK are removed
 //
 // The checkpoint is complete when CURRENT is valid, and all other files are
@@ -50,9 +50,6 @@ struct CheckpointDeps {  // Everything that making a checkpoint may touch.
       add_tables = nullptr;
   std::string options = {};  // The text for the file OPTIONS. Empty: none.
   std::optional<std::string> rocksdb_options = {};  // See ReadRocksDbOptions.
-  // The files of options in `source` are durable. So those that have the right
-  // bytes are linked like tables, and need no sync.
-  bool links_options = false;
 };
 
 // OK if a checkpoint can be made in `path`: it does not exist, or is an empty

@@ -205,8 +205,7 @@ absl::Status Checkpointer::CheckpointTables(ManifestState state,
                        .id = deps_.versions.NewFileId(),
                        .cancelled = [this] { return deps_.families.closed(); },
                        .options = std::move(options),
-                       .rocksdb_options = std::move(rocksdb_options),
-                       .links_options = true},
+                       .rocksdb_options = std::move(rocksdb_options)},
                       std::move(state), path));
   Quietly([&] {
     deps_.options.info_log->Log(

@@ -22,12 +22,6 @@ inline constexpr const char* kRocksDbOptionsName = "/rocksdb-options";
 absl::StatusOr<std::optional<std::string>> ReadRocksDbOptions(
     FileSystem& files, const std::string& directory);
 
-// Will a file with these bytes stay as it is? Lines are appended only to one
-// that ends with allocated zeros.
-inline bool AreRocksDbOptionsFinal(std::string_view bytes) {
-  return bytes.ends_with('\n');
-}
-
 // Creates the file and syncs it, but not the directory. The file is never
 // empty: without bytes it gets a line that counts as damage, too.
 absl::Status WriteRocksDbOptions(FileSystem& files,

@@ -6,6 +6,8 @@
 #include <atomic>
 #include <cerrno>
 #include <cstdint>
+#include <filesystem>
+#include <fstream>
 #include <functional>
 #include <map>
 #include <memory>
@@ -27,6 +29,7 @@
 #include "tests/support/history.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
+#include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
 #include "util/threads/sync_point.h"
 
@@ -154,7 +157,7 @@ TEST_F(CheckpointTest, HasNoEmptyFileAndCanBeFollowed) {
   EXPECT_OK((*follower)->Get("later"));
 }
 
-TEST_F(CheckpointTest, TakesFiveSyncsAndKeepsItsOptions) {
+TEST_F(CheckpointTest, TakesFiveSyncsAndOneForEachFileOfOptions) {
   const auto files = std::make_shared<FaultInjectionFileSystem>(memory_);
   const auto db = Open(OptionsOn(files));
   ASSERT_OK(db->CreateColumnFamily({}, "other"));
@@ -163,12 +166,39 @@ TEST_F(CheckpointTest, TakesFiveSyncsAndKeepsItsOptions) {
   files->ResetCounters();
   ASSERT_OK(db->CreateCheckpoint({}, "/copy"));
   EXPECT_EQ(files->count(FileOp::kSync) + files->count(FileOp::kSyncDirectory),
-            5u);
+            7u);
   ASSERT_OK(db->SetOptions({{"level0_stop_writes_trigger", "99"}}));
   ASSERT_NE(*memory_->GetBytes("/db/OPTIONS"), options);
   EXPECT_EQ(*memory_->GetBytes("/copy/OPTIONS"), options);
   const auto image = memory_->CrashImageNow(CrashPolicy::SyncedOnly());
   EXPECT_EQ(image->GetBytes("/copy/OPTIONS").value_or(""), options);
+}
+
+TEST_F(CheckpointTest, ChangingItsOptionsLeavesThoseOfTheSourceAlone) {
+  const TemporaryDirectory directory("checkpoint_options");
+  const std::string source = directory.path() + "/db";
+  const auto db = Open(OptionsOn(FileSystem::Posix()), source);
+  ASSERT_OK(db->Put({}, "key", "value"));
+  ASSERT_OK(db->Flush());
+  std::ofstream(source + "/rocksdb-options") << "settings\n";
+  const auto reader = DB::OpenReadOnly(OptionsOn(FileSystem::Posix()), source);
+  ASSERT_OK(reader);
+  for (DB* const from : {db.get(), reader->get()}) {
+    const std::string copy =
+        source + (from == db.get() ? "-copy" : "-reader-copy");
+    ASSERT_OK(from->CreateCheckpoint({}, copy));
+    for (const char* const name : {"/OPTIONS", "/rocksdb-options"}) {
+      const uintmax_t size = std::filesystem::file_size(source + name);
+      EXPECT_GT(std::filesystem::file_size(copy + name), 0u);
+      std::ofstream(copy + name, std::ios::app) << "# edited\n";
+      EXPECT_EQ(std::filesystem::file_size(source + name), size)
+          << copy << name;
+    }
+    for (const auto& file : std::filesystem::directory_iterator(copy)) {
+      EXPECT_EQ(file.hard_link_count() > 1, file.path().extension() == ".sst")
+          << file.path();
+    }
+  }
 }
 
 TEST_F(CheckpointTest, SharesNoOptionsThatMayStillGrow) {
@@ -534,7 +564,7 @@ TEST_F(CheckpointTest, CostsALinkForEachTableHoweverManyWereMadeBefore) {
     if (tables % 10 != 0) continue;
     files->ResetCounters();
     ASSERT_OK(db->CreateCheckpoint({}, kCopy + std::to_string(tables)));
-    EXPECT_EQ(files->count(FileOp::kLink), tables + 1);  // And OPTIONS.
+    EXPECT_EQ(files->count(FileOp::kLink), tables);
     EXPECT_EQ(files->count(FileOp::kRead, IoContext::Kind::kTable), 0u);
     EXPECT_EQ(files->count(FileOp::kCreate, IoContext::Kind::kTable), 0u);
     if (!first_syncs.has_value()) first_syncs = files->count(FileOp::kSync);
