@@ -4,9 +4,10 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 
 /**
@@ -25,13 +26,15 @@ final class NativeHandle implements AutoCloseable {
 
   private static final long ANY_CALL = CHILD - EXCLUSIVE_CALL;
   private static final int STRIPES = 32;
+  private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
   private static final AtomicLongFieldUpdater<NativeHandle> STATE =
       AtomicLongFieldUpdater.newUpdater(NativeHandle.class, "state");
 
   private final String name;
   private final long address;
   private final NativeHandle[] parents;
-  private LongConsumer free;
+  private final LongConsumer free;
   private volatile long state;
   private Set<NativeHandle> children; // Guarded by this. Null: there never was one.
   private AtomicReferenceArray<NativeHandle> stripes;
@@ -149,20 +152,23 @@ final class NativeHandle implements AutoCloseable {
   /**
    * Closes the handle, stops the running calls, waits for them, and frees the object on this
    * thread. Requires: it has no parent, and does not wait for a callback that runs on this thread.
+   *
+   * <p>The wait is bounded, because a StackOverflowError can keep any code from running, including
+   * the code that ends a call. After the bound, the last call frees the object if it ever ends. So
+   * {@code stop} must do everything that matters except freeing memory.
    */
   void closeAndWait(Action stop) throws RocksDBException {
     if (!beginClosing()) {
       return;
     }
-    Semaphore unused = new Semaphore(0);
-    LongConsumer freeHere = free;
-    free = ignored -> unused.release();
     try {
       stop.run(address);
     } finally {
+      long begin = System.nanoTime();
+      while (state != CLOSED + CHILD && System.nanoTime() - begin < MAX_WAIT_NANOS) {
+        LockSupport.parkNanos(POLL_NANOS);
+      }
       leave(CHILD);
-      unused.acquireUninterruptibly();
-      freeHere.accept(address);
     }
   }
 

@@ -127,4 +127,18 @@ class MisuseTest extends DatabaseFixture {
         UnsupportedOperationException.class, () -> RocksDB.open(path("db"), families, List.of()));
     open();
   }
+
+  /** A StackOverflowError can leave a call like this, depending on the JVM's compiler. */
+  @Test
+  void closeReturnsAlthoughACallNeverEnds() throws Exception {
+    db.put(write.setDisableWAL(true), KEY, KEY);
+    RocksIterator iterator = db.newIterator();
+    Call unfinished = Call.begin();
+    unfinished.use(db.handle);
+    unfinished.useAlone(iterator.handle);
+    reopen();
+    assertEquals("key", values(db.newIterator()));
+    unfinished.close(); // A call that was only slow frees the old database.
+    assertEquals("key", values(db.newIterator()));
+  }
 }
