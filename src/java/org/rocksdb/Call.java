@@ -34,10 +34,10 @@ final class Call implements AutoCloseable {
   private static final AtomicIntegerFieldUpdater<Call> TAKEN =
       AtomicIntegerFieldUpdater.newUpdater(Call.class, "taken");
 
-  private final ByteBuffer buffer =
-      ByteBuffer.allocateDirect(BUFFER_BYTES).order(ByteOrder.nativeOrder());
-  private final long start;
   private final int number;
+  // Null until a call needs it, so that closing works when direct memory is used up.
+  private ByteBuffer buffer;
+  private long start;
   private volatile int taken = 1;
   private int end = ROOM_BYTES;
   private NativeHandle[] handles = new NativeHandle[8];
@@ -47,7 +47,14 @@ final class Call implements AutoCloseable {
   private Call(int number) {
     NativeLibraryLoader.load();
     this.number = number;
-    start = addressOf(buffer);
+  }
+
+  private void ensureBuffer() {
+    if (buffer == null) {
+      ByteBuffer made = ByteBuffer.allocateDirect(BUFFER_BYTES).order(ByteOrder.nativeOrder());
+      start = addressOf(made);
+      buffer = made;
+    }
   }
 
   /** Also loads the native library if that is still to do. */
@@ -139,6 +146,7 @@ final class Call implements AutoCloseable {
     }
     long lower = bound(options.iterateLowerBound);
     long upper = bound(options.iterateUpperBound);
+    ensureBuffer();
     int at = end;
     buffer.position(at);
     buffer.putLong(flagsOf(options)).putLong(options.readTier().getValue());
@@ -213,6 +221,7 @@ final class Call implements AutoCloseable {
   }
 
   private long reserve(int size) {
+    ensureBuffer();
     int at = end;
     end += Integer.BYTES + size;
     buffer.putInt(at, size).position(at + Integer.BYTES);
@@ -221,6 +230,7 @@ final class Call implements AutoCloseable {
 
   /** Returns a {@code Room*}, in which a native function leaves a small result. */
   long room() {
+    ensureBuffer();
     return start;
   }
 

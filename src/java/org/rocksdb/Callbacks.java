@@ -11,6 +11,9 @@ final class Callbacks {
   // It is nearly always 0, and so spares other calls the ThreadLocal.
   private static final AtomicInteger CONFINED_THREADS = new AtomicInteger();
   private static final ThreadLocal<Boolean> IS_CONFINED = new ThreadLocal<>();
+  private static final long HANDLER_WAIT_MILLIS = 1000;
+  // The last handler of uncaught exceptions that has not returned in that time.
+  private static volatile Thread slowHandler;
 
   private Callbacks() {}
 
@@ -43,9 +46,36 @@ final class Callbacks {
     try {
       callback.run();
     } catch (Throwable thrown) {
-      Thread thread = Thread.currentThread();
-      thread.getUncaughtExceptionHandler().uncaughtException(thread, thrown);
+      report(thrown);
     }
     return null;
+  }
+
+  /**
+   * Calls the handler on another thread, and waits only briefly. A handler often calls System.exit,
+   * which waits for the shutdown hooks. A hook that closes the database waits for this callback.
+   */
+  private static void report(Throwable thrown) {
+    Thread thread = Thread.currentThread();
+    Thread.UncaughtExceptionHandler handler = thread.getUncaughtExceptionHandler();
+    Runnable handle = () -> handler.uncaughtException(thread, thrown);
+    Thread runner = new Thread(handle, "lissom-uncaught-exception");
+    runner.setUncaughtExceptionHandler((its, failure) -> {}); // The JVM ignores these, too.
+    try {
+      runner.start();
+    } catch (OutOfMemoryError noThread) {
+      handle.run();
+      return;
+    }
+    Thread earlier = slowHandler;
+    if (earlier != null && earlier.isAlive()) {
+      return; // Otherwise each remaining event would delay the close.
+    }
+    try {
+      runner.join(HANDLER_WAIT_MILLIS);
+    } catch (InterruptedException e) {
+      thread.interrupt();
+    }
+    slowHandler = runner.isAlive() ? runner : null;
   }
 }

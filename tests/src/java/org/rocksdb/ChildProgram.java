@@ -4,6 +4,8 @@ import java.lang.ref.WeakReference;
 import java.lang.reflect.Field;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
@@ -19,6 +21,8 @@ public final class ChildProgram {
       case "write" -> write();
       case "loaders" -> useClassLoaders();
       case "retry" -> retryAsFlinkDoes();
+      case "handler" -> exitInHandler();
+      case "direct" -> closeWithoutDirectMemory();
       default -> endWhileBusy(arguments[0]);
     }
   }
@@ -69,6 +73,48 @@ public final class ChildProgram {
     flag.setBoolean(null, false);
     RocksDB.loadLibrary();
     write();
+  }
+
+  private static void exitInHandler() throws Exception {
+    Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> System.exit(3));
+    CountDownLatch written = new CountDownLatch(1);
+    Options options = new Options().setCreateIfMissing(true);
+    options.setListeners(
+        List.of(
+            new AbstractEventListener() {
+              @Override
+              public void onFlushCompleted(RocksDB db, FlushJobInfo job) {
+                try {
+                  written.await();
+                } catch (InterruptedException e) {
+                  throw new AssertionError(e);
+                }
+                throw new IllegalStateException("The listener has failed");
+              }
+            }));
+    RocksDB db = RocksDB.open(options, "child");
+    Runtime.getRuntime().addShutdownHook(new Thread(db::close));
+    db.put(new byte[0], KEY);
+    db.flush(new FlushOptions().setWaitForFlush(false));
+    db.put(new WriteOptions().setDisableWAL(true), KEY, KEY);
+    written.countDown();
+    Thread.currentThread().join();
+  }
+
+  private static void closeWithoutDirectMemory() throws Exception {
+    RocksDB db = RocksDB.open("child");
+    db.put(new WriteOptions().setDisableWAL(true), KEY, KEY);
+    List<ByteBuffer> all = new ArrayList<>();
+    try {
+      while (true) {
+        all.add(ByteBuffer.allocateDirect(1024));
+      }
+    } catch (OutOfMemoryError expected) {
+      Thread closer = new Thread(db::close);
+      closer.start();
+      closer.join();
+    }
+    all.clear(); // The buffers must be reachable until here.
   }
 
   private static void endWhileBusy(String how) throws Exception {

@@ -18,6 +18,24 @@ class ProcessTest extends DatabaseFixture {
   @ValueSource(strings = {"return", "exit", "hook"})
   void jvmEndsBesideCallsAndCallbacks(String how) throws Exception {
     assertEquals(new ChildJvm(0, ""), ChildJvm.run(directory, PROGRAM, how));
+    assertChildHasWritten();
+  }
+
+  @Test
+  void jvmEndsIfTheHandlerOfAListenersExceptionExitsAndAHookCloses() throws Exception {
+    assertEquals(new ChildJvm(3, ""), ChildJvm.run(directory, PROGRAM, "handler"));
+    assertChildHasWritten();
+  }
+
+  @Test
+  void aNewThreadClosesWithoutDirectMemory() throws Exception {
+    assertEquals(
+        new ChildJvm(0, ""),
+        ChildJvm.run(directory, "-XX:MaxDirectMemorySize=1m", PROGRAM, "direct"));
+    assertChildHasWritten();
+  }
+
+  private void assertChildHasWritten() throws RocksDBException {
     try (RocksDB left = RocksDB.open(path("child"))) {
       assertArrayEquals(KEY, left.get(KEY));
     }
