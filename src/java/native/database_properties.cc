@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,14 +38,19 @@ uint64_t NumberProperty(rocksdb_t* db, rocksdb_column_family_handle_t* family,
 
 uint64_t SumOfProperty(rocksdb_t* db, const char* name) {
   uint64_t sum = NumberProperty(db, nullptr, name);
-  // All families share one cache.
-  if (std::string_view(name).starts_with("rocksdb.block-cache-")) return sum;
+  // A cache that several families share counts once.
+  const bool is_of_cache =
+      std::string_view(name).starts_with("rocksdb.block-cache-");
+  std::set<std::shared_ptr<BlockCache>> caches = {
+      db->memory->CacheOf("default")};
   for (const auto& family : db->families.All()) {
+    if (family == db->default_family) continue;
+    const std::string its_name(family->handle.name());
+    if (is_of_cache && !caches.insert(db->memory->CacheOf(its_name)).second)
+      continue;
     rocksdb_column_family_handle_t handle = {family};
     uint64_t number = 0;  // It stays so if the family was just dropped.
-    if (family != db->default_family) {
-      c::PropertyIntCf(db, &handle, name, &number);
-    }
+    c::PropertyIntCf(db, &handle, name, &number);
     sum += number;
   }
   return sum;

@@ -110,6 +110,24 @@ class DatabaseTest extends DatabaseFixture {
   }
 
   @Test
+  void anAggregatedPropertyCountsEachCacheOnce() throws Exception {
+    String capacity = "rocksdb.block-cache-capacity";
+    String usage = "rocksdb.block-cache-usage";
+    Cache cache = new LRUCache(8 << 20);
+    ColumnFamilyOptions cached =
+        new ColumnFamilyOptions()
+            .setTableFormatConfig(new BlockBasedTableConfig().setBlockCache(cache));
+    ColumnFamilyHandle family =
+        db.createColumnFamilies(cached, List.of(bytes("a"), bytes("b"))).get(1);
+    db.put(family, KEY, KEY);
+    db.flush(new FlushOptions(), family);
+    db.get(family, KEY);
+    assertTrue(cache.getUsage() > 0);
+    assertEquals(db.getLongProperty(capacity) + (8 << 20), db.getAggregatedLongProperty(capacity));
+    assertEquals(db.getLongProperty(usage) + cache.getUsage(), db.getAggregatedLongProperty(usage));
+  }
+
+  @Test
   void propertiesAndSizesFollowTheData() throws Exception {
     put("a", "b", "x");
     db.put(createFamily("other"), KEY, KEY);
