@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <new>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -17,6 +18,14 @@ absl::Status Unsupported(const char* what) {
 
 absl::Status Ended(const char* what) {
   return absl::CancelledError(std::string(what) + " has ended");
+}
+
+// Does the result of a read say that the key exists? It also does if its merge
+// operands cannot be merged, and deleting it is then the remedy.
+bool KeyExists(const absl::Status& read) {
+  if (read.ok()) return true;
+  const std::optional<ErrorDetail> detail = DetailOf(read);
+  return detail.has_value() && detail->kind == ErrorKind::kCallback;
 }
 
 absl::Status SyncComesLater() {
@@ -240,7 +249,8 @@ class TransactionScope final : public Scope {
                               std::string_view key) override {
     PinnedValue value;
     absl::Status status = GetForUpdate(family, key, value);
-    return status.ok() ? Apply(family, {Change::Kind::kDelete, key}) : status;
+    return KeyExists(status) ? Apply(family, {Change::Kind::kDelete, key})
+                             : status;
   }
   absl::Status Commit() override {
     const Exclusive exclusive(&is_busy_);
@@ -361,7 +371,8 @@ absl::Status Scope::Find(const ColumnFamily& family, std::string_view key) {
 absl::Status Scope::DeleteExisting(const ColumnFamily& family,
                                    std::string_view key) {
   absl::Status status = Find(family, key);
-  return status.ok() ? Apply(family, {Change::Kind::kDelete, key}) : status;
+  return KeyExists(status) ? Apply(family, {Change::Kind::kDelete, key})
+                           : status;
 }
 
 void Scope::Retire(std::unique_ptr<Iterator> iterator) noexcept {

@@ -574,6 +574,20 @@ class BulkLoadingTest(WithDatabase):
             mend(key)
         self.assertEqual([views.counter(key) for key in views], [5])
 
+    def test_del_removes_a_key_that_cannot_be_merged(self) -> None:
+        with lissom.SstFileWriter("f.sst") as file:
+            file.update(a="583", b="583")
+        views = self.db.family("views", create=True, merge="add")
+        views.ingest("f.sst")
+        for key in "a", "b":
+            views.merge(key, 1)
+            self.assertRaises(lissom.Error, views.get, key)
+        del views["a"]
+        with views.transaction() as transaction:
+            del transaction["b"]
+        self.assertEqual(list(views), [])
+        self.assertRaises(KeyError, views.__delitem__, "a")
+
     def test_ingested_values_expire_unless_told_otherwise(self) -> None:
         carts = self.db.family("carts", create=True, expire_after=60)
         with lissom.SstFileWriter("f.sst") as file:
