@@ -108,9 +108,9 @@ class Loader {
   }
 
   uint64_t loaded() const { return loaded_; }
-  uint64_t skipped() const { return skipped_; }
+  uint64_t skipped() const { return skipped_ + empty_rows_; }
   // More than skipped() if a quote has joined lines to one broken record.
-  uint64_t skipped_lines() const { return skipped_lines_; }
+  uint64_t skipped_lines() const { return skipped_lines_ + empty_rows_; }
 
   void ReportReplacements() const {
     const Replacements& replaced = target_.replacements();
@@ -185,6 +185,13 @@ class Loader {
     progress.Erase();
     counter_.Erase();
     if (!status.ok()) return status;
+    if (const uint64_t rows = reader->empty_rows(); rows != 0) {
+      empty_rows_ += rows;
+      Report({absl::StrCat(lines.name(), ": skipped ", WithCommas(rows),
+                           rows == 1 ? " row that has" : " rows that have",
+                           " only delimiters")},
+             &about_records_);
+    }
     if (flags_.skip_bad && format_.earlier_columns == 0) {
       format_.earlier_columns = reader->counted_columns();
     }
@@ -336,6 +343,7 @@ class Loader {
   uint64_t loaded_ = 0;
   uint64_t skipped_ = 0;
   uint64_t skipped_lines_ = 0;
+  uint64_t empty_rows_ = 0;  // Those that have only delimiters.
   std::string unshown_;  // The error of the last record, if it was not shown.
   // The numbers of messages from RecordReader and from LineReader, including
   // those that were not shown.

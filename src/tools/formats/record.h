@@ -109,6 +109,9 @@ class RecordReader {
   // been meant as a record.
   virtual uint64_t lines_of_error() const { return 1; }
 
+  // How many rows Next has skipped because they have only delimiters.
+  virtual uint64_t empty_rows() const { return 0; }
+
   // Plain tsv: how many columns the rows were found to have. 0: not known.
   virtual size_t counted_columns() const { return 0; }
 

@@ -111,7 +111,10 @@ class RowReader final : public RecordReader {
         LISSOM_ASSIGN_OR_RETURN(const bool more, ReadRow());
         if (!more) return false;
       }
-      if (IsEmptyRow()) continue;
+      if (IsEmptyRow()) {
+        if (row().size() > 1) ++empty_rows_;
+        continue;
+      }
       const absl::Status made = MakeRecord(record);
       const bool has_lines = lines_.number() > first_line_;
       if (!made.ok() && has_lines) {
@@ -128,6 +131,7 @@ class RowReader final : public RecordReader {
   uint64_t lines_of_error() const override {
     return lines_.number() - first_line_ + 1;
   }
+  uint64_t empty_rows() const override { return empty_rows_; }
   void Report(std::vector<std::string>* messages) const override;
 
  private:
@@ -188,6 +192,7 @@ class RowReader final : public RecordReader {
   bool found_name_ = false;  // An option has named a column of the header.
   std::vector<std::string> messages_;  // About the header.
   Doubt short_rows_;
+  uint64_t empty_rows_ = 0;
 };
 
 // Finds the first row, what delimits it, and the columns. False: there is none.
@@ -273,6 +278,7 @@ absl::StatusOr<bool> RowReader::ReadFirstRow(std::string* text,
         continue;
       }
       if (line.find_first_not_of(kDelimiters) == std::string_view::npos) {
+        if (!has_header() && !line.empty()) ++empty_rows_;
         if (wanted == 0) continue;
         return Bad("the line of the header is empty");
       }
