@@ -41,10 +41,12 @@ absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
   constexpr std::string_view kLevelDb = "\x57\xfb\x80\x8b\x24\x75\x47\xdb";
   LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> end,
                           ReadEdge(files, path, 8, /*at_end=*/true));
-  if (!end.has_value() || *end == kRocksDb || *end == kLevelDb) {
-    return FileEvidence::kForeign;
-  }
-  return *end == "lissomtb" ? FileEvidence::kFormat : FileEvidence::kNone;
+  if (!end.has_value()) return FileEvidence::kForeign;
+  // Comparing the string with a literal makes g++ 12 warn falsely.
+  const std::string_view magic = *end;
+  if (magic == "lissomtb") return FileEvidence::kFormat;
+  return magic == kRocksDb || magic == kLevelDb ? FileEvidence::kForeign
+                                                : FileEvidence::kNone;
 }
 
 absl::StatusOr<FileEvidence> EvidenceOfBytes(FileSystem& files,

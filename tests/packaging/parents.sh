@@ -37,6 +37,12 @@ compiles() {  # compiles SOURCE
   (cd "$build" && sh -c "$(<"$work/seen") -fsyntax-only") || fail "$1 does not compile"
 }
 
+# Some warnings come only from the optimiser.
+optimises_quietly() {  # optimises_quietly SOURCE LEVEL
+  command_for " -c .*/$1"
+  (cd "$build" && sh -c "$(<"$work/seen") $2 -Werror") || fail "$1 has a warning with $2"
+}
+
 # Nothing is linked, so the libraries of these packages are empty files.
 make_packages() {
   local target name
@@ -84,6 +90,7 @@ finds_libraries_in_order -DLISSOM_SOURCE="$root"
 
 # This source catches an exception and uses dynamic_cast.
 compiles table/merging_iterator.cc
+optimises_quietly db/open/own_files.cc -O2
 command_for ' -c .*/util/hash.cc'
 shows -DOWN_xxhash
 command_for ' -c .*/db/repair/table_salvage.cc'
