@@ -127,6 +127,18 @@ DataBytes DataBytesOf(const DB& db) {
           .obsolete = deps.versions.ObsoleteBytes() + held};
 }
 
+MetricSources MetricSourcesOf(const DB& db) {
+  const ReaderDeps& deps = DbAccess::CoreOf(db)->reader().deps();
+  return {deps.metrics, *deps.source->counters, *deps.source->open_tables};
+}
+
+uint64_t OpenIteratorsOf(const DB& db) {
+  const DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return db.GetMetrics().open_iterators;
+  return writer->reader().open_iterators() +
+         writer->deps().families.other_iterators().Get();
+}
+
 absl::Status WaitForIdle(DB& db, absl::Duration timeout) {
   DbImpl* const writer = WriterOf(db);
   if (writer == nullptr) return db.WaitForIdle();

@@ -16,11 +16,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "db/data_files/open_tables.h"
 #include "db/family/compression_step.h"
 #include "db/files/guarded_files.h"
+#include "db/metrics/metrics_recorder.h"
 #include "db/open/resources.h"
 #include "db/options/binding_options.h"
 #include "lissom/db.h"
+#include "table/table_counters.h"
 
 namespace lissom::bindings {
 
@@ -75,6 +78,16 @@ struct DataBytes {
   uint64_t obsolete = 0;  // Of those that only reads or a hold keep.
 };
 DataBytes DataBytesOf(const DB& db);
+
+// The parts of `db` that count, for reading single metrics. They live as long
+// as `db`.
+struct MetricSources {
+  const MetricsRecorder& recorder;
+  const TableCounters& tables;
+  const OpenTables& open_tables;
+};
+MetricSources MetricSourcesOf(const DB& db);
+uint64_t OpenIteratorsOf(const DB& db);  // As Metrics::open_iterators.
 
 // As DB::WaitForIdle. kDeadlineExceeded: work goes on after `timeout`.
 absl::Status WaitForIdle(DB& db, absl::Duration timeout);

@@ -143,6 +143,16 @@ uint64_t MetricsRecorder::Sum(Counter counter) const {
   return sum;
 }
 
+LatencySummary MetricsRecorder::Latency(Operation operation) const {
+  return Summary(latencies_[static_cast<size_t>(operation)].Read());
+}
+
+uint64_t MetricsRecorder::StallMicros() const {
+  uint64_t micros = 0;
+  for (const StallFigures& stall : stalls_) micros += stall.times.Sum() / 1000;
+  return micros;
+}
+
 void MetricsRecorder::ReadInto(Metrics* metrics) const {
   ReadCounters(metrics);
   ReadLevels(metrics);

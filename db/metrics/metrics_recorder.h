@@ -168,6 +168,13 @@ class MetricsRecorder {
   // Sets all counters, stalls and latencies, except for the counters of the
   // block cache. Sets no gauges.
   void ReadInto(Metrics* metrics) const;
+  // These read single values, at a small part of the cost of ReadInto.
+  uint64_t Sum(Counter counter) const;
+  LatencySummary Latency(Operation operation) const;
+  uint64_t StallMicros() const;  // Of all causes.
+  uint64_t flush_bytes() const { return flush_bytes_; }
+  uint64_t compaction_read_bytes() const { return read_bytes_; }
+  uint64_t compaction_written_bytes() const { return written_bytes_; }
 
  private:
   // Changed only by jobs. That is rare, so there are no stripes. All are
@@ -184,7 +191,6 @@ class MetricsRecorder {
   };
 
   static uint32_t DrawGap(Stripe& stripe);
-  uint64_t Sum(Counter counter) const;
   void ReadCounters(Metrics* metrics) const;
   void ReadLevels(Metrics* metrics) const;
 

@@ -140,6 +140,14 @@ class ConcurrentLatencyHistogram {
     }
     return sum;
   }
+  // Returns Read().sum(), without reading the buckets.
+  uint64_t Sum() const {
+    uint64_t sum = 0;
+    for (const Stripe& stripe : stripes_) {
+      sum += stripe.sum.load(std::memory_order_relaxed);
+    }
+    return sum;
+  }
 
  private:
   struct alignas(64) Stripe {

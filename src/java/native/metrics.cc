@@ -29,11 +29,11 @@ void AttachStatistics(SharedStatistics* shared, rocksdb_options_t* options) {
 
 uint64_t ReadTicker(SharedStatistics* shared, const std::string& name,
                     bool resets) {
-  return resets ? (*shared)->TakeTicker(name) : (*shared)->Sum().Ticker(name);
+  return resets ? (*shared)->TakeTicker(name) : (*shared)->Ticker(name);
 }
 
 Fields ReadHistogram(SharedStatistics* shared, const std::string& name) {
-  const LatencySummary nanos = (*shared)->Sum().Histogram(name);
+  const LatencySummary nanos = (*shared)->Histogram(name);
   Fields fields;
   AddFields(fields, nanos.count, nanos.sum, nanos.p50, nanos.p95, nanos.p99,
             nanos.deviation, nanos.max, nanos.min);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -10,6 +11,7 @@
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/options/options.h"
 #include "src/rocksdb/written.h"
+#include "util/excess.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -22,54 +24,90 @@ uint64_t MicrosOfAll(const LatencySummary& nanos) {
 
 }  // namespace
 
+Statistics::Statistics(Numbering numbering) : numbering_(numbering) {
+  for (const TickerRule& rule : TickerRules()) {
+    tickers_.emplace(rule.name, TickerState{&rule});
+  }
+  for (const HistogramRule& rule : HistogramRules()) {
+    histograms_.emplace(rule.name, HistogramState{rule.operation});
+  }
+}
+
 void Statistics::Add(const DB& db) {
   const MutexLock lock(mu_);
-  open_.insert(&db);
+  open_.try_emplace(&db, db);
 }
 
 void Statistics::Remove(const DB& db) {
   const MutexLock lock(mu_);
-  if (open_.erase(&db) == 0) return;
-  Metrics last = db.GetMetrics();
-  last.open_tables = last.open_iterators = 0;
-  of_closed_.Add(last);
+  const auto removed = open_.extract(&db);
+  if (removed.empty()) return;
+  CountedDb& last = removed.mapped();
+  last.is_closing = true;
+  for (auto& [name, ticker] : tickers_) {
+    if (const auto read = ticker.rule->of_database)
+      ticker.of_closed += read(last);
+  }
+  for (auto& [name, histogram] : histograms_) {
+    AddSamples(last.recorder.Latency(histogram.operation), histogram.of_closed);
+  }
 }
 
-Totals Statistics::Sum() const {
+uint64_t Statistics::Ticker(std::string_view name) const {
   const MutexLock lock(mu_);
-  Totals sum = SumWithoutResets();
-  sum.Subtract(at_reset_);
-  return sum;
+  const auto found = tickers_.find(name);
+  if (found == tickers_.end()) return 0;
+  return Total(found->second) - found->second.at_reset;
+}
+
+LatencySummary Statistics::Histogram(std::string_view name) const {
+  const MutexLock lock(mu_);
+  const auto found = histograms_.find(name);
+  if (found == histograms_.end()) return {};
+  LatencySummary nanos = Total(found->second);
+  nanos.count = Excess(nanos.count, found->second.at_reset.count);
+  nanos.sum = Excess(nanos.sum, found->second.at_reset.sum);
+  return nanos.count == 0 ? LatencySummary() : nanos;
 }
 
 void Statistics::Reset() {
   const MutexLock lock(mu_);
-  at_reset_ = SumWithoutResets();
+  for (auto& [name, ticker] : tickers_) ticker.at_reset = Total(ticker);
+  for (auto& [name, histogram] : histograms_)
+    histogram.at_reset = Total(histogram);
 }
 
 uint64_t Statistics::TakeTicker(std::string_view name) {
   const MutexLock lock(mu_);
-  return at_reset_.AdvanceTicker(name, SumWithoutResets());
+  const auto found = tickers_.find(name);
+  if (found == tickers_.end()) return 0;
+  const uint64_t total = Total(found->second);
+  return total - std::exchange(found->second.at_reset, total);
 }
 
-Totals Statistics::SumWithoutResets() const {
-  Totals sum = of_closed_;
-  for (const DB* db : open_) sum.Add(db->GetMetrics());
-  sum.Add(reads_);
-  sum.RaiseTo(highest_);
-  highest_.RaiseTo(sum);
-  return sum;
+uint64_t Statistics::Total(const TickerState& ticker) const {
+  const TickerRule& rule = *ticker.rule;
+  if (rule.of_reads != nullptr) return reads_.*rule.of_reads;
+  uint64_t total = ticker.of_closed;
+  for (const auto& [db, counted] : open_) total += rule.of_database(counted);
+  return ticker.highest = std::max(ticker.highest, total);
+}
+
+LatencySummary Statistics::Total(const HistogramState& histogram) const {
+  LatencySummary total = histogram.of_closed;
+  for (const auto& [db, counted] : open_) {
+    AddSamples(counted.recorder.Latency(histogram.operation), total);
+  }
+  return total;
 }
 
 std::string Statistics::Text() const {
-  const Totals sum = Sum();
   std::string text;
   for (const std::string& name : TickerNames()) {
-    absl::StrAppend(&text, "rocksdb.", name, " COUNT : ", sum.Ticker(name),
-                    "\n");
+    absl::StrAppend(&text, "rocksdb.", name, " COUNT : ", Ticker(name), "\n");
   }
   for (const std::string& name : HistogramNames()) {
-    const LatencySummary nanos = sum.Histogram(name);
+    const LatencySummary nanos = Histogram(name);
     absl::StrAppendFormat(
         &text,
         "rocksdb.%s P50 : %f P95 : %f P99 : %f P100 : %f COUNT : %d SUM : %d\n",
@@ -95,7 +133,7 @@ uint64_t OptionsStatisticsGetTickerCount(rocksdb_options_t* options,
   const Statistics* const statistics = options->statistics.get();
   if (statistics == nullptr) return 0;
   const std::string_view name = statistics->numbering().TickerName(number);
-  return name.empty() ? 0 : statistics->Sum().Ticker(name);
+  return name.empty() ? 0 : statistics->Ticker(name);
 }
 
 void OptionsStatisticsGetHistogramData(
@@ -105,7 +143,7 @@ void OptionsStatisticsGetHistogramData(
   const Statistics* const statistics = options->statistics.get();
   if (statistics == nullptr) return;
   const std::string_view name = statistics->numbering().HistogramName(number);
-  if (!name.empty()) data->nanos = statistics->Sum().Histogram(name);
+  if (!name.empty()) data->nanos = statistics->Histogram(name);
 }
 
 double StatisticsHistogramDataGetP95(

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -22,29 +23,48 @@ namespace lissom::rocksdb_c {
 // options. Thread-safe.
 class Statistics {
  public:
-  explicit Statistics(Numbering numbering) : numbering_(numbering) {}
+  explicit Statistics(Numbering numbering);
 
   Numbering numbering() const { return numbering_; }  // That of the program.
   ReadCounts& reads() { return reads_; }
   // `db` must live until it is removed.
   void Add(const DB& db);
   void Remove(const DB& db);
-  // No ticker is lower than in an earlier result, unless it was reset.
-  Totals Sum() const;
-  void Reset();  // As far as Totals::Subtract can.
+  // Both return zeros for what lissom does not count. A ticker is never lower
+  // than an earlier result, unless it was reset.
+  uint64_t Ticker(std::string_view name) const;
+  LatencySummary Histogram(std::string_view name) const;
+  // Resets the tickers, and the counts and sums of the histograms. Their other
+  // values include the earlier samples again when there is a new one.
+  void Reset();
   uint64_t TakeTicker(std::string_view name);  // Returns it, and resets it.
   std::string Text() const;  // In the form of RocksDB, with all of its names.
 
  private:
-  Totals SumWithoutResets() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  struct TickerState {
+    const TickerRule* rule;
+    uint64_t of_closed = 0;
+    uint64_t at_reset = 0;
+    mutable uint64_t highest = 0;
+  };
+  struct HistogramState {
+    Operation operation;
+    LatencySummary of_closed = {};
+    LatencySummary at_reset = {};
+  };
+
+  // Both ignore resets.
+  uint64_t Total(const TickerState& ticker) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  LatencySummary Total(const HistogramState& histogram) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const Numbering numbering_;
   ReadCounts reads_;
   mutable Mutex mu_;
-  std::set<const DB*> open_ ABSL_GUARDED_BY(mu_);
-  Totals of_closed_ ABSL_GUARDED_BY(mu_);
-  Totals at_reset_ ABSL_GUARDED_BY(mu_);
-  mutable Totals highest_ ABSL_GUARDED_BY(mu_);
+  std::map<const DB*, CountedDb> open_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string_view, TickerState> tickers_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string_view, HistogramState> histograms_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace lissom::rocksdb_c

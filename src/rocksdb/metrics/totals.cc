@@ -2,30 +2,152 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstddef>
-#include <utility>
+
+#include "util/excess.h"
 
 namespace lissom::rocksdb_c {
 namespace {
 
-uint64_t Without(uint64_t whole, uint64_t part) {
-  return whole - std::min(part, whole);
+using CacheRank = TableCounters::Rank;
+
+template <Counter kCounter>
+uint64_t CountOf(const CountedDb& db) {
+  return db.recorder.Sum(kCounter);
 }
 
-uint64_t HitsFromLevel(const Metrics& metrics, size_t level) {
+template <int kFirstLevel>
+uint64_t HitsFromLevel(const CountedDb& db) {
   uint64_t hits = 0;
-  for (; level < Metrics::kLevels; ++level) {
-    hits += metrics.levels[level].get_hits;
+  for (int level = kFirstLevel; level < static_cast<int>(Metrics::kLevels);
+       ++level) {
+    hits += db.recorder.Sum(LevelHits(level));
   }
   return hits;
 }
+
+// The next three read the whole before the part, so that calls in other threads
+// cannot make the difference too large.
+
+uint64_t MemtableMisses(const CountedDb& db) {
+  const uint64_t keys = db.recorder.Sum(Counter::kKeysFound) +
+                        db.recorder.Sum(Counter::kKeysNotFound);
+  return Excess(keys, db.recorder.Sum(Counter::kMemtableHits));
+}
+
+uint64_t DeletedIterators(const CountedDb& db) {
+  const uint64_t created = db.recorder.Sum(Counter::kIteratorsCreated);
+  return Excess(created, db.is_closing ? 0 : bindings::OpenIteratorsOf(db.db));
+}
+
+uint64_t ClosedTables(const CountedDb& db) {
+  const uint64_t opened = db.open_tables.opens();
+  return Excess(opened, db.is_closing ? 0 : db.open_tables.count());
+}
+
+uint64_t FilterPositives(const CountedDb& db) {
+  return HitsFromLevel<0>(db) + db.recorder.Sum(Counter::kFilterFalsePositives);
+}
+
+// An index and its filter are one block. A small table reads it when it is
+// opened, and then needs no lookups. So that its rate of hits is not zero,
+// each use of a filter that has needed no read is a hit.
+uint64_t IndexHits(const CountedDb& db) {
+  const uint64_t uses =
+      FilterPositives(db) + db.recorder.Sum(Counter::kFilterUseful);
+  return std::max(db.tables.hits(CacheRank::kIndex),
+                  Excess(uses, db.tables.misses(CacheRank::kIndex)));
+}
+uint64_t IndexMisses(const CountedDb& db) {
+  return db.tables.misses(CacheRank::kIndex) + db.open_tables.opens();
+}
+uint64_t DataHits(const CountedDb& db) {
+  return db.tables.hits(CacheRank::kData);
+}
+uint64_t DataMisses(const CountedDb& db) {
+  return db.tables.misses(CacheRank::kData);
+}
+uint64_t CacheHits(const CountedDb& db) {
+  return DataHits(db) + db.tables.hits(CacheRank::kIndex);
+}
+uint64_t CacheMisses(const CountedDb& db) {
+  return DataMisses(db) + db.tables.misses(CacheRank::kIndex);
+}
+uint64_t OpenedTables(const CountedDb& db) { return db.open_tables.opens(); }
+uint64_t FailedOpens(const CountedDb& db) { return db.tables.failed_opens(); }
+
+template <uint64_t (MetricsRecorder::*kGet)() const>
+uint64_t Recorded(const CountedDb& db) {
+  return (db.recorder.*kGet)();
+}
+
+constexpr TickerRule kTickerRules[] = {
+    {"number.keys.written", CountOf<Counter::kKeysWritten>},
+    {"bytes.written", CountOf<Counter::kBytesWritten>},
+    {"wal.synced", CountOf<Counter::kWalSyncs>},
+    {"wal.bytes", CountOf<Counter::kWalBytes>},
+    {"stall.micros", Recorded<&MetricsRecorder::StallMicros>},
+    {"flush.write.bytes", Recorded<&MetricsRecorder::flush_bytes>},
+    {"compact.read.bytes", Recorded<&MetricsRecorder::compaction_read_bytes>},
+    {"compact.write.bytes",
+     Recorded<&MetricsRecorder::compaction_written_bytes>},
+    {"compaction.key.drop.user", CountOf<Counter::kEntriesFiltered>},
+    {"number.merge.failures", CountOf<Counter::kMergeFailures>},
+
+    {"number.keys.read", CountOf<Counter::kGets>},
+    {"bytes.read", nullptr, &ReadCounts::get_bytes},
+    {"number.multiget.get", CountOf<Counter::kMultiGets>},
+    {"number.multiget.keys.read", CountOf<Counter::kMultiGetKeys>},
+    {"number.multiget.bytes.read", nullptr, &ReadCounts::multiget_bytes},
+    {"memtable.hit", CountOf<Counter::kMemtableHits>},
+    {"memtable.miss", MemtableMisses},
+    {"l0.hit", CountOf<LevelHits(0)>},
+    {"l1.hit", CountOf<LevelHits(1)>},
+    {"l2andup.hit", HitsFromLevel<2>},
+
+    {"num.iterator.created", CountOf<Counter::kIteratorsCreated>},
+    {"num.iterator.deleted", DeletedIterators},
+    {"number.db.seek", CountOf<Counter::kSeeks>},
+    {"number.db.next", nullptr, &ReadCounts::nexts},
+    {"number.db.prev", nullptr, &ReadCounts::prevs},
+    {"db.iter.bytes.read", nullptr, &ReadCounts::iterator_bytes},
+
+    {"no.file.opens", OpenedTables},
+    {"no.file.closes", ClosedTables},
+    {"no.file.errors", FailedOpens},
+    {"bloom.filter.useful", CountOf<Counter::kFilterUseful>},
+    {"bloom.filter.full.positive", FilterPositives},
+    {"bloom.filter.full.true.positive", HitsFromLevel<0>},
+
+    {"block.cache.hit", CacheHits},
+    {"block.cache.miss", CacheMisses},
+    {"block.cache.data.hit", DataHits},
+    {"block.cache.data.miss", DataMisses},
+    {"block.cache.index.hit", IndexHits},
+    {"block.cache.index.miss", IndexMisses},
+    {"block.cache.filter.hit", IndexHits},
+    {"block.cache.filter.miss", IndexMisses},
+};
+
+constexpr HistogramRule kHistogramRules[] = {
+    {"db.get.micros", Operation::kGet},
+    {"db.multiget.micros", Operation::kMultiGet},
+    {"db.seek.micros", Operation::kSeek},
+    {"db.write.micros", Operation::kWrite},
+    {"wal.file.sync.micros", Operation::kWalSync},
+    {"db.flush.micros", Operation::kFlush},
+    {"compaction.times.micros", Operation::kCompaction},
+};
 
 double SumOfSquares(const LatencySummary& nanos) {
   return static_cast<double>(nanos.count) *
          (std::pow(nanos.deviation, 2) + std::pow(MeanOf(nanos), 2));
 }
 
-// Percentiles cannot be added, so the largest one stands for all databases.
+}  // namespace
+
+std::span<const TickerRule> TickerRules() { return kTickerRules; }
+std::span<const HistogramRule> HistogramRules() { return kHistogramRules; }
+
 void AddSamples(const LatencySummary& from, LatencySummary& to) {
   if (from.count == 0) return;
   const double squares = SumOfSquares(from) + SumOfSquares(to);
@@ -43,135 +165,9 @@ void AddSamples(const LatencySummary& from, LatencySummary& to) {
   to.deviation = static_cast<uint64_t>(std::sqrt(std::max(variance, 0.0)));
 }
 
-}  // namespace
-
 double MeanOf(const LatencySummary& nanos) {
   if (nanos.count == 0) return 0;
   return static_cast<double>(nanos.sum) / static_cast<double>(nanos.count);
-}
-
-Totals::Totals() {
-  Add(Metrics());
-  Add(ReadCounts());
-}
-
-void Totals::Add(const Metrics& metrics) {
-  AddWrites(metrics);
-  AddReads(metrics);
-  AddTables(metrics);
-  AddLatencies(metrics);
-}
-
-void Totals::Add(const ReadCounts& reads) {
-  tickers_["bytes.read"] += reads.get_bytes;
-  tickers_["number.multiget.bytes.read"] += reads.multiget_bytes;
-  tickers_["db.iter.bytes.read"] += reads.iterator_bytes;
-  tickers_["number.db.next"] += reads.nexts;
-  tickers_["number.db.prev"] += reads.prevs;
-}
-
-void Totals::AddWrites(const Metrics& m) {
-  tickers_["number.keys.written"] += m.keys_written;
-  tickers_["bytes.written"] += m.bytes_written;
-  tickers_["wal.synced"] += m.wal_syncs;
-  tickers_["wal.bytes"] += m.wal_bytes;
-  for (const StallMetrics& stall : m.stalls) {
-    tickers_["stall.micros"] += stall.micros;
-  }
-  tickers_["flush.write.bytes"] += m.flush_bytes;
-  tickers_["compact.read.bytes"] += m.compaction_read_bytes;
-  tickers_["compact.write.bytes"] += m.compaction_written_bytes;
-  tickers_["compaction.key.drop.user"] += m.entries_filtered;
-  tickers_["number.merge.failures"] += m.merge_failures;
-}
-
-void Totals::AddReads(const Metrics& m) {
-  tickers_["number.keys.read"] += m.gets;
-  tickers_["number.multiget.get"] += m.multigets;
-  tickers_["number.multiget.keys.read"] += m.multiget_keys;
-  tickers_["memtable.hit"] += m.memtable_hits;
-  tickers_["memtable.miss"] +=
-      Without(m.keys_found + m.keys_not_found, m.memtable_hits);
-  tickers_["l0.hit"] += m.levels[0].get_hits;
-  tickers_["l1.hit"] += m.levels[1].get_hits;
-  tickers_["l2andup.hit"] += HitsFromLevel(m, 2);
-  tickers_["number.db.seek"] += m.seeks;
-  tickers_["num.iterator.created"] += m.iterators_created;
-  tickers_["num.iterator.deleted"] +=
-      Without(m.iterators_created, m.open_iterators);
-}
-
-void Totals::AddTables(const Metrics& m) {
-  tickers_["no.file.opens"] += m.table_opens;
-  tickers_["no.file.closes"] += Without(m.table_opens, m.open_tables);
-  tickers_["no.file.errors"] += m.failed_table_opens;
-
-  const uint64_t positives = HitsFromLevel(m, 0) + m.filter_false_positives;
-  tickers_["bloom.filter.useful"] += m.filter_useful;
-  tickers_["bloom.filter.full.positive"] += positives;
-  tickers_["bloom.filter.full.true.positive"] += HitsFromLevel(m, 0);
-
-  tickers_["block.cache.hit"] += m.block_cache_hits;
-  tickers_["block.cache.miss"] += m.block_cache_misses;
-  tickers_["block.cache.data.hit"] += m.block_cache_hits - m.index_cache_hits;
-  tickers_["block.cache.data.miss"] +=
-      m.block_cache_misses - m.index_cache_misses;
-  // An index and its filter are one block. A small table reads it when it is
-  // opened, and then needs no lookups. So that its rate of hits is not zero,
-  // each use of a filter that has needed no read is a hit.
-  const uint64_t misses = m.index_cache_misses + m.table_opens;
-  const uint64_t hits =
-      std::max(m.index_cache_hits,
-               Without(positives + m.filter_useful, m.index_cache_misses));
-  tickers_["block.cache.index.hit"] += hits;
-  tickers_["block.cache.index.miss"] += misses;
-  tickers_["block.cache.filter.hit"] += hits;
-  tickers_["block.cache.filter.miss"] += misses;
-}
-
-void Totals::AddLatencies(const Metrics& m) {
-  AddSamples(m.get_latency, histograms_["db.get.micros"]);
-  AddSamples(m.multiget_latency, histograms_["db.multiget.micros"]);
-  AddSamples(m.seek_latency, histograms_["db.seek.micros"]);
-  AddSamples(m.write_latency, histograms_["db.write.micros"]);
-  AddSamples(m.wal_sync_latency, histograms_["wal.file.sync.micros"]);
-  AddSamples(m.flush_latency, histograms_["db.flush.micros"]);
-  AddSamples(m.compaction_latency, histograms_["compaction.times.micros"]);
-}
-
-void Totals::RaiseTo(const Totals& earlier) {
-  for (auto& [name, value] : tickers_) {
-    value = std::max(value, earlier.Ticker(name));
-  }
-}
-
-void Totals::Subtract(const Totals& earlier) {
-  for (auto& [name, value] : tickers_) {
-    value = Without(value, earlier.Ticker(name));
-  }
-  for (auto& [name, nanos] : histograms_) {
-    const LatencySummary before = earlier.Histogram(name);
-    nanos.count = Without(nanos.count, before.count);
-    nanos.sum = Without(nanos.sum, before.sum);
-    if (nanos.count == 0) nanos = {};
-  }
-}
-
-uint64_t Totals::AdvanceTicker(std::string_view name, const Totals& later) {
-  const auto found = tickers_.find(name);
-  if (found == tickers_.end()) return 0;
-  const uint64_t now = later.Ticker(name);
-  return Without(now, std::exchange(found->second, now));
-}
-
-uint64_t Totals::Ticker(std::string_view name) const {
-  const auto found = tickers_.find(name);
-  return found == tickers_.end() ? 0 : found->second;
-}
-
-LatencySummary Totals::Histogram(std::string_view name) const {
-  const auto found = histograms_.find(name);
-  return found == histograms_.end() ? LatencySummary() : found->second;
 }
 
 }  // namespace lissom::rocksdb_c

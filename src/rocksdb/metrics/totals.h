@@ -1,15 +1,16 @@
-// Totals has the values of RocksDB's counters ("tickers") and histograms, and
-// derives them from lissom's metrics. Names lack "rocksdb.".
-//
-// Threads: thread-compatible.
+// The rules by which RocksDB's counters ("tickers") and histograms follow from
+// lissom's metrics. Names lack "rocksdb.". Programs ask for one ticker at a
+// time, so each rule reads only the metrics that it needs.
 #ifndef LISSOM_SRC_ROCKSDB_METRICS_TOTALS_H_
 #define LISSOM_SRC_ROCKSDB_METRICS_TOTALS_H_
 
 #include <atomic>
 #include <cstdint>
-#include <map>
+#include <span>
 #include <string_view>
 
+#include "db/bindings.h"
+#include "lissom/db.h"
 #include "lissom/metrics.h"
 
 namespace lissom::rocksdb_c {
@@ -24,36 +25,32 @@ struct ReadCounts {
   std::atomic<uint64_t> prevs = 0;
 };
 
-class Totals {
- public:
-  Totals();  // Afterwards nothing but a copy allocates memory.
+// A database whose metrics are read.
+struct CountedDb : bindings::MetricSources {
+  explicit CountedDb(const DB& its)
+      : MetricSources(bindings::MetricSourcesOf(its)), db(its) {}
 
-  void Add(const Metrics& metrics);
-  void Add(const ReadCounts& reads);
-  // Raises each ticker to its value in `earlier`. Some are differences of
-  // metrics, and may fall while a call is counted in only one of these.
-  void RaiseTo(const Totals& earlier);
-  // Takes away the tickers of `earlier`, and the counts and sums of its
-  // histograms. Their other figures stay, unless no sample is left.
-  void Subtract(const Totals& earlier);
-  // Copies one ticker from `later`, and returns by how much it has grown.
-  uint64_t AdvanceTicker(std::string_view name, const Totals& later);
-
-  // Both return zeros for what lissom does not count.
-  uint64_t Ticker(std::string_view name) const;
-  LatencySummary Histogram(std::string_view name) const;
-
- private:
-  void AddWrites(const Metrics& m);
-  void AddReads(const Metrics& m);
-  void AddTables(const Metrics& m);
-  void AddLatencies(const Metrics& m);
-
-  // The keys are literals.
-  std::map<std::string_view, uint64_t> tickers_;
-  std::map<std::string_view, LatencySummary> histograms_;
+  const DB& db;
+  bool is_closing = false;  // Its tables and iterators count as closed.
 };
 
+// A ticker comes either from each database or from the ReadCounts. Some are
+// differences of metrics, and may fall while a call is counted in only one.
+struct TickerRule {
+  std::string_view name;
+  uint64_t (*of_database)(const CountedDb&) = nullptr;
+  std::atomic<uint64_t> ReadCounts::*of_reads = nullptr;
+};
+struct HistogramRule {
+  std::string_view name;
+  Operation operation;
+};
+// The tickers and histograms that lissom counts. All others are zero.
+std::span<const TickerRule> TickerRules();
+std::span<const HistogramRule> HistogramRules();
+
+// Percentiles cannot be added, so the largest one stands for all databases.
+void AddSamples(const LatencySummary& from, LatencySummary& to);
 double MeanOf(const LatencySummary& nanos);  // 0 if there is no sample.
 
 }  // namespace lissom::rocksdb_c

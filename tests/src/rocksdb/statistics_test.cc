@@ -1,5 +1,7 @@
 // The counters and histograms that exporters and stream processors read.
+#include <algorithm>
 #include <cstdint>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -191,6 +193,51 @@ TEST_F(CStatistics, AHistogramCombinesTheSamplesOfItsDatabases) {
               (min + max) / 2, 0.01);
   EXPECT_NEAR(rocksdb_statistics_histogram_data_get_std_dev(data.get()),
               (max - min) / 2, 0.01);
+}
+
+// Returns the CPU time of the fastest of several runs.
+template <typename Run>
+int64_t LeastCpuNanos(Run run) {
+  const auto now = [] {
+    timespec time = {};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+    return int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
+  };
+  int64_t least = INT64_MAX;
+  for (int i = 0; i < 10; ++i) {
+    const int64_t begin = now();
+    run();
+    least = std::min(least, now() - begin);
+  }
+  return least;
+}
+
+TEST_F(CStatistics, ATickerReadsOnlyItsOwnMetricsOfEachDatabase) {
+  constexpr uint64_t kDatabases = 20;
+  std::vector<decltype(Owned(db_, rocksdb_close))> all;
+  all.reserve(kDatabases);
+  while (all.size() < kDatabases) {
+    const std::string path = path_ + std::to_string(all.size());
+    all.push_back(
+        Owned(rocksdb_open(options_, path.c_str(), nullptr), rocksdb_close));
+    ASSERT_EQ(ErrorOf(rocksdb_put, all.back().get(), write_, "k", 1u, "v", 1u),
+              "");
+    EXPECT_EQ(Count("number.keys.written"), all.size());
+  }
+  const int64_t all_tickers = LeastCpuNanos([&] {
+    for (uint32_t number = 0; number < 263; ++number) {
+      rocksdb_options_statistics_get_ticker_count(options_, number);
+    }
+  });
+  // This property reads all metrics of its database once. If each ticker did
+  // that, they would take about 40 times as long.
+  const int64_t all_metrics = LeastCpuNanos([&] {
+    for (const auto& db : all)
+      rocksdb_free(rocksdb_property_value(db.get(), "rocksdb.dbstats"));
+  });
+  EXPECT_LT(all_tickers, 5 * all_metrics);
+  all.clear();
+  EXPECT_EQ(Count("number.keys.written"), kDatabases);
 }
 
 }  // namespace
