@@ -57,6 +57,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -441,6 +442,29 @@ class LISSOM_EXPORT DB final {
                             const ColumnFamily& family,
                             std::optional<std::string_view> begin,
                             std::optional<std::string_view> end);
+  // Compacts a range whose bounds may be C strings or null pointers. As in
+  // RocksDB, a null pointer leaves that side open.
+  template <typename Begin = std::optional<std::string_view>,
+            typename End = std::optional<std::string_view>>
+  requires std::is_convertible_v<Begin, const char*> ||
+      std::is_convertible_v<End, const char*>
+          absl::Status CompactRange(const CompactRangeOptions& options,
+                                    Begin&& begin, End&& end) {
+    return CompactRange(options, BoundOf(std::forward<Begin>(begin)),
+                        BoundOf(std::forward<End>(end)));
+  }
+  // Compacts a range of `family` whose bounds may be C strings or null
+  // pointers.
+  template <typename Begin = std::optional<std::string_view>,
+            typename End = std::optional<std::string_view>>
+  requires std::is_convertible_v<Begin, const char*> ||
+      std::is_convertible_v<End, const char*>
+          absl::Status CompactRange(const CompactRangeOptions& options,
+                                    const ColumnFamily& family, Begin&& begin,
+                                    End&& end) {
+    return CompactRange(options, family, BoundOf(std::forward<Begin>(begin)),
+                        BoundOf(std::forward<End>(end)));
+  }
   // Waits until no flush or compaction is pending or running. Returns the error
   // that keeps them from finishing, if there is one.
   absl::Status WaitForIdle();
@@ -612,6 +636,19 @@ class LISSOM_EXPORT DB final {
   friend struct DbAccess;
 
   explicit DB(std::shared_ptr<DbCore> impl);
+
+  template <typename Key>
+  static std::optional<std::string_view> BoundOf(Key&& key) {
+    using Plain = std::remove_cvref_t<Key>;
+    if constexpr (std::is_pointer_v<Plain> || std::is_null_pointer_v<Plain>) {
+      const char* const text = key;
+      if (text == nullptr) return std::nullopt;
+      return text;
+    } else {
+      return std::forward<Key>(key);
+    }
+  }
+
   std::shared_ptr<DbCore> impl_;
 };
 

@@ -113,6 +113,41 @@ TEST_F(Contract, AnUnreadErrorOfNewIteratorIsReported) {
 
 // --- db.h -------------------------------------------------------------------
 
+TEST_F(Contract, ANullBoundOfCompactRangeLeavesThatSideOpen) {
+  const auto db = Open(Common());
+  const ColumnFamily family = *db->CreateColumnFamily({}, "other");
+  const std::string key = "m";
+  const char* const none = nullptr;
+  const std::function<absl::Status()> calls[] = {
+      [&] { return db->CompactRange({}, nullptr, nullptr); },
+      [&] { return db->CompactRange({}, none, none); },
+      [&] { return db->CompactRange({}, "a", nullptr); },
+      [&] { return db->CompactRange({}, key, nullptr); },
+      [&] { return db->CompactRange({}, nullptr, std::string("z")); },
+      [&] { return db->CompactRange({}, nullptr, std::string_view(key)); },
+      [&] { return db->CompactRange({}, std::nullopt, nullptr); },
+      [&] { return db->CompactRange({}, {}, nullptr); },
+      [&] { return db->CompactRange({}, nullptr, {}); },
+      [&] { return db->CompactRange({}, {}, {}); },
+      [&] { return db->CompactRange({}, {"a"}, key.c_str()); },
+      [&] { return db->CompactRange({}, "a", std::optional(key)); }};
+  for (const auto& call : calls) {
+    ASSERT_OK(db->Put({}, key, "value"));
+    ASSERT_OK(db->Flush());
+    ASSERT_OK(db->Delete({}, key));
+    ASSERT_OK(call());
+    EXPECT_EQ(db->GetMetrics().tables, 0u) << &call - calls;
+  }
+  ASSERT_OK(db->Put({}, family, key, "value"));
+  ASSERT_OK(db->Flush());
+  ASSERT_OK(db->Delete({}, family, key));
+  ASSERT_OK(db->CompactRange({}, family, nullptr, "b"));
+  ASSERT_OK(db->CompactRange({}, family, "x", nullptr));
+  EXPECT_NE(db->GetMetrics().tables, 0u);
+  ASSERT_OK(db->CompactRange({}, family, nullptr, nullptr));
+  EXPECT_EQ(db->GetMetrics().tables, 0u);
+}
+
 TEST_F(Contract, WhatAVisitorThrowsIsAnError) {
   const auto db = Open(Common());
   ASSERT_OK(db->Put({}, "a", "1"));
