@@ -126,9 +126,13 @@ std::vector<ControlGroup> ControlGroupsOf(FileSystem& machine_files,
 }
 
 std::vector<uint64_t> KernelNumbers(FileSystem& machine_files,
-                                    const std::string& path) {
+                                    const std::string& path,
+                                    std::string_view name) {
   const std::string text = Contents(machine_files, path);
   std::string_view rest = text;
+  while (!name.empty() && !rest.empty() && Take(rest, ' ') != name) {
+    Take(rest, '\n');
+  }
   std::vector<uint64_t> numbers;
   for (std::string_view line = Take(rest, '\n'); !line.empty();) {
     const std::string_view word = Take(line, ' ');

@@ -24,9 +24,11 @@ std::vector<ControlGroup> ControlGroupsOf(FileSystem& machine_files,
                                           std::string_view controller);
 
 // Returns the numbers in the first line of a file of the kernel. Empty: it
-// cannot be read, or has anything else there, such as "max" or "-1".
+// cannot be read, or has anything else there, such as "max" or "-1". With a
+// `name`, returns the numbers of the line that begins with that word.
 std::vector<uint64_t> KernelNumbers(FileSystem& machine_files,
-                                    const std::string& path);
+                                    const std::string& path,
+                                    std::string_view name = {});
 
 }  // namespace lissom
 

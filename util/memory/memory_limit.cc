@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <limits>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "util/control_groups.h"
@@ -32,8 +33,9 @@ uint64_t AddressSpaceLimit() {
 
 // Returns the limit that the file contains. "max" means that there is no limit,
 // and so does everything that is not a number.
-uint64_t LimitIn(FileSystem& files, const std::string& path) {
-  const std::vector<uint64_t> numbers = KernelNumbers(files, path);
+uint64_t LimitIn(FileSystem& files, const std::string& path,
+                 std::string_view name = {}) {
+  const std::vector<uint64_t> numbers = KernelNumbers(files, path, name);
   return numbers.size() == 1 ? numbers[0] : kNoLimit;
 }
 
@@ -42,12 +44,14 @@ uint64_t LimitIn(FileSystem& files, const std::string& path) {
 uint64_t ControlGroupMemoryLimit(FileSystem& machine_files) {
   uint64_t bytes = kNoLimit;
   for (const ControlGroup& group : ControlGroupsOf(machine_files, "memory")) {
-    const auto limit = [&](const char* name) {
-      return LimitIn(machine_files, group.directory + name);
+    const auto limit = [&](const char* file, std::string_view name = {}) {
+      return LimitIn(machine_files, group.directory + file, name);
     };
-    bytes = group.version_2
-                ? std::min({bytes, limit("/memory.max"), limit("/memory.high")})
-                : std::min(bytes, limit("/memory.limit_in_bytes"));
+    bytes =
+        group.version_2
+            ? std::min({bytes, limit("/memory.max"), limit("/memory.high")})
+            : std::min({bytes, limit("/memory.limit_in_bytes"),
+                        limit("/memory.stat", "hierarchical_memory_limit")});
   }
   return bytes;
 }

@@ -19,7 +19,9 @@ uint64_t ProcessMemoryLimit(FileSystem& machine_files);
 // /proc/self/mountinfo says where their hierarchies are mounted. The result is
 // the minimum of all memory.max and memory.high (version 2) or
 // memory.limit_in_bytes (version 1), from the process's group up to the root of
-// the mount. A file that cannot be read sets no limit.
+// the mount. Version 1 also reports the limits of groups above the mount, as
+// hierarchical_memory_limit in memory.stat. A file that cannot be read sets no
+// limit.
 uint64_t ControlGroupMemoryLimit(FileSystem& machine_files);
 
 // The size of the system's transparent huge pages. 0: it is unknown.

@@ -111,6 +111,24 @@ TEST(MemoryLimit, IsReadInVersion1) {
   EXPECT_EQ(LimitOf(files), 800U);
 }
 
+// As on Amazon ECS: the task has the limit, and its group is above the mount.
+TEST(MemoryLimit, IsThatOfAParentThatTheContainerCannotSee) {
+  const auto with_stat = [](const std::string& stat) {
+    return LimitOf(
+        {{"/proc/self/cgroup", "4:memory:/ecs/task/abc\n"},
+         {"/proc/self/mountinfo",
+          "35 31 0:32 /ecs/task/abc /sys/fs/cgroup/memory ro - cgroup cgroup "
+          "rw,memory\n"},
+         {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "9000000000\n"},
+         {"/sys/fs/cgroup/memory/memory.stat", stat}});
+  };
+  EXPECT_EQ(with_stat("cache 7\nrss 8\nhierarchical_memory_limit 536870912\n"
+                      "hierarchical_memsw_limit 9\ntotal_cache 7\n"),
+            536870912U);
+  EXPECT_EQ(with_stat("cache 7\nrss 8\n"), 9000000000U);
+  EXPECT_EQ(with_stat("hierarchical_memory_limit"), 9000000000U);
+}
+
 // Docker with version 1: the mount begins with the container's group, which
 // /proc/self/cgroup names as the machine does.
 TEST(MemoryLimit, IsThatOfAContainerWhoseMountBeginsWithItsGroup) {
