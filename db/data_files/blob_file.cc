@@ -17,7 +17,7 @@ namespace lissom {
 
 Ref<BlobValue> BlobValue::Allocate(uint32_t size, BlockMemory& memory) {
   const size_t bytes = sizeof(BlobValue) + size + kBlobFramingBytes;
-  void* place = BlockMemory::Suits(bytes) || bytes >= BlockMemory::kLargeBytes
+  void* place = BlockMemory::Suits(bytes) || bytes > BlockMemory::kMaxDenseBytes
                     ? memory.Allocate(bytes)
                     : nullptr;
   const bool pooled = place != nullptr;

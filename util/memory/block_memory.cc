@@ -36,7 +36,7 @@ constexpr bool kActive = true;
 
 constexpr size_t kHeaderBytes = 64;
 constexpr size_t kRoom = BlockMemory::kSlabBytes - kHeaderBytes;
-constexpr size_t kMinObjects = 4;
+constexpr size_t kMinObjects = 1;
 // How many empty slabs are kept for later, and how many bytes are ready in huge
 // pages: more in a large cache, but no more than this.
 constexpr size_t kMinEmpty = 4;
@@ -190,7 +190,7 @@ BlockMemory::~BlockMemory() {
 }
 
 bool BlockMemory::Suits(size_t bytes) {
-  return kActive && bytes >= kSizes.front() && bytes <= kMaxBytes;
+  return kActive && bytes >= kSizes.front() && bytes <= kMaxDenseBytes;
 }
 
 size_t BlockMemory::TakenBy(size_t bytes) {
@@ -316,7 +316,7 @@ void* BlockMemory::Allocate(size_t bytes) {
   if (!kActive) return nullptr;
   if (bytes > kMaxBytes) {
     KeepEmpty(0);
-    return bytes >= kLargeBytes ? MapLarge(bytes) : nullptr;
+    return MapLarge(bytes);
   }
   const size_t which = ClassOf(bytes);
   Spares* const spares = LockSpares(which);

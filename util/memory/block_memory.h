@@ -8,8 +8,10 @@
 //
 //   slab     256 KiB, mapped at a multiple of its size. All its objects belong
 //            to one class.
-//   class    objects of one size, 4 to 500 in a slab. At most an eighth of an
-//            object stays unused, or a fifth in the classes of largest objects.
+//   class    objects of one size, 1 to 500 in a slab. At most an eighth of an
+//            object stays unused, a fifth from 16 KiB on, and up to half from
+//            64 KiB on. A mapping for each of these would waste less, but its
+//            page faults take longer than the read of the block.
 //
 // To use as few slabs as possible, a class fills one slab before it takes the
 // next, and any class can take an empty slab.
@@ -42,12 +44,11 @@ class BlockMemory final : public RefCounted {
  public:
   static constexpr size_t kAlignment = 64;
   static constexpr size_t kSlabBytes = size_t{256} << 10;
-  // The largest object in a slab. Allocate does not support sizes between this
-  // and kLargeBytes. Under AddressSanitizer it supports no size at all, because
-  // the sanitizer would not see the misuse of such objects.
-  static constexpr size_t kMaxBytes = (kSlabBytes - kAlignment) / 4 / 64 * 64;
-  // An object of this size or more has its own mapping.
-  static constexpr size_t kLargeBytes = size_t{256} << 10;
+  // Up to this size, objects waste little of their slab.
+  static constexpr size_t kMaxDenseBytes =
+      (kSlabBytes - kAlignment) / 4 / 64 * 64;
+  // The largest object in a slab. A larger one has its own mapping.
+  static constexpr size_t kMaxBytes = kSlabBytes - kAlignment;
   // The maximum number of such objects in the process. By default Linux allows
   // a process 65,530 mappings, and other parts of the process need some.
   static constexpr size_t kMaxLargeObjects = 16384;
@@ -69,8 +70,9 @@ class BlockMemory final : public RefCounted {
   // fill the cache, as many of the pages go back to the system.
   void NoteGrowthOutsideSlabs(size_t bytes);
 
-  // Returns null if the size is not supported, if there is no memory, or if
-  // there are already kMaxLargeObjects.
+  // Returns null if there is no memory, or if there are already
+  // kMaxLargeObjects. It always does under AddressSanitizer, because the
+  // sanitizer would not see the misuse of such objects.
   void* Allocate(size_t bytes);
   // Requires: Allocate returned `object`.
   static void Free(void* object);
@@ -87,8 +89,8 @@ class BlockMemory final : public RefCounted {
   void EndSpares();
   void FreeSpares();  // Those of the threads that are not in a call.
 
-  // Should an object of `bytes` bytes be in a slab? False if it is too large,
-  // or so small that it would waste memory even in the smallest class.
+  // Does an object of `bytes` bytes waste little memory in a slab? False above
+  // kMaxDenseBytes, and below the size of the smallest class.
   static bool Suits(size_t bytes);
   // The bytes that Allocate uses for an object of `bytes` bytes. If the object
   // is too large for a slab, returns `bytes`.

@@ -90,9 +90,9 @@ TEST(BlockCache, LargeBlocksDisplaceKeptPagesUntilItIsFull) {
   BlockCache cache(kKept / 2);
   cache.memory().TakePagesFrom(pool);
   uint64_t i = 0;
-  for (; i < 25; ++i) cache.Insert({1, i}, Block({1, i}, 100'000));
+  for (; i < 8; ++i) cache.Insert({1, i}, Block({1, i}, 300'000));
   EXPECT_EQ(pool->kept_bytes(), kKept - kHugePageBytes);
-  for (; i < 2000; ++i) cache.Insert({1, i}, Block({1, i}, 100'000));
+  for (; i < 2000; ++i) cache.Insert({1, i}, Block({1, i}, 300'000));
   EXPECT_GE(pool->kept_bytes(), kKept / 2);
 }
 

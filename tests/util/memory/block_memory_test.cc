@@ -26,6 +26,8 @@
 namespace lissom::block_memory_test {
 namespace {
 
+constexpr size_t kLargeBytes = BlockMemory::kMaxBytes + 1;
+
 // False under AddressSanitizer.
 bool IsActive() { return BlockMemory::TakenBy(1000) != 1000; }
 
@@ -75,7 +77,7 @@ class BlockMemoryTest : public testing::Test {
 };
 
 TEST_F(BlockMemoryTest, EverySizeIsAlignedAndTakesLittleMoreThanAsked) {
-  for (size_t size = 1; size <= BlockMemory::kMaxBytes; size += 61) {
+  for (size_t size = 1; size <= BlockMemory::kMaxDenseBytes; size += 61) {
     const Object object = Allocate(size, 'x');
     ASSERT_NE(object.at, nullptr) << size;
     EXPECT_EQ(reinterpret_cast<uintptr_t>(object.at) % BlockMemory::kAlignment,
@@ -90,8 +92,18 @@ TEST_F(BlockMemoryTest, EverySizeIsAlignedAndTakesLittleMoreThanAsked) {
   }
 }
 
-TEST_F(BlockMemoryTest, TooLargeIsNotTaken) {
-  EXPECT_EQ(memory_->Allocate(BlockMemory::kMaxBytes + 1), nullptr);
+// malloc would keep freed blocks of these sizes in the arena of each thread.
+TEST_F(BlockMemoryTest, NoSizeIsLeftToMalloc) {
+  for (size_t size = 60'000; size < 300'000; size += 997) {
+    const Object object = Allocate(size, 'x');
+    ASSERT_NE(object.at, nullptr) << size;
+    const Object next = Allocate(size, 'y');
+    EXPECT_TRUE(Holds(object)) << size;
+    EXPECT_GE(BlockMemory::TakenBy(size), size);
+    EXPECT_LE(BlockMemory::TakenBy(size), 2 * size + 64);
+    BlockMemory::Free(object.at);
+    BlockMemory::Free(next.at);
+  }
   EXPECT_EQ(BlockMemory::TakenBy(BlockMemory::kMaxBytes + 1),
             BlockMemory::kMaxBytes + 1);
 }
@@ -107,7 +119,7 @@ size_t MappedByProcess() {
 TEST_F(BlockMemoryTest, ALargeObjectGoesBackToTheSystemAtOnce) {
   if (!kIsLinux) GTEST_SKIP() << "needs /proc";
   const size_t before = MappedByProcess();
-  for (size_t size = BlockMemory::kLargeBytes; size < (size_t{100} << 20);
+  for (size_t size = kLargeBytes; size < (size_t{100} << 20);
        size = size * 3 + 777) {
     const Object object = Allocate(size, 'l');
     ASSERT_NE(object.at, nullptr) << size;
@@ -124,15 +136,15 @@ TEST_F(BlockMemoryTest, ALargeObjectGoesBackToTheSystemAtOnce) {
 // The kernel limits the mappings of a process, and each may need one.
 TEST_F(BlockMemoryTest, LargeObjectsAreLimited) {
   std::vector<void*> objects;
-  while (void* const object = memory_->Allocate(BlockMemory::kLargeBytes)) {
+  while (void* const object = memory_->Allocate(kLargeBytes)) {
     objects.push_back(object);
     ASSERT_LE(objects.size(), BlockMemory::kMaxLargeObjects);
   }
   EXPECT_EQ(objects.size(), BlockMemory::kMaxLargeObjects);
   BlockMemory::Free(objects.back());
-  objects.back() = memory_->Allocate(BlockMemory::kLargeBytes);
+  objects.back() = memory_->Allocate(kLargeBytes);
   EXPECT_NE(objects.back(), nullptr);
-  EXPECT_EQ(memory_->Allocate(BlockMemory::kLargeBytes), nullptr);
+  EXPECT_EQ(memory_->Allocate(kLargeBytes), nullptr);
   for (void* const object : objects) BlockMemory::Free(object);
 }
 
@@ -250,8 +262,8 @@ TEST_F(BlockMemoryTest, KeepsAsManyEmptySlabsAsItMay) {
   EXPECT_EQ(memory_->mapped_bytes(), 20 * kSlab);
   memory_->KeepEmpty(10 * kSlab);
   EXPECT_EQ(memory_->mapped_bytes(), 10 * kSlab);
-  EXPECT_EQ(memory_->Allocate(BlockMemory::kMaxBytes + 1), nullptr);
-  EXPECT_LE(memory_->mapped_bytes(), 4 * kSlab) << "malloc needs the memory";
+  BlockMemory::Free(memory_->Allocate(kLargeBytes));
+  EXPECT_LE(memory_->mapped_bytes(), 4 * kSlab) << "it cannot use slabs";
   fill_and_free();
   EXPECT_LE(memory_->mapped_bytes(), 4 * kSlab);
 }
@@ -365,15 +377,16 @@ TEST_F(BlockMemoryTest, AForkedChildFreesWithoutWaitingForTheParentsThreads) {
   if (!IsActive()) GTEST_SKIP() << "objects lie elsewhere";
   std::vector<void*> objects(4);  // A full slab.
   for (void*& object : objects) {
-    object = memory_->Allocate(BlockMemory::kMaxBytes);
+    object = memory_->Allocate(BlockMemory::kMaxDenseBytes);
   }
   std::latch locked(1), forked(1);
   SyncPoints::Set("BlockMemory:MapSlab", [&] {
     locked.count_down();
     forked.wait();
   });
-  std::thread other(
-      [&] { objects.push_back(memory_->Allocate(BlockMemory::kMaxBytes)); });
+  std::thread other([&] {
+    objects.push_back(memory_->Allocate(BlockMemory::kMaxDenseBytes));
+  });
   locked.wait();
   const pid_t child = ::fork();
   if (child == 0) {
