@@ -11,6 +11,7 @@
 #include "db/write/write_throttle.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/os/descriptor_allowance.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
 
@@ -345,7 +346,12 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
     LISSOM_ASSIGN_OR_RETURN(log, NextLog(wait_limit));
   }
   Switch(sealing, more, std::move(log));
-  return absl::OkStatus();
+  if (!DescriptorAllowance::IsShort()) return absl::OkStatus();
+  // Ended logs usually stay open until their flush, so that no write waits for
+  // their sync. Now they could use up the descriptors that the flush needs.
+  absl::Status closed = deps_.writes.SyncEndedLogs(deps_.writes.log_number());
+  if (!closed.ok()) deps_.writes.Latch(closed);
+  return closed;
 }
 
 void MemtableSealer::Switch(const Keyspaces& sealing, bool more,

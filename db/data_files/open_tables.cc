@@ -126,6 +126,7 @@ std::unique_ptr<TableSlot> OpenTables::MakeRoom(uint64_t bytes) {
 
 bool OpenTables::SparesDescriptors(bool was_open) const {
   if (!limits_.spares_descriptors) return false;
+  if (DescriptorAllowance::IsShort()) return true;
   if (was_open && count() >= limits_.tables) return true;
   return limits_.kind == DescriptorKind::kShared &&
          DescriptorAllowance::Room() < (was_open ? 1 : 0);
@@ -133,16 +134,16 @@ bool OpenTables::SparesDescriptors(bool was_open) const {
 
 bool OpenTables::GrantDescriptor(TableSlot& slot) {
   // One stays free for the reads of other tables without a descriptor.
-  if (limits_.kind != DescriptorKind::kShared ||
-      count() + 1 >= limits_.tables) {
+  if (!limits_.spares_descriptors || count() + 1 >= limits_.tables)
     return false;
-  }
   slot.SetHasDescriptor(true);
   bool fits = false;
   Quietly([&] {
     DescriptorAllowance::Enlist(*this, limits_.kind);
     // The table that was closed for this one may wait for the calling read.
-    fits = DescriptorAllowance::Room() >= -1;
+    fits = !DescriptorAllowance::IsShort() &&
+           (limits_.kind == DescriptorKind::kFixed ||
+            DescriptorAllowance::Room() >= -1);
   });
   slot.SetHasDescriptor(fits);
   return fits;

@@ -185,6 +185,7 @@ absl::Status WriteLogs::SyncEnded(uint64_t number) {
 // Closes the logs that were durable already. The leader does not use their
 // files any more, so it need not wait for this.
 absl::Status WriteLogs::CloseSynced(uint64_t below) {
+  MutexLock closing(close_mu_);
   while (true) {
     std::shared_ptr<LogWriter> log;
     {

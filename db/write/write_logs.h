@@ -113,7 +113,7 @@ class WriteLogs {
   // appends during a sync.
   absl::Status Sync(bool* must_lead = nullptr) ABSL_LOCKS_EXCLUDED(mu_);
   // Syncs the older logs below `number`, oldest first, and closes their files.
-  // One thread at a time may call it, and not during Restart or Close.
+  // Do not call it during Restart or Close.
   absl::Status SyncEnded(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
   // Releases the logs below `number`; the current one only after SwitchTo.
   void ReleaseBelow(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
@@ -158,6 +158,7 @@ class WriteLogs {
   std::atomic<uint64_t> current_bytes_;
   std::atomic<uint64_t> older_bytes_{0};  // Changes under mu_.
 
+  Mutex close_mu_;  // Held by CloseSynced, during I/O. Taken before mu_.
   Mutex mu_;  // No other lock is taken under it, except in Await.
   CondVar synced_;
   // The logs before the current one, oldest first. Those below release_below_

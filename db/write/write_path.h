@@ -162,8 +162,8 @@ class WritePath final : private GroupCommitter {
   // continue meanwhile if the file allows that. Not during CloseLogs.
   absl::Status SyncWal();
   // Syncs the logs below `number`, oldest first, and closes their files. They
-  // have ended, so writes do not wait for this. One thread at a time may call
-  // it, and not during Restart or CloseLogs.
+  // have ended, so writes do not wait for this. Do not call it during Restart
+  // or CloseLogs.
   absl::Status SyncEndedLogs(uint64_t number);
   // Releases the logs below `number`: they are not needed any more, because
   // their changes are in durable tables. Thread-safe.

@@ -24,6 +24,7 @@
 #include "util/os/descriptor_retries.h"
 #include "util/os/posix_descriptor.h"
 #include "util/threads/epoch.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::descriptors_test {
 namespace {
@@ -270,6 +271,97 @@ TEST_F(Descriptors, IdleTablesAreClosedForAnyFileOfAnyDatabase) {
   dbs_.clear();
   std::filesystem::remove_all(root_);
 }
+
+// The program itself holds most descriptors.
+class ScarceDescriptors : public Descriptors {
+ protected:
+  ScarceDescriptors() {
+    root_ = testing::TempDir() + "/lissom_descriptors_XXXXXX";
+    EXPECT_NE(mkdtemp(root_.data()), nullptr);
+    options_.file_system = nullptr;
+  }
+  ~ScarceDescriptors() override {
+    taken_.clear();
+    dbs_.clear();
+    std::filesystem::remove_all(root_);
+  }
+
+  void TakeAllBut(size_t left) {
+    while (taken_.emplace_back(dup(STDERR_FILENO)).open()) {
+    }
+    for (size_t i = 0; i <= left; ++i) taken_.pop_back();
+  }
+
+  std::vector<Descriptor> taken_;
+};
+
+TEST_F(ScarceDescriptors, SevenForEachDatabaseAndAFewMoreAreEnough) {
+  constexpr int kTables = 20;
+  TakeAllBut(2 * 7 + 3);
+  Add(kTables);
+  options_.max_open_files = 100;
+  Add(kTables);
+  // The tables of an iterator cannot be closed.
+  std::vector<std::unique_ptr<Iterator>> iterators;
+  for (const auto& db : dbs_) {
+    Iterator& it = *iterators.emplace_back(db->NewIterator({}));
+    int keys = 0;
+    for (it.SeekToFirst(); it.Valid(); it.Next()) ++keys;
+    EXPECT_OK(it.status());
+    EXPECT_EQ(keys, kTables);
+  }
+  for (const auto& db : dbs_) {
+    EXPECT_OK(db->CompactRange({}, {}, {}));
+    EXPECT_OK(db->Put({.disable_wal = true}, "unlogged", "value"));
+    EXPECT_OK(db->Close());
+  }
+}
+
+TEST_F(ScarceDescriptors, LogsThatWaitForTheirFlushNeedNone) {
+  options_.max_write_buffer_number = 16;
+  TakeAllBut(7 + 3);
+  DB& db = Add(0);
+  for (int i = 0; i < 12; ++i) {
+    ASSERT_OK(db.Put({}, Key(i), Key(i)));
+    ASSERT_OK(db.Put({}, "filler", std::string(70'000, 'v')));
+  }
+  EXPECT_GT(db.GetMetrics().memtables, 10u);
+  ASSERT_OK(db.Close());
+  Read(*DB::Open(options_, root_ + "/0").value(), 12);
+}
+
+TEST_F(ScarceDescriptors, TablesKeepThemAgainWhenTheProgramHasFreedItsOwn) {
+  TakeAllBut(30);
+  Add(5);
+  options_.max_open_files = 100;
+  Add(5);
+  for (const auto& db : dbs_) EXPECT_EQ(Held(*db), 0u);
+  taken_.clear();
+  for (const auto& db : dbs_) {
+    Read(*db, 5, /*rounds=*/40);
+    EXPECT_EQ(Held(*db), 5u);
+  }
+}
+
+#ifdef LISSOM_CHECKS
+TEST_F(ScarceDescriptors, ACallWaitsForOneThatAnotherThreadHolds) {
+  const auto files = WithDescriptorRetries(FileSystem::Posix());
+  ASSERT_OK(files->ListDirectory(root_));
+  TakeAllBut(0);
+  int pauses = 0;
+  SyncPoints::Set("DescriptorRetries:Pause", [&] {
+    if (++pauses == 30) taken_.pop_back();
+  });
+  EXPECT_OK(files->ListDirectory(root_));
+
+  TakeAllBut(0);
+  EXPECT_TRUE(FoundNoDescriptor(files->ListDirectory(root_).status()));
+  const int before = pauses;
+  EXPECT_TRUE(FoundNoDescriptor(files->ListDirectory(root_).status()));
+  EXPECT_EQ(pauses, before) << "the last wait has not helped";
+  SyncPoints::ClearAll();
+}
+#endif
 
 struct CountingHolder final : DescriptorHolder {
   ~CountingHolder() {

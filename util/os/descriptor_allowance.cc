@@ -11,6 +11,7 @@
 
 #include "absl/time/time.h"
 #include "util/os/file_limit.h"
+#include "util/os/posix_descriptor.h"
 #include "util/threads/epoch.h"
 #include "util/threads/mutex.h"
 
@@ -20,7 +21,23 @@ namespace {
 constinit std::atomic<int64_t> shared_descriptors{0};
 constinit std::atomic<int64_t> fixed_descriptors{0};
 constinit std::atomic<int64_t> descriptor_limit{0};  // At the last Enlist.
+// The most shared descriptors that the rest of the process left room for then.
+constinit std::atomic<int64_t> descriptor_ceiling{INT32_MAX};
+constinit std::atomic<bool> descriptors_are_short{false};
 constinit std::atomic<uint64_t> descriptor_closings{0};
+
+void MeasureDescriptors() {
+  const int limit =
+      static_cast<int>(std::min<uint64_t>(ProcessFileLimit(), INT32_MAX));
+  const int to_leave = std::min(limit / 4, 64);
+  const int enough = to_leave + 2;
+  const int found = FreeDescriptors(limit, enough);
+  descriptor_limit = limit;
+  descriptor_ceiling = found == enough
+                           ? INT32_MAX
+                           : shared_descriptors.load() + found - to_leave;
+  descriptors_are_short = found < to_leave;
+}
 
 std::atomic<int64_t>& DescriptorsOf(DescriptorKind kind) {
   return kind == DescriptorKind::kShared ? shared_descriptors
@@ -97,7 +114,9 @@ class DescriptorAllowance::Holders {
     MutexLock lock(mu_);
     if (holder.turn_ == 0) holder.turn_ = ++turns_;
     RingOf(kind).by_turn.try_emplace(holder.turn_, &holder);
-    RingOf(DescriptorKind::kShared).Close(-Room(), kMaxMisses, &holder);
+    HolderRing& shared = RingOf(DescriptorKind::kShared);
+    if (shared.Close(-Room(), kMaxMisses, &holder).now > 0)
+      ++descriptor_closings;
   }
 
   void Remove(const DescriptorHolder& holder) {
@@ -157,14 +176,17 @@ int64_t DescriptorAllowance::Room() {
   constexpr int64_t kMin = 8;
   const int64_t limit = descriptor_limit.load();
   const int64_t fixed = fixed_descriptors.load();
-  return std::max({limit / 2 - fixed, (limit - fixed) / 4, kMin}) -
+  const int64_t allowed =
+      std::max({limit / 2 - fixed, (limit - fixed) / 4, kMin});
+  return std::min(allowed, descriptor_ceiling.load()) -
          shared_descriptors.load();
 }
 
+bool DescriptorAllowance::IsShort() { return descriptors_are_short.load(); }
+
 void DescriptorAllowance::Enlist(DescriptorHolder& holder,
                                  DescriptorKind kind) {
-  descriptor_limit =
-      static_cast<int64_t>(std::min<uint64_t>(ProcessFileLimit(), INT32_MAX));
+  MeasureDescriptors();
   Holders::Get().Enlist(holder, kind);
 }
 
@@ -173,6 +195,7 @@ void DescriptorAllowance::Remove(DescriptorHolder& holder) {
 }
 
 void DescriptorAllowance::CloseMany() {
+  MeasureDescriptors();
   Holders& holders = Holders::Get();
   if (!holders.CloseMany(DescriptorKind::kShared)) {
     holders.CloseMany(DescriptorKind::kFixed);

@@ -4,6 +4,11 @@
 // have a limit of their own. But it is at least a quarter of what the fixed
 // descriptors leave, so that very many databases still keep some tables.
 //
+// The program's own files and sockets may leave less than that. So tables never
+// take the last 64 descriptors of the process, or the last quarter of a small
+// limit. These are for logs, for new tables, and for reads of tables that keep
+// no descriptor.
+//
 // When it is exceeded, the databases take turns in closing an idle table. A
 // busy database takes descriptors again and an idle one does not, so the
 // descriptors end up where they are used.
@@ -50,6 +55,9 @@ class DescriptorAllowance {
   static void Count(DescriptorKind kind, int64_t change);
   // How many more shared descriptors fit. Negative: there are too many.
   static int64_t Room();
+  // Were some of those last descriptors in use at the latest Enlist or
+  // CloseMany? Then no further table of any kind should keep one.
+  static bool IsShort();
 
   // Call this after `holder` has counted more descriptors. It closes tables,
   // perhaps of `holder` itself, if the allowance is exceeded.
@@ -61,7 +69,7 @@ class DescriptorAllowance {
   // ones, or of the fixed ones if no shared one is idle. Waits briefly for
   // reads that may still use them.
   static void CloseMany();
-  // Changes whenever CloseMany has found a file to close, on any thread.
+  // Changes whenever a file to close was found, on any thread.
   static uint64_t closings();
 
  private:

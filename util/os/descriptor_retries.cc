@@ -1,5 +1,6 @@
 #include "util/os/descriptor_retries.h"
 
+#include <atomic>
 #include <cerrno>
 #include <cstdint>
 #include <optional>
@@ -9,15 +10,40 @@
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/time/time.h"
 #include "lissom/status.h"
 #include "util/os/descriptor_allowance.h"
 #include "util/os/forwarding_file_system.h"
 #include "util/threads/epoch.h"
+#include "util/threads/mutex.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
 
 constinit thread_local bool outer_layer_repeats = false;
+// A call has waited without success, and none has got a descriptor since. No
+// call waits then, so the retries of callers do not add up. Relaxed: a hint.
+constinit std::atomic<bool> descriptor_wait_failed{false};
+
+// Gives other threads time to close a file, unless this returns false. `pauses`
+// is the number of earlier pauses of the same call.
+bool PauseForDescriptor(int pauses) {
+  constexpr int kMaxPauses = 1000;
+  if (pauses == kMaxPauses) {
+    descriptor_wait_failed.store(true, std::memory_order_relaxed);
+  }
+  if (pauses == kMaxPauses || !DescriptorAllowance::IsShort() ||
+      descriptor_wait_failed.load(std::memory_order_relaxed)) {
+    return false;
+  }
+  LISSOM_SYNC_POINT("DescriptorRetries:Pause");
+  Mutex mu;
+  CondVar never_signalled;
+  MutexLock lock(mu);
+  never_signalled.WaitFor(mu, absl::Milliseconds(1));
+  return true;
+}
 
 const absl::Status& StatusOfCall(const absl::Status& status) { return status; }
 template <typename T>
@@ -77,14 +103,22 @@ class DescriptorRetries final : public ForwardingFileSystem {
     const int max_attempts = EpochGuard::IsActive() ? 2 : 20;
     if (std::exchange(outer_layer_repeats, true)) return call();
     const absl::Cleanup leave = [] { outer_layer_repeats = false; };
-    for (int attempt = 1;; ++attempt) {
+    for (int attempts = 0, pauses = 0;;) {
       const uint64_t closings = DescriptorAllowance::closings();
       auto result = call();
-      if (!FoundNoDescriptor(StatusOfCall(result)) || attempt == max_attempts) {
+      if (!FoundNoDescriptor(StatusOfCall(result))) {
+        if (descriptor_wait_failed.load(std::memory_order_relaxed)) {
+          descriptor_wait_failed.store(false, std::memory_order_relaxed);
+        }
         return result;
       }
+      if (attempts + 1 == max_attempts) return result;
       DescriptorAllowance::CloseMany();
-      if (DescriptorAllowance::closings() == closings) return result;
+      if (DescriptorAllowance::closings() != closings) {
+        ++attempts;
+      } else if (!PauseForDescriptor(pauses++)) {
+        return result;
+      }
     }
   }
 };

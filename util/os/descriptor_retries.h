@@ -1,5 +1,7 @@
 // A layer over a file system. If a call finds no free descriptor, the layer
 // closes idle tables of any database (descriptor_allowance.h), and repeats it.
+// If there is none to close, it waits for about a second at most, because other
+// threads soon close the files that they are reading or writing.
 //
 // A user's file system may hold a lock that the destructors of its files need.
 // So the engine puts this layer over it, and FileSystem::Posix(), which it may

@@ -1,5 +1,7 @@
 #include "util/os/posix_descriptor.h"
 
+#include <algorithm>
+
 namespace lissom {
 
 Descriptor Open(const Place& place, int flags, mode_t mode) {
@@ -31,6 +33,22 @@ Descriptor Open(const Place& place, int flags, mode_t mode) {
   }
   errno = error;
   return Descriptor(fd);
+}
+
+int FreeDescriptors(int limit, int enough) {
+  constexpr int kMaxProbes = 512;
+  const auto is_free = [](int number) { return ::fcntl(number, F_GETFD) < 0; };
+  // Most processes have never come close to their limit.
+  if (is_free(limit - enough) && is_free(limit - enough / 2) &&
+      is_free(limit - 1)) {
+    return enough;
+  }
+  int found = 0;
+  const int lowest = std::max(limit - kMaxProbes, 0);
+  for (int number = limit - 1; number >= lowest && found < enough; --number) {
+    if (is_free(number)) ++found;
+  }
+  return found;
 }
 
 }  // namespace lissom

@@ -62,6 +62,11 @@ struct Place {
 // prints would be written to the file.
 Descriptor Open(const Place& place, int flags, mode_t mode = 0600);
 
+// Estimates how many more files the process can open, counting up to `enough`.
+// It looks only at the highest descriptor numbers below `limit`, because the
+// system uses these last.
+int FreeDescriptors(int limit, int enough);
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_OS_POSIX_DESCRIPTOR_H_
