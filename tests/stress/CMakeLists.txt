@@ -3,7 +3,7 @@
 # works. `./dev stress` is the real test.
 add_executable(lissom_stress lissom_stress.cc accounts.cc curve.cc load.cc neighbours.cc oracle.cc
   picture.cc reads.cc session.cc stress_flags.cc tally.cc temporary_family.cc
-  upkeep.cc violation.cc worker.cc writes.cc
+  tenants.cc upkeep.cc violation.cc worker.cc writes.cc
   ${PROJECT_SOURCE_DIR}/benchmarks/bench/flag_parser.cc)
 target_link_libraries(lissom_stress PRIVATE
   lissom::test_operations lissom::util lissom::terminal lissom_flags)

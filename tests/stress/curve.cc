@@ -1,9 +1,11 @@
 #include "tests/stress/curve.h"
 
+#include <fcntl.h>
 #include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cinttypes>
 #include <cstring>
 
@@ -24,26 +26,19 @@ double MiB(uint64_t bytes) { return static_cast<double>(bytes) / 1048576.0; }
 }  // namespace
 
 uint64_t ResidentBytes() {
-  std::FILE* const file = std::fopen("/proc/self/statm", "re");
-  if (file == nullptr) return 0;
+  // It stays open, because no descriptor may be free later. Each process of a
+  // run is forked before its first call.
+  static const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  std::array<char, 128> text = {};
   uint64_t size = 0;
   uint64_t resident = 0;
-  const int read = std::fscanf(file, "%" SCNu64 " %" SCNu64, &size, &resident);
-  std::fclose(file);
-  return read == 2 ? resident * static_cast<uint64_t>(sysconf(_SC_PAGESIZE))
-                   : 0;
-}
-
-uint64_t MostResidentBytes() {
-  std::FILE* const file = std::fopen("/proc/self/status", "re");
-  if (file == nullptr) return 0;
-  char line[256];
-  uint64_t kib = 0;
-  while (std::fgets(line, sizeof line, file) != nullptr) {
-    if (std::sscanf(line, "VmHWM: %" SCNu64, &kib) == 1) break;
+  uint64_t shared = 0;
+  if (::pread(file, text.data(), text.size() - 1, 0) <= 0 ||
+      std::sscanf(text.data(), "%" SCNu64 " %" SCNu64 " %" SCNu64, &size,
+                  &resident, &shared) != 3) {
+    return 0;
   }
-  std::fclose(file);
-  return kib * 1024;
+  return (resident - shared) * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
 Curve::Curve(const Session& session, Tally& tally)
@@ -83,13 +78,24 @@ Metrics Curve::NoteEngine(const Lease& lease) {
   return now;
 }
 
-void Curve::Sample() {
+uint64_t Curve::CheckMemory() {
   // Less than before: what the program had is partly gone.
   const uint64_t all = ResidentBytes();
-  const Point point{seconds(), all > baseline_ ? all - baseline_ : 0};
+  const uint64_t grown = all > baseline_ ? all - baseline_ : 0;
+  tally_.NoteMemory(grown);
+  const Flags& flags = session_.flags();
+  const uint64_t promised = flags.memory_budget / 2 * 3 + 2 * flags.value_size;
+  if (flags.memory_budget != 0 && grown > promised) {
+    Report({"the memory of the process", "",
+            absl::StrFormat("at most %.1f MiB", MiB(promised)),
+            absl::StrFormat("%.1f MiB after %.0f s", MiB(grown), seconds())});
+  }
+  return grown;
+}
+
+void Curve::Sample() {
+  const Point point{seconds(), CheckMemory()};
   points_.push_back(point);
-  const uint64_t most = MostResidentBytes();
-  tally_.NoteMemory(most > baseline_ ? most - baseline_ : 0);
   const Metrics metrics = NoteEngine(session_.Peek());
   if (file_ != nullptr) WriteRow(point, metrics);
   ShowProgress(point, metrics);

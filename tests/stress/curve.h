@@ -1,8 +1,7 @@
 // Curve writes down, each second, how much memory the process has and what the
 // engine says that it is for, and draws it.
 //
-// What the process had before the database was opened (the oracle above all, in
-// full use) is taken off everywhere.
+// What the process had before the database was opened is taken off everywhere.
 #ifndef LISSOM_TESTS_STRESS_CURVE_H_
 #define LISSOM_TESTS_STRESS_CURVE_H_
 
@@ -19,9 +18,9 @@
 
 namespace lissom::stress {
 
-// Resident bytes of this process: now, and at the most so far.
+// The resident bytes of this process, without mapped files and shared memory.
+// Mapped tables belong to the kernel's cache, and the oracle is shared memory.
 uint64_t ResidentBytes();
-uint64_t MostResidentBytes();
 
 class Curve {
  public:
@@ -33,6 +32,9 @@ class Curve {
 
   // Once a second, by one thread.
   void Sample();
+  // Notes the memory of this moment, and returns it. Ends the run if it is more
+  // than DBOptions::memory_budget promises. Thread-safe.
+  uint64_t CheckMemory();
   // The engine's counts up to now, to be called before the database is closed.
   // Thread-safe. Returns them all.
   Metrics NoteEngine(const Lease& lease) ABSL_LOCKS_EXCLUDED(mu_);

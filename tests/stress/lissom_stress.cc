@@ -1,8 +1,10 @@
 // lissom_stress does everything at once to one database, in real threads on
 // real files, for as long as it is told to, and checks every single answer
 // against an oracle. With --crash_every the load is killed with -9 again and
-// again, and nothing acknowledged may be missing. With --memory_budget it shows
-// what the process' memory does meanwhile.
+// again, and nothing acknowledged may be missing. With --memory_budget it
+// checks the promised bound on the memory of the process. It then also holds
+// most file descriptors itself, and more databases share the budget
+// (tenants.h).
 //
 //   lissom_stress --duration=60 --seed=7
 //   lissom_stress --duration=1200 --memory_budget=268435456 --keys=1000000

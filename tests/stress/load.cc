@@ -1,5 +1,8 @@
 #include "tests/stress/load.h"
 
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -17,20 +20,37 @@
 #include "tests/stress/session.h"
 #include "tests/stress/stage.h"
 #include "tests/stress/temporary_family.h"
+#include "tests/stress/tenants.h"
 #include "tests/stress/upkeep.h"
 #include "tests/stress/worker.h"
 #include "tests/support/packed_tables.h"
+#include "util/os/posix_descriptor.h"
 #include "util/random.h"
 #include "util/threads/mutex.h"
 
 namespace lissom::stress {
 namespace {
 
-// A thread that calls `sample` once a second until this is destroyed.
+// Takes all file descriptors but `left`, as a server does with its connections.
+std::vector<Descriptor> TakeDescriptors(size_t left) {
+  rlimit limit{};
+  getrlimit(RLIMIT_NOFILE, &limit);
+  limit.rlim_cur = std::min<rlim_t>(limit.rlim_cur, 1024);
+  setrlimit(RLIMIT_NOFILE, &limit);
+  std::vector<Descriptor> taken;
+  while (taken.emplace_back(dup(STDERR_FILENO)).open()) {
+  }
+  for (size_t i = 0; i <= left && !taken.empty(); ++i) taken.pop_back();
+  return taken;
+}
+
+// A thread that calls `sample` after each `interval` until this is destroyed.
 class Sampler {
  public:
-  explicit Sampler(std::function<void()> sample)
-      : sample_(std::move(sample)), thread_([this] { Run(); }) {}
+  Sampler(absl::Duration interval, std::function<void()> sample)
+      : interval_(interval),
+        sample_(std::move(sample)),
+        thread_([this] { Run(); }) {}
   ~Sampler() {
     {
       MutexLock lock(mu_);
@@ -48,10 +68,11 @@ class Sampler {
         MutexUnlock unlock(mu_);
         sample_();
       }
-      if (!done_) ended_.WaitFor(mu_, absl::Seconds(1));
+      if (!done_) ended_.WaitFor(mu_, interval_);
     }
   }
 
+  const absl::Duration interval_;
   const std::function<void()> sample_;
   Mutex mu_;
   CondVar ended_;
@@ -79,16 +100,23 @@ class Load {
   }
 
   void Run() {
+    std::vector<Descriptor> taken;
     if (plan_.flags.memory_budget != 0) {
+      // Only this kind of run has no read-only databases, whose tables must
+      // keep their descriptors.
+      taken = TakeDescriptors(7 * (1 + Tenants::kDatabases) +
+                              2 * (workers_.size() + Tenants::kDatabases));
       std::printf(
-          "memory before the database was opened, oracle and all: "
+          "memory before the database was opened: "
           "%.1f MiB; it is taken off below\n",
           static_cast<double>(curve_->baseline()) / 1048576.0);
     }
     session_.SkipRounds(life_ * 1000);
     session_.Open(workers_.size());
     {
-      Sampler sampler([this] { curve_->Sample(); });
+      Sampler sampler(absl::Seconds(1), [this] { curve_->Sample(); });
+      Sampler checker(absl::Milliseconds(20),
+                      [this] { curve_->CheckMemory(); });
       if (life_ > 0) CheckAllAndRestart(stage_, *session_.Peek().db);
       CheckOtherFamilies();
       Fill();
@@ -131,10 +159,12 @@ class Load {
   // Closes now and then, in the midst of everything or at rest.
   void WorkUntil(double seconds) {
     std::optional<Neighbours> neighbours;
-    // With a budget, the run measures the memory of one database.
+    std::thread tenants;
     if (plan_.flags.memory_budget == 0) {
       neighbours.emplace(plan_.flags.scratch() + "/neighbours", random_.Next(),
                          plan_.shared.tally);
+    } else {
+      tenants = std::thread(&Load::RunTenants, this, seconds, random_.Next());
     }
     std::vector<std::thread> threads;
     InAllWorkers([](Worker& worker, size_t) { worker.Run(); }, &threads);
@@ -149,6 +179,18 @@ class Load {
     session_.Stop();
     CancelCompactions();
     for (std::thread& thread : threads) thread.join();
+    if (tenants.joinable()) tenants.join();
+  }
+
+  // During the first half of the time, one database has the budget to itself.
+  void RunTenants(double seconds, uint64_t seed) {
+    SleepUntil(seconds / 2);
+    const Tenants tenants({.directory = plan_.flags.scratch() + "/tenants",
+                           .resources = session_.resources(),
+                           .seed = seed,
+                           .duration = absl::Seconds(seconds / 2)},
+                          plan_.shared.tally);
+    SleepUntil(seconds);
   }
 
   void SleepUntil(double seconds) const {

@@ -54,7 +54,9 @@ class Neighbour {
 
   void Change(Random& random) {
     const WriteOptions how = {.disable_wal = random.OneIn(2)};
-    for (uint64_t left = random.Uniform(200); left > 0; --left) {
+    const bool are_large = random.OneIn(20);
+    for (uint64_t left = random.Uniform(are_large ? 10 : 200); left > 0;
+         --left) {
       const std::string key = absl::StrCat(random.Uniform(1000));
       if (random.OneIn(5)) {
         model_.erase(key);
@@ -63,7 +65,7 @@ class Neighbour {
       }
       std::string& value = model_[key];
       value = absl::StrCat(random.Next());
-      value.append(random.Uniform(2000), 'v');
+      value.append(random.Uniform(are_large ? 300'000 : 2000), 'v');
       RequireOk("Put", path_, db_->Put(how, key, value));
     }
     if (random.OneIn(4)) {

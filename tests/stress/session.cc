@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "lissom/rate_limiter.h"
+#include "lissom/resource_manager.h"
 #include "tests/stress/accounts.h"
 #include "tests/stress/violation.h"
 #include "tests/support/operations/junk_filter.h"
@@ -88,7 +90,8 @@ std::string OptionsText(const Options& drawn) {
       ToAbsl(BytesText(o.target_file_size_base)), ", blocks ", o.block_size,
       ", jobs ", o.max_background_jobs, ", parts ", o.max_subcompactions,
       ", blobs from ", o.min_blob_size, o.map_wal ? ", mapped log" : "",
-      o.map_tables ? ", mapped tables" : "", ", zstd");
+      o.map_tables ? ", mapped tables" : "",
+      o.rate_limiter != nullptr ? ", rate limiter" : "", ", zstd");
   for (const Compression& c : o.compression) {
     const std::string level = c.packs_values() ? "auto"
                               : c.automatic()  ? "frames"
@@ -119,6 +122,12 @@ Session::Session(const Flags& flags, Oracle& oracle, Tally& tally)
   read_only_options_.memory_budget = 8 * kMiB;
   read_only_options_.info_log = std::make_shared<NullLogger>();
   SetOperators(&read_only_options_);
+  if (flags.memory_budget == 0) return;
+  auto resources = ResourceManager::Create(flags.memory_budget);
+  if (!resources.ok()) {
+    Report({"--memory_budget", "", "OK", resources.status().ToString()});
+  }
+  resources_ = *std::move(resources);
 }
 
 Options Session::DrawOptions(uint64_t round) const {
@@ -145,7 +154,7 @@ Options Session::DrawOptions(uint64_t round) const {
   options.map_wal = random.OneIn(2);
   options.map_tables = random.OneIn(2);
   if (flags_.memory_budget != 0) {
-    options.memory_budget = flags_.memory_budget;
+    options.resources = resources_;
   } else {
     DrawSmallSizes(random, &options);
     if (flags_.packed != 0 || random.OneIn(4)) AllowPackedValues(&options);
@@ -153,6 +162,10 @@ Options Session::DrawOptions(uint64_t round) const {
   SetOperators(&options);
   if (random.OneIn(2)) {
     options.column_families.begin()->second.expire_after = absl::Hours(10'000);
+  }
+  if (random.OneIn(3)) {
+    options.rate_limiter =
+        *RateLimiter::NewTokenBucket((32 * kMiB) << random.Uniform(3));
   }
   return options;
 }

@@ -65,6 +65,10 @@ class Session {
   // Null while closed.
   Lease Peek() const ABSL_LOCKS_EXCLUDED(mu_);
   const Flags& flags() const { return flags_; }
+  // Has the memory of --memory_budget. Null: that flag is not set.
+  const std::shared_ptr<ResourceManager>& resources() const {
+    return resources_;
+  }
   // Of a reader beside the writer: little memory.
   const Options& ReadOnlyOptions() const { return read_only_options_; }
 
@@ -78,6 +82,7 @@ class Session {
   Oracle& oracle_;
   Tally& tally_;
   Options read_only_options_;
+  std::shared_ptr<ResourceManager> resources_;
 
   mutable Mutex mu_;
   CondVar changed_;
