@@ -159,7 +159,7 @@ class WriteLogs {
   std::atomic<uint64_t> older_bytes_{0};  // Changes under mu_.
 
   Mutex close_mu_;  // Held by CloseSynced, during I/O. Taken before mu_.
-  Mutex mu_;  // No other lock is taken under it, except in Await.
+  Mutex mu_;        // No other lock is taken under it, except in Await.
   CondVar synced_;
   // The logs before the current one, oldest first. Those below release_below_
   // are released. A thread that uses one of the others holds a shared_ptr to

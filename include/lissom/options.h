@@ -118,7 +118,10 @@ struct DBOptions {
   // It does not include memory that your own calls hold: batches, the values
   // that reads return, and, for each iterator, one entry from each level-0
   // table. With a custom comparator, long keys need more memory, because the
-  // first and last key of each table stay in memory.
+  // first and last key of each table stay in memory. Range deletes are another
+  // exception: each takes up to 1 KB of the memtable, so one batch with a
+  // million of them needs about 1.2 GB until it is flushed, whatever the
+  // budget.
   //
   // If unset, the budget is 25% of the memory available to the process, between
   // 64 MiB and 8 GiB, or more if the sizes that you set need more. The
@@ -172,7 +175,10 @@ struct DBOptions {
   // These count towards the shared half, but tables always get at least 25% of
   // the descriptors that remain after subtracting them from the process's
   // limit. If lissom cannot open one of its files because no descriptor is
-  // free, it closes idle tables of any writable database and tries again.
+  // free, it closes idle tables of any writable database and tries again, for
+  // about a second at most. While the process has fewer than 64 free
+  // descriptors (or 25% of a limit below 256), writable databases open their
+  // tables for each read instead of keeping them open.
   std::optional<int> max_open_files;
 
   // Limits how fast flushes and compactions write SSTables

@@ -14,6 +14,10 @@
 //   stay in it.
 // - When the memtables of all databases together use too much memory, large and
 //   old ones are flushed, even if their database is idle.
+// - If the flushes fall behind and the memtables exceed memtable_limit(), a
+//   database that holds more than its equal share of that limit flushes its
+//   memtables, and its writes wait for that. The other databases continue, so
+//   memtables can reach about twice the limit. The cache shrinks meanwhile.
 // - Memory that a flush frees is reused for the next memtable of any database,
 //   or makes room for the cache. If neither needs it within seconds, it is
 //   returned to the operating system.
