@@ -97,6 +97,11 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version,
           static_cast<double>(options.hard_pending_compaction_bytes_limit))};
 }
 
+FamilyThrottle& Keyspace::throttle() {
+  if (throttle_ == nullptr) throttle_ = std::make_unique<FamilyThrottle>();
+  return *throttle_;
+}
+
 // --- Memtables --------------------------------------------------------------
 
 size_t Keyspace::active_bytes() const {
@@ -148,13 +153,12 @@ bool Keyspace::HasRoomFor(size_t bytes) const {
 
 void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,
                     uint64_t next_log_number, Ref<const Memtable> next) {
+  size_t& usual = throttle().table_bytes;
+  usual = usual == 0 ? active_bytes() : (usual + active_bytes()) / 2;
   sealed_.insert(sealed_.begin(), Sealed{.memtable = active_,
                                          .next_log_number = next_log_number,
                                          .last_sequence = last_sequence,
                                          .has_unlogged = has_unlogged});
-  const size_t bytes = active_bytes();
-  throttle_.table_bytes =
-      throttle_.table_bytes == 0 ? bytes : (throttle_.table_bytes + bytes) / 2;
   is_full_ = false;
   active_ = std::move(next);
   PublishView();
@@ -207,8 +211,9 @@ void Keyspace::Show(VersionSet::Flushed current) {
       !current_options_.disable_auto_compactions &&
       std::cmp_greater_equal(
           tables, current_options_.level0_file_num_compaction_trigger);
-  if (is_due || throttle_.level0.is_due())
-    throttle_.level0.Note(metrics_.Now(), tables, is_due);
+  if (is_due || (throttle_ != nullptr && throttle_->level0.is_due())) {
+    throttle().level0.Note(metrics_.Now(), tables, is_due);
+  }
   std::vector<Ref<const Memtable>> memtables;
   if (active_) memtables.push_back(active_);
   for (const Sealed& sealed : sealed_) {

@@ -112,7 +112,8 @@ class Keyspace {
   // For writes with `low_pri`, the pressure begins at half of the limits.
   Pressure PressureOf(const Version& version,
                       bool low_pri = false) const LISSOM_DB_LOCKED;
-  FamilyThrottle& throttle() LISSOM_DB_LOCKED { return throttle_; }
+  // Allocated at its first use, because most of many families never need it.
+  FamilyThrottle& throttle() LISSOM_DB_LOCKED;
   // Writes to this family must wait until its active memtable is sealed.
   void NoteFull() LISSOM_DB_LOCKED { is_full_ = true; }
   bool is_full() const LISSOM_DB_LOCKED { return is_full_; }
@@ -199,7 +200,7 @@ class Keyspace {
   std::vector<CompressionStep> steps_ ABSL_GUARDED_BY(db_mutex);  // To come.
   std::atomic<size_t> write_buffer_size_;  // Relaxed: only a number.
   bool is_full_ ABSL_GUARDED_BY(db_mutex) = false;
-  FamilyThrottle throttle_ ABSL_GUARDED_BY(db_mutex);
+  std::unique_ptr<FamilyThrottle> throttle_ ABSL_GUARDED_BY(db_mutex);
   CompactionScheduler compactions_ ABSL_GUARDED_BY(db_mutex);
   Reader reader_;  // Only Publish needs mu_.
 };

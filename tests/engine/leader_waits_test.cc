@@ -163,7 +163,7 @@ TEST_F(LeaderWaits, AFamilyWaitsForTheManifestWhileWritesGoOn) {
   EXPECT_OK(db_->Put(kHasty, "key", ""));
 }
 
-TEST_F(LeaderWaits, AFlushThatWaitsForRoomStalls) {
+TEST_F(LeaderWaits, WritesContinueWhileAFlushWaitsForRoom) {
   HoldFlush(IoContext::Kind::kTable);
   for (int sealed = 1; sealed < 3; ++sealed) {
     ASSERT_OK(db_->Put({}, "key", ""));
@@ -171,7 +171,10 @@ TEST_F(LeaderWaits, AFlushThatWaitsForRoomStalls) {
   }
   ASSERT_OK(db_->Put({}, "key", ""));
   Begin([&] { return db_->Flush(); });
-  ExpectStall(StallCause::kMemtables);
+  EXPECT_OK(db_->Put(kHasty, "later", ""));
+  EXPECT_OK(db_->Put(kBrief, "later", ""));
+  Release();
+  EXPECT_EQ(Stalls(), 0u);
 }
 
 TEST_F(LeaderWaits, ASealThatWaitsForTheManifestStalls) {
