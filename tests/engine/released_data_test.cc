@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -98,6 +99,14 @@ void Configure(const std::string& order, const std::string& merge,
   family.merge_operator = operators.at(merge);
 }
 
+// A field that this test does not know would not be checked.
+bool IsKnownField(std::string_view name) {
+  const std::set<std::string_view> known = {
+      "beside", "compacts", "expiries", "feed",    "gaps",  "id",
+      "ingest", "kept",     "now",      "refused", "saved", "sequence"};
+  return known.contains(name);
+}
+
 std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
   std::map<std::string, Sample> samples;
   std::ifstream file(folder / "digests.txt");
@@ -118,6 +127,7 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
     family.has_prefixes = words.at(6) != "by-length";
     for (size_t i = 8; i < words.size(); ++i) {
       const size_t sign = words[i].find('=');
+      EXPECT_TRUE(IsKnownField(words[i].substr(0, sign))) << words[i];
       family.fields[words[i].substr(0, sign)] = words[i].substr(sign + 1);
     }
     // Saved options bring back all but an order of the program's own.
@@ -369,6 +379,17 @@ void ExpectFields(DB& db, const ColumnFamily& family, const std::string& name,
   }
 }
 
+// An automatic compaction copies packed values, while CompactRange decodes them
+// and writes frames. So the samples with packed values get both.
+void CompactLevel0Automatically(DB& db, const ColumnFamily& family) {
+  ASSERT_OK(
+      db.SetOptions(family, {{"level0_file_num_compaction_trigger", "1"}}));
+  ASSERT_OK(db.WaitForIdle());
+  const absl::StatusOr<Metrics> metrics = db.GetMetrics(family);
+  ASSERT_OK(metrics);
+  EXPECT_EQ(metrics->levels[0].tables, 0);
+}
+
 void ExpectWhole(const std::string& path, const Sample& sample,
                  Opening opening) {
   Options options = sample.options;
@@ -376,6 +397,11 @@ void ExpectWhole(const std::string& path, const Sample& sample,
   const absl::StatusOr<std::unique_ptr<DB>> opened =
       opening == Opening::kReadOnly ? DB::OpenReadOnly(options, path)
                                     : DB::Open(options, path);
+  if (sample.families.at("default").fields.contains("refused")) {
+    EXPECT_EQ(opened.status().code(), absl::StatusCode::kDataLoss)
+        << opened.status();
+    return;
+  }
   ASSERT_EQ(opened.status(), absl::OkStatus());
   DB& db = **opened;
   EXPECT_EQ(db.ColumnFamilyNames().size(), sample.families.size());
@@ -383,6 +409,9 @@ void ExpectWhole(const std::string& path, const Sample& sample,
     SCOPED_TRACE(name);
     const absl::StatusOr<ColumnFamily> family = db.GetColumnFamily(name);
     ASSERT_EQ(family.status(), absl::OkStatus());
+    if (opening == Opening::kMapped && expected.fields.contains("compacts")) {
+      CompactLevel0Automatically(db, *family);
+    }
     if (opening == Opening::kCompacted) {
       EXPECT_EQ(db.CompactRange({.rewrite_last_level = true}, *family,
                                 std::nullopt, std::nullopt),
@@ -390,9 +419,7 @@ void ExpectWhole(const std::string& path, const Sample& sample,
     }
     const bool has_probes = expected.figures.size() == 4;
     EXPECT_EQ(FiguresOf(db, *family, has_probes), expected.figures);
-    if (opening == Opening::kReadOnly) {
-      ExpectScansAgree(db, *family, expected.has_prefixes);
-    }
+    ExpectScansAgree(db, *family, expected.has_prefixes);
     ExpectFields(db, *family, name, expected, opening);
   }
   EXPECT_EQ(db.VerifyChecksums(), absl::OkStatus());
@@ -505,6 +532,8 @@ TEST(ReleasedData, OfVersion030OpenWhole) { ExpectAllWhole("format-0.3", 14); }
 TEST(ReleasedData, OfVersion040OpenWhole) { ExpectAllWhole("format-0.4", 11); }
 
 TEST(ReleasedData, OfVersion050OpenWhole) { ExpectAllWhole("format-0.5", 19); }
+
+TEST(ReleasedData, OfVersion060OpenWhole) { ExpectAllWhole("format-0.6", 23); }
 
 }  // namespace
 }  // namespace lissom::released_data_test

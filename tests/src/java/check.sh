@@ -36,7 +36,8 @@ step_unit() {
   libraries=$lissom_jar:$(junit_jar)
   compile_java "$work/unit" "$libraries" "$here/org"
   timeout --foreground 20m java "${quick_jvm[@]}" -Xcheck:jni -ea -XX:ErrorFile="$work/crash.log" \
-    -Dlissom.rocksdb.jars="$references" -cp "$work/unit:$libraries" \
+    -Dlissom.rocksdb.jars="$references" -Dlissom.released.data="$root/tests/testdata/released" \
+    -cp "$work/unit:$libraries" \
     org.junit.platform.console.ConsoleLauncher execute \
     --scan-class-path "$work/unit" --fail-if-no-tests --disable-banner --details=summary 2>&1 |
     tee "$work/unit.log"

@@ -61,6 +61,8 @@ class ReleasedTest(InDirectory):
             self.check_new_values_expire(db)
             if "add" in expected["families"]:
                 self.check_operators(db)
+            for name in expected["families"].keys() - {"add", "short"}:
+                self.check_new_writes(db.family(name), name == "reverse")
 
     def check_entries(self, family: lissom.Family,
                       expected: list[int | str]) -> None:
@@ -97,6 +99,16 @@ class ReleasedTest(InDirectory):
         for key, value in dict(append.items()).items():
             append.merge(key, b"more")
             self.assertEqual(append[key], value + b";more")
+
+    def check_new_writes(self, family: lissom.Family, reverse: bool) -> None:
+        model = dict(family.items())
+        for key in KEYS[::7]:
+            family[key] = model[key] = b"new " + key
+        for key in KEYS[::11]:
+            family.delete(key)
+            model.pop(key, None)
+        self.assertEqual(list(family.items()),
+                         sorted(model.items(), reverse=reverse))
 
     def test_a_database_of_a_killed_process(self) -> None:
         shutil.copytree(self.samples / "python-killed", "db")
@@ -143,6 +155,10 @@ class Released050Test(ReleasedTest):
             self.assertEqual(list(db), sorted(KEYS, reverse=True))
             for key in KEYS:
                 self.assertEqual(db.counter(key), len(key) - 5)
+
+
+class Released060Test(Released050Test):
+    samples = RELEASED / "format-0.6/bindings"
 
 
 if __name__ == "__main__":

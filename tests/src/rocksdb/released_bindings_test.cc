@@ -1,11 +1,13 @@
 // What releases wrote through RocksDB's C functions opens whole through them.
 // The samples are in tests/testdata/released, whose README describes them. The
 // Python test of this name checks their times of expiry.
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,6 +30,7 @@ using c_helpers::ErrorOf;
 using c_helpers::Keep;
 using c_helpers::Owned;
 using c_helpers::ValueOf;
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using Entries = std::vector<std::pair<std::string, std::string>>;
 using Handle = rocksdb_column_family_handle_t;
@@ -98,6 +101,20 @@ std::vector<std::string> AllKeys() {
   return keys;
 }
 
+// Returns the entries in the order of the column family.
+Entries Sorted(const std::string& family,
+               const std::map<std::string, std::string>& values) {
+  Entries entries(values.begin(), values.end());
+  if (family == "reverse") std::ranges::reverse(entries);
+  if (family == "by-length") {
+    std::ranges::sort(entries, [](const auto& a, const auto& b) {
+      return ShorterFirst(nullptr, a.first.data(), a.first.size(),
+                          b.first.data(), b.first.size()) < 0;
+    });
+  }
+  return entries;
+}
+
 class ReleasedCDatabase : public testing::TestWithParam<std::string> {
  protected:
   ~ReleasedCDatabase() override {
@@ -154,6 +171,9 @@ class ReleasedCDatabase : public testing::TestWithParam<std::string> {
               rocksdb_options_get_max_write_buffer_number(each[i]), ", ",
               rocksdb_options_get_num_levels(each[i]), ", ",
               rocksdb_options_get_write_buffer_size(each[i]), "]")));
+      if (std::string_view(names[i]) == "default") {
+        ExpectPrefixesOfSixBytes(each[i]);
+      }
     }
     rocksdb_load_latest_options_destroy(database, names, each, count);
   }
@@ -172,6 +192,9 @@ class ReleasedCDatabase : public testing::TestWithParam<std::string> {
         EXPECT_THAT(expected, HasSubstr(Digest(name, entries)));
         ExpectGetsAgree(family, entries);
       }
+    }
+    for (const auto& [name, family] : families_) {
+      if (name != "short") ExpectNewWritesInOrder(name, family);
     }
   }
 
@@ -249,6 +272,51 @@ class ReleasedCDatabase : public testing::TestWithParam<std::string> {
     rocksdb_close(std::exchange(db_, nullptr));
   }
 
+  // With the saved prefix extractor, a scan ends where the prefix changes.
+  void ExpectPrefixesOfSixBytes(const rocksdb_options_t* saved) {
+    rocksdb_t* opened = nullptr;
+    ASSERT_EQ(ErrorOf([&](char** e) {
+                opened = rocksdb_open_for_read_only(saved, path_.c_str(), 0, e);
+              }),
+              "");
+    const auto db = Owned(opened, &rocksdb_close);
+    const auto read =
+        Owned(rocksdb_readoptions_create(), &rocksdb_readoptions_destroy);
+    rocksdb_readoptions_set_prefix_same_as_start(read.get(), 1);
+    const auto it = Owned(rocksdb_create_iterator(db.get(), read.get()),
+                          &rocksdb_iter_destroy);
+    std::set<std::string> prefixes;
+    for (rocksdb_iter_seek(it.get(), "key190", 6); rocksdb_iter_valid(it.get());
+         rocksdb_iter_next(it.get())) {
+      size_t size = 0;
+      const char* const key = rocksdb_iter_key(it.get(), &size);
+      prefixes.emplace(key, std::min<size_t>(size, 6));
+    }
+    EXPECT_EQ(ErrorOf(rocksdb_iter_get_error, it.get()), "");
+    EXPECT_THAT(prefixes, ElementsAre("key190"));
+  }
+
+  void ExpectNewWritesInOrder(const std::string& name, Handle* family) {
+    const Entries before = Scan(family);
+    std::map<std::string, std::string> values(before.begin(), before.end());
+    const std::vector<std::string> keys = AllKeys();
+    for (size_t i = 0; i < keys.size(); i += 7) {
+      const std::string& key = keys[i];
+      if (i % 3 == 0) {
+        values.erase(key);
+        ASSERT_EQ(ErrorOf(rocksdb_delete_cf, db_, write_, family, key.data(),
+                          key.size()),
+                  "");
+      } else {
+        const std::string& value = values[key] = absl::StrCat(10'000'000 + i);
+        ASSERT_EQ(ErrorOf(rocksdb_put_cf, db_, write_, family, key.data(),
+                          key.size(), value.data(), value.size()),
+                  "");
+      }
+    }
+    EXPECT_EQ(Scan(family), Sorted(name, values)) << name;
+  }
+
   Entries Scan(Handle* family) {
     const auto it = Owned(rocksdb_create_iterator_cf(db_, read_, family),
                           &rocksdb_iter_destroy);
@@ -324,7 +392,8 @@ TEST_P(ReleasedCDatabase, WithATtlIsRestoredWhole) {
 }
 
 INSTANTIATE_TEST_SUITE_P(, ReleasedCDatabase,
-                         testing::Values("format-0.4", "format-0.5"));
+                         testing::Values("format-0.4", "format-0.5",
+                                         "format-0.6"));
 
 }  // namespace
 }  // namespace lissom::released_bindings_test

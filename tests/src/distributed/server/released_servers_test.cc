@@ -1,5 +1,5 @@
-// What lissomd 0.3.0 and 0.4.0 stored gives the same answers to Redis clients
-// today. The samples are cluster-2 to cluster-4 in tests/testdata/released,
+// What lissomd 0.3.0 to 0.6.0 stored gives the same answers to Redis clients
+// today. The samples are cluster-2 to cluster-5 in tests/testdata/released,
 // whose README describes them. Their addresses are part of the data, so the
 // servers of a cluster meet over a network in memory, and only their ports for
 // clients are real.
@@ -386,7 +386,7 @@ class ReleasedServers : public ::testing::TestWithParam<std::string> {
 TEST_P(ReleasedServers, ThatWereStoppedHaveTheirMapAndKeys) {
   const std::vector<Key> keys = Copy("stopped");
   ASSERT_EQ(Start({1, 3, 4, 5}), absl::OkStatus());
-  ExpectAllKeys(port(1), keys);
+  for (const int number : {1, 3, 4}) ExpectAllKeys(port(number), keys);
 
   const std::shared_ptr<const cluster::Map> map = node(1).map();
   EXPECT_EQ(map->copies, 3);
@@ -409,6 +409,7 @@ TEST_P(ReleasedServers, ThatWereKilledTakeChangesANewServerAndASweep) {
   ASSERT_EQ(node(6).AwaitSettled(kWaitTimeout), absl::OkStatus());
   ASSERT_EQ(Sweep(6), absl::OkStatus());
   ExpectAllKeys(port(6), keys);
+  ExpectAllKeys(port(5), keys);  // The spare forwards all commands.
 }
 
 // Server 3 has missed the last writes, so each of them is on one disk only.
@@ -416,6 +417,12 @@ TEST_P(ReleasedServers, ThatWereKilledHaveAllKeysWithoutAThirdCopy) {
   const std::vector<Key> keys = Copy("killed");
   ASSERT_EQ(Start({3, 4}), absl::OkStatus());
   ExpectAllKeys(port(3), keys);
+}
+
+TEST_P(ReleasedServers, ThatWereKilledHaveAllKeysWithoutTheLastServer) {
+  const std::vector<Key> keys = Copy("killed");
+  ASSERT_EQ(Start({1, 3}), absl::OkStatus());
+  ExpectAllKeys(port(1), keys);
 }
 
 TEST_P(ReleasedServers, HaveMadeABackupThatRestores) {
@@ -446,6 +453,28 @@ INSTANTIATE_TEST_SUITE_P(OfVersion040, ReleasedServers,
                          ::testing::Values("cluster-3"));
 INSTANTIATE_TEST_SUITE_P(OfVersion050, ReleasedServers,
                          ::testing::Values("cluster-4"));
+INSTANTIATE_TEST_SUITE_P(OfVersion060, ReleasedServers,
+                         ::testing::Values("cluster-5"));
+
+// Two of the three directories have each acknowledged write, so the third one
+// must not be needed to make up for something that an upgrade has lost.
+class ReleasedPair : public ReleasedServers {
+ protected:
+  void ExpectAllKeysWithOnly(int first, int second) {
+    const std::vector<Key> keys = Copy("stopped");
+    ASSERT_OK(Start({first, second}));
+    ExpectAllKeys(port(first), keys);
+  }
+};
+
+TEST_P(ReleasedPair, HasAllKeysWithoutServer1) { ExpectAllKeysWithOnly(3, 4); }
+
+TEST_P(ReleasedPair, HasAllKeysWithoutServer3) { ExpectAllKeysWithOnly(1, 4); }
+
+TEST_P(ReleasedPair, HasAllKeysWithoutServer4) { ExpectAllKeysWithOnly(1, 3); }
+
+INSTANTIATE_TEST_SUITE_P(OfVersion060, ReleasedPair,
+                         ::testing::Values("cluster-5"));
 
 class ReleasedMajority : public ReleasedServers {};
 
@@ -461,6 +490,8 @@ INSTANTIATE_TEST_SUITE_P(OfVersion040, ReleasedMajority,
                          ::testing::Values("cluster-3"));
 INSTANTIATE_TEST_SUITE_P(OfVersion050, ReleasedMajority,
                          ::testing::Values("cluster-4"));
+INSTANTIATE_TEST_SUITE_P(OfVersion060, ReleasedMajority,
+                         ::testing::Values("cluster-5"));
 
 // A server that is alone may change its address, so the real program runs.
 class ReleasedSingleServer : public ::testing::TestWithParam<std::string> {
@@ -508,13 +539,16 @@ TEST_P(ReleasedSingleServer, IsRefusedAsACheckpoint) {
 }
 
 INSTANTIATE_TEST_SUITE_P(, ReleasedSingleServer,
-                         ::testing::Values("cluster-3", "cluster-4"));
+                         ::testing::Values("cluster-3", "cluster-4",
+                                           "cluster-5"));
 
 // Only the real program rejoins. Its ports are part of the data.
-TEST(ReleasedReplacedServer, HandsItsEventualWritesOverWhenItRejoins) {
+class ReleasedReplacedServer : public ::testing::TestWithParam<std::string> {};
+
+TEST_P(ReleasedReplacedServer, HandsItsEventualWritesOverWhenItRejoins) {
   const TemporaryDirectory scratch("released_servers_test");
-  std::filesystem::copy(absl::StrCat(kData, "cluster-4/replaced"),
-                        scratch.path(),
+  const std::string sample = GetParam() + "/replaced";
+  std::filesystem::copy(kData + sample, scratch.path(),
                         std::filesystem::copy_options::recursive);
   std::map<int, LissomdProcess> servers;
   const auto start = [&](int n, Words more) {
@@ -530,8 +564,16 @@ TEST(ReleasedReplacedServer, HandsItsEventualWritesOverWhenItRejoins) {
   ASSERT_NE(servers.at(3).ReadLineWith("is ready"), "");
   ASSERT_THAT(Client(7413).Call({"LISSOM", "WAIT", "120000"}),
               ElementsAre("OK"));
-  ExpectAllKeys(7411, KeysOf("cluster-4/replaced"));
+  ExpectAllKeys(7411, KeysOf(sample));
+  for (const auto& file : std::filesystem::directory_iterator(scratch.path())) {
+    const std::string extension = file.path().extension().string();
+    EXPECT_NE(extension, ".pending") << "the hand-over has not finished";
+    EXPECT_NE(extension, ".kept") << "some writes were not handed over";
+  }
 }
+
+INSTANTIATE_TEST_SUITE_P(, ReleasedReplacedServer,
+                         ::testing::Values("cluster-4", "cluster-5"));
 
 }  // namespace
 }  // namespace lissom::server::released_servers_test

@@ -131,14 +131,18 @@ TEST_F(ReleasedCluster, OfVersion040KnowsWhenItHasSwept) {
   }
 }
 
-TEST_F(ReleasedCluster, OfVersion040MakesABackupWhileItsSpareIsDown) {
-  Open("cluster-3/stopped");
+// The parameter is the feature level of the sample.
+class ReleasedSpare : public ReleasedCluster,
+                      public testing::WithParamInterface<FeatureLevel> {};
+
+TEST_P(ReleasedSpare, MayBeDownDuringABackup) {
+  Open(absl::StrCat("cluster-", GetParam(), "/stopped"));
   ASSERT_NO_FATAL_FAILURE(Start());
   for (const auto& [number, node] : nodes_) {
     ASSERT_OK(node->AwaitReady(absl::Minutes(3)));
   }
   const std::shared_ptr<const Map> map = nodes_[1]->map();
-  EXPECT_GE(map->level, kThirdLevel);
+  EXPECT_GE(map->level, GetParam());
   ASSERT_EQ(map->servers.size(), 5);
   EXPECT_TRUE(map->servers[4].never_had_data);
 
@@ -150,6 +154,10 @@ TEST_F(ReleasedCluster, OfVersion040MakesABackupWhileItsSpareIsDown) {
   ASSERT_OK(missing_parts);
   EXPECT_THAT(*missing_parts, testing::IsEmpty());
 }
+
+INSTANTIATE_TEST_SUITE_P(, ReleasedSpare,
+                         testing::Values(kThirdLevel, kFourthLevel,
+                                         kFifthLevel));
 
 }  // namespace
 }  // namespace lissom::cluster::released_cluster_test
