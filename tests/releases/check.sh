@@ -1,29 +1,32 @@
 #!/usr/bin/env bash
-# Tries today's programs together with the real releases 0.2.0 to 0.5.0:
+# Tries today's programs together with the real releases 0.2.0 to 0.6.0:
 #
-#   tests/releases/check.sh LISSOM LISSOMD WORKDIR
+#   tests/releases/check.sh LISSOM LISSOMD JAR WORKDIR
 #
 # - Each release reads and changes a database that today's program wrote, and the reverse.
 # - Each release refuses newer features by their names, and leaves the data as they are.
+# - A Java program that was compiled against the jar of 0.6.0 alternates between it and JAR.
 # - Clusters of each release are upgraded under load.
 #
 # The releases are built in WORKDIR (build.sh), where a later run finds them again.
 set -euo pipefail
-if [[ $# != 3 ]]; then
-  echo "usage: $0 LISSOM LISSOMD WORKDIR" >&2
+if [[ $# != 4 ]]; then
+  echo "usage: $0 LISSOM LISSOMD JAR WORKDIR" >&2
   exit 2
 fi
 here=$(cd "$(dirname -- "$0")" && pwd)
-mkdir -p "$3"
-work=$(cd "$3" && pwd)
+mkdir -p "$4"
+work=$(cd "$4" && pwd)
 declare -A cli=([main]=$(readlink -f -- "$1"))
-for release in 0.2.0 0.3.0 0.4.0 0.5.0; do cli[$release]=$work/$release/lissom; done
+for release in 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0; do cli[$release]=$work/$release/lissom; done
 new_server=$(readlink -f -- "$2")
+declare -A jar=([main]=$(readlink -f -- "$3") [0.6.0]=$work/0.6.0/lissom-rocksdbjni.jar)
 
 "$here/build.sh" 4cce767 "$work/0.2.0"
 "$here/build.sh" 2b468e7 "$work/0.3.0"
 "$here/build.sh" 40251b01 "$work/0.4.0"
 "$here/build.sh" a4af802f "$work/0.5.0"
+"$here/build.sh" e4e1a8fe "$work/0.6.0"
 
 # shellcheck source=tests/src/distributed/cluster/tasks/lib.sh
 source "$here/../src/distributed/cluster/tasks/lib.sh" "$new_server"
@@ -99,8 +102,8 @@ is_refused() {  # is_refused DATABASE FEATURE [VERSION]
   echo "$version refuses $1 because of $2, and changes nothing"
 }
 
-for writer in 0.2.0 0.3.0 0.4.0 0.5.0 main; do write_plain "$writer" "plain-$writer"; done
-for pair in {0.2.0,0.3.0,0.4.0,0.5.0}' main' 'main '{0.2.0,0.3.0,0.4.0,0.5.0}; do
+for writer in 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 main; do write_plain "$writer" "plain-$writer"; done
+for pair in 0.{2..6}.0' main' 'main '0.{2..6}.0; do
   read -r writer reader <<<"$pair"
   opens_whole "$reader" "plain-$writer" plain.tsv
   has "$reader" copy reversed.tsv --family reversed
@@ -171,10 +174,32 @@ as main compact fields --rewrite --compression frames >/dev/null
 for release in 0.4.0 0.5.0; do opens_whole "$release" fields fields.tsv; done
 echo "frames lead back from values with a dictionary, too"
 
+# 0.6.0 reads and writes both kinds of packed values. The rejection by 0.5.0 shows that they are packed.
+for pair in '0.6.0 main' 'main 0.6.0'; do
+  read -r writer reader <<<"$pair"
+  for name in large fields; do
+    written=packed-$name-$writer
+    as "$writer" load "$written" "$name.tsv" --create >/dev/null
+    is_refused "$written" 'packed values' 0.5.0
+    as "$writer" backup create "$written.backups" "$written" >/dev/null
+    as "$reader" backup restore "$written.backups" "$written.restored" >/dev/null
+    for database in "$written"{,.restored}; do opens_whole "$reader" "$database" "$name.tsv"; done
+
+    # The saved options make the reader pack new values, too. The writer then finds tables of both.
+    as "$reader" load "$written.restored" "$name.tsv" --format tsv >/dev/null
+    opens_whole "$writer" "$written.restored" "$name.tsv"
+    as "$reader" compact "$written" --rewrite >/dev/null
+    as "$reader" load "$written" "$name.tsv" --format tsv >/dev/null
+    is_refused "$written" 'packed values' 0.5.0
+    opens_whole "$writer" "$written" "$name.tsv"
+  done
+  echo "$reader opens packed values and a backup of $writer, and $writer opens what $reader has added"
+done
+
 # The features of 0.3.0. `load` ingests what comes after the first 16 MiB.
 records 1 2200 8000 >ingested.tsv
 records 1 300 2000 >blobs.tsv
-for writer in 0.3.0 0.4.0 0.5.0 main; do
+for writer in 0.3.0 0.4.0 0.5.0 0.6.0 main; do
   as "$writer" load "ingested-$writer" ingested.tsv --create --compression zstd:-1 >/dev/null
   as "$writer" load "blobs-$writer" blobs.tsv --create --min-blob-size 1000 >/dev/null
   as "$writer" compact "blobs-$writer" >/dev/null
@@ -189,7 +214,7 @@ for writer in 0.3.0 0.4.0 0.5.0 main; do
   is_refused "blobs-$writer" 'blob files'
   is_refused "expiry-$writer" expiry
 done
-for pair in {0.3.0,0.4.0,0.5.0}' main' 'main '{0.3.0,0.4.0,0.5.0}; do
+for pair in 0.{3..6}.0' main' 'main '0.{3..6}.0; do
   read -r writer reader <<<"$pair"
   for name in ingested blobs expiry; do opens_whole "$reader" "$name-$writer" "$name.tsv"; done
   as "$reader" backup restore "backups-$writer" restored >/dev/null
@@ -208,7 +233,7 @@ write_settings() {  # write_settings VERSION DATABASE
   as "$1" dump "$2" "$2.jsonl" --all-families
 } >/dev/null
 
-for pair in {0.4.0,0.5.0}' main' 'main '{0.4.0,0.5.0}; do
+for pair in 0.{4..6}.0' main' 'main '0.{4..6}.0; do
   read -r writer reader <<<"$pair"
   written=settings-$writer-$reader
   write_settings "$writer" "$written"
@@ -241,7 +266,20 @@ opens_whole 0.4.0 short-keys short-keys.tsv
 is_refused long-keys 'keys over 1 MiB' 0.4.0
 as main compact long-keys >/dev/null
 is_refused long-keys 'keys over 1 MiB' 0.4.0
-for reader in 0.5.0 main; do opens_whole "$reader" long-keys long-keys.tsv; done
+for reader in 0.5.0 0.6.0 main; do opens_whole "$reader" long-keys long-keys.tsv; done
+
+# Each round checks the databases, checkpoints and backups of the round before, which used the other jar.
+javac -encoding UTF-8 -Xlint:all -Werror -cp "${jar[0.6.0]}" -d classes "$here/JarRounds.java"
+for versions in '0.6.0 main 0.6.0' 'main 0.6.0 main'; do
+  round=0
+  for version in $versions; do
+    java -XX:TieredStopAtLevel=1 -cp "classes:${jar[$version]}" JarRounds java "$round" ||
+      fail "the jar of $version has failed in round $round of: $versions"
+    if ((round++ == 0)); then is_refused java/PLAIN 'packed values' 0.5.0; fi
+  done
+  rm -r java
+  echo "a program that was compiled against the jar of 0.6.0 keeps its data with the jars of: $versions"
+done
 
 # A release must open a server's database to see its level. So files change, but no entry may.
 start 1
@@ -258,7 +296,7 @@ cmp server.before server.after || fail "a release has changed the entries of a s
 start 1
 await prints urchins redis-cli -p 7101 HGET otter eats
 stop 1
-echo "the releases refuse the directory of a server at level 5, and change no entry"
+echo "the releases up to 0.5.0 refuse the directory of a server at level 5, and change no entry"
 
 serve_with() {  # serve_with RELEASE
   "$work/$1/lissomd" --dir server2 --listen "$host:7102" 2>release.log &
@@ -285,7 +323,27 @@ for release in 0.4.0 0.5.0; do
   echo "with --keep-level, today's server uses a directory of $release, and $release does so again"
 done
 
-for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
+# 0.6.0 has level 5, too, so the directory goes back without --keep-level, and with packed values.
+serve_with 0.6.0
+await prints '"level": 5' redis-cli -p 7102 LISSOM STATUS
+await prints 1 redis-cli -p 7102 HSET otter lives sea
+await prints OK redis-cli -p 7102 SET older "$large"
+stop 2
+as 0.6.0 compact server2 --rewrite >/dev/null
+start 2
+await prints sea redis-cli -p 7102 HGET otter lives
+await prints "$large" redis-cli -p 7102 GET older
+await prints 1 redis-cli -p 7102 HSET otter eats urchins
+await prints OK redis-cli -p 7102 SET newer "$large"
+stop 2
+as main compact server2 --rewrite >/dev/null
+serve_with 0.6.0
+await prints urchins redis-cli -p 7102 HGET otter eats
+for key in older newer; do await prints "$large" redis-cli -p 7102 GET "$key"; done
+stop 2
+echo "today's server uses a directory of 0.6.0, and 0.6.0 does so again"
+
+for release in 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0; do
   printf 'upgrade from %s: ' "$release"
   bash "$here/../src/distributed/cluster/tasks/upgrade.sh" "$new_server" "$work/$release/lissomd"
 done
