@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** An object that starts out open, and can be closed once. */
 public abstract class AbstractImmutableNativeReference extends AbstractNativeReference {
   /**
-   * Whether this object is still open. The flag is a separate object, so that the copies that tests
-   * make with spies share it.
+   * Whether this object is still open. The flag is a separate object, so that a Mockito spy, which
+   * copies this object field by field, shares the flag with the original.
    */
   protected final AtomicBoolean owningHandle_;
 

@@ -220,7 +220,7 @@ public class RocksDB extends RocksObject {
   }
 
   /**
-   * Only records the new values, because they are all RocksDB tuning options. A change to
+   * Records the new values, which have no other effect because they only tune RocksDB. A change to
    * avoidFlushDuringShutdown is rejected.
    */
   public void setDBOptions(MutableDBOptions options) throws RocksDBException {

@@ -273,8 +273,8 @@ public class Transaction extends RocksObject {
   }
 
   /**
-   * Sets how many milliseconds a call waits for a lock. The call is rejected once the transaction
-   * has locked a key.
+   * Sets how many milliseconds a call waits for a lock. This method throws once the transaction has
+   * locked a key or set a save point.
    */
   public void setLockTimeout(long millis) {
     try (Call call = Call.begin()) {
