@@ -5,11 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "db/batch/batch_format.h"
 #include "lissom/status.h"
 #include "util/error.h"
 #include "util/guarded.h"
-#include "util/hash.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/threads/spin.h"
@@ -61,25 +59,6 @@ std::string NameOfKeys(const LockedKeys& keys) {
                             Escape(keys.span.end));
 }
 
-// Calls visit(keys) for each change of a batch, until it returns false. The
-// keys have no order.
-absl::Status ForEachChange(std::string_view batch,
-                           absl::FunctionRef<bool(const LockedKeys&)> visit) {
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
-  BatchEntry entry;
-  while (!reader.AtEnd()) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-    if (!more) break;
-    if (entry.kind == EntryKind::kLogData) continue;
-    const bool is_range = entry.kind == EntryKind::kRangeDelete;
-    if (is_range && entry.key == entry.value) continue;
-    const KeySpan span = {entry.key, is_range ? entry.value : entry.key,
-                          is_range};
-    if (!visit({.family = entry.family, .span = span})) break;
-  }
-  return absl::OkStatus();
-}
-
 // So that the next push_back does not throw.
 template <typename T>
 void MakeRoomForOne(std::vector<T>& items) {
@@ -107,20 +86,13 @@ struct LockTable::Request {
     if (reserved.has_value()) EndReservation();
   }
 
-  absl::Status Reserve() {
+  void Reserve() {
     LockTable& table = owner.table_;
     table.mu_.AssertHeld();
-    std::vector<LockedKeys> all(keys.begin(), keys.end());
-    const auto add = [&](const LockedKeys& changed) {
-      all.push_back(changed);
-      return true;
-    };
-    if (!batch.empty()) LISSOM_RETURN_IF_ERROR(ForEachChange(batch, add));
     MakeRoomForOne(table.reservations_);
-    reserved.emplace(std::move(all));
+    reserved.emplace(keys, batch);
     ticket = ++table.last_ticket_;
     table.reservations_.push_back(this);
-    return absl::OkStatus();
   }
   void EndReservation() const {
     LockTable& table = owner.table_;
@@ -365,7 +337,7 @@ absl::Status LockTable::AwaitLock(const LockedKeys& keys, const Entry& lock,
       request.keys.size() == 1 && keys.is_one_key() && !lock.end.has_value();
   if (!queue_suffices && lock.owner->ticket_ > request.last_older_ticket &&
       !request.reserved.has_value()) {
-    LISSOM_RETURN_IF_ERROR(request.Reserve());
+    request.Reserve();
   }
   if (!AvoidDeadlock(request, *lock.owner)) {
     return WithDetail(absl::AbortedError(absl::StrCat(
@@ -451,20 +423,25 @@ bool LockTable::AvoidDeadlock(const Request& request, Owner& blocker) {
   return true;
 }
 
-// Waits for the writes that may change `keys` and have passed before now.
+// Waits for the writes that change `keys` and have passed before now.
 absl::Status LockTable::AwaitPasses(const LockedKeys& keys, Request& request) {
-  if (passes_.empty()) return absl::OkStatus();
-  const bool is_one_key = keys.is_one_key();
-  const uint64_t hash = KeyHash(keys.span.begin);
-  const auto have_ended = [&, last = last_pass_] {
-    mu_.AssertHeld();
-    return std::none_of(passes_.begin(), passes_.end(), [&](const Pass* pass) {
-      return pass->number_ <= last &&
-             (!is_one_key || pass->keys_[hash % pass->keys_.size()]);
-    });
+  const auto overlaps = [&, last = last_pass_](Pass* pass) {
+    if (pass->number_ > last) return false;
+    if (!pass->keys_.has_value()) {
+      pass->keys_.emplace(std::span<const LockedKeys>(), pass->batch_);
+    }
+    return pass->keys_->Overlaps(keys);
   };
-  if (have_ended()) return absl::OkStatus();
-  return Wait(pass_ended_, keys, request, have_ended);
+  while (true) {
+    const auto found = std::find_if(passes_.begin(), passes_.end(), overlaps);
+    if (found == passes_.end()) return absl::OkStatus();
+    const auto has_ended = [this, number = (*found)->number_] {
+      mu_.AssertHeld();
+      return std::none_of(passes_.begin(), passes_.end(),
+                          [&](Pass* pass) { return pass->number_ == number; });
+    };
+    LISSOM_RETURN_IF_ERROR(Wait(pass_ended_, keys, request, has_ended));
+  }
 }
 
 // Throws no exception, because the caller may be in a queue. At `done_at`,
@@ -522,17 +499,16 @@ absl::StatusOr<const LockTable::Entry*> LockTable::FindObstacle(
 
 // The write takes its turn in the queue of a lock, so that a series of
 // transactions cannot starve it. It never waits while it holds one.
-absl::Status LockTable::Admit(Pass& pass, std::string_view batch,
-                              absl::Duration timeout) {
+absl::Status LockTable::Admit(Pass& pass, absl::Duration timeout) {
   Owner owner(*this, Owner::Kind::kWrite);
-  Request request{.owner = owner, .timeout = timeout, .batch = batch};
+  Request request{.owner = owner, .timeout = timeout, .batch = pass.batch_};
   std::optional<KeyOrder> order;  // The lock's own may end during the wait.
   absl::Status status = Guarded([&]() -> absl::Status {
     mu_.AssertHeld();
     while (true) {
       LockedKeys keys;
       LISSOM_ASSIGN_OR_RETURN(const Entry* const obstacle,
-                              FindObstacle(batch, &keys));
+                              FindObstacle(pass.batch_, &keys));
       if (obstacle == nullptr) break;
       ReleaseAll(owner);
       keys.order = &order.emplace(*obstacle->order);
@@ -548,24 +524,15 @@ absl::Status LockTable::Admit(Pass& pass, std::string_view batch,
 
 absl::Status LockTable::Pass::Await(std::string_view batch,
                                     absl::Duration timeout) {
-  const auto note = [this](const LockedKeys& changed) {
-    if (changed.span.end_exclusive) {
-      keys_.set();
-      return false;
-    }
-    keys_[KeyHash(changed.span.begin) % keys_.size()] = true;
-    return true;
-  };
-  LISSOM_RETURN_IF_ERROR(ForEachChange(batch, note));
+  batch_ = batch;
   const SpinningLock lock(table_.mu_);
-  return table_.Admit(*this, batch, timeout);
+  return table_.Admit(*this, timeout);
 }
 
 LockTable::Pass::~Pass() {
   if (number_ == 0) return;
   const SpinningLock lock(table_.mu_);
-  std::vector<const Pass*>& passes = table_.passes_;
-  passes.erase(std::find(passes.begin(), passes.end(), this));
+  std::erase(table_.passes_, this);
   if (table_.waiters_ != 0) table_.pass_ended_.SignalAll();
 }
 

@@ -8,8 +8,8 @@
 //
 // A write that is no transaction takes no locks. It gets a Pass at a moment
 // when none of its keys is locked, and keeps that until it is visible. A
-// transaction that takes a lock meanwhile waits for the Pass. A write with a
-// Pass waits for no lock, so it is in no deadlock.
+// transaction that locks one of these keys meanwhile waits for the Pass. A
+// write with a Pass waits for no lock, so it is in no deadlock.
 //
 // A queue does not help a request for many keys, because new locks appear while
 // it waits for an old one. So once a younger owner is in its way, it reserves
@@ -29,7 +29,6 @@
 #ifndef LISSOM_DB_WRITE_LOCK_TABLE_H_
 #define LISSOM_DB_WRITE_LOCK_TABLE_H_
 
-#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -152,7 +151,7 @@ class LockTable {
     Pass& operator=(const Pass&) = delete;
 
     // Waits until no transaction has locked a key that the valid batch changes.
-    // Requires: no earlier call has succeeded.
+    // Requires: no earlier call has succeeded. The batch outlives the Pass.
     absl::Status Await(std::string_view batch, absl::Duration timeout);
 
    private:
@@ -160,9 +159,10 @@ class LockTable {
 
     LockTable& table_;
     uint64_t number_ = 0;  // In the order of the Passes. 0: not given yet.
-    // A bit for the hash of each key; all bits if there is a range delete. A
-    // false match only makes a transaction wait for this write.
-    std::bitset<1024> keys_;
+    std::string_view batch_;
+    // The first lock that is taken during the write builds this, under the
+    // mutex. So a write that meets no lock does not pay for it.
+    std::optional<LockedKeySet> keys_;
   };
 
   struct Usage {
@@ -208,7 +208,7 @@ class LockTable {
   absl::StatusOr<const Entry*> FindObstacle(std::string_view batch,
                                             LockedKeys* keys) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status Admit(Pass& pass, std::string_view batch, absl::Duration timeout)
+  absl::Status Admit(Pass& pass, absl::Duration timeout)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Executor& executor_;
@@ -216,7 +216,7 @@ class LockTable {
   mutable Mutex mu_;
   std::set<Entry, Before> locks_ ABSL_GUARDED_BY(mu_);
   // Oldest first. Each thread that writes has at most one.
-  std::vector<const Pass*> passes_ ABSL_GUARDED_BY(mu_);
+  std::vector<Pass*> passes_ ABSL_GUARDED_BY(mu_);
   uint64_t last_pass_ ABSL_GUARDED_BY(mu_) = 0;
   // The requests that have reserved their keys, oldest first.
   std::vector<const Request*> reservations_ ABSL_GUARDED_BY(mu_);

@@ -3,8 +3,12 @@
 #define LISSOM_DB_WRITE_LOCKED_KEYS_H_
 
 #include <cstdint>
+#include <span>
+#include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "db/version/version.h"
 #include "table/format/internal_key.h"
 
@@ -29,18 +33,29 @@ inline bool AllBefore(const LockedKeys& a, const LockedKeys& b) {
   return c < 0 || (c == 0 && a.span.end_exclusive);
 }
 
-// Its members need no order, and their bytes must outlive it.
+// Calls visit(keys) for each change of a batch, until it returns false. The
+// keys have no order.
+absl::Status ForEachChange(std::string_view batch,
+                           absl::FunctionRef<bool(const LockedKeys&)> visit);
+
+// A set of keys and ranges. It needs 8 bytes for each single key.
 class LockedKeySet {
  public:
-  explicit LockedKeySet(std::vector<LockedKeys> members);
+  // The set has `keys`, and the keys that `batch` changes. The batch is valid
+  // or empty. Both must outlive the set.
+  LockedKeySet(std::span<const LockedKeys> keys, std::string_view batch);
 
   // One key is compared with the ranges, and looked up by a hash of 64 bits. A
   // range is compared with all members. Requires: `keys` has an order.
   bool Overlaps(const LockedKeys& keys) const;
 
  private:
-  std::vector<LockedKeys> members_;  // The ranges come first.
-  std::vector<uint64_t> hashes_;     // Of the others, sorted.
+  bool AnyMember(absl::FunctionRef<bool(const LockedKeys&)> matches) const;
+
+  const std::span<const LockedKeys> keys_;
+  const std::string_view batch_;
+  std::vector<LockedKeys> ranges_;
+  std::vector<uint64_t> hashes_;  // Of the single keys, sorted.
 };
 
 }  // namespace lissom

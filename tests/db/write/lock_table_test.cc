@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <future>
+#include <string>
 #include <string_view>
 #include <thread>
 #include <vector>
@@ -116,6 +117,30 @@ TEST_F(LockTableTest, AnIngestionGivesWayInADeadlock) {
   ingestion.join();
 }
 
+TEST_F(LockTableTest, ALockWaitsOnlyForAWriteOfItsKeys) {
+  WriteBatch batch;
+  for (int i = 10000; i < 16000; i += 2) batch.Put(std::to_string(i), "");
+  batch.DeleteRange("m", "p");
+  LockTable::Pass pass(table_);
+  ASSERT_OK(pass.Await(batch.data(), {}));
+  const auto waits = [&](const LockedKeys& keys) {
+    return absl::IsDeadlineExceeded(
+        LockTable::Owner(table_, Kind::kTransaction).Lock(keys, {}));
+  };
+  for (int i = 10000; i < 16000; ++i) {
+    ASSERT_EQ(waits(Key(std::to_string(i))), i % 2 == 0) << i;
+  }
+  EXPECT_TRUE(waits(Key("m")));
+  EXPECT_FALSE(waits(Key("p")));
+  for (const char* key : {"10000", "m"}) {
+    EXPECT_FALSE(waits({1, &order_, Key(key).span})) << "in another family";
+  }
+  EXPECT_TRUE(waits({0, &order_, {"12001", "12003", true}}));
+  EXPECT_FALSE(waits({0, &order_, {"12001", "12002", true}}));
+  EXPECT_TRUE(waits({0, &order_, {"o", "z", true}}));
+  EXPECT_FALSE(waits({0, &order_, {"a", "m", true}}));
+}
+
 TEST_F(LockTableTest, WakesEachWaiterOnceAndInOrder) {
   for (const uint64_t count : {5u, 50u}) {
     std::atomic<uint64_t> wakes = 0;
@@ -127,8 +152,8 @@ TEST_F(LockTableTest, WakesEachWaiterOnceAndInOrder) {
     for (uint64_t i = 0; i < count; ++i) {
       threads.emplace_back([&, i] {
         LockTable::Owner owner(table_, Kind::kTransaction);
-        LockTable::Pass pass(table_);
         WriteBatch batch;
+        LockTable::Pass pass(table_);
         batch.Put("k", "");
         // A write in the queue has its turn like the others.
         const bool ok = i == 2 ? pass.Await(batch.data(), kLong).ok()
