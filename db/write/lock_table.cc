@@ -10,35 +10,11 @@
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/threads/spin.h"
+#include "util/threads/spinning_lock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
-
-// The table's mutex is held for much less time than a thread needs to wake up.
-// So a thread tries for a moment before it sleeps.
-class ABSL_SCOPED_LOCKABLE SpinningLock {
- public:
-  explicit SpinningLock(Mutex& mu) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) : mu_(mu) {
-    if (!Spin(mu)) mu.Lock();
-  }
-  ~SpinningLock() ABSL_UNLOCK_FUNCTION() { mu_.Unlock(); }
-  SpinningLock(const SpinningLock&) = delete;
-  SpinningLock& operator=(const SpinningLock&) = delete;
-
- private:
-  static bool Spin(Mutex& mu)
-      ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true, mu) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    for (int left = SpinTries(); left > 0; --left) {
-      if (mu.TryLock()) return true;
-      PauseProcessor();
-    }
-    return false;
-  }
-
-  Mutex& mu_;
-};
 
 // Does `a` go on after the end of `b`?
 bool EndsLater(const KeyOrder& order, const KeySpan& a, const KeySpan& b) {
