@@ -47,6 +47,7 @@
 #include "db/jobs/flush_manager.h"
 #include "db/jobs/job_output.h"
 #include "db/open/open.h"
+#include "db/transaction/commit_claims.h"
 #include "db/write/lock_table.h"
 #include "lissom/db.h"
 #include "util/error.h"
@@ -118,6 +119,7 @@ class DbImpl final : public DbCore,
   absl::Status Freeze(FrozenDbUser use) override;
 
   Submitter* submitter() override { return &submitter_; }
+  CommitClaims* commit_claims() override { return &commit_claims_; }
   Logger& log() override { return *parts_.options.info_log; }
   const DbDeps& deps() const { return deps_; }  // For db/bindings.h.
   Ingester& ingester() { return ingester_; }    // For db/bindings.h.
@@ -208,6 +210,7 @@ class DbImpl final : public DbCore,
   DbState state_;
   FamilyRegistry families_;
   LockTable locks_;
+  CommitClaims commit_claims_{*parts_.options.executor, *parts_.options.clock};
   const DbDeps deps_ = SharedDeps();
   FileCleaner cleaner_{deps_};
   JobOutput output_{deps_};

@@ -192,7 +192,7 @@ bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
     // Range deletes are looked at after the write.
     request.releases_batch =
         terms->releases_batch && (request.features & kRangeDeletes) == 0;
-    request.SetCheck(terms->check);
+    request.check = terms->check;
   }
   const absl::Cleanup tell = [&] {
     if (terms == nullptr || terms->has_released_batch == nullptr) return;

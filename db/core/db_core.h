@@ -34,6 +34,7 @@
 
 namespace lissom {
 
+class CommitClaims;
 class Submitter;
 struct FrozenDb;
 
@@ -148,7 +149,9 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
       absl::FunctionRef<absl::Status(const FrozenDb&)> use) = 0;
 
   virtual Logger& log() = 0;
-  virtual Submitter* submitter() { return nullptr; }  // Null: it is read-only.
+  // These two are null if the database is read-only.
+  virtual Submitter* submitter() { return nullptr; }
+  virtual CommitClaims* commit_claims() { return nullptr; }
   bool closed() const { return reader_->closed(); }
   // The derived class sets its parts.
   const std::shared_ptr<Family>& default_family() const {

@@ -26,8 +26,9 @@ bool ChangeFinder::HasNewer(const TableFile& table) const {
          after_;
 }
 
-absl::StatusOr<bool> ChangeFinder::HasChanged(std::string_view key) const {
-  const LookupKey lookup(key, kMaxSequence);
+absl::StatusOr<bool> ChangeFinder::HasChanged(std::string_view key,
+                                              SequenceNumber up_to) const {
+  const LookupKey lookup(key, up_to);
   for (const Ref<const Memtable>& memtable : view_.memtables()) {
     Memtable::Entry entry;
     if (memtable->largest_sequence() > after_ &&

@@ -18,7 +18,7 @@
 #include "absl/status/statusor.h"
 #include "db/read/view.h"
 #include "db/read/view_sources.h"
-#include "db/write/group_changes.h"
+#include "db/transaction/group_changes.h"
 #include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
 
@@ -31,7 +31,9 @@ class ChangeFinder {
   ChangeFinder(const View& view, SequenceNumber after)
       : view_(view), order_(view.version().order()), after_(after) {}
 
-  absl::StatusOr<bool> HasChanged(std::string_view key) const;
+  // It may ignore the changes after `up_to`.
+  absl::StatusOr<bool> HasChanged(std::string_view key,
+                                  SequenceNumber up_to) const;
   // Cost: it visits the keys that the sources with newer sequences have in
   // the interval.
   absl::StatusOr<bool> HasChanged(const KeyInterval& keys) const;

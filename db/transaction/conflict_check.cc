@@ -56,10 +56,11 @@ absl::Status ConflictCheck::TakeView(uint32_t family) {
 
 absl::Status ConflictCheck::OfKey(uint32_t family, std::string_view key,
                                   SequenceNumber since) {
+  if (since >= up_to_) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(TakeView(family));
   LISSOM_ASSIGN_OR_RETURN(
       const bool changed,
-      ChangeFinder(*view_, std::max(after_, since)).HasChanged(key));
+      ChangeFinder(*view_, std::max(after_, since)).HasChanged(key, up_to_));
   return changed || IsInGroup({key, key})
              ? ConflictError(families_.Of(family), {key, key})
              : absl::OkStatus();
@@ -168,7 +169,7 @@ absl::Status ConflictCheck::OfChanges(const WriteBatch& batch,
           {entry.family,
            {.begin = entry.key, .end = entry.value, .end_exclusive = true},
            its});
-    } else if (!since.empty() || !checked.HasRecent(entry.family, entry.key)) {
+    } else if (!checked.HasRecent(entry.family, entry.key, its)) {
       LISSOM_RETURN_IF_ERROR(OfKey(entry.family, entry.key, its));
     }
   }

@@ -47,10 +47,12 @@ struct CheckedRange {
 
 class ConflictCheck {
  public:
-  // The changes of `group`, which may be null, are conflicts too.
+  // The changes of `group`, which may be null, are conflicts too. The search
+  // may ignore writes after `up_to`.
   ConflictCheck(const UsedFamilies& families, SequenceNumber after,
+                SequenceNumber up_to = kMaxSequence,
                 GroupChanges* group = nullptr)
-      : families_(families), after_(after), group_(group) {}
+      : families_(families), after_(after), up_to_(up_to), group_(group) {}
 
   // Writes up to `since` are no conflict either.
   absl::Status OfKey(uint32_t family, std::string_view key,
@@ -88,6 +90,7 @@ class ConflictCheck {
 
   const UsedFamilies& families_;
   const SequenceNumber after_;
+  const SequenceNumber up_to_;
   GroupChanges* const group_;
   uint32_t family_ = 0;  // Of view_.
   Ref<const View> view_;

@@ -19,9 +19,13 @@ void KeyList::Add(uint32_t family, std::string_view key, SequenceNumber since) {
                     .since = since});
 }
 
-bool KeyList::HasRecent(uint32_t family, std::string_view key) const {
+bool KeyList::HasRecent(uint32_t family, std::string_view key,
+                        SequenceNumber since) const {
   for (size_t i = size() - std::min(size(), kRecent); i < size(); ++i) {
-    if (items_[i].family == family && KeyOf(items_[i]) == key) return true;
+    if (items_[i].family == family && items_[i].since <= since &&
+        KeyOf(items_[i]) == key) {
+      return true;
+    }
   }
   return false;
 }

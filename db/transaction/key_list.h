@@ -21,8 +21,10 @@ class KeyList {
   // `since`: only later writes conflict with the key. It never decreases from
   // one call to the next, and the first one of a key is kept.
   void Add(uint32_t family, std::string_view key, SequenceNumber since = 0);
-  // Is it one of the last few keys? False does not say that it is missing.
-  bool HasRecent(uint32_t family, std::string_view key) const;
+  // Is it one of the last few keys, with at most this `since`? False does not
+  // say that it is missing.
+  bool HasRecent(uint32_t family, std::string_view key,
+                 SequenceNumber since = kMaxSequence) const;
 
   size_t size() const { return items_.size(); }
   uint32_t family(size_t i) const { return items_[i].family; }

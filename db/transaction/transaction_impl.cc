@@ -15,7 +15,9 @@
 #include "db/family/batch_checker.h"
 #include "db/read/error_iterator.h"
 #include "db/transaction/batch_index.h"
+#include "db/transaction/commit_claims.h"
 #include "db/transaction/conflict_check.h"
+#include "db/transaction/group_changes.h"
 #include "db/transaction/key_list.h"
 #include "db/transaction/memory_charge.h"
 #include "db/transaction/scan_log.h"
@@ -30,11 +32,8 @@
 namespace lissom {
 namespace {
 
-// Up to these limits only the leader checks a commit. What has changed since
-// the snapshot is then nearly always in memory, and a check takes about as long
-// as inserting the keys.
+// A transaction with locks remembers this many of the keys that it has locked.
 constexpr size_t kFewKeys = 32;
-constexpr SequenceNumber kFewSequences = 1024;
 
 // One change that the user asks for.
 struct Change {
@@ -267,9 +266,10 @@ class TransactionImpl final : public Transaction {
   absl::Status Finish(const WriteOptions& options, bool frees_changes);
   absl::Status TryCommit(const WriteOptions& options, bool frees_changes);
   absl::Status CommitInTime(const WriteOptions& options, bool frees_changes);
-  bool IsQuickToCheck() const;
-  absl::Status CheckSince(SequenceNumber after, bool has_changes,
-                          GroupChanges* group = nullptr) const;
+  absl::Status WriteChanges(const WriteOptions& options, bool frees_changes,
+                            const WriteCheck* check);
+  CommitClaims::Keys KeysToClaim() const;
+  absl::Status RunCheck(ConflictCheck check, bool has_changes) const;
 
   const std::shared_ptr<DbCore> core_;  // First: the rest refers to it.
   Submitter* const submitter_;          // Null: the database is read-only.
@@ -620,12 +620,8 @@ absl::Status TransactionImpl::Lock(const Family& family, const KeySpan& span) {
 
 // A transaction without changes is serialisable at its snapshot, whatever has
 // happened to its reads since.
-absl::Status TransactionImpl::CheckSince(SequenceNumber after, bool has_changes,
-                                         GroupChanges* group) const {
-  if (group == nullptr && core_->reader().LatestSequence() == after) {
-    return absl::OkStatus();
-  }
-  ConflictCheck check(families_, after, group);
+absl::Status TransactionImpl::RunCheck(ConflictCheck check,
+                                       bool has_changes) const {
   if (!takes_locks()) {
     LISSOM_RETURN_IF_ERROR(check.OfKeys(claimed_));
     LISSOM_RETURN_IF_ERROR(check.OfChanges(batch_, claimed_, changed_since_));
@@ -635,11 +631,18 @@ absl::Status TransactionImpl::CheckSince(SequenceNumber after, bool has_changes,
   return scans_ == nullptr ? absl::OkStatus() : check.OfScans(*scans_);
 }
 
-bool TransactionImpl::IsQuickToCheck() const {
-  return scans_ == nullptr &&
-         (BatchAccess::FeaturesOf(batch_) & kRangeDeletes) == 0 &&
-         batch_.Count() + claimed_.size() + reads_.size() <= kFewKeys &&
-         core_->reader().LatestSequence() - ChecksAfter() <= kFewSequences;
+CommitClaims::Keys TransactionImpl::KeysToClaim() const {
+  CommitClaims::Keys keys;
+  ForEachChange(batch_.data(), [&](const LockedKeys& changed) {
+    return !changed.is_one_key() ||
+           keys.Add(changed.family, changed.span.begin, /*is_written=*/true);
+  }).IgnoreError();  // The batch is valid.
+  for (const KeyList* list : {&claimed_, &reads_}) {
+    for (size_t i = 0; i < list->size(); ++i) {
+      if (!keys.Add(list->family(i), list->key(i), /*is_written=*/false)) break;
+    }
+  }
+  return keys;
 }
 
 absl::Status TransactionImpl::Finish(const WriteOptions& options,
@@ -671,31 +674,52 @@ absl::Status TransactionImpl::TryCommit(const WriteOptions& options,
   const bool needs_check =
       !takes_locks() || reads_.size() != 0 || scans_ != nullptr;
   SequenceNumber checked = needs_check ? ChecksAfter() : 0;
-  absl::Status status;
-  if (needs_check && (!has_changes || !IsQuickToCheck())) {
+  const auto check_visible = [&]() -> absl::Status {
     // Before the Views: these then have all writes up to this sequence.
     const SequenceNumber latest = core_->reader().LatestSequence();
-    status = CheckSince(std::exchange(checked, latest), has_changes);
-    if (!status.ok() && core_->reader().closed()) return ClosedError();
-  }
-  if (status.ok() && has_changes) {
-    LISSOM_SYNC_POINT("Transaction:Checked");
-    const auto check_rest = [&](GroupChanges* group) {
-      return CheckSince(checked, true, group);
-    };
-    const WriteCheck check = check_rest;
-    const bool is_large = batch_.ByteSize() >= kMinBytesToRelease;
-    if (is_large) index_.Clear();  // It has copies, and can be made again.
-    status = submitter_->Commit(options, batch_,
-                                {.check = needs_check ? &check : nullptr,
-                                 .holds_locks = takes_locks(),
-                                 .lock_timeout = options_.lock_timeout,
-                                 .releases_batch = is_large && frees_changes,
-                                 .has_released_batch = &has_released_batch_});
+    if (latest == checked) return absl::OkStatus();
+    // A retry would not see later writes either, and so would fail again. They
+    // are left to the check in the write queue, if there will be one.
+    const SequenceNumber up_to = has_changes ? latest : kMaxSequence;
+    absl::Status status = RunCheck(
+        {families_, std::exchange(checked, latest), up_to}, has_changes);
+    return !status.ok() && core_->reader().closed() ? ClosedError() : status;
+  };
+  const auto check_rest = [&](GroupChanges* group) {
+    if (group == nullptr && core_->reader().LatestSequence() == checked) {
+      return absl::OkStatus();
+    }
+    return RunCheck({families_, checked, kMaxSequence, group}, true);
+  };
+  const auto write = [&] {
+    const CommitCheck check(check_rest);
+    return WriteChanges(options, frees_changes, needs_check ? &check : nullptr);
+  };
+  absl::Status status;
+  if (has_changes && !takes_locks()) {
+    status = core_->commit_claims()->Commit(KeysToClaim(), options,
+                                            check_visible, write);
+  } else {
+    if (needs_check) status = check_visible();
+    if (status.ok() && has_changes) status = write();
   }
   if (absl::IsAborted(status)) return NoteConflict(std::move(status));
   if (status.ok()) submitter_->metrics().Add(Counter::kTransactionsCommitted);
   return status;
+}
+
+absl::Status TransactionImpl::WriteChanges(const WriteOptions& options,
+                                           bool frees_changes,
+                                           const WriteCheck* check) {
+  LISSOM_SYNC_POINT("Transaction:Checked");
+  const bool is_large = batch_.ByteSize() >= kMinBytesToRelease;
+  if (is_large) index_.Clear();  // It has copies, and can be made again.
+  return submitter_->Commit(options, batch_,
+                            {.check = check,
+                             .holds_locks = takes_locks(),
+                             .lock_timeout = options_.lock_timeout,
+                             .releases_batch = is_large && frees_changes,
+                             .has_released_batch = &has_released_batch_});
 }
 
 }  // namespace

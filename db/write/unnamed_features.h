@@ -12,21 +12,16 @@ namespace lissom {
 
 class UnnamedFeatures {
  public:
-  explicit UnnamedFeatures(Features named)
-      : bits_(~named | WriteRequest::kCheckBit) {}
+  explicit UnnamedFeatures(Features named) : bits_(~named) {}
 
   // Returns those that the request needs.
   Features Of(const WriteRequest& request) const {
-    return request.features & bits_ & ~WriteRequest::kCheckBit;
-  }
-  // Does the request need one of them, or has it a check? Every write asks.
-  bool NeedsNamingOrCheck(const WriteRequest& request) const {
-    return (request.features & bits_) != 0;
+    return request.features & bits_;
   }
   // The manifest now names what the request needs. Other column families may
   // still have a new merge operator.
   void NoteNamed(const WriteRequest& request) {
-    bits_ &= ~request.features | kNewMergeOperator | WriteRequest::kCheckBit;
+    bits_ &= ~request.features | kNewMergeOperator;
   }
 
  private:

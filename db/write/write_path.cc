@@ -85,7 +85,7 @@ WritePath::~WritePath() = default;
          need_room_.load(std::memory_order_relaxed) ||
          (logs_.is_reused() && !request.disable_wal) ||
          (logs_over_limit() && logs_are_full()) ||
-         unnamed_features_.NeedsNamingOrCheck(request);
+         unnamed_features_.Of(request) != 0 || request.check != nullptr;
 }
 
 template <typename Append, typename Insert>
@@ -288,9 +288,7 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   if (logs_.is_reused() && !request.disable_wal) {
     LISSOM_RETURN_IF_ERROR(AdmitToReusedLog(request));
   }
-  if (request.check != nullptr) {
-    LISSOM_RETURN_IF_ERROR((*request.check)(nullptr));
-  }
+  if (request.check != nullptr) LISSOM_RETURN_IF_ERROR(request.check->Run());
   if (unnamed_features_.Of(request) == 0) return absl::OkStatus();
   return deps_.owner.UseManifest(request.wait_limit,
                                  [&] { return NameFeatures(request); });

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "db/write/group_changes.h"
 #include "db/write/queued_writer.h"
 #include "db/write/write_throttle.h"
 #include "util/check.h"
@@ -279,71 +278,45 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
   size_t bytes = leader.request.memtable_bytes();
   const size_t limit =
       bytes <= kSmallBatchBytes ? bytes + kSmallBatchBytes : kMaxGroupBytes;
+  // A plain write waits for the checks of others only if it waits for a sync.
+  const bool runs_checks =
+      leader.request.sync || leader.request.check != nullptr;
+  const WriteCheck* check = nullptr;
   Writer* last = &leader;
   leader.taken = true;
   while (last->next != nullptr && !last->next->exclusive) {
-    // A leader without a record was not admitted to the log. It never syncs, so
-    // ExtendGroup need not ask this.
-    if (leader.request.disable_wal && !last->next->request.disable_wal &&
-        deps_.committer.MustWait(last->next->request)) {
+    const WriteRequest& request = last->next->request;
+    // A leader without a record was not admitted to the log.
+    if (leader.request.disable_wal && !request.disable_wal &&
+        deps_.committer.MustWait(request)) {
       break;
     }
-    // A write with a new feature must lead: only Admit names it. So does one
-    // with a check, unless it can share a sync.
-    if (deps_.unnamed_features.NeedsNamingOrCheck(last->next->request)) {
-      if (!leader.request.sync || bytes > limit) break;
-      return ExtendGroup(leader, *last, limit - bytes);
-    }
-    bytes += last->next->request.memtable_bytes();
-    if (bytes > limit) break;
+    // A write with a new feature must lead: only Admit names it.
+    if (deps_.unnamed_features.Of(request) != 0) break;
+    bytes += request.memtable_bytes();
+    if (bytes > limit || (request.check != nullptr && !runs_checks)) break;
+    if (request.check != nullptr) check = request.check;
     last = last->next;
     last->taken = true;
   }
-  return *last;
-}
-
-[[gnu::cold]] QueuedWriter& WriteQueue::ExtendGroup(Writer& leader,
-                                                    Writer& last, size_t room) {
-  Writer* end = &last;
-  for (; end->next != nullptr && !end->next->exclusive; end = end->next) {
-    const WriteRequest& request = end->next->request;
-    if (deps_.unnamed_features.Of(request) != 0 ||
-        request.memtable_bytes() > room) {
-      break;
-    }
-    room -= request.memtable_bytes();
-    end->next->taken = true;
-  }
-  if (end == &last) return last;
+  if (check == nullptr) return *last;
   leader.queue_scope.Begin(this);  // A check may wait for a table.
   {
+    // The writers are taken, so their links do not change meanwhile.
     MutexUnlock unlock(mu_);
-    CheckGroup(leader, *end);
+    check->RunForGroup(leader, *last);
   }
-  return MoveFailedBehind(last, *end);
-}
-
-// The writers up to `end` are taken, so their links do not change meanwhile.
-[[gnu::cold]] void WriteQueue::CheckGroup(Writer& leader, Writer& end) {
-  GroupChanges earlier;
-  for (Writer* writer = &leader; writer != &end;) {
-    if (!writer->failed_check) earlier.Add(writer->request);
-    writer = writer->next;
-    const WriteCheck* const check = writer->request.check;
-    writer->failed_check =
-        check != nullptr && !Guarded([&] { return (*check)(&earlier); }).ok();
-  }
+  return MoveFailedBehind(leader, *last);
 }
 
 // Such a writer gets no error yet, because the write in its way may still fail.
 // It also could not see that write if it began again at once.
-[[gnu::cold]] QueuedWriter& WriteQueue::MoveFailedBehind(Writer& last,
-                                                         Writer& end) {
+QueuedWriter& WriteQueue::MoveFailedBehind(Writer& leader, Writer& end) {
   Writer* const rest = end.next;
-  Writer* last_passed = &last;
+  Writer* last_passed = &leader;
   Writer* first_failed = nullptr;
   Writer* last_failed = nullptr;
-  for (Writer* writer = last.next; writer != rest; writer = writer->next) {
+  for (Writer* writer = leader.next; writer != rest; writer = writer->next) {
     if (std::exchange(writer->failed_check, false)) {
       writer->taken = false;
       writer->Wake();  // Its wait limit may have ended.

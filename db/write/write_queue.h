@@ -196,13 +196,9 @@ class WriteQueue {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Forms the group of `leader`, and returns the last writer in it.
   Writer& GatherGroup(Writer& leader) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Adds writers with checks, and those among them, to the group that ends with
-  // `last`. They may have `room` bytes. Returns the new last writer, as
-  // MoveFailedBehind does.
-  Writer& ExtendGroup(Writer& leader, Writer& last, size_t room)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  static void CheckGroup(Writer& leader, Writer& end);
-  Writer& MoveFailedBehind(Writer& last, Writer& end)
+  // Moves the writers up to `end` whose checks have failed behind the others.
+  // Returns the last of the others.
+  Writer& MoveFailedBehind(Writer& leader, Writer& end)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status LeadExclusive(Writer& writer,
                              absl::FunctionRef<absl::Status()> action)

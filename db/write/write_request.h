@@ -7,7 +7,6 @@
 #include <span>
 #include <string_view>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "db/version/feature.h"
@@ -24,12 +23,20 @@ struct WaitLimit {
   size_t large_bytes = 0;
 };
 
-class GroupChanges;
-// Every write before the checked one is visible, or in `earlier`. If that is
-// null, the writer leads, and an error fails only its own write. Otherwise the
-// call is on the leader's thread, and after an error the write is checked again
-// behind this group.
-using WriteCheck = absl::FunctionRef<absl::Status(GroupChanges* earlier)>;
+struct QueuedWriter;
+
+// The condition of a write: the conflict check of a transaction. The leader
+// runs it, so all earlier groups are visible.
+class WriteCheck {
+ public:
+  virtual ~WriteCheck() = default;
+  // Checks the leader's own write. An error fails only this write.
+  virtual absl::Status Run() const = 0;
+  // Runs the checks of all writers behind `leader` up to `last`, each of which
+  // also sees the batches before it, and sets their `failed_check`. Must not
+  // throw.
+  virtual void RunForGroup(QueuedWriter& leader, QueuedWriter& last) const = 0;
+};
 
 // A request to write a batch. The batch must be valid and must outlive the
 // call.
@@ -57,27 +64,12 @@ struct WriteRequest {
   std::span<const uint32_t> merged = {};
   // What a memtable needs for the range deletes, besides their keys.
   size_t range_tree_bytes = 0;
-  const WriteCheck* check = nullptr;  // Only SetCheck sets it.
-
-  // The batch is written only if `condition` returns OK. It must outlive the
-  // write; null: there is none. Requires: `features` is not assigned
-  // afterwards.
-  void SetCheck(const WriteCheck* condition) {
-    check = condition;
-    if (condition != nullptr) features |= kCheckBit;
-  }
+  const WriteCheck* check = nullptr;  // Null: there is none.
 
   bool changes_only_default_family() const { return drops == 0; }
   size_t bytes() const { return batch.size() + large_value.size(); }
   // An estimate of what the batch adds to the memtables.
   size_t memtable_bytes() const { return bytes() + range_tree_bytes; }
-
- private:
-  friend class UnnamedFeatures;
-  // A spare bit of `features` repeats that there is a check. So a plain write
-  // finds with one test that it has neither a check nor a new feature.
-  static constexpr Features kCheckBit = Features{1} << 30;
-  static_assert((kCheckBit & (kSupportedFeatures | kNewMergeOperator)) == 0);
 };
 
 // The status of a write that must be admitted again; nothing was written. A

@@ -216,9 +216,13 @@ TEST_F(LeaderWaits, ACheckpointCreatesItsLogWhileWritesGoOn) {
 TEST_F(LeaderWaits, AConflictAfterTheEditLeavesTheLogReusable) {
   const auto transaction = db_->BeginTransaction(
       {.concurrency = TransactionOptions::Concurrency::kOptimistic});
-  ASSERT_OK(transaction->Put("early", ""));
+  ASSERT_OK(transaction->Put("conflict", ""));
   HoldFlush(IoContext::Kind::kManifest, kUnlogged);
+  // Only the check in the write queue can find this write.
+  SyncPoints::Set("Transaction:Checked",
+                  [&] { EXPECT_OK(db_->Put(kUnlogged, "conflict", "")); });
   Begin([&] { return transaction->Commit(); }, absl::StatusCode::kAborted);
+  SyncPoints::ClearAll();
   Release();
   ASSERT_OK(db_->Put(kUnlogged, "later", ""));
   ASSERT_OK(db_->Flush());

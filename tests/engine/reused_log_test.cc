@@ -65,8 +65,13 @@ struct World {
         {.concurrency = TransactionOptions::Concurrency::kOptimistic});
     ASSERT_OK(transaction->Put(family, "refused", ""));
     ASSERT_OK(transaction->Put(family, "conflict", ""));
-    ASSERT_OK(db->Put(kUnlogged, family, "conflict", ""));
-    ASSERT_TRUE(absl::IsAborted(transaction->Commit()));
+    // Only the check in the write queue can find this write.
+    SyncPoints::Set("Transaction:Checked", [&] {
+      EXPECT_OK(db->Put(kUnlogged, family, "conflict", ""));
+    });
+    const absl::Status status = transaction->Commit();
+    SyncPoints::ClearAll();
+    ASSERT_TRUE(absl::IsAborted(status));
   }
   uint64_t TakeSyncs() const {
     const uint64_t syncs =

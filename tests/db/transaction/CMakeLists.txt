@@ -1,3 +1,4 @@
+lissom_test(commit_claims_test DEPS lissom::transaction THREADS)
 lissom_test(expiration_test DEPS lissom::db)
 lissom_test(histories_test DEPS lissom::db THREADS_IN Threads)
 lissom_test(steady_load_test DEPS lissom::db)

@@ -471,9 +471,9 @@ class TransactionThreads : public testing::Test {
   void Overlap(const std::function<void()>& first,
                const std::vector<std::function<void()>>& others) {
     std::vector<std::thread> threads;
-    std::atomic<bool> begun = false;
+    groups_ = 0;
     SyncPoints::Set("WritePath:Logged", [&] {
-      if (begun.exchange(true)) return;
+      if (groups_++ != 0) return;
       for (const auto& other : others) {
         threads.push_back(executor_->RunUntilItWaits(other));
       }
@@ -483,6 +483,7 @@ class TransactionThreads : public testing::Test {
     SyncPoints::ClearAll();
   }
 
+  std::atomic<int> groups_ = 0;  // That were logged in the last Overlap.
   const std::shared_ptr<WaitCounter> executor_ =
       std::make_shared<WaitCounter>();
   SmallDb db_{With(executor_), /*threads=*/true};
@@ -548,6 +549,78 @@ TEST_F(TransactionThreads, ACommitSharesASyncAndIsCheckedAgainstItsGroup) {
       }
     }
   }
+}
+
+TEST_F(TransactionThreads, CommitsWithoutSyncFormAGroup) {
+  std::vector<std::unique_ptr<Transaction>> open;
+  std::vector<std::function<void()>> commits;
+  for (const char* key : {"a", "b", "c"}) {
+    Transaction& t = *open.emplace_back(db_->BeginTransaction(kOptimistically));
+    Must(t.Put(key, ""));
+    // A key that all of them only guard keeps none out of the group.
+    Expect(Code::kNotFound, t.GetForUpdate({}, "shared", &scratch));
+    commits.emplace_back([&t] { Must(t.Commit()); });
+  }
+  Overlap([&] { Must(db_->Put({}, "leader", "")); }, commits);
+  EXPECT_EQ(groups_, 2);
+}
+
+TEST_F(TransactionThreads, APlainWriteWithoutSyncDoesNotWaitForALaterCheck) {
+  const auto t = db_->BeginTransaction(kOptimistically);
+  Must(t->Put("k", ""));
+  Overlap(
+      [&] { Must(db_->Put({}, "leader", "")); },
+      {[&] { Must(db_->Put({}, "plain", "")); }, [&] { Must(t->Commit()); }});
+  EXPECT_EQ(groups_, 3);
+}
+
+TEST_F(TransactionThreads, ACommitThatHasLostToAVisibleWriteWaitsForNothing) {
+  const auto t = db_->BeginTransaction(kOptimistically);
+  Must(t->Put("k", ""));
+  Must(db_->Put({}, "k", ""));
+  std::thread commit;
+  SyncPoints::Set("WritePath:Logged", [&] {
+    commit = executor_->RunUntilItWaits([&] {
+      Expect(ErrorKind::kConflict, t->Commit());
+      ++executor_->waits;  // So that RunUntilItWaits returns.
+    });
+  });
+  Must(db_->Put({}, "leader", ""));
+  commit.join();
+  EXPECT_EQ(executor_->waits, 1);
+}
+
+TEST_F(TransactionThreads, ALoserWaitsOutsideTheQueueUntilItCanSeeTheWinner) {
+  const auto winner = db_->BeginTransaction(kOptimistically);
+  const auto loser = db_->BeginTransaction(kOptimistically);
+  Must(winner->Put("k", "winner"));
+  Must(loser->Put("k", "loser"));
+  std::atomic<int> writes = 0;
+  SyncPoints::Set("Transaction:Checked", [&] { ++writes; });
+  Overlap([&] { Must(winner->Commit({.sync = true})); }, {[&] {
+            Expect(ErrorKind::kConflict, loser->Commit({.sync = true}));
+            EXPECT_EQ(db_->Get("k").value(), "winner");
+          }});
+  EXPECT_EQ(writes, 1);
+}
+
+TEST_F(TransactionThreads, ACommitThatWaitsForALockStopsOthersOnlyForAWhile) {
+  const auto locking = db_->BeginTransaction();
+  Must(locking->Put("locked", ""));
+  const auto first = db_->BeginTransaction(kOptimistically);
+  const auto second = db_->BeginTransaction(kOptimistically);
+  Must(first->Put("locked", ""));
+  Must(first->Put("k", "first"));
+  Must(second->Put("k", "second"));
+  std::thread stuck = executor_->RunUntilItWaits(
+      [&] { Expect(ErrorKind::kConflict, first->Commit()); });
+  std::thread other =
+      executor_->RunUntilItWaits([&] { Must(second->Commit()); });
+  db_.clock->Advance(absl::Milliseconds(200));
+  other.join();
+  Must(locking->Rollback());
+  stuck.join();
+  EXPECT_EQ(db_->Get("k").value(), "second");
 }
 
 TEST_F(TransactionThreads, ADeadlockAbortsOneAndReleasesItsLocks) {

@@ -1,6 +1,6 @@
 lissom_test(queue_scope_test DEPS lissom::write THREADS)
 lissom_test(sync_gathering_test DEPS lissom::write)
-lissom_test(write_commit_test DEPS lissom::write lissom::filename THREADS)
+lissom_test(write_commit_test DEPS lissom::transaction lissom::write lissom::filename THREADS)
 lissom_test(write_families_test DEPS lissom::write lissom::filename THREADS)
 lissom_test(write_insert_test DEPS lissom::write lissom::filename THREADS)
 lissom_test(write_logs_test DEPS lissom::write lissom::filename THREADS)

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "db/batch/batch_format.h"
-#include "db/write/group_changes.h"
+#include "db/transaction/group_changes.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
@@ -105,9 +105,9 @@ TEST_F(WriteCommitTest, WritesThatFailTheirChecksDoNotDivideASyncedGroup) {
       const auto answer = [fails](GroupChanges*) {
         return fails ? absl::AbortedError("conflict") : absl::OkStatus();
       };
-      const WriteCheck check = answer;
+      const CommitCheck check(answer);
       WriteRequest request = RequestOf(batch, /*sync=*/true);
-      request.SetCheck(&check);
+      request.check = &check;
       return Write(request);
     };
   };
@@ -142,10 +142,10 @@ TEST_F(WriteCommitTest, ACheckSeesTheKeyOfALargePutInItsGroup) {
     }
     return absl::OkStatus();
   };
-  const WriteCheck check = ask;
+  const CommitCheck check(ask);
   const WriteBatch batch = Puts({"other"});
   WriteRequest checked = RequestOf(batch, /*sync=*/true);
-  checked.SetCheck(&check);
+  checked.check = &check;
   const WriteRequest large = {
       .batch = head, .large_value = value, .count = 1, .sync = true};
   Queued({[&] { return Write(large); }, [&] { return Write(checked); }});
@@ -156,7 +156,7 @@ TEST_F(WriteCommitTest, ACheckSeesTheKeyOfALargePutInItsGroup) {
 #ifdef LISSOM_CHECKS
 TEST_F(WriteCommitTest, ASyncedWriteWithACheckWaitsForOtherWritersToo) {
   const auto pass = [](GroupChanges*) { return absl::OkStatus(); };
-  const WriteCheck check = pass;
+  const CommitCheck check(pass);
   const WriteBatch batch = Puts({"a"});
   const Call synced = Writing(batch, /*sync=*/true);
   comparator_->hook = [&] { clock_.Advance(absl::Milliseconds(1)); };
@@ -166,7 +166,7 @@ TEST_F(WriteCommitTest, ASyncedWriteWithACheckWaitsForOtherWritersToo) {
     Queued({synced, synced});
     Queued({synced, synced});
     WriteRequest request = RequestOf(batch, /*sync=*/true);
-    if (has_check) request.SetCheck(&check);
+    if (has_check) request.check = &check;
     int waits = 0;
     SyncPoints::Set("SyncGathering:Wait", [&] { ++waits; });
     EXPECT_OK(Write(request));

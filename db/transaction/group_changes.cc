@@ -1,9 +1,9 @@
-#include "db/write/group_changes.h"
+#include "db/transaction/group_changes.h"
 
 #include <algorithm>
 
 #include "db/batch/batch_format.h"
-#include "db/write/write_request.h"
+#include "db/write/queued_writer.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -47,6 +47,17 @@ bool GroupChanges::MayChange(uint32_t family, const KeyOrder& order,
     return key.first == family && !keys.EndsBefore(order, key.second) &&
            (!keys.begin || order.CompareUser(*keys.begin, key.second) <= 0);
   });
+}
+
+void CommitCheck::RunForGroup(QueuedWriter& leader, QueuedWriter& last) const {
+  GroupChanges earlier;
+  for (QueuedWriter* writer = &leader; writer != &last;) {
+    if (!writer->failed_check) earlier.Add(writer->request);
+    writer = writer->next;
+    const auto* check = static_cast<const CommitCheck*>(writer->request.check);
+    writer->failed_check = check != nullptr &&
+                           !Guarded([&] { return check->run_(&earlier); }).ok();
+  }
 }
 
 }  // namespace lissom

@@ -5,8 +5,8 @@
 // ranges have taken so many comparisons that the group should not wait longer.
 //
 // Threads: thread-compatible. The batches must outlive it.
-#ifndef LISSOM_DB_WRITE_GROUP_CHANGES_H_
-#define LISSOM_DB_WRITE_GROUP_CHANGES_H_
+#ifndef LISSOM_DB_TRANSACTION_GROUP_CHANGES_H_
+#define LISSOM_DB_TRANSACTION_GROUP_CHANGES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -16,11 +16,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "db/write/write_request.h"
 #include "table/format/internal_key.h"
 
 namespace lissom {
-
-struct WriteRequest;
 
 // The keys from `begin` to `end`. nullopt: there is no limit. It may be empty.
 struct KeyInterval {
@@ -55,6 +56,22 @@ class GroupChanges {
   size_t steps_left_ = size_t{1} << 16;
 };
 
+// The check of a commit in the write queue. It is the only kind of WriteCheck.
+class CommitCheck final : public WriteCheck {
+ public:
+  // Every write before the commit is visible, or in `earlier`. If that is null,
+  // the commit leads its group. Otherwise the call is on the leader's thread,
+  // and after an error the commit is checked again behind this group.
+  using Function = absl::FunctionRef<absl::Status(GroupChanges* earlier)>;
+  explicit CommitCheck(Function run) : run_(run) {}
+
+  absl::Status Run() const override { return run_(nullptr); }
+  void RunForGroup(QueuedWriter& leader, QueuedWriter& last) const override;
+
+ private:
+  const Function run_;
+};
+
 }  // namespace lissom
 
-#endif  // LISSOM_DB_WRITE_GROUP_CHANGES_H_
+#endif  // LISSOM_DB_TRANSACTION_GROUP_CHANGES_H_
