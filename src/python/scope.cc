@@ -120,7 +120,7 @@ class DatabaseScope final : public ReadingScope {
                      const Change& change) override {
     DB& db = store_->db();
     return store_->WriteBytes(
-        change.key.size() + change.value.size(), change.sync,
+        change.key.size() + change.value.size(), {.sync = change.sync},
         [&](const WriteOptions& options) {
           return family.id() == 0 ? ApplyChange(change, db, options)
                                   : ApplyChange(change, db, options, family);
@@ -130,8 +130,8 @@ class DatabaseScope final : public ReadingScope {
 
 class BatchScope final : public Scope {
  public:
-  BatchScope(std::shared_ptr<Store> store, bool sync)
-      : Scope(std::move(store)), sync_(sync) {}
+  BatchScope(std::shared_ptr<Store> store, const WriteOptions& options)
+      : Scope(std::move(store)), options_(options) {}
 
   absl::Status Apply(const ColumnFamily& family,
                      const Change& change) override {
@@ -150,7 +150,7 @@ class BatchScope final : public Scope {
     const Exclusive exclusive(&is_busy_);
     if (has_ended_) return Ended("the batch");
     absl::Status status = store_->WriteBytes(
-        batch_.ByteSize(), sync_, [&](const WriteOptions& options) {
+        batch_.ByteSize(), options_, [&](const WriteOptions& options) {
           return store_->db().Write(options, batch_);
         });
     if (status.ok()) End();
@@ -168,7 +168,7 @@ class BatchScope final : public Scope {
     const WriteBatch released = std::move(batch_);
   }
 
-  const bool sync_;
+  const WriteOptions options_;
   WriteBatch batch_;
   bool is_busy_ = false;
 };
@@ -393,8 +393,9 @@ std::shared_ptr<Scope> NewSnapshotScope(std::shared_ptr<Store> store) {
   return std::make_shared<ReadingScope>(std::move(store), std::move(snapshot));
 }
 
-std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store, bool sync) {
-  return std::make_shared<BatchScope>(std::move(store), sync);
+std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store,
+                                     const WriteOptions& options) {
+  return std::make_shared<BatchScope>(std::move(store), options);
 }
 
 std::shared_ptr<Scope> NewTransactionScope(std::shared_ptr<Store> store,

@@ -92,7 +92,8 @@ class Scope {
 std::shared_ptr<Scope> NewDatabaseScope(std::shared_ptr<Store> store);
 std::shared_ptr<Scope> NewSnapshotScope(std::shared_ptr<Store> store);
 // `sync` is for the commit.
-std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store, bool sync);
+std::shared_ptr<Scope> NewBatchScope(std::shared_ptr<Store> store,
+                                     const WriteOptions& options);
 // If it `extends_lock_timeout`, it waits longer than lock_timeout while a key's
 // lock passes from one transaction to the next.
 struct TransactionTerms {

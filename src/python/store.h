@@ -68,13 +68,16 @@ class Store {
 
   // Calls write(WriteOptions), perhaps twice.
   template <typename Work>
-  absl::Status WriteBytes(size_t bytes, bool sync, Work write) {
-    // Behind another write, this one might wait for a sync.
-    if (!sync && bytes <= kSmallBytes && writes_ == 0) {
+  absl::Status WriteBytes(size_t bytes, const WriteOptions& options,
+                          Work write) {
+    // Behind another write, this one might wait for a sync. And no_slowdown
+    // would turn low_pri off.
+    if (!options.sync && !options.low_pri && bytes <= kSmallBytes &&
+        writes_ == 0) {
       absl::Status status = write(WriteOptions{.no_slowdown = true});
       if (!absl::IsUnavailable(status)) return status;
     }
-    return Write([&] { return write(WriteOptions{.sync = sync}); });
+    return Write([&] { return write(options); });
   }
 
  private:

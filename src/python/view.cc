@@ -152,10 +152,11 @@ Ref BeginSnapshot(View& view, const Arguments& arguments) {
 }
 
 Ref BeginBatch(View& view, const Arguments& arguments) {
-  const auto [given_parent, given_sync] = arguments.Exactly<2>();
-  const bool sync = IsTrue(given_sync);
+  const auto [given_parent, sync, low_pri] = arguments.Exactly<3>();
+  const WriteOptions options = {.sync = IsTrue(sync),
+                                .low_pri = IsTrue(low_pri)};
   const View& parent = ViewOf(given_parent);
-  return Begin(view, parent, NewBatchScope(parent.scope().store(), sync));
+  return Begin(view, parent, NewBatchScope(parent.scope().store(), options));
 }
 
 Ref BeginTransaction(View& view, const Arguments& arguments) {

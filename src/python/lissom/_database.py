@@ -93,10 +93,14 @@ class Family(ReaderWriter):
         snapshot._begin_snapshot(self)
         return snapshot
 
-    def batch(self, *, sync: bool = False) -> Batch:
-        """Begins a batch. With `sync`, its changes survive power loss."""
+    def batch(self, *, sync: bool = False, low_pri: bool = False) -> Batch:
+        """Begins a batch. With `sync`, its changes survive power loss.
+
+        With `low_pri`, the batch is slowed down before other writes when
+        compactions fall behind. Use it for bulk loads in the background.
+        """
         batch = Batch.__new__(Batch)
-        batch._begin_batch(self, sync)
+        batch._begin_batch(self, sync, low_pri)
         return batch
 
     def transaction(self, *, sync: bool = False, optimistic: bool = False,

@@ -380,6 +380,11 @@ class OptionsTest(WithDatabase):
 
 
 class ScopesTest(WithDatabase):
+    def test_a_batch_may_have_low_priority(self) -> None:
+        with self.db.batch(low_pri=True) as batch:
+            batch["k"] = "v"
+        self.assertEqual(self.db["k"], b"v")
+
     def test_a_batch_is_written_whole_or_not_at_all(self) -> None:
         other = self.db.family("other", create=True)
         with self.assertRaises(ZeroDivisionError), self.db.batch() as batch:
