@@ -112,6 +112,7 @@ Temporary<rocksdb_writeoptions_t> Type<const rocksdb_writeoptions_t*>::From(
   options.value.disable_WAL = HasBit(flags, 1);
   options.value.no_slowdown = HasBit(flags, 2);
   options.value.ignore_missing_column_families = HasBit(flags, 3);
+  options.value.low_pri = HasBit(flags, 4);
   c::AfterChange(options.value);
   return options;
 }

@@ -40,7 +40,8 @@ void AfterChange(rocksdb_readoptions_t& options) noexcept {
 void AfterChange(rocksdb_writeoptions_t& options) noexcept {
   options.ready = {.sync = options.sync != 0,
                    .disable_wal = options.disable_WAL != 0,
-                   .no_slowdown = options.no_slowdown != 0};
+                   .no_slowdown = options.no_slowdown != 0,
+                   .low_pri = options.low_pri != 0};
 }
 
 void ReadoptionsSetSnapshot(rocksdb_readoptions_t* options,

@@ -297,6 +297,7 @@ Options TranslateDatabase(const rocksdb_options_t& given,
   options.wal_recovery_mode = RecoveryMode(given.wal_recovery_mode);
   options.keep_wal_bytes = KeptLogBytes(given);
   options.allow_fallocate = given.allow_fallocate != 0;
+  options.wal_bytes_per_sync = given.wal_bytes_per_sync;
   options.map_tables = given.allow_mmap_reads != 0;
   if (given.max_total_wal_size != 0) {
     options.max_total_wal_size =

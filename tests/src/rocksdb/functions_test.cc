@@ -11,6 +11,8 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "src/rocksdb/options/call_options.h"
+#include "src/rocksdb/options/translate_options.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "tests/support/temporary_directory.h"
 
@@ -234,6 +236,26 @@ TEST_F(CFunctions, IgnoredOptionsAreNamedInTheLog) {
               AllOf(HasSubstr("ignored: bloom_locality: 7\n"),
                     HasSubstr("Options.ttl: 600\n"),
                     HasSubstr("ignored: options_set_wal_dir\n")));
+}
+
+TEST_F(CFunctions, LowPriAndWalBytesPerSyncReachTheEngine) {
+  rocksdb_options_set_wal_bytes_per_sync(options_, 30000);
+  const rocksdb_c::FamilyRequest families[] = {{"default", options_}};
+  EXPECT_EQ(rocksdb_c::TranslateDatabase(*options_, families, nullptr)
+                .wal_bytes_per_sync,
+            30000u);
+  EXPECT_FALSE(write_->ready.low_pri);
+  rocksdb_writeoptions_set_low_pri(write_, 1);
+  EXPECT_TRUE(write_->ready.low_pri);
+
+  ASSERT_EQ(Open(), "");
+  // A new value has no effect on the open database, but is no error.
+  const char* const name = "wal_bytes_per_sync";
+  const char* const value = "1";
+  EXPECT_EQ(ErrorOf(rocksdb_set_options, db_, 1, &name, &value), "");
+  Close();
+  EXPECT_THAT(ReadFile(path_ + "/LOG"),
+              testing::Not(HasSubstr("ignored: wal_bytes")));
 }
 
 TEST_F(CFunctions, AFilterGetsEachValueEveryThirtyDaysUnlessToldOtherwise) {

@@ -132,7 +132,8 @@ final class Call implements AutoCloseable {
     return bit(0, options.sync())
         | bit(1, options.disableWAL())
         | bit(2, options.noSlowdown())
-        | bit(3, options.ignoreMissingColumnFamilies());
+        | bit(3, options.ignoreMissingColumnFamilies())
+        | bit(4, options.lowPri());
   }
 
   /** Returns a {@code const rocksdb_readoptions_t*}. Null stands for the defaults. */
