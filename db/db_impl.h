@@ -137,7 +137,7 @@ class DbImpl final : public DbCore,
   absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
                         const WriteRequest& request) override {
     family_manager_.SetWriteLimits();
-    return controller_.MakeRoom(seal, wait_limit, request);
+    return controller_.MakeRoom(seal, wait_limit, &request);
   }
   bool OnGrowth(size_t bytes) override {
     sealer_.NoteGrowth();

@@ -1,7 +1,6 @@
 #include "db/control/backpressure.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -47,9 +46,7 @@ absl::Status Backpressure::Admit(const WriteOptions& options,
                                  const WriteRequest& request,
                                  DiskAllowance::PendingPut* pending) {
   const WaitLimit& wait_limit = request.wait_limit;
-  if (deps_.space.checks_writes() || level0_is_full() ||
-      deps_.reserve.held() < deps_.space.WantedReserve(
-                                 deps_.writes.wal_bytes() + request.bytes())) {
+  if (MustCheckSpace(request)) {
     LISSOM_RETURN_IF_ERROR(space_.AdmitWrite(
         options.frees_space ? nullptr : &batch, request.bytes(), wait_limit,
         level0_is_full(), pending));
@@ -105,7 +102,7 @@ std::optional<Backpressure::Stall> Backpressure::StopOf(Shares shares) {
   for (const Share& share : shares) {
     Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
     if (keyspace == nullptr) continue;  // The queue will reject the write.
-    if (keyspace->is_full() && !budget_.MaySeal({keyspace})) {
+    if (keyspace->active_is_full() && !budget_.MaySeal({keyspace})) {
       return Stall{.keyspace = keyspace};
     }
     if (auto stall = TreeStop(*keyspace)) return stall;
@@ -145,29 +142,28 @@ std::optional<Backpressure::Rate> Backpressure::RateOf(Keyspace& keyspace,
                                                        bool low_pri,
                                                        absl::Duration now) {
   const auto real = [](auto number) { return static_cast<double>(number); };
+  const MemtableBudget::Room memory = budget_.RoomOf(keyspace);
+  const std::shared_ptr<const Version> version = keyspace.version();
+  const Keyspace::Pressure pressure = keyspace.PressureOf(*version, low_pri);
+  const bool is_behind = std::max(pressure.level0, pressure.pending) > 0;
+  if (memory.pressure() <= 0 && !is_behind) return std::nullopt;
   FamilyThrottle& throttle = keyspace.throttle();
   const double table =
       real(throttle.table_bytes != 0 ? throttle.table_bytes
                                      : keyspace.write_buffer_size());
   std::optional<Rate> lowest;
-  const auto limit = [&](StallCause cause, double pressure, double room,
+  const auto limit = [&](StallCause cause, double its, double room,
                          const DebtTimer& timer) {
-    if (!(pressure >= WriteThrottle::kMinPressure)) return;
+    if (!(its >= WriteThrottle::kMinPressure)) return;
     // Without a lower bound, a delay would be longer than a stop.
     room = std::max(room, table / 100) / (low_pri ? 4 : 1);
     const double rate = room / absl::ToDoubleSeconds(timer.Horizon(now));
     if (!lowest.has_value() || rate < lowest->bytes_per_second)
       lowest = {cause, rate};
   };
-  const MemtableBudget::Room memory = budget_.RoomOf(keyspace);
   limit(StallCause::kMemtables, memory.pressure(), real(memory.bytes),
         flushes_);
-  const std::shared_ptr<const Version> version = keyspace.version();
-  const Keyspace::Pressure pressure = keyspace.PressureOf(*version, low_pri);
-  if (std::max(pressure.level0, pressure.pending) <= 0 ||
-      !WaitsForCompactions(keyspace)) {
-    return lowest;
-  }
+  if (!is_behind || !WaitsForCompactions(keyspace)) return lowest;
   const ColumnFamilyOptions& options = keyspace.current_options();
   // The memtables will become tables of level 0 whatever the rate is.
   const double tables =
@@ -209,37 +205,31 @@ absl::Status Backpressure::Delay(Shares shares, bool low_pri,
   absl::Duration wait;
   StallCause cause = StallCause::kSpaceLimit;
   std::optional<uint32_t> slowest;  // The column family; nullopt: the space.
-  size_t bytes = 0;
+  const auto charge = [&](Pacer& pacer, size_t bytes, const Rate& rate) {
+    const absl::Duration its = pacer.Admit(now, bytes, rate.bytes_per_second);
+    if (its <= wait) return false;
+    wait = its;
+    cause = rate.cause;
+    return true;
+  };
+  if (const std::optional<Rate> rate = RateNearSpaceLimit()) {
+    for (const Share& share : shares) charge(space_pacer_, share.bytes, *rate);
+  }
   for (const Share& share : shares) {
-    bytes += share.bytes;
     Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
-    if (keyspace == nullptr) continue;
-    const std::optional<Rate> rate = RateOf(*keyspace, low_pri, now);
-    Pacer& pacer = low_pri ? keyspace->throttle().low_pri_pacer
-                           : keyspace->throttle().pacer;
-    if (!rate.has_value()) {
-      pacer = {};
-    } else if (wait_limit.no_slowdown) {
-      // Near max_space_bytes, deletes must not be rejected, as they free space.
-      if (deps_.state.throttle().cause() == StallCause::kSpaceLimit) continue;
+    const std::optional<Rate> rate =
+        keyspace == nullptr ? std::nullopt : RateOf(*keyspace, low_pri, now);
+    if (!rate.has_value()) continue;
+    // Near max_space_bytes, deletes must not be rejected, as they free space.
+    if (wait_limit.no_slowdown &&
+        deps_.state.throttle().cause() != StallCause::kSpaceLimit) {
       LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
       return StalledError(rate->cause);
-    } else if (const absl::Duration its =
-                   pacer.Admit(now, share.bytes, rate->bytes_per_second);
-               its > wait) {
-      wait = its;
-      cause = rate->cause;
+    }
+    FamilyThrottle& throttle = keyspace->throttle();
+    if (charge(low_pri ? throttle.low_pri_pacer : throttle.pacer, share.bytes,
+               *rate))
       slowest = share.family;
-    }
-  }
-  if (const std::optional<Rate> rate = RateNearSpaceLimit()) {
-    if (const absl::Duration its =
-            space_pacer_.Admit(now, bytes, rate->bytes_per_second);
-        its > wait) {
-      wait = its;
-      cause = rate->cause;
-      slowest.reset();
-    }
   }
   // The other half of a timeout is for the queue.
   wait = std::min(wait, (wait_limit.deadline - now) / 2);
@@ -282,42 +272,39 @@ void Backpressure::NoteShape() {
       });
   level0_is_full_.store(is_full, std::memory_order_relaxed);
   budget_.UpdatePressureAfterFlush();
-  struct Highest {
-    double pressure = 0;
-    const Keyspace* keyspace = nullptr;
-  };
-  std::array<Highest, kStallCauses> highest;  // By cause.
+  Keyspace::Pressure highest;
+  const Keyspace* strained = nullptr;
   const auto slows = [&](const auto& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family->keyspace();
     const std::shared_ptr<const Version> version = keyspace.version();
-    const Keyspace::Pressure its = keyspace.PressureOf(*version);
-    const std::optional<StallCause> limit = keyspace.LimitReached(*version);
-    if (its.level0 <= 0 && its.pending <= 0 && !limit.has_value()) return false;
-    if (!WaitsForCompactions(keyspace)) return false;
-    for (auto [cause, pressure] :
-         {std::pair(StallCause::kLevel0Files, its.level0),
-          std::pair(StallCause::kPendingCompaction, its.pending)}) {
-      if (limit == cause) pressure = std::max(pressure, 1.0);
-      Highest& so_far = highest[static_cast<size_t>(cause)];
-      if (pressure > so_far.pressure) so_far = {pressure, &keyspace};
+    Keyspace::Pressure its = keyspace.PressureOf(*version);
+    if (const auto limit = keyspace.LimitReached(*version)) {
+      double& at_limit =
+          limit == StallCause::kLevel0Files ? its.level0 : its.pending;
+      at_limit = std::max(at_limit, 1.0);
     }
-    return true;  // Only the highest pressure decides.
+    if (std::max(its.level0, its.pending) <=
+            std::max(highest.level0, highest.pending) ||
+        !WaitsForCompactions(keyspace)) {
+      return false;
+    }
+    highest = its;
+    strained = &keyspace;
+    return true;  // The most strained family comes first.
   };
   deps_.compactions.VisitStrained(Strain::kSlowsWrites, slows);
   WriteThrottle& throttle = deps_.state.throttle();
-  bool is_urgent = is_full;
-  for (const StallCause cause :
-       {StallCause::kLevel0Files, StallCause::kPendingCompaction}) {
-    throttle.Set(cause, highest[static_cast<size_t>(cause)].pressure);
-    is_urgent = is_urgent || throttle.pressure(cause) > 0;
-  }
-  if (deps_.pool != nullptr) deps_.pool->SetUrgent(is_urgent);
+  throttle.Set(StallCause::kLevel0Files, highest.level0);
+  throttle.Set(StallCause::kPendingCompaction, highest.pending);
+  if (deps_.pool != nullptr)
+    deps_.pool->SetUrgent(is_full || strained != nullptr);
   if (stopped_writes_ == 0) {
     const StallCause cause = throttle.cause();
+    const bool is_of_tree = cause == StallCause::kLevel0Files ||
+                            cause == StallCause::kPendingCompaction;
     NoteCondition(
         throttle.active() ? StallCondition::kDelayed : StallCondition::kNormal,
-        {.cause = cause,
-         .keyspace = highest[static_cast<size_t>(cause)].keyspace});
+        {.cause = cause, .keyspace = is_of_tree ? strained : nullptr});
   }
   // A put during a flush may have found no room for a requested one. Without
   // timers only the next put can begin it.

@@ -56,6 +56,11 @@ class Backpressure {
     return level0_is_full_.load(std::memory_order_relaxed);
   }
 
+  // If this returns false, the write need not call Admit.
+  bool MayWait(const WriteOptions& options, const WriteRequest& request) const {
+    return deps_.state.throttle().active() || options.low_pri ||
+           MustCheckSpace(request);
+  }
   // Waits for disk space, for room, and for the delay of the write. Its errors
   // are those of a write that may not wait any longer. A delay alone never
   // causes a timeout.
@@ -89,6 +94,12 @@ class Backpressure {
     double bytes_per_second = 0;
   };
 
+  bool MustCheckSpace(const WriteRequest& request) const {
+    return deps_.space.checks_writes() || level0_is_full() ||
+           deps_.reserve.held() <
+               deps_.space.WantedReserve(deps_.writes.wal_bytes() +
+                                         request.bytes());
+  }
   bool WaitsForCompactions(Keyspace& keyspace) LISSOM_DB_LOCKED;
   std::optional<Stall> TreeStop(Keyspace& keyspace) LISSOM_DB_LOCKED;
   std::optional<Stall> StopOf(Shares shares) LISSOM_DB_LOCKED;

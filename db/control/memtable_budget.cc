@@ -66,16 +66,15 @@ void MemtableBudget::NoteFamilyGrowth() {
   UpdatePressure();
 }
 
-MemtableBudget::Room MemtableBudget::RoomOf(const Keyspace& keyspace) const {
+MemtableBudget::Room MemtableBudget::RoomOf(const Keyspace& keyspace,
+                                            size_t active_bytes) const {
   const auto room = [](size_t bytes, size_t of) {
     return Room{.bytes = of - std::min(bytes, of), .of = of};
   };
-  const size_t active_bytes = ActiveBytes();
   const bool is_shared = FlushesHoldTheirPart(active_bytes);
-  if (!is_shared && keyspace.MaySeal() && !queue_.is_full()) return {};
-  const size_t size = keyspace.write_buffer_size();
-  const Room own =
-      room(keyspace.is_full() ? size : keyspace.active_bytes(), size);
+  const bool is_stopped = queue_.is_full() && keyspace.active_is_full();
+  if (!is_shared && keyspace.MaySeal() && !is_stopped) return {};
+  const Room own = room(keyspace.active_bytes(), keyspace.write_buffer_size());
   const Room all = is_shared ? room(active_bytes, max_active_bytes_) : Room{};
   return all.pressure() > own.pressure() ? all : own;
 }
@@ -84,8 +83,9 @@ void MemtableBudget::UpdatePressure() {
   flushes_seen_ = queue_.flushes();
   double pressure = 0;
   if (!queue_.empty()) {
+    const size_t active_bytes = CountActiveBytes();
     queue_.ForEachWithMemtables([&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
-      pressure = std::max(pressure, RoomOf(keyspace).pressure());
+      pressure = std::max(pressure, RoomOf(keyspace, active_bytes).pressure());
     });
   }
   deps_.state.throttle().Set(StallCause::kMemtables, pressure);
@@ -105,12 +105,12 @@ void MemtableBudget::NoteSealed() {
   }
 }
 
-void MemtableBudget::ReportActiveBytes() {
+size_t MemtableBudget::CountActiveBytes() const {
   size_t bytes = 0;
   queue_.ForEachWithMemtables([&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
     bytes += keyspace.active_bytes();
   });
-  deps_.memory.StillHolds(deps_.member, bytes);
+  return bytes;
 }
 
 void MemtableBudget::NoteShape() {

@@ -45,14 +45,18 @@ class MemtableBudget {
       return 1 - 2 * static_cast<double>(bytes) / static_cast<double>(of);
     }
   };
-  Room RoomOf(const Keyspace& keyspace) const LISSOM_DB_LOCKED;
+  Room RoomOf(const Keyspace& keyspace) const LISSOM_DB_LOCKED {
+    return RoomOf(keyspace, ActiveBytes());
+  }
   // Tells the throttle the highest pressure of all column families.
   void UpdatePressure() LISSOM_DB_LOCKED;
   // The same, but only if a flush has ended since.
   void UpdatePressureAfterFlush() LISSOM_DB_LOCKED;
   // These tell the memory that is shared with other databases what has changed.
   void NoteSealed() LISSOM_DB_LOCKED;
-  void ReportActiveBytes() LISSOM_DB_LOCKED;
+  void ReportActiveBytes() LISSOM_DB_LOCKED {
+    deps_.memory.StillHolds(deps_.member, CountActiveBytes());
+  }
   void NoteShape() LISSOM_DB_LOCKED;
   // Do the memtables of all databases exceed their common limit, while this
   // database holds more than its equal share of it?
@@ -72,7 +76,11 @@ class MemtableBudget {
   // Tells the shared memory that the active memtables use `bytes`. True: the
   // largest ones must be sealed.
   bool ReportGrowth(size_t bytes);
+  // The first one is quick, but still counts the memtables of a running seal.
   size_t ActiveBytes() const LISSOM_DB_LOCKED;
+  size_t CountActiveBytes() const LISSOM_DB_LOCKED;
+  Room RoomOf(const Keyspace& keyspace,
+              size_t active_bytes) const LISSOM_DB_LOCKED;
   void WatchKeptMemory() LISSOM_DB_LOCKED;
 
   const DbDeps deps_;

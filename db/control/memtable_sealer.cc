@@ -18,24 +18,16 @@
 namespace lissom {
 namespace {
 
-bool HasSmallerId(const Keyspace* a, const Keyspace* b) {
-  return a->family() < b->family();
-}
-
 // Sorts them by their ids, and keeps each only once.
 void SortById(Keyspaces* keyspaces) {
-  std::sort(keyspaces->begin(), keyspaces->end(), HasSmallerId);
+  std::ranges::sort(*keyspaces, {}, &Keyspace::family);
   keyspaces->erase(std::unique(keyspaces->begin(), keyspaces->end()),
                    keyspaces->end());
 }
 
 // Requires: `keyspaces` are sorted by their ids.
 bool HasFamily(const Keyspaces& keyspaces, uint32_t family) {
-  const auto found = std::partition_point(keyspaces.begin(), keyspaces.end(),
-                                          [family](const Keyspace* keyspace) {
-                                            return keyspace->family() < family;
-                                          });
-  return found != keyspaces.end() && (*found)->family() == family;
+  return std::ranges::binary_search(keyspaces, family, {}, &Keyspace::family);
 }
 
 }  // namespace
@@ -346,7 +338,10 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
     LISSOM_ASSIGN_OR_RETURN(log, NextLog(wait_limit));
   }
   Switch(sealing, more, std::move(log));
-  if (!DescriptorAllowance::IsShort()) return absl::OkStatus();
+  if (!DescriptorAllowance::IsShort() || wait_limit.no_slowdown ||
+      wait_limit.deadline != absl::InfiniteDuration()) {
+    return absl::OkStatus();
+  }
   // Ended logs usually stay open until their flush, so that no write waits for
   // their sync. Now they could use up the descriptors that the flush needs.
   absl::Status closed = deps_.writes.SyncEndedLogs(deps_.writes.log_number());

@@ -441,7 +441,7 @@ absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
 }
 
 // Waits for level 0 only after a compaction has failed. As long as compactions
-// succeed, the leader of the write queue waits for it.
+// succeed, Backpressure waits for it.
 absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
                                            const WaitLimit& wait_limit) {
   // A put waits only if the next attempt is due within this time.

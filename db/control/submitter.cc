@@ -81,11 +81,7 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
   MetricsRecorder::Local metrics = deps_.metrics.local();
   const LatencyTimer timer(deps_.metrics, Operation::kWrite, &metrics);
   DiskAllowance::PendingPut pending;
-  if (deps_.space.checks_writes() || deps_.state.throttle().active() ||
-      options.low_pri || backpressure_.level0_is_full() ||
-      deps_.reserve.held() <
-          deps_.space.WantedReserve(deps_.writes.wal_bytes() + request.bytes()))
-      [[unlikely]] {
+  if (backpressure_.MayWait(options, request)) [[unlikely]] {
     LISSOM_RETURN_IF_ERROR(
         backpressure_.Admit(options, batch, request, &pending));
   }
@@ -101,7 +97,10 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
   metrics.Add(Counter::kKeysWritten, request.count);
   metrics.Add(Counter::kBytesWritten, request.bytes());
   if (request.memtable_bytes() > deps_.memory.equal_share()) [[unlikely]] {
-    controller_.MakeRoomAfterLargeWrite(request.wait_limit);
+    // Other transactions would time out on the locks. The next write waits.
+    if (terms == nullptr || !terms->holds_locks) {
+      controller_.MakeRoomAfterLargeWrite(request.wait_limit);
+    }
   }
   return status;
 }

@@ -10,24 +10,21 @@
 namespace lissom {
 
 absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit,
-                                       const WriteRequest& request) {
+                                       const WriteRequest* request) {
   Keyspaces full = deps_.sealer.FullKeyspaces(seal);
   // A large batch keeps its place. Outside the queue, smaller writes would
   // always take the room that it waits for.
   if (wait_limit.large_bytes == 0 && StopFamilies(&full)) {
     deps_.writes.NeedRoom();  // So the next leader looks at its families, too.
-    if (backpressure_.IsStopped(request)) return SentBackError();
+    if (request != nullptr && backpressure_.IsStopped(*request))
+      return SentBackError();
   }
   deps_.sealer.AddOverdue(budget_.TakeSealLargest(), &full);
   // A large batch would have to wait until these are flushed.
   if (full.empty() && wait_limit.large_bytes == 0) full = RequestedKeyspaces();
-  LISSOM_RETURN_IF_ERROR(WaitForMemory(full, wait_limit));
-  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-  if (full.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(
-      deps_.sealer.SealMemtables(full, /*more=*/true, wait_limit));
+  LISSOM_RETURN_IF_ERROR(WaitAndSeal(full, wait_limit));
   // The memtable that was just sealed may be large, too.
-  return wait_limit.large_bytes == 0
+  return wait_limit.large_bytes == 0 || full.empty()
              ? absl::OkStatus()
              : WaitForMemory(/*sealing=*/{}, wait_limit);
 }
@@ -43,10 +40,7 @@ void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
       const Keyspaces largest = deps_.sealer.LargestKeyspaces();
       if (largest.empty()) break;
       budget_.TakeSealLargest();  // The next leader need not repeat this seal.
-      LISSOM_RETURN_IF_ERROR(WaitForMemory(largest, wait_limit));
-      LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-      LISSOM_RETURN_IF_ERROR(
-          deps_.sealer.SealMemtables(largest, /*more=*/true, wait_limit));
+      LISSOM_RETURN_IF_ERROR(WaitAndSeal(largest, wait_limit));
       LISSOM_RETURN_IF_ERROR(WaitForMemory(/*sealing=*/{}, wait_limit));
     }
     return absl::OkStatus();
@@ -55,13 +49,19 @@ void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
   Quietly([&] { deps_.writes.RunExclusive(flush, wait_limit).IgnoreError(); });
 }
 
+absl::Status WriteController::WaitAndSeal(const Keyspaces& sealing,
+                                          const WaitLimit& wait_limit) {
+  LISSOM_RETURN_IF_ERROR(WaitForMemory(sealing, wait_limit));
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  if (sealing.empty()) return absl::OkStatus();
+  return deps_.sealer.SealMemtables(sealing, /*more=*/true, wait_limit);
+}
+
 bool WriteController::StopFamilies(Keyspaces* full) {
   if (full->empty()) return false;
   MutexLock lock(deps_.mu);
   const auto stops = [this](Keyspace* keyspace) LISSOM_DB_LOCKED {
-    if (budget_.MaySeal({keyspace})) return false;
-    keyspace->NoteFull();
-    return true;
+    return keyspace->active_is_full() && !budget_.MaySeal({keyspace});
   };
   if (std::erase_if(*full, stops) == 0) return false;
   deps_.state.throttle().Set(StallCause::kMemtables, 1);
@@ -70,21 +70,27 @@ bool WriteController::StopFamilies(Keyspaces* full) {
 
 absl::Status WriteController::WaitForMemory(const Keyspaces& sealing,
                                             const WaitLimit& wait_limit) {
-  const auto obstacle =
-      [&]() LISSOM_DB_LOCKED -> std::optional<Backpressure::Stall> {
-    if (!budget_.FlushesHoldTooMuch(sealing.empty() ? wait_limit.large_bytes
-                                                    : 0) &&
-        (sealing.empty() || budget_.MaySeal(sealing))) {
-      return std::nullopt;
-    }
-    return Backpressure::Stall{.keyspace = sealing.size() == 1 ? sealing.front()
-                                                               : nullptr};
+  const auto must_wait = [&]() LISSOM_DB_LOCKED {
+    return budget_.FlushesHoldTooMuch(sealing.empty() ? wait_limit.large_bytes
+                                                      : 0) ||
+           (!sealing.empty() && !budget_.MaySeal(sealing));
   };
+  return Wait(wait_limit, must_wait, sealing);
+}
+
+absl::Status WriteController::Wait(const WaitLimit& wait_limit,
+                                   absl::FunctionRef<bool()> must_wait,
+                                   const Keyspaces& sealing) {
   MutexLock lock(deps_.mu);
   if (deps_.state.closing()) return ClosedError();
-  if (!obstacle().has_value()) return absl::OkStatus();
-  if (!wait_limit.no_slowdown) deps_.writes.NoteStall(StallCause::kMemtables);
-  return backpressure_.Await(wait_limit, obstacle);
+  if (!must_wait()) return absl::OkStatus();
+  if (!wait_limit.no_slowdown)
+    deps_.writes.queue().NoteStall(StallCause::kMemtables);
+  const Backpressure::Stall stall{
+      .keyspace = sealing.size() == 1 ? sealing.front() : nullptr};
+  return backpressure_.Await(wait_limit, [&] {
+    return must_wait() ? std::optional(stall) : std::nullopt;
+  });
 }
 
 void WriteController::AwaitRoomToSeal(const Family* only) {
@@ -108,28 +114,6 @@ void WriteController::AwaitRoomToSeal(const Family* only) {
   deps_.state.Await(has_room);
 }
 
-// Waits until one more memtable may be sealed, as a write does. It does not
-// wait for level 0, because the caller wants a table there.
-absl::Status WriteController::WaitForMemtables(const Keyspaces& sealing) {
-  const auto over = [&]() LISSOM_DB_LOCKED {
-    return budget_.MaySeal(sealing) || deps_.state.closing() ||
-           !deps_.writes.latched().ok();
-  };
-  {
-    MutexLock lock(deps_.mu);
-    if (over())
-      return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
-  }
-  LISSOM_RETURN_IF_ERROR(deps_.writes.Stall(StallCause::kMemtables, {}, [&] {
-    MutexLock lock(deps_.mu);
-    deps_.flushes.PokeWithCompactions();
-    deps_.state.Await(over);
-    return true;
-  }));
-  MutexLock lock(deps_.mu);
-  return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
-}
-
 absl::Status WriteController::SealChanged(const Family* only) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   Keyspaces changed = deps_.sealer.ChangedKeyspaces();
@@ -139,10 +123,14 @@ absl::Status WriteController::SealChanged(const Family* only) {
   return Seal(changed);
 }
 
-absl::Status WriteController::Seal(const Keyspaces& changed) {
+absl::Status WriteController::Seal(const Keyspaces& changed, bool more) {
   if (changed.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(WaitForMemtables(changed));
-  return deps_.sealer.SealMemtables(changed, /*more=*/false);
+  LISSOM_RETURN_IF_ERROR(Wait(
+      {}, [&]() LISSOM_DB_LOCKED { return !budget_.MaySeal(changed); },
+      changed));
+  deps_.writes.queue().EndStall();
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  return deps_.sealer.SealMemtables(changed, more);
 }
 
 Keyspaces WriteController::RequestedKeyspaces() {
@@ -166,9 +154,7 @@ absl::Status WriteController::SealRequested() {
       MutexLock lock(deps_.mu);
       requested = deps_.flushes.queue().Requested();
     }
-    if (requested.empty()) return absl::OkStatus();
-    LISSOM_RETURN_IF_ERROR(WaitForMemtables(requested));
-    return deps_.sealer.SealMemtables(requested, /*more=*/true);
+    return Seal(requested, /*more=*/true);
   });
 }
 

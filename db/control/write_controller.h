@@ -29,9 +29,10 @@ class WriteController {
   MemtableBudget& budget() { return budget_; }
   Backpressure& backpressure() { return backpressure_; }
 
-  // As WriteOwner::MakeRoom. This, SealChanged and Seal are for the leader.
+  // As WriteOwner::MakeRoom; a caller without a request is not sent back. This,
+  // SealChanged and Seal are for the leader.
   absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
-                        const WriteRequest& request = {});
+                        const WriteRequest* request = nullptr);
   // Call this after the write of a batch that is larger than the database's
   // equal share of the memory, because no further write may come that would
   // count it and wait. Becomes the leader, and flushes while the database
@@ -41,7 +42,7 @@ class WriteController {
   // until there is room for them.
   absl::Status SealChanged(const Family* only);
   // The same for these, whose active memtables must have changes.
-  absl::Status Seal(const Keyspaces& changed);
+  absl::Status Seal(const Keyspaces& changed, bool more = false);
   // Becomes the leader, and does the same for those with a requested flush.
   absl::Status SealRequested();
   // Those with a requested flush whose memtables may be sealed now.
@@ -56,7 +57,11 @@ class WriteController {
   bool StopFamilies(Keyspaces* full);
   absl::Status WaitForMemory(const Keyspaces& sealing,
                              const WaitLimit& wait_limit);
-  absl::Status WaitForMemtables(const Keyspaces& sealing);
+  absl::Status WaitAndSeal(const Keyspaces& sealing,
+                           const WaitLimit& wait_limit);
+  absl::Status Wait(const WaitLimit& wait_limit,
+                    absl::FunctionRef<bool()> must_wait,
+                    const Keyspaces& sealing);
 
   const DbDeps deps_;
   MemtableBudget& budget_;

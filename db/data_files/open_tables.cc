@@ -126,7 +126,9 @@ std::unique_ptr<TableSlot> OpenTables::MakeRoom(uint64_t bytes) {
 
 bool OpenTables::SparesDescriptors(bool was_open) const {
   if (!limits_.spares_descriptors) return false;
-  if (DescriptorAllowance::IsShort()) return true;
+  // A table without a descriptor is lost if another process removes its file.
+  if (!limits_.others_remove_files && DescriptorAllowance::IsShort())
+    return true;
   if (was_open && count() >= limits_.tables) return true;
   return limits_.kind == DescriptorKind::kShared &&
          DescriptorAllowance::Room() < (was_open ? 1 : 0);

@@ -159,7 +159,6 @@ void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,
                                          .next_log_number = next_log_number,
                                          .last_sequence = last_sequence,
                                          .has_unlogged = has_unlogged});
-  is_full_ = false;
   active_ = std::move(next);
   PublishView();
   sealed_sequence_ = last_sequence;
@@ -182,7 +181,6 @@ void Keyspace::DropAllSealed() {
 
 void Keyspace::RestartWith(Ref<const Memtable> memtable) {
   sealed_.clear();
-  is_full_ = false;
   active_ = std::move(memtable);
 }
 

@@ -114,14 +114,14 @@ class Keyspace {
                       bool low_pri = false) const LISSOM_DB_LOCKED;
   // Allocated at its first use, because most of many families never need it.
   FamilyThrottle& throttle() LISSOM_DB_LOCKED;
-  // Writes to this family must wait until its active memtable is sealed.
-  void NoteFull() LISSOM_DB_LOCKED { is_full_ = true; }
-  bool is_full() const LISSOM_DB_LOCKED { return is_full_; }
 
   // Null: no change came since the last Seal.
   const Ref<const Memtable>& active() const LISSOM_DB_LOCKED { return active_; }
   size_t active_bytes() const LISSOM_DB_LOCKED;
   bool active_is_empty() const LISSOM_DB_LOCKED;
+  bool active_is_full() const LISSOM_DB_LOCKED {
+    return !active_is_empty() && active_bytes() >= write_buffer_size();
+  }
   // Asks the owner to flush the active memtable soon, though it is not full.
   // This has no effect if another one is active than that with this id.
   void RequestFlush(uint64_t memtable_id) LISSOM_DB_LOCKED {
@@ -199,7 +199,6 @@ class Keyspace {
   ColumnFamilyOptions current_options_ ABSL_GUARDED_BY(db_mutex);
   std::vector<CompressionStep> steps_ ABSL_GUARDED_BY(db_mutex);  // To come.
   std::atomic<size_t> write_buffer_size_;  // Relaxed: only a number.
-  bool is_full_ ABSL_GUARDED_BY(db_mutex) = false;
   std::unique_ptr<FamilyThrottle> throttle_ ABSL_GUARDED_BY(db_mutex);
   CompactionScheduler compactions_ ABSL_GUARDED_BY(db_mutex);
   Reader reader_;  // Only Publish needs mu_.

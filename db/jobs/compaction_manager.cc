@@ -274,7 +274,7 @@ bool CompactionManager::Compacting(
 // Only while a compaction runs or is due: otherwise the wait would never end.
 // (SpaceAdmission then keeps puts to this family out of the queue.) If the last
 // one has failed, the next attempt may have to wait for the compactions of
-// other families, and fail again. All writes would wait for that.
+// other families, and fail again. Deletes would wait for that.
 bool CompactionManager::WritesWaitFor(
     Keyspace& keyspace, const CompactionScheduler::Conditions& conditions) {
   const CompactionScheduler& compactions = keyspace.compactions();

@@ -74,7 +74,6 @@ class ActiveMemtables {
   // Does the memtable hold changes that are in no WAL?
   bool has_unlogged() const { return default_.has_unlogged; }
   void NoteUnlogged() { default_.has_unlogged = true; }
-  size_t write_buffer_size() const { return default_.write_buffer_size; }
   void set_write_buffer_size(size_t bytes);
   // If this is false, so are the results of the next three functions.
   bool MayNeedRoom(const WriteRequest& request) const {

@@ -56,7 +56,8 @@ absl::Status WriteLogs::FixStart(SequenceNumber next) {
     // the current log. There is no older one.
     forget_flushed();
     LISSOM_RETURN_IF_ERROR(End(next));
-    return Sync();
+    // A task that ran on this thread meanwhile could need the mutex of start_.
+    return SyncAll(nullptr, /*runs_tasks=*/false);
   };
   LISSOM_RETURN_IF_ERROR(
       start_.Fix(log_->header().number, std::exchange(reused_at_, 0), write));
@@ -202,20 +203,22 @@ absl::Status WriteLogs::CloseSynced(uint64_t below) {
   }
 }
 
-absl::Status WriteLogs::Sync(bool* must_lead) {
+absl::Status WriteLogs::SyncAll(bool* must_lead, bool runs_tasks) {
   MutexLock lock(mu_);
   const auto is_done = [&, written = EndOf(*log_), rounds = rounds_] {
     mu_.AssertHeld();
     return written <= durable_ && rounds_ != rounds;
   };
-  for (AwaitTurn(is_done); !is_done(); AwaitTurn(is_done)) {
+  while (true) {
+    while (!runs_tasks && is_syncing_) synced_.Wait(mu_);
+    AwaitTurn(is_done);
+    if (is_done()) return absl::OkStatus();
     if (must_lead != nullptr && !may_overlap_) {
       *must_lead = true;
-      break;
+      return absl::OkStatus();
     }
     LISSOM_RETURN_IF_ERROR(SyncOldest(/*closes=*/false));
   }
-  return absl::OkStatus();
 }
 
 absl::Status WriteLogs::Close(absl::FunctionRef<void(const LogWriter&)> visit) {

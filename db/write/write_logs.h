@@ -111,7 +111,9 @@ class WriteLogs {
   // still in its place. A caller that is not the leader must pass `must_lead`.
   // That is set to true, instead of a sync, if the current file does not allow
   // appends during a sync.
-  absl::Status Sync(bool* must_lead = nullptr) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status Sync(bool* must_lead = nullptr) ABSL_LOCKS_EXCLUDED(mu_) {
+    return SyncAll(must_lead, /*runs_tasks=*/true);
+  }
   // Syncs the older logs below `number`, oldest first, and closes their files.
   // Do not call it during Restart or Close.
   absl::Status SyncEnded(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
@@ -129,6 +131,8 @@ class WriteLogs {
  private:
   void SwapCurrent(std::shared_ptr<LogWriter>& log)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status SyncAll(bool* must_lead, bool runs_tasks)
+      ABSL_LOCKS_EXCLUDED(mu_);
   void TakeMark() ABSL_LOCKS_EXCLUDED(mu_);
   // Waits until no thread syncs, or `is_done` returns true.
   void AwaitTurn(absl::FunctionRef<bool()> is_done)

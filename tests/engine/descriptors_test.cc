@@ -317,6 +317,15 @@ TEST_F(ScarceDescriptors, SevenForEachDatabaseAndAFewMoreAreEnough) {
   }
 }
 
+TEST_F(ScarceDescriptors, AFollowerStillKeepsItsTables) {
+  DB& writer = Add(5);
+  TakeAllBut(30);
+  const auto follower = DB::OpenReadOnly(options_, root_ + "/0").value();
+  ASSERT_OK(writer.CompactRange({.rewrite_last_level = true}, {}, {}));
+  ASSERT_OK(writer.Close());
+  Read(*follower, 5);
+}
+
 TEST_F(ScarceDescriptors, LogsThatWaitForTheirFlushNeedNone) {
   options_.max_write_buffer_number = 16;
   TakeAllBut(7 + 3);

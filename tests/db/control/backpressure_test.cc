@@ -162,6 +162,23 @@ TEST_F(BackpressureTest, FullMemtablesStopOnlyTheirOwnColumnFamily) {
   }
 }
 
+TEST_F(BackpressureTest, ABatchThatDoesNotFitStopsNoSmallerOne) {
+  for (int i = 0; i < 2; ++i) ASSERT_OK(Put(1024 * kKiB));
+  ASSERT_OK(Put(300 * kKiB));
+  db.write_options.no_slowdown = true;
+  EXPECT_EQ(Put(1400 * kKiB), StalledError(StallCause::kMemtables));
+  EXPECT_OK(Put(1));
+}
+
+// An ingestion makes room in this way, and could not be admitted again.
+TEST_F(BackpressureTest, OnlyAWriteIsSentBack) {
+  const Family& other = db.CreateFamily("other");
+  AddTables(12);
+  for (int i = 0; i < 3; ++i) ASSERT_OK(Put(1024 * kKiB, &other));
+  EXPECT_OK(db.writes->RunExclusive(
+      [&] { return controller.MakeRoom(/*seal=*/false, {}); }));
+}
+
 TEST_F(BackpressureTest, TheSecondHalfOfTheLastMemtableFillsSlowly) {
   for (int i = 0; i < 2; ++i) ASSERT_OK(Put(1024 * kKiB));
   db.hooks.admit = DbParts::Hooks().admit;  // A delay would run the flush.

@@ -24,7 +24,7 @@ struct Controlled {
     };
     db.hooks.make_room = [this](bool seal, const WaitLimit& wait_limit,
                                 const WriteRequest& request) {
-      return controller.MakeRoom(seal, wait_limit, request);
+      return controller.MakeRoom(seal, wait_limit, &request);
     };
     db.hooks.on_shape = [this]() LISSOM_DB_LOCKED { backpressure.NoteShape(); };
     db.hooks.on_sealed = [this]() LISSOM_DB_LOCKED {
