@@ -20,9 +20,9 @@
 // does not exist, or is deleted during the call.
 //
 // Cost: listing and deleting backups read only the .backup files, not the
-// tables. A BackupEngine caches these files from one delete to the next. A
-// purge also reads the remaining backups, newest first, until it finds an
-// intact one.
+// tables. A BackupEngine caches their contents, so consecutive deletes do not
+// read them again. A purge also reads the remaining backups, newest first,
+// until it finds an intact one.
 //
 // A call opens one table at a time. It needs 1 MiB of memory, plus enough for
 // the list of tables and for the largest block or value.
@@ -125,8 +125,9 @@ class LISSOM_EXPORT BackupEngine {
       uint64_t id, const std::string& path,
       const std::shared_ptr<FileSystem>& file_system = nullptr) const;
 
-  // Deletes a backup, and the SSTables that no other backup uses. While the
-  // .backup file of another backup is corrupt, all tables may be kept.
+  // Deletes a backup, and the SSTables that no other backup uses. If the
+  // .backup file of another backup is corrupt, the call may have to keep all
+  // tables.
   absl::Status DeleteBackup(uint64_t id);
   // Deletes all backups except the `keep` newest, and any leftovers from
   // interrupted calls. A purge that deletes a backup first reads the newest

@@ -6,12 +6,13 @@
 // again:
 //
 // - Open writes a warning to the LOG file.
-// - New values still live until the clock reaches their expiry time, even
-//   across a restart and in followers. The first put whose expiry time is
-//   before the remembered time waits for a sync of the WAL and of the manifest.
-// - A snapshot or an iterator that was created before the jump keeps using its
-//   later time. Once it encounters an expired value, everything that is expired
-//   from its point of view also stays expired for later reads.
+// - Newly written values do not expire until the clock reaches their expiry
+//   time. This also holds across a restart and in followers. The first put
+//   whose expiry time is before the remembered time waits for a sync of the WAL
+//   and of the manifest.
+// - A snapshot or an iterator that was created before the jump keeps using the
+//   time at which it was created. Once it encounters an expired value, every
+//   value that had expired by that time also stays expired for later reads.
 // - Values that had already expired may keep their disk space. CompactRange
 //   frees it, as does any other compaction of their SSTables.
 #ifndef LISSOM_CLOCK_H_

@@ -39,11 +39,11 @@
 // a copy without `rejoin`, because the copy lacks writes that were
 // acknowledged.
 //
-// Pass the same options at every start. If `servers` or `join` is set, the
-// other servers reject a server whose disk is not mounted. If neither is set,
-// such a server starts a new cluster of its own. When a cluster has grown from
-// one server, you should therefore set that first server's `join` to another
-// server.
+// Pass the same options at every start. A server whose disk is not mounted
+// finds an empty directory. If `servers` or `join` is set, the other servers
+// then reject it. If neither is set, such a server starts a new cluster of its
+// own. When a cluster has grown from one server, you should therefore set that
+// first server's `join` to another server.
 //
 // Get, Put and the other calls on strongly consistent keys (strong keys) give
 // these guarantees:
@@ -92,8 +92,8 @@
 // returned if this server has left the cluster, in which case you should close
 // it.
 // kDataLoss: this server has stopped permanently, and nothing was written. The
-// server was replaced, or its directory is not the one that it had before, or
-// its directory has lost writes. The message says what to do.
+// server was replaced, or it was started with a different directory than
+// before, or its directory has lost writes. The message says what to do.
 // kResourceExhausted: the call ran out of memory, and nothing was written.
 //
 // Threads: thread-safe. Calls block, except those whose names end in Async. The
@@ -139,9 +139,9 @@ struct ScalingOptions {
   // A spare is also activated when a disk's usage reaches this percentage.
   int up_disk = 80;
 
-  // A spare is released when the load on the other servers would have stayed
-  // below this percentage for `down_after` without it, and their disks have
-  // enough space. It must be at least 10 less than `up_load`.
+  // A spare is released when the other servers have enough disk space, and
+  // their load would have been below this percentage for `down_after` even
+  // without the spare. It must be at least 10 less than `up_load`.
   int down_load = 50;
   // How long the load must have been that low. It must be at least `up_after`.
   absl::Duration down_after = absl::Hours(1);
@@ -416,10 +416,10 @@ class LISSOM_EXPORT Cluster final {
   // Stops this server. It remains a member of its cluster, and the other
   // servers continue without it. Close first finishes the calls in progress,
   // and hands the leadership of this server's partitions to other servers.
-  // Calls that need more than 3 seconds end with kCancelled, or with kUnknown
-  // if they had started to write. Before that, queued calls get 3 seconds to
-  // start, and otherwise end with kCancelled. Close returns once the callbacks
-  // of all calls have returned.
+  // Queued calls get 3 seconds to start, and otherwise fail with kCancelled.
+  // Running calls then get 3 seconds to finish, and otherwise fail with
+  // kCancelled, or with kUnknown if they had started to write. Close returns
+  // once the callbacks of all calls have returned.
   //
   // All later calls return kCancelled. Only Close may be called again, and it
   // then returns the result of the first call. It can return any error of
@@ -495,8 +495,8 @@ class LISSOM_EXPORT Cluster final {
   // Reads the key, lets `function` change the entry, and writes the result, all
   // as one atomic step. If another write intervenes, Update starts over.
   // `function` may therefore be called several times, on this thread, and only
-  // its last call counts. If it returns an error, nothing is written, and
-  // Update returns that error.
+  // the result of its last call is written. If it returns an error, nothing is
+  // written, and Update returns that error.
   //
   // Update requires feature level 2. After kUnknown, the change was applied
   // once or not at all.
@@ -509,14 +509,14 @@ class LISSOM_EXPORT Cluster final {
   // start a call and return immediately, so that one thread can keep many calls
   // in flight. They copy their arguments. Calls that are in flight together may
   // take effect in any order, even on the same key. They do not wait for the
-  // server to become ready, and end with kUnavailable if it is not.
+  // server to become ready, and fail with kUnavailable if it is not.
   //
   // About 256 calls run at a time, or fewer if they are large. The others wait
   // in a queue of 256 MiB, in which each call takes 1 KiB in addition to its
-  // key and values. If the queue is full, a call ends with kUnavailable. Time
-  // spent waiting behind calls that are being answered does not count towards
-  // the timeout. If the cluster does not answer, all waiting calls end after
-  // roughly their timeout.
+  // key and values. If the queue is full, a call fails with kUnavailable. Time
+  // in the queue does not count towards the timeout as long as the calls ahead
+  // are being answered. If the cluster does not answer, all waiting calls fail
+  // after roughly their timeout.
   //
   // `done` receives the result exactly once, even if the cluster is closed. A
   // single library thread runs all callbacks, and also the functions passed to
@@ -677,6 +677,10 @@ class LISSOM_EXPORT Cluster final {
   // enough servers. The result covers changes that were made earlier on any
   // server, because the call asks the voters before it returns OK. The voters
   // get 2 seconds to answer, even if `timeout` is shorter.
+  //
+  // The call does not wait for writes that were dropped because a connection
+  // between two servers was overloaded. Those reach their server only with the
+  // hourly comparison of the copies (anti-entropy).
   // kUnavailable: the cluster has not settled yet. The message says what work
   // remains, which servers are down, and what to do about them. Try again.
   // kDataLoss, kCancelled: waiting will not help; see the errors of calls on
@@ -688,8 +692,8 @@ class LISSOM_EXPORT Cluster final {
   // been freed in partitions that lost 10% of their records or more. Reads and
   // writes continue. A delete that has not reached all copies yet is left for a
   // later sweep.
-  // kUnavailable: a server, a move or a backup prevents the sweep, and the
-  // message names it; or the sweep did not finish within `timeout`, and may
+  // kUnavailable: a server, a move of data or a backup prevents the sweep, and
+  // the message names it; or the sweep did not finish within `timeout`, and may
   // still be running.
   // kFailedPrecondition: the cluster is still at feature level 1.
   // kDataLoss, kCancelled: as for calls on keys.
@@ -722,9 +726,10 @@ class LISSOM_EXPORT Cluster final {
   // partial replacement is rejected if there are no other partitions, or at
   // feature level 1.
   //
-  // If the server is only cut off from the others, programs that can still
-  // reach it may read old values from it, if they use an r below a quorum.
-  // Replace returns the same errors as Cluster::Leave.
+  // If the server is still running and is only cut off from the others,
+  // programs that can reach it may read stale values from it when
+  // CallOptions::r is less than a quorum. Replace returns the same errors as
+  // Cluster::Leave.
   absl::Status Replace(int server);
 
   // Changes a server's share of the data; see ClusterOptions::weight. If the

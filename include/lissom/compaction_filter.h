@@ -6,9 +6,10 @@
 // A compaction calls the filter once for each key, with the newest value in its
 // input SSTables. It does not call the filter for deleted or expired values,
 // for values that are visible to a snapshot, or for merge operands that it
-// cannot merge into a value. A removed key reads as deleted, so no older value
-// reappears. While a snapshot exists that is older than a value's expiry time,
-// the filter may be called for that expired value; the value stays expired.
+// cannot merge into a value. A removed key behaves as if it had been deleted,
+// so no older value reappears. While a snapshot exists that is older than a
+// value's expiry time, the filter may be called for that expired value; the
+// value stays expired.
 //
 // Values that were skipped because of a snapshot are compacted again once no
 // snapshot sees them. A program that always has a snapshot or a transaction
@@ -31,8 +32,9 @@
 // New snapshots and transactions wait for the sync that makes a filter's
 // changes durable. They also wait up to 20 ms longer while the compaction waits
 // for the release of snapshots that were taken during it. If one of those
-// snapshots remains, the compaction runs again and leaves the values to be
-// filtered later, even in CompactRange.
+// snapshots still exists after that wait, the compaction runs again without
+// filtering the values, even if CompactRange requested it. The values are
+// filtered later.
 //
 // In rare cases you need to call CompactRange twice to filter all values. The
 // reason is that the filter is not called for a value while a deeper table may

@@ -41,8 +41,8 @@ class LISSOM_EXPORT Comparator {
   // a positive number if `a` comes after `b`.
   virtual int Compare(std::string_view a, std::string_view b) const = 0;
 
-  // Returns the name of the order, not of the class. A changed order needs a
-  // new name.
+  // Returns a name that identifies the key order, not the class. If you change
+  // the order, you must change the name.
   virtual std::string_view Name() const = 0;
 
   // May replace *start by a shorter key k with *start <= k < limit. This makes
@@ -59,8 +59,9 @@ class LISSOM_EXPORT Comparator {
   // p+y,
   //   Head(x) < Head(y)  implies  Compare(p+x, p+y) < 0.
   virtual bool HasHeads() const { return false; }
-  // Returns an integer that represents the part of a key after a prefix. It
-  // lets the engine compare most keys as integers.
+  // Returns an integer that summarises `suffix`, which is what remains of a key
+  // after a shared prefix. The engine compares these integers first, so that it
+  // rarely has to call Compare.
   virtual uint64_t Head(std::string_view /*suffix*/) const { return 0; }
 };
 

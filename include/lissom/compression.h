@@ -2,13 +2,13 @@
 // small value type.
 //
 // Auto() chooses among three formats. Values of about 200 bytes or more are
-// packed, which means that each is compressed on its own. Other rows and text
-// are stored in frames, which are small units that are compressed with a
-// dictionary. The following data is stored as with Zstd(-1):
+// packed, which means that each is compressed on its own. Other structured
+// records and text are stored in frames, which are small units that are
+// compressed with a dictionary. The following data is stored as with Zstd(-1):
 //
-// - Data with little repetition, which zstd decompresses faster. It is still
-//   stored in frames if they take 25% less space, or if everything apart from
-//   the repetitions is random bytes, such as digests.
+// - Data with little repetition, which zstd decompresses faster. Such data is
+//   still stored in frames if that takes 25% less space, or if the bytes that
+//   do not repeat are random, as in digests.
 // - Data that frames do not shrink at all.
 // - Entries larger than 16 KiB, and values in blob files.
 // - Tables with less than 512 KiB of entries, and all tables if
@@ -27,13 +27,14 @@
 // Packing may take up to 33% more space than frames. Values up to 16 KiB are
 // stored in frames instead of being packed in these cases:
 //
-// - Packing would exceed that overhead, because the values are very similar to
-//   their neighbours.
-// - The family writes the table during CompactRange. CompactRange can therefore
-//   make a database smaller.
+// - Packing would take more than 33% extra space, because the values are very
+//   similar to their neighbours.
+// - The table is written while CompactRange is running on its family.
+//   CompactRange can therefore make a database smaller.
 // - The table comes from a large flush of keys that were written in order,
 //   because no compaction rewrites such tables.
-// - The family has a ttl and no compaction filter.
+// - The family has a ttl and no compaction filter, because a shared dictionary
+//   could then keep pieces of deleted values for longer than the ttl.
 //
 // Merge operands are never packed, and SstFileWriter and repairs pack nothing.
 //
@@ -96,11 +97,11 @@ class Compression {
   }
 
   // Chooses the format for each table by running a trial on its first blocks.
-  // Rows and text are stored in small frames with a dictionary. They take less
-  // space that way, and a Get that misses the cache decompresses only one
-  // frame. Other data, small tables, large values and blob files are stored as
-  // with Zstd(-1). Each compaction compresses all values again. Releases up to
-  // 0.3.0 cannot open a database that has ever contained frames.
+  // Structured records and text are stored in small frames with a dictionary.
+  // They take less space that way, and a Get that misses the cache decompresses
+  // only one frame. Other data, small tables, large values and blob files are
+  // stored as with Zstd(-1). Each compaction compresses all values again.
+  // Releases up to 0.3.0 cannot open a database that has ever contained frames.
   static constexpr Compression Frames() {
     Compression compression = Zstd(-1);
     compression.automatic_ = true;

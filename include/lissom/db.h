@@ -43,10 +43,10 @@
 // file system must implement FileSystem::OpenDirectory for this to work;
 // otherwise use an absolute path.) If the database's files are removed or
 // replaced while it is open, writes fail with kFailedPrecondition, and the new
-// files are not modified. The engine detects this by checking the LOCK file.
-// While the database is open, therefore, do not replace other files without
-// also replacing LOCK, and do not write to LOCK alone. Running `touch` on it is
-// harmless.
+// files are not modified. The engine detects this by checking the LOCK file. It
+// therefore does not notice if you replace other files and leave LOCK in place,
+// and it mistakes a write to LOCK for a replacement. Do neither while the
+// database is open. Running `touch` on LOCK is harmless.
 #ifndef LISSOM_DB_H_
 #define LISSOM_DB_H_
 
@@ -259,12 +259,13 @@ class LISSOM_EXPORT DB final {
   // kUnavailable, kDeadlineExceeded: the write would have had to wait longer
   // than the WriteOptions allow. Nothing was written.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
-  // Applies the batch like Write, and clears it, even after an error. A batch
-  // of many megabytes releases its memory gradually while the memtables grow,
-  // unless it contains range deletes or transactions have taken locks in this
+  // Applies the batch like Write, and clears it, even after an error. For a
+  // batch of many megabytes, it frees the batch's memory gradually while it
+  // copies the changes into the memtables. It cannot do that if the batch
+  // contains range deletes, or if transactions have taken locks in this
   // database.
   absl::Status WriteAndClear(const WriteOptions& options, WriteBatch& batch);
-  // Puts a value that reads as deleted once Options::clock reaches
+  // Puts a value that is treated as deleted once Options::clock reaches
   // `expires_at`. A snapshot evaluates expiry as of the time at which it was
   // taken. Once expiry has been used in a database, lissom releases that do not
   // support it can no longer open that database. It returns the same errors as
@@ -413,6 +414,7 @@ class LISSOM_EXPORT DB final {
   // just part of a batch.
   absl::Status Flush(const FlushOptions& options, const ColumnFamily& family);
   // Makes every acknowledged write durable, except those with disable_wal.
+  // Other threads can continue to write meanwhile, unless map_wal is set.
   absl::Status SyncWal();
   // Compacts all keys from `begin` to `end` inclusive, and returns when that is
   // done. A bound of nullopt leaves that side open. All entries in the range,
@@ -426,10 +428,11 @@ class LISSOM_EXPORT DB final {
   // in a table that is not merged with any other. Set rewrite_last_level to
   // remove these too, and to apply new compression or Bloom filter settings.
   //
-  // With Compression::Auto, tables share dictionaries of phrases that at least
-  // three values had in common. The call removes them from the tables of the
-  // range. Tables outside it keep theirs, and may pass them on to new tables.
-  // So to erase such phrases of deleted values too, call it without bounds.
+  // With Compression::Auto, tables share dictionaries of phrases, which are
+  // byte strings that at least three values had in common. The call removes
+  // these dictionaries from the tables in the range. Tables outside the range
+  // keep theirs, and may pass them on to new tables. To erase the phrases of
+  // deleted values too, call it without bounds.
   //
   // kInvalidArgument: `begin` comes after `end`.
   // kCancelled: options.stop requested a stop, or the database was closed.
@@ -554,10 +557,10 @@ class LISSOM_EXPORT DB final {
   // the manifest, the file that lists the SSTables. It then opens the new
   // tables and blob files. If nothing has changed, it reads a few KiB; after
   // the writer has restarted, it reads the whole manifest. After a flush or
-  // compaction it also walks, in memory, over all families and over the tables
-  // of the families that changed. A follower holds all unflushed writes in
-  // memory, and discards a family's cached merge results when the family's
-  // tables change.
+  // compaction, it also iterates over its in-memory lists of all families and
+  // of the tables in the families that changed. A follower holds all unflushed
+  // writes in memory, and discards a family's cached merge results when the
+  // family's tables change.
   absl::Status CatchUp();
   // Returns a change feed of the batches in the WAL, starting with the batch
   // that contains the sequence number `sequence` (lissom/update_iterator.h).

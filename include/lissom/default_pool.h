@@ -4,9 +4,9 @@
 //
 // Flushes, compactions and listeners have separate threads. Each kind of work
 // gets up to half as many threads as the process has CPUs, and at least two. A
-// container's CPU quota is taken into account. The pool grows to the largest
-// max_background_jobs, so that one database cannot occupy all threads of a
-// kind. The databases take turns.
+// container's CPU quota is taken into account. If a database has a larger
+// max_background_jobs, the pool grows accordingly, so that one database cannot
+// occupy all threads of a kind. The databases take turns using the threads.
 //
 // While a job or a listener is waiting inside lissom, another thread takes its
 // place. However, a job that waits for a rate limiter or for memory still

@@ -1,8 +1,9 @@
 // Executor runs lissom's background work (flushes and compactions). Whenever
 // lissom waits, it also does so through the executor. Inject one to run a
 // database on your own thread pool, or to run a whole database on one thread,
-// in an order that a test chooses. (The only other thread belongs to a block
-// cache of more than 64 MiB, which uses it to prepare memory.)
+// in an order that a test chooses. (lissom starts only one thread outside the
+// executor: a block cache of more than 64 MiB has a thread that prepares its
+// huge pages.)
 #ifndef LISSOM_EXECUTOR_H_
 #define LISSOM_EXECUTOR_H_
 

@@ -179,7 +179,9 @@ struct Metrics {
   // Range deletes in SSTables. One range delete may be split into several
   // pieces.
   uint64_t range_deletes = 0;
-  uint64_t obsolete_bytes = 0;  // Size of tables that only old readers need.
+  // The size of tables that compactions have replaced, but that iterators or
+  // other reads still use.
+  uint64_t obsolete_bytes = 0;
   // An estimate of how large all tables and blob files would be after a full
   // compaction.
   uint64_t estimated_live_bytes = 0;

@@ -115,7 +115,8 @@ struct DBOptions {
   // The process's memory use grows by at most 1.5 times the budget plus twice
   // the size of the largest entry. This bound also holds for large values, and
   // it holds for long keys if the budget is at least 64 times the longest key.
-  // It does not include memory that your own calls hold: batches, the values
+  // It does not include memory that your own calls hold: batches (and the copy
+  // of a very large one in the memtable, until its write returns), the values
   // that reads return, and, for each iterator, one entry from each level-0
   // table. With a custom comparator, long keys need more memory, because the
   // first and last key of each table stay in memory. Range deletes are another
@@ -172,13 +173,13 @@ struct DBOptions {
   // half, and a busy database takes file descriptors from idle ones.
   //
   // Each writable database keeps up to 7 file descriptors open permanently.
-  // These count towards the shared half, but tables always get at least 25% of
-  // the descriptors that remain after subtracting them from the process's
-  // limit. If lissom cannot open one of its files because no descriptor is
-  // free, it closes idle tables of any writable database and tries again, for
-  // about a second at most. While the process has fewer than 64 free
-  // descriptors (or 25% of a limit below 256), writable databases open their
-  // tables for each read instead of keeping them open.
+  // These count towards the shared half. However, the share for tables is at
+  // least 25% of what is left of the process's limit after the permanent
+  // descriptors have been subtracted. If lissom cannot open one of its files
+  // because no descriptor is free, it closes idle tables of any writable
+  // database and tries again, for about a second at most. While the process has
+  // fewer than 64 free descriptors (or 25% of a limit below 256), writable
+  // databases open their tables for each read instead of keeping them open.
   std::optional<int> max_open_files;
 
   // Limits how fast flushes and compactions write SSTables
@@ -260,10 +261,10 @@ struct DBOptions {
   // compaction filter (docs/changing-options.md).
   bool use_saved_options = false;
 
-  // Set this for one Open after the clock has been ahead. It resets the time up
-  // to which values count as expired to the clock's current time. Values that
-  // expired too early come back, unless a compaction has removed them
-  // (docs/expiry.md).
+  // Set this for one Open after the clock has been ahead. The database
+  // remembers the time up to which values have expired, and this option resets
+  // that time to the clock's current time. Values that expired too early come
+  // back, unless a compaction has removed them (docs/expiry.md).
   bool reset_expiry_time = false;
 
   // Serve reads that miss the block cache from a memory mapping of the SSTable,
@@ -300,12 +301,12 @@ struct DBOptions {
 
   // Give the first write the sequence number 1, as in RocksDB. Creating a
   // column family normally consumes a sequence number. With this option, it
-  // consumes none as long as the database has not used any.
+  // does not, as long as the database's latest sequence number is still 0.
   bool begin_at_sequence_zero = false;
 
   // The minimum severity of the messages that are written to the LOG file. The
-  // file's opening lines are always written. A custom info_log receives all
-  // messages.
+  // startup lines at the top of the file are always written. A custom info_log
+  // receives all messages.
   LogLevel info_log_level = LogLevel::kInfo;
   // When the LOG file reaches this size, it is renamed and a new one is
   // started. With 0, there is no limit.
@@ -314,9 +315,9 @@ struct DBOptions {
   int keep_log_file_num = 2;
 
   // The permissions of new files, regardless of the umask. It must be 0600 plus
-  // any of the bits in 0066. A user who may read the files may also enter new
-  // directories. A custom file_system chooses its own permissions. This option
-  // is not saved with the database.
+  // any of the bits in 0066. New directories get search (execute) permission
+  // for the users who may read the files. A custom file_system chooses its own
+  // permissions. This option is not saved with the database.
   int file_mode = 0600;
 
   // Preallocate disk space for WAL files, and keep a reserve of space for the
@@ -491,9 +492,10 @@ struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
   // returns kInvalidArgument with a message that names the line.
   //
   // The OPTIONS file uses the spelling of older releases, so that they can read
-  // it. In that file, the compression `auto` means `frames`, unless it follows
-  // the line `; auto = with packed values`. FromText applies this rule to any
-  // text that begins with the file's first comment.
+  // it. In that file, the compression `auto` therefore means `frames`, unless
+  // it comes after the line `; auto = with packed values`. FromText applies
+  // this rule to any text that begins with the header comment of an OPTIONS
+  // file.
   static absl::StatusOr<Options> FromText(std::string_view text,
                                           const Options& base);
   // Parses the text with the default options as `base`.
@@ -598,11 +600,11 @@ struct WriteOptions {
   // started, a write may exceed the timeout while it waits for a few syncs.
   absl::Duration timeout = absl::InfiniteDuration();
 
-  // When disk space is short, accept this write as if it were a delete, even if
-  // it contains puts. This is for small writes that a cleanup depends on, such
-  // as your own tombstones. Too many of them can use up the space that
-  // compactions need. After the first such write, the disk reserve also
-  // includes the space for one compaction step.
+  // Accept this write, even if it contains puts, when disk space is so short
+  // that otherwise only deletes are accepted. This is for small writes that a
+  // cleanup depends on, such as your own tombstones. Too many of them can use
+  // up the space that compactions need. After the first such write, the disk
+  // reserve also includes the space for one compaction step.
   bool frees_space = false;
 
   // Slow this write down earlier and more than others when compactions fall
@@ -665,8 +667,8 @@ struct TransactionOptions {
   // or a failed Commit does not end the transaction. If track_reads is also
   // set, the transaction's calls return kInvalidArgument.
   bool read_latest = false;
-  // With kLocks, how long after the transaction began others may take over its
-  // locks. This keeps a transaction that hangs from blocking them. From that
+  // With kLocks, the age of the transaction at which other writers may take
+  // over its locks. This keeps a hung transaction from blocking them. From that
   // time on, its Commit returns kDeadlineExceeded.
   absl::Duration expiration = absl::InfiniteDuration();
 };

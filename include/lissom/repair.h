@@ -6,10 +6,10 @@
 // value.
 //
 // All tables are rewritten if the manifest is not intact, which means that it
-// is missing, has an invalid end, or contradicts the other files. A table that
-// the manifest does not list is not a contradiction by itself, because a crash
-// can leave one behind. It counts as a contradiction if a file or the record of
-// an ingestion is also missing.
+// is missing, has an invalid tail, or is inconsistent with the other files. A
+// table that the manifest does not list is not an inconsistency by itself,
+// because a crash can leave one behind. It counts as one if a file or the
+// record of an ingestion is also missing.
 #ifndef LISSOM_REPAIR_H_
 #define LISSOM_REPAIR_H_
 

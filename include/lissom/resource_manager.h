@@ -10,8 +10,8 @@
 //
 // The budget covers the same memory as DBOptions::memory_budget, for all these
 // databases together:
-// - All databases put their blocks into the same cache. Blocks that are reused
-//   stay in it.
+// - All databases put their blocks into the same cache. Blocks that are read
+//   repeatedly stay cached, whichever database they belong to.
 // - When the memtables of all databases together use too much memory, large and
 //   old ones are flushed, even if their database is idle.
 // - If the flushes fall behind and the memtables exceed memtable_limit(), a
@@ -25,7 +25,7 @@
 //   Further compactions wait, in the order in which they became due. Databases
 //   with a rate limiter get a separate 25%, so that they do not delay the
 //   others. Up to four different limiters can each have a compaction running,
-//   even beyond that share.
+//   even if that exceeds the 25%.
 // - A database releases its share when its DB object and its iterators have
 //   been destroyed. The ResourceManager itself lives as long as any shared_ptr
 //   refers to it.

@@ -18,15 +18,16 @@
 // apply. Writes then wait for three syncs: two of the WAL, and one of the
 // manifest, which lists the tables.
 //
-// Each file goes to the deepest level of the LSM tree that is above all the
-// data it overlaps. For a file that overlaps existing tables, that is usually
-// level 0. This can take extra work:
+// Each file is placed as deep in the LSM tree as possible, while staying above
+// all existing data in its key range. For a file that overlaps existing tables,
+// that is usually level 0. This can take extra work:
 //
 // - The column family is flushed first if a file goes to level 0, or if a
-//   memtable has a change in the file's key range. A memtable larger than 1 MiB
-//   is flushed while writes continue, at most twice. During the final flush,
-//   writes and new locks wait if they fall in the key range of a file or in
-//   IngestOptions::replace. The metrics count these write stalls as kIngestion.
+//   memtable has a change in the file's key range. If the memtable is larger
+//   than 1 MiB, up to two flushes run first while all writes continue. During
+//   the final flush, writes and new locks wait if they fall in the key range of
+//   a file or in IngestOptions::replace. The metrics count these write stalls
+//   as kIngestion.
 // - Writes to other keys continue during that flush, even with no_slowdown.
 // - If level 0 is close to level0_slowdown_writes_trigger, the ingestion waits
 //   for a compaction, to avoid slowing down writes.
@@ -40,8 +41,9 @@
 // a read-only database or one of your own hard links still needs those bytes.
 // Trimming does not start if the family's compression is so much weaker than
 // the file's that the new tables would fill the disk. The LOG file gives the
-// reason, and the error of a rejected put states the size of the table. Until
-// the last step, the rest of the file has only one copy of its dictionary.
+// reason, and the error of a rejected put states the size of the table. Between
+// the first step and the last, the file has only one copy of its compression
+// dictionary instead of two.
 #ifndef LISSOM_SST_FILE_H_
 #define LISSOM_SST_FILE_H_
 

@@ -41,15 +41,16 @@
 // - Other writes wait while an optimistic commit, or a commit with tracked
 //   reads, is checked against the latest writes.
 // - When many transactions wait for the same key, a commit aborts only a few of
-//   them. This is because a waiter that aborts passes the lock to the newest
-//   waiter, unless the oldest waiter has used up 25% of its timeout.
+//   them. The reason is that a waiter that aborts passes the lock to the newest
+//   waiter, which is the least likely to conflict. It does not do so if the
+//   oldest waiter has used up 25% of its timeout.
 //
 // How calls wait for locks:
 // - Transactions cannot starve a waiting batch, range delete or ingestion. A
 //   new transaction may therefore have to wait behind such a write, even for a
 //   key that is not locked.
 // - The call that would complete a deadlock cycle returns kAborted. It returns
-//   immediately, unless it is waiting behind such a write.
+//   immediately, unless it is queued behind a batch, range delete or ingestion.
 // - A write stall can make a lock request time out, because a new lock waits
 //   for writes in progress that may contain its key. The first lock after Open
 //   waits for all queued writes, with a timeout of at least 10 seconds.

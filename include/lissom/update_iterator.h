@@ -10,8 +10,9 @@
 // Close, Next returns kCancelled. It is thread-compatible.
 //
 // Cost: Next reads only new records, and does no file I/O if there are none.
-// GetUpdatesSince searches one WAL file, starting where an earlier feed began,
-// so creating a new feed for each poll reads each record about twice.
+// GetUpdatesSince searches one WAL file for the sequence number. It starts at
+// the position where an earlier feed began, so if you create a new feed for
+// each poll, each record is read only about twice.
 #ifndef LISSOM_UPDATE_ITERATOR_H_
 #define LISSOM_UPDATE_ITERATOR_H_
 

@@ -410,9 +410,10 @@ other function does not link.
 
 - A *supported* function or setting does what it does in RocksDB, apart from
   the [differences](c-go-rust.md#what-differs).
-- An *ignored* one is accepted and has no effect, because RocksDB guarantees \
-no key or value that depends on it. An
-  ignored function returns zero or an empty string.
+- An *ignored* one is accepted and has no effect, because in RocksDB it does \
+not affect the keys and values that a
+  program can rely on reading. An \
+ignored function returns zero or an empty string.
 - One that is *not supported* makes a call fail with `Not implemented` and \
 its name. A setting causes this error only if
   you change it from its default.

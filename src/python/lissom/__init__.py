@@ -51,9 +51,10 @@ def open(path: StrOrBytesPath, *, create: bool = False,
     for the first one to close the database, and then raises Locked.
 
     The other keyword arguments are the options that the manual describes, such
-    as memory_budget=256 << 20 or expire_after=3600. Options that belong to the
-    data are saved, and also apply the next time the database is opened.
-    `families` maps the names of other column families to their options.
+    as memory_budget=256 << 20 or expire_after=3600. Options that describe the
+    data, such as expire_after, are saved, and also apply the next time the
+    database is opened. `families` maps the names of other column families to
+    their options.
     """
     return Database(path, create=create, read_only=read_only, wait=wait,
                     families=families, **options)

@@ -292,7 +292,7 @@ class Database(Family):
         self._catch_up()
 
     def resume(self) -> None:
-        """Accepts writes again after an error whose cause you have fixed."""
+        """Lets writes continue after you have fixed the cause of an error."""
         self._resume()
 
     def verify(self) -> None:

@@ -92,7 +92,7 @@ def warn_of_ttl(*given: Options) -> None:
 
 @contextlib.contextmanager
 def errors_with_keywords(*keywords: str) -> Iterator[None]:
-    """Lets errors suggest a call's `keywords`, which the engine lacks."""
+    """Lets errors also suggest `keywords`, which are not engine options."""
     try:
         yield
     except InvalidArgument as error:

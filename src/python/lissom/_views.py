@@ -70,9 +70,9 @@ class Reader(_core.Reader, _Mapping):
                  reverse: bool = False) -> _core.Iterator:
         """Like `items`, but the iterator can also `seek` and change direction.
 
-        For that reason it holds on to its memory and files after the last
-        entry, until it is closed or garbage-collected. A `with` block closes
-        it.
+        Because it can seek back, it keeps its memory and files even after the
+        last entry, until it is closed or garbage-collected. A `with` block
+        closes it.
         """
         return self._scan(True, True, start, stop, prefix, reverse, True)
 
@@ -171,7 +171,7 @@ MutableMapping.register(ReaderWriter)
 
 
 class _Part(_core.View):
-    """A snapshot, batch or transaction, seen through one of its families."""
+    """A snapshot, batch or transaction, bound to one column family."""
 
     _is_first = True  # It is not the result of `family`.
 
@@ -265,7 +265,7 @@ class Transaction(ReaderWriter, _Part):
         return self.get_for_update(key)
 
     def clear(self) -> None:
-        """Deletes all keys of the column family that the transaction sees."""
+        """Deletes every key that the transaction sees in this family."""
         self._clear_through(self)
 
     def commit(self) -> None:

@@ -98,11 +98,12 @@ def _destroy(file: StrOrBytesPath) -> None:
 
 
 def _move_in_new_database(directory: str, options: _options.Options) -> None:
-    """Replaces a destroyed database where the engine would not create one.
+    """Creates an empty database elsewhere, and moves it into `directory`.
 
     The engine does not create a database next to files that may belong to
-    another database. It does open an existing one there, and the destroyed
-    database had been sharing the directory with those files.
+    another database, but it does open an existing one there. This function
+    replaces a destroyed database that had shared its directory with such
+    files.
     """
     import tempfile  # It takes long, and is seldom needed.
     with tempfile.TemporaryDirectory(dir=directory) as new:
@@ -141,9 +142,9 @@ def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
     """Opens the database in the directory `file`.
 
     The flag is "r" to read, "w" to read and write, "c" to create the database
-    if needed, or "n" for a new, empty one. A new directory can be entered by
-    every user whom `mode` allows to read. The other options are the same as
-    for lissom.open.
+    if needed, or "n" for a new, empty one. A new directory gets the
+    permissions `mode`, plus execute permission for everyone who has read
+    permission. The other options are the same as for lissom.open.
     """
     if flag not in ("r", "w", "c", "n"):
         raise lissom.InvalidArgument("the flag must be 'r', 'w', 'c' or 'n'")
