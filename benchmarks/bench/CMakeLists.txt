@@ -5,7 +5,7 @@ lissom_library(bench_workloads
   SRCS runner.cc value_source.cc worker.cc workload.cc
        mixed_workloads.cc read_workloads.cc upkeep_workloads.cc write_workloads.cc ycsb_workloads.cc
        zipfian.cc
-  DEPS lissom::util absl::status absl::statusor absl::strings)
+  DEPS lissom::util absl::function_ref absl::status absl::statusor absl::strings)
 lissom_library(bench_engine SRCS lissom_engine.cc DEPS lissom::db lissom::util)
 find_package(nlohmann_json REQUIRED)
 lissom_library(bench_report

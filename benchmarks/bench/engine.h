@@ -13,6 +13,7 @@
 #ifndef LISSOM_BENCHMARKS_BENCH_ENGINE_H_
 #define LISSOM_BENCHMARKS_BENCH_ENGINE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -21,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
@@ -60,6 +62,11 @@ class Cursor {
   // until the end: fewer entries than steps say that it was reached.
   virtual absl::StatusOr<Found> Walk(Direction direction, uint64_t steps) = 0;
 };
+
+// Returns the new value for the key with this index. `old_value` is empty if
+// the key is absent. The result must stay valid until the next call.
+using ValueChange = absl::FunctionRef<std::string_view(
+    size_t index, std::string_view old_value)>;
 
 class Session {
  public:
@@ -109,6 +116,14 @@ class Session {
     return absl::UnimplementedError(
         "transactions are not measured on this engine");
   }
+  // Like Transact, but it puts the values that `change` returns, and does not
+  // sync. It has no snapshot: it reads the latest value of each key.
+  virtual absl::StatusOr<bool> Update(Transactions /*kind*/,
+                                      std::span<const std::string> /*keys*/,
+                                      ValueChange /*change*/) {
+    return absl::UnimplementedError(
+        "transactions are not measured on this engine");
+  }
 };
 
 // Writes a file for Engine::Ingest. The keys ascend.
@@ -139,6 +154,10 @@ class Engine {
   // The bytes of logs and data that it has written since it was opened. Only an
   // engine that can write through a mapping must count them.
   virtual uint64_t BytesWritten() { return 0; }
+  // The time for which it has delayed or stopped writes since it was opened.
+  virtual absl::StatusOr<uint64_t> StallMicros() {
+    return absl::UnimplementedError("stalls are not measured on this engine");
+  }
 
   virtual absl::StatusOr<std::unique_ptr<TableWriter>> NewTableWriter(
       const std::string& /*path*/) {
@@ -152,6 +171,11 @@ class Engine {
   // Adds a durable backup to those in `directory`.
   virtual absl::Status Backup(const std::string& /*directory*/) {
     return absl::UnimplementedError("backups are not measured on this engine");
+  }
+  // Creates a durable checkpoint in the new directory `path`.
+  virtual absl::Status Checkpoint(const std::string& /*path*/) {
+    return absl::UnimplementedError(
+        "checkpoints are not measured on this engine");
   }
 
   // Ends Flush, Settle and CompactAll soon that run in other threads, with

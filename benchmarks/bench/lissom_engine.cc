@@ -159,20 +159,41 @@ class LissomSession final : public Session {
   absl::StatusOr<bool> Transact(Transactions kind,
                                 std::span<const std::string> keys,
                                 std::string_view value, bool sync) override {
+    return RunTransaction(
+        kind, keys, [value](size_t, std::string_view) { return value; },
+        /*read_latest=*/false, sync);
+  }
+
+  absl::StatusOr<bool> Update(Transactions kind,
+                              std::span<const std::string> keys,
+                              ValueChange change) override {
+    return RunTransaction(kind, keys, change, /*read_latest=*/true,
+                          /*sync=*/false);
+  }
+
+ private:
+  template <typename Change>
+  absl::StatusOr<bool> RunTransaction(Transactions kind,
+                                      std::span<const std::string> keys,
+                                      Change change, bool read_latest,
+                                      bool sync) {
     using Concurrency = TransactionOptions::Concurrency;
-    const std::unique_ptr<Transaction> transaction =
-        db_.BeginTransaction({.concurrency = kind == Transactions::kLocks
-                                                 ? Concurrency::kLocks
-                                                 : Concurrency::kOptimistic});
+    const std::unique_ptr<Transaction> transaction = db_.BeginTransaction(
+        {.concurrency = kind == Transactions::kLocks ? Concurrency::kLocks
+                                                     : Concurrency::kOptimistic,
+         .read_latest = read_latest});
     if (transaction == nullptr)
       return absl::ResourceExhaustedError("out of memory");
     absl::Status status = [&] {
-      for (const std::string& key : keys) {
+      for (size_t i = 0; i < keys.size(); ++i) {
+        const std::string& key = keys[i];
         const ColumnFamily& family = Family(key);
         absl::Status read =
             transaction->GetForUpdate(read_options_, family, key, &value_);
         if (!read.ok() && !IsNotFound(read)) return read;
-        LISSOM_RETURN_IF_ERROR(transaction->Put(family, key, value));
+        LISSOM_RETURN_IF_ERROR(transaction->Put(
+            family, key,
+            change(i, read.ok() ? value_.view() : std::string_view())));
       }
       return transaction->Commit({.sync = sync, .disable_wal = disable_wal_});
     }();
@@ -182,7 +203,6 @@ class LissomSession final : public Session {
     return status;
   }
 
- private:
   bool one_family() const { return families_.size() == 1; }
   const ColumnFamily& Family(std::string_view key) const {
     return families_[FamilyOf(key, families_.size())];
@@ -304,6 +324,12 @@ class LissomEngine final : public Engine {
     return m.wal_bytes + m.flush_bytes + m.compaction_written_bytes +
            m.blob_bytes_written;
   }
+  absl::StatusOr<uint64_t> StallMicros() override {
+    const Metrics m = db_->GetMetrics();
+    uint64_t micros = 0;
+    for (const StallMetrics& stall : m.stalls) micros += stall.micros;
+    return micros;
+  }
   absl::StatusOr<std::unique_ptr<TableWriter>> NewTableWriter(
       const std::string& path) override {
     LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<SstFileWriter> writer,
@@ -318,6 +344,9 @@ class LissomEngine final : public Engine {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<BackupEngine> backups,
                             BackupEngine::Open({}, directory));
     return backups->CreateBackup(*db_).status();
+  }
+  absl::Status Checkpoint(const std::string& path) override {
+    return db_->CreateCheckpoint({}, path).status();
   }
   // Its status is not lost: Close returns it again.
   void Interrupt() override { db_->Close().IgnoreError(); }

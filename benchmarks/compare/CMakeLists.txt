@@ -10,7 +10,7 @@ endif()
 lissom_library(compare_result
   COLD charts.cc headline.cc machine.cc markdown.cc merge.cc page.cc pictures.cc processes.cc
        protocol.cc result.cc result_json.cc shape_summary.cc statistics.cc summary.cc svg.cc
-       terminal_report.cc
+       terminal_report.cc volume_summary.cc
   DEPS lissom::util lissom::markup lissom::terminal absl::status absl::statusor absl::strings
        absl::str_format absl::time)
 
@@ -28,10 +28,14 @@ endif()
 # What is measured and when, and the processes that do it.
 lissom_library(compare_driver
   SRCS host.cc measure.cc offered_load.cc real_data.cc real_workloads.cc shape_client.cc shapes.cc
+       transfers.cc volume.cc volume_calls.cc volume_load.cc
   COLD calibrate.cc child.cc compare.cc compare_features.cc compare_flags.cc
-       compare_full.cc compare_reads.cc compare_real.cc compare_shapes.cc compare_uncached.cc
-       compare_writes.cc databases.cc directory_size.cc interrupt.cc plan.cc real_sources.cc
+       compare_full.cc compare_latency.cc compare_reads.cc compare_real.cc compare_shapes.cc
+       compare_transactions.cc compare_uncached.cc compare_writes.cc databases.cc
+       directory_size.cc interrupt.cc plan.cc real_sources.cc
   DEPS lissom::compare_engines lissom::compare_result lissom::bench_workloads lissom::child_process
-       lissom::package_index)
+       lissom::package_index ${CMAKE_DL_LIBS})
+# It defines functions of the C library that other sources of this target call.
+set_source_files_properties(volume_calls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 lissom_program(lissom_compare DEPS lissom::compare_driver)

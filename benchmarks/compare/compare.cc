@@ -37,6 +37,12 @@ absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
     LISSOM_RETURN_IF_ERROR(CompareWrites(bench, voice, result));
   }
   if (plan.read) LISSOM_RETURN_IF_ERROR(CompareReads(bench, voice, result));
+  if (plan.volume.rounds > 0) {
+    LISSOM_RETURN_IF_ERROR(CompareLatency(bench, voice, result));
+  }
+  if (plan.transactions) {
+    LISSOM_RETURN_IF_ERROR(CompareTransactions(bench, voice, result));
+  }
   if (plan.uncached_keys > 0) {
     LISSOM_RETURN_IF_ERROR(CompareUncached(bench, voice, result));
   }

@@ -29,6 +29,12 @@ inline constexpr double kEntryBytes = 116;
 absl::Status CompareWrites(Bench& bench, Voice& voice, Result* result);
 // Databases loaded once, asked in turns; then at a fixed load.
 absl::Status CompareReads(Bench& bench, Voice& voice, Result* result);
+// Puts and Gets on an emulated cloud volume: at full speed, and then at 70% of
+// the rate that the slower engine has sustained.
+absl::Status CompareLatency(Bench& bench, Voice& voice, Result* result);
+// Transfers between accounts by many threads. kInternal: the accounts do not
+// add up afterwards.
+absl::Status CompareTransactions(Bench& bench, Voice& voice, Result* result);
 // Compressed databases that are many times as large as their caches.
 absl::Status CompareUncached(Bench& bench, Voice& voice, Result* result);
 // The same with real records, and their load and size. A kind of data whose

@@ -90,11 +90,12 @@ constexpr uint64_t kMegabyte = 1'000'000;
 // The last seven are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write", "read",  "latency", "uncached", "real",  "shapes", "sustained",
-      "ycsb",  "large", "beyond",  "features", "sizes", "tails"};
+      "write",    "read",   "latency",  "local_latency", "transactions",
+      "uncached", "real",   "shapes",   "sustained",     "ycsb",
+      "large",    "beyond", "features", "sizes",         "tails"};
   return names;
 }
-constexpr size_t kPartsOfAll = 6;
+constexpr size_t kPartsOfAll = 8;
 
 std::vector<Flag> TableOf(CompareFlags& flags) {
   const auto mode = [&flags](Mode mode) {
@@ -105,8 +106,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Switch(
           "full",
           "adds 10 minutes of overwriting, YCSB, up to 9 GB of records, data "
-          "larger than memory, transactions, ingestion, backups and tail "
-          "latency; hours",
+          "larger than memory, ingestion, backups, and latency on the local "
+          "disk; hours",
           mode(Mode::kFull)),
       Switch("ci", "50 k keys: does everything run and agree?",
              mode(Mode::kCi)),
@@ -117,7 +118,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Text("svg", "a file", "writes the headline's picture", &flags.svg),
       Text("markdown", "a file", "writes the tables for the manual",
            &flags.markdown),
-      Text("latency_svg", "a file", "writes the picture of the part tails",
+      Text("latency_svg", "a file",
+           "writes the picture of the part tails, or else of latency",
            &flags.latency_svg),
       Text("growth_svg", "a file", "writes the picture of the part sizes",
            &flags.growth_svg),
@@ -316,6 +318,9 @@ Plan PlanOf(const CompareFlags& flags) {
     plan.readers.clear();
     plan.uncached_readers.clear();
     plan.writers.clear();
+    std::erase_if(plan.paired_engines, [&flags](const std::string& engine) {
+      return !Has(flags.engines, engine);
+    });
   }
   const bool has_fewer_rounds = flags.rounds > 0 && flags.rounds < plan.rounds;
   plan.altered = flags.read_keys > 0 || flags.write_keys > 0 ||
@@ -328,7 +333,7 @@ Plan PlanOf(const CompareFlags& flags) {
     plan.real_bytes = flags.real_megabytes * kMegabyte;
   }
   if (flags.rounds > 0) {
-    plan.rounds = plan.full_rounds = flags.rounds;
+    plan.rounds = plan.full_rounds = plan.volume.rounds = flags.rounds;
     plan.latency_rounds = plan.put_latency_rounds = flags.rounds;
   }
   if (flags.every_round) plan.others_read_every = plan.others_write_every = 1;
@@ -342,10 +347,11 @@ Plan PlanOf(const CompareFlags& flags) {
     };
     plan.extra_rows = true;
     plan.write = has("write");
-    // What is asked of the databases that reads have loaded. The peak of which
-    // latency takes a part is theirs.
-    plan.read = has("read") || has("latency") || has("sustained");
-    plan.latency = has("latency");
+    // These parts use the databases that the part `read` has loaded.
+    plan.read = has("read") || has("local_latency") || has("sustained");
+    plan.local_latency = has("local_latency");
+    plan.transactions = has("transactions");
+    if (!has("latency")) plan.volume.rounds = 0;
     if (!has("uncached")) plan.uncached_keys = 0;
     if (!has("real")) plan.real_bytes = 0;
     if (!has("shapes")) plan.shapes.clear();

@@ -69,7 +69,7 @@ class ReadRun {
       }
       if (cell.write_rate_limit > 0) NoteSlowWriters(cell);
     }
-    if (plan_.latency) {
+    if (plan_.local_latency) {
       LISSOM_RETURN_IF_ERROR(Latencies("get", "readrandom"));
       LISSOM_RETURN_IF_ERROR(Latencies("put", "overwrite"));
     }
@@ -217,7 +217,7 @@ class ReadRun {
     }
     const uint64_t rounds =
         operation == "put" ? plan_.put_latency_rounds : plan_.latency_rounds;
-    voice_.Part("Latency", rounds);
+    voice_.Part("Local latency", rounds);
     for (uint64_t round = 0; round < rounds; ++round) {
       voice_.Step(absl::StrCat(operation, ", round ", round + 1));
       for (const std::string& engine :

@@ -209,26 +209,18 @@ std::string ShapeSettingsText(const Plan& plan) {
 
 absl::Status MeasureTails(Bench& bench, Child& child, Request request,
                           uint64_t round, Result& result) {
-  const auto add_latencies = [&](const Measured& measured) {
-    for (LatencyRun run : measured.reply.latencies) {
-      run.engine = child.engine();
-      run.round = round;
-      run.busy = measured.busy;
-      result.latencies.push_back(std::move(run));
-    }
-  };
   request.what = "tails_load";
   request.seed = 1000 * round;
   LISSOM_ASSIGN_OR_RETURN(const Measured load, bench.Measure(child, request));
   LISSOM_ASSIGN_OR_RETURN(const Measured drain, bench.Settle(child));
-  add_latencies(load);
+  AddLatencies(child.engine(), round, load, result);
   CellNamed(result, "tails_load", "Putting real records until settled", "tails")
       .samples.push_back(
           SampleOf(child.engine(), round, bench.Together(load, drain)));
   request.what = "tails_mixed";
   request.seed += 500;
   LISSOM_ASSIGN_OR_RETURN(const Measured mixed, bench.Measure(child, request));
-  add_latencies(mixed);
+  AddLatencies(child.engine(), round, mixed, result);
   return absl::OkStatus();
 }
 

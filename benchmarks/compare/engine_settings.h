@@ -44,6 +44,8 @@ struct EngineSettings {
   bool fresh = true;  // What is there is destroyed first.
   uint64_t write_buffer_size = uint64_t{64} << 20;
   uint64_t write_buffers = 4;
+  // Level 1 holds four such tables. Only lissom and RocksDB use it.
+  uint64_t table_size = uint64_t{64} << 20;
   uint64_t cache_size = uint64_t{4} << 30;  // Index and filters included.
   uint64_t block_size = 4096;
   uint64_t bloom_bits = 10;

@@ -66,6 +66,8 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenLissomAlike(
   } else if (!settings.defaults) {
     options.write_buffer_size = settings.write_buffer_size;
     options.max_write_buffer_number = static_cast<int>(settings.write_buffers);
+    options.target_file_size_base = settings.table_size;
+    options.max_bytes_for_level_base = 4 * settings.table_size;
     options.block_size = settings.block_size;
     options.max_background_jobs = static_cast<int>(settings.background_jobs);
     if (settings.codec != Codec::kFast) {

@@ -31,6 +31,8 @@
 #include "benchmarks/compare/real_workloads.h"
 #include "benchmarks/compare/shapes.h"
 #include "benchmarks/compare/shuffle.h"
+#include "benchmarks/compare/transfers.h"
+#include "benchmarks/compare/volume_load.h"
 #include "src/tools/child_process.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -86,6 +88,11 @@ Settings SettingsOf(const Request& request) {
   settings.seek_nexts = request.seek_nexts;
   settings.write_rate_limit = request.write_rate_limit;
   return settings;
+}
+
+Transactions TransactionsOf(const Request& request) {
+  return request.workload == "locktransaction" ? Transactions::kLocks
+                                               : Transactions::kOptimistic;
 }
 
 // The files of "write_tables".
@@ -200,6 +207,17 @@ absl::Status Host::Do(const Request& request, Reply* reply) {
     return engine().Ingest(TablePaths(request), request.what == "move_tables");
   }
   if (request.what == "backup") return engine().Backup(request.path);
+  if (request.what == "open_accounts") return OpenAccounts(engine(), request);
+  if (request.what == "transfer") {
+    return MakeTransfers(engine(), TransactionsOf(request), request, reply);
+  }
+  if (request.what == "audit") return AuditAccounts(engine(), request);
+  if (request.what == "saturate_volume") {
+    return SaturateVolume(engine(), request, reply);
+  }
+  if (request.what == "offer_on_volume") {
+    return OfferOnVolume(engine(), request, reply);
+  }
   if (request.what == "offer") {
     LISSOM_ASSIGN_OR_RETURN(
         Offered offered,
@@ -230,11 +248,8 @@ absl::Status Host::Open(const Request& request) {
   if (request.codec == "fast") settings.codec = Codec::kFast;
   if (request.codec == "zstd") settings.codec = Codec::kZstd;
   if (request.empty_level0) settings.level0_trigger = 1;
-  if (!request.workload.empty()) {
-    settings.transactions = request.workload == "locktransaction"
-                                ? Transactions::kLocks
-                                : Transactions::kOptimistic;
-  }
+  if (!request.workload.empty())
+    settings.transactions = TransactionsOf(request);
   size_t count = 1;
   if (!request.shape.empty()) {
     LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(request.shape));
@@ -245,6 +260,7 @@ absl::Status Host::Open(const Request& request) {
   if (request.write_buffer_size > 0) {
     settings.write_buffer_size = request.write_buffer_size;
   }
+  if (request.table_size > 0) settings.table_size = request.table_size;
   if (request.real_data != opened_.real_data) real_data_.reset();
   if (!request.real_data.empty() && !real_data_.has_value()) {
     LISSOM_ASSIGN_OR_RETURN(real_data_, RealData::Read(request.real_data));

@@ -113,7 +113,7 @@ absl::Status WriteOutputs(const CompareFlags& flags, const Result& result) {
     LISSOM_RETURN_IF_ERROR(WriteFile(flags.markdown, ToMarkdown(result)));
   }
   absl::Status status =
-      WritePicture(flags.latency_svg, ToLatencySvg(result), "tails");
+      WritePicture(flags.latency_svg, ToLatencySvg(result), "tails or latency");
   status.Update(WritePicture(flags.growth_svg, ToGrowthSvg(result), "sizes"));
   return status;
 }

@@ -12,6 +12,7 @@
 #include "benchmarks/compare/page.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
+#include "benchmarks/compare/volume_summary.h"
 
 namespace lissom::bench {
 namespace {
@@ -229,6 +230,18 @@ std::string LatencyTable(const Result& result) {
   return table.Text("### Latency", "microseconds") + warnings;
 }
 
+std::string VolumeMarkdown(const Result& result) {
+  const std::vector<std::vector<std::string>> rows = VolumeRows(result);
+  MarkdownTable table;
+  for (size_t y = 1; y < rows.size(); ++y) {
+    for (size_t x = 1; x < rows[y].size(); ++x) {
+      table.Set(rows[y][0], rows[0][x],
+                absl::StrReplaceAll(rows[y][x], {{" - ", "–"}, {"*", "\\*"}}));
+    }
+  }
+  return table.Text(absl::StrCat("### ", kVolumeTitle), "figure");
+}
+
 std::string AmplificationTable(const Result& result,
                                double AmplificationSummary::*figure,
                                const char* heading, const char* corner) {
@@ -291,7 +304,7 @@ std::string ToMarkdown(const Result& result) {
           : "**Do not publish this: it is not the standard or the "
             "full comparison of a release build.**\n\n",
       ReadmeTable(result), Conditions(result), SpeedTables(result),
-      LatencyTable(result),
+      VolumeMarkdown(result), LatencyTable(result),
       AmplificationTable(result, &AmplificationSummary::write,
                          "### Bytes written",
                          "for each byte put, with the log"),

@@ -59,7 +59,9 @@ absl::Status Bench::Open(Child& child, const std::string& name, bool fresh,
   request.path = PathOf(name);
   request.fresh = fresh;
   if (request.cache_size == 0) request.cache_size = plan_.cache_size;
-  request.write_buffer_size = plan_.write_buffer_size;
+  if (request.write_buffer_size == 0) {
+    request.write_buffer_size = plan_.write_buffer_size;
+  }
   return child.Call(request).status();
 }
 
@@ -115,6 +117,16 @@ Sample SampleOf(const std::string& engine, uint64_t round,
           .found = reply.found,
           .others_cpus = measured.others_cpus,
           .busy = measured.busy};
+}
+
+void AddLatencies(const std::string& engine, uint64_t round,
+                  const Measured& measured, Result& result) {
+  for (LatencyRun run : measured.reply.latencies) {
+    run.engine = engine;
+    run.round = round;
+    run.busy = measured.busy;
+    result.latencies.push_back(std::move(run));
+  }
 }
 
 Voice::Voice(bool quiet)

@@ -79,6 +79,10 @@ class Bench {
 Sample SampleOf(const std::string& engine, uint64_t round,
                 const Measured& measured);
 
+// Adds the latencies of a reply to the result.
+void AddLatencies(const std::string& engine, uint64_t round,
+                  const Measured& measured, Result& result);
+
 // Says on standard error what is going on: a line that is written over on a
 // terminal, one line a part elsewhere.
 class Voice {

@@ -107,7 +107,8 @@ double MicrosAtPercent(std::span<const uint64_t> sorted, double percent) {
   return static_cast<double>(sorted[std::max<size_t>(wanted, 1) - 1]) / 1e3;
 }
 
-// `nanos` are in the order of the calls. A rate of 0 means full speed.
+}  // namespace
+
 LatencyRun LatencyRunOf(const LatencyOperation& operation, double rate,
                         double seconds, std::vector<uint64_t> nanos) {
   LatencyRun run;
@@ -124,8 +125,6 @@ LatencyRun LatencyRunOf(const LatencyOperation& operation, double rate,
   run.percentiles = PercentilesOf(nanos);
   return run;
 }
-
-}  // namespace
 
 std::vector<Percentile> PercentilesOf(std::span<uint64_t> nanos) {
   constexpr double kPercents[] = {50, 90, 99, 99.9, 99.99, 100};

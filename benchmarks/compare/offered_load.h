@@ -15,6 +15,7 @@
 #include "benchmarks/compare/protocol.h"
 #include "benchmarks/compare/real_data.h"
 #include "benchmarks/compare/result.h"
+#include "benchmarks/compare/summary.h"
 
 namespace lissom::bench {
 
@@ -51,6 +52,11 @@ absl::Status LoadTails(Session& session, const RealData& records,
 // request.seconds. It waits and gives up as OfferLoad does.
 absl::Status OfferTails(Session& session, const RealData& records,
                         const Request& request, Reply* reply);
+
+// `nanos` are the latencies of the calls of `seconds`, in the order in which
+// the calls were due. A rate of 0 means full speed.
+LatencyRun LatencyRunOf(const LatencyOperation& operation, double rate,
+                        double seconds, std::vector<uint64_t> nanos);
 
 // Of latencies in nanoseconds; sorts them. 0 if there are none.
 std::vector<Percentile> PercentilesOf(std::span<uint64_t> nanos);

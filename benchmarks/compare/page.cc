@@ -12,6 +12,7 @@
 #include "benchmarks/compare/charts.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
+#include "benchmarks/compare/volume_summary.h"
 #include "src/tools/markup.h"
 #include "src/tools/terminal.h"
 #include "util/strings.h"
@@ -335,22 +336,36 @@ std::string SizeSection(const Result& result) {
                    "")}));
 }
 
+std::string HtmlRow(const char* tag, const std::vector<std::string>& fields) {
+  std::string html = "<tr>";
+  for (const std::string& field : fields) {
+    absl::StrAppend(&html, "<", tag, ">", EscapeMarkup(field), "</", tag, ">");
+  }
+  return html + "</tr>\n";
+}
+
+std::string VolumeSection(const Result& result) {
+  std::string html;
+  for (const std::vector<std::string>& row : VolumeRows(result)) {
+    html += HtmlRow(html.empty() ? "th" : "td", row);
+  }
+  if (html.empty()) return "";
+  return absl::StrCat("<h2>", kVolumeTitle,
+                      "</h2>\n<p>Less is better, except for the worst second. "
+                      "The figures at full speed begin after the first "
+                      "stall.</p>\n<div class=\"wide\"><table>",
+                      html, "</table></div>\n");
+}
+
 std::string ShapeSection(const Result& result) {
   std::string html;
-  const auto add_row = [&html](const char* tag,
-                               const std::vector<std::string>& fields) {
-    html += "<tr>";
-    for (const std::string& field : fields) {
-      absl::StrAppend(&html, "<", tag, ">", EscapeMarkup(field), "</", tag,
-                      ">");
-    }
-    html += "</tr>\n";
-  };
   for (const ShapeTable& table : ShapeTables(result)) {
     absl::StrAppend(&html, "<h3>", EscapeMarkup(table.title),
                     "</h3>\n<div class=\"wide\"><table>");
-    add_row("th", table.header);
-    for (const std::vector<std::string>& row : table.rows) add_row("td", row);
+    html += HtmlRow("th", table.header);
+    for (const std::vector<std::string>& row : table.rows) {
+      html += HtmlRow("td", row);
+    }
     html += "</table></div>\n";
   }
   if (html.empty()) return "";
@@ -410,7 +425,7 @@ std::string CostSection(const Result& result) {
       CpuFigure(result, "Processor time a read", {"read", "uncached"}),
       CpuFigure(result, "Processor time an operation, real data", {"real"}),
       CpuFigure(result, "Processor time an operation, other workloads",
-                {"ycsb", "large", "features", "beyond"}),
+                {"transactions", "ycsb", "large", "features", "beyond"}),
       MemoryFigure(result)};
   std::erase(figures, "");
   if (figures.empty()) return "";
@@ -473,9 +488,9 @@ std::string ToHtml(const Result& result) {
       EscapeMarkup(result.date.substr(0, 10)), "</title>\n<style>",
       ToAbsl(kPageStyle), ChartStyle(), "</style>\n</head>\n<body>\n",
       Head(result), Tiles(result), RatioSection(result), TimeSection(result),
-      LatencySection(result), BytesSection(result), SizeSection(result),
-      ShapeSection(result), CostSection(result), FigureTable(result),
-      MethodSection(result), "</body>\n</html>\n");
+      VolumeSection(result), LatencySection(result), BytesSection(result),
+      SizeSection(result), ShapeSection(result), CostSection(result),
+      FigureTable(result), MethodSection(result), "</body>\n</html>\n");
 }
 
 }  // namespace lissom::bench

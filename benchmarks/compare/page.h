@@ -17,7 +17,8 @@ std::string ToHtml(const Result& result);
 // These pictures stand alone, on light and dark backgrounds, and fit a phone.
 // The most telling ratios to the better RocksDB, and those of the Java jobs.
 std::string ToHeadlineSvg(const Result& result);
-// The part `tails` over time. Empty if it was not measured.
+// The part `tails` over time or, without it, the part `latency`. Empty if
+// neither was measured.
 std::string ToLatencySvg(const Result& result);
 // Speed and bytes written in the part `sizes`. Empty if it was not measured.
 std::string ToGrowthSvg(const Result& result);

@@ -99,24 +99,33 @@ BarGroup GrowthBars(const GrowthStep& step, const Cell& cell) {
 
 std::string ToLatencySvg(const Result& result) {
   constexpr char kTitle[] = "Latency at a fixed rate";
-  const std::vector<LatencyCurve> gets = CurvesOf(result, kTailsGet.id);
+  const bool has_tails = !CurvesOf(result, kTailsGet.id).empty();
+  const LatencyOperation& get = has_tails ? kTailsGet : kVolumeSteady.get;
+  const LatencyOperation& put = has_tails ? kTailsPut : kVolumeSteady.put;
+  const std::vector<LatencyCurve> gets = CurvesOf(result, get.id);
   if (gets.empty()) return "";
   Svg svg(kChartWidth, kTitle);
   svg.Text(0, 16, kTitle, Anchor::kStart, "large");
   double y = DrawLatencyPanel(svg, 20, "Gets", gets);
-  y = DrawLatencyPanel(svg, y, "Puts", CurvesOf(result, kTailsPut.id));
+  y = DrawLatencyPanel(svg, y, "Puts", CurvesOf(result, put.id));
   std::string method =
-      "Less is better. One thread gets and puts real records in turn. Each "
-      "call is timed from when it was due. "
-      "A line is the run with the median p99.9 of n runs";
+      absl::StrCat("Less is better. ",
+                   has_tails ? "One thread gets and puts real records in turn."
+                             : "The database is on an emulated cloud volume.",
+                   " Each call is timed from when it was due. "
+                   "A line is the run with the median p99.9 of n runs");
   for (const LatencyCurve& curve : gets) {
     absl::StrAppend(&method, "; ", curve.engine, ": n=", curve.samples,
                     curve.disturbed ? ", all disturbed" : "");
   }
   y = svg.Paragraph(y + 4, method + ".");
-  // Gets and puts share a thread, so they fall behind together.
-  for (const std::string& warning : RateWarnings(result, kTailsGet))
+  for (const std::string& warning : RateWarnings(result, get))
     y = svg.Paragraph(y, warning);
+  // In the tails, Gets and puts share a thread, so they fall behind together.
+  if (!has_tails) {
+    for (const std::string& warning : RateWarnings(result, put))
+      y = svg.Paragraph(y, warning);
+  }
   return svg.Finish(svg.Paragraph(y, ConditionsText(result)), ChartStyle());
 }
 

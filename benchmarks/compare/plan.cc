@@ -20,6 +20,7 @@ Plan PlanFor(Mode mode) {
   Plan plan{.mode = mode, .engines = {"lissom", "rocksdb", "leveldb", "null"}};
   plan.shapes = ShapeNames();
   plan.extra_rows = mode == Mode::kCi || mode == Mode::kFull;
+  plan.local_latency = plan.extra_rows;
   switch (mode) {
     case Mode::kCi:
       plan.engines = {"lissom", "rocksdb", "leveldb", "lmdb", "null"};
@@ -38,6 +39,11 @@ Plan PlanFor(Mode mode) {
       plan.write_buffer_size = uint64_t{1} << 20;
       plan.series_interval = 0.01;
       plan.judge_busy = false;
+      plan.volume = {.rounds = 1,
+                     .keys = 4'000,
+                     .table_size = uint64_t{128} << 10,
+                     .full_speed_seconds = 0.6,
+                     .fixed_rate_seconds = 0.2};
       break;
     case Mode::kQuick:
       plan.read_keys = plan.write_keys = plan.uncached_keys = 1'000'000;
@@ -51,6 +57,11 @@ Plan PlanFor(Mode mode) {
       plan.latency_seconds = 3;
       plan.latency_rounds = 1;
       plan.put_latency_seconds = 10;
+      plan.volume = {.rounds = 1,
+                     .keys = 50'000,
+                     .table_size = uint64_t{1} << 20,
+                     .full_speed_seconds = 6,
+                     .fixed_rate_seconds = 3};
       break;
     case Mode::kFull:
       plan.engines = {
@@ -81,6 +92,7 @@ Plan PlanFor(Mode mode) {
       plan.latency_seconds = 5;
       plan.latency_rounds = 3;
       plan.put_latency_seconds = 30;
+      plan.volume.rounds = 3;
       break;
   }
   if (mode == Mode::kStandard) {

@@ -15,6 +15,15 @@ std::string_view ModeName(Mode mode);  // "ci", "quick", "standard", "full".
 
 inline constexpr uint64_t kMaxRealBytes = 10'000'000'000;
 
+// The size of the part `latency`.
+struct VolumePlan {
+  uint64_t rounds = 0;  // 0: that part is left out.
+  uint64_t keys = 200'000;
+  uint64_t table_size = uint64_t{4} << 20;  // Also the size of a memtable.
+  double full_speed_seconds = 30;
+  double fixed_rate_seconds = 15;  // Before the checkpoints and CompactRange.
+};
+
 struct Plan {
   Mode mode = Mode::kStandard;
   bool altered = false;              // Other sizes or fewer rounds.
@@ -33,6 +42,7 @@ struct Plan {
   uint64_t rounds = 0;
   double slice_seconds = 0;  // Of a read slice; 0: slice_operations each.
   uint64_t slice_operations = 0;
+  // These four are for the part `local_latency`.
   double latency_seconds = 0;
   uint64_t latency_rounds = 0;
   // Of puts: long enough for flushes and compactions to be in it.
@@ -45,7 +55,11 @@ struct Plan {
   // Parts: which of them run.
   bool write = true;
   bool read = true;
-  bool latency = true;
+  bool local_latency = false;
+  bool transactions = true;
+  VolumePlan volume = {};
+  // The engines of the parts `latency` and `transactions`.
+  std::vector<std::string> paired_engines = {"lissom", "rocksdb"};
   // Also the rows that say little beside the shapes; README.md lists them.
   bool extra_rows = true;
   uint64_t uncached_keys = 0;        // 0: that part is left out.

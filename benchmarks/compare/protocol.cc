@@ -14,6 +14,7 @@ void Fields(Request& r, Visit visit) {
   visit("fresh", r.fresh);
   visit("cache_size", r.cache_size);
   visit("write_buffer_size", r.write_buffer_size);
+  visit("table_size", r.table_size);
   visit("codec", r.codec);
   visit("empty_level0", r.empty_level0);
   visit("real_data", r.real_data);

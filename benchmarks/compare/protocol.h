@@ -21,6 +21,8 @@ struct Request {
   // "phase": of a shape; then it waits for background work, without a flush.
   // "offer": gets or puts at a fixed load.
   // "tails_load", "tails_mixed": the two steps of the part `tails`.
+  // "saturate_volume", "offer_on_volume": the two runs of the part `latency`.
+  // "open_accounts", "transfer", "audit": the steps of the part `transactions`.
   // "settle": until flushes and compactions are done.
   // "compact": all tables, into the last level.
   // "check": that the database has all its real data, byte for byte.
@@ -36,6 +38,7 @@ struct Request {
   bool fresh = true;
   uint64_t cache_size = 0;
   uint64_t write_buffer_size = 0;
+  uint64_t table_size = 0;
   std::string codec;  // "fast" or "zstd" (engine_settings.h); empty: none.
   bool empty_level0 = false;  // A single table there starts a compaction.
   // A file of RealData, which "load" and "run" then use; empty: db_bench's
@@ -76,7 +79,7 @@ struct Reply {
   std::vector<Percentile> percentiles;
   uint64_t memory_before_open = 0;    // The program and its real data.
   uint64_t digest = 0;                // Of all that a phase has read.
-  std::vector<LatencyRun> latencies;  // Of a step of `tails`.
+  std::vector<LatencyRun> latencies;  // Of the parts `tails` and `latency`.
 };
 
 std::string Encode(const Request& request);

@@ -71,8 +71,13 @@ struct LatencyRun {
   std::vector<Percentile> percentiles;  // Rising; the last is 100.
   bool busy = false;
   // In microseconds, of the calls that were due in each second. Only the fixed
-  // rate of the part `tails` has them.
+  // rates of the parts `tails` and `latency` have them.
   std::vector<double> p99_by_second = {};
+  // Only the part `latency` has these two. The first is the duration of the
+  // phase, or of one checkpoint. The second is the lowest number of puts in any
+  // one second at full speed.
+  double seconds = 0;
+  double worst_second = 0;
 };
 template <typename Visit>
 void Fields(LatencyRun& l, Visit visit) {
@@ -84,6 +89,8 @@ void Fields(LatencyRun& l, Visit visit) {
   visit("percentiles", l.percentiles);
   visit("busy", l.busy);
   visit("p99_by_second", l.p99_by_second);
+  visit("seconds", l.seconds);
+  visit("worst_second", l.worst_second);
 }
 
 // Bytes behind the bytes that were put.

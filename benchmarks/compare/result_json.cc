@@ -147,7 +147,9 @@ void AddNewerMembers(Json& json) {
   }
   if (!json.contains("latencies")) return;
   for (Json& run : json["latencies"]) {
-    if (run.is_object()) run.emplace("p99_by_second", Json::array());
+    if (!run.is_object()) continue;
+    run.emplace("p99_by_second", Json::array());
+    for (const char* name : {"seconds", "worst_second"}) run.emplace(name, 0.0);
   }
 }
 

@@ -12,6 +12,7 @@
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/backup_engine.h>
+#include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/utilities/optimistic_transaction_db.h>
 #include <rocksdb/utilities/transaction.h>
 #include <rocksdb/utilities/transaction_db.h>
@@ -20,6 +21,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -28,6 +30,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -75,8 +78,8 @@ rocksdb::Options ParityOptions(const EngineSettings& settings) {
   options.min_write_buffer_number_to_merge = 1;
   options.max_background_jobs = static_cast<int>(settings.background_jobs);
   options.max_subcompactions = 1;
-  options.target_file_size_base = uint64_t{64} << 20;
-  options.max_bytes_for_level_base = uint64_t{256} << 20;
+  options.target_file_size_base = settings.table_size;
+  options.max_bytes_for_level_base = 4 * settings.table_size;
   options.level_compaction_dynamic_level_bytes = true;
   options.level0_file_num_compaction_trigger = settings.level0_trigger;
   options.level0_slowdown_writes_trigger = 20;
@@ -294,21 +297,42 @@ class RocksDbSession final : public Session {
   absl::StatusOr<bool> Transact(Transactions kind,
                                 std::span<const std::string> keys,
                                 std::string_view value, bool sync) override {
+    return RunTransaction(
+        kind, keys, [value](size_t, std::string_view) { return value; },
+        /*snapshot=*/true, sync);
+  }
+
+  absl::StatusOr<bool> Update(Transactions kind,
+                              std::span<const std::string> keys,
+                              ValueChange change) override {
+    return RunTransaction(kind, keys, change, /*snapshot=*/false,
+                          /*sync=*/false);
+  }
+
+ private:
+  template <typename Change>
+  absl::StatusOr<bool> RunTransaction(Transactions kind,
+                                      std::span<const std::string> keys,
+                                      Change change, bool snapshot, bool sync) {
     if (transactions_ != kind) {
       return absl::FailedPreconditionError(
           "rocksdb was not opened for these transactions");
     }
     QuietThread();
-    Begin(kind, sync);
+    Begin(kind, snapshot, sync);
     rocksdb::ReadOptions read;
     read.snapshot = transaction_->GetSnapshot();
     const rocksdb::Status status = [&] {
-      for (const std::string& key : keys) {
+      for (size_t i = 0; i < keys.size(); ++i) {
+        const std::string& key = keys[i];
         value_.Reset();
         rocksdb::Status done = transaction_->GetForUpdate(
             read, db_.DefaultColumnFamily(), key, &value_);
-        if (done.ok() || done.IsNotFound())
-          done = transaction_->Put(key, ToSlice(value));
+        if (done.ok() || done.IsNotFound()) {
+          const std::string_view old_value =
+              done.ok() ? ToView(value_) : std::string_view();
+          done = transaction_->Put(key, ToSlice(change(i, old_value)));
+        }
         if (!done.ok()) return done;
       }
       return transaction_->Commit();
@@ -320,20 +344,19 @@ class RocksDbSession final : public Session {
     return false;
   }
 
- private:
   // Uses the object of the last transaction again, which is the fastest way.
-  void Begin(Transactions kind, bool sync) {
+  void Begin(Transactions kind, bool snapshot, bool sync) {
     rocksdb::WriteOptions write;
     write.sync = sync;
     if (kind == Transactions::kLocks) {
       rocksdb::TransactionOptions options;
-      options.set_snapshot = true;
+      options.set_snapshot = snapshot;
       transaction_.reset(
           static_cast<rocksdb::TransactionDB&>(db_).BeginTransaction(
               write, options, transaction_.release()));
     } else {
       rocksdb::OptimisticTransactionOptions options;
-      options.set_snapshot = true;
+      options.set_snapshot = snapshot;
       transaction_.reset(
           static_cast<rocksdb::OptimisticTransactionDB&>(db_).BeginTransaction(
               write, options, transaction_.release()));
@@ -438,6 +461,16 @@ class RocksDbEngine final : public Engine {
         absl::StrCat("rocksdb has no property '", full, "'"));
   }
 
+  absl::StatusOr<uint64_t> StallMicros() override {
+    std::map<std::string, std::string> stats;
+    uint64_t micros = 0;
+    if (db_->GetMapProperty("rocksdb.dbstats", &stats) &&
+        absl::SimpleAtoi(stats["db.user_write_stall_micros"], &micros)) {
+      return micros;
+    }
+    return absl::InternalError("rocksdb does not report its write stalls");
+  }
+
   absl::StatusOr<std::unique_ptr<TableWriter>> NewTableWriter(
       const std::string& path) override {
     auto writer = std::make_unique<RocksDbTableWriter>(db_->GetOptions());
@@ -462,6 +495,14 @@ class RocksDbEngine final : public Engine {
     const std::unique_ptr<rocksdb::BackupEngine> backups(opened);
     return ToStatus(
         backups->CreateNewBackup(db_.get(), /*flush_before_backup=*/true));
+  }
+
+  absl::Status Checkpoint(const std::string& path) override {
+    rocksdb::Checkpoint* created = nullptr;
+    LISSOM_RETURN_IF_ERROR(
+        ToStatus(rocksdb::Checkpoint::Create(db_.get(), &created)));
+    const std::unique_ptr<rocksdb::Checkpoint> checkpoint(created);
+    return ToStatus(checkpoint->CreateCheckpoint(path));
   }
 
   absl::Status Close() override {

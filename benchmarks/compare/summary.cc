@@ -21,13 +21,6 @@ void AddOnce(std::vector<std::string>& names, const std::string& name) {
   }
 }
 
-double MicrosIn(const std::vector<Percentile>& percentiles, double percent) {
-  for (const Percentile& one : percentiles) {
-    if (one.percent == percent) return one.micros;
-  }
-  return 0;
-}
-
 // Requires: there is a run, and all are of one engine and operation.
 LatencyCurve CurveOf(std::vector<const LatencyRun*> runs) {
   constexpr double kSustained = 0.99;
@@ -175,6 +168,13 @@ std::vector<LatencyCurve> CurvesOf(const Result& result,
     curves.push_back(CurveOf(calm.empty() ? all : calm));
   }
   return curves;
+}
+
+double MicrosIn(const std::vector<Percentile>& percentiles, double percent) {
+  for (const Percentile& one : percentiles) {
+    if (one.percent == percent) return one.micros;
+  }
+  return 0;
 }
 
 double MicrosAt(const LatencyCurve& curve, double percent) {

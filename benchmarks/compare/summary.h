@@ -61,6 +61,8 @@ struct CellGroup {
 inline constexpr CellGroup kCellGroups[] = {
     {"write", "Writing"},
     {"read", "Reading"},
+    {"latency", "Writing to an emulated cloud volume"},
+    {"transactions", "Transactions of many threads"},
     {"uncached", "Reading more than the cache holds"},
     {"real", "Real data, more than the cache holds"},
     {"shapes", "Shapes of programs"},
@@ -101,8 +103,36 @@ inline constexpr LatencyOperation kTailsPut = {"tails_put",
                                                "mixed put of real records"};
 inline constexpr LatencyOperation kTailsLoad = {"tails_load",
                                                 "load of real records"};
-inline constexpr LatencyOperation kLatencyOperations[] = {
-    kTailsGet, kTailsPut, kTailsLoad, {"get", "get"}, {"put", "put"}};
+// The phases of the part `latency` at its fixed rate.
+struct VolumePhase {
+  LatencyOperation put;
+  LatencyOperation get;
+};
+inline constexpr VolumePhase kVolumeSteady = {
+    {"volume_put", "put on the volume"}, {"volume_get", "get on the volume"}};
+inline constexpr VolumePhase kVolumeCheckpoint = {
+    {"volume_checkpoint_put", "put during a checkpoint"},
+    {"volume_checkpoint_get", "get during a checkpoint"}};
+inline constexpr VolumePhase kVolumeCompaction = {
+    {"volume_compaction_put", "put during CompactRange"},
+    {"volume_compaction_get", "get during CompactRange"}};
+inline constexpr LatencyOperation kVolumeFullSpeed = {
+    "volume_full_speed", "put after the first stall"};
+inline constexpr LatencyOperation kLatencyOperations[] = {kVolumeSteady.put,
+                                                          kVolumeSteady.get,
+                                                          kVolumeCheckpoint.put,
+                                                          kVolumeCheckpoint.get,
+                                                          kVolumeCompaction.put,
+                                                          kVolumeCompaction.get,
+                                                          kVolumeFullSpeed,
+                                                          kTailsGet,
+                                                          kTailsPut,
+                                                          kTailsLoad,
+                                                          {"get", "get"},
+                                                          {"put", "put"}};
+
+// Returns the value at this percentile, or 0 if there is none.
+double MicrosIn(const std::vector<Percentile>& percentiles, double percent);
 
 // The percentiles of an operation, each the median of its runs: undisturbed
 // ones, unless there are none.

@@ -1,4 +1,5 @@
 // A result as tables for the terminal.
+#include <cstddef>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "benchmarks/compare/page.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
+#include "benchmarks/compare/volume_summary.h"
 #include "src/tools/terminal.h"
 
 namespace lissom::bench {
@@ -91,6 +93,14 @@ std::string LatencyText(const Result& result) {
   return table.ToString() + warnings;
 }
 
+std::string VolumeText(const Result& result) {
+  const std::vector<std::vector<std::string>> rows = VolumeRows(result);
+  if (rows.empty()) return "";
+  tools::Table table(rows.front());
+  for (size_t y = 1; y < rows.size(); ++y) table.AddRow(rows[y]);
+  return table.ToString();
+}
+
 }  // namespace
 
 std::string ToText(const Result& result) {
@@ -118,7 +128,7 @@ std::string ToText(const Result& result) {
     table.AddRow(std::move(row));
   }
   return table.ToString() + RealText(result) + ShapesText(result) +
-         LatencyText(result);
+         LatencyText(result) + VolumeText(result);
 }
 
 }  // namespace lissom::bench

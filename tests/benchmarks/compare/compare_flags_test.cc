@@ -48,16 +48,33 @@ TEST(CompareFlags, PartsLeaveOutTheOthers) {
   const Plan read = PlanOf(*ParseCompareFlags({"--full", "--parts=read"}));
   EXPECT_FALSE(read.write);
   EXPECT_TRUE(read.read);
-  EXPECT_FALSE(read.latency);
+  EXPECT_FALSE(read.local_latency || read.transactions);
+  EXPECT_EQ(read.volume.rounds, 0u);
   EXPECT_EQ(read.ycsb_records + read.uncached_keys + read.real_bytes, 0u);
   EXPECT_EQ(read.sustained_seconds, 0);
-  EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--parts=latency"})).read);
+  EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--parts=local_latency"})).read);
   const Plan full = PlanOf(*ParseCompareFlags({"--full", "--parts=ycsb"}));
   EXPECT_FALSE(full.write || full.read);
   EXPECT_GT(full.ycsb_records, 0u);
   EXPECT_EQ(full.large_bytes, 0u);
   EXPECT_GT(PlanOf(*ParseCompareFlags({"--parts=large"})).large_bytes, 0u);
   EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--engines=lmdb"})).readers.empty());
+}
+
+TEST(CompareFlags, LatencyAndTransactionsRunAlone) {
+  const Plan plan = PlanOf(
+      *ParseCompareFlags({"--parts=latency,transactions", "--rounds=5"}));
+  EXPECT_EQ(NameOf(plan), "standard");
+  EXPECT_EQ(plan.volume.rounds, 5u);
+  EXPECT_TRUE(plan.transactions);
+  EXPECT_FALSE(plan.write || plan.read || plan.local_latency);
+  EXPECT_EQ(
+      PlanOf(*ParseCompareFlags({"--engines=lmdb,rocksdb"})).paired_engines,
+      Arguments{"rocksdb"});
+  EXPECT_GT(PlanOf({}).volume.rounds, 0u);
+  EXPECT_TRUE(PlanOf({}).transactions);
+  EXPECT_FALSE(PlanOf({}).local_latency);
+  EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--full"})).local_latency);
 }
 
 TEST(CompareFlags, RealDataRunAloneAtAnySizeOnAnyEngines) {
@@ -160,7 +177,8 @@ TEST(CompareFlags, MistakesAreNamed) {
       "blobs,lissom-mapped,lissom-mmap,rocksdb-mmap,lissom-old,rocksdb-zstd";
   const std::string parts =
       "some of "
-      "write,read,latency,uncached,real,shapes,sustained,ycsb,large,beyond,"
+      "write,read,latency,local_latency,transactions,uncached,real,shapes,"
+      "sustained,ycsb,large,beyond,"
       "features,sizes,tails";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help lists the flags"},

@@ -53,8 +53,8 @@ class CompareShapesTest : public testing::Test {
   }
 
   absl::Status RunSizes(const std::string& program = LISSOM_COMPARE_PROGRAM) {
-    plan_.write = plan_.read = false;
-    plan_.uncached_keys = plan_.real_bytes = 0;
+    plan_.write = plan_.read = plan_.transactions = false;
+    plan_.uncached_keys = plan_.real_bytes = plan_.volume.rounds = 0;
     plan_.shapes.clear();
     plan_.size_factors = PlanFor(Mode::kFull).size_factors;
     Voice voice(/*quiet=*/true);

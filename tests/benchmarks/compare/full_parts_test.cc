@@ -106,7 +106,7 @@ TEST_F(FullPartsTest, YcsbEHasADatabaseThatWasLoadedForIt) {
 // "Beside a writer of 100 k/s" is not true of who took 94 k/s.
 TEST_F(FullPartsTest, AWriterThatIsTooSlowIsNoted) {
   plan_.engines = {"lissom", "rocksdb"};
-  plan_.latency = false;
+  plan_.local_latency = false;
   Reply reply;
   reply.operations = reply.found = plan_.read_keys;
   reply.seconds = 1;
@@ -126,7 +126,7 @@ TEST_F(FullPartsTest, AWriterThatIsTooSlowIsNoted) {
 TEST_F(FullPartsTest, ReadersFindAllKeysButTheirLoadIsNoSample) {
   plan_.engines = {"lissom"};
   plan_.readers = PlanFor(Mode::kStandard).readers;
-  plan_.latency = false;
+  plan_.local_latency = false;
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
   const absl::Status status = CompareReads(bench, voice_, &result_);
   ASSERT_OK(status);
@@ -137,8 +137,8 @@ TEST_F(FullPartsTest, ReadersFindAllKeysButTheirLoadIsNoSample) {
 
 TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
   plan_.engines = {"lissom", "rocksdb"};
-  plan_.write = plan_.read = false;
-  plan_.uncached_keys = plan_.real_bytes = 0;
+  plan_.write = plan_.read = plan_.transactions = false;
+  plan_.uncached_keys = plan_.real_bytes = plan_.volume.rounds = 0;
   plan_.shapes.clear();
   plan_.large_bytes = 1 << 20;  // "rocksdb-blobs" takes part in that.
   Reply reply;
@@ -158,7 +158,8 @@ TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
 }
 
 TEST_F(FullPartsTest, TheHeadlineNeedsNoExtraRows) {
-  plan_.extra_rows = plan_.latency = false;
+  plan_.extra_rows = plan_.local_latency = plan_.transactions = false;
+  plan_.volume.rounds = 0;
   plan_.shapes.clear();
   plan_.engines = plan_.real_engines = {"lissom", "rocksdb"};
   plan_.package_index = directory_ + "/Packages";
@@ -235,6 +236,47 @@ TEST_F(FullPartsTest, TransactionsIngestionAndBackupsRunOnBothEngines) {
     EXPECT_GT(RatiosOf(cell, kOurs, kAnchor).count, 0u) << cell.id;
   }
   EXPECT_TRUE(std::filesystem::is_empty(directory_));
+}
+
+TEST_F(FullPartsTest, EveryRunOfTheTransactionsIsAudited) {
+  Reply reply;
+  reply.operations = 77;
+  reply.seconds = 1;
+  Bench bench(plan_, StandIn(reply), directory_);
+  ASSERT_OK(CompareTransactions(bench, voice_, &result_));
+  std::string audits;
+  for (const Request& request : RequestsToStandIn()) {
+    EXPECT_EQ(request.threads, 32u);
+    if (request.what != "audit") continue;
+    EXPECT_EQ(request.operations, 77u);
+    audits +=
+        request.workload.substr(0, 4) + std::to_string(request.keys) + " ";
+  }
+  EXPECT_EQ(audits,
+            "lock20 lock20 lock100000 lock100000 opti20 opti20 opti100000 "
+            "opti100000 ");
+}
+
+TEST_F(FullPartsTest, TheVolumeIsOfferedSeventyPercentOfTheSlowerEnginesRate) {
+  // Earlier samples make RocksDB's median the lower one.
+  CellNamed(result_, "volume_sustained", "", "latency")
+      .samples.assign(2, {.engine = "rocksdb", .value = 1000});
+  Reply reply;
+  reply.series = {9000, 1000, 3000};  // The first third does not count.
+  Bench bench(plan_, StandIn(reply), directory_);
+  ASSERT_OK(CompareLatency(bench, voice_, &result_));
+  EXPECT_EQ(ValuesOf(result_.cells[0], kOurs).median, 2000);
+  std::vector<double> rates;
+  for (const Request& request : RequestsToStandIn()) {
+    if (request.what == "offer_on_volume") rates.push_back(request.rate);
+    if (request.what != "open") continue;
+    EXPECT_EQ(request.write_buffer_size, plan_.volume.table_size);
+    EXPECT_EQ(request.table_size, plan_.volume.table_size);
+  }
+  EXPECT_EQ(rates, (std::vector<double>{700, 700}));
+  EXPECT_EQ(result_.notes.back(),
+            "Latency: rocksdb has no figures after the first stall in round 1, "
+            "because it began no put after a stall.");
 }
 
 TEST_F(FullPartsTest, SustainedOverwritingHasASeriesAndItsLastThird) {

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdio>
 #include <cstdlib>
@@ -102,11 +103,12 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   // The shapes have 18 phases without `paths`, which needs --contents. Three of
   // them need the package index.
   const size_t phases = kinds == 3 ? 18 : 15;
-  EXPECT_EQ(result->cells.size(), 26 + phases + 4 * kinds);
+  EXPECT_EQ(result->cells.size(), 31 + phases + 4 * kinds);
   for (const Cell& cell : result->cells) {
-    size_t engines = cell.group == "uncached" || cell.group == "shapes" ? 2 : 5;
+    size_t engines = cell.group == "write" || cell.group == "read" ? 5 : 2;
     if (cell.group == "real") engines = cell.id.ends_with("_load") ? 4 : 6;
     ASSERT_EQ(cell.samples.size(), engines) << cell.id;
+    if (cell.group == "latency") continue;  // It runs for a fixed time.
     // The same questions, the same answers: null knows none.
     for (const Sample& sample : cell.samples) {
       EXPECT_GT(sample.value, 0) << cell.id << " " << sample.engine;
@@ -125,7 +127,13 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   EXPECT_THAT(outcome.out,
               testing::ContainsRegex("rocksdb [0-9.]+, assertions o"));
   EXPECT_FALSE(result->series.empty());
-  EXPECT_EQ(result->latencies.size(), 8u);  // Two operations, four stores.
+  // Four stores have two operations on the local disk, and two have six on the
+  // volume. So short a run at full speed may have no stall.
+  EXPECT_EQ(
+      std::count_if(result->latencies.begin(), result->latencies.end(),
+                    [](const LatencyRun& run) { return run.offered > 0; }),
+      8 + 12);
+  EXPECT_THAT(outcome.out, HasSubstr("put during CompactRange: maximum, ms"));
   EXPECT_THAT(TextOf("r.html"), HasSubstr("</html>"));
   EXPECT_THAT(TextOf("r.svg"), HasSubstr("</svg>"));
   // Databases are large; none is left behind.
@@ -218,7 +226,7 @@ TEST_F(LissomCompareTest, MistakesHaveAMessageAndAnExitCodeAndNoOutput) {
            PathOf("out.html"),
        1,
        "lissom_compare: " + PathOf("out.html") +
-           " needs the part tails, which was not measured\n"},
+           " needs the part tails or latency, which was not measured\n"},
       {"--ci --quiet --dir=" + PathOf("file") + html, 1,
        "lissom_compare: --dir=" + PathOf("file") + ": Not a directory\n"},
       {"--calibrate --quiet --pairs=1 --read_keys=1000 "

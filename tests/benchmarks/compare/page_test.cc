@@ -279,6 +279,41 @@ TEST(Page, EveryOutputSaysWhoDidNotSustainTheRate) {
   EXPECT_EQ(UnbalancedTag(ToLatencySvg(result)), "");
 }
 
+TEST(Page, EveryOutputHasTheFiguresOfTheVolume) {
+  Result result;
+  for (const uint64_t round : {0, 1}) {
+    for (const bool ours : {true, false}) {
+      const double micros =
+          ours ? 2000.0 * static_cast<double>(round + 1) : 1e6;
+      LatencyRun run{.engine = ours ? "lissom" : "rocksdb",
+                     .operation = "volume_get",
+                     .done = 1000,
+                     .round = round,
+                     .percentiles = {{99.9, micros / 2}, {100, micros}},
+                     .p99_by_second = {1, 2},
+                     .worst_second = ours ? 500.0 : 0.0};
+      result.latencies.push_back(run);
+      run.operation = "volume_full_speed";
+      result.latencies.push_back(run);
+    }
+  }
+  const std::string markdown = ToMarkdown(*FromJson(ToJson(result)));
+  EXPECT_THAT(
+      markdown,
+      HasSubstr("| get on the volume: maximum, ms | 3.00 (2.00–4.00; n=2) | "
+                "1,000 (1,000–1,000; n=2) | 0.003 (0.002–0.004; n=2) |"));
+  EXPECT_THAT(
+      markdown,
+      HasSubstr("% of the mean | 50.0 (50.0–50.0; n=2) | 0 (0–0; n=2) | |"));
+  for (const std::string& text : {ToText(result), markdown, ToHtml(result)}) {
+    EXPECT_THAT(text, HasSubstr("get on the volume: p99.9, ms"));
+    EXPECT_THAT(text, HasSubstr("full speed: longest put, ms"));
+    EXPECT_EQ(Count(text, "CompactRange"), 0u);
+  }
+  EXPECT_EQ(UnbalancedTag(ToHtml(result)), "");
+  EXPECT_EQ(Count(ToLatencySvg(result), "<polyline"), 2u);
+}
+
 TEST(Page, GrowthHasTheBytesOfEachPutAndLeavesOutAnUnfinishedSize) {
   Result result;
   result.cells = {CellOf("size_1_load", "small: load", "sizes", 1, 1),
