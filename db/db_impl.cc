@@ -331,6 +331,8 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
   LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(
       compactions_.CompactRange(options, *family, begin, end));
+  LISSOM_RETURN_IF_ERROR(
+      compactions_.EraseSharedPhrases(options, *family, begin, end));
   space_.TrimReserve();  // The caller wants space back.
   return absl::OkStatus();
 }

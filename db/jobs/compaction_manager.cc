@@ -13,6 +13,7 @@
 #include "db/jobs/flush_manager.h"
 #include "db/open/resources.h"
 #include "db/output/cache_use.h"
+#include "db/output/job_packing.h"
 #include "db/read/expiring_job.h"
 #include "util/error.h"
 #include "util/excess.h"
@@ -745,6 +746,28 @@ void CompactionManager::CompactLittle() {
     // It was too large, or it has failed.
     if (steps_.load(std::memory_order_relaxed) == steps) return;
   }
+}
+
+absl::Status CompactionManager::EraseSharedPhrases(
+    const CompactRangeOptions& options, Family& family,
+    std::optional<std::string_view> begin,
+    std::optional<std::string_view> end) {
+  const auto current_version = [&] {
+    MutexLock lock(deps_.mu);
+    return family.keyspace().version();
+  };
+  // A compaction that began before the call may copy a dictionary to a table
+  // outside the range that was found. The first round waits for it.
+  for (int round = 0; round < 2; ++round) {
+    const absl::StatusOr<std::optional<ClosedKeyRange>> found =
+        RangeWithPhrasesOf(*current_version(), begin, end);
+    if (!found.ok()) return found.status();
+    const std::optional<ClosedKeyRange>& range = *found;
+    if (!range.has_value()) break;
+    LISSOM_RETURN_IF_ERROR(CompactRange({.stop = options.stop}, family,
+                                        range->first, range->last));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CompactionManager::CompactRange(

@@ -130,6 +130,13 @@ class CompactionManager {
                             std::optional<std::string_view> begin,
                             std::optional<std::string_view> end)
       LISSOM_DB_UNLOCKED;
+  // Also compacts the tables outside that range whose dictionaries may have
+  // phrases that only its values had. Requires: CompactRange has succeeded, and
+  // a FamilyDictionaries::Retirement has existed since before the flush.
+  absl::Status EraseSharedPhrases(
+      const CompactRangeOptions& options, Family& family,
+      std::optional<std::string_view> begin,
+      std::optional<std::string_view> end) LISSOM_DB_UNLOCKED;
   // Carries out a few small compactions that are due, on this thread. Requires:
   // the database closes, and the job is stopped and idle.
   void CompactLittle() LISSOM_DB_UNLOCKED;

@@ -239,6 +239,8 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
   OutputOptions options =
       OptionsOfFlush(input, saves_space ? 0 : input.options.min_blob_size);
   options.packing = PackingOfFlush(deps, input.options, input.version.get());
+  if (options.packing.has_value())
+    ShowMemtables(input.memtables, *options.packing);
   if (input.flushed_sequence.has_value() && slices.size() == 1 &&
       IsWorthRaising(entries)) {
     options.common_sequence = std::min(newest, input.snapshots.front());

@@ -1,9 +1,12 @@
 #include "db/output/job_packing.h"
 
 #include <algorithm>
+#include <string>
+#include <vector>
 
 #include "table/block_fetcher.h"
 #include "table/table_iterator.h"
+#include "util/hash.h"
 
 namespace lissom {
 namespace {
@@ -15,7 +18,8 @@ std::optional<Packing> PackingOfLevel(const OutputDeps& deps,
   FamilyDictionaries& family = DictionariesOf(deps.source);
   Packing packing = {.known = family.Known(),
                      .pool = {deps.source.dictionaries, &family.pool()},
-                     .cache = deps.source.cache};
+                     .cache = deps.source.cache,
+                     .order = deps.source.order};
   if (options.ttl <= absl::ZeroDuration()) return packing;
   // `ttl` promises that deleted data leave the disk. Without a filter it never
   // rewrites the last level, where a dictionary would keep pieces of them.
@@ -51,6 +55,45 @@ void RecallDictionaries(const Version& version, KnownDictionaries& known) {
   }
 }
 
+// Extends `keys` so that they include those from `first` to `last`.
+void Include(const KeyOrder& order, std::string_view first,
+             std::string_view last, std::optional<ClosedKeyRange>& keys) {
+  if (!keys.has_value()) keys = {std::string(first), std::string(last)};
+  if (order.CompareUser(first, keys->first) < 0) keys->first = first;
+  if (order.CompareUser(last, keys->last) > 0) keys->last = last;
+}
+
+// Chooses by a hash of the key, because values may repeat with any period.
+std::vector<ValueSample> SampleMemtables(
+    std::span<const Ref<const Memtable>> memtables, size_t bytes) {
+  std::vector<ValueSample> samples;
+  size_t sampled = 0;
+  uint64_t mask = 0;
+  for (const Ref<const Memtable>& memtable : memtables) {
+    const auto it = memtable->NewBorrowingIterator();
+    for (it->SeekToFirst(); it->Valid(); it->Next()) {
+      const InternalKeyView key = it->key();
+      const std::string_view value = it->value();
+      if ((key.kind() != EntryKind::kPut &&
+           key.kind() != EntryKind::kPutWithExpiry) ||
+          value.size() < kMinPackedValueBytes ||
+          value.size() > kMaxFrameBytes || (Hash64(key.user_key) & mask) != 0 ||
+          (!samples.empty() && samples.back().key == key.user_key)) {
+        continue;
+      }
+      samples.push_back({.value = value, .key = key.user_key});
+      if ((sampled += value.size()) <= 2 * bytes) continue;
+      mask = 2 * mask + 1;
+      std::erase_if(samples, [&](const ValueSample& one) {
+        const bool is_dropped = (Hash64(one.key) & mask) != 0;
+        if (is_dropped) sampled -= one.value.size();
+        return is_dropped;
+      });
+    }
+  }
+  return samples;
+}
+
 }  // namespace
 
 std::optional<Packing> PackingOfFlush(const OutputDeps& deps,
@@ -63,6 +106,21 @@ std::optional<Packing> PackingOfFlush(const OutputDeps& deps,
     RecallDictionaries(*version, *packing->known);
   if (!deps.source.open_tables->HasRoomForDictionaries()) family.Forget();
   return packing;
+}
+
+void ShowMemtables(std::span<const Ref<const Memtable>> memtables,
+                   Packing& packing) {
+  for (const Ref<const Memtable>& memtable : memtables) {
+    const auto it = memtable->NewBorrowingIterator();
+    it->SeekToFirst();
+    if (!it->Valid()) continue;
+    const std::string_view first = it->key().user_key;
+    it->SeekToLast();
+    Include(packing.order, first, it->key().user_key, packing.keys);
+  }
+  packing.sample_table = [memtables](size_t bytes) {
+    return SampleMemtables(memtables, bytes);
+  };
 }
 
 std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
@@ -78,6 +136,35 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
       aim == CompactionAim::kSmallTables ? nullptr : packing->known->Copy();
   packing->saves_space = aim == CompactionAim::kNoGrowth;
   return packing;
+}
+
+absl::StatusOr<std::optional<ClosedKeyRange>> RangeWithPhrasesOf(
+    const Version& version, std::optional<std::string_view> begin,
+    std::optional<std::string_view> end) {
+  const KeyOrder& order = version.order();
+  const auto is_in_range = [&](const ClosedKeyRange& origin) {
+    return (!begin.has_value() ||
+            order.CompareUser(*begin, origin.first) <= 0) &&
+           (!end.has_value() || order.CompareUser(origin.last, *end) <= 0);
+  };
+  const auto has_origin_in_range = [&](const SharedDictionary& dictionary) {
+    return std::ranges::any_of(dictionary->origins(), is_in_range);
+  };
+  std::optional<ClosedKeyRange> range;
+  for (int level = 0; level < Version::kLevels; ++level) {
+    for (const auto& table : version.level(level)) {
+      const TableMetadata& meta = table->meta();
+      if (!meta.has_value_dictionaries) continue;
+      const absl::StatusOr<TablePin> pin = table->Pin();
+      if (absl::IsDataLoss(pin.status())) continue;
+      if (!pin.ok()) return pin.status();
+      if (std::ranges::any_of(pin->get()->index().fetcher->value_dictionaries(),
+                              has_origin_in_range)) {
+        Include(order, meta.smallest.user_key, meta.largest.user_key, range);
+      }
+    }
+  }
+  return range;
 }
 
 }  // namespace lissom

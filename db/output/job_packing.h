@@ -5,7 +5,11 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string_view>
 
+#include "absl/status/statusor.h"
+#include "db/memtable/memtable.h"
 #include "db/output/table_output.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
@@ -18,6 +22,10 @@ std::optional<Packing> PackingOfFlush(const OutputDeps& deps,
                                       const ColumnFamilyOptions& options,
                                       const Version* version);
 
+// Sets Packing::keys and sample_table. `memtables` must outlive `packing`.
+void ShowMemtables(std::span<const Ref<const Memtable>> memtables,
+                   Packing& packing);
+
 enum class CompactionAim : uint8_t {
   kSpeed,
   kSmallTables,  // It takes the time to make frames.
@@ -27,6 +35,14 @@ enum class CompactionAim : uint8_t {
 std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            const ColumnFamilyOptions& options,
                                            int output_level, CompactionAim aim);
+
+// Returns the range of the tables whose dictionaries may have phrases that only
+// values from `begin` to `end` had (value_dictionary.h), or nullopt if there
+// are none. A bound of nullopt is no limit. It opens each table that has packed
+// values, and skips those that are too corrupt for that.
+absl::StatusOr<std::optional<ClosedKeyRange>> RangeWithPhrasesOf(
+    const Version& version, std::optional<std::string_view> begin,
+    std::optional<std::string_view> end);
 
 }  // namespace lissom
 

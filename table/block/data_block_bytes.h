@@ -64,6 +64,7 @@ class DataBlockBytes {
   size_t count() const { return tags_.size(); }
   EntryRange all() const { return {0, count()}; }
   std::string_view tags() const { return tags_; }
+  std::string_view prefix() const { return prefix_; }  // Of all keys.
   EntryKind kind(size_t i) const;
   std::string_view entry(size_t i) const {
     return {entries_.data() + offset(i), BytesOf({i, i + 1})};

@@ -1,6 +1,6 @@
-// CommonPhrases makes the history of a dictionary. It takes only bytes that
-// several samples have in common, the most frequent first. So matches are long,
-// and what fewer than three samples have does not outlive them in a dictionary.
+// These functions make the history of a dictionary. They take only bytes that
+// several samples have in common, the most frequent first, so matches are long.
+// Both are tuned for about 256 KiB of samples, and return at most `max_bytes`.
 #ifndef LISSOM_TABLE_FRAMES_COMMON_PHRASES_H_
 #define LISSOM_TABLE_FRAMES_COMMON_PHRASES_H_
 
@@ -11,9 +11,16 @@
 
 namespace lissom {
 
-// Returns at most `max_bytes`. It is made for up to 256 KiB of samples.
+// For a dictionary that only one table uses. A phrase may be unique to one
+// sample, because it is enough that each of its short pieces is common.
 std::string CommonPhrases(std::span<const std::string_view> samples,
                           size_t max_bytes);
+
+// For a dictionary that may outlive its samples. They are divided into `parts`
+// parts, of which part i begins at samples.size() * i / parts. Each phrase
+// occurs as a whole in a sample of each of three consecutive parts.
+std::string WidespreadPhrases(std::span<const std::string_view> samples,
+                              size_t parts, size_t max_bytes);
 
 }  // namespace lissom
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "table/frames/common_phrases.h"
-#include "util/coding.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -12,32 +11,54 @@ namespace {
 constexpr size_t kTrainingBytes = size_t{256} << 10;
 // Another dictionary must leave at most this share of the present one's bytes.
 constexpr double kClearlyBetter = 0.9;
+// The parts for WidespreadPhrases. With few parts, only a large CompactRange
+// contains an origin. A mixture of several kinds of values needs many parts.
+constexpr size_t kFewParts = 3;
+constexpr size_t kManyParts = 12;
 
 double ShareLeft(FrameEncoder& encoder, DictionaryChooser::Values values) {
   size_t raw = 0;
   size_t stored = 0;
-  for (const std::string_view value : values) {
-    raw += value.size();
-    stored += std::min(encoder.Encode(value).size(), value.size());
+  for (const ValueSample& one : values) {
+    raw += one.value.size();
+    stored += std::min(encoder.Encode(one.value).size(), one.value.size());
   }
   return static_cast<double>(stored) / static_cast<double>(raw);
 }
 
 size_t BytesOfValues(DictionaryChooser::Values values) {
   size_t bytes = 0;
-  for (const std::string_view value : values) bytes += value.size();
+  for (const ValueSample& one : values) bytes += one.value.size();
   return bytes;
 }
 
 // Returns evenly spaced values that have `bytes` together, or a little more.
-std::vector<std::string_view> SomeOf(DictionaryChooser::Values values,
-                                     size_t bytes) {
+std::vector<ValueSample> SomeOf(DictionaryChooser::Values values,
+                                size_t bytes) {
   const size_t count = std::min(
       values.size() * bytes / BytesOfValues(values) + 1, values.size());
-  std::vector<std::string_view> some(count);
+  std::vector<ValueSample> some(count);
   for (size_t i = 0; i < count; ++i)
     some[i] = values[i * values.size() / count];
   return some;
+}
+
+[[gnu::cold]] void SortByKey(const KeyOrder& order,
+                             std::vector<ValueSample>& values) {
+  std::ranges::sort(values, [&](const ValueSample& a, const ValueSample& b) {
+    return order.CompareUser(a.key, b.key) < 0;
+  });
+}
+
+// Returns a key from `low` to `high`, both included.
+std::string ShortKeyBetween(const KeyOrder& order, std::string_view low,
+                            std::string_view high) {
+  std::string key(low);
+  if (order.CompareUser(low, high) < 0)
+    order.comparator().FindShortestSeparator(&key, high);
+  const bool is_between =
+      order.CompareUser(low, key) <= 0 && order.CompareUser(key, high) <= 0;
+  return is_between ? key : std::string(low);
 }
 
 }  // namespace
@@ -93,7 +114,7 @@ void DictionaryChooser::Next(Values values) {
     }
   }
   Collect(values);
-  if (samples_.size() >= kTrainingBytes) Train();
+  if (sample_bytes_ >= kTrainingBytes) Train();
 }
 
 void DictionaryChooser::NoteResult(size_t raw_bytes, size_t stored_bytes) {
@@ -133,38 +154,109 @@ bool DictionaryChooser::TakeUp(const Known& known, size_t limit) {
 }
 
 void DictionaryChooser::Collect(Values values) {
-  for (const std::string_view value : values) {
-    samples_ += value;
-    sample_sizes_.push_back(static_cast<uint32_t>(value.size()));
+  for (const ValueSample& one : values) {
+    samples_.emplace_back(std::string(one.key_prefix).append(one.key),
+                          one.value);
+    sample_bytes_ += one.value.size();
   }
 }
 
-[[gnu::cold]] void DictionaryChooser::Train() {
-  const std::string bytes = std::exchange(samples_, {});
-  std::vector<std::string_view> samples;
-  size_t at = 0;
-  for (const uint32_t size : std::exchange(sample_sizes_, {})) {
-    samples.push_back(std::string_view(bytes).substr(at, size));
-    at += size;
+// Fails if the values are too few, or their keys too long. Requires: they have
+// whole keys, in ascending order.
+[[gnu::cold]] DictionaryChooser::Trained DictionaryChooser::TrainOn(
+    Values values, size_t parts, Values trial) const {
+  if (values.size() < parts) return {};
+  // An origin is a little narrower than its part, so that its ends can be
+  // short. Whole keys would stay on disk after their records are deleted.
+  const size_t margin = values.size() / parts / 8 + 1;
+  const auto key_between = [&](size_t low, size_t high) {
+    return ShortKeyBetween(packing_.order, values[low].key, values[high].key);
+  };
+  std::vector<ClosedKeyRange> origins;
+  for (size_t i = 1; i + 1 < parts; ++i) {
+    const size_t before = values.size() * i / parts - 1;
+    const size_t after = values.size() * (i + 1) / parts;
+    origins.push_back({.first = key_between(before, before + margin),
+                       .last = key_between(after - margin, after)});
   }
-  if (samples.size() < 2) return;
+  std::string history = ValueDictionary::HistoryHeader(packing_.now, origins);
+  if (history.size() > kMaxHistoryBytes / 2) return {};
+  std::vector<std::string_view> bytes;
+  bytes.reserve(values.size());
+  for (const ValueSample& one : values) bytes.push_back(one.value);
+  history += WidespreadPhrases(bytes, parts, kMaxHistoryBytes - history.size());
+  Trained trained = {.dictionary =
+                         TrainFrameDictionary(bytes, std::move(history))};
+  trained.encoder = std::make_unique<FrameEncoder>(trained.dictionary);
+  trained.share = ShareLeft(*trained.encoder, trial);
+  return trained;
+}
+
+// `narrow` was trained on `neighbours`, so a small CompactRange could have to
+// rewrite every table that gets it. Trains again on similar values from all
+// over the table, and returns the result unless that is much worse.
+[[gnu::cold]] DictionaryChooser::Trained DictionaryChooser::WithWideOrigins(
+    Trained narrow, Values neighbours) const {
+  constexpr size_t kGroup = 8;  // The first value stands for those after it.
+  const std::vector<ValueSample> trial = SomeOf(neighbours, size_t{32} << 10);
+  const double share = ShareLeft(*narrow.encoder, trial);
+  const double tolerable = share + (1 - share) / 4;
+  std::vector<ValueSample> all = packing_.sample_table(4 * kTrainingBytes);
+  SortByKey(packing_.order, all);
+  std::vector<ValueSample> similar;
+  bool is_similar = false;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (i % kGroup == 0)
+      is_similar = ShareLeft(*narrow.encoder, {&all[i], 1}) < tolerable;
+    const bool is_neighbour =
+        packing_.order.CompareUser(neighbours.front().key, all[i].key) <= 0 &&
+        packing_.order.CompareUser(all[i].key, neighbours.back().key) <= 0;
+    if (is_similar || is_neighbour) similar.push_back(all[i]);
+  }
+  if (BytesOfValues(similar) < kTrainingBytes / 4) return narrow;
+  similar = SomeOf(similar, kTrainingBytes);
+  for (const size_t parts : {kFewParts, kManyParts}) {
+    Trained wide = TrainOn(similar, parts, trial);
+    if (wide.share < tolerable) return wide;
+  }
+  return narrow;
+}
+
+[[gnu::cold]] void DictionaryChooser::Train() {
+  const auto collected = std::exchange(samples_, {});
+  sample_bytes_ = 0;
+  if (collected.size() < 2) return;
+  std::vector<ValueSample> samples;
+  samples.reserve(collected.size());
+  for (const auto& [key, value] : collected)
+    samples.push_back({.value = value, .key = key});
+  SortByKey(packing_.order, samples);
   // The last values are for the trial. On their neighbours, a dictionary would
   // look better than it is.
   const size_t for_training = samples.size() * 4 / 5;
   const Values trial = Values(samples).subspan(for_training);
   ChooseKnown(trial);
-  const Values others = Values(samples).first(for_training);
-  std::string history;
-  AppendFixed64(&history, packing_.now);  // See training_time.
-  history += CommonPhrases(others, kMaxHistoryBytes - history.size());
-  const FrameDictionary trained =
-      TrainFrameDictionary(others, std::move(history));
-  const double share =
-      ShareLeft(*std::make_unique<FrameEncoder>(trained), trial);
+  Trained trained =
+      TrainOn(Values(samples).first(for_training), kManyParts, trial);
+  // Keys that are written in order move ever further from the origins, so a
+  // routine training replaces such a dictionary even with a slightly worse one.
+  const bool is_outgrown = dictionary() != nullptr &&
+                           packing_.IsFromOtherKeys(*dictionary()) &&
+                           packing_.known->IsTimeToTrain(0, /*unlike=*/false);
+  const double needed =
+      is_outgrown ? share_ / kClearlyBetter : kClearlyBetter * share_;
+  const auto is_better = [&] {
+    return trained.encoder != nullptr && trained.share <= needed;
+  };
+  if (is_better() && packing_.sample_table != nullptr) {
+    trained = WithWideOrigins(std::move(trained), samples);
+    trained.share = ShareLeft(*trained.encoder, trial);
+  }
+  const double share = trained.share;
   // The decoder gets the dictionary from its stored bytes, as in a reader.
   const SharedDictionary better =
-      share <= kClearlyBetter * share_
-          ? packing_.pool->Share(trained.Encode(), packing_.cache)
+      is_better()
+          ? packing_.pool->Share(trained.dictionary.Encode(), packing_.cache)
           : nullptr;
   const bool is_taken =
       better != nullptr && TakeUp({better, share}, TableDictionaries::kForNew);

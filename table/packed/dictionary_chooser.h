@@ -25,7 +25,7 @@ namespace lissom {
 class DictionaryChooser {
  public:
   // Each has 1 to kMaxFrameBytes bytes, and there is at least one.
-  using Values = std::span<const std::string_view>;
+  using Values = std::span<const ValueSample>;
 
   // Both outlive it. Requires: packing.known is not null.
   DictionaryChooser(const Packing& packing, TableDictionaries& of_table)
@@ -53,6 +53,13 @@ class DictionaryChooser {
   void ChooseKnown(Values values);
   bool TakeUp(const Known& known, size_t limit);
   void Collect(Values values);
+  struct Trained {
+    FrameDictionary dictionary;
+    std::unique_ptr<FrameEncoder> encoder = nullptr;  // Null: it has failed.
+    double share = 1;  // What is left of the values of the trial.
+  };
+  Trained TrainOn(Values values, size_t parts, Values trial) const;
+  Trained WithWideOrigins(Trained narrow, Values neighbours) const;
   void Train();
 
   const Packing& packing_;
@@ -64,9 +71,9 @@ class DictionaryChooser {
   uint64_t unlike_in_a_row_ = 0;  // Blocks.
   uint64_t blocks_ = 0;
   uint64_t uncounted_bytes_ = 0;  // For IsTimeToTrain.
-  // Values for the next training. Empty: none is due.
-  std::string samples_;
-  std::vector<uint32_t> sample_sizes_;
+  // Keys and values for the next training. Empty: none is due.
+  std::vector<std::pair<std::string, std::string>> samples_;
+  size_t sample_bytes_ = 0;  // Of these values.
 };
 
 }  // namespace lissom

@@ -10,9 +10,13 @@
 #define LISSOM_TABLE_PACKED_KNOWN_DICTIONARIES_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
+#include <string_view>
 #include <vector>
 
+#include "table/format/internal_key.h"
 #include "table/packed/value_dictionary.h"
 #include "util/threads/mutex.h"
 
@@ -48,6 +52,13 @@ class KnownDictionaries {
   State state_ ABSL_GUARDED_BY(mu_);
 };
 
+// A value for the choice or the training of a dictionary.
+struct ValueSample {
+  std::string_view value;
+  std::string_view key;              // The user key, without key_prefix.
+  std::string_view key_prefix = {};  // What the keys of a block share.
+};
+
 // How a TableBuilder packs values.
 struct Packing {
   // Null: it uses no dictionaries, and packs only the values for zstd.
@@ -61,11 +72,29 @@ struct Packing {
   // Both in seconds. 0: dictionaries of any age may be used.
   uint64_t now = 0;
   uint64_t max_age = 0;
+  KeyOrder order{BytewiseComparator()};
+
+  // Only flushes set the next two. They keep the origins of a dictionary in
+  // proportion to the keys that use it, and thereby the cost of erasing it.
+  //
+  // The keys of the table. The next routine training replaces a dictionary
+  // whose origins lie outside them.
+  std::optional<ClosedKeyRange> keys = std::nullopt;
+  // Returns values from all over the table, with whole keys and in any order.
+  // They have at most twice the given bytes. Any thread may call it.
+  std::function<std::vector<ValueSample>(size_t)> sample_table = nullptr;
 
   // A time far in the future comes from a wrong clock, and counts as old.
   bool IsTooOld(const ValueDictionary& dictionary) const {
     const uint64_t time = dictionary.training_time();
     return max_age != 0 && (time < now ? now - time : time - now) >= max_age;
+  }
+  bool IsFromOtherKeys(const ValueDictionary& dictionary) const {
+    const std::vector<ClosedKeyRange>& origins = dictionary.origins();
+    return keys.has_value() &&
+           (origins.empty() ||
+            order.CompareUser(origins.back().last, keys->first) < 0 ||
+            order.CompareUser(keys->last, origins.front().first) < 0);
   }
 };
 

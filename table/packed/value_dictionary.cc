@@ -7,6 +7,43 @@
 #include "util/hash.h"
 
 namespace lissom {
+namespace {
+
+// Release 0.6.0 has phrases in this place.
+constexpr std::string_view kOriginMagic = "\xfforigin\xfe";
+
+std::vector<ClosedKeyRange> OriginsIn(std::string_view history) {
+  Decoder in(history);
+  std::string_view front;
+  if (!in.ReadBytes(sizeof(uint64_t) + kOriginMagic.size(), &front) ||
+      !front.ends_with(kOriginMagic) || !in.ReadLengthPrefixed(&front)) {
+    return {};
+  }
+  std::vector<ClosedKeyRange> origins;
+  std::string_view first;
+  std::string_view last;
+  for (Decoder keys(front);
+       keys.ReadLengthPrefixed(&first) && keys.ReadLengthPrefixed(&last);) {
+    origins.push_back({std::string(first), std::string(last)});
+  }
+  return origins;
+}
+
+}  // namespace
+
+std::string ValueDictionary::HistoryHeader(
+    uint64_t training_time, std::span<const ClosedKeyRange> origins) {
+  std::string keys;
+  for (const ClosedKeyRange& origin : origins) {
+    AppendLengthPrefixed(&keys, origin.first);
+    AppendLengthPrefixed(&keys, origin.last);
+  }
+  std::string header;
+  AppendFixed64(&header, training_time);
+  header += kOriginMagic;
+  AppendLengthPrefixed(&header, keys);
+  return header;
+}
 
 ValueDictionary::ValueDictionary(std::string_view bytes,
                                  const FrameDictionary& decoded,
@@ -16,6 +53,7 @@ ValueDictionary::ValueDictionary(std::string_view bytes,
       training_time_(decoded.history.size() < sizeof(uint64_t)
                          ? 0
                          : DecodeFixed64(decoded.history.data())),
+      origins_(OriginsIn(decoded.history)),
       bytes_(bytes),
       // If indexes are kept beside the cache, so is this.
       memory_(std::move(cache), sizeof(ValueDictionary) + bytes.size(),

@@ -13,8 +13,6 @@ namespace {
 // Smaller entries gain much from their neighbours, and compactions spend their
 // time on other work.
 constexpr size_t kMinMeanEntryBytes = 192;
-// Among larger ones, a value of this size is still worth compressing.
-constexpr size_t kMinPackedValueBytes = 48;
 
 }  // namespace
 
@@ -48,7 +46,7 @@ bool ValuePacker::TakesDictionaryOf(const CompressedValue& value) {
 [[gnu::cold]] void ValuePacker::UseDictionaries(
     std::span<const std::string_view> drafts) {
   uses_dictionaries_ = packing_.known != nullptr;
-  std::vector<std::string_view> values;
+  std::vector<ValueSample> values;
   for (const std::string_view draft : drafts) {
     if (Take(draft) != Content::kNewValues) continue;
     values.insert(values.end(), for_dictionary_.begin(), for_dictionary_.end());
@@ -88,7 +86,7 @@ ValuePacker::Content ValuePacker::Take(std::string_view draft) {
       return Content::kUnsuited;
     copied_bytes += copy.size;
     if (entry.rest.size() < kMinPackedValueBytes) continue;
-    std::string_view value = keys.PartsOf(i).value;
+    auto [suffix, value] = keys.PartsOf(i);
     if (value.size() < kMinPackedValueBytes || value.size() >= kLargeEntryBytes)
       continue;
     if (keys.kind(i) == EntryKind::kPutWithExpiry) {
@@ -99,7 +97,8 @@ ValuePacker::Content ValuePacker::Take(std::string_view draft) {
     }
     if (value.size() <= kMaxFrameBytes) {
       if (!uses_dictionaries_) continue;
-      for_dictionary_.push_back(value);
+      for_dictionary_.push_back(
+          {.value = value, .key = suffix, .key_prefix = keys.prefix()});
     }
     entry.value = value;
     new_bytes += value.size();

@@ -100,7 +100,7 @@ class ValuePacker {
   };
   std::vector<Entry> entries_;
   bool has_only_copies_ = false;
-  std::vector<std::string_view> for_dictionary_;
+  std::vector<ValueSample> for_dictionary_;
 
   PackedBlockBuilder builder_;
   std::string compressed_;  // Scratch.

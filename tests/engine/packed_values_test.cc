@@ -308,14 +308,13 @@ TEST_F(PackedRemainsTest, GoWithARangeThatHasAllTheirTables) {
   ExpectNoRemains();
 }
 
-TEST_F(PackedRemainsTest, MayStayOutsideARangeUntilACallWithoutBounds) {
+TEST_F(PackedRemainsTest, GoAlsoFromTablesOutsideTheRange) {
   WriteSecrets();
   Must(db_->DeleteRange({}, Key(0), Key(kKeys / 2)));
   Forget(0, kKeys);
   Must(db_->CompactRange({}, Key(0), Key(kKeys / 2)));
   MakeTable(3 * kKeys);
-  Must(db_->WaitForIdle());
-  EXPECT_LE(FilesWithSecret(), 1) << "the next flush has its own dictionary";
+  ExpectNoRemains();
   Open();
   Must(db_->CompactRange({}, {}, {}));
   EXPECT_EQ(PackedTables(), 0u);

@@ -39,5 +39,31 @@ TEST(CommonPhrases, NeedsSamplesOfSixBytes) {
   EXPECT_EQ(PhrasesOf({"", "123456", "123456", "123456"}), "123456");
 }
 
+std::string WidespreadOf(const std::vector<std::string_view>& samples) {
+  return WidespreadPhrases(samples, 3, 1000);
+}
+
+TEST(WidespreadPhrases, HasOnlyWhatEachThirdOfTheSamplesHas) {
+  EXPECT_EQ(WidespreadOf({"1status=open2", "3status=open", "status=open4"}),
+            "status=open");
+  EXPECT_EQ(WidespreadOf({"secret", "secret", "secret", "secret", "", ""}), "");
+  EXPECT_EQ(WidespreadOf({"", "", "secret", "secret", "secret", "secret"}), "");
+  EXPECT_EQ(WidespreadOf({"secret", "secret"}), "");
+}
+
+TEST(WidespreadPhrases, NeedsThreeConsecutiveParts) {
+  const std::string_view samples[] = {"", "secret", "secret", "secret", ""};
+  EXPECT_EQ(WidespreadPhrases(samples, 5, 1000), "secret");
+  EXPECT_EQ(WidespreadPhrases(samples, 3, 1000), "");
+}
+
+TEST(WidespreadPhrases, LeavesOutAUniqueCombinationOfCommonWords) {
+  const std::string history = WidespreadOf(
+      {"Alberta, from Exeter", "Barbara, from London", "Alberta, from London",
+       "Barbara, from Exeter", "Alberta, from Exeter", "Barbara, from London"});
+  EXPECT_NE(history.find("a, from "), std::string::npos);
+  EXPECT_EQ(history.find("Alberta, from London"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace lissom::common_phrases_test

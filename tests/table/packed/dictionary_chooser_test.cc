@@ -14,10 +14,16 @@ namespace {
 class DictionaryChooserTest : public testing::Test {
  protected:
   // Valid until the next call.
-  std::vector<std::string_view> Records(int kind, size_t count) {
+  std::vector<ValueSample> Records(int kind, size_t count) {
     records_.resize(count);
-    for (std::string& record : records_) record = RandomRecord(random_, kind);
-    return {records_.begin(), records_.end()};
+    keys_.resize(count);
+    std::vector<ValueSample> samples(count);
+    for (size_t i = 0; i < count; ++i) {
+      records_[i] = RandomRecord(random_, kind);
+      keys_[i] = std::to_string(next_key_++) + "@example.com";
+      samples[i] = {.value = records_[i], .key = keys_[i], .key_prefix = "to "};
+    }
+    return samples;
   }
   // Both return the dictionary that is chosen in the end.
   const ValueDictionary* BeginTable(int kind, size_t count = 300) {
@@ -38,6 +44,8 @@ class DictionaryChooserTest : public testing::Test {
 
   Random random_{1};
   std::vector<std::string> records_;
+  std::vector<std::string> keys_;
+  int next_key_ = 10000;
   Packing packing_ = {.known = std::make_shared<KnownDictionaries>(),
                       .pool = std::make_shared<DictionaryPool>()};
   std::unique_ptr<TableDictionaries> of_table_;
@@ -76,6 +84,29 @@ TEST_F(DictionaryChooserTest, ReplacesADictionaryWhenItIsTooOld) {
     EXPECT_EQ(chooser_->dictionary()->training_time(),
               now < 1100 ? 1000u : 1100u);
   }
+}
+
+// 240 of the 300 values are for the training, in twelve parts.
+TEST_F(DictionaryChooserTest, StoresShortKeysOfTheInnerPartsAsOrigins) {
+  ASSERT_NE(BeginTable(0), nullptr);
+  const auto& origins = chooser_->dictionary()->origins();
+  ASSERT_EQ(origins.size(), 10u);
+  EXPECT_EQ(origins.front().first, "to 1002");
+  EXPECT_EQ(origins.front().last, "to 1004");
+  EXPECT_EQ(origins.back().last, "to 1022");
+}
+
+TEST_F(DictionaryChooserTest, ARoutineTrainingReplacesOneFromOtherKeys) {
+  const auto after_routine_training = [this] {
+    EXPECT_TRUE(packing_.known->IsTimeToTrain(64 << 20, /*unlike=*/false));
+    return BeginTable(0);
+  };
+  const ValueDictionary* const first = BeginTable(0);
+  packing_.keys = {"to 101", "to 2"};
+  EXPECT_EQ(after_routine_training(), first);
+  packing_.keys = {"to 103", "to 2"};
+  EXPECT_EQ(BeginTable(0), first);
+  EXPECT_NE(after_routine_training(), first);
 }
 
 }  // namespace

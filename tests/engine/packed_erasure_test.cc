@@ -1,0 +1,219 @@
+// After a delete and a CompactRange of the same keys, no file may contain a
+// long string that only the deleted values had, although tables share
+// dictionaries.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "tests/engine/packed_fixture.h"
+#include "tests/support/test_env.h"
+
+namespace lissom::packed_erasure_test {
+namespace {
+
+using namespace db_on_disk;  // NOLINT(google-build-using-namespace): helpers.
+
+// A value is "[address]{profile}" and filler. The adjacent records of a
+// customer share an address. Each field of a profile is common, but the whole
+// is rare. Dictionaries of packed values and of frames are stored uncompressed,
+// so a search of the files finds what they contain.
+class PackedErasureTest : public PackedFixture {
+ protected:
+  static constexpr int kFlushes = 6;
+  static constexpr int kPerFlush = 1500;
+  static constexpr int kAll = kFlushes * kPerFlush;
+  enum class Load : uint8_t { kAscending, kByCustomer, kShuffled };
+
+  PackedErasureTest() {
+    options_.target_file_size_base = 1 << 20;
+    for (std::string& field : fields_) field = Letters(9) + ",";
+  }
+
+  int Below(int limit) {
+    return static_cast<int>(draws_.Uniform(static_cast<uint64_t>(limit)));
+  }
+  std::string Letters(size_t count) {
+    std::string text(count, ' ');
+    for (char& c : text) c = static_cast<char>('A' + Below(26));
+    return text;
+  }
+  template <typename T>
+  void Shuffle(std::vector<T>& all) {
+    for (size_t i = all.size(); i > 1; --i)
+      std::swap(all[i - 1], all[draws_.Uniform(i)]);
+  }
+  std::string ValueWith(const std::string& address) {
+    std::string value = "[" + address + "]{";
+    for (size_t i = 0; i < fields_.size(); i += 8)
+      value += fields_[i + draws_.Uniform(8)];
+    return value + "}" + RandomRecord(draws_, 0, 450);
+  }
+
+  // The largest customers fill more than one flush.
+  void Fill(Load load) {
+    Open();
+    for (int begin = 0; begin < kAll; begin = customers_.back().second) {
+      const int size = Below(3) == 0 ? 500 + Below(2000) : 20 + Below(300);
+      customers_.emplace_back(begin, std::min(begin + size, kAll));
+    }
+    if (load == Load::kByCustomer) Shuffle(customers_);
+    std::vector<std::pair<int, std::string>> records;
+    for (const auto& [begin, end] : customers_) {
+      const std::string address = Letters(40);
+      for (int i = begin; i < end; ++i)
+        records.emplace_back(i, ValueWith(address));
+    }
+    if (load == Load::kShuffled) Shuffle(records);
+    for (size_t n = 0; n < records.size(); ++n) {
+      Put(records[n].first, records[n].second);
+      if ((n + 1) % kPerFlush != 0) continue;
+      Must(db_->Flush());
+      if (n < kAll * 2 / 3) Must(Compact());
+    }
+    ASSERT_GT(PackedTables(), 0u);
+  }
+
+  std::string AllFiles() const {
+    std::string all;
+    for (const auto& [path, bytes] : db_on_disk::BytesOf(*disk_)) all += bytes;
+    return all;
+  }
+  static std::string Part(const std::string& value, char open, char close) {
+    const size_t begin = value.find(open) + 1;
+    return value.substr(begin, value.find(close) - begin);
+  }
+  bool IsLive(const std::string& text) const {
+    return std::ranges::any_of(model_, [&](const auto& entry) {
+      return entry.second.find(text) != std::string::npos;
+    });
+  }
+  // Erases the keys from `begin` to before `end`, and expects that `text` is
+  // then either in a live value or in no file.
+  void EraseAndExpectGone(int begin, int end, const std::string& text) {
+    if (end == begin + 1 || Below(2) == 0) {
+      for (int i = begin; i < end; ++i) Must(db_->Delete({}, Key(i)));
+    } else {
+      Must(db_->DeleteRange({}, Key(begin), Key(end)));
+    }
+    Forget(begin, end);
+    Must(db_->CompactRange({}, Key(begin), Key(end - 1)));
+    if (!IsLive(text)) gone_.push_back(text);
+    ExpectGone();
+  }
+  void ExpectGone() const {
+    const std::string files = AllFiles();
+    for (const std::string& text : gone_)
+      ASSERT_EQ(files.find(text), std::string::npos) << text;
+  }
+  // Prefers the records that can be read in the files, here and below.
+  void EraseRecords(int count) {
+    const std::string files = AllFiles();
+    std::map<std::string, int> by_profile;
+    for (const auto& [key, value] : model_)
+      by_profile[Part(value, '{', '}')] = std::stoi(key.second) - 100000;
+    std::vector<std::pair<std::string, int>> chosen;
+    for (size_t at = files.find('{'); at != std::string::npos;
+         at = files.find('{', at + 1)) {
+      const auto found = by_profile.find(files.substr(at + 1, kProfileBytes));
+      if (found != by_profile.end()) chosen.emplace_back(*found);
+    }
+    Shuffle(chosen);
+    while (std::ssize(chosen) < count)
+      chosen.emplace_back(*std::next(by_profile.begin(), Below(kAll / 100)));
+    chosen.resize(static_cast<size_t>(count));
+    for (const auto& [profile, i] : chosen)
+      ASSERT_NO_FATAL_FAILURE(EraseAndExpectGone(i, i + 1, profile));
+  }
+  void EraseCustomer() {
+    const std::string files = AllFiles();
+    Shuffle(customers_);
+    std::pair<int, int> chosen;
+    std::string address;
+    for (const auto& [begin, end] : customers_) {
+      const auto record = model_.lower_bound({"default", Key(begin)});
+      if (record == model_.end() || record->first.second >= Key(end)) continue;
+      chosen = {begin, end};
+      address = Part(record->second, '[', ']').substr(10, 20);
+      if (files.find(address) != std::string::npos) break;
+    }
+    EraseAndExpectGone(chosen.first, chosen.second, address);
+  }
+
+  void EraseAtRandom(Load load) {
+    ASSERT_NO_FATAL_FAILURE(Fill(load));
+    if (Below(2) == 0) Open();
+    ASSERT_NO_FATAL_FAILURE(EraseRecords(Below(3)));
+    ASSERT_NO_FATAL_FAILURE(EraseCustomer());
+    ASSERT_NO_FATAL_FAILURE(EraseRecords(2));
+    ASSERT_NO_FATAL_FAILURE(EraseCustomer());
+    // No dictionary in memory or in a table may bring the strings back.
+    for (int round = 0; round < 2; ++round) {
+      MakeTable(Below(kAll - kKeys));
+      Must(Compact());
+      ExpectGone();
+      Open();
+    }
+    ExpectContent(*db_);
+  }
+
+  static constexpr size_t kProfileBytes = 60;
+  Random draws_{TestSeed()};
+  std::vector<std::string> fields_ = std::vector<std::string>(48);
+  std::vector<std::pair<int, int>> customers_;  // The keys of each.
+  std::vector<std::string> gone_;
+};
+
+TEST_F(PackedErasureTest, LeavesNothingAfterALoadInKeyOrder) {
+  EraseAtRandom(Load::kAscending);
+}
+
+TEST_F(PackedErasureTest, LeavesNothingAfterALoadByCustomer) {
+  EraseAtRandom(Load::kByCustomer);
+}
+
+TEST_F(PackedErasureTest, LeavesNothingAfterALoadInRandomOrder) {
+  EraseAtRandom(Load::kShuffled);
+}
+
+// The second flush takes the dictionary along to keys far from the customer.
+TEST_F(PackedErasureTest, FollowsADictionaryToTablesOutsideTheRange) {
+  const std::string address = Letters(40);
+  Open();
+  for (int i = 0; i < kPerFlush; ++i) Put(i, ValueWith(address));
+  Must(db_->Flush());
+  Put(0, ValueWith(address));
+  for (int i = kPerFlush; i < 2 * kAll; ++i) Put(i, ValueWith(Letters(40)));
+  Must(db_->Flush());
+  Must(Compact());
+  const auto has_address = [&](const auto& file) {
+    return file.second.find(address) != std::string::npos;
+  };
+  ASSERT_GT(std::ranges::count_if(db_on_disk::BytesOf(*disk_), has_address), 2);
+  Open();
+  EraseAndExpectGone(0, kPerFlush, address);
+  ExpectContent(*db_);
+}
+
+// The first keys of a flush are the first that its table sees.
+TEST_F(PackedErasureTest, ASmallRangeDoesNotRewriteTheWholeDatabase) {
+  Open();
+  for (int flush = 0; flush < 2; ++flush) {
+    for (int i = flush; i < 3 * kAll; i += 2) Put(i, RandomRecord(draws_));
+    Must(db_->Flush());
+  }
+  Must(Compact());
+  ASSERT_GT(PackedTables(), 4u);
+  const uint64_t before = db_->GetMetrics().compaction_written_bytes;
+  Must(db_->CompactRange({}, {}, Key(3 * kAll / 10)));
+  EXPECT_LT(db_->GetMetrics().compaction_written_bytes - before, before / 2);
+  EXPECT_GT(PackedTables(), 2u);
+}
+
+}  // namespace
+}  // namespace lissom::packed_erasure_test
