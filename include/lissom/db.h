@@ -428,11 +428,11 @@ class LISSOM_EXPORT DB final {
   // in a table that is not merged with any other. Set rewrite_last_level to
   // remove these too, and to apply new compression or Bloom filter settings.
   //
-  // With Compression::Auto, tables share dictionaries of phrases, which are
-  // byte strings that at least three values had in common. The call removes
-  // these dictionaries from the tables in the range. Tables outside the range
-  // keep theirs, and may pass them on to new tables. To erase the phrases of
-  // deleted values too, call it without bounds.
+  // With Compression::Auto, tables share dictionaries of byte strings that at
+  // least three values had. If only values in the range may have had such a
+  // string, the call also compacts the other tables that use its dictionary. To
+  // erase data that several values shared, include all of their keys in one
+  // call. Dictionaries that 0.6.0 wrote need one call without bounds.
   //
   // kInvalidArgument: `begin` comes after `end`.
   // kCancelled: options.stop requested a stop, or the database was closed.
