@@ -25,6 +25,7 @@
 #include "lissom/compaction_filter.h"
 #include "table/merging_iterator.h"
 #include "util/status_macros.h"
+#include "util/threads/thread_pool.h"
 
 namespace lissom {
 namespace {
@@ -424,6 +425,7 @@ class Merge {
     if (factory == nullptr || OnlyMovesBlobs()) return nullptr;
     const CompactionPlan& plan = input_.plan;
     const TableSource& source = deps_.source;
+    const ThreadPool::Callback callback;
     return factory->Create(
         {.family = source.family == 0 ? std::string_view("default")
                                       : std::string_view(source.family_name),

@@ -4,6 +4,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "util/threads/epoch.h"
+#include "util/threads/thread_pool.h"
 
 namespace lissom {
 
@@ -18,6 +19,7 @@ CompactionFilter::Decision CopyGuard::Filter(std::string_view key,
     if (MayLieDeeper(target, sequence) || MayLieAbove(target, sequence))
       return Decision::kKeep;
   }
+  const ThreadPool::Callback callback;
   return filter_->Filter(key, value, new_value);
 }
 

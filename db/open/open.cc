@@ -495,6 +495,7 @@ class Opener {
     LogChangedSettings(options_, saved_, unread_options_, state);
     if (log_file_ != nullptr) log_file_->EndOpening();
     const uint64_t log_number = log->header().number;
+    if (pool_ != nullptr) pool_->InheritFromThisThread();
     start_({.options = options_,
             .path = path_,
             .lock = std::move(lock_),

@@ -15,6 +15,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/support/this_system.h"
+#include "util/threads/starter_switch.h"
 
 namespace {
 
@@ -100,6 +101,7 @@ int main(int argc, char** argv) {
     const std::string_view flag = argv[i];
     if (flag == "--no_threads") {
       g_threads_allowed = false;
+      lissom::pools_have_starters = false;
     } else if (flag.starts_with(kFile) &&
                !SelectTestsOf(std::string(flag.substr(kFile.size())))) {
       return EXIT_FAILURE;

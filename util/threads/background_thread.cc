@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "util/guarded.h"
 #include "util/os/system/process.h"
 
 namespace lissom {
@@ -49,6 +50,42 @@ std::thread StartBackgroundThread(const char* name, std::function<void()> run) {
     sys::NameThisThread(name);
     run();
   });
+}
+
+ThreadStarter::ThreadStarter()
+    : thread_(StartBackgroundThread("lissom-starter", [this] { Serve(); })) {}
+
+ThreadStarter::~ThreadStarter() {
+  {
+    MutexLock lock(mu_);
+    is_ending_ = true;
+    cv_.SignalAll();
+  }
+  thread_.join();
+}
+
+std::thread ThreadStarter::Start(const char* name,
+                                 const std::function<void()>& run) {
+  MutexLock lock(mu_);
+  name_ = name;
+  requested_ = &run;
+  cv_.SignalAll();
+  while (requested_ != nullptr) cv_.Wait(mu_);
+  return std::move(started_);
+}
+
+void ThreadStarter::Serve() {
+  MutexLock lock(mu_);
+  while (true) {
+    while (requested_ == nullptr && !is_ending_) cv_.Wait(mu_);
+    if (is_ending_) return;
+    Quietly([this] {
+      mu_.AssertHeld();
+      started_ = StartBackgroundThread(name_, *requested_);
+    });
+    requested_ = nullptr;
+    cv_.SignalAll();
+  }
 }
 
 }  // namespace lissom

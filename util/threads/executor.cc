@@ -17,7 +17,10 @@ bool Executor::ScheduleAfter(
 std::shared_ptr<Executor> Executor::NewThreadPool(int low_threads) {
   const TaskQueues::Limits limits = {
       1, static_cast<size_t>(std::max(low_threads, 1)), 0};
-  return std::make_shared<PoolExecutor>(ThreadPool::Create(limits), limits);
+  auto executor =
+      std::make_shared<PoolExecutor>(ThreadPool::Create(limits), limits);
+  executor->InheritFromThisThread();
+  return executor;
 }
 
 }  // namespace lissom

@@ -32,6 +32,8 @@ class PoolExecutor final : public Executor {
   // holds while it waits for a compaction. So it must not keep a job's thread.
   Executor& for_listeners() { return for_listeners_; }
 
+  void InheritFromThisThread() { pool_->InheritFromThisThread(); }
+
   // As in TaskQueues. One thread at a time may call SetUrgent.
   void SetUrgent(bool is_urgent);
   void SetClosing() { pool_->SetClosing(*client_); }

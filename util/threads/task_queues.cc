@@ -8,7 +8,13 @@
 namespace lissom {
 namespace {
 
-constexpr absl::Duration kMaxListenerTime = absl::Milliseconds(100);
+constexpr absl::Duration kMaxCallbackTime = absl::Milliseconds(100);
+
+uint64_t CallbacksOf(const TaskQueues::Task& task) {
+  return task.callbacks == nullptr
+             ? 0
+             : task.callbacks->load(std::memory_order_relaxed);
+}
 
 }  // namespace
 
@@ -78,13 +84,22 @@ size_t TaskQueues::PausedFor(const Client& client, Lane lane) const {
 }
 
 size_t TaskQueues::RunningForAll(Lane lane) const {
-  if (lane != kListeners) return running(lane);
   size_t count = 0;
   for (const Task& task : lanes_[lane].begun[kRunning]) {
-    if (task.since + kMaxListenerTime <= now_) break;
-    ++count;
+    if (lane == kListeners && task.since + kMaxCallbackTime <= now_) break;
+    if (!task.was_blocked || CallbacksOf(task) != task.checked_callbacks)
+      ++count;
   }
   return count;
+}
+
+void TaskQueues::CheckCallbacks() {
+  next_check_ = now_ + kMaxCallbackTime;
+  for (Task& task : lanes_[kCompactions].begun[kRunning]) {
+    const uint64_t count = CallbacksOf(task);
+    task.was_blocked = count % 2 == 1 && count == task.checked_callbacks;
+    task.checked_callbacks = count;
+  }
 }
 
 TaskQueues::Client* TaskQueues::Next(Lane lane) const {
@@ -154,20 +169,28 @@ void TaskQueues::AddTimer(absl::Duration now, absl::Duration delay,
 }
 
 absl::Duration TaskQueues::NextTimer() const {
-  const absl::Duration timer =
+  absl::Duration timer =
       timers_.empty() ? absl::InfiniteDuration() : timers_.begin()->first.first;
+  const LaneState& compactions = lanes_[kCompactions];
+  if (!compactions.turns.empty() &&
+      std::ranges::any_of(compactions.begun[kRunning], [](const Task& task) {
+        return task.callbacks != nullptr;
+      })) {
+    timer = std::min(timer, next_check_);
+  }
   const LaneState& lane = lanes_[kListeners];
   const size_t taken = RunningForAll(kListeners);
   if (lane.turns.empty() || taken == 0 || taken < limit(kListeners))
     return timer;
   const auto oldest = std::next(lane.begun[kRunning].begin(),
                                 static_cast<ptrdiff_t>(taken - 1));
-  return std::min(timer, oldest->since + kMaxListenerTime);
+  return std::min(timer, oldest->since + kMaxCallbackTime);
 }
 
 void TaskQueues::QueueDueTimers(absl::Duration now) {
-  now_ = now;  // From here on, only a timer can be due.
-  while (NextTimer() <= now) {
+  now_ = now;
+  if (now >= next_check_) CheckCallbacks();
+  while (!timers_.empty() && timers_.begin()->first.first <= now) {
     const auto timer = timers_.extract(timers_.begin());
     timer.mapped().front().client->timers_.erase(timer.key());
     Add(timer.mapped());

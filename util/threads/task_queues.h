@@ -17,7 +17,9 @@
 // waiting for it.
 //
 // A listener may block where the pool cannot see it. So once its task has been
-// running for 100 ms, it counts only for its client.
+// running for 100 ms, it counts only for its client. So does a compaction while
+// it stays in the same call of its filter. The filters are checked every 100
+// ms, but only while other compactions are queued.
 //
 // Only NewTask and AddTimer allocate memory.
 // Threads: thread-compatible.
@@ -25,6 +27,7 @@
 #define LISSOM_UTIL_THREADS_TASK_QUEUES_H_
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -63,6 +66,11 @@ class TaskQueues {
     std::function<void()> call;
     State state = kRunning;
     absl::Duration since = {};  // When it has got its state.
+    // Counts the entries into callbacks and the returns, so it is odd during a
+    // callback. Null before the first one. Relaxed: it is only a hint.
+    const std::atomic<uint64_t>* callbacks = nullptr;
+    uint64_t checked_callbacks = 0;  // Its value at the last check.
+    bool was_blocked = false;  // The last two checks found the same callback.
     // The task's element of LaneState::pauses. It is in `no_pause` while the
     // task waits for no resource.
     Pauses::iterator pause = {};
@@ -138,7 +146,8 @@ class TaskQueues {
   // Long timers end a little late and together, so that many idle databases
   // cause few wake-ups. Does nothing after StopTimers.
   void AddTimer(absl::Duration now, absl::Duration delay, Tasks& task);
-  // When a timer is due, or a listener makes room. Infinite: never.
+  // When a timer is due, or a listener or a filter may make room. Infinite:
+  // never.
   absl::Duration NextTimer() const;
   // This class knows the time only from here. Call it before Begin.
   void QueueDueTimers(absl::Duration now);
@@ -158,6 +167,7 @@ class TaskQueues {
   size_t PausedFor(const Client& client, Lane lane) const;
   // The running tasks that count for all clients.
   size_t RunningForAll(Lane lane) const;
+  void CheckCallbacks();
 
   Limits limits_ = {};
   std::array<LaneState, kLanes.size()> lanes_;
@@ -165,6 +175,7 @@ class TaskQueues {
   std::map<TimerKey, Tasks> timers_;
   uint64_t last_timer_ = 0;
   absl::Duration now_;
+  absl::Duration next_check_;  // Of the callbacks.
 };
 
 }  // namespace lissom

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <exception>
+#include <functional>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "util/threads/background_thread.h"
+#include "util/guarded.h"
+#include "util/threads/starter_switch.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -27,6 +29,22 @@ ThreadPool::Absence::~Absence() {
   frame_->pool.SetState(*frame_, TaskQueues::kRunning, nullptr);
 }
 
+ThreadPool::Callback::Callback() {
+  if (frame_ == nullptr) return;
+  const uint64_t before = frame_->callbacks.load(std::memory_order_relaxed);
+  frame_->callbacks.store(before + 1, std::memory_order_relaxed);
+  if (before != 0 || frame_->pool.inherited()) return;
+  MutexLock lock(frame_->pool.mu_);
+  frame_->task->callbacks = &frame_->callbacks;
+  frame_->pool.ProvideTimekeeper();
+}
+
+ThreadPool::Callback::~Callback() {
+  if (frame_ == nullptr) return;
+  const uint64_t before = frame_->callbacks.load(std::memory_order_relaxed);
+  frame_->callbacks.store(before + 1, std::memory_order_relaxed);
+}
+
 void ThreadPool::SetState(const Frame& frame, TaskQueues::State state,
                           const void* resource) {
   MutexLock lock(mu_);
@@ -37,6 +55,7 @@ void ThreadPool::SetState(const Frame& frame, TaskQueues::State state,
   }
   queues_.SetState(frame.task, state, resource);
   state == TaskQueues::kRunning ? NoteStranded() : ProvideAll();
+  if (frame.task->callbacks != nullptr) ProvideTimekeeper();
 }
 
 std::shared_ptr<ThreadPool> ThreadPool::Create(
@@ -69,6 +88,14 @@ bool ThreadPool::IsInTaskOf(const Client* client) const {
   return false;
 }
 
+void ThreadPool::InheritFromThisThread() {
+  if (!pools_have_starters) return;
+  Quietly([this] {
+    MutexLock lock(mu_);
+    if (starter_ == nullptr) starter_ = std::make_unique<ThreadStarter>();
+  });
+}
+
 void ThreadPool::SetLimits(const TaskQueues::Limits& limits) {
   MutexLock lock(mu_);
   queues_.set_limits(limits);
@@ -92,7 +119,7 @@ void ThreadPool::Add(TaskQueues::Tasks task) {
   MutexLock lock(mu_);
   queues_.Add(task);
   Provide(lane);
-  if (lane == TaskQueues::kListeners) ProvideTimekeeper();
+  if (lane != TaskQueues::kFlushes) ProvideTimekeeper();
 }
 
 // A task is never destroyed under the lock: a destructor may call the pool.
@@ -194,9 +221,15 @@ void ThreadPool::Start(Lane lane) {
     Workers added(1);
     const auto worker = added.begin();
     worker->lane = lane;
-    worker->thread = StartBackgroundThread(
-        kNames[lane],
-        [self = shared_from_this(), worker] { self->Serve(worker); });
+    const std::function<void()> serve = [self = shared_from_this(), worker] {
+      self->Serve(worker);
+    };
+    if (starter_ != nullptr)
+      worker->thread = starter_->Start(kNames[lane], serve);
+    if (!worker->thread.joinable()) {
+      starter_.reset();  // If threads are scarce, a worker is more important.
+      worker->thread = StartBackgroundThread(kNames[lane], serve);
+    }
     threads.awake.splice(threads.awake.end(), added);
     ++threads.seeking;
     threads.was_refused = false;

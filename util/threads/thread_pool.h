@@ -11,13 +11,15 @@
 // that lane, too. If there is no thread at all, the tasks are "stranded": those
 // who wait for them must run them. Every new task tries again to start one.
 //
-// Threads: thread-safe. No other lock is taken under the pool's.
+// Threads: thread-safe. Only the lock of the ThreadStarter is taken under the
+//   pool's.
 #ifndef LISSOM_UTIL_THREADS_THREAD_POOL_H_
 #define LISSOM_UTIL_THREADS_THREAD_POOL_H_
 
 #include <array>
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <list>
 #include <memory>
 #include <optional>
@@ -25,6 +27,7 @@
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
+#include "util/threads/background_thread.h"
 #include "util/threads/fork.h"
 #include "util/threads/mutex.h"
 #include "util/threads/task_queues.h"
@@ -52,6 +55,20 @@ class ThreadPool : public std::enable_shared_from_this<ThreadPool> {
     Frame* frame_ = nullptr;
   };
 
+  // While this exists, the task on the calling thread runs code of the user,
+  // which may block where the pool cannot see it (task_queues.h). It is cheap
+  // enough to be used for each key. The thread may hold any lock.
+  class Callback {
+   public:
+    Callback();
+    ~Callback();
+    Callback(const Callback&) = delete;
+    Callback& operator=(const Callback&) = delete;
+
+   private:
+    Frame* const frame_ = innermost_;
+  };
+
   // The last copy of the result joins the threads, so that the library can be
   // unloaded. If a task of the pool destroys it, they end by themselves.
   // Requires: all clients are removed by then, and the pool is not inherited.
@@ -61,6 +78,10 @@ class ThreadPool : public std::enable_shared_from_this<ThreadPool> {
   // True in a forked child if the parent made the pool. The threads do not
   // exist there, and one of them may have held the lock.
   bool inherited() const { return mark_.inherited(); }
+
+  // From the first call on, new threads get the CPU affinity and the priority
+  // that the caller has now, whichever thread adds a task.
+  void InheritFromThisThread();
 
   // As in TaskQueues.
   void SetLimits(const TaskQueues::Limits& limits);
@@ -103,6 +124,7 @@ class ThreadPool : public std::enable_shared_from_this<ThreadPool> {
     TaskQueues::Begun task;
     const Worker* worker;  // Null: the task was stranded.
     Frame* outer;
+    std::atomic<uint64_t> callbacks{0};  // See TaskQueues::Task.
   };
 
   ThreadPool() = default;
@@ -147,6 +169,7 @@ class ThreadPool : public std::enable_shared_from_this<ThreadPool> {
   Worker* timekeeper_ ABSL_GUARDED_BY(mu_) = nullptr;
   absl::Duration timekeeper_due_ ABSL_GUARDED_BY(mu_);  // When it wakes up.
   std::thread retired_ ABSL_GUARDED_BY(mu_);  // An idle thread joins it.
+  std::unique_ptr<ThreadStarter> starter_ ABSL_GUARDED_BY(mu_);  // May be null.
   bool is_ending_ ABSL_GUARDED_BY(mu_) = false;
   // Written under mu_. Relaxed: a thread that waits for a task has learned of
   // it through other synchronisation, which also makes this value visible.

@@ -1,5 +1,7 @@
 #include "util/threads/task_queues.h"
 
+#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -54,6 +56,7 @@ class TaskQueuesTest : public testing::Test {
   TaskQueues queues_;
   std::string ran_;
   const int limiter_ = 0;
+  std::atomic<uint64_t> callbacks_{0};
 };
 
 TEST_F(TaskQueuesTest, ClientsTakeTurns) {
@@ -107,6 +110,30 @@ TEST_F(TaskQueuesTest, AClientLooksOnlyAtThePausesOfItsOwnLimiter) {
   EXPECT_EQ(looks, limiters.size());
 }
 #endif
+
+TEST_F(TaskQueuesTest, OnlyACallbackThatLastsMakesRoom) {
+  const auto task = Begin(NewClient("ab"));
+  Begin(NewClient("c"));
+  NewClient("1");
+  EXPECT_EQ(queues_.NextTimer(), absl::InfiniteDuration());
+  task->callbacks = &callbacks_;
+  const auto check = [this](uint64_t callbacks) {
+    callbacks_ = callbacks;
+    queues_.QueueDueTimers(queues_.NextTimer());
+    return RunAll();
+  };
+  EXPECT_EQ(check(1), "");
+  EXPECT_EQ(check(3), "") << "it is another call";
+  EXPECT_EQ(check(4), "");
+  EXPECT_EQ(check(4), "") << "it is in no call";
+  EXPECT_EQ(check(5), "");
+  EXPECT_EQ(queues_.NextTimer(), absl::Milliseconds(500));
+  EXPECT_EQ(check(5), "1");
+  callbacks_ = 6;
+  NewClient("2");
+  EXPECT_EQ(RunAll(), "") << "the call has returned";
+  queues_.Finish(task);
+}
 
 TEST_F(TaskQueuesTest, AClosingClientWaitsForNoOther) {
   Begin(NewClient("a"));
