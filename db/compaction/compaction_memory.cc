@@ -116,10 +116,15 @@ CompactionMemory::Request::~Request() {
 }
 
 bool CompactionMemory::Request::Wait(absl::FunctionRef<bool()> cancelled,
-                                     absl::FunctionRef<bool()> is_urgent) {
+                                     absl::FunctionRef<bool()> is_urgent,
+                                     absl::FunctionRef<double()> measure) {
+  // The pool must still begin the compactions of other limiters.
+  const void* obstacle = limiter_;
+  if (obstacle == nullptr) obstacle = &memory_;
   while (!granted_.load(std::memory_order_relaxed)) {
-    const ThreadPool::Absence absence(TaskQueues::kPaused, Obstacle());
+    const ThreadPool::Absence absence(TaskQueues::kPaused, obstacle);
     LISSOM_SYNC_POINT("CompactionMemory:Waits");
+    bool measures = false;
     {
       MutexLock lock(mu_);
       // Do not wait through the executor. It could run another task here, or
@@ -127,12 +132,15 @@ bool CompactionMemory::Request::Wait(absl::FunctionRef<bool()> cancelled,
       while (true) {
         if (granted_.load(std::memory_order_relaxed)) return true;
         if (cancelled()) return false;
-        if (!is_urgent_ && is_urgent()) break;
+        measures = !rate_ && needs_rate_.load(std::memory_order_relaxed);
+        if (measures || (!is_urgent_ && is_urgent())) break;
         cv_.Wait(mu_);
       }
     }
+    const std::optional<double> rate = measures ? measure() : rate_;
     MutexLock lock(memory_.mu_);
-    is_urgent_ = true;
+    rate_ = rate;
+    if (!measures) is_urgent_ = true;
     memory_.Grant();
   }
   return true;
@@ -142,15 +150,10 @@ bool CompactionMemory::Request::HasItsTurn() const {
   return granted_.load(std::memory_order_relaxed) && !is_extra_;
 }
 
-// A request behind one of its own limiter must not keep the pool from beginning
-// the compactions of other limiters.
-const void* CompactionMemory::Request::Obstacle() const {
-  if (limiter_ == nullptr) return &memory_;
-  MutexLock lock(memory_.mu_);
-  for (const Request* other : memory_.requests_) {
-    if (other->HasItsTurn() && other->limiter_ == limiter_) return limiter_;
-  }
-  return &memory_;
+void CompactionMemory::Request::Wake() {
+  if (thread_ == std::this_thread::get_id()) return;
+  MutexLock lock(mu_);
+  cv_.SignalAll();
 }
 
 void CompactionMemory::Grant() {
@@ -174,9 +177,7 @@ void CompactionMemory::Grant() {
     }
     used += request->bytes_;
     request->granted_.store(true, std::memory_order_relaxed);
-    if (request->thread_ == std::this_thread::get_id()) continue;
-    MutexLock lock(request->mu_);
-    request->cv_.SignalAll();
+    request->Wake();
   }
 }
 
@@ -188,7 +189,8 @@ bool CompactionMemory::OnlyItsDatabaseRuns(const Request& request) const {
   });
 }
 
-bool CompactionMemory::IsTurnOfItsLimiter(const Request& request) const {
+// If other limiters are in the way, the request is told to measure its own.
+bool CompactionMemory::IsTurnOfItsLimiter(Request& request) const {
   if (request.limiter_ == nullptr) return false;
   std::array<const RateLimiter*, kMinLimiters - 1> others = {};
   size_t count = 0;
@@ -196,7 +198,11 @@ bool CompactionMemory::IsTurnOfItsLimiter(const Request& request) const {
     if (!other->HasItsTurn()) continue;
     if (other->limiter_ == request.limiter_) return false;
     if (std::ranges::count(others, other->limiter_) > 0) continue;
-    if (count == others.size()) return false;
+    if (4 * other->rate_.value_or(0) < request.rate_.value_or(0)) continue;
+    if (count == others.size()) {
+      if (!request.needs_rate_.exchange(true)) request.Wake();
+      return false;
+    }
     others[count++] = other->limiter_;
   }
   return true;

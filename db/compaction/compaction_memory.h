@@ -8,9 +8,9 @@
 //   be larger than the limit, and a single database is limited only by its own
 //   options.
 // - The first one of each rate limiter, while fewer than kMinLimiters have
-//   memory. A compaction keeps its buffers while it waits for its limiter, so a
-//   slow one would set the pace of all. Without that bound the memory would
-//   grow with the number of databases.
+//   memory, not counting those that are four times slower. A compaction keeps
+//   its buffers while it waits for its limiter, so slow ones would set the pace
+//   of all. Without a bound the memory would grow with the number of databases.
 // - One at a time of the databases that slow their writes down. Otherwise a
 //   long compaction of one database would stop the writes of another.
 // - One of a thread that has memory already, which would wait for itself. An
@@ -26,6 +26,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -62,18 +63,20 @@ class CompactionMemory {
     Request& operator=(const Request&) = delete;
 
     // Waits until the request is granted. False: cancelled() was true before.
-    // Both functions are called with `mu` held, and again when `cv` is
-    // signalled. is_urgent() says whether the database slows its writes down.
+    // cancelled() and is_urgent(), which says whether writes are slowed down,
+    // are called with `mu` held, and again when `cv` is signalled. measure()
+    // returns the rate of the limiter, and is called at most once, without
+    // `mu`.
     bool Wait(absl::FunctionRef<bool()> cancelled,
-              absl::FunctionRef<bool()> is_urgent);
+              absl::FunctionRef<bool()> is_urgent,
+              absl::FunctionRef<double()> measure);
 
    private:
     friend class CompactionMemory;
 
     // Is it granted, and not only because it is urgent? Requires: memory_.mu_.
     bool HasItsTurn() const;
-    // The resource that it waits for, as the pool of threads knows it.
-    const void* Obstacle() const;
+    void Wake();
 
     CompactionMemory& memory_;
     const size_t bytes_;
@@ -81,9 +84,11 @@ class CompactionMemory {
     CondVar& cv_;
     const RateLimiter* const limiter_;  // May be null.
     const std::thread::id thread_ = std::this_thread::get_id();
-    // These three are written with memory_.mu_ held. Relaxed: mu_ is taken
+    // The rest is written with memory_.mu_ held. Relaxed: mu_ is taken
     // between the store and the signal.
     std::atomic<bool> granted_{false};
+    std::atomic<bool> needs_rate_{false};
+    std::optional<double> rate_;  // Until it is measured, it counts as 0.
     bool is_urgent_ = false;
     bool is_extra_ = false;  // It was granted only because it is urgent.
   };
@@ -93,7 +98,7 @@ class CompactionMemory {
   void Grant() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool OnlyItsDatabaseRuns(const Request& request) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsTurnOfItsLimiter(const Request& request) const
+  bool IsTurnOfItsLimiter(Request& request) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const size_t limit_;

@@ -511,7 +511,10 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
           [&] {
             return cancelled() || ending_.load(std::memory_order_relaxed);
           },
-          [this] { return deps_.state.throttle().active(); })) {
+          [this] { return deps_.state.throttle().active(); },
+          [&] {
+            return deps_.output.MeasureLimiter(plan.input_bytes(), cancelled);
+          })) {
     return absl::CancelledError("the job was cancelled");
   }
   const CacheReservation buffers(cache, bytes);

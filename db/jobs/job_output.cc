@@ -13,22 +13,25 @@
 namespace lissom {
 namespace {
 
-// The wait of a job for the rate limiter. It ends when the time is over, or
-// when the job is cancelled.
+// The wait of a job for the rate limiter. It ends when the time is over, when
+// the job is cancelled, or at the deadline.
 class LimiterWait final : public RateLimiter::Waiter {
  public:
   LimiterWait(const RateLimiter& limiter, DbState& state, Clock& clock,
-              const std::function<bool()>& cancelled)
+              const std::function<bool()>& cancelled,
+              absl::Duration deadline = absl::InfiniteDuration())
       : limiter_(limiter),
         state_(state),
         clock_(clock),
-        cancelled_(cancelled) {}
+        cancelled_(cancelled),
+        deadline_(deadline) {}
 
   bool WaitFor(absl::Duration time) override {
-    const absl::Duration until = clock_.Monotonic() + time;
+    const absl::Duration until = std::min(clock_.Monotonic() + time, deadline_);
     const ThreadPool::Absence absence(TaskQueues::kPaused, &limiter_);
     MutexLock lock(state_.mu());
-    return !state_.PauseUntil(until, [this] { return cancelled_(); });
+    return !state_.PauseUntil(until, [this] { return cancelled_(); }) &&
+           until < deadline_;
   }
 
  private:
@@ -36,6 +39,7 @@ class LimiterWait final : public RateLimiter::Waiter {
   DbState& state_;  // Signalled when a job may have been cancelled.
   Clock& clock_;
   const std::function<bool()>& cancelled_;
+  const absl::Duration deadline_;
 };
 
 }  // namespace
@@ -144,6 +148,30 @@ absl::StatusOr<uint64_t> JobOutput::MayAppend(
     return absl::CancelledError("the job was cancelled");
   }
   return bytes;  // Close or Resume waits for this flush, so it has no limit.
+}
+
+// A limiter does not tell its rate. It may grant a burst after a pause, but if
+// that covers an eighth of the plan, the compaction will be short anyway.
+double JobOutput::MeasureLimiter(uint64_t plan_bytes,
+                                 const std::function<bool()>& cancelled) {
+  const uint64_t bytes = std::max(plan_bytes / 8, uint64_t{1} << 20);
+  RateLimiter& limiter = *deps_.options.rate_limiter;
+  Clock& clock = *deps_.options.clock;
+  const absl::Duration start = clock.Monotonic();
+  const absl::Duration end = start + absl::Milliseconds(100);
+  LimiterWait waiter(limiter, deps_.state, clock, cancelled, end);
+  uint64_t granted = 0;
+  Quietly([&] {
+    do {
+      const auto part =
+          std::clamp<uint64_t>(limiter.MostBytes(), 1, bytes / 16);
+      if (!limiter.Request(part, IoContext::Priority::kCompaction, waiter))
+        break;
+      granted += part;
+    } while (granted < bytes && clock.Monotonic() < end);
+  });
+  return static_cast<double>(granted) /
+         std::max(absl::ToDoubleSeconds(clock.Monotonic() - start), 0.001);
 }
 
 absl::Status JobOutput::AddTables(FlushResult flushed, VersionEdit& edit) {

@@ -34,6 +34,11 @@ class JobOutput {
                             IoContext::Priority priority,
                             std::function<bool()> cancelled);
 
+  // Returns the bytes per second that the rate limiter grants to a compaction
+  // of `plan_bytes`. It takes up to 100 ms, and what is granted is not written.
+  double MeasureLimiter(uint64_t plan_bytes,
+                        const std::function<bool()>& cancelled);
+
   // Moves the tables of a flush into `edit`. If there is no memory for that, it
   // removes their files and returns kResourceExhausted.
   absl::Status AddTables(FlushResult flushed, VersionEdit& edit);

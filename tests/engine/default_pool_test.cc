@@ -2,9 +2,15 @@
 // with checks size it as for two processors.
 #include "lissom/default_pool.h"
 
+#include <sched.h>
+#include <sys/resource.h>
+
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <string>
+#include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -51,15 +57,36 @@ class Number {
   int value_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
-struct BlockedFilters final : CompactionFilterFactory {
-  std::unique_ptr<CompactionFilter> Create(
-      const CompactionFilter::Context&) override {
+struct Blocker {
+  void Block() {
     begun.Add();
     released.AwaitAtLeast(1);
-    return nullptr;
   }
   Number begun;
   Number released;
+};
+
+// Calls `on_create` in each compaction, and `on_value` for each of its values.
+struct CallingFilters final : CompactionFilterFactory {
+  struct Calling final : CompactionFilter {
+    explicit Calling(std::function<void()> given) : call(std::move(given)) {}
+    Decision Filter(std::string_view, std::string_view, std::string*) override {
+      call();
+      return Decision::kKeep;
+    }
+    const std::function<void()> call;
+  };
+
+  explicit CallingFilters(
+      std::function<void()> create, std::function<void()> value = [] {})
+      : on_create(std::move(create)), on_value(std::move(value)) {}
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context&) override {
+    on_create();
+    return std::make_unique<Calling>(on_value);
+  }
+  const std::function<void()> on_create;
+  const std::function<void()> on_value;
 };
 
 // Never grants a request of one kind.
@@ -75,6 +102,7 @@ struct ClosedLimiter final : RateLimiter {
   }
   const IoContext::Priority closed_for;
   Number waiting;
+  Number compactions;  // Those that have got their memory. See Limited.
 };
 
 struct AfterFlush final : EventListener {
@@ -91,7 +119,13 @@ class DefaultPoolTest : public ::testing::Test {
     plain_.write_buffer_size = size_t{64} << 10;
     plain_.level0_file_num_compaction_trigger = 2;
     blocked_ = plain_;
-    blocked_.compaction_filter_factory = filters_;
+    // Its compactions block outside of the filter, as they do on a slow disk.
+    static thread_local bool blocks = false;
+    blocked_.compaction_filter_factory =
+        std::make_shared<CallingFilters>([] { blocks = true; });
+    SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [this] {
+      if (std::exchange(blocks, false)) blocker_.Block();
+    });
     SyncPoints::Set("ThreadPool:StartThread", [this] {
       if (const int now = threads_.Add(); now > max_threads_)
         max_threads_ = now;
@@ -99,7 +133,7 @@ class DefaultPoolTest : public ::testing::Test {
     SyncPoints::Set("ThreadPool:EndThread", [this] { threads_.Add(-1); });
   }
   ~DefaultPoolTest() override {
-    filters_->released.Add();
+    blocker_.released.Add();
     dbs_.clear();
     threads_.AwaitAtMost(0);
     SyncPoints::ClearAll();
@@ -123,8 +157,15 @@ class DefaultPoolTest : public ::testing::Test {
     EXPECT_EQ(db.GetMetrics().levels[0].tables, 0u);
   }
 
-  const std::shared_ptr<BlockedFilters> filters_ =
-      std::make_shared<BlockedFilters>();
+  static Options Limited(Options options,
+                         const std::shared_ptr<ClosedLimiter>& limiter) {
+    options.rate_limiter = limiter;
+    options.compaction_filter_factory = std::make_shared<CallingFilters>(
+        [limiter] { limiter->compactions.Add(); });
+    return options;
+  }
+
+  Blocker blocker_;
   Options plain_;
   Options blocked_;
   Number threads_;
@@ -168,19 +209,19 @@ TEST_F(DefaultPoolTest, OneDatabaseCannotTakeAllThreads) {
   const auto large = JoinDefaultPool(16, {});
   for (int i = 0; i < 40; ++i) {
     large->Schedule(i % 2 == 0 ? Priority::kLow : Priority::kHigh,
-                    [this] { filters_->Create({}); });
+                    [this] { blocker_.Block(); });
   }
-  filters_->begun.AwaitAtLeast(16);
+  blocker_.begun.AwaitAtLeast(16);
   ExpectCompacts(Open(plain_));
-  EXPECT_EQ(filters_->begun.value(), 16);
-  filters_->released.Add();
+  EXPECT_EQ(blocker_.begun.value(), 16);
+  blocker_.released.Add();
   threads_.AwaitAtMost(3);  // One of each kind stays.
 }
 
 TEST_F(DefaultPoolTest, FlushesListenersAndCloseWaitForNoOtherCompaction) {
   Open(blocked_);
   Open(blocked_);
-  filters_->begun.AwaitAtLeast(2);
+  blocker_.begun.AwaitAtLeast(2);
   Number events;
   const auto listener = std::make_shared<AfterFlush>();
   listener->action = [&events] { events.Add(); };
@@ -195,14 +236,14 @@ TEST_F(DefaultPoolTest, FlushesListenersAndCloseWaitForNoOtherCompaction) {
 TEST_F(DefaultPoolTest, APausedDatabaseIsIdleWhileOthersCompact) {
   Open(blocked_);
   Open(blocked_);
-  filters_->begun.AwaitAtLeast(2);
+  blocker_.begun.AwaitAtLeast(2);
   DB& db = Open(plain_, /*tables=*/3);
   EXPECT_TRUE(db.GetMetrics().compaction_pending);
   ASSERT_OK(db.SetOptions({{"disable_auto_compactions", "true"}}));
   EXPECT_OK(db.WaitForIdle());
   EXPECT_FALSE(db.GetMetrics().compaction_pending);
   ASSERT_OK(db.SetOptions({{"disable_auto_compactions", "false"}}));
-  filters_->released.Add();
+  blocker_.released.Add();
   ExpectCompacts(db);
 }
 
@@ -211,10 +252,10 @@ TEST_F(DefaultPoolTest, AProgramSetsTheThreadsWhileDatabasesAreOpen) {
       absl::IsInvalidArgument(SetDefaultPoolThreads(Priority::kLow, -1)));
   for (const int threads : {1, 5}) {
     ASSERT_OK(SetDefaultPoolThreads(Priority::kLow, threads));
-    filters_->begun.AwaitAtLeast(dbs_.empty() ? 0 : threads);
+    blocker_.begun.AwaitAtLeast(dbs_.empty() ? 0 : threads);
     for (int i = 0; i < 8; ++i) Open(blocked_);
-    filters_->begun.AwaitAtLeast(threads);
-    EXPECT_EQ(filters_->begun.value(), threads);
+    blocker_.begun.AwaitAtLeast(threads);
+    EXPECT_EQ(blocker_.begun.value(), threads);
   }
 }
 
@@ -255,15 +296,14 @@ TEST_F(DefaultPoolTest, LimitedCompactionsLeaveMemoryForTheOthers) {
   EXPECT_EQ(limiter->waiting.value(), 1) << "they still have a limit";
 }
 
-TEST_F(DefaultPoolTest, AFewSlowLimitersLeaveMemoryForAFastOne) {
+TEST_F(DefaultPoolTest, SlowLimitersLeaveMemoryForAFastOne) {
   Options slow = plain_;
   Options fast = plain_;
   slow.resources = fast.resources = *ResourceManager::Create(4 << 20);
   const auto add_slow = [&] {
     auto limiter =
         std::make_shared<ClosedLimiter>(IoContext::Priority::kCompaction);
-    slow.rate_limiter = limiter;
-    for (int i = 0; i < 3; ++i) Open(slow);
+    for (int i = 0; i < 3; ++i) Open(Limited(slow, limiter));
     return limiter;
   };
   for (int i = 0; i < 3; ++i) add_slow()->waiting.AwaitAtLeast(1);
@@ -273,13 +313,64 @@ TEST_F(DefaultPoolTest, AFewSlowLimitersLeaveMemoryForAFastOne) {
   add_slow()->waiting.AwaitAtLeast(1);
 
   const auto fifth = add_slow();
-  for (int i = 0; i < 10; ++i) add_slow();
+  fifth->waiting.AwaitAtLeast(1);  // Its rate is being measured.
+  for (int i = 0; i < 11; ++i) add_slow();
   ExpectCompacts(Open(plain_));
-  EXPECT_EQ(fifth->waiting.value(), 0) << "the memory still has a limit";
-  EXPECT_LE(max_threads_, 16);
+  DB& db = Open(fast);
+  ExpectCompacts(db);
+  EXPECT_OK(db.CompactRange({.rewrite_last_level = true}, {}, {}));
+  EXPECT_EQ(fifth->compactions.value(), 0) << "the memory still has a limit";
+  EXPECT_LE(max_threads_, 16 * 2 + 6) << "two for each limiter, as with memory";
   dbs_.erase(dbs_.begin(), dbs_.begin() + 3);
-  fifth->waiting.AwaitAtLeast(1);
+  fifth->compactions.AwaitAtLeast(1);
 }
+
+TEST_F(DefaultPoolTest, BlockedFiltersMakeRoomForOtherDatabases) {
+  const auto block = [this] { blocker_.Block(); };
+  for (const auto& filters : {std::make_shared<CallingFilters>(block),
+                              std::make_shared<CallingFilters>([] {}, block)}) {
+    Options options = plain_;
+    options.compaction_filter_factory = filters;
+    const int before = blocker_.begun.value();
+    Open(options);
+    Open(options);
+    blocker_.begun.AwaitAtLeast(before + 2);
+    EXPECT_OK(Open(plain_).CompactRange({}, {}, {}));
+  }
+}
+
+#ifdef __linux__  // Other systems have one priority for the whole process.
+// The nice value of this thread, and how many CPUs it may use.
+std::pair<int, int> PriorityAndCpus() {
+  cpu_set_t cpus;
+  EXPECT_EQ(sched_getaffinity(0, sizeof cpus, &cpus), 0);
+  return {getpriority(PRIO_PROCESS, 0), CPU_COUNT(&cpus)};
+}
+
+TEST_F(DefaultPoolTest, ThreadsInheritFromTheOpenerAndNotFromAWriter) {
+  const std::pair<int, int> of_opener = PriorityAndCpus();
+  Open(plain_, /*tables=*/0);
+  const auto shared = JoinDefaultPool(2, {});
+  const auto own = Executor::NewThreadPool();
+  std::thread([&] {
+    cpu_set_t one;
+    CPU_ZERO(&one);
+    CPU_SET(static_cast<size_t>(sched_getcpu()), &one);
+    EXPECT_EQ(sched_setaffinity(0, sizeof one, &one), 0);
+    EXPECT_EQ(setpriority(PRIO_PROCESS, 0, 19), 0);
+    const auto check = [&] {
+      EXPECT_EQ(PriorityAndCpus(), of_opener);
+      blocker_.Block();
+    };
+    shared->Schedule(Priority::kHigh, check);
+    shared->Schedule(Priority::kLow, check);
+    shared->for_listeners().Schedule(Priority::kLow, check);
+    own->Schedule(Priority::kLow, check);
+  }).join();
+  blocker_.begun.AwaitAtLeast(4);
+  blocker_.released.Add();
+}
+#endif
 
 // The small budget has room for one compaction, which is blocked.
 TEST_F(DefaultPoolTest, CompactionsThatWaitForMemoryStopNoWrites) {
@@ -287,7 +378,7 @@ TEST_F(DefaultPoolTest, CompactionsThatWaitForMemoryStopNoWrites) {
   blocked_.resources = small.resources = *ResourceManager::Create(4 << 20);
   small.level0_slowdown_writes_trigger = 3;
   Open(blocked_);
-  filters_->begun.AwaitAtLeast(1);
+  blocker_.begun.AwaitAtLeast(1);
   for (int i = 0; i < 30; ++i) Open(small);
   ExpectCompacts(Open(plain_));
   ExpectCompacts(Open(small, /*tables=*/3));
@@ -334,10 +425,10 @@ TEST_F(DefaultPoolTest, BlockedListenersMakeRoomWithoutAnyOtherTaskOrTimer) {
   for (int i = 1; i <= 5; ++i) {
     all.push_back(JoinDefaultPool(2, {}));
     all.back()->for_listeners().Schedule(Priority::kLow,
-                                         [this] { filters_->Create({}); });
-    filters_->begun.AwaitAtLeast(i);
+                                         [this] { blocker_.Block(); });
+    blocker_.begun.AwaitAtLeast(i);
   }
-  filters_->released.Add();
+  blocker_.released.Add();
 }
 
 #endif  // LISSOM_CHECKS

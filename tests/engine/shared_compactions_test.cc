@@ -24,6 +24,8 @@
 namespace lissom::shared_compactions_test {
 namespace {
 
+double NoRate() { return 0; }
+
 struct Database {
   Mutex mu;
   CondVar cv;
@@ -51,7 +53,7 @@ class Job {
   bool Runs(bool is_urgent = false) {
     int calls = 0;
     return request_->Wait([&] { return !is_urgent || calls++ > 0; },
-                          [&] { return is_urgent; });
+                          [&] { return is_urgent; }, NoRate);
   }
 
  private:
@@ -112,7 +114,7 @@ TEST_F(CompactionMemoryTest, OneUrgentRequestRunsBeyondTheLimit) {
 TEST_F(CompactionMemoryTest, AThreadDoesNotWaitForItself) {
   const CompactionMemory::Request outer(memory_, 10, a_.mu, a_.cv);
   CompactionMemory::Request inner(memory_, 10, b_.mu, b_.cv);
-  EXPECT_TRUE(inner.Wait([] { return true; }, [] { return false; }));
+  EXPECT_TRUE(inner.Wait([] { return true; }, [] { return false; }, NoRate));
 }
 
 // Two threads could otherwise wait for the memory of each other.
@@ -121,7 +123,7 @@ TEST_F(CompactionMemoryTest, AThreadWithOtherMemoryDoesNotWait) {
   const Job running(other, 10, c_);
   const CompactionMemory::Request outer(memory_, 10, a_.mu, a_.cv);
   CompactionMemory::Request inner(other, 10, b_.mu, b_.cv);
-  EXPECT_TRUE(inner.Wait([] { return true; }, [] { return false; }));
+  EXPECT_TRUE(inner.Wait([] { return true; }, [] { return false; }, NoRate));
 }
 
 TEST(BufferBytes, DoNotGrowWithLevel0InASmallBudget) {
