@@ -160,6 +160,11 @@ class CompactionScheduler::Search {
         claims_(scheduler.AllClaims()) {}
 
   std::optional<Choice> Run() {
+    if (conditions_.interrupts) {
+      if (!scheduler_.MayRun(conditions_)) return std::nullopt;
+      scheduler_.ChooseManual(version_, claims_);  // Only for its claims.
+      return FirstOf({&Search::RemoveWholeTables, &Search::CompactDueLevel});
+    }
     if (!scheduler_.MayRun(conditions_)) {  // Only what a caller waits for.
       return FirstOf({
           &Search::CompactRequestedRange,

@@ -96,6 +96,9 @@ class CompactionScheduler {
     // An idle database picks plans as if space were at least so short.
     double idle_shortage = 0;
     absl::Time rewrites_until = absl::InfiniteFuture();  // See PickContext.
+    // A running plan pauses for the next one, which must therefore help level
+    // 0.
+    bool interrupts = false;
   };
 
   // `options` must outlive the scheduler.

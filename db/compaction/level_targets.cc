@@ -4,7 +4,6 @@
 #include <cstddef>
 
 namespace lissom {
-namespace {}  // namespace
 
 LevelTargets ComputeLevelTargets(const Version& version,
                                  const ColumnFamilyOptions& options) {

@@ -105,7 +105,6 @@ PlanMaker::PlanMaker(std::shared_ptr<const Version> version,
       claims_(claims) {}
 
 uint64_t PlanMaker::MaxExpandedBytes() const {
-  constexpr uint64_t kMaxExpandedTargets = 25;
   return options_.target_file_size_base > UINT64_MAX / kMaxExpandedTargets
              ? UINT64_MAX
              : kMaxExpandedTargets * options_.target_file_size_base;

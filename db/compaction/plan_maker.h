@@ -125,6 +125,7 @@ class PlanMaker {
 
   const Version& version() const { return *version_; }
   // If more inputs are added to a plan, it may have at most this many bytes.
+  static constexpr uint64_t kMaxExpandedTargets = 25;
   uint64_t MaxExpandedBytes() const;
 
  private:

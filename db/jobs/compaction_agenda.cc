@@ -26,6 +26,15 @@ int64_t RankInQueue(const Keyspace& keyspace,
                                     0.0, 1.0)));
 }
 
+bool Level0NearsSlowdown(const Keyspace& keyspace,
+                         const Version& version) LISSOM_DB_LOCKED {
+  const ColumnFamilyOptions& options = keyspace.current_options();
+  return !options.disable_auto_compactions &&
+         std::ssize(version.level(0)) >=
+             std::max(options.level0_file_num_compaction_trigger,
+                      options.level0_slowdown_writes_trigger / 2);
+}
+
 bool IsBusy(const Family& family) LISSOM_DB_LOCKED {
   const CompactionScheduler& compactions = family.keyspace().compactions();
   return compactions.running() > 0 || compactions.waits_for_space() ||
@@ -124,10 +133,17 @@ void CompactionAgenda::Rank(uint32_t id, const Conditions& conditions) {
   Keyspace* const keyspace = families_.KeyspaceOf(id);
   if (keyspace == nullptr) {  // It was dropped, or is being created.
     queue_.Erase(id);
+    urgent_.Erase(id);
     return;
   }
   const std::shared_ptr<const Version> version = keyspace->version();
-  queue_.Set(id, RankInQueue(*keyspace, *version));
+  const int64_t rank = RankInQueue(*keyspace, *version);
+  queue_.Set(id, rank);
+  if (rank < 0 || Level0NearsSlowdown(*keyspace, *version)) {
+    urgent_.Set(id, 0);
+  } else {
+    urgent_.Erase(id);
+  }
   const PickAgain again =
       keyspace->compactions().WhenToPickAgain(*version, conditions);
   if (again.snapshot < kMaxSequence) {
@@ -143,6 +159,15 @@ void CompactionAgenda::Rank(uint32_t id, const Conditions& conditions) {
 std::shared_ptr<Family> CompactionAgenda::Search(
     const Conditions& conditions, absl::FunctionRef<bool(Family&)> has_work) {
   Update(conditions);
+  if (conditions.interrupts) {
+    for (const auto& [rank, id] : urgent_.order()) {
+      const std::shared_ptr<Family>& family = families_.FindShared(id);
+      if (family == nullptr || !has_work(*family)) continue;
+      urgent_.MoveBack(family->id);
+      return family;
+    }
+    return nullptr;
+  }
   for (auto next = queue_.order().begin(); next != queue_.order().end();) {
     const auto [rank, id] = *next++;
     const std::shared_ptr<Family>& family = families_.FindShared(id);

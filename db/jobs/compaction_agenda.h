@@ -10,6 +10,10 @@
 //   busy: a plan of it runs or waits for space, or its last one has failed.
 // The most strained family comes first. The others take turns.
 //
+// A family is *urgent* if it is strained, or if its level 0 is due and has
+// reached half of its slowdown trigger. A search for a plan that interrupts
+// another one asks only these families, and they take turns.
+//
 // While disk space is short, any family may have a plan that frees some. A
 // search that finds nothing in the queue then asks the other families, too.
 //
@@ -59,6 +63,8 @@ class CompactionAgenda {
   // come first next time. For `has_work`.
   std::optional<CompactionPlan> Next(
       Family& family, const Conditions& conditions) LISSOM_DB_LOCKED;
+  // Was a family urgent at the last call of Search or WhenToPickAgain?
+  bool has_urgent() const { return !urgent_.order().empty(); }
   // The earliest of CompactionScheduler::WhenToPickAgain of all families.
   PickAgain WhenToPickAgain(const Conditions& conditions) LISSOM_DB_LOCKED;
 
@@ -100,6 +106,7 @@ class CompactionAgenda {
   bool all_have_changed_ = true;
   std::set<uint32_t> added_;  // Since the last Update.
   Ranking queue_;             // The rank of a strained family is below 0.
+  Ranking urgent_;            // All have the rank 0.
   Ranking by_snapshot_;       // PickAgain::snapshot.
   Ranking by_time_;           // PickAgain::time, in microseconds.
   // The newest range delete of the families that have waited for a snapshot,

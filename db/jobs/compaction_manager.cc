@@ -326,6 +326,8 @@ void CompactionManager::NoteShape() {
     deps_.mu.AssertHeld();
     AwaitWhatMakesDue();
   });
+  urgent_shape_.store(agenda_.has_urgent() ? ++shapes_ : 0,
+                      std::memory_order_relaxed);
   deps_.cleaner.CountSpace();
   TryPoke();
   // If this fails, the next call does it.
@@ -394,11 +396,11 @@ void CompactionManager::OnAgeTimer(uint64_t number) {
   });
 }
 
-void CompactionManager::RunJob() {
+bool CompactionManager::RunJob(const Run* paused) {
   std::shared_ptr<Family> family;
   std::optional<CompactionPlan> plan;
   absl::Status status = Guarded([&]() -> absl::Status {
-    NextCompaction(family, plan);
+    NextCompaction(paused, family, plan);
     return absl::OkStatus();
   });
   std::optional<FileCleaner::Removal> removal;
@@ -410,7 +412,7 @@ void CompactionManager::RunJob() {
       Quietly([&] { event = EventOf(*plan, deps_.events.NewJob(), *family); });
       // The copy may throw, and the plan must be finished in any case.
       Quietly([&] { deps_.events.Post(EventKind::kCompactionBegin, event); });
-      status = Guarded([&] { return Compact(*family, *plan, event); });
+      status = Guarded([&] { return Compact(*family, *plan, paused, event); });
       // The thread may now be idle for a long time.
       FreeCompressionContexts();
       event.status = status;
@@ -420,16 +422,56 @@ void CompactionManager::RunJob() {
     removal.emplace(deps_.cleaner);
     Quietly([&] { FinishCompaction(*family, *plan, status); });
   }
+  const bool had_plan = plan.has_value();
   plan.reset();  // It has kept the input files from being deleted.
   Quietly([&] { deps_.cleaner.DeleteObsoleteFiles(); });
   MutexLock lock(deps_.mu);
   // More idle compactions would only add to what iterators hold.
   if (deps_.space.obsolete_bytes() != 0) idle_sequence_ = kMaxSequence;
+  return had_plan;
+}
+
+// A plan that is due by size is itself what the writes to its family wait for.
+bool CompactionManager::MayPauseFor(const Run& run, const Family& urgent) {
+  if (run.plan.score == 0) return true;
+  if (&urgent == &run.family) return run.is_long;
+  const Keyspace& own = run.family.keyspace();
+  return !own.LimitReached(*own.version()).has_value();
+}
+
+void CompactionManager::LetLevel0GoFirst(Run& run) {
+  const uint64_t shape = urgent_shape_.load(std::memory_order_relaxed);
+  if (shape == 0 || run.thread != std::this_thread::get_id() ||
+      shape == run.checked_shape) {
+    return;
+  }
+  const absl::Duration start = deps_.metrics.Now();
+  if (start < run.next_pause || start == absl::InfiniteDuration()) return;
+  {
+    // Another thread is better, but the executor may have none.
+    MutexLock lock(deps_.mu);
+    run.has_waited_for_task = job_.scheduled() && !run.has_waited_for_task;
+  }
+  if (run.has_waited_for_task) {
+    run.next_pause = start + absl::Milliseconds(100);
+    return;
+  }
+  // The executor may run another part of the same plan during a wait.
+  run.next_pause = absl::InfiniteDuration();
+  bool had_plan = false;
+  Quietly([&] { had_plan = RunJob(&run); });
+  if (!had_plan) run.checked_shape = shape;
+  const absl::Duration pause = deps_.metrics.Now() - start;
+  run.paused += pause;
+  // Writes may wait for a plan that is due by size, too. It keeps half the
+  // time.
+  run.next_pause = start + pause + pause / (run.plan.score > 0 ? 1 : 3);
 }
 
 // Sets `family` and `plan` if there is one. The caller must call
 // FinishCompaction for every plan.
-void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
+void CompactionManager::NextCompaction(const Run* paused,
+                                       std::shared_ptr<Family>& family,
                                        std::optional<CompactionPlan>& plan) {
   deps_.space.MeasureFree();
   struct NoSpace {
@@ -440,9 +482,12 @@ void CompactionManager::NextCompaction(std::shared_ptr<Family>& family,
   std::vector<NoSpace> failures;  // Of the families before this one.
   {
     MutexLock lock(deps_.mu);
-    const CompactionScheduler::Conditions conditions = CurrentConditions();
+    CompactionScheduler::Conditions conditions = CurrentConditions();
+    conditions.interrupts = paused != nullptr;
+    if (conditions.interrupts) conditions.allows_shortcuts = false;
     family = agenda_.Search(conditions, [&](Family& next) {
       deps_.mu.AssertHeld();
+      if (paused != nullptr && !MayPauseFor(*paused, next)) return false;
       const CompactionScheduler& compactions = next.keyspace().compactions();
       const bool was_known = absl::IsResourceExhausted(compactions.error());
       const uint64_t before = compactions.failures();
@@ -489,18 +534,31 @@ CompactionManager::Settings CompactionManager::SettingsOf(
 }
 
 absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
+                                        const Run* paused,
                                         CompactionEvent& event) {
   constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
   const bool is_little =
       plan.input_bytes() + plan.moved_blob_bytes() <= kLittleBytes;
-  const auto cancelled = [this, &family, is_little, flag = plan.cancelled] {
+  const auto cancelled = [this, &family, is_little, paused,
+                          flag = plan.cancelled] {
     return family.reader().dropped() || deps_.state.stopping() ||
+           (paused != nullptr && paused->cancelled()) ||
            (ending_.load(std::memory_order_relaxed) && !is_little) ||
            (flag != nullptr && flag->load(std::memory_order_relaxed));
   };
   const std::shared_ptr<BlockCache>& cache = family.keyspace().source().cache;
   FitReadahead(plan, cache->capacity());
   const Settings settings = SettingsOf(family);
+  Run run = {.family = family,
+             .plan = plan,
+             .cancelled = cancelled,
+             .is_long = plan.start_level > 0 &&
+                        plan.input_bytes() / PlanMaker::kMaxExpandedTargets >
+                            settings.options.target_file_size_base};
+  if (paused != nullptr || ending_.load(std::memory_order_relaxed) ||
+      plan.reason == CompactionPlan::Reason::kSpace) {
+    run.next_pause = absl::InfiniteDuration();
+  }
   const size_t bytes = BufferBytes(plan, settings.options) *
                        static_cast<size_t>(settings.max_parts);
   CompactionMemory::Request memory(
@@ -525,8 +583,8 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
   const DiskSpace::Promise promise(
       deps_.space, std::min(plan.budget, BytesNeeded(plan)), MayBorrow(plan));
   while (true) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const bool done, CompactStep(family, plan, settings, cancelled, event));
+    LISSOM_ASSIGN_OR_RETURN(const bool done,
+                            CompactStep(family, plan, settings, run, event));
     if (done) return absl::OkStatus();
     deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
     LISSOM_RETURN_IF_ERROR(CheckSpaceForStep(plan));
@@ -555,7 +613,7 @@ absl::Status CompactionManager::CheckSpaceForStep(const CompactionPlan& plan) {
 // If the changes are those of earlier steps, the plan ends and its inputs stay.
 absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
     Keyspace& keyspace, CompactionPlan& step, const Settings& settings,
-    const std::function<bool()>& cancelled) {
+    Run& run) {
   const auto& filters = settings.options.compaction_filter_factory;
   const bool keeps_snapshots =
       filters != nullptr && !filters->IgnoresSnapshots();
@@ -570,22 +628,31 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
                               deps_.versions.RetiredTablesAbove(
                                   keyspace.family(), step.output_level));
   }
+  OutputDeps outputs = deps_.output.LimitedOutputs(
+      keyspace.source(), IoContext::Priority::kCompaction, run.cancelled);
+  // A portion ends after a number of entries or, if they are large, with a
+  // file.
+  const auto poll = [&] {
+    LetLevel0GoFirst(run);
+    return run.cancelled();
+  };
+  outputs.new_file_number = [&] {
+    LetLevel0GoFirst(run);
+    return deps_.versions.NewFileNumber();
+  };
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(
         CompactionResult result,
-        RunCompaction(
-            deps_.output.LimitedOutputs(
-                keyspace.source(), IoContext::Priority::kCompaction, cancelled),
-            {.plan = step,
-             .options = settings.options,
-             .snapshots = deps_.snapshots.ForJob(),
-             .cancelled = cancelled,
-             .max_parts = settings.max_parts,
-             .executor = deps_.options.executor.get(),
-             .expired_by = expiring.time(),
-             .expired_earlier = expiring.earlier(),
-             .newest_snapshot = newest,
-             .common_sequence = common}));
+        RunCompaction(outputs, {.plan = step,
+                                .options = settings.options,
+                                .snapshots = deps_.snapshots.ForJob(),
+                                .cancelled = poll,
+                                .max_parts = settings.max_parts,
+                                .executor = deps_.options.executor.get(),
+                                .expired_by = expiring.time(),
+                                .expired_earlier = expiring.earlier(),
+                                .newest_snapshot = newest,
+                                .common_sequence = common}));
     const OutputCounts& counts = result.counts;
     // Only to the expiry of a value: the wall clock may be far ahead for a
     // moment.
@@ -634,23 +701,25 @@ absl::Status CompactionManager::Install(Keyspace& keyspace,
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> CompactionManager::CompactStep(
-    Family& family, CompactionPlan& plan, const Settings& settings,
-    const std::function<bool()>& cancelled, CompactionEvent& event) {
-  const absl::Duration start = deps_.metrics.Now();
+absl::StatusOr<bool> CompactionManager::CompactStep(Family& family,
+                                                    CompactionPlan& plan,
+                                                    const Settings& settings,
+                                                    Run& run,
+                                                    CompactionEvent& event) {
+  const absl::Duration start = deps_.metrics.Now() - run.paused;
   Keyspace& keyspace = family.keyspace();
   CompactionPlan step = FirstStep(plan);
   LISSOM_ASSIGN_OR_RETURN(const CompactionResult result,
-                          RunAndInstall(keyspace, step, settings, cancelled));
+                          RunAndInstall(keyspace, step, settings, run));
   if (!step.is_only_an_edit()) {
     Quietly([&] {
       MoveHotBlocks(*step.version, result.edit, *keyspace.version(), [&] {
-        return cancelled() || ending_.load(std::memory_order_relaxed);
+        return run.cancelled() || ending_.load(std::memory_order_relaxed);
       });
     });
   }
   steps_.fetch_add(1, std::memory_order_relaxed);
-  CountCompaction(step, result, deps_.metrics.Now() - start, event,
+  CountCompaction(step, result, deps_.metrics.Now() - run.paused - start, event,
                   deps_.metrics);
   if (const uint64_t skipped = result.counts.not_filtered; skipped > 0) {
     Quietly([&] {

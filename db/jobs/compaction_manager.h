@@ -8,6 +8,13 @@
 //       ^                                                        |
 //       +--------------------------------------------------------+
 //
+// Level 0 cannot be starved. A compaction merges its entries in small portions.
+// If a family is urgent (compaction_agenda.h) between two of them, the
+// compaction pauses, and its thread carries out the next plan that is due in
+// that family. The paused plan keeps its claims, so the two are as independent
+// as plans on different threads. It keeps at least a quarter of the time, so
+// CompactRange finishes however much is written.
+//
 // A failed compaction is tried again later. This class refuses writes only if
 // the edit of a compaction cannot be applied.
 //
@@ -22,6 +29,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <thread>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -149,6 +157,19 @@ class CompactionManager {
     int max_parts = 1;
   };
 
+  // A compaction that is being carried out. Only its own thread changes this.
+  struct Run {
+    const Family& family;
+    const CompactionPlan& plan;
+    const std::function<bool()> cancelled;
+    const std::thread::id thread = std::this_thread::get_id();
+    bool is_long = false;
+    uint64_t checked_shape = 0;  // The last `urgent_shape_` that had no plan.
+    bool has_waited_for_task = false;
+    absl::Duration next_pause = -absl::InfiniteDuration();  // Not before.
+    absl::Duration paused = {};                             // In total.
+  };
+
   Settings SettingsOf(const Family& family);
   absl::Status CheckSpaceForStep(const CompactionPlan& plan);
   bool IsDue() LISSOM_DB_LOCKED;
@@ -159,23 +180,29 @@ class CompactionManager {
   void SetAgeTimer(absl::Time time, absl::Time now) LISSOM_DB_LOCKED;
   void OnAgeTimer(uint64_t number);
 
-  void RunJob();
-  void NextCompaction(std::shared_ptr<Family>& family,
+  // `paused`, here and below, is the compaction that waits on this thread, or
+  // null. False: there was no plan.
+  bool RunJob(const Run* paused = nullptr);
+  // Carries out a plan of an urgent family, if `run` should pause for one now.
+  void LetLevel0GoFirst(Run& run);
+  static bool MayPauseFor(const Run& run,
+                          const Family& urgent) LISSOM_DB_LOCKED;
+  void NextCompaction(const Run* paused, std::shared_ptr<Family>& family,
                       std::optional<CompactionPlan>& plan);
   // Carries out a plan that only measures its inputs.
   void Measure(const Family& family, const CompactionPlan& plan);
   // Carries out the plan, in several steps if its budget is too small for one.
-  absl::Status Compact(Family& family, CompactionPlan& plan,
+  absl::Status Compact(Family& family, CompactionPlan& plan, const Run* paused,
                        CompactionEvent& event);
   // Carries out the first step and removes it from the plan. True: it was the
   // last step.
   absl::StatusOr<bool> CompactStep(Family& family, CompactionPlan& plan,
-                                   const Settings& settings,
-                                   const std::function<bool()>& cancelled,
+                                   const Settings& settings, Run& run,
                                    CompactionEvent& event);
-  absl::StatusOr<CompactionResult> RunAndInstall(
-      Keyspace& keyspace, CompactionPlan& step, const Settings& settings,
-      const std::function<bool()>& cancelled);
+  absl::StatusOr<CompactionResult> RunAndInstall(Keyspace& keyspace,
+                                                 CompactionPlan& step,
+                                                 const Settings& settings,
+                                                 Run& run);
   absl::Status Install(Keyspace& keyspace, const VersionEdit& edit);
   void FinishCompaction(Family& family, const CompactionPlan& plan,
                         const absl::Status& status);
@@ -187,6 +214,10 @@ class CompactionManager {
   std::atomic<uint64_t> steps_{0};
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
+  // 0 if no family is urgent; otherwise each NoteShape gives it a new value.
+  // Relaxed: it only says when to look at the agenda.
+  std::atomic<uint64_t> urgent_shape_{0};
+  uint64_t shapes_ ABSL_GUARDED_BY(db_mutex) = 0;
   int max_parts_ ABSL_GUARDED_BY(db_mutex);
   SequenceNumber idle_sequence_ ABSL_GUARDED_BY(db_mutex) = kMaxSequence;
   int copies_ ABSL_GUARDED_BY(db_mutex) = 0;

@@ -90,9 +90,10 @@ class Life {
   }
 
   void Start() {
-    const bool has_work = scheduler_.HasWork(tree_.version(), Now());
-    std::optional<CompactionPlan> plan =
-        scheduler_.Next(tree_.version(), Now());
+    Conditions now = Now();
+    now.interrupts = !running_.empty() && random_.OneIn(4);
+    const bool has_work = scheduler_.HasWork(tree_.version(), now);
+    std::optional<CompactionPlan> plan = scheduler_.Next(tree_.version(), now);
     ASSERT_EQ(has_work, plan.has_value());
     if (!plan.has_value()) return;
     ASSERT_OK(CheckPlan(*plan));

@@ -1,5 +1,7 @@
 // How the column families of a database share its compactions: whose is next,
 // and what the failures of one mean for the others.
+#include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <stdexcept>
@@ -11,6 +13,7 @@
 #include "absl/status/status.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/compaction_filter.h"
 #include "lissom/db.h"
 #include "lissom/event_listener.h"
 #include "lissom/testing/memory_file_system.h"
@@ -227,6 +230,91 @@ TEST_F(DbCompactionsTest, AHiddenTableOfAnIdleFamilyGoesAfterItsLastSnapshot) {
   AddTable(other);
   RunAll();
   EXPECT_EQ(TablesOfLevel0(idle), 1u);
+}
+
+// The only thread for compactions is busy with one plan of CompactRange.
+class LongCompactionTest : public DbCompactionsTest {
+ protected:
+  static constexpr int kKeys = 20'480;
+  static constexpr int kSlowdown = 8;
+
+  LongCompactionTest() {
+    options_.level0_slowdown_writes_trigger = kSlowdown;
+    options_.level0_stop_writes_trigger = 1000;
+    other_ = Create("other", options_);
+    options_.compaction_filter_factory = filters_;
+    large_ = Create("large", options_);
+    WriteBatch batch;
+    for (int i = 0; i < kKeys; ++i) batch.Put(large_, std::to_string(i), "v");
+    EXPECT_OK(db_->Write({}, batch));
+    EXPECT_OK(db_->Flush({}, large_));
+  }
+
+  // Runs CompactRange, and calls `action` 40 times during its first plan.
+  void CompactRangeWith(std::function<void()> action) {
+    filters_->action = std::move(action);
+    EXPECT_OK(db_->CompactRange({}, large_, {}, {}));
+    EXPECT_GE(filters_->values, kKeys);
+    for (int i = 0; i < kKeys; i += 100) {
+      EXPECT_EQ(db_->Get(large_, std::to_string(i)).value_or(""), "v");
+    }
+  }
+  uint64_t MaxLevel0WhileWriting(const ColumnFamily& family) {
+    uint64_t max = 0;
+    CompactRangeWith([&] {
+      AddTable(family);
+      max = std::max(max, TablesOfLevel0(family));
+    });
+    return max;
+  }
+
+  struct Filters final : CompactionFilterFactory {
+    struct Counting final : CompactionFilter {
+      explicit Counting(Filters& given) : filters(given) {}
+      Decision Filter(std::string_view, std::string_view,
+                      std::string*) override {
+        if (++filters.values % 512 == 0) filters.action();
+        return Decision::kKeep;
+      }
+      Filters& filters;
+    };
+    std::unique_ptr<CompactionFilter> Create(
+        const CompactionFilter::Context& context) override {
+      if (!context.manual || values > 0) return nullptr;
+      return std::make_unique<Counting>(*this);
+    }
+    std::function<void()> action;
+    int values = 0;
+  };
+
+  const std::shared_ptr<Filters> filters_ = std::make_shared<Filters>();
+  ColumnFamilyOptions options_ = TwoTables();
+  ColumnFamily other_;
+  ColumnFamily large_;
+};
+
+TEST_F(LongCompactionTest, LetsLevel0OfItsOwnFamilyGoFirst) {
+  EXPECT_LT(MaxLevel0WhileWriting(large_), uint64_t{kSlowdown});
+}
+
+TEST_F(LongCompactionTest, LetsLevel0OfAnotherFamilyGoFirst) {
+  EXPECT_LT(MaxLevel0WhileWriting(other_), uint64_t{kSlowdown});
+}
+
+// CompactRange needs 40 s, and each pause takes 45 s. So it pauses after 1 s,
+// and then every 15 s, although level 0 is always urgent.
+TEST_F(LongCompactionTest, KeepsAQuarterOfTheTime) {
+  int pauses = 0;
+  AtEachCompaction([&] {
+    if (filters_->values == kKeys) return;
+    ++pauses;
+    clock_->Advance(absl::Seconds(45));
+  });
+  CompactRangeWith([&] {
+    clock_->Advance(absl::Seconds(1));
+    for (int i = 0; i < kSlowdown / 2; ++i) AddTable(other_);
+  });
+  EXPECT_EQ(pauses, 3);
 }
 
 #endif  // LISSOM_CHECKS
