@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/compaction/expired_tables.h"
 #include "db/compaction/hidden_tables.h"
+#include "db/compaction/plan_maker.h"
 
 namespace lissom {
 namespace {
@@ -16,11 +17,7 @@ namespace {
 // that contains `tables`.
 Version::Level Within(const Version& version, int level,
                       const Version::Level& tables) {
-  KeySpan span = SpanOf(tables[0]->meta());
-  for (const auto& table : tables) {
-    Extend(version.order(), table->meta(), &span);
-  }
-  return version.Overlapping(level, span);
+  return version.Overlapping(level, *RangeOf(version.order(), tables));
 }
 
 // Do two of the tables share a user key?
@@ -184,17 +181,11 @@ Deferral DeferralOf(const absl::Status& status) {
 uint64_t CompactionPlan::input_bytes() const {
   // The family may compress less than the writer of the file.
   if (kind == Kind::kTrim) return std::max<uint64_t>(budget / 4, 1);
-  uint64_t bytes = 0;
-  for (const auto& table : inputs) bytes += table->meta().size;
-  for (const auto& table : overlapping) bytes += table->meta().size;
-  return bytes;
+  return TotalBytes(inputs) + TotalBytes(overlapping);
 }
 
 uint64_t CompactionPlan::input_entries() const {
-  uint64_t entries = 0;
-  for (const auto& table : inputs) entries += table->meta().entries;
-  for (const auto& table : overlapping) entries += table->meta().entries;
-  return entries;
+  return TotalEntries(inputs) + TotalEntries(overlapping);
 }
 
 uint64_t CompactionPlan::moved_blob_bytes() const {

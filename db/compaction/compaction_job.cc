@@ -369,16 +369,11 @@ class Merge {
     uint64_t overlapping = 0;
     for (const Part& part : parts_) overlapping += part.overlapping_entries;
     LISSOM_RETURN_IF_ERROR(
-        CheckEntriesRead(overlapping, EntriesOf(plan.overlapping)));
+        CheckEntriesRead(overlapping, TotalEntries(plan.overlapping)));
     result.merged_entries = read - overlapping;
     if (plan.end.has_value()) return absl::OkStatus();
     return CheckEntriesRead(plan.merged_entries + result.merged_entries,
-                            EntriesOf(plan.inputs));
-  }
-  static uint64_t EntriesOf(const Version::Level& tables) {
-    uint64_t entries = 0;
-    for (const auto& table : tables) entries += table->meta().entries;
-    return entries;
+                            TotalEntries(plan.inputs));
   }
 
   struct alignas(64) Part {  // Each thread counts in its own cache line.

@@ -87,9 +87,8 @@ std::optional<CompactionPlan> CompactionScheduler::Next(
   // A request may be waiting for the tables that a shortcut would take.
   if (conditions.allows_shortcuts && plan.start_level == 0 &&
       requests_.empty()) {
-    const Claims claims = AllClaims();
     AddShortcuts(PlanMaker(version, options_, plan.output_level,
-                           state_.quarantined, claims),
+                           state_.quarantined, AllClaims()),
                  options_, SpaceLeft(conditions).target_budget, plan);
   }
   LISSOM_DCHECK(CheckPlan(plan).ok());
@@ -320,11 +319,7 @@ class CompactionScheduler::Search {
   }
 
   const PlanMaker& Maker() {
-    if (!maker_.has_value()) {
-      maker_.emplace(version_, options(),
-                     ComputeLevelTargets(*version_, options()).base_level,
-                     scheduler_.state_.quarantined, claims_);
-    }
+    if (!maker_) maker_.emplace(scheduler_.MakerFor(version_, claims_));
     return *maker_;
   }
   const ColumnFamilyOptions& options() const { return scheduler_.options_; }
@@ -346,6 +341,12 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
   return Search(*this, version, conditions, state).Run();
 }
 
+PlanMaker CompactionScheduler::MakerFor(const VersionPtr& version,
+                                        const Claims& claims) const {
+  return {version, options_, ComputeLevelTargets(*version, options_).base_level,
+          state_.quarantined, claims};
+}
+
 std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseSplit(
     const VersionPtr& version, const Claims& claims,
     const Conditions& conditions) const {
@@ -353,9 +354,7 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseSplit(
       std::max(split_at_, RetryAt().value_or(conditions.now))) {
     return std::nullopt;
   }
-  const PlanMaker maker(version, options_,
-                        ComputeLevelTargets(*version, options_).base_level,
-                        state_.quarantined, claims);
+  const PlanMaker maker = MakerFor(version, claims);
   std::optional<CompactionPlan> plan = PickOversized(
       maker, SpaceLeft(conditions),
       std::max(options_.target_file_size_base,
@@ -441,10 +440,8 @@ CompactionSpace CompactionScheduler::SpaceLeft(
 std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseManual(
     const VersionPtr& version, Claims& claims) const {
   if (requests_.empty()) return std::nullopt;
-  const int base_level = ComputeLevelTargets(*version, options_).base_level;
   for (const auto& request : requests_) {
-    const PlanMaker maker(version, options_, base_level, state_.quarantined,
-                          claims);
+    const PlanMaker maker = MakerFor(version, claims);
     std::optional<CompactionPlan> plan = request->Want(maker);
     if (!plan.has_value()) continue;
     if (maker.IsFree(*plan)) {
@@ -463,9 +460,7 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseManual(
 bool CompactionScheduler::AnyUnsettled(const VersionPtr& version) const {
   if (requests_.empty()) return false;
   const Claims none;
-  const PlanMaker maker(version, options_,
-                        ComputeLevelTargets(*version, options_).base_level,
-                        state_.quarantined, none);
+  const PlanMaker maker = MakerFor(version, none);
   return std::ranges::any_of(requests_, [&](const auto& request) {
     if (!request->idle() || WaitsForPlans(*request)) return false;
     const std::optional<CompactionPlan> plan = request->Want(maker);
@@ -665,9 +660,7 @@ void CompactionScheduler::Cancel(const ManualCompaction& request) {
 void CompactionScheduler::SettleRequests(const VersionPtr& version) {
   if (requests_.empty()) return;
   const Claims none;
-  const PlanMaker maker(version, options_,
-                        ComputeLevelTargets(*version, options_).base_level,
-                        state_.quarantined, none);
+  const PlanMaker maker = MakerFor(version, none);
   for (const auto& request : requests_) {
     if (WaitsForPlans(*request)) continue;
     request->Settle(maker);

@@ -222,6 +222,7 @@ class CompactionScheduler {
   std::optional<Choice> Choose(const VersionPtr& version,
                                const Conditions& conditions,
                                LeveledPickerState& state) const;
+  PlanMaker MakerFor(const VersionPtr& version, const Claims& claims) const;
   std::optional<Choice> ChooseManual(const VersionPtr& version,
                                      Claims& claims) const;
   std::optional<Choice> ChooseSplit(const VersionPtr& version,

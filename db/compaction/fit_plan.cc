@@ -219,8 +219,7 @@ CompactionPlan FirstStep(const CompactionPlan& plan) {
 }
 
 uint64_t BytesOfNextStep(const CompactionPlan& plan) {
-  uint64_t entries = 1;
-  for (const auto& table : plan.inputs) entries += table->meta().entries;
+  const uint64_t entries = 1 + TotalEntries(plan.inputs);
   const uint64_t unmerged = TotalBytes(plan.inputs) / entries *
                             (entries - std::min(entries, plan.merged_entries));
   return std::min(plan.budget,

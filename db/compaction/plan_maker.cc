@@ -58,6 +58,12 @@ uint64_t TotalBytes(const Version::Level& tables) {
   return bytes;
 }
 
+uint64_t TotalEntries(const Version::Level& tables) {
+  uint64_t entries = 0;
+  for (const auto& table : tables) entries += table->meta().entries;
+  return entries;
+}
+
 uint64_t TotalWeight(const Version::Level& tables) {
   uint64_t weight = 0;
   for (const auto& table : tables) weight += table->meta().weight();

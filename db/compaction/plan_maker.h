@@ -34,6 +34,7 @@ std::optional<KeySpan> RangeOf(const KeyOrder& order, const Version::Level& a,
                                const Version::Level& b = {});
 
 uint64_t TotalBytes(const Version::Level& tables);
+uint64_t TotalEntries(const Version::Level& tables);
 uint64_t TotalWeight(const Version::Level& tables);  // TableMetadata::weight.
 
 // Merges within level 0 and merges of small tables should write one table. But

@@ -79,8 +79,7 @@ bool MayHaveShortcuts(const CompactionPlan& plan,
 // Returns the bytes that the inputs will have in the base level, which may be
 // compressed in another way.
 double ArrivingBytes(const CompactionPlan& plan) {
-  uint64_t entries = 0;
-  for (const auto& table : plan.overlapping) entries += table->meta().entries;
+  const uint64_t entries = TotalEntries(plan.overlapping);
   const double in_proportion =
       static_cast<double>(plan.input_entries() - entries) *
       static_cast<double>(TotalBytes(plan.overlapping)) /
