@@ -11,10 +11,13 @@
 // While a job or a listener is waiting inside lissom, another thread takes its
 // place. However, a job that waits for a rate limiter or for memory still
 // occupies its slot among the databases that share that limiter or memory
-// budget. A job that is blocked in a compaction filter or by the disk keeps its
-// thread. If several databases may block for a long time, give each its own
-// Executor::NewThreadPool. A listener that runs for more than 100 ms gives up
-// its slot to another thread.
+// budget. A job that is blocked by the disk keeps its slot. If the disks of
+// several databases may block for a long time, give each database its own
+// Executor::NewThreadPool. A listener, or one call of a compaction filter, that
+// runs for more than 100 ms gives up its slot to another thread.
+//
+// The threads get the CPU affinity and the priority of the thread that opened
+// the first of the databases.
 #ifndef LISSOM_DEFAULT_POOL_H_
 #define LISSOM_DEFAULT_POOL_H_
 

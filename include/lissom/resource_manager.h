@@ -25,7 +25,8 @@
 //   Further compactions wait, in the order in which they became due. Databases
 //   with a rate limiter get a separate 25%, so that they do not delay the
 //   others. Up to four different limiters can each have a compaction running,
-//   even if that exceeds the 25%.
+//   even if that exceeds the 25%. Limiters that are much slower than another
+//   one do not count against it, so they cannot delay its compactions.
 // - A database releases its share when its DB object and its iterators have
 //   been destroyed. The ResourceManager itself lives as long as any shared_ptr
 //   refers to it.
