@@ -70,7 +70,7 @@ absl::Status BlockFetcher::OutOfMemory(uint64_t offset) const {
 absl::Status BlockFetcher::Read(uint64_t offset, size_t size,
                                 const IoContext& io, char* to) const {
   LISSOM_ASSIGN_OR_RETURN(std::string_view got,
-                          source_.file->Read(offset, size, to, io));
+                          file().Read(offset, size, to, io));
   if (got.size() != size) return Error(offset, {.what = "file is truncated"});
   // The file may return bytes that are not in `to`.
   if (got.data() != to) std::memcpy(to, got.data(), size);
@@ -224,6 +224,14 @@ BlockFetcher::ReadSpareZstdDictionary(uint64_t limit,
     value_dictionaries_.push_back(std::move(dictionary));
 }
 
+[[gnu::noinline]] const IndexBlock* BlockFetcher::SearchPartition(
+    const IndexBlock& top, uint32_t i) const {
+  const CachedBlock* const block =
+      source_.cache->Find(IndexKey(key_, top.handle(i)), top.slots(), i);
+  if (block != nullptr) counters().AddHit(BlockCache::Rank::kIndex);
+  return static_cast<const IndexBlock*>(block);
+}
+
 void BlockFetcher::Erase(const IndexBlock& index) const {
   EraseDataBlocks(*source_.cache, key_, index);
 }
@@ -280,7 +288,7 @@ void BlockFetcher::ReadBatch(std::span<BlockLoad* const> loads,
     requests[i].size = loads[i]->size;
     requests[i].scratch = loads[i]->to();
   }
-  source_.file->ReadBatch(std::span(requests).first(loads.size()), io);
+  file().ReadBatch(std::span(requests).first(loads.size()), io);
   for (size_t i = 0; i < loads.size(); ++i) {
     BlockLoad& load = *loads[i];
     const ReadRequest& request = requests[i];

@@ -5,6 +5,7 @@
 // Every error names the file and the offset: kDataLoss for wrong or missing
 // bytes, kUnimplemented for a newer format, kResourceExhausted if there is no
 // memory.
+// Functions that may read the file require that the caller is in no epoch.
 // Threads: thread-safe, because it is immutable once the table is open.
 // Each iterator has its own ReadaheadBuffer.
 #ifndef LISSOM_TABLE_BLOCK_FETCHER_H_
@@ -33,6 +34,7 @@
 #include "table/packed/packed_block.h"
 #include "table/table_counters.h"
 #include "table/table_reader.h"
+#include "util/check.h"
 #include "util/file_id.h"
 #include "util/memory/block_cache.h"
 #include "util/memory/compression.h"
@@ -190,33 +192,14 @@ class BlockFetcher {
     return search;
   }
 
-  // Finds or reads data block `i` of `index`, to look up `key`; it may lack
-  // other keys. If it was in the cache, *block is valid until the caller's
-  // EpochGuard ends. Otherwise *own is set and keeps it alive. Requires: the
-  // caller is inside an EpochGuard.
-  absl::Status Borrow(const IndexBlock& index, uint32_t i, const LookupKey& key,
-                      const TableReadOptions& options, const DataBlock** block,
-                      Ref<const DataBlock>* own) const {
-    *block = Find(index, i);
-    if (*block != nullptr) return absl::OkStatus();
-    absl::Status status = LoadForKey(index.handle(i), key, options, own);
-    *block = own->get();
-    return status;
-  }
-  // The same for partition `i` of the top index.
-  absl::Status Borrow(const IndexBlock& top, uint32_t i, FilterId filter,
-                      const TableReadOptions& options, const IndexBlock** block,
-                      Ref<const IndexBlock>* own) const {
-    *block = FindPartition(top, i);
-    if (*block != nullptr) return absl::OkStatus();
-    absl::Status status = LoadIndex(top, i, filter, options, own);
-    *block = own->get();
-    return status;
-  }
+  // Reads a data block to look up `key`. It may lack other keys.
+  absl::Status LoadForKey(const BlockHandle& handle, const LookupKey& key,
+                          const TableReadOptions& options,
+                          Ref<const DataBlock>* block) const;
 
-  // Like Borrow, but the caller may keep the block, and needs no EpochGuard.
-  // The file is read outside of any guard. A read for a compaction is neither a
-  // hit nor a miss, and does not keep the block in the cache any longer.
+  // Finds or reads data block `i` of `index`. A read for a compaction is
+  // neither a hit nor a miss, and does not keep the block in the cache any
+  // longer.
   absl::Status Fetch(const IndexBlock& index, uint32_t i,
                      const TableReadOptions& options,
                      ReadaheadBuffer* readahead, Ref<const DataBlock>* block,
@@ -251,6 +234,7 @@ class BlockFetcher {
                                          : FindPartition(top, i));
     }
     if (*block) return absl::OkStatus();
+    if (!IsForCompaction(options)) CountMissingPartition();
     return LoadIndex(top, i, filter, options, block);
   }
 
@@ -270,18 +254,16 @@ class BlockFetcher {
     return static_cast<const DataBlock*>(block);
   }
   // The same for partition `i` of the top index, but it prefetches nothing:
-  // some callers read only the filter.
+  // some callers read only the filter. It does not count a miss, because a
+  // point read looks again after it has left its epoch.
   const IndexBlock* FindPartition(const IndexBlock& top, uint32_t i) const {
-    if (const IndexBlock* block = PartitionInSlot(top, i)) return block;
-    return static_cast<const IndexBlock*>(counters().Count(
-        BlockCache::Rank::kIndex,
-        source_.cache->Find(IndexKey(key_, top.handle(i)), top.slots(), i)));
-  }
-  // The first step of FindPartition. Null: it may be in the cache anyway.
-  const IndexBlock* PartitionInSlot(const IndexBlock& top, uint32_t i) const {
     const CachedBlock* const block = source_.cache->FindInSlot(top.slots(), i);
-    if (block != nullptr) counters().AddHit(BlockCache::Rank::kIndex);
+    if (block == nullptr) return SearchPartition(top, i);
+    counters().AddHit(BlockCache::Rank::kIndex);
     return static_cast<const IndexBlock*>(block);
+  }
+  void CountMissingPartition() const {
+    counters().Count(BlockCache::Rank::kIndex, nullptr);
   }
 
   // Return the block if it is in the cache, otherwise null. This does not count
@@ -324,10 +306,10 @@ class BlockFetcher {
                            BlockLoad& load, Ref<const IndexBlock>* block) const;
   // Asks the file system to begin reading the bytes that ReadBatch will need.
   void Prefetch(uint64_t offset, uint64_t size, const IoContext& io) const {
-    source_.file->Prefetch(offset, size, io);
+    file().Prefetch(offset, size, io);
   }
   void Prefetch(const BlockLoad& load, const IoContext& io) const {
-    source_.file->Prefetch(load.handle.offset, load.size, io);
+    file().Prefetch(load.handle.offset, load.size, io);
   }
   // The same for any block. Does nothing if `options` forbid I/O.
   void Prefetch(const BlockHandle& handle,
@@ -354,13 +336,16 @@ class BlockFetcher {
     return Ref<const T>(static_cast<const T*>(block.get()));
   }
 
+  // All access to the file goes through this function.
+  const RandomAccessFile& file() const {
+    LISSOM_DCHECK(!EpochGuard::IsActive());
+    return *source_.file;
+  }
+  const IndexBlock* SearchPartition(const IndexBlock& top, uint32_t i) const;
   absl::Status LoadData(const IndexBlock& index, uint32_t i,
                         const TableReadOptions& options,
                         ReadaheadBuffer* readahead, const BlockSeek* seek,
                         Ref<const DataBlock>* block) const;
-  absl::Status LoadForKey(const BlockHandle& handle, const LookupKey& key,
-                          const TableReadOptions& options,
-                          Ref<const DataBlock>* block) const;
   absl::Status LoadIndex(const IndexBlock& top, uint32_t i, FilterId filter,
                          const TableReadOptions& options,
                          Ref<const IndexBlock>* block) const;

@@ -31,8 +31,6 @@ class IndexedTable : public TableReader {
     const DataBlock* block = nullptr;
     IndexBlock::Search search;  // For the block, in the partition.
     uint32_t begun = 0;         // The result of DataBlock::BeginFind.
-    Ref<const IndexBlock> own_partition;
-    Ref<const DataBlock> own_block;
   };
 
   const BlockFetcher& fetcher() const { return fetcher_; }
@@ -40,7 +38,8 @@ class IndexedTable : public TableReader {
   const TableIndex& index() const final { return index_; }
 
   absl::Status CheckBlockAt(const Walk& walk) const;
-  static bool ReadEntry(const LookupKey& key, Walk* walk, PointResult* result);
+  static bool ReadEntry(const LookupKey& key, const DataBlock& block,
+                        uint32_t begun, PointResult* result);
 
  protected:
   explicit IndexedTable(BlockFetcher::Source&& source)
@@ -62,18 +61,17 @@ inline absl::Status IndexedTable::CheckBlockAt(const Walk& walk) const {
 }
 
 // Reads the answer from the block. No other block can contain it: see
-// index_block.h. Requires: walk->begun is set.
-inline bool IndexedTable::ReadEntry(const LookupKey& key, Walk* walk,
+// index_block.h. `begun` is the result of DataBlock::BeginFind.
+inline bool IndexedTable::ReadEntry(const LookupKey& key,
+                                    const DataBlock& block, uint32_t begun,
                                     PointResult* result) {
-  const DataBlock& block = *walk->block;
-  const uint32_t i = block.EndFind(walk->begun, key);
+  const uint32_t i = block.EndFind(begun, key);
   if (i == block.count()) return false;
   const uint64_t trailer = block.trailer(i);
   result->kind = TrailerKind(trailer);
   result->sequence = TrailerSequence(trailer);
   result->value = block.entry(i).value;
-  result->owner = walk->block;
-  result->pin = std::move(walk->own_block);
+  result->owner = &block;
   return true;
 }
 

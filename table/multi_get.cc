@@ -1,8 +1,9 @@
-// TableReader::MultiGet: the point reads of a batch, step by step.
+// TableReader::MultiGetCached and MultiGet: the point reads of a batch.
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <type_traits>
 
 #include "absl/status/status.h"
 #include "table/block/index_block.h"
@@ -11,55 +12,69 @@
 #include "table/indexed_table.h"
 #include "table/table_reader.h"
 #include "util/check.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {
 
-// The point reads of one call. See TableReader::MultiGet.
+constexpr size_t kMaxWalks = TableReader::kMaxRequests;
+using WalkSet = TableReader::Requests;
+static_assert(kMaxWalks <= 32);
+
+// Calls visit(i) for each request of the set.
+template <typename Visit>
+void ForEachOf(WalkSet set, Visit visit) {
+  for (; set != 0; set &= set - 1) {
+    visit(static_cast<size_t>(__builtin_ctz(set)));
+  }
+}
+
+const IndexedTable& TableOf(const PointRequest& request) {
+  return static_cast<const IndexedTable&>(*request.table);
+}
+
+// The steps of point reads that use only what is in memory. Each step
+// prefetches what the next one reads. Requires: the caller is inside an
+// EpochGuard.
 class MultiWalk {
  public:
-  MultiWalk(std::span<PointRequest> requests, const TableReadOptions& options)
-      : requests_(requests), options_(options), count_(requests.size()) {
+  explicit MultiWalk(std::span<PointRequest> requests)
+      : requests_(requests), count_(requests.size()) {
     for (size_t n = 0; n < count_; ++n) alive_[n] = static_cast<uint8_t>(n);
   }
+  MultiWalk(std::span<PointRequest> requests, WalkSet which)
+      : requests_(requests), count_(0) {
+    ForEachOf(which,
+              [this](size_t i) { alive_[count_++] = static_cast<uint8_t>(i); });
+  }
 
-  // Each step prefetches what the next one reads.
-  void Run() {
+  IndexedTable::Walk& walk(size_t i) { return walks_[i]; }
+
+  // Returns the requests that have ended because a block is not in memory.
+  [[gnu::always_inline]] WalkSet Run() {
     ChoosePartitions();
     FindPartitions();
-    if (missing_ != 0) LoadMissing(/*partitions=*/true);
+    return SearchPartitions();
+  }
+
+  // The second half of Run. Requires: the walks have their partitions.
+  [[gnu::always_inline]] WalkSet SearchPartitions() {
     AskFilters();
     ChooseBlocks();
     FindBlocks();
-    if (missing_ != 0) LoadMissing(/*partitions=*/false);
     ForEach([](auto&, auto& request, auto& walk) {
       walk.begun = walk.block->BeginFind(*request.key);
       return true;
     });
     ForEach([](auto&, auto& request, auto& walk) {
-      request.found =
-          IndexedTable::ReadEntry(*request.key, &walk, &request.result);
+      request.found = IndexedTable::ReadEntry(*request.key, *walk.block,
+                                              walk.begun, &request.result);
       return false;
     });
+    return missing_;
   }
 
  private:
-  using Walk = IndexedTable::Walk;
-  static constexpr size_t kMax = TableReader::kMaxRequests;
-  using Set = uint32_t;  // Of requests: bit i is for request i.
-  static_assert(kMax <= 32);
-
-  // A block that is being read. Several requests may wait for it.
-  struct Load {
-    const IndexedTable* table = nullptr;
-    size_t first = 0;  // The first request that waits for it.
-    BlockLoad block = {};
-  };
-
-  const IndexedTable& TableOf(size_t i) const {
-    return static_cast<const IndexedTable&>(*requests_[i].table);
-  }
-
   // Calls step(table, request, walk) for each active request. A request is no
   // longer active if its step returns false.
   template <typename Step>
@@ -67,13 +82,16 @@ class MultiWalk {
     size_t left = 0;
     for (size_t n = 0; n < count_; ++n) {
       const uint8_t i = alive_[n];
-      if (step(TableOf(i), requests_[i], walks_[i])) alive_[left++] = i;
+      if (step(TableOf(requests_[i]), requests_[i], walks_[i]))
+        alive_[left++] = i;
     }
     count_ = left;
   }
 
-  void Miss(const PointRequest& request) {
-    missing_ |= Set{1} << (&request - requests_.data());
+  // Returns false, so that the request ends.
+  bool Miss(const PointRequest& request) {
+    missing_ |= WalkSet{1} << (&request - requests_.data());
+    return false;
   }
 
   void ChoosePartitions() {
@@ -94,11 +112,8 @@ class MultiWalk {
         walk.partition =
             table.fetcher().FindPartition(table.top(), walk.partition_at);
       }
-      if (walk.partition == nullptr) {
-        Miss(request);
-      } else {
-        walk.partition->filter().Prefetch(request.key->hash);
-      }
+      if (walk.partition == nullptr) return Miss(request);
+      walk.partition->filter().Prefetch(request.key->hash);
       return true;
     });
   }
@@ -129,74 +144,82 @@ class MultiWalk {
   void FindBlocks() {
     ForEach([this](auto& table, auto& request, auto& walk) {
       walk.block = table.fetcher().Find(*walk.partition, walk.block_at);
-      if (walk.block == nullptr) Miss(request);
-      return true;
+      if (walk.block != nullptr) return true;
+      request.block = walk.partition->handle(walk.block_at);
+      return Miss(request);
     });
   }
 
-  const BlockHandle& HandleOf(size_t i, bool partition) const {
-    return partition ? TableOf(i).top().handle(walks_[i].partition_at)
-                     : walks_[i].partition->handle(walks_[i].block_at);
-  }
+  const std::span<PointRequest> requests_;
+  std::array<IndexedTable::Walk, kMaxWalks> walks_;
+  // The active requests: the first count_ elements.
+  std::array<uint8_t, kMaxWalks> alive_;
+  size_t count_;
+  WalkSet missing_ = 0;
+};
 
-  // Reads the blocks that the requests in missing_ wait for. A request ends if
-  // its block cannot be read. This function is not inlined, because only the
-  // few calls that do I/O need its large stack frame.
-  [[gnu::noinline]] void LoadMissing(bool partitions) {
-    std::array<Load, kMax> loads;
-    std::array<uint8_t, kMax> load_of;  // By request.
-    const absl::Status may = CheckMayRead(options_);
-    size_t count = 0;
-    for (Set left = missing_; left != 0; left &= left - 1) {
-      const auto i = static_cast<size_t>(__builtin_ctz(left));
-      requests_[i].status = may;
-      if (may.ok()) load_of[i] = Place(i, partitions, loads, &count);
-    }
-    if (may.ok()) Read(std::span(loads).first(count));
-    for (Set left = missing_; left != 0; left &= left - 1) {
-      const auto i = static_cast<size_t>(__builtin_ctz(left));
-      if (!may.ok()) continue;
-      Load& load = loads[load_of[i]];
-      if (load.first == i && load.block.status.ok()) {
-        load.block.status = Finish(i, partitions, load.block);
-      }
-      requests_[i].status = load.block.status;
-      if (load.first != i && load.block.status.ok()) {
-        Share(walks_[load.first], partitions, walks_[i]);
-      }
-    }
-    missing_ = 0;
-    ForEach([](auto&, auto& request, auto&) { return request.status.ok(); });
-  }
+// Reads one block for each of some requests: an IndexBlock or a DataBlock.
+// Requires: the caller is in no epoch.
+template <typename Block>
+class BlockBatch {
+ public:
+  explicit BlockBatch(const TableReadOptions& options)
+      : options_(options), may_read_(CheckMayRead(options)) {}
 
-  // Returns the index of the load for the block that request `i` waits for. If
-  // request `i` is the first one that waits for it, this begins the load.
-  uint8_t Place(size_t i, bool partitions, std::array<Load, kMax>& loads,
-                size_t* count) const {
-    const BlockHandle& handle = HandleOf(i, partitions);
-    const IndexedTable& table = TableOf(i);
-    for (size_t n = 0; n < *count; ++n) {
-      if (loads[n].table == &table &&
-          loads[n].block.handle.offset == handle.offset) {
-        loads[n].block.only_key = nullptr;
-        return static_cast<uint8_t>(n);
+  // Adds the block that request `i` waits for. Requests may share a block.
+  void Add(size_t i, const PointRequest& request, const BlockHandle& handle) {
+    const IndexedTable& table = TableOf(request);
+    for (size_t n = 0; n < count_; ++n) {
+      if (loads_[n].table == &table &&
+          loads_[n].block.handle.offset == handle.offset) {
+        loads_[n].block.only_key = nullptr;
+        load_of_[i] = static_cast<uint8_t>(n);
+        return;
       }
     }
-    Load& load = loads[*count];
+    load_of_[i] = static_cast<uint8_t>(count_);
+    Load& load = loads_[count_++];
     load.table = &table;
-    load.first = i;
-    load.block.only_key = requests_[i].key;
-    load.block.status = partitions
-                            ? table.fetcher().BeginIndex(handle, &load.block)
-                            : table.fetcher().BeginData(handle, &load.block);
-    return static_cast<uint8_t>((*count)++);
+    load.block.only_key = request.key;
+    if (!may_read_.ok()) {
+      load.block.status = may_read_;
+    } else if constexpr (kPartitions) {
+      load.block.status = table.fetcher().BeginIndex(handle, &load.block);
+    } else {
+      load.block.status = table.fetcher().BeginData(handle, &load.block);
+    }
   }
+
+  void ReadAll() {
+    const std::span<Load> loads = std::span(loads_).first(count_);
+    Read(loads);
+    for (Load& load : loads) {
+      if (load.block.status.ok()) load.block.status = Finish(load);
+    }
+  }
+
+  // The results of ReadAll for request `i`. The block is null after an error.
+  const Ref<const Block>& block(size_t i) const {
+    return loads_[load_of_[i]].result;
+  }
+  const absl::Status& status(size_t i) const {
+    return loads_[load_of_[i]].block.status;
+  }
+
+ private:
+  static constexpr bool kPartitions = std::is_same_v<Block, IndexBlock>;
+
+  struct Load {
+    const IndexedTable* table = nullptr;
+    BlockLoad block = {};
+    Ref<const Block> result = nullptr;
+  };
 
   // Reads all blocks, with one batch for each file. Before the first file is
   // read, the other files are asked to prefetch their blocks.
   void Read(std::span<Load> loads) const {
-    std::array<BlockLoad*, kMax> batch;
-    std::array<bool, kMax> done{};
+    std::array<BlockLoad*, kMaxWalks> batch;
+    std::array<bool, kMaxWalks> done{};
     for (size_t n = 0; n < loads.size(); ++n) {
       done[n] = !loads[n].block.status.ok();
       if (!done[n] && loads[n].table != loads[0].table) {
@@ -216,46 +239,110 @@ class MultiWalk {
     }
   }
 
-  absl::Status Finish(size_t i, bool partitions, BlockLoad& load) {
-    const IndexedTable& table = TableOf(i);
-    Walk& walk = walks_[i];
-    absl::Status status;
-    if (partitions) {
-      status = table.fetcher().FinishIndex(options_, table.index().filter, load,
-                                           &walk.own_partition);
-      walk.partition = walk.own_partition.get();
+  absl::Status Finish(Load& load) const {
+    const BlockFetcher& fetcher = load.table->fetcher();
+    if constexpr (kPartitions) {
+      return fetcher.FinishIndex(options_, load.table->index().filter,
+                                 load.block, &load.result);
     } else {
-      status = table.fetcher().FinishData(options_, load, &walk.own_block);
-      walk.block = walk.own_block.get();
-    }
-    return status;
-  }
-
-  static void Share(const Walk& from, bool partitions, Walk& to) {
-    if (partitions) {
-      to.own_partition = from.own_partition;
-      to.partition = from.partition;
-    } else {
-      to.own_block = from.own_block;
-      to.block = from.block;
+      return fetcher.FinishData(options_, load.block, &load.result);
     }
   }
 
-  const std::span<PointRequest> requests_;
   const TableReadOptions& options_;
-  std::array<Walk, kMax> walks_;
-  // The active requests: the first count_ elements.
-  std::array<uint8_t, kMax> alive_;
-  size_t count_;
-  Set missing_ = 0;  // Requests whose next block is not in memory.
+  const absl::Status may_read_;
+  std::array<Load, kMaxWalks> loads_;
+  std::array<uint8_t, kMaxWalks> load_of_;  // By request.
+  size_t count_ = 0;
 };
+
+// Lets the results outlive the epoch in which they were found.
+void PinFound(std::span<PointRequest> requests, WalkSet which) {
+  ForEachOf(which, [requests](size_t i) {
+    PointResult& result = requests[i].result;
+    if (requests[i].found) result.pin = Ref<const RefCounted>(result.owner);
+  });
+}
+
+// Reads the partitions of the requests and searches them. A request that needs
+// a data block from the file gets its handle.
+void ReadPartitions(std::span<PointRequest> requests, WalkSet which,
+                    const TableReadOptions& options) {
+  BlockBatch<IndexBlock> partitions(options);
+  std::array<uint32_t, kMaxWalks> places;
+  ForEachOf(which, [&](size_t i) {
+    const IndexedTable& table = TableOf(requests[i]);
+    table.fetcher().CountMissingPartition();
+    places[i] =
+        table.top().Find(requests[i].key->seek_key(), table.fetcher().order());
+    partitions.Add(i, requests[i], table.top().handle(places[i]));
+  });
+  partitions.ReadAll();
+  WalkSet loaded = 0;
+  ForEachOf(which, [&](size_t i) {
+    requests[i].status = partitions.status(i);
+    if (requests[i].status.ok()) loaded |= WalkSet{1} << i;
+  });
+  const EpochGuard guard;
+  MultiWalk walks(requests, loaded);
+  ForEachOf(loaded, [&](size_t i) {
+    walks.walk(i).partition_at = places[i];
+    walks.walk(i).partition = partitions.block(i).get();
+  });
+  walks.SearchPartitions();
+  PinFound(requests, loaded);
+}
+
+void ReadDataBlocks(std::span<PointRequest> requests, WalkSet which,
+                    const TableReadOptions& options) {
+  BlockBatch<DataBlock> blocks(options);
+  ForEachOf(which,
+            [&](size_t i) { blocks.Add(i, requests[i], *requests[i].block); });
+  blocks.ReadAll();
+  ForEachOf(which, [&](size_t i) {
+    PointRequest& request = requests[i];
+    const Ref<const DataBlock>& block = blocks.block(i);
+    request.status = blocks.status(i);
+    request.found =
+        block && IndexedTable::ReadEntry(*request.key, *block,
+                                         block->BeginFind(*request.key),
+                                         &request.result);
+    if (request.found) request.result.pin = block;
+  });
+}
+
+// Returns those of the requests that know which data block they need.
+WalkSet WithBlock(std::span<const PointRequest> requests, WalkSet which) {
+  WalkSet result = 0;
+  ForEachOf(which, [&](size_t i) {
+    if (requests[i].block.has_value()) result |= WalkSet{1} << i;
+  });
+  return result;
+}
 
 }  // namespace
 
-void TableReader::MultiGet(std::span<PointRequest> requests,
-                           const TableReadOptions& options) {
+TableReader::Requests TableReader::MultiGetCached(
+    std::span<PointRequest> requests) {
   LISSOM_DCHECK(requests.size() <= kMaxRequests);
-  MultiWalk(requests, options).Run();
+  return MultiWalk(requests).Run();
+}
+
+void TableReader::MultiGet(std::span<PointRequest> requests,
+                           const TableReadOptions& options, Requests which) {
+  LISSOM_DCHECK(requests.size() <= kMaxRequests);
+  which &= static_cast<Requests>((uint64_t{1} << requests.size()) - 1);
+  Requests unplaced = which & ~WithBlock(requests, which);
+  if (unplaced != 0) {
+    const EpochGuard guard;
+    const Requests missing = MultiWalk(requests, unplaced).Run();
+    PinFound(requests, unplaced);
+    unplaced = missing & ~WithBlock(requests, missing);
+  }
+  if (unplaced != 0) ReadPartitions(requests, unplaced, options);
+  if (const Requests placed = WithBlock(requests, which); placed != 0) {
+    ReadDataBlocks(requests, placed, options);
+  }
 }
 
 }  // namespace lissom

@@ -172,27 +172,40 @@ absl::StatusOr<RangeDeletes> TableRangeDeletes::Read(
   return Trimmed(std::move(set));
 }
 
+// Returns the block if it is in the cache. Only a hit is counted here.
+const RangeDeleteBlock* TableRangeDeletes::Find(
+    size_t block, const TableReadOptions& options) const {
+  BlockCache& cache = fetcher_.cache();
+  const BlockKey key = RangeDeletesKey(fetcher_.cache_key(), handles_[block]);
+  // A read that does not fill the cache does not count as a use either.
+  const CachedBlock* const found =
+      options.fill_cache ? cache.Find(key) : cache.Peek(key);
+  if (found != nullptr && options.fill_cache) {
+    fetcher_.counters().AddHit(BlockCache::Rank::kData);
+  }
+  return static_cast<const RangeDeleteBlock*>(found);
+}
+
 absl::StatusOr<Ref<const RangeDeleteBlock>> TableRangeDeletes::Fetch(
     size_t block, const TableReadOptions& options) const {
   if (in_tail_) return in_tail_;
-  BlockCache& cache = fetcher_.cache();
-  const BlockKey key = RangeDeletesKey(fetcher_.cache_key(), handles_[block]);
-  Ref<const CachedBlock> found;
   {
-    // A read that does not fill the cache does not count as a use either.
     const EpochGuard guard;
-    found = Ref<const CachedBlock>(
-        options.fill_cache ? fetcher_.counters().Count(BlockCache::Rank::kData,
-                                                       cache.Find(key))
-                           : cache.Peek(key));
+    if (const RangeDeleteBlock* const found = Find(block, options)) {
+      return Ref<const RangeDeleteBlock>(found);
+    }
   }
-  if (!found) {
-    LISSOM_ASSIGN_OR_RETURN(RangeDeletes set, Read(block, options));
-    found = MakeRef<const RangeDeleteBlock>(std::move(set));
-    if (options.fill_cache) found = cache.Insert(key, found);
+  if (options.fill_cache)
+    fetcher_.counters().Count(BlockCache::Rank::kData, nullptr);
+  LISSOM_ASSIGN_OR_RETURN(RangeDeletes set, Read(block, options));
+  Ref<const CachedBlock> loaded =
+      MakeRef<const RangeDeleteBlock>(std::move(set));
+  if (options.fill_cache) {
+    loaded = fetcher_.cache().Insert(
+        RangeDeletesKey(fetcher_.cache_key(), handles_[block]), loaded);
   }
   return Ref<const RangeDeleteBlock>(
-      static_cast<const RangeDeleteBlock*>(found.get()));
+      static_cast<const RangeDeleteBlock*>(loaded.get()));
 }
 
 absl::StatusOr<Ref<const RangeDeleteBlock>> TableRangeDeletes::FetchAll(
@@ -206,9 +219,20 @@ absl::StatusOr<Ref<const RangeDeleteBlock>> TableRangeDeletes::FetchAll(
   return MakeRef<const RangeDeleteBlock>(all.Finish());
 }
 
-absl::Status TableRangeDeletes::NewestInBlock(const LookupKey& key,
-                                              const TableReadOptions& options,
-                                              SequenceNumber* newest) const {
+bool TableRangeDeletes::NewestInCache(const LookupKey& key,
+                                      const TableReadOptions& options,
+                                      SequenceNumber* newest) const {
+  const RangeDeleteBlock* const block = Find(BlockFor(key.user_key), options);
+  if (block == nullptr) return false;
+  *newest = block->set.Newest(key.user_key, key.sequence);
+  return true;
+}
+
+absl::Status TableRangeDeletes::Newest(const LookupKey& key,
+                                       const TableReadOptions& options,
+                                       SequenceNumber* newest) const {
+  *newest = 0;
+  if (blocks() == 0) return absl::OkStatus();
   LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> block,
                           Fetch(BlockFor(key.user_key), options));
   *newest = block->set.Newest(key.user_key, key.sequence);

@@ -80,12 +80,16 @@ class TableRangeDeletes {
       const TableReadOptions& options) const;
 
   // Sets *newest to the sequence of the newest range delete over the key that
-  // its reader sees. 0: there is none, or an error.
+  // its reader sees. 0: there is none, or an error. Requires: the caller is in
+  // no epoch.
   absl::Status Newest(const LookupKey& key, const TableReadOptions& options,
+                      SequenceNumber* newest) const;
+  // Like Newest, but returns false instead of reading the file. Requires: the
+  // caller is inside an EpochGuard.
+  bool NewestIfCached(const LookupKey& key, const TableReadOptions& options,
                       SequenceNumber* newest) const {
     *newest = in_tail_ ? in_tail_->set.Newest(key.user_key, key.sequence) : 0;
-    return is_divided() ? NewestInBlock(key, options, newest)
-                        : absl::OkStatus();
+    return !is_divided() || NewestInCache(key, options, newest);
   }
 
   // Removes the blocks from the cache.
@@ -97,9 +101,10 @@ class TableRangeDeletes {
   std::string_view FirstKeyOf(size_t block) const;
   absl::StatusOr<RangeDeletes> Read(size_t block,
                                     const TableReadOptions& options) const;
-  absl::Status NewestInBlock(const LookupKey& key,
-                             const TableReadOptions& options,
-                             SequenceNumber* newest) const;
+  const RangeDeleteBlock* Find(size_t block,
+                               const TableReadOptions& options) const;
+  bool NewestInCache(const LookupKey& key, const TableReadOptions& options,
+                     SequenceNumber* newest) const;
 
   const BlockFetcher& fetcher_;
   Ref<const RangeDeleteBlock> in_tail_ = nullptr;

@@ -23,6 +23,7 @@
 #include "util/memory/prefetch.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {
@@ -39,6 +40,7 @@ class TableReaderImpl final : public IndexedTable {
   TableReaderImpl(BlockFetcher::Source source, const IoContext& io)
       : IndexedTable(std::move(source)), io_(io), range_deletes_(fetcher_) {}
   ~TableReaderImpl() override {
+    LISSOM_DCHECK(!EpochGuard::IsActive());  // The file is closed.
     // Release needs memory if this thread never had an EpochGuard. If there is
     // none, cached blocks keep the slots of the index in memory.
     Quietly([this] {
@@ -52,23 +54,23 @@ class TableReaderImpl final : public IndexedTable {
   absl::StatusOr<bool> Get(const LookupKey& key,
                            const TableReadOptions& options,
                            PointResult* result) const override;
-  // The two steps of Get. The first one returns the index of the only partition
-  // that may have the key, and prefetches what the second one reads first.
+  absl::StatusOr<bool> GetFromBlock(const BlockHandle& block,
+                                    const LookupKey& key,
+                                    const TableReadOptions& options,
+                                    PointResult* result) const override;
+  // The steps of a point read. BeginGet returns the index of the only partition
+  // that may have the key, and prefetches what the next steps read first.
+  // Cached returns that partition, or null if it is not in memory. MayContain
+  // asks its filter. SearchPartition looks for a key that the filter has not
+  // ruled out. If the data block is not in the cache, it sets *missing and
+  // returns false. Cached and SearchPartition require an EpochGuard.
   uint32_t BeginGet(const LookupKey& key) const;
-  absl::StatusOr<bool> EndGet(uint32_t partition_at, const LookupKey& key,
-                              const TableReadOptions& options,
-                              PointResult* result) const;
-  // The parts of EndGet, for a partition that is in memory. Cached returns it,
-  // or null; then only EndGet can go on. MayContain asks its filter.
-  // SearchPartition looks for a key that the filter has not ruled out.
   const IndexBlock* Cached(uint32_t partition_at) const;
   bool MayContain(uint32_t partition_at, const IndexBlock& partition,
                   const LookupKey& key) const;
-  absl::StatusOr<bool> SearchPartition(uint32_t partition_at,
-                                       const IndexBlock& partition,
-                                       const LookupKey& key,
-                                       const TableReadOptions& options,
-                                       PointResult* result) const;
+  absl::StatusOr<bool> SearchPartition(
+      uint32_t partition_at, const IndexBlock& partition, const LookupKey& key,
+      PointResult* result, std::optional<BlockHandle>* missing) const;
   std::unique_ptr<InternalIterator> NewIterator(
       const TableReadOptions& options) const override {
     return std::make_unique<TableIterator>(index_, options);
@@ -412,9 +414,8 @@ inline void TableReaderImpl::FetchLikelyEntry(const Walk& walk) const {
 }
 
 inline const IndexBlock* TableReaderImpl::Cached(uint32_t partition_at) const {
-  if (partition_at == top_->count()) return nullptr;
   if (index_.single) return index_.single.get();
-  return fetcher_.PartitionInSlot(*top_, partition_at);
+  return fetcher_.FindPartition(*top_, partition_at);
 }
 
 inline bool TableReaderImpl::MayContain(uint32_t partition_at,
@@ -424,26 +425,9 @@ inline bool TableReaderImpl::MayContain(uint32_t partition_at,
   return partition.filter().MayContain(key.hash);
 }
 
-[[gnu::noinline]] absl::StatusOr<bool> TableReaderImpl::EndGet(
-    uint32_t partition_at, const LookupKey& key,
-    const TableReadOptions& options, PointResult* result) const {
-  if (partition_at == top_->count()) return false;
-  Ref<const IndexBlock> own;
-  const IndexBlock* partition = index_.single.get();
-  if (partition == nullptr) {
-    LISSOM_RETURN_IF_ERROR(fetcher_.Borrow(*top_, partition_at, index_.filter,
-                                           options, &partition, &own));
-  }
-  if (!MayContain(partition_at, *partition, key)) {
-    result->ruled_out = true;
-    return false;
-  }
-  return SearchPartition(partition_at, *partition, key, options, result);
-}
-
 [[gnu::noinline]] absl::StatusOr<bool> TableReaderImpl::SearchPartition(
     uint32_t partition_at, const IndexBlock& partition, const LookupKey& key,
-    const TableReadOptions& options, PointResult* result) const {
+    PointResult* result, std::optional<BlockHandle>* missing) const {
   Walk walk;
   walk.partition_at = partition_at;
   walk.partition = &partition;
@@ -452,24 +436,50 @@ inline bool TableReaderImpl::MayContain(uint32_t partition_at,
       partition.EndFind(walk.search, key.seek_key(), fetcher_.order());
   LISSOM_RETURN_IF_ERROR(CheckBlockAt(walk));
   FetchLikelyEntry(walk);
-  LISSOM_RETURN_IF_ERROR(fetcher_.Borrow(partition, walk.block_at, key, options,
-                                         &walk.block, &walk.own_block));
-  walk.begun = walk.block->BeginFind(key);
-  return ReadEntry(key, &walk, result);
+  const DataBlock* const block = fetcher_.Find(partition, walk.block_at);
+  if (block == nullptr) {
+    *missing = partition.handle(walk.block_at);
+    return false;
+  }
+  return ReadEntry(key, *block, block->BeginFind(key), result);
 }
 
 absl::StatusOr<bool> TableReaderImpl::Get(const LookupKey& key,
                                           const TableReadOptions& options,
                                           PointResult* result) const {
-  return EndGet(BeginGet(key), key, options, result);
+  const uint32_t at = BeginGet(key);
+  if (at == top_->count()) return false;
+  Ref<const IndexBlock> partition;
+  LISSOM_RETURN_IF_ERROR(index_.Partition(at, options, &partition));
+  result->ruled_out = !MayContain(at, *partition, key);
+  if (result->ruled_out) return false;
+  std::optional<BlockHandle> missing;
+  {
+    const EpochGuard guard;
+    LISSOM_ASSIGN_OR_RETURN(
+        const bool found,
+        SearchPartition(at, *partition, key, result, &missing));
+    if (found) result->pin = Ref<const RefCounted>(result->owner);
+    if (!missing.has_value()) return found;
+  }
+  return GetFromBlock(*missing, key, options, result);
+}
+
+absl::StatusOr<bool> TableReaderImpl::GetFromBlock(
+    const BlockHandle& block, const LookupKey& key,
+    const TableReadOptions& options, PointResult* result) const {
+  Ref<const DataBlock> loaded;
+  LISSOM_RETURN_IF_ERROR(fetcher_.LoadForKey(block, key, options, &loaded));
+  if (!ReadEntry(key, *loaded, loaded->BeginFind(key), result)) return false;
+  result->pin = std::move(loaded);
+  return true;
 }
 
 }  // namespace
 
 absl::Status TableReader::GetFirst(std::span<const TableReader* const> tables,
-                                   const LookupKey& key,
-                                   const TableReadOptions& options,
-                                   PointResult* result, TablesAsked* asked) {
+                                   const LookupKey& key, PointResult* result,
+                                   TablesAsked* asked) {
   LISSOM_DCHECK(tables.size() <= kMaxTables);
   constexpr size_t kAhead = 3;  // So many tables are begun together.
   const auto table_at = [tables](size_t i) -> const TableReaderImpl& {
@@ -477,26 +487,32 @@ absl::Status TableReader::GetFirst(std::span<const TableReader* const> tables,
   };
   std::array<uint32_t, kMaxTables> partitions;
   size_t begun = 0;
-  asked->in_vain = 0;
   for (size_t n = 0; n < tables.size(); ++n) {
     for (; begun < std::min(n + kAhead, tables.size()); ++begun) {
       partitions[begun] = table_at(begun).BeginGet(key);
     }
-    const IndexBlock* const partition = table_at(n).Cached(partitions[n]);
+    const TableReaderImpl& table = table_at(n);
+    if (partitions[n] == table.top().count()) {
+      ++asked->in_vain;
+      continue;
+    }
+    const IndexBlock* const partition = table.Cached(partitions[n]);
     if (partition != nullptr &&
-        !table_at(n).MayContain(partitions[n], *partition, key)) {
+        !table.MayContain(partitions[n], *partition, key)) {
       continue;
     }
     asked->answered = n;
-    result->ruled_out = false;
-    LISSOM_ASSIGN_OR_RETURN(
-        const bool found,
-        partition != nullptr
-            ? table_at(n).SearchPartition(partitions[n], *partition, key,
-                                          options, result)
-            : table_at(n).EndGet(partitions[n], key, options, result));
-    if (found) return absl::OkStatus();
-    if (!result->ruled_out) ++asked->in_vain;
+    if (partition != nullptr) {
+      LISSOM_ASSIGN_OR_RETURN(
+          const bool found, table.SearchPartition(partitions[n], *partition,
+                                                  key, result, &asked->block));
+      if (found) return absl::OkStatus();
+    }
+    if (partition == nullptr || asked->block.has_value()) {
+      asked->needs_read = true;
+      return absl::OkStatus();
+    }
+    ++asked->in_vain;
   }
   asked->answered = tables.size();
   return absl::OkStatus();

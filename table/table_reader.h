@@ -6,12 +6,18 @@
 // verify_checksums off, which do not enter the cache.
 // Errors: if bytes are wrong or missing, a call returns kDataLoss with the file
 // and the offset. It never returns a part of the answer.
+// Epochs: no file is read inside an EpochGuard, because a slow disk would then
+// keep the whole process from freeing memory. So a point read has two halves.
+// GetFirst and MultiGetCached run inside a guard, and use only what is in
+// memory. If that is not enough, the caller pins the table, leaves the epoch,
+// and continues with Get, GetFromBlock or MultiGet.
 // Threads: immutable after Open, thread-safe.
 #ifndef LISSOM_TABLE_TABLE_READER_H_
 #define LISSOM_TABLE_TABLE_READER_H_
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,6 +28,7 @@
 #include "lissom/clock.h"
 #include "lissom/file_system.h"
 #include "table/format/entry_counts.h"
+#include "table/format/format.h"
 #include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
 #include "table/properties.h"
@@ -97,14 +104,14 @@ absl::Status CheckMayRead(const TableReadOptions& options);
 // Returns OK or kDeadlineExceeded. Reads the clock only if there is a deadline.
 absl::Status CheckDeadline(const TableReadOptions& options);
 
-// The result of a point read. `value` is valid until the caller's EpochGuard
-// ends or this object is destroyed. To keep it longer, take a Ref to `owner`.
+// The result of a point read. `value` is valid as long as `owner` is.
 struct PointResult {
   EntryKind kind = EntryKind::kDelete;
   SequenceNumber sequence = 0;
   std::string_view value;
   const RefCounted* owner = nullptr;
-  // Keeps `owner` alive if it was not in the cache. Otherwise null.
+  // Keeps `owner` alive. It is null after GetFirst and MultiGetCached, whose
+  // results are valid until the caller's EpochGuard ends.
   Ref<const RefCounted> pin = nullptr;
   // The key was not found, because the filter ruled it out.
   bool ruled_out = false;
@@ -112,12 +119,16 @@ struct PointResult {
 
 // The result of GetFirst for its tables.
 struct TablesAsked {
-  // The index of the table that had an answer or failed. The number of tables:
-  // there was no answer.
+  // The index of the table that had an answer, failed, or must be read. The
+  // number of tables: there was no answer.
   size_t answered = 0;
   // Tables before it that were searched in vain. The filters of the others have
   // ruled the key out.
   uint32_t in_vain = 0;
+  // The table `answered` has no answer yet, because its file must be read.
+  bool needs_read = false;
+  // The data block to read. nullopt: its index partition is missing, too.
+  std::optional<BlockHandle> block = std::nullopt;
 };
 
 class TableReader;
@@ -130,6 +141,8 @@ struct PointRequest {
   PointResult result = {};  // If found.
   bool found = false;
   absl::Status status = {};  // Of this read alone.
+  // The data block that MultiGetCached did not find in the cache.
+  std::optional<BlockHandle> block = std::nullopt;
 };
 
 class TableReader {
@@ -145,28 +158,41 @@ class TableReader {
   // Finds the newest entry of the key that is visible at its sequence. If there
   // is one, even a tombstone, it sets *result and returns true. Otherwise it
   // returns false. It allocates no memory if the blocks are cached, and reads
-  // no data block if the filter rules the key out. Requires: the caller is
-  // inside an EpochGuard.
+  // no data block if the filter rules the key out. Requires: the caller is in
+  // no epoch.
   virtual absl::StatusOr<bool> Get(const LookupKey& key,
                                    const TableReadOptions& options,
                                    PointResult* result) const = 0;
+  // Like Get, if GetFirst has already found that only `block` can have the key.
+  virtual absl::StatusOr<bool> GetFromBlock(const BlockHandle& block,
+                                            const LookupKey& key,
+                                            const TableReadOptions& options,
+                                            PointResult* result) const = 0;
 
-  // Calls Get for one table after the other, until one has an answer or fails;
-  // *asked says which. It prefetches the filters of the next tables before it
-  // uses the first one, so the waits for memory overlap. Requires: as for Get.
+  // Searches one table after the other, until one has an answer, fails, or
+  // needs a block that is not in memory; *asked says which. It prefetches the
+  // filters of the next tables before it uses the first one, so the waits for
+  // memory overlap. Requires: the caller is inside an EpochGuard, and *asked is
+  // new.
   static constexpr size_t kMaxTables = 8;  // Of one call.
   static absl::Status GetFirst(std::span<const TableReader* const> tables,
-                               const LookupKey& key,
-                               const TableReadOptions& options,
-                               PointResult* result, TablesAsked* asked);
+                               const LookupKey& key, PointResult* result,
+                               TablesAsked* asked);
 
-  // Does a Get for each request. The requests may be for different tables. Each
-  // step is done for all requests before the next one begins, and prefetches
-  // what the next one will read. So the waits for memory overlap. Blocks that
-  // are not in the cache are read together. Requires: as for Get.
   static constexpr size_t kMaxRequests = 32;  // Of one call.
+  using Requests = uint32_t;                  // Bit i stands for request i.
+
+  // Answers the requests whose blocks are in memory, and returns the others.
+  // The requests may be for different tables. Each step is done for all
+  // requests before the next one begins, and prefetches what the next one will
+  // read. So the waits for memory overlap. Requires: the caller is inside an
+  // EpochGuard.
+  static Requests MultiGetCached(std::span<PointRequest> requests);
+  // Does a Get for each of the requests in `which`. Blocks that are not in the
+  // cache are read together. Requires: the caller is in no epoch.
   static void MultiGet(std::span<PointRequest> requests,
-                       const TableReadOptions& options);
+                       const TableReadOptions& options,
+                       Requests which = ~Requests{0});
 
   // The reader must outlive the iterator.
   virtual std::unique_ptr<InternalIterator> NewIterator(

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "absl/container/inlined_vector.h"
-#include "util/threads/epoch.h"
 #include "util/threads/thread_pool.h"
 
 namespace lissom {
@@ -62,7 +61,6 @@ bool CopyGuard::MayLieAbove(const Version::Target& target,
   for (const TableFile* const table : tables) {
     const absl::StatusOr<TablePin> pin = table->Pin(kReads);
     if (!pin.ok()) return true;
-    const EpochGuard guard;
     PointResult entry;
     const absl::StatusOr<bool> found =
         (*pin)->Get(LookupKey(target.user_key, kMaxSequence), kReads, &entry);

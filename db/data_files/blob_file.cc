@@ -90,6 +90,7 @@ absl::StatusOr<std::unique_ptr<RandomAccessFile>> BlobFile::OpenFile(
 }
 
 absl::StatusOr<TablePin> BlobFile::Pin(const TableReadOptions& options) const {
+  LISSOM_DCHECK(!EpochGuard::IsActive());
   TablePin pin = PinOpen();
   if (pin.blob_file() != nullptr) return pin;
   LISSOM_RETURN_IF_ERROR(CheckMayRead(options));
@@ -185,6 +186,7 @@ void BlobFile::Load(std::span<BlobRead* const> reads,
 
 void BlobFile::Prefetch(uint64_t offset, uint64_t size,
                         const TableReadOptions& options) const {
+  LISSOM_DCHECK(!EpochGuard::IsActive());
   const TablePin pin = PinOpen();
   if (pin.blob_file() == nullptr || !CheckMayRead(options).ok()) return;
   pin.blob_file()->Prefetch(offset, size, options.io);

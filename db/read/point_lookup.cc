@@ -1,13 +1,13 @@
 #include "db/read/point_lookup.h"
 
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "db/data_files/blob_set.h"
 #include "db/history/visibility.h"
 #include "util/check.h"
-#include "util/os/descriptor_allowance.h"
-#include "util/os/descriptor_retries.h"
+#include "util/status_macros.h"
 
 namespace lissom {
 namespace {
@@ -83,8 +83,8 @@ void CountMiss(const PointResult& entry, LookupResult* result) {
 enum class Ranges { kNone, kApplied, kIgnored };
 
 // The tables that may contain a key, newest first. Open tables are searched
-// together. A table that is not open is opened only if the tables before it
-// have no answer, because that needs I/O.
+// together, inside the epoch. A file is opened or read only if the tables
+// before it have no answer, and outside the epoch.
 template <Ranges kRanges>
 class Candidates {
  public:
@@ -93,23 +93,32 @@ class Candidates {
       : view_(view), key_(key), options_(options), result_(result) {}
 
   // Adds the next table, which is in `level`. Returns true if there is an
-  // answer, which status() then returns. An error is an answer, too.
+  // answer, which TakeStatus then returns. An error is an answer, too.
   bool Add(const TableFile& table, int level) {
+    // Ask may leave the epoch, so a reader must be borrowed after it.
+    if (count_ == readers_.size() && Ask()) return true;
     const TableReader* reader = table.Borrow();
-    if (reader == nullptr || count_ == readers_.size()) {
-      if (Ask()) return true;
-      if (reader == nullptr && !Open(table, &reader)) return true;
-    }
+    SequenceNumber removed_by = 0;
     if constexpr (kRangeDeletes) {
-      // A block of range deletes may need I/O, too.
-      const TableRangeDeletes& ranges = reader->range_deletes();
-      if (ranges.is_divided() && Ask()) return true;
-      status_ = ranges.Newest(key_, options_, &removed_by_);
-      if (!status_.ok()) return true;
+      if (reader != nullptr && reader->range_deletes().is_divided()) {
+        if (Ask())
+          return true;  // That is cheaper than a search of their block.
+        reader = table.Borrow();
+      }
+      if (reader != nullptr && !reader->range_deletes().NewestIfCached(
+                                   key_, options_, &removed_by)) {
+        reader = nullptr;
+      }
     }
-    readers_[count_] = reader;
-    levels_[count_] = static_cast<uint8_t>(level);
-    ++count_;
+    if (reader == nullptr) {
+      if (Ask() || Read(table, level, std::nullopt)) return true;
+    } else {
+      if constexpr (kRangeDeletes) removed_by_ = removed_by;
+      readers_[count_] = reader;
+      tables_[count_] = &table;
+      levels_[count_] = static_cast<uint8_t>(level);
+      ++count_;
+    }
     if constexpr (kRangeDeletes) {
       if (removed_by_ > 0) {
         // The key does not exist, unless a table up to this one has a newer
@@ -131,56 +140,92 @@ class Candidates {
     PointResult entry;
     TablesAsked asked;
     absl::Status status = TableReader::GetFirst(
-        std::span(readers_).first(count_), key_, options_, &entry, &asked);
+        std::span(readers_).first(count_), key_, &entry, &asked);
     const size_t count = std::exchange(count_, 0);
     result_->ruled_out += static_cast<uint32_t>(asked.answered) - asked.in_vain;
     if (asked.in_vain != 0) result_->in_vain += asked.in_vain;
     if (asked.answered == count) return false;
-    result_->found_in = levels_[asked.answered];
-    if constexpr (kRangeDeletes) {
-      if (entry.sequence < removed_by_) entry.kind = EntryKind::kDelete;
-    }
-    status_ = status.ok() ? Take(entry, result_) : std::move(status);
+    if (asked.needs_read) return ReadAndContinue(asked, count);
+    Answer(levels_[asked.answered], std::move(status), entry);
     return true;
   }
 
-  const absl::Status& status() const { return status_; }
+  absl::Status TakeStatus() { return std::move(status_); }
 
  private:
   static constexpr bool kRangeDeletes = kRanges == Ranges::kApplied;
 
-  // Opens `table`. Returns false if that fails; status() then has the error.
-  // Not inline, because few lookups need it. Requires: no table is waiting for
-  // the search, because the epoch in which it was found ends here.
-  [[gnu::noinline]] bool Open(const TableFile& table,
-                              const TableReader** reader) {
+  [[gnu::always_inline]] void Answer(int level, absl::Status&& status,
+                                     PointResult& entry) {
+    result_->found_in = level;
+    if constexpr (kRangeDeletes) {
+      if (entry.sequence < removed_by_) entry.kind = EntryKind::kDelete;
+    }
+    status_ = status.ok() ? Take(entry, result_) : std::move(status);
+  }
+
+  // Reads the table at which GetFirst has stopped, and then searches the rest
+  // of the `count` tables. Returns the same as Add.
+  [[gnu::noinline]] bool ReadAndContinue(const TablesAsked& asked,
+                                         size_t count) {
+    size_t n = asked.answered;
+    if (Read(*tables_[n], levels_[n], asked.block)) return true;
+    // The other readers were borrowed in the epoch that has just ended.
+    while (++n < count) {
+      readers_[count_] = tables_[n]->Borrow();
+      if (readers_[count_] == nullptr) break;
+      tables_[count_] = tables_[n];
+      levels_[count_++] = levels_[n];
+    }
+    // Ask does not change the elements from `n` on.
+    if (Ask()) return true;
+    for (; n < count; ++n) {
+      if (Read(*tables_[n], levels_[n], std::nullopt)) return true;
+    }
+    return false;
+  }
+
+  // Searches one table outside the epoch, and opens it if necessary. `block` is
+  // the data block that must be read, if that is known. Returns the same as
+  // Add. Requires: no other table is waiting for the search.
+  [[gnu::noinline]] bool Read(const TableFile& table, int level,
+                              const std::optional<BlockHandle>& block) {
     LISSOM_DCHECK(count_ == 0);
-    absl::StatusOr<TablePin> opened =
-        view_.OutsideEpoch([&] { return table.Pin(options_); });
-    if (!opened.ok()) {
-      status_ = std::move(opened).status();
+    PointResult entry;
+    absl::StatusOr<bool> found =
+        view_.OutsideEpoch([&]() -> absl::StatusOr<bool> {
+          LISSOM_ASSIGN_OR_RETURN(const TablePin pin, table.Pin(options_));
+          if (block.has_value())
+            return pin->GetFromBlock(*block, key_, options_, &entry);
+          if constexpr (kRangeDeletes) {
+            SequenceNumber removed_by = 0;
+            LISSOM_RETURN_IF_ERROR(
+                pin->range_deletes().Newest(key_, options_, &removed_by));
+            if (removed_by > 0) removed_by_ = removed_by;
+          }
+          return pin->Get(key_, options_, &entry);
+        });
+    if (found.ok() && !*found) {
+      CountMiss(entry, result_);
       return false;
     }
-    pin_ = *std::move(opened);
-    *reader = pin_.get();
+    Answer(level, std::move(found).status(), entry);
     return true;
   }
 
   ReadView& view_;
-  TablePin pin_;  // The first table to be searched, if it had to be opened.
   const LookupKey& key_;
   const TableReadOptions& options_;
   LookupResult* const result_;
   std::array<const TableReader*, TableReader::kMaxTables> readers_;
+  std::array<const TableFile*, TableReader::kMaxTables> tables_;
   std::array<uint8_t, TableReader::kMaxTables> levels_;
   size_t count_ = 0;
   SequenceNumber removed_by_ = 0;  // A range delete over the key; 0: none yet.
   absl::Status status_;
 };
 
-// A set of requests: bit i stands for request i.
-using Requests = uint32_t;
-static_assert(TableReader::kMaxRequests <= 32);
+using Requests = TableReader::Requests;
 
 // Calls visit(i) for each request of the set.
 template <typename Visit>
@@ -226,16 +271,6 @@ Requests AskMemtable(const Memtable& memtable,
   return answered;
 }
 
-// Takes references to the values that were found in the current epoch.
-void PinValues(std::span<LookupRequest> requests) {
-  for (LookupRequest& request : requests) {
-    LookupResult& result = request.result;
-    if (result.owner != nullptr && !result.pin) {
-      result.pin = Ref<const RefCounted>(result.owner);
-    }
-  }
-}
-
 // Searches of tables that are done together, at most one for each request.
 class TableQuestions {
  public:
@@ -261,25 +296,17 @@ class TableQuestions {
   // Returns the requests that have an answer now; an error is an answer, too.
   Requests Ask(int level) {
     if (count_ == 0) return 0;
-    return all_open_ ? AskOpen(level) : OpenAndAsk(level);
-  }
-  // The requests for which an open table could not be read.
-  Requests unread() const { return unread_; }
-
- private:
-  static constexpr size_t kMax = TableReader::kMaxRequests;
-  using Pins = std::array<absl::StatusOr<TablePin>, kMax>;
-
-  Requests AskOpen(int level) {
-    TableReader::MultiGet(std::span(reads_).first(count_), options_);
-    if (has_range_deletes_) ApplyRangeDeletes();
+    const Searches missing =
+        all_open_ ? TableReader::MultiGetCached(reads()) : All();
+    if (missing != 0 || (has_range_deletes_ && !ApplyCachedRangeDeletes())) {
+      ReadFiles(missing);
+    }
     Requests answered = 0;
     for (size_t n = 0; n < count_; ++n) {
       PointRequest& read = reads_[n];
       LookupRequest& request = batch_[asked_[n]];
       if (!read.status.ok() || read.found) {
         answered |= Requests{1} << asked_[n];
-        if (!read.status.ok()) unread_ |= Requests{1} << asked_[n];
         request.result.found_in = level;
         request.status = read.status.ok() ? Take(read.result, &request.result)
                                           : std::move(read.status);
@@ -289,61 +316,85 @@ class TableQuestions {
       read = {};
     }
     count_ = 0;
+    all_open_ = true;
     return answered;
   }
 
+ private:
+  static constexpr size_t kMax = TableReader::kMaxRequests;
+  using Searches = TableReader::Requests;  // Bit n stands for reads_[n].
+  using Pins = std::array<TablePin, kMax>;
+
+  std::span<PointRequest> reads() { return std::span(reads_).first(count_); }
+  Searches All() const {
+    return static_cast<Searches>((uint64_t{1} << count_) - 1);
+  }
+
   // A range delete that is newer than the entry found is the answer.
-  [[gnu::noinline]] void ApplyRangeDeletes() {
-    for (PointRequest& read : std::span(reads_).first(count_)) {
+  static void ApplyRangeDelete(SequenceNumber newest, PointRequest& read) {
+    if (newest <= (read.found ? read.result.sequence : 0)) return;
+    read.found = true;
+    read.result = {.kind = EntryKind::kDelete, .sequence = newest, .value = {}};
+  }
+
+  // Returns false if a block of range deletes is not in the cache.
+  [[gnu::noinline]] bool ApplyCachedRangeDeletes() {
+    for (PointRequest& read : reads()) {
       if (!read.status.ok()) continue;
       SequenceNumber newest = 0;
-      read.status =
-          read.table->range_deletes().Newest(*read.key, options_, &newest);
-      if (newest <= (read.found ? read.result.sequence : 0)) continue;
-      read.found = true;
-      read.result = {
-          .kind = EntryKind::kDelete, .sequence = newest, .value = {}};
-    }
-  }
-
-  // Not inline, because few lookups need it.
-  [[gnu::noinline]] Requests OpenAndAsk(int level) {
-    PinValues(batch_);  // The epoch ends when tables are opened.
-    Pins pins;
-    view_.OutsideEpoch([&] { return PinAll(pins), 0; });
-    Requests failed = 0;
-    size_t kept = 0;
-    for (size_t n = 0; n < count_; ++n) {
-      const size_t i = asked_[n];
-      const absl::StatusOr<TablePin>& pin = pins[FirstOf(n)];
-      if (!pin.ok()) {
-        batch_[i].status = pin.status();
-        failed |= Requests{1} << i;
-        continue;
+      if (!read.table->range_deletes().NewestIfCached(*read.key, options_,
+                                                      &newest)) {
+        return false;
       }
-      asked_[kept] = static_cast<uint8_t>(i);
-      reads_[kept].key = reads_[n].key;
-      reads_[kept].table = pin->get();
-      ++kept;
+      ApplyRangeDelete(newest, read);
     }
-    for (size_t n = kept; n < count_; ++n) reads_[n] = {};
-    count_ = kept;
-    all_open_ = true;
-    return failed | AskOpen(level);
+    return true;
   }
 
-  // Pins all tables, also those that are open: opening the others might close
-  // them.
-  void PinAll(Pins& pins) const {
-    for (size_t n = 0; n < count_; ++n) {
-      if (FirstOf(n) == n) pins[n] = tables_[n]->Pin(options_);
+  // Finishes the `missing` searches, and applies the range deletes to all
+  // searches, outside the epoch.
+  [[gnu::noinline]] void ReadFiles(Searches missing) {
+    for (LookupRequest& request : batch_) request.result.Pin();
+    for (PointRequest& read : reads()) {
+      if (read.found)
+        read.result.pin = Ref<const RefCounted>(read.result.owner);
     }
+    view_.OutsideEpoch([&] {
+      Pins pins;
+      const Searches pinned =
+          PinTables(has_range_deletes_ ? All() : missing, pins);
+      TableReader::MultiGet(reads(), options_, missing & pinned);
+      for (PointRequest& read : reads()) {
+        if (!has_range_deletes_ || !read.status.ok()) continue;
+        SequenceNumber newest = 0;
+        read.status =
+            read.table->range_deletes().Newest(*read.key, options_, &newest);
+        ApplyRangeDelete(newest, read);
+      }
+      return 0;
+    });
   }
-  // Returns the index of the first search of the same table.
-  size_t FirstOf(size_t n) const {
-    size_t first = 0;
-    while (tables_[first] != tables_[n]) ++first;
-    return first;
+
+  // Pins each table of the searches once, and opens it if necessary. Returns
+  // the searches for which that has succeeded. The others get the error.
+  Searches PinTables(Searches searches, Pins& pins) {
+    Searches pinned = 0;
+    while (searches != 0) {
+      const auto first = static_cast<size_t>(__builtin_ctz(searches));
+      absl::StatusOr<TablePin> pin = tables_[first]->Pin(options_);
+      if (pin.ok()) pins[first] = std::move(*pin);
+      ForEach(searches, [&](size_t n) {
+        if (tables_[n] != tables_[first]) return;
+        searches &= ~(Searches{1} << n);
+        reads_[n].table = pins[first].get();
+        if (pin.ok()) {
+          pinned |= Searches{1} << n;
+        } else {
+          reads_[n].status = pin.status();
+        }
+      });
+    }
+    return pinned;
   }
 
   ReadView& view_;
@@ -354,32 +405,20 @@ class TableQuestions {
   std::array<const TableFile*, kMax> tables_;
   std::array<uint8_t, kMax> asked_;
   size_t count_ = 0;
-  Requests unread_ = 0;
   bool all_open_ = true;
 };
 
-// Returns `status`, unless a table without a descriptor could not get one.
-// Other tables can be closed for it only outside of the epoch.
-absl::Status OrAgain(absl::Status status, Ranges ranges, ReadView& view,
-                     const LookupKey& key, const TableReadOptions& options,
-                     LookupResult* result);
-
-template <Ranges kRanges, bool kIsRepeated = false>
+template <Ranges kRanges>
 [[gnu::always_inline]] inline absl::Status LookupInTables(
     ReadView& read_view, const LookupKey& key, const TableReadOptions& options,
     LookupResult* result) {
   const Version& version = (*read_view).version();
   const Version::Target target = version.TargetOf(key.user_key);
   Candidates<kRanges> candidates(read_view, key, options, result);
-  const auto answer = [&] {
-    if (kIsRepeated || candidates.status().ok()) return candidates.status();
-    return OrAgain(candidates.status(), kRanges, read_view, key, options,
-                   result);
-  };
   const Version::Level& newest = version.level(0);
   for (size_t i = 0; i < newest.size(); ++i) {
     if (version.Covers(0, i, target) && candidates.Add(*newest[i], 0)) {
-      return answer();
+      return candidates.TakeStatus();
     }
   }
   for (uint32_t left = version.used_levels() & ~1u; left != 0;
@@ -387,32 +426,10 @@ template <Ranges kRanges, bool kIsRepeated = false>
     const int level = __builtin_ctz(left);
     const TableFile* const table = version.TableFor(level, target);
     if (table != nullptr && candidates.Add(*table, level)) {
-      return answer();
+      return candidates.TakeStatus();
     }
   }
-  return candidates.Ask() ? answer() : NotFound();
-}
-
-[[gnu::noinline]] absl::Status OrAgain(absl::Status status, Ranges ranges,
-                                       ReadView& view, const LookupKey& key,
-                                       const TableReadOptions& options,
-                                       LookupResult* result) {
-  if (absl::IsNotFound(status) || !LacksResources(status)) return status;
-  // Other threads may take the descriptors that this one has freed.
-  constexpr int kMaxAttempts = 20;
-  int attempts = 0;
-  do {
-    view.OutsideEpoch([&] {
-      if (FoundNoDescriptor(status)) DescriptorAllowance::CloseMany();
-      return 0;
-    });
-    status =
-        ranges == Ranges::kIgnored
-            ? LookupInTables<Ranges::kIgnored, true>(view, key, options, result)
-            : LookupInTables<Ranges::kApplied, true>(view, key, options,
-                                                     result);
-  } while (FoundNoDescriptor(status) && ++attempts < kMaxAttempts);
-  return status;
+  return candidates.Ask() ? candidates.TakeStatus() : NotFound();
 }
 
 [[gnu::noinline]] absl::Status LookupWithRangeDeletes(
@@ -511,13 +528,6 @@ void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
     open &= ~questions.Ask(level);
   }
   ForEach(open, [&](size_t i) { requests[i].status = NotFound(); });
-  ForEach(questions.unread(), [&](size_t i) {
-    PinValues(requests);
-    LookupRequest& it = requests[i];
-    it.status = OrAgain(
-        it.status, ignore_range_deletes ? Ranges::kIgnored : Ranges::kApplied,
-        read_view, it.key, options, &it.result);
-  });
 }
 
 }  // namespace lissom

@@ -18,9 +18,9 @@
 
 namespace lissom {
 
-// The result of a lookup. `value` lives as long as `owner`. `owner` lives as
-// long as the ReadView in which it was found; to keep the value longer, take a
-// Ref to `owner`.
+// The result of a lookup. `value` lives as long as `owner`. `owner` lives
+// until the ReadView in which it was found ends or leaves its epoch. To keep
+// the value longer, take a Ref to `owner`.
 struct LookupResult {
   std::string_view value;
   const RefCounted* owner = nullptr;
@@ -43,12 +43,18 @@ struct LookupResult {
   // The newest version is a put whose value is in a blob file, and `value` is
   // the reference, with the time if it expires. See BlobReader::Resolve.
   bool apart = false;
+
+  // Keeps `owner` alive when the ReadView leaves its epoch. The View keeps its
+  // memtables itself.
+  void Pin() {
+    if (!pin && found_in != kMemtables) pin = Ref<const RefCounted>(owner);
+  }
 };
 
 // Returns OK and sets *result; kNotFound, without a message, if the key does
 // not exist, is deleted, or if result->operand_sequence is set; or the error of
-// a table that could not be read. To open a table, it leaves the epoch of
-// `view`. It allocates nothing if the blocks are cached.
+// a table that could not be read. To open or read a table, it leaves the
+// epoch of `view`. It allocates nothing if the blocks are cached.
 absl::Status PointLookup(ReadView& view, const LookupKey& key,
                          const TableReadOptions& options, LookupResult* result);
 // The same for ReadOptions::ignore_range_deletes.

@@ -184,7 +184,7 @@ void Reader::Settle(absl::Status& status) const {
                                   : deps_.snapshots->eras().Now(key.sequence);
   if (read.snapshot != nullptr || deps_.shown != nullptr ||
       PendingExpiry(*result) > time.time ||
-      (IsCurrent(*view) && LatestSequence() == key.sequence)) {
+      (views_.current()->Equals(*view) && LatestSequence() == key.sequence)) {
     return finish(view, key);
   }
   // The value has expired, but a write may have replaced it in time.
@@ -305,6 +305,10 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
   constexpr size_t kBatch = TableReader::kMaxRequests;
   std::array<LookupRequest, kBatch> requests;
   for (size_t begin = 0; begin < keys.size(); begin += kBatch) {
+    // Even without I/O, many keys would keep the epoch open for a long time.
+    constexpr size_t kKeysPerEpoch = 32 * kBatch;
+    if (begin % kKeysPerEpoch == 0 && begin != 0)
+      view.OutsideEpoch([] { return 0; });
     const size_t count = std::min(kBatch, keys.size() - begin);
     for (size_t i = 0; i < count; ++i) {
       // If a key is too long, look up its first part, which is too long for any

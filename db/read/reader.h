@@ -2,8 +2,9 @@
 // NewIterator and GetSnapshot from the View that its owner publishes.
 //
 // A read takes the View first, then the visible sequence (see view.h). A Get
-// runs inside an epoch, without a lock, a reference count or an allocation. An
-// iterator keeps its View and the owner of the Reader alive.
+// of cached data runs inside an epoch, without a lock, a reference count or an
+// allocation. To read a file, it leaves the epoch and keeps only its View and
+// that table. An iterator keeps its View and the owner of the Reader alive.
 //
 // Expiry: a read judges all values by one time. Its View must have all writes
 // up to this time. Otherwise a value that was replaced before it expired could

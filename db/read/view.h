@@ -14,6 +14,7 @@
 #ifndef LISSOM_DB_READ_VIEW_H_
 #define LISSOM_DB_READ_VIEW_H_
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -51,6 +52,13 @@ class View final : public RefCounted {
     return folds_ != nullptr ? folds_.get() : shared;
   }
 
+  // Has `other` the same memtables and tables?
+  bool Equals(const View& other) const {
+    constexpr auto kGet = &Ref<const Memtable>::get;
+    return version_ == other.version_ &&
+           std::ranges::equal(memtables_, other.memtables_, {}, kGet, kGet);
+  }
+
   // Returns this View or an equal one, whose count other threads seldom change.
   Ref<const View> ForThread() const {
     return copies_.Choose(*this, [this] {
@@ -68,7 +76,7 @@ class View final : public RefCounted {
 using ViewHolder = Published<View>;
 
 // The View that one call reads. It is found inside an epoch, and the call stays
-// in this epoch. Thread-compatible.
+// in this epoch as long as it needs only what is in memory. Thread-compatible.
 class ReadView {
  public:
   explicit ReadView(const ViewHolder& views) : view_(views.current()) {}
@@ -81,13 +89,18 @@ class ReadView {
   void Replace(const View& view) { view_ = &view; }
 
   // Leaves the epoch, calls work(), enters an epoch again, and returns the
-  // result of work(). Use it for work that takes long, or that frees objects,
-  // because objects are not reclaimed while the epoch lasts. The View stays
-  // valid. Other objects that were found without a Ref must not be used
-  // afterwards. This is also true if work() throws.
+  // result of work(). Use it to read files, to call a merge operator, and for
+  // any other work that may take long, because nothing is reclaimed in the
+  // whole process while the epoch lasts. The memtables and the Version stay
+  // valid, but operator* may return an equal View afterwards. Other objects
+  // that were found without a Ref must not be used any more. This is also true
+  // if work() throws.
   template <typename Work>
   auto OutsideEpoch(Work work) {
-    if (!kept_) kept_ = Ref<const View>(view_);
+    if (!kept_) {
+      kept_ = view_->ForThread();
+      view_ = kept_.get();
+    }
     guard_.reset();
     auto result = work();
     guard_.emplace();

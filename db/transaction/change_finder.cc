@@ -6,9 +6,7 @@
 #include <vector>
 
 #include "db/read/view_range_deletes.h"
-#include "util/os/descriptor_retries.h"
 #include "util/status_macros.h"
-#include "util/threads/epoch.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -61,16 +59,9 @@ absl::StatusOr<bool> ChangeFinder::InTable(const TableFile& table,
   LISSOM_RETURN_IF_ERROR(
       reader->range_deletes().Newest(key, options, &removed_by));
   if (removed_by > after_) return true;
-  {
-    const EpochGuard guard;
-    PointResult entry;
-    const absl::StatusOr<bool> found = reader->Get(key, options, &entry);
-    if (found.ok()) return *found && entry.sequence > after_;
-    if (!FoundNoDescriptor(found.status())) return found.status();
-  }
-  // The guard has kept idle tables from being closed. An iterator reads without
-  // one.
-  return InEntries(*reader->NewIterator(options), {key.user_key, key.user_key});
+  PointResult entry;
+  LISSOM_ASSIGN_OR_RETURN(const bool found, reader->Get(key, options, &entry));
+  return found && entry.sequence > after_;
 }
 
 absl::StatusOr<bool> ChangeFinder::HasChanged(const KeyInterval& keys) const {

@@ -14,7 +14,6 @@
 #include "table/key_prefix.h"
 #include "tests/support/test_env.h"
 #include "tests/table/table_testing.h"
-#include "util/threads/epoch.h"
 
 namespace lissom::compression_queue_test {
 namespace {
@@ -43,7 +42,6 @@ class CompressionQueueTest : public testing::Test {
       it->Next();
       ASSERT_TRUE(
           MayHavePrefix(*table, key.user_key.substr(0, kPrefixBytes), {}));
-      const EpochGuard guard;
       PointResult result;
       ASSERT_TRUE(
           table->Get(LookupKey(key.user_key, key.sequence()), {}, &result)

@@ -69,7 +69,6 @@ void ExpectReads(const TableReader& reader,
     keys.emplace_back(e.key.user_key, e.key.view().sequence());
   }
   for (size_t i = 0; i < entries.size(); i += 7) {
-    const EpochGuard guard;
     PointResult result;
     const auto found = reader.Get(keys[i], {}, &result);
     ASSERT_OK(found);
@@ -77,7 +76,6 @@ void ExpectReads(const TableReader& reader,
     ASSERT_EQ(result.value, entries[i].value);
   }
   for (size_t i = 0; i < entries.size(); i += 32) {
-    const EpochGuard guard;
     std::vector<PointRequest> requests;
     for (size_t k = i; k < std::min(i + 32, entries.size()); ++k) {
       requests.push_back({.table = &reader, .key = &keys[k]});

@@ -17,7 +17,6 @@
 #include "tests/support/expect_ok.h"
 #include "tests/table/table_testing.h"
 #include "util/os/manual_clock.h"
-#include "util/threads/epoch.h"
 
 namespace lissom::table_io_test {
 namespace {
@@ -129,7 +128,6 @@ class TableIoTest : public testing::Test {
 
   absl::StatusOr<bool> Get(const TableReader& reader, const std::string& key,
                            const TableReadOptions& options) {
-    const EpochGuard guard;
     const LookupKey lookup(key, kMaxSequence);
     PointResult result;
     return reader.Get(lookup, options, &result);
@@ -413,7 +411,6 @@ TEST_F(TableIoTest, MultiGetReadsMissingBlocksInABatch) {
   std::vector<std::string> texts(20);
   for (int i = 0; i < 20; ++i) texts[i] = Key(i * 1000);
   const std::vector<LookupKey> keys = KeysOf(texts);
-  const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {});
   for (size_t i = 0; i < keys.size(); ++i) {
     ASSERT_OK(requests[i].status);
@@ -435,7 +432,6 @@ TEST_F(TableIoTest, KeysOfOneBlockShareItsRead) {
   const std::vector<LookupKey> keys = KeysOf(texts);
   for (const bool fill_cache : {false, true}) {
     asked_ = {};
-    const EpochGuard guard;
     const auto requests =
         MultiGet({reader.get()}, keys, {.fill_cache = fill_cache});
     for (size_t i = 0; i < keys.size(); ++i) {
@@ -454,7 +450,6 @@ TEST_F(TableIoTest, OtherFilesAreAskedToBeginWhileOneIsRead) {
   std::vector<std::string> texts(10);
   for (int i = 0; i < 10; ++i) texts[i] = Key(i * 90);
   const std::vector<LookupKey> keys = KeysOf(texts);
-  const EpochGuard guard;
   const auto requests = MultiGet({first.get(), second.get()}, keys, {});
   for (const PointRequest& request : requests) EXPECT_TRUE(request.found);
   EXPECT_THAT(asked_.prefetched, IsEmpty());
@@ -468,7 +463,6 @@ TEST_F(TableIoTest, AFailedReadOfABatchConcernsItsKeysAlone) {
   const auto reader = *OpenTable(table_, damaged);
   std::vector<std::string> texts = {Key(0), Key(5000), Key(1)};
   const std::vector<LookupKey> keys = KeysOf(texts);
-  const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {});
   EXPECT_TRUE(absl::IsDataLoss(requests[0].status)) << requests[0].status;
   EXPECT_TRUE(requests[1].found);
@@ -505,7 +499,6 @@ TEST_F(TableIoTest, AShortReadOfABatchConcernsItsKeyAlone) {
   ASSERT_OK(Get(**reader, Key(5000), {}));  // Has its partition loaded.
   std::vector<std::string> texts = {Key(4900), Key(5100)};
   const std::vector<LookupKey> keys = KeysOf(texts);
-  const EpochGuard guard;
   const auto requests = MultiGet({reader->get()}, keys, {});
   EXPECT_TRUE(requests[0].found) << requests[0].status;
   EXPECT_TRUE(absl::IsDataLoss(requests[1].status)) << requests[1].status;
@@ -542,7 +535,6 @@ TEST_F(TableIoTest, FromTheCacheOnlyMultiGetAnswersWhatItCan) {
   asked_ = {};
   std::vector<std::string> texts = {Key(3000), Key(7), Key(19'999)};
   const std::vector<LookupKey> keys = KeysOf(texts);
-  const EpochGuard guard;
   const auto requests = MultiGet({reader.get()}, keys, {.cache_only = true});
   EXPECT_TRUE(absl::IsUnavailable(requests[0].status)) << requests[0].status;
   EXPECT_OK(requests[1].status);

@@ -105,7 +105,6 @@ class Model {
     const LookupKey lookup(key, sequence);
     const size_t i = LowerBound(lookup.seek_key());
     const bool present = i < entries_.size() && entries_[i].key.user_key == key;
-    const EpochGuard guard;
     PointResult result;
     const absl::StatusOr<bool> found = reader.Get(lookup, options, &result);
     ASSERT_OK(found);
@@ -374,7 +373,6 @@ TEST(Table, AbsentKeysCostNoBlockReadButForFilterErrors) {
   const TestTable table = BuildTable(BuilderOptions(), entries);
   std::atomic<int> reads = 0;
   const auto reader = MustOpen(table, NewCache(), &reads);
-  const EpochGuard guard;
   PointResult result;
   for (int i = 0; i < 20'000; ++i) {
     const std::string key = absl::StrCat(1'000'000 + i * 2, "x");
@@ -385,6 +383,34 @@ TEST(Table, AbsentKeysCostNoBlockReadButForFilterErrors) {
   }
   // A hundredth of them passes the filter; each block is read at most once.
   EXPECT_LT(reads, 400);
+}
+
+// Calls TableReader::GetFirst, and reads the blocks that it lacks.
+TablesAsked GetFirst(std::span<const TableReader* const> tables,
+                     const LookupKey& key, PointResult* result) {
+  TablesAsked all;
+  for (; all.answered < tables.size(); ++all.answered) {
+    TablesAsked asked;
+    {
+      const EpochGuard guard;
+      EXPECT_OK(TableReader::GetFirst(tables.subspan(all.answered), key, result,
+                                      &asked));
+      result->pin = Ref<const RefCounted>(result->owner);
+    }
+    all.answered += asked.answered;
+    all.in_vain += asked.in_vain;
+    if (!asked.needs_read) break;
+    const TableReader& table = *tables[all.answered];
+    *result = {};
+    const absl::StatusOr<bool> found =
+        asked.block.has_value()
+            ? table.GetFromBlock(*asked.block, key, {}, result)
+            : table.Get(key, {}, result);
+    EXPECT_OK(found);
+    if (found.value_or(true)) break;
+    if (!result->ruled_out) ++all.in_vain;
+  }
+  return all;
 }
 
 // The small cache keeps evicting partitions, and loads them again elsewhere.
@@ -416,11 +442,9 @@ TEST(Table, GetFirstFindsTheFirstTableThatHasTheKey) {
     for (int i = 0; i < 20'000; ++i) {
       const uint64_t k = random.Uniform(kKeys);
       const std::string key = absl::StrCat("user", 100'000 + k);
-      const EpochGuard guard;
       PointResult result;
-      TablesAsked asked;
-      ASSERT_OK(TableReader::GetFirst(tables, LookupKey(key, kMaxSequence), {},
-                                      &result, &asked));
+      const TablesAsked asked =
+          GetFirst(tables, LookupKey(key, kMaxSequence), &result);
       ASSERT_EQ(asked.answered, first[k]) << key;
       EXPECT_LE(asked.in_vain, asked.answered);
       passed += asked.answered;

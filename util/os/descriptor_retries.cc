@@ -12,6 +12,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/time/time.h"
 #include "lissom/status.h"
+#include "util/check.h"
 #include "util/os/descriptor_allowance.h"
 #include "util/os/forwarding_file_system.h"
 #include "util/threads/epoch.h"
@@ -98,9 +99,9 @@ class DescriptorRetries final : public ForwardingFileSystem {
  private:
   template <typename Call>
   static std::invoke_result_t<Call> Repeat(const Call& call) {
-    // Other threads may take the descriptors that this one has freed. Inside
-    // a guard it can free only those of tables that were closed before.
-    const int max_attempts = EpochGuard::IsActive() ? 2 : 20;
+    LISSOM_DCHECK(!EpochGuard::IsActive());
+    // Other threads may take the descriptors that this one has freed.
+    constexpr int kMaxAttempts = 20;
     if (std::exchange(outer_layer_repeats, true)) return call();
     const absl::Cleanup leave = [] { outer_layer_repeats = false; };
     for (int attempts = 0, pauses = 0;;) {
@@ -112,7 +113,7 @@ class DescriptorRetries final : public ForwardingFileSystem {
         }
         return result;
       }
-      if (attempts + 1 == max_attempts) return result;
+      if (attempts + 1 == kMaxAttempts) return result;
       DescriptorAllowance::CloseMany();
       if (DescriptorAllowance::closings() != closings) {
         ++attempts;

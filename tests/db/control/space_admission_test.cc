@@ -243,8 +243,12 @@ TEST_F(DbSpaceTest, TablesThatOnlyAReadHeldGoSoonAfterIt) {
     int passed = 0;
     SyncPoints::Set("Reader:GotView", [&] {
       if (passed++ > 0) return;
-      ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
-      EXPECT_GT(db_->GetMetrics().obsolete_bytes, 0u);
+      std::thread(
+          [&] {  // This thread is inside an epoch, so it may use no file.
+            ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+            EXPECT_GT(db_->GetMetrics().obsolete_bytes, 0u);
+          })
+          .join();
     });
     EXPECT_EQ(db_->Get("a").value_or("?"), "1");
     SyncPoints::ClearAll();

@@ -45,7 +45,6 @@ class OpenTablesTest : public testing::Test {
   // Reads entry `i` by way of `reader`.
   static void Read(size_t i, const TableReader& reader,
                    const TableReadOptions& options = {}) {
-    const EpochGuard guard;
     const std::string key = Key(i);
     PointResult result;
     const auto found = reader.Get(LookupKey(key, 9), options, &result);
@@ -168,7 +167,6 @@ TEST_F(OpenTablesTest, WhatIsPinnedBeyondTheLimitIsClosedWithItsPin) {
   EXPECT_TRUE(IsOpen(1));
 }
 
-// Nobody should open tables inside a guard; who does is safe.
 TEST_F(OpenTablesTest, WhatAGuardHasFoundStaysReadableUntilItEnds) {
   MakeTables(40, {.tables = 4});
   Use(0);
@@ -176,11 +174,14 @@ TEST_F(OpenTablesTest, WhatAGuardHasFoundStaysReadableUntilItEnds) {
     const EpochGuard guard;
     const TableReader* reader = tables_[0]->Borrow();
     ASSERT_NE(reader, nullptr);
-    for (size_t i = 1; i < tables_.size(); ++i) Use(i);
-    Read(0, *reader);  // ASan watches.
-    // What waits for the guard is no reason to close everything else.
-    EXPECT_LE(files_->most_open(), 4 + 8 + 1);
-    Use(39);
+    std::thread([&] {  // No file may be read inside a guard.
+      for (size_t i = 1; i < tables_.size(); ++i) Use(i);
+      Read(0, *reader);  // ASan watches.
+      // What waits for the guard is no reason to close everything else.
+      EXPECT_LE(files_->most_open(), 4 + 8 + 1);
+      Use(39);
+    })
+        .join();
   }
   Use(1);
   EXPECT_LE(files_->open(), 4);
@@ -320,7 +321,13 @@ TEST_F(OpenTablesTest, ReadersAreSafeWhileTablesAreClosed) {
       const size_t i = random.Uniform(kTables);
       const EpochGuard guard;
       const TableReader* reader = tables_[i]->Borrow();
-      if (reader != nullptr) Read(i, *reader);
+      if (reader == nullptr) continue;
+      const std::string key = Key(i);
+      PointResult result;
+      TablesAsked asked;
+      ASSERT_OK(TableReader::GetFirst({&reader, 1}, LookupKey(key, 9), &result,
+                                      &asked));
+      ASSERT_TRUE(asked.needs_read || result.value == Value(i));
     }
   };
   const auto pin = [&](uint64_t n) {

@@ -348,8 +348,11 @@ class Once {
 TEST(Ingester, AReadWithAnOldViewSeesNoLaterWrite) {
   IngestWorld world;
   const Once once("Reader:GotView", [&] {
-    world.Add("a=1");
-    world.Must(world.db->Merge({}, "a", "2"));
+    std::thread([&] {  // This thread is inside an epoch, so it may use no file.
+      world.Add("a=1");
+      world.Must(world.db->Merge({}, "a", "2"));
+    })
+        .join();
   });
   EXPECT_EQ(world.db->Get("a").value_or("?"), "1+2");
 }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include "gtest/gtest.h"
@@ -19,18 +20,27 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 
 // Runs a function once, at the next reading of the wall clock.
 struct InterruptedClock final : Clock {
   absl::Time Now() override {
-    if (before_now != nullptr) std::exchange(before_now, nullptr)();
+    Interrupt(before_now);
     const absl::Time now = time->Now();
-    if (after_now != nullptr) std::exchange(after_now, nullptr)();
+    Interrupt(after_now);
     return now;
   }
   absl::Duration Monotonic() override { return time->Monotonic(); }
+
+  // A read asks for the time inside its epoch, where its thread may use no
+  // file.
+  static void Interrupt(std::function<void()>& pending) {
+    const std::function<void()> call = std::exchange(pending, nullptr);
+    if (call == nullptr) return;
+    EpochGuard::IsActive() ? std::thread(call).join() : call();
+  }
 
   std::shared_ptr<ManualClock> time;
   std::function<void()> before_now;

@@ -293,10 +293,13 @@ TEST_F(PointLookupTest, WhicheverReadFailsTheAnswerIsAnError) {
       world_.tables().failing().FailAt(n, /*sticky=*/false);
       // Without the cache: every block is read.
       const Ref<const View> view = world_.NewView();
-      ReadView read_view(*view);
-      LookupResult result;
-      const absl::Status status = PointLookup(read_view, LookupKey(key, 9),
-                                              {.fill_cache = false}, &result);
+      absl::Status status;
+      {
+        ReadView read_view(*view);
+        LookupResult result;
+        status = PointLookup(read_view, LookupKey(key, 9),
+                             {.fill_cache = false}, &result);
+      }
       if (!AnyReadFailed()) break;
       EXPECT_EQ(status.code(), absl::StatusCode::kInternal) << status;
       // The failure is not remembered.

@@ -17,7 +17,6 @@
 #include "tests/support/records.h"
 #include "tests/table/table_testing.h"
 #include "util/memory/compression.h"
-#include "util/threads/epoch.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::packed_table_test {
@@ -72,7 +71,6 @@ class PackedTableTest : public testing::Test {
       const InternalKeyView key = entries_[i].key.view();
       ASSERT_TRUE(
           MayHavePrefix(*table_, key.user_key.substr(0, kPrefixBytes), {}));
-      const EpochGuard guard;
       PointResult result;
       ASSERT_TRUE(
           table_
@@ -97,7 +95,6 @@ TEST_F(PackedTableTest, ItsFiltersHaveAllKeysAndFewOthers) {
   int passed = 0;
   for (int i = 0; i < 2000; ++i) {
     const std::string key = std::to_string(100'000 + i) + "absent";
-    const EpochGuard guard;
     PointResult result;
     ASSERT_FALSE(table_->Get(LookupKey(key, 9), {}, &result).value_or(true));
     passed += result.ruled_out ? 0 : 1;
