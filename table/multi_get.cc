@@ -21,14 +21,6 @@ constexpr size_t kMaxWalks = TableReader::kMaxRequests;
 using WalkSet = TableReader::Requests;
 static_assert(kMaxWalks <= 32);
 
-// Calls visit(i) for each request of the set.
-template <typename Visit>
-void ForEachOf(WalkSet set, Visit visit) {
-  for (; set != 0; set &= set - 1) {
-    visit(static_cast<size_t>(__builtin_ctz(set)));
-  }
-}
-
 const IndexedTable& TableOf(const PointRequest& request) {
   return static_cast<const IndexedTable&>(*request.table);
 }
@@ -44,8 +36,9 @@ class MultiWalk {
   }
   MultiWalk(std::span<PointRequest> requests, WalkSet which)
       : requests_(requests), count_(0) {
-    ForEachOf(which,
-              [this](size_t i) { alive_[count_++] = static_cast<uint8_t>(i); });
+    ForEachRequest(which, [this](size_t i) {
+      alive_[count_++] = static_cast<uint8_t>(i);
+    });
   }
 
   IndexedTable::Walk& walk(size_t i) { return walks_[i]; }
@@ -258,7 +251,7 @@ class BlockBatch {
 
 // Lets the results outlive the epoch in which they were found.
 void PinFound(std::span<PointRequest> requests, WalkSet which) {
-  ForEachOf(which, [requests](size_t i) {
+  ForEachRequest(which, [requests](size_t i) {
     PointResult& result = requests[i].result;
     if (requests[i].found) result.pin = Ref<const RefCounted>(result.owner);
   });
@@ -270,7 +263,7 @@ void ReadPartitions(std::span<PointRequest> requests, WalkSet which,
                     const TableReadOptions& options) {
   BlockBatch<IndexBlock> partitions(options);
   std::array<uint32_t, kMaxWalks> places;
-  ForEachOf(which, [&](size_t i) {
+  ForEachRequest(which, [&](size_t i) {
     const IndexedTable& table = TableOf(requests[i]);
     table.fetcher().CountMissingPartition();
     places[i] =
@@ -279,13 +272,13 @@ void ReadPartitions(std::span<PointRequest> requests, WalkSet which,
   });
   partitions.ReadAll();
   WalkSet loaded = 0;
-  ForEachOf(which, [&](size_t i) {
+  ForEachRequest(which, [&](size_t i) {
     requests[i].status = partitions.status(i);
     if (requests[i].status.ok()) loaded |= WalkSet{1} << i;
   });
   const EpochGuard guard;
   MultiWalk walks(requests, loaded);
-  ForEachOf(loaded, [&](size_t i) {
+  ForEachRequest(loaded, [&](size_t i) {
     walks.walk(i).partition_at = places[i];
     walks.walk(i).partition = partitions.block(i).get();
   });
@@ -296,10 +289,10 @@ void ReadPartitions(std::span<PointRequest> requests, WalkSet which,
 void ReadDataBlocks(std::span<PointRequest> requests, WalkSet which,
                     const TableReadOptions& options) {
   BlockBatch<DataBlock> blocks(options);
-  ForEachOf(which,
-            [&](size_t i) { blocks.Add(i, requests[i], *requests[i].block); });
+  ForEachRequest(
+      which, [&](size_t i) { blocks.Add(i, requests[i], *requests[i].block); });
   blocks.ReadAll();
-  ForEachOf(which, [&](size_t i) {
+  ForEachRequest(which, [&](size_t i) {
     PointRequest& request = requests[i];
     const Ref<const DataBlock>& block = blocks.block(i);
     request.status = blocks.status(i);
@@ -314,7 +307,7 @@ void ReadDataBlocks(std::span<PointRequest> requests, WalkSet which,
 // Returns those of the requests that know which data block they need.
 WalkSet WithBlock(std::span<const PointRequest> requests, WalkSet which) {
   WalkSet result = 0;
-  ForEachOf(which, [&](size_t i) {
+  ForEachRequest(which, [&](size_t i) {
     if (requests[i].block.has_value()) result |= WalkSet{1} << i;
   });
   return result;

@@ -238,6 +238,14 @@ class TableReader {
   uint64_t entries() const { return properties().entries; }
 };
 
+// Calls visit(i) for each request of the set.
+template <typename Visit>
+void ForEachRequest(TableReader::Requests set, Visit visit) {
+  for (; set != 0; set &= set - 1) {
+    visit(static_cast<size_t>(__builtin_ctz(set)));
+  }
+}
+
 }  // namespace lissom
 
 #endif  // LISSOM_TABLE_TABLE_READER_H_

@@ -1,5 +1,6 @@
 #include "db/read/blob_reader.h"
 
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -53,6 +54,29 @@ absl::Status BlobReader::Resolve(ReadView& view, LookupResult* result) const {
   result->owner = value;
   result->pin = std::move(read.value);
   return absl::OkStatus();
+}
+
+void BlobReader::Resolve(std::span<LookupRequest> requests,
+                         TableReader::Requests which) const {
+  std::array<BlobRead, TableReader::kMaxRequests> reads;
+  std::array<LookupRequest*, TableReader::kMaxRequests> waiting;
+  size_t count = 0;
+  ForEachRequest(which, [&](size_t i) {
+    if (!requests[i].result.apart) return;
+    waiting[count] = &requests[i];
+    reads[count++].reference = ReferenceOfResult(requests[i].result);
+  });
+  Read(std::span(reads).first(count));
+  for (size_t n = 0; n < count; ++n) {
+    LookupResult& result = waiting[n]->result;
+    result.operand_sequence = 0;
+    result.apart = result.expires = false;
+    waiting[n]->status = std::move(reads[n].status);
+    if (!waiting[n]->status.ok()) continue;
+    result.value = reads[n].value->value();
+    result.owner = reads[n].value.get();
+    result.pin = std::move(reads[n].value);
+  }
 }
 
 absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,

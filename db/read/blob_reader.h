@@ -48,6 +48,11 @@ class BlobReader {
   // Ends a lookup in `view` that has set result->apart: puts the value in place
   // of the reference. Leaves the epoch unless the value is in the cache.
   absl::Status Resolve(ReadView& view, LookupResult* result) const;
+  // Does that for each request in `which` that has set result.apart, and sets
+  // its status. Their reads overlap. Requires: the caller is in no epoch, and
+  // the results are pinned.
+  void Resolve(std::span<LookupRequest> requests,
+               TableReader::Requests which) const;
 
  private:
   friend class ShownBlob;

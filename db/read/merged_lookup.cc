@@ -1,5 +1,6 @@
 #include "db/read/merged_lookup.h"
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -73,15 +74,17 @@ absl::StatusOr<SequenceNumber> NewestRangeDelete(
 // Folds the operands of `key` from the one with the sequence `newest` on.
 absl::StatusOr<Ref<const FoldedValue>> LookupLongChain(
     const View& view, const LookupKey& key, SequenceNumber newest,
-    TableReadOptions options, const MergeOperator* merge_operator,
-    FoldCache* cache, const BlobReader& blobs, bool ignore_range_deletes) {
+    const MergeContext& context) {
+  const BlobReader blobs(view, context.options, context.metrics);
+  FoldCache* cache = context.cache;
+  TableReadOptions options = context.options;
   options.auto_readahead = true;
   std::vector<TablePin> pins;
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<InternalIterator> it,
       NewVersionIterator(view, key.user_key, options, &pins));
   SequenceNumber removed_by = 0;
-  if (!ignore_range_deletes) {
+  if (!context.ignore_range_deletes) {
     LISSOM_ASSIGN_OR_RETURN(removed_by, NewestRangeDelete(view, key, options));
   } else if (ViewRangeDeletes::Exist(view)) {
     cache = nullptr;  // Other reads may have another value.
@@ -91,10 +94,70 @@ absl::StatusOr<Ref<const FoldedValue>> LookupLongChain(
                         .key = key.user_key,
                         .newest = newest,
                         .removed_by = removed_by,
-                        .merge_operator = merge_operator,
+                        .merge_operator = context.merge_operator,
                         .cache = cache},
                        options);
 }
+
+// Collects the operands of one key from a series of lookups, newest first.
+class OperandSearch {
+ public:
+  // `newest` is the result of the lookup of `key`.
+  OperandSearch(const LookupKey& key, const LookupResult& newest,
+                const MergeContext& context)
+      : context_(context),
+        key_(key),
+        newest_(newest.operand_sequence),
+        run_(context.merge_operator) {
+    LISSOM_DCHECK(newest_ != 0);
+  }
+
+  // Takes the operand out of the result of the last lookup, and sets *older to
+  // the key for the next one. Returns false if there is no operand, or if the
+  // chain is long.
+  bool TakeOperand(LookupResult* result, LookupKey* older) {
+    // For operands, a put with expiry is a tombstone (visibility.h).
+    if (std::exchange(result->expires, false)) {
+      result->operand_sequence = 0;
+      result->apart = false;
+    }
+    if (result->operand_sequence == 0 || result->apart || !HasRoom(run_))
+      return false;
+    run_.Add(result->operand_sequence, result->value);
+    older->sequence = std::exchange(result->operand_sequence, 0) - 1;
+    result->owner = nullptr;
+    result->pin.reset();
+    return true;
+  }
+
+  // Sets *result to the value of the key. `last` is the status of the last
+  // lookup. Requires: the caller is in no epoch, and a value that this lookup
+  // has found is pinned, and is not a reference to a blob.
+  absl::Status Fold(const View& view, const absl::Status& last,
+                    LookupResult* result) {
+    if (std::exchange(result->operand_sequence, 0) != 0) {
+      run_.Clear();
+      LISSOM_ASSIGN_OR_RETURN(const Ref<const FoldedValue> folded,
+                              LookupLongChain(view, key_, newest_, context_));
+      SetValue(folded->value(), *folded, result);
+      return absl::OkStatus();
+    }
+    if (!last.ok() && !absl::IsNotFound(last)) return last;
+    std::optional<std::string_view> base;
+    if (last.ok()) base = result->value;
+    LISSOM_ASSIGN_OR_RETURN(std::string value,
+                            run_.FoldOnto(key_.user_key, base));
+    const auto merged = MakeRef<const MergedValue>(std::move(value));
+    SetValue(merged->view(), *merged, result);
+    return absl::OkStatus();
+  }
+
+ private:
+  const MergeContext& context_;
+  const LookupKey key_;
+  const SequenceNumber newest_;
+  OperandRun run_;
+};
 
 }  // namespace
 
@@ -103,45 +166,47 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
                           const MergeOperator* merge_operator,
                           LookupResult* result, FoldCache* cache,
                           MetricsRecorder* metrics, bool ignore_range_deletes) {
-  const SequenceNumber newest = result->operand_sequence;
-  LISSOM_DCHECK(newest != 0);
-  const BlobReader blobs(*view, options, metrics);
-  OperandRun run(merge_operator);
+  const MergeContext context = {options, merge_operator, cache, metrics,
+                                ignore_range_deletes};
+  OperandSearch search(key, *result, context);
   LookupKey older = key;
   absl::Status status;
-  do {
-    run.Add(result->operand_sequence, result->value);
-    older.sequence = std::exchange(result->operand_sequence, 0) - 1;
+  while (search.TakeOperand(result, &older)) {
     status = PointLookup(view, older, options, result, ignore_range_deletes);
-    // For operands, a put with expiry is a tombstone (visibility.h).
-    if (std::exchange(result->expires, false)) {
-      result->operand_sequence = 0;
-      result->apart = false;
-    }
-    if (result->apart) status = blobs.Resolve(view, result);
-  } while (result->operand_sequence != 0 && HasRoom(run));
-  if (std::exchange(result->operand_sequence, 0) != 0) {
-    run.Clear();
-    LISSOM_ASSIGN_OR_RETURN(
-        const Ref<const FoldedValue> folded, view.OutsideEpoch([&] {
-          return LookupLongChain(*view, key, newest, options, merge_operator,
-                                 cache, blobs, ignore_range_deletes);
-        }));
-    SetValue(folded->value(), *folded, result);
-    return absl::OkStatus();
   }
-  if (!status.ok() && !absl::IsNotFound(status)) return status;
-  std::optional<std::string_view> base;
-  if (status.ok()) {
-    base = result->value;
-    if (!result->pin) result->pin = Ref<const RefCounted>(result->owner);
+  if (result->apart)
+    status = BlobReader(*view, options, metrics).Resolve(view, result);
+  if (status.ok()) result->Pin();
+  return view.OutsideEpoch([&] { return search.Fold(*view, status, result); });
+}
+
+void MergedLookups(ReadView& view, std::span<LookupRequest> requests,
+                   TableReader::Requests which, const MergeContext& context) {
+  std::array<std::optional<OperandSearch>, TableReader::kMaxRequests> searches;
+  ForEachRequest(which, [&](size_t i) {
+    searches[i].emplace(requests[i].key, requests[i].result, context);
+  });
+  for (TableReader::Requests open = which; open != 0;) {
+    ForEachRequest(open, [&](size_t i) {
+      if (!searches[i]->TakeOperand(&requests[i].result, &requests[i].key)) {
+        open &= ~(TableReader::Requests{1} << i);
+      }
+    });
+    if (open == 0) break;
+    PointLookups(view, requests, context.options, context.ignore_range_deletes,
+                 open);
   }
-  LISSOM_ASSIGN_OR_RETURN(std::string value, view.OutsideEpoch([&] {
-    return run.FoldOnto(key.user_key, base);
-  }));
-  const auto merged = MakeRef<const MergedValue>(std::move(value));
-  SetValue(merged->view(), *merged, result);
-  return absl::OkStatus();
+  for (LookupRequest& request : requests) request.result.Pin();
+  view.OutsideEpoch([&] {
+    BlobReader(*view, context.options, context.metrics)
+        .Resolve(requests, which);
+    ForEachRequest(which, [&](size_t i) {
+      LookupRequest& request = requests[i];
+      request.status =
+          searches[i]->Fold(*view, request.status, &request.result);
+    });
+    return 0;
+  });
 }
 
 }  // namespace lissom

@@ -5,6 +5,8 @@
 #ifndef LISSOM_DB_READ_MERGED_LOOKUP_H_
 #define LISSOM_DB_READ_MERGED_LOOKUP_H_
 
+#include <span>
+
 #include "absl/status/status.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/read/fold_cache.h"
@@ -27,6 +29,21 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
                           LookupResult* result, FoldCache* cache = nullptr,
                           MetricsRecorder* metrics = nullptr,
                           bool ignore_range_deletes = false);
+
+// The arguments of MergedLookup that are the same for all keys of a call.
+struct MergeContext {
+  const TableReadOptions& options;
+  const MergeOperator* merge_operator = nullptr;
+  FoldCache* cache = nullptr;
+  MetricsRecorder* metrics = nullptr;
+  bool ignore_range_deletes = false;
+};
+
+// Does a MergedLookup for each request in `which`. It looks up the next older
+// version of all keys together, so their reads overlap. It lowers the sequences
+// of their keys.
+void MergedLookups(ReadView& view, std::span<LookupRequest> requests,
+                   TableReader::Requests which, const MergeContext& context);
 
 }  // namespace lissom
 

@@ -227,14 +227,6 @@ class Candidates {
 
 using Requests = TableReader::Requests;
 
-// Calls visit(i) for each request of the set.
-template <typename Visit>
-void ForEach(Requests set, Visit visit) {
-  for (; set != 0; set &= set - 1) {
-    visit(static_cast<size_t>(__builtin_ctz(set)));
-  }
-}
-
 // Returns those of the `open` requests that `memtable` has answered.
 Requests AskMemtable(const Memtable& memtable,
                      std::span<LookupRequest> requests, Requests open) {
@@ -242,18 +234,19 @@ Requests AskMemtable(const Memtable& memtable,
   std::array<const LookupKey*, Memtable::kMaxKeys> keys;
   std::array<uint8_t, Memtable::kMaxKeys> asked;
   size_t count = 0;
-  ForEach(open, [&](size_t i) {
+  ForEachRequest(open, [&](size_t i) {
     asked[count] = static_cast<uint8_t>(i);
     keys[count++] = &requests[i].key;
   });
   std::array<Memtable::Entry, Memtable::kMaxKeys> entries;
   Requests answered = 0;
-  ForEach(memtable.MultiGet(std::span(keys).first(count), entries.data()),
-          [&](size_t n) {
-            LookupRequest& request = requests[asked[n]];
-            request.status = TakeFrom(memtable, entries[n], &request.result);
-            answered |= Requests{1} << asked[n];
-          });
+  ForEachRequest(
+      memtable.MultiGet(std::span(keys).first(count), entries.data()),
+      [&](size_t n) {
+        LookupRequest& request = requests[asked[n]];
+        request.status = TakeFrom(memtable, entries[n], &request.result);
+        answered |= Requests{1} << asked[n];
+      });
   return answered;
 }
 
@@ -262,7 +255,7 @@ Requests AskMemtable(const Memtable& memtable,
                                         std::span<LookupRequest> requests,
                                         Requests open) {
   Requests answered = 0;
-  ForEach(open, [&](size_t i) {
+  ForEachRequest(open, [&](size_t i) {
     Memtable::Entry entry;
     if (!memtable.GetWithoutRangeDeletes(requests[i].key, &entry)) return;
     requests[i].status = TakeFrom(memtable, entry, &requests[i].result);
@@ -383,7 +376,7 @@ class TableQuestions {
       const auto first = static_cast<size_t>(__builtin_ctz(searches));
       absl::StatusOr<TablePin> pin = tables_[first]->Pin(options_);
       if (pin.ok()) pins[first] = std::move(*pin);
-      ForEach(searches, [&](size_t n) {
+      ForEachRequest(searches, [&](size_t n) {
         if (tables_[n] != tables_[first]) return;
         searches &= ~(Searches{1} << n);
         reads_[n].table = pins[first].get();
@@ -492,11 +485,13 @@ BlobReference ReferenceOfResult(const LookupResult& result) {
 }
 
 void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
-                  const TableReadOptions& options, bool ignore_range_deletes) {
+                  const TableReadOptions& options, bool ignore_range_deletes,
+                  Requests which) {
   LISSOM_DCHECK(requests.size() <= TableReader::kMaxRequests);
   const View& view = *read_view;
   // Requests that have no answer yet.
-  auto open = static_cast<Requests>((uint64_t{1} << requests.size()) - 1);
+  Requests open =
+      which & static_cast<Requests>((uint64_t{1} << requests.size()) - 1);
   for (const Ref<const Memtable>& memtable : view.memtables()) {
     if (memtable->empty()) continue;
     // A range delete that comes after this look is too new for the requests.
@@ -506,13 +501,13 @@ void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
   }
   const Version& version = view.version();
   std::array<Version::Target, TableReader::kMaxRequests> targets;
-  ForEach(open, [&](size_t i) {
+  ForEachRequest(open, [&](size_t i) {
     targets[i] = version.TargetOf(requests[i].key.user_key);
   });
   TableQuestions questions(read_view, requests, options, ignore_range_deletes);
   const Version::Level& newest = version.level(0);
   for (size_t n = 0; n < newest.size() && open != 0; ++n) {
-    ForEach(open, [&](size_t i) {
+    ForEachRequest(open, [&](size_t i) {
       if (version.Covers(0, n, targets[i])) questions.Add(*newest[n], i);
     });
     open &= ~questions.Ask(0);
@@ -521,13 +516,13 @@ void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
   // all requests are done together.
   for (int level = 1; level < Version::kLevels && open != 0; ++level) {
     if (version.level(level).empty()) continue;
-    ForEach(open, [&](size_t i) {
+    ForEachRequest(open, [&](size_t i) {
       const TableFile* const table = version.TableFor(level, targets[i]);
       if (table != nullptr) questions.Add(*table, i);
     });
     open &= ~questions.Ask(level);
   }
-  ForEach(open, [&](size_t i) { requests[i].status = NotFound(); });
+  ForEachRequest(open, [&](size_t i) { requests[i].status = NotFound(); });
 }
 
 }  // namespace lissom

@@ -91,12 +91,15 @@ struct LookupRequest {
   absl::Status status = {};  // As returned by PointLookup.
 };
 
-// Does a PointLookup for each request, all in one View. This is much faster
-// than one lookup after the other if the data is not in the processor's cache.
+// Does a PointLookup for each request in `which`, all in one View. This is much
+// faster than one lookup after the other, because the waits for memory and for
+// the disk overlap. The results of all requests stay valid if it leaves the
+// epoch.
 // Requires: at most TableReader::kMaxRequests requests.
 void PointLookups(ReadView& view, std::span<LookupRequest> requests,
                   const TableReadOptions& options,
-                  bool ignore_range_deletes = false);
+                  bool ignore_range_deletes = false,
+                  TableReader::Requests which = ~TableReader::Requests{0});
 
 }  // namespace lissom
 

@@ -280,7 +280,8 @@ absl::Status Reader::MultiGet(const ReadOptions& options,
   MetricsRecorder::Local metrics = deps_.metrics.local();
   metrics.Add(Counter::kMultiGets);
   metrics.Add(Counter::kMultiGetKeys, keys.size());
-  // Merge operands, range deletes and the tails of tables are read singly.
+  // Long chains of operands, range deletes and the tails of tables are read
+  // singly.
   const UnmappedReads unmapped;
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(
@@ -363,47 +364,33 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
     const TableReadOptions& options, const ReadOptions& read,
     MetricsRecorder::Local& metrics) const {
   uint32_t apart = 0;
-  for (uint32_t rest = left; rest != 0; rest &= rest - 1) {
-    const auto i = static_cast<size_t>(__builtin_ctz(rest));
-    if (batch.requests[i].result.apart) {
-      apart |= uint32_t{1} << i;
-    } else {
-      batch.requests[i].result = {};
-    }
+  ForEachRequest(left, [&](size_t i) {
+    batch.requests[i].result.Pin();
+    if (batch.requests[i].result.apart) apart |= uint32_t{1} << i;
+  });
+  if (apart != 0) {
+    view.OutsideEpoch([&] {
+      BlobReader(*view, options, &deps_.metrics).Resolve(batch.requests, apart);
+      return 0;
+    });
   }
-  if (apart != 0) FinishBlobs(view, batch, apart, options, metrics);
-  for (uint32_t merged = left & ~apart; merged != 0; merged &= merged - 1) {
-    const auto i = static_cast<size_t>(__builtin_ctz(merged));
-    batch.statuses[i] = LookupIn(
-        view, batch.requests[i].key, options, read, metrics,
-        [&](const LookupResult& result) { HandOut(result, &batch.values[i]); });
+  if (apart != left) {
+    MergedLookups(view, batch.requests, left & ~apart,
+                  {.options = options,
+                   .merge_operator = deps_.merge_operator.get(),
+                   .cache = (*view).folds(core_->folds.get()),
+                   .metrics = &deps_.metrics,
+                   .ignore_range_deletes = read.ignore_range_deletes});
   }
-}
-
-void Reader::FinishBlobs(ReadView& view, const Batch& batch, uint32_t apart,
-                         const TableReadOptions& options,
-                         MetricsRecorder::Local& metrics) const {
-  std::array<BlobRead, TableReader::kMaxRequests> reads;
-  size_t count = 0;
-  for (uint32_t rest = apart; rest != 0; rest &= rest - 1) {
-    const auto i = static_cast<size_t>(__builtin_ctz(rest));
-    reads[count++].reference = ReferenceOfResult(batch.requests[i].result);
-  }
-  const BlobReader blobs(*view, options, &deps_.metrics);
-  view.OutsideEpoch(
-      [&] { return blobs.Read(std::span(reads).first(count)), 0; });
-  for (size_t n = 0; apart != 0; apart &= apart - 1, ++n) {
-    const auto i = static_cast<size_t>(__builtin_ctz(apart));
+  ForEachRequest(left, [&](size_t i) {
+    LookupRequest& request = batch.requests[i];
     absl::Status& status = batch.statuses[i];
-    status = std::move(reads[n].status);
+    status = std::move(request.status);
     if (closed()) Settle(status);
-    if (status.ok()) {
-      HandOut({.value = reads[n].value->value(), .owner = reads[n].value.get()},
-              &batch.values[i]);
-    }
-    Count(metrics, status, batch.requests[i].result);
-    batch.requests[i].result = {};
-  }
+    if (status.ok()) HandOut(request.result, &batch.values[i]);
+    Count(metrics, status, request.result);
+    request.result = {};
+  });
 }
 
 std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,

@@ -188,10 +188,6 @@ class Reader {
   void FinishBatch(ReadView& view, const Batch& batch, uint32_t left,
                    const TableReadOptions& options, const ReadOptions& read,
                    MetricsRecorder::Local& metrics) const;
-  // Does that for those in blob files. Their reads overlap.
-  void FinishBlobs(ReadView& view, const Batch& batch, uint32_t apart,
-                   const TableReadOptions& options,
-                   MetricsRecorder::Local& metrics) const;
   // Does the work of MultiGet. False: it must begin again.
   absl::StatusOr<bool> LookupAll(const ReadOptions& options,
                                  std::span<const std::string_view> keys,

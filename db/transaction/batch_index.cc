@@ -50,26 +50,21 @@ void CopyValue(std::string_view value, ValueOut out) {
   }
 }
 
-absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
-                        std::string_view key, const KeyChanges& changes,
-                        ValueOut out) {
+// Applies the changes to what the database has for the key. `status` is that of
+// reading `stored`, or kNotFound if the changes do not need it.
+absl::Status ApplyChanges(const Reader& reader, const ReadOptions& options,
+                          std::string_view key, const KeyChanges& changes,
+                          const absl::Status& status, const PinnedValue& stored,
+                          ValueOut out) {
   if (reader.dropped()) return DroppedFamilyError();
+  if (!status.ok() && !absl::IsNotFound(status)) return status;
   LISSOM_ASSIGN_OR_RETURN(const ExpiryTime time, reader.TimeOfRead(options));
-  PinnedValue pinned;
-  KeyChanges::Value stored;
-  if (changes.needs_stored()) {
-    absl::Status status = GetStored(reader, options, key, {.pinned = &pinned});
-    if (status.ok()) {
-      stored = pinned.view();
-    } else if (!absl::IsNotFound(status)) {
-      return status;
-    }
-  }
   std::string folded;
   LISSOM_ASSIGN_OR_RETURN(
       const KeyChanges::Value value,
-      changes.Apply(key, stored, reader.iterator_core().merge_operator.get(),
-                    time, &folded));
+      changes.Apply(
+          key, status.ok() ? KeyChanges::Value(stored.view()) : std::nullopt,
+          reader.iterator_core().merge_operator.get(), time, &folded));
   if (!value.has_value()) return absl::NotFoundError("");
   if (out.string != nullptr || out.pinned != nullptr) CopyValue(*value, out);
   return absl::OkStatus();
@@ -77,29 +72,72 @@ absl::Status GetChanged(const Reader& reader, const ReadOptions& options,
 
 }  // namespace
 
+absl::Status BatchIndex::FindChanges(WriteBatch& batch, const Family& family,
+                                     std::string_view key,
+                                     KeyChanges* changes) {
+  // The read of the database rejects such a key.
+  if (key.size() > WriteBatch::kMaxKeyBytes) return absl::OkStatus();
+  if (batch.Count() <= kMaxScannedChanges &&
+      batch.ByteSize() <= kMaxScannedBytes) {
+    if (BatchAccess::IndexedBytesOf(batch) != bytes_) Clear();
+    return changes->Scan(batch.data(), family.id,
+                         family.reader().iterator_core().order, key);
+  }
+  LISSOM_ASSIGN_OR_RETURN(const ChangeSet* const index, Update(batch, family));
+  if (index != nullptr) {
+    changes->Collect(index->Find(key), index->DeletedAround(key) != nullptr);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status BatchIndex::Get(WriteBatch& batch, const Family& family,
                              const ReadOptions& options, std::string_view key,
                              ValueOut out) {
   LISSOM_RETURN_IF_ERROR(CheckReadable(batch, family));
   const Reader& reader = family.reader();
   KeyChanges changes;
-  if (key.size() > WriteBatch::kMaxKeyBytes) {
-    return GetStored(reader, options, key, out);  // It refuses the key.
+  LISSOM_RETURN_IF_ERROR(FindChanges(batch, family, key, &changes));
+  if (changes.empty()) return GetStored(reader, options, key, out);
+  PinnedValue stored;
+  const absl::Status status =
+      changes.needs_stored()
+          ? GetStored(reader, options, key, {.pinned = &stored})
+          : absl::NotFoundError("");
+  return ApplyChanges(reader, options, key, changes, status, stored, out);
+}
+
+absl::Status BatchIndex::MultiGet(WriteBatch& batch, const Family& family,
+                                  const ReadOptions& options,
+                                  std::span<const std::string_view> keys,
+                                  std::span<PinnedValue> values,
+                                  std::span<absl::Status> statuses) {
+  LISSOM_RETURN_IF_ERROR(CheckReadable(batch, family));
+  const Reader& reader = family.reader();
+  std::vector<KeyChanges> changes(keys.size());
+  std::vector<std::string_view> needed;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    LISSOM_RETURN_IF_ERROR(FindChanges(batch, family, keys[i], &changes[i]));
+    if (changes[i].needs_stored()) needed.push_back(keys[i]);
   }
-  if (batch.Count() <= kMaxScannedChanges &&
-      batch.ByteSize() <= kMaxScannedBytes) {
-    if (BatchAccess::IndexedBytesOf(batch) != bytes_) Clear();
-    LISSOM_RETURN_IF_ERROR(changes.Scan(batch.data(), family.id,
-                                        reader.iterator_core().order, key));
-  } else {
-    LISSOM_ASSIGN_OR_RETURN(const ChangeSet* const index,
-                            Update(batch, family));
-    if (index != nullptr) {
-      changes.Collect(index->Find(key), index->DeletedAround(key) != nullptr);
+  std::vector<PinnedValue> stored(needed.size());
+  std::vector<absl::Status> found(needed.size());
+  LISSOM_RETURN_IF_ERROR(reader.MultiGet(options, needed, stored, found));
+  if (reader.dropped()) return DroppedFamilyError();
+  for (size_t i = 0, n = 0; i < keys.size(); ++i) {
+    PinnedValue value;
+    statuses[i] = absl::NotFoundError("");
+    if (changes[i].needs_stored()) {
+      value = std::move(stored[n]);
+      statuses[i] = std::move(found[n++]);
+    }
+    if (changes[i].empty()) {
+      values[i] = std::move(value);
+    } else {
+      statuses[i] = ApplyChanges(reader, options, keys[i], changes[i],
+                                 statuses[i], value, {.pinned = &values[i]});
     }
   }
-  return changes.empty() ? GetStored(reader, options, key, out)
-                         : GetChanged(reader, options, key, changes, out);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::unique_ptr<Iterator>> BatchIndex::NewIterator(

@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,7 @@
 #include "db/family/family.h"
 #include "db/transaction/change_set.h"
 #include "db/transaction/deleted_runs.h"
+#include "db/transaction/key_changes.h"
 #include "lissom/column_family.h"
 #include "lissom/iterator.h"
 #include "lissom/options.h"
@@ -48,6 +50,14 @@ class BatchIndex {
   absl::Status Get(WriteBatch& batch, const Family& family,
                    const ReadOptions& options, std::string_view key,
                    ValueOut out);
+  // Does a Get for each key. The reads of the database overlap. Returns an
+  // error that concerns all keys, or sets the status of each key. Requires: the
+  // spans have the same length, and the values are empty.
+  absl::Status MultiGet(WriteBatch& batch, const Family& family,
+                        const ReadOptions& options,
+                        std::span<const std::string_view> keys,
+                        std::span<PinnedValue> values,
+                        std::span<absl::Status> statuses);
   absl::StatusOr<std::unique_ptr<Iterator>> NewIterator(
       WriteBatch& batch, DbCore& core, const ReadOptions& options,
       const ColumnFamily& handle);
@@ -84,6 +94,9 @@ class BatchIndex {
     uint32_t family = 0;
   };
 
+  // Sets *changes to what the batch does to the key.
+  absl::Status FindChanges(WriteBatch& batch, const Family& family,
+                           std::string_view key, KeyChanges* changes);
   // Returns the changes of the family. Null: the batch has none.
   absl::StatusOr<const ChangeSet*> Update(WriteBatch& batch,
                                           const Family& family);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <map>
 #include <new>
 #include <optional>
 #include <string>
@@ -24,7 +25,6 @@
 #include "db/write/lock_table.h"
 #include "util/error.h"
 #include "util/guarded.h"
-#include "util/os/unmapped_reads.h"
 #include "util/status_macros.h"
 #include "util/threads/fork.h"
 #include "util/threads/sync_point.h"
@@ -238,6 +238,11 @@ class TransactionImpl final : public Transaction {
   absl::Status Begin();
   absl::Status CheckNotEnded() const;
   // Every call runs through this. It refuses if the transaction is not open.
+  void ReadSeveral(const ReadOptions& options, const Family& family,
+                   std::span<const size_t> places,
+                   std::span<const std::string_view> keys,
+                   std::span<PinnedValue> values,
+                   std::span<absl::Status> statuses);
   absl::Status Run(absl::FunctionRef<absl::Status()> call);
   absl::Status Fail(absl::Status status);
   absl::Status FailIfInvalid();
@@ -517,22 +522,62 @@ void TransactionImpl::MultiGet(const ReadOptions& options,
         values.size() != keys.size() || statuses.size() != keys.size()) {
       return absl::InvalidArgumentError("MultiGet: the spans differ in length");
     }
-    const UnmappedReads unmapped;
+    LISSOM_RETURN_IF_ERROR(CheckReadOptions(options));
     ReadOptions at_once = options;
+    if (!options_.read_latest) at_once.snapshot = snapshot_.get();
     std::unique_ptr<const Snapshot> now;
     if (options_.read_latest && options.snapshot == nullptr) {
       now = core_->reader().GetSnapshot();
       if (now == nullptr) return ClosedError();
       at_once.snapshot = now.get();
     }
+    std::map<uint32_t, std::vector<size_t>> by_family;
     for (size_t i = 0; i < keys.size(); ++i) {
-      statuses[i] = Read(at_once, families.empty() ? nullptr : &families[i],
-                         keys[i], {.pinned = &values[i]}, false);
+      const absl::StatusOr<const Family*> family =
+          Use(families.empty() ? nullptr : &families[i]);
+      statuses[i] = family.status();
+      if (family.ok()) by_family[(*family)->id].push_back(i);
+    }
+    // A key may point into a value, so the values are replaced last.
+    std::vector<PinnedValue> read(keys.size());
+    for (const auto& [id, places] : by_family) {
+      ReadSeveral(
+          at_once,
+          id == 0 ? *families_.default_family : *families_.others.at(id),
+          places, keys, read, statuses);
       LISSOM_SYNC_POINT("Transaction:ReadOneOfSeveral");
     }
+    std::move(read.begin(), read.end(), values.begin());
     return absl::OkStatus();
   });
-  if (!status.ok()) std::fill(statuses.begin(), statuses.end(), status);
+  if (status.ok()) return;
+  std::fill(statuses.begin(), statuses.end(), status);
+  for (PinnedValue& value : values) value.Reset();
+}
+
+// Reads keys[i] into values[i] and statuses[i], for each i in `places`.
+void TransactionImpl::ReadSeveral(const ReadOptions& options,
+                                  const Family& family,
+                                  std::span<const size_t> places,
+                                  std::span<const std::string_view> keys,
+                                  std::span<PinnedValue> values,
+                                  std::span<absl::Status> statuses) {
+  std::vector<std::string_view> its_keys;
+  its_keys.reserve(places.size());
+  for (const size_t i : places) {
+    its_keys.push_back(keys[i]);
+    if (keys[i].size() > WriteBatch::kMaxKeyBytes) continue;  // It is rejected.
+    has_read_ = true;
+    if (options_.track_reads) reads_.Add(family.id, keys[i]);
+  }
+  std::vector<PinnedValue> its_values(places.size());
+  std::vector<absl::Status> its_statuses(places.size());
+  const absl::Status status = index_.MultiGet(batch_, family, options, its_keys,
+                                              its_values, its_statuses);
+  for (size_t n = 0; n < places.size(); ++n) {
+    values[places[n]] = std::move(its_values[n]);
+    statuses[places[n]] = status.ok() ? its_statuses[n] : status;
+  }
 }
 
 std::unique_ptr<Iterator> TransactionImpl::NewIterator(
