@@ -200,7 +200,7 @@ ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
       .snapshots = snapshots_,
       .log = parts_.options.info_log,
       .clock = parts_.options.clock,
-      .delete_obsolete_files = [this] { cleaner_.DeleteObsoleteFiles(); },
+      .delete_obsolete_files = [this] { cleaner_.RequestDeletion(); },
       .metrics = metrics_,
       .tombstones_skipped =
           [this, family](uint64_t memtable_id) {
@@ -417,8 +417,11 @@ absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {
   const CompactionManager::Waiter waiter(compactions_);
   MutexLock lock(state_.mu());
   compactions_.PokeAll();  // A compaction that failed may be due again.
-  const bool is_idle = state_.AwaitUntil(deadline, [this]() LISSOM_DB_LOCKED {
-    return JobsAreIdle(deps_) || state_.closing();
+  // Iterators that end later do not count, or the wait might never end.
+  const uint64_t removals = cleaner_.requests();
+  const bool is_idle = state_.AwaitUntil(deadline, [&]() LISSOM_DB_LOCKED {
+    return (JobsAreIdle(deps_) && cleaner_.served_requests() >= removals) ||
+           state_.closing();
   });
   if (state_.closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(writes_->latched());

@@ -14,9 +14,9 @@
 // the latest the next open removes it. Until then its size counts as used space
 // (unremoved_bytes).
 //
-// Reads may still use a table that an edit has removed. An iterator makes its
-// owner remove the table when it ends. All other reads are short. For them the
-// owner calls TryAgainLater, and another attempt is due after a second:
+// Reads may still use a table that an edit has removed. When an iterator ends,
+// it makes the owner schedule the removal. All other reads are short. For them
+// the owner calls TryAgainLater, and another attempt is due after a second:
 //
 //   TryAgainLater --call_later--> is_due(), on_due --> BeginAttempt
 //

@@ -8,6 +8,7 @@
 #include "db/jobs/compaction_manager.h"
 #include "util/guarded.h"
 #include "util/threads/sync_point.h"
+#include "util/threads/thread_pool.h"
 
 namespace lissom {
 
@@ -49,23 +50,56 @@ FileCleaner::FileCleaner(const DbDeps& deps)
                 .hold = deps_.hold}),
       job_(
           deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
-          deps_.state.cv(), [this] { return remover_.is_due(); },
+          deps_.state.cv(),
+          [this] {
+            deps_.mu.AssertHeld();
+            return served_requests_ != requests_ || remover_.is_due();
+          },
           [this] { RunJob(); }) {}
 
-void FileCleaner::RunJob() {
-  remover_.BeginAttempt();
-  Quietly([this] {  // A compaction may have had no memory for its View.
-    FamilySet::Families families;  // Destroyed without the lock.
+void FileCleaner::RequestDeletion() {
+  try {
     MutexLock lock(deps_.mu);
-    // While Resume runs, the current version may have a table of an active
-    // memtable already.
-    if (!deps_.writes.latched().ok()) return;
-    families =
-        deps_.families.InUse(deps_.versions.FamiliesWithObsoleteTables());
-    for (const auto& family : families) family->keyspace().PublishView();
-  });
-  DeleteObsoleteFiles();
+    ++requests_;
+    job_.Poke();
+  } catch (...) {
+    job_.RunHere();
+  }
+}
+
+void FileCleaner::RunJob() {
+  uint64_t requests;
+  {
+    MutexLock lock(deps_.mu);
+    requests = requests_;
+  }
+  if (remover_.is_due()) {
+    remover_.BeginAttempt();
+    Quietly([this] { PublishViews(); });
+  }
+  // An iterator that ends during the removal must request another run.
+  Quietly([this] { WatchIterators(); });
+  {
+    // Flushes have the same priority, and must not wait for a slow removal.
+    const ThreadPool::Absence absence(TaskQueues::kWaiting);
+    DeleteObsoleteFiles();
+  }
+  {
+    MutexLock lock(deps_.mu);
+    served_requests_ = requests;
+  }
   deps_.compactions.CompactAfterTask();
+}
+
+// A compaction may have had no memory for its View.
+void FileCleaner::PublishViews() {
+  FamilySet::Families families;  // Destroyed without the lock.
+  MutexLock lock(deps_.mu);
+  // While Resume runs, the current version may have a table of an active
+  // memtable already.
+  if (!deps_.writes.latched().ok()) return;
+  families = deps_.families.InUse(deps_.versions.FamiliesWithObsoleteTables());
+  for (const auto& family : families) family->keyspace().PublishView();
 }
 
 FileCleaner::Removal*& FileCleaner::LinkTo(const Removal* removal) {
@@ -106,11 +140,13 @@ void FileCleaner::CountStep() {
   deps_.space.SetStepBytes(step.bytes(/*flush_bytes=*/0));
 }
 
-// Reads may still use tables that an edit has removed. An iterator calls
-// DeleteObsoleteFiles when it ends. For shorter reads a timer does.
-void FileCleaner::PlanNextAttempt() {
+// Reads may still use tables that an edit has removed. This has the iterators
+// of their families call RequestDeletion when they end. Returns false if a
+// family has no iterator: then a shorter read uses the tables, and a timer is
+// needed.
+bool FileCleaner::WatchIterators() {
   const std::set<uint32_t> ids = deps_.versions.FamiliesWithObsoleteTables();
-  if (ids.empty()) return;
+  if (ids.empty()) return true;
   FamilySet::Families families;
   {
     MutexLock lock(deps_.mu);
@@ -121,7 +157,7 @@ void FileCleaner::PlanNextAttempt() {
     family->reader().DeleteAfterIterators();
     if (family->reader().open_iterators() > 0) ++with_iterators;
   }
-  if (with_iterators < ids.size()) remover_.TryAgainLater();
+  return with_iterators == ids.size();
 }
 
 void FileCleaner::DeleteObsoleteFiles() {
@@ -134,7 +170,7 @@ void FileCleaner::DeleteObsoleteFiles() {
     // Frees memory and closes files, so no lock may be held.
     deps_.families.Reclaim();
     has_removed_tables = remover_.RemoveTables();
-    PlanNextAttempt();
+    if (!WatchIterators()) remover_.TryAgainLater();
     remover_.RemoveLogsAndManifests();
     LISSOM_SYNC_POINT("FileCleaner:FilesRemoved");
   });

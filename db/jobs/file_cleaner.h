@@ -1,7 +1,8 @@
 // FileCleaner removes the files that an open database does not need any more,
 // counts the space that is used then, and wakes the puts that wait for space.
-// It is called after each flush and compaction, and at the end of an iterator.
-// If a short read still uses a table then, a job tries again later.
+// It is called after each flush and compaction. If a read still uses a table
+// then, a job tries again: when an iterator ends, or else after a second. So a
+// thread that only reads never waits for the removal of a file.
 //
 // Threads: thread-safe. Files are removed without the database's mutex.
 #ifndef LISSOM_DB_JOBS_FILE_CLEANER_H_
@@ -40,6 +41,13 @@ class FileCleaner {
 
   // Throws no exception. Requires: no lock is held.
   void DeleteObsoleteFiles() LISSOM_DB_UNLOCKED;
+  // Has the job call DeleteObsoleteFiles. Only if the executor rejects the
+  // task, the calling thread does it. Requires: no lock is held.
+  void RequestDeletion() LISSOM_DB_UNLOCKED;
+  // The number of calls of RequestDeletion so far, and how many of them the job
+  // has served.
+  uint64_t requests() const LISSOM_DB_LOCKED { return requests_; }
+  uint64_t served_requests() const LISSOM_DB_LOCKED { return served_requests_; }
   // Waits for the Removals that have begun and those that begin meanwhile, or
   // until the database closes. Later ones, reads and jobs may still hold files.
   void AwaitRemovals() LISSOM_DB_LOCKED;
@@ -57,16 +65,19 @@ class FileCleaner {
 
  private:
   void RunJob();
+  void PublishViews();
   // The pointer to `removal` in the list. Null: the end of the list.
   Removal*& LinkTo(const Removal* removal) LISSOM_DB_LOCKED;
   void CountStep() LISSOM_DB_LOCKED;
-  void PlanNextAttempt();
+  bool WatchIterators();
 
   const DbDeps deps_;
   FileRemover remover_;
   Removal* oldest_removal_ ABSL_GUARDED_BY(db_mutex) = nullptr;
   uint64_t removals_begun_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t deletions_ ABSL_GUARDED_BY(db_mutex) = 0;
+  uint64_t requests_ ABSL_GUARDED_BY(db_mutex) = 0;
+  uint64_t served_requests_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t calls_until_count_ ABSL_GUARDED_BY(db_mutex) = 0;  // Of CountStep.
   BackgroundJob job_;  // For files that a read was still using.
 };

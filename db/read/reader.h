@@ -55,8 +55,8 @@ struct ReaderDeps {  // Everything that reads may touch.
   std::shared_ptr<SnapshotList> snapshots;  // Of the whole database.
   std::shared_ptr<Logger> log;
   std::shared_ptr<Clock> clock;  // For deadlines.
-  // Deletes files that no reader needs any more. May be null. Not called after
-  // Close.
+  // Has the files deleted that no reader needs any more, without waiting for
+  // it. May be null. Not called after Close.
   std::function<void()> delete_obsolete_files;
   // Outlives the Reader and its iterators.
   MetricsRecorder& metrics;

@@ -128,6 +128,7 @@ TEST_F(ForkTest, AnIteratorRemovesNoFilesInAChild) {
             0);
   EXPECT_EQ(tables(), before);
   it.reset();
+  ASSERT_OK(db_->WaitForIdle());
   EXPECT_LT(tables(), before);
 }
 

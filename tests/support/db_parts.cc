@@ -59,7 +59,7 @@ ReaderDeps DbParts::ReadsOf(std::shared_ptr<const TableSource> source,
           .snapshots = snapshots,
           .log = options.info_log,
           .clock = clock,
-          .delete_obsolete_files = [this] { cleaner.DeleteObsoleteFiles(); },
+          .delete_obsolete_files = [this] { cleaner.RequestDeletion(); },
           .metrics = metrics};
 }
 

@@ -170,6 +170,8 @@ TEST_F(DbSpaceTest, APutThatWaitsGoesOnWhenAnIteratorEnds) {
   ASSERT_OK(db_->Flush({.wait = false}));
   bool has_waited = false;
   hooked_->OnNextWait([&](Wait& wait) {
+    // The executor would run the flush first, so this thread removes the files.
+    hooked_->RefuseNext();
     std::thread other([&] { it.reset(); });
     wait.Block();  // Until the other thread signals, or the time is over.
     wait.Unlock();
@@ -182,6 +184,17 @@ TEST_F(DbSpaceTest, APutThatWaitsGoesOnWhenAnIteratorEnds) {
   EXPECT_OK(db_->Put({.timeout = absl::Seconds(10)}, "b", value));
   EXPECT_TRUE(has_waited);
   EXPECT_TRUE(db_->GetMetrics().flush_pending);
+}
+
+TEST_F(DbSpaceTest, APutWaitsForTheRemovalThatAnIteratorHasRequested) {
+  const int count = Fill();
+  ASSERT_OK(db_->Flush());
+  std::unique_ptr<Iterator> it = db_->NewIterator();
+  for (int i = 0; i < count; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_OK(db_->WaitForIdle());
+  it.reset();
+  EXPECT_OK(db_->Put({}, "b", std::string(kLimit / 2, 'v')));
 }
 
 TEST_F(DbSpaceTest, WhatCannotBeRemovedCounts) {

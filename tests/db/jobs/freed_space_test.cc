@@ -12,6 +12,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
 #include "util/threads/sync_point.h"
 
@@ -45,9 +46,12 @@ TEST_F(FreedSpaceTest, CompactRangeReturnsAfterItsInputsAreRemoved) {
 }
 
 #ifdef LISSOM_CHECKS
-// An iterator ends just after the compaction, so its thread removes the input.
+// An iterator ends just after the compaction. The executor rejects its task, so
+// the thread of the iterator removes the input.
 TEST_F(FreedSpaceTest, CompactRangeWaitsForAnotherThreadThatRemovesAnInput) {
-  options_.executor = std::make_shared<SimulatedExecutor>(/*seed=*/1);
+  const auto executor = std::make_shared<HookedExecutor>(
+      std::make_shared<SimulatedExecutor>(/*seed=*/1));
+  options_.executor = executor;
   const auto db = DB::Open(options_, "/db").value();
   ASSERT_OK(db->Put({}, "key", "value"));
   ASSERT_OK(db->CompactRange({}, {}, {}));
@@ -66,6 +70,7 @@ TEST_F(FreedSpaceTest, CompactRangeWaitsForAnotherThreadThatRemovesAnInput) {
   });
   SyncPoints::Set("FileCleaner:FilesRemoved", [&] {
     if (has_input) return;
+    executor->RefuseNext();
     reader = std::thread([&] { iterator.reset(); });
     while (!has_input) std::this_thread::yield();
     // This executor runs a task only while a call waits.
