@@ -1,6 +1,7 @@
 #include "db/bindings.h"
 
 #include <utility>
+#include <vector>
 
 #include "db/db_impl.h"
 #include "db/filename.h"
@@ -50,10 +51,12 @@ absl::StatusOr<std::unique_ptr<DB>> Open(const Options& options,
 
 absl::Status OpenAllTables(DB& db) {
   DbCore& core = *DbAccess::CoreOf(db);
-  for (const std::shared_ptr<Family>& family : core.OtherFamilies()) {
-    LISSOM_RETURN_IF_ERROR(family->reader().OpenAllTables());
-  }
-  return core.reader().OpenAllTables();
+  const std::vector<std::shared_ptr<Family>> families = core.OtherFamilies();
+  std::vector<const Reader*> readers;
+  readers.reserve(families.size() + 1);
+  for (const auto& family : families) readers.push_back(&family->reader());
+  readers.push_back(&core.reader());
+  return Reader::OpenAllTables(readers);
 }
 
 void SetCompressionSteps(DB& db, const ColumnFamily& family,

@@ -19,7 +19,7 @@ lissom_library(util
     os/posix_holes.cc control_groups.cc os/processors.cc os/rate_limiter.cc
     threads/background_thread.cc threads/executor.cc threads/fork.cc threads/on_stop.cc
     os/default_pool.cc threads/pool_executor.cc threads/task_queues.cc threads/thread_pool.cc
-    threads/spin.cc threads/sync_point.cc
+    threads/overlapped_calls.cc threads/spin.cc threads/sync_point.cc
   DEPS lissom_api absl::time absl::strings absl::str_format absl::status absl::statusor absl::cord
     absl::flat_hash_map absl::core_headers lissom::xxhash lissom::zstd Threads::Threads)
 # It includes xxhash.h with other settings than hash.cc does.

@@ -39,6 +39,7 @@
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/threads/mutex.h"
+#include "util/threads/overlapped_calls.h"
 
 namespace lissom {
 namespace {
@@ -334,7 +335,8 @@ class Opener {
               CheckMergeOperator(family, its.merge_operator.get(), path_));
           return OrderOfSavedFamily(options_, path_, family);
         },
-        .families_bytes = CurrentMemtableShare(options_)};
+        .families_bytes = CurrentMemtableShare(options_),
+        .threads = ThreadsForOpen(given_)};
     return Recover(deps);
   }
 
@@ -559,6 +561,10 @@ void FillIn(Options& options) {
                             : WithDescriptorRetries(options.file_system);
   if (options.clock == nullptr) options.clock = Clock::System();
   if (options.random_seed == 0) options.random_seed = SystemSeed();
+}
+
+size_t ThreadsForOpen(const Options& given) {
+  return given.executor == nullptr ? kMaxOverlappedCalls : 1;
 }
 
 void CloseMachineFiles(FileSystem& opened, OpenTables& tables) {

@@ -66,6 +66,10 @@ void CloseMachineFiles(FileSystem& opened, OpenTables& tables);
 // How many tables may be open. Requires: the sizes in `options` are set.
 OpenTableLimits TableLimits(const Options& options);
 
+// How many threads may check and open tables at once. A program that injects an
+// executor decides itself which threads there are, so Open starts none for it.
+size_t ThreadsForOpen(const Options& given);
+
 }  // namespace lissom
 
 #endif  // LISSOM_DB_OPEN_OPEN_H_

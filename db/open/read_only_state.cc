@@ -42,7 +42,7 @@ class Attempt {
     LISSOM_SYNC_POINT("ReadOnly:ManifestRead");
     state_.keeper =
         std::make_shared<TableKeeper>(deps_.open_tables, deps_.limits);
-    LISSOM_RETURN_IF_ERROR(state_.keeper->Keep(Trees()));
+    LISSOM_RETURN_IF_ERROR(state_.keeper->Keep(Trees(), deps_.threads));
     LISSOM_SYNC_POINT("ReadOnly:TablesOpened");
     LISSOM_RETURN_IF_ERROR(FreezeLogs());
     LISSOM_SYNC_POINT("ReadOnly:LogsFrozen");

@@ -39,6 +39,7 @@ struct ReadOnlyDeps {
   size_t open_tables = 4096;
   // See SourcesOfFamilies. An error only makes that family unreadable.
   OrderOfFamily order_of = nullptr;
+  size_t threads = 1;  // How many threads may open the tables at once.
 };
 
 class TableKeeper;  // Both are in table_keeper.h.

@@ -16,6 +16,7 @@
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/overlapped_calls.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -24,16 +25,18 @@ namespace {
 // Checks that every data file of the manifest exists and has the right size.
 absl::Status CheckDataFiles(FileSystem& file_system,
                             const std::string& directory,
-                            const ManifestState& manifest) {
-  for (const DataFile& file : DataFilesOf(manifest.tables)) {
+                            const ManifestState& manifest, size_t threads) {
+  const std::vector<DataFile> files = DataFilesOf(manifest.tables);
+  return CallOverlapped(files.size(), threads, [&](size_t i) -> absl::Status {
+    const DataFile& file = files[i];
     const std::string path = file.PathIn(directory);
     LISSOM_ASSIGN_OR_RETURN(const FileInfo info, file_system.GetFileInfo(path));
     if (info.type == FileInfo::Type::kAbsent) return GoneFileError(path);
     if (info.type != FileInfo::Type::kFile || info.size != file.size) {
       return file.SizeError(path, info.size);
     }
-  }
-  return absl::OkStatus();
+    return absl::OkStatus();
+  });
 }
 
 // The replay flushes memtables when they have this size, even if
@@ -176,7 +179,7 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
       state.sources,
       SourcesOfFamilies(state.manifest, deps.source, deps.order_of));
   LISSOM_RETURN_IF_ERROR(
-      CheckDataFiles(file_system, directory, state.manifest));
+      CheckDataFiles(file_system, directory, state.manifest, deps.threads));
 
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           file_system.ListDirectory(directory));

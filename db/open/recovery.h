@@ -58,6 +58,7 @@ struct RecoveryDeps {
   // If there are several column families, their changes may use this much
   // memory together, and at least write_buffer_size.
   size_t families_bytes = 0;
+  size_t threads = 1;  // How many threads may check the files at once.
 };
 
 struct RecoveredState {

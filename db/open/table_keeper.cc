@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "util/status_macros.h"
+#include "util/threads/overlapped_calls.h"
 
 namespace lissom {
 
@@ -13,29 +14,49 @@ TableKeeper::TableKeeper(size_t max_tables, const OpenTableLimits& limits)
     : max_tables_(static_cast<size_t>(
           std::min<uint64_t>(max_tables, limits.tables - limits.tables / 4))) {}
 
-absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees) const {
+absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees,
+                               size_t threads) const {
+  struct File {
+    const ReadOnlyTree* tree;
+    const TableFile* table;  // Null: it is `blob`.
+    const BlobFile* blob;
+    std::shared_ptr<const KeptVersion::Pin>* pin;
+  };
   std::vector<KeptVersion> kept(trees.size());
-  bool may_open = true;
+  std::vector<File> files;
   for (int level = 0; level < Version::kLevels; ++level) {
     for (size_t i = 0; i < trees.size(); ++i) {
       for (const auto& table : trees[i]->version->level(level)) {
-        LISSOM_ASSIGN_OR_RETURN(
-            kept[i].pins[table->meta().number],
-            PinOf(
-                *trees[i], DataFileOf(table->meta()),
-                [&table] { return table->PinWithDescriptor(); }, &may_open));
+        files.push_back({trees[i], table.get(), nullptr,
+                         &kept[i].pins[table->meta().number]});
       }
     }
   }
   for (size_t i = 0; i < trees.size(); ++i) {
     for (const BlobSet::Entry& blob : trees[i]->version->blobs().files()) {
-      LISSOM_ASSIGN_OR_RETURN(
-          kept[i].pins[blob.number],
-          PinOf(
-              *trees[i], DataFileOf(blob.file->info()),
-              [&blob] { return blob.file->Pin(); }, &may_open));
+      files.push_back(
+          {trees[i], nullptr, blob.file.get(), &kept[i].pins[blob.number]});
     }
+    // The memory of a table is known only when it is open. The tables that are
+    // being opened must fit into the quarter that TakeTicket leaves free.
+    threads = std::min<uint64_t>(
+        threads, trees[i]->source->open_tables->MaxBytes() >> 20);
   }
+  std::atomic<bool> may_open = true;
+  const auto keep = [&](size_t n) -> absl::Status {
+    const File& file = files[n];
+    const bool is_table = file.table != nullptr;
+    const auto open = [&] {
+      return is_table ? file.table->PinWithDescriptor() : file.blob->Pin();
+    };
+    LISSOM_ASSIGN_OR_RETURN(*file.pin,
+                            PinOf(*file.tree,
+                                  is_table ? DataFileOf(file.table->meta())
+                                           : DataFileOf(file.blob->info()),
+                                  open, &may_open));
+    return absl::OkStatus();
+  };
+  LISSOM_RETURN_IF_ERROR(CallOverlapped(files.size(), threads, keep));
   for (size_t i = 0; i < trees.size(); ++i) {
     ReadOnlyTree& tree = *trees[i];
     // If the Version is the same, its owner must not keep the one before it.
@@ -49,27 +70,36 @@ absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees) const {
   return absl::OkStatus();
 }
 
+std::shared_ptr<const void> TableKeeper::TakeTicket(
+    const OpenTables& tables) const {
+  MutexLock lock(mu_);
+  const bool has_room =
+      static_cast<size_t>(ticket_.use_count()) <= max_tables_ &&
+      tables.bytes_with_descriptor() + tables.dictionary_bytes() <=
+          tables.MaxBytes() / 4 * 3 &&
+      !tables.LacksDescriptors(1);
+  return has_room ? ticket_ : nullptr;
+}
+
 absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
     const ReadOnlyTree& tree, const DataFile& file,
-    absl::FunctionRef<absl::StatusOr<TablePin>()> open, bool* may_open) const {
+    absl::FunctionRef<absl::StatusOr<TablePin>()> open,
+    std::atomic<bool>* may_open) const {
   const uint64_t number = file.number;
   const bool is_new = tree.kept == nullptr || !tree.kept->pins.contains(number);
   std::shared_ptr<const KeptVersion::Pin> pin;
   if (!is_new) pin = tree.kept->pins.at(number);
   if (pin != nullptr) return pin;
   const TableSource& source = *tree.source;
-  if (*may_open && static_cast<size_t>(ticket_.use_count()) <= max_tables_ &&
-      source.open_tables->bytes_with_descriptor() +
-              source.open_tables->dictionary_bytes() <=
-          source.open_tables->MaxBytes() / 4 * 3 &&
-      !source.open_tables->LacksDescriptors(1)) {
+  if (const auto ticket =
+          *may_open ? TakeTicket(*source.open_tables) : nullptr) {
     absl::StatusOr<TablePin> opened = open();
     if (absl::IsUnavailable(opened.status())) return opened.status();
     if (absl::IsResourceExhausted(opened.status())) *may_open = false;
     // Other errors of a table are returned by the reads that need it.
     if (!opened.ok()) return pin;
     return std::make_shared<const KeptVersion::Pin>(
-        KeptVersion::Pin{*std::move(opened), ticket_, file.is_blob});
+        KeptVersion::Pin{*std::move(opened), ticket, file.is_blob});
   }
   if (!is_new) return pin;
   const std::string path = file.PathIn(source.directory);

@@ -7,6 +7,7 @@
 #ifndef LISSOM_DB_OPEN_TABLE_KEEPER_H_
 #define LISSOM_DB_OPEN_TABLE_KEEPER_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -19,6 +20,7 @@
 #include "db/data_files/open_tables.h"
 #include "db/open/data_files.h"
 #include "db/open/read_only_state.h"
+#include "util/threads/mutex.h"
 
 namespace lissom {
 
@@ -42,15 +44,21 @@ class TableKeeper {
 
   // Checks that the new files of the trees exist, and opens as many as allowed:
   // upper levels first, blob files last. Sets `kept` of each tree, and makes
-  // its `version` own the pins. The errors say that a file is gone.
-  absl::Status Keep(std::span<ReadOnlyTree* const> trees) const;
+  // its `version` own the pins. The errors say that a file is gone. It uses up
+  // to `threads` threads.
+  absl::Status Keep(std::span<ReadOnlyTree* const> trees,
+                    size_t threads = 1) const;
 
  private:
   absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> PinOf(
       const ReadOnlyTree& tree, const DataFile& file,
-      absl::FunctionRef<absl::StatusOr<TablePin>()> open, bool* may_open) const;
+      absl::FunctionRef<absl::StatusOr<TablePin>()> open,
+      std::atomic<bool>* may_open) const;
+  // Returns a copy of ticket_, or null if no further file may be kept open.
+  std::shared_ptr<const void> TakeTicket(const OpenTables& tables) const;
 
   const size_t max_tables_;
+  mutable Mutex mu_;  // Held while a ticket is taken.
   // Each pin has a copy, so its owners are one more than there are pins.
   const std::shared_ptr<const void> ticket_ = std::make_shared<int>();
 };

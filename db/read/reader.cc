@@ -16,6 +16,7 @@
 #include "util/os/unmapped_reads.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/overlapped_calls.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -468,19 +469,27 @@ absl::Status Reader::VerifyTables(std::set<uint64_t>* gone) const {
   return status;
 }
 
-[[gnu::cold]] absl::Status Reader::OpenAllTables() const {
-  LISSOM_ASSIGN_OR_RETURN(const ReadPoint point, PointOf(nullptr));
-  for (int level = 0; level < Version::kLevels; ++level) {
-    for (const auto& table : point.view->version().level(level)) {
-      absl::Status status = table->Pin().status();
-      if (absl::IsDataLoss(status) &&
-          !RangeDeletesCover(*point.view, point.sequence, table->meta())
-               .value_or(false)) {
-        return status;
+[[gnu::cold]] absl::Status Reader::OpenAllTables(
+    std::span<const Reader* const> readers) {
+  std::vector<ReadPoint> points(readers.size());
+  std::vector<std::pair<const ReadPoint*, const TableFile*>> tables;
+  for (size_t i = 0; i < readers.size(); ++i) {
+    LISSOM_ASSIGN_OR_RETURN(points[i], readers[i]->PointOf(nullptr));
+    for (int level = 0; level < Version::kLevels; ++level) {
+      for (const auto& table : points[i].view->version().level(level)) {
+        tables.emplace_back(&points[i], table.get());
       }
     }
   }
-  return absl::OkStatus();
+  return CallOverlapped(tables.size(), kMaxOverlappedCalls, [&](size_t i) {
+    const auto [point, table] = tables[i];
+    const absl::Status status = table->Pin().status();
+    const bool fails =
+        absl::IsDataLoss(status) &&
+        !RangeDeletesCover(*point->view, point->sequence, table->meta())
+             .value_or(false);
+    return fails ? status : absl::OkStatus();
+  });
 }
 
 void Reader::DeleteAfterIterators() {

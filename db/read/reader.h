@@ -109,9 +109,10 @@ class Reader {
   // Checks the tables for DB::VerifyChecksums. For `gone` see
   // lissom::VerifyTables.
   absl::Status VerifyTables(std::set<uint64_t>* gone = nullptr) const;
-  // Opens each table, and returns the first damage of one that reads need.
-  // Other errors, such as a lack of descriptors, are left to the reads.
-  absl::Status OpenAllTables() const;
+  // Opens each table of the readers, several at a time, and returns the first
+  // corruption of one that reads need. Other errors, such as a lack of file
+  // descriptors, are left to the reads.
+  static absl::Status OpenAllTables(std::span<const Reader* const> readers);
   SequenceNumber LatestSequence() const {
     return deps_.visible.load(std::memory_order_acquire);
   }

@@ -102,17 +102,18 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
       opened.ok() && *opened != nullptr) {
     options.file_system = *std::move(opened);
   }
-  ReadOnlyDeps deps{
-      .file_system = FilesForTables(options, path),
-      .directory = path,
-      .order = KeyOrder(options.comparator),
-      .cache = resources->cache(),
-      .family_caches = resources->families(),
-      .memtable_bytes = *options.write_buffer_size,
-      .limits = TableLimits(options),
-      .order_of = [options, path](const VersionEdit::Family& family) {
-        return OrderOfSavedFamily(options, path, family);
-      }};
+  ReadOnlyDeps deps{.file_system = FilesForTables(options, path),
+                    .directory = path,
+                    .order = KeyOrder(options.comparator),
+                    .cache = resources->cache(),
+                    .family_caches = resources->families(),
+                    .memtable_bytes = *options.write_buffer_size,
+                    .limits = TableLimits(options),
+                    .order_of =
+                        [options, path](const VersionEdit::Family& family) {
+                          return OrderOfSavedFamily(options, path, family);
+                        },
+                    .threads = ThreadsForOpen(given)};
   deps.limits.spares_descriptors = true;
   deps.limits.others_remove_files = true;
   deps.limits.follows_cache = true;
