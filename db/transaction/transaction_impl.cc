@@ -541,10 +541,7 @@ void TransactionImpl::MultiGet(const ReadOptions& options,
     // A key may point into a value, so the values are replaced last.
     std::vector<PinnedValue> read(keys.size());
     for (const auto& [id, places] : by_family) {
-      ReadSeveral(
-          at_once,
-          id == 0 ? *families_.default_family : *families_.others.at(id),
-          places, keys, read, statuses);
+      ReadSeveral(at_once, families_.Of(id), places, keys, read, statuses);
       LISSOM_SYNC_POINT("Transaction:ReadOneOfSeveral");
     }
     std::move(read.begin(), read.end(), values.begin());
