@@ -28,9 +28,13 @@
 
 namespace lissom {
 
+using CheckpointerDeps =
+    DepsOn<part::Owner, part::Options, part::Directory, part::Versions,
+           part::Writes, part::State, part::Families, part::Cleaner>;
+
 class Checkpointer {
  public:
-  explicit Checkpointer(const DbDeps& deps) : deps_(deps) {}
+  explicit Checkpointer(const CheckpointerDeps& deps) : deps_(deps) {}
 
   // Makes a checkpoint of the families with these ids, or of all if there are
   // none. Returns its last sequence. For the errors see DB::CreateCheckpoint.
@@ -73,7 +77,7 @@ class Checkpointer {
   absl::Status CheckpointTables(ManifestState state, std::string options,
                                 const std::string& path);
 
-  const DbDeps deps_;
+  const CheckpointerDeps deps_;
   int changes_waiting_ ABSL_GUARDED_BY(db_mutex) = 0;  // In LeadWithoutPins.
   // Of the checkpoints that wait for a flush.
   std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(db_mutex);

@@ -34,6 +34,11 @@
 
 namespace lissom {
 
+using BackpressureDeps =
+    DepsOn<part::Options, part::Directory, part::Executor, part::Metrics,
+           part::Events, part::Space, part::Writes, part::State, part::Families,
+           part::Cleaner, part::Compactions, part::Flushes, part::Sealer>;
+
 class Backpressure {
  public:
   // Why writes wait, or are slowed down.
@@ -48,7 +53,7 @@ class Backpressure {
     size_t bytes = 0;
   };
 
-  Backpressure(const DbDeps& deps, MemtableBudget& budget)
+  Backpressure(const BackpressureDeps& deps, MemtableBudget& budget)
       : deps_(deps), budget_(budget), space_(deps) {}
 
   SpaceAdmission& space() { return space_; }
@@ -113,7 +118,7 @@ class Backpressure {
   // Tells the listeners if the condition has changed.
   void NoteCondition(StallCondition now, const Stall& stall) LISSOM_DB_LOCKED;
 
-  const DbDeps deps_;
+  const BackpressureDeps deps_;
   MemtableBudget& budget_;
   SpaceAdmission space_;
   // Has level 0 of a column family reached level0_stop_writes_trigger? Relaxed:

@@ -16,13 +16,13 @@ namespace {
 
 // Release 0.4.0 refuses the database until the memtables are flushed, and a new
 // manifest is written.
-bool HasIngestedAmidWrites(const DbDeps& deps) {
+bool HasIngestedAmidWrites(const CloserDeps& deps) {
   return (deps.versions.features() & kIngestedAmidWrites) != 0;
 }
 
 // Only a new manifest can leave a feature out. Most databases with packed
 // values keep them, and must not pay for a new manifest at each close.
-bool MayNameUnusedFeature(const DbDeps& deps) {
+bool MayNameUnusedFeature(const CloserDeps& deps) {
   const Features named = deps.versions.features();
   if ((named & (kIngestedAmidWrites | kTrimmedTables)) != 0) return true;
   return (named & kPackedValues) != 0 &&
@@ -32,7 +32,7 @@ bool MayNameUnusedFeature(const DbDeps& deps) {
 
 }  // namespace
 
-bool JobsAreIdle(const DbDeps& deps) {
+bool JobsAreIdle(const CloserDeps& deps) {
   return deps.sealer.log_job().idle() && deps.flushes.job().idle() &&
          deps.compactions.job().running() == 0 && !deps.compactions.IsPending();
 }

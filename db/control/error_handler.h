@@ -28,9 +28,15 @@
 
 namespace lissom {
 
+using ErrorHandlerDeps =
+    DepsOn<part::Owner, part::Options, part::Directory, part::Versions,
+           part::Metrics, part::Events, part::Logs, part::Writes, part::State,
+           part::Families, part::Cleaner, part::Output, part::Compactions,
+           part::Flushes, part::Sealer>;
+
 class ErrorHandler {
  public:
-  explicit ErrorHandler(const DbDeps& deps) : deps_(deps) {}
+  explicit ErrorHandler(const ErrorHandlerDeps& deps) : deps_(deps) {}
 
   // As WriteOwner::OnLatched: wakes the threads that wait, tells the
   // listeners, and plans to resume if the cause may pass.
@@ -54,7 +60,7 @@ class ErrorHandler {
   void ResumeLater(absl::Duration delay);
   void ResumeByItself();
 
-  const DbDeps deps_;
+  const ErrorHandlerDeps deps_;
   absl::Duration refused_at_ ABSL_GUARDED_BY(db_mutex) = absl::ZeroDuration();
   int resume_failures_ ABSL_GUARDED_BY(db_mutex) = 0;  // In a row.
   // An automatic Resume runs, or a timer for one is set.

@@ -30,9 +30,13 @@
 
 namespace lissom {
 
+using FamilyManagerDeps =
+    DepsOn<part::Owner, part::Options, part::Directory, part::Versions,
+           part::Space, part::Writes, part::State, part::Families>;
+
 class FamilyManager {
  public:
-  explicit FamilyManager(const DbDeps& deps)
+  explicit FamilyManager(const FamilyManagerDeps& deps)
       : deps_(deps), max_total_wal_size_(deps_.options.max_total_wal_size) {}
 
   // Adds the families that the manifest has, by id. Call it once, before the
@@ -66,7 +70,7 @@ class FamilyManager {
   absl::Status InstallFamilies(const VersionEdit& edit,
                                FamilyRegistry::Change change);
 
-  const DbDeps deps_;
+  const FamilyManagerDeps deps_;
   uint64_t max_total_wal_size_ ABSL_GUARDED_BY(db_mutex);
 };
 

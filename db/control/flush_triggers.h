@@ -26,9 +26,13 @@
 
 namespace lissom {
 
+using FlushTriggersDeps =
+    DepsOn<part::Writes, part::Snapshots, part::State, part::Families,
+           part::Compactions, part::Flushes, part::Sealer>;
+
 class FlushTriggers {
  public:
-  FlushTriggers(const DbDeps& deps, WriteController& controller)
+  FlushTriggers(const FlushTriggersDeps& deps, WriteController& controller)
       : deps_(deps), controller_(controller) {}
 
   // As MemtableMemory::Member::FlushSoon.
@@ -56,7 +60,7 @@ class FlushTriggers {
   void FlushRequested();
   void FlushSkippedTombstones(uint32_t family, uint64_t memtable_id);
 
-  const DbDeps deps_;
+  const FlushTriggersDeps deps_;
   WriteController& controller_;
   // The families for MeasureRangeDeletes, and whether its timer is set.
   std::set<uint32_t> unmeasured_ ABSL_GUARDED_BY(db_mutex);

@@ -24,9 +24,13 @@
 
 namespace lissom {
 
+using IdleWatchDeps = DepsOn<part::Options, part::Executor, part::Space,
+                             part::Writes, part::State, part::Families,
+                             part::Compactions, part::Flushes, part::Sealer>;
+
 class IdleWatch {
  public:
-  explicit IdleWatch(const DbDeps& deps) : deps_(deps) {}
+  explicit IdleWatch(const IdleWatchDeps& deps) : deps_(deps) {}
 
   // Sets the timer if it is needed. The executor may throw an exception.
   void Watch() LISSOM_DB_LOCKED;
@@ -36,7 +40,7 @@ class IdleWatch {
   bool FlushMayFreeMuch() LISSOM_DB_LOCKED;
   absl::Status FlushAsLeader();
 
-  const DbDeps deps_;
+  const IdleWatchDeps deps_;
   bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
   // The visible sequence at the last look, and how many looks have found it
   // unchanged.

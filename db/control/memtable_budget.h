@@ -22,11 +22,15 @@
 
 namespace lissom {
 
+using MemtableBudgetDeps =
+    DepsOn<part::Options, part::Executor, part::Memory, part::Writes,
+           part::State, part::Families, part::Flushes>;
+
 class MemtableBudget {
  public:
   static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
 
-  explicit MemtableBudget(const DbDeps& deps)
+  explicit MemtableBudget(const MemtableBudgetDeps& deps)
       : deps_(deps), queue_(deps.flushes.queue()) {}
 
   // As WriteOwner::OnGrowth and OnFamilyGrowth.
@@ -83,7 +87,7 @@ class MemtableBudget {
               size_t active_bytes) const LISSOM_DB_LOCKED;
   void WatchKeptMemory() LISSOM_DB_LOCKED;
 
-  const DbDeps deps_;
+  const MemtableBudgetDeps deps_;
   const FlushQueue& queue_;
   bool seal_largest_ = false;  // Only the leader uses it.
   // The size of all active memtables together at which the largest ones must be

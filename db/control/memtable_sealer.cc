@@ -32,7 +32,7 @@ bool HasFamily(const Keyspaces& keyspaces, uint32_t family) {
 
 }  // namespace
 
-MemtableSealer::MemtableSealer(const DbDeps& deps)
+MemtableSealer::MemtableSealer(const MemtableSealerDeps& deps)
     : deps_(deps),
       memtables_(deps.writes.memtables()),
       log_job_(

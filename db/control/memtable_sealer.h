@@ -28,9 +28,14 @@
 
 namespace lissom {
 
+using MemtableSealerDeps =
+    DepsOn<part::Owner, part::Options, part::Executor, part::Metrics,
+           part::Logs, part::Writes, part::State, part::Families, part::Binding,
+           part::Flushes>;
+
 class MemtableSealer {
  public:
-  explicit MemtableSealer(const DbDeps& deps);
+  explicit MemtableSealer(const MemtableSealerDeps& deps);
 
   // Those with changes in their active memtables.
   Keyspaces ChangedKeyspaces();
@@ -92,7 +97,7 @@ class MemtableSealer {
   void PokeLogJob() LISSOM_DB_LOCKED;
   void RunLogJob();
 
-  const DbDeps deps_;
+  const MemtableSealerDeps deps_;
   ActiveMemtables& memtables_;
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;

@@ -19,10 +19,15 @@
 
 namespace lissom {
 
+using MetricsReporterDeps =
+    DepsOn<part::Options, part::Directory, part::Versions, part::Metrics,
+           part::Events, part::Logs, part::Writes, part::Snapshots, part::State,
+           part::Families, part::Compactions, part::Flushes>;
+
 class MetricsReporter {
  public:
   // `batch_bytes`: as in DbCore.
-  MetricsReporter(const DbDeps& deps, Backpressure& backpressure,
+  MetricsReporter(const MetricsReporterDeps& deps, Backpressure& backpressure,
                   const Submitter& submitter,
                   const std::atomic<uint64_t>& batch_bytes)
       : deps_(deps),
@@ -42,7 +47,7 @@ class MetricsReporter {
  private:
   void AddGauges(Metrics* metrics) LISSOM_DB_LOCKED;
 
-  const DbDeps deps_;
+  const MetricsReporterDeps deps_;
   Backpressure& backpressure_;
   const Submitter& submitter_;
   const std::atomic<uint64_t>& batch_bytes_;

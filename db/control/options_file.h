@@ -35,10 +35,13 @@
 
 namespace lissom {
 
+using OptionsFileDeps =
+    DepsOn<part::Options, part::Directory, part::State, part::Families>;
+
 class OptionsFile {
  public:
   // `options` returns those to save. It is called without the mutex.
-  OptionsFile(const DbDeps& deps, std::function<Options()> options)
+  OptionsFile(const OptionsFileDeps& deps, std::function<Options()> options)
       : deps_(deps),
         files_(*deps.options.file_system),
         options_(std::move(options)) {}
@@ -69,7 +72,7 @@ class OptionsFile {
   absl::Status Replace(bool stays_open);
   bool FileHas(const std::string& text);
 
-  const DbDeps deps_;
+  const OptionsFileDeps deps_;
   FileSystem& files_;
   const std::function<Options()> options_;
   // Null: nothing can be appended. It belongs to the thread that saves.

@@ -32,9 +32,15 @@
 
 namespace lissom {
 
+using SpaceAdmissionDeps =
+    DepsOn<part::Options, part::Directory, part::Metrics, part::Space,
+           part::Writes, part::State, part::Families, part::Cleaner,
+           part::Compactions, part::Flushes, part::Sealer>;
+
 class SpaceAdmission {
  public:
-  explicit SpaceAdmission(const DbDeps& deps) : deps_(deps), allowance_(deps) {}
+  explicit SpaceAdmission(const SpaceAdmissionDeps& deps)
+      : deps_(deps), allowance_(deps) {}
 
   // `batch` is null if the write counts as one of deletes.
   // `bytes`: the size of the whole write. `level0_is_full`: that of some column
@@ -107,7 +113,7 @@ class SpaceAdmission {
     return deps_.space.WantedReserve(deps_.writes.wal_bytes() + bytes);
   }
 
-  const DbDeps deps_;
+  const SpaceAdmissionDeps deps_;
   DiskAllowance allowance_;
   std::atomic<int> writes_waiting_{0};  // Relaxed: it is only a number.
   // The writes that wait for the disk, by size.

@@ -36,7 +36,7 @@ void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
 }
 
 // Only a compaction frees the space of tombstones that are puts.
-[[gnu::noinline]] void ReserveStep(const DbDeps& deps) {
+[[gnu::noinline]] void ReserveStep(const SubmitterDeps& deps) {
   if (deps.space.reserves_step()) return;
   MutexLock lock(deps.mu);
   deps.space.ReserveStep();
@@ -45,7 +45,7 @@ void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
 
 }  // namespace
 
-Submitter::Submitter(const DbDeps& deps, uint64_t database,
+Submitter::Submitter(const SubmitterDeps& deps, uint64_t database,
                      WriteController& controller, FlushTriggers& triggers)
     : deps_(deps),
       database_(database),

@@ -31,6 +31,11 @@
 
 namespace lissom {
 
+using SubmitterDeps =
+    DepsOn<part::Options, part::Versions, part::Memory, part::Metrics,
+           part::Space, part::Writes, part::Snapshots, part::State,
+           part::Families, part::Locks, part::Cleaner, part::Output>;
+
 // How a write, such as the commit of a transaction, differs from a plain one.
 struct CommitTerms {
   const WriteCheck* check = nullptr;  // See WriteRequest. Null: none.
@@ -45,8 +50,8 @@ struct CommitTerms {
 class Submitter {
  public:
   // `database`: DbCore::number.
-  Submitter(const DbDeps& deps, uint64_t database, WriteController& controller,
-            FlushTriggers& triggers);
+  Submitter(const SubmitterDeps& deps, uint64_t database,
+            WriteController& controller, FlushTriggers& triggers);
 
   // As in DbCore.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
@@ -91,7 +96,7 @@ class Submitter {
   absl::Duration ExpireAfterOf(uint32_t family) const;
   bool NeedsExpiry(const WriteBatch& batch) const;
 
-  const DbDeps deps_;
+  const SubmitterDeps deps_;
   const uint64_t database_;
   WriteController& controller_;
   Backpressure& backpressure_;

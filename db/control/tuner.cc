@@ -62,7 +62,8 @@ void UnsetSizes(const ColumnFamilyOptions& sized,
 
 }  // namespace
 
-Tuner::Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given)
+Tuner::Tuner(const TunerDeps& deps, FamilyManager& family_manager,
+             Options given)
     : deps_(deps),
       family_manager_(family_manager),
       given_(std::move(given)),

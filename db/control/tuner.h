@@ -29,12 +29,16 @@
 
 namespace lissom {
 
+using TunerDeps =
+    DepsOn<part::Options, part::Directory, part::Space, part::Writes,
+           part::State, part::Families, part::Cleaner, part::Compactions>;
+
 class Tuner {
  public:
   using Changes = std::map<std::string, std::string>;
 
   // `given`: the options as the user has passed them.
-  Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given);
+  Tuner(const TunerDeps& deps, FamilyManager& family_manager, Options given);
 
   // As in lissom/db.h.
   absl::Status SetOptions(const Family& family, const Changes& changes);
@@ -71,7 +75,7 @@ class Tuner {
   absl::StatusOr<bool> Announce(const std::string& name,
                                 ColumnFamilyOptions sized);
 
-  const DbDeps deps_;
+  const TunerDeps deps_;
   FamilyManager& family_manager_;
   const GivenOptions given_;
   OptionsFile file_;

@@ -20,9 +20,12 @@
 
 namespace lissom {
 
+using WriteControllerDeps =
+    DepsOn<part::Writes, part::State, part::Flushes, part::Sealer>;
+
 class WriteController {
  public:
-  WriteController(const DbDeps& deps, MemtableBudget& budget,
+  WriteController(const WriteControllerDeps& deps, MemtableBudget& budget,
                   Backpressure& backpressure)
       : deps_(deps), budget_(budget), backpressure_(backpressure) {}
 
@@ -63,7 +66,7 @@ class WriteController {
                     absl::FunctionRef<bool()> must_wait,
                     const Keyspaces& sealing);
 
-  const DbDeps deps_;
+  const WriteControllerDeps deps_;
   MemtableBudget& budget_;
   Backpressure& backpressure_;
 };

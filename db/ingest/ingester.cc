@@ -41,7 +41,7 @@ bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
 }
 
 // The expiry of a value that is put now. 0: it has none.
-absl::StatusOr<ExpiryTime> ExpiryOfPuts(const DbDeps& deps,
+absl::StatusOr<ExpiryTime> ExpiryOfPuts(const IngesterDeps& deps,
                                         const IngestPart& part) {
   const absl::Duration after = part.family->keyspace().options().expire_after;
   if (after == absl::ZeroDuration()) return 0;
@@ -92,7 +92,7 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
 // One call of Ingest.
 class Ingestion {
  public:
-  Ingestion(const DbDeps& deps, WriteController& controller,
+  Ingestion(const IngesterDeps& deps, WriteController& controller,
             std::span<IngestPart> parts, const IngestOptions& options)
       : deps_(deps),
         controller_(controller),
@@ -609,7 +609,7 @@ class Ingestion {
             " has expire_after: see IngestOptions::apply_expire_after"));
   }
 
-  const DbDeps& deps_;
+  const IngesterDeps& deps_;
   WriteController& controller_;
   StagedTables staged_;
   const IngestOptions& options_;

@@ -40,9 +40,16 @@
 
 namespace lissom {
 
+using IngesterDeps =
+    DepsOn<part::Owner, part::Options, part::Versions, part::Metrics,
+           part::Events, part::Space, part::Writes, part::Snapshots,
+           part::State, part::Families, part::Locks, part::Cleaner,
+           part::Output, part::Compactions, part::Flushes>;
+
 class Ingester {
  public:
-  Ingester(const DbDeps& deps, const DbCore& core, WriteController& controller)
+  Ingester(const IngesterDeps& deps, const DbCore& core,
+           WriteController& controller)
       : deps_(deps), core_(core), controller_(controller) {}
 
   // As DB::IngestExternalFiles. `uses_write_times`: see IngestPart.
@@ -52,7 +59,7 @@ class Ingester {
       bool uses_write_times = false);
 
  private:
-  const DbDeps deps_;
+  const IngesterDeps deps_;
   const DbCore& core_;
   WriteController& controller_;
 };

@@ -116,7 +116,7 @@ CompactionManager::Waiter::~Waiter() {
   }
 }
 
-CompactionManager::CompactionManager(const DbDeps& deps)
+CompactionManager::CompactionManager(const CompactionManagerDeps& deps)
     : deps_(deps),
       max_parts_(deps_.options.max_subcompactions),
       agenda_(deps_.versions, deps_.families),

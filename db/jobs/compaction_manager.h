@@ -44,6 +44,12 @@
 
 namespace lissom {
 
+using CompactionManagerDeps =
+    DepsOn<part::Owner, part::Options, part::Executor, part::Versions,
+           part::Metrics, part::Events, part::Space, part::Writes,
+           part::Snapshots, part::State, part::Families, part::Cleaner,
+           part::Output, part::Flushes>;
+
 class CompactionManager {
  public:
   // A call has one while it waits for the end of all compactions. Tables of the
@@ -60,7 +66,7 @@ class CompactionManager {
     CompactionManager& manager_;
   };
 
-  explicit CompactionManager(const DbDeps& deps);
+  explicit CompactionManager(const CompactionManagerDeps& deps);
 
   // The tables or the compactions have changed: starts the compactions that are
   // due now. Throws no exception.
@@ -209,7 +215,7 @@ class CompactionManager {
   void ReportCompactionError(const Family& family, const absl::Status& status);
   void RetryCompactionsAt(absl::Duration at);
 
-  const DbDeps deps_;
+  const CompactionManagerDeps deps_;
   // How many steps of compactions were installed. Relaxed: only a number.
   std::atomic<uint64_t> steps_{0};
   // Close runs compactions, and only small ones may continue. Relaxed.

@@ -18,6 +18,11 @@
 
 namespace lissom {
 
+using FileCleanerDeps =
+    DepsOn<part::Owner, part::Options, part::Directory, part::Executor,
+           part::Versions, part::Events, part::Space, part::Logs, part::Writes,
+           part::State, part::Families, part::Binding, part::Compactions>;
+
 class FileCleaner {
  public:
   // While one exists, its thread may hold obsolete files that it will remove.
@@ -37,7 +42,7 @@ class FileCleaner {
     Removal* newer_ = nullptr;
   };
 
-  explicit FileCleaner(const DbDeps& deps);
+  explicit FileCleaner(const FileCleanerDeps& deps);
 
   // Throws no exception. Requires: no lock is held.
   void DeleteObsoleteFiles() LISSOM_DB_UNLOCKED;
@@ -71,7 +76,7 @@ class FileCleaner {
   void CountStep() LISSOM_DB_LOCKED;
   bool WatchIterators();
 
-  const DbDeps deps_;
+  const FileCleanerDeps deps_;
   FileRemover remover_;
   Removal* oldest_removal_ ABSL_GUARDED_BY(db_mutex) = nullptr;
   uint64_t removals_begun_ ABSL_GUARDED_BY(db_mutex) = 0;

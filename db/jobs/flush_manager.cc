@@ -14,7 +14,7 @@
 
 namespace lissom {
 
-FlushManager::FlushManager(const DbDeps& deps)
+FlushManager::FlushManager(const FlushManagerDeps& deps)
     : deps_(deps),
       queue_(deps_.families, {.number = deps_.writes.log_number(),
                               .after = deps_.writes.last_sequence()}),

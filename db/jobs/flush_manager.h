@@ -37,10 +37,16 @@
 
 namespace lissom {
 
+using FlushManagerDeps =
+    DepsOn<part::Owner, part::Options, part::Executor, part::Versions,
+           part::Metrics, part::Events, part::Space, part::Writes,
+           part::Snapshots, part::State, part::Families, part::Cleaner,
+           part::Output, part::Compactions>;
+
 class FlushManager {
  public:
   // Requires: nothing was written yet.
-  explicit FlushManager(const DbDeps& deps);
+  explicit FlushManager(const FlushManagerDeps& deps);
 
   FlushQueue& queue() { return queue_; }
   // As in FlushQueue. Ends Hurry.
@@ -105,7 +111,7 @@ class FlushManager {
   // Makes the names of the tables of `edit` durable.
   absl::Status SyncNames(const VersionEdit& edit);
 
-  const DbDeps deps_;
+  const FlushManagerDeps deps_;
   std::atomic<bool> hurry_{false};  // Relaxed: it guards no data.
   FlushQueue queue_;
   const size_t max_threads_;

@@ -21,9 +21,13 @@
 
 namespace lissom {
 
+using JobOutputDeps =
+    DepsOn<part::Options, part::Directory, part::Versions, part::Metrics,
+           part::Events, part::State, part::Cleaner>;
+
 class JobOutput {
  public:
-  explicit JobOutput(const DbDeps& deps) : deps_(deps) {}
+  explicit JobOutput(const JobOutputDeps& deps) : deps_(deps) {}
 
   // What a job needs to write tables of the family of `source`.
   OutputDeps Outputs(const TableSource& source);
@@ -60,7 +64,7 @@ class JobOutput {
                                      IoContext::Priority priority,
                                      const std::function<bool()>& cancelled);
 
-  const DbDeps deps_;
+  const JobOutputDeps deps_;
   // Each of these failures is reported only once.
   std::atomic<bool> limiter_threw_{false};
   std::atomic<bool> merge_failed_{false};

@@ -98,31 +98,12 @@ DbParts::DbParts(const Options& given)
 }
 
 DbDeps DbParts::SharedDeps() {
-  return {.owner = *this,
-          .options = options,
-          .path = opened.path,
-          .lock = opened.lock,
-          .source = *opened.source,
-          .executor = *executor,
-          .versions = versions,
-          .memory = *writes->memtable()->memory(),
-          .member = *this,
-          .metrics = metrics,
-          .events = events,
-          .reserve = reserve,
-          .space = space,
-          .logs = logs,
-          .writes = *writes,
-          .snapshots = *snapshots,
-          .state = state,
-          .mu = state.mu(),
-          .families = families,
-          .locks = locks,
-          .cleaner = cleaner,
-          .output = output,
-          .compactions = compactions,
-          .flushes = flushes,
-          .sealer = sealer};
+  return DbDeps({*this}, {options}, {opened.path, opened.lock, *opened.source},
+                {*executor, nullptr}, {versions},
+                {*writes->memtable()->memory(), *this}, {metrics}, {events},
+                {space, reserve}, {logs}, {*writes}, {*snapshots},
+                {state, state.mu()}, {families}, {locks}, {}, {cleaner},
+                {output}, {compactions}, {flushes}, {sealer});
 }
 
 DbParts::~DbParts() {
