@@ -60,11 +60,16 @@ FileCleaner::FileCleaner(const FileCleanerDeps& deps)
 void FileCleaner::RequestDeletion() {
   try {
     MutexLock lock(deps_.mu);
-    ++requests_;
-    job_.Poke();
+    // While space is short, the caller's next call may count on these bytes.
+    if (!deps_.space.disk_is_tight() && deps_.writes.latched().ok() &&
+        deps_.state.throttle().pressure(StallCause::kSpaceLimit) == 0) {
+      ++requests_;
+      return job_.Poke();
+    }
   } catch (...) {
-    job_.RunHere();
+    return job_.RunHere();
   }
+  DeleteObsoleteFiles();
 }
 
 void FileCleaner::RunJob() {

@@ -91,15 +91,14 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
   if (!is_new) pin = tree.kept->pins.at(number);
   if (pin != nullptr) return pin;
   const TableSource& source = *tree.source;
-  if (const auto ticket =
-          *may_open ? TakeTicket(*source.open_tables) : nullptr) {
+  if (auto ticket = *may_open ? TakeTicket(*source.open_tables) : nullptr) {
     absl::StatusOr<TablePin> opened = open();
     if (absl::IsUnavailable(opened.status())) return opened.status();
     if (absl::IsResourceExhausted(opened.status())) *may_open = false;
     // Other errors of a table are returned by the reads that need it.
     if (!opened.ok()) return pin;
     return std::make_shared<const KeptVersion::Pin>(
-        KeptVersion::Pin{*std::move(opened), ticket, file.is_blob});
+        KeptVersion::Pin{*std::move(opened), std::move(ticket), file.is_blob});
   }
   if (!is_new) return pin;
   const std::string path = file.PathIn(source.directory);

@@ -1,9 +1,10 @@
 // Executor runs lissom's background work (flushes and compactions). Whenever
 // lissom waits, it also does so through the executor. Inject one to run a
 // database on your own thread pool, or to run a whole database on one thread,
-// in an order that a test chooses. (lissom starts only one thread outside the
-// executor: a block cache of more than 64 MiB has a thread that prepares its
-// huge pages.)
+// in an order that a test chooses. (lissom then starts only one thread outside
+// the executor: a block cache of more than 64 MiB has a thread that prepares
+// its huge pages. With the default executor, Open also uses up to 16
+// short-lived threads to check the SSTables.)
 #ifndef LISSOM_EXECUTOR_H_
 #define LISSOM_EXECUTOR_H_
 

@@ -207,6 +207,18 @@ TEST_F(ForkTest, AChildKeepsWhatIsOnlyRead) {
   EXPECT_TRUE(held.expired());
 }
 
+// A daemon may set up its options before it forks.
+TEST_F(ForkTest, AChildMayUseAPoolThatTheParentHasNotUsed) {
+  Options options = options_;
+  options.executor = Executor::NewThreadPool();
+  EXPECT_EQ(InChild([&] {
+              auto own = DB::Open(options, root_ + "/own");
+              if (!own.ok() || !(*own)->Put({}, "k", "v").ok()) return 1;
+              return (*own)->Flush().ok() && (*own)->Close().ok() ? 0 : 2;
+            }),
+            0);
+}
+
 TEST_F(ForkTest, AChildMayOpenItsOwn) {
   EXPECT_EQ(InChild([&] {
               if (DB::Open(options_, root_ + "/db").ok()) return 1;

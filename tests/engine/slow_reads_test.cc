@@ -361,6 +361,20 @@ TEST_F(SlowRemovals, AnIteratorLeavesThemToAJob) {
   EXPECT_GT(Count(Call::kRemove, [&] { EXPECT_OK(db_->Close()); }), 0);
 }
 
+// The next call may need the space, and may not be allowed to wait.
+TEST_F(SlowRemovals, NearTheSpaceLimitAnIteratorRemovesThemItself) {
+  Reopen();
+  auto it = OldIterator();
+  ASSERT_OK(db_->SetOptions({{"max_space_bytes", "1M"}}));
+  const std::string filler(size_t{64} << 10, 'x');
+  for (int i = 0; i < 100 && db_->GetMetrics().delayed_write_rate == 0; ++i) {
+    db_->Put({}, absl::StrCat("filler", i), filler).IgnoreError();
+    ASSERT_OK(db_->Flush());
+  }
+  ASSERT_GT(db_->GetMetrics().delayed_write_rate, 0u);
+  EXPECT_GT(Count(Call::kRemove, [&] { it.reset(); }), 0);
+}
+
 TEST_F(SlowRemovals, AnIteratorThatEndsDuringTheJobGetsAnotherOne) {
   Reopen();
   auto first = OldIterator();

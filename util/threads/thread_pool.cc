@@ -224,8 +224,11 @@ void ThreadPool::Start(Lane lane) {
     const std::function<void()> serve = [self = shared_from_this(), worker] {
       self->Serve(worker);
     };
-    if (starter_ != nullptr)
+    // A forked child does not have the thread of the starter.
+    if (inherited() && starter_ != nullptr) KeepForever(starter_.release());
+    if (starter_ != nullptr) {
       worker->thread = starter_->Start(kNames[lane], serve);
+    }
     if (!worker->thread.joinable()) {
       starter_.reset();  // If threads are scarce, a worker is more important.
       worker->thread = StartBackgroundThread(kNames[lane], serve);
