@@ -828,16 +828,23 @@ absl::Status CompactionManager::EraseSharedPhrases(
     MutexLock lock(deps_.mu);
     return family.keyspace().version();
   };
+  const auto check_cancelled = [&] {
+    if (options.stop.stop_requested())
+      return absl::CancelledError("the compaction was stopped");
+    MutexLock lock(deps_.mu);
+    return deps_.state.closing() ? ClosedError() : absl::OkStatus();
+  };
   // A compaction that began before the call may copy a dictionary to a table
-  // outside the range that was found. The first round waits for it.
+  // outside the ranges that were found. The first round waits for it.
   for (int round = 0; round < 2; ++round) {
-    const absl::StatusOr<std::optional<ClosedKeyRange>> found =
-        RangeWithPhrasesOf(*current_version(), begin, end);
-    if (!found.ok()) return found.status();
-    const std::optional<ClosedKeyRange>& range = *found;
-    if (!range.has_value()) break;
-    LISSOM_RETURN_IF_ERROR(CompactRange({.stop = options.stop}, family,
-                                        range->first, range->last));
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::vector<ClosedKeyRange> ranges,
+        RangesWithPhrasesOf(*current_version(), begin, end, check_cancelled));
+    if (ranges.empty()) break;
+    for (const ClosedKeyRange& range : ranges) {
+      LISSOM_RETURN_IF_ERROR(CompactRange({.stop = options.stop}, family,
+                                          range.first, range.last));
+    }
   }
   return absl::OkStatus();
 }

@@ -7,6 +7,7 @@
 #include "table/block_fetcher.h"
 #include "table/table_iterator.h"
 #include "util/hash.h"
+#include "util/status_macros.h"
 
 namespace lissom {
 namespace {
@@ -138,33 +139,51 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
   return packing;
 }
 
-absl::StatusOr<std::optional<ClosedKeyRange>> RangeWithPhrasesOf(
+absl::StatusOr<std::vector<ClosedKeyRange>> RangesWithPhrasesOf(
     const Version& version, std::optional<std::string_view> begin,
-    std::optional<std::string_view> end) {
+    std::optional<std::string_view> end,
+    absl::FunctionRef<absl::Status()> check_cancelled) {
   const KeyOrder& order = version.order();
-  const auto is_in_range = [&](const ClosedKeyRange& origin) {
-    return (!begin.has_value() ||
-            order.CompareUser(*begin, origin.first) <= 0) &&
-           (!end.has_value() || order.CompareUser(origin.last, *end) <= 0);
+  const auto is_in_range = [&](std::string_view key) {
+    return (!begin.has_value() || order.CompareUser(*begin, key) <= 0) &&
+           (!end.has_value() || order.CompareUser(key, *end) <= 0);
   };
-  const auto has_origin_in_range = [&](const SharedDictionary& dictionary) {
-    return std::ranges::any_of(dictionary->origins(), is_in_range);
+  // One boundary is enough, because it is a key or the common prefix of two
+  // keys, with a short ending. If it lies outside the range, so does one of
+  // these keys.
+  const auto has_boundary_in_range = [&](const SharedDictionary& dictionary) {
+    return std::ranges::any_of(dictionary->origins(), [&](const auto& origin) {
+      return is_in_range(origin.first) || is_in_range(origin.last);
+    });
   };
-  std::optional<ClosedKeyRange> range;
+  std::vector<ClosedKeyRange> tables;
   for (int level = 0; level < Version::kLevels; ++level) {
     for (const auto& table : version.level(level)) {
       const TableMetadata& meta = table->meta();
       if (!meta.has_value_dictionaries) continue;
+      if (table->Peek() == nullptr) LISSOM_RETURN_IF_ERROR(check_cancelled());
       const absl::StatusOr<TablePin> pin = table->Pin();
       if (absl::IsDataLoss(pin.status())) continue;
       if (!pin.ok()) return pin.status();
       if (std::ranges::any_of(pin->get()->index().fetcher->value_dictionaries(),
-                              has_origin_in_range)) {
-        Include(order, meta.smallest.user_key, meta.largest.user_key, range);
+                              has_boundary_in_range)) {
+        tables.push_back({meta.smallest.user_key, meta.largest.user_key});
       }
     }
   }
-  return range;
+  std::ranges::sort(tables, [&](const auto& a, const auto& b) {
+    return order.CompareUser(a.first, b.first) < 0;
+  });
+  std::vector<ClosedKeyRange> ranges;
+  for (const ClosedKeyRange& next : tables) {
+    if (ranges.empty() ||
+        order.CompareUser(ranges.back().last, next.first) < 0) {
+      ranges.push_back(next);
+    } else if (order.CompareUser(ranges.back().last, next.last) < 0) {
+      ranges.back().last = next.last;
+    }
+  }
+  return ranges;
 }
 
 }  // namespace lissom

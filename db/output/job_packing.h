@@ -7,7 +7,9 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "db/memtable/memtable.h"
 #include "db/output/table_output.h"
@@ -36,13 +38,15 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            const ColumnFamilyOptions& options,
                                            int output_level, CompactionAim aim);
 
-// Returns the range of the tables whose dictionaries may have phrases that only
-// values from `begin` to `end` had (value_dictionary.h), or nullopt if there
-// are none. A bound of nullopt is no limit. It opens each table that has packed
-// values, and skips those that are too corrupt for that.
-absl::StatusOr<std::optional<ClosedKeyRange>> RangeWithPhrasesOf(
+// Returns disjoint ranges that consist of the tables whose dictionaries may
+// have bytes that only keys or values from `begin` to `end` had
+// (value_dictionary.h). A bound of nullopt is no limit. It opens each table
+// that has packed values, and skips those that are too corrupt for that. Before
+// it opens one, it calls `check_cancelled`, and returns its error.
+absl::StatusOr<std::vector<ClosedKeyRange>> RangesWithPhrasesOf(
     const Version& version, std::optional<std::string_view> begin,
-    std::optional<std::string_view> end);
+    std::optional<std::string_view> end,
+    absl::FunctionRef<absl::Status()> check_cancelled);
 
 }  // namespace lissom
 

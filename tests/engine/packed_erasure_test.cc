@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <iterator>
 #include <map>
+#include <memory>
+#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +15,7 @@
 #include "gtest/gtest.h"
 #include "tests/engine/packed_fixture.h"
 #include "tests/support/test_env.h"
+#include "util/os/forwarding_file_system.h"
 
 namespace lissom::packed_erasure_test {
 namespace {
@@ -198,6 +201,80 @@ TEST_F(PackedErasureTest, FollowsADictionaryToTablesOutsideTheRange) {
   Open();
   EraseAndExpectGone(0, kPerFlush, address);
   ExpectContent(*db_);
+}
+
+// The second and the fourth of five customers each contain one boundary of the
+// dictionary's origin.
+TEST_F(PackedErasureTest, ErasesKeysFromTheBoundariesOfOrigins) {
+  constexpr int kOrders = 2 * kAll / 5;
+  for (const int erased : {1, 3}) {
+    const auto address = [](int customer) {
+      return std::to_string(customer) + "-alice@example.com";
+    };
+    Open();
+    for (int flush = 0; flush < 2; ++flush) {
+      for (int i = flush; i < 5 * kOrders; i += 2) {
+        Must(db_->Put({.disable_wal = true},
+                      address(i / kOrders) + "/order/" + Key(i),
+                      RandomRecord(draws_)));
+      }
+      Must(db_->Flush());
+    }
+    Must(Compact());
+    const std::string begin = address(erased);
+    const auto tables_with_address = [&] {
+      return std::ranges::count_if(
+          FilesWith(*disk_, ".sst"), [&](const std::string& path) {
+            return Must(disk_->GetBytes(path)).find(begin) != std::string::npos;
+          });
+    };
+    ASSERT_GT(tables_with_address(), 3);
+    Must(db_->DeleteRange({}, begin, begin + "0"));
+    Must(db_->CompactRange({}, begin, begin + "0"));
+    EXPECT_EQ(tables_with_address(), 0) << begin;
+    EXPECT_EQ(std::ssize(ContentOf(*db_)), 4 * kOrders);
+    db_.reset();
+    options_.file_system = disk_ = std::make_shared<MemoryFileSystem>(
+        MemoryFileSystem::Options{.record_operations = false});
+  }
+}
+
+TEST_F(PackedErasureTest, SkipsACorruptTableBetweenThoseWithTheDictionary) {
+  Open();
+  MakeTable(2 * kKeys, /*kind=*/1);
+  const std::string unrelated = FirstTable();
+  for (const int first : {0, kKeys, 3 * kKeys}) MakeTable(first);
+  ASSERT_EQ(PackedTables(), 4u);
+  const size_t middle = Must(disk_->GetBytes(unrelated)).size() / 2;
+  Must(disk_->FlipBit(unrelated, 8 * middle));
+  Open();
+  Must(db_->CompactRange({}, Key(0), Key(kKeys - 1)));
+  EXPECT_EQ(PackedTables(), 1u);
+  EXPECT_TRUE(absl::IsDataLoss(db_->VerifyChecksums()));
+}
+
+class StopsAtOpen : public ForwardingFileSystem {
+ public:
+  using ForwardingFileSystem::ForwardingFileSystem;
+  absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
+      const std::string& path, const IoContext& context) override {
+    stop.request_stop();
+    return ForwardingFileSystem::OpenForRead(path, context);
+  }
+  std::stop_source stop;
+};
+
+TEST_F(PackedErasureTest, AStopEndsTheSearchForDictionaries) {
+  const auto files = std::make_shared<StopsAtOpen>(disk_);
+  options_.file_system = files;
+  Open();
+  for (const int first : {0, kKeys, 2 * kKeys}) MakeTable(first);
+  Open();
+  files->stop = std::stop_source();
+  const uint64_t before = db_->GetMetrics().table_opens;
+  EXPECT_TRUE(absl::IsCancelled(
+      db_->CompactRange({.stop = files->stop.get_token()}, "x", "y")));
+  EXPECT_EQ(db_->GetMetrics().table_opens, before + 1);
 }
 
 // The first keys of a flush are the first that its table sees.
