@@ -1,5 +1,6 @@
 #include "db/bindings.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,47 @@ absl::StatusOr<ManifestState> CurrentManifestOf(const DB& db) {
     auto state = ReadManifest(*source.file_system, source.directory);
     if (state.ok() || attempt == kAttempts) return state;
   }
+}
+
+// Counts the edits without which later WAL records cannot be replayed:
+// ingestions, and the creations and drops of column families.
+uint64_t ChangesOf(const DbDeps& deps) {
+  const uint64_t created = uint64_t{deps.versions.last_family()} + 1;
+  const uint64_t dropped = created - deps.versions.FamilyCount();
+  return deps.metrics.Sum(Counter::kIngestions) + created + dropped;
+}
+
+// Returns the state of the manifest. If files are held, its logs are frozen.
+absl::StatusOr<ManifestState> StateForCopy(const DB& db, bool only_logs) {
+  if (!HoldsFiles(db)) return CurrentManifestOf(db);
+  const DbDeps& deps = WriterOf(db)->deps();
+  ManifestState state;
+  const absl::Status status = deps.writes.RunExclusive([&] {
+    // After an error the logs get no more records.
+    deps.sealer.FreezeLogs().IgnoreError();
+    state = deps.versions.PinState().state;
+    const FileHold::Listing listed = deps.hold->listing();
+    if (!only_logs && !state.logs.empty()) {
+      deps.hold->set_listing({state.logs.back().number, ChangesOf(deps)});
+    } else if (listed.last_log != 0 && listed.changes != ChangesOf(deps)) {
+      std::erase_if(state.logs, [&](const VersionEdit::LogCreated& log) {
+        return log.number > listed.last_log;
+      });
+      state.min_log_number =
+          std::min(state.min_log_number, listed.last_log + 1);
+    }
+    return absl::OkStatus();
+  });
+  if (!status.ok()) return CurrentManifestOf(db);
+  return state;
+}
+
+NamedFiles LogsIn(const ManifestState& state) {
+  NamedFiles files = {.min_log_number = state.min_log_number};
+  for (const VersionEdit::LogCreated& log : state.logs) {
+    files.logs.push_back(WalFileName("", log.number));
+  }
+  return files;
 }
 
 }  // namespace
@@ -103,17 +145,21 @@ bool HoldsFiles(const DB& db) {
 }
 
 absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db) {
-  LISSOM_ASSIGN_OR_RETURN(const ManifestState state, CurrentManifestOf(db));
-  NamedFiles files = {.manifest = ManifestFileName("", state.manifest_number),
-                      .manifest_bytes = state.manifest_bytes,
-                      .min_log_number = state.min_log_number};
+  LISSOM_ASSIGN_OR_RETURN(const ManifestState state,
+                          StateForCopy(db, /*only_logs=*/false));
+  NamedFiles files = LogsIn(state);
+  files.manifest = ManifestFileName("", state.manifest_number);
+  files.manifest_bytes = state.manifest_bytes;
   for (const DataFile& file : DataFilesOf(state.tables)) {
     files.data_files.push_back(file.PathIn(""));
   }
-  for (const VersionEdit::LogCreated& log : state.logs) {
-    files.logs.push_back(WalFileName("", log.number));
-  }
   return files;
+}
+
+absl::StatusOr<NamedFiles> NamedLogsOf(const DB& db) {
+  LISSOM_ASSIGN_OR_RETURN(const ManifestState state,
+                          StateForCopy(db, /*only_logs=*/true));
+  return LogsIn(state);
 }
 
 void ReleaseEvents(DB& db) {

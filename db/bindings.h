@@ -67,7 +67,12 @@ struct NamedFiles {
   std::vector<std::string> logs = {};        // Oldest first.
   uint64_t min_log_number = 0;  // Logs with lower numbers are obsolete.
 };
+// While files are held, no later write goes to the listed logs, and the call
+// may wait like a write.
 absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db);
+// Sets only `logs` and `min_log_number`. It omits the logs after the last
+// NamedFilesOf of this hold if they may need a later part of the manifest.
+absl::StatusOr<NamedFiles> NamedLogsOf(const DB& db);
 
 // See BindingOptions::holds_events. Throws no exception.
 void ReleaseEvents(DB& db);

@@ -176,6 +176,29 @@ void MemtableSealer::NoteHold() {
   writes.RunExclusive(fix_start).IgnoreError();
 }
 
+absl::Status MemtableSealer::FreezeLogs() {
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  deps_.logs.CancelNext();
+  LISSOM_RETURN_IF_ERROR(
+      deps_.writes.WithoutManifestStalls([this] { return WaitForLogJob({}); }));
+  deps_.logs.TakeNext().reset();
+  frozen_log_ = deps_.writes.log_number();
+  deps_.writes.NeedRoom();
+  return deps_.writes.EndLog();
+}
+
+bool MemtableSealer::IsLogFrozen() const {
+  return frozen_log_ == deps_.writes.log_number() && deps_.hold->is_held();
+}
+
+absl::Status MemtableSealer::LeaveFrozenLog(const WaitLimit& wait_limit) {
+  if (!IsLogFrozen()) return absl::OkStatus();
+  // As for a reused log, this wait must not reject a write.
+  return deps_.writes.ForReusedLog(wait_limit, [this](const WaitLimit& limit) {
+    return SealMemtables({}, /*more=*/false, limit);
+  });
+}
+
 bool MemtableSealer::HasHalfFullMemtable() const {
   return memtables_.Any([](const FamilyMemtable& active) {
     // The second half of a smaller one is full before the job has ended.
@@ -328,8 +351,11 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   // The sequence of a seal says which memtables were sealed together, and which
   // logs they need. So no two seals may have the same one, even if nothing was
   // written between them.
-  if (deps_.writes.last_sequence() == last_seal_) deps_.writes.TakeSequence();
-  last_seal_ = deps_.writes.last_sequence();
+  const bool only_switches = sealing.empty() && IsLogFrozen();
+  if (!only_switches) {
+    if (deps_.writes.last_sequence() == last_seal_) deps_.writes.TakeSequence();
+    last_seal_ = deps_.writes.last_sequence();
+  }
   std::unique_ptr<LogWriter> log;
   if (reuses_log) {
     reused_log_ = deps_.writes.log_number();
@@ -337,7 +363,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
     LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
     LISSOM_ASSIGN_OR_RETURN(log, NextLog(wait_limit));
   }
-  Switch(sealing, more, std::move(log));
+  Switch(sealing, more, only_switches, std::move(log));
   if (!DescriptorAllowance::IsShort() || wait_limit.no_slowdown ||
       wait_limit.deadline != absl::InfiniteDuration()) {
     return absl::OkStatus();
@@ -350,6 +376,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
 }
 
 void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
+                            bool only_switches,
                             std::unique_ptr<LogWriter> log) {
   FlushQueue& queue = deps_.flushes.queue();
   const SequenceNumber last = deps_.writes.last_sequence();
@@ -363,7 +390,8 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
   {
     MutexLock lock(deps_.mu);
     // First, so that the queue has every sealed memtable after an exception.
-    queue.NoteSeal(sealing, {.number = number, .after = last});
+    if (!only_switches)
+      queue.NoteSeal(sealing, {.number = number, .after = last});
     if (seals_default) {
       deps_.families.default_keyspace().Seal(last, memtables_.has_unlogged(),
                                              number, fresh);

@@ -70,6 +70,13 @@ class MemtableSealer {
   // start of a log, so a log continues each manifest that was copied before it.
   // May wait like a write.
   void NoteHold();
+  // Ends the current log and gives up the prepared one. While files are held,
+  // no later batch goes to a log that the manifest names now. The next log is
+  // created only when a write needs it, so an idle database does not change.
+  absl::Status FreezeLogs();
+  bool IsLogFrozen() const;
+  // Switches to a new log if the current one is frozen. Call it before a write.
+  absl::Status LeaveFrozenLog(const WaitLimit& wait_limit);
   // As WriteOwner::BeginMemtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 
@@ -87,8 +94,9 @@ class MemtableSealer {
   bool RequestNextLog();
   absl::Status TrySealMemtables(Keyspaces sealing, bool more,
                                 const WaitLimit& wait_limit);
-  // `log` is the next one. Null: the current one is reused.
-  void Switch(const Keyspaces& sealing, bool more,
+  // `log` is the next one. Null: the current one is reused. `only_switches`:
+  // nothing is sealed, and no flush follows.
+  void Switch(const Keyspaces& sealing, bool more, bool only_switches,
               std::unique_ptr<LogWriter> log);
   // A registered log for the next memtable. Latches a failure to create it.
   absl::StatusOr<std::unique_ptr<LogWriter>> NextLog(
@@ -102,6 +110,7 @@ class MemtableSealer {
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;
   uint64_t reused_log_ = 0;    // The last one that a seal has reused.
+  uint64_t frozen_log_ = 0;    // The last one that FreezeLogs has ended.
   uint64_t followed_log_ = 0;  // The last one whose successor was asked for.
   absl::Status job_failure_ ABSL_GUARDED_BY(db_mutex);  // For PrepareLog.
   BackgroundJob log_job_;

@@ -414,7 +414,8 @@ VersionEdit VersionSet::Rep::SnapshotAfter(const Step& step) {
 absl::Status VersionSet::Rep::Write(Step& step) {
   const bool needs_proof = std::exchange(step.edit.needs_proof, false);
   last_edit_had_time = step.edit.expired_time != 0;
-  if (manifest->size() > roll_bytes) {
+  if (manifest->size() > roll_bytes &&
+      (deps.keeps_manifest == nullptr || !deps.keeps_manifest())) {
     const uint64_t fresh_bytes = SnapshotAfter(step).Encode().size();
     if (manifest->size() > 2 * fresh_bytes) return Roll(step);
     // Measuring takes time for the whole state, so it must not happen again

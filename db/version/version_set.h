@@ -42,6 +42,8 @@ class VersionSet {
     // When the manifest is larger than this, and more than twice as large as a
     // new one would be, a new manifest is written.
     uint64_t manifest_roll_bytes = uint64_t{4} << 20;
+    // While this returns true, only Resume writes a new manifest. May be null.
+    std::function<bool()> keeps_manifest = nullptr;
   };
 
   // Creates a VersionSet with `state` and then `edit`. Writes a new manifest

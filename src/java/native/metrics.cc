@@ -80,8 +80,8 @@ Fields DescribeFiles(rocksdb_t* database, bool flushes) {
   const bindings::NamedFiles named =
       c::Check(bindings::NamedFilesOf(*database->db));
   std::vector<std::string> names = {"/CURRENT", named.manifest};
-  // The newest log comes first. If a copy of it has any write, the older logs
-  // were complete by then, so a copy in this order has no gap.
+  // Without a hold the logs may grow. If a copy of the newest has any write,
+  // the older ones were complete by then, so a copy in this order has no gap.
   names.insert(names.end(), named.logs.rbegin(), named.logs.rend());
   names.insert(names.end(), named.data_files.begin(), named.data_files.end());
   constexpr const char* kSavedOptions = "/rocksdb-options";
@@ -97,7 +97,7 @@ Fields DescribeFiles(rocksdb_t* database, bool flushes) {
 // kept.
 Fields DescribeLogs(rocksdb_t* database) {
   const bindings::NamedFiles named =
-      c::Check(bindings::NamedFilesOf(*database->db));
+      c::Check(bindings::NamedLogsOf(*database->db));
   FileSystem& files = *database->files;
   Fields fields;
   for (const auto& name : c::Check(files.ListDirectory(database->path))) {

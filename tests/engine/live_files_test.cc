@@ -1,0 +1,208 @@
+// A copy of the files that were listed during a hold must open, whatever the
+// database does between the listing and the copy.
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "db/bindings.h"
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "lissom/sst_file.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
+#include "lissom/update_iterator.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/simulated_executor.h"
+#include "tests/support/test_env.h"
+
+namespace lissom::live_files_test {
+namespace {
+
+using bindings::NamedFiles;
+
+Options OptionsOn(std::shared_ptr<FileSystem> files) {
+  Options options;
+  options.file_system = std::move(files);
+  options.executor = std::make_shared<SimulatedExecutor>(1);
+  options.info_log = std::make_shared<NullLogger>();
+  options.write_buffer_size = size_t{1} << 20;
+  return options;
+}
+
+class LiveFilesTest : public ::testing::Test {
+ protected:
+  LiveFilesTest() {
+    options_.create_if_missing = true;
+    options_.executor = executor_;
+    db_ = *bindings::Open(options_, "/db", {.can_hold_files = true});
+    EXPECT_OK(db_->Put({}, "before", ""));
+    EXPECT_TRUE(bindings::HoldFiles(*db_));
+  }
+
+  NamedFiles List() { return *bindings::NamedFilesOf(*db_); }
+  std::vector<std::string> ListLogs() {
+    return bindings::NamedLogsOf(*db_)->logs;
+  }
+  void RunTasks() {
+    while (executor_->RunOne()) {
+    }
+  }
+  void Ingest() {
+    const std::vector<std::string> paths = {"/external.sst"};
+    const auto file = *SstFileWriter::Create(options_, paths[0]);
+    ASSERT_OK(file->Put("ingested", ""));
+    ASSERT_OK(file->Finish());
+    ASSERT_OK(db_->IngestExternalFiles({}, paths));
+    ASSERT_OK(db_->Put({}, "after", ""));
+  }
+  void WriteToNewFamily() {
+    ASSERT_OK(db_->Put({}, *db_->CreateColumnFamily({}, "new"), "after", ""));
+  }
+  std::map<std::string, std::string> Read(
+      const std::vector<std::string>& names) {
+    std::map<std::string, std::string> files;
+    for (const std::string& name : names) {
+      files[name] = *memory_->GetBytes("/db" + name);
+    }
+    return files;
+  }
+  // Copies the files as they are now, and reads `key` from the copy.
+  void ExpectInCopy(const NamedFiles& list, const std::string& key,
+                    std::vector<std::string> names = {}) {
+    names.insert(names.end(), {"/CURRENT", list.manifest});
+    names.insert(names.end(), list.logs.begin(), list.logs.end());
+    names.insert(names.end(), list.data_files.begin(), list.data_files.end());
+    std::map<std::string, std::string> files = Read(names);
+    files[list.manifest].resize(list.manifest_bytes);
+    const auto copy = std::make_shared<MemoryFileSystem>();
+    ASSERT_OK(copy->CreateDirectory("/db"));
+    for (const auto& [name, bytes] : files) {
+      ASSERT_OK(copy->SetBytes("/db" + name, bytes));
+    }
+    const auto db = DB::Open(OptionsOn(copy), "/db");
+    ASSERT_OK(db);
+    EXPECT_OK((*db)->Get(key));
+  }
+
+  std::shared_ptr<MemoryFileSystem> memory_ =
+      std::make_shared<MemoryFileSystem>();
+  std::shared_ptr<FaultInjectionFileSystem> files_ =
+      std::make_shared<FaultInjectionFileSystem>(memory_);
+  std::shared_ptr<SimulatedExecutor> executor_ =
+      std::make_shared<SimulatedExecutor>(1);
+  Options options_ = OptionsOn(files_);
+  std::unique_ptr<DB> db_;
+};
+
+TEST_F(LiveFilesTest, CopyOpensAfterAnIngestion) {
+  const NamedFiles list = List();
+  Ingest();
+  ExpectInCopy(list, "before");
+  ExpectInCopy(list, "before", ListLogs());
+}
+
+TEST_F(LiveFilesTest, CopyOpensAfterAWriteToANewFamily) {
+  const NamedFiles list = List();
+  WriteToNewFamily();
+  ExpectInCopy(list, "before");
+  ExpectInCopy(list, "before", ListLogs());
+  const NamedFiles later = List();
+  EXPECT_EQ(ListLogs(), later.logs);
+}
+
+TEST_F(LiveFilesTest, ALaterListOfLogsAddsTheWritesInBetween) {
+  const NamedFiles list = List();
+  ASSERT_OK(db_->Put({}, "between", ""));
+  const std::vector<std::string> logs = ListLogs();
+  Ingest();
+  ExpectInCopy(list, "between", logs);
+}
+
+TEST_F(LiveFilesTest, NeitherTheCurrentNorThePreparedLogChanges) {
+  const auto follower = *DB::OpenReadOnly(OptionsOn(memory_), "/db");
+  const std::string value(10'000, 'v');
+  for (int i = 0; i < 70; ++i) ASSERT_OK(db_->Put({}, "half", value));
+  RunTasks();
+  ASSERT_OK(db_->Put({.disable_wal = true}, "unlogged", ""));
+  ASSERT_OK(follower->CatchUp());
+  const NamedFiles list = List();
+  ASSERT_EQ(list.logs.size(), 2u);
+  const auto before = Read(list.logs);
+  const uint64_t sequence = db_->LatestSequence();
+  ASSERT_OK(db_->Put({.sync = true}, "after", ""));
+  EXPECT_EQ(db_->LatestSequence(), sequence + 1);
+  EXPECT_TRUE(Read(list.logs) == before);
+  ExpectInCopy(list, "half");
+
+  // All readers of the logs get past the one that stays empty.
+  ExpectInCopy(List(), "after");
+  ASSERT_OK(follower->CatchUp());
+  EXPECT_OK(follower->Get("after"));
+  const auto feed = *db_->GetUpdatesSince(1);
+  Update update;
+  int batches = 0;
+  while (*feed->Next(&update)) {
+    if (update.kind == Update::Kind::kBatch) ++batches;
+  }
+  EXPECT_EQ(batches, 72);
+  ASSERT_OK(db_->Close());
+  EXPECT_OK((*DB::Open(OptionsOn(memory_), "/db"))->Get("after"));
+}
+
+TEST_F(LiveFilesTest, TheManifestRollsOnlyAfterTheHold) {
+  const NamedFiles list = List();
+  // Long keys make the manifest grow faster.
+  const std::string key(60'000, 'k');
+  while (List().manifest_bytes < (uint64_t{5} << 20)) {
+    ASSERT_OK(db_->Put({}, key, ""));
+    ASSERT_OK(db_->Flush());
+    RunTasks();
+    ASSERT_EQ(List().manifest, list.manifest);
+  }
+  ExpectInCopy(list, "before");
+  bindings::ReleaseFiles(*db_, /*ends_all=*/true);
+  ASSERT_OK(db_->Put({}, key, ""));
+  ASSERT_OK(db_->Flush());
+  EXPECT_NE(List().manifest, list.manifest);
+}
+
+TEST_F(LiveFilesTest, ListsCostNoLogWithoutAWriteDuringTheHold) {
+  const NamedFiles first = List();
+  files_->ResetCounters();
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(ListLogs(), first.logs);
+    bindings::ReleaseFiles(*db_, /*ends_all=*/true);
+    ASSERT_OK(db_->Put({}, "key", ""));
+    ASSERT_TRUE(bindings::HoldFiles(*db_));
+    EXPECT_EQ(List().manifest_bytes, first.manifest_bytes);
+  }
+  EXPECT_EQ(files_->count(FileOp::kSync), 0u);
+}
+
+TEST_F(LiveFilesTest, FrozenLogsDoNotPileUp) {
+  for (int i = 0; i < 150; ++i) {
+    ASSERT_LE(List().logs.size(), 65u);
+    ASSERT_OK(db_->Put({}, std::to_string(i), ""));
+    RunTasks();
+    bindings::ReleaseFiles(*db_, /*ends_all=*/true);
+    ASSERT_TRUE(bindings::HoldFiles(*db_));
+  }
+  const NamedFiles list = List();
+  for (const char* key : {"before", "70", "149"}) ExpectInCopy(list, key);
+}
+
+TEST_F(LiveFilesTest, ListsInTheErrorStateAndWhenReadOnly) {
+  files_->Arm({.op = FileOp::kSync});
+  ASSERT_FALSE(db_->Put({.sync = true}, "failed", "").ok());
+  ExpectInCopy(List(), "before", ListLogs());
+  const auto reader = *DB::OpenReadOnly(OptionsOn(memory_), "/db");
+  ExpectInCopy(*bindings::NamedFilesOf(*reader), "before",
+               bindings::NamedLogsOf(*reader)->logs);
+}
+
+}  // namespace
+}  // namespace lissom::live_files_test
