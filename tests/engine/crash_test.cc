@@ -319,7 +319,7 @@ class Script {
       batch.PutWithExpiry(FamilyOf(key), key, value,
                           Wall()->Now() + absl::Seconds(1));
       history.Delete(key);
-      counts.Add(Operation::kPutWithExpiry);
+      counts.Add(OperationKind::kPutWithExpiry);
     } else {
       batch.Merge(FamilyOf(key), key, value);
       history.Merge(key, value);
@@ -351,7 +351,7 @@ class Script {
       follower_ = DB::OpenReadOnly(options_, "/db").value();
     }
     ASSERT_EQ(follower_->CatchUp(), absl::OkStatus());
-    counts.Add(Operation::kCatchUp);
+    counts.Add(OperationKind::kCatchUp);
     const absl::StatusOr<Hashes> hashes = HashesOf(*follower_);
     ASSERT_OK(hashes);
     EXPECT_TRUE(

@@ -196,7 +196,7 @@ class FaultyRun {
     };
     const absl::Status status = WriteBy(way, target(), {.sync = sync}, batch);
     if (status.ok()) {
-      if (expire) counts_.Add(Operation::kPutWithExpiry);
+      if (expire) counts_.Add(OperationKind::kPutWithExpiry);
       EXPECT_FALSE(refused_) << "acknowledged after a latched failure";
       apply_to(history_);
       history_.EndBatch();
@@ -276,7 +276,7 @@ class FaultyRun {
     }
     const absl::Status status = follower_->CatchUp();
     if (!status.ok()) return ExpectDoneOrPlausible(status);
-    counts_.Add(Operation::kCatchUp);
+    counts_.Add(OperationKind::kCatchUp);
     const absl::StatusOr<uint64_t> hash = History::HashOf(*follower_);
     if (!hash.ok()) return ExpectDoneOrPlausible(hash.status());
     // Wrong bytes at the end of a log look like a write that is not finished.

@@ -116,7 +116,7 @@ void WriteUntilKilled(const Target& target, int pipe, int thread,
         batch.PutWithExpiry(family, key + "/expired", "",
                             absl::FromUnixSeconds(1));
         batch.Put(kJunk + key, "for the filter");
-        target.counts.Add(Operation::kPutWithExpiry);
+        target.counts.Add(OperationKind::kPutWithExpiry);
       }
     }
     ExitUnlessOk(WriteBy(way, target, {.sync = n % 32 == 0}, batch));
@@ -215,7 +215,7 @@ class KillTest : public testing::Test {
     if (status.ok()) status = follower->CatchUp();
     if (absl::IsUnavailable(status)) return;  // The child was faster.
     ASSERT_EQ(status, absl::OkStatus());
-    Counts().Add(Operation::kCatchUp);
+    Counts().Add(OperationKind::kCatchUp);
     EXPECT_GE(BatchIn(*follower, static_cast<int>(report.thread), report.batch),
               report.batch);
   }

@@ -149,7 +149,7 @@ class Draws {
     if (!by_prefix) return reader;
     const std::string key = Key();
     options->prefix = key.substr(0, random_.Uniform(key.size() + 1));
-    db_.target().counts.Add(Operation::kPrefixRead);
+    db_.target().counts.Add(OperationKind::kPrefixRead);
     return reader | kByPrefix;
   }
 

@@ -59,7 +59,7 @@ class ReaderSteps {
       is_new_ = true;
     }
     ASSERT_EQ(follower_->CatchUp(), absl::OkStatus());
-    db_.target().counts.Add(Operation::kCatchUp);
+    db_.target().counts.Add(OperationKind::kCatchUp);
   }
 
   void CompareFollower(bool must_flush = false) {

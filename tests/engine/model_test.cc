@@ -236,7 +236,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
       const auto copied = db_->CreateCheckpoint({}, "/copy");
       ASSERT_OK(copied);
       ASSERT_EQ(*copied, db_->LatestSequence());
-      counts_.Add(Operation::kCheckpoint);
+      counts_.Add(OperationKind::kCheckpoint);
     } else {
       ASSERT_EQ(CopyBy(kWay, db_.target(), "/copy"), absl::OkStatus());
     }

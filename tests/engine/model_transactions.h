@@ -61,7 +61,7 @@ class TransactionSteps {
     compare(key);
     draws_.Walk(*it, Cursor(seen, f, seen.now(), options), walker);
     db_.Write({}, batch);
-    db_.target().counts.Add(Operation::kIndexedBatch);
+    db_.target().counts.Add(OperationKind::kIndexedBatch);
   }
 
   // A transaction reads a key, another write comes, and the transaction makes
@@ -200,8 +200,8 @@ class TransactionSteps {
     for (const BatchChange& change : changes) db_.AddTo(db_.model(), change);
     db_.model().EndWrite(kCommitted);
     db_.target().counts.Add((facts & kWithLocks) != 0
-                                ? Operation::kLockingCommit
-                                : Operation::kOptimisticCommit);
+                                ? OperationKind::kLockingCommit
+                                : OperationKind::kOptimisticCommit);
   }
 
   ModelledDb& db_;

@@ -82,7 +82,7 @@ class VanishingSteps {
           planned.decision == Decision::kRemove ? Kind::kDelete : Kind::kPut;
       model.Add(f, key, kind, kChanged,
                 model.Get(f, key, model.now()).expires_at);
-      db_.target().counts.Add(Operation::kFiltered);
+      db_.target().counts.Add(OperationKind::kFiltered);
     }
     model.EndWrite(kFiltered);
     db_.NoteFlushed();

@@ -226,7 +226,7 @@ class ModelledDb {
         }
         break;
       case BatchChange::Kind::kExpiring:
-        counts_.Add(Operation::kPutWithExpiry);
+        counts_.Add(OperationKind::kPutWithExpiry);
     }
     model.Add(f, change.key, Kind::kPut, std::move(change.value),
               change.expires_at);

@@ -144,7 +144,7 @@ bool Upkeep::Follow(const Lease& lease) {
                                           stage_.session.flags().db));
         }
         LISSOM_RETURN_IF_ERROR(follower_->CatchUp());
-        stage_.tally.operations().Add(Operation::kCatchUp);
+        stage_.tally.operations().Add(OperationKind::kCatchUp);
         return follower_;
       });
 }

@@ -65,7 +65,7 @@ void Writes::AddDelete(const ColumnFamily& family, uint32_t part,
   }
   batch_.PutWithExpiry(family, key, "expired",
                        stage_.clock.Now() - absl::Hours(100));
-  stage_.tally.operations().Add(Operation::kPutWithExpiry);
+  stage_.tally.operations().Add(OperationKind::kPutWithExpiry);
 }
 
 void Writes::AddValue(const ColumnFamily& family, uint32_t part,
@@ -75,7 +75,7 @@ void Writes::AddValue(const ColumnFamily& family, uint32_t part,
   } else if (part == kExpiringPart) {
     batch_.PutWithExpiry(family, key, value_,
                          stage_.clock.Now() + absl::Hours(10'000));
-    stage_.tally.operations().Add(Operation::kPutWithExpiry);
+    stage_.tally.operations().Add(OperationKind::kPutWithExpiry);
   } else {
     batch_.Merge(family, key, value_);
     batch_.Put(family, kJunk + key, "for the filter");

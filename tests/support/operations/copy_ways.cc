@@ -147,14 +147,14 @@ absl::Status CopyBy(CopyWay way, const Target& target, const std::string& path,
                     const std::function<void()>& before_repair) {
   if (way == CopyWay::kCheckpoint) {
     LISSOM_RETURN_IF_ERROR(target.db.CreateCheckpoint({}, path).status());
-    target.counts.Add(Operation::kCheckpoint);
+    target.counts.Add(OperationKind::kCheckpoint);
   } else if (way == CopyWay::kBackup) {
     LISSOM_RETURN_IF_ERROR(BackUpAndRestore(target, path));
-    target.counts.Add(Operation::kRestore);
+    target.counts.Add(OperationKind::kRestore);
   } else {
     LISSOM_RETURN_IF_ERROR(DamageAndRepair(way == CopyWay::kRepairFromTables,
                                            target, path, before_repair));
-    target.counts.Add(Operation::kRepair);
+    target.counts.Add(OperationKind::kRepair);
   }
   return absl::OkStatus();
 }

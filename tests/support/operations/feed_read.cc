@@ -29,7 +29,7 @@ absl::Status CheckFeed(const Target& target, uint64_t first, uint64_t last,
                                       " instead of ", next));
     }
     next = update.next_sequence;
-    if (is_batch) target.counts.Add(Operation::kFeed);
+    if (is_batch) target.counts.Add(OperationKind::kFeed);
     if (updates != nullptr) updates->push_back(std::move(update));
   }
   return absl::OkStatus();

@@ -29,7 +29,7 @@ class JunkFilter final : public CompactionFilter,
                   std::string* new_value) override {
     const bool is_junk = key.starts_with(kJunk);
     if (!is_junk && value.size() % 8 != 0) return Decision::kKeep;
-    counts_.Add(Operation::kFiltered);
+    counts_.Add(OperationKind::kFiltered);
     if (is_junk) return Decision::kRemove;
     *new_value = value;
     return Decision::kChangeValue;

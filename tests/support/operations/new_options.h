@@ -37,7 +37,7 @@ inline absl::Status SetRandomOptions(const Target& target,
       now.disable_auto_compactions != pause) {
     return WrongAnswer("GetOptions does not show what SetOptions has set");
   }
-  target.counts.Add(Operation::kSetOptions);
+  target.counts.Add(OperationKind::kSetOptions);
   return absl::OkStatus();
 }
 

@@ -11,7 +11,7 @@
 
 namespace lissom {
 
-enum class Operation : uint8_t {
+enum class OperationKind : uint8_t {
   kBatch,
   kIndexedBatch,
   kOptimisticCommit,
@@ -30,7 +30,7 @@ enum class Operation : uint8_t {
 
 class OperationCounts {
  public:
-  void Add(Operation operation) {
+  void Add(OperationKind operation) {
     counts_[static_cast<size_t>(operation)].fetch_add(
         1, std::memory_order_relaxed);
   }
@@ -71,7 +71,7 @@ class OperationCounts {
       "repairs",
       "calls of CatchUp",
       "batches read from feeds"};
-  static_assert(kNames.size() == static_cast<size_t>(Operation::kFeed) + 1);
+  static_assert(kNames.size() == static_cast<size_t>(OperationKind::kFeed) + 1);
 
   std::array<std::atomic<uint64_t>, kNames.size()> counts_{};
 };

@@ -35,7 +35,7 @@ inline absl::Status CheckPrefixRead(const Target& target,
   if (some->Valid() || (all->Valid() && all->key().starts_with(prefix))) {
     return WrongAnswer("a scan differs from the read of the prefix " + prefix);
   }
-  target.counts.Add(Operation::kPrefixRead);
+  target.counts.Add(OperationKind::kPrefixRead);
   return absl::OkStatus();
 }
 

@@ -162,30 +162,30 @@ WriteWay DrawWriteWay(Random& random, uint64_t ingest_one_in) {
 absl::Status WriteBy(WriteWay way, const Target& target,
                      const WriteOptions& options, const WriteBatch& batch) {
   using Concurrency = TransactionOptions::Concurrency;
-  const auto count = [&](Operation operation, const absl::Status& status) {
+  const auto count = [&](OperationKind operation, const absl::Status& status) {
     if (status.ok()) target.counts.Add(operation);
     return status;
   };
   DB& db = target.db;
   switch (way) {
     case WriteWay::kIndexedBatch:
-      return count(Operation::kIndexedBatch,
+      return count(OperationKind::kIndexedBatch,
                    WriteIndexed(db, options, batch, ChangesOf(batch)));
     case WriteWay::kOptimistic:
-      return count(Operation::kOptimisticCommit,
+      return count(OperationKind::kOptimisticCommit,
                    CommitChanges(db, Concurrency::kOptimistic, options,
                                  ChangesOf(batch)));
     case WriteWay::kLocks:
       return count(
-          Operation::kLockingCommit,
+          OperationKind::kLockingCommit,
           CommitChanges(db, Concurrency::kLocks, options, ChangesOf(batch)));
     case WriteWay::kIngestion:
-      return count(Operation::kIngestion,
+      return count(OperationKind::kIngestion,
                    IngestChanges(target, ChangesOf(batch)));
     case WriteWay::kBatch:
       break;
   }
-  return count(Operation::kBatch, db.Write(options, batch));
+  return count(OperationKind::kBatch, db.Write(options, batch));
 }
 
 }  // namespace lissom
