@@ -12,7 +12,6 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/strings.h"
-#include "util/threads/epoch.h"
 
 namespace lissom {
 namespace {
@@ -142,7 +141,6 @@ std::shared_ptr<const MergeOperator> MergeOperator::Max() {
 absl::StatusOr<std::string> FoldOntoValue(const MergeOperator& merge_operator,
                                           const MergeOperator::Input& input,
                                           size_t max_bytes) noexcept {
-  LISSOM_DCHECK(!EpochGuard::IsActive());  // The operator may block.
   LISSOM_DCHECK(!input.operands.empty());
   return NamingTheKey(input.key, [&]() -> absl::StatusOr<std::string> {
     std::string value;

@@ -6,6 +6,7 @@
 #include "util/check.h"
 #include "util/merge_operator.h"
 #include "util/strings.h"
+#include "util/threads/epoch.h"
 
 namespace lissom {
 
@@ -30,6 +31,7 @@ absl::StatusOr<std::string> OperandRun::FoldOnto(
         {.kind = ErrorKind::kMergeOperator, .key = std::string(key)});
   }
   const std::vector<std::string_view> operands = OldestFirst();
+  LISSOM_DCHECK(!EpochGuard::IsActive());  // The operator may block.
   return FoldOntoValue(*merge_operator_,
                        {.key = key, .existing = base, .operands = operands});
 }
