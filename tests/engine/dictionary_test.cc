@@ -84,12 +84,15 @@ TEST_F(DictionaryTest, MakesADatabaseSmallerThatReadsTheSame) {
 }
 
 TEST_F(DictionaryTest, ItsMemoryIsThatOfOpenTables) {
-  Fill(Compression::Zstd(1));
-  Contents(true);
-  const Metrics plain = db_->GetMetrics();
-  Fill(Compression::Zstd(1, 1024));
-  Contents(true);
-  const Metrics with = db_->GetMetrics();
+  const auto measure = [this](Compression compression) {
+    Fill(compression);
+    // The small tables of level 0 have no dictionary.
+    EXPECT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+    Contents(true);
+    return db_->GetMetrics();
+  };
+  const Metrics plain = measure(Compression::Zstd(1));
+  const Metrics with = measure(Compression::Zstd(1, 1024));
   EXPECT_GT(with.table_memory_bytes,
             plain.table_memory_bytes + with.open_tables * 10'000);
 }

@@ -100,14 +100,14 @@ void ExpectKeys(const Options& options, const std::vector<std::string>& keys,
   for (const std::string& key : keys) EXPECT_OK((*db)->Get(key)) << key;
 }
 
-TEST(ReusedLog, AFlushTakesFourSyncsAndACheckpointNine) {
+TEST(ReusedLog, AFlushTakesFourSyncsAndACheckpointTen) {
   const World w;
   w.TakeSyncs();
   w.FlushUnlogged("a");
   EXPECT_EQ(w.TakeSyncs(), 4u);
   ASSERT_OK(w.db->Put(kUnlogged, w.other, "b", ""));
   ASSERT_OK(w.db->CreateCheckpoint({}, "/copy"));
-  EXPECT_EQ(w.TakeSyncs(), 9u);
+  EXPECT_EQ(w.TakeSyncs(), 10u);  // One is for the copy of OPTIONS.
   ASSERT_OK(w.db->Put({}, "logged", ""));
   EXPECT_EQ(w.TakeSyncs(), 0u);
 }

@@ -245,10 +245,11 @@ TEST(Jsonl, TimesThatHavePassedAreReported) {
 {"key":"e","value":"5","expires":"1970-01-01T00:00:00Z"})");
   ASSERT_EQ(read.size(), 6u);
   EXPECT_EQ(read[2].first, "c");
-  EXPECT_THAT(read[5].second,
-              ::testing::AllOf(::testing::StartsWith(
-                                   "in:3: '2001-05-04 12:00:00Z' has passed"),
-                               ::testing::EndsWith("(2 such lines)")));
+  EXPECT_THAT(
+      read[5].second,
+      ::testing::AllOf(
+          ::testing::StartsWith("in:3: '2001-05-04 12:00:00Z' is in the past"),
+          ::testing::EndsWith("(2 such lines)")));
 }
 
 TEST(Sizes, OverTheLimitIsABrokenRecordAndNotKept) {
