@@ -93,8 +93,8 @@ TEST_F(DictionaryTest, ItsMemoryIsThatOfOpenTables) {
   };
   const Metrics plain = measure(Compression::Zstd(1));
   const Metrics with = measure(Compression::Zstd(1, 1024));
-  EXPECT_GT(with.table_memory_bytes,
-            plain.table_memory_bytes + with.open_tables * 10'000);
+  EXPECT_GT(with.table_memory_bytes / with.open_tables,
+            plain.table_memory_bytes / plain.open_tables + 10'000);
 }
 
 }  // namespace

@@ -69,6 +69,10 @@ class ResumeCase : public testing::Test {
   }
 
   bool Refused() { return absl::IsFailedPrecondition(db_->SyncWal()); }
+  // A batch that is larger than a memtable waits for room as the leader.
+  absl::Status PutLarge() {
+    return db_->Put({}, "large", std::string(size_t{1} << 20, 'v'));
+  }
   void RunAll() {
     while (executor_->RunOne()) {
     }
@@ -327,7 +331,7 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnLeader) {
   }
   ASSERT_OK(db_->Put({}, "a", "last"));
   FailAFlushInTheNextWait();
-  EXPECT_TRUE(absl::IsFailedPrecondition(db_->Flush()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(PutLarge()));
   EXPECT_TRUE(has_waited_);
   clock_->Advance(absl::Seconds(2));
   RunAll();
@@ -346,8 +350,10 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnWriter) {
                  leading.count_down();
                  go_on.wait();
                }});
-  std::thread leader(
-      [&] { EXPECT_EQ(db_->SyncWal().code(), absl::StatusCode::kInternal); });
+  std::thread leader([&] {
+    EXPECT_EQ(db_->Put({.sync = true}, "b", "").code(),
+              absl::StatusCode::kInternal);
+  });
   leading.wait();
   FailAFlushInTheNextWait([&] {
     go_on.count_down();
@@ -532,7 +538,7 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForALeaderThatWaits) {
       go_on.wait();
       wait.Lock();
     });
-    writer = std::thread([&] { EXPECT_OK(db_->Flush({.wait = false})); });
+    writer = std::thread([&] { EXPECT_OK(PutLarge()); });
     waiting.wait();
     hooked_->OnNextWait([&](Wait& wait) {
       leaves = wait.Done();
@@ -592,7 +598,10 @@ TEST_F(ResumeCase, WritersGoOnAsSoonAsTheyMay) {
     while (files_->hits(fault) == 0 || refusals.load() == before) {
       std::this_thread::yield();
       // A compaction may have met it, and is only done again.
-      if (files_->hits(fault) > 0 && db_->SyncWal().ok()) break;
+      if (files_->hits(fault) > 0 &&
+          db_->Put({.sync = true}, "probe", "").ok()) {
+        break;
+      }
     }
     ASSERT_OK(db_->Resume());
   }

@@ -60,7 +60,7 @@ TEST(MemberOptions, ImpossibleOnesAreRefusedByName) {
        }},
       {"does not contain the address of this one, 127.0.0.9:7000",
        [](auto& o) { o.address = "127.0.0.9:7000"; }},
-      {"has 127.0.0.1:7000 twice",
+      {"contains 127.0.0.1:7000 twice",
        [](auto& o) { o.servers[2] = "127.0.0.1:07000"; }},
       {"two servers cannot form a cluster",
        [](auto& o) { o.servers.pop_back(); }},
