@@ -24,7 +24,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 FOLDERS = ["include", "util", "table", "db", "src", "tests", "benchmarks"]
 # The headers that a program may use together, and in strict ISO C++.
-LIBRARY = re.compile(r"(include|util|table|db|src/testing|src/distributed/cluster)/")
+LIBRARY = re.compile(
+    r"(include|util|table|db|src/testing|src/distributed/cluster)/")
 INCLUDE = re.compile(r'^#include "(.*)"', re.MULTILINE)
 GUARD = re.compile(r"#pragma once|#(ifndef|define) \w+_H_$")
 # Our headers that the build writes.
