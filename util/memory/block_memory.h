@@ -8,9 +8,10 @@
 //
 //   slab     256 KiB, mapped at a multiple of its size. All its objects belong
 //            to one class.
-//   class    objects of one size, 1 to 500 in a slab. At most an eighth of an
-//            object stays unused, a fifth from 16 KiB on, and up to half from
-//            64 KiB on. A mapping for each of these would waste less, but its
+//   class    objects of one size, 1 to 500 in a slab. At most 12.5% of an
+//            object stays unused, or 20% if it has 16 KiB or more, or 50% if it
+//            has 64 KiB or more.
+//            A mapping for each of these would waste less, but its
 //            page faults take longer than the read of the block.
 //
 // To use as few slabs as possible, a class fills one slab before it takes the
