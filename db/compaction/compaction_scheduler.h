@@ -44,6 +44,7 @@
 #ifndef LISSOM_DB_COMPACTION_COMPACTION_SCHEDULER_H_
 #define LISSOM_DB_COMPACTION_COMPACTION_SCHEDULER_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -151,6 +152,12 @@ class CompactionScheduler {
   // The last failure, with Severity::kJob; OK if a later plan has succeeded.
   const absl::Status& error() const { return error_; }
   int running() const { return static_cast<int>(running_.size()); }
+  // Does a running plan take tables out of level 0?
+  bool compacts_level0() const {
+    return std::ranges::any_of(running_, [](const auto& each) {
+      return each.second.claims.level0_down;
+    });
+  }
   // The disk space that the running plans may use in addition to their tables.
   uint64_t running_budget() const;
   bool quarantined(uint64_t number) const {

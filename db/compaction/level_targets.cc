@@ -1,6 +1,7 @@
 #include "db/compaction/level_targets.h"
 
 #include <algorithm>
+#include <climits>
 #include <cstddef>
 
 namespace lissom {
@@ -38,6 +39,14 @@ LevelTargets ComputeLevelTargets(const Version& version,
     targets.bytes[n] = std::max<uint64_t>(static_cast<uint64_t>(bytes[n]), 1);
   }
   return targets;
+}
+
+int UrgentLevel0Tables(const ColumnFamilyOptions& options) {
+  const int slowdown = options.level0_slowdown_writes_trigger;
+  const int stop = options.level0_stop_writes_trigger;
+  // It is more than what may arrive during its compaction. Otherwise level 0
+  // would always be urgent.
+  return slowdown < stop ? std::max(slowdown, stop / 2) : INT_MAX;
 }
 
 uint64_t CompactionDebt(const Version& version,

@@ -34,6 +34,11 @@ struct LevelTargets {
 LevelTargets ComputeLevelTargets(const Version& version,
                                  const ColumnFamilyOptions& options);
 
+// With this many tables, level 0 is compacted before all other levels, so that
+// writes never reach the stop trigger. Slowing the writes down then leaves time
+// for the other levels (backpressure.h).
+int UrgentLevel0Tables(const ColumnFamilyOptions& options);
+
 // Estimates how many bytes compactions must read until no level is above its
 // target. The bytes above a target are merged into the next level, together
 // with a part of that level. The ratio of the two levels says how large that

@@ -200,6 +200,10 @@ class LeveledPicker {
     }
     std::ranges::stable_sort(
         due, [](const auto& a, const auto& b) { return a.first > b.first; });
+    if (count >= UrgentLevel0Tables(options_)) {
+      std::ranges::stable_partition(
+          due, [](const auto& each) { return each.second == 0; });
+    }
     return due;
   }
 

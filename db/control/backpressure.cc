@@ -140,7 +140,8 @@ absl::Status Backpressure::Await(
 
 std::optional<Backpressure::Rate> Backpressure::RateOf(Keyspace& keyspace,
                                                        bool low_pri,
-                                                       absl::Duration now) {
+                                                       absl::Duration now,
+                                                       bool no_slowdown) {
   const auto real = [](auto number) { return static_cast<double>(number); };
   const MemtableBudget::Room memory = budget_.RoomOf(keyspace);
   const std::shared_ptr<const Version> version = keyspace.version();
@@ -165,12 +166,17 @@ std::optional<Backpressure::Rate> Backpressure::RateOf(Keyspace& keyspace,
         flushes_);
   if (!is_behind || !WaitsForCompactions(keyspace)) return lowest;
   const ColumnFamilyOptions& options = keyspace.current_options();
+  const double level0 = real(version->level(0).size());
   // The memtables will become tables of level 0 whatever the rate is.
-  const double tables =
-      options.level0_stop_writes_trigger -
-      real(version->level(0).size() + keyspace.sealed().size());
-  limit(StallCause::kLevel0Files, pressure.level0,
-        tables * table - real(keyspace.active_bytes()), throttle.level0);
+  double room = table * (options.level0_stop_writes_trigger - level0 -
+                         real(keyspace.sealed().size())) -
+                real(keyspace.active_bytes());
+  // Deeper levels are being compacted. Level 0 fills at a third of the rate at
+  // which it is emptied, which leaves them more than half of the time.
+  if (!throttle.level0.is_due())
+    room = std::min(room, std::max(level0, 1.0) * table / 2);
+  if (!no_slowdown || !pressure.is_catching_up)
+    limit(StallCause::kLevel0Files, pressure.level0, room, throttle.level0);
   limit(StallCause::kPendingCompaction, pressure.pending,
         (1 - pressure.pending) * 2 *
             options.level0_file_num_compaction_trigger * table,
@@ -218,7 +224,9 @@ absl::Status Backpressure::Delay(Shares shares, bool low_pri,
   for (const Share& share : shares) {
     Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
     const std::optional<Rate> rate =
-        keyspace == nullptr ? std::nullopt : RateOf(*keyspace, low_pri, now);
+        keyspace == nullptr
+            ? std::nullopt
+            : RateOf(*keyspace, low_pri, now, wait_limit.no_slowdown);
     if (!rate.has_value()) continue;
     // Near max_space_bytes, deletes must not be rejected, as they free space.
     if (wait_limit.no_slowdown &&

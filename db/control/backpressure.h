@@ -10,9 +10,12 @@
 //   level0_files        tables up to the stop trigger      to compact level 0
 //   pending_compaction  shrinks from soft to hard limit    to compact level 0
 //
-// So the rate follows the disk, and writes seldom reach a limit, where they
-// stop. Writes with `low_pri` are slowed down earlier, and get a quarter of the
-// room. Near max_space_bytes the rate depends only on the space that is left.
+// Once level 0 has slowed writes down, they stay slow until no compaction is
+// due, because a fast writer would otherwise alternate between full speed and a
+// crawl. So the rate follows the disk, and writes seldom reach a limit, where
+// they stop. Writes with `low_pri` are slowed down earlier, and get a quarter
+// of the room. Near max_space_bytes the rate depends only on the space that is
+// left.
 //
 // Invariant: a write waits only for a job that runs or is due.
 // Threads: thread-safe.
@@ -110,7 +113,8 @@ class Backpressure {
   std::optional<Stall> StopOf(Shares shares) LISSOM_DB_LOCKED;
   // The rate for the writes to a column family. nullopt: there is no limit.
   std::optional<Rate> RateOf(Keyspace& keyspace, bool low_pri,
-                             absl::Duration now) LISSOM_DB_LOCKED;
+                             absl::Duration now,
+                             bool no_slowdown = false) LISSOM_DB_LOCKED;
   std::optional<Rate> RateNearSpaceLimit() const LISSOM_DB_LOCKED;
   absl::Status Delay(Shares shares, bool low_pri,
                      const WaitLimit& wait_limit) LISSOM_DB_LOCKED;

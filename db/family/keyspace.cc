@@ -87,7 +87,7 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version,
           : slowdown;
   const uint64_t pending =
       options.soft_pending_compaction_bytes_limit / (low_pri ? 2 : 1);
-  return {
+  Pressure pressure = {
       .level0 = WriteThrottle::Pressure(
           static_cast<double>(version.level(0).size()), level0 - 1,
           options.level0_stop_writes_trigger),
@@ -95,6 +95,23 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version,
           static_cast<double>(compactions_.PendingBytes(version)),
           static_cast<double>(pending),
           static_cast<double>(options.hard_pending_compaction_bytes_limit))};
+  pressure.is_catching_up =
+      pressure.level0 <= 0 && throttle_ != nullptr && throttle_->is_catching_up;
+  if (pressure.is_catching_up) pressure.level0 = WriteThrottle::kMinPressure;
+  return pressure;
+}
+
+void Keyspace::NoteProgress(const Version& version) {
+  const size_t tables = version.level(0).size();
+  const bool is_urgent =
+      !current_options_.disable_auto_compactions &&
+      std::cmp_greater_equal(tables, UrgentLevel0Tables(current_options_));
+  const bool is_due = is_urgent || compactions_.compacts_level0();
+  if (!is_due && throttle_ == nullptr) return;
+  throttle().level0.Note(metrics_.Now(), tables, is_due);
+  throttle_->is_catching_up =
+      is_urgent ||
+      (throttle_->is_catching_up && compactions_.PendingBytes(version) > 0);
 }
 
 FamilyThrottle& Keyspace::throttle() {
@@ -204,14 +221,7 @@ void Keyspace::Show(VersionSet::Flushed current) {
   // The family does not exist yet, or was dropped.
   if (current.version == nullptr) current.version = version();
   TakeCompressionSteps(*current.version);
-  const size_t tables = current.version->level(0).size();
-  const bool is_due =
-      !current_options_.disable_auto_compactions &&
-      std::cmp_greater_equal(
-          tables, current_options_.level0_file_num_compaction_trigger);
-  if (is_due || (throttle_ != nullptr && throttle_->level0.is_due())) {
-    throttle().level0.Note(metrics_.Now(), tables, is_due);
-  }
+  NoteProgress(*current.version);
   std::vector<Ref<const Memtable>> memtables;
   if (active_) memtables.push_back(active_);
   for (const Sealed& sealed : sealed_) {

@@ -70,6 +70,9 @@ class Keyspace {
   struct Pressure {
     double level0 = 0;   // Tables of level 0.
     double pending = 0;  // Bytes that compactions still have to rewrite.
+    // Level 0 is below its trigger again, and has a pressure only because
+    // compactions are still catching up.
+    bool is_catching_up = false;
   };
 
   // `memtable` is the active one, or null. The Reader shows it and the current
@@ -114,6 +117,9 @@ class Keyspace {
                       bool low_pri = false) const LISSOM_DB_LOCKED;
   // Allocated at its first use, because most of many families never need it.
   FamilyThrottle& throttle() LISSOM_DB_LOCKED;
+  // Tells the throttle that the tables have changed, or that a compaction has
+  // begun or ended.
+  void NoteProgress(const Version& version) LISSOM_DB_LOCKED;
 
   // Null: no change came since the last Seal.
   const Ref<const Memtable>& active() const LISSOM_DB_LOCKED { return active_; }

@@ -501,7 +501,10 @@ void CompactionManager::NextCompaction(const Run* paused,
            .retry_at = compactions.RetryAt().value_or(conditions.now)});
       return false;
     });
-    if (plan.has_value()) TryPoke();  // Another one may run at the same time.
+    if (plan.has_value()) {
+      TryPoke();  // Another one may run at the same time.
+      family->keyspace().NoteProgress(*plan->version);
+    }
   }
   Quietly([&] {  // An exception here must not make the plan fail.
     for (const NoSpace& failure : failures) {
@@ -759,6 +762,7 @@ void CompactionManager::FinishCompaction(Family& family,
       deps_.mu.AssertHeld();
       keyspace.compactions().Finished(plan, CopyForThread(status),
                                       keyspace.version(), conditions);
+      keyspace.NoteProgress(*keyspace.version());
     });
     NotePlanEnded();
     // Its tables are the same, but may now be due or wait for a snapshot.

@@ -52,7 +52,7 @@ void DebtTimer::Note(absl::Duration now, uint64_t debt, bool is_due) {
   }
   if (was_removed || !is_due_) {
     since_ = now;
-    next_removal_ = std::min(debt, max_removal_);
+    next_removal_ = std::clamp<uint64_t>(debt, 1, max_removal_);
   }
   debt_ = debt;
   is_due_ = is_due;
@@ -66,7 +66,7 @@ absl::Duration DebtTimer::Horizon(absl::Duration now) const {
   const absl::Duration spent =
       is_due_ ? std::max(now - since_, absl::ZeroDuration())
               : absl::ZeroDuration();
-  return usual / 3 + (spent < usual ? usual - spent : (spent - usual) / 2);
+  return usual / 2 + (spent < usual ? usual - spent : (spent - usual) / 2);
 }
 
 absl::Duration Pacer::Admit(absl::Duration now, size_t bytes,

@@ -55,9 +55,9 @@ class DebtTimer {
   // should be. Time without such work does not count.
   void Note(absl::Duration now, uint64_t debt, bool is_due);
   // Returns the time for which the room that is left for writes must last.
-  // That is what the running job still needs at that rate, and a third of its
-  // whole time as a margin.
-  // If a removal is late, the result grows, so the room never runs out.
+  // That is what the running job still needs at that rate, and half of its
+  // whole time as a margin. If no job is due, it is as if one began now. If a
+  // removal is late, the result grows, so the room never runs out.
   absl::Duration Horizon(absl::Duration now) const;
   bool is_due() const { return is_due_; }
 
@@ -91,6 +91,8 @@ class Pacer {
 // What is known about the writes to one column family.
 struct FamilyThrottle {
   DebtTimer level0;
+  // Level 0 has been urgent, and some compaction has been due ever since.
+  bool is_catching_up = false;
   size_t table_bytes = 0;  // A moving average of the sizes of its memtables.
   Pacer pacer;
   Pacer low_pri_pacer;

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/control/controlled.h"
 #include "tests/support/expect_ok.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::backpressure_test {
 namespace {
@@ -202,7 +203,7 @@ TEST_F(BackpressureTest, TheSecondHalfOfTheLastMemtableFillsSlowly) {
 TEST_F(BackpressureTest, TheRateFollowsTheTimeThatCompactionsTake) {
   const auto rate_after = [this](absl::Duration each) {
     for (int i = 0; i < 12; ++i) {
-      AddTables(2);
+      AddTables(8);
       db.Advance(each);
     }
     AddTables(8);
@@ -214,6 +215,27 @@ TEST_F(BackpressureTest, TheRateFollowsTheTimeThatCompactionsTake) {
   const double slow = rate_after(absl::Seconds(10));
   ASSERT_GT(slow, 0);
   EXPECT_NEAR(fast / slow, 100, 10);
+}
+
+// Otherwise a fast writer would fill level 0 at once, and then have to crawl.
+TEST_F(BackpressureTest, WritesStaySlowUntilCompactionsHaveCaughtUp) {
+  AddTables(7);
+  EXPECT_EQ(RateOf(), 0u);
+  AddTables(1);
+  // More tables arrive while these are compacted.
+  bool has_added = false;
+  SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
+    if (!std::exchange(has_added, true)) AddTables(3);
+  });
+  while (db.TablesInLevel0() != 3 && db.executor->RunOne()) {
+  }
+  SyncPoints::ClearAll();
+  ASSERT_EQ(db.TablesInLevel0(), 3u);
+  EXPECT_GT(RateOf(), 0u);
+  EXPECT_OK(PutAtOnce()) << "level 0 is below its slowdown trigger";
+  db.Advance(absl::Seconds(1));
+  EXPECT_EQ(db.TablesInLevel0(), 0u);
+  EXPECT_EQ(RateOf(), 0u);
 }
 
 TEST_F(BackpressureTest, LowPriIsDelayedFirstButNotRejectedEarlier) {

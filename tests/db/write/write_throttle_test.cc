@@ -106,9 +106,9 @@ TEST(DebtTimer, CountsOnlyTheTimeInWhichWorkIsDue) {
   timer.Note(absl::Seconds(101), 5, /*is_due=*/true);
   timer.Note(absl::Seconds(103), 1, /*is_due=*/false);
   timer.Note(absl::Seconds(500), 4, /*is_due=*/true);
-  EXPECT_EQ(timer.Horizon(absl::Seconds(500)), absl::Seconds(4));
-  EXPECT_EQ(timer.Horizon(absl::Seconds(502)), absl::Seconds(2));
-  EXPECT_EQ(timer.Horizon(absl::Seconds(523)), absl::Seconds(11))
+  EXPECT_EQ(timer.Horizon(absl::Seconds(500)), absl::Seconds(4.5));
+  EXPECT_EQ(timer.Horizon(absl::Seconds(502)), absl::Seconds(2.5));
+  EXPECT_EQ(timer.Horizon(absl::Seconds(523)), absl::Seconds(11.5))
       << "it is late";
 }
 
