@@ -60,7 +60,7 @@ void FitReadahead(CompactionPlan& plan, size_t cache_bytes) {
 }
 
 size_t BufferBytes(const CompactionPlan& plan,
-                   const ColumnFamilyOptions& options) {
+                   const ColumnFamilyOptions& options, bool direct_io) {
   if (plan.is_only_an_edit()) return 0;
   // How much a table builder collects.
   constexpr uint64_t kMinOutputBytes = uint64_t{1} << 20;
@@ -81,13 +81,16 @@ size_t BufferBytes(const CompactionPlan& plan,
                            ? std::min<uint64_t>(plan.input_bytes(),
                                                 CompressionQueue::kMemoryBytes)
                            : 0;
-  return std::min(SourcesInStartLevel(plan) * readahead,
+  const size_t direct = direct_io ? WritableFile::kDirectIoBufferBytes : 0;
+  return direct +
+         std::min(SourcesInStartLevel(plan) * readahead,
                   TotalBytes(plan.inputs)) +
          std::min(readahead, TotalBytes(plan.overlapping)) +
          std::min(readahead, deeper) +
          std::clamp(plan.input_bytes() + deeper, kMinOutputBytes,
                     kMaxOutputBytes) +
-         (options.min_blob_size == 0 ? 0 : 2 * BlobWriter::kWriteBytes) +
+         (options.min_blob_size == 0 ? 0
+                                     : 2 * BlobWriter::kWriteBytes + direct) +
          std::max(2 * samples, queue) + PackingBytes(plan, options);
 }
 

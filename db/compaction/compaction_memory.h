@@ -42,7 +42,7 @@ namespace lissom {
 void FitReadahead(CompactionPlan& plan, size_t cache_bytes);
 // Estimates the memory for the buffers of one part of the plan.
 size_t BufferBytes(const CompactionPlan& plan,
-                   const ColumnFamilyOptions& options);
+                   const ColumnFamilyOptions& options, bool direct_io = false);
 
 class CompactionMemory {
  public:

@@ -562,8 +562,10 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
       plan.reason == CompactionPlan::Reason::kSpace) {
     run.next_pause = absl::InfiniteDuration();
   }
-  const size_t bytes = BufferBytes(plan, settings.options) *
-                       static_cast<size_t>(settings.max_parts);
+  const size_t bytes =
+      BufferBytes(plan, settings.options,
+                  deps_.options.use_direct_io_for_flush_and_compaction) *
+      static_cast<size_t>(settings.max_parts);
   CompactionMemory::Request memory(
       SharedResources::Of(deps_.options).CompactionsFor(deps_.options), bytes,
       deps_.mu, deps_.state.cv(), deps_.options.rate_limiter.get());

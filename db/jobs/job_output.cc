@@ -63,7 +63,8 @@ OutputDeps JobOutput::Outputs(const TableSource& source) {
                 Quietly([&] {
                   deps_.options.info_log->Log(LogLevel::kError, message);
                 });
-              }};
+              },
+          .direct_io = deps_.options.use_direct_io_for_flush_and_compaction};
 }
 
 // Every failure is counted, but only the first one is reported: there may be

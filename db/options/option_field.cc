@@ -302,6 +302,8 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"allow_fallocate", &o.allow_fallocate, kOneOpen},
       {"compact_when_idle", &o.compact_when_idle, kOneOpen},
       {"wal_bytes_per_sync", &o.wal_bytes_per_sync, kOneOpen},
+      {"use_direct_io_for_flush_and_compaction",
+       &o.use_direct_io_for_flush_and_compaction, kOneOpen},
       {"wal_recovery_mode", &o.wal_recovery_mode},
       {"memory_budget", &o.memory_budget},
       {"max_open_files", &o.max_open_files},

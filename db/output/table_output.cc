@@ -235,6 +235,7 @@ TableOutput::CreateFile(const std::string& path, uint64_t number,
   absl::StatusOr<std::unique_ptr<WritableFile>> file =
       deps_.source.file_system->Create(path, io());
   if (!file.ok()) made.pop_back();
+  if (file.ok() && deps_.direct_io) (*file)->AllowDirectIo();
   if (!file.ok() || deps_.may_append == nullptr) return file;
   return NewLimitedFile(*std::move(file), deps_.may_append);
 }

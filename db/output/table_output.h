@@ -75,6 +75,7 @@ struct OutputDeps {
   std::function<void(const absl::Status&)> on_merge_failure = nullptr;
   OnFrameCheckFailure on_frame_check_failure = nullptr;  // May be null.
   SpareThread spare_thread = {};
+  bool direct_io = false;  // Options::use_direct_io_for_flush_and_compaction.
   // Replaced by tests.
   std::function<std::unique_ptr<TableBuilder>(TableBuilderOptions, std::string,
                                               std::unique_ptr<WritableFile>)>

@@ -162,6 +162,15 @@ class LISSOM_EXPORT WritableFile {
   // wait for them. The default does nothing.
   virtual void StartWriteBack();
 
+  // Hints that appends should bypass the kernel's page cache
+  // (Options::use_direct_io_for_flush_and_compaction). It is called at most
+  // once, before the first append. Zeros may then follow the appended bytes
+  // until the next Sync or Close; all other guarantees must still hold. The
+  // default does nothing.
+  virtual void AllowDirectIo();
+  // The memory that a compaction sets aside for each file with that hint.
+  static constexpr size_t kDirectIoBufferBytes = size_t{1} << 20;
+
   // Returns the number of bytes that were appended so far.
   uint64_t size() const { return size_; }
 

@@ -343,6 +343,15 @@ struct DBOptions {
   // then has little left to write. This makes no write durable. 0 turns it off.
   // This option is not saved with the database.
   uint64_t wal_bytes_per_sync = 0;
+
+  // Let flushes and compactions write SSTables and blob files with direct I/O
+  // (O_DIRECT), bypassing the kernel's page cache. That takes less CPU time,
+  // and does not evict the pages that reads need. However, the first read of
+  // each new block then goes to the disk, so this suits only databases that are
+  // larger than memory. Reads and the WAL still use the page cache. It works on
+  // ext4 and XFS; elsewhere this option has no effect. This option is not saved
+  // with the database.
+  bool use_direct_io_for_flush_and_compaction = false;
 };
 
 // The options of one column family.
@@ -484,8 +493,9 @@ struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
   // ToText omits create_if_missing, error_if_exists, use_saved_options,
   // reset_expiry_time, lock_wait, flush_on_close, compact_when_idle,
   // strict_no_slowdown, begin_at_sequence_zero, random_seed, the level and
-  // limits of the LOG file, file_mode, allow_fallocate, wal_bytes_per_sync, and
-  // objects such as the file system.
+  // limits of the LOG file, file_mode, allow_fallocate, wal_bytes_per_sync,
+  // use_direct_io_for_flush_and_compaction, and objects such as the file
+  // system.
   std::string ToText() const;
   // Returns a copy of `base` with the options in the text applied to it. Custom
   // objects, such as a comparator, come from `base`. If the text is invalid, it

@@ -32,6 +32,8 @@ bool WritableFile::MayAppendDuringSync() const { return false; }
 
 void WritableFile::StartWriteBack() {}
 
+void WritableFile::AllowDirectIo() {}
+
 absl::Status FileLock::CheckInPlace() const { return absl::OkStatus(); }
 
 absl::StatusOr<std::shared_ptr<FileSystem>> FileSystem::OpenDirectory(

@@ -206,6 +206,7 @@ class ForwardingWritableFile : public WritableFile {
   }
   void StartWriteBack() override { base_->StartWriteBack(); }
   absl::Status Close() override { return base_->Close(); }
+  void AllowDirectIo() override { base_->AllowDirectIo(); }
   void AllowMapping() override { base_->AllowMapping(); }
 
  private:

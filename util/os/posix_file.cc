@@ -1,6 +1,7 @@
 // Reads and writes files with plain system calls: pread, pwritev and a sync.
 // After AllowMapping, small appends are stores into a FileWindow, and small
-// reads are copies from a FileMapping.
+// reads are copies from a FileMapping. After AllowDirectIo, appends are copied
+// into an aligned buffer and written as whole pages.
 #include "util/os/posix_file.h"
 
 #include <sys/stat.h>
@@ -16,6 +17,7 @@
 
 #include "absl/base/attributes.h"
 #include "util/error.h"
+#include "util/memory/page_buffer.h"
 #include "util/os/file_limit.h"
 #include "util/os/posix_holes.h"
 #include "util/os/posix_mapping.h"
@@ -176,13 +178,14 @@ class PosixWritableFile final : public WritableFile {
   [[gnu::flatten]] absl::Status Append(std::span<const std::string_view> pieces,
                                        const IoContext& context) override {
     const bool is_one = pieces.size() == 1 && !pieces[0].empty();
-    if (maps_ || !is_one || context.kind == IoContext::Kind::kTable) {
+    if (is_special_ || !is_one || context.kind == IoContext::Kind::kTable) {
       return AppendAny(pieces, context);
     }
     return AppendOne(pieces[0]);
   }
 
   absl::Status Sync(const IoContext&) override {
+    LISSOM_RETURN_IF_ERROR(RemovePadding());
     // After a sync each store would fault, which is slower than a write. So the
     // file is mapped again only if no further sync comes soon.
     if (maps_) {
@@ -239,7 +242,7 @@ class PosixWritableFile final : public WritableFile {
   }
 
   bool MayRepeatAppend() const override { return true; }
-  bool MayAppendDuringSync() const override { return !maps_; }
+  bool MayAppendDuringSync() const override { return !is_special_; }
 
   void StartWriteBack() override {
     // A hint: Sync reports the errors.
@@ -250,16 +253,30 @@ class PosixWritableFile final : public WritableFile {
 
   absl::Status Close() override {
     window_.Unmap();
+    absl::Status status = RemovePadding();
     const int error = file_.Close();
-    return error == 0 ? absl::OkStatus() : ErrnoError(error, "close", path_);
+    if (error != 0) status.Update(ErrnoError(error, "close", path_));
+    return status;
   }
 
   void AllowMapping() override {
-    maps_ = FileWindow::IsSafeFor(file_.get());
+    is_special_ = maps_ = FileWindow::IsSafeFor(file_.get());
     next_window_ = 0;
   }
 
+  // A file system that copies on write would need space for RemovePadding, and
+  // a Sync that finds the disk full cannot be repeated.
+  void AllowDirectIo() override {
+    if (size_ != 0 || !sys::mapping::OverwritesInPlace(file_.get())) return;
+    direct_.Resize(kDirectIoBufferBytes);
+    if (sys::file::SetDirectIo(file_.get(), true) < 0) direct_.Clear();
+    is_special_ = true;
+  }
+
  private:
+  static constexpr size_t kDirectAlignment = 4096;
+  static_assert(kDirectIoBufferBytes >= PageBuffer::kMappedBytes,
+                "only a mapped buffer is aligned");
   static constexpr size_t kMaxPieces = IOV_MAX;  // 1024: 16 KiB of stack.
   static constexpr uint64_t kWriteBackStep = uint64_t{1} << 20;
   // For more bytes, preparing their pages costs more than a system call.
@@ -338,9 +355,57 @@ class PosixWritableFile final : public WritableFile {
     return absl::OkStatus();
   }
 
+  // The last page is padded with zeros, and the next append writes it again. So
+  // no bytes are held back, and a full disk fails this call and not a later
+  // one.
+  absl::Status AppendDirectly(std::span<const std::string_view> pieces) {
+    char* const buffer = direct_.data();
+    size_t used = size_ % kDirectAlignment;
+    uint64_t at = size_ - used;  // Where the buffer belongs in the file.
+    is_padded_ = true;
+    for (std::string_view piece : pieces) {
+      while (!piece.empty()) {
+        if (used == direct_.size()) {
+          const std::string_view all(buffer, std::exchange(used, 0));
+          LISSOM_RETURN_IF_ERROR(WritePieces({&all, 1}, &at));
+        }
+        const size_t copied = piece.copy(buffer + used, direct_.size() - used);
+        piece.remove_prefix(copied);
+        used += copied;
+      }
+    }
+    const uint64_t end = at + used;
+    const size_t padding = (0 - used) % kDirectAlignment;
+    std::memset(buffer + used, 0, padding);
+    const std::string_view rest(buffer, used + padding);
+    LISSOM_RETURN_IF_ERROR(WritePieces({&rest, 1}, &at));
+    const size_t tail = used % kDirectAlignment;
+    std::memmove(buffer, buffer + used - tail, tail);
+    size_ = end;
+    return absl::OkStatus();
+  }
+
+  absl::Status RemovePadding() {
+    if (!is_padded_) return absl::OkStatus();
+    is_padded_ = false;
+    return Deallocate(reserved_, {});
+  }
+
   // Not inline, so that a record of a log takes a short way.
   ABSL_ATTRIBUTE_NOINLINE absl::Status AppendAny(
       std::span<const std::string_view> pieces, const IoContext& context) {
+    if (!direct_.empty()) {
+      absl::Status status = AppendDirectly(pieces);
+      if (status.ok()) return status;
+      // All earlier appends are in the file, so ordinary writes can take over.
+      // They need neither an alignment nor space for the padding.
+      direct_.Clear();
+      (void)sys::file::SetDirectIo(file_.get(), false);
+      if (KindOf(status) != ErrorKind::kNoSpace &&
+          DetailOf(status)->error_number != EINVAL) {
+        return status;
+      }
+    }
     const bool is_small =
         maps_ && pieces.size() == 1 && pieces[0].size() <= kMaxStoredBytes;
     if (is_small && size_ + pieces[0].size() < window_.end()) {
@@ -407,8 +472,14 @@ class PosixWritableFile final : public WritableFile {
   uint64_t size_limit_ = ProcessFileSizeLimit();  // As it was last read.
   uint64_t reserved_ = 0;  // The disk has space for the bytes before this.
   bool maps_ = false;
+  // It may map or use direct I/O. One flag keeps Append short for the WAL.
+  bool is_special_ = false;
   FileWindow window_;         // It never begins after size_.
   uint64_t next_window_ = 0;  // No window is mapped before size_ reaches this.
+  // Empty without direct I/O. Between appends it begins with the bytes of the
+  // last, incomplete page.
+  PageBuffer direct_;
+  bool is_padded_ = false;  // Zeros from direct I/O may follow size_.
 };
 
 }  // namespace

@@ -65,6 +65,9 @@ int SyncData(int fd);
 int SyncFileSystem(int fd);
 // Starts to write a range to the device.
 void StartWriteBack(int fd, off_t offset, off_t size);
+// Turns direct I/O on or off. With it, a write fails with EINVAL unless its
+// memory, offset and length are aligned as the device requires.
+int SetDirectIo(int fd, bool is_on);
 
 // Makes a file without holes at least `size` bytes long, with disk space for
 // all of them. After a failure it may keep some space until it is truncated.

@@ -45,6 +45,12 @@ void StartWriteBack(int fd, off_t offset, off_t size) {
   (void)::sync_file_range(fd, offset, size, SYNC_FILE_RANGE_WRITE);
 }
 
+int SetDirectIo(int fd, bool is_on) {
+  const int flags = ::fcntl(fd, F_GETFL);
+  if (flags < 0) return -1;
+  return ::fcntl(fd, F_SETFL, is_on ? flags | O_DIRECT : flags & ~O_DIRECT);
+}
+
 // XFS wants free space for the whole range, even where that has blocks. Btrfs
 // frees an extent only as a whole, so there they are kept short.
 int Reserve(int fd, off_t size) {

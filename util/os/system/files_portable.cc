@@ -140,6 +140,8 @@ int SyncData(int fd) { return Sync(fd); }
 
 void StartWriteBack(int, off_t, off_t) {}
 
+int SetDirectIo(int, bool) { return Fail(EOPNOTSUPP); }
+
 int Reserve(int fd, off_t size) {
   struct stat info;
   if (::fstat(fd, &info) < 0) return -1;
