@@ -8,22 +8,21 @@ lissom_library(compaction
     compaction_memory.cc
     compaction_scheduler.cc
     copy_guard.cc
-    dead_data_picker.cc
-    expired_tables.cc
+    dead_tables.cc
     fit_plan.cc
     front_deletes.cc
     hidden_bytes.cc
-    hidden_tables.cc
     input_range_deletes.cc
+    level_rules.cc
     level_targets.cc
-    leveled_picker.cc
     manual_compaction.cc
     part_runner.cc
     plan_maker.cc
     plan_parts.cc
+    rules.cc
     shortcuts.cc
     skipped_range.cc
-    space_picker.cc
+    space_rules.cc
     table_trim.cc
   DEPS lissom::output lissom::memtable lissom::version lissom::filename
     lissom::table lissom::util)

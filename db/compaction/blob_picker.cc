@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <memory>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "db/output/blob_output.h"
@@ -26,21 +27,16 @@ double DeadRatioOf(const Version& version) {
                    blobs.live_bytes() + version.TableBytes());
 }
 
-size_t IndexIn(const BlobSet& blobs, const BlobUse& use) {
-  return static_cast<size_t>(blobs.Find(use.file.number) -
-                             blobs.files().data());
-}
-
-// Returns `quarantined` and the files that cannot be emptied now, because a
-// table that refers to them is damaged or too large for the disk.
-std::set<uint64_t> StuckFiles(const Version& version,
-                              const CompactionSpace& space,
-                              const std::set<uint64_t>& quarantined) {
+// Returns the files in quarantine and those that cannot be emptied now, because
+// a table that refers to them is damaged or too large for the disk.
+std::set<uint64_t> StuckFiles(const PlanSearch& search) {
+  const std::set<uint64_t>& quarantined = search.state.quarantined;
   std::set<uint64_t> stuck = quarantined;
   for (int n = 0; n < Version::kLevels; ++n) {
-    for (const auto& table : version.level(n)) {
+    for (const auto& table : search.version().level(n)) {
       const TableMetadata& meta = table->meta();
-      if (meta.size <= space.max_budget && !quarantined.contains(meta.number)) {
+      if (meta.size <= search.space.max_budget &&
+          !quarantined.contains(meta.number)) {
         continue;
       }
       for (const BlobUse& use : meta.blob_files) stuck.insert(use.file.number);
@@ -49,13 +45,13 @@ std::set<uint64_t> StuckFiles(const Version& version,
   return stuck;
 }
 
-// Returns the indexes of the files to empty next, the deadest first. Together
+// Returns the numbers of the files to empty next, the deadest first. Together
 // they free a quarter of the dead bytes, and at least what rewriting all tables
 // would cost. None is deleted before its last value has moved, so the disk must
 // have space for all their live values.
-std::vector<size_t> DeadestFiles(const Version& version, double least_ratio,
-                                 const CompactionSpace& space,
-                                 const std::set<uint64_t>& stuck) {
+std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
+                                   const CompactionSpace& space,
+                                   const std::set<uint64_t>& stuck) {
   const std::vector<BlobSet::Entry>& files = version.blobs().files();
   std::vector<std::pair<double, size_t>> found;
   for (size_t i = 0; i < files.size(); ++i) {
@@ -68,33 +64,16 @@ std::vector<size_t> DeadestFiles(const Version& version, double least_ratio,
   std::sort(found.begin(), found.end());
   const uint64_t enough =
       std::max(version.blobs().dead_bytes() / 4, version.TableBytes());
-  std::vector<size_t> taken;
+  std::vector<uint64_t> taken;
   uint64_t dead = 0;
   uint64_t live = 0;
   for (const auto& [ratio, i] : found) {
     live += files[i].live_bytes;
     if (!taken.empty() && (dead >= enough || live > space.target_budget)) break;
     dead += files[i].dead_bytes();
-    taken.push_back(i);
+    taken.push_back(files[i].number);
   }
   return taken;
-}
-
-// A table of level 0 cannot be rewritten alone, so it goes down.
-std::optional<CompactionPlan> PlanToEmpty(
-    const PlanMaker& maker, int level,
-    const std::shared_ptr<const TableFile>& table,
-    const std::vector<uint64_t>& files, const CompactionSpace& space) {
-  constexpr auto kReason = CompactionPlan::Reason::kBlobGarbage;
-  if (!maker.IsFree(*table)) return std::nullopt;
-  CompactionPlan plan =
-      level > 0
-          ? maker.Stay(kReason, level, {table})
-          : maker.Down(kReason, 0,
-                       maker.version().Overlapping(0, SpanOf(table->meta())));
-  if (!maker.IsFree(plan)) return std::nullopt;
-  plan.emptied_blob_files = files;
-  return FitPlan(plan, space);
 }
 
 }  // namespace
@@ -103,52 +82,39 @@ bool IsBlobGarbageUrgent(const Version& version) {
   return DeadRatioOf(version) > kUrgentDeadRatio;
 }
 
-std::optional<CompactionPlan> PickBlobGarbage(
-    const PlanMaker& maker, const CompactionSpace& space,
-    const std::set<uint64_t>& quarantined) {
-  const Version& version = maker.version();
+MaybePlan CollectBlobGarbage(PlanSearch& search) {
+  const Version& version = search.version();
+  const CompactionSpace& space = search.space;
   const double least_ratio = std::max(1 - space.shortage, kMinDeadRatio);
   if (DeadRatioOf(version) <= least_ratio) return std::nullopt;
-  const BlobSet& blobs = version.blobs();
-  std::vector<size_t> ranks(blobs.files().size(), SIZE_MAX);
-  std::vector<uint64_t> files;
-  for (const size_t i : DeadestFiles(version, least_ratio, space,
-                                     StuckFiles(version, space, quarantined))) {
-    ranks[i] = files.size();
-    files.push_back(blobs.files()[i].number);
-  }
-  std::sort(files.begin(), files.end());
+  const std::vector<uint64_t> deadest =
+      DeadestFiles(version, least_ratio, space, StuckFiles(search));
+  std::vector<uint64_t> files = deadest;
+  std::ranges::sort(files);
   // Take a table of the deadest file, so that this one is freed first.
-  std::optional<CompactionPlan> best;
-  size_t best_rank = files.size();
-  for (int n = Version::kLevels - 1; n >= 0; --n) {
-    for (const auto& table : version.level(n)) {
-      if (best_rank == 0) return best;
-      size_t rank = best_rank;
-      for (const BlobUse& use : table->meta().blob_files) {
-        rank = std::min(rank, ranks[IndexIn(blobs, use)]);
+  for (const uint64_t file : deadest) {
+    for (int n = kLastLevel; n >= 0; --n) {
+      for (const auto& table : version.level(n)) {
+        if (BlobBytesIn(table->meta().blob_files, {&file, 1}) == 0) continue;
+        MaybePlan plan = search.ForTable(CompactionPlan::Reason::kBlobGarbage,
+                                         n, table, /*goes_down=*/false);
+        if (!plan.has_value()) continue;
+        plan->emptied_blob_files = files;
+        if (MaybePlan fitting = FitPlan(*plan, space)) return fitting;
       }
-      if (rank == best_rank) continue;
-      std::optional<CompactionPlan> plan =
-          PlanToEmpty(maker, n, table, files, space);
-      if (!plan.has_value()) continue;
-      best = std::move(plan);
-      best_rank = rank;
     }
   }
-  return best;
+  return std::nullopt;
 }
 
 void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space) {
   if (plan.is_only_an_edit() || plan.measures() || space.shortage > 0) return;
   std::set<uint64_t> files;
   uint64_t bytes = 0;
-  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-    for (const auto& table : *tables) {
-      bytes += table->meta().blob_bytes;
-      for (const BlobUse& use : table->meta().blob_files) {
-        if (files.size() < kMaxBlobFilesOfTable) files.insert(use.file.number);
-      }
+  for (const auto& table : plan.tables()) {
+    bytes += table->meta().blob_bytes;
+    for (const BlobUse& use : table->meta().blob_files) {
+      if (files.size() < kMaxBlobFilesOfTable) files.insert(use.file.number);
     }
   }
   if (files.size() < kMaxBlobFilesOfTable ||
@@ -160,20 +126,16 @@ void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space) {
 
 std::vector<uint64_t> BlobFilesToEmpty(const Version& version,
                                        const Version::Level& tables, bool all) {
-  const BlobSet& blobs = version.blobs();
-  std::vector<uint64_t> used(blobs.files().size(), 0);
+  std::map<uint64_t, uint64_t> used;  // The bytes of each file.
   for (const auto& table : tables) {
-    for (const BlobUse& use : table->meta().blob_files) {
-      used[IndexIn(blobs, use)] += use.bytes;
-    }
+    for (const BlobUse& use : table->meta().blob_files)
+      used[use.file.number] += use.bytes;
   }
   std::vector<uint64_t> files;
-  for (size_t i = 0; i < used.size(); ++i) {
-    const BlobSet::Entry& file = blobs.files()[i];
-    if (all ? used[i] > 0
-            : used[i] == file.live_bytes && file.dead_bytes() > 0) {
-      files.push_back(file.number);
-    }
+  for (const auto& [number, bytes] : used) {
+    const BlobSet::Entry& file = *version.blobs().Find(number);
+    if (all || (bytes == file.live_bytes && file.dead_bytes() > 0))
+      files.push_back(number);
   }
   return files;
 }

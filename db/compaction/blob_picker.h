@@ -17,23 +17,16 @@
 #define LISSOM_DB_COMPACTION_BLOB_PICKER_H_
 
 #include <cstdint>
-#include <optional>
-#include <set>
 #include <vector>
 
-#include "db/compaction/compaction.h"
-#include "db/compaction/fit_plan.h"
-#include "db/compaction/plan_maker.h"
-#include "db/version/version.h"
+#include "db/compaction/rules.h"
 
 namespace lissom {
 
-// Returns a plan that is free and fits, if one is due. Files in `quarantined`
-// are left alone. Cost: constant if none is due; otherwise it looks at all blob
+// Returns a plan that is free and fits, if one is due. Files in quarantine are
+// left alone. Cost: constant if none is due; otherwise it looks at all blob
 // files and their uses.
-std::optional<CompactionPlan> PickBlobGarbage(
-    const PlanMaker& maker, const CompactionSpace& space,
-    const std::set<uint64_t>& quarantined);
+MaybePlan CollectBlobGarbage(PlanSearch& search);
 
 // Have the dead bytes grown so far that their plans should come before those
 // that are due by size? Otherwise steady writes would leave them no turn.

@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "db/compaction/plan_maker.h"
 #include "db/history/raised_sequences.h"
 
 namespace lissom {
@@ -36,15 +35,12 @@ SequenceNumber CommonSequenceOf(const CompactionPlan& plan,
   }
   std::set<uint64_t> own;
   SequenceNumber newest = 0;
-  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-    for (const auto& table : *tables) {
-      own.insert(table->meta().number);
-      newest = std::max(newest, table->meta().largest_sequence);
-    }
+  for (const auto& table : plan.tables()) {
+    own.insert(table->meta().number);
+    newest = std::max(newest, table->meta().largest_sequence);
   }
   SequenceNumber end = std::min(newest, flushed) + 1;
-  const KeySpan range =
-      *RangeOf(current.order(), plan.inputs, plan.overlapping);
+  const KeySpan range = plan.span();
   Version::Level above = std::move(retired);
   for (int level = 0; level < plan.output_level; ++level) {
     const Version::Level tables = current.Overlapping(level, range);

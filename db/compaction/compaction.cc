@@ -6,19 +6,11 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "db/compaction/expired_tables.h"
-#include "db/compaction/hidden_tables.h"
+#include "db/compaction/dead_tables.h"
 #include "db/compaction/plan_maker.h"
 
 namespace lissom {
 namespace {
-
-// Returns the tables of `level` that overlap the smallest range of user keys
-// that contains `tables`.
-Version::Level Within(const Version& version, int level,
-                      const Version::Level& tables) {
-  return version.Overlapping(level, *RangeOf(version.order(), tables));
-}
 
 // Do two of the tables share a user key?
 bool ShareKeys(const Version& version, Version::Level tables) {
@@ -27,11 +19,9 @@ bool ShareKeys(const Version& version, Version::Level tables) {
     return order.CompareUser(a->meta().smallest.user_key,
                              b->meta().smallest.user_key) < 0;
   });
-  const auto shared = std::adjacent_find(
-      tables.begin(), tables.end(), [&](const auto& a, const auto& b) {
-        return !a->meta().EndsBefore(order, b->meta().smallest.user_key);
-      });
-  return shared != tables.end();
+  return std::ranges::adjacent_find(tables, [&](const auto& a, const auto& b) {
+           return SharesKeys(order, a->meta(), b->meta());
+         }) != tables.end();
 }
 
 // Does the plan leave a table in the start level that it must include?
@@ -47,13 +37,8 @@ bool LeavesTables(const CompactionPlan& plan) {
       ++taken;
       continue;
     }
-    const TableMetadata& older = table->meta();
     for (size_t i = 0; i < taken; ++i) {
-      const TableMetadata& newer = plan.inputs[i]->meta();
-      if (!older.EndsBefore(order, newer.smallest.user_key) &&
-          !newer.EndsBefore(order, older.smallest.user_key)) {
-        return true;
-      }
+      if (SharesKeys(order, table->meta(), plan.inputs[i]->meta())) return true;
     }
   }
   return taken < plan.inputs.size();
@@ -112,31 +97,16 @@ absl::Status Broken(const CompactionPlan& plan, absl::string_view what) {
       absl::StrCat("plan \"", DebugString(plan), "\": ", what));
 }
 
-absl::Status CheckRemoval(const CompactionPlan& plan) {
-  if (plan.is_step() || !plan.overlapping.empty()) {
-    return Broken(plan, "would remove and merge");
-  }
-  if (plan.reason == CompactionPlan::Reason::kExpiry) {
-    return MayExpireWhole(*plan.version, plan.start_level, plan.inputs)
-               ? absl::OkStatus()
-               : Broken(
-                     plan,
-                     "has values that have not expired, or hides older tables");
-  }
-  const VersionCovers covers(*plan.version);
-  for (const auto& table : plan.inputs) {
-    if (covers.Over(table->meta()) == nullptr) {
-      return Broken(plan,
-                    absl::StrCat("nothing hides table ", table->meta().number));
-    }
-  }
-  return absl::OkStatus();
-}
-
 // Checks a plan whose tables stay in their level.
 absl::Status CheckStay(const CompactionPlan& plan) {
   if (plan.moves() || plan.is_step() || !plan.overlapping.empty()) {
     return Broken(plan, "stays in its level, and would move or merge");
+  }
+  if (plan.removes()) {
+    return MayRemove(plan)
+               ? absl::OkStatus()
+               : Broken(plan,
+                        "removes live data, or tables that hide older ones");
   }
   if (plan.kind == CompactionPlan::Kind::kTrim) {
     return plan.inputs.size() == 1 &&
@@ -145,10 +115,9 @@ absl::Status CheckStay(const CompactionPlan& plan) {
                : Broken(plan, "can trim only one ingested table");
   }
   if (plan.start_level > 0) {
-    if (Within(*plan.version, plan.start_level, plan.inputs) != plan.inputs) {
-      return Broken(plan, "leaves tables of its range in the start level");
-    }
-    return absl::OkStatus();
+    return LeavesTables(plan)
+               ? Broken(plan, "leaves tables of its range in the start level")
+               : absl::OkStatus();
   }
   // The tables must be consecutive in age. Otherwise another table would have
   // sequences between those of the merged table.
@@ -178,6 +147,24 @@ Deferral DeferralOf(const absl::Status& status) {
   return static_cast<Deferral>(digit.has_value() ? (*digit)[0] - '0' : 0);
 }
 
+Version::Level CompactionPlan::tables() const {
+  Version::Level all = inputs;
+  all.insert(all.end(), overlapping.begin(), overlapping.end());
+  return all;
+}
+
+KeySpan CompactionPlan::span() const {
+  return RangeOf(version->order(), tables());
+}
+
+std::vector<Version::Tables> CompactionPlan::input_runs() const {
+  if (start_level > 0) return {inputs};
+  std::vector<Version::Tables> runs;
+  runs.reserve(inputs.size());
+  for (const auto& table : inputs) runs.emplace_back(&table, 1);
+  return runs;
+}
+
 uint64_t CompactionPlan::input_bytes() const {
   // The family may compress less than the writer of the file.
   if (kind == Kind::kTrim) return std::max<uint64_t>(budget / 4, 1);
@@ -191,13 +178,11 @@ uint64_t CompactionPlan::input_entries() const {
 uint64_t CompactionPlan::moved_blob_bytes() const {
   if (is_only_an_edit()) return 0;
   uint64_t bytes = 0;
-  for (const auto* tables : {&inputs, &overlapping}) {
-    for (const auto& table : *tables) {
-      const TableMetadata& meta = table->meta();
-      bytes += limits_blob_files
-                   ? meta.blob_bytes
-                   : BlobBytesIn(meta.blob_files, emptied_blob_files);
-    }
+  for (const auto& table : tables()) {
+    const TableMetadata& meta = table->meta();
+    bytes += limits_blob_files
+                 ? meta.blob_bytes
+                 : BlobBytesIn(meta.blob_files, emptied_blob_files);
   }
   return bytes;
 }
@@ -205,21 +190,17 @@ uint64_t CompactionPlan::moved_blob_bytes() const {
 ExpiryTime CompactionPlan::first_expiry() const {
   if (is_only_an_edit() && (moves() || reason != Reason::kExpiry)) return 0;
   ExpiryTime first = 0;
-  for (const auto* tables : {&inputs, &overlapping}) {
-    for (const auto& table : *tables) {
-      const ExpiryTime time = table->meta().first_expiry;
-      if (time != 0 && (first == 0 || time < first)) first = time;
-    }
+  for (const auto& table : tables()) {
+    const ExpiryTime time = table->meta().first_expiry;
+    if (time != 0 && (first == 0 || time < first)) first = time;
   }
   return first;
 }
 
 ExpiryTime CompactionPlan::last_expiry() const {
   ExpiryTime last = 0;
-  for (const auto* tables : {&inputs, &overlapping}) {
-    for (const auto& table : *tables) {
-      last = std::max(last, table->meta().last_expiry);
-    }
+  for (const auto& table : tables()) {
+    last = std::max(last, table->meta().last_expiry);
   }
   return first_expiry() == 0 ? 0 : last;
 }
@@ -231,8 +212,7 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
     return absl::InternalError("a plan without inputs or levels");
   }
   if (plan.measures()) return absl::OkStatus();
-  if (plan.removes()) return CheckRemoval(plan);
-  if (plan.stays_in_level()) return CheckStay(plan);
+  if (plan.removes() || plan.stays_in_level()) return CheckStay(plan);
   // Between two steps an ingestion may add tables to these levels. They share
   // no key with the inputs.
   for (int n = plan.start_level + 1; n < plan.LevelOfOverlapping(0); ++n) {
@@ -260,31 +240,11 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
 }
 
 std::string_view ReasonName(CompactionPlan::Reason reason) {
-  switch (reason) {
-    case CompactionPlan::Reason::kLevel0Count:
-      return "level0-count";
-    case CompactionPlan::Reason::kLevelSize:
-      return "level-size";
-    case CompactionPlan::Reason::kTombstones:
-      return "tombstones";
-    case CompactionPlan::Reason::kAge:
-      return "age";
-    case CompactionPlan::Reason::kSmallTables:
-      return "small-tables";
-    case CompactionPlan::Reason::kManual:
-      return "manual";
-    case CompactionPlan::Reason::kSpace:
-      return "space";
-    case CompactionPlan::Reason::kRangeDelete:
-      return "range-delete";
-    case CompactionPlan::Reason::kExpiry:
-      return "expiry";
-    case CompactionPlan::Reason::kBlobGarbage:
-      return "blob-garbage";
-    case CompactionPlan::Reason::kFilter:
-      return "filter";
-  }
-  return "unknown";
+  constexpr std::string_view kNames[] = {
+      "level0-count", "level-size",   "tombstones", "age",
+      "small-tables", "manual",       "space",      "range-delete",
+      "expiry",       "blob-garbage", "filter"};
+  return kNames[static_cast<size_t>(reason)];
 }
 
 std::string DebugString(const CompactionPlan& plan) {

@@ -21,7 +21,7 @@
 //             level, and the others stay in its file (table_trim.h).
 //   remove    Range deletes hide the tables from all readers, or all their
 //             values have expired. They are removed without being read
-//             (hidden_tables.h, expired_tables.h).
+//             (dead_tables.h).
 //   measure   Estimates what the range deletes of the tables hide
 //             (hidden_bytes.h). It has no edit, and does not count as a
 //             compaction.
@@ -58,15 +58,15 @@ struct CompactionPlan {
     kRemove,
     kMeasure,
   };
-  enum class Reason {
-    kLevel0Count,  // Level 0 has too many tables.
-    kLevelSize,    // The start level is larger than its target.
-    kTombstones,   // A table has many tombstones, or reads skip them often.
-    kAge,          // The table is older than ColumnFamilyOptions::ttl.
-    kSmallTables,  // Neighbours are much smaller than a table should be.
-    kManual,       // A call of CompactRange requested it.
-    kSpace,        // Disk space is short, and this plan frees some.
-    kRangeDelete,  // Range deletes hide the tables, or much of them.
+  enum class Reason {  // ReasonName has them in the same order.
+    kLevel0Count,      // Level 0 has too many tables.
+    kLevelSize,        // The start level is larger than its target.
+    kTombstones,       // A table has many tombstones, or reads skip them often.
+    kAge,              // The table is older than ColumnFamilyOptions::ttl.
+    kSmallTables,      // Neighbours are much smaller than a table should be.
+    kManual,           // A call of CompactRange requested it.
+    kSpace,            // Disk space is short, and this plan frees some.
+    kRangeDelete,      // Range deletes hide the tables, or much of them.
     kExpiry,       // The values of the tables have expired, or many of them.
     kBlobGarbage,  // The tables refer to blob files that are mostly dead.
     kFilter,       // Snapshots that kept values from the filter are gone.
@@ -114,6 +114,8 @@ struct CompactionPlan {
 
   // Also set by the scheduler: there may be no space for tables that grow.
   bool has_little_space = false;
+  bool splits = false;  // It splits a table that is too large for the disk.
+  bool is_try = false;  // It is not sure to fit (TryPlan).
 
   // How much of each input is read at once. With reads of this size, a disk
   // reaches its full throughput.
@@ -138,6 +140,11 @@ struct CompactionPlan {
   int LevelOfOverlapping(size_t index) const {
     return index < passed ? output_level - 1 : output_level;
   }
+  Version::Level tables() const;  // `inputs`, then `overlapping`.
+  KeySpan span() const;           // Of these tables.
+  // The sorted runs of the inputs: each table of level 0 is one, and all tables
+  // of a deeper level together are one.
+  std::vector<Version::Tables> input_runs() const;
   // Of inputs and overlapping. For a trim: about what it takes off its input.
   uint64_t input_bytes() const;
   uint64_t input_entries() const;     // Of inputs and overlapping.
@@ -147,6 +154,15 @@ struct CompactionPlan {
   ExpiryTime first_expiry() const;
   ExpiryTime last_expiry() const;
 };
+
+using MaybePlan = std::optional<CompactionPlan>;
+using TablePtr = std::shared_ptr<const TableFile>;
+
+// How compactions read single blocks.
+inline constexpr TableReadOptions kCompactionReads = {
+    .fill_cache = false,
+    .io = {.kind = IoContext::Kind::kTable,
+           .priority = IoContext::Priority::kCompaction}};
 
 // Why a plan has ended without its edit, although nothing has failed.
 enum class Deferral : char {

@@ -11,11 +11,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/copy_guard.h"
-#include "db/compaction/dead_data_picker.h"
 #include "db/compaction/input_range_deletes.h"
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
 #include "db/compaction/plan_parts.h"
+#include "db/compaction/rules.h"
 #include "db/compaction/table_trim.h"
 #include "db/history/raised_sequences.h"
 #include "db/output/cache_use.h"
@@ -95,30 +95,23 @@ class CountingIterator final : public InternalIterator {
   bool has_ended_ = false;              // All entries are counted.
 };
 
-// Returns an iterator over all entries of the plan's tables, in order. Tables
-// of level 0 overlap, so each of them is a source of its own. The tables of a
-// deeper level are one source. If the plan is a step, `overlapping_entries`
-// counts the entries before `cut` that come from `overlapping`.
+// Returns an iterator over all entries of the plan's tables, in order. Each
+// sorted run is a source of its own. If the plan is a step,
+// `overlapping_entries` counts the entries before `cut` that come from
+// `overlapping`.
 std::unique_ptr<InternalIterator> NewInputIterator(
     const CompactionPlan& plan, bool keeps_compressed,
     std::optional<std::string_view> cut, uint64_t& overlapping_entries) {
-  const TableReadOptions options = {
-      .verify_checksums = true,
-      .fill_cache = false,
-      .readahead_bytes = plan.readahead_bytes,
-      .large_values_later = true,
-      .keeps_compressed = keeps_compressed,
-      .io = {.kind = IoContext::Kind::kTable,
-             .priority = IoContext::Priority::kCompaction}};
+  const TableReadOptions options = {.verify_checksums = true,
+                                    .fill_cache = false,
+                                    .readahead_bytes = plan.readahead_bytes,
+                                    .large_values_later = true,
+                                    .keeps_compressed = keeps_compressed,
+                                    .io = kCompactionReads.io};
   const KeyOrder& order = plan.version->order();
   std::vector<std::unique_ptr<InternalIterator>> sources;
-  if (plan.start_level == 0) {
-    for (const auto& table : plan.inputs) {
-      sources.push_back(
-          NewLevelIterator(order, Version::Tables(&table, 1), options));
-    }
-  } else {
-    sources.push_back(NewLevelIterator(order, plan.inputs, options));
+  for (const Version::Tables run : plan.input_runs()) {
+    sources.push_back(NewLevelIterator(order, run, options));
   }
   const Version::Tables overlapping = plan.overlapping;
   for (const Version::Tables tables :
@@ -159,11 +152,9 @@ VersionEdit EditOf(const CompactionPlan& plan,
 // a table with old entries is old, even if it also has new ones.
 uint64_t OldestCreationTime(const CompactionPlan& plan) {
   uint64_t oldest = 0;
-  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-    for (const auto& table : *tables) {
-      const uint64_t time = table->meta().creation_time;
-      if (time != 0 && (oldest == 0 || time < oldest)) oldest = time;
-    }
+  for (const auto& table : plan.tables()) {
+    const uint64_t time = table->meta().creation_time;
+    if (time != 0 && (oldest == 0 || time < oldest)) oldest = time;
   }
   return oldest;
 }
@@ -171,12 +162,10 @@ uint64_t OldestCreationTime(const CompactionPlan& plan) {
 // Returns the tables that EditOf removes, by ascending number.
 std::vector<ReplacedTable> ReplacedBy(const CompactionPlan& plan) {
   std::vector<ReplacedTable> replaced;
-  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-    if (tables == &plan.inputs && plan.end.has_value()) continue;
-    for (const auto& table : *tables) {
-      replaced.push_back(
-          {.number = table->meta().number, .id = table->meta().id});
-    }
+  for (const auto& table :
+       plan.end.has_value() ? plan.overlapping : plan.tables()) {
+    replaced.push_back(
+        {.number = table->meta().number, .id = table->meta().id});
   }
   std::sort(replaced.begin(), replaced.end(),
             [](const auto& a, const auto& b) { return a.number < b.number; });
@@ -184,11 +173,8 @@ std::vector<ReplacedTable> ReplacedBy(const CompactionPlan& plan) {
 }
 
 bool IsBottommost(const CompactionPlan& plan) {
-  const Version& version = *plan.version;
   return plan.output_level > 0 &&
-         !version.OverlapsBelow(
-             plan.output_level + 1,
-             *RangeOf(version.order(), plan.inputs, plan.overlapping));
+         !plan.version->OverlapsBelow(plan.output_level + 1, plan.span());
 }
 
 CompactionAim AimOf(const CompactionPlan& plan) {
@@ -206,8 +192,7 @@ bool CopiesValues(const CompactionPlan& plan, const OutputOptions& options) {
   const auto has = [](const auto& table) {
     return static_cast<Codec>(table->meta().codec) == Codec::kPacked;
   };
-  return std::ranges::any_of(plan.inputs, has) ||
-         std::ranges::any_of(plan.overlapping, has);
+  return std::ranges::any_of(plan.tables(), has);
 }
 
 OutputOptions OutputOptionsOf(const OutputDeps& deps,
@@ -265,8 +250,7 @@ class Merge {
       : deps_(deps),
         input_(input),
         options_(OutputOptionsOf(deps, input)),
-        range_(*RangeOf(input.plan.version->order(), input.plan.inputs,
-                        input.plan.overlapping)),
+        range_(input.plan.span()),
         cuts_(CutPlan(input.plan, static_cast<size_t>(input.max_parts),
                       options_.target_bytes)),
         parts_(cuts_.size() + 1) {}

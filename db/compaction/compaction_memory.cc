@@ -20,12 +20,6 @@ namespace {
 // They may belong to any CompactionMemory.
 constinit thread_local int requests_of_thread = 0;
 
-// Each table of level 0 is read on its own. Those of a deeper level are read
-// one after the other.
-size_t SourcesInStartLevel(const CompactionPlan& plan) {
-  return plan.start_level == 0 ? plan.inputs.size() : 1;
-}
-
 // A shortcut reads one more level.
 size_t SourcesBelow(const CompactionPlan& plan) {
   return plan.shortcuts.empty() ? 1 : 2;
@@ -43,8 +37,7 @@ size_t PackingBytes(const CompactionPlan& plan,
   const bool packs =
       CompressionOf(options, plan.output_level).packs_values() &&
       (!CompressionOf(options, plan.start_level).packs_values() ||
-       std::ranges::any_of(plan.inputs, is_packed) ||
-       std::ranges::any_of(plan.overlapping, is_packed));
+       std::ranges::any_of(plan.tables(), is_packed));
   if (!packs) return 0;
   return 2 * (kMaxValueDictionaries * sizeof(FrameEncoder) + kBytesOfTraining);
 }
@@ -54,7 +47,7 @@ size_t PackingBytes(const CompactionPlan& plan,
 void FitReadahead(CompactionPlan& plan, size_t cache_bytes) {
   constexpr size_t kMinBytes = size_t{128} << 10;
   const size_t share =
-      cache_bytes / 8 / (SourcesInStartLevel(plan) + SourcesBelow(plan));
+      cache_bytes / 8 / (plan.input_runs().size() + SourcesBelow(plan));
   plan.readahead_bytes =
       std::min(plan.readahead_bytes, std::max(share, kMinBytes));
 }
@@ -83,7 +76,7 @@ size_t BufferBytes(const CompactionPlan& plan,
                            : 0;
   const size_t direct = direct_io ? WritableFile::kDirectIoBufferBytes : 0;
   return direct +
-         std::min(SourcesInStartLevel(plan) * readahead,
+         std::min(plan.input_runs().size() * readahead,
                   TotalBytes(plan.inputs)) +
          std::min(readahead, TotalBytes(plan.overlapping)) +
          std::min(readahead, deeper) +

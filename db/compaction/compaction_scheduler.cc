@@ -1,17 +1,12 @@
 #include "db/compaction/compaction_scheduler.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/blob_picker.h"
-#include "db/compaction/dead_data_picker.h"
-#include "db/compaction/expired_tables.h"
-#include "db/compaction/hidden_tables.h"
 #include "db/compaction/shortcuts.h"
 #include "db/compaction/skipped_range.h"
-#include "db/compaction/space_picker.h"
 #include "db/filename.h"
 #include "util/check.h"
 #include "util/error.h"
@@ -27,43 +22,7 @@ void AddAll(const Claims& from, Claims& to) {
   to.outputs.insert(to.outputs.end(), from.outputs.begin(), from.outputs.end());
   to.level0_down |= from.level0_down;
   to.level0_merge |= from.level0_merge;
-}
-
-PickContext ContextOf(const CompactionScheduler::Conditions& conditions,
-                      Claims claims) {
-  return {.claims = std::move(claims),
-          .oldest_snapshot = conditions.oldest_snapshot,
-          .now = conditions.wall,
-          .expired_by = conditions.expired_by,
-          .newest_snapshot = conditions.newest_snapshot,
-          .max_merged_bytes = conditions.space.max_budget / 4,
-          .snapshots = conditions.snapshots,
-          .rewrites_until = conditions.rewrites_until,
-          .max_table_bytes = conditions.space.max_table_bytes};
-}
-
-// Returns a plan that removes tables without reading them.
-std::optional<CompactionPlan> PickRemoval(
-    const CompactionScheduler::VersionPtr& version, const Claims& claims,
-    const CompactionScheduler::Conditions& conditions) {
-  std::optional<CompactionPlan> plan =
-      PickHidden(version, claims, conditions.snapshots);
-  if (plan.has_value()) return plan;
-  return PickExpiredWhole(version, ContextOf(conditions, claims));
-}
-
-// Notes whether the level of a successful plan now has the middle part of a
-// division. Any other table at its samples may be wide, and must not go down.
-void NoteMiddlePart(const CompactionPlan& plan, const Version& after,
-                    LeveledPickerState& state) {
-  const int level = plan.start_level;
-  if (!plan.measures()) state.divided.erase(level);
-  if (!plan.cuts.divide()) return;
-  // FitPlan may have left the oldest tables out.
-  if (level == 0 && plan.inputs.back() != plan.version->level(0).back()) return;
-  const std::vector<std::string>& samples = plan.cuts.samples;
-  if (after.Overlapping(level, samples.front(), samples.back()).empty()) return;
-  state.divided[level] = samples;
+  to.measures |= from.measures;
 }
 
 }  // namespace
@@ -73,298 +32,58 @@ CompactionScheduler::CompactionScheduler(const ColumnFamilyOptions& options)
 
 // --- The next plan -----------------------------------------------------------
 
-std::optional<CompactionPlan> CompactionScheduler::Next(
-    const VersionPtr& version, const Conditions& conditions) {
+MaybePlan CompactionScheduler::Next(const VersionPtr& version,
+                                    const Conditions& conditions) {
   SettleRequests(version);
-  LeveledPickerState state = state_;
-  std::optional<Choice> choice = Choose(version, conditions, state);
-  if (!choice.has_value()) return std::nullopt;
-  if (!choice->fits) {
-    NoteNoSpace(*choice, version, conditions);
+  RuleState state = state_;
+  PlanSearch search = BeginSearch(version, conditions, AllClaims(), state);
+  MaybePlan plan = PickPlan(search, KindsOfRules(conditions));
+  if (!plan.has_value()) {
+    if (search.too_large) NoteNoSpace(*search.too_large, version, conditions);
     return std::nullopt;
   }
-  CompactionPlan& plan = choice->plan;
   // A request may be waiting for the tables that a shortcut would take.
-  if (conditions.allows_shortcuts && plan.start_level == 0 &&
+  if (conditions.allows_shortcuts && plan->start_level == 0 &&
       requests_.empty()) {
-    AddShortcuts(PlanMaker(version, options_, plan.output_level,
-                           state_.quarantined, AllClaims()),
-                 options_, SpaceLeft(conditions).target_budget, plan);
+    AddShortcuts(search, search.space.target_budget, *plan);
   }
-  LISSOM_DCHECK(CheckPlan(plan).ok());
-  plan.id = last_id_ + 1;
-  for (const auto& table : plan.inputs) {
-    plan.skips_filter |= unfiltered_.contains(table->meta().number);
+  LISSOM_DCHECK(CheckPlan(*plan).ok());
+  plan->id = last_id_ + 1;
+  for (const auto& table : plan->inputs) {
+    plan->skips_filter |= unfiltered_.contains(table->meta().number);
   }
-  if (!version->blobs().empty()) LimitBlobFiles(plan, SpaceLeft(conditions));
-  if (choice->request == nullptr) {  // The caller of a request gets the error.
-    plan.damaged_blob_files.assign(state_.quarantined.begin(),
-                                   state_.quarantined.end());
+  if (!version->blobs().empty()) LimitBlobFiles(*plan, search.space);
+  const std::shared_ptr<ManualCompaction> request = RequestOf(*plan);
+  if (request == nullptr) {  // The caller of a request gets the error.
+    plan->damaged_blob_files.assign(state_.quarantined.begin(),
+                                    state_.quarantined.end());
   }
-  Running running;
-  running.measures = plan.measures();
-  if (!running.measures) running.claims.Add(version->order(), plan);
-  running.failures_before = failures_;
-  running.budget = plan.budget;
-  running.splits = choice->splits;
-  running.is_try = choice->is_try;
-  running.request = choice->request;
-  const auto at = running_.emplace(plan.id, std::move(running)).first;
-  if (choice->request != nullptr) {
-    try {
-      choice->request->NoteStarted(plan);
-    } catch (...) {
-      running_.erase(at);
-      throw;
-    }
+  Running running = {.claims = {},
+                     .request = request,
+                     .failures_before = failures_,
+                     .budget = plan->budget,
+                     .splits = plan->splits};
+  running.claims.Add(version->order(), *plan);
+  const auto at = running_.emplace(plan->id, std::move(running)).first;
+  try {
+    if (request != nullptr) request->NoteStarted(*plan);
+  } catch (...) {
+    running_.erase(at);
+    throw;
   }
   ++last_id_;
   state_ = std::move(state);
-  return std::move(choice->plan);
+  return plan;
 }
 
 bool CompactionScheduler::HasWork(const VersionPtr& version,
                                   const Conditions& conditions) const {
-  if (waits_for_space_) {  // Removing tables needs none.
-    return MayRun(conditions) &&
-           PickRemoval(version, AllClaims(), conditions).has_value();
-  }
-  LeveledPickerState state = state_;
-  return Choose(version, conditions, state).has_value() ||
-         AnyUnsettled(version);
-}
-
-PickAgain CompactionScheduler::WhenToPickAgain(
-    const Version& version, const Conditions& conditions) const {
-  if (options_.disable_auto_compactions) return {};
-  PickAgain again =
-      lissom::WhenToPickAgain(version, options_, ContextOf(conditions, {}));
-  again.snapshot =
-      std::min(again.snapshot, HiddenFrom(version, conditions.snapshots));
-  AwaitDeadData(version, ContextOf(conditions, {}), again);
-  return again;
-}
-
-// One search for the next plan. Each rule returns a plan, or leaves the choice
-// to the rules after it.
-class CompactionScheduler::Search {
- public:
-  Search(const CompactionScheduler& scheduler, const VersionPtr& version,
-         const Conditions& conditions, LeveledPickerState& state)
-      : scheduler_(scheduler),
-        version_(version),
-        conditions_(conditions),
-        state_(state),
-        space_(scheduler.SpaceLeft(conditions)),
-        claims_(scheduler.AllClaims()) {}
-
-  std::optional<Choice> Run() {
-    if (conditions_.interrupts) {
-      if (!scheduler_.MayRun(conditions_)) return std::nullopt;
-      scheduler_.ChooseManual(version_, claims_);  // Only for its claims.
-      return FirstOf({&Search::RemoveWholeTables, &Search::CompactDueLevel});
-    }
-    if (!scheduler_.MayRun(conditions_)) {  // Only what a caller waits for.
-      return FirstOf({
-          &Search::CompactRequestedRange,
-          &Search::SplitHugeTable,
-          &Search::TryTooLargePlan,
-      });
-    }
-    return FirstOf({
-        &Search::RemoveWholeTables,
-        &Search::CompactRequestedRange,
-        &Search::SplitHugeTable,
-        &Search::FreeSpaceUrgently,
-        &Search::CollectBlobGarbageUrgently,
-        &Search::CompactDueLevel,  // Most plans come from this one.
-        &Search::CollectBlobGarbage,
-        &Search::FreeSpace,
-        &Search::RemoveDeadData,
-        &Search::MergeStuckLevel0,
-        &Search::TryTooLargePlan,
-        &Search::MeasureRangeDeletes,
-    });
-  }
-
- private:
-  using Rule = std::optional<Choice> (Search::*)();
-
-  std::optional<Choice> FirstOf(std::initializer_list<Rule> rules) {
-    for (const Rule rule : rules) {
-      std::optional<Choice> choice = (this->*rule)();
-      if (choice.has_value()) return choice;
-    }
-    return std::nullopt;
-  }
-
-  // A merge of small tables writes one table, which must not be too large for
-  // the disk. Returns false if that leaves it a single input.
-  bool LimitSmallTables(CompactionPlan& plan) const {
-    if (plan.reason != CompactionPlan::Reason::kSmallTables) return true;
-    const uint64_t max_bytes = TenthOfSpace(*version_, conditions_.space);
-    while (plan.inputs.size() > 1 && TotalBytes(plan.inputs) > max_bytes)
-      plan.inputs.pop_back();
-    return plan.inputs.size() > 1;
-  }
-
-  std::optional<Choice> RemoveWholeTables() {
-    return ChoiceOf(PickRemoval(version_, claims_, conditions_));
-  }
-
-  std::optional<Choice> CompactRequestedRange() {
-    std::optional<Choice> choice = scheduler_.ChooseManual(version_, claims_);
-    // Even a single table is rewritten, because that moves the request on.
-    if (choice.has_value()) LimitSmallTables(choice->plan);
-    if (choice.has_value() && options().min_blob_size != 0) {
-      // A blob file stays until its last value has moved. So a part of the plan
-      // would only use space up.
-      std::vector<uint64_t>& files = choice->plan.emptied_blob_files;
-      while (!files.empty() && BytesNeeded(choice->plan) > space_.target_budget)
-        files.resize(files.size() / 2);
-    }
-    return FitOrSetAside(std::move(choice));
-  }
-
-  std::optional<Choice> SplitHugeTable() {
-    const bool may_split = scheduler_.split_waiters_ > 0 ||
-                           (scheduler_.MayRun(conditions_) && !Level0IsLong());
-    if (!may_split) return std::nullopt;
-    return scheduler_.ChooseSplit(version_, claims_, conditions_);
-  }
-
-  std::optional<Choice> FreeSpaceUrgently() {
-    if (Level0IsLong() || !SpaceIsShort()) return std::nullopt;
-    return ChoiceOf(PickForSpace(Maker(), space_));
-  }
-
-  std::optional<Choice> CollectBlobGarbageUrgently() {
-    if (Level0IsLong() || !IsBlobGarbageUrgent(*version_)) return std::nullopt;
-    return CollectBlobGarbage();
-  }
-
-  std::optional<Choice> CompactDueLevel() {
-    std::optional<CompactionPlan> plan = PickLeveledCompaction(
-        version_, options(), ContextOf(conditions_, claims_), state_);
-    if (plan.has_value() && !LimitSmallTables(*plan)) return std::nullopt;
-    std::optional<Choice> choice = FitOrSetAside(ChoiceOf(std::move(plan)));
-    // If a plan waits for space, the later rules free as much as they can.
-    if (too_large_.has_value()) space_.shortage = 1;
-    return choice;
-  }
-
-  std::optional<Choice> CollectBlobGarbage() {
-    return ChoiceOf(
-        PickBlobGarbage(Maker(), space_, scheduler_.state_.quarantined));
-  }
-
-  std::optional<Choice> FreeSpace() {
-    if (!SpaceIsShort() && !Level0IsStuck()) return std::nullopt;
-    return ChoiceOf(PickForSpace(Maker(), space_));
-  }
-
-  std::optional<Choice> RemoveDeadData() {
-    // Beside other plans it could take the tables that a due level needs next.
-    if (scheduler_.running() > 0) return std::nullopt;
-    return ChoiceOf(PickDeadData(Maker(), ContextOf(conditions_, {}), space_));
-  }
-
-  std::optional<Choice> MergeStuckLevel0() {
-    if (!Level0IsStuck()) return std::nullopt;
-    return ChoiceOf(PickLevel0Merge(Maker(), space_));
-  }
-
-  // Returns the plan even if it is not worth a try, so that Next can report the
-  // lack of space.
-  std::optional<Choice> TryTooLargePlan() {
-    if (!too_large_.has_value()) return std::nullopt;
-    std::optional<CompactionPlan> plan = TryPlan(too_large_->plan, space_);
-    too_large_->fits = too_large_->is_try = plan.has_value();
-    if (plan.has_value()) too_large_->plan = *std::move(plan);
-    return std::move(too_large_);
-  }
-
-  std::optional<Choice> MeasureRangeDeletes() {
-    return scheduler_.ChooseUnmeasured(version_);
-  }
-
-  static std::optional<Choice> ChoiceOf(std::optional<CompactionPlan> plan) {
-    if (!plan.has_value()) return std::nullopt;
-    return Choice{.plan = *std::move(plan)};
-  }
-
-  // Reduces the plan to the disk space. nullopt: it is too large even so.
-  std::optional<Choice> FitOrSetAside(std::optional<Choice> choice) {
-    if (!choice.has_value()) return std::nullopt;
-    std::optional<CompactionPlan> plan = FitPlan(choice->plan, space_);
-    if (plan.has_value()) {
-      choice->plan = *std::move(plan);
-      return choice;
-    }
-    if (!too_large_.has_value()) too_large_ = std::move(choice);
-    return std::nullopt;
-  }
-
-  bool SpaceIsShort() const { return space_.shortage > 0; }
-  bool Level0IsLong() const {
-    return std::ssize(version_->level(0)) >=
-           options().level0_slowdown_writes_trigger;
-  }
-  // Has level 0 been due for several flushes, although no plan runs?
-  bool Level0IsStuck() const {
-    return scheduler_.running() == 0 &&
-           std::ssize(version_->level(0)) >=
-               options().level0_file_num_compaction_trigger +
-                   kLevel0ExtraTables;
-  }
-
-  const PlanMaker& Maker() {
-    if (!maker_) maker_.emplace(scheduler_.MakerFor(version_, claims_));
-    return *maker_;
-  }
-  const ColumnFamilyOptions& options() const { return scheduler_.options_; }
-
-  const CompactionScheduler& scheduler_;
-  const VersionPtr& version_;
-  const Conditions& conditions_;
-  LeveledPickerState& state_;
-  CompactionSpace space_;
-  Claims claims_;  // CompactRequestedRange adds what requests wait for.
-  std::optional<PlanMaker> maker_;
-  // The first requested or due plan that does not fit on the disk.
-  std::optional<Choice> too_large_;
-};
-
-std::optional<CompactionScheduler::Choice> CompactionScheduler::Choose(
-    const VersionPtr& version, const Conditions& conditions,
-    LeveledPickerState& state) const {
-  return Search(*this, version, conditions, state).Run();
-}
-
-PlanMaker CompactionScheduler::MakerFor(const VersionPtr& version,
-                                        const Claims& claims) const {
-  return {version, options_, ComputeLevelTargets(*version, options_).base_level,
-          state_.quarantined, claims};
-}
-
-std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseSplit(
-    const VersionPtr& version, const Claims& claims,
-    const Conditions& conditions) const {
-  if (conditions.now <
-      std::max(split_at_, RetryAt().value_or(conditions.now))) {
-    return std::nullopt;
-  }
-  const PlanMaker maker = MakerFor(version, claims);
-  std::optional<CompactionPlan> plan = PickOversized(
-      maker, SpaceLeft(conditions),
-      std::max(options_.target_file_size_base,
-               options_.write_buffer_size.value_or(0)),
-      conditions.now < trim_at_ ? UINT64_MAX
-                                : conditions.space.max_budget / 8 * 7);
-  if (!plan.has_value()) return std::nullopt;
-  // Beside a reduced budget, usual tables look huge, too.
-  return Choice{.plan = *std::move(plan),
-                .splits = conditions.space.max_budget != UINT64_MAX};
+  RuleState state = state_;
+  PlanSearch search = BeginSearch(version, conditions, AllClaims(), state);
+  const unsigned kinds = KindsOfRules(conditions);
+  if (waits_for_space_)
+    return PickPlan(search, kinds & kRemovalRules).has_value();
+  return PickPlan(search, kinds) || search.too_large || AnyUnsettled(version);
 }
 
 bool CompactionScheduler::Splits(const VersionPtr& version,
@@ -372,33 +91,43 @@ bool CompactionScheduler::Splits(const VersionPtr& version,
   for (const auto& [id, running] : running_) {
     if (running.splits) return true;
   }
-  const std::optional<Choice> split = ChooseSplit(version, {}, conditions);
-  return split.has_value() && split->splits;
+  RuleState state = state_;
+  PlanSearch search = BeginSearch(version, conditions, {}, state);
+  search.may_split = MaySplit(conditions);
+  const MaybePlan plan = SplitHugeTable(search);
+  return plan.has_value() && plan->splits;
 }
 
-// Tables of the last level need no estimate: a range delete makes them due.
-std::optional<CompactionScheduler::Choice>
-CompactionScheduler::ChooseUnmeasured(const VersionPtr& version) const {
-  // A compaction that becomes due meanwhile may have to wait for the plan.
-  constexpr size_t kMaxTables = 16;
-  if (!version->has_range_deletes()) return std::nullopt;
-  for (const auto& [id, running] : running_) {
-    if (running.measures) return std::nullopt;
+PlanSearch CompactionScheduler::BeginSearch(const VersionPtr& version,
+                                            const Conditions& conditions,
+                                            Claims claims,
+                                            RuleState& state) const {
+  PlanSearch search(version, options_, std::move(claims), conditions, state);
+  search.space = SpaceLeft(conditions);
+  search.requests = requests_;
+  search.running = running();
+  search.may_split =
+      MaySplit(conditions) &&
+      (split_waiters_ > 0 || (MayRun(conditions) && !search.Level0IsLong()));
+  search.may_trim = conditions.now >= trim_at_;
+  return search;
+}
+
+unsigned CompactionScheduler::KindsOfRules(const Conditions& conditions) const {
+  const unsigned kinds = MayRun(conditions) ? kAllRules : kAwaitedRules;
+  return conditions.interrupts ? kinds & (kRemovalRules | kDueRules) : kinds;
+}
+
+std::shared_ptr<ManualCompaction> CompactionScheduler::RequestOf(
+    const CompactionPlan& plan) const {
+  for (const auto& request : requests_) {
+    if (request->cancelled() == plan.cancelled) return request;
   }
-  CompactionPlan plan;
-  for (int n = 0; n < kLastLevel && plan.inputs.empty(); ++n) {
-    plan.start_level = plan.output_level = n;
-    for (const auto& table : version->range_delete_tables(n)) {
-      if (!table->is_measured()) plan.inputs.push_back(table);
-      if (plan.inputs.size() == kMaxTables) break;
-    }
-  }
-  if (plan.inputs.empty()) return std::nullopt;
-  plan.version = version;
-  plan.reason = CompactionPlan::Reason::kRangeDelete;
-  plan.kind = CompactionPlan::Kind::kMeasure;
-  plan.budget = 0;
-  return Choice{.plan = std::move(plan)};
+  return nullptr;
+}
+
+bool CompactionScheduler::MaySplit(const Conditions& conditions) const {
+  return conditions.now >= std::max(split_at_, RetryAt().value_or(split_at_));
 }
 
 uint64_t CompactionScheduler::running_budget() const {
@@ -419,39 +148,13 @@ CompactionSpace CompactionScheduler::SpaceLeft(
   // If the disk says what it has, or space is short, the smallest plan may
   // always try. Otherwise one failure could stop all plans that free space for
   // good.
-  const double shortage =
-      std::max(conditions.space.shortage, conditions.idle_shortage);
-  const bool may_try =
-      conditions.space.max_budget != UINT64_MAX || shortage > 0;
-  return {
-      .target_budget = left(conditions.space.target_budget, largest_budget_),
-      .max_budget = left(conditions.space.max_budget,
-                         may_try ? UINT64_MAX : largest_budget_),
-      .shortage = shortage,
-      .writes_wait = conditions.space.writes_wait,
-      .expired_by =
-          std::min(conditions.space.expired_by, conditions.expired_by),
-      .lendable = conditions.space.lendable};
-}
-
-// Returns the next plan of a request. If that plan is not free, what it needs
-// is added to `claims`, so that it is kept for the request. Otherwise other
-// plans could use these tables again and again.
-std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseManual(
-    const VersionPtr& version, Claims& claims) const {
-  if (requests_.empty()) return std::nullopt;
-  for (const auto& request : requests_) {
-    const PlanMaker maker = MakerFor(version, claims);
-    std::optional<CompactionPlan> plan = request->Want(maker);
-    if (!plan.has_value()) continue;
-    if (maker.IsFree(*plan)) {
-      plan->cancelled = request->cancelled();
-      return Choice{.plan = *std::move(plan), .request = request};
-    }
-    claims.Add(version->order(), *plan);
-    if (plan->start_level == 0) claims.level0_merge = true;
-  }
-  return std::nullopt;
+  CompactionSpace space = conditions.space;
+  space.shortage = std::max(space.shortage, conditions.idle_shortage);
+  const bool may_try = space.max_budget != UINT64_MAX || space.shortage > 0;
+  space.target_budget = left(space.target_budget, largest_budget_);
+  space.max_budget =
+      left(space.max_budget, may_try ? UINT64_MAX : largest_budget_);
+  return space;
 }
 
 // Has an exception left a request unfinished, without a running plan that would
@@ -459,11 +162,10 @@ std::optional<CompactionScheduler::Choice> CompactionScheduler::ChooseManual(
 // it.
 bool CompactionScheduler::AnyUnsettled(const VersionPtr& version) const {
   if (requests_.empty()) return false;
-  const Claims none;
-  const PlanMaker maker = MakerFor(version, none);
+  const PlanMaker maker(version, options_, state_.quarantined);
   return std::ranges::any_of(requests_, [&](const auto& request) {
     if (!request->idle() || WaitsForPlans(*request)) return false;
-    const std::optional<CompactionPlan> plan = request->Want(maker);
+    const MaybePlan plan = request->Want(maker);
     return !plan.has_value() || maker.QuarantinedIn(*plan).has_value();
   });
 }
@@ -489,10 +191,6 @@ std::optional<absl::Duration> CompactionScheduler::RetryAt() const {
   return retry_at_;
 }
 
-uint64_t CompactionScheduler::PendingBytes(const Version& version) const {
-  return CompactionDebt(version, options_);
-}
-
 void CompactionScheduler::NoteSpace() {
   if (absl::IsResourceExhausted(error_)) failures_in_a_row_ = 0;
   if (std::exchange(waits_to_trim_, false)) {
@@ -504,7 +202,7 @@ void CompactionScheduler::NoteSpace() {
 // --- Ended plans -------------------------------------------------------------
 
 // Called if no plan that is due fits on the disk and no other plan frees space.
-void CompactionScheduler::NoteNoSpace(const Choice& choice,
+void CompactionScheduler::NoteNoSpace(const CompactionPlan& plan,
                                       const VersionPtr& version,
                                       const Conditions& conditions) {
   if (!running_.empty() || conditions.running > 0) {
@@ -514,16 +212,16 @@ void CompactionScheduler::NoteNoSpace(const Choice& choice,
   largest_budget_ = UINT64_MAX;
   const absl::Status status = WithDetail(
       absl::ResourceExhaustedError(absl::StrCat(
-          "no space for the compaction \"", DebugString(choice.plan), "\": ",
+          "no space for the compaction \"", DebugString(plan), "\": ",
           conditions.space.max_budget == UINT64_MAX
               ? "the disk is full"
               : absl::StrCat("only ", conditions.space.max_budget,
                              " bytes are available"))),
       {.kind = ErrorKind::kNoSpace});
-  if (choice.request == nullptr) {
+  if (const auto request = RequestOf(plan); request == nullptr) {
     NoteFailure(status, conditions.now);
   } else {
-    choice.request->Stop(status);
+    request->Stop(status);
     SettleRequests(version);
   }
 }
@@ -540,13 +238,13 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   NotePlanEnded();
   if (ended.request != nullptr) ended.request->NoteEnded(status);
   // No smaller plan can be tried, so the request would repeat this one.
-  if (ended.request != nullptr && (ended.budget == 0 || ended.is_try) &&
+  if (ended.request != nullptr && (ended.budget == 0 || plan.is_try) &&
       absl::IsResourceExhausted(status)) {
     ended.request->Stop(status);
   }
   if (status.ok()) {
     NoteSuccess(ended);
-    if (!ended.measures) {
+    if (!ended.claims.measures) {
       for (const auto& table : plan.inputs)
         unfiltered_.erase(table->meta().number);
     }
@@ -557,16 +255,14 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
     NoteDeferral(plan, ended, DeferralOf(status), conditions.now);
   }
   SettleRequests(version);
-  if (!status.ok()) return;
-  NoteMiddlePart(plan, *version, state_);
-  HandSamplesOn(plan, *version);
+  if (status.ok()) NoteSkippedRanges(plan, *version, state_);
 }
 
 // If a plan began before the last failure, its success does not show that the
 // cause of the failure is gone.
 void CompactionScheduler::NoteSuccess(const Running& ended) {
   if (ended.splits) failed_splits_ = 0;
-  if (ended.measures || ended.failures_before != failures_) return;
+  if (ended.claims.measures || ended.failures_before != failures_) return;
   failures_in_a_row_ = 0;
   largest_budget_ = std::max(largest_budget_, 2 * largest_budget_);
   error_ = absl::OkStatus();
@@ -635,9 +331,13 @@ std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
   // as old ones.
   const bool rewrites = options.rewrite_last_level ||
                         options_.compaction_filter_factory != nullptr;
-  auto request = std::make_shared<ManualCompaction>(
-      std::move(begin), std::move(end), rewrites, expired_by,
-      rewrites || has_dictionaries ? last_id_ : 0, options_.min_blob_size == 0);
+  auto request = std::make_shared<ManualCompaction>(ManualCompaction::Request{
+      .begin = std::move(begin),
+      .end = std::move(end),
+      .rewrite_last_level = rewrites,
+      .expired_by = expired_by,
+      .after_plan = rewrites || has_dictionaries ? last_id_ : 0,
+      .empties_all_blob_files = options_.min_blob_size == 0});
   if (options.stop.stop_requested()) {
     request->Stop(absl::CancelledError("the compaction was stopped"));
     return request;
@@ -659,12 +359,11 @@ void CompactionScheduler::Cancel(const ManualCompaction& request) {
 // those that are done.
 void CompactionScheduler::SettleRequests(const VersionPtr& version) {
   if (requests_.empty()) return;
-  const Claims none;
-  const PlanMaker maker = MakerFor(version, none);
+  const PlanMaker maker(version, options_, state_.quarantined);
   for (const auto& request : requests_) {
     if (WaitsForPlans(*request)) continue;
     request->Settle(maker);
-    const std::optional<CompactionPlan> plan = request->Want(maker);
+    const MaybePlan plan = request->Want(maker);
     if (!plan.has_value()) continue;
     const std::optional<uint64_t> damaged = maker.QuarantinedIn(*plan);
     if (!damaged.has_value()) continue;

@@ -1,8 +1,8 @@
 // CompactionScheduler decides which compactions run. It knows the running
-// plans, and picks the next plan that may run at the same time. Requests for
-// ranges come first. It also remembers failures. It is a state machine without
-// I/O or a clock: its owner runs the plans, installs their edits, and reports
-// how they ended.
+// plans, and asks the rules (rules.h) for the next plan that may run at the
+// same time. It also remembers failures. It is a state machine without I/O or a
+// clock: its owner runs the plans, installs their edits, and reports how they
+// ended.
 //
 //   Next --> plan --> RunCompaction --> VersionSet::Apply --> Finished
 //
@@ -11,15 +11,7 @@
 //
 // Disk space: a plan is reduced to the free space that the running plans of all
 // column families leave (fit_plan.h). If the plan that is due does not fit,
-// other plans that free space come first (space_picker.h).
-//
-// Tables that range deletes hide (hidden_tables.h) are removed before anything
-// else is done. Otherwise they would be merged with the range deletes. So are
-// tables that have expired as a whole (expired_tables.h).
-// If nothing else is due, tables with range deletes are measured
-// (hidden_bytes.h), which may make them due. Dead values in blob files are
-// collected after the plans of the leveled policy, or before them if there are
-// very many (blob_picker.h). Other dead data come last (dead_data_picker.h).
+// other plans that free space come first.
 //
 // A plan for level 0 gets shortcuts (shortcuts.h) if the disk has space for
 // them.
@@ -56,12 +48,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "db/compaction/compaction.h"
-#include "db/compaction/fit_plan.h"
-#include "db/compaction/leveled_picker.h"
-#include "db/compaction/manual_compaction.h"
-#include "db/compaction/plan_maker.h"
-#include "db/version/version.h"
+#include "db/compaction/rules.h"
 #include "lissom/options.h"
 #include "lissom/status.h"
 
@@ -70,45 +57,14 @@ namespace lissom {
 class CompactionScheduler {
  public:
   using VersionPtr = std::shared_ptr<const Version>;
-
-  // The state outside the scheduler at the time of a call.
-  struct Conditions {
-    absl::Duration now;                      // Clock::Monotonic().
-    absl::Time wall = absl::InfinitePast();  // Clock::Now(); for `ttl`.
-    // The oldest sequence at which a reader may read: the visible sequence if
-    // there is no snapshot. 0: unknown; then tombstones of the last level stay.
-    SequenceNumber oldest_snapshot = 0;
-    // Includes what the running plans of all column families will use.
-    CompactionSpace space = {};
-    // All sequences at which a reader may read, ascending; the last one stands
-    // for now (SnapshotList::ForJob). Empty: unknown; then tables that range
-    // deletes hide stay.
-    std::vector<SequenceNumber> snapshots = {};
-    // The sums of running() and running_budget() over all column families,
-    // which share the disk. The copies of ingestions count as plans.
-    int running = 0;
-    uint64_t running_budget = 0;
-    // SnapshotList::ExpiredForAll. 0: unknown; then expired values stay.
-    ExpiryTime expired_by = 0;
-    // May a plan have shortcuts (shortcuts.h)? It then takes longer, and runs
-    // in one thread.
-    bool allows_shortcuts = false;
-    SequenceNumber newest_snapshot = kMaxSequence;  // 0: there is none.
-    // An idle database picks plans as if space were at least so short.
-    double idle_shortage = 0;
-    absl::Time rewrites_until = absl::InfiniteFuture();  // See PickContext.
-    // A running plan pauses for the next one, which must therefore help level
-    // 0.
-    bool interrupts = false;
-  };
+  using Conditions = CompactionConditions;
 
   // `options` must outlive the scheduler.
   explicit CompactionScheduler(const ColumnFamilyOptions& options);
 
   // Returns the most urgent plan that can run now, and marks it as running;
   // nullopt if there is none. `version` is the current version, here and below.
-  std::optional<CompactionPlan> Next(const VersionPtr& version,
-                                     const Conditions& conditions);
+  MaybePlan Next(const VersionPtr& version, const Conditions& conditions);
 
   // Says that a plan of Next has ended: its edit is in `version`, or it has
   // failed. Must be called for every plan of Next. kCancelled does not count as
@@ -124,7 +80,9 @@ class CompactionScheduler {
   // Returns when Next may return a plan that it does not return now, although
   // the tree stays the same and no compaction has failed.
   PickAgain WhenToPickAgain(const Version& version,
-                            const Conditions& conditions) const;
+                            const Conditions& conditions) const {
+    return lissom::WhenToPickAgain(version, options_, conditions);
+  }
 
   // Returns when automatic compactions continue after a failure; nullopt if
   // they do not wait.
@@ -189,7 +147,9 @@ class CompactionScheduler {
   bool Splits(const VersionPtr& version, const Conditions& conditions) const;
 
   // For the throttle of writes; see CompactionDebt.
-  uint64_t PendingBytes(const Version& version) const;
+  uint64_t PendingBytes(const Version& version) const {
+    return CompactionDebt(version, options_);
+  }
 
   // Requests the compaction of a range (manual_compaction.h). If there is
   // nothing to do, the request is done() when this returns. Otherwise Next,
@@ -212,32 +172,20 @@ class CompactionScheduler {
     std::shared_ptr<ManualCompaction> request;  // May be null.
     uint64_t failures_before = 0;
     uint64_t budget = 0;
-    bool measures = false;
     bool splits = false;
-    bool is_try = false;
     bool has_new_space = false;  // NoteSpace was called while it ran.
   };
-  struct Choice {
-    CompactionPlan plan;
-    std::shared_ptr<ManualCompaction> request = nullptr;  // May be null.
-    bool fits = true;     // False: the disk has no space for the plan.
-    bool splits = false;  // It is a plan of PickOversized.
-    bool is_try = false;  // It is one of TryPlan.
-  };
-  class Search;  // Its Run lists the kinds of plans by priority.
 
-  std::optional<Choice> Choose(const VersionPtr& version,
-                               const Conditions& conditions,
-                               LeveledPickerState& state) const;
-  PlanMaker MakerFor(const VersionPtr& version, const Claims& claims) const;
-  std::optional<Choice> ChooseManual(const VersionPtr& version,
-                                     Claims& claims) const;
-  std::optional<Choice> ChooseSplit(const VersionPtr& version,
-                                    const Claims& claims,
-                                    const Conditions& conditions) const;
-  std::optional<Choice> ChooseUnmeasured(const VersionPtr& version) const;
+  // `state` is a copy of state_, which the rules may change.
+  PlanSearch BeginSearch(const VersionPtr& version,
+                         const Conditions& conditions, Claims claims,
+                         RuleState& state) const;
+  unsigned KindsOfRules(const Conditions& conditions) const;
+  // Returns the request that the plan belongs to, or null.
+  std::shared_ptr<ManualCompaction> RequestOf(const CompactionPlan& plan) const;
+  bool MaySplit(const Conditions& conditions) const;
   CompactionSpace SpaceLeft(const Conditions& conditions) const;
-  void NoteNoSpace(const Choice& choice, const VersionPtr& version,
+  void NoteNoSpace(const CompactionPlan& plan, const VersionPtr& version,
                    const Conditions& conditions);
   bool AnyUnsettled(const VersionPtr& version) const;
   bool WaitsForPlans(const ManualCompaction& request) const;
@@ -251,7 +199,7 @@ class CompactionScheduler {
   bool QuarantineDamaged(const absl::Status& status);
 
   const ColumnFamilyOptions& options_;
-  LeveledPickerState state_;
+  RuleState state_;
   Claims ingestion_claims_;
   SequenceNumber expected_flush_ = 0;
   SequenceNumber flushed_ = 0;

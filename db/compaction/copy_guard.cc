@@ -55,9 +55,7 @@ bool CopyGuard::MayLieAbove(const Version::Target& target,
   }
   while (!tables.empty() && tables.back()->meta().smallest_sequence >= sequence)
     tables.pop_back();
-  constexpr TableReadOptions kReads = {
-      .io = {.kind = IoContext::Kind::kTable,
-             .priority = IoContext::Priority::kCompaction}};
+  constexpr TableReadOptions kReads = {.io = kCompactionReads.io};
   for (const TableFile* const table : tables) {
     const absl::StatusOr<TablePin> pin = table->Pin(kReads);
     if (!pin.ok()) return true;

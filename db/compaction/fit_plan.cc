@@ -38,18 +38,15 @@ uint64_t HopedForBytes(const CompactionPlan& plan) {
   double value_bytes = 0;
   double values = 0;
   double tombstones = 0;
-  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-    for (const auto& table : *tables) {
-      const TableMetadata& meta = table->meta();
-      const auto size = static_cast<double>(meta.size);
-      const auto its_values =
-          static_cast<double>(meta.entries - meta.tombstones);
-      bytes += size;
-      value_bytes +=
-          size * its_values / std::max(static_cast<double>(meta.entries), 1.0);
-      values += its_values;
-      tombstones += static_cast<double>(meta.Hides());
-    }
+  for (const auto& table : plan.tables()) {
+    const TableMetadata& meta = table->meta();
+    const auto size = static_cast<double>(meta.size);
+    const auto its_values = static_cast<double>(meta.entries - meta.tombstones);
+    bytes += size;
+    value_bytes +=
+        size * its_values / std::max(static_cast<double>(meta.entries), 1.0);
+    values += its_values;
+    tombstones += static_cast<double>(meta.Hides());
   }
   if (values == 0) return static_cast<uint64_t>(bytes);
   return static_cast<uint64_t>(bytes - value_bytes *
@@ -82,9 +79,7 @@ CompactionPlan WithInputs(CompactionPlan plan, size_t count) {
     KeepFlushesWhole(plan.version->level(0), &plan.inputs);
   }
   if (plan.stays_in_level()) return plan;
-  const std::optional<KeySpan> range =
-      RangeOf(plan.version->order(), plan.inputs);
-  plan.overlapping = plan.version->Overlapping(plan.output_level, *range);
+  plan.overlapping = Within(*plan.version, plan.output_level, plan.inputs);
   return plan;
 }
 
@@ -114,7 +109,7 @@ bool HasDeletes(const CompactionPlan& plan) {
 
 // The inputs of a plan all stay until its last step. So if the oldest one can
 // simply be moved down, the deletes above it can then reach it in a step.
-std::optional<CompactionPlan> MoveOfOldest(const CompactionPlan& plan) {
+MaybePlan MoveOfOldest(const CompactionPlan& plan) {
   if (plan.reason != CompactionPlan::Reason::kSpace || plan.start_level != 0 ||
       plan.inputs.size() < 2 || !HasDeletes(plan))
     return std::nullopt;
@@ -164,8 +159,7 @@ uint64_t BytesNeeded(const CompactionPlan& plan) {
                                 : plan.input_bytes() + plan.moved_blob_bytes();
 }
 
-std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
-                                      const CompactionSpace& space) {
+MaybePlan FitPlan(const CompactionPlan& plan, const CompactionSpace& space) {
   const size_t least = LeastInputs(plan);
   for (size_t count = plan.inputs.size(); count >= least; --count) {
     CompactionPlan smaller = WithInputs(plan, count);
@@ -182,8 +176,7 @@ std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
   return std::nullopt;
 }
 
-std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
-                                      const CompactionSpace& space) {
+MaybePlan TryPlan(const CompactionPlan& plan, const CompactionSpace& space) {
   uint64_t hoped_for = HopedForBytes(plan) + plan.moved_blob_bytes();
   if (hoped_for > MaxBudget(plan, space) / 2) {
     // Then each step takes one table, which shrinks as the whole plan does. An
@@ -197,7 +190,7 @@ std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
   }
   CompactionPlan whole = plan;
   whole.budget = hoped_for;
-  whole.has_little_space = true;
+  whole.has_little_space = whole.is_try = true;
   return whole;
 }
 

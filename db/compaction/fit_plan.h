@@ -24,7 +24,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 
 #include "db/compaction/compaction.h"
 
@@ -75,13 +74,11 @@ uint64_t BytesNeeded(const CompactionPlan& plan);
 
 // Returns the plan, with fewer inputs if necessary, and with the budget that it
 // may use; nullopt if not even the smallest number of inputs fits.
-std::optional<CompactionPlan> FitPlan(const CompactionPlan& plan,
-                                      const CompactionSpace& space);
+MaybePlan FitPlan(const CompactionPlan& plan, const CompactionSpace& space);
 
 // Returns the plan if each of its steps will probably fit; otherwise
 // nullopt. The compaction may still find the disk full.
-std::optional<CompactionPlan> TryPlan(const CompactionPlan& plan,
-                                      const CompactionSpace& space);
+MaybePlan TryPlan(const CompactionPlan& plan, const CompactionSpace& space);
 
 // Returns the first step of the plan, as large as the budget allows. Returns
 // the whole plan if that fits, or if the plan must not be divided. A plan

@@ -9,17 +9,12 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "db/compaction/hidden_tables.h"
+#include "db/compaction/dead_tables.h"
 #include "table/table_iterator.h"
 #include "util/status_macros.h"
 
 namespace lissom {
 namespace {
-
-constexpr TableReadOptions kReadsOfSamples = {
-    .fill_cache = false,
-    .io = {.kind = IoContext::Kind::kTable,
-           .priority = IoContext::Priority::kCompaction}};
 
 constexpr size_t kSamplesPerTable = 32;
 constexpr size_t kMaxSamples = 256;
@@ -38,7 +33,7 @@ absl::StatusOr<std::string> SeparatorAt(const TableIndex& index, double share) {
     return std::string(index.top->separator(p).user_key);
   }
   Ref<const IndexBlock> partition;
-  LISSOM_RETURN_IF_ERROR(index.Partition(p, kReadsOfSamples, &partition));
+  LISSOM_RETURN_IF_ERROR(index.Partition(p, kCompactionReads, &partition));
   return std::string(partition->separator(choose(*partition)).user_key);
 }
 
@@ -46,7 +41,7 @@ absl::StatusOr<std::string> SeparatorAt(const TableIndex& index, double share) {
 class PiecesOfTable {
  public:
   explicit PiecesOfTable(const TableFile& table)
-      : pin_(table.Pin(kReadsOfSamples).value_or(TablePin())) {}
+      : pin_(table.Pin(kCompactionReads).value_or(TablePin())) {}
 
   // The result is valid until the next call. After an error it has no range
   // delete and no limits.
@@ -56,7 +51,7 @@ class PiecesOfTable {
     const size_t index = all.BlockFor(key);
     if (!block_ || index != index_) {
       index_ = index;
-      block_ = all.Fetch(index, kReadsOfSamples).value_or(nullptr);
+      block_ = all.Fetch(index, kCompactionReads).value_or(nullptr);
       if (!block_) return {};
     }
     RangeDeletePiece piece = block_->set.PieceAt(key, kMaxSequence);
@@ -134,7 +129,7 @@ class HiddenSample {
 
   absl::StatusOr<bool> IsHidden(size_t table, double share) const {
     LISSOM_ASSIGN_OR_RETURN(const TablePin pin,
-                            touched_[table]->Pin(kReadsOfSamples));
+                            touched_[table]->Pin(kCompactionReads));
     LISSOM_ASSIGN_OR_RETURN(const std::string key,
                             SeparatorAt(pin->index(), share));
     if (piece_at_(key).newest == 0) return false;
@@ -142,7 +137,7 @@ class HiddenSample {
       // A table has entries under its own range deletes that a snapshot needed,
       // and others that are newer than these.
       const std::unique_ptr<InternalIterator> it =
-          pin->NewIterator(kReadsOfSamples);
+          pin->NewIterator(kCompactionReads);
       it->Seek({key, kBeforeAllVersions});
       return it->Valid() &&
              piece_at_(it->key().user_key).newest > it->key().sequence();

@@ -8,7 +8,7 @@
 //
 // Each byte counts only for the oldest range delete over it. So deleting a
 // range again and again does not seem to free more and more. Tables under a
-// cover do not count, because they need no compaction (hidden_tables.h).
+// cover do not count, because they need no compaction (dead_tables.h).
 //
 // These functions read files, and ignore snapshots. What cannot be read does
 // not count. They throw std::bad_alloc, and the exceptions of a comparator.

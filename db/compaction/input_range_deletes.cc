@@ -23,10 +23,6 @@ class RangeDeleteBlocks {
       : order_(order), tables_(tables), begin_(begin) {}
 
   absl::StatusOr<const RangeDeletes*> operator()() {
-    constexpr TableReadOptions kOptions = {
-        .fill_cache = false,
-        .io = {.kind = IoContext::Kind::kTable,
-               .priority = IoContext::Priority::kCompaction}};
     block_.reset();
     while (table_.get() == nullptr ||
            next_ == table_->range_deletes().blocks()) {
@@ -38,12 +34,12 @@ class RangeDeleteBlocks {
           (begin_.has_value() && table.meta().EndsBefore(order_, *begin_))) {
         continue;
       }
-      LISSOM_ASSIGN_OR_RETURN(table_, table.Pin(kOptions));
+      LISSOM_ASSIGN_OR_RETURN(table_, table.Pin(kCompactionReads));
       next_ =
           begin_.has_value() ? table_->range_deletes().BlockFor(*begin_) : 0;
     }
-    LISSOM_ASSIGN_OR_RETURN(block_,
-                            table_->range_deletes().Fetch(next_++, kOptions));
+    LISSOM_ASSIGN_OR_RETURN(
+        block_, table_->range_deletes().Fetch(next_++, kCompactionReads));
     return &block_->set;
   }
 
@@ -59,20 +55,15 @@ class RangeDeleteBlocks {
 std::vector<RangeDeleteStream::Source> RangeDeleteSources(
     const CompactionPlan& plan, std::optional<std::string_view> begin) {
   std::vector<RangeDeleteStream::Source> sources;
-  const auto add = [&](Version::Tables tables) {
-    if (std::any_of(tables.begin(), tables.end(), [](const auto& table) {
-          return table->meta().range_deletes > 0;
-        })) {
-      sources.emplace_back(
-          RangeDeleteBlocks(plan.version->order(), tables, begin));
-    }
+  std::vector<Version::Tables> runs = plan.input_runs();
+  runs.emplace_back(plan.overlapping);
+  const auto has_any = [](const auto& table) {
+    return table->meta().range_deletes > 0;
   };
-  if (plan.start_level == 0) {
-    for (const auto& table : plan.inputs) add(Version::Tables(&table, 1));
-  } else {
-    add(plan.inputs);
+  for (const Version::Tables run : runs) {
+    if (std::ranges::none_of(run, has_any)) continue;
+    sources.emplace_back(RangeDeleteBlocks(plan.version->order(), run, begin));
   }
-  add(plan.overlapping);
   return sources;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <climits>
 #include <cstddef>
+#include <functional>
+#include <utility>
 
 namespace lissom {
 
@@ -34,6 +36,9 @@ LevelTargets ComputeLevelTargets(const Version& version,
     bytes[static_cast<size_t>(level - 1)] = base_bytes / multiplier;
   }
   LevelTargets targets;
+  targets.level0_tables =
+      std::max(options.level0_file_num_compaction_trigger, 1);
+  targets.urgent_level0_tables = UrgentLevel0Tables(options);
   targets.base_level = level;
   for (size_t n = static_cast<size_t>(level); n < bytes.size(); ++n) {
     targets.bytes[n] = std::max<uint64_t>(static_cast<uint64_t>(bytes[n]), 1);
@@ -49,13 +54,44 @@ int UrgentLevel0Tables(const ColumnFamilyOptions& options) {
   return slowdown < stop ? std::max(slowdown, stop / 2) : INT_MAX;
 }
 
+std::vector<DueLevel> DueLevelsOf(const Version& version,
+                                  const LevelTargets& targets,
+                                  const std::set<uint64_t>& leaving) {
+  std::vector<DueLevel> due;
+  int urgent = 0;  // So many keep their place at the front.
+  for (int n = 0; n < kLastLevel; n = std::max(n + 1, targets.base_level)) {
+    const LevelSummary& level = version.summary(n);
+    uint64_t amount = n == 0 ? level.tables.size() : level.weight;
+    if (std::ranges::any_of(leaving, [&level](uint64_t number) {
+          return std::ranges::binary_search(level.numbers, number);
+        })) {
+      for (const auto& table : level.tables) {
+        if (!leaving.contains(table->meta().number)) continue;
+        amount -= n == 0 ? 1 : table->meta().weight();
+      }
+    }
+    const uint64_t target = n == 0
+                                ? static_cast<uint64_t>(targets.level0_tables)
+                                : targets.bytes[static_cast<size_t>(n)];
+    if (n == 0 ? amount < target : amount <= target) continue;
+    if (n == 0 && std::cmp_greater_equal(amount, targets.urgent_level0_tables))
+      ++urgent;
+    due.push_back(
+        {.level = n,
+         .score = static_cast<double>(amount) / static_cast<double>(target),
+         .excess_bytes = n == 0 ? 0 : amount - target});
+  }
+  std::ranges::stable_sort(due.begin() + urgent, due.end(), std::greater(),
+                           &DueLevel::score);
+  return due;
+}
+
 uint64_t CompactionDebt(const Version& version,
                         const ColumnFamilyOptions& options) {
   const LevelTargets targets = ComputeLevelTargets(version, options);
   double debt = 0;
   double arriving = 0;  // Bytes that come into the next level from above.
-  const auto count = static_cast<int>(version.level(0).size());
-  if (count > 0 && count >= options.level0_file_num_compaction_trigger) {
+  if (std::ssize(version.level(0)) >= targets.level0_tables) {
     arriving = static_cast<double>(version.LevelWeight(0));
     // Usually level 0 overlaps the whole base level.
     debt =

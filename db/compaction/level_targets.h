@@ -18,6 +18,8 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
+#include <vector>
 
 #include "db/version/version.h"
 #include "lissom/options.h"
@@ -27,6 +29,8 @@ namespace lissom {
 inline constexpr int kLastLevel = Version::kLevels - 1;
 
 struct LevelTargets {
+  int level0_tables = 1;         // Level 0 is due if it has so many.
+  int urgent_level0_tables = 0;  // See UrgentLevel0Tables.
   int base_level = Version::kLevels - 1;
   // The targets of base_level and all deeper levels; 0 for the levels above.
   std::array<uint64_t, Version::kLevels> bytes{};
@@ -38,6 +42,18 @@ LevelTargets ComputeLevelTargets(const Version& version,
 // writes never reach the stop trigger. Slowing the writes down then leaves time
 // for the other levels (backpressure.h).
 int UrgentLevel0Tables(const ColumnFamilyOptions& options);
+
+struct DueLevel {
+  int level = 0;
+  double score = 0;           // Its tables or bytes, divided by its target.
+  uint64_t excess_bytes = 0;  // Above its target. 0 in level 0.
+};
+// Returns the levels that are due. The highest score comes first; of equal
+// levels, the upper one. An urgent level 0 comes before all. The tables in
+// `leaving` do not count, because running plans take them to a deeper level.
+std::vector<DueLevel> DueLevelsOf(const Version& version,
+                                  const LevelTargets& targets,
+                                  const std::set<uint64_t>& leaving);
 
 // Estimates how many bytes compactions must read until no level is above its
 // target. The bytes above a target are merged into the next level, together

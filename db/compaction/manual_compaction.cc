@@ -15,27 +15,14 @@ using Reason = CompactionPlan::Reason;
 
 uint64_t LargestNumber(const Version& version) {
   uint64_t largest = 0;
-  for (int n = 0; n < Version::kLevels; ++n) {
-    for (const auto& table : version.level(n)) {
-      largest = std::max(largest, table->meta().number);
-    }
+  for (const auto& level : version.summaries()) {
+    if (!level->numbers.empty())
+      largest = std::max(largest, level->numbers.back());
   }
   return largest;
 }
 
 }  // namespace
-
-ManualCompaction::ManualCompaction(std::optional<std::string> begin,
-                                   std::optional<std::string> end,
-                                   bool rewrite_last_level,
-                                   ExpiryTime expired_by, uint64_t after_plan,
-                                   bool empties_all_blob_files)
-    : begin_(std::move(begin)),
-      end_(std::move(end)),
-      rewrite_last_level_(rewrite_last_level),
-      expired_by_(expired_by),
-      after_plan_(after_plan),
-      empties_all_blob_files_(empties_all_blob_files) {}
 
 void ManualCompaction::Settle(const PlanMaker& maker) {
   const Version& version = maker.version();
@@ -64,8 +51,23 @@ void ManualCompaction::BeginStage(const Version& version) {
   if (stage_ != Stage::kDown) level_ = deepest;
   if (stage_ != Stage::kDown && deepest == 0) {
     done_ = true;
+    return;
+  }
+  walk_ = Walk();
+  for (const auto& table : version.level(0)) {
+    walk_->last_sequence =
+        std::max(walk_->last_sequence, table->meta().largest_sequence);
+  }
+  const Version::Level tables =
+      version.Overlapping(level_, request_.begin, request_.end);
+  if (stage_ == Stage::kCollect) {
+    walk_->blob_files =
+        BlobFilesToEmpty(version, tables, request_.empties_all_blob_files);
+  }
+  if (tables.empty()) {
+    walk_->all_taken = true;
   } else {
-    BeginWalk(version);
+    walk_->end = tables.back()->meta().largest.user_key;
   }
 }
 
@@ -88,29 +90,12 @@ void ManualCompaction::EndStage(const Version& version) {
   }
 }
 
-void ManualCompaction::BeginWalk(const Version& version) {
-  walk_ = Walk();
-  for (const auto& table : version.level(0)) {
-    walk_->last_sequence =
-        std::max(walk_->last_sequence, table->meta().largest_sequence);
-  }
-  const Version::Level tables = version.Overlapping(level_, begin_, end_);
-  if (stage_ == Stage::kCollect) {
-    walk_->blob_files =
-        BlobFilesToEmpty(version, tables, empties_all_blob_files_);
-  }
-  if (tables.empty()) {
-    walk_->all_taken = true;
-  } else {
-    walk_->end = tables.back()->meta().largest.user_key;
-  }
-}
-
 // Returns the deepest level with tables in the range; 0 if no level below level
 // 0 has any.
 int ManualCompaction::DeepestLevel(const Version& version) const {
   int level = Version::kLevels - 1;
-  while (level > 0 && version.Overlapping(level, begin_, end_).empty()) {
+  while (level > 0 &&
+         version.Overlapping(level, request_.begin, request_.end).empty()) {
     --level;
   }
   return level;
@@ -119,7 +104,8 @@ int ManualCompaction::DeepestLevel(const Version& version) const {
 // Returns the tables of the stage that were not taken yet.
 Version::Level ManualCompaction::Rest(const Version& version) const {
   if (walk_->all_taken) return {};
-  Version::Level tables = version.Overlapping(level_, begin_, end_);
+  Version::Level tables =
+      version.Overlapping(level_, request_.begin, request_.end);
   if (level_ == 0) {
     std::erase_if(tables, [this](const auto& table) {
       return table->meta().smallest_sequence > walk_->last_sequence;
@@ -143,8 +129,8 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
 bool ManualCompaction::NeedsRewrite(const TableMetadata& table) const {
   // A shared dictionary may have phrases of deleted values from any table.
   return table.has_value_dictionaries ||
-         (rewrite_last_level_ && table.number <= largest_number_) ||
-         (table.first_expiry != 0 && table.first_expiry <= expired_by_);
+         (request_.rewrite_last_level && table.number <= largest_number_) ||
+         (table.first_expiry != 0 && table.first_expiry <= request_.expired_by);
 }
 
 // Returns the first neighbours that should be one table, among the tables of
@@ -170,8 +156,7 @@ Version::Level ManualCompaction::SmallRun(const PlanMaker& maker) const {
   return {};
 }
 
-std::optional<CompactionPlan> ManualCompaction::Want(
-    const PlanMaker& maker) const {
+MaybePlan ManualCompaction::Want(const PlanMaker& maker) const {
   if (done_ || stopped_ || !walk_.has_value()) return std::nullopt;
   Version::Level rest =
       stage_ == Stage::kJoin ? SmallRun(maker) : Rest(maker.version());

@@ -33,6 +33,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -44,13 +45,17 @@ namespace lissom {
 
 class ManualCompaction {
  public:
-  // Compacts the tables that have a key in [begin, end]. nullopt: no limit on
-  // that side. Values up to `expired_by` have expired for all readers.
-  // `after_plan`: see below.
-  ManualCompaction(std::optional<std::string> begin,
-                   std::optional<std::string> end, bool rewrite_last_level,
-                   ExpiryTime expired_by = 0, uint64_t after_plan = 0,
-                   bool empties_all_blob_files = false);
+  struct Request {
+    // It compacts the tables that have a key in [begin, end]. nullopt: no limit
+    // on that side.
+    std::optional<std::string> begin;
+    std::optional<std::string> end;
+    bool rewrite_last_level = false;
+    ExpiryTime expired_by = 0;  // Values up to it have expired for all readers.
+    uint64_t after_plan = 0;    // See after_plan().
+    bool empties_all_blob_files = false;
+  };
+  explicit ManualCompaction(Request request) : request_(std::move(request)) {}
 
   // True if nothing is left to do and no plan of the request is running.
   bool done() const { return done_; }
@@ -60,7 +65,7 @@ class ManualCompaction {
   // --- For the scheduler -----------------------------------------------------
 
   // The scheduler calls Settle only when the plans up to this id have ended.
-  uint64_t after_plan() const { return after_plan_; }
+  uint64_t after_plan() const { return request_.after_plan; }
   // Advances to the stage that has work in the maker's version. If there is
   // none, the request is done.
   void Settle(const PlanMaker& maker);
@@ -70,7 +75,7 @@ class ManualCompaction {
   // Returns the plan to run next, whether it is free or not; nullopt if there
   // is none before the running ones have ended. Requires: Settle was called
   // with the same version.
-  std::optional<CompactionPlan> Want(const PlanMaker& maker) const;
+  MaybePlan Want(const PlanMaker& maker) const;
   void NoteStarted(const CompactionPlan& plan);
   void NoteEnded(const absl::Status& status);
   // Ends the request with `status` as soon as none of its plans is running.
@@ -100,7 +105,6 @@ class ManualCompaction {
 
   void BeginStage(const Version& version);
   void EndStage(const Version& version);
-  void BeginWalk(const Version& version);
   Version::Level Rest(const Version& version) const;
   bool NeedsRewrite(const TableMetadata& table) const;
   Version::Level SmallRun(const PlanMaker& maker) const;
@@ -109,12 +113,7 @@ class ManualCompaction {
   Version::Level ChunkToRewrite(const PlanMaker& maker,
                                 const Version::Level& rest) const;
 
-  const std::optional<std::string> begin_;
-  const std::optional<std::string> end_;
-  const bool rewrite_last_level_;
-  const ExpiryTime expired_by_;
-  const uint64_t after_plan_;
-  const bool empties_all_blob_files_;
+  const Request request_;
   const std::shared_ptr<std::atomic<bool>> cancelled_ =
       std::make_shared<std::atomic<bool>>(false);
 

@@ -55,17 +55,14 @@ class PartList {
     }
     // Find a part that failed by itself. The others were only cancelled because
     // of it.
-    const auto failed = std::find_if(
-        statuses_.begin(), statuses_.end(), [](const absl::Status& status) {
-          return !status.ok() && !absl::IsCancelled(status);
-        });
+    auto failed = std::ranges::find_if(statuses_, [](const auto& status) {
+      return !status.ok() && !absl::IsCancelled(status);
+    });
+    if (failed == statuses_.end())
+      failed = std::ranges::find_if_not(statuses_, &absl::Status::ok);
     // The status is moved out, because a late task may be the one that destroys
     // the list.
-    if (failed != statuses_.end()) return std::move(*failed);
-    for (absl::Status& status : statuses_) {
-      if (!status.ok()) return std::move(status);
-    }
-    return absl::OkStatus();
+    return failed == statuses_.end() ? absl::OkStatus() : std::move(*failed);
   }
 
  private:

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "db/compaction/level_targets.h"
 #include "db/output/table_output.h"
 #include "table/block/bloom_filter.h"
 #include "table/format/format.h"
@@ -24,7 +23,7 @@ bool Meet(const KeyOrder& order, const KeySpan& range,
 
 // Returns the keys that the plan may write: the range of all its tables.
 KeySpan WrittenRange(const KeyOrder& order, const CompactionPlan& plan) {
-  KeySpan range = *RangeOf(order, plan.inputs, plan.overlapping);
+  KeySpan range = plan.span();
   for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
     for (const auto& table : shortcut.tables) {
       Extend(order, table->meta(), &range);
@@ -40,16 +39,32 @@ int DeepestOutput(const CompactionPlan& plan) {
 
 }  // namespace
 
-std::optional<KeySpan> RangeOf(const KeyOrder& order, const Version::Level& a,
-                               const Version::Level& b) {
-  std::optional<KeySpan> range;
-  for (const Version::Level* tables : {&a, &b}) {
-    for (const auto& table : *tables) {
-      if (!range.has_value()) range = SpanOf(table->meta());
-      Extend(order, table->meta(), &*range);
-    }
-  }
+KeySpan RangeOf(const KeyOrder& order, const Version::Level& tables) {
+  KeySpan range = SpanOf(tables.front()->meta());
+  for (const auto& table : tables) Extend(order, table->meta(), &range);
   return range;
+}
+
+Version::Level Within(const Version& version, int level,
+                      const Version::Level& tables) {
+  return version.Overlapping(level, RangeOf(version.order(), tables));
+}
+
+uint64_t BytesWithin(const Version& version, int level, std::string_view begin,
+                     std::string_view end) {
+  const std::vector<uint64_t>& sums = version.summary(level).ends;
+  const size_t first = version.FindTable(level, begin);
+  const Version::Target last = version.TargetOf(end);
+  const size_t after = version.FindTable(level, last) +
+                       (version.TableFor(level, last) != nullptr ? 1 : 0);
+  return after <= first ? 0
+                        : sums[after - 1] - (first == 0 ? 0 : sums[first - 1]);
+}
+
+bool SharesKeys(const KeyOrder& order, const TableMetadata& a,
+                const TableMetadata& b) {
+  return !a.EndsBefore(order, b.smallest.user_key) &&
+         !b.EndsBefore(order, a.smallest.user_key);
 }
 
 uint64_t TotalBytes(const Version::Level& tables) {
@@ -71,14 +86,11 @@ uint64_t TotalWeight(const Version::Level& tables) {
 }
 
 void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
-  for (const auto& table : plan.inputs) {
-    tables.insert(table->meta().number);
-    if (!plan.stays_in_level() || plan.removes()) {
-      leaving.insert(table->meta().number);
-    }
-  }
-  for (const auto& table : plan.overlapping) {
-    tables.insert(table->meta().number);
+  measures |= plan.measures();
+  if (plan.measures()) return;
+  for (const auto& table : plan.tables()) tables.insert(table->meta().number);
+  if (!plan.stays_in_level() || plan.removes()) {
+    for (const auto& table : plan.inputs) leaving.insert(table->meta().number);
   }
   for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
     for (const auto& table : shortcut.tables) {
@@ -101,19 +113,18 @@ void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
 }
 
 PlanMaker::PlanMaker(std::shared_ptr<const Version> version,
-                     const ColumnFamilyOptions& options, int base_level,
-                     const std::set<uint64_t>& quarantined,
-                     const Claims& claims)
+                     const ColumnFamilyOptions& options,
+                     const std::set<uint64_t>& quarantined, Claims claims)
     : version_(std::move(version)),
       options_(options),
-      base_level_(base_level),
+      targets_(ComputeLevelTargets(*version_, options)),
       quarantined_(quarantined),
-      claims_(claims) {}
+      claims_(std::move(claims)) {}
 
 uint64_t PlanMaker::MaxExpandedBytes() const {
-  return options_.target_file_size_base > UINT64_MAX / kMaxExpandedTargets
-             ? UINT64_MAX
-             : kMaxExpandedTargets * options_.target_file_size_base;
+  return kMaxExpandedTargets *
+         std::min<uint64_t>(options_.target_file_size_base,
+                            UINT64_MAX / kMaxExpandedTargets);
 }
 
 CompactionPlan PlanMaker::Down(CompactionPlan::Reason reason, int level,
@@ -122,14 +133,14 @@ CompactionPlan PlanMaker::Down(CompactionPlan::Reason reason, int level,
   plan.version = version_;
   plan.reason = reason;
   plan.start_level = level;
-  plan.output_level = level == 0 ? base_level_ : level + 1;
+  plan.output_level = level == 0 ? targets_.base_level : level + 1;
   plan.inputs = std::move(inputs);
   if (level == 0 && plan.inputs.size() > kMaxLevel0Inputs) {
     plan.inputs.erase(
         plan.inputs.begin(),
         plan.inputs.end() - static_cast<ptrdiff_t>(kMaxLevel0Inputs));
   }
-  plan.overlapping = Below(plan.output_level, plan.inputs, {});
+  plan.overlapping = Within(*version_, plan.output_level, plan.inputs);
   ExpandInputs(plan);
   FindGrandparents(plan);
   if (plan.inputs.size() == 1 && plan.overlapping.empty() &&
@@ -154,30 +165,36 @@ void KeepFlushesWhole(const Version::Level& level0, Version::Level* inputs) {
 }
 
 CompactionPlan PlanMaker::Stay(CompactionPlan::Reason reason, int level,
-                               Version::Level inputs) const {
+                               Version::Level inputs,
+                               CompactionPlan::Kind kind) const {
   CompactionPlan plan;
   plan.version = version_;
+  plan.kind = kind;
   plan.reason = reason;
-  plan.start_level = level;
-  plan.output_level = level;
+  plan.start_level = plan.output_level = level;
   plan.inputs = std::move(inputs);
-  if (level > 0) FindGrandparents(plan);
+  if (plan.removes() || plan.measures()) {
+    plan.budget = 0;
+  } else if (level > 0) {
+    FindGrandparents(plan);
+  }
   return plan;
 }
 
-// Returns the tables of `level` within the range that `a` and `b` cover
-// together.
-Version::Level PlanMaker::Below(int level, const Version::Level& a,
-                                const Version::Level& b) const {
-  const std::optional<KeySpan> range = RangeOf(version_->order(), a, b);
-  LISSOM_DCHECK(range.has_value());
-  return version_->Overlapping(level, *range);
+MaybePlan PlanMaker::ForTable(CompactionPlan::Reason reason, int level,
+                              const TablePtr& table, bool goes_down) const {
+  if (!IsFree(*table) || (level == 0 && claims_.level0_down))
+    return std::nullopt;
+  if (level == kLastLevel || (level > 0 && !goes_down)) {
+    return IfFree(Stay(reason, level, {table}));
+  }
+  return IfFree(
+      Down(reason, level, version_->Overlapping(level, SpanOf(table->meta()))));
 }
 
 void PlanMaker::FindGrandparents(CompactionPlan& plan) const {
   if (plan.output_level >= kLastLevel) return;
-  plan.grandparents =
-      Below(plan.output_level + 1, plan.inputs, plan.overlapping);
+  plan.grandparents = version_->Overlapping(plan.output_level + 1, plan.span());
 }
 
 // Adds more tables of the start level if they need no more tables of the output
@@ -185,11 +202,12 @@ void PlanMaker::FindGrandparents(CompactionPlan& plan) const {
 void PlanMaker::ExpandInputs(CompactionPlan& plan) const {
   if (plan.overlapping.empty()) return;
   CompactionPlan wider = plan;
-  wider.inputs = Below(plan.start_level, plan.inputs, plan.overlapping);
+  wider.inputs = version_->Overlapping(plan.start_level, plan.span());
   if (wider.inputs.size() <= plan.inputs.size()) return;
   if (plan.start_level == 0 && wider.inputs.size() > kMaxLevel0Inputs) return;
   if (wider.input_bytes() > MaxExpandedBytes()) return;
-  if (Below(plan.output_level, wider.inputs, {}) != plan.overlapping) return;
+  if (Within(*version_, plan.output_level, wider.inputs) != plan.overlapping)
+    return;
   if (!IsFree(wider)) return;
   plan.inputs = std::move(wider.inputs);
 }
@@ -210,8 +228,6 @@ size_t PlanMaker::EndOfSmallRun(int level, size_t first,
   const uint64_t limit =
       std::min<uint64_t>(options_.target_file_size_base, max_target) /
       kSmallPartOfTarget;
-  const uint64_t below_limit =
-      MaxGrandparentBytes(options_.target_file_size_base);
   const Version::Level& tables = version_->level(level);
   uint64_t bytes = tables[first]->meta().weight();
   // The tails do not count: they may be large without many range deletes. If
@@ -219,23 +235,12 @@ size_t PlanMaker::EndOfSmallRun(int level, size_t first,
   uint64_t range_bytes = tables[first]->meta().range_delete_bytes;
   if (bytes > limit) return first;
   // A table must not overlap too much of the next level.
-  const Version::Level no_tables;
-  const Version::Level& below =
-      level < kLastLevel ? version_->level(level + 1) : no_tables;
-  size_t next_below =
-      below.empty() ? 0
-                    : version_->FindTable(
-                          level + 1, tables[first]->meta().smallest.user_key);
-  uint64_t below_bytes = 0;
   const auto spans_little = [&](const TableMetadata& last) {
-    for (; next_below < below.size() &&
-           version_->order().CompareUser(
-               below[next_below]->meta().smallest.user_key,
-               last.largest.user_key) <= 0;
-         ++next_below) {
-      below_bytes += below[next_below]->meta().size;
-    }
-    return below_bytes <= below_limit;
+    return level == kLastLevel ||
+           BytesWithin(*version_, level + 1,
+                       tables[first]->meta().smallest.user_key,
+                       last.largest.user_key) <=
+               MaxGrandparentBytes(options_.target_file_size_base);
   };
   size_t end = first;
   while (spans_little(tables[end]->meta()) && ++end < tables.size()) {
@@ -253,10 +258,7 @@ bool PlanMaker::IsFree(const TableFile& table) const {
 
 bool PlanMaker::IsFree(const CompactionPlan& plan) const {
   const auto is_free = [this](const auto& table) { return IsFree(*table); };
-  if (!std::all_of(plan.inputs.begin(), plan.inputs.end(), is_free) ||
-      !std::all_of(plan.overlapping.begin(), plan.overlapping.end(), is_free)) {
-    return false;
-  }
+  if (!std::ranges::all_of(plan.tables(), is_free)) return false;
   if (plan.output_level == 0) return !claims_.level0_merge;
   if (plan.start_level == 0 && claims_.level0_down) return false;
   const KeyOrder& order = version_->order();
@@ -269,13 +271,21 @@ bool PlanMaker::IsFree(const CompactionPlan& plan) const {
                       });
 }
 
+MaybePlan PlanMaker::IfFree(CompactionPlan plan) const {
+  if (!IsFree(plan)) return std::nullopt;
+  return plan;
+}
+
+void PlanMaker::Reserve(const CompactionPlan& plan) {
+  claims_.Add(version_->order(), plan);
+  if (plan.start_level == 0) claims_.level0_merge = true;
+}
+
 std::optional<uint64_t> PlanMaker::QuarantinedIn(
     const CompactionPlan& plan) const {
-  for (const auto* tables : {&plan.inputs, &plan.overlapping}) {
-    for (const auto& table : *tables) {
-      if (quarantined_.contains(table->meta().number)) {
-        return table->meta().number;
-      }
+  for (const auto& table : plan.tables()) {
+    if (quarantined_.contains(table->meta().number)) {
+      return table->meta().number;
     }
   }
   return std::nullopt;
@@ -333,20 +343,14 @@ void PlanMaker::WidenMove(CompactionPlan& plan, uint64_t most_bytes) const {
        i >= 0 && i < std::ssize(tables); i += step) {
     const auto& table = tables[static_cast<size_t>(i)];
     bytes += table->meta().weight();
-    if (bytes > most_bytes || !WidenMoveBy(plan, table)) break;
+    if (bytes > most_bytes || !MayMove(table->meta(), plan)) break;
+    CompactionPlan wider = plan;
+    wider.inputs.insert(step < 0 ? wider.inputs.begin() : wider.inputs.end(),
+                        table);
+    if (!IsFree(wider) || !CheckPlan(wider).ok()) break;
+    plan.inputs = std::move(wider.inputs);
   }
   FindGrandparents(plan);
-}
-
-bool PlanMaker::WidenMoveBy(
-    CompactionPlan& plan, const std::shared_ptr<const TableFile>& table) const {
-  if (!MayMove(table->meta(), plan)) return false;
-  CompactionPlan wider = plan;
-  wider.inputs.insert(
-      plan.start_level == 0 ? wider.inputs.begin() : wider.inputs.end(), table);
-  if (!IsFree(wider) || !CheckPlan(wider).ok()) return false;
-  plan.inputs = std::move(wider.inputs);
-  return true;
 }
 
 }  // namespace lissom

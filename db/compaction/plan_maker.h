@@ -23,15 +23,24 @@
 #include <vector>
 
 #include "db/compaction/compaction.h"
+#include "db/compaction/level_targets.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
 
 namespace lissom {
 
-// Returns the smallest range that contains these tables; nullopt if there are
-// none. Its ends live as long as the tables.
-std::optional<KeySpan> RangeOf(const KeyOrder& order, const Version::Level& a,
-                               const Version::Level& b = {});
+// Returns the smallest range that contains the tables. Its ends live as long as
+// the tables. Requires: there is one.
+KeySpan RangeOf(const KeyOrder& order, const Version::Level& tables);
+// Returns the tables of `level` that overlap that range.
+Version::Level Within(const Version& version, int level,
+                      const Version::Level& tables);
+// Returns the bytes of the tables of a level below 0 that overlap [begin, end].
+uint64_t BytesWithin(const Version& version, int level, std::string_view begin,
+                     std::string_view end);
+// Do the ranges of the two tables overlap?
+bool SharesKeys(const KeyOrder& order, const TableMetadata& a,
+                const TableMetadata& b);
 
 uint64_t TotalBytes(const Version::Level& tables);
 uint64_t TotalEntries(const Version::Level& tables);
@@ -74,6 +83,7 @@ struct Claims {
   std::vector<Output> outputs;  // Ranges that they write below level 0.
   bool level0_down = false;     // A plan takes tables out of level 0.
   bool level0_merge = false;    // A plan merges tables of level 0.
+  bool measures = false;        // A plan measures range deletes.
   // Newer tables of level 0 are not merged within that level, because the
   // tables of a flush will come between them and the older ones.
   SequenceNumber mergeable_through = kMaxSequence;
@@ -87,8 +97,8 @@ class PlanMaker {
   // All references must outlive the PlanMaker. A plan with a table in
   // `quarantined` is never free.
   PlanMaker(std::shared_ptr<const Version> version,
-            const ColumnFamilyOptions& options, int base_level,
-            const std::set<uint64_t>& quarantined, const Claims& claims);
+            const ColumnFamilyOptions& options,
+            const std::set<uint64_t>& quarantined, Claims claims = {});
 
   // Returns the plan that compacts `inputs` into the next level (from level 0:
   // into the base level), whether it is free or not. More inputs are added if
@@ -97,9 +107,17 @@ class PlanMaker {
   // of its level that share keys with one of them.
   CompactionPlan Down(CompactionPlan::Reason reason, int level,
                       Version::Level inputs) const;
-  // Returns the plan that rewrites `inputs` in their level.
-  CompactionPlan Stay(CompactionPlan::Reason reason, int level,
-                      Version::Level inputs) const;
+  // Returns the plan that rewrites `inputs` in their level, or does there what
+  // `kind` says.
+  CompactionPlan Stay(
+      CompactionPlan::Reason reason, int level, Version::Level inputs,
+      CompactionPlan::Kind kind = CompactionPlan::Kind::kMerge) const;
+  // Returns the plan that compacts the table, and those that must go with it,
+  // into the next level, or that rewrites it in its level; nullopt if that plan
+  // is not free. A table of level 0 cannot be rewritten alone, so it always
+  // goes down. A table of the last level never does.
+  MaybePlan ForTable(CompactionPlan::Reason reason, int level,
+                     const TablePtr& table, bool goes_down = true) const;
   // Adds more tables of the start level to a move, up to a weight of
   // `most_bytes`.
   void WidenMove(CompactionPlan& plan, uint64_t most_bytes) const;
@@ -120,28 +138,33 @@ class PlanMaker {
   // May the plan run at the same time as the running plans?
   bool IsFree(const CompactionPlan& plan) const;
   bool IsFree(const TableFile& table) const;
+  MaybePlan IfFree(CompactionPlan plan) const;
+  // Keeps what the plan needs from the plans that are made after this call.
+  void Reserve(const CompactionPlan& plan);
   // Returns the number of a table of the plan that is in quarantine, if there
   // is one.
   std::optional<uint64_t> QuarantinedIn(const CompactionPlan& plan) const;
 
   const Version& version() const { return *version_; }
+  const ColumnFamilyOptions& options() const { return options_; }
+  const LevelTargets& targets() const { return targets_; }
+  const Claims& claims() const { return claims_; }
+  std::vector<DueLevel> DueLevels() const {
+    return DueLevelsOf(*version_, targets_, claims_.leaving);
+  }
   // If more inputs are added to a plan, it may have at most this many bytes.
   static constexpr uint64_t kMaxExpandedTargets = 25;
   uint64_t MaxExpandedBytes() const;
 
  private:
-  Version::Level Below(int level, const Version::Level& a,
-                       const Version::Level& b) const;
   void ExpandInputs(CompactionPlan& plan) const;
   bool MayMove(const TableMetadata& table, const CompactionPlan& plan) const;
-  bool WidenMoveBy(CompactionPlan& plan,
-                   const std::shared_ptr<const TableFile>& table) const;
 
   const std::shared_ptr<const Version> version_;
   const ColumnFamilyOptions& options_;
-  const int base_level_;
+  const LevelTargets targets_;
   const std::set<uint64_t>& quarantined_;
-  const Claims& claims_;
+  Claims claims_;
 };
 
 }  // namespace lissom

@@ -11,10 +11,7 @@ namespace {
 
 // The inputs of a step reach beyond it, so only its other tables count.
 Version::Level TablesToDivide(const CompactionPlan& plan) {
-  Version::Level tables = plan.overlapping;
-  if (!plan.is_step())
-    tables.insert(tables.begin(), plan.inputs.begin(), plan.inputs.end());
-  return tables;
+  return plan.is_step() ? plan.overlapping : plan.tables();
 }
 
 // Returns the keys at which tables of the plan begin, ascending and without

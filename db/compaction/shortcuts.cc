@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "db/compaction/level_targets.h"
-
 namespace lissom {
 namespace {
 
@@ -91,12 +89,10 @@ double ArrivingBytes(const CompactionPlan& plan) {
 // not say where the keys of level 0 are, or how many of them the base level has
 // already. So a wrong guess must cost little: the level has to be near its
 // target, and a segment as dense as the level is then on average.
-void ChooseSegments(const CompactionPlan& plan,
-                    const ColumnFamilyOptions& options, uint64_t max_bytes,
-                    std::vector<Segment>& segments) {
-  const auto target =
-      static_cast<double>(ComputeLevelTargets(*plan.version, options)
-                              .bytes[static_cast<size_t>(plan.output_level)]);
+void ChooseSegments(const PlanMaker& maker, const CompactionPlan& plan,
+                    uint64_t max_bytes, std::vector<Segment>& segments) {
+  const auto target = static_cast<double>(
+      maker.targets().bytes[static_cast<size_t>(plan.output_level)]);
   const auto bytes =
       static_cast<double>(plan.version->LevelBytes(plan.output_level));
   if (bytes < target / 2) return;
@@ -105,7 +101,7 @@ void ChooseSegments(const CompactionPlan& plan,
     if (!segments[i].is_usable || segments[i].upper_bytes == 0) continue;
     const double overlap = static_cast<double>(segments[i].lower_bytes) /
                            static_cast<double>(segments[i].upper_bytes);
-    if (overlap > options.max_bytes_for_level_multiplier) continue;
+    if (overlap > maker.options().max_bytes_for_level_multiplier) continue;
     by_overlap.emplace_back(overlap, i);
   }
   std::ranges::sort(by_overlap);
@@ -159,8 +155,9 @@ void TakeChosen(const std::vector<Segment>& segments, uint64_t target_bytes,
 
 }  // namespace
 
-void AddShortcuts(const PlanMaker& maker, const ColumnFamilyOptions& options,
-                  uint64_t target_budget, CompactionPlan& plan) {
+void AddShortcuts(const PlanMaker& maker, uint64_t target_budget,
+                  CompactionPlan& plan) {
+  const ColumnFamilyOptions& options = maker.options();
   if (!MayHaveShortcuts(plan, options) || target_budget < plan.input_bytes()) {
     return;
   }
@@ -169,7 +166,7 @@ void AddShortcuts(const PlanMaker& maker, const ColumnFamilyOptions& options,
   maker.FindGrandparents(wider);
   std::vector<Segment> segments = SegmentsOf(maker, wider);
   ChooseSegments(
-      wider, options,
+      maker, wider,
       std::min(target_budget - plan.input_bytes(), maker.MaxExpandedBytes()),
       segments);
   TakeChosen(segments, options.target_file_size_base, wider);
@@ -194,9 +191,7 @@ CompactionPlan StepWithShortcuts(const CompactionPlan& plan) {
                           next.tables.end());
   step.grandparents.clear();
   if (++step.output_level < kLastLevel) {
-    step.grandparents = version.Overlapping(
-        step.output_level + 1,
-        *RangeOf(version.order(), step.inputs, step.overlapping));
+    step.grandparents = version.Overlapping(step.output_level + 1, step.span());
   }
   return step;
 }

@@ -23,9 +23,7 @@
 
 #include <cstdint>
 
-#include "db/compaction/compaction.h"
 #include "db/compaction/plan_maker.h"
-#include "lissom/options.h"
 
 namespace lissom {
 
@@ -33,8 +31,8 @@ namespace lissom {
 // budget by their tables. The plan stays free, and its budget stays within
 // `target_budget`. Cost: it sorts the tables that the plan overlaps in two
 // levels. Requires: the plan is free, and has not begun.
-void AddShortcuts(const PlanMaker& maker, const ColumnFamilyOptions& options,
-                  uint64_t target_budget, CompactionPlan& plan);
+void AddShortcuts(const PlanMaker& maker, uint64_t target_budget,
+                  CompactionPlan& plan);
 
 // Returns the next step: the first shortcut, or the keys before it.
 // Requires: the plan has shortcuts.

@@ -1,10 +1,11 @@
 #include "db/compaction/skipped_range.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <span>
-#include <string_view>
-
-#include "db/compaction/level_targets.h"
+#include <string>
+#include <utility>
+#include <vector>
 
 namespace lissom {
 namespace {
@@ -43,38 +44,56 @@ Samples CheapestSamples(const CompactionPlan& whole, uint64_t divided_bytes,
   return best;
 }
 
-}  // namespace
-
-std::optional<Division> DivideForSkips(
-    const PlanMaker& maker, const CompactionPlan& whole,
-    const Version::Level& divided, const std::vector<std::string>& samples) {
-  const Samples best = CheapestSamples(whole, TotalBytes(divided), samples);
+// Returns the division of `table` that writes the fewest bytes for each skip
+// that it saves; nullopt if that is not less than half of what `whole` writes
+// for each, or if its score is too low. `whole` takes the table down.
+MaybePlan DivideForSkips(const PlanSearch& search, const CompactionPlan& whole,
+                         const TablePtr& table, double min_score) {
+  if (whole.overlapping.empty()) return std::nullopt;
+  Version::Level divided = {table};
+  if (whole.start_level == 0) {
+    // Older tables have the values that the tombstones hide. So all of level 0
+    // is merged, as long as CompactDueLevel would merge within the level, too.
+    divided = search.version().level(0);
+    const uint64_t bytes = TotalBytes(divided);
+    if (divided.size() >
+            std::min(search.MergeableOfLevel0().size(), kMaxLevel0Inputs) ||
+        bytes > search.MaxMergedBytes() ||
+        kMaxBelowLevel0 * static_cast<double>(bytes) >=
+            static_cast<double>(TotalBytes(whole.overlapping))) {
+      return std::nullopt;
+    }
+  }
+  const Samples all = whole.cuts.samples;
+  const Samples best = CheapestSamples(whole, TotalBytes(divided), all);
   if (best.empty()) return std::nullopt;
-  Division division = {
-      .plan = maker.Stay(whole.reason, whole.start_level, divided),
-      .share = ShareOfSamples(best, samples)};
-  division.entries = division.plan.input_entries();
-  TableCuts& cuts = division.plan.cuts;
+  CompactionPlan plan = search.Stay(whole.reason, whole.start_level, divided);
+  uint64_t entries = plan.input_entries();  // Of the tables of both plans.
+  TableCuts& cuts = plan.cuts;
   cuts.samples.assign(best.begin(), best.end());
-  const KeyOrder& order = maker.version().order();
-  for (const auto& table : whole.overlapping) {
-    const TableMetadata& below = table->meta();
+  const KeyOrder& order = search.version().order();
+  for (const auto& each : whole.overlapping) {
+    const TableMetadata& below = each->meta();
     if (below.EndsBefore(order, best.front())) {
       cuts.after = below.largest.user_key;
     } else if (order.CompareUser(below.smallest.user_key, best.back()) > 0) {
       cuts.before = below.smallest.user_key;
       break;
     } else {
-      division.entries += below.entries;
+      entries += below.entries;
     }
   }
-  if (!cuts.divide()) return std::nullopt;
-  return division;
+  if (!cuts.divide() ||
+      ShareOfSamples(best, all) * SkipScore(*table, entries) < min_score) {
+    return std::nullopt;
+  }
+  return search.IfFree(std::move(plan));
 }
 
-std::optional<CompactionPlan> DownAfterDivision(
-    const PlanMaker& maker, int level,
-    const std::vector<std::string>& samples) {
+// Returns the second plan, whether it is free or not; nullopt if `level` has no
+// table at the `samples` of the first one.
+MaybePlan DownAfterDivision(const PlanMaker& maker, int level,
+                            Samples samples) {
   const Version& version = maker.version();
   Version::Level tables = TablesAtSamples(version, level, samples);
   if (level == 0) {
@@ -95,6 +114,8 @@ std::optional<CompactionPlan> DownAfterDivision(
   return plan;
 }
 
+// Hands the samples of a finished plan on to its new tables in `after`. These
+// may be due for their tombstones before any read has come to them.
 void HandSamplesOn(const CompactionPlan& plan, const Version& after) {
   if (plan.stays_in_level() || plan.output_level == kLastLevel ||
       after.level(plan.output_level).empty()) {
@@ -113,6 +134,82 @@ void HandSamplesOn(const CompactionPlan& plan, const Version& after) {
   for (const auto& table : plan.inputs) {
     hand_on(table->skip_samples().Sorted(after.order()));
   }
+}
+
+}  // namespace
+
+double SkipScore(const TableFile& table, uint64_t entries) {
+  return static_cast<double>(table.skipped_tombstones()) /
+         static_cast<double>(SkipsWorthWriting(entries));
+}
+
+Version::Tables MayHaveSkips(const Version& version, int level) {
+  return version.has_range_deletes() ? version.level(level)
+                                     : version.summary(level).with_removable;
+}
+
+MaybePlan CompactSkippedTombstones(PlanSearch& search) {
+  const std::vector<DueLevel> due = search.DueLevels();
+  const double min_score = due.empty() ? 1 : due.front().score;
+  std::vector<RankedTable> found;
+  for (int n = 0; n <= kLastLevel; ++n) {
+    for (const auto& table : MayHaveSkips(search.version(), n)) {
+      if (table->skipped_tombstones() == 0) continue;
+      const double score = SkipScore(*table, table->meta().entries);
+      if (score >= min_score && search.conditions.AllSee(table->meta())) {
+        found.push_back({score, n, table});
+      }
+    }
+  }
+  SortByRank(found);
+  for (const RankedTable& each : found) {
+    MaybePlan plan =
+        PlanForTombstones(search, each.level, each.table, min_score);
+    if (plan.has_value()) return plan;
+  }
+  return std::nullopt;
+}
+
+MaybePlan PlanForTombstones(const PlanSearch& search, int level,
+                            const TablePtr& table, double min_score) {
+  MaybePlan plan =
+      search.ForTable(CompactionPlan::Reason::kTombstones, level, table);
+  if (!plan.has_value()) return std::nullopt;
+  plan->cuts.samples = table->skip_samples().Sorted(search.version().order());
+  MaybePlan division = DivideForSkips(search, *plan, table, min_score);
+  if (division.has_value()) return division;
+  const uint64_t written = plan->moves() ? 0 : plan->input_entries();
+  if (SkipScore(*table, written) < min_score) plan.reset();
+  return plan;
+}
+
+MaybePlan FinishDivision(PlanSearch& search) {
+  auto& divided = search.state.divided;
+  for (auto at = divided.begin(); at != divided.end();) {
+    MaybePlan plan = DownAfterDivision(search, at->first, at->second);
+    if (plan.has_value() && !search.IsFree(*plan)) {
+      ++at;
+      continue;
+    }
+    if (plan.has_value()) plan->cuts.samples = at->second;
+    at = divided.erase(at);
+    if (plan.has_value()) return plan;
+  }
+  return std::nullopt;
+}
+
+void NoteSkippedRanges(const CompactionPlan& plan, const Version& after,
+                       RuleState& state) {
+  const int level = plan.start_level;
+  if (!plan.measures()) state.divided.erase(level);
+  // Only the middle part of a division may go down next. Any other table at its
+  // samples may be wide, as when FitPlan has left the oldest tables out.
+  if (plan.cuts.divide() &&
+      (level > 0 || plan.inputs.back() == plan.version->level(0).back()) &&
+      !TablesAtSamples(after, level, plan.cuts.samples).empty()) {
+    state.divided[level] = plan.cuts.samples;
+  }
+  HandSamplesOn(plan, after);
 }
 
 }  // namespace lissom

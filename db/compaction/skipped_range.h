@@ -14,38 +14,35 @@
 #define LISSOM_DB_COMPACTION_SKIPPED_RANGE_H_
 
 #include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
 
-#include "db/compaction/compaction.h"
-#include "db/compaction/plan_maker.h"
+#include "db/compaction/rules.h"
 
 namespace lissom {
 
-struct Division {
-  CompactionPlan plan;   // The first one. Its cuts have the range's samples.
-  double share = 0;      // Of the table's skips, the part that is in the range.
-  uint64_t entries = 0;  // Of the tables that both plans read.
-};
+// Returns the time that reads have spent on skipping the tombstones of the
+// table, divided by the time of a compaction that writes `entries` entries.
+// From 1 on, that compaction is due.
+double SkipScore(const TableFile& table, uint64_t entries);
 
-// Returns the division that writes the fewest bytes for each skip that it
-// saves; nullopt if that is not less than half of what `whole` writes for each.
-// `whole` takes a table with the sorted `samples` down. `divided` are the
-// tables that must be rewritten to divide it.
-std::optional<Division> DivideForSkips(const PlanMaker& maker,
-                                       const CompactionPlan& whole,
-                                       const Version::Level& divided,
-                                       const std::vector<std::string>& samples);
+// Returns the tables of a level in which reads may have to skip entries.
+Version::Tables MayHaveSkips(const Version& version, int level);
 
-// Returns the second plan, whether it is free or not; nullopt if `level` has no
-// table at the `samples` of the first one.
-std::optional<CompactionPlan> DownAfterDivision(
-    const PlanMaker& maker, int level, const std::vector<std::string>& samples);
+// Picks the table with the highest SkipScore, if that is at least as high as
+// the score of every due level. The table waits while a snapshot is older than
+// its newest entry, because then some tombstones would stay.
+MaybePlan CompactSkippedTombstones(PlanSearch& search);
 
-// Hands the samples of a finished plan on to its new tables in `after`. These
-// may be due for their tombstones before any read has come to them.
-void HandSamplesOn(const CompactionPlan& plan, const Version& after);
+// Returns a free plan that removes tombstones of the table and has a SkipScore
+// of at least `min_score`. It is a division if that is much cheaper.
+MaybePlan PlanForTombstones(const PlanSearch& search, int level,
+                            const TablePtr& table, double min_score);
+
+// Picks the second plan of a division, and forgets those that need none.
+MaybePlan FinishDivision(PlanSearch& search);
+
+// Notes what a successful plan has left in `after` for these rules.
+void NoteSkippedRanges(const CompactionPlan& plan, const Version& after,
+                       RuleState& state);
 
 }  // namespace lissom
 

@@ -17,11 +17,6 @@
 namespace lissom {
 namespace {
 
-constexpr TableReadOptions kReadsOfTrim = {
-    .fill_cache = false,
-    .io = {.kind = IoContext::Kind::kTable,
-           .priority = IoContext::Priority::kCompaction}};
-
 absl::Status NoTrim(Deferral why, absl::string_view text) {
   return Deferred(why, absl::StrCat("the table cannot be trimmed: ", text));
 }
@@ -54,7 +49,7 @@ TableTrim::~TableTrim() {
   if (link_.empty()) return;
   Quietly([this] {
     const absl::Status removed =
-        deps_.source.file_system->RemoveFile(link_, kReadsOfTrim.io);
+        deps_.source.file_system->RemoveFile(link_, kCompactionReads.io);
     if (!removed.ok() && deps_.on_unremoved != nullptr) {
       deps_.on_unremoved(link_);
     }
@@ -65,10 +60,10 @@ absl::StatusOr<std::string> TableTrim::Begin() {
   // Before the first trim, a hole behind the end shows whether one is possible.
   const bool is_first = table_.trimmed_bytes == 0;
   LISSOM_ASSIGN_OR_RETURN(const TablePin reader,
-                          plan_.inputs.front()->Pin(kReadsOfTrim));
+                          plan_.inputs.front()->Pin(kCompactionReads));
   LISSOM_RETURN_IF_ERROR(OrNoTrim(deps_.source.file_system->PunchHole(
       path_, is_first ? table_.size : 0, is_first ? 1 : table_.trimmed_bytes,
-      kReadsOfTrim.io)));
+      kCompactionReads.io)));
   LISSOM_RETURN_IF_ERROR(ChooseRest(*reader.get()));
   if (table_.size - rest_.size > plan_.budget) {
     return NoTrim(Deferral::kTrimWaits,
@@ -83,7 +78,7 @@ absl::Status TableTrim::ChooseRest(const TableReader& reader) {
   uint32_t first = 0;
   for (uint32_t p = 1; p < index.top->count(); ++p) {
     Ref<const IndexBlock> partition;
-    LISSOM_RETURN_IF_ERROR(index.Partition(p, kReadsOfTrim, &partition));
+    LISSOM_RETURN_IF_ERROR(index.Partition(p, kCompactionReads, &partition));
     const uint64_t offset = partition->handle(0).offset;
     if (offset <= rest_.trimmed_bytes) {
       return CorruptionError(path_, offset, "blocks out of order");
@@ -95,7 +90,8 @@ absl::Status TableTrim::ChooseRest(const TableReader& reader) {
   if (first == 0) return NoTrim(Deferral::kNoTrim, "it has too few blocks");
   rest_.size = table_.file_size() - rest_.trimmed_bytes;
   // An ingested file has each key once, so its separators are behind them.
-  const std::unique_ptr<InternalIterator> it = reader.NewIterator(kReadsOfTrim);
+  const std::unique_ptr<InternalIterator> it =
+      reader.NewIterator(kCompactionReads);
   it->Seek(index.top->separator(first - 1));
   LISSOM_RETURN_IF_ERROR(it->status());
   if (!it->Valid() || index.top->Find(it->key(), deps_.source.order) != first) {
@@ -127,7 +123,7 @@ absl::StatusOr<TableMetadata> TableTrim::LinkRest(
   rest_.number = deps_.new_file_number();
   FileSystem& files = *deps_.source.file_system;
   link_ = TableFileName(deps_.source.directory, rest_.number);
-  const absl::Status linked = files.LinkFile(path_, link_, kReadsOfTrim.io);
+  const absl::Status linked = files.LinkFile(path_, link_, kCompactionReads.io);
   if (absl::IsAlreadyExists(linked)) link_.clear();  // That file is not ours.
   LISSOM_RETURN_IF_ERROR(OrNoTrim(linked));
   LISSOM_RETURN_IF_ERROR(files.SyncDirectory(deps_.source.directory));

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "db/compaction/dead_tables.h"
 #include "db/compaction/hidden_bytes.h"
-#include "db/compaction/hidden_tables.h"
 #include "db/family/batch_checker.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"

@@ -28,7 +28,7 @@ class CacheFiller;
 struct TableSummary;
 
 // Keys under range deletes of a table that hide whole older tables. Such tables
-// are removed without being read (db/compaction/hidden_tables.h).
+// are removed without being read (db/compaction/dead_tables.h).
 struct Cover {
   std::string begin;
   std::string end;  // Exclusive.

@@ -255,7 +255,7 @@ std::string StagedTables::NextPath(File& file) {
   return path;
 }
 
-// It is more than a tenth of the available space, as in PickOversized.
+// It is more than a tenth of the available space, as in SplitHugeTable.
 bool StagedTables::IsHuge(uint64_t bytes) const {
   return bytes / 64 * 10 > max_table_bytes_;
 }

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "db/compaction/dead_data_picker.h"
 #include "util/guarded.h"
 
 namespace lissom {

@@ -11,8 +11,8 @@
 namespace lissom {
 namespace {
 
-// PickHidden searches the levels for each cover, and holds the database's
-// mutex.
+// RemoveDeadTables searches the levels for each cover, and holds the
+// database's mutex.
 constexpr size_t kMaxCovers = 1024;
 constexpr size_t kMaxCoverBytes = size_t{64} << 10;  // The keys of all covers.
 

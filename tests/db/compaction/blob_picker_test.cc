@@ -12,6 +12,7 @@
 
 #include "gtest/gtest.h"
 #include "lissom/comparator.h"
+#include "tests/db/compaction/rule_world.h"
 #include "tests/support/shape.h"
 
 namespace lissom::blob_picker_test {
@@ -42,12 +43,11 @@ std::shared_ptr<const Version> TwoTablesWithDeadValues() {
 
 TEST(BlobPicker, AFileOfADamagedTableDoesNotHoldUpTheOthers) {
   const auto emptied = [](const std::set<uint64_t>& quarantined) {
-    const ColumnFamilyOptions options;
-    const Claims claims;
-    const PlanMaker maker(TwoTablesWithDeadValues(), options, 6, quarantined,
-                          claims);
-    const std::optional<CompactionPlan> plan = PickBlobGarbage(
-        maker, {.target_budget = 0, .shortage = 1}, quarantined);
+    RuleWorld world;
+    world.state.quarantined = quarantined;
+    world.conditions.space = {.target_budget = 0, .shortage = 1};
+    const MaybePlan plan =
+        world.Ask(CollectBlobGarbage, TwoTablesWithDeadValues());
     return plan.has_value() ? plan->emptied_blob_files
                             : std::vector<uint64_t>();
   };

@@ -16,10 +16,10 @@
 #include "absl/strings/str_format.h"
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/fit_plan.h"
-#include "db/compaction/leveled_picker.h"
 #include "db/filename.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/compaction_job_world.h"
+#include "tests/db/compaction/rule_world.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -176,15 +176,15 @@ TEST_F(RandomTree, SettlesByThePolicyAndReadsTheSame) {
   options_.max_bytes_for_level_base = 4000;
   options_.max_bytes_for_level_multiplier = 3;
   options_.compression = {Compression::None(), Compression::Zstd(-1)};
-  LeveledPickerState state;
+  RuleWorld rules;
+  rules.options = options_;
   for (int round = 0; round < 60; ++round) {
     range_deletes_ = round >= 20;
     level(0).insert(level(0).begin(), world_.Make(RandomEntries(60), options_));
     const std::vector<SequenceNumber> snapshots = RandomSnapshots();
     const auto before = ReadEverything(snapshots);
     int steps = 0;
-    while (const auto plan =
-               PickLeveledCompaction(Shape(), options_, {}, state)) {
+    while (const auto plan = rules.PickDue(Shape())) {
       ASSERT_LT(++steps, 200);
       const auto result = Run(*plan, snapshots);
       ASSERT_OK(result);

@@ -1,6 +1,6 @@
 // The scheduler: what runs beside what, what happens after failures, and how
 // requests for ranges come to an end. Which tables a rule picks is said in
-// leveled_picker_test.
+// rules_test.
 #include "db/compaction/compaction_scheduler.h"
 
 #include <cerrno>

@@ -1,11 +1,10 @@
 // How the space of expired values comes back, and what must stay.
-#include "db/compaction/expired_tables.h"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 
+#include "db/compaction/dead_tables.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/transaction.h"

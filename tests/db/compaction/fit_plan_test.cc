@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "db/compaction/leveled_picker.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/pretend_tree.h"
+#include "tests/db/compaction/rule_world.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
@@ -168,13 +168,13 @@ TEST(FitPlan, EveryStepLeavesATreeThatReadsRight) {
   options.filter_policy = FilterPolicy::None();
   options.target_file_size_base = 10 * PretendTree::kEntryBytes;
   options.max_bytes_for_level_base = 60 * PretendTree::kEntryBytes;
-  LeveledPickerState state;
+  RuleWorld world;
+  world.options = options;
   uint64_t steps = 0;
   uint64_t cut = 0;
   for (uint64_t round = 0; round < Scaled(1500, 200); ++round) {
     tree.Flush(1 + random.Uniform(30));
-    const std::optional<CompactionPlan> picked =
-        PickLeveledCompaction(tree.version(), options, PickContext(), state);
+    const std::optional<CompactionPlan> picked = world.PickDue(tree.version());
     if (!picked.has_value()) continue;
     const uint64_t bytes = random.Uniform(2 * BytesNeeded(*picked) + 1);
     std::optional<CompactionPlan> plan =
@@ -205,11 +205,10 @@ TEST(FitPlan, AMergeTakesAllPartsOfADivisionOrNone) {
   EXPECT_EQ(Fitted(plan, 2), "none");
 
   const ColumnFamilyOptions options;
-  const LeveledPickerState state;
+  const RuleState state;
   Claims claims;
   claims.mergeable_through = 29;
-  const PlanMaker maker(plan.version, options, kLastLevel, state.quarantined,
-                        claims);
+  const PlanMaker maker(plan.version, options, state.quarantined, claims);
   EXPECT_TRUE(maker.MergeableOfLevel0().empty());
 }
 

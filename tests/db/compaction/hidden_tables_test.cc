@@ -1,11 +1,11 @@
 // Tables under range deletes: which of them go, and for whom they stay.
-#include "db/compaction/hidden_tables.h"
-
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "db/compaction/dead_tables.h"
 #include "gtest/gtest.h"
+#include "tests/db/compaction/rule_world.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 
@@ -20,8 +20,10 @@ const char* const kShape =
 
 std::string Pick(const std::vector<SequenceNumber>& snapshots,
                  const Claims& claims = {}, const char* shape = kShape) {
-  const std::optional<CompactionPlan> plan =
-      PickHidden(ParseShape(shape), claims, snapshots);
+  RuleWorld world;
+  world.claims = claims;
+  world.conditions.snapshots = snapshots;
+  const MaybePlan plan = world.Ask(RemoveDeadTables, ParseShape(shape));
   if (!plan.has_value()) return "nothing";
   EXPECT_OK(CheckPlan(*plan));
   EXPECT_TRUE(plan->is_only_an_edit());

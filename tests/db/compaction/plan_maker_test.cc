@@ -1,5 +1,5 @@
 // Which tables of level 0 may be merged with each other. The other plans of
-// PlanMaker: leveled_picker_test.
+// PlanMaker: rules_test.
 #include "db/compaction/plan_maker.h"
 
 #include <cstddef>

@@ -1,8 +1,8 @@
-// Finds tables that range deletes hide as a whole. An edit alone removes them,
-// without reading them, so disk space is free again soon after a large range
-// was deleted. The functions here do no I/O.
+// Finds tables that are entirely dead. An edit alone removes them, without
+// reading them, so disk space is free again soon after a large range was
+// deleted or has expired. The functions here do no I/O.
 //
-// Three things must be true of such a table:
+// Range deletes *hide* a table if three things are true:
 // - A cover of another table (db/output/covers.h) contains all its keys, and is
 //   newer than all its changes. The range deletes of that table also hide
 //   everything that this one hides in deeper levels. Several tables may form
@@ -11,29 +11,38 @@
 //   durable. If only the memory or a log had them, a power cut could lose them
 //   together with the keys.
 // - No snapshot sees the table without the range deletes.
-#ifndef LISSOM_DB_COMPACTION_HIDDEN_TABLES_H_
-#define LISSOM_DB_COMPACTION_HIDDEN_TABLES_H_
+//
+// A table has *expired* as a whole if
+// - all its values have expired for all readers;
+// - no older table that stays has keys in its span. An expired value still
+//   hides older versions, which may not have expired;
+// - no snapshot is older than its newest change. A transaction finds its
+//   conflicts by such changes.
+#ifndef LISSOM_DB_COMPACTION_DEAD_TABLES_H_
+#define LISSOM_DB_COMPACTION_DEAD_TABLES_H_
 
-#include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
-#include "db/compaction/compaction.h"
-#include "db/compaction/plan_maker.h"
-#include "db/version/version.h"
+#include "db/compaction/rules.h"
 
 namespace lissom {
 
-// Returns the plan that removes hidden tables of one level; nullopt if there
-// are none that no running plan uses. `snapshots` are those of
-// SnapshotList::ForJob. If the list is empty, they are unknown, and nothing is
-// removed.
-std::optional<CompactionPlan> PickHidden(
-    std::shared_ptr<const Version> version, const Claims& claims,
-    std::span<const SequenceNumber> snapshots);
+// Returns the plan that removes hidden or expired tables of one level; nullopt
+// if there are none that no running plan uses. It comes before all other plans,
+// because they would read these tables.
+MaybePlan RemoveDeadTables(PlanSearch& search);
 
-// Returns a sequence at which PickHidden may find more: when no snapshot is
+// May the plan remove its tables, as far as the tree says? Expired ones may be
+// removed at their last_expiry.
+bool MayRemove(const CompactionPlan& plan);
+
+// Returns the time from which the table should be compacted or removed because
+// its values expire; kNeverExpires if there is none. At least one value has
+// expired then, and usually a third of them.
+ExpiryTime ExpiryDueAt(const TableMetadata& table);
+
+// Returns a sequence at which more tables may be hidden: when no snapshot is
 // older any more. kMaxSequence: no hidden table waits for a snapshot.
 SequenceNumber HiddenFrom(const Version& version,
                           std::span<const SequenceNumber> snapshots);
@@ -66,4 +75,4 @@ class VersionCovers {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_COMPACTION_HIDDEN_TABLES_H_
+#endif  // LISSOM_DB_COMPACTION_DEAD_TABLES_H_

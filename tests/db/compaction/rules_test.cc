@@ -1,7 +1,7 @@
 // The shapes are in tests/testdata/compaction/leveled.txt, which says how to
 // read them. LISSOM_REWRITE=1 writes the present answers into that file: look
 // at the difference before you believe it.
-#include "db/compaction/leveled_picker.h"
+#include "db/compaction/rules.h"
 
 #include <cstdlib>
 #include <fstream>
@@ -17,12 +17,13 @@
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/pretend_tree.h"
+#include "tests/db/compaction/rule_world.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
-namespace lissom::leveled_picker_test {
+namespace lissom::rules_test {
 namespace {
 
 struct Case {
@@ -67,10 +68,7 @@ uint64_t Bytes(const std::string& text) {
 }
 
 // What the lines of a case say.
-struct Setting {
-  ColumnFamilyOptions options;
-  LeveledPickerState state;
-  PickContext context;
+struct Setting : RuleWorld {
   int picks = 1;
   bool beside = false;  // What is picked stays under way.
   std::string shape;
@@ -112,22 +110,22 @@ struct Setting {
     } else if (name == "quarantine") {
       SetNumbers(value, state.quarantined);
     } else if (name == "busy") {
-      SetNumbers(value, context.claims.tables);
+      SetNumbers(value, claims.tables);
     } else if (name == "down") {
-      context.claims.level0_down = true;
-      SetNumbers(value, context.claims.tables);
-      SetNumbers(value, context.claims.leaving);
+      claims.level0_down = true;
+      SetNumbers(value, claims.tables);
+      SetNumbers(value, claims.leaving);
     } else if (name == "merge") {
-      context.claims.level0_merge = true;
-      SetNumbers(value, context.claims.tables);
+      claims.level0_merge = true;
+      SetNumbers(value, claims.tables);
     } else if (name == "beside") {
       beside = true;
     } else if (name == "snapshot") {
-      ASSERT_TRUE(absl::SimpleAtoi(value, &context.oldest_snapshot));
+      ASSERT_TRUE(absl::SimpleAtoi(value, &conditions.oldest_snapshot));
     } else if (name == "ttl") {
       options.ttl = absl::Seconds(std::strtoll(value.c_str(), nullptr, 10));
     } else if (name == "now") {
-      context.now =
+      conditions.wall =
           absl::FromUnixSeconds(std::strtoll(value.c_str(), nullptr, 10));
     } else if (name == "picks") {
       ASSERT_TRUE(absl::SimpleAtoi(value, &picks));
@@ -202,15 +200,14 @@ std::string Answer(const Case& c) {
   }
   out += '\n';
   for (int i = 0; i < s.picks; ++i) {
-    const auto plan =
-        PickLeveledCompaction(version, s.options, s.context, s.state);
+    const auto plan = s.PickDue(version);
     if (!plan.has_value()) {
       return absl::StrCat(
           out, "  nothing",
-          Again(WhenToPickAgain(*version, s.options, s.context)), "\n");
+          Again(WhenToPickAgain(*version, s.options, s.conditions)), "\n");
     }
     EXPECT_OK(CheckPlan(*plan));
-    if (s.beside) s.context.claims.Add(version->order(), *plan);
+    if (s.beside) s.claims.Add(version->order(), *plan);
     absl::StrAppend(&out, "  ", DebugString(*plan), Why(*plan));
     if (!plan->grandparents.empty()) {
       absl::StrAppend(&out, ", above ", testing::ToString(plan->grandparents));
@@ -220,7 +217,7 @@ std::string Answer(const Case& c) {
   return out;
 }
 
-TEST(LeveledPicker, PicksWhatTheShapesSay) {
+TEST(Rules, PicksWhatTheShapesSay) {
   std::string rewritten;
   std::vector<Case> cases = ReadCases(&rewritten);
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread sets it.
@@ -255,7 +252,7 @@ void StepOverTombstones(const Version& version, Random& random) {
 
 // Whatever the shapes become, plans keep the invariants, reads find what they
 // must, and the work ends.
-TEST(LeveledPicker, KeepsALivingTreeInShape) {
+TEST(Rules, KeepsALivingTreeInShape) {
   const uint64_t seed = TestSeed();
   SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", seed));
   ColumnFamilyOptions options;
@@ -266,16 +263,16 @@ TEST(LeveledPicker, KeepsALivingTreeInShape) {
   options.max_bytes_for_level_multiplier = 4;
   for (uint64_t round = 0; round < 10; ++round) {
     PretendTree tree(seed + round);
-    LeveledPickerState state;
+    RuleWorld world;
+    world.options = options;
     Random random(seed + round);
     for (int flush = 0; flush < 100; ++flush) {
       tree.Flush(20);
       StepOverTombstones(*tree.version(), random);
-      PickContext context;
-      context.oldest_snapshot = tree.last_sequence() / (1 + random.Uniform(2));
+      world.conditions.oldest_snapshot =
+          tree.last_sequence() / (1 + random.Uniform(2));
       int steps = 0;
-      while (const auto plan = PickLeveledCompaction(tree.version(), options,
-                                                     context, state)) {
+      while (const auto plan = world.PickDue(tree.version())) {
         ASSERT_LT(++steps, 1000) << "no end\n" << tree.version()->DebugString();
         ASSERT_OK(CheckPlan(*plan));
         tree.Install(*plan);
@@ -301,12 +298,12 @@ uint64_t EntriesWrittenOfShortRuns(const std::vector<uint64_t>& keys) {
   options.filter_policy = FilterPolicy::None();
   PretendTree tree(TestSeed());
   tree.set_target_entries(options.target_file_size_base);
-  LeveledPickerState state;
+  RuleWorld world;
+  world.options = options;
   uint64_t written = 0;
   for (const uint64_t key : keys) {
     tree.FlushOne(key);
-    while (const auto plan =
-               PickLeveledCompaction(tree.version(), options, {}, state)) {
+    while (const auto plan = world.PickDue(tree.version())) {
       if (!plan->moves()) written += plan->input_entries();
       tree.Install(*plan);
     }
@@ -317,7 +314,7 @@ uint64_t EntriesWrittenOfShortRuns(const std::vector<uint64_t>& keys) {
   return written;
 }
 
-TEST(LeveledPicker, LeavesFewTablesOfManyShortRuns) {
+TEST(Rules, LeavesFewTablesOfManyShortRuns) {
   std::vector<uint64_t> keys;
   keys.reserve(2000);
   for (uint64_t run = 0; run < 2000; ++run) keys.push_back(run);
@@ -328,4 +325,4 @@ TEST(LeveledPicker, LeavesFewTablesOfManyShortRuns) {
 }
 
 }  // namespace
-}  // namespace lissom::leveled_picker_test
+}  // namespace lissom::rules_test

@@ -1,0 +1,171 @@
+#include "db/compaction/dead_tables.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+
+#include "absl/functional/function_ref.h"
+#include "db/compaction/front_deletes.h"
+#include "db/output/covers.h"
+
+namespace lissom {
+namespace {
+
+// Calls visit(table) for all tables of a level that lie under the cover. This
+// allocates no memory, because there may be thousands of covers.
+template <typename Visit>
+void ForEachUnder(const Version& version, int level, const Cover& cover,
+                  Visit visit) {
+  const KeyOrder& order = version.order();
+  const Version::Level& tables = version.level(level);
+  size_t i = level == 0 ? 0 : version.FindTable(level, cover.begin);
+  for (; i < tables.size(); ++i) {
+    const TableMetadata& table = tables[i]->meta();
+    // Below level 0 the tables after this one end even later.
+    if (level > 0 && !table.EndsBefore(order, cover.end)) return;
+    if (IsUnder(order, cover, table)) visit(tables[i]);
+  }
+}
+
+// Does any snapshot see the table, and not all range deletes of the cover?
+bool IsSeen(const TableMetadata& table, const Cover& cover,
+            std::span<const SequenceNumber> snapshots) {
+  const auto first = std::lower_bound(snapshots.begin(), snapshots.end(),
+                                      table.smallest_sequence);
+  return first != snapshots.end() && *first < cover.newest;
+}
+
+Version::Level HiddenIn(const PlanSearch& search, const VersionCovers& covers,
+                        int level) {
+  const std::vector<SequenceNumber>& snapshots = search.conditions.snapshots;
+  auto taken = search.claims().tables;
+  // One plan takes the tables of all covers. With a plan for each cover, the
+  // search would be repeated as often.
+  Version::Level hidden;
+  covers.ForEach([&](const Cover& cover) {
+    ForEachUnder(search.version(), level, cover, [&](const auto& table) {
+      if (!IsSeen(table->meta(), cover, snapshots) &&
+          taken.insert(table->meta().number).second) {
+        hidden.push_back(table);
+      }
+    });
+  });
+  return hidden;
+}
+
+// Returns the tables of the level that are `wanted`, have only values that
+// expire, and hide no table that stays. They are in the order of the level.
+Version::Level RemovableIn(
+    const Version& version, int level,
+    absl::FunctionRef<bool(const TableMetadata&)> wanted) {
+  const KeyOrder& order = version.order();
+  const Version::Level& tables = version.level(level);
+  Version::Level removable;
+  std::vector<const TableMetadata*> staying;  // The older ones of level 0.
+  for (auto at = tables.rbegin(); at != tables.rend(); ++at) {
+    const TableMetadata& table = (*at)->meta();
+    const auto meets = [&](const TableMetadata* older) {
+      return SharesKeys(order, *older, table);
+    };
+    if (table.last_expiry != 0 && table.last_expiry != kNeverExpires &&
+        wanted(table) && !version.OverlapsBelow(level + 1, SpanOf(table)) &&
+        std::none_of(staying.begin(), staying.end(), meets)) {
+      removable.push_back(*at);
+    } else if (level == 0) {
+      staying.push_back(&table);
+    }
+  }
+  std::reverse(removable.begin(), removable.end());
+  return removable;
+}
+
+}  // namespace
+
+MaybePlan RemoveDeadTables(PlanSearch& search) {
+  using Reason = CompactionPlan::Reason;
+  constexpr auto kRemove = CompactionPlan::Kind::kRemove;
+  const Version& version = search.version();
+  if (version.has_range_deletes() && !search.conditions.snapshots.empty()) {
+    const VersionCovers covers(version);
+    for (int n = 0; n <= kLastLevel; ++n) {
+      const Version::Level dead = HiddenIn(search, covers, n);
+      if (!dead.empty())
+        return search.Stay(Reason::kRangeDelete, n, dead, kRemove);
+    }
+  }
+  const auto has_expired = [&search](const TableMetadata& table) {
+    return table.last_expiry != 0 &&
+           table.last_expiry <= search.conditions.expired_by &&
+           search.conditions.AllSee(table) &&
+           !search.claims().tables.contains(table.number);
+  };
+  for (int n = kLastLevel; n >= 0; --n) {
+    // Without expired tables the search allocates nothing.
+    if (std::ranges::none_of(version.summary(n).with_removable, has_expired,
+                             &TableFile::meta))
+      continue;
+    const Version::Level dead = RemovableIn(version, n, has_expired);
+    if (!dead.empty()) return search.Stay(Reason::kExpiry, n, dead, kRemove);
+  }
+  return std::nullopt;
+}
+
+bool MayRemove(const CompactionPlan& plan) {
+  if (plan.reason == CompactionPlan::Reason::kExpiry) {
+    std::set<uint64_t> numbers;
+    for (const auto& table : plan.inputs) numbers.insert(table->meta().number);
+    return RemovableIn(*plan.version, plan.start_level, [&](const auto& table) {
+             return numbers.contains(table.number);
+           }) == plan.inputs;
+  }
+  const VersionCovers covers(*plan.version);
+  return std::ranges::all_of(plan.inputs, [&covers](const auto& table) {
+    return covers.Over(table->meta()) != nullptr;
+  });
+}
+
+ExpiryTime ExpiryDueAt(const TableMetadata& table) {
+  if (table.first_expiry == 0) return kNeverExpires;
+  const ExpiryTime due = table.expiry_due;
+  if (due == 0 || due >= table.last_expiry) return table.last_expiry;
+  // If the rest expires soon after, waiting saves the compaction. Soon means
+  // within a quarter of the time that the table has lived by then.
+  constexpr uint64_t kMicrosPerSecond = 1'000'000;
+  const uint64_t seconds = due / kMicrosPerSecond;
+  const uint64_t age = table.creation_time == 0
+                           ? 0
+                           : seconds - std::min(seconds, table.creation_time);
+  return table.last_expiry - due <= age * kMicrosPerSecond / 4
+             ? table.last_expiry
+             : due;
+}
+
+SequenceNumber HiddenFrom(const Version& version,
+                          std::span<const SequenceNumber> snapshots) {
+  SequenceNumber from = kMaxSequence;
+  VersionCovers(version).ForEach([&](const Cover& cover) {
+    // Usually all snapshots see the range deletes.
+    if (snapshots.empty() || snapshots.front() >= cover.newest) return;
+    for (int n = 0; n < Version::kLevels && cover.newest < from; ++n) {
+      ForEachUnder(version, n, cover, [&](const auto& table) {
+        if (IsSeen(table->meta(), cover, snapshots)) from = cover.newest;
+      });
+    }
+  });
+  return from;
+}
+
+VersionCovers::VersionCovers(const Version& version)
+    : version_(version), joined_(JoinedCovers(version)) {}
+
+const Cover* VersionCovers::Over(const TableMetadata& table) const {
+  const Cover* found = nullptr;
+  ForEach([&](const Cover& cover) {
+    if (found == nullptr && IsUnder(version_.order(), cover, table)) {
+      found = &cover;
+    }
+  });
+  return found;
+}
+
+}  // namespace lissom

@@ -1,0 +1,226 @@
+// The rules that keep the tree in shape: levels within their targets
+// (level_targets.h), a short level 0, and no runs of small tables.
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "db/compaction/rules.h"
+
+namespace lissom {
+namespace {
+
+using Reason = CompactionPlan::Reason;
+
+constexpr size_t kMinMerged = LevelSummary::kRunTables;
+
+// Returns the bytes of a table plus those of the entries that its tombstones
+// will remove in the level `below`, if these have the average size there.
+double BytesWithHidden(const Version& version, const TableMetadata& table,
+                       int below) {
+  const uint64_t entries = version.summary(below).entries;
+  return static_cast<double>(table.size) +
+         static_cast<double>(table.Hides()) *
+             static_cast<double>(version.LevelBytes(below)) /
+             static_cast<double>(std::max<uint64_t>(entries, 1));
+}
+
+// Merges the newest tables of level 0 into one: at least `min_tables` of them,
+// with at most `max_bytes`, and with range deletes that fit into one table.
+MaybePlan MergeLevel0(const PlanSearch& search, size_t min_tables,
+                      uint64_t max_bytes) {
+  Version::Level inputs;
+  uint64_t bytes = 0;
+  uint64_t range_bytes = 0;
+  for (const auto& table : search.MergeableOfLevel0()) {
+    range_bytes += MaxRangeBytesOf(table->meta());
+    const uint64_t more = bytes + table->meta().size;
+    if (!search.IsFree(*table) || range_bytes >= kMaxMergedRangeBytes ||
+        inputs.size() == kMaxLevel0Inputs || more > max_bytes) {
+      break;
+    }
+    // Merging n tables removes n - 1 of them. Stop if one more table would
+    // raise the bytes written per table removed.
+    if (inputs.size() >= 2 &&
+        more / inputs.size() > bytes / (inputs.size() - 1)) {
+      break;
+    }
+    bytes = more;
+    inputs.push_back(table);
+  }
+  KeepFlushesWhole(search.version().level(0), &inputs);
+  if (inputs.size() < min_tables) return std::nullopt;
+  return search.IfFree(search.Stay(Reason::kLevel0Count, 0, std::move(inputs)));
+}
+
+// Picks the oldest table of level 0 that does not wait at the front of a
+// journal, if it can go down without meeting another table.
+MaybePlan PassFrontDeletes(const PlanSearch& search) {
+  if (search.front_deletes.empty()) return std::nullopt;
+  const Version::Level& tables = search.version().level(0);
+  const auto oldest =
+      std::find_if(tables.rbegin(), tables.rend(),
+                   [&](const auto& table) { return !search.Waits(table); });
+  if (oldest == tables.rend()) return std::nullopt;
+  CompactionPlan plan = search.Down(Reason::kLevel0Count, 0, {*oldest});
+  // The check fails if the table shares keys with an older one that waits.
+  if (!plan.overlapping.empty() || !CheckPlan(plan).ok()) return std::nullopt;
+  return search.IfFree(std::move(plan));
+}
+
+// Would this plan of level 0 rewrite much more than it brings and removes?
+bool RewritesTooMuch(const PlanSearch& search, const CompactionPlan& plan) {
+  const Version& version = search.version();
+  double brought = 0;
+  bool all_wait = true;
+  for (const auto& table : plan.inputs) {
+    const bool waits = search.Waits(table);
+    brought += waits
+                   ? static_cast<double>(table->meta().size)
+                   : BytesWithHidden(version, table->meta(), plan.output_level);
+    all_wait = all_wait && waits;
+  }
+  uint64_t rewritten = TotalBytes(plan.overlapping);
+  // Range deletes wait only in level 0, so they would go on to the deeper
+  // levels at once.
+  const KeySpan span = SpanOf(plan.inputs.front()->meta());
+  for (int n = plan.output_level + 1; all_wait && n <= kLastLevel; ++n) {
+    rewritten += TotalBytes(version.Overlapping(n, span));
+  }
+  return static_cast<double>(rewritten) > kMaxBelowLevel0 * brought;
+}
+
+// Picks the oldest table that can leave level 0 now, and all tables that share
+// keys with it. If that would rewrite too much, it merges within the level.
+MaybePlan PickLevel0(const PlanSearch& search) {
+  if (MaybePlan passing = PassFrontDeletes(search)) return passing;
+  const Version::Level& tables = search.version().level(0);
+  for (auto table = tables.rbegin(); table != tables.rend(); ++table) {
+    MaybePlan plan = search.ForTable(Reason::kLevel0Count, 0, *table);
+    if (!plan.has_value()) continue;
+    if (plan->moves()) search.WidenMove(*plan, UINT64_MAX);
+    if (!RewritesTooMuch(search, *plan)) return plan;
+    if (MaybePlan merge = MergeLevel0(search, 2, search.MaxMergedBytes())) {
+      return merge;
+    }
+    return plan;
+  }
+  // Level 0 is blocked. If it is overdue, merge its tables with each other
+  // while the running plans block it. If no plan is running, waiting does not
+  // help, and MergeStuckLevel0 handles this case.
+  if (search.claims().tables.empty() || !search.Level0IsOverdue()) {
+    return std::nullopt;
+  }
+  return MergeLevel0(search, kMinMerged, search.MaxMergedBytes());
+}
+
+// Returns the tables of a level in the order in which they should be compacted:
+// those first that overlap the fewest bytes of the next level for each byte of
+// their own. Equal tables are in the order of their keys, beginning after the
+// last compacted key, so that each of them has its turn.
+std::vector<RankedTable> ByOverlap(const PlanSearch& search, int level) {
+  const Version& version = search.version();
+  const auto last_key = search.state.last_key.find(level);
+  std::vector<RankedTable> ranked;
+  ptrdiff_t had_their_turn = 0;
+  for (const auto& table : version.level(level)) {
+    const TableMetadata& meta = table->meta();
+    const auto overlap = static_cast<double>(BytesWithin(
+        version, level + 1, meta.smallest.user_key, meta.largest.user_key));
+    const double own = std::max(BytesWithHidden(version, meta, level + 1), 1.0);
+    ranked.push_back({.rank = -overlap / own, .table = table});
+    if (last_key != search.state.last_key.end() &&
+        version.order().CompareUser(meta.largest.user_key, last_key->second) <=
+            0) {
+      ++had_their_turn;
+    }
+  }
+  std::ranges::rotate(ranked, ranked.begin() + had_their_turn);
+  SortByRank(ranked);
+  return ranked;
+}
+
+// Picks the first table in the order of ByOverlap that can leave the level now.
+MaybePlan PickLevel(PlanSearch& search, const DueLevel& due) {
+  for (const RankedTable& each : ByOverlap(search, due.level)) {
+    MaybePlan plan = search.ForTable(Reason::kLevelSize, due.level, each.table);
+    if (!plan.has_value()) continue;
+    if (plan->moves()) search.WidenMove(*plan, due.excess_bytes);
+    search.state.last_key[due.level] =
+        plan->inputs.back()->meta().largest.user_key;
+    return plan;
+  }
+  return std::nullopt;
+}
+
+// Returns the tables of a run of neighbours that are worth merging; empty if
+// there are none. The new table has at least twice as many entries as any of
+// them. So an entry is rewritten only as many times as the number of entries in
+// its table can double.
+Version::Tables WorthMerging(Version::Tables run) {
+  if (run.size() < kMinMerged) return {};
+  uint64_t entries = 0;
+  size_t largest = 0;
+  for (size_t i = 0; i < run.size(); ++i) {
+    entries += run[i]->meta().entries;
+    if (run[i]->meta().entries > run[largest]->meta().entries) largest = i;
+  }
+  if (entries >= 2 * run[largest]->meta().entries) return run;
+  const Version::Tables left = WorthMerging(run.first(largest));
+  return left.empty() ? WorthMerging(run.subspan(largest + 1)) : left;
+}
+
+}  // namespace
+
+MaybePlan CompactDueLevel(PlanSearch& search) {
+  const std::vector<DueLevel> levels = search.DueLevels();
+  for (const DueLevel& due : levels) {
+    MaybePlan plan =
+        due.level == 0 ? PickLevel0(search) : PickLevel(search, due);
+    if (!plan.has_value()) continue;  // In use, or in quarantine.
+    plan->score = due.score;
+    return plan;
+  }
+  search.due_plan_waits = !levels.empty() && !search.claims().tables.empty();
+  return std::nullopt;
+}
+
+MaybePlan MergeStuckLevel0(PlanSearch& search) {
+  if (!search.Level0IsStuck()) return std::nullopt;
+  const MaybePlan plan = MergeLevel0(search, 2, UINT64_MAX);
+  return plan.has_value() ? FitPlan(*plan, search.space) : std::nullopt;
+}
+
+// At least four neighbours of a level below 0 become one table if together they
+// have at most a quarter of the target size of a table.
+MaybePlan MergeSmallTables(PlanSearch& search) {
+  const uint64_t target =
+      TargetWithin(search.options(), search.space.max_table_bytes);
+  for (int n = kLastLevel; n > 0; --n) {
+    const LevelSummary& level = search.version().summary(n);
+    if (level.min_run_weight > target / PlanMaker::kSmallPartOfTarget) continue;
+    const Version::Tables tables = level.tables;
+    for (size_t first = 0; first < tables.size();) {
+      const size_t end = search.EndOfSmallRun(n, first, target);
+      const Version::Tables merged =
+          WorthMerging(tables.subspan(first, end - first));
+      first = std::max(end, first + 1);
+      if (merged.empty()) continue;
+      MaybePlan plan = search.IfFree(
+          search.Stay(Reason::kSmallTables, n, {merged.begin(), merged.end()}));
+      if (!plan.has_value()) continue;
+      LimitSmallTables(search, *plan);
+      if (plan->inputs.size() == 1) plan.reset();
+      return plan;
+    }
+  }
+  return std::nullopt;
+}
+
+uint64_t TargetWithin(const ColumnFamilyOptions& options,
+                      uint64_t max_table_bytes) {
+  const uint64_t target = options.target_file_size_base;
+  return std::clamp(max_table_bytes, target / 16, target);
+}
+
+}  // namespace lissom

@@ -1,0 +1,185 @@
+// The rules that choose the next compaction. Each rule returns a plan that is
+// free (plan_maker.h), or leaves the choice to the rules after it. rules.cc has
+// the list, and README.md has a summary.
+//
+// The rules use only the metadata of the tree, and no I/O or clock. The same
+// PlanSearch always gives the same plan.
+//
+// Repeated compactions come to an end, because each plan takes a table to a
+// deeper level, leaves fewer tables, or removes the cause for which it was
+// picked. The tables of a division begin without skips. Rewrites for `ttl` are
+// the exception if they take longer than `ttl`. They end only with
+// Conditions::rewrites_until.
+#ifndef LISSOM_DB_COMPACTION_RULES_H_
+#define LISSOM_DB_COMPACTION_RULES_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "db/compaction/fit_plan.h"
+#include "db/compaction/manual_compaction.h"
+#include "db/compaction/plan_maker.h"
+
+namespace lissom {
+
+// The state of the database at the time of a search.
+struct CompactionConditions {
+  absl::Duration now;                      // Clock::Monotonic().
+  absl::Time wall = absl::InfinitePast();  // Clock::Now(); for `ttl`.
+  // The oldest sequence at which a reader may read: the visible sequence if
+  // there is no snapshot. 0: unknown; then tombstones of the last level stay.
+  SequenceNumber oldest_snapshot = 0;
+  // Includes what the running plans of all column families will use.
+  CompactionSpace space = {};
+  // All sequences at which a reader may read, ascending; the last one stands
+  // for now (SnapshotList::ForJob). Empty: unknown; then tables that range
+  // deletes hide stay.
+  std::vector<SequenceNumber> snapshots = {};
+  // The running plans of all column families, which share the disk, and the sum
+  // of their budgets. The copies of ingestions count as plans.
+  int running = 0;
+  uint64_t running_budget = 0;
+  // SnapshotList::ExpiredForAll. 0: unknown; then expired values stay.
+  ExpiryTime expired_by = 0;
+  // May a plan have shortcuts (shortcuts.h)? It then takes longer, and runs in
+  // one thread.
+  bool allows_shortcuts = false;
+  SequenceNumber newest_snapshot = kMaxSequence;  // 0: there is none.
+  // An idle database picks plans as if space were at least so short.
+  double idle_shortage = 0;
+  // Tables of the last level that become old after this time are not due yet.
+  absl::Time rewrites_until = absl::InfiniteFuture();
+  // A running plan pauses for the next one, which must therefore help level 0.
+  bool interrupts = false;
+
+  // Does every reader see the newest change of the table?
+  bool AllSee(const TableMetadata& table) const {
+    return table.largest_sequence <= oldest_snapshot;
+  }
+};
+
+// What the rules remember between plans. It is only in memory.
+struct RuleState {
+  // Damaged files that a compaction has found. No plan may use them.
+  std::set<uint64_t> quarantined;
+  // For each level, the largest user key of the last plan that was due by size.
+  std::map<int, std::string> last_key;
+  // For each level, the samples of a division whose range has yet to go down.
+  std::map<int, std::vector<std::string>> divided = {};
+};
+
+// One search for the next plan, with everything that a rule may look at. The
+// references must outlive it.
+struct PlanSearch : PlanMaker {
+  PlanSearch(std::shared_ptr<const Version> version,
+             const ColumnFamilyOptions& options, Claims claims,
+             const CompactionConditions& current, RuleState& remembered);
+
+  // Does level 0 slow writes down?
+  bool Level0IsLong() const;
+  // Has level 0 been due for several flushes?
+  bool Level0IsOverdue() const;
+  // Is it overdue although no plan runs? Then the disk has no space for its
+  // compaction, or a damaged table blocks it.
+  bool Level0IsStuck() const { return running == 0 && Level0IsOverdue(); }
+  // Does the table wait at the front of a journal (front_deletes.h)?
+  bool Waits(const TablePtr& table) const;
+  // A merge within level 0 writes at most this much: the disk must have space
+  // to compact its table later.
+  uint64_t MaxMergedBytes() const { return conditions.space.max_budget / 4; }
+
+  const CompactionConditions& conditions;
+  RuleState& state;
+  const Version::Level front_deletes;
+
+  // The scheduler sets these.
+  CompactionSpace space;  // What the running plans leave.
+  std::span<const std::shared_ptr<ManualCompaction>> requests;
+  int running = 0;  // The plans of this column family.
+  bool may_split = false;
+  bool may_trim = false;
+
+  // The first requested or due plan that does not fit on the disk.
+  MaybePlan too_large;
+  // A due plan waits for space or for running plans. Less urgent plans of the
+  // kind kDue do not start, because they could use the tables that it needs.
+  bool due_plan_waits = false;
+};
+
+// The kinds of rules. They are bits, so that a search can be limited to some.
+enum RuleKinds : unsigned {
+  kRemovalRules = 1,  // Their plans need no disk space.
+  kAwaitedRules = 2,  // A caller waits for their plans.
+  kDueRules = 4,      // If their plan does not fit, the disk counts as full.
+  kOtherRules = 8,    // They offer only plans that fit.
+  kAllRules = 15,
+};
+
+// Returns the plan of the first rule of these kinds that has one. It fits on
+// the disk. If there is none, search.too_large says whether space is lacking.
+MaybePlan PickPlan(PlanSearch& search, unsigned kinds);
+
+// When a plan may become due although the tree stays the same.
+struct PickAgain {
+  // When no reader reads at an older sequence than this. kMaxSequence: no plan
+  // waits for a snapshot.
+  SequenceNumber snapshot = kMaxSequence;
+  // At this time, which is later than the present.
+  absl::Time time = absl::InfiniteFuture();
+};
+PickAgain WhenToPickAgain(const Version& version,
+                          const ColumnFamilyOptions& options,
+                          const CompactionConditions& conditions);
+
+// A table that a rule would like to compact. The highest rank comes first, and
+// SortByRank keeps the order of equal ones.
+struct RankedTable {
+  double rank = 0;
+  int level = 0;
+  TablePtr table;
+  CompactionPlan::Reason reason = CompactionPlan::Reason::kSpace;
+  bool goes_down = true;  // Otherwise it is rewritten in its level.
+};
+void SortByRank(std::vector<RankedTable>& tables);
+
+// The rules of level_rules.cc keep the tree in shape.
+MaybePlan CompactDueLevel(PlanSearch& search);
+MaybePlan MergeStuckLevel0(PlanSearch& search);
+MaybePlan MergeSmallTables(PlanSearch& search);
+
+// The rules of space_rules.cc remove data that nobody needs any more.
+MaybePlan FreeSpace(PlanSearch& search);
+MaybePlan ReclaimMuchGarbage(PlanSearch& search);
+MaybePlan ReclaimOtherGarbage(PlanSearch& search);
+MaybePlan CompactOldTable(PlanSearch& search);
+MaybePlan SplitHugeTable(PlanSearch& search);
+MaybePlan MeasureRangeDeletes(PlanSearch& search);
+
+// If the tables of level 0 overlap more than this many times their own bytes in
+// the output level, they are merged within level 0 instead.
+inline constexpr double kMaxBelowLevel0 = 10;
+
+// Returns the target size of a table on a disk that suits those of
+// `max_table_bytes`. Jobs and MergeSmallTables must agree, or they undo each
+// other's work.
+uint64_t TargetWithin(const ColumnFamilyOptions& options,
+                      uint64_t max_table_bytes);
+
+// A merge of small tables writes one table, so this removes inputs until that
+// is not too large for the disk.
+void LimitSmallTables(const PlanSearch& search, CompactionPlan& plan);
+
+// How many of the ascending `snapshots` do not see `sequence`. It can only
+// fall.
+size_t SnapshotsBefore(SequenceNumber sequence,
+                       std::span<const SequenceNumber> snapshots);
+
+}  // namespace lissom
+
+#endif  // LISSOM_DB_COMPACTION_RULES_H_
