@@ -1,13 +1,12 @@
 #include "db/db_impl.h"
 
 #include <functional>
-#include <span>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
-#include "db/control/live_tables.h"
+#include "db/core/db_metrics.h"
 #include "db/jobs/manifest_wait.h"
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
@@ -142,7 +141,7 @@ void DbImpl::Start() {
       std::max(space_.WantedReserve(sizes.logs),
                sizes.free < sizes.reserved ? sizes.reserved : 0));
   space_.MeasureFree();
-  tuner_.Start();
+  tuner_.file().Start();
 }
 
 absl::Status DbImpl::Close() {
@@ -164,11 +163,6 @@ absl::Status DbImpl::UseManifest(const WaitLimit& wait_limit,
     return StalledError(StallCause::kManifest);
   }
   return WithManifest(state_, *writes_, wait_limit, use);
-}
-
-absl::Status DbImpl::ApplyAsLeader(const VersionEdit& edit) {
-  return WithManifest(state_, *writes_, {},
-                      [&] { return output_.Apply(edit); });
 }
 
 ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
@@ -360,15 +354,19 @@ absl::StatusOr<ColumnFamilyOptions> DbImpl::GetOptions(
   if (closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
                           UseFamily(handle));
-  return tuner_.GetOptions(*family);
+  return family->keyspace().CopyOfOptions();
 }
 
 absl::StatusOr<std::vector<LiveTable>> DbImpl::GetLiveTables(
     const Family* only) {
   if (closed()) return ClosedError();
-  if (only == nullptr) return tuner_.GetLiveTables();
   std::vector<LiveTable> tables;
-  AddLiveTables(*only->keyspace().version(), only->name, &tables);
+  const auto add = [&tables](const Family& family) {
+    AddLiveTables(*family.keyspace().version(), family.name, &tables);
+  };
+  add(only == nullptr ? *default_family() : *only);
+  if (only != nullptr) return tables;
+  for (const std::shared_ptr<Family>& family : OtherFamilies()) add(*family);
   return tables;
 }
 

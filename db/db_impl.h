@@ -139,13 +139,9 @@ class DbImpl final : public DbCore,
     family_manager_.SetWriteLimits();
     return controller_.MakeRoom(seal, wait_limit, &request);
   }
-  bool OnGrowth(size_t bytes) override {
+  void OnGrowth() override {
     sealer_.NoteGrowth();
-    return budget_.MemtableHasGrown(bytes);
-  }
-  void OnFamilyGrowth() override {
-    sealer_.NoteGrowth();
-    budget_.NoteFamilyGrowth();
+    budget_.NoteGrowth();
   }
   FamilyMemtable BeginMemtable(uint32_t family) override {
     return sealer_.BeginMemtable(family);
@@ -166,7 +162,6 @@ class DbImpl final : public DbCore,
   }
   void OnShape() override LISSOM_DB_LOCKED {
     backpressure_.NoteShape();
-    budget_.NoteShape();
     idle_watch_.Watch();
   }
   void OnSealed() override LISSOM_DB_LOCKED {
@@ -191,7 +186,6 @@ class DbImpl final : public DbCore,
       absl::FunctionRef<absl::Status()> change) override {
     return checkpointer_.LeadWithoutPins(change);
   }
-  absl::Status ApplyAsLeader(const VersionEdit& edit) override;
   std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) override {
     return DbCore::NewFamily(id, std::move(name));
   }
@@ -229,7 +223,7 @@ class DbImpl final : public DbCore,
   Ingester ingester_{deps_, *this, controller_};
   Tuner tuner_{deps_, family_manager_, std::move(parts_.given)};
   MetricsReporter reporter_{deps_, backpressure_, submitter_, *batch_bytes()};
-  Closer closer_{deps_, tuner_};
+  Closer closer_{deps_, tuner_.file()};
 };
 
 }  // namespace lissom

@@ -3,13 +3,13 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
 #include "db/backup/rocksdb_options_file.h"
 #include "db/jobs/manifest_wait.h"
 #include "db/options/saved_text.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
 
@@ -207,12 +207,9 @@ absl::Status Checkpointer::CheckpointTables(ManifestState state,
                        .options = std::move(options),
                        .rocksdb_options = std::move(rocksdb_options)},
                       std::move(state), path));
-  Quietly([&] {
-    deps_.options.info_log->Log(
-        LogLevel::kInfo,
-        absl::StrCat("created a checkpoint in ", path, ": ", tables,
-                     " tables, last sequence number ", sequence));
-  });
+  LogQuietly(*deps_.options.info_log, LogLevel::kInfo,
+             "created a checkpoint in ", path, ": ", tables,
+             " tables, last sequence number ", sequence);
   return absl::OkStatus();
 }
 

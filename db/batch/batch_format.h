@@ -106,6 +106,17 @@ inline bool BatchReader::NextSmallPut(std::string_view* key,
   return true;
 }
 
+// Calls matches(entry) for the entries of a valid batch until it returns true,
+// and returns whether it did.
+template <typename Matches>
+bool AnyEntry(std::string_view bytes, Matches matches) {
+  absl::StatusOr<BatchReader> reader = BatchReader::Open(bytes);
+  for (BatchEntry entry; reader.ok() && reader->Next(&entry).value_or(false);) {
+    if (matches(entry)) return true;
+  }
+  return false;
+}
+
 // Returns the number of changes. Requires: `bytes` are a batch.
 inline uint32_t CountInBatch(std::string_view bytes) {
   return DecodeFixed32(bytes.data() + 1);

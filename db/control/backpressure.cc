@@ -279,7 +279,7 @@ void Backpressure::NoteShape() {
         return is_full;
       });
   level0_is_full_.store(is_full, std::memory_order_relaxed);
-  budget_.UpdatePressureAfterFlush();
+  budget_.NoteShape();
   Keyspace::Pressure highest;
   const Keyspace* strained = nullptr;
   const auto slows = [&](const auto& family) LISSOM_DB_LOCKED {

@@ -28,7 +28,6 @@ absl::Status BeginAndSaveEra(const ClockJumpDeps& deps) {
 absl::Status HandleClockJump(const ClockJumpDeps& deps, ExpiryTime expiry,
                              const WaitLimit& wait_limit) {
   const auto lead = [&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(deps.writes.latched());
     // Another write may have done it.
     if (expiry > deps.snapshots.eras().ExpiredForWrites())
       return absl::OkStatus();
@@ -39,7 +38,7 @@ absl::Status HandleClockJump(const ClockJumpDeps& deps, ExpiryTime expiry,
     return WithManifest(deps.state, deps.writes, wait_limit,
                         [&] { return BeginAndSaveEra(deps); });
   };
-  return deps.writes.RunExclusive(lead, wait_limit);
+  return deps.writes.RunIfWritable(lead, wait_limit);
 }
 
 }  // namespace lissom

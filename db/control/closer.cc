@@ -2,23 +2,17 @@
 
 #include <memory>
 
-#include "absl/strings/str_cat.h"
+#include "absl/cleanup/cleanup.h"
 #include "db/version/feature.h"
 #include "db/version/manifest.h"
 #include "db/write/lock_table.h"
-#include "util/error.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/threads/pool_executor.h"
 
 namespace lissom {
 namespace {
-
-// Release 0.4.0 refuses the database until the memtables are flushed, and a new
-// manifest is written.
-bool HasIngestedAmidWrites(const CloserDeps& deps) {
-  return (deps.versions.features() & kIngestedAmidWrites) != 0;
-}
 
 // Only a new manifest can leave a feature out. Most databases with packed
 // values keep them, and must not pay for a new manifest at each close.
@@ -42,45 +36,29 @@ bool JobsAreIdle(const CloserDeps& deps) {
 absl::Status Closer::FlushUnlogged() {
   if (!deps_.close_saves_unlogged) return absl::OkStatus();
   if (!deps_.sealer.HasUnlogged()) return absl::OkStatus();
-  if (const Keyspaces changed = deps_.sealer.ChangedKeyspaces();
-      !changed.empty()) {
+  const Keyspaces changed = deps_.sealer.ChangedKeyspaces();
+  if (!changed.empty())
     LISSOM_RETURN_IF_ERROR(deps_.sealer.SealMemtables(changed, /*more=*/false));
-  }
   return deps_.flushes.FlushAllSealed();
 }
 
 absl::Status Closer::Close() {
-  absl::Status status;
-  if (BeginClose(&status)) {
-    deps_.locks.Close();  // Ends the waits for locks of keys.
-    {
-      MutexLock lock(deps_.mu);
-      deps_.state.Await([this]() LISSOM_DB_LOCKED {
-        return deps_.compactions.job().idle() && JobsAreIdle(deps_) &&
-               deps_.cleaner.job().idle() && !deps_.state.has_file_work();
-      });
-    }
-    Quietly([this] { deps_.compactions.CompactLittle(); });
-    status = FinishClose();
-  }
+  if (BeginClose()) FinishClose();
   // Every call of Close does this, and as its last step. The caller may be a
   // listener, which can get the remaining events only after it has returned.
-  deps_.events.Close();
-  return status;
+  const absl::Cleanup deliver = [this] { deps_.events.Close(); };
+  MutexLock lock(deps_.mu);
+  const auto has_ended = [this]() LISSOM_DB_LOCKED {
+    return close_status_.has_value();
+  };
+  if (!has_ended()) deps_.state.Await(has_ended);
+  return *close_status_;
 }
 
-// True: the caller must finish the close. False: another call has done that,
-// and *status is its result.
-bool Closer::BeginClose(absl::Status* status) {
+// True: the caller must finish the close. False: another call does that.
+bool Closer::BeginClose() {
   MutexLock lock(deps_.mu);
-  if (deps_.state.closing()) {
-    deps_.state.Await([this] {
-      deps_.mu.AssertHeld();
-      return close_status_.has_value();
-    });
-    *status = *close_status_;
-    return false;
-  }
+  if (deps_.state.closing()) return false;
   deps_.state.BeginClose();
   deps_.families.CloseReaders();
   deps_.state.set_stopping(true);
@@ -94,7 +72,16 @@ bool Closer::BeginClose(absl::Status* status) {
   return true;
 }
 
-absl::Status Closer::FinishClose() {
+void Closer::FinishClose() {
+  deps_.locks.Close();  // Ends the waits for locks of keys.
+  {
+    MutexLock lock(deps_.mu);
+    deps_.state.Await([this]() LISSOM_DB_LOCKED {
+      return deps_.compactions.job().idle() && JobsAreIdle(deps_) &&
+             deps_.cleaner.job().idle() && !deps_.state.has_file_work();
+    });
+  }
+  Quietly([this] { deps_.compactions.CompactLittle(); });
   // No exception may leave this function: other threads wait for close_status_.
   absl::Status status = Guarded([this] { return CloseDurably(); });
   // If the files were removed or replaced meanwhile, what was written to them
@@ -107,17 +94,14 @@ absl::Status Closer::FinishClose() {
   deps_.cleaner.DeleteObsoleteFiles();
   deps_.reserve.Leave(
       deps_.space.WantedReserve(needs_logs_ ? deps_.writes.wal_bytes() : 0));
-  tuner_.Close();
-  Quietly([&] {
-    deps_.options.info_log->Log(
-        status.ok() ? LogLevel::kInfo : LogLevel::kError,
-        absl::StrCat("closed: ", PlainText(status)));
-  });
+  options_file_.Close();
+  LogQuietly(*deps_.options.info_log,
+             status.ok() ? LogLevel::kInfo : LogLevel::kError,
+             "closed: ", status);
   deps_.lock.reset();
   MutexLock lock(deps_.mu);
   close_status_ = status;
   deps_.state.SignalAll();
-  return status;
 }
 
 absl::Status Closer::CloseDurably() {
@@ -134,23 +118,23 @@ absl::Status Closer::CloseDurably() {
       /*last_edit_matters=*/!status.ok() || flushes_ || has_records_);
   if (flushed.ok()) return status.ok() ? closed : status;
   // If its edit has failed, `closed` is that error, too.
-  Quietly([&] {
-    deps_.options.info_log->Log(
-        LogLevel::kWarning,
-        absl::StrCat(
-            flushes_ && needs_logs_
-                ? "the WAL files are kept, because the last flush failed: "
-                : "could not write a new manifest: ",
-            PlainText(flushed)));
-  });
+  LogQuietly(*deps_.options.info_log, LogLevel::kWarning,
+             flushes_ && needs_logs_
+                 ? "the WAL files are kept, because the last flush failed: "
+                 : "could not write a new manifest: ",
+             flushed);
   return absl::OkStatus();
 }
 
 // On a full disk the reserve stays whole for the next Open.
 bool Closer::ShouldFlush() {
   const uint64_t log_bytes = deps_.writes.wal_bytes();
+  // Release 0.4.0 refuses such a database until the memtables are flushed, and
+  // a new manifest is written.
+  const bool has_ingested =
+      (deps_.versions.features() & kIngestedAmidWrites) != 0;
   return deps_.options.flush_on_close &&
-         (log_bytes >= kMinLogBytesToFlush || HasIngestedAmidWrites(deps_)) &&
+         (log_bytes >= kMinLogBytesToFlush || has_ingested) &&
          deps_.space.MeasureFree().free >= BytesToFlush(log_bytes);
 }
 
@@ -170,8 +154,7 @@ absl::Status Closer::FlushClosedLogs() {
 // Makes all changes durable, and records in the manifest how the logs end.
 absl::Status Closer::CloseLogs() {
   VersionEdit edit;
-  const absl::Status status = deps_.writes.RunExclusive([&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  const absl::Status status = deps_.writes.RunIfWritable([&] {
     if (absl::Status flushed = Guarded([this] { return FlushUnlogged(); });
         !flushed.ok()) {
       deps_.writes.Latch(flushed);  // Later writes must not succeed.

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "db/control/memtable_sealer.h"
-#include "db/control/tuner.h"
+#include "db/control/options_file.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
@@ -39,14 +39,15 @@ class Closer {
   // Smaller logs are replayed in a few hundredths of a second.
   static constexpr uint64_t kMinLogBytesToFlush = uint64_t{4} << 20;
 
-  Closer(const CloserDeps& deps, Tuner& tuner) : deps_(deps), tuner_(tuner) {}
+  Closer(const CloserDeps& deps, OptionsFile& options_file)
+      : deps_(deps), options_file_(options_file) {}
 
   // DB::Close.
   absl::Status Close();
 
  private:
-  bool BeginClose(absl::Status* status);
-  absl::Status FinishClose();
+  bool BeginClose();
+  void FinishClose();
   absl::Status CloseDurably();
   absl::Status CloseLogs();
   absl::Status FlushUnlogged();
@@ -54,7 +55,7 @@ class Closer {
   absl::Status FlushClosedLogs();
 
   const CloserDeps deps_;
-  Tuner& tuner_;
+  OptionsFile& options_file_;
   // Only the call that finishes the close uses these.
   bool flushes_ = false;      // ShouldFlush has said so.
   bool needs_logs_ = true;    // The next open will replay them.

@@ -1,7 +1,6 @@
 #include "db/control/disk_allowance.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "db/compaction/fit_plan.h"

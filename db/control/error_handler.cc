@@ -4,10 +4,10 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
 
@@ -47,22 +47,17 @@ void ErrorHandler::OnLatched(const absl::Status& cause) {
   if (IsTransient(cause) && deps_.writes.resumable()) ResumeLater();
 }
 
-absl::Status ErrorHandler::ResumeAsLeader(bool automatic) {
+absl::Status ErrorHandler::Resume(bool automatic) {
   return deps_.writes.RunExclusive(
       [this, automatic] {
-        SetLeaderWaits(true);
+        leader_waits_ = true;
         absl::Status status = Guarded([&] { return TryResume(automatic); });
-        SetLeaderWaits(false);
+        leader_waits_ = false;
         if (status.ok()) deps_.cleaner.DeleteObsoleteFiles();
         return status;
       },
       // A leader that waits for a flush may need the thread of this task.
       {.no_slowdown = automatic});
-}
-
-void ErrorHandler::SetLeaderWaits(bool waits) {
-  MutexLock lock(deps_.mu);
-  leader_waits_ = waits;
 }
 
 // All acknowledged changes are in the memtables and in the current Version.
@@ -196,26 +191,14 @@ absl::Status ErrorHandler::WaitForJobs() {
 void ErrorHandler::ResumeLater() {
   // Space may come back at any moment, and nothing announces it.
   const int max_doublings = IsFullDisk(deps_.writes.latched()) ? 2 : 8;
-  int doublings;
-  {
-    MutexLock lock(deps_.mu);
-    doublings = std::min(resume_failures_, max_doublings);
-  }
-  ResumeLater(absl::Seconds(1 << doublings));
+  MutexLock lock(deps_.mu);
+  ResumeAfter(absl::Seconds(1 << std::min(resume_failures_, max_doublings)));
 }
 
-void ErrorHandler::ResumeLater(absl::Duration delay) {
-  {
-    MutexLock lock(deps_.mu);
-    if (resume_scheduled_) return;
-    resume_scheduled_ = true;
-  }
-  if (deps_.state.CallLater(delay, Executor::Priority::kHigh,
-                            [this] { ResumeByItself(); })) {
-    return;
-  }
-  MutexLock lock(deps_.mu);
-  resume_scheduled_ = false;
+void ErrorHandler::ResumeAfter(absl::Duration delay) {
+  if (resume_scheduled_) return;
+  resume_scheduled_ = deps_.state.CallLater(delay, Executor::Priority::kHigh,
+                                            [this] { ResumeByItself(); });
 }
 
 void ErrorHandler::ResumeByItself() {
@@ -223,36 +206,30 @@ void ErrorHandler::ResumeByItself() {
   // be waiting for a job that needs this thread. Or this thread is in the queue
   // already, and runs this function while it waits there.
   bool may_queue;
-  bool working = false;
   {
     MutexLock lock(deps_.mu);
     may_queue = !leader_waits_ && !deps_.writes.queue().HasThisThread() &&
                 absl::IsFailedPrecondition(deps_.writes.latched());
-    if (may_queue) {
+    if (may_queue && AnyJobRuns()) {
       // Cancel running jobs, and try again a little later. Do not wait for them
       // here: one of them may be waiting on this very thread, which runs this
       // function meanwhile.
-      working = AnyJobRuns();
-      if (working) deps_.state.set_stopping(true);
+      deps_.state.set_stopping(true);
       deps_.state.SignalAll();
+      resume_scheduled_ = false;
+      return ResumeAfter(absl::Milliseconds(10));
     }
-    if (working) resume_scheduled_ = false;
-  }
-  if (working) {
-    ResumeLater(absl::Milliseconds(10));
-    return;
   }
   absl::Status status;
   if (may_queue) {
     LISSOM_SYNC_POINT("ErrorHandler:QueuesToResume");
     status = Guarded([this] {
-      return deps_.families.closed() ? ClosedError() : ResumeAsLeader(true);
+      return deps_.families.closed() ? ClosedError()
+                                     : Resume(/*automatic=*/true);
     });
     // This task has left the queue, because the leader waits for room. This is
     // no failure: a call of Resume may have succeeded meanwhile.
-    if (KindOf(status) == ErrorKind::kStalled) {
-      status = absl::OkStatus();
-    }
+    if (KindOf(status) == ErrorKind::kStalled) status = absl::OkStatus();
   }
   {
     MutexLock lock(deps_.mu);
@@ -260,11 +237,8 @@ void ErrorHandler::ResumeByItself() {
     if (!status.ok()) ++resume_failures_;
   }
   if (!status.ok() && !absl::IsCancelled(status)) {
-    Quietly([&] {
-      deps_.options.info_log->Log(
-          LogLevel::kWarning,
-          absl::StrCat("could not resume: ", PlainText(status)));
-    });
+    LogQuietly(*deps_.options.info_log, LogLevel::kWarning,
+               "could not resume: ", status);
   }
   // Writes are still refused, or again.
   if (MayPass(deps_.writes.latched()) && deps_.writes.resumable())

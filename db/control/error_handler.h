@@ -14,6 +14,7 @@
 #ifndef LISSOM_DB_CONTROL_ERROR_HANDLER_H_
 #define LISSOM_DB_CONTROL_ERROR_HANDLER_H_
 
+#include <atomic>
 #include <memory>
 
 #include "absl/status/status.h"
@@ -44,12 +45,10 @@ class ErrorHandler {
   // Latches if `status` says that the directory belongs to another opener
   // (db/files/guarded_files.h): what is written from now on would be lost.
   void LatchIfRefused(const absl::Status& status);
-  // DB::Resume.
-  absl::Status Resume() { return ResumeAsLeader(/*automatic=*/false); }
+  // DB::Resume. `automatic`: a timer calls it, not the user.
+  absl::Status Resume(bool automatic = false);
 
  private:
-  absl::Status ResumeAsLeader(bool automatic);
-  void SetLeaderWaits(bool waits);
   absl::Status TryResume(bool automatic);
   // Is a log being created, or does a flush or a compaction run?
   bool AnyJobRuns() const LISSOM_DB_LOCKED;
@@ -57,7 +56,7 @@ class ErrorHandler {
   absl::Status RestartInNewFiles();
   void RestartWith(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
   void ResumeLater();
-  void ResumeLater(absl::Duration delay);
+  void ResumeAfter(absl::Duration delay) LISSOM_DB_LOCKED;
   void ResumeByItself();
 
   const ErrorHandlerDeps deps_;
@@ -67,7 +66,7 @@ class ErrorHandler {
   bool resume_scheduled_ ABSL_GUARDED_BY(db_mutex) = false;
   // The leader resumes writes. Meanwhile ResumeByItself must not queue for
   // leadership: the leader waits for jobs, which may need that thread.
-  bool leader_waits_ ABSL_GUARDED_BY(db_mutex) = false;
+  std::atomic<bool> leader_waits_{false};
 };
 
 }  // namespace lissom

@@ -1,9 +1,9 @@
 #include "db/control/family_manager.h"
 
-#include <limits>
 #include <utility>
 
 #include "db/batch/batch_format.h"
+#include "db/jobs/job_output.h"
 #include "db/open/resources.h"
 #include "db/options/family_options.h"
 #include "util/guarded.h"
@@ -86,7 +86,7 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
       return FamilyExistsError(name);
     }
     const uint32_t last = deps_.versions.last_family();
-    if (last == std::numeric_limits<uint32_t>::max()) {
+    if (last == UINT32_MAX) {
       return absl::ResourceExhaustedError("no column family ids are left");
     }
     // Before `sized` is moved.
@@ -96,19 +96,13 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
                          .options = std::move(sized),
                          .source = source});
     deps_.versions.AddFamily(std::move(source));
-    return CreateAsLeader(family);
+    VersionEdit edit;
+    edit.needs = kColumnFamilies;
+    edit.families.push_back(Describe(*family));
+    return InstallFamilies(edit, deps_.families.Adding(family));
   }));
   Quietly([this] { deps_.families.Reclaim(); });  // The family exists.
   return FamilyAccess::HandleOf(family);
-}
-
-absl::Status FamilyManager::CreateAsLeader(
-    const std::shared_ptr<Family>& family) {
-  VersionEdit edit;
-  edit.needs = kColumnFamilies;
-  edit.needs_proof = true;
-  edit.families.push_back(Describe(*family));
-  return InstallFamilies(edit, deps_.families.Adding(family));
 }
 
 absl::Status FamilyManager::Drop(Family& family) {
@@ -130,7 +124,6 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   VersionEdit edit;
   edit.dropped_families.push_back(family.id);
-  edit.needs_proof = true;
   if (deps_.families.Find(family.id) == nullptr) return DroppedFamilyError();
   // An empty batch with a sync mark. Without it, damage of the writes before
   // the drop would pass for a torn tail, and the drop would outlive them.
@@ -155,19 +148,18 @@ absl::Status FamilyManager::DropAsLeader(Family& family) {
   return absl::OkStatus();
 }
 
-bool FamilyManager::TakesSequence(const VersionEdit& edit) const {
-  return !deps_.options.begin_at_sequence_zero ||
-         deps_.writes.last_sequence() != 0 || !edit.dropped_families.empty();
-}
-
 // Makes `edit` durable, and then applies `change`.
-absl::Status FamilyManager::InstallFamilies(const VersionEdit& edit,
+absl::Status FamilyManager::InstallFamilies(VersionEdit& edit,
                                             FamilyRegistry::Change change) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.SyncLogs());
-  if (TakesSequence(edit)) deps_.writes.TakeSequence();
+  edit.needs_proof = true;
+  if (!deps_.options.begin_at_sequence_zero ||
+      deps_.writes.last_sequence() != 0 || !edit.dropped_families.empty())
+    deps_.writes.TakeSequence();
   deps_.versions.RaiseLastSequence(deps_.writes.last_sequence());
   LISSOM_SYNC_POINT("FamilyManager:BeforeFamilies");
-  absl::Status applied = deps_.owner.ApplyAsLeader(edit);
+  absl::Status applied =
+      deps_.owner.UseManifest({}, [&] { return deps_.output.Apply(edit); });
   if (!applied.ok()) {
     // The edit may be in the manifest, completely or in part.
     deps_.writes.Latch(applied);
@@ -200,7 +192,8 @@ absl::Status FamilyManager::NameFeatures(Features features,
     named.push_back(family);
   }
   if (edit.needs == 0 && named.empty()) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(deps_.owner.ApplyAsLeader(edit));
+  LISSOM_RETURN_IF_ERROR(
+      deps_.owner.UseManifest({}, [&] { return deps_.output.Apply(edit); }));
   for (Family* const family : named) {
     family->operator_is_named.store(true, std::memory_order_release);
   }

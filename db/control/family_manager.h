@@ -18,11 +18,9 @@
 #include <cstdint>
 #include <memory>
 #include <span>
-#include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/core/db_deps.h"
@@ -30,9 +28,9 @@
 
 namespace lissom {
 
-using FamilyManagerDeps =
-    DepsOn<part::Owner, part::Options, part::Directory, part::Versions,
-           part::Space, part::Writes, part::State, part::Families>;
+using FamilyManagerDeps = DepsOn<part::Owner, part::Options, part::Directory,
+                                 part::Versions, part::Space, part::Writes,
+                                 part::State, part::Families, part::Output>;
 
 class FamilyManager {
  public:
@@ -64,10 +62,8 @@ class FamilyManager {
 
  private:
   std::shared_ptr<Family> MakeFamily(FamilyParts parts);
-  absl::Status CreateAsLeader(const std::shared_ptr<Family>& family);
   absl::Status DropAsLeader(Family& family);
-  bool TakesSequence(const VersionEdit& edit) const;
-  absl::Status InstallFamilies(const VersionEdit& edit,
+  absl::Status InstallFamilies(VersionEdit& edit,
                                FamilyRegistry::Change change);
 
   const FamilyManagerDeps deps_;

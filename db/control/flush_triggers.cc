@@ -1,17 +1,14 @@
 #include "db/control/flush_triggers.h"
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
-#include <utility>
 
 #include "db/compaction/dead_tables.h"
 #include "db/compaction/hidden_bytes.h"
 #include "db/family/batch_checker.h"
 #include "util/guarded.h"
-#include "util/status_macros.h"
 
 namespace lissom {
 namespace {
@@ -52,6 +49,14 @@ void TablesToFree::Add(const KeyRange& keys) {
 
 }  // namespace
 
+bool FlushTriggers::TrySeal(bool more, absl::FunctionRef<Keyspaces()> choose) {
+  return deps_.writes.TryRunExclusive([&] {
+    const Keyspaces chosen = choose();
+    return chosen.empty() ? absl::OkStatus()
+                          : deps_.sealer.SealMemtables(chosen, more);
+  });
+}
+
 void FlushTriggers::FlushSoon() {
   Quietly([this] {
     deps_.state.Schedule(Executor::Priority::kHigh, [this] { FlushIfIdle(); });
@@ -66,14 +71,8 @@ void FlushTriggers::FlushIfIdle() {
     // The end of that flush asks again, if it is still needed.
     if (!deps_.flushes.queue().empty()) return budget.ReportActiveBytes();
   }
-  const auto seal = [this]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    const Keyspaces largest = deps_.sealer.LargestKeyspaces();
-    return largest.empty()
-               ? absl::OkStatus()
-               : deps_.sealer.SealMemtables(largest, /*more=*/false);
-  };
-  if (deps_.writes.TryRunExclusive(seal)) return;
+  const auto largest = [this] { return deps_.sealer.LargestKeyspaces(); };
+  if (TrySeal(/*more=*/false, largest)) return;
   MutexLock lock(deps_.mu);
   if (!deps_.state.closing()) budget.ReportActiveBytes();
 }
@@ -111,30 +110,24 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
       deps_.flushes.queue().RequestFlush(*keyspace, tables.memtable_id);
       is_any_new = true;
     }
+    MeasureLater();
   }
   all.clear();  // The versions would keep the files of the tables.
   if (is_any_new) ScheduleRequested();
-  MeasureLater();
 }
 
 // The delay limits how often a memtable is measured, however many range deletes
 // are written.
 void FlushTriggers::MeasureLater() {
   constexpr absl::Duration kDelay = absl::Seconds(2);
-  const std::function<void()> task = [this] {
+  if (unmeasured_.empty() || has_timer_) return;
+  has_timer_ = deps_.state.CallLater(kDelay, Executor::Priority::kLow, [this] {
     {
       MutexLock lock(deps_.mu);
       has_timer_ = false;
     }
     MeasureRangeDeletes();
-  };
-  {
-    MutexLock lock(deps_.mu);
-    if (unmeasured_.empty() || std::exchange(has_timer_, true)) return;
-  }
-  if (deps_.state.CallLater(kDelay, Executor::Priority::kLow, task)) return;
-  MutexLock lock(deps_.mu);
-  has_timer_ = false;
+  });
 }
 
 void FlushTriggers::MeasureRangeDeletes() {
@@ -144,10 +137,10 @@ void FlushTriggers::MeasureRangeDeletes() {
       MutexLock lock(deps_.mu);
       families.swap(unmeasured_);
     }
-    if (families.empty()) return;
     for (const uint32_t family : families) {
       if (Measure(family)) ScheduleRequested();
     }
+    MutexLock lock(deps_.mu);
     MeasureLater();
   });
 }
@@ -186,12 +179,12 @@ bool FlushTriggers::Measure(uint32_t family) {
 }
 
 void FlushTriggers::ScheduleRequested() {
-  const absl::Status scheduled = Guarded([this] {
+  try {
     deps_.state.Schedule(Executor::Priority::kHigh,
-                         [this] { Quietly([this] { FlushRequested(); }); });
-    return absl::OkStatus();
-  });
-  if (!scheduled.ok()) deps_.writes.NeedRoom();  // The next leader does it.
+                         [this] { FlushRequested(); });
+  } catch (...) {
+    deps_.writes.NeedRoom();  // The next leader does it.
+  }
 }
 
 // This never queues for leadership: the leader may wait for a job that needs
@@ -201,35 +194,22 @@ void FlushTriggers::ScheduleRequested() {
 void FlushTriggers::FlushRequested() {
   constexpr absl::Duration kDelay = absl::Milliseconds(100);
   if (!deps_.writes.queue().busy()) {
-    deps_.writes.TryRunExclusive([this]() -> absl::Status {
-      LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-      const Keyspaces requested = controller_.RequestedKeyspaces();
-      return requested.empty()
-                 ? absl::OkStatus()
-                 : deps_.sealer.SealMemtables(requested, /*more=*/true);
-    });
+    TrySeal(/*more=*/true, [this] { return controller_.RequestedKeyspaces(); });
   }
-  {
-    MutexLock lock(deps_.mu);
-    // If writes are refused, Resume flushes all memtables.
-    if (!deps_.writes.latched().ok() ||
-        deps_.flushes.queue().Requested().empty()) {
-      return;
-    }
-  }
+  MutexLock lock(deps_.mu);
+  // If writes are refused, Resume flushes all memtables.
+  if (!deps_.writes.latched().ok() || deps_.flushes.queue().Requested().empty())
+    return;
   deps_.writes.NeedRoom();
   deps_.state.CallLater(kDelay, Executor::Priority::kHigh,
-                        [this] { Quietly([this] { FlushRequested(); }); });
+                        [this] { FlushRequested(); });
 }
 
 void FlushTriggers::OnTombstonesSkipped(uint32_t family, uint64_t memtable_id) {
   Quietly([&] {
-    if (memtable_id == 0) {
-      deps_.compactions.NoteShapeSoon(family);
-      return;
-    }
+    if (memtable_id == 0) return deps_.compactions.NoteShapeSoon(family);
     deps_.state.Schedule(Executor::Priority::kLow, [this, family, memtable_id] {
-      Quietly([&] { FlushSkippedTombstones(family, memtable_id); });
+      FlushSkippedTombstones(family, memtable_id);
     });
   });
 }
@@ -249,12 +229,8 @@ void FlushTriggers::FlushSkippedTombstones(uint32_t family,
   if (deps_.writes.queue().busy() || !helps()) return;
   // This never queues for leadership: the leader may wait for a compaction that
   // needs this thread.
-  deps_.writes.TryRunExclusive([&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    return helps()
-               ? deps_.sealer.SealMemtables({deps_.families.KeyspaceOf(family)},
-                                            /*more=*/true)
-               : absl::OkStatus();
+  TrySeal(/*more=*/true, [&] {
+    return helps() ? Keyspaces{deps_.families.KeyspaceOf(family)} : Keyspaces();
   });
 }
 

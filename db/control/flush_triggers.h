@@ -50,7 +50,10 @@ class FlushTriggers {
   void OnTombstonesSkipped(uint32_t family, uint64_t memtable_id);
 
  private:
-  void MeasureLater();
+  void MeasureLater() LISSOM_DB_LOCKED;
+  // Seals those that `choose` returns, if any, as in
+  // WritePath::TryRunExclusive.
+  bool TrySeal(bool more, absl::FunctionRef<Keyspaces()> choose);
   // True: it has requested a flush.
   bool Measure(uint32_t family);
   void ScheduleRequested();

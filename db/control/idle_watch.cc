@@ -3,21 +3,14 @@
 #include <memory>
 #include <utility>
 
-#include "util/guarded.h"
-#include "util/status_macros.h"
-
 namespace lissom {
 
 void IdleWatch::Watch() {
   constexpr absl::Duration kInterval = absl::Seconds(5);
   constexpr uint64_t kMinBytes = uint64_t{16} << 20;
-  if (has_timer_ || deps_.state.closing() ||
-      deps_.space.UsedBytes() < kMinBytes) {
-    return;
-  }
-  has_timer_ = deps_.executor.ScheduleAfter(
-      kInterval, Executor::Priority::kHigh,
-      deps_.state.AsTask([this] { Quietly([this] { Look(); }); }));
+  if (has_timer_ || deps_.space.UsedBytes() < kMinBytes) return;
+  has_timer_ = deps_.state.CallLater(kInterval, Executor::Priority::kHigh,
+                                     [this] { Look(); });
 }
 
 void IdleWatch::Look() {
@@ -46,7 +39,9 @@ void IdleWatch::Look() {
     }
   }
   deps_.space.TrimReserve();
-  if (flushes) deps_.writes.TryRunExclusive([this] { return FlushAsLeader(); });
+  if (!flushes) return;
+  deps_.writes.TryRunExclusive(
+      [this] { return deps_.sealer.SealToFreeSpace({}); });
 }
 
 // A flush frees the logs and their reserve, and each entry may hide one in a
@@ -66,16 +61,6 @@ bool IdleWatch::FlushMayFreeMuch() {
              keyspace.active()->entries();
   });
   return bytes > deps_.space.table_bytes() / kPartOfTables;
-}
-
-absl::Status IdleWatch::FlushAsLeader() {
-  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-  {
-    MutexLock lock(deps_.mu);
-    if (deps_.state.closing() || !deps_.flushes.queue().empty())
-      return absl::OkStatus();
-  }
-  return deps_.sealer.SealToFreeSpace({});
 }
 
 }  // namespace lissom

@@ -24,21 +24,20 @@
 
 namespace lissom {
 
-using IdleWatchDeps = DepsOn<part::Options, part::Executor, part::Space,
-                             part::Writes, part::State, part::Families,
-                             part::Compactions, part::Flushes, part::Sealer>;
+using IdleWatchDeps =
+    DepsOn<part::Options, part::Space, part::Writes, part::State,
+           part::Families, part::Compactions, part::Flushes, part::Sealer>;
 
 class IdleWatch {
  public:
   explicit IdleWatch(const IdleWatchDeps& deps) : deps_(deps) {}
 
-  // Sets the timer if it is needed. The executor may throw an exception.
+  // Sets the timer if it is needed.
   void Watch() LISSOM_DB_LOCKED;
 
  private:
   void Look();
   bool FlushMayFreeMuch() LISSOM_DB_LOCKED;
-  absl::Status FlushAsLeader();
 
   const IdleWatchDeps deps_;
   bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;

@@ -4,30 +4,8 @@
 
 #include "db/jobs/db_state.h"
 #include "db/open/resources.h"
-#include "util/guarded.h"
 
 namespace lissom {
-
-bool MemtableBudget::MemtableHasGrown(size_t bytes) {
-  if (!deps_.families.others().empty()) {
-    NoteFamilyGrowth();
-    return false;
-  }
-  const bool must_seal = ReportGrowth(bytes);
-  MutexLock lock(deps_.mu);
-  UpdatePressure();
-  return must_seal;
-}
-
-bool MemtableBudget::ReportGrowth(size_t bytes) {
-  const bool must_seal = deps_.memory.Grown(deps_.member, bytes);
-  if (!deps_.memory.IsCrowded()) return must_seal;
-  MutexLock lock(deps_.mu);
-  if (!ExceedsEqualShare()) return must_seal;
-  // Writes wait only for a flush of their own database, so there must be one.
-  deps_.writes.NeedRoom();
-  return must_seal || queue_.sealed_bytes() == 0;
-}
 
 size_t MemtableBudget::ActiveBytes() const {
   return deps_.families.default_keyspace().active_bytes() +
@@ -41,26 +19,32 @@ bool MemtableBudget::ExceedsEqualShare() const {
 
 // If the active memtables of all families use more than their part of the
 // share, the largest ones must be sealed.
-void MemtableBudget::NoteFamilyGrowth() {
+void MemtableBudget::NoteGrowth() {
   // Of so many memtables only a small part is sealed at a time, and each byte
   // that they may keep makes their tables larger.
   constexpr size_t kManyMemtables = 16;
-  const bool are_many =
-      deps_.writes.memtables().families().size() >= kManyMemtables;
+  const ActiveMemtables& active = deps_.writes.memtables();
+  const bool are_many = active.families().size() >= kManyMemtables;
   const size_t share = CurrentMemtableShare(deps_.options);
-  const size_t part = are_many ? share / 4 * 3 : share / 2;
-  const size_t bytes = deps_.writes.memtable()->memory_bytes() +
-                       deps_.writes.memtables().family_bytes();
-  const bool is_crowded = ReportGrowth(bytes) || bytes > part;
+  size_t part = are_many ? share / 4 * 3 : share / 2;
+  if (deps_.families.others().empty()) part = kNoLimit;
+  const size_t bytes =
+      active.memtable()->memory_bytes() + active.family_bytes();
+  bool is_crowded = deps_.memory.Grown(deps_.member, bytes) || bytes > part;
+  MutexLock lock(deps_.mu);
+  if (ExceedsEqualShare()) {
+    // Writes wait only for a flush of their own database, so there must be one.
+    deps_.writes.NeedRoom();
+    is_crowded = is_crowded || queue_.sealed_bytes() == 0;
+  }
   // An empty memtable uses memory, too. If there are so many of them that they
   // use most of it, sealing one frees little and makes a tiny table. So their
   // content must be as large as they were when they were empty.
-  const size_t min_bytes = 2 * deps_.writes.memtables().empty_family_bytes();
+  const size_t min_bytes = 2 * active.empty_family_bytes();
   if (is_crowded && bytes >= min_bytes) {
     seal_largest_ = true;
     deps_.writes.NeedRoom();
   }
-  MutexLock lock(deps_.mu);
   max_active_bytes_ = std::max(part, min_bytes);
   max_bytes_ = are_many ? max_active_bytes_ / 3 * 4 : kNoLimit;
   UpdatePressure();
@@ -80,7 +64,6 @@ MemtableBudget::Room MemtableBudget::RoomOf(const Keyspace& keyspace,
 }
 
 void MemtableBudget::UpdatePressure() {
-  flushes_seen_ = queue_.flushes();
   double pressure = 0;
   if (!queue_.empty()) {
     const size_t active_bytes = CountActiveBytes();
@@ -89,10 +72,6 @@ void MemtableBudget::UpdatePressure() {
     });
   }
   deps_.state.throttle().Set(StallCause::kMemtables, pressure);
-}
-
-void MemtableBudget::UpdatePressureAfterFlush() {
-  if (queue_.flushes() != flushes_seen_) UpdatePressure();
 }
 
 void MemtableBudget::NoteSealed() {
@@ -115,15 +94,15 @@ size_t MemtableBudget::CountActiveBytes() const {
 
 void MemtableBudget::NoteShape() {
   const uint64_t flushes = queue_.flushes();
-  if (std::exchange(flushes_reported_, flushes) != flushes && queue_.empty()) {
-    deps_.memory.FlushExcess();
-  }
+  if (std::exchange(flushes_seen_, flushes) == flushes) return;
+  UpdatePressure();
+  if (queue_.empty()) deps_.memory.FlushExcess();
 }
 
 // Without timers the memory stays until the database is closed.
 void MemtableBudget::WatchKeptMemory() {
   constexpr absl::Duration kInterval = absl::Seconds(3);
-  const auto look = [this] {
+  deps_.state.CallLater(kInterval, Executor::Priority::kHigh, [this] {
     bool is_flushing = false;
     {
       MutexLock lock(deps_.mu);
@@ -131,11 +110,7 @@ void MemtableBudget::WatchKeptMemory() {
     }
     if (!deps_.memory.ReleaseIdle(deps_.member, is_flushing)) return;
     MutexLock lock(deps_.mu);
-    if (!deps_.state.closing()) WatchKeptMemory();
-  };
-  Quietly([&] {
-    deps_.executor.ScheduleAfter(kInterval, Executor::Priority::kHigh,
-                                 deps_.state.AsTask([look] { Quietly(look); }));
+    WatchKeptMemory();
   });
 }
 

@@ -7,14 +7,13 @@
 // for those that are being flushed. If there are many active ones, they may use
 // three quarters.
 //
-// Threads: the first three functions are for the leader of the writes, which
+// Threads: the first two functions are for the leader of the writes, which
 //   must not hold the database's mutex. The others require the mutex.
 #ifndef LISSOM_DB_CONTROL_MEMTABLE_BUDGET_H_
 #define LISSOM_DB_CONTROL_MEMTABLE_BUDGET_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <utility>
 
 #include "db/core/db_deps.h"
@@ -22,22 +21,20 @@
 
 namespace lissom {
 
-using MemtableBudgetDeps =
-    DepsOn<part::Options, part::Executor, part::Memory, part::Writes,
-           part::State, part::Families, part::Flushes>;
+using MemtableBudgetDeps = DepsOn<part::Options, part::Memory, part::Writes,
+                                  part::State, part::Families, part::Flushes>;
 
 class MemtableBudget {
  public:
-  static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
+  static constexpr size_t kNoLimit = SIZE_MAX;
 
   explicit MemtableBudget(const MemtableBudgetDeps& deps)
       : deps_(deps), queue_(deps.flushes.queue()) {}
 
-  // As WriteOwner::OnGrowth and OnFamilyGrowth.
-  bool MemtableHasGrown(size_t bytes);
-  void NoteFamilyGrowth();
-  // Have these found that the largest memtables must be sealed? True only once
-  // for each time that they have.
+  // As WriteOwner::OnGrowth.
+  void NoteGrowth();
+  // Has it found that the largest memtables must be sealed? True only once
+  // for each time that it has.
   bool TakeSealLargest() { return std::exchange(seal_largest_, false); }
 
   // What is left of some memory before writes must wait for a flush.
@@ -54,8 +51,6 @@ class MemtableBudget {
   }
   // Tells the throttle the highest pressure of all column families.
   void UpdatePressure() LISSOM_DB_LOCKED;
-  // The same, but only if a flush has ended since.
-  void UpdatePressureAfterFlush() LISSOM_DB_LOCKED;
   // These tell the memory that is shared with other databases what has changed.
   void NoteSealed() LISSOM_DB_LOCKED;
   void ReportActiveBytes() LISSOM_DB_LOCKED {
@@ -77,9 +72,6 @@ class MemtableBudget {
   // use more than half of the share, or more than the active ones leave. No
   // other may be sealed until a flush has ended.
   bool FlushesHoldTheirPart(size_t active_bytes) const LISSOM_DB_LOCKED;
-  // Tells the shared memory that the active memtables use `bytes`. True: the
-  // largest ones must be sealed.
-  bool ReportGrowth(size_t bytes);
   // The first one is quick, but still counts the memtables of a running seal.
   size_t ActiveBytes() const LISSOM_DB_LOCKED;
   size_t CountActiveBytes() const LISSOM_DB_LOCKED;
@@ -95,8 +87,7 @@ class MemtableBudget {
   size_t max_active_bytes_ ABSL_GUARDED_BY(db_mutex) = kNoLimit;
   // For active and sealed ones together, if there are many.
   size_t max_bytes_ ABSL_GUARDED_BY(db_mutex) = kNoLimit;
-  uint64_t flushes_seen_ ABSL_GUARDED_BY(db_mutex) = 0;  // By UpdatePressure.
-  uint64_t flushes_reported_ ABSL_GUARDED_BY(db_mutex) = 0;  // By NoteShape.
+  uint64_t flushes_seen_ ABSL_GUARDED_BY(db_mutex) = 0;  // By NoteShape.
 };
 
 }  // namespace lissom

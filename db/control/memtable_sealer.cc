@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <limits>
 #include <utility>
 #include <vector>
 
@@ -43,10 +42,20 @@ MemtableSealer::MemtableSealer(const MemtableSealerDeps& deps)
           },
           [this] { RunLogJob(); }) {}
 
-Keyspaces MemtableSealer::ChangedKeyspaces() {
-  Keyspaces changed;
+void MemtableSealer::Add(
+    Keyspaces* sealing,
+    absl::FunctionRef<bool(const FamilyMemtable&)> matches) {
   memtables_.ForEach([&](const FamilyMemtable& active) {
-    changed.push_back(deps_.families.KeyspaceOf(active.family));
+    if (matches(active))
+      sealing->push_back(deps_.families.KeyspaceOf(active.family));
+  });
+  SortById(sealing);
+}
+
+Keyspaces MemtableSealer::ChangedKeyspaces(const Family* only) {
+  Keyspaces changed;
+  Add(&changed, [only](const FamilyMemtable& active) {
+    return only == nullptr || only->id == active.family;
   });
   return changed;
 }
@@ -54,10 +63,9 @@ Keyspaces MemtableSealer::ChangedKeyspaces() {
 Keyspaces MemtableSealer::FullKeyspaces(bool seal_default) {
   Keyspaces full;
   if (seal_default) full.push_back(&deps_.families.default_keyspace());
-  for (const FamilyMemtable& active : memtables_.families()) {
-    if (active.is_full())
-      full.push_back(deps_.families.KeyspaceOf(active.family));
-  }
+  Add(&full, [](const auto& active) {
+    return active.family != 0 && active.is_full();
+  });
   return full;
 }
 
@@ -86,34 +94,25 @@ void MemtableSealer::AddTinyKeepers(Keyspaces* sealing) {
     bytes += kCostOfTable + active.memtable->memory_bytes();
   });
   if (bytes == 0 || bytes > max_bytes) return;
-  Keyspaces all = ChangedKeyspaces();
   MutexLock lock(deps_.mu);
-  for (Keyspace* const keyspace : all) {
-    if (keyspace->MaySeal()) sealing->push_back(keyspace);  // No write waits.
-  }
-  SortById(sealing);
+  // Leave out those for which a write would have to wait.
+  Add(sealing, [this](const FamilyMemtable& active) LISSOM_DB_LOCKED {
+    return deps_.families.KeyspaceOf(active.family)->MaySeal();
+  });
 }
 
 // Adds the keyspaces that need the oldest log for changes in active memtables.
 // Otherwise a family that is never full would keep the logs forever.
 void MemtableSealer::AddKeepersOfOldestLog(Keyspaces* sealing) {
-  uint64_t oldest = std::numeric_limits<uint64_t>::max();
+  uint64_t oldest = UINT64_MAX;
   memtables_.ForEach([&](const FamilyMemtable& active) {
     oldest = std::min(oldest, active.memtable->log_number());
   });
   // Those that need only the current log do not keep older ones.
   if (!sealing->empty() && oldest == deps_.writes.log_number()) return;
-  AddKeepersOfLogsBelow(oldest + 1, sealing);
-}
-
-// Leaves `sealing` sorted by id.
-void MemtableSealer::AddKeepersOfLogsBelow(uint64_t number,
-                                           Keyspaces* sealing) {
-  memtables_.ForEach([&](const FamilyMemtable& active) {
-    if (active.memtable->log_number() >= number) return;
-    sealing->push_back(deps_.families.KeyspaceOf(active.family));
+  Add(sealing, [oldest](const FamilyMemtable& active) {
+    return active.memtable->log_number() <= oldest;
   });
-  SortById(sealing);
 }
 
 // A seal costs a log, several syncs and an edit, however small its memtables
@@ -135,28 +134,12 @@ Keyspaces MemtableSealer::LargestKeyspaces() {
   return largest;
 }
 
-// Changes that no log has are lost in a crash, unless they are in a table. If a
-// batch made such changes in several families, either all or none of them may
-// be lost. So their memtables are sealed, flushed and installed together.
-// `sealing` is sorted by id, before and afterwards.
-void MemtableSealer::AddUnlogged(Keyspaces* sealing) {
-  const auto is_sealed = [sealing](const FamilyMemtable& active) {
-    return active.has_unlogged && HasFamily(*sealing, active.family);
-  };
-  if (!memtables_.Any(is_sealed)) return;
-  memtables_.ForEach([&](const FamilyMemtable& active) {
-    if (active.has_unlogged)
-      sealing->push_back(deps_.families.KeyspaceOf(active.family));
-  });
-  SortById(sealing);
-}
-
 // Memtables with unlogged changes are sealed together, so none that stays needs
 // the old start of the log. A feed must find every flushed sequence in the logs
 // that are kept for it. The first record of a reused log may need a sync, for
 // which strict_no_slowdown would refuse its write.
 bool MemtableSealer::MayReuseLog() const {
-  return deps_.writes.logs_are_empty() && deps_.options.keep_wal_bytes == 0 &&
+  return deps_.writes.logs().is_empty() && deps_.options.keep_wal_bytes == 0 &&
          (!deps_.options.strict_no_slowdown || deps_.repeats_refused_writes) &&
          (deps_.hold == nullptr || !deps_.hold->is_held()) &&
          !memtables_.Any(std::not_fn(&FamilyMemtable::has_unlogged));
@@ -168,12 +151,11 @@ void MemtableSealer::NoteHold() {
   const SequenceNumber unlogged =
       writes.last_unlogged().load(std::memory_order_relaxed);
   if (unlogged <= writes.log_start().moved_to()) return;
-  const auto fix_start = [&]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(writes.latched());
-    return writes.log_start_may_move() ? writes.EndLog() : absl::OkStatus();
+  const auto fix_start = [&] {
+    return writes.logs().start_may_move() ? writes.EndLog() : absl::OkStatus();
   };
   // After an error the log gets no more records.
-  writes.RunExclusive(fix_start).IgnoreError();
+  writes.RunIfWritable(fix_start).IgnoreError();
 }
 
 absl::Status MemtableSealer::FreezeLogs() {
@@ -199,21 +181,19 @@ absl::Status MemtableSealer::LeaveFrozenLog(const WaitLimit& wait_limit) {
   });
 }
 
-bool MemtableSealer::HasHalfFullMemtable() const {
-  return memtables_.Any([](const FamilyMemtable& active) {
+void MemtableSealer::NoteGrowth() {
+  const auto is_half_full = [](const FamilyMemtable& active) {
     // The second half of a smaller one is full before the job has ended.
     constexpr size_t kMinBytes = size_t{256} << 10;
     return !active.is_full() &&
            active.memtable->memory_bytes() >=
                std::max(active.write_buffer_size / 2, kMinBytes);
-  });
-}
-
-void MemtableSealer::NoteGrowth() {
+  };
   const uint64_t log = deps_.writes.log_number();
-  if (followed_log_ == log || !HasHalfFullMemtable() || MayReuseLog()) return;
+  if (followed_log_ == log || !memtables_.Any(is_half_full) || MayReuseLog())
+    return;
   MutexLock lock(deps_.mu);
-  if (log_job_.running() != 0) return;  // It must not create a second.
+  if (IsCreatingLog()) return;  // It must not create a second.
   followed_log_ = log;
   if (deps_.logs.has_next() || deps_.logs.next_is_wanted()) return;
   deps_.logs.WantNext(deps_.flushes.queue().newest_log().after);
@@ -225,7 +205,7 @@ absl::Status MemtableSealer::PrepareLog(const Family* only) {
   constexpr int kAttempts = 3;
   for (int i = 0; i < kAttempts; ++i) {
     bool is_missing = false;
-    LISSOM_RETURN_IF_ERROR(deps_.writes.RunExclusive(
+    LISSOM_RETURN_IF_ERROR(deps_.writes.RunIfWritable(
         [&] { return RequestLogFor(only, &is_missing); }));
     if (!is_missing) break;
     {
@@ -234,10 +214,8 @@ absl::Status MemtableSealer::PrepareLog(const Family* only) {
     }
     log_job_.RunHere();
     MutexLock lock(deps_.mu);
-    const auto has_ended = [this]() LISSOM_DB_LOCKED {
-      return log_job_.running() == 0;
-    };
-    if (!has_ended()) deps_.state.Await(has_ended);
+    if (IsCreatingLog())
+      deps_.state.Await([&]() LISSOM_DB_LOCKED { return !IsCreatingLog(); });
     LISSOM_RETURN_IF_ERROR(std::exchange(job_failure_, absl::OkStatus()));
   }
   return absl::OkStatus();
@@ -245,17 +223,14 @@ absl::Status MemtableSealer::PrepareLog(const Family* only) {
 
 absl::Status MemtableSealer::RequestLogFor(const Family* only,
                                            bool* is_missing) {
-  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-  if (deps_.logs.has_next() || MayReuseLog()) return absl::OkStatus();
-  memtables_.ForEach([&](const FamilyMemtable& active) {
-    if (only == nullptr || only->id == active.family) *is_missing = true;
-  });
+  *is_missing = !deps_.logs.has_next() && !MayReuseLog() &&
+                !ChangedKeyspaces(only).empty();
   if (!*is_missing) return absl::OkStatus();
   // The current log must reach the base in the header of the next one.
   LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
   MutexLock lock(deps_.mu);
   job_failure_ = absl::OkStatus();
-  if (log_job_.running() != 0 || deps_.logs.has_next()) return absl::OkStatus();
+  if (IsCreatingLog() || deps_.logs.has_next()) return absl::OkStatus();
   if (deps_.flushes.queue().empty()) {
     deps_.logs.NeedNext(deps_.writes.last_sequence());
   } else {
@@ -276,7 +251,7 @@ void MemtableSealer::PokeLogJob() {
 bool MemtableSealer::RequestNextLog() {
   MutexLock lock(deps_.mu);
   if (deps_.logs.has_next()) return true;
-  if (log_job_.running() != 0) return false;  // It must not create a second.
+  if (IsCreatingLog()) return false;  // It must not create a second.
   deps_.logs.NeedNext(deps_.flushes.queue().newest_log().after);
   PokeLogJob();
   return false;
@@ -312,6 +287,11 @@ absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
 }
 
 absl::Status MemtableSealer::SealToFreeSpace(const WaitLimit& wait_limit) {
+  {
+    MutexLock lock(deps_.mu);
+    if (deps_.state.closing() || !deps_.flushes.queue().empty())
+      return absl::OkStatus();
+  }
   const Keyspaces changed = ChangedKeyspaces();
   if (changed.empty() && deps_.writes.wal_bytes() < kMinLogBytesToFree) {
     return absl::OkStatus();
@@ -346,8 +326,16 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   }
   // Each seal begins a log, however short the last one is. So a limit for the
   // bytes of the logs does not limit their number.
-  AddKeepersOfLogsBelow(oldest_allowed, &sealing);
-  AddUnlogged(&sealing);
+  Add(&sealing, [oldest_allowed](const FamilyMemtable& active) {
+    return active.memtable->log_number() < oldest_allowed;
+  });
+  // Changes that no log has are lost in a crash, unless they are in a table. If
+  // a batch made such changes in several families, either all or none of them
+  // may be lost. So their memtables are sealed, flushed and installed together.
+  const bool seals_unlogged = memtables_.Any([&](const FamilyMemtable& active) {
+    return active.has_unlogged && HasFamily(sealing, active.family);
+  });
+  if (seals_unlogged) Add(&sealing, std::mem_fn(&FamilyMemtable::has_unlogged));
   // The sequence of a seal says which memtables were sealed together, and which
   // logs they need. So no two seals may have the same one, even if nothing was
   // written between them.
@@ -419,9 +407,7 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
 }
 
 absl::Status MemtableSealer::WaitForLogJob(const WaitLimit& wait_limit) {
-  const auto has_ended = [this]() LISSOM_DB_LOCKED {
-    return log_job_.running() == 0;
-  };
+  const auto has_ended = [&]() LISSOM_DB_LOCKED { return !IsCreatingLog(); };
   {
     MutexLock lock(deps_.mu);
     if (has_ended() || deps_.logs.has_next()) return absl::OkStatus();

@@ -37,8 +37,8 @@ class MemtableSealer {
  public:
   explicit MemtableSealer(const MemtableSealerDeps& deps);
 
-  // Those with changes in their active memtables.
-  Keyspaces ChangedKeyspaces();
+  // Those with changes in their active memtables: all, or at most this one.
+  Keyspaces ChangedKeyspaces(const Family* only = nullptr);
   // Those whose memtables are full.
   Keyspaces FullKeyspaces(bool seal_default);
   // Adds those that must be sealed for the sake of the whole database, because
@@ -57,8 +57,9 @@ class MemtableSealer {
   // seal from getting its log, nothing is sealed, and writes are not refused.
   absl::Status SealMemtables(const Keyspaces& sealing, bool more,
                              const WaitLimit& wait_limit = {});
-  // The same for all memtables that have changes. Without any, it still frees
-  // logs from this size on, which dropped column families have left.
+  // The same for all memtables that have changes, unless a flush runs or the
+  // database closes. Without any, it still frees logs from this size on, which
+  // dropped column families have left.
   static constexpr uint64_t kMinLogBytesToFree = uint64_t{64} << 10;
   absl::Status SealToFreeSpace(const WaitLimit& wait_limit);
   // A memtable has grown. Has the next log created if a seal will need it soon.
@@ -83,12 +84,13 @@ class MemtableSealer {
   BackgroundJob& log_job() { return log_job_; }
 
  private:
+  // Adds those whose active memtables have changes and match, and sorts all by
+  // id.
+  void Add(Keyspaces* sealing,
+           absl::FunctionRef<bool(const FamilyMemtable&)> matches);
   void AddKeepersOfOldestLog(Keyspaces* sealing);
   void AddTinyKeepers(Keyspaces* sealing);
-  void AddKeepersOfLogsBelow(uint64_t number, Keyspaces* sealing);
-  void AddUnlogged(Keyspaces* sealing);
   bool MayReuseLog() const;
-  bool HasHalfFullMemtable() const;
   absl::Status RequestLogFor(const Family* only, bool* is_missing);
   // Is the next log there? If not, the job will create it.
   bool RequestNextLog();
@@ -102,6 +104,7 @@ class MemtableSealer {
   absl::StatusOr<std::unique_ptr<LogWriter>> NextLog(
       const WaitLimit& wait_limit);
   absl::Status WaitForLogJob(const WaitLimit& wait_limit);
+  bool IsCreatingLog() LISSOM_DB_LOCKED { return log_job_.running() != 0; }
   void PokeLogJob() LISSOM_DB_LOCKED;
   void RunLogJob();
 

@@ -36,14 +36,6 @@ void AddMemtables(Keyspace& keyspace, Metrics* metrics) LISSOM_DB_LOCKED {
 
 }  // namespace
 
-void MetricsReporter::AddGauges(Metrics* metrics) {
-  metrics->running_flushes = static_cast<uint64_t>(deps_.flushes.running());
-  metrics->compaction_pending = deps_.compactions.IsPending();
-  metrics->writes_stopped = backpressure_.writes_stopped();
-  metrics->wal_files = deps_.logs.count();
-  metrics->kept_wal_bytes = deps_.logs.kept().bytes();
-}
-
 Metrics MetricsReporter::GetMetrics(const Family* only) {
   Metrics metrics = GetGauges(only);
   deps_.metrics.ReadInto(&metrics);
@@ -55,7 +47,11 @@ Metrics MetricsReporter::GetGauges(const Family* only) {
   std::vector<MeasuredTree> trees;
   {
     MutexLock lock(deps_.mu);
-    AddGauges(&metrics);
+    metrics.running_flushes = static_cast<uint64_t>(deps_.flushes.running());
+    metrics.compaction_pending = deps_.compactions.IsPending();
+    metrics.writes_stopped = backpressure_.writes_stopped();
+    metrics.wal_files = deps_.logs.count();
+    metrics.kept_wal_bytes = deps_.logs.kept().bytes();
     const auto add = [&](const auto& family) LISSOM_DB_LOCKED {
       Keyspace& keyspace = family->keyspace();
       AddMemtables(keyspace, &metrics);
@@ -86,7 +82,10 @@ Metrics MetricsReporter::GetGauges(const Family* only) {
   metrics.min_log_number = deps_.versions.min_log_number();
   metrics.wal_file_bytes = deps_.writes.wal_bytes();
   metrics.writes_refused = !deps_.writes.latched().ok();
-  submitter_.AddMetrics(&metrics);
+  metrics.open_transactions = submitter_.open_transactions().load();
+  const LockTable::Usage usage = submitter_.locks().usage();
+  metrics.transaction_locks = usage.locks;
+  metrics.lock_bytes = usage.bytes;
   metrics.listener_events = deps_.events.queued();
   metrics.indexed_batch_bytes = batch_bytes_.load();
   return metrics;

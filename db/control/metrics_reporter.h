@@ -8,7 +8,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <limits>
 
 #include "db/control/backpressure.h"
 #include "db/control/submitter.h"
@@ -28,7 +27,7 @@ class MetricsReporter {
  public:
   // `batch_bytes`: as in DbCore.
   MetricsReporter(const MetricsReporterDeps& deps, Backpressure& backpressure,
-                  const Submitter& submitter,
+                  Submitter& submitter,
                   const std::atomic<uint64_t>& batch_bytes)
       : deps_(deps),
         backpressure_(backpressure),
@@ -45,15 +44,13 @@ class MetricsReporter {
   void LogMetrics(bool closing) noexcept;
 
  private:
-  void AddGauges(Metrics* metrics) LISSOM_DB_LOCKED;
-
   const MetricsReporterDeps deps_;
   Backpressure& backpressure_;
-  const Submitter& submitter_;
+  Submitter& submitter_;
   const std::atomic<uint64_t>& batch_bytes_;
   // When the metrics may be logged again, in microseconds of the monotonic
   // clock. Relaxed: the thread that changes it logs them.
-  std::atomic<int64_t> next_metrics_{std::numeric_limits<int64_t>::min()};
+  std::atomic<int64_t> next_metrics_{INT64_MIN};
 };
 
 }  // namespace lissom

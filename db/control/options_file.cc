@@ -4,14 +4,13 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/filename.h"
 #include "db/open/options_heading.h"
 #include "db/open/options_io.h"
 #include "db/options/saved_text.h"
-#include "util/error.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -29,27 +28,12 @@ absl::Status CheckMayReplace(FileSystem& files, const std::string& directory) {
 
 }  // namespace
 
-void OptionsFile::Start() {
+void OptionsFile::Close() {
   {
     MutexLock lock(deps_.mu);
-    NoteChange();
+    if (is_saving_)
+      deps_.state.Await([this]() LISSOM_DB_LOCKED { return !is_saving_; });
   }
-  Save(When::kNow);
-}
-
-void OptionsFile::AwaitIdle() {
-  const auto is_idle = [this] {
-    deps_.mu.AssertHeld();
-    return !is_saving_;
-  };
-  while (!is_idle()) deps_.state.Await(is_idle);
-}
-
-void OptionsFile::Close() {
-  Quietly([this] {
-    MutexLock lock(deps_.mu);
-    AwaitIdle();
-  });
   Save(When::kAtClose);
 }
 
@@ -58,78 +42,65 @@ absl::Status OptionsFile::SaveFamily(absl::FunctionRef<Options()> alone) {
   bool are_many;
   {
     MutexLock lock(deps_.mu);
-    AwaitIdle();
+    if (is_saving_)
+      deps_.state.Await([this]() LISSOM_DB_LOCKED { return !is_saving_; });
     if (deps_.state.closing()) return ClosedError();
     appends = has_grown_ = is_open_ && unsaved_ == 0;
     are_many = deps_.families.others().size() > kFewFamilies;
     is_saving_ = true;
     unsaved_ = 0;
   }
-  absl::Status status = FinishSave([&] {
+  return FinishSave([&] {
     return appends ? Append(alone()) : Replace(/*stays_open=*/are_many);
   });
-  SetTimer();
-  return status;
 }
 
 void OptionsFile::Save(When when) {
-  bool is_due;
   {
     MutexLock lock(deps_.mu);
     if (is_saving_ || (unsaved_ == 0 && !has_failed_ && !is_open_) ||
         (deps_.state.closing() && when != When::kAtClose)) {
       return;
     }
-    is_due =
-        when != When::kSoon || deps_.families.others().size() <= kFewFamilies;
-    is_saving_ = is_due;
-    if (is_due) unsaved_ = 0;
+    if (when == When::kSoon && deps_.families.others().size() > kFewFamilies)
+      return SetTimer();
+    is_saving_ = true;
+    unsaved_ = 0;
   }
   const auto replace = [this] { return Replace(/*stays_open=*/false); };
-  if (is_due) FinishSave(replace).IgnoreError();  // It is in the log.
-  SetTimer();
+  FinishSave(replace).IgnoreError();  // It is in the log.
 }
 
 absl::Status OptionsFile::FinishSave(absl::FunctionRef<absl::Status()> write) {
   absl::Status status = Guarded(write);
-  if (!status.ok()) file_.reset();
-  Quietly([&] {
-    if (status.ok()) return;
-    deps_.options.info_log->Log(
-        LogLevel::kWarning,
-        absl::StrCat("could not save the options: ", PlainText(status)));
-  });
+  if (!status.ok()) {
+    file_.reset();
+    LogQuietly(*deps_.options.info_log, LogLevel::kWarning,
+               "could not save the options: ", status);
+  }
   MutexLock lock(deps_.mu);
   has_failed_ = !status.ok();
   is_open_ = file_ != nullptr;
   is_saving_ = false;
   deps_.state.SignalAll();
+  SetTimer();
   return status;
 }
 
 void OptionsFile::SetTimer() {
-  {
-    MutexLock lock(deps_.mu);
-    if ((unsaved_ == 0 && !is_open_) || std::exchange(has_timer_, true)) return;
-  }
-  bool is_set = false;
-  Quietly([&] {
-    is_set = deps_.state.CallLater(absl::Seconds(1), Executor::Priority::kLow,
-                                   [this] { OnTimer(); });
-  });
-  if (is_set) return;
-  MutexLock lock(deps_.mu);
-  has_timer_ = false;
+  if ((unsaved_ == 0 && !is_open_) || has_timer_) return;
+  has_timer_ = deps_.state.CallLater(absl::Seconds(1), Executor::Priority::kLow,
+                                     [this] { OnTimer(); });
 }
 
 void OptionsFile::OnTimer() {
-  bool can_wait;
   {
     MutexLock lock(deps_.mu);
     has_timer_ = false;
-    can_wait = std::exchange(has_grown_, false) && is_open_ && unsaved_ == 0;
+    if (std::exchange(has_grown_, false) && is_open_ && unsaved_ == 0)
+      return SetTimer();
   }
-  can_wait ? SetTimer() : Save(When::kNow);
+  Save(When::kNow);
 }
 
 absl::Status OptionsFile::Append(const Options& alone) {

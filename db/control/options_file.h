@@ -54,7 +54,7 @@ class OptionsFile {
   // save. `alone` returns the same without all other families.
   absl::Status SaveFamily(absl::FunctionRef<Options()> alone);
   // Saves at once, unless the file has these options already.
-  void Start();
+  void Start() { Save(When::kNow); }
   // Saves what is left. Requires: the database closes, so nothing is written
   // afterwards.
   void Close();
@@ -63,10 +63,9 @@ class OptionsFile {
   enum class When : uint8_t { kSoon, kNow, kAtClose };
 
   void Save(When when);
-  void AwaitIdle() LISSOM_DB_LOCKED;
   // Requires: this thread has set is_saving_.
   absl::Status FinishSave(absl::FunctionRef<absl::Status()> write);
-  void SetTimer();
+  void SetTimer() LISSOM_DB_LOCKED;
   void OnTimer();
   absl::Status Append(const Options& alone);
   absl::Status Replace(bool stays_open);
@@ -79,7 +78,7 @@ class OptionsFile {
   std::unique_ptr<WritableFile> file_;
   bool is_open_ ABSL_GUARDED_BY(db_mutex) = false;     // There is a file_.
   bool has_grown_ ABSL_GUARDED_BY(db_mutex) = false;   // Since the last timer.
-  size_t unsaved_ ABSL_GUARDED_BY(db_mutex) = 0;       // Changes.
+  size_t unsaved_ ABSL_GUARDED_BY(db_mutex) = 1;       // Changes, or the open.
   bool has_failed_ ABSL_GUARDED_BY(db_mutex) = false;  // The last attempt.
   bool is_saving_ ABSL_GUARDED_BY(db_mutex) = false;
   bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <memory>
-#include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,23 +18,17 @@ namespace {
 // Puts whose sizes differ by less compete as equals.
 constexpr uint64_t kSameSizeBytes = uint64_t{64} << 10;
 
-// Does the batch contain a put or a merge, in this column family if one is
-// given? Other changes may free space.
-bool HoldsPut(const WriteBatch& batch,
-              std::optional<uint32_t> family = std::nullopt) {
-  absl::StatusOr<BatchReader> reader = BatchReader::Open(batch.data());
-  if (!reader.ok()) return true;
-  BatchEntry entry;
-  while (true) {
-    const absl::StatusOr<bool> more = reader->Next(&entry);
-    if (!more.ok()) return true;
-    if (!*more) return false;
-    if ((entry.kind == EntryKind::kPut || entry.kind == EntryKind::kMerge ||
-         entry.kind == EntryKind::kPutWithExpiry) &&
-        entry.family == family.value_or(entry.family)) {
-      return true;
-    }
-  }
+// Returns the column families in which the batch has a put or a merge. Other
+// changes may free space.
+std::set<uint32_t> FamiliesWithPuts(const WriteBatch& batch) {
+  std::set<uint32_t> families;
+  AnyEntry(batch.data(), [&](const BatchEntry& entry) {
+    if (entry.kind == EntryKind::kPut || entry.kind == EntryKind::kMerge ||
+        entry.kind == EntryKind::kPutWithExpiry)
+      families.insert(entry.family);
+    return false;
+  });
+  return families;
 }
 
 absl::Status Level0Error(const absl::Status& cause) {
@@ -60,18 +54,19 @@ absl::Status SpaceAdmission::AdmitWrite(const WriteBatch* batch, uint64_t bytes,
       allowance_.Take(bytes) && deps_.reserve.held() >= ReserveWith(bytes);
   if (!level0_is_full && has_space && !deps_.space.IsOverLimit(bytes))
     return absl::OkStatus();
-  if (batch == nullptr || !HoldsPut(*batch)) {
-    return has_space
-               ? absl::OkStatus()
-               : AdmitDeletes(
-                     {.bytes = bytes, .has_put = false, .pending = pending},
-                     wait_limit);
-  }
-  if (!has_space)
-    LISSOM_RETURN_IF_ERROR(
-        AdmitToDisk({.bytes = bytes, .pending = pending}, wait_limit));
+  const auto families =
+      batch == nullptr ? std::set<uint32_t>() : FamiliesWithPuts(*batch);
+  const DiskAllowance::Write write = {
+      .bytes = bytes, .has_put = !families.empty(), .pending = pending};
+  if (!write.has_put)
+    return has_space ? absl::OkStatus() : AdmitDeletes(write, wait_limit);
+  if (!has_space) LISSOM_RETURN_IF_ERROR(AdmitToDisk(write, wait_limit));
   LISSOM_RETURN_IF_ERROR(AdmitUnderLimit(bytes, wait_limit));
-  return level0_is_full ? WaitForLevel0(*batch, wait_limit) : absl::OkStatus();
+  for (const uint32_t family : families) {
+    if (level0_is_full)
+      LISSOM_RETURN_IF_ERROR(WaitForLevel0(family, wait_limit));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status SpaceAdmission::AdmitDeletes(DiskAllowance::Write write,
@@ -111,7 +106,7 @@ absl::Status SpaceAdmission::AdmitTables(uint64_t bytes,
                                                             : status);
   }
   for (Keyspace* const keyspace : keyspaces) {
-    LISSOM_RETURN_IF_ERROR(WaitForLevel0(*keyspace, {}));
+    LISSOM_RETURN_IF_ERROR(WaitForLevel0(keyspace->family(), {}));
   }
   return absl::OkStatus();
 }
@@ -165,11 +160,11 @@ absl::Status SpaceAdmission::AdmitTablesToDisk(uint64_t bytes,
                                       .is_ingestion = true};
   // Puts give way to a larger write, so it must not wait without hope.
   uint64_t lacking = allowance_.Measure(write).lacking;
-  if (lacking == 0) return absl::OkStatus();
-  if (lacking > deps_.space.UsedBytes()) return FullDiskError(write, lacking);
-  absl::Status status = AdmitToDisk(write, wait_limit);
-  if (!absl::IsDeadlineExceeded(status)) return status;
-  lacking = allowance_.Measure(write).lacking;
+  if (lacking != 0 && lacking <= deps_.space.UsedBytes()) {
+    absl::Status status = AdmitToDisk(write, wait_limit);
+    if (!absl::IsDeadlineExceeded(status)) return status;
+    lacking = allowance_.Measure(write).lacking;
+  }
   return lacking == 0 ? absl::OkStatus() : FullDiskError(write, lacking);
 }
 
@@ -188,15 +183,15 @@ absl::Status SpaceAdmission::AdmitToDisk(const DiskAllowance::Write& write,
   Waiters::iterator place;
   {
     MutexLock lock(deps_.mu);
-    place = waiters_.emplace(write.size(), Waiter{});
+    place = waiters_.emplace(write.size(), false);
   }
   absl::Status status = CountAsWaiting(
       [&] { return WaitUntilDiskHasSpace(write, place, wait_limit); });
   MutexLock lock(deps_.mu);
   waiters_.erase(place);
   if (!status.ok() || !write.has_put) return status;
-  for (auto& [bytes, waiter] : waiters_) {
-    waiter.was_overtaken |= bytes <= write.size() + kSameSizeBytes;
+  for (auto& [bytes, was_overtaken] : waiters_) {
+    was_overtaken |= bytes <= write.size() + kSameSizeBytes;
   }
   return status;
 }
@@ -238,15 +233,10 @@ absl::Status SpaceAdmission::WaitUntilUnderLimit(uint64_t bytes,
       const auto over = [&]() LISSOM_DB_LOCKED {
         return !deps_.space.IsOverLimit(bytes) || !MayFreeSpace();
       };
-      if (!over()) {
+      while (!over()) {
         deps_.flushes.PokeWithCompactions();
-        if (wait_limit.no_slowdown)
-          return StalledError(StallCause::kSpaceLimit);
-        const absl::Duration start = deps_.options.clock->Monotonic();
-        const bool in_time = deps_.state.AwaitUntil(wait_limit.deadline, over);
-        deps_.metrics.AddStall(StallCause::kSpaceLimit,
-                               deps_.options.clock->Monotonic() - start);
-        if (!in_time) return StallTimeoutError(StallCause::kSpaceLimit);
+        LISSOM_RETURN_IF_ERROR(Stall(StallCause::kSpaceLimit, wait_limit,
+                                     absl::InfiniteDuration(), over));
       }
       // In both cases the write queue returns the error.
       if (deps_.state.closing() || !deps_.writes.latched().ok())
@@ -342,11 +332,9 @@ std::string SpaceAdmission::WhatHoldsSpace() {
                     " bytes, and compacting it needs that much free space");
   }
   if (is_paused) text += ". Compactions are paused";
-  if (const absl::Status failure = deps_.compactions.LastError();
-      !failure.ok()) {
-    absl::StrAppend(&text,
-                    ". The last compaction failed: ", PlainText(failure));
-  }
+  const absl::Status failure = deps_.compactions.LastError();
+  if (!failure.ok())
+    text += ". The last compaction failed: " + PlainText(failure);
   return text;
 }
 
@@ -374,7 +362,7 @@ absl::Status SpaceAdmission::WaitUntilDiskHasSpace(
       is_busy = MayFreeSpace();
       gives_way = is_busy && write.has_put && deps_.space.disk_is_tight() &&
                   waiters_.rbegin()->first > write.size() + kSameSizeBytes;
-      if (std::exchange(place->second.was_overtaken, false)) attempts = 0;
+      if (std::exchange(place->second, false)) attempts = 0;
       may_flush = FlushMayFreeSpace();
       found_disk_full =
           absl::IsResourceExhausted(deps_.compactions.LastError());
@@ -384,8 +372,17 @@ absl::Status SpaceAdmission::WaitUntilDiskHasSpace(
     const DiskAllowance::Fit fit = gives_way ? DiskAllowance::Fit{.lacking = 1}
                                              : allowance_.Measure(write);
     if (fit.lacking == 0) return absl::OkStatus();
-    if (is_busy || (wait_limit.no_slowdown && deps_.writes.stopped())) {
-      LISSOM_RETURN_IF_ERROR(WaitForDeletion(deletions, wait_limit));
+    if (is_busy || (wait_limit.no_slowdown && deps_.writes.queue().stopped())) {
+      // Look again after this time: other programs may have freed space.
+      const absl::Duration until =
+          deps_.options.clock->Monotonic() + absl::Seconds(1);
+      const auto has_changed = [&]() LISSOM_DB_LOCKED {
+        return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
+      };
+      MutexLock lock(deps_.mu);
+      deps_.flushes.PokeWithCompactions();
+      LISSOM_RETURN_IF_ERROR(
+          Stall(StallCause::kSpaceLimit, wait_limit, until, has_changed));
       continue;
     }
     const bool may_compact = found_disk_full && fit.step_fits;
@@ -400,53 +397,29 @@ absl::Status SpaceAdmission::WaitUntilDiskHasSpace(
   }
 }
 
-absl::Status SpaceAdmission::WaitForDeletion(uint64_t deletions,
-                                             const WaitLimit& wait_limit) {
-  // Look again after this time: other programs may have freed space.
-  constexpr absl::Duration kMaxWait = absl::Seconds(1);
+absl::Status SpaceAdmission::Stall(StallCause cause,
+                                   const WaitLimit& wait_limit,
+                                   absl::Duration until,
+                                   absl::FunctionRef<bool()> done) {
+  if (wait_limit.no_slowdown) return StalledError(cause);
   const absl::Duration start = deps_.options.clock->Monotonic();
-  MutexLock lock(deps_.mu);
-  deps_.flushes.PokeWithCompactions();
-  if (wait_limit.no_slowdown) return StalledError(StallCause::kSpaceLimit);
-  if (start >= wait_limit.deadline)
-    return StallTimeoutError(StallCause::kSpaceLimit);
-  deps_.state.AwaitUntil(
-      std::min(wait_limit.deadline, start + kMaxWait), [&]() LISSOM_DB_LOCKED {
-        return deps_.cleaner.deletions() != deletions || !MayFreeSpace();
-      });
-  deps_.metrics.AddStall(StallCause::kSpaceLimit,
-                         deps_.options.clock->Monotonic() - start);
-  return absl::OkStatus();
-}
-
-absl::Status SpaceAdmission::WaitForLevel0(const WriteBatch& batch,
-                                           const WaitLimit& wait_limit) {
-  FamilySet::Families full;
-  {
-    MutexLock lock(deps_.mu);
-    deps_.compactions.VisitStrained(
-        Strain::kStopsWrites, [&full](const auto& family) LISSOM_DB_LOCKED {
-          const Keyspace& keyspace = family->keyspace();
-          if (keyspace.Level0IsFull(*keyspace.version())) {
-            full.push_back(family);
-          }
-          return false;
-        });
-  }
-  for (const std::shared_ptr<Family>& family : full) {
-    if (!HoldsPut(batch, family->id)) continue;
-    LISSOM_RETURN_IF_ERROR(WaitForLevel0(family->keyspace(), wait_limit));
-  }
+  if (start >= wait_limit.deadline) return StallTimeoutError(cause);
+  deps_.state.AwaitUntil(std::min(wait_limit.deadline, until), done);
+  deps_.metrics.AddStall(cause, deps_.options.clock->Monotonic() - start);
   return absl::OkStatus();
 }
 
 // Waits for level 0 only after a compaction has failed. As long as compactions
 // succeed, Backpressure waits for it.
-absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
+absl::Status SpaceAdmission::WaitForLevel0(uint32_t id,
                                            const WaitLimit& wait_limit) {
   // A put waits only if the next attempt is due within this time.
   constexpr absl::Duration kMaxWait = absl::Seconds(2);
+  std::shared_ptr<Family> family;  // It must outlive the lock.
   MutexLock lock(deps_.mu);
+  family = deps_.families.FindShared(id);
+  if (family == nullptr) return absl::OkStatus();  // It was dropped.
+  Keyspace& keyspace = family->keyspace();
   const CompactionScheduler& compactions = keyspace.compactions();
   const uint64_t failures = compactions.failures();
   const auto has_failed = [&] { return compactions.failures() != failures; };
@@ -474,17 +447,11 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
                                          until > now + kMaxWait))) {
       return Level0Error(cause);
     }
-    if (wait_limit.no_slowdown) return StalledError(StallCause::kLevel0Files);
-    if (now >= wait_limit.deadline) {
-      return StallTimeoutError(StallCause::kLevel0Files);
-    }
     deps_.compactions.job().Poke();  // Without timers nothing else starts it.
-    deps_.state.AwaitUntil(
-        std::min(wait_limit.deadline, until), [&]() LISSOM_DB_LOCKED {
+    LISSOM_RETURN_IF_ERROR(Stall(
+        StallCause::kLevel0Files, wait_limit, until, [&]() LISSOM_DB_LOCKED {
           return over() || has_failed() || (compacting && !is_compacting());
-        });
-    deps_.metrics.AddStall(StallCause::kLevel0Files,
-                           deps_.options.clock->Monotonic() - now);
+        }));
   }
   return absl::OkStatus();
 }
@@ -494,18 +461,13 @@ absl::Status SpaceAdmission::WaitForLevel0(Keyspace& keyspace,
 // puts are refused, no memtable becomes full, so no write would start the
 // flush. Returns an error if the put cannot wait until it is the leader.
 absl::Status SpaceAdmission::FlushToFreeSpace(const WaitLimit& wait_limit) {
-  const auto flushing = [this] {
+  {
     MutexLock lock(deps_.mu);
-    return deps_.state.closing() || !deps_.flushes.queue().empty();
-  };
-  if (flushing()) return absl::OkStatus();
-  const absl::Status status = deps_.writes.RunExclusive(
-      [&]() -> absl::Status {
-        LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-        return flushing() ? absl::OkStatus()
-                          : deps_.sealer.SealToFreeSpace(wait_limit);
-      },
-      wait_limit);
+    if (deps_.state.closing() || !deps_.flushes.queue().empty())
+      return absl::OkStatus();
+  }
+  const absl::Status status = deps_.writes.RunIfWritable(
+      [&] { return deps_.sealer.SealToFreeSpace(wait_limit); }, wait_limit);
   // If sealing has failed, the write queue returns the error.
   return absl::IsFailedPrecondition(deps_.writes.latched()) ? absl::OkStatus()
                                                             : status;

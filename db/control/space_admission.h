@@ -20,7 +20,6 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "db/control/disk_allowance.h"
 #include "db/control/memtable_sealer.h"
 #include "db/core/db_deps.h"
@@ -73,19 +72,17 @@ class SpaceAdmission {
   }
 
  private:
-  struct Waiter {
-    // Another put, about as large or larger, has got the space that was freed.
-    // So attempts to free space still succeed, and their count begins again.
-    bool was_overtaken = false;
-  };
-  using Waiters = std::multimap<uint64_t, Waiter>;
+  // The size of each write, and whether another put, about as large or larger,
+  // has got the space that was freed. Attempts to free space then still
+  // succeed, so their count begins again.
+  using Waiters = std::multimap<uint64_t, bool>;
 
   absl::Status AdmitDeletes(DiskAllowance::Write write,
                             const WaitLimit& wait_limit);
   WaitLimit IngestWaitLimit() const;
   absl::Status AdmitTablesToDisk(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status BeginCopies(uint64_t bytes, bool frees_space);
-  // These two are for max_space_bytes, and the next three for the disk.
+  // These two are for max_space_bytes, and the next two for the disk.
   absl::Status AdmitUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status WaitUntilUnderLimit(uint64_t bytes, const WaitLimit& wait_limit);
   absl::Status AdmitToDisk(const DiskAllowance::Write& write,
@@ -93,11 +90,13 @@ class SpaceAdmission {
   absl::Status WaitUntilDiskHasSpace(const DiskAllowance::Write& write,
                                      Waiters::iterator place,
                                      const WaitLimit& wait_limit);
-  absl::Status WaitForDeletion(uint64_t deletions, const WaitLimit& wait_limit);
+  // Waits for `done`, but not beyond `until`, and counts the time as a stall.
+  // Fails at once if the write may not wait any longer.
+  absl::Status Stall(StallCause cause, const WaitLimit& wait_limit,
+                     absl::Duration until,
+                     absl::FunctionRef<bool()> done) LISSOM_DB_LOCKED;
   absl::Status CountAsWaiting(absl::FunctionRef<absl::Status()> wait);
-  absl::Status WaitForLevel0(const WriteBatch& batch,
-                             const WaitLimit& wait_limit);
-  absl::Status WaitForLevel0(Keyspace& keyspace, const WaitLimit& wait_limit);
+  absl::Status WaitForLevel0(uint32_t id, const WaitLimit& wait_limit);
   // May background work that runs, or is due, free space?
   bool MayFreeSpace() LISSOM_DB_LOCKED;
   // The same for a flush.

@@ -6,7 +6,6 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
@@ -128,13 +127,6 @@ absl::Status Submitter::WriteAndRelease(const WriteOptions& options,
        .releases_batch = true});
 }
 
-absl::Status Submitter::Commit(const WriteOptions& options,
-                               const WriteBatch& batch,
-                               const CommitTerms& terms) {
-  if (reader_.closed()) return ClosedError();
-  return SubmitAny(options, batch, &terms);
-}
-
 // Zero if there is no such family; CheckFamilies refuses its changes.
 absl::Duration Submitter::ExpireAfterOf(uint32_t id) const {
   const EpochGuard guard;
@@ -145,26 +137,17 @@ absl::Duration Submitter::ExpireAfterOf(uint32_t id) const {
                            : family->keyspace().options().expire_after;
 }
 
-// Has the valid batch a plain put into a family with expire_after?
-bool Submitter::NeedsExpiry(const WriteBatch& batch) const {
-  absl::StatusOr<BatchReader> reader = BatchReader::Open(batch.data());
-  BatchEntry entry;
-  while (reader.ok() && reader->Next(&entry).value_or(false)) {
-    if (entry.kind == EntryKind::kPut &&
-        ExpireAfterOf(entry.family) != absl::ZeroDuration()) {
-      return true;
-    }
-  }
-  return false;
-}
-
 [[gnu::noinline]] absl::Status Submitter::SubmitAny(const WriteOptions& options,
                                                     const WriteBatch& given,
                                                     const CommitTerms* terms) {
   LISSOM_RETURN_IF_ERROR(given.Validate());
   std::optional<WriteBatch> expiring;
   ExpiryClock::Reading time;
-  if (deps_.families.may_expire() && NeedsExpiry(given)) {
+  const auto needs_expiry = [this](const BatchEntry& entry) {
+    return entry.kind == EntryKind::kPut &&
+           ExpireAfterOf(entry.family) != absl::ZeroDuration();
+  };
+  if (deps_.families.may_expire() && AnyEntry(given.data(), needs_expiry)) {
     time = deps_.snapshots.eras().ReadClock();
     const absl::Time now = FromExpiryTime(time.wall);
     const auto expiry_of = [&](uint32_t family) -> ExpiryTime {
@@ -322,9 +305,9 @@ absl::Status Submitter::Lock(LockTable::Owner& owner, const LockedKeys& keys,
   if (!locks_hold_.load(std::memory_order_acquire)) {
     // A transaction that does not wait for locks still has to get through the
     // queue this once.
-    WaitLimit wait_limit;
-    wait_limit.deadline =
-        deps_.options.clock->Monotonic() + std::max(timeout, kDefaultLockWait);
+    const WaitLimit wait_limit = {.deadline =
+                                      deps_.options.clock->Monotonic() +
+                                      std::max(timeout, kDefaultLockWait)};
     deps_.writes.queue().RequireLocks();
     LISSOM_RETURN_IF_ERROR(
         deps_.writes.RunExclusive([] { return absl::OkStatus(); }, wait_limit));
@@ -336,14 +319,6 @@ absl::Status Submitter::Lock(LockTable::Owner& owner, const LockedKeys& keys,
     deps_.metrics.Add(Counter::kLockTimeouts);
   }
   return status;
-}
-
-void Submitter::AddMetrics(Metrics* metrics) const {
-  const LockTable::Usage usage = deps_.locks.usage();
-  metrics->open_transactions =
-      open_transactions_.load(std::memory_order_relaxed);
-  metrics->transaction_locks = usage.locks;
-  metrics->lock_bytes = usage.bytes;
 }
 
 }  // namespace lissom

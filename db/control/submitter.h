@@ -25,9 +25,9 @@
 #include "db/family/batch_checker.h"
 #include "db/write/lock_table.h"
 #include "lissom/column_family.h"
-#include "lissom/metrics.h"
 #include "lissom/options.h"
 #include "lissom/write_batch.h"
+#include "util/error.h"
 
 namespace lissom {
 
@@ -62,7 +62,9 @@ class Submitter {
 
   // The rest is for transactions.
   absl::Status Commit(const WriteOptions& options, const WriteBatch& batch,
-                      const CommitTerms& terms);
+                      const CommitTerms& terms) {
+    return reader_.closed() ? ClosedError() : SubmitAny(options, batch, &terms);
+  }
   // As LockTable::Owner::Lock. It also makes writes honour the locks.
   absl::Status Lock(LockTable::Owner& owner, const LockedKeys& keys,
                     absl::Duration timeout);
@@ -70,8 +72,6 @@ class Submitter {
   MetricsRecorder& metrics() const { return deps_.metrics; }
   absl::Status latched() const { return deps_.writes.latched(); }
   std::atomic<uint64_t>& open_transactions() { return open_transactions_; }
-  // Sets the gauges of transactions and locks.
-  void AddMetrics(Metrics* metrics) const;
 
  private:
   // Writes `request`. `batch` has the same changes, but the value of a large
@@ -94,7 +94,6 @@ class Submitter {
   absl::Status AwaitPass(const WriteBatch& batch, const WaitLimit& wait_limit,
                          const CommitTerms* terms, LockTable::Pass& pass);
   absl::Duration ExpireAfterOf(uint32_t family) const;
-  bool NeedsExpiry(const WriteBatch& batch) const;
 
   const SubmitterDeps deps_;
   const uint64_t database_;

@@ -3,10 +3,10 @@
 #include <cstddef>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "db/control/live_tables.h"
 #include "db/open/resources.h"
 #include "db/options/family_options.h"
 #include "db/options/option_field.h"
@@ -76,12 +76,14 @@ Tuner::Tuner(const TunerDeps& deps, FamilyManager& family_manager,
 absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
     const ColumnFamilyOptions& options, std::string_view name) {
   ColumnFamilyOptions its = options;
-  const auto create = [&] {
+  const auto create = [&](bool is_saved) {
     absl::StatusOr<ColumnFamily> family = family_manager_.Create(its, name);
-    if (family.ok()) NoteFamilies();
+    // After a failure, another attempt must not append a second section of this
+    // name.
+    if (family.ok() != is_saved) NoteFamilies();
     return family;
   };
-  if (!deps_.options.use_saved_options) return create();
+  if (!deps_.options.use_saved_options) return create(/*is_saved=*/false);
   LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
   {
     MutexLock lock(deps_.mu);
@@ -97,27 +99,23 @@ absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
     announced_.erase(key);
     deps_.state.SignalAll();
   };
-  if (!must_save) return create();
+  if (!must_save) return create(/*is_saved=*/false);
   LISSOM_RETURN_IF_ERROR(file_.SaveFamily([&] {
     Options alone = OptionsOfDatabase();
     alone.column_families.emplace(key, sized);
     return WithGivenSizes(std::move(alone));
   }));
-  absl::StatusOr<ColumnFamily> family = family_manager_.Create(its, name);
-  // Another attempt must not append a second section of this name.
-  if (!family.ok()) NoteFamilies();
-  return family;
+  return create(/*is_saved=*/true);
 }
 
 absl::StatusOr<bool> Tuner::Announce(const std::string& name,
                                      ColumnFamilyOptions sized) {
   const bool is_special = !GiveSameResults(sized, deps_.options);
   MutexLock lock(deps_.mu);
-  const auto is_free = [&] {
-    deps_.mu.AssertHeld();
+  const auto is_free = [&]() LISSOM_DB_LOCKED {
     return !announced_.contains(name);
   };
-  while (!is_free()) deps_.state.Await(is_free);
+  if (!is_free()) deps_.state.Await(is_free);
   if (name == kDefaultFamilyName ||
       deps_.families.FindByName(name) != nullptr) {
     return FamilyExistsError(name);
@@ -141,10 +139,8 @@ absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
                                 LineOfChanges(family, changes));
   });
   // Logs that are kept for feeds may exceed a lower limit.
-  Quietly([&] {
-    if (changes.contains("max_space_bytes"))
-      deps_.cleaner.DeleteObsoleteFiles();
-  });
+  if (changes.contains("max_space_bytes"))
+    Quietly([this] { deps_.cleaner.DeleteObsoleteFiles(); });
   file_.SaveSoon();
   return absl::OkStatus();
 }
@@ -244,21 +240,6 @@ Options Tuner::WithGivenSizes(Options options) const {
     UnsetSizes(sized, options, family);
   }
   return options;
-}
-
-std::vector<LiveTable> Tuner::GetLiveTables() {
-  FamilySet::Families families;
-  {
-    MutexLock lock(deps_.mu);
-    deps_.families.ForEach([&families](const std::shared_ptr<Family>& family) {
-      families.push_back(family);
-    });
-  }
-  std::vector<LiveTable> tables;
-  for (const std::shared_ptr<Family>& family : families) {
-    AddLiveTables(*family->keyspace().version(), family->name, &tables);
-  }
-  return tables;
 }
 
 void Tuner::NoteFamilies() {

@@ -1,5 +1,5 @@
-// Tuner changes the options of an open database, and says which options and
-// tables it has now.
+// Tuner changes the options of an open database, and says which options it has
+// now.
 //
 // A change is parsed, checked and made in one hold of the database's mutex, so
 // it is all or nothing, and two calls cannot combine into options that are not
@@ -14,7 +14,6 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -43,10 +42,6 @@ class Tuner {
   // As in lissom/db.h.
   absl::Status SetOptions(const Family& family, const Changes& changes);
   Options GetOptions();
-  ColumnFamilyOptions GetOptions(const Family& family) {
-    return family.keyspace().CopyOfOptions();
-  }
-  std::vector<LiveTable> GetLiveTables();
   // With use_saved_options it saves the options first, so that no crash leaves
   // the family without them.
   absl::StatusOr<ColumnFamily> CreateFamily(const ColumnFamilyOptions& options,
@@ -54,10 +49,9 @@ class Tuner {
   // For the file OPTIONS, also that of a checkpoint.
   Options OptionsToSave();
 
-  // These keep the file OPTIONS up to date, and throw no exception.
-  void Start() { file_.Start(); }
-  void NoteFamilies();  // One was created or dropped.
-  void Close() { file_.Close(); }
+  // A column family was created or dropped. Throws no exception.
+  void NoteFamilies();
+  OptionsFile& file() { return file_; }
 
  private:
   Options OptionsOfDatabase();  // With those of only the default family.

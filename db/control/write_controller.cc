@@ -1,7 +1,6 @@
 #include "db/control/write_controller.h"
 
 #include <optional>
-#include <vector>
 
 #include "util/error.h"
 #include "util/guarded.h"
@@ -29,7 +28,7 @@ absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit,
   // The memtable that was just sealed may be large, too.
   return wait_limit.large_bytes == 0 || full.empty()
              ? absl::OkStatus()
-             : WaitForMemory(/*sealing=*/{}, wait_limit);
+             : WaitAndSeal(/*sealing=*/{}, wait_limit);
 }
 
 void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
@@ -38,13 +37,14 @@ void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
     return budget_.ExceedsEqualShare();
   };
   const auto flush = [&]() -> absl::Status {
-    budget_.MemtableHasGrown(deps_.writes.memtable()->CountMemory());
+    deps_.writes.memtable()->CountMemory();
+    budget_.NoteGrowth();
     while (exceeds_share()) {
       const Keyspaces largest = deps_.sealer.LargestKeyspaces();
       if (largest.empty()) break;
       budget_.TakeSealLargest();  // The next leader need not repeat this seal.
       LISSOM_RETURN_IF_ERROR(WaitAndSeal(largest, wait_limit));
-      LISSOM_RETURN_IF_ERROR(WaitForMemory(/*sealing=*/{}, wait_limit));
+      LISSOM_RETURN_IF_ERROR(WaitAndSeal(/*sealing=*/{}, wait_limit));
     }
     return absl::OkStatus();
   };
@@ -54,7 +54,12 @@ void WriteController::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
 
 absl::Status WriteController::WaitAndSeal(const Keyspaces& sealing,
                                           const WaitLimit& wait_limit) {
-  LISSOM_RETURN_IF_ERROR(WaitForMemory(sealing, wait_limit));
+  const auto must_wait = [&]() LISSOM_DB_LOCKED {
+    if (sealing.empty())
+      return budget_.FlushesHoldTooMuch(wait_limit.large_bytes);
+    return budget_.FlushesHoldTooMuch(0) || !budget_.MaySeal(sealing);
+  };
+  LISSOM_RETURN_IF_ERROR(Wait(wait_limit, must_wait, sealing));
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (sealing.empty()) return absl::OkStatus();
   return deps_.sealer.SealMemtables(sealing, /*more=*/true, wait_limit);
@@ -69,16 +74,6 @@ bool WriteController::StopFamilies(Keyspaces* full) {
   if (std::erase_if(*full, stops) == 0) return false;
   deps_.state.throttle().Set(StallCause::kMemtables, 1);
   return true;
-}
-
-absl::Status WriteController::WaitForMemory(const Keyspaces& sealing,
-                                            const WaitLimit& wait_limit) {
-  const auto must_wait = [&]() LISSOM_DB_LOCKED {
-    return budget_.FlushesHoldTooMuch(sealing.empty() ? wait_limit.large_bytes
-                                                      : 0) ||
-           (!sealing.empty() && !budget_.MaySeal(sealing));
-  };
-  return Wait(wait_limit, must_wait, sealing);
 }
 
 absl::Status WriteController::Wait(const WaitLimit& wait_limit,
@@ -98,20 +93,18 @@ absl::Status WriteController::Wait(const WaitLimit& wait_limit,
 
 void WriteController::AwaitRoomToSeal(const Family* only) {
   MutexLock lock(deps_.mu);
-  const auto has_room =
-      [&, flushes = deps_.flushes.queue().flushes(),
-       seals = deps_.flushes.queue().seals().size()]() LISSOM_DB_LOCKED {
-        bool may_seal = true;
-        deps_.flushes.queue().ForEachWithMemtables(
-            [&](Keyspace& keyspace) LISSOM_DB_LOCKED {
-              if (only != nullptr && &keyspace != &only->keyspace()) return;
-              may_seal = may_seal &&
-                         (keyspace.active_is_empty() || keyspace.MaySeal());
-            });
-        // Writers may take the room each time, so later seals do not count.
-        return may_seal || deps_.flushes.queue().flushes() >= flushes + seals ||
-               deps_.state.closing() || !deps_.writes.latched().ok();
-      };
+  const FlushQueue& queue = deps_.flushes.queue();
+  const uint64_t enough = queue.flushes() + queue.seals().size();
+  const auto has_room = [&]() LISSOM_DB_LOCKED {
+    bool may_seal = true;
+    queue.ForEachWithMemtables([&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+      if (only != nullptr && &keyspace != &only->keyspace()) return;
+      may_seal = may_seal && (keyspace.active_is_empty() || keyspace.MaySeal());
+    });
+    // Writers may take the room each time, so later seals do not count.
+    return may_seal || queue.flushes() >= enough || deps_.state.closing() ||
+           !deps_.writes.latched().ok();
+  };
   if (has_room()) return;
   deps_.flushes.PokeWithCompactions();
   deps_.state.Await(has_room);
@@ -119,11 +112,7 @@ void WriteController::AwaitRoomToSeal(const Family* only) {
 
 absl::Status WriteController::SealChanged(const Family* only) {
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-  Keyspaces changed = deps_.sealer.ChangedKeyspaces();
-  std::erase_if(changed, [only](const Keyspace* keyspace) {
-    return only != nullptr && keyspace != &only->keyspace();
-  });
-  return Seal(changed);
+  return Seal(deps_.sealer.ChangedKeyspaces(only));
 }
 
 absl::Status WriteController::Seal(const Keyspaces& changed, bool more) {
@@ -146,19 +135,13 @@ Keyspaces WriteController::RequestedKeyspaces() {
 }
 
 absl::Status WriteController::SealRequested() {
-  {
+  const auto requested = [this] {
     MutexLock lock(deps_.mu);
-    if (deps_.flushes.queue().Requested().empty()) return absl::OkStatus();
-  }
-  return deps_.writes.RunExclusive([this]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    Keyspaces requested;
-    {
-      MutexLock lock(deps_.mu);
-      requested = deps_.flushes.queue().Requested();
-    }
-    return Seal(requested, /*more=*/true);
-  });
+    return deps_.flushes.queue().Requested();
+  };
+  if (requested().empty()) return absl::OkStatus();
+  return deps_.writes.RunIfWritable(
+      [&] { return Seal(requested(), /*more=*/true); });
 }
 
 }  // namespace lissom

@@ -58,8 +58,6 @@ class WriteController {
   // Removes the full memtables that cannot be sealed now, and stops the writes
   // to their column families. Returns whether there were any.
   bool StopFamilies(Keyspaces* full);
-  absl::Status WaitForMemory(const Keyspaces& sealing,
-                             const WaitLimit& wait_limit);
   absl::Status WaitAndSeal(const Keyspaces& sealing,
                            const WaitLimit& wait_limit);
   absl::Status Wait(const WaitLimit& wait_limit,

@@ -2,4 +2,4 @@
 lissom_library(core
   COLD db_core.cc db_metrics.cc
   DEPS lissom::family lissom::write lissom::read lissom::compaction lissom::files lissom::metrics
-    lissom::version lissom::memtable lissom::util)
+    lissom::version lissom::memtable lissom::filename lissom::util)

@@ -12,10 +12,7 @@
 namespace lissom {
 namespace {
 
-uint64_t NextNumber() {
-  static constinit std::atomic<uint64_t> last{0};
-  return last.fetch_add(1, std::memory_order_relaxed) + 1;
-}
+constinit std::atomic<uint64_t> last_database_number{0};
 
 absl::Status WasDroppedError(const Family& family) {
   return WithDetail(
@@ -52,7 +49,7 @@ absl::Status ForeignFamilyError() {
 DbCore::DbCore(OpenMark::Users users)
     : mark_(users),
       users_(users),
-      number_(NextNumber()),
+      number_(++last_database_number),
       default_family_(NewFamily(0, std::string(kDefaultFamilyName))) {}
 
 DbCore::~DbCore() { default_family_->Release(); }

@@ -74,8 +74,6 @@ class DbOwner : public WriteOwner {
   // flush. Only then may a family be created or dropped, or a table ingested.
   virtual absl::Status LeadWithoutPins(
       absl::FunctionRef<absl::Status()> change) = 0;
-  // The leader makes an edit durable.
-  virtual absl::Status ApplyAsLeader(const VersionEdit& edit) = 0;
   // Returns a Family of this database that has no Keyspace yet.
   virtual std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) = 0;
   // Returns what the Reader of a family may touch.

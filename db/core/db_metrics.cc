@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "db/compaction/level_targets.h"
+#include "db/filename.h"
 #include "db/metrics/tree_metrics.h"
 #include "util/memory/block_cache.h"
 
@@ -23,8 +24,7 @@ void AddTableCounters(const TableCounters& counters, Metrics* metrics) {
 }
 
 void AddCache(const BlockCache& cache, Metrics* metrics) {
-  const BlockCache::Counters counters = cache.counters();
-  metrics->block_cache_evictions += counters.evictions;
+  metrics->block_cache_evictions += cache.counters().evictions;
   metrics->block_cache_usage += cache.usage();
   metrics->block_cache_capacity += cache.capacity();
 }
@@ -103,6 +103,30 @@ void AddReaderMetrics(SnapshotList& snapshots, const Reader& reader,
     metrics->oldest_snapshot_sequence = sequences.front();
   }
   metrics->open_iterators = reader.open_iterators();
+}
+
+void AddLiveTables(const Version& version, std::string_view family_name,
+                   std::vector<LiveTable>* tables) {
+  for (int level = 0; level < Version::kLevels; ++level) {
+    for (const auto& table : version.level(level)) {
+      const TableMetadata& meta = table->meta();
+      tables->push_back({.file_name = TableFileName("", meta.number).substr(1),
+                         .family = std::string(family_name),
+                         .level = level,
+                         .bytes = meta.file_size(),
+                         .entries = meta.entries,
+                         .deletions = meta.tombstones,
+                         .smallest_key = meta.smallest.user_key,
+                         .largest_key = meta.largest.user_key,
+                         .smallest_sequence = meta.smallest_sequence,
+                         .largest_sequence = meta.largest_sequence,
+                         .blob_bytes = meta.blob_bytes});
+      for (const BlobUse& use : meta.blob_files) {
+        tables->back().blob_files.push_back(
+            BlobFileName("", use.file.number).substr(1));
+      }
+    }
+  }
 }
 
 }  // namespace lissom

@@ -1,13 +1,17 @@
-// The metrics that writable and read-only databases have in common.
+// What writable and read-only databases report about themselves in the same
+// way.
 #ifndef LISSOM_DB_CORE_DB_METRICS_H_
 #define LISSOM_DB_CORE_DB_METRICS_H_
 
 #include <memory>
 #include <span>
+#include <string_view>
+#include <vector>
 
 #include "db/read/reader.h"
 #include "db/read/snapshot_list.h"
 #include "db/version/version.h"
+#include "lissom/db.h"
 #include "lissom/metrics.h"
 #include "lissom/options.h"
 
@@ -30,6 +34,11 @@ void AddTreeMetrics(std::span<const MeasuredTree> trees,
 // Adds those of snapshots and iterators.
 void AddReaderMetrics(SnapshotList& snapshots, const Reader& reader,
                       Metrics* metrics);
+
+// Appends the tables of a version as DB::GetLiveTables shows them: by level,
+// and in each level in its order. Reads no file.
+void AddLiveTables(const Version& version, std::string_view family_name,
+                   std::vector<LiveTable>* tables);
 
 }  // namespace lissom
 

@@ -514,7 +514,7 @@ class Ingestion {
   // Lets a later Open know that the edit was durable. Even if this fails, the
   // ingestion is durable and visible.
   void Confirm() {
-    if (deps_.writes.ConfirmIngestion().ok()) return;
+    if (deps_.writes.LogIngestion(/*sequences=*/0).ok()) return;
     VersionEdit empty;
     empty.needs_proof = true;
     deps_.output.Apply(empty).IgnoreError();
@@ -633,10 +633,8 @@ absl::Status Ingester::Ingest(
   for (IngestPart& part : parts) part.uses_write_times = uses_write_times;
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (parts.empty()) {
-    return deps_.writes.RunExclusive([this]() -> absl::Status {
-      LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-      return deps_.writes.SyncLogs();
-    });
+    return deps_.writes.RunIfWritable(
+        [this] { return deps_.writes.SyncLogs(); });
   }
   // While this thread waits, the executor may call a listener on it. If that
   // closed the database, it would wait for this call. So it is postponed.

@@ -86,7 +86,7 @@ void DbState::EndFileWork() {
 
 std::function<void()> DbState::AsTask(std::function<void()> call) const {
   return [weak = owner_, call = std::move(call)] {
-    if (const auto owner = weak.lock()) call();
+    if (const auto owner = weak.lock()) Quietly(std::cref(call));
   };
 }
 
@@ -97,10 +97,7 @@ void DbState::Schedule(Executor::Priority priority,
 
 bool DbState::CallLater(absl::Duration delay, Executor::Priority priority,
                         std::function<void()> call) {
-  {
-    MutexLock lock(mu_);
-    if (closing_) return false;
-  }
+  if (closing_) return false;
   const absl::StatusOr<bool> scheduled = Guarded([&]() -> absl::StatusOr<bool> {
     return executor_.ScheduleAfter(delay, priority, AsTask(std::move(call)));
   });

@@ -117,15 +117,15 @@ class DbState {
     stopping_.store(stopping, std::memory_order_relaxed);
   }
 
-  // Returns a task that calls `call` if the owner still exists, and keeps the
-  // owner alive meanwhile.
+  // Returns a task that calls `call` if the owner still exists, keeps the owner
+  // alive meanwhile, and ignores its exceptions.
   std::function<void()> AsTask(std::function<void()> call) const;
   // Gives such a task to the executor, which may throw an exception.
   void Schedule(Executor::Priority priority, std::function<void()> call);
   // The same after `delay`. False: the database closes, or the executor has no
   // timers or has thrown an exception.
   bool CallLater(absl::Duration delay, Executor::Priority priority,
-                 std::function<void()> call) LISSOM_DB_UNLOCKED;
+                 std::function<void()> call) LISSOM_DB_LOCKED;
 
  private:
   Executor& executor_;

@@ -39,6 +39,7 @@ FileCleaner::FileCleaner(const FileCleanerDeps& deps)
                     [this](absl::Duration delay, std::function<void()> call) {
                       // Not kLow: the only thread for compactions may run a
                       // listener, whose put waits for this.
+                      MutexLock lock(deps_.mu);
                       return deps_.state.CallLater(
                           delay, Executor::Priority::kHigh, std::move(call));
                     },

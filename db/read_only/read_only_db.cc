@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
-#include "db/control/live_tables.h"
 #include "db/core/db_metrics.h"
 #include "db/metrics/properties.h"
 #include "db/open/data_files.h"

@@ -40,9 +40,7 @@ ActiveMemtables::ActiveMemtables(WriteOwner& owner,
       most_filled_(MostFilled(write_buffer_size)) {}
 
 [[gnu::cold]] void ActiveMemtables::Restart(Ref<Memtable> memtable) {
-  default_.memtable = std::move(memtable);
-  default_.has_unlogged = false;
-  default_.next_growth = 0;
+  SwitchTo(std::move(memtable));
   families_.clear();
   set_family_bytes(0);
   empty_family_bytes_ = next_family_growth_ = 0;
@@ -63,33 +61,19 @@ void ActiveMemtables::set_write_buffer_size(size_t bytes) {
   default_.next_growth = 0;
 }
 
-bool ActiveMemtables::NoteGrowth() {
+void ActiveMemtables::ReportGrowth() {
+  if (default_.memtable->memory_bytes() < default_.next_growth) return;
   const size_t bytes = default_.memtable->CountMemory();
   default_.next_growth =
       std::min(default_.write_buffer_size, GrowthAfter(bytes, kMinStep));
-  return owner_.OnGrowth(bytes);
+  owner_.OnGrowth();
 }
 
 absl::Status ActiveMemtables::Insert(const WriteRequest& request,
                                      SequenceNumber first) {
-  if (!request.changes_only_default_family())
-    return InsertIntoFamilies(request, first);
-  if (request.releases_batch) [[unlikely]] {
-    request.has_released_batch = true;
-    return InsertBatchAndRelease(request.batch, first, [this](uint32_t) {
-      return default_.memtable.get();
-    });
-  }
-  if (request.large_value.empty()) {
+  const bool only_default = request.changes_only_default_family();
+  if (only_default && !request.releases_batch && request.large_value.empty())
     return InsertBatch(request.batch, first, *default_.memtable);
-  }
-  InsertLargePut(request.batch, request.large_value, first,
-                 [this](uint32_t) { return default_.memtable.get(); });
-  return absl::OkStatus();
-}
-
-absl::Status ActiveMemtables::InsertIntoFamilies(const WriteRequest& request,
-                                                 SequenceNumber first) {
   changed_families_.clear();
   const auto memtable_of = [&](uint32_t family) -> Memtable* {
     if (family == 0) {
@@ -113,7 +97,7 @@ absl::Status ActiveMemtables::InsertIntoFamilies(const WriteRequest& request,
   } else {
     InsertLargePut(request.batch, request.large_value, first, memtable_of);
   }
-  NoteFamilyGrowth();
+  if (!only_default) NoteFamilyGrowth();
   return absl::OkStatus();
 }
 
@@ -134,7 +118,7 @@ void ActiveMemtables::NoteFamilyGrowth() {
   if (family_bytes() < next_family_growth_) return;
   next_family_growth_ =
       family_bytes() + std::max(family_bytes() / 32, kMinFamilyStep);
-  owner_.OnFamilyGrowth();
+  owner_.OnGrowth();
 }
 
 // Returns where the memtable of the family is, or where it would be.

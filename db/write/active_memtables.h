@@ -75,17 +75,15 @@ class ActiveMemtables {
   bool has_unlogged() const { return default_.has_unlogged; }
   void NoteUnlogged() { default_.has_unlogged = true; }
   void set_write_buffer_size(size_t bytes);
-  // If this is false, so are the results of the next three functions.
+  // If this is false, ReportGrowth does nothing, and the two functions after it
+  // return false.
   bool MayNeedRoom(const WriteRequest& request) const {
     const size_t filled = default_.memtable->memory_bytes();
     return filled >= default_.next_growth ||
            request.memtable_bytes() > most_filled_ - filled;
   }
-  // Calls OnGrowth if that is due, and returns its result.
-  bool ReportGrowth() {
-    return default_.memtable->memory_bytes() >= default_.next_growth &&
-           NoteGrowth();
-  }
+  // Calls OnGrowth if that is due.
+  void ReportGrowth();
   // Must it be sealed before the request is inserted?
   bool IsFullFor(const WriteRequest& request) const {
     const size_t filled = default_.memtable->memory_bytes();
@@ -111,9 +109,6 @@ class ActiveMemtables {
   void Forget(uint32_t family);
 
  private:
-  bool NoteGrowth();
-  absl::Status InsertIntoFamilies(const WriteRequest& request,
-                                  SequenceNumber first);
   std::vector<FamilyMemtable>::iterator PlaceOf(uint32_t family);
   FamilyMemtable* MemtableOfFamily(uint32_t family);
   void NoteFamilyGrowth();
@@ -129,7 +124,7 @@ class ActiveMemtables {
 
   std::vector<FamilyMemtable> families_;
   size_t empty_family_bytes_ = 0;
-  size_t next_family_growth_ = 0;  // The family_bytes_ for OnFamilyGrowth.
+  size_t next_family_growth_ = 0;  // The family_bytes_ for OnGrowth.
   // The families, without the default one, that the last batch has changed. It
   // has room for all of families_.
   std::vector<uint32_t> changed_families_;

@@ -59,7 +59,11 @@ struct LockTable::Request {
   uint64_t ticket = 0;
 
   ~Request() {
-    if (reserved.has_value()) EndReservation();
+    if (!reserved.has_value()) return;
+    LockTable& table = owner.table_;
+    table.mu_.AssertHeld();
+    std::erase(table.reservations_, this);
+    table.reservation_ended_.SignalAll();
   }
 
   void Reserve() {
@@ -69,12 +73,6 @@ struct LockTable::Request {
     reserved.emplace(keys, batch);
     ticket = ++table.last_ticket_;
     table.reservations_.push_back(this);
-  }
-  void EndReservation() const {
-    LockTable& table = owner.table_;
-    table.mu_.AssertHeld();
-    std::erase(table.reservations_, this);
-    table.reservation_ended_.SignalAll();
   }
 };
 
@@ -86,7 +84,7 @@ struct LockTable::Waiter {
   bool takes_over = false;  // It wants all keys of the lock.
   Waiter* previous = nullptr;
   Waiter* next = nullptr;
-  CondVar cv;
+  CondVar cv = {};
 
   // Only in the first quarter of its time, so that it rather learns of its own
   // conflict than times out.
@@ -232,8 +230,8 @@ void LockTable::Insert(Owner& owner, const LockedKeys& keys, Place next) {
 // has their keys and `keys`.
 void LockTable::Unite(const LockedKeys& keys, Place first, Place end) {
   const KeyOrder& order = *keys.order;
-  if (Encloses(order, first->keys().span, keys.span)) return;
-  KeySpan last = std::prev(end)->keys().span;
+  if (Encloses(order, first->span(), keys.span)) return;
+  KeySpan last = std::prev(end)->span();
   if (EndsLater(order, keys.span, last)) last = keys.span;
   std::string new_end(last.end);
   std::string new_begin(order.CompareUser(first->begin, keys.span.begin) < 0
@@ -322,11 +320,10 @@ absl::Status LockTable::AwaitLock(const LockedKeys& keys, const Entry& lock,
                       {.kind = ErrorKind::kDeadlock});
   }
   MakeRoomForOne(owner.held_);
-  Waiter waiter;
-  waiter.owner = &owner;
-  waiter.request = &request;
-  waiter.order = keys.order;
-  waiter.takes_over = Encloses(*keys.order, keys.span, lock.keys().span);
+  Waiter waiter{.owner = &owner,
+                .request = &request,
+                .order = keys.order,
+                .takes_over = Encloses(*keys.order, keys.span, lock.span())};
   waiter.Join(lock);
   absl::Status status = AwaitTurn(keys, request, waiter.cv);
   if (owner.awaited_ != nullptr) waiter.Leave();
@@ -475,34 +472,30 @@ absl::StatusOr<const LockTable::Entry*> LockTable::FindObstacle(
 
 // The write takes its turn in the queue of a lock, so that a series of
 // transactions cannot starve it. It never waits while it holds one.
-absl::Status LockTable::Admit(Pass& pass, absl::Duration timeout) {
-  Owner owner(*this, Owner::Kind::kWrite);
-  Request request{.owner = owner, .timeout = timeout, .batch = pass.batch_};
-  std::optional<KeyOrder> order;  // The lock's own may end during the wait.
-  absl::Status status = Guarded([&]() -> absl::Status {
-    mu_.AssertHeld();
-    while (true) {
-      LockedKeys keys;
-      LISSOM_ASSIGN_OR_RETURN(const Entry* const obstacle,
-                              FindObstacle(pass.batch_, &keys));
-      if (obstacle == nullptr) break;
-      ReleaseAll(owner);
-      keys.order = &order.emplace(*obstacle->order);
-      LISSOM_RETURN_IF_ERROR(AwaitLock(keys, *obstacle, request));
-    }
-    passes_.push_back(&pass);
-    pass.number_ = ++last_pass_;
-    return absl::OkStatus();
-  });
-  ReleaseAll(owner);
-  return status;
-}
-
 absl::Status LockTable::Pass::Await(std::string_view batch,
                                     absl::Duration timeout) {
   batch_ = batch;
+  Owner owner(table_, Owner::Kind::kWrite);
   const SpinningLock lock(table_.mu_);
-  return table_.Admit(*this, timeout);
+  Request request{.owner = owner, .timeout = timeout, .batch = batch};
+  std::optional<KeyOrder> order;  // The lock's own may end during the wait.
+  absl::Status status = Guarded([&]() -> absl::Status {
+    table_.mu_.AssertHeld();
+    while (true) {
+      LockedKeys keys;
+      LISSOM_ASSIGN_OR_RETURN(const Entry* const obstacle,
+                              table_.FindObstacle(batch, &keys));
+      if (obstacle == nullptr) break;
+      table_.ReleaseAll(owner);
+      keys.order = &order.emplace(*obstacle->order);
+      LISSOM_RETURN_IF_ERROR(table_.AwaitLock(keys, *obstacle, request));
+    }
+    table_.passes_.push_back(this);
+    number_ = ++table_.last_pass_;
+    return absl::OkStatus();
+  });
+  table_.ReleaseAll(owner);
+  return status;
 }
 
 LockTable::Pass::~Pass() {

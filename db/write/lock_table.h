@@ -74,9 +74,11 @@ class LockTable {
     mutable Waiter* first_waiter = nullptr;
     mutable Waiter* last_waiter = nullptr;
 
-    LockedKeys keys() const {
+    // NOLINTNEXTLINE(google-explicit-constructor): Before compares the keys.
+    operator LockedKeys() const {
       return {family, order, {begin, end ? *end : begin, end_exclusive}};
     }
+    KeySpan span() const { return LockedKeys(*this).span; }
     size_t bytes() const;
     void SignalWaiters() const;
   };
@@ -84,15 +86,6 @@ class LockTable {
     using is_transparent = void;
     bool operator()(const LockedKeys& a, const LockedKeys& b) const {
       return AllBefore(a, b);
-    }
-    bool operator()(const Entry& a, const LockedKeys& b) const {
-      return (*this)(a.keys(), b);
-    }
-    bool operator()(const LockedKeys& a, const Entry& b) const {
-      return (*this)(a, b.keys());
-    }
-    bool operator()(const Entry& a, const Entry& b) const {
-      return (*this)(a.keys(), b.keys());
     }
   };
   using Place = std::set<Entry, Before>::const_iterator;
@@ -207,8 +200,6 @@ class LockTable {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::StatusOr<const Entry*> FindObstacle(std::string_view batch,
                                             LockedKeys* keys) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status Admit(Pass& pass, absl::Duration timeout)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Executor& executor_;

@@ -28,7 +28,6 @@ void SyncGathering::Await(Mutex& mu) {
     --skips_;
     return;
   }
-  ++waits_;
   LISSOM_SYNC_POINT("SyncGathering:Wait");
   // Once, and in real time: the wait must end even if the clock stands still,
   // and an early end does no harm.

@@ -37,8 +37,6 @@ class SyncGathering {
   // That leader has committed a group of so many writers.
   void NoteGroup(uint32_t writers);
 
-  uint64_t waits() const { return waits_; }  // For tests.
-
  private:
   absl::Duration Now() const;
 
@@ -51,7 +49,6 @@ class SyncGathering {
   absl::Duration until_ = absl::ZeroDuration();
   uint32_t backoff_ = 0;  // How many waits are left out after a failed one.
   uint32_t skips_ = 0;    // How many of them remain.
-  uint64_t waits_ = 0;
 };
 
 }  // namespace lissom

@@ -22,15 +22,16 @@ constexpr std::string_view kEmptyBatch("\0\0\0\0\0", kBatchHeaderBytes);
 
 }  // namespace
 
-WriteLogs::WriteLogs(const WriteLogsDeps& deps, std::unique_ptr<LogWriter> log)
-    : deps_(deps),
+WriteLogs::WriteLogs(Executor& executor, const FileLock* lock,
+                     MetricsRecorder& metrics, std::unique_ptr<LogWriter> log)
+    : executor_(executor),
+      lock_(lock),
+      metrics_(metrics),
       log_(std::move(log)),
       mark_{log_->header().number, log_->synced_size()},
       current_bytes_(log_->size()),
       durable_(mark_),
       may_overlap_(log_->MayAppendDuringSync()) {}
-
-WriteLogs::~WriteLogs() = default;
 
 absl::Status WriteLogs::WriteMarker(SequenceNumber first,
                                     std::string_view batch) {
@@ -57,7 +58,7 @@ absl::Status WriteLogs::FixStart(SequenceNumber next) {
     forget_flushed();
     LISSOM_RETURN_IF_ERROR(End(next));
     // A task that ran on this thread meanwhile could need the mutex of start_.
-    return SyncAll(nullptr, /*runs_tasks=*/false);
+    return Sync(nullptr, /*runs_tasks=*/false);
   };
   LISSOM_RETURN_IF_ERROR(
       start_.Fix(log_->header().number, std::exchange(reused_at_, 0), write));
@@ -114,7 +115,7 @@ void WriteLogs::AwaitTurn(absl::FunctionRef<bool()> is_done) {
     mu_.AssertHeld();
     return !is_syncing_ || is_done();
   };
-  if (!may_continue()) Await(deps_.executor, mu_, synced_, may_continue);
+  if (!may_continue()) Await(executor_, mu_, synced_, may_continue);
 }
 
 absl::Status WriteLogs::SyncOldest(bool closes) {
@@ -131,13 +132,13 @@ absl::Status WriteLogs::SyncOldest(bool closes) {
       if (!is_durable && log->synced_size() != end.offset) {
         LISSOM_SYNC_POINT(is_current ? "WritePath:BeforeSync"
                                      : "WritePath:BeforeOlderSync");
-        const LatencyTimer timer(deps_.metrics, Operation::kWalSync);
+        const LatencyTimer timer(metrics_, Operation::kWalSync);
         LISSOM_RETURN_IF_ERROR(closes ? log->Close()
                                       : log->SyncUpTo(end.offset));
-        deps_.metrics.Add(Counter::kWalSyncs);
+        metrics_.Add(Counter::kWalSyncs);
       }
-      return is_current && deps_.lock != nullptr ? deps_.lock->CheckInPlace()
-                                                 : absl::OkStatus();
+      return is_current && lock_ != nullptr ? lock_->CheckInPlace()
+                                            : absl::OkStatus();
     });
     log.reset();  // This closes it if it was released meanwhile.
   }
@@ -191,19 +192,19 @@ absl::Status WriteLogs::CloseSynced(uint64_t below) {
     std::shared_ptr<LogWriter> log;
     {
       MutexLock lock(mu_);
-      for (const std::shared_ptr<LogWriter>& older : older_) {
-        if (older->header().number >= below) break;
-        if (IsReleased(*older) || older->closed()) continue;
-        log = older;
-        break;
-      }
+      const auto open = std::ranges::find_if(older_, [&](const auto& older) {
+        mu_.AssertHeld();
+        return older->header().number < below && !IsReleased(*older) &&
+               !older->closed();
+      });
+      if (open == older_.end()) return absl::OkStatus();
+      log = *open;
     }
-    if (log == nullptr) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(log->Close());
   }
 }
 
-absl::Status WriteLogs::SyncAll(bool* must_lead, bool runs_tasks) {
+absl::Status WriteLogs::Sync(bool* must_lead, bool runs_tasks) {
   MutexLock lock(mu_);
   const auto is_done = [&, written = EndOf(*log_), rounds = rounds_] {
     mu_.AssertHeld();
@@ -253,10 +254,6 @@ void WriteLogs::CloseReleased() {
     released = std::move(older_.front());
     older_.pop_front();
   }
-}
-
-bool WriteLogs::IsReleased(const LogWriter& log) const {
-  return log.header().number < release_below_;
 }
 
 void WriteLogs::CountOlder() {

@@ -30,7 +30,6 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/wal/log_format.h"
 #include "db/wal/log_writer.h"
@@ -43,17 +42,12 @@
 
 namespace lissom {
 
-struct WriteLogsDeps {  // As in WritePathDeps.
-  Executor& executor;
-  const FileLock* lock = nullptr;
-  MetricsRecorder& metrics;
-};
-
 class WriteLogs {
  public:
-  // Requires: the header of `log` is durable, as for all later logs.
-  WriteLogs(const WriteLogsDeps& deps, std::unique_ptr<LogWriter> log);
-  ~WriteLogs();
+  // Requires: the header of `log` is durable, as for all later logs. The other
+  // arguments are as in WritePathDeps.
+  WriteLogs(Executor& executor, const FileLock* lock, MetricsRecorder& metrics,
+            std::unique_ptr<LogWriter> log);
 
   const LogWriter& current() const { return *log_; }
   // The next `sequences` belong to changes that are in no log.
@@ -110,10 +104,10 @@ class WriteLogs {
   // Makes all written records durable, and then checks that the directory is
   // still in its place. A caller that is not the leader must pass `must_lead`.
   // That is set to true, instead of a sync, if the current file does not allow
-  // appends during a sync.
-  absl::Status Sync(bool* must_lead = nullptr) ABSL_LOCKS_EXCLUDED(mu_) {
-    return SyncAll(must_lead, /*runs_tasks=*/true);
-  }
+  // appends during a sync. `runs_tasks`: the executor may run tasks on this
+  // thread while it waits for its turn.
+  absl::Status Sync(bool* must_lead = nullptr, bool runs_tasks = true)
+      ABSL_LOCKS_EXCLUDED(mu_);
   // Syncs the older logs below `number`, oldest first, and closes their files.
   // Do not call it during Restart or Close.
   absl::Status SyncEnded(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
@@ -131,8 +125,6 @@ class WriteLogs {
  private:
   void SwapCurrent(std::shared_ptr<LogWriter>& log)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status SyncAll(bool* must_lead, bool runs_tasks)
-      ABSL_LOCKS_EXCLUDED(mu_);
   void TakeMark() ABSL_LOCKS_EXCLUDED(mu_);
   // Waits until no thread syncs, or `is_done` returns true.
   void AwaitTurn(absl::FunctionRef<bool()> is_done)
@@ -144,11 +136,14 @@ class WriteLogs {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   SyncMark EndOf(const LogWriter& log) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status CloseSynced(uint64_t below) ABSL_LOCKS_EXCLUDED(mu_);
-  bool IsReleased(const LogWriter& log) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsReleased(const LogWriter& log) const ABSL_SHARED_LOCKS_REQUIRED(mu_) {
+    return log.header().number < release_below_;
+  }
   void CountOlder() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  const WriteLogsDeps deps_;
+  Executor& executor_;
+  const FileLock* const lock_;
+  MetricsRecorder& metrics_;
 
   // The leader changes it under mu_, and other threads read it under mu_.
   std::shared_ptr<LogWriter> log_;
@@ -188,7 +183,7 @@ class WriteLogs {
   const uint64_t bytes = size - current_bytes_.load(std::memory_order_relaxed);
   current_bytes_.store(size, std::memory_order_release);
   if (bytes != 0) {
-    MetricsRecorder::Local metrics = deps_.metrics.local();
+    MetricsRecorder::Local metrics = metrics_.local();
     metrics.Add(Counter::kWalWrites);
     metrics.Add(Counter::kWalBytes, bytes);
   }

@@ -6,7 +6,6 @@
 #ifndef LISSOM_DB_WRITE_WRITE_OWNER_H_
 #define LISSOM_DB_WRITE_WRITE_OWNER_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <span>
 
@@ -28,11 +27,9 @@ class WriteOwner {
   // of waiting.
   virtual absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
                                 const WriteRequest& request) = 0;
-  // The memtable of the default column family has grown by an eighth, to
-  // `bytes`. Returns whether it must be sealed although it is not full.
-  virtual bool OnGrowth(size_t bytes) = 0;
-  // The other memtables have grown by some KiB together.
-  virtual void OnFamilyGrowth() = 0;
+  // The memtable of the default column family has grown by an eighth, or the
+  // others by some KiB together. Call NeedRoom to have some of them sealed.
+  virtual void OnGrowth() = 0;
   // Returns a new memtable, which reads already see, for a column family that
   // has no active one. The memtable is null if there is no such family.
   virtual FamilyMemtable BeginMemtable(uint32_t family) = 0;

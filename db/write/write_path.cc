@@ -1,6 +1,5 @@
 #include "db/write/write_path.h"
 
-#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -68,11 +67,8 @@ WritePath::WritePath(const WritePathDeps& deps, Ref<Memtable> memtable,
              log->header().number),
       memtables_(deps_.owner, need_room_, std::move(memtable),
                  deps_.write_buffer_size),
-      logs_({.executor = deps_.executor,
-             .lock = deps_.lock,
-             .metrics = deps_.metrics},
-            std::move(log)),
-      unnamed_features_(deps_.features),
+      logs_(deps_.executor, deps_.lock, deps_.metrics, std::move(log)),
+      unnamed_features_(~deps_.features),
       last_sequence_(last_sequence),
       max_wal_bytes_(deps_.max_wal_bytes),
       visible_(last_sequence) {}
@@ -85,7 +81,8 @@ WritePath::~WritePath() = default;
          need_room_.load(std::memory_order_relaxed) ||
          (logs_.is_reused() && !request.disable_wal) ||
          (logs_over_limit() && logs_are_full()) ||
-         unnamed_features_.Of(request) != 0 || request.check != nullptr;
+         (request.features & unnamed_features_) != 0 ||
+         request.check != nullptr;
 }
 
 template <typename Append, typename Insert>
@@ -248,8 +245,17 @@ absl::Status WritePath::InsertTogether(Writer& first, Writer& last,
   return absl::OkStatus();
 }
 
+absl::Status WritePath::RunIfWritable(absl::FunctionRef<absl::Status()> action,
+                                      const WaitLimit& wait_limit) {
+  return RunExclusive([&] { return latched().ok() ? action() : latched(); },
+                      wait_limit);
+}
+
 bool WritePath::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
-  return queue_.TryRunExclusive(action, [this] {
+  const auto if_writable = [&] {
+    return latched().ok() ? action() : latched();
+  };
+  return queue_.TryRunExclusive(if_writable, [this] {
     seal_wanted_.store(true, std::memory_order_relaxed);
     // Release, pairs with the acquire in Admit, which holds no lock. A leader
     // that took only the second flag would not come back for the first.
@@ -264,7 +270,7 @@ bool WritePath::logs_are_full() const {
 }
 
 absl::Status WritePath::Admit(const WriteRequest& request) {
-  const bool grown = memtables_.ReportGrowth();
+  memtables_.ReportGrowth();  // First, because the owner may call NeedRoom.
   // Acquire, pairs with the release in TryRunExclusive: seal_wanted_ is seen.
   const bool asked = need_room_.exchange(false, std::memory_order_acquire);
   const bool wanted = seal_wanted_.exchange(false, std::memory_order_relaxed);
@@ -272,7 +278,7 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   // families have memtables, the owner chooses a family.
   const bool seal = memtables_.IsFullFor(request) ||
                     (memtables_.families().empty() && logs_are_full()) ||
-                    ((grown || wanted) && !memtable()->empty());
+                    (wanted && !memtable()->empty());
   WaitLimit wait_limit = request.wait_limit;
   if (memtables_.IsLarge(request)) {
     wait_limit.large_bytes = request.memtable_bytes();
@@ -289,9 +295,17 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
     LISSOM_RETURN_IF_ERROR(AdmitToReusedLog(request));
   }
   if (request.check != nullptr) LISSOM_RETURN_IF_ERROR(request.check->Run());
-  if (unnamed_features_.Of(request) == 0) return absl::OkStatus();
-  return deps_.owner.UseManifest(request.wait_limit,
-                                 [&] { return NameFeatures(request); });
+  const Features unnamed = request.features & unnamed_features_;
+  if (unnamed == 0) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(deps_.owner.UseManifest(request.wait_limit, [&] {
+    absl::Status status = deps_.owner.NameFeatures(unnamed, request.merged);
+    // The edit may be in the manifest, completely or in part.
+    if (!status.ok()) Latch(status);
+    return status;
+  }));
+  // Other column families may still have a new merge operator.
+  unnamed_features_ &= ~unnamed | kNewMergeOperator;
+  return absl::OkStatus();
 }
 
 // Every logged write comes here, or follows a logged leader in its group.
@@ -307,17 +321,6 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   });
 }
 
-absl::Status WritePath::NameFeatures(const WriteRequest& request) {
-  absl::Status status =
-      deps_.owner.NameFeatures(unnamed_features_.Of(request), request.merged);
-  if (status.ok()) {
-    unnamed_features_.NoteNamed(request);
-  } else {
-    Latch(status);  // The edit may be in the manifest, completely or in part.
-  }
-  return status;
-}
-
 absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
                               absl::FunctionRef<bool()> wait) {
   if (cause == StallCause::kManifest && !manifest_stalls_) {
@@ -325,7 +328,7 @@ absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
   }
   if (wait_limit.no_slowdown) return StalledError(cause);
   const absl::Duration start = deps_.clock.Monotonic();
-  NoteStall(cause);
+  queue_.NoteStall(cause);
   const bool in_time = wait();
   queue_.EndStall();
   deps_.metrics.AddStall(cause, deps_.clock.Monotonic() - start);
@@ -369,17 +372,11 @@ absl::Status WritePath::SyncWal() {
   LISSOM_RETURN_IF_ERROR(latched());
   bool must_lead = false;
   absl::Status status = Latching([&] { return logs_.Sync(&must_lead); });
-  if (!must_lead) return status;
-  return RunExclusive([this]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(latched());
-    return SyncLogs();
-  });
+  return must_lead ? RunIfWritable([this] { return SyncLogs(); }) : status;
 }
 
 [[gnu::cold]] absl::Status WritePath::LogIngestion(uint32_t sequences) {
-  if (sequences > kMaxSequence - last_sequence_) {
-    return absl::InternalError("sequence numbers are used up");
-  }
+  LISSOM_RETURN_IF_ERROR(BeginAppend(sequences));
   const std::string marker = IngestMarkerBatch(sequences);
   const SequenceNumber first = last_sequence_ + 1;
   last_sequence_ += sequences;

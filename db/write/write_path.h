@@ -26,7 +26,6 @@
 #include "db/version/feature.h"
 #include "db/wal/log_writer.h"
 #include "db/write/active_memtables.h"
-#include "db/write/unnamed_features.h"
 #include "db/write/write_logs.h"
 #include "db/write/write_owner.h"
 #include "db/write/write_queue.h"
@@ -76,15 +75,16 @@ class WritePath final : private GroupCommitter {
 
   // Writes must not go to the queue directly, but through Write.
   WriteQueue& queue() { return queue_; }
-  // These are described in WriteQueue.
+  // As in WriteQueue.
   absl::Status RunExclusive(absl::FunctionRef<absl::Status()> action,
                             const WaitLimit& wait_limit = {}) {
     return queue_.RunExclusive(action, wait_limit);
   }
-  void NoteStall(StallCause cause) { queue_.NoteStall(cause); }
-  bool stopped() const { return queue_.stopped(); }
-  // As RunExclusive if no writer is in the queue. Otherwise it returns false at
-  // once, and the next leader seals the memtable.
+  // As RunExclusive, but returns latched() instead if that is an error.
+  absl::Status RunIfWritable(absl::FunctionRef<absl::Status()> action,
+                             const WaitLimit& wait_limit = {});
+  // As RunIfWritable if no writer is in the queue. Otherwise it returns false
+  // at once, and the next leader seals the memtable.
   bool TryRunExclusive(absl::FunctionRef<absl::Status()> action);
 
   // The functions from here to CloseLogs are for the leader: for MakeRoom, or
@@ -93,6 +93,7 @@ class WritePath final : private GroupCommitter {
   // The memtable of the default column family.
   const Ref<Memtable>& memtable() const { return memtables_.memtable(); }
   SequenceNumber last_sequence() const { return last_sequence_; }
+  const WriteLogs& logs() const { return logs_; }
   uint64_t log_number() const { return logs_.current().header().number; }
   // Do the logs have more bytes than they should?
   bool logs_over_limit() const {
@@ -105,11 +106,10 @@ class WritePath final : private GroupCommitter {
   // Uses up a sequence for something that changes no key, and has no record.
   void TakeSequence();
   // Takes `sequences` for an ingestion, writes its marker, and syncs the logs.
-  // Latches a failure. Reads see the sequences after PublishSequence.
+  // Latches a failure. Reads see the sequences after PublishSequence. Without
+  // sequences it writes an empty batch, which proves to a later Open that the
+  // edit before it is durable.
   absl::Status LogIngestion(uint32_t sequences);
-  // Writes an empty batch behind the marker, and syncs it. Latches a failure.
-  // Requires: the edit is durable. This record proves that to a later Open.
-  absl::Status ConfirmIngestion() { return LogIngestion(0); }
   void PublishSequence() {
     visible_.store(last_sequence_, std::memory_order_release);
   }
@@ -121,10 +121,8 @@ class WritePath final : private GroupCommitter {
   // ReleaseLogsBelow releases it, because a later sync must include it.
   // Requires: EndLog was called.
   void SwitchTo(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
-  bool logs_are_empty() const { return logs_.is_empty(); }
-  bool log_start_may_move() const { return logs_.start_may_move(); }
   // Takes the place of EndLog and SwitchTo: the log stays (see LogStart).
-  // Requires: logs_are_empty(), and all memtables with changes were sealed.
+  // Requires: logs().is_empty(), and all memtables with changes were sealed.
   void ReuseLog(Ref<Memtable> memtable);
   // Makes every acknowledged write durable, oldest log first. Latches a
   // failure.
@@ -198,7 +196,6 @@ class WritePath final : private GroupCommitter {
   // Makes room, runs the check, and names features.
   absl::Status Admit(const WriteRequest& request) override;
   absl::Status AdmitToReusedLog(const WriteRequest& request);
-  absl::Status NameFeatures(const WriteRequest& request);
 
   template <typename Append, typename Insert>
   absl::Status Commit(Append append, Insert insert);
@@ -221,7 +218,9 @@ class WritePath final : private GroupCommitter {
   // those of their functions that allow other threads.
   ActiveMemtables memtables_;
   WriteLogs logs_;
-  UnnamedFeatures unnamed_features_;
+  // The features that the manifest does not name yet. A write that needs one of
+  // them must lead its group, and have it named first.
+  Features unnamed_features_;
   SequenceNumber last_sequence_;  // The last one that was used.
   uint64_t max_wal_bytes_;
 

@@ -1,6 +1,5 @@
 #include "db/write/write_queue.h"
 
-#include <algorithm>
 #include <new>
 #include <utility>
 
@@ -27,11 +26,6 @@ absl::Status CopyError(const absl::Status& status) {
   return status.ok() ? absl::OkStatus() : CopyForThread(status);
 }
 
-// Lets a few microseconds pass without giving up the processor.
-void PauseBriefly() {
-  for (int left = SpinTries(); left > 0; --left) PauseProcessor();
-}
-
 }  // namespace
 
 WriteQueue::WriteQueue(const WriteQueueDeps& deps, uint64_t log_number)
@@ -56,7 +50,8 @@ bool WriteQueue::AwaitGate(const WriteRequest& request) {
   LISSOM_SYNC_POINT("WriteQueue:WatchesGate");
   bool has_gate = false;
   for (int look = 0; look < kLooks && !has_gate; ++look) {
-    PauseBriefly();
+    // Let a few microseconds pass without giving up the processor.
+    for (int left = SpinTries(); left > 0; --left) PauseProcessor();
     has_gate = TryTakeGate(request);
   }
   is_gate_watched_.store(false, std::memory_order_relaxed);
@@ -103,8 +98,7 @@ absl::Status WriteQueue::Write(const WriteRequest& request) {
 
 absl::Status WriteQueue::RunExclusive(absl::FunctionRef<absl::Status()> action,
                                       const WaitLimit& wait_limit) {
-  WriteRequest request;
-  request.wait_limit = wait_limit;
+  const WriteRequest request = {.batch = {}, .wait_limit = wait_limit};
   Writer writer(request, /*is_exclusive=*/true);
   MutexLock lock(mu_);
   // An exclusive writer never joins a group. So it becomes the leader, unless
@@ -115,8 +109,7 @@ absl::Status WriteQueue::RunExclusive(absl::FunctionRef<absl::Status()> action,
 
 bool WriteQueue::TryRunExclusive(absl::FunctionRef<absl::Status()> action,
                                  absl::FunctionRef<void()> if_busy) {
-  WriteRequest request;
-  Writer writer(request, /*is_exclusive=*/true);
+  Writer writer(no_request_, /*is_exclusive=*/true);
   MutexLock lock(mu_);
   CloseGate();
   if (front_ != nullptr) {
@@ -127,8 +120,6 @@ bool WriteQueue::TryRunExclusive(absl::FunctionRef<absl::Status()> action,
   LeadExclusive(writer, action).IgnoreError();  // `action` knows its status.
   return true;
 }
-
-bool WriteQueue::HasThisThread() const { return QueueScope::IsIn(this); }
 
 absl::Status WriteQueue::LeadExclusive(
     Writer& writer, absl::FunctionRef<absl::Status()> action) {
@@ -193,9 +184,12 @@ bool WriteQueue::Join(Writer& writer) {
 
 // The writer leaves the queue because its wait limit has ended.
 void WriteQueue::GiveUp(Writer& writer) {
-  const bool will_not_wait = WillNotWait(writer);
-  Unlink(writer);  // First, because creating a status may throw.
-  if (will_not_wait) {
+  // Unlink it first, because creating a status may throw.
+  Writer* before = front_;
+  while (before->next != &writer) before = before->next;
+  before->next = writer.next;
+  if (back_ == &writer) back_ = before;
+  if (WillNotWait(writer)) {
     writer.status = StalledError(*stalled_);
   } else if (stalled_.has_value()) {
     writer.status = StallTimeoutError(*stalled_);
@@ -247,13 +241,6 @@ bool WriteQueue::WillNotWait(const Writer& writer) const {
          !writer.taken;
 }
 
-void WriteQueue::Unlink(Writer& writer) {
-  Writer* before = front_;
-  while (before->next != &writer) before = before->next;
-  before->next = writer.next;
-  if (back_ == &writer) back_ = before;
-}
-
 void WriteQueue::Leave(Writer& last, const absl::Status& status) {
   while (true) {
     Writer* writer = front_;
@@ -292,7 +279,7 @@ QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {
       break;
     }
     // A write with a new feature must lead: only Admit names it.
-    if (deps_.unnamed_features.Of(request) != 0) break;
+    if ((request.features & deps_.unnamed_features) != 0) break;
     bytes += request.memtable_bytes();
     if (bytes > limit || (request.check != nullptr && !runs_checks)) break;
     if (request.check != nullptr) check = request.check;
@@ -335,7 +322,14 @@ QueuedWriter& WriteQueue::MoveFailedBehind(Writer& leader, Writer& end) {
 }
 
 void WriteQueue::RunInserts(Writer& first, Writer& last, bool wakes) {
-  if (wakes) WakeInserters(first, last);
+  if (wakes) {
+    MutexLock lock(mu_);
+    for (Writer* writer = &first; writer != &last;) {
+      writer = writer->next;
+      writer->must_insert = true;
+      writer->Wake();
+    }
+  }
   for (Writer* writer = &first;; writer = writer->next) {
     RunInsert(*writer);
     if (writer == &last) break;
@@ -343,15 +337,6 @@ void WriteQueue::RunInserts(Writer& first, Writer& last, bool wakes) {
   for (Writer* writer = &first;; writer = writer->next) {
     AwaitInsert(first, *writer);
     if (writer == &last) break;
-  }
-}
-
-void WriteQueue::WakeInserters(Writer& first, Writer& last) {
-  MutexLock lock(mu_);
-  for (Writer* writer = &first; writer != &last;) {
-    writer = writer->next;
-    writer->must_insert = true;
-    writer->Wake();
   }
 }
 

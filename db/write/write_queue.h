@@ -30,8 +30,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "db/metrics/metrics_recorder.h"
+#include "db/write/queue_scope.h"
 #include "db/write/sync_gathering.h"
-#include "db/write/unnamed_features.h"
 #include "db/write/write_request.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
@@ -39,8 +39,6 @@
 #include "util/threads/sync_point.h"
 
 namespace lissom {
-
-struct QueuedWriter;
 
 // The steps of a write that the leader runs, in this order.
 class GroupCommitter {
@@ -59,7 +57,7 @@ struct WriteQueueDeps {
   Clock& clock;
   MetricsRecorder& metrics;
   GroupCommitter& committer;
-  const UnnamedFeatures& unnamed_features;
+  const Features& unnamed_features;  // As in WritePath.
 };
 
 class WriteQueue {
@@ -108,7 +106,7 @@ class WriteQueue {
   // This is possible in a task of the executor, which a thread may run while it
   // waits. Such a task must not call RunExclusive: its thread would wait for
   // itself.
-  bool HasThisThread() const;
+  bool HasThisThread() const { return QueueScope::IsIn(this); }
   // Is any writer in the queue? The leader is in it, too.
   bool busy() const {
     MutexLock lock(mu_);
@@ -189,7 +187,6 @@ class WriteQueue {
   void GiveUp(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool WillNotWait(const Writer& writer) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Unlink(Writer& writer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Removes the writers from the front up to `last` from the queue, and gives
   // them `status`. The next writer becomes the leader.
   void Leave(Writer& last, const absl::Status& status)
@@ -203,7 +200,6 @@ class WriteQueue {
   absl::Status LeadExclusive(Writer& writer,
                              absl::FunctionRef<absl::Status()> action)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void WakeInserters(Writer& first, Writer& last) ABSL_LOCKS_EXCLUDED(mu_);
   void RunInsert(Writer& writer) ABSL_LOCKS_EXCLUDED(mu_);
   void AwaitInsert(Writer& leader, Writer& writer) ABSL_LOCKS_EXCLUDED(mu_);
 

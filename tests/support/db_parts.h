@@ -143,8 +143,7 @@ struct DbParts final : DbOwner, MemtableMemory::Member {
                         const WriteRequest& request) override {
     return hooks.make_room(seal, wait_limit, request);
   }
-  bool OnGrowth(size_t /*bytes*/) override { return false; }
-  void OnFamilyGrowth() override {}
+  void OnGrowth() override {}
   FamilyMemtable BeginMemtable(uint32_t family) override {
     return sealer.BeginMemtable(family);
   }
@@ -181,9 +180,6 @@ struct DbParts final : DbOwner, MemtableMemory::Member {
       absl::FunctionRef<absl::Status()> change) override {
     const absl::Status status = hooks.before_family_change();
     return status.ok() ? writes->RunExclusive(change) : status;
-  }
-  absl::Status ApplyAsLeader(const VersionEdit& edit) override {
-    return output.Apply(edit);
   }
   std::shared_ptr<Family> NewFamily(uint32_t id, std::string name) override;
   ReaderDeps ReadsOf(std::shared_ptr<const TableSource> source,

@@ -186,7 +186,7 @@ TEST_F(BackpressureTest, TheSecondHalfOfTheLastMemtableFillsSlowly) {
   std::vector<uint64_t> rates;
   for (int i = 0; i < 9; ++i) {
     ASSERT_OK(Put(100 * kKiB));
-    budget.MemtableHasGrown(0);
+    budget.NoteGrowth();
     if (i < 4) {
       EXPECT_EQ(RateOf(), 0u);
     } else if (i > 4) {

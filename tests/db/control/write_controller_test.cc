@@ -133,7 +133,7 @@ TEST(WriteController, SealsTheLargestOfFamiliesThatUseHalfTheMemory) {
     ASSERT_OK(db.Put(key, std::string(900, 'v'), &large));
   }
   ASSERT_EQ(db.SealedMemtables(&large), 0u) << "none is full";
-  test.controller.budget().NoteFamilyGrowth();
+  test.controller.budget().NoteGrowth();
   ASSERT_OK(db.Put("next", "1"));
   EXPECT_EQ(db.SealedMemtables(&large), 1u);
   EXPECT_EQ(db.SealedMemtables(&small) + db.SealedMemtables(), 0u);

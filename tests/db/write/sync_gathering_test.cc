@@ -6,6 +6,7 @@
 #include "gtest/gtest.h"
 #include "util/os/manual_clock.h"
 #include "util/threads/mutex.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::sync_gathering_test {
 namespace {
@@ -18,6 +19,8 @@ uint64_t Waits(uint32_t writers, absl::Duration pause, uint32_t joins) {
   SyncGathering gathering(clock);
   Mutex mu;
   MutexLock lock(mu);
+  uint64_t waits = 0;
+  SyncPoints::Set("SyncGathering:Wait", [&waits] { ++waits; });
   for (int i = 0; i < 200; ++i) {
     gathering.Await(mu);
     clock.Advance(absl::Microseconds(20));
@@ -25,7 +28,8 @@ uint64_t Waits(uint32_t writers, absl::Duration pause, uint32_t joins) {
     clock.Advance(pause);
     for (uint32_t n = 0; n < joins; ++n) gathering.NoteJoin();
   }
-  return gathering.waits();
+  SyncPoints::ClearAll();
+  return waits;
 }
 
 TEST(SyncGathering, NoLeaderWaitsIfAllWritersAreBack) {

@@ -33,7 +33,7 @@ class WriteFamiliesTest : public WritePathTest {
                             .memtable = NewMemtable(path_->log_number()),
                             .write_buffer_size = 64 * kKiB};
     };
-    on_family_growth_ = [this] { ++growths_; };
+    on_growth_ = [this] { ++growths_; };
     Start();
   }
 

@@ -45,7 +45,7 @@ class WriteLogsTest : public WritePathTest {
   static std::string Name(uint64_t log) { return WalFileName(kDirectory, log); }
 
   const WriteBatch batch_ = Puts({"a"});
-  WriteLogs logs_{{.executor = executor_, .metrics = metrics_}, NewLog(1, 0)};
+  WriteLogs logs_{executor_, /*lock=*/nullptr, metrics_, NewLog(1, 0)};
   SequenceNumber next_ = 1;
   size_t begin_ = 0;
 };
@@ -72,8 +72,7 @@ TEST_F(WriteLogsTest, CountsTheBytesOfTheLogsThatAreNotReleased) {
   ASSERT_OK(logs_.WriteMarker(next_, batch_.data()));
   EXPECT_EQ(logs_.bytes(), BytesOf(3));
   EXPECT_EQ(
-      WriteLogs({.executor = executor_, .metrics = metrics_}, NewLog(4, 0))
-          .bytes(),
+      WriteLogs(executor_, /*lock=*/nullptr, metrics_, NewLog(4, 0)).bytes(),
       kLogHeaderBytes);
 }
 

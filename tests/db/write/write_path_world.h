@@ -127,10 +127,7 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
     last_wait_limit_ = wait_limit;
     return make_room_ ? make_room_() : absl::OkStatus();
   }
-  bool OnGrowth(size_t bytes) override {
-    return on_growth_ && on_growth_(bytes);
-  }
-  void OnFamilyGrowth() override { on_family_growth_(); }
+  void OnGrowth() override { on_growth_(); }
   FamilyMemtable BeginMemtable(uint32_t family) override {
     return begin_memtable_(family);
   }
@@ -290,11 +287,10 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
   bool asked_to_seal_ = false;
   WaitLimit last_wait_limit_;
   uint64_t max_wal_bytes_ = 0;
-  std::function<bool(size_t)> on_growth_;
+  std::function<void()> on_growth_ = [] {};
   Features features_ = 0;  // Those that the manifest names, from Start on.
   std::function<absl::Status(Features)> name_features_;
   std::function<FamilyMemtable(uint32_t)> begin_memtable_;
-  std::function<void()> on_family_growth_;
   MetricsRecorder metrics_{StatisticsLevel::kOff, clock_};
   std::unique_ptr<WritePath> path_;
 };

@@ -89,7 +89,7 @@ class WriteWaitTest : public WritePathTest {
     Gate stalled;
     path_->NeedRoom();
     make_room_ = [this, cause, &stalled] {
-      path_->NoteStall(cause);
+      path_->queue().NoteStall(cause);
       stalled.Open();
       room_.Wait();
       return absl::OkStatus();
@@ -203,7 +203,7 @@ TEST_F(WriteWaitTest, WhoWillNotWaitLeavesAStalledQueue) {
     return WritingWith(Puts({key}), wait_limit);
   };
   BeginStall(StallCause::kPendingCompaction);
-  EXPECT_TRUE(path_->stopped());
+  EXPECT_TRUE(path_->queue().stopped());
   auto a = Queue1(behind("a", {}));
   auto c = Queue1(behind("c", {}));
   // It comes to a queue that is stalled: from the end.
@@ -219,7 +219,7 @@ TEST_F(WriteWaitTest, WhoWillNotWaitLeavesAStalledQueue) {
   EXPECT_OK(a->Join());
   EXPECT_OK(c->Join());
   EXPECT_OK(d->Join());
-  EXPECT_FALSE(path_->stopped());
+  EXPECT_FALSE(path_->queue().stopped());
   EXPECT_THAT(
       Replayed({kFirstLog}),
       ElementsAre(Pair(1, "leader"), Pair(2, "a"), Pair(3, "c"), Pair(4, "d")));
@@ -253,7 +253,7 @@ TEST_F(WriteWaitTest, WhoWaitsWhenTheStallBeginsLeavesFromTheMiddle) {
   Gate stalled;
   path_->NeedRoom();
   make_room_ = [&] {
-    path_->NoteStall(StallCause::kMemtables);
+    path_->queue().NoteStall(StallCause::kMemtables);
     stalled.Open();
     room_.Wait();
     return absl::OkStatus();
@@ -320,7 +320,7 @@ TEST_F(WriteWaitTest, WhoWasTakenAlongSeesTheGroupsEnd) {
     if (!std::exchange(once, false)) return;
     clock_.Advance(absl::Hours(2));
     const int waits = executor_.waits();
-    path_->NoteStall(StallCause::kMemtables);  // Wakes them all.
+    path_->queue().NoteStall(StallCause::kMemtables);  // Wakes them all.
     // Those with a deadline wait on, now without one.
     for (int i = 0; i < 1'000'000 && executor_.waits() < waits + 2; ++i) {
       std::this_thread::yield();
@@ -348,7 +348,7 @@ TEST_F(WriteWaitTest, ManyImpatientWritersLoseNothing) {
     if (last_wait_limit_.no_slowdown) {
       return StalledError(StallCause::kMemtables);
     }
-    path_->NoteStall(StallCause::kMemtables);
+    path_->queue().NoteStall(StallCause::kMemtables);
     for (uint64_t n = room_random.Uniform(50); n > 0; --n) {
       std::this_thread::yield();
     }
@@ -656,10 +656,7 @@ TEST_F(WriteWaitTest, ALargeValueIsWrittenFromWhereItLies) {
 
 TEST_F(WriteWaitTest, WhatAMemtableHoldsIsToldAtEveryEighth) {
   std::vector<size_t> told;
-  on_growth_ = [&](size_t bytes) {
-    told.push_back(bytes);
-    return false;
-  };
+  on_growth_ = [&] { told.push_back(path_->memtable()->memory_bytes()); };
   Start(0, 4096 * kKiB);
   for (int i = 0; i < 2000; ++i) {
     ASSERT_OK(Write(PutOf(std::to_string(i), kKiB)));
@@ -676,16 +673,17 @@ TEST_F(WriteWaitTest, WhatAMemtableHoldsIsToldAtEveryEighth) {
   EXPECT_EQ(made_room_, 0);
 }
 
-TEST_F(WriteWaitTest, AMemtableIsSealedWhenItIsToldThat) {
+TEST_F(WriteWaitTest, TheLeaderThatReportsGrowthMakesRoomIfItIsToldTo) {
   bool seal = false;
-  on_growth_ = [&](size_t) { return seal; };
+  on_growth_ = [&] {
+    if (seal) path_->NeedRoom();
+  };
   Start(0, 4096 * kKiB);
   ASSERT_OK(Write(PutOf("a", 100 * kKiB)));
   EXPECT_EQ(made_room_, 0);
   seal = true;
   ASSERT_OK(Write(Puts({"b"})));
   EXPECT_EQ(made_room_, 1);
-  EXPECT_TRUE(asked_to_seal_);
 }
 
 TEST_F(WriteWaitTest, ATaskSealsAnIdleMemtableOrHasTheNextWriterDoIt) {
