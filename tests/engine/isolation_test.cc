@@ -3,7 +3,8 @@
 // For each actor, the test holds each kind of file operation that the actor
 // causes, one at a time. Meanwhile it runs every kind of call: on the same
 // column family, on another one, and on another database of the process.
-// MayWait is the table "What waits for what" of docs/tuning.md.
+// MayWait is the table "What waits for what" of docs/tuning.md. Memory and
+// obsolete files must still be freed, too.
 #include <array>
 #include <chrono>
 #include <cstddef>
@@ -23,6 +24,7 @@
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/resource_manager.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/transaction.h"
@@ -183,9 +185,23 @@ class HoldingDisk final : public ForwardingFileSystem {
   bool is_released_ ABSL_GUARDED_BY(mu_) = false;
 };
 
+// Churn writes and reads so many bytes.
+constexpr size_t kChurnBytes = size_t{1} << 20;
+
+// Returns a memory budget whose block cache holds only half of those bytes.
+std::shared_ptr<ResourceManager> SmallCache() {
+  std::shared_ptr<ResourceManager> resources =
+      *ResourceManager::Create(16 * kChurnBytes);
+  EXPECT_OK(resources->SetBlockCacheCapacity(kChurnBytes / 2));
+  EXPECT_OK(resources->SetMemtableLimit(16 * kChurnBytes));
+  return resources;
+}
+
 // A database with two column families. Each has a table and a memtable.
 struct Database {
-  Database() {
+  explicit Database(std::shared_ptr<ResourceManager> resources) {
+    options.resources = std::move(resources);
+    options.write_buffer_size = 2 * kChurnBytes;
     options.create_if_missing = true;
     options.file_system = disk;
     options.info_log = std::make_shared<NullLogger>();
@@ -251,6 +267,41 @@ absl::Status Transact(Database& in, const ColumnFamily& family,
   LISSOM_RETURN_IF_ERROR(transaction->Get({}, family, "old120", &value));
   LISSOM_RETURN_IF_ERROR(transaction->Put(family, "key" + tag, value));
   return transaction->Commit();
+}
+
+// Fills a memtable and flushes it, which must free its memory. Then it reads
+// more blocks than the cache holds, each of which must get into the cache.
+absl::Status Churn(Database& in, const ColumnFamily& family,
+                   const std::string& /*tag*/) {
+  constexpr size_t kKeys = 256;
+  const auto deadline = std::chrono::steady_clock::now() + kPatience / 2;
+  const auto is_late = [&] {
+    return std::chrono::steady_clock::now() > deadline;
+  };
+  const ResourceManager& resources = *in.options.resources;
+  std::string value(kChurnBytes / kKeys, 'v');
+  for (size_t i = 0; i < kKeys; ++i)
+    LISSOM_RETURN_IF_ERROR(
+        in.db->Put({}, family, absl::StrCat("churn", i), value));
+  EXPECT_GT(resources.memtable_bytes(), kChurnBytes * 3 / 4);
+  LISSOM_RETURN_IF_ERROR(in.db->Flush({}, family));
+  while (resources.memtable_bytes() > kChurnBytes / 2) {
+    if (is_late())
+      return absl::InternalError("a flushed memtable stays in memory");
+    PollAgain();
+  }
+  for (size_t i = 0; i < kKeys; ++i) {
+    const std::string key = absl::StrCat("churn", i);
+    // A full cache may admit a block only at its second miss.
+    while (!in.db->Get({.read_tier = ReadTier::kCacheOnly}, family, key, &value)
+                .ok()) {
+      if (is_late())
+        return absl::InternalError("the cache takes no new blocks");
+      LISSOM_RETURN_IF_ERROR(in.db->Get({}, family, key, &value));
+    }
+  }
+  EXPECT_GT(in.db->GetMetrics().block_cache_evictions, 0u);
+  return absl::OkStatus();
 }
 
 const std::vector<Call>& Calls() {
@@ -386,8 +437,10 @@ class Isolation : public testing::TestWithParam<size_t> {
 };
 
 void Isolation::RunCallsDuring(const std::string& operation) {
-  Database same;
-  Database other;
+  Database same(SmallCache());
+  Database other(same.options.resources);
+  std::vector<Call> calls = Calls();
+  calls.push_back({"Churn", Needs::kFlushes, Churn});
   same.disk->Hold(operation);
   running_.push_back(std::async(std::launch::async, [&] { return Act(same); }));
   // Some operations depend on a race, and do not occur in each run.
@@ -399,14 +452,14 @@ void Isolation::RunCallsDuring(const std::string& operation) {
     EXPECT_TRUE(is_isolated) << call.name << " on " << where << " waits for '"
                              << operation << "' of " << actor().name;
   };
-  for (const Call& call : Calls())
+  for (const Call& call : calls)
     expect_finishes(call, other, 0, "another database");
   if (is_isolated) {
     EXPECT_OK(other.db->WaitForIdle());
     EXPECT_EQ(other.CountTables(), other.db->GetLiveTables()->size())
         << "obsolete tables of another database stay during " << operation;
   }
-  for (const Call& call : Calls()) {
+  for (const Call& call : calls) {
     if (MayWait(actor(), operation, call.needs)) continue;
     expect_finishes(call, same, 1, "another column family");
     expect_finishes(call, same, 0, "the same column family");
@@ -429,7 +482,7 @@ void Isolation::RunCallsDuring(const std::string& operation) {
 }
 
 TEST_P(Isolation, DelaysOnlyTheCallsThatNeedIt) {
-  Database trial;
+  Database trial(SmallCache());
   trial.disk->Hold("nothing");
   ASSERT_OK(Act(trial));
   const std::set<std::string> operations = trial.disk->names();
