@@ -126,6 +126,9 @@ std::vector<Flag> DatabaseFlags(Flags& f) {
       {"max_total_wal_size", &f.max_total_wal_size, 0, kMaxBytes,
        "WAL size that triggers a flush; 0: no limit"},
       {"map_wal", &f.map_wal, 0, 1, "write the WAL through a memory mapping"},
+      {"use_direct_io_for_flush_and_compaction",
+       &f.use_direct_io_for_flush_and_compaction, 0, 1,
+       "write tables without the kernel's page cache"},
       {"mmap_read", &f.mmap_read, 0, 1, "read tables through memory mappings"},
       {"enable_blob_files", &f.enable_blob_files, 0, 1,
        "store values apart from their keys"},
@@ -163,8 +166,6 @@ std::vector<Flag> OutputFlags(Flags& f) {
 }
 
 std::vector<FixedFlag> FixedFlags() {
-  constexpr std::string_view kNoDirect =
-      "files are read and written through the kernel's cache";
   return {
       // Earlier versions only accepted false, which was true of them.
       {"allow_concurrent_memtable_write", FixedFlag::kAnyValue,
@@ -197,8 +198,8 @@ std::vector<FixedFlag> FixedFlags() {
       {"stats_interval", "0",
        "progress is reported by --stats_interval_seconds"},
       {"unordered_write", "false", "writes become visible in their order"},
-      {"use_direct_io_for_flush_and_compaction", "false", kNoDirect},
-      {"use_direct_reads", "false", kNoDirect},
+      {"use_direct_reads", "false",
+       "files are read through the kernel's cache"},
       {"use_tailing_iterator", "false", "there is no such iterator"},
       {"wal_bytes_per_sync", "0", "the WAL is synced only by writes with sync"},
       {"wal_dir", "", "WAL files are in the database's directory"},
@@ -351,6 +352,8 @@ absl::StatusOr<LissomSettings> DatabaseOf(const Flags& f) {
       f.hard_pending_compaction_bytes_limit;
   options.max_total_wal_size = f.max_total_wal_size;
   options.map_wal = f.map_wal;
+  options.use_direct_io_for_flush_and_compaction =
+      f.use_direct_io_for_flush_and_compaction;
   options.map_tables = f.mmap_read;
   if (f.enable_blob_files) {
     options.min_blob_size = std::max<uint64_t>(f.min_blob_size, 16);

@@ -58,6 +58,7 @@ struct Flags {
   bool enable_blob_files = false;
   uint64_t min_blob_size = 0;
   bool map_wal = Options().map_wal;
+  bool use_direct_io_for_flush_and_compaction = false;
   bool mmap_read = Options().map_tables;
   bool disable_wal = false;
   bool verify_checksum = true;

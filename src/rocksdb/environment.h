@@ -14,6 +14,7 @@ inline constexpr const char* kRemovalVariable =
     "LISSOM_ROCKSDB_ALLOW_REMOVED_DIRECTORY";
 inline constexpr const char* kIdleVariable = "LISSOM_ROCKSDB_COMPACT_WHEN_IDLE";
 inline constexpr const char* kPackVariable = "LISSOM_ROCKSDB_PACK_VALUES";
+inline constexpr const char* kMapWalVariable = "LISSOM_ROCKSDB_MAP_WAL";
 
 // Returns an empty text if the variable is not set.
 inline std::string ValueOfVariable(const char* name) {

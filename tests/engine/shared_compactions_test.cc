@@ -143,6 +143,18 @@ TEST(BufferBytes, DoNotGrowWithLevel0InASmallBudget) {
   EXPECT_EQ(bytes_for(30, size_t{1} << 30), 34u);
 }
 
+TEST(BufferBytes, IncludeABufferForEachFileWithDirectIo) {
+  CompactionPlan plan;
+  plan.inputs = testing::ParseShape("L0: 2[a-z]:9M 1[a-z]:9M")->level(0);
+  ColumnFamilyOptions options;
+  for (const size_t files : {1, 2}) {
+    EXPECT_EQ(BufferBytes(plan, options, /*direct_io=*/true),
+              BufferBytes(plan, options) +
+                  files * WritableFile::kDirectIoBufferBytes);
+    options.min_blob_size = 1024;
+  }
+}
+
 TEST(BufferBytes, IncludeTheEncodersForPackedValues) {
   const auto bytes_for = [](bool has_dictionaries) {
     TableMetadata table = testing::ParseTable("1[a-z]:9M");

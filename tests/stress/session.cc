@@ -91,6 +91,7 @@ std::string OptionsText(const Options& drawn) {
       ", jobs ", o.max_background_jobs, ", parts ", o.max_subcompactions,
       ", blobs from ", o.min_blob_size, o.map_wal ? ", mapped log" : "",
       o.map_tables ? ", mapped tables" : "",
+      o.use_direct_io_for_flush_and_compaction ? ", direct I/O" : "",
       o.rate_limiter != nullptr ? ", rate limiter" : "", ", zstd");
   for (const Compression& c : o.compression) {
     const std::string level = c.packs_values() ? "auto"
@@ -153,6 +154,7 @@ Options Session::DrawOptions(uint64_t round) const {
   if (random.OneIn(2)) options.min_blob_size = size_t{32} << random.Uniform(8);
   options.map_wal = random.OneIn(2);
   options.map_tables = random.OneIn(2);
+  options.use_direct_io_for_flush_and_compaction = random.OneIn(2);
   if (flags_.memory_budget != 0) {
     options.resources = resources_;
   } else {

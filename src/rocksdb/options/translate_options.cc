@@ -22,10 +22,10 @@ constexpr size_t kGiB = 1024 * kMiB;
 constexpr OptionsSettings kDefaults;
 constexpr int kLevels = 7;
 
-// For the options that RocksDB does not have. They are on by default.
-bool IsVariableOn(const char* name) {
+// For the options that RocksDB does not have.
+bool IsVariableOn(const char* name, bool by_default) {
   const std::string text = ValueOfVariable(name);
-  bool is_on = true;
+  bool is_on = by_default;
   if (!text.empty() && !absl::SimpleAtob(text, &is_on)) {
     Reject(absl::StrCat(name, " cannot be '", text, "': give 0 or 1"));
   }
@@ -77,7 +77,7 @@ std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given,
   // The default means the same, but is no setting that a dump would carry.
   if (levels == std::vector{Compression::Auto()})
     levels = ColumnFamilyOptions().compression;
-  if (IsVariableOn(kPackVariable)) return levels;
+  if (IsVariableOn(kPackVariable, /*by_default=*/true)) return levels;
   return LimitedTo(TableGeneration::kFrames, std::move(levels));
 }
 
@@ -293,11 +293,14 @@ Options TranslateDatabase(const rocksdb_options_t& given,
   options.create_if_missing = given.create_if_missing != 0;
   options.error_if_exists = given.error_if_exists != 0;
   options.begin_at_sequence_zero = true;
-  options.compact_when_idle = IsVariableOn(kIdleVariable);
+  options.compact_when_idle = IsVariableOn(kIdleVariable, /*by_default=*/true);
+  options.map_wal = IsVariableOn(kMapWalVariable, /*by_default=*/false);
   options.wal_recovery_mode = RecoveryMode(given.wal_recovery_mode);
   options.keep_wal_bytes = KeptLogBytes(given);
   options.allow_fallocate = given.allow_fallocate != 0;
   options.wal_bytes_per_sync = given.wal_bytes_per_sync;
+  options.use_direct_io_for_flush_and_compaction =
+      given.use_direct_io_for_flush_and_compaction != 0;
   options.map_tables = given.allow_mmap_reads != 0;
   if (given.max_total_wal_size != 0) {
     options.max_total_wal_size =

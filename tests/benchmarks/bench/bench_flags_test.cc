@@ -247,6 +247,11 @@ TEST(BenchFlags, BlobFilesAndTheMappedLogAreTurnedOn) {
   EXPECT_TRUE(DatabaseOf(Parsed({"--map_wal"}))->options.map_wal);
 }
 
+TEST(BenchFlags, DirectIoIsTurnedOn) {
+  EXPECT_TRUE(DatabaseOf(Parsed({"--use_direct_io_for_flush_and_compaction"}))
+                  ->options.use_direct_io_for_flush_and_compaction);
+}
+
 TEST(BenchFlags, MmapReadMapsTheTables) {
   EXPECT_FALSE(DatabaseOf(Parsed({}))->options.map_tables);
   EXPECT_FALSE(DatabaseOf(Parsed({"--nommap_read"}))->options.map_tables);

@@ -389,6 +389,32 @@ TEST_F(CFiles, AVariableTurnsIdleCompactionsOff) {
   EXPECT_THAT(Open(), HasSubstr(kName));
 }
 
+TEST_F(CFiles, AVariableMapsTheWal) {
+  constexpr const char* kName = "LISSOM_ROCKSDB_MAP_WAL";
+  for (const char* value : {"", "1", "0"}) {
+    const Variable variable(kName, value);
+    ASSERT_EQ(Open(), "");
+    EXPECT_EQ(db_->db->GetOptions()->map_wal, *value == '1');
+  }
+  const Variable variable(kName, "later");
+  EXPECT_THAT(Open(), HasSubstr(kName));
+}
+
+TEST_F(CFiles, DirectIoIsSelectedByItsSetterAndByAnOptionsString) {
+  const auto is_direct = [this] {
+    EXPECT_EQ(Open(), "");
+    return db_->db->GetOptions()->use_direct_io_for_flush_and_compaction;
+  };
+  EXPECT_FALSE(is_direct());
+  rocksdb_options_set_use_direct_io_for_flush_and_compaction(options_, 1);
+  EXPECT_TRUE(is_direct());
+  rocksdb_options_set_use_direct_io_for_flush_and_compaction(options_, 0);
+  ASSERT_EQ(ErrorOf(rocksdb_get_options_from_string, options_,
+                    "use_direct_io_for_flush_and_compaction=true", options_),
+            "");
+  EXPECT_TRUE(is_direct());
+}
+
 TEST_F(CFiles, AVariableTurnsPackedValuesOff) {
   constexpr const char* kName = "LISSOM_ROCKSDB_PACK_VALUES";
   for (const char* value : {"", "1", "0"}) {
