@@ -146,6 +146,11 @@ class Engine {
   virtual absl::Status Flush() = 0;
   // Until no flush or compaction is pending or running.
   virtual absl::Status Settle() = 0;
+  // The number of flushes and compactions that are running now. It is cheap
+  // enough to be polled.
+  virtual absl::StatusOr<uint64_t> RunningJobs() {
+    return absl::UnimplementedError("jobs are not counted on this engine");
+  }
   virtual absl::Status CompactAll() = 0;
   // "stats" and "levelstats", in the engine's own words; others without the
   // prefix that the engine gives them. kInvalidArgument: there is none.

@@ -309,6 +309,14 @@ class LissomEngine final : public Engine {
 
   absl::Status Flush() override { return db_->Flush(); }
   absl::Status Settle() override { return db_->WaitForIdle(); }
+  absl::StatusOr<uint64_t> RunningJobs() override {
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t flushes,
+                            db_->GetIntProperty("lissom.num-running-flushes"));
+    LISSOM_ASSIGN_OR_RETURN(
+        const uint64_t compactions,
+        db_->GetIntProperty("lissom.num-running-compactions"));
+    return flushes + compactions;
+  }
   absl::Status CompactAll() override {
     for (const ColumnFamily& family : families_) {
       LISSOM_RETURN_IF_ERROR(db_->CompactRange({}, family, {}, {}));

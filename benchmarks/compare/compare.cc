@@ -52,6 +52,11 @@ absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
   if (!plan.shapes.empty()) {
     LISSOM_RETURN_IF_ERROR(CompareShapes(bench, voice, result));
   }
+  for (const std::string& part : plan.server_parts) {
+    LISSOM_RETURN_IF_ERROR(
+        part == "writers" ? CompareWriters(bench, voice, result)
+                          : CompareServerShape(part, bench, voice, result));
+  }
   if (!plan.size_factors.empty()) {
     LISSOM_RETURN_IF_ERROR(CompareSizes(bench, voice, result));
   }

@@ -90,12 +90,13 @@ constexpr uint64_t kMegabyte = 1'000'000;
 // The last seven are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write",    "read",   "latency",  "local_latency", "transactions",
-      "uncached", "real",   "shapes",   "sustained",     "ycsb",
-      "large",    "beyond", "features", "sizes",         "tails"};
+      "write",    "read",      "latency", "local_latency", "transactions",
+      "uncached", "real",      "shapes",  "deep",          "cold",
+      "writers",  "sustained", "ycsb",    "large",         "beyond",
+      "features", "sizes",     "tails"};
   return names;
 }
-constexpr size_t kPartsOfAll = 8;
+constexpr size_t kPartsOfAll = 11;
 
 std::vector<Flag> TableOf(CompareFlags& flags) {
   const auto mode = [&flags](Mode mode) {
@@ -143,10 +144,10 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       List("shapes",
            "application workloads to run in the part shapes; default: all",
            ShapeNames(), &flags.shapes),
-      Factor(
-          "shape_scale",
-          "multiplies the counts of shapes, sizes and tails; the standard is 1",
-          0.001, 100, &flags.shape_scale),
+      Factor("shape_scale",
+             "multiplies the counts of shapes, deep, cold, writers, sizes and "
+             "tails; the standard is 1",
+             0.001, 100, &flags.shape_scale),
       Text("contents", "a file",
            "Debian's Contents index, unpacked, for the shape paths",
            &flags.contents),
@@ -355,6 +356,8 @@ Plan PlanOf(const CompareFlags& flags) {
     if (!has("uncached")) plan.uncached_keys = 0;
     if (!has("real")) plan.real_bytes = 0;
     if (!has("shapes")) plan.shapes.clear();
+    plan.server_parts = ServerParts();
+    std::erase_if(plan.server_parts, std::not_fn(has));
     if (!has("sizes")) plan.size_factors.clear();
     if (!has("tails")) plan.tails_rate = 0;
     if (!has("sustained")) plan.sustained_seconds = 0;

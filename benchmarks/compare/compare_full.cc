@@ -84,7 +84,8 @@ class YcsbRun {
     request.value_size = 1000;
     request.threads = threads;
     request.seed = 11 + round_;
-    LISSOM_ASSIGN_OR_RETURN(Measured measured, bench_.Measure(child_, request));
+    LISSOM_ASSIGN_OR_RETURN(Measured measured,
+                            bench_.MeasureUntilIdle(child_, request));
     LISSOM_RETURN_IF_ERROR(bench_.Settle(child_).status());
     return measured;
   }
@@ -243,7 +244,7 @@ class BeyondMemory {
       request.seconds = 10;
       request.seed = 31 + round;
       LISSOM_ASSIGN_OR_RETURN(const Measured measured,
-                              bench_.Measure(child, request));
+                              bench_.MeasureUntilIdle(child, request));
       CellNamed(result_, workload + "_beyond",
                 batch == 1 ? "Random reads, data 4 times the memory"
                            : "Batches of 32, data 4 times the memory",

@@ -61,7 +61,11 @@ class ReadRun {
     }
     const std::vector<ReadCell> cells = PlannedCells(plan_, ReadCells());
     voice_.Part("Reading", cells.size() * plan_.rounds);
+    bool is_warmed_up = false;
     for (const ReadCell& cell : cells) {
+      if (cell.after_warm_up && !std::exchange(is_warmed_up, true)) {
+        LISSOM_RETURN_IF_ERROR(WarmUp());
+      }
       for (uint64_t round = 0; round < plan_.rounds; ++round) {
         voice_.Step(absl::StrCat(ToAbsl(cell.title), ", round ", round + 1,
                                  " of ", plan_.rounds));
@@ -128,6 +132,30 @@ class ReadRun {
         child.Call(child.engine() == "lmdb" ? fill : load).status());
     LISSOM_RETURN_IF_ERROR(bench_.Settle(child).status());
     return ReopenAndWarm(bench_, child, NameOf(child.engine()), load);
+  }
+
+  // An engine may reorganise its files for the reads that it sees. Every engine
+  // gets the same time for that, and then has the new files in its cache.
+  absl::Status WarmUp() {
+    Request loaded;
+    loaded.keys = plan_.read_keys;
+    for (const std::unique_ptr<Child>& child : children_) {
+      if (child->engine() == "null") continue;
+      for (const char* workload : {"seekrandom", "readseq"}) {
+        const ReadCell cell = {.id = "warm_up",
+                               .title = "",
+                               .workload = workload,
+                               .slice_factor = plan_.warm_up_slices};
+        // No round has the keys of this number.
+        LISSOM_RETURN_IF_ERROR(
+            ReadSlice(bench_, *child, cell, loaded.keys, plan_.rounds)
+                .status());
+      }
+      LISSOM_RETURN_IF_ERROR(bench_.Settle(*child).status());
+      LISSOM_RETURN_IF_ERROR(
+          ReopenAndWarm(bench_, *child, NameOf(child->engine()), loaded));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status Round(const ReadCell& cell, uint64_t round) {
@@ -335,7 +363,7 @@ absl::Status ReopenAndWarm(Bench& bench, Child& child, const std::string& name,
   scan.workload = "readrandom";
   scan.seconds = bench.plan().slice_seconds;
   scan.operations = bench.plan().slice_operations;
-  return child.Call(scan).status();
+  return bench.MeasureUntilIdle(child, scan).status();
 }
 
 absl::StatusOr<Measured> ReadSlice(Bench& bench, Child& child,
@@ -353,7 +381,11 @@ absl::StatusOr<Measured> ReadSlice(Bench& bench, Child& child,
   request.seek_nexts = cell.seek_nexts;
   request.write_rate_limit = cell.write_rate_limit;
   request.seed = 7 + 1000 * round;  // The same keys for every engine.
-  LISSOM_ASSIGN_OR_RETURN(Measured measured, bench.Measure(child, request));
+  // The compactions that a concurrent writer leaves are no cost of the reads.
+  LISSOM_ASSIGN_OR_RETURN(Measured measured,
+                          cell.write_rate_limit > 0
+                              ? bench.Measure(child, request)
+                              : bench.MeasureUntilIdle(child, request));
   LISSOM_RETURN_IF_ERROR(CheckFound(cell, child.engine(), measured.reply));
   return measured;
 }

@@ -1,5 +1,5 @@
-// The parts `shapes`, `sizes` and `tails`: each run has its own process and an
-// empty directory.
+// The parts `shapes`, `deep`, `cold`, `sizes` and `tails`: each run has its own
+// process and an empty directory.
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "benchmarks/compare/compare.h"
 #include "benchmarks/compare/directory_size.h"
+#include "benchmarks/compare/page_cache.h"
 #include "benchmarks/compare/real_sources.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/shapes.h"
@@ -26,7 +27,6 @@
 namespace lissom::bench {
 namespace {
 
-constexpr uint64_t kShapeCacheSize = uint64_t{128} << 20;
 constexpr uint64_t kMaxRecords = 4'000'000;  // Of a source, at scale 1.
 // A larger size takes more than five minutes, so it has only one round.
 constexpr uint64_t kMaxRepeatedBytes = 5'000'000'000;
@@ -41,6 +41,8 @@ struct ShapeTask {
   std::string title;
   std::string group;
   std::vector<ShapeBytes>& bytes;
+  bool by_wall_time = false;    // Otherwise its speeds are by CPU time.
+  bool amplifications = false;  // Of each phase that puts.
 };
 
 // Measures one task, in all rounds and on all engines.
@@ -55,7 +57,7 @@ class ShapeRun {
     request_.what = "phase";
     request_.shape = task.shape.name;
     request_.scale = task.scale;
-    request_.cache_size = kShapeCacheSize;
+    request_.cache_size = task.shape.cache_size;
   }
   ~ShapeRun() { bench_.Remove(kRecords); }
   ShapeRun(const ShapeRun&) = delete;
@@ -104,8 +106,12 @@ class ShapeRun {
       bytes.peak_files = std::max(bytes.peak_files, reply.disk_bytes);
     };
     for (const Shape::Phase& phase : task_.shape.phases) {
+      if (phase.is_cold) {
+        LISSOM_RETURN_IF_ERROR(DropFromPageCache(bench_.PathOf(kDatabase)));
+      }
       LISSOM_ASSIGN_OR_RETURN(last, OnePhase(child, phase.name, round));
       count(last);
+      if (phase.is_cold && last.device_read_bytes == 0) NoteNotCold();
     }
     for (const char* what : {"settle", "close"}) {
       LISSOM_ASSIGN_OR_RETURN(last, child.Call(what));
@@ -119,6 +125,29 @@ class ShapeRun {
         last.peak_memory - std::min(last.memory_before_open, last.peak_memory);
     task_.bytes.push_back(std::move(bytes));
     return absl::OkStatus();
+  }
+
+  void NoteNotCold() {
+    const std::string note = absl::StrCat(
+        "A phase of ", task_.title,
+        " read nothing from a disk: its data fit into the block cache, or the "
+        "file system keeps them in memory.");
+    if (std::ranges::count(result_.notes, note) == 0) {
+      result_.notes.push_back(note);
+    }
+  }
+
+  // The first phase that puts has loaded all keys.
+  void AddAmplification(const Cell& cell, const Reply& reply) {
+    if (live_bytes_ == 0) live_bytes_ = reply.put_bytes;
+    result_.amplifications.push_back(
+        {.engine = cell.samples.back().engine,
+         .cell = cell.id,
+         .round = cell.samples.back().round,
+         .put_bytes = static_cast<double>(reply.put_bytes),
+         .written_bytes = static_cast<double>(reply.written_bytes),
+         .live_bytes = static_cast<double>(live_bytes_),
+         .disk_bytes = static_cast<double>(reply.disk_bytes)});
   }
 
   absl::StatusOr<Reply> OnePhase(Child& child, const std::string& phase,
@@ -135,11 +164,17 @@ class ShapeRun {
           " than ", plan_.shape_engines.front(), " in round 1"));
     }
     Sample sample = SampleOf(child.engine(), round, measured);
-    sample.value = static_cast<double>(sample.operations) /
-                   std::max(sample.cpu_seconds, 1e-6);
-    CellNamed(result_, absl::StrCat(task_.id, "_", phase),
-              title + kByProcessorTime, task_.group)
-        .samples.push_back(std::move(sample));
+    if (!task_.by_wall_time) {
+      sample.value = static_cast<double>(sample.operations) /
+                     std::max(sample.cpu_seconds, 1e-6);
+    }
+    Cell& cell = CellNamed(
+        result_, absl::StrCat(task_.id, "_", phase),
+        task_.by_wall_time ? title : title + kByProcessorTime, task_.group);
+    cell.samples.push_back(std::move(sample));
+    if (task_.amplifications && measured.reply.put_bytes > 0) {
+      AddAmplification(cell, measured.reply);
+    }
     return measured.reply;
   }
 
@@ -150,6 +185,7 @@ class ShapeRun {
   const ShapeTask& task_;
   Request request_;  // It also has the settings of the engines.
   std::map<std::string, uint64_t> digests_;  // Of each phase in its first run.
+  uint64_t live_bytes_ = 0;
 };
 
 // Requires: `source` is not kNone.
@@ -198,11 +234,11 @@ absl::Status CheckFreeDisk(const std::string& directory, uint64_t data_bytes) {
                    BytesText(available, ByteUnits::kPowersOfTen)));
 }
 
-std::string ShapeSettingsText(const Plan& plan) {
+std::string ShapeSettingsText(const Plan& plan, const Shape& shape) {
   return absl::StrCat(
       "scale ", plan.shape_scale, ", ", plan.shape_rounds,
       plan.shape_rounds == 1 ? " round, " : " rounds, ",
-      BytesText(kShapeCacheSize),
+      BytesText(shape.cache_size),
       " of cache and default options; RocksDB has LZ4 and Bloom filters. Their "
       "seconds are processor time, with background threads.");
 }
@@ -259,7 +295,7 @@ absl::Status CompareTails(Bench& bench, Voice& voice, Result* result) {
   if (records == nullptr) return absl::OkStatus();
   Request request;
   request.shape = ProfilesShape().name;
-  request.cache_size = kShapeCacheSize;
+  request.cache_size = ProfilesShape().cache_size;
   request.real_data = bench.PathOf(kRecords);
   request.keys = ScaledCount(2'000'000, plan.shape_scale);
   request.rate = static_cast<double>(plan.tails_rate);
@@ -289,7 +325,8 @@ absl::Status CompareShapes(Bench& bench, Voice& voice, Result* result) {
         "The shapes were left out: they run only on lissom and rocksdb.");
     return absl::OkStatus();
   }
-  result->notes.push_back("Shapes: " + ShapeSettingsText(plan));
+  result->notes.push_back("Shapes: " +
+                          ShapeSettingsText(plan, Shapes().front()));
   for (const std::string& name : plan.shapes) {
     LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(name));
     const std::unique_ptr<RealData> records =
@@ -308,6 +345,43 @@ absl::Status CompareShapes(Bench& bench, Voice& voice, Result* result) {
   return absl::OkStatus();
 }
 
+absl::Status CompareServerShape(const std::string& part, Bench& bench,
+                                Voice& voice, Result* result) {
+  const Plan& plan = bench.plan();
+  if (plan.shape_engines.empty()) {
+    result->notes.push_back(
+        absl::StrCat("The part ", part,
+                     " was left out: it runs only on lissom and rocksdb."));
+    return absl::OkStatus();
+  }
+  LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(part));
+  const std::unique_ptr<RealData> records =
+      RecordsOfShape(*shape, bench, voice, *result);
+  if (records == nullptr) return absl::OkStatus();
+  const uint64_t bytes = LoadedBytes(*shape, *records, plan.shape_scale);
+  const absl::Status room = CheckFreeDisk(bench.PathOf(""), bytes);
+  if (!room.ok()) {
+    NoteLeftOut(part, room, voice, *result);
+    return absl::OkStatus();
+  }
+  result->notes.push_back(absl::StrCat(
+      "The part ", part, " loads ", BytesText(bytes, ByteUnits::kPowersOfTen),
+      " with ", BytesText(shape->cache_size),
+      " of cache. Every phase ends when the engine is idle."));
+  const ShapeTask task{.shape = *shape,
+                       .scale = plan.shape_scale,
+                       .rounds = plan.shape_rounds,
+                       .records = records.get(),
+                       .id = part,
+                       .title = part,
+                       .group = part,
+                       .bytes = result->server_bytes,
+                       .by_wall_time = std::ranges::any_of(
+                           shape->phases, &Shape::Phase::is_cold),
+                       .amplifications = true};
+  return ShapeRun(bench, voice, *result, task).Go();
+}
+
 absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result) {
   const Plan& plan = bench.plan();
   if (plan.shape_engines.empty()) {
@@ -315,17 +389,17 @@ absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result) {
         "The sizes were left out: they run only on lissom and rocksdb.");
     return absl::OkStatus();
   }
-  result->notes.push_back(
-      absl::StrCat("Sizes: ", ShapeSettingsText(plan), " One above ",
-                   BytesText(kMaxRepeatedBytes, ByteUnits::kPowersOfTen),
-                   " has a single round."));
+  result->notes.push_back(absl::StrCat(
+      "Sizes: ", ShapeSettingsText(plan, ProfilesShape()), " One above ",
+      BytesText(kMaxRepeatedBytes, ByteUnits::kPowersOfTen),
+      " has a single round."));
   const Shape& shape = ProfilesShape();
   const std::unique_ptr<RealData> records =
       RecordsOfShape(shape, bench, voice, *result);
   if (records == nullptr) return absl::OkStatus();
   for (const double factor : plan.size_factors) {
     const double scale = plan.shape_scale * factor;
-    const uint64_t bytes = ProfilesBytes(*records, scale);
+    const uint64_t bytes = LoadedBytes(shape, *records, scale);
     const ShapeTask task{
         .shape = shape,
         .scale = scale,

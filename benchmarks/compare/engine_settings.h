@@ -37,6 +37,8 @@ struct ShapeSettings {
   bool versioned_keys = false;  // The order is that of CompareVersionedKeys.
   bool disable_wal = false;
   size_t write_buffer_size = 0;  // 0: the engine's default.
+  // Level 1 holds four such tables. 0: both sizes are the engine's defaults.
+  uint64_t table_size = 0;
 };
 
 struct EngineSettings {

@@ -46,6 +46,10 @@ void SetLissomShape(const ShapeSettings& shape, LissomSettings& lissom) {
   if (shape.write_buffer_size > 0) {
     lissom.options.write_buffer_size = shape.write_buffer_size;
   }
+  if (shape.table_size > 0) {
+    lissom.options.target_file_size_base = shape.table_size;
+    lissom.options.max_bytes_for_level_base = 4 * shape.table_size;
+  }
   if (shape.prefix_bytes > 0) {
     lissom.options.prefix_extractor =
         PrefixExtractor::FixedLength(shape.prefix_bytes);

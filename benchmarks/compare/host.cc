@@ -68,6 +68,7 @@ uint64_t NumberIn(const char* path, std::string_view name) {
 }
 
 uint64_t BytesOfWriteCalls() { return NumberIn("/proc/self/io", "wchar:"); }
+uint64_t DeviceReadBytes() { return NumberIn("/proc/self/io", "read_bytes:"); }
 uint64_t PeakMemory() { return NumberIn("/proc/self/status", "VmHWM:") * 1024; }
 
 // From here on the peak is what comes, and not what a closed database took.
@@ -153,6 +154,7 @@ uint64_t Host::WrittenBytes() const {
 Reply Host::Handle(const Request& request) {
   Reply reply;
   const uint64_t written = WrittenBytes();
+  const uint64_t read = DeviceReadBytes();
   const double cpu = CpuSeconds();
   const Clock::time_point start = Clock::now();
   const absl::Status status = Do(request, &reply);
@@ -160,6 +162,7 @@ Reply Host::Handle(const Request& request) {
   if (reply.seconds == 0) reply.seconds = SecondsSince(start);
   reply.cpu_seconds = CpuSeconds() - cpu;
   reply.written_bytes = std::max(WrittenBytes(), written) - written;
+  reply.device_read_bytes = DeviceReadBytes() - read;
   const DirectorySize size = SizeOfDirectory(opened_.path);
   reply.disk_bytes = size.file_bytes;
   reply.table_bytes = size.table_bytes;
@@ -200,7 +203,8 @@ absl::Status Host::Do(const Request& request, Reply* reply) {
   }
   if (request.what == "load") return Load(request, reply);
   if (request.what == "run") return Run(request, reply);
-  if (request.what == "settle") return Settle();
+  if (request.what == "settle") return Settle(/*flush=*/true);
+  if (request.what == "idle") return Settle(/*flush=*/false);
   if (request.what == "compact") return engine().CompactAll();
   if (request.what == "write_tables") return WriteTables(request);
   if (request.what == "copy_tables" || request.what == "move_tables") {
@@ -350,10 +354,9 @@ absl::Status Host::Run(const Request& request, Reply* reply) {
   return absl::OkStatus();
 }
 
-// Settled means flushed, too, in every engine alike.
-absl::Status Host::Settle() {
+absl::Status Host::Settle(bool flush) {
   for (const auto& partition : partitions_) {
-    LISSOM_RETURN_IF_ERROR(partition->Flush());
+    if (flush) LISSOM_RETURN_IF_ERROR(partition->Flush());
     LISSOM_RETURN_IF_ERROR(partition->Settle());
   }
   return absl::OkStatus();

@@ -29,7 +29,7 @@ class Host {
   absl::Status Load(const Request& request, Reply* reply);
   absl::Status WriteTables(const Request& request);
   absl::Status Run(const Request& request, Reply* reply);
-  absl::Status Settle();
+  absl::Status Settle(bool flush);
   absl::Status Close();
   uint64_t WrittenBytes() const;  // Since the last open.
   Engine& engine() { return *partitions_.front(); }

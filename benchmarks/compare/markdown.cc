@@ -292,7 +292,7 @@ std::string ShapesMarkdown(const Result& result) {
   if (text.empty()) return "";
   // These are the signs of the other tables.
   absl::StrReplaceAll({{"| x ", "| ÷ "}, {" - ", "–"}, {"*", "\\*"}}, &text);
-  return "### Bytes and means of the shapes\n\n" + text;
+  return "### Times, bytes and means of the workloads\n\n" + text;
 }
 
 }  // namespace

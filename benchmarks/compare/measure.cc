@@ -85,6 +85,18 @@ absl::StatusOr<Measured> Bench::Measure(Child& child, const Request& request) {
   return measured;
 }
 
+absl::StatusOr<Measured> Bench::MeasureUntilIdle(Child& child,
+                                                 const Request& request) {
+  LISSOM_ASSIGN_OR_RETURN(Measured run, Measure(child, request));
+  if (child.engine().starts_with("leveldb")) return run;
+  Request idle;
+  idle.what = "idle";
+  LISSOM_ASSIGN_OR_RETURN(const Measured wait, Measure(child, idle));
+  // RocksDB is polled, which takes 10 ms even if it has nothing to do.
+  if (wait.reply.written_bytes == 0) return run;
+  return Together(run, wait);
+}
+
 // The kernel counts in hundredths of a second: of a short run one tick of
 // somebody else would make a busy one.
 bool Bench::IsBusy(const Measured& measured) const {

@@ -52,6 +52,11 @@ class Bench {
   // Until all is flushed and compacted, measured.
   absl::StatusOr<Measured> Settle(Child& child);
   absl::StatusOr<Measured> Measure(Child& child, const Request& request);
+  // Like Measure, but then waits until the engine is idle, without a flush. If
+  // the engine writes meanwhile, the wait counts, so that postponing work gains
+  // nothing. LevelDB is not waited for, because it cannot tell when it is idle.
+  absl::StatusOr<Measured> MeasureUntilIdle(Child& child,
+                                            const Request& request);
   // A run and the drain behind it, judged as one.
   Measured Together(const Measured& run, const Measured& drain) const;
 

@@ -90,6 +90,7 @@ void MergeInto(const Result& later, Result& result) {
   ReplaceRows(later.memory, &Memory::phase, result.memory);
   ReplaceRows(later.shape_bytes, &ShapeBytes::shape, result.shape_bytes);
   ReplaceRows(later.size_bytes, &ShapeBytes::shape, result.size_bytes);
+  ReplaceRows(later.server_bytes, &ShapeBytes::shape, result.server_bytes);
   ReplaceRows(later.java_jobs, &JavaJob::workload, result.java_jobs);
   ReplaceRows(later.notes, std::identity(), result.notes);
 }

@@ -370,7 +370,8 @@ std::string ShapeSection(const Result& result) {
   }
   if (html.empty()) return "";
   return absl::StrCat(
-      "<h2>Bytes and means of the shapes</h2>\n<p>Less is better, except for "
+      "<h2>Times, bytes and means of the workloads</h2>\n<p>Less is better, "
+      "except for "
       "speed. Files are the whole directory, with logs and reserve, and the "
       "allocated space is what du shows. Peaks are those of the open "
       "database.</p>\n",
@@ -424,8 +425,9 @@ std::string CostSection(const Result& result) {
       CpuFigure(result, "Processor time a write", {"write"}),
       CpuFigure(result, "Processor time a read", {"read", "uncached"}),
       CpuFigure(result, "Processor time an operation, real data", {"real"}),
-      CpuFigure(result, "Processor time an operation, other workloads",
-                {"transactions", "ycsb", "large", "features", "beyond"}),
+      CpuFigure(
+          result, "Processor time an operation, other workloads",
+          {"transactions", "writers", "ycsb", "large", "features", "beyond"}),
       MemoryFigure(result)};
   std::erase(figures, "");
   if (figures.empty()) return "";

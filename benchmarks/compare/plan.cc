@@ -16,11 +16,18 @@ std::string_view ModeName(Mode mode) {
   return kNames[static_cast<size_t>(mode)];
 }
 
+const std::vector<std::string>& ServerParts() {
+  static const std::vector<std::string>& names =
+      *new std::vector<std::string>{"deep", "cold", "writers"};
+  return names;
+}
+
 Plan PlanFor(Mode mode) {
   Plan plan{.mode = mode, .engines = {"lissom", "rocksdb", "leveldb", "null"}};
   plan.shapes = ShapeNames();
   plan.extra_rows = mode == Mode::kCi || mode == Mode::kFull;
   plan.local_latency = plan.extra_rows;
+  if (mode != Mode::kQuick) plan.server_parts = ServerParts();
   switch (mode) {
     case Mode::kCi:
       plan.engines = {"lissom", "rocksdb", "leveldb", "lmdb", "null"};
@@ -33,6 +40,7 @@ Plan PlanFor(Mode mode) {
       plan.synced_writes = 20;
       plan.rounds = 1;
       plan.slice_operations = 20'000;
+      plan.warm_up_slices = 1;
       plan.latency_seconds = plan.put_latency_seconds = 0.2;
       plan.latency_rounds = 1;
       plan.cache_size = uint64_t{64} << 20;
@@ -54,6 +62,7 @@ Plan PlanFor(Mode mode) {
       plan.synced_writes = 2'000;
       plan.rounds = 2;
       plan.slice_seconds = 1;
+      plan.warm_up_slices = 1;
       plan.latency_seconds = 3;
       plan.latency_rounds = 1;
       plan.put_latency_seconds = 10;
@@ -164,6 +173,20 @@ const std::vector<ReadCell>& ReadCells() {
        .seek_nexts = 10,
        .found_percent = 100,
        .extra = true},
+      {.id = "readseq_later",
+       .title = "Forward scan, after a while",
+       .workload = "readseq",
+       .after_warm_up = true},
+      {.id = "readreverse_later",
+       .title = "Backward scan, after a while",
+       .workload = "readreverse",
+       .extra = true,
+       .after_warm_up = true},
+      {.id = "seekrandom_later",
+       .title = "Seeks, after a while",
+       .workload = "seekrandom",
+       .found_percent = 100,
+       .after_warm_up = true},
       {.id = "readwhilewriting",
        .title = "Reads beside a writer of 100 k/s",
        .workload = "readwhilewriting",

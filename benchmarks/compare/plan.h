@@ -42,6 +42,9 @@ struct Plan {
   uint64_t rounds = 0;
   double slice_seconds = 0;  // Of a read slice; 0: slice_operations each.
   uint64_t slice_operations = 0;
+  // The seeks and the scans before the cells with `after_warm_up` each take so
+  // many slices.
+  double warm_up_slices = 8;
   // These four are for the part `local_latency`.
   double latency_seconds = 0;
   uint64_t latency_rounds = 0;
@@ -58,7 +61,7 @@ struct Plan {
   bool local_latency = false;
   bool transactions = true;
   VolumePlan volume = {};
-  // The engines of the parts `latency` and `transactions`.
+  // The engines of the parts `latency`, `transactions` and `writers`.
   std::vector<std::string> paired_engines = {"lissom", "rocksdb"};
   // Also the rows that say little beside the shapes; README.md lists them.
   bool extra_rows = true;
@@ -78,6 +81,9 @@ struct Plan {
   double shape_scale = 1;
   uint64_t shape_rounds = 3;
   std::string contents_index = {};  // A file, for the shape `paths`.
+  // Which of the parts `deep`, `cold` and `writers` run. They have the scale
+  // and the rounds of the shapes.
+  std::vector<std::string> server_parts = {};
   // Those that only a full comparison has.
   double sustained_seconds = 0;
   uint64_t full_rounds = 3;  // Of ycsb, large and beyond.
@@ -95,6 +101,9 @@ struct Plan {
 };
 
 Plan PlanFor(Mode mode);
+
+// The possible values of Plan::server_parts.
+const std::vector<std::string>& ServerParts();
 
 // The engines, then the readers.
 std::vector<std::string> EnginesThatRead(const Plan& plan);
@@ -119,6 +128,9 @@ struct ReadCell {
   int found_percent = -1;
   double slice_factor = 1;  // Its slices are so many times the plan's.
   bool extra = false;       // See Plan::extra_rows.
+  // It is measured after every engine has sought and scanned for a while, and
+  // has finished the compactions that these reads have caused.
+  bool after_warm_up = false;
 };
 const std::vector<ReadCell>& ReadCells();
 const std::vector<ReadCell>& UncachedCells();

@@ -48,6 +48,8 @@ void Fields(Reply& r, Visit visit) {
   visit("peak_memory", r.peak_memory);
   visit("series", r.series);
   visit("percentiles", r.percentiles);
+  visit("put_bytes", r.put_bytes);
+  visit("device_read_bytes", r.device_read_bytes);
   visit("memory_before_open", r.memory_before_open);
   visit("digest", r.digest);
   visit("latencies", r.latencies);

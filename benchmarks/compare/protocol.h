@@ -23,7 +23,8 @@ struct Request {
   // "tails_load", "tails_mixed": the two steps of the part `tails`.
   // "saturate_volume", "offer_on_volume": the two runs of the part `latency`.
   // "open_accounts", "transfer", "audit": the steps of the part `transactions`.
-  // "settle": until flushes and compactions are done.
+  // "settle": flushes, and waits until flushes and compactions are done.
+  // "idle": waits like "settle", but does not flush.
   // "compact": all tables, into the last level.
   // "check": that the database has all its real data, byte for byte.
   // "write_tables": all keys, into files in the directory `path`.
@@ -77,6 +78,10 @@ struct Reply {
   uint64_t peak_memory = 0;    // Of the process, since the last open.
   std::vector<double> series;  // Operations a second.
   std::vector<Percentile> percentiles;
+  uint64_t put_bytes = 0;  // Of the keys and values that a phase has put.
+  // The bytes that were read from the device during the request, and not from
+  // the kernel's page cache.
+  uint64_t device_read_bytes = 0;
   uint64_t memory_before_open = 0;    // The program and its real data.
   uint64_t digest = 0;                // Of all that a phase has read.
   std::vector<LatencyRun> latencies;  // Of the parts `tails` and `latency`.

@@ -33,7 +33,8 @@ struct Sample {
 };
 
 // One question, asked of each engine in turn. Its unit is operations a second;
-// in the groups "shapes" and "sizes" that is a second of processor time.
+// in the groups "shapes", "sizes" and "deep" that is a second of processor
+// time.
 struct Cell {
   std::string id;     // "readrandom".
   std::string title;  // "Random reads".
@@ -169,8 +170,9 @@ struct Result {
   std::vector<Amplification> amplifications;
   std::vector<TableSize> table_sizes;
   std::vector<Memory> memory;
-  std::vector<ShapeBytes> shape_bytes;  // The runs of a shape are together.
-  std::vector<ShapeBytes> size_bytes;   // The same for the part `sizes`.
+  std::vector<ShapeBytes> shape_bytes;   // The runs of a shape are together.
+  std::vector<ShapeBytes> size_bytes;    // The same for the part `sizes`.
+  std::vector<ShapeBytes> server_bytes;  // For the parts `deep` and `cold`.
   std::vector<JavaJob> java_jobs;
   std::vector<std::string> notes;  // What was left out or fell short, and why.
 };

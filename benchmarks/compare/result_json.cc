@@ -131,6 +131,7 @@ void Fields(Result& r, Visit visit) {
   visit("memory", r.memory);
   visit("shape_bytes", r.shape_bytes);
   visit("size_bytes", r.size_bytes);
+  visit("server_bytes", r.server_bytes);
   visit("java_jobs", r.java_jobs);
   visit("notes", r.notes);
 }
@@ -141,8 +142,8 @@ constexpr int kSchema = 1;
 
 // Results of older releases lack these members.
 void AddNewerMembers(Json& json) {
-  for (const char* name :
-       {"table_sizes", "shape_bytes", "size_bytes", "java_jobs"}) {
+  for (const char* name : {"table_sizes", "shape_bytes", "size_bytes",
+                           "server_bytes", "java_jobs"}) {
     json.emplace(name, Json::array());
   }
   if (!json.contains("latencies")) return;

@@ -128,6 +128,10 @@ rocksdb::Options ShapeOptions(const ShapeSettings& shape) {
   if (shape.write_buffer_size > 0) {
     options.write_buffer_size = shape.write_buffer_size;
   }
+  if (shape.table_size > 0) {
+    options.target_file_size_base = shape.table_size;
+    options.max_bytes_for_level_base = 4 * shape.table_size;
+  }
   if (shape.prefix_bytes > 0) {
     options.prefix_extractor.reset(
         rocksdb::NewFixedPrefixTransform(shape.prefix_bytes));
@@ -443,6 +447,16 @@ class RocksDbEngine final : public Engine {
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
     return absl::OkStatus();
+  }
+
+  absl::StatusOr<uint64_t> RunningJobs() override {
+    uint64_t flushes = 0;
+    uint64_t compactions = 0;
+    if (db_->GetIntProperty("rocksdb.num-running-flushes", &flushes) &&
+        db_->GetIntProperty("rocksdb.num-running-compactions", &compactions)) {
+      return flushes + compactions;
+    }
+    return absl::InternalError("rocksdb does not count its running jobs");
   }
 
   absl::Status CompactAll() override {

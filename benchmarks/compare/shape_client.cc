@@ -1,8 +1,12 @@
 #include "benchmarks/compare/shape_client.h"
 
+#include <chrono>
+#include <deque>
 #include <memory>
+#include <thread>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "util/hash.h"
 #include "util/status_macros.h"
 
@@ -29,9 +33,46 @@ void ShapeClient::FlushAll() {
   }
 }
 
+// One look is not enough, because it may fall between a job and the next one.
+void ShapeClient::AwaitRunningJobs() {
+  Commit();
+  for (const auto& partition : partitions_) {
+    for (int quiet_looks = 0; status_.ok() && quiet_looks < 2;) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+      const absl::StatusOr<uint64_t> jobs = partition->RunningJobs();
+      status_ = jobs.status();
+      quiet_looks = jobs.value_or(0) > 0 ? 0 : quiet_looks + 1;
+    }
+  }
+}
+
+void ShapeClient::InThreads(
+    uint64_t count,
+    absl::FunctionRef<void(uint64_t thread, ShapeClient& client)> work) {
+  Commit();
+  if (!status_.ok()) return;
+  std::deque<ShapeClient> clients;
+  std::vector<std::jthread> threads;
+  threads.reserve(count);
+  for (uint64_t i = 0; i < count; ++i) {
+    threads.emplace_back(
+        [work, i, client = &clients.emplace_back(partitions_, batch_size_)] {
+          work(i, *client);
+        });
+  }
+  threads.clear();  // This joins them.
+  for (const ShapeClient& client : clients) {
+    status_.Update(client.status_);
+    operations_ += client.operations_;
+    found_ += client.found_;
+    AddToDigest(absl::StrCat(client.digest_));
+  }
+}
+
 void ShapeClient::Put(std::string_view key, std::string_view value) {
   if (!status_.ok()) return;
   session_->Put(key, value);
+  put_bytes_ += key.size() + value.size();
   CountChange();
 }
 
@@ -76,6 +117,16 @@ std::string_view ShapeClient::Get(std::string_view key) {
   return value;
 }
 
+void ShapeClient::MultiGet(std::span<const std::string_view> keys) {
+  if (!status_.ok()) return;
+  const absl::StatusOr<Found> found = session_->MultiGet(keys);
+  status_ = found.status();
+  if (!found.ok()) return;
+  operations_ += keys.size();
+  found_ += found->entries;
+  AddToDigest(absl::StrCat(found->entries, " ", found->bytes));
+}
+
 void ShapeClient::Scan(const Range& range) {
   if (!status_.ok()) return;
   const uint64_t found_before = found_;
@@ -108,6 +159,7 @@ absl::Status ShapeClient::ReadRange(const Range& range) {
 absl::Status ShapeClient::Finish(Reply* reply) {
   Commit();
   reply->operations = operations_;
+  reply->put_bytes = put_bytes_;
   reply->found = found_;
   reply->digest = digest_;
   return status_;

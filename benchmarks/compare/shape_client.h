@@ -10,10 +10,12 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "benchmarks/bench/engine.h"
 #include "benchmarks/compare/engines.h"
@@ -45,17 +47,29 @@ class ShapeClient {
   // Commits, and flushes one partition after the other.
   void FlushAll();
 
+  // Commits, and waits until no flush or compaction is running. Unlike
+  // Engine::Settle, it does not ask for the work that an engine has postponed.
+  void AwaitRunningJobs();
+  // Calls `work` in `count` threads, each with its number and its own client,
+  // and adds up what these clients have done. `work` must only read, so that
+  // the digest does not depend on timing.
+  void InThreads(
+      uint64_t count,
+      absl::FunctionRef<void(uint64_t thread, ShapeClient& client)> work);
+
   void Put(std::string_view key, std::string_view value);
   void Delete(std::string_view key);
   void DeleteRange(std::string_view begin, std::string_view end);
   // The view is valid until the next Get, and empty if the key is absent.
   std::string_view Get(std::string_view key);
+  // Only the number and the total size of the entries go into the digest.
+  void MultiGet(std::span<const std::string_view> keys);
   // Each scan has a new cursor.
   void Scan(const Range& range);
 
-  // Commits the last batch, and sets the digest, the entries found and the
-  // operations. These are the changes, the Gets and the scans; a scan without a
-  // prefix counts each entry.
+  // Commits the last batch, and sets the digest, the bytes put, the entries
+  // found and the operations. These are the changes, the keys of Gets and the
+  // scans; a scan without a prefix counts each entry.
   absl::Status Finish(Reply* reply);
 
  private:
@@ -70,6 +84,7 @@ class ShapeClient {
   absl::Status status_;
   uint64_t uncommitted_ = 0;
   uint64_t operations_ = 0;
+  uint64_t put_bytes_ = 0;
   uint64_t found_ = 0;
   uint64_t digest_ = 0;
 };

@@ -56,6 +56,53 @@ void AddBytesRow(const Cell& cell, ShapeTable& table) {
                         absl::StrCat(ValuesOf(cell, kOurs).count)});
 }
 
+// Returns a copy whose values are operations per second of the given time.
+Cell TimedBy(double Sample::*seconds, Cell cell) {
+  for (Sample& sample : cell.samples) {
+    const double time = sample.*seconds;
+    sample.value = time > 0 ? static_cast<double>(sample.operations) / time : 0;
+  }
+  return cell;
+}
+
+std::string MicrosText(const Cell& cell, std::string_view engine) {
+  const double rate = ValuesOf(cell, engine).median;
+  if (rate <= 0) return "";
+  return ThreeDigits(1e6 / rate) + (IsDisturbed(cell, engine) ? "*" : "");
+}
+
+ShapeTable TimeTable(const Result& result) {
+  ShapeTable table{
+      .title = "Wall time and CPU time",
+      .header = {"microseconds an operation", "wall: lissom", "wall: RocksDB",
+                 "wall: speed ratio", "CPU: lissom", "CPU: RocksDB",
+                 "CPU: speed ratio", "samples"}};
+  for (const char* group : {"shapes", "sizes", "deep", "cold", "writers"}) {
+    for (const Cell* cell : CellsOf(result, group)) {
+      std::vector<std::string>& row = table.rows.emplace_back();
+      row.emplace_back(absl::StripSuffix(cell->title, kByProcessorTime));
+      for (const auto seconds : {&Sample::seconds, &Sample::cpu_seconds}) {
+        const Cell timed = TimedBy(seconds, *cell);
+        row.push_back(MicrosText(timed, kOurs));
+        row.push_back(MicrosText(timed, kAnchor));
+        row.push_back(RangeText(RatiosOf(timed, kOurs, kAnchor)));
+      }
+      row.push_back(absl::StrCat(ValuesOf(*cell, kOurs).count));
+    }
+  }
+  return table;
+}
+
+std::vector<RatioRow> WallTimeRows(const std::vector<const Cell*>& cells) {
+  std::vector<RatioRow> rows;
+  for (const Cell* cell : cells) {
+    const Cell timed = TimedBy(&Sample::seconds, *cell);
+    const std::vector<RatioRow> row = RatioRows({&timed}, kAnchor);
+    rows.insert(rows.end(), row.begin(), row.end());
+  }
+  return rows;
+}
+
 enum class Worst { kMin, kMax };
 
 void AddMeanRow(const char* title, const std::vector<RatioRow>& rows,
@@ -95,6 +142,9 @@ Spread GeometricMean(const std::vector<RatioRow>& rows) {
 
 std::vector<ShapeTable> ShapeTables(const Result& result) {
   std::vector<ShapeTable> tables;
+  if (ShapeTable times = TimeTable(result); !times.rows.empty()) {
+    tables.push_back(std::move(times));
+  }
   ShapeTable means{.title = "All shapes",
                    .header = {"x RocksDB", "ratios", "geometric mean", "worst",
                               "worst in", "min samples"}};
@@ -106,6 +156,7 @@ std::vector<ShapeTable> ShapeTables(const Result& result) {
     AddMeanRow("The same, beside the better RocksDB", BetterRatioRows(phases),
                Worst::kMin, means);
   }
+  AddMeanRow("Speed by wall time", WallTimeRows(phases), Worst::kMin, means);
   for (const ShapeFigure& figure : kShapeFigures) {
     ShapeTable table{
         .title = figure.title,
@@ -116,8 +167,10 @@ std::vector<ShapeTable> ShapeTables(const Result& result) {
       pointers.push_back(&cell);
       AddBytesRow(cell, table);
     }
-    for (const Cell& cell : CellsOfFigure(result.size_bytes, figure)) {
-      AddBytesRow(cell, table);
+    for (const auto* runs : {&result.size_bytes, &result.server_bytes}) {
+      for (const Cell& cell : CellsOfFigure(*runs, figure)) {
+        AddBytesRow(cell, table);
+      }
     }
     AddMeanRow(figure.title, RatioRows(pointers, kAnchor), Worst::kMax, means);
     if (!table.rows.empty()) tables.push_back(std::move(table));

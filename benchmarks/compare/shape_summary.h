@@ -1,5 +1,6 @@
-// What the terminal, the page and the Markdown say of the parts `shapes` and
-// `sizes`, beside the speed of each phase, which is a cell like any other.
+// What the terminal, the page and the Markdown say of the parts `shapes`,
+// `sizes`, `deep`, `cold` and `writers`, beside the speed of each phase, which
+// is a cell like any other.
 //
 // Pure functions.
 #ifndef LISSOM_BENCHMARKS_COMPARE_SHAPE_SUMMARY_H_
@@ -22,10 +23,10 @@ struct ShapeTable {
   std::vector<std::vector<std::string>> rows = {};  // As long as the header.
 };
 
-// Returns a table for each member of ShapeBytes, and last one with the
-// geometric means and the worst of the median ratios. The sizes do not count
-// in these, so that all modes have the same means. Tables without rows are left
-// out.
+// Returns a table with the wall time and the CPU time of each phase, a table
+// for each member of ShapeBytes, and last one with the geometric means and the
+// worst of the median ratios. Only the part `shapes` counts in these, so that
+// all modes have the same means. Tables without rows are left out.
 std::vector<ShapeTable> ShapeTables(const Result& result);
 
 // Returns the geometric means of the medians, minima and maxima, and the lowest

@@ -419,6 +419,106 @@ void Mixed(PhaseContext& c) {
 }
 
 }  // namespace profiles_shape
+
+// The tree of a database of 32 GB, with all sizes divided by 64.
+namespace deep_shape {
+
+using profiles_shape::IdOf;
+using profiles_shape::kUsers;
+
+// A server's load is usually below its limit, so its compactions keep up. At
+// full speed they would fall behind, which makes them write less.
+void SaveAndPause(PhaseContext& c, uint64_t user, uint64_t saved) {
+  constexpr uint64_t kRecordsBetweenPauses = 2'500;  // About two memtables.
+  profiles_shape::Save(c, user);
+  if (saved % kRecordsBetweenPauses == 0) c.db.AwaitRunningJobs();
+}
+
+void Load(PhaseContext& c) {
+  for (uint64_t i = 1; i <= c.Scaled(kUsers); ++i) SaveAndPause(c, i, i);
+}
+
+void Overwrite(PhaseContext& c) {
+  for (uint64_t i = 1; i <= c.Scaled(kUsers); ++i) {
+    SaveAndPause(c, 1 + c.AnyOf(kUsers), i);
+  }
+}
+
+void Gets(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(100'000); ++i) {
+    c.db.Get(IdOf(c, 1 + c.AnyOf(kUsers)));
+  }
+}
+
+template <uint64_t kSeeks>
+void Seeks(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(kSeeks); ++i) {
+    c.db.Scan({.from = IdOf(c, 1 + c.AnyOf(kUsers)),
+               .prefix = "user",
+               .max_entries = 5});
+  }
+}
+
+}  // namespace deep_shape
+
+// A database whose data blocks are in neither the engine's nor the kernel's
+// cache.
+namespace cold_shape {
+
+using profiles_shape::IdOf;
+
+constexpr uint64_t kUsers = 3'000'000;
+
+void Load(PhaseContext& c) {
+  for (uint64_t user = 1; user <= c.Scaled(kUsers); ++user) {
+    profiles_shape::Save(c, user);
+  }
+  c.db.FlushAll();
+}
+
+// Brings the filters and indexes into the block cache, as in a server that has
+// run for a while. Only 10% of the keys exist.
+void WarmUp(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(300'000); ++i) {
+    const uint64_t first = i % 10 == 0 ? 1 : 1 + c.Scaled(kUsers);
+    c.db.Get(IdOf(c, first + c.AnyOf(kUsers)));
+  }
+}
+
+std::vector<std::string> AnyIds(PhaseContext& c, uint64_t count) {
+  std::vector<std::string> ids(count);
+  for (std::string& id : ids) id = IdOf(c, 1 + c.AnyOf(kUsers));
+  return ids;
+}
+
+template <uint64_t kThreads>
+void Gets(PhaseContext& c) {
+  const std::vector<std::string> ids = AnyIds(c, c.Scaled(16'000));
+  c.db.InThreads(kThreads, [&ids](uint64_t thread, ShapeClient& client) {
+    for (size_t i = thread; i < ids.size(); i += kThreads) client.Get(ids[i]);
+  });
+}
+
+void MultiGets(PhaseContext& c) {
+  for (uint64_t i = 0; i < c.Scaled(500); ++i) {
+    const std::vector<std::string> ids = AnyIds(c, 32);
+    c.db.MultiGet(std::vector<std::string_view>(ids.begin(), ids.end()));
+  }
+}
+
+template <uint64_t kRanges, uint64_t kEntries, Direction kDirection>
+void Ranges(PhaseContext& c) {
+  for (const std::string& id : AnyIds(c, c.Scaled(kRanges))) {
+    c.db.Scan({.from = id,
+               .prefix = "user",
+               .max_entries = kEntries,
+               .direction = kDirection});
+  }
+}
+
+void Scan(PhaseContext& c) { c.db.Scan({.max_entries = c.Scaled(kUsers / 4)}); }
+
+}  // namespace cold_shape
 }  // namespace
 
 const std::vector<Shape>& Shapes() {
@@ -485,17 +585,59 @@ const Shape& ProfilesShape() {
                  .phases = {{"load", profiles_shape::Load},
                             {"mixed", profiles_shape::Mixed}},
                  .batch_size = 200,
-                 .source = Shape::Source::kPackages};
+                 .source = Shape::Source::kPackages,
+                 .loaded_records = profiles_shape::kUsers};
   return shape;
 }
 
 // The keys of the records are about as long as those of the users.
-uint64_t ProfilesBytes(const RealData& records, double scale) {
-  return records.BytesOf(ScaledCount(profiles_shape::kUsers, scale));
+uint64_t LoadedBytes(const Shape& shape, const RealData& records,
+                     double scale) {
+  return records.BytesOf(ScaledCount(shape.loaded_records, scale));
 }
+
+namespace {
+
+const std::vector<Shape>& ServerShapes() {
+  constexpr Direction kForward = Direction::kForward;
+  constexpr bool kCold = true;
+  static const std::vector<Shape>& shapes = *new std::vector<Shape>{
+      {.name = "deep",
+       .phases = {{"load", deep_shape::Load},
+                  {"overwrite", deep_shape::Overwrite},
+                  {"gets", deep_shape::Gets},
+                  {"first_seeks", deep_shape::Seeks<300'000>},
+                  {"later_seeks", deep_shape::Seeks<100'000>}},
+       .batch_size = 100,
+       .source = Shape::Source::kPackages,
+       .settings = {.write_buffer_size = 1 << 20, .table_size = 1 << 20},
+       .cache_size = 16 << 20,
+       .loaded_records = deep_shape::kUsers},
+      {.name = "cold",
+       .phases = {{"load", cold_shape::Load},
+                  {"warm_up", cold_shape::WarmUp},
+                  {"gets", cold_shape::Gets<1>, kCold},
+                  {"gets_of_16_threads", cold_shape::Gets<16>, kCold},
+                  {"multigets", cold_shape::MultiGets, kCold},
+                  {"seeks", cold_shape::Ranges<2'000, 1, kForward>, kCold},
+                  {"ranges", cold_shape::Ranges<1'000, 100, kForward>, kCold},
+                  {"backward_ranges",
+                   cold_shape::Ranges<1'000, 100, Direction::kBackward>, kCold},
+                  {"scan", cold_shape::Scan, kCold}},
+       .batch_size = 100,
+       .source = Shape::Source::kPackages,
+       .cache_size = 64 << 20,
+       .loaded_records = cold_shape::kUsers}};
+  return shapes;
+}
+
+}  // namespace
 
 absl::StatusOr<const Shape*> FindShape(std::string_view name) {
   if (name == ProfilesShape().name) return &ProfilesShape();
+  for (const Shape& shape : ServerShapes()) {
+    if (shape.name == name) return &shape;
+  }
   for (const Shape& shape : Shapes()) {
     if (shape.name == name) return &shape;
   }

@@ -1,6 +1,6 @@
 // A Shape imitates one kind of program: its keys, values, settings and calls.
-// Its phases run one after the other in one thread. The same scale and records
-// always give the same calls. README.md describes each shape.
+// Its phases run one after the other, nearly all in one thread. The same scale
+// and records always give the same calls. README.md describes each shape.
 #ifndef LISSOM_BENCHMARKS_COMPARE_SHAPES_H_
 #define LISSOM_BENCHMARKS_COMPARE_SHAPES_H_
 
@@ -26,6 +26,8 @@ struct Shape {
   struct Phase {
     std::string name;
     void (*run)(PhaseContext& context);
+    // The files are dropped from the kernel's page cache before it.
+    bool is_cold = false;
   };
 
   std::string name;
@@ -33,18 +35,25 @@ struct Shape {
   uint64_t batch_size = 500;
   Source source = Source::kNone;  // The real records that it needs.
   ShapeSettings settings = {};
-  size_t partitions = 1;  // The number of its databases.
+  size_t partitions = 1;                      // The number of its databases.
+  uint64_t cache_size = uint64_t{128} << 20;  // Of all block caches together.
+  // How many real records it loads at scale 1. Only the shapes whose disk space
+  // is checked beforehand have this.
+  uint64_t loaded_records = 0;
 };
 
 // The shapes of the part `shapes`.
 const std::vector<Shape>& Shapes();
 std::vector<std::string> ShapeNames();
 
-// The shape of the part `sizes`, and about how many bytes of keys and values it
-// loads.
+// The shape of the part `sizes`.
 const Shape& ProfilesShape();
-uint64_t ProfilesBytes(const RealData& records, double scale);
 
+// Returns about how many bytes of keys and values the shape loads.
+// Requires: shape.loaded_records is set.
+uint64_t LoadedBytes(const Shape& shape, const RealData& records, double scale);
+
+// Also finds `profiles`, and the shapes of the parts `deep` and `cold`.
 // kInvalidArgument: there is no such shape.
 absl::StatusOr<const Shape*> FindShape(std::string_view name);
 

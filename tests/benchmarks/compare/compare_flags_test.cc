@@ -104,6 +104,19 @@ TEST(CompareFlags, ShapesRunAloneAtAnyScale) {
   EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--parts=real"})).shapes.empty());
 }
 
+TEST(CompareFlags, TheQuickComparisonHasTheServerPartsOnlyByName) {
+  const auto parts = [](const Arguments& arguments) {
+    return PlanOf(*ParseCompareFlags(arguments)).server_parts;
+  };
+  for (const Arguments& mode : {Arguments{}, {"--ci"}, {"--full"}}) {
+    EXPECT_EQ(parts(mode), (Arguments{"deep", "cold", "writers"}));
+  }
+  EXPECT_EQ(parts({"--quick"}), Arguments{});
+  EXPECT_EQ(parts({"--parts=shapes"}), Arguments{});
+  EXPECT_EQ(parts({"--quick", "--parts=writers,deep"}),
+            (Arguments{"deep", "writers"}));
+}
+
 TEST(CompareFlags, OnlyTheFullComparisonHasTheSizes) {
   const auto sizes = [](const Arguments& arguments) {
     return PlanOf(*ParseCompareFlags(arguments)).size_factors.size();
@@ -178,7 +191,7 @@ TEST(CompareFlags, MistakesAreNamed) {
   const std::string parts =
       "some of "
       "write,read,latency,local_latency,transactions,uncached,real,shapes,"
-      "sustained,ycsb,large,beyond,"
+      "deep,cold,writers,sustained,ycsb,large,beyond,"
       "features,sizes,tails";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help lists the flags"},

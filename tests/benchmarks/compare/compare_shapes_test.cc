@@ -1,7 +1,11 @@
-// The parts `shapes`, `sizes` and `tails` at a tiny scale, on sources made by
-// the test.
+// The parts `shapes`, `deep`, `cold`, `sizes` and `tails` at a tiny scale, on
+// sources made by the test.
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <linux/magic.h>
+#include <sys/mman.h>
+#include <sys/vfs.h>
 
 #include <cstdint>
 #include <filesystem>
@@ -13,11 +17,13 @@
 #include "benchmarks/compare/directory_size.h"
 #include "benchmarks/compare/engines.h"
 #include "benchmarks/compare/page.h"
+#include "benchmarks/compare/page_cache.h"
 #include "benchmarks/compare/real_sources.h"
 #include "benchmarks/compare/shape_client.h"
 #include "benchmarks/compare/summary.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
+#include "util/os/posix_descriptor.h"
 
 namespace lissom::bench::compare_shapes_test {
 namespace {
@@ -56,9 +62,16 @@ class CompareShapesTest : public testing::Test {
     plan_.write = plan_.read = plan_.transactions = false;
     plan_.uncached_keys = plan_.real_bytes = plan_.volume.rounds = 0;
     plan_.shapes.clear();
+    plan_.server_parts.clear();
     plan_.size_factors = PlanFor(Mode::kFull).size_factors;
     Voice voice(/*quiet=*/true);
     return Compare(plan_, program, work_.path(), voice, &result_);
+  }
+
+  absl::Status RunServerPart(const std::string& part) {
+    Bench bench(plan_, LISSOM_COMPARE_PROGRAM, work_.path());
+    Voice voice(/*quiet=*/true);
+    return CompareServerShape(part, bench, voice, &result_);
   }
 
   double FoundIn(const std::string& phase) const {
@@ -172,6 +185,94 @@ TEST_F(CompareShapesTest, EachSizeHasItsSpeedsAndBytesButIsInNoMean) {
   }
   EXPECT_THAT(ToGrowthSvg(result), HasSubstr(">" + largest.shape + "<"));
   EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+}
+
+TEST_F(CompareShapesTest, TheDeepTreeHasItsSpeedsAndTheBytesOfEachPass) {
+  MakeSources();
+  plan_.shape_scale = 0.02;  // 12,000 records fill more than one memtable.
+  ASSERT_OK(RunServerPart("deep"));
+  const Result result = FromJson(ToJson(result_)).value();
+  ASSERT_EQ(CellsOf(result, "deep").size(), 5u);
+  EXPECT_EQ(FindCell(result, "deep_gets")->samples[1].found, 2000u);
+  EXPECT_EQ(FindCell(result, "deep_later_seeks")->samples[1].operations, 2000u);
+  ASSERT_EQ(result.amplifications.size(), 4u);
+  for (const Amplification& pass : result.amplifications) {
+    SCOPED_TRACE(pass.engine + " " + pass.cell);
+    EXPECT_NEAR(pass.put_bytes, 12'000 * 150, 12'000 * 10);
+    EXPECT_GT(pass.written_bytes, pass.put_bytes);
+  }
+  ASSERT_EQ(result.server_bytes.size(), 2u);
+  for (const std::string& text :
+       {ToText(result), ToMarkdown(result), ToHtml(result)}) {
+    EXPECT_THAT(text, HasSubstr("deep: overwrite (processor time)"));
+    EXPECT_THAT(text, HasSubstr("Bytes written"));
+    EXPECT_THAT(text, HasSubstr("Wall time and CPU time"));
+    EXPECT_THAT(text, testing::Not(HasSubstr("All shapes")));
+  }
+  EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+}
+
+TEST_F(CompareShapesTest, ColdReadsFindTheirKeysAndAreMeasuredByWallTime) {
+  MakeSources();
+  ASSERT_OK(RunServerPart("cold"));
+  ASSERT_EQ(CellsOf(result_, "cold").size(), 9u);
+  const auto sample = [this](const std::string& phase) {
+    return FindCell(result_, "cold_" + phase)->samples[0];
+  };
+  EXPECT_EQ(sample("warm_up").found, 30u);
+  EXPECT_EQ(sample("gets_of_16_threads").found, 16u);
+  EXPECT_EQ(sample("multigets").found, 32u);
+  EXPECT_EQ(sample("scan").operations, 750u);
+  EXPECT_NEAR(sample("scan").value * sample("scan").seconds, 750, 0.01);
+}
+
+TEST_F(CompareShapesTest, ColdPhasesThatReadFromNoDiskAreNotedOnce) {
+  MakeSources();
+  const std::string program =
+      sources_.Write("stand_in", "#!/bin/sh\nmkdir '" + work_.path() +
+                                     "/shape'\nwhile read -r _; do echo '" +
+                                     Encode(Reply()) + "'; done <&3 >&3\n");
+  std::filesystem::permissions(program, std::filesystem::perms::owner_all);
+  Bench bench(plan_, program, work_.path());
+  Voice voice(/*quiet=*/true);
+  ASSERT_OK(CompareServerShape("cold", bench, voice, &result_));
+  EXPECT_THAT(
+      result_.notes,
+      testing::Contains(HasSubstr("read nothing from a disk")).Times(1));
+}
+
+TEST_F(CompareShapesTest, DroppedFilesAreNoLongerInThePageCache) {
+  const std::string path = work_.Write("1.sst", std::string(100'000, 't'));
+  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  struct statfs disk = {};
+  ASSERT_EQ(fstatfs(file.get(), &disk), 0);
+  if (disk.f_type == TMPFS_MAGIC) GTEST_SKIP() << "tmpfs has no disk";
+  void* const mapping = mmap(nullptr, 1, PROT_READ, MAP_SHARED, file.get(), 0);
+  ASSERT_NE(mapping, MAP_FAILED);
+  EXPECT_OK(DropFromPageCache(work_.path()));
+  unsigned char page = 1;
+  EXPECT_EQ(mincore(mapping, 1, &page), 0);
+  EXPECT_EQ(page & 1, 0);
+  munmap(mapping, 1);
+}
+
+TEST_F(CompareShapesTest, WallTimeStandsNextToCpuTime) {
+  CellNamed(result_, "shape_queue_mixed", "queue: mixed (processor time)",
+            "shapes")
+      .samples = {{.engine = "lissom",
+                   .operations = 1000,
+                   .seconds = 0.004,
+                   .cpu_seconds = 0.002},
+                  {.engine = "rocksdb",
+                   .operations = 1000,
+                   .seconds = 0.005,
+                   .cpu_seconds = 0.006}};
+  for (const char* row :
+       {"| queue: mixed | 4.00 | 5.00 | 1.25 (1.25–1.25) | 2.00 | 6.00 | 3.00 "
+        "(3.00–3.00) | 1 |",
+        "| Speed by wall time | 1 | 1.25 | 1.25 | queue: mixed | 1 |"}) {
+    EXPECT_THAT(ToMarkdown(result_), HasSubstr(row));
+  }
 }
 
 TEST_F(CompareShapesTest, SizesWithoutRecordsOrFreeDiskStartNoEngine) {

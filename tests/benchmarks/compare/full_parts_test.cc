@@ -123,6 +123,66 @@ TEST_F(FullPartsTest, AWriterThatIsTooSlowIsNoted) {
             "second only, not 100,000; its reads had less beside them.");
 }
 
+TEST_F(FullPartsTest, TheLaterReadsComeAfterAWarmUpAndAnIdleEngine) {
+  plan_.engines = {"lmdb"};
+  plan_.local_latency = plan_.extra_rows = false;
+  plan_.warm_up_slices = 3;
+  Reply reply;
+  reply.operations = reply.found = plan_.read_keys;
+  reply.seconds = 1;
+  Bench bench(plan_, StandIn(reply), directory_);
+  ASSERT_OK(CompareReads(bench, voice_, &result_));
+  std::string steps;
+  for (const Request& request : RequestsToStandIn()) {
+    steps += request.what != "run"
+                 ? request.what + " "
+                 : request.workload + std::to_string(request.operations) + " ";
+  }
+  const std::string wanted =
+      "seekrandom500 idle seekrandom1500 idle readseq1500 idle settle close "
+      "open readseq0 readrandom500 idle readseq500 idle seekrandom500 idle "
+      "readwhilewriting";
+  EXPECT_NE(steps.find(wanted), std::string::npos) << steps;
+}
+
+TEST_F(FullPartsTest, TheWaitAfterReadsCountsIfTheEngineWritesDuringIt) {
+  Reply reply;
+  reply.operations = reply.found = 100;
+  reply.seconds = reply.cpu_seconds = 1;
+  for (const uint64_t written : {0, 4096}) {
+    reply.written_bytes = written;
+    Bench bench(plan_, StandIn(reply), directory_);
+    const auto child = bench.Start("lissom", "db");
+    ASSERT_OK(child);
+    const auto measured = ReadSlice(bench, **child, ReadCells()[0], 100, 0);
+    ASSERT_OK(measured);
+    EXPECT_EQ(measured->reply.seconds, written > 0 ? 2 : 1);
+    EXPECT_EQ(measured->reply.cpu_seconds, written > 0 ? 2 : 1);
+  }
+}
+
+TEST_F(FullPartsTest, WritersShareTheirPutsAndAreTimedUntilSettled) {
+  plan_.shape_scale = 0.01;
+  plan_.paired_engines = {"rocksdb"};
+  Reply reply;
+  reply.operations = 100;
+  reply.seconds = 1;
+  Bench bench(plan_, StandIn(reply), directory_);
+  ASSERT_OK(CompareWriters(bench, voice_, &result_));
+  ASSERT_EQ(CellsOf(result_, "writers").size(), 13u);
+  EXPECT_EQ(FindCell(result_, "writers_puts64")->samples[0].value, 50);
+  uint64_t opened_for = 0;
+  std::vector<uint64_t> puts;
+  for (const Request& request : RequestsToStandIn()) {
+    if (request.what == "open") opened_for = request.threads;
+    if (request.what != "run") continue;
+    EXPECT_EQ(request.threads, opened_for);
+    puts.push_back(request.operations);
+  }
+  puts.resize(5);
+  EXPECT_EQ(puts, (std::vector<uint64_t>{6000, 3000, 1500, 375, 93}));
+}
+
 TEST_F(FullPartsTest, ReadersFindAllKeysButTheirLoadIsNoSample) {
   plan_.engines = {"lissom"};
   plan_.readers = PlanFor(Mode::kStandard).readers;
@@ -140,6 +200,7 @@ TEST_F(FullPartsTest, EveryEngineThatWasMeasuredHasItsFacts) {
   plan_.write = plan_.read = plan_.transactions = false;
   plan_.uncached_keys = plan_.real_bytes = plan_.volume.rounds = 0;
   plan_.shapes.clear();
+  plan_.server_parts.clear();
   plan_.large_bytes = 1 << 20;  // "rocksdb-blobs" takes part in that.
   Reply reply;
   reply.operations = 1;
@@ -161,6 +222,7 @@ TEST_F(FullPartsTest, TheHeadlineNeedsNoExtraRows) {
   plan_.extra_rows = plan_.local_latency = plan_.transactions = false;
   plan_.volume.rounds = 0;
   plan_.shapes.clear();
+  plan_.server_parts.clear();
   plan_.engines = plan_.real_engines = {"lissom", "rocksdb"};
   plan_.package_index = directory_ + "/Packages";
   std::ofstream(plan_.package_index) << "Package: zlib\n";
@@ -171,7 +233,7 @@ TEST_F(FullPartsTest, TheHeadlineNeedsNoExtraRows) {
   const absl::Status status =
       Compare(plan_, StandIn(reply), directory_, voice_, &result_);
   ASSERT_OK(status);
-  EXPECT_EQ(result_.cells.size(), 21u);
+  EXPECT_EQ(result_.cells.size(), 23u);
   for (const HeadlineCell& headline : kHeadlineCells) {
     EXPECT_NE(FindCell(result_, headline.cell), nullptr) << headline.cell;
   }

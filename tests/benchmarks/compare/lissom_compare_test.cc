@@ -103,7 +103,9 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   // The shapes have 18 phases without `paths`, which needs --contents. Three of
   // them need the package index.
   const size_t phases = kinds == 3 ? 18 : 15;
-  EXPECT_EQ(result->cells.size(), 31 + phases + 4 * kinds);
+  // The parts `deep` and `cold` need it too. The part `writers` has 13 cells.
+  const size_t servers = kinds == 3 ? 5 + 9 + 13 : 13;
+  EXPECT_EQ(result->cells.size(), 34 + phases + servers + 4 * kinds);
   for (const Cell& cell : result->cells) {
     size_t engines = cell.group == "write" || cell.group == "read" ? 5 : 2;
     if (cell.group == "real") engines = cell.id.ends_with("_load") ? 4 : 6;
@@ -113,8 +115,11 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
     for (const Sample& sample : cell.samples) {
       EXPECT_GT(sample.value, 0) << cell.id << " " << sample.engine;
       if (sample.engine == "null") continue;
-      EXPECT_EQ(sample.found, cell.samples[0].found)
-          << cell.id << " " << sample.engine;
+      // What one of several writers finds depends on the pace of the others.
+      if (!cell.id.starts_with("writers_updates")) {
+        EXPECT_EQ(sample.found, cell.samples[0].found)
+            << cell.id << " " << sample.engine;
+      }
       EXPECT_EQ(sample.operations, cell.samples[0].operations)
           << cell.id << " " << sample.engine;
     }
