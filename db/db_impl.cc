@@ -176,9 +176,9 @@ ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
       .clock = parts_.options.clock,
       .delete_obsolete_files = [this] { cleaner_.RequestDeletion(); },
       .metrics = metrics_,
-      .tombstones_skipped =
+      .reads_are_slow =
           [this, family](uint64_t memtable_id) {
-            triggers_.OnTombstonesSkipped(family, memtable_id);
+            triggers_.OnSlowReads(family, memtable_id);
           },
       .merge_operator = options.merge_operator,
       .has_compaction_filter = options.compaction_filter_factory != nullptr};

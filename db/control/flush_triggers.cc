@@ -205,7 +205,7 @@ void FlushTriggers::FlushRequested() {
                         [this] { FlushRequested(); });
 }
 
-void FlushTriggers::OnTombstonesSkipped(uint32_t family, uint64_t memtable_id) {
+void FlushTriggers::OnSlowReads(uint32_t family, uint64_t memtable_id) {
   Quietly([&] {
     if (memtable_id == 0) return deps_.compactions.NoteShapeSoon(family);
     deps_.state.Schedule(Executor::Priority::kLow, [this, family, memtable_id] {

@@ -45,9 +45,9 @@ class FlushTriggers {
   // new ones. Requests a flush where it is a quarter of a full memtable. Throws
   // no exception.
   void MeasureRangeDeletes();
-  // Iterators have skipped so many tombstones that a flush of the memtable with
+  // Reads have lost so much time that a flush of the memtable with
   // this id may be due, or a compaction if `memtable_id` is 0.
-  void OnTombstonesSkipped(uint32_t family, uint64_t memtable_id);
+  void OnSlowReads(uint32_t family, uint64_t memtable_id);
 
  private:
   void MeasureLater() LISSOM_DB_LOCKED;

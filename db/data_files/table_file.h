@@ -206,6 +206,12 @@ constexpr uint64_t SkipsWorthWriting(uint64_t entries) {
   return (uint64_t{1} << 15) + 4 * entries;
 }
 
+// Does the same for tables that are merged because of TableFile::lost_time.
+// They have no tombstones that would spare the compaction their bytes.
+constexpr uint64_t TimeOfMerging(uint64_t entries, uint64_t bytes) {
+  return SkipsWorthWriting(entries) + bytes / 8;
+}
+
 // Immutable, except for the reader and the figures that guide compactions. The
 // reader is opened when it is needed, and may be closed to make room for other
 // tables (open_tables.h). Thread-safe.
@@ -262,6 +268,23 @@ class TableFile {
   }
   SkipSamples& skip_samples() const { return skip_samples_; }
 
+  // The time that reads have lost because this table is an extra sorted run
+  // (db/read/extra_runs.h). Its unit is the time of skipping one tombstone.
+  uint64_t lost_time() const {
+    return lost_time_.load(std::memory_order_relaxed);
+  }
+  // Has the table cost reads more time than merging its own entries takes?
+  bool slows_reads() const {
+    return lost_time() >= TimeOfMerging(metadata_.entries, metadata_.size);
+  }
+  // Returns true if the table slows reads and the total has grown by about 10%
+  // since the last time. Then a compaction may be due.
+  bool AddLostTime(uint64_t time) const {
+    const uint64_t before =
+        lost_time_.fetch_add(time, std::memory_order_relaxed);
+    return (before ^ (before + time)) > before / 8 && slows_reads();
+  }
+
   // The bytes that the range deletes of this table hide in older tables and in
   // itself (db/compaction/hidden_bytes.h). The estimate is only in memory.
   static constexpr uint64_t kNotMeasured = UINT64_MAX;
@@ -294,6 +317,7 @@ class TableFile {
   mutable bool was_open_ ABSL_GUARDED_BY(mu_) = false;
   // Relaxed: they are only used to choose compactions.
   mutable std::atomic<uint64_t> skipped_tombstones_{0};
+  mutable std::atomic<uint64_t> lost_time_{0};
   mutable std::atomic<uint64_t> hidden_bytes_{0};
   mutable SkipSamples skip_samples_;
 };

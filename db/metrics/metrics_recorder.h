@@ -110,9 +110,10 @@ class MetricsRecorder {
   // For several additions in a row. Use it only on the stack, within one call.
   class Local {
    public:
-    [[gnu::always_inline]] void Add(Counter counter, uint64_t n = 1) {
-      AddTo(mine_.value.counters[static_cast<size_t>(counter)], n,
-            mine_.exclusive);
+    // Returns the new value of this thread's part of the counter.
+    [[gnu::always_inline]] uint64_t Add(Counter counter, uint64_t n = 1) {
+      return AddTo(mine_.value.counters[static_cast<size_t>(counter)], n,
+                   mine_.exclusive);
     }
 
    private:

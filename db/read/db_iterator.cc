@@ -10,9 +10,9 @@
 #include "db/history/visibility.h"
 #include "db/read/blob_reader.h"
 #include "db/read/entry_run.h"
+#include "db/read/extra_runs.h"
 #include "db/read/merged_entry.h"
 #include "db/read/range_delete_iterator.h"
-#include "db/read/seek_timer.h"
 #include "db/read/skipped_tombstones.h"
 #include "db/read/table_options.h"
 #include "db/read/view_range_deletes.h"
@@ -65,8 +65,7 @@ class DbIterator final : public Iterator {
   }
 
   void SeekToFirst() override {
-    const SeekTimer timer(core_->metrics);
-    Guard([&] {
+    CountedSeek([&] {
       if (!BeginSeek()) return;
       if (bounds_.lower.has_value()) {
         inner_.Seek({*bounds_.lower, kBeforeAllVersions});
@@ -78,8 +77,7 @@ class DbIterator final : public Iterator {
   }
 
   void SeekToLast() override {
-    const SeekTimer timer(core_->metrics);
-    Guard([&] {
+    CountedSeek([&] {
       if (!BeginSeek()) return;
       if (bounds_.upper.has_value()) {
         inner_.SeekForPrev({*bounds_.upper, kBeforeAllVersions});
@@ -91,8 +89,7 @@ class DbIterator final : public Iterator {
   }
 
   void Seek(std::string_view target) override {
-    const SeekTimer timer(core_->metrics);
-    Guard([&] {
+    CountedSeek([&] {
       OwnTarget(target);
       if (!BeginSeek()) return;
       if (bounds_.lower.has_value() && Compare(target, *bounds_.lower) < 0)
@@ -103,8 +100,7 @@ class DbIterator final : public Iterator {
   }
 
   void SeekForPrev(std::string_view target) override {
-    const SeekTimer timer(core_->metrics);
-    Guard([&] {
+    CountedSeek([&] {
       OwnTarget(target);
       if (!BeginSeek()) return;
       if (bounds_.upper.has_value() && Compare(target, *bounds_.upper) >= 0) {
@@ -131,6 +127,7 @@ class DbIterator final : public Iterator {
         inner_.Next();
       }
       FindNextVisible(/*skip_current=*/true);
+      if (++slow_steps_ % kSlowStepsPerSample == 0) SampleSlowStep();
     });
   }
 
@@ -148,6 +145,7 @@ class DbIterator final : public Iterator {
         inner_.Prev();
       }
       FindPrevVisible(/*before_current=*/true);
+      if (++slow_steps_ % kSlowStepsPerSample == 0) SampleSlowStep();
     });
   }
 
@@ -243,6 +241,52 @@ class DbIterator final : public Iterator {
     } catch (...) {
       DropInner();
       Fail(StatusOfException());
+    }
+  }
+
+  // Runs a seek, counts it, and takes the samples of its latency and its runs.
+  template <typename Move>
+  void CountedSeek(Move move) {
+    std::optional<LatencyTimer> timer;
+    uint64_t draw = UINT64_MAX;
+    if (core_->metrics != nullptr) {
+      // Many iterators are too short to have a sample of their own, so the
+      // number of this thread's seeks decides. The golden ratio avoids
+      // patterns.
+      draw = core_->metrics->local().Add(Counter::kSeeks) * 0x9e3779b97f4a7c15;
+      timer.emplace(*core_->metrics, Operation::kSeek);
+    }
+    slow_steps_ = draw >> 32;
+    const bool is_sample = draw < UINT64_MAX / kSeeksPerSample;
+    const uint64_t misses = is_sample ? CacheMisses() : 0;
+    Guard([&] {
+      move();
+      if (is_sample) [[unlikely]]
+        SampleSeek(misses);
+    });
+  }
+
+  [[gnu::noinline]] uint64_t CacheMisses() const {
+    const TableCounters* const counters = core_->table_counters;
+    return counters == nullptr ? 0
+                               : counters->misses(TableCounters::Rank::kData);
+  }
+
+  [[gnu::noinline]] void SampleSeek(uint64_t misses_before) {
+    if (!status_.ok() || !(valid_ || bounds_.lower.has_value())) return;
+    if (ChargeSeek(point_.view->version(), bounds_,
+                   valid_ ? key() : *bounds_.lower,
+                   CacheMisses() - misses_before)) {
+      core_->NoteSlowReads(/*memtable_id=*/0);
+    }
+  }
+
+  [[gnu::noinline]] void SampleSlowStep() {
+    if (!valid_ || !inner_.Valid()) return;
+    if (ChargeSlowStep(*point_.view, bounds_,
+                       first_source_ + SourceOfEntry(*merged_),
+                       inner_.key().user_key)) {
+      core_->NoteSlowReads(/*memtable_id=*/0);
     }
   }
 
@@ -689,6 +733,7 @@ class DbIterator final : public Iterator {
   uint64_t moves_ = 0;       // Not yet added to the metrics.
   uint64_t skipped_ = 0;     // Entries skipped in this move.
   uint64_t tombstones_ = 0;  // Tombstones skipped in all moves.
+  uint64_t slow_steps_ = 0;  // Each seek sets it to an arbitrary number.
   uint64_t steps_ = 0;  // Moves and skipped entries, if there is a deadline.
   std::optional<InternalKey> sought_;  // Last target of SeekOn in this search.
   ShownBlob blob_;

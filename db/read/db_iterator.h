@@ -39,6 +39,7 @@
 #include "lissom/merge_operator.h"
 #include "lissom/options.h"
 #include "table/format/internal_key.h"
+#include "table/table_counters.h"
 #include "util/error.h"
 #include "util/threads/fork.h"
 
@@ -52,6 +53,7 @@ struct IteratorCore {
   std::shared_ptr<Logger> log;
   std::shared_ptr<Clock> clock;        // May be null if no read has a deadline.
   MetricsRecorder* metrics = nullptr;  // Null: nothing is counted.
+  const TableCounters* table_counters = nullptr;  // May be null.
   // Called when an iterator has released its View, because it ends or was
   // refreshed. Files that only this View needed can be deleted then. Not called
   // after the database was closed.
@@ -62,12 +64,12 @@ struct IteratorCore {
   // time, to the count of their table or, for the newest memtable, to
   // skipped_in_newest.
   //
-  // This function is called when so many were skipped that a flush or a
-  // compaction may be worth its cost. `memtable_id` is that of the newest
-  // memtable if it should be flushed, and 0 for a compaction. It is called on
-  // the thread of a reader, so it must be quick. Not called after the database
-  // was closed.
-  std::function<void(uint64_t memtable_id)> tombstones_skipped;
+  // This function is called when reads have lost so much time on tombstones or
+  // on extra runs (extra_runs.h) that a flush or a compaction may be worth its
+  // cost. `memtable_id` is that of the newest memtable if it should be flushed,
+  // and 0 for a compaction. It is called on the thread of a reader, so it must
+  // be quick. Not called after the database was closed.
+  std::function<void(uint64_t memtable_id)> reads_are_slow;
   // Null: moves to keys that have merge operands fail.
   std::shared_ptr<const MergeOperator> merge_operator;
   std::unique_ptr<FoldCache> folds;  // May be null. Get uses it, too.
@@ -80,6 +82,9 @@ struct IteratorCore {
                         OpenMark::Users users = OpenMark::Users::kProcess)
       : order(std::move(o)), mark(users) {}
 
+  void NoteSlowReads(uint64_t memtable_id) const {
+    if (reads_are_slow != nullptr && mark.open()) reads_are_slow(memtable_id);
+  }
   // Returns why nothing can be read any more. Requires: !mark.open().
   absl::Status EndError() const {
     return mark.inherited() ? InheritedError() : ClosedError();

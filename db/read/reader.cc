@@ -7,12 +7,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/read/blob_reader.h"
+#include "db/read/extra_runs.h"
 #include "db/read/merged_lookup.h"
 #include "db/read/range_size.h"
 #include "db/read/table_options.h"
 #include "db/read/verify_tables.h"
 #include "lissom/write_batch.h"
 #include "util/error.h"
+#include "util/guarded.h"
 #include "util/os/unmapped_reads.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -38,7 +40,8 @@ void HandOut(const LookupResult& result, PinnedValue* value) {
              &RefCounted::UnrefOwner);
 }
 
-[[gnu::always_inline]] inline void Count(MetricsRecorder::Local& metrics,
+// Returns true if the lookup is a sample for ChargeLookup.
+[[gnu::always_inline]] inline bool Count(MetricsRecorder::Local& metrics,
                                          const absl::Status& status,
                                          const LookupResult& result) {
   if (status.ok()) {
@@ -46,19 +49,22 @@ void HandOut(const LookupResult& result, PinnedValue* value) {
   } else if (absl::IsNotFound(status)) {
     metrics.Add(Counter::kKeysNotFound);
   } else {
-    return;
+    return false;
   }
   if (result.found_in >= 0) {
     metrics.Add(LevelHits(result.found_in));
   } else if (result.found_in == LookupResult::kMemtables) {
     metrics.Add(Counter::kMemtableHits);
   }
-  if (result.ruled_out != 0) {
-    metrics.Add(Counter::kFilterUseful, result.ruled_out);
+  bool is_sample = false;
+  if (const uint64_t n = result.ruled_out; n != 0) {
+    is_sample = metrics.Add(Counter::kFilterUseful, n) % kRuledOutPerSample < n;
   }
-  if (result.in_vain != 0) {
-    metrics.Add(Counter::kFilterFalsePositives, result.in_vain);
+  if (const uint64_t n = result.in_vain; n != 0) {
+    is_sample |=
+        metrics.Add(Counter::kFilterFalsePositives, n) % kInVainPerSample < n;
   }
+  return is_sample;
 }
 
 }  // namespace
@@ -75,8 +81,9 @@ Reader::Reader(ReaderDeps deps)
   core_->log = deps_.log;
   core_->clock = deps_.clock;
   core_->metrics = &deps_.metrics;
+  core_->table_counters = deps_.source->counters.get();
   core_->released = [this](bool ends) { OnViewReleased(ends); };
-  core_->tombstones_skipped = deps_.tombstones_skipped;
+  core_->reads_are_slow = deps_.reads_are_slow;
   core_->merge_operator = deps_.merge_operator;
   if (deps_.merge_operator != nullptr && deps_.source->cache != nullptr &&
       !deps_.has_compaction_filter) {
@@ -203,6 +210,18 @@ void Reader::Settle(absl::Status& status) const {
   });
 }
 
+[[gnu::noinline]] void Reader::SampleLookup(ReadView& view,
+                                            std::string_view key,
+                                            uint32_t passed) const {
+  view.OutsideEpoch([&] {
+    Quietly([&] {  // The lookup has its result even if there is no memory.
+      if (ChargeLookup((*view).version(), key, passed))
+        core_->NoteSlowReads(/*memtable_id=*/0);
+    });
+    return 0;
+  });
+}
+
 template <Reader::Wanted kWanted, typename Use>
 [[gnu::always_inline]] inline absl::Status Reader::LookupIn(
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
@@ -213,7 +232,10 @@ template <Reader::Wanted kWanted, typename Use>
   if (result.operand_sequence != 0) [[unlikely]] {
     status = FinishLookup(view, key, options, read, &result, kWanted);
   }
-  Count(metrics, status, result);
+  if (Count(metrics, status, result)) [[unlikely]] {
+    if (status.ok()) result.Pin();
+    SampleLookup(view, key.user_key, result.ruled_out + result.in_vain);
+  }
   if (!status.ok()) {
     if (closed()) Settle(status);
     return status;
@@ -321,6 +343,8 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
     PointLookups(view, std::span(requests).first(count), table_options,
                  options.ignore_range_deletes);
     uint32_t left = 0;  // Bit i: key i has merge operands, or a blob.
+    size_t sample = 0;
+    uint32_t passed = 0;  // By the sample. 0: there is none.
     for (size_t i = 0; i < count; ++i) {
       PinnedValue& value = values[begin + i];
       absl::Status& status = statuses[begin + i];
@@ -346,7 +370,10 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
         left |= uint32_t{1} << i;
         continue;
       }
-      Count(metrics, status, requests[i].result);
+      if (Count(metrics, status, requests[i].result)) [[unlikely]] {
+        sample = begin + i;
+        passed = requests[i].result.ruled_out + requests[i].result.in_vain;
+      }
       requests[i].result = {};
     }
     // These come last, because they may end the epoch in which the other values
@@ -356,6 +383,7 @@ absl::StatusOr<bool> Reader::LookupAll(const ReadOptions& options,
                   {requests, values.subspan(begin), statuses.subspan(begin)},
                   left, table_options, options, metrics);
     }
+    if (passed != 0) SampleLookup(view, keys[sample], passed);
   }
   return true;
 }

@@ -61,8 +61,8 @@ struct ReaderDeps {  // Everything that reads may touch.
   // Outlives the Reader and its iterators.
   MetricsRecorder& metrics;
   OpenMark::Users users = OpenMark::Users::kProcess;
-  // See IteratorCore::tombstones_skipped. May be null.
-  std::function<void(uint64_t memtable_id)> tombstones_skipped = nullptr;
+  // See IteratorCore::reads_are_slow. May be null.
+  std::function<void(uint64_t memtable_id)> reads_are_slow = nullptr;
   // Null: reads of keys that have merge operands fail.
   std::shared_ptr<const MergeOperator> merge_operator = nullptr;
   // The number of open iterators of several Readers. Outlives the iterators.
@@ -178,6 +178,9 @@ class Reader {
                         const TableReadOptions& options,
                         const ReadOptions& read,
                         MetricsRecorder::Local& metrics, Use use) const;
+  // Calls ChargeLookup (extra_runs.h). Leaves the epoch.
+  void SampleLookup(ReadView& view, std::string_view key,
+                    uint32_t passed) const;
   // Continues a lookup that has found an operand, a put with expiry or a
   // value in a blob file.
   absl::Status FinishLookup(ReadView& view, const LookupKey& key,

@@ -39,7 +39,7 @@ void CountSkippedTombstones(IteratorCore& core, const View& view,
     // would not help.
     if (sample.kind() == EntryKind::kRangeDelete) return;
     // Only a table that may soon be due needs the memory for samples.
-    if (core.tombstones_skipped != nullptr &&
+    if (core.reads_are_slow != nullptr &&
         table->skipped_tombstones() >=
             SkipsWorthWriting(table->meta().entries) / 2) {
       table->skip_samples().Offer(sample.user_key);
@@ -49,9 +49,7 @@ void CountSkippedTombstones(IteratorCore& core, const View& view,
     memtable_id = view.memtables().front()->id();
     enough = CountInNewestMemtable(core, memtable_id);
   }
-  if (enough && core.tombstones_skipped != nullptr && core.mark.open()) {
-    core.tombstones_skipped(memtable_id);
-  }
+  if (enough) core.NoteSlowReads(memtable_id);
 }
 
 }  // namespace lissom

@@ -1,6 +1,6 @@
 // Counts the tombstones and expired values that iterators skip, for the table
 // or memtable that has them. When a flush or a compaction may be worth its
-// cost, it calls IteratorCore::tombstones_skipped.
+// cost, it calls IteratorCore::reads_are_slow.
 #ifndef LISSOM_DB_READ_SKIPPED_TOMBSTONES_H_
 #define LISSOM_DB_READ_SKIPPED_TOMBSTONES_H_
 

@@ -32,6 +32,7 @@ void AddToSummary(const std::shared_ptr<const TableFile>& table,
   level.tombstones += meta.tombstones;
   level.range_deletes += meta.range_deletes;
   level.merge_operands += meta.merge_operands;
+  if (table->slows_reads()) level.slows_reads = true;
   level.max_bytes = std::max(level.max_bytes, meta.size);
   if (meta.creation_time != 0 &&
       (level.oldest == nullptr ||

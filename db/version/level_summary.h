@@ -2,10 +2,11 @@
 // Versions share it while no edit changes the level. So a flush, and the search
 // for the next compaction, need not look at each table of the large levels.
 //
-// Threads: immutable.
+// Threads: immutable, except for `slows_reads`.
 #ifndef LISSOM_DB_VERSION_LEVEL_SUMMARY_H_
 #define LISSOM_DB_VERSION_LEVEL_SUMMARY_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -48,6 +49,9 @@ struct LevelSummary {
   const TableMetadata* oldest = nullptr;
   // The least weight that any kRunTables neighbours have together.
   uint64_t min_run_weight = UINT64_MAX;
+  // Is TableFile::slows_reads true for one of the tables? Readers set this.
+  // Relaxed: if they set it in an old summary, they will soon set it again.
+  mutable std::atomic<bool> slows_reads{false};
 };
 
 }  // namespace lissom

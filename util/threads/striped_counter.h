@@ -52,15 +52,13 @@ class Striped {
   std::array<Stripe, kThreadSlots + kSharedThreadSlots> stripes_;
 };
 
-// Adds to a counter of a stripe.
-[[gnu::always_inline]] inline void AddTo(std::atomic<uint64_t>& counter,
-                                         uint64_t n, bool exclusive) {
-  if (exclusive) {
-    counter.store(counter.load(std::memory_order_relaxed) + n,
-                  std::memory_order_relaxed);
-  } else {
-    counter.fetch_add(n, std::memory_order_relaxed);
-  }
+// Adds to a counter of a stripe, and returns its new value.
+[[gnu::always_inline]] inline uint64_t AddTo(std::atomic<uint64_t>& counter,
+                                             uint64_t n, bool exclusive) {
+  if (!exclusive) return counter.fetch_add(n, std::memory_order_relaxed) + n;
+  const uint64_t sum = counter.load(std::memory_order_relaxed) + n;
+  counter.store(sum, std::memory_order_relaxed);
+  return sum;
 }
 
 // kCount counters that are often changed together.

@@ -36,7 +36,7 @@ class SkippedTombstones : public testing::Test {
     world_.AddTables(0, {Put("z", 20, "young")});
     world_.AddMemtable({Put("zz", 30, "younger")});
     version_ = world_.NewVersion();
-    core_->tombstones_skipped = [this](uint64_t log) { told_.push_back(log); };
+    core_->reads_are_slow = [this](uint64_t log) { told_.push_back(log); };
   }
   std::unique_ptr<Iterator> Over(Ref<const View> view, SequenceNumber sequence,
                                  const ReadOptions& options = {}) const {
