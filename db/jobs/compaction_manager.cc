@@ -694,6 +694,7 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
 absl::Status CompactionManager::Install(Keyspace& keyspace,
                                         const VersionEdit& edit) {
   LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
+  deps_.output.PrepareForReads(edit);
   MutexLock lock(deps_.mu);
   // The compaction has succeeded. If there is no memory for a View without
   // its inputs, reads use them until the next View.

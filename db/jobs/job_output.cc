@@ -5,6 +5,7 @@
 
 #include "db/filename.h"
 #include "db/jobs/file_cleaner.h"
+#include "db/output/cache_use.h"
 #include "lissom/rate_limiter.h"
 #include "util/guarded.h"
 #include "util/memory/compression.h"
@@ -197,6 +198,29 @@ absl::Status JobOutput::AddTables(FlushResult flushed, VersionEdit& edit) {
 absl::Status JobOutput::Apply(const VersionEdit& edit) {
   const DbState::Editing editing(deps_.state, StallCause::kManifest);
   return deps_.versions.Apply(edit);
+}
+
+void JobOutput::PrepareForReads(const VersionEdit& edit) {
+  constexpr uint64_t kMinReads = 16;
+  constexpr size_t kPartOfCache = 8;
+  const uint64_t reads = deps_.metrics.Sum(Counter::kGets) +
+                         deps_.metrics.Sum(Counter::kMultiGetKeys) +
+                         deps_.metrics.Sum(Counter::kSeeks);
+  if (reads < reads_.load(std::memory_order_relaxed) + kMinReads) return;
+  reads_.store(reads, std::memory_order_relaxed);
+  for (auto begin = edit.added.begin(); begin != edit.added.end();) {
+    const uint32_t family = begin->table.family;
+    const auto end = std::find_if(
+        begin, edit.added.end(),
+        [&](const auto& next) { return next.table.family != family; });
+    Quietly([&] {
+      if (const auto version = deps_.versions.current(family)) {
+        LoadIndexes(*version, {begin, end},
+                    deps_.options.block_cache_size.value_or(0) / kPartOfCache);
+      }
+    });
+    begin = end;
+  }
 }
 
 void JobOutput::TellOfTable(const VersionEdit::NewTable& added, uint64_t job,

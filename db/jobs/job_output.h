@@ -48,6 +48,9 @@ class JobOutput {
   absl::Status AddTables(FlushResult flushed, VersionEdit& edit);
   // VersionSet::Apply, also on a full disk.
   absl::Status Apply(const VersionEdit& edit) LISSOM_DB_UNLOCKED;
+  // Call this after an edit is applied, before reads see it. If the database is
+  // being read, this loads the indexes of the new tables. Throws no exception.
+  void PrepareForReads(const VersionEdit& edit) LISSOM_DB_UNLOCKED;
   // Posts the event of a table that is installed. Throws no exception.
   void TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
                    const Family& family, std::string_view ingested_from = {});
@@ -65,6 +68,8 @@ class JobOutput {
                                      const std::function<bool()>& cancelled);
 
   const JobOutputDeps deps_;
+  // The reads of the database up to the last PrepareForReads. Relaxed.
+  std::atomic<uint64_t> reads_{0};
   // Each of these failures is reported only once.
   std::atomic<bool> limiter_threw_{false};
   std::atomic<bool> merge_failed_{false};

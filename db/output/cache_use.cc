@@ -15,6 +15,9 @@ namespace lissom {
 namespace {
 
 constexpr uint64_t kSamples = 256;
+constexpr TableReadOptions kReadsOfJob = {
+    .io = {.kind = IoContext::Kind::kTable,
+           .priority = IoContext::Priority::kCompaction}};
 
 bool SampleIsMuchCached(
     std::span<const std::shared_ptr<const LevelSummary>> lists) {
@@ -64,10 +67,7 @@ absl::Status CacheSuccessorsIn(std::span<const TableFile* const> tables,
       });
   if (end - begin > 2) return absl::OkStatus();  // Too many successors.
   for (auto table = begin; table != end; ++table) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const TablePin pin,
-        (*table)->Pin({.io = {.kind = IoContext::Kind::kTable,
-                              .priority = IoContext::Priority::kCompaction}}));
+    LISSOM_ASSIGN_OR_RETURN(const TablePin pin, (*table)->Pin(kReadsOfJob));
     LISSOM_RETURN_IF_ERROR(CacheSuccessors(*pin.get(), hot));
   }
   return absl::OkStatus();
@@ -84,6 +84,30 @@ bool IsMuchCached(std::initializer_list<Version::Tables> lists) {
 
 bool IsMuchCached(const Version& version) {
   return SampleIsMuchCached(version.summaries());
+}
+
+void LoadIndexes(const Version& version,
+                 std::span<const VersionEdit::NewTable> tables,
+                 size_t max_bytes) {
+  int votes = 0;  // Of one old table of each level.
+  for (int n = 0; n < Version::kLevels; ++n) {
+    const Version::Level& level = version.level(n);
+    if (level.empty()) continue;
+    const TableFile& table = *level[level.size() / 2];
+    if (table.meta().number >= tables.front().table.number) continue;
+    const EpochGuard guard;
+    const TableReader* const reader = table.Peek();
+    votes += reader != nullptr && IsIndexCached(*reader) ? 1 : -1;
+  }
+  if (votes < 0) return;
+  auto budget = static_cast<int64_t>(max_bytes);
+  for (const VersionEdit::NewTable& added : tables) {
+    const TableFile* const file =
+        TableWithNumber(version, added.level, added.table.number);
+    if (file == nullptr || budget <= 0) continue;
+    const absl::StatusOr<TablePin> pin = file->Pin(kReadsOfJob);
+    if (!pin.ok() || !CacheIndex(*pin->get(), budget).ok()) return;
+  }
 }
 
 void MoveHotBlocks(const Version& before, const VersionEdit& edit,

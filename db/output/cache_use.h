@@ -15,6 +15,7 @@
 
 #include <functional>
 #include <initializer_list>
+#include <span>
 
 #include "db/version/version.h"
 #include "db/version/version_edit.h"
@@ -27,6 +28,13 @@ namespace lissom {
 bool IsMuchCached(std::initializer_list<Version::Tables> lists);
 // The same for all tables of the version.
 bool IsMuchCached(const Version& version);
+
+// If reads keep the indexes of the version's other tables in the cache, opens
+// the new tables and loads up to `max_bytes` of their indexes and filters. Then
+// their first reads need not wait for that. Errors are left to those reads.
+void LoadIndexes(const Version& version,
+                 std::span<const VersionEdit::NewTable> tables,
+                 size_t max_bytes);
 
 // Removes the data blocks of the tables that `edit` has removed from the cache,
 // and reads the successors of the hot ones from the tables that it has added.
