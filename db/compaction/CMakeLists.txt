@@ -17,7 +17,7 @@ lissom_library(compaction
     level_targets.cc
     manual_compaction.cc
     part_runner.cc
-    plan_maker.cc
+    patience.cc plan_maker.cc
     plan_parts.cc
     rules.cc
     shortcuts.cc

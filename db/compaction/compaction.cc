@@ -243,7 +243,7 @@ std::string_view ReasonName(CompactionPlan::Reason reason) {
   constexpr std::string_view kNames[] = {
       "level0-count", "level-size",   "tombstones", "age",
       "small-tables", "manual",       "space",      "range-delete",
-      "expiry",       "blob-garbage", "filter"};
+      "expiry",       "blob-garbage", "filter",     "reads"};
   return kNames[static_cast<size_t>(reason)];
 }
 

@@ -70,6 +70,7 @@ struct CompactionPlan {
     kExpiry,       // The values of the tables have expired, or many of them.
     kBlobGarbage,  // The tables refer to blob files that are mostly dead.
     kFilter,       // Snapshots that kept values from the filter are gone.
+    kReads,        // Reads have lost much time on this extra sorted run.
   };
 
   std::shared_ptr<const Version> version;

@@ -27,8 +27,11 @@ void AddAll(const Claims& from, Claims& to) {
 
 }  // namespace
 
-CompactionScheduler::CompactionScheduler(const ColumnFamilyOptions& options)
-    : options_(options) {}
+CompactionScheduler::CompactionScheduler(const ColumnFamilyOptions& options,
+                                         bool adapts)
+    : options_(options) {
+  if (adapts) state_.patience.emplace();
+}
 
 // --- The next plan -----------------------------------------------------------
 
@@ -244,6 +247,8 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   }
   if (status.ok()) {
     NoteSuccess(ended);
+    if (state_.patience.has_value())
+      state_.patience->NoteCompaction(plan, *version, options_);
     if (!ended.claims.measures) {
       for (const auto& table : plan.inputs)
         unfiltered_.erase(table->meta().number);

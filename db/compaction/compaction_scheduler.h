@@ -59,8 +59,10 @@ class CompactionScheduler {
   using VersionPtr = std::shared_ptr<const Version>;
   using Conditions = CompactionConditions;
 
-  // `options` must outlive the scheduler.
-  explicit CompactionScheduler(const ColumnFamilyOptions& options);
+  // `options` must outlive the scheduler. `adapts`: it may postpone compactions
+  // (patience.h), and start others for the sake of reads.
+  explicit CompactionScheduler(const ColumnFamilyOptions& options,
+                               bool adapts = false);
 
   // Returns the most urgent plan that can run now, and marks it as running;
   // nullopt if there is none. `version` is the current version, here and below.
@@ -146,9 +148,14 @@ class CompactionScheduler {
   // Does such a split run, or is there one that has space on the disk?
   bool Splits(const VersionPtr& version, const Conditions& conditions) const;
 
-  // For the throttle of writes; see CompactionDebt.
+  // For the throttle of writes. Work that may be postponed does not count.
+  LevelTargets Targets(const Version& version) const {
+    return state_.patience.has_value()
+               ? state_.patience->Bounds(version, options_)
+               : ComputeLevelTargets(version, options_);
+  }
   uint64_t PendingBytes(const Version& version) const {
-    return CompactionDebt(version, options_);
+    return CompactionDebt(version, Targets(version));
   }
 
   // Requests the compaction of a range (manual_compaction.h). If there is

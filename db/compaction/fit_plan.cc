@@ -130,7 +130,7 @@ bool MayBorrow(const CompactionPlan& plan) {
   using enum CompactionPlan::Reason;
   const bool only_shapes = plan.reason == kLevel0Count ||
                            plan.reason == kLevelSize ||
-                           plan.reason == kSmallTables;
+                           plan.reason == kSmallTables || plan.reason == kReads;
   return !only_shapes || plan.cancelled != nullptr || HasDeletes(plan);
 }
 

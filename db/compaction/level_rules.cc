@@ -185,6 +185,55 @@ MaybePlan CompactDueLevel(PlanSearch& search) {
   return std::nullopt;
 }
 
+// Waiting would not make a plan cheaper that rewrites little more than it
+// brings.
+MaybePlan CompactCheapLevel(PlanSearch& search) {
+  if (!search.conditions.allows_postponing) return std::nullopt;
+  const LevelTargets fixed =
+      ComputeLevelTargets(search.version(), search.options());
+  if (fixed == search.targets()) return std::nullopt;
+  for (const DueLevel& due :
+       DueLevelsOf(search.version(), fixed, search.claims().leaving)) {
+    MaybePlan plan =
+        due.level == 0 ? PickLevel0(search) : PickLevel(search, due);
+    if (plan.has_value() && !plan->stays_in_level() &&
+        2 * TotalBytes(plan->overlapping) <= TotalBytes(plan->inputs)) {
+      plan->score = due.score;
+      return plan;
+    }
+  }
+  return std::nullopt;
+}
+
+// Tables go down when reads have lost as much time on them as their compaction
+// takes. Whatever the reads do next, that costs at most twice the minimum.
+MaybePlan MergeSlowRun(PlanSearch& search) {
+  if (!search.state.patience.has_value() || search.due_plan_waits ||
+      search.conditions.space.shortage > 0 ||
+      !OptionsAllowAdapting(search.options())) {
+    return std::nullopt;
+  }
+  for (int n = 0; n < kLastLevel; ++n) {
+    const LevelSummary& level = search.version().summary(n);
+    if (!level.slows_reads.load(std::memory_order_relaxed)) continue;
+    for (const auto& table : level.tables) {
+      if (!table->slows_reads() || search.Waits(table)) continue;
+      MaybePlan plan = search.ForTable(Reason::kReads, n, table);
+      if (!plan.has_value()) continue;
+      uint64_t lost = 0;
+      for (const auto& input : plan->inputs) lost += input->lost_time();
+      if (plan->moves()) {
+        search.WidenMove(*plan, UINT64_MAX);
+      } else if (lost <
+                 TimeOfMerging(plan->input_entries(), plan->input_bytes())) {
+        continue;
+      }
+      if (MaybePlan fitting = FitPlan(*plan, search.space)) return fitting;
+    }
+  }
+  return std::nullopt;
+}
+
 MaybePlan MergeStuckLevel0(PlanSearch& search) {
   if (!search.Level0IsStuck()) return std::nullopt;
   const MaybePlan plan = MergeLevel0(search, 2, UINT64_MAX);

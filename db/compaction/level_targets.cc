@@ -10,6 +10,14 @@ namespace lissom {
 
 LevelTargets ComputeLevelTargets(const Version& version,
                                  const ColumnFamilyOptions& options) {
+  return ComputeLevelTargets(
+      version, options, static_cast<double>(options.max_bytes_for_level_base),
+      options.max_bytes_for_level_multiplier);
+}
+
+LevelTargets ComputeLevelTargets(const Version& version,
+                                 const ColumnFamilyOptions& options,
+                                 double base_bytes, double multiplier) {
   // The size of the largest level counts as the size of the data. Usually that
   // is the last level.
   uint64_t largest = 0;
@@ -18,8 +26,6 @@ LevelTargets ComputeLevelTargets(const Version& version,
     largest = std::max(largest, version.LevelWeight(n));
     if (!version.level(n).empty()) first_nonempty = n;
   }
-  const auto base_bytes = static_cast<double>(options.max_bytes_for_level_base);
-  const double multiplier = options.max_bytes_for_level_multiplier;
   std::array<double, Version::kLevels> bytes{};
   int level = kLastLevel;
   bytes[kLastLevel] = static_cast<double>(largest);
@@ -86,9 +92,7 @@ std::vector<DueLevel> DueLevelsOf(const Version& version,
   return due;
 }
 
-uint64_t CompactionDebt(const Version& version,
-                        const ColumnFamilyOptions& options) {
-  const LevelTargets targets = ComputeLevelTargets(version, options);
+uint64_t CompactionDebt(const Version& version, const LevelTargets& targets) {
   double debt = 0;
   double arriving = 0;  // Bytes that come into the next level from above.
   if (std::ssize(version.level(0)) >= targets.level0_tables) {

@@ -34,9 +34,14 @@ struct LevelTargets {
   int base_level = Version::kLevels - 1;
   // The targets of base_level and all deeper levels; 0 for the levels above.
   std::array<uint64_t, Version::kLevels> bytes{};
+  friend bool operator==(const LevelTargets&, const LevelTargets&) = default;
 };
 LevelTargets ComputeLevelTargets(const Version& version,
                                  const ColumnFamilyOptions& options);
+// Uses these values instead of the two options for the sizes of the levels.
+LevelTargets ComputeLevelTargets(const Version& version,
+                                 const ColumnFamilyOptions& options,
+                                 double base_bytes, double multiplier);
 
 // With this many tables, level 0 is compacted before all other levels, so that
 // writes never reach the stop trigger. Slowing the writes down then leaves time
@@ -59,8 +64,7 @@ std::vector<DueLevel> DueLevelsOf(const Version& version,
 // target. The bytes above a target are merged into the next level, together
 // with a part of that level. The ratio of the two levels says how large that
 // part is. Then these bytes count in the next level. 0 if nothing is due.
-uint64_t CompactionDebt(const Version& version,
-                        const ColumnFamilyOptions& options);
+uint64_t CompactionDebt(const Version& version, const LevelTargets& targets);
 
 }  // namespace lissom
 

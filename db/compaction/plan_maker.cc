@@ -114,10 +114,12 @@ void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
 
 PlanMaker::PlanMaker(std::shared_ptr<const Version> version,
                      const ColumnFamilyOptions& options,
-                     const std::set<uint64_t>& quarantined, Claims claims)
+                     const std::set<uint64_t>& quarantined, Claims claims,
+                     const Patience* patience)
     : version_(std::move(version)),
       options_(options),
-      targets_(ComputeLevelTargets(*version_, options)),
+      targets_(patience != nullptr ? patience->Bounds(*version_, options)
+                                   : ComputeLevelTargets(*version_, options)),
       quarantined_(quarantined),
       claims_(std::move(claims)) {}
 

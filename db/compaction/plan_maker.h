@@ -24,6 +24,7 @@
 
 #include "db/compaction/compaction.h"
 #include "db/compaction/level_targets.h"
+#include "db/compaction/patience.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
 
@@ -95,10 +96,11 @@ struct Claims {
 class PlanMaker {
  public:
   // All references must outlive the PlanMaker. A plan with a table in
-  // `quarantined` is never free.
+  // `quarantined` is never free. With `patience`, targets() are its bounds.
   PlanMaker(std::shared_ptr<const Version> version,
             const ColumnFamilyOptions& options,
-            const std::set<uint64_t>& quarantined, Claims claims = {});
+            const std::set<uint64_t>& quarantined, Claims claims = {},
+            const Patience* patience = nullptr);
 
   // Returns the plan that compacts `inputs` into the next level (from level 0:
   // into the base level), whether it is free or not. More inputs are added if

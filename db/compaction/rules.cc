@@ -12,12 +12,10 @@
 namespace lissom {
 namespace {
 
-// Reduces the plan to the disk space. If it is too large even so, the later
-// rules free as much space as they can.
+// Reduces the plan to the disk space. nullopt: it is too large even so.
 MaybePlan FitOrSetAside(PlanSearch& search, CompactionPlan plan) {
   if (MaybePlan fitting = FitPlan(plan, search.space)) return fitting;
   if (!search.too_large.has_value()) search.too_large = std::move(plan);
-  search.space.shortage = 1;
   return std::nullopt;
 }
 
@@ -71,9 +69,10 @@ constexpr struct {
     {SplitHugeTable, kAwaitedRules},    {FreeSpaceUrgently, kOtherRules},
     {FinishDivision, kDueRules},        {CompactSkippedTombstones, kDueRules},
     {CompactDueLevel, kDueRules},  // Most plans come from this one.
-    {ReclaimMuchGarbage, kDueRules},    {CompactOldTable, kDueRules},
-    {MergeSmallTables, kDueRules},      {CollectBlobGarbage, kOtherRules},
-    {FreeSpace, kOtherRules},           {ReclaimOtherGarbage, kOtherRules},
+    {CompactCheapLevel, kDueRules},     {ReclaimMuchGarbage, kDueRules},
+    {CompactOldTable, kDueRules},       {MergeSmallTables, kDueRules},
+    {CollectBlobGarbage, kOtherRules},  {FreeSpace, kOtherRules},
+    {ReclaimOtherGarbage, kOtherRules}, {MergeSlowRun, kOtherRules},
     {MergeStuckLevel0, kOtherRules},    {TryTooLargePlan, kAwaitedRules},
     {MeasureRangeDeletes, kOtherRules},
 };
@@ -82,9 +81,16 @@ constexpr struct {
 
 MaybePlan PickPlan(PlanSearch& search, unsigned kinds) {
   if (search.conditions.interrupts) FreePlanOfRequest(search);  // To reserve.
+  bool is_past_due_rules = false;
   for (const auto& [pick, kind] : kCompactionRules) {
     if ((kinds & kind) == 0 || (kind == kDueRules && search.due_plan_waits)) {
       continue;
+    }
+    // If a plan waits for space, the last rules free as much as they can.
+    if (kind == kDueRules) {
+      is_past_due_rules = true;
+    } else if (is_past_due_rules && search.too_large.has_value()) {
+      search.space.shortage = 1;
     }
     MaybePlan plan = pick(search);
     if (plan.has_value() && kind == kDueRules) {
@@ -103,7 +109,10 @@ PlanSearch::PlanSearch(std::shared_ptr<const Version> version,
                        const CompactionConditions& current,
                        RuleState& remembered)
     : PlanMaker(std::move(version), options, remembered.quarantined,
-                std::move(claims)),
+                std::move(claims),
+                current.allows_postponing && remembered.patience.has_value()
+                    ? &*remembered.patience
+                    : nullptr),
       conditions(current),
       state(remembered),
       front_deletes(FrontDeletes(this->version())),

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -57,6 +58,8 @@ struct CompactionConditions {
   absl::Time rewrites_until = absl::InfiniteFuture();
   // A running plan pauses for the next one, which must therefore help level 0.
   bool interrupts = false;
+  // The disk has plenty of space, and nobody waits for the end of all work.
+  bool allows_postponing = false;
 
   // Does every reader see the newest change of the table?
   bool AllSee(const TableMetadata& table) const {
@@ -72,6 +75,7 @@ struct RuleState {
   std::map<int, std::string> last_key;
   // For each level, the samples of a division whose range has yet to go down.
   std::map<int, std::vector<std::string>> divided = {};
+  std::optional<Patience> patience = {};  // nullopt: the policy never adapts.
 };
 
 // One search for the next plan, with everything that a rule may look at. The
@@ -150,6 +154,8 @@ void SortByRank(std::vector<RankedTable>& tables);
 
 // The rules of level_rules.cc keep the tree in shape.
 MaybePlan CompactDueLevel(PlanSearch& search);
+MaybePlan CompactCheapLevel(PlanSearch& search);
+MaybePlan MergeSlowRun(PlanSearch& search);
 MaybePlan MergeStuckLevel0(PlanSearch& search);
 MaybePlan MergeSmallTables(PlanSearch& search);
 

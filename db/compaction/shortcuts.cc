@@ -60,14 +60,18 @@ std::vector<Segment> SegmentsOf(const PlanMaker& maker,
 // The budget of a shortcut has no bytes of blob files.
 // While level 0 is long, writes may soon wait for its tables to leave, and they
 // leave sooner without shortcuts.
-bool MayHaveShortcuts(const CompactionPlan& plan,
-                      const ColumnFamilyOptions& options) {
+bool MayHaveShortcuts(const PlanMaker& maker, const CompactionPlan& plan) {
+  const ColumnFamilyOptions& options = maker.options();
+  const int due_at = maker.targets().level0_tables;
+  const int postponed_until =
+      due_at > options.level0_file_num_compaction_trigger ? due_at : 0;
   return plan.reason == CompactionPlan::Reason::kLevel0Count &&
          !plan.overlapping.empty() && plan.output_level < kLastLevel &&
          options.compaction_filter_factory == nullptr &&
          plan.version->blobs().empty() &&
-         2 * std::ssize(plan.version->level(0)) <=
-             options.level0_slowdown_writes_trigger &&
+         std::ssize(plan.version->level(0)) <=
+             std::max(options.level0_slowdown_writes_trigger / 2,
+                      postponed_until) &&
          std::ranges::none_of(plan.inputs, [](const auto& table) {
            const TableMetadata& meta = table->meta();
            return meta.merge_operands + meta.range_deletes > 0;
@@ -158,7 +162,7 @@ void TakeChosen(const std::vector<Segment>& segments, uint64_t target_bytes,
 void AddShortcuts(const PlanMaker& maker, uint64_t target_budget,
                   CompactionPlan& plan) {
   const ColumnFamilyOptions& options = maker.options();
-  if (!MayHaveShortcuts(plan, options) || target_budget < plan.input_bytes()) {
+  if (!MayHaveShortcuts(maker, plan) || target_budget < plan.input_bytes()) {
     return;
   }
   CompactionPlan wider = plan;

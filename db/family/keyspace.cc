@@ -18,7 +18,7 @@ Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
       active_(std::move(memtable)),
       current_options_(deps.options),
       write_buffer_size_(*deps.options.write_buffer_size),
-      compactions_(current_options_),
+      compactions_(current_options_, deps.adapts_compactions),
       reader_(std::move(deps.reads)) {
   MutexLock lock(mu_);
   Show(versions_.flushed(family()));
@@ -83,7 +83,7 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version,
       low_pri
           ? std::min(slowdown,
                      std::max(slowdown / 2,
-                              options.level0_file_num_compaction_trigger + 1))
+                              compactions_.Targets(version).level0_tables + 1))
           : slowdown;
   const uint64_t pending =
       options.soft_pending_compaction_bytes_limit / (low_pri ? 2 : 1);

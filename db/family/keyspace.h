@@ -53,6 +53,7 @@ struct KeyspaceDeps {
   // Called with the mutex held before a View is replaced, which the owner must
   // reclaim later. May be null.
   std::function<void()> before_new_view = nullptr;
+  bool adapts_compactions = false;  // See CompactionScheduler.
 };
 
 class Keyspace {
@@ -103,6 +104,9 @@ class Keyspace {
   // ascend.
   void SetCompressionSteps(std::vector<CompressionStep> steps) LISSOM_DB_LOCKED;
   CompactionScheduler& compactions() LISSOM_DB_LOCKED { return compactions_; }
+  const CompactionScheduler& compactions() const LISSOM_DB_LOCKED {
+    return compactions_;
+  }
   // While compactions are paused the tree has no limits, because writes would
   // wait for work that does not begin.
   //

@@ -30,7 +30,7 @@ bool Level0NearsSlowdown(const Keyspace& keyspace,
   const ColumnFamilyOptions& options = keyspace.current_options();
   return !options.disable_auto_compactions &&
          std::ssize(version.level(0)) >=
-             std::max(options.level0_file_num_compaction_trigger,
+             std::max(keyspace.compactions().Targets(version).level0_tables,
                       options.level0_slowdown_writes_trigger / 2);
 }
 
@@ -102,6 +102,11 @@ void CompactionAgenda::Add(uint32_t family) {
 }
 
 void CompactionAgenda::Update(const Conditions& conditions) {
+  // Families with only postponed work are not in the queue.
+  if (std::exchange(postpones_, conditions.allows_postponing) &&
+      !conditions.allows_postponing) {
+    all_have_changed_ = true;
+  }
   // The flag stays set if a step below throws an exception.
   const bool all = std::exchange(all_have_changed_, true);
   std::set<uint32_t> changed = versions_.TakeChangedFamilies();

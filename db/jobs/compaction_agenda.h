@@ -104,6 +104,7 @@ class CompactionAgenda {
   VersionSet& versions_;
   const FamilyRegistry& families_;
   bool all_have_changed_ = true;
+  bool postpones_ = false;    // At the last Update.
   std::set<uint32_t> added_;  // Since the last Update.
   Ranking queue_;             // The rank of a strained family is below 0.
   Ranking urgent_;            // All have the rank 0.

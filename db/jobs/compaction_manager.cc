@@ -149,6 +149,10 @@ CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
   if (idle_sequence_ == conditions.snapshots.back()) {
     conditions.idle_shortage = kHighShortage;
   }
+  conditions.allows_postponing =
+      waiters_ == 0 && conditions.allows_shortcuts &&
+      conditions.idle_shortage + conditions.space.shortage == 0 &&
+      conditions.space.max_budget >= deps_.space.table_bytes() / 2;
   if (waiters_ > 0)
     rewrites_until_ = std::min(rewrites_until_, conditions.wall);
   conditions.rewrites_until = rewrites_until_;
@@ -683,7 +687,8 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
                       "a new snapshot sees filtered values");
     }
     step.filtered_above = std::min(own, step.filtered_above);
-    const absl::Status applied = Install(keyspace, result.edit);
+    const absl::Status applied =
+        Install(keyspace, result.edit, pause.has_value());
     if (applied.ok()) return result;
     pause.reset();
     deps_.writes.Latch(applied);  // This is worse than a failed compaction.
@@ -692,9 +697,10 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
 }
 
 absl::Status CompactionManager::Install(Keyspace& keyspace,
-                                        const VersionEdit& edit) {
+                                        const VersionEdit& edit,
+                                        bool snapshots_wait) {
   LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
-  deps_.output.PrepareForReads(edit);
+  if (!snapshots_wait) deps_.output.PrepareForReads(edit);
   MutexLock lock(deps_.mu);
   // The compaction has succeeded. If there is no memory for a View without
   // its inputs, reads use them until the next View.

@@ -209,7 +209,8 @@ class CompactionManager {
                                                  CompactionPlan& step,
                                                  const Settings& settings,
                                                  Run& run);
-  absl::Status Install(Keyspace& keyspace, const VersionEdit& edit);
+  absl::Status Install(Keyspace& keyspace, const VersionEdit& edit,
+                       bool snapshots_wait);
   void FinishCompaction(Family& family, const CompactionPlan& plan,
                         const absl::Status& status);
   void ReportCompactionError(const Family& family, const absl::Status& status);

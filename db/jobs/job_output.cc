@@ -203,6 +203,8 @@ absl::Status JobOutput::Apply(const VersionEdit& edit) {
 void JobOutput::PrepareForReads(const VersionEdit& edit) {
   constexpr uint64_t kMinReads = 16;
   constexpr size_t kPartOfCache = 8;
+  // Writers or Close are waiting for this job.
+  if (deps_.state.throttle().active() || deps_.state.stopping()) return;
   const uint64_t reads = deps_.metrics.Sum(Counter::kGets) +
                          deps_.metrics.Sum(Counter::kMultiGetKeys) +
                          deps_.metrics.Sum(Counter::kSeeks);

@@ -68,8 +68,8 @@ struct LevelMetrics {
   uint64_t raw_bytes = 0;  // Keys and values, before compression.
   // The level's target size, or 0 if it has no target or should be empty.
   uint64_t target_bytes = 0;
-  // The compaction score. A compaction is due when it is 1 or more. It is 0 for
-  // the last level.
+  // The compaction score. A compaction is due when it is 1 or more, but
+  // may be postponed (docs/compaction.md). It is 0 for the last level.
   double score = 0;
 
   // --- Counters.

@@ -333,7 +333,9 @@ struct DBOptions {
   bool allow_fallocate = true;
 
   // After a minute without writes, run flushes and compactions to reclaim the
-  // space of overwritten values. Set this to false if you upload every new
+  // space of overwritten values. This also lets compactions adapt to the
+  // workload: they wait longer while nothing reads, and run early when reads
+  // lose time. Set this to false if you upload every new
   // SSTable, as with incremental checkpoints. This option is not saved with the
   // database.
   bool compact_when_idle = true;
@@ -403,9 +405,12 @@ struct ColumnFamilyOptions {
   // to 1 PiB. The actual targets are derived from the size of the last level.
   uint64_t max_bytes_for_level_base = uint64_t{256} << 20;
   // The ratio between the target sizes of consecutive levels, 2 to 100.
+  // Another value than the default turns adaptive compaction off.
   double max_bytes_for_level_multiplier = 10;
 
   // The number of level-0 tables at which a compaction starts, 1 to 1000.
+  // With the default, the compaction may wait for up to 16 tables while nothing
+  // reads (docs/compaction.md). Another value turns adaptive compaction off.
   int level0_file_num_compaction_trigger = 4;
   // The number of level-0 tables at which writes are slowed down, 1 to 10000.
   int level0_slowdown_writes_trigger = 20;

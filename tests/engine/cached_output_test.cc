@@ -111,6 +111,22 @@ TEST_F(CachedOutputTest, AFewReadsDoNotCacheWholeTables) {
   EXPECT_EQ(Read(kKeys / 20, 'b'), 0u);
 }
 
+// On a slow disk, many Gets would wait for these few reads after each job.
+TEST_F(CachedOutputTest, ADatabaseThatIsReadFindsNewIndexesInTheCache) {
+  Fill();
+  const auto index_misses = [this] {
+    const uint64_t before = db_->GetMetrics().index_cache_misses;
+    for (int i = 0; i < kKeys; i += 10)
+      EXPECT_TRUE(absl::IsNotFound(db_->Get(Key(i) + "missing").status()));
+    return db_->GetMetrics().index_cache_misses - before;
+  };
+  EXPECT_GT(index_misses(), 0u);
+  PutAndFlush(kKeys, 'b');
+  EXPECT_EQ(index_misses(), 0u) << "after a flush";
+  Compact();
+  EXPECT_EQ(index_misses(), 0u) << "after a compaction";
+}
+
 TEST_F(CachedOutputTest, HotBlocksNeedNoRoomForASecondCopy) {
   Fill();
   for (const int hot : {kKeys / 20, kKeys / 2}) {

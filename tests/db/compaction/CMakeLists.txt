@@ -14,6 +14,7 @@ lissom_test(rules_test DEPS lissom::compaction lissom::test_support COMPUTES)
 target_compile_definitions(db_compaction_rules_test PRIVATE
   LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 lissom_test(part_runner_test DEPS lissom::compaction THREADS)
+lissom_test(patience_test DEPS lissom::compaction lissom::test_support)
 lissom_test(plan_maker_test DEPS lissom::compaction lissom::test_support)
 lissom_test(plan_parts_test DEPS lissom::compaction lissom::test_support)
 lissom_test(retry_for_space_test DEPS lissom::compaction lissom::test_support COMPUTES)

@@ -17,7 +17,9 @@ ColumnFamilyOptions SmallOptions() {
 }
 
 uint64_t DebtMiB(std::string_view shape) {
-  return CompactionDebt(*testing::ParseShape(shape), SmallOptions()) / kMiB;
+  const auto tree = testing::ParseShape(shape);
+  return CompactionDebt(*tree, ComputeLevelTargets(*tree, SmallOptions())) /
+         kMiB;
 }
 
 TEST(CompactionDebt, IsNothingWhenNothingIsDue) {

@@ -1,0 +1,183 @@
+// Which compactions the adaptive policy postpones, and which ones reads start.
+#include "db/compaction/patience.h"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "tests/db/compaction/rule_world.h"
+#include "tests/support/shape.h"
+
+namespace lissom::patience_test {
+namespace {
+
+constexpr uint64_t kMiB = uint64_t{1} << 20;
+constexpr char kLevels[] = "L5: 2[a-z]:9M\nL6: 1[a-z]:90M";
+
+// Level 0 has tables of 1 MiB. `suffix` changes each of them (shape.h).
+std::shared_ptr<const Version> Tree(int level0,
+                                    std::string_view levels = kLevels,
+                                    std::string_view suffix = "") {
+  std::string shape = "L0:";
+  for (int i = level0; i > 0; --i)
+    absl::StrAppend(&shape, " ", 10 + i, "[a-z]", std::string(suffix));
+  return testing::ParseShape(absl::StrCat(shape, "\n", std::string(levels)));
+}
+
+class PatienceTest : public testing::Test, protected RuleWorld {
+ protected:
+  PatienceTest() {
+    options.compression = {Compression::None()};
+    options.filter_policy = FilterPolicy::None();
+    options.max_bytes_for_level_base = 20 * kMiB;
+    conditions.allows_postponing = true;
+    state.patience.emplace();
+  }
+
+  // Returns "L0 -> L5 (level0-count)" and so on, or "nothing".
+  std::string Pick(const std::shared_ptr<const Version>& tree) {
+    const MaybePlan plan = Ask(
+        [](PlanSearch& search) { return PickPlan(search, kAllRules); }, tree);
+    if (!plan.has_value()) return "nothing";
+    return absl::StrCat("L", plan->start_level, " -> L", plan->output_level,
+                        " (", std::string(ReasonName(plan->reason)), ")");
+  }
+  LevelTargets Bounds(const std::shared_ptr<const Version>& tree) {
+    return state.patience.value_or(Patience()).Bounds(*tree, options);
+  }
+  // Level 0 is compacted when it is due, and more tables arrive meanwhile.
+  int LimitAfter(double arrivals_per_input) {
+    const int limit = Bounds(Tree(0)).level0_tables;
+    CompactionPlan plan;
+    plan.output_level = 5;
+    plan.inputs = Tree(limit)->level(0);
+    if (state.patience.has_value()) {
+      state.patience->NoteCompaction(
+          plan, *Tree(static_cast<int>(arrivals_per_input * limit)), options);
+    }
+    return Bounds(Tree(0)).level0_tables;
+  }
+  static void Charge(const Version& tree, int level, uint64_t time) {
+    for (const auto& table : tree.level(level)) {
+      if (table->AddLostTime(time)) tree.summary(level).slows_reads = true;
+    }
+  }
+};
+
+TEST_F(PatienceTest, Level0AndDeeperLevelsWaitForTheirBounds) {
+  EXPECT_EQ(Pick(Tree(11)), "nothing");
+  EXPECT_EQ(Pick(Tree(12)), "L0 -> L5 (level0-count)");
+  EXPECT_EQ(Pick(Tree(0, "L5: 2[a-z]:17M\nL6: 1[a-z]:90M")), "nothing");
+  EXPECT_EQ(Pick(Tree(0, "L5: 2[a-z]:19M\nL6: 1[a-z]:90M")),
+            "L5 -> L6 (level-size)");
+}
+
+TEST_F(PatienceTest, PostponedWorkIsDueWhenPostponingEnds) {
+  conditions.allows_postponing = false;
+  EXPECT_EQ(Pick(Tree(4)), "L0 -> L5 (level0-count)");
+  EXPECT_EQ(Pick(Tree(0, "L5: 2[a-z]:17M\nL6: 1[a-z]:90M")),
+            "L5 -> L6 (level-size)");
+}
+
+TEST_F(PatienceTest, CheapCompactionsAreNotPostponed) {
+  EXPECT_EQ(Pick(Tree(4, "L5: 2[a-z]:2M\nL6: 1[a-z]:90M")),
+            "L0 -> L5 (level0-count)");
+  EXPECT_EQ(Pick(Tree(0, "L5: 2[n-z]:17M\nL6: 1[a-m]:90M")),
+            "L5 -> L6 (level-size)");
+  EXPECT_EQ(Pick(Tree(4, "L6: 1[a-z]:11M")), "L0 -> L6 (level0-count)")
+      << "the column family is small";
+}
+
+TEST_F(PatienceTest, DeletesAndMergeOperandsDoNotWaitInLevel0) {
+  const LevelTargets plain = Bounds(Tree(4));
+  for (const char* const suffix : {"!3", "*1", "+1"}) {
+    const LevelTargets bounds = Bounds(Tree(4, kLevels, suffix));
+    EXPECT_EQ(bounds.level0_tables, 4) << suffix;
+    EXPECT_EQ(bounds.bytes, plain.bytes) << "the other levels still wait";
+  }
+}
+
+TEST_F(PatienceTest, OptionsThatChooseAShapeAreObeyed) {
+  const ColumnFamilyOptions defaults = options;
+  const auto tree = Tree(0);
+  const auto is_fixed = [&] {
+    const bool result = Bounds(tree) == ComputeLevelTargets(*tree, options);
+    options = defaults;
+    return result;
+  };
+  EXPECT_FALSE(is_fixed());
+  options.level0_file_num_compaction_trigger = 5;
+  EXPECT_TRUE(is_fixed());
+  options.max_bytes_for_level_multiplier = 8;
+  EXPECT_TRUE(is_fixed());
+  options.ttl = absl::Hours(1);
+  EXPECT_TRUE(is_fixed());
+  options.soft_pending_compaction_bytes_limit = 100 * kMiB;
+  EXPECT_TRUE(is_fixed());
+  options.max_bytes_for_level_base = 10 * kMiB;
+  options.soft_pending_compaction_bytes_limit = 200 * kMiB;
+  EXPECT_EQ(LimitAfter(0), 5);
+  options = defaults;
+  options.level0_slowdown_writes_trigger = 10;
+  EXPECT_EQ(Bounds(tree).level0_tables, 8);
+}
+
+TEST_F(PatienceTest, Level0WaitsOnlyAsLongAsThatCausesNoSlowdown) {
+  for (const double arrivals : {0.0, 1.0, 0.5, 3.0, 0.25}) {
+    int limit = LimitAfter(arrivals);
+    for (int i = 0; i < 10; ++i) {
+      EXPECT_LT(limit * (1 + arrivals), 20) << arrivals;
+      limit = LimitAfter(arrivals);
+    }
+    EXPECT_GE(limit * (1 + arrivals), 15) << arrivals;
+  }
+}
+
+// Another release, or other options, must not stop the writes to such a tree.
+TEST_F(PatienceTest, PostponedWorkStaysBelowTheSoftLimitInATreeOfAnySize) {
+  options.max_bytes_for_level_base = 256 * kMiB;
+  for (const int gigabytes : {1, 30, 100, 1000, 10000}) {
+    const std::string last = absl::StrCat("L6: 1[a-z]:", gigabytes, "G");
+    const LevelTargets bounds = Bounds(Tree(0, last));
+    std::string levels;
+    for (int n = bounds.base_level; n < kLastLevel; ++n) {
+      absl::StrAppend(&levels, "L", n, ": ", 8 - n,
+                      "[a-z]:", bounds.bytes[static_cast<size_t>(n)], "B\n");
+    }
+    const auto tree = Tree(15, levels + last);
+    EXPECT_LT(CompactionDebt(*tree, ComputeLevelTargets(*tree, options)),
+              options.soft_pending_compaction_bytes_limit)
+        << gigabytes;
+  }
+}
+
+TEST_F(PatienceTest, ARunIsMergedWhenReadsHaveLostAsMuchAsThatCosts) {
+  const auto tree = Tree(0);
+  const uint64_t cost = TimeOfMerging(20, 99 * kMiB);
+  Charge(*tree, 5, cost - 1);
+  EXPECT_EQ(Pick(tree), "nothing");
+  Charge(*tree, 5, 1);
+  EXPECT_EQ(Pick(tree), "L5 -> L6 (reads)");
+  conditions.space.shortage = 0.1;
+  EXPECT_NE(Pick(tree), "L5 -> L6 (reads)");
+  conditions.space.shortage = 0;
+  options.level0_file_num_compaction_trigger = 100;
+  EXPECT_EQ(Pick(tree), "nothing");
+}
+
+TEST_F(PatienceTest, TheTablesOfLevel0ShareTheCostOfTheirCompaction) {
+  const auto tree = Tree(5);
+  const uint64_t cost = TimeOfMerging(60, 14 * kMiB);
+  Charge(*tree, 0, cost / 6);
+  EXPECT_EQ(Pick(tree), "nothing");
+  Charge(*tree, 0, cost / 6);
+  EXPECT_EQ(Pick(tree), "L0 -> L5 (reads)");
+  state.patience.reset();
+  EXPECT_EQ(Pick(tree), "L0 -> L5 (level0-count)");
+}
+
+}  // namespace
+}  // namespace lissom::patience_test

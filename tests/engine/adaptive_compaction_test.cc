@@ -1,0 +1,188 @@
+// Compactions wait while nothing reads, and run early when reads pay for them.
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/open_db.h"
+#include "tests/support/simulated_executor.h"
+#include "tests/support/test_env.h"
+#include "util/random.h"
+
+namespace lissom::adaptive_compaction_test {
+namespace {
+
+constexpr size_t kKiB = 1024;
+constexpr uint64_t kKeys = 24'000;  // They take 24 MB.
+
+// A database in one thread, and the version of each key that it must have.
+class World {
+ public:
+  explicit World(uint64_t seed, bool adapts = true)
+      : random_(seed), executor_(std::make_shared<SimulatedExecutor>(seed)) {
+    options_.create_if_missing = true;
+    options_.file_system = std::make_shared<MemoryFileSystem>(
+        MemoryFileSystem::Options{.record_operations = false});
+    options_.executor = executor_;
+    options_.compact_when_idle = adapts;
+    options_.compression = {Compression::None()};
+    options_.write_buffer_size = options_.target_file_size_base = 128 * kKiB;
+    options_.max_bytes_for_level_base = 512 * kKiB;
+    options_.block_cache_size = 64 * kKiB * kKiB;
+    Reopen();
+    for (uint64_t i = 0; i < kKeys; ++i) Put(i);
+    EXPECT_OK(db_->WaitForIdle());
+  }
+
+  DB& db() { return *db_; }
+  void Reopen() {
+    db_.reset();
+    db_ = OpenDb(options_);
+  }
+  void Overwrite(uint64_t count) {
+    for (uint64_t i = 0; i < count; ++i) Put(random_.Uniform(kKeys));
+  }
+  void Get(int count) {
+    std::string value;
+    for (int i = 0; i < count; ++i) {
+      const uint64_t key = random_.Uniform(kKeys);
+      ASSERT_OK(db_->Get({}, Key(key), &value));
+      Check(key, value);
+    }
+    RunJobs();
+  }
+  void Seek(int count) {
+    const std::unique_ptr<Iterator> it = db_->NewIterator({});
+    for (int i = 0; i < count; ++i) {
+      const uint64_t key = random_.Uniform(kKeys);
+      it->Seek(Key(key));
+      ASSERT_TRUE(it->Valid());
+      Check(key, it->value());
+    }
+    RunJobs();
+  }
+  void Scan() {
+    const std::unique_ptr<Iterator> it = db_->NewIterator({});
+    uint64_t key = 0;
+    for (it->SeekToFirst(); it->Valid() && key < kKeys; it->Next())
+      Check(key++, it->value());
+    EXPECT_EQ(key, kKeys);
+    RunJobs();
+  }
+
+  uint64_t Level0() { return db_->GetMetrics().levels[0].tables; }
+  uint64_t Runs() {
+    const Metrics metrics = db_->GetMetrics();
+    uint64_t runs = metrics.levels[0].tables;
+    for (size_t n = 1; n < Metrics::kLevels; ++n)
+      runs += metrics.levels[n].tables > 0 ? 1 : 0;
+    return runs;
+  }
+  uint64_t Written() {
+    uint64_t bytes = 0;
+    for (const LevelMetrics& level : db_->GetMetrics().levels)
+      bytes += level.written_bytes;
+    return bytes;
+  }
+  // Leaves level 0 with work that was postponed.
+  void FillLevel0() {
+    Overwrite(8000);
+    for (int i = 0; i < 100 && Level0() < 10; ++i) Overwrite(100);
+    ASSERT_GE(Level0(), 10u);
+  }
+
+ private:
+  static std::string Key(uint64_t key) { return absl::StrCat(100'000 + key); }
+  void Put(uint64_t key) {
+    std::string value(1000, 'v');
+    value[0] = ++versions_[key];
+    ASSERT_OK(db_->Put({}, Key(key), value));
+    RunJobs();
+  }
+  void Check(uint64_t key, std::string_view value) {
+    if (value.empty() || value[0] != versions_[key]) ADD_FAILURE() << key;
+  }
+  void RunJobs() {
+    while (executor_->RunOne()) {
+    }
+  }
+
+  Random random_;
+  const std::shared_ptr<SimulatedExecutor> executor_;
+  Options options_;
+  std::unique_ptr<DB> db_;
+  std::vector<char> versions_ = std::vector<char>(kKeys);
+};
+
+TEST(AdaptiveCompaction, ALoadWritesLessEvenWithThePostponedWork) {
+  const uint64_t seed = TestSeed();
+  const auto written = [seed](bool adapts) {
+    World world(seed, adapts);
+    const uint64_t before = world.Written();
+    world.Overwrite(2 * kKeys);
+    EXPECT_EQ(world.db().GetMetrics().pending_compaction_bytes, 0u);
+    EXPECT_OK(world.db().WaitForIdle());
+    const Metrics metrics = world.db().GetMetrics();
+    for (const LevelMetrics& level : metrics.levels) EXPECT_LE(level.score, 1);
+    EXPECT_EQ(metrics.stall(StallCause::kLevel0Files).count, 0u);
+    return static_cast<double>(world.Written() - before);
+  };
+  EXPECT_LT(written(true), 0.8 * written(false));
+}
+
+TEST(AdaptiveCompaction, EachKindOfReadEndsThePostponement) {
+  World world(TestSeed());
+  for (const std::function<void()>& read : std::vector<std::function<void()>>{
+           [&] { world.Seek(500); }, [&] { world.Get(4000); },
+           [&] { world.Scan(); }}) {
+    world.FillLevel0();
+    int rounds = 0;
+    for (; rounds < 300 && world.Level0() >= 4; ++rounds) read();
+    EXPECT_GT(rounds, 1) << "a few reads are not worth a compaction";
+    EXPECT_LT(world.Level0(), 4u);
+  }
+}
+
+TEST(AdaptiveCompaction, SeeksLeaveOneSortedRunAndThenCauseNoMoreWrites) {
+  World world(TestSeed());
+  world.FillLevel0();
+  for (int i = 0; i < 200 && world.Runs() > 1; ++i) world.Seek(5000);
+  EXPECT_EQ(world.Runs(), 1u);
+  const uint64_t written = world.Written();
+  world.Seek(50'000);
+  EXPECT_EQ(world.Written(), written);
+}
+
+TEST(AdaptiveCompaction, WithoutCompactWhenIdleReadsRewriteNothing) {
+  World world(TestSeed(), /*adapts=*/false);
+  world.Overwrite(8000);
+  ASSERT_GT(world.Runs(), 1u);
+  const uint64_t written = world.Written();
+  world.Seek(100'000);
+  EXPECT_EQ(world.Written(), written);
+}
+
+// The base level differs between the postponed and the fixed shape.
+TEST(AdaptiveCompaction, AnswersAreRightWhileTheWorkloadKeepsChanging) {
+  const uint64_t seed = TestSeed();
+  Random random(seed);
+  World world(seed);
+  for (uint64_t round = 0; round < Scaled(30, 6); ++round) {
+    world.Overwrite(random.Uniform(5000));
+    if (random.OneIn(2)) world.Seek(static_cast<int>(random.Uniform(20'000)));
+    if (random.OneIn(4)) EXPECT_OK(world.db().WaitForIdle());
+    if (random.OneIn(6)) world.Reopen();
+    world.Scan();
+  }
+}
+
+}  // namespace
+}  // namespace lissom::adaptive_compaction_test
