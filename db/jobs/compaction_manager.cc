@@ -626,8 +626,9 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
   const auto& filters = settings.options.compaction_filter_factory;
   const bool keeps_snapshots =
       filters != nullptr && !filters->IgnoresSnapshots();
-  const ExpiringJob expiring(deps_.snapshots, step.first_expiry(),
-                             step.last_expiry());
+  // It allocates, and nothing may throw between the merge and its edit.
+  const ExpiryTime last_expiry = step.last_expiry();
+  const ExpiringJob expiring(deps_.snapshots, step.first_expiry(), last_expiry);
   SequenceNumber newest =
       step.skips_filter ? kMaxSequence : deps_.snapshots.Newest();
   SequenceNumber common = 0;
@@ -665,9 +666,8 @@ absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
     const OutputCounts& counts = result.counts;
     // Only to the expiry of a value: the wall clock may be far ahead for a
     // moment.
-    expiring.clock().Raise(step.last_expiry() == kNeverExpires
-                               ? counts.last_expired
-                               : expiring.time());
+    expiring.clock().Raise(last_expiry == kNeverExpires ? counts.last_expired
+                                                        : expiring.time());
     LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
     const bool changes =
         keeps_snapshots && counts.filter_removed + counts.filter_changed > 0;
