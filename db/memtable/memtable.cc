@@ -14,6 +14,7 @@
 #include "util/hash.h"
 #include "util/memory/arena.h"
 #include "util/memory/prefetch.h"
+#include "util/threads/epoch.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
@@ -71,6 +72,7 @@ struct Memtable::Rep {
                   std::memory_order_relaxed);
     largest_sequence.store(largest, std::memory_order_relaxed);
     if (filter.IsDue(arena->used_bytes())) filter.Begin(list, *arena);
+    list.RecycleNodes();
   }
 };
 
@@ -345,7 +347,8 @@ bool Memtable::GetWithoutRangeDeletes(const LookupKey& key,
 
 std::optional<std::string_view> Memtable::FindFalseEqual(
     std::string_view user_key) const {
-  EntryList::Cursor cursor(rep_->list);
+  const EpochGuard guard;
+  EntryList::Cursor cursor(rep_->list, EntryList::Cursor::Brief());
   // This position is before all versions of the key, and of keys that compare
   // equal to it.
   cursor.Seek({user_key, ~uint64_t{0}});
