@@ -13,6 +13,26 @@
 #include "util/threads/sync_point.h"
 
 namespace lissom {
+namespace {
+
+// Frees the replaced Views of a family, and with them its flushed memtable. A
+// read that was suspended may still use one, so a timer tries again.
+void FreeOldViews(DbState& state, const std::weak_ptr<Family>& weak,
+                  absl::Duration delay = absl::Milliseconds(2)) {
+  Quietly([&] {
+    const std::shared_ptr<Family> family = weak.lock();
+    if (family == nullptr || family->reader().Reclaim() ||
+        delay > absl::Seconds(10)) {
+      return;
+    }
+    MutexLock lock(state.mu());
+    state.CallLater(delay, Executor::Priority::kHigh, [&state, weak, delay] {
+      FreeOldViews(state, weak, 2 * delay);
+    });
+  });
+}
+
+}  // namespace
 
 FlushManager::FlushManager(const FlushManagerDeps& deps)
     : deps_(deps),
@@ -182,7 +202,7 @@ absl::Status FlushManager::Finish(Group& group, absl::Status status) {
   // it.
   for (Flushing& flushed : group.memtables) {
     flushed.sealed.memtable.reset();
-    Quietly([&] { flushed.family->reader().Reclaim(); });
+    FreeOldViews(deps_.state, flushed.family);
   }
   {
     // There is room for writes now, before files are closed and removed. The

@@ -1,6 +1,8 @@
 #include "db/jobs/flush_manager.h"
 
 #include <cstddef>
+#include <latch>
+#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -8,6 +10,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
 #include "tests/support/expect_ok.h"
+#include "util/threads/epoch.h"
 
 namespace lissom::flush_manager_test {
 namespace {
@@ -30,6 +33,29 @@ TEST(FlushManager, FlushesOneMemtableAtATimeOldestFirst) {
   EXPECT_EQ(db.recorded->flushes[0].memtable_entries, 1u);
   EXPECT_EQ(db.recorded->flushes[1].memtable_entries, 2u);
   EXPECT_EQ(db.Get("a"), "new");
+}
+
+TEST(FlushManager, FreesTheMemtableSoonAfterASuspendedReadHasEnded) {
+  DbParts db;
+  ASSERT_OK(db.Put("a", "1"));
+  const Ref<const Memtable> memtable = db.writes->memtable();
+  ASSERT_OK(db.Seal());
+  std::latch has_begun(1);
+  std::latch may_end(1);
+  std::thread reader([&] {
+    const EpochGuard guard;
+    has_begun.count_down();
+    may_end.wait();
+  });
+  has_begun.wait();
+  db.RunTasks();
+  db.Advance(absl::Milliseconds(10));
+  EXPECT_EQ(db.TablesInLevel0(), 1u);
+  EXPECT_FALSE(memtable->HasOneOwner());
+  may_end.count_down();
+  reader.join();
+  db.Advance(absl::Milliseconds(20));
+  EXPECT_TRUE(memtable->HasOneOwner());
 }
 
 TEST(FlushManager, InstallsMemtablesThatWereSealedTogetherAtOnce) {
