@@ -80,6 +80,26 @@ Pairs CompactionFigures(const Metrics& metrics) {
   return pairs;
 }
 
+// The totals also include the causes for which RocksDB has no name.
+Pairs StallFigures(const c::StallCounter::Counts& counts) {
+  Pairs pairs;
+  const auto add = [&](const std::string& condition, const auto& by_cause) {
+    const auto add_cause = [&](const std::string& name, StallCause cause) {
+      pairs.emplace_back(name + condition,
+                         std::to_string(by_cause[static_cast<size_t>(cause)]));
+    };
+    add_cause("memtable-limit-", StallCause::kMemtables);
+    add_cause("l0-file-count-limit-", StallCause::kLevel0Files);
+    add_cause("pending-compaction-bytes-", StallCause::kPendingCompaction);
+    uint64_t total = 0;
+    for (const uint64_t count : by_cause) total += count;
+    pairs.emplace_back("total-" + condition, std::to_string(total));
+  };
+  add("delays", counts.delays);
+  add("stops", counts.stops);
+  return pairs;
+}
+
 Pairs WriteFigures(const Metrics& metrics) {
   uint64_t stall_micros = 0;
   for (const StallMetrics& stall : metrics.stalls) stall_micros += stall.micros;
@@ -94,8 +114,12 @@ Fields MapProperty(rocksdb_t* db, rocksdb_column_family_handle_t* family,
                    const std::string& name) {
   Fields fields;
   if (name == "rocksdb.cfstats") {
-    AddFields(fields, CompactionFigures(
-                          c::Check(db->db->GetMetrics(db->HandleOf(family)))));
+    const ColumnFamily& handle = db->HandleOf(family);
+    Pairs pairs = CompactionFigures(c::Check(db->db->GetMetrics(handle)));
+    const Pairs stalls =
+        StallFigures(db->stalls->CountsOf(std::string(handle.name())));
+    pairs.insert(pairs.end(), stalls.begin(), stalls.end());
+    AddFields(fields, pairs);
   } else if (name == "rocksdb.dbstats") {
     AddFields(fields, WriteFigures(db->db->GetMetrics()));
   } else {

@@ -75,8 +75,10 @@ rocksdb_t* OpenForJava(const rocksdb_options_t* options,
                        const std::vector<int64_t>& family_options,
                        const std::vector<int64_t>& ttl_seconds, int mode,
                        const std::vector<int64_t>& lock_timeouts) {
-  c::OpenRequest request = {
-      .options = options, .path = path, .is_ttl_db = !ttl_seconds.empty()};
+  c::OpenRequest request = {.options = options,
+                            .path = path,
+                            .is_ttl_db = !ttl_seconds.empty(),
+                            .counts_stalls = true};
   for (size_t i = 0; i < names.size(); ++i) {
     request.families.push_back(RequestForFamily(
         names[i], Type<rocksdb_options_t*>::From(family_options.at(i)),

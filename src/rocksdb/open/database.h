@@ -18,6 +18,7 @@
 
 #include "lissom/db.h"
 #include "src/rocksdb/metrics/event_relay.h"
+#include "src/rocksdb/metrics/stall_counter.h"
 #include "src/rocksdb/open/order_guard.h"
 #include "src/rocksdb/options/saved_options.h"
 #include "src/rocksdb/options/translate_options.h"
@@ -129,6 +130,8 @@ struct rocksdb_t {
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.
   std::shared_ptr<lissom::rocksdb_c::EventRelay> events;         // May be null.
   std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;  // May be null.
+  // Only Java can read these counts, so this is null for other programs.
+  std::shared_ptr<lissom::rocksdb_c::StallCounter> stalls;
   std::shared_ptr<lissom::rocksdb_c::MemoryShare> memory;
   // Null if the database is read-only.
   std::unique_ptr<lissom::rocksdb_c::SavedOptions> saved_options;

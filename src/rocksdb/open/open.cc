@@ -196,6 +196,10 @@ Handle* OpenDatabase(
   CreateParents(*options.file_system, request.path);
   handle->memory =
       MemoryShare::Create(given, request.families, request.read_only, options);
+  if (request.counts_stalls) {
+    handle->stalls = std::make_shared<StallCounter>();
+    options.listeners.push_back(handle->stalls);
+  }
   if (!given.listeners.empty()) {
     handle->events = std::make_shared<EventRelay>(*handle, given.listeners);
     options.listeners.push_back(handle->events);

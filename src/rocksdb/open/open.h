@@ -17,7 +17,8 @@ struct OpenRequest {
   // Gets a handle for each of `families`. May be null.
   rocksdb_column_family_handle_t** handles = nullptr;
   bool read_only = false;
-  bool is_ttl_db = false;  // Also if no family has a TTL.
+  bool is_ttl_db = false;      // Also if no family has a TTL.
+  bool counts_stalls = false;  // See rocksdb_t::stalls.
 };
 
 rocksdb_t* OpenWriter(const OpenRequest& request);
