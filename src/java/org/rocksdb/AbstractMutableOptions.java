@@ -59,6 +59,11 @@ public class AbstractMutableOptions {
       return new ArrayList<>(unknown);
     }
 
+    /** Reads {@code name=value;...}. RocksDB prints a backslash before each colon in a value. */
+    final U take(String text, boolean ignoreUnknown) {
+      return take(OptionText.fields(text.replace("\\:", ":")), ignoreUnknown);
+    }
+
     final U take(Map<String, String> fields, boolean ignoreUnknown) {
       fields.forEach(
           (key, text) -> {

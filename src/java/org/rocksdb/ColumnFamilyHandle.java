@@ -21,6 +21,7 @@ public class ColumnFamilyHandle extends RocksObject {
           NativeHandle.of("column family handle", address, ColumnFamilyHandle::free, database)
               .striped();
     }
+    register();
     if (isImplicit) {
       disOwnNativeHandle();
     }

@@ -72,6 +72,7 @@ public class RocksDB extends RocksObject {
     reads = new Reads(opened);
     upkeep = new Upkeep(opened);
     properties = new DatabaseProperties(opened);
+    register();
   }
 
   /** Loads the native library now, instead of at its first use. */

@@ -58,9 +58,8 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
   static List<RocksIterator> ofAll(
       RocksDB db, List<ColumnFamilyHandle> families, ReadOptions given) {
     families.forEach(family -> family.handleIn(db.handle).checkOpen());
-    ReadOptions options = given == null ? new ReadOptions() : new ReadOptions(given);
     Snapshot moment = Snapshot.of(db.handle);
-    try {
+    try (ReadOptions options = given == null ? new ReadOptions() : new ReadOptions(given)) {
       if (options.snapshot == null) {
         options.snapshot = moment;
       }
@@ -78,6 +77,7 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
         && (options.iterateLowerBound instanceof DirectSlice
             || options.iterateUpperBound instanceof DirectSlice)) {
       changingBounds = new ReadOptions(options);
+      changingBounds.close(); // This removes it from Identities. Its fields stay readable.
     }
     return this;
   }

@@ -13,6 +13,8 @@ public abstract class RocksObject extends AbstractImmutableNativeReference {
   /** Null for a plain value. It is set before the program gets the object. */
   NativeHandle handle;
 
+  private boolean isRegistered;
+
   protected RocksObject(long nativeHandle) {
     super(true);
     nativeHandle_ = nativeHandle;
@@ -29,6 +31,12 @@ public abstract class RocksObject extends AbstractImmutableNativeReference {
 
   static long newIdentity() {
     return ThreadLocalRandom.current().nextLong() >>> 1;
+  }
+
+  /** Lets {@link Identities} find this object until it is closed. */
+  final void register() {
+    isRegistered = true;
+    Identities.add(this);
   }
 
   /** Returns a number that identifies this object. Native code cannot use it. */
@@ -53,6 +61,9 @@ public abstract class RocksObject extends AbstractImmutableNativeReference {
   @Override
   protected void disposeInternal() {
     disposeInternal(nativeHandle_);
+    if (isRegistered) {
+      Identities.remove(nativeHandle_);
+    }
   }
 
   protected void disposeInternal(long nativeHandle) {

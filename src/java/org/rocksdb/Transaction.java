@@ -38,6 +38,7 @@ public class Transaction extends RocksObject {
 
   Transaction(RocksDB db) {
     this(db, newIdentity());
+    register();
   }
 
   private Transaction(RocksDB db, long identity) {
@@ -159,11 +160,15 @@ public class Transaction extends RocksObject {
   private byte[] read(ReadOptions options, ColumnFamilyHandle family, byte[] key)
       throws RocksDBException {
     try (Call call = Call.begin()) {
-      long address = call.use(handle);
-      long read = call.servedOptions(db.handle, options);
-      long in = call.family(db.handle, family);
-      return call.result(lookUp(address, read, in, call.bytes(key), call.room()));
+      return read(call, options, family, call.bytes(key));
     }
+  }
+
+  private byte[] read(Call call, ReadOptions options, ColumnFamilyHandle family, long key)
+      throws RocksDBException {
+    long address = call.use(handle);
+    long read = call.servedOptions(db.handle, options);
+    return call.result(lookUp(address, read, call.family(db.handle, family), key, call.room()));
   }
 
   private byte[] readForUpdate(
@@ -223,10 +228,15 @@ public class Transaction extends RocksObject {
       throws RocksDBException {
     setSnapshotIfWanted();
     try (Call call = Call.begin()) {
-      long address = call.useAlone(handle);
-      long in = call.family(db.handle, family);
-      write(address, kind, in, call.bytes(key), call.bytes(value), validates);
+      change(call, kind, family, call.bytes(key), call.bytes(value), validates);
     }
+  }
+
+  /** Requires: the caller has called {@link #setSnapshotIfWanted}. */
+  private void change(
+      Call call, int kind, ColumnFamilyHandle family, long key, long value, boolean validates)
+      throws RocksDBException {
+    write(call.useAlone(handle), kind, call.family(db.handle, family), key, value, validates);
   }
 
   private void change(
@@ -320,6 +330,53 @@ public class Transaction extends RocksObject {
   private static void require(boolean condition, String message) throws RocksDBException {
     if (!condition) {
       throw Errors.of(Status.Code.InvalidArgument, message);
+    }
+  }
+
+  // Zeebe finds the next three methods by reflection, so they must keep the names, the parameters
+  // and the modifier "static" that they have in RocksDB. See Identities.
+
+  private static byte[] get(
+      long transaction, long options, byte[] key, int keyOffset, int keySize, long family)
+      throws RocksDBException {
+    Transaction self = Identities.find(Transaction.class, transaction);
+    ReadOptions read = Identities.find(ReadOptions.class, options);
+    ColumnFamilyHandle in = Identities.find(ColumnFamilyHandle.class, family);
+    try (Call call = Call.begin()) {
+      return self.read(call, read, in, call.bytes(key, keyOffset, keySize));
+    }
+  }
+
+  private static void put(
+      long transaction,
+      byte[] key,
+      int keyOffset,
+      int keySize,
+      byte[] value,
+      int valueOffset,
+      int valueSize,
+      long family,
+      boolean isTracked)
+      throws RocksDBException {
+    Transaction self = Identities.find(Transaction.class, transaction);
+    ColumnFamilyHandle in = Identities.find(ColumnFamilyHandle.class, family);
+    self.setSnapshotIfWanted();
+    try (Call call = Call.begin()) {
+      long keyBytes = call.bytes(key, keyOffset, keySize);
+      long valueBytes = call.bytes(value, valueOffset, valueSize);
+      self.change(call, WriteBatch.PUT, in, keyBytes, valueBytes, !isTracked);
+    }
+  }
+
+  private static void delete(
+      long transaction, byte[] key, int keySize, long family, boolean isTracked)
+      throws RocksDBException {
+    Transaction self = Identities.find(Transaction.class, transaction);
+    ColumnFamilyHandle in = Identities.find(ColumnFamilyHandle.class, family);
+    self.setSnapshotIfWanted();
+    try (Call call = Call.begin()) {
+      long keyBytes = call.bytes(key, 0, keySize);
+      self.change(call, WriteBatch.DELETE, in, keyBytes, call.bytes(NOTHING), !isTracked);
     }
   }
 

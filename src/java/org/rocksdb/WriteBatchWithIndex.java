@@ -1,5 +1,6 @@
 package org.rocksdb;
 
+import java.util.Objects;
 import java.util.function.LongConsumer;
 
 /**
@@ -23,6 +24,7 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
     fallback = comparator == null ? null : new ColumnFamilyOptions().setComparator(comparator);
     handle = NativeHandle.of("batch", create(0, overwrites), WriteBatchWithIndex::free);
     owner = handle;
+    register();
   }
 
   WriteBatchWithIndex(NativeHandle transaction, long address, RocksDB db) {
@@ -31,6 +33,7 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
     fallback = db.defaultFamily.options;
     owner = transaction;
     iterated = db.handle;
+    register();
     disOwnNativeHandle();
   }
 
@@ -53,6 +56,12 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
   @Override
   final void add(int kind, ColumnFamilyHandle family, byte[] key, byte[] value)
       throws RocksDBException {
+    add(kind, family, key, key.length, value, value == null ? 0 : value.length);
+  }
+
+  private void add(
+      int kind, ColumnFamilyHandle family, byte[] key, int keySize, byte[] value, int valueSize)
+      throws RocksDBException {
     if (kind == DELETE_RANGE) {
       throw Errors.notSupported("WriteBatchWithIndex.deleteRange");
     }
@@ -61,7 +70,8 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
     }
     int id = family == null ? 0 : family.getID();
     try (Call call = Call.begin()) {
-      append(enter(call, true), kind, id, call.bytes(key), call.bytesOrNull(value));
+      long valueBytes = value == null ? 0 : call.bytes(value, 0, valueSize);
+      append(enter(call, true), kind, id, call.bytes(key, 0, keySize), valueBytes);
     }
   }
 
@@ -90,7 +100,8 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
     }
   }
 
-  private byte[] read(NativeHandle db, ReadOptions options, ColumnFamilyHandle family, byte[] key)
+  private byte[] read(
+      NativeHandle db, ReadOptions options, ColumnFamilyHandle family, byte[] key, int keySize)
       throws RocksDBException {
     NativeHandle of = db == null && family != null ? family.database : db;
     try (Call call = Call.begin()) {
@@ -98,7 +109,7 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
       long below = db == null ? 0 : call.use(db);
       long in = family == null ? 0 : call.use(family.handleIn(of));
       long read = call.servedOptions(of, options);
-      return call.result(lookUp(batch, below, read, in, call.bytes(key), call.room()));
+      return call.result(lookUp(batch, below, read, in, call.bytes(key, 0, keySize), call.room()));
     }
   }
 
@@ -127,6 +138,30 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
     long address = enter(call, iterated != null);
     iterated = iterates ? db : iterated;
     return address;
+  }
+
+  // Zeebe finds the next three methods by reflection, so they must keep the names and the
+  // parameters that they have in RocksDB, where only the last one is static. See Identities.
+
+  private void put(long batch, byte[] key, int keySize, byte[] value, int valueSize, long family)
+      throws RocksDBException {
+    ColumnFamilyHandle in = Identities.find(ColumnFamilyHandle.class, family);
+    Identities.find(WriteBatchWithIndex.class, batch)
+        .add(PUT, in, key, keySize, Objects.requireNonNull(value), valueSize);
+  }
+
+  private void delete(long batch, byte[] key, int keySize, long family) throws RocksDBException {
+    ColumnFamilyHandle in = Identities.find(ColumnFamilyHandle.class, family);
+    Identities.find(WriteBatchWithIndex.class, batch).add(DELETE, in, key, keySize, null, 0);
+  }
+
+  private static byte[] getFromBatchAndDB(
+      long batch, long db, long options, byte[] key, int keySize, long family)
+      throws RocksDBException {
+    NativeHandle below = Identities.find(RocksDB.class, db).handle;
+    ReadOptions read = Identities.find(ReadOptions.class, options);
+    ColumnFamilyHandle in = Identities.find(ColumnFamilyHandle.class, family);
+    return Identities.find(WriteBatchWithIndex.class, batch).read(below, read, in, key, keySize);
   }
 
   private static native long create(long reservedBytes, boolean overwrites);

@@ -2,6 +2,7 @@ package org.rocksdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.util.ArrayList;
@@ -69,6 +70,22 @@ class IndexedBatchTest extends DatabaseFixture {
     assertEquals("a4 a3 b c2", records(filled(new WriteBatchWithIndex(true))));
     AbstractComparator reverse = new ReverseBytewiseComparator(new ComparatorOptions());
     assertEquals("c2 b a4 a3", records(filled(new WriteBatchWithIndex(reverse, 0, true))));
+  }
+
+  @Test
+  void deletionHasNoValue() throws Exception {
+    try (WriteBatchWithIndex batch = filled(new WriteBatchWithIndex());
+        WBWIRocksIterator iterator = batch.newIterator()) {
+      iterator.seek(bytes("b"));
+      WBWIRocksIterator.WriteEntry entry = iterator.entry();
+      assertNull(entry.getValue());
+      var type = WBWIRocksIterator.WriteType.DELETE;
+      var same = new WBWIRocksIterator.WriteEntry(type, new DirectSlice("b"), DirectSlice.NONE);
+      assertEquals(same, entry);
+      assertEquals(same.hashCode(), entry.hashCode());
+      assertNull(same.getValue());
+      assertNotEquals(new WBWIRocksIterator.WriteEntry(type, new DirectSlice("c"), null), entry);
+    }
   }
 
   @Test

@@ -257,6 +257,23 @@ class OptionEffectsTest {
   }
 
   @Test
+  void parsesEscapedColons() {
+    for (String times : List.of("01\\:00-05\\:30", "01:00-05:30")) {
+      var parsed = MutableDBOptions.parse("daily_offpeak_time_utc=" + times);
+      assertEquals("01:00-05:30", parsed.dailyOffpeakTimeUTC());
+    }
+  }
+
+  @Test
+  void negativeRateLimitOfABackupMeansNoLimit() {
+    BackupEngineOptions backup = new BackupEngineOptions(directory.toString());
+    assertEquals(7, backup.setBackupRateLimit(7).backupRateLimit());
+    assertEquals(8, backup.setRestoreRateLimit(8).restoreRateLimit());
+    assertEquals(0, backup.setBackupRateLimit(-5).backupRateLimit());
+    assertEquals(0, backup.setRestoreRateLimit(-5).restoreRateLimit());
+  }
+
+  @Test
   void readsAFileOfOptionsThatRocksDbWrote() throws Exception {
     Class<?> type = ReferenceJars.latest(Options.class);
     Object theirs = type.getConstructor().newInstance();
