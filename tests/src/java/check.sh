@@ -75,6 +75,8 @@ step_flink() { "$root/tests/engines/flink/test.sh" "$lissom_jar"; }
 
 step_spark() { "$root/tests/engines/spark/test.sh" "$lissom_jar"; }
 
+step_zeebe() { "$root/tests/engines/zeebe/test.sh" "$lissom_jar"; }
+
 step_bench() { "$root/benchmarks/java/compare.sh" "$lissom_jar" --workloads=all --pairs=1 --scale=0.02; }
 
-run_steps "lint contents unit compare projects kafka flink spark bench" "$@"
+run_steps "lint contents unit compare projects kafka flink spark zeebe bench" "$@"
