@@ -37,6 +37,8 @@ jobs:
           path: build/long/cross/dist
           if-no-files-found: error
       - run: .ci/long jar
+        env:
+          LISSOM_URL: ${{ github.server_url }}/${{ github.repository }}
       - uses: actions/upload-artifact@v6
         with:
           name: maven

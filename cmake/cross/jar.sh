@@ -4,7 +4,8 @@
 #
 #   jar.sh WORKDIR [manylinux-x86_64|manylinux-aarch64|musl-x86_64|macos-arm64]...   (default: all)
 #
-# It needs what wheels.sh needs, a JDK and Maven, and reads the same variables.
+# It needs what wheels.sh needs, a JDK and Maven, and reads the same variables. LISSOM_URL is the
+# web address of the repository, for the pom.
 set -euo pipefail
 
 usage() {
@@ -37,5 +38,5 @@ done
 rm -rf "$work/maven" && mkdir "$work/maven"
 cp "$work"/jar/target/*.jar "$work/maven"
 jar=$(compgen -G "$work/maven/*[0-9].jar")
-cp "$root/src/java/pom.xml" "${jar%.jar}.pom"
+sed "${LISSOM_URL:+s|<lissom.url>[^<]*|<lissom.url>$LISSOM_URL|}" "$root/src/java/pom.xml" >"${jar%.jar}.pom"
 ls -l "$work/maven"

@@ -8,14 +8,29 @@
   <version>0.7.0</version>
   <name>lissom for Java</name>
   <description>The classes of org.rocksdb on lissom, to be used in place of rocksdbjni.</description>
+  <url>${lissom.url}</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The lissom engineers</name>
+      <url>${lissom.url}</url>
+    </developer>
+  </developers>
+  <scm>
+    <connection>scm:git:${lissom.url}.git</connection>
+    <developerConnection>scm:git:${lissom.url}.git</developerConnection>
+    <url>${lissom.url}</url>
+  </scm>
 
   <properties>
+    <!-- The sources do not know where they are hosted, so this is a placeholder. In the pom of a
+         release, cmake/cross/jar.sh replaces it with the address of the repository. -->
+    <lissom.url>https://example.invalid/lissom</lissom.url>
     <lissom.stage>${project.basedir}/../../build/java/jar</lissom.stage>
     <maven.compiler.release>8</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

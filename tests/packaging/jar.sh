@@ -52,6 +52,18 @@ for name in LICENSE licenses/{abseil,zstd,xxhash}; do
   grep -qi copyright "jar/META-INF/$name" || fail "the jar lacks $name"
 done
 
+# Maven Central rejects a pom that lacks one of these elements.
+python3 - jar/META-INF/maven/io.lissom/*/pom.xml <<'END' || fail "the pom is incomplete"
+import sys
+from xml.etree import ElementTree
+
+pom = ElementTree.parse(sys.argv[1])
+for path in ('name', 'description', 'url', 'licenses/license/name', 'licenses/license/url',
+             'developers/developer/name', 'scm/connection', 'scm/developerConnection', 'scm/url'):
+    if not pom.findtext(path, namespaces={'': 'http://maven.apache.org/POM/4.0.0'}):
+        sys.exit(f'{path} is missing')
+END
+
 cd jar/io/lissom/native
 (($# == 1)) || check_release
 for library in */*; do
