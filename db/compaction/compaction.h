@@ -76,7 +76,7 @@ struct CompactionPlan {
   std::shared_ptr<const Version> version;
   Kind kind = Kind::kMerge;
   Reason reason = Reason::kLevel0Count;
-  double score = 0;  // Of the start level; due from 1 on. 0: not due by size.
+  double score = 0;  // Of the start level (DueLevel). 0: not due by size.
   int start_level = 0;
   int output_level = 0;
   Version::Level inputs;        // Tables of the start level, in its order.

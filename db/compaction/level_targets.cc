@@ -42,7 +42,7 @@ LevelTargets ComputeLevelTargets(const Version& version,
     bytes[static_cast<size_t>(level - 1)] = base_bytes / multiplier;
   }
   LevelTargets targets;
-  targets.level0_tables =
+  targets.level0_tables = targets.level0_tables_per_score =
       std::max(options.level0_file_num_compaction_trigger, 1);
   targets.urgent_level0_tables = UrgentLevel0Tables(options);
   targets.base_level = level;
@@ -82,10 +82,11 @@ std::vector<DueLevel> DueLevelsOf(const Version& version,
     if (n == 0 ? amount < target : amount <= target) continue;
     if (n == 0 && std::cmp_greater_equal(amount, targets.urgent_level0_tables))
       ++urgent;
-    due.push_back(
-        {.level = n,
-         .score = static_cast<double>(amount) / static_cast<double>(target),
-         .excess_bytes = n == 0 ? 0 : amount - target});
+    const double per_score =
+        n == 0 ? targets.level0_tables_per_score : static_cast<double>(target);
+    due.push_back({.level = n,
+                   .score = static_cast<double>(amount) / per_score,
+                   .excess_bytes = n == 0 ? 0 : amount - target});
   }
   std::ranges::stable_sort(due.begin() + urgent, due.end(), std::greater(),
                            &DueLevel::score);

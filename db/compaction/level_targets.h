@@ -29,8 +29,9 @@ namespace lissom {
 inline constexpr int kLastLevel = Version::kLevels - 1;
 
 struct LevelTargets {
-  int level0_tables = 1;         // Level 0 is due if it has so many.
-  int urgent_level0_tables = 0;  // See UrgentLevel0Tables.
+  int level0_tables = 1;            // Level 0 is due if it has so many.
+  int level0_tables_per_score = 1;  // With so many, its score is 1.
+  int urgent_level0_tables = 0;     // See UrgentLevel0Tables.
   int base_level = Version::kLevels - 1;
   // The targets of base_level and all deeper levels; 0 for the levels above.
   std::array<uint64_t, Version::kLevels> bytes{};

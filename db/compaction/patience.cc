@@ -66,6 +66,15 @@ LevelTargets Patience::Bounds(const Version& version,
         std::min({double{level0_tables_}, 0.8 * Level0Limit(options),
                   soft / 40 / std::max(table_bytes_, 1.0F)});
     bounds.level0_tables = std::max(kDefaultTrigger, static_cast<int>(tables));
+    // While deeper levels are due, level 0 grows, which makes its turn cheaper.
+    bounds.level0_tables_per_score = static_cast<int>(kMaxLevel0Tables);
+  }
+  // The fixed targets may have left a level that these bounds do not need. It
+  // is emptied before level 0 goes down, or all data would have to pass it.
+  const auto first = static_cast<size_t>(bounds.base_level);
+  if (std::ssize(version.level(0)) >= kDefaultTrigger && first < kLastLevel &&
+      static_cast<double>(bounds.bytes[first + 1]) <= base_bytes) {
+    bounds.bytes[first] = 1;
   }
   return bounds;
 }

@@ -82,6 +82,18 @@ TEST_F(PatienceTest, PostponedWorkIsDueWhenPostponingEnds) {
             "L5 -> L6 (level-size)");
 }
 
+TEST_F(PatienceTest, DeeperLevelsGoFirstUntilLevel0IsUrgent) {
+  constexpr char kDue[] = "L5: 2[a-z]:24M\nL6: 1[a-z]:90M";
+  EXPECT_EQ(Pick(Tree(19, kDue)), "L5 -> L6 (level-size)");
+  EXPECT_EQ(Pick(Tree(20, kDue)), "L0 -> L5 (level0-count)");
+}
+
+TEST_F(PatienceTest, ALevelThatIsNotNeededIsEmptiedWhenWritesContinue) {
+  const std::string levels = absl::StrCat("L4: 3[a-z]\n", kLevels);
+  EXPECT_EQ(Pick(Tree(3, levels)), "nothing");
+  EXPECT_EQ(Pick(Tree(4, levels)), "L4 -> L5 (level-size)");
+}
+
 TEST_F(PatienceTest, CheapCompactionsAreNotPostponed) {
   EXPECT_EQ(Pick(Tree(4, "L5: 2[a-z]:2M\nL6: 1[a-z]:90M")),
             "L0 -> L5 (level0-count)");
