@@ -584,7 +584,8 @@ absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
           })) {
     return absl::CancelledError("the job was cancelled");
   }
-  const CacheReservation buffers(cache, bytes);
+  // A paused plan and the one in its pause must leave a tiny cache its indexes.
+  const CacheReservation buffers(cache, std::min(bytes, cache->capacity() / 3));
   std::optional<LatencyTimer> timer;
   if (!plan.is_only_an_edit()) {
     timer.emplace(deps_.metrics, Operation::kCompaction);
