@@ -61,6 +61,18 @@ std::vector<SequenceSlice> SlicesOf(const FlushInput& input) {
   return slices;
 }
 
+// A Get asks the filter of each table in level 0. In a long level 0 they get
+// more bits, so that together they cause few more reads than in a short one.
+FilterPolicy FilterIn(const Version& version, FilterPolicy policy) {
+  constexpr size_t kShortLevel0 = 4;
+  constexpr double kMoreBits = 6;
+  constexpr double kMaxBits = 20;  // More bits would make no difference.
+  const double bits = policy.bits_per_key();
+  if (version.level(0).size() < kShortLevel0 || bits <= 0 || bits >= kMaxBits)
+    return policy;
+  return FilterPolicy::Bloom(std::min(bits + kMoreBits, kMaxBits));
+}
+
 OutputOptions OptionsOfFlush(const FlushInput& input, size_t min_blob_size) {
   OutputOptions options = OutputOptionsFor(input.options, 0);
   // Write one table, however large it is, unless its range deletes do not fit.
@@ -69,6 +81,8 @@ OutputOptions OptionsOfFlush(const FlushInput& input, size_t min_blob_size) {
   options.max_range_bytes = input.max_range_bytes;
   options.blobs.min_size = min_blob_size;
   options.priority = IoContext::Priority::kFlush;
+  if (input.version != nullptr && !input.options.disable_auto_compactions)
+    options.filter_policy = FilterIn(*input.version, options.filter_policy);
   options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
   return options;
 }

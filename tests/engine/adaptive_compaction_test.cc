@@ -151,6 +151,16 @@ TEST(AdaptiveCompaction, EachKindOfReadEndsThePostponement) {
   }
 }
 
+TEST(AdaptiveCompaction, ALongLevel0CausesFewMoreBlockReads) {
+  World world(TestSeed());
+  world.FillLevel0();
+  world.Get(10'000);
+  const Metrics metrics = world.db().GetMetrics();
+  ASSERT_GT(metrics.filter_useful, 80'000u);
+  EXPECT_LT(metrics.filter_false_positives, metrics.filter_useful / 130)
+      << "with ten bits per key in all tables, it would be 1%";
+}
+
 TEST(AdaptiveCompaction, SeeksLeaveOneSortedRunAndThenCauseNoMoreWrites) {
   World world(TestSeed());
   world.FillLevel0();
