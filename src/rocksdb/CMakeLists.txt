@@ -14,6 +14,7 @@ lissom_library(rocksdb_parts
     write/transaction.cc write/writes.cc options/callbacks.cc options/call_options.cc
     open/database.cc ${exported}
   COLD files/backups.cc files/feed.cc files/ingestion.cc
+    files/family_export.cc files/family_import.cc files/table_ranges.cc
     metrics/event_relay.cc metrics/file_manager.cc metrics/listener.cc metrics/live_files.cc
     metrics/properties.cc metrics/statistic_names.cc metrics/statistic_numbers.cc
     metrics/statistics.cc metrics/totals.cc

@@ -6,8 +6,10 @@
 #include <type_traits>
 
 #include "src/rocksdb/files/backups.h"
+#include "src/rocksdb/files/family_export.h"
 #include "src/rocksdb/files/feed.h"
 #include "src/rocksdb/files/ingestion.h"
+#include "src/rocksdb/files/table_ranges.h"
 #include "src/rocksdb/metrics/listener.h"
 #include "src/rocksdb/metrics/live_files.h"
 #include "src/rocksdb/read/iterator.h"

@@ -1,6 +1,7 @@
 #include "src/rocksdb/metrics/live_files.h"
 
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include "src/rocksdb/open/database.h"
@@ -45,8 +46,8 @@ const char* LivefilesColumnFamilyName(const rocksdb_livefiles_t* files, int i) {
 const char* LivefilesName(const rocksdb_livefiles_t* files, int i) {
   return TableAt(files, i).file_name.c_str();
 }
-const char* LivefilesDirectory(const rocksdb_livefiles_t* files, int /*i*/) {
-  return files->directory.c_str();
+const char* LivefilesDirectory(const rocksdb_livefiles_t* files, int i) {
+  return files->DirectoryOf(static_cast<size_t>(i)).c_str();
 }
 int LivefilesLevel(const rocksdb_livefiles_t* files, int i) {
   return TableAt(files, i).level;
@@ -75,6 +76,37 @@ uint64_t LivefilesEntries(const rocksdb_livefiles_t* files, int i) {
 }
 uint64_t LivefilesDeletions(const rocksdb_livefiles_t* files, int i) {
   return TableAt(files, i).deletions;
+}
+
+void LivefileSetColumnFamilyName(rocksdb_livefile_t* file, const char* name) {
+  file->table.family = name;
+}
+void LivefileSetName(rocksdb_livefile_t* file, const char* name) {
+  file->table.file_name = name;
+}
+void LivefileSetDirectory(rocksdb_livefile_t* file, const char* directory) {
+  file->directory = directory;
+}
+void LivefileSetSmallestKey(rocksdb_livefile_t* file, std::string_view key) {
+  file->table.smallest_key = key;
+}
+void LivefileSetLargestKey(rocksdb_livefile_t* file, std::string_view key) {
+  file->table.largest_key = key;
+}
+
+void LivefilesAdd(rocksdb_livefiles_t* files, rocksdb_livefile_t* file) {
+  const std::unique_ptr<rocksdb_livefile_t> owned(file);
+  file->mark.Check();
+  LiveTable& table = file->table;
+  table.level = file->level;
+  table.bytes = file->size;
+  table.smallest_sequence = file->smallest_seqno;
+  table.largest_sequence = file->largest_seqno;
+  table.entries = file->num_entries;
+  table.deletions = file->num_deletions;
+  files->directories.resize(files->tables.size(), files->directory);
+  files->directories.push_back(std::move(file->directory));
+  files->tables.push_back(std::move(table));
 }
 
 rocksdb_column_family_metadata_t* GetColumnFamilyMetadataCf(

@@ -3,14 +3,32 @@
 #ifndef LISSOM_SRC_ROCKSDB_METRICS_LIVE_FILES_H_
 #define LISSOM_SRC_ROCKSDB_METRICS_LIVE_FILES_H_
 
+#include <rocksdb/c.h>
+
 #include <string>
 #include <vector>
 
 #include "lissom/db.h"
+#include "src/rocksdb/errors.h"
+#include "src/rocksdb/settings.h"
 
 struct rocksdb_livefiles_t {
+  const std::string& DirectoryOf(size_t index) const {
+    return index < directories.size() ? directories[index] : directory;
+  }
+
   std::string directory;
   std::vector<lissom::LiveTable> tables;
+  // The directory of each table, once the program has added a table.
+  std::vector<std::string> directories = {};
+  lissom::rocksdb_c::Mark mark = {};
+};
+
+// A table that the program describes, to add it to a list.
+struct rocksdb_livefile_t : lissom::rocksdb_c::LivefileSettings {
+  std::string directory;
+  lissom::LiveTable table;  // Its numbers are in the settings.
+  lissom::rocksdb_c::Mark mark;
 };
 
 struct rocksdb_column_family_metadata_t : rocksdb_livefiles_t {

@@ -14,6 +14,7 @@
 #include "lissom/repair.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/environment.h"
+#include "src/rocksdb/files/family_export.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/open/missing_operator.h"
@@ -357,6 +358,7 @@ void DestroyDb(const rocksdb_options_t* given, const char* path) {
   const absl::Status status = DB::Destroy(options, path);
   // In RocksDB it is no error if there are only other files.
   if (has_database || !absl::IsInvalidArgument(status)) Check(status);
+  if (has_database) RemoveImportMarkers(*given->files, path);
   // The directory stays if it has other files.
   if (RemoveSavedOptions(*given->files, path)) {
     given->files->RemoveDirectory(path).IgnoreError();

@@ -1,0 +1,184 @@
+#include "src/rocksdb/files/table_ranges.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "src/rocksdb/open/database.h"
+#include "src/rocksdb/open/upkeep.h"
+#include "src/rocksdb/written.h"
+
+namespace lissom::rocksdb_c {
+namespace {
+
+using TablesByName = std::map<std::string, LiveTable>;
+
+TablesByName TablesOfFamily(const DB& db, const Family& family) {
+  TablesByName tables;
+  for (LiveTable& table : Check(db.GetLiveTablesOf(family.handle))) {
+    const std::string name = table.file_name;
+    tables.emplace(name, std::move(table));
+  }
+  return tables;
+}
+
+// The smallest range that contains some tables. Both ends are inclusive.
+struct TableRange {
+  TableRange(const Comparator& its_order, const LiveTable& table)
+      : order(its_order), first(table.smallest_key), last(table.largest_key) {}
+
+  void Add(const LiveTable& table) {
+    if (order.Compare(table.smallest_key, first) < 0) {
+      first = table.smallest_key;
+    }
+    if (order.Compare(table.largest_key, last) > 0) last = table.largest_key;
+  }
+  bool Overlaps(const LiveTable& table) const {
+    return order.Compare(table.smallest_key, last) <= 0 &&
+           order.Compare(table.largest_key, first) >= 0;
+  }
+
+  const Comparator& order;
+  std::string first;
+  std::string last;
+};
+
+void ReportChanges(const std::string& directory, const TableRange& range,
+                   const TablesByName& before, const TablesByName& after,
+                   CompactionReport& report) {
+  CompactionEvent& event = report.own_event;
+  for (const auto& [name, table] : after) {
+    // A new table in level 0 comes from a flush.
+    if (before.contains(name) || table.level == 0) continue;
+    if (!range.Overlaps(table)) continue;
+    report.outputs.push_back(absl::StrCat(directory, "/", name));
+    event.output_level = table.level;
+    event.written_bytes += table.bytes;
+    event.entries_out += table.entries;
+  }
+  event.start_level = Metrics::kLevels - 1;
+  for (const auto& [name, table] : before) {
+    if (after.contains(name) || !range.Overlaps(table)) continue;
+    report.inputs.push_back(absl::StrCat(directory, "/", name));
+    event.start_level = std::min(event.start_level, table.level);
+    event.read_bytes += table.bytes;
+    event.entries_in += table.entries;
+    if (table.level == event.output_level) ++event.inputs_at_output_level;
+  }
+}
+
+}  // namespace
+
+void CompactTables(rocksdb_t& handle, rocksdb_column_family_handle_t* family,
+                   std::span<const std::string> names, int output_level,
+                   CompactionReport& report) {
+  const Family& its = *handle.FamilyOf(family);
+  if (its.options.order.has_timestamps) {
+    Refuse("compact_files in a column family with timestamps");
+  }
+  if (names.empty()) Reject("A compaction must contain at least one file.");
+  if (output_level < 0 || output_level >= its.options.num_levels) {
+    Reject(absl::StrCat("there is no output level ", output_level));
+  }
+  const TablesByName before = TablesOfFamily(*handle.db, its);
+  const auto table_of = [&](const std::string& name) -> const LiveTable& {
+    const auto found = before.find(name.substr(name.rfind('/') + 1));
+    if (found != before.end()) return found->second;
+    Reject("Specified compaction input file " + name + " does not exist");
+  };
+  TableRange range(*its.comparator, table_of(names.front()));
+  for (const std::string& name : names) range.Add(table_of(name));
+  const absl::Time start = absl::Now();
+  Check(CompactRange(&handle, family, /*rewrites_last_level=*/true, range.first,
+                     range.last));
+  report.micros = absl::ToInt64Microseconds(absl::Now() - start);
+  report.reason = 9;  // RocksDB's kManualCompaction.
+  report.own_event = {.reason = "manual",
+                      .output_level = output_level,
+                      .family = std::string(its.handle.name()),
+                      .family_id = its.handle.id()};
+  report.inputs.clear();
+  report.outputs.clear();
+  ReportChanges(handle.path, range, before, TablesOfFamily(*handle.db, its),
+                report);
+}
+
+void ClipFamily(rocksdb_t* handle, rocksdb_column_family_handle_t* family,
+                std::string_view begin, std::string_view end) {
+  const Family& its = *handle->FamilyOf(family);
+  const Comparator& order = *its.comparator;
+  handle->CheckRefusal();
+  if (its.options.order.has_timestamps) {
+    Refuse("clipping a column family with timestamps");
+  }
+  its.options.order.TryKey(begin);
+  its.options.order.TryKey(end);
+  if (order.Compare(begin, end) > 0) Reject("the range ends before it begins");
+  // A range delete needs both ends. After a flush, the tables know them.
+  const rocksdb_flushoptions_t waits;
+  FlushCf(handle, &waits, family);
+  const TablesByName tables = TablesOfFamily(*handle->db, its);
+  if (tables.empty()) return;
+  TableRange all(order, tables.begin()->second);
+  for (const auto& [name, table] : tables) all.Add(table);
+  const bool clips_front = order.Compare(all.first, begin) < 0;
+  const bool clips_back = order.Compare(end, all.last) <= 0;
+  WriteBatch batch;
+  if (clips_front) batch.DeleteRange(its.handle, all.first, begin);
+  if (clips_back) {
+    batch.DeleteRange(its.handle, end, all.last);
+    batch.Delete(its.handle, all.last);
+  }
+  Check(handle->db->Write({}, batch));
+  constexpr bool kRewrites = true;
+  if (clips_front) Check(CompactRange(handle, family, kRewrites, {}, begin));
+  if (clips_back) Check(CompactRange(handle, family, kRewrites, end, {}));
+}
+
+void CompactFilesCf(rocksdb_t* handle, rocksdb_column_family_handle_t* family,
+                    const rocksdb_compaction_options_t* options,
+                    const char* const* names, size_t count, int output_level,
+                    int /*output_path_id*/, char*** outputs,
+                    size_t* output_count, rocksdb_compactionjobinfo_t* info) {
+  if (outputs != nullptr) *outputs = nullptr;
+  if (output_count != nullptr) *output_count = 0;
+  if (options != nullptr && options->canceled != nullptr &&
+      __atomic_load_n(options->canceled, __ATOMIC_RELAXED) != 0) {
+    throw Error("Result incomplete: Manual compaction paused");
+  }
+  CompactionReport unused;
+  auto& report =
+      info == nullptr ? unused : *static_cast<CompactionReport*>(info);
+  CompactTables(*handle, family, std::vector<std::string>(names, names + count),
+                output_level, report);
+  if (outputs == nullptr || output_count == nullptr) return;
+  *outputs = CopyTexts(report.outputs, output_count);
+}
+
+unsigned char* CompactionOptionsCanceledCreate() {
+  return new unsigned char(0);
+}
+
+void CompactionOptionsCanceledSet(unsigned char* canceled,
+                                  unsigned char value) {
+  __atomic_store_n(canceled, value, __ATOMIC_RELAXED);
+}
+
+void CompactionOptionsSetCanceled(rocksdb_compaction_options_t* options,
+                                  unsigned char* canceled) {
+  options->canceled = canceled;
+}
+
+rocksdb_compactionjobinfo_t* CompactionjobinfoCreate() {
+  return new CompactionReport;
+}
+
+void CompactionjobinfoDestroy(rocksdb_compactionjobinfo_t* info) {
+  delete static_cast<CompactionReport*>(info);
+}
+
+}  // namespace lissom::rocksdb_c
