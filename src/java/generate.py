@@ -299,7 +299,12 @@ def final_fields(owner: Class, inherited: list[Parameter],
                  own: list[Parameter]) -> Iterator[str]:
     """Yields the fields, and a constructor that sets them."""
     access = 'public ' if 'public values' in owner.traits else ''
-    yield '\n'.join(f'{access}final {it.type} {it.name};' for it in own)
+    if 'assignment' in owner.traits:
+        yield '\n'.join(f'{access}{it.type} {it.name};' for it in own)
+        yield block(f'final void assign({owner.name} other)',
+                    [f'{it.name} = other.{it.name};' for it in own])
+    else:
+        yield '\n'.join(f'{access}final {it.type} {it.name};' for it in own)
     steps = [f'this.{it.name} = {it.name};' for it in own]
     if inherited:
         steps.insert(0, f'super({", ".join(it.name for it in inherited)});')

@@ -33,14 +33,9 @@ void SendFlush(void* to, rocksdb_t*, const rocksdb_flushjobinfo_t* info) {
 template <bool kIsCompleted>
 void SendCompaction(void* to, rocksdb_t*,
                     const rocksdb_compactionjobinfo_t* info) {
-  const CompactionEvent& event = info->event;
-  SendEvent(
-      to, kIsCompleted ? "ON_COMPACTION_COMPLETED" : "ON_COMPACTION_BEGIN",
-      info->micros, event.entries_in, event.inputs.size(),
-      event.inputs_at_output_level, event.entries_out, event.outputs.size(),
-      event.reason == "manual", event.read_bytes, event.written_bytes,
-      event.family, event.status, event.job, event.start_level,
-      event.output_level, info->inputs, info->outputs, info->reason);
+  SendEvent(to,
+            kIsCompleted ? "ON_COMPACTION_COMPLETED" : "ON_COMPACTION_BEGIN",
+            *info);
 }
 
 void SendIngestion(void* to, rocksdb_t*,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "src/java/native/glue.h"
+#include "src/rocksdb/metrics/listener.h"
 
 namespace lissom::java {
 
@@ -39,8 +40,20 @@ inline void AddField(Fields& fields, const Pairs& pairs) {
   }
 }
 
+inline void AddField(Fields& fields, const rocksdb_compactionjobinfo_t& info);
+
 void AddFields(Fields& fields, const auto&... values) {
   (AddField(fields, values), ...);
+}
+
+inline void AddField(Fields& fields, const rocksdb_compactionjobinfo_t& info) {
+  const CompactionEvent& event = info.event;
+  AddFields(fields, info.micros, event.entries_in, info.inputs.size(),
+            event.inputs_at_output_level, event.entries_out,
+            info.outputs.size(), event.reason == "manual", event.read_bytes,
+            event.written_bytes, event.family, event.status, event.job,
+            event.start_level, event.output_level, info.inputs, info.outputs,
+            info.reason);
 }
 
 }  // namespace lissom::java

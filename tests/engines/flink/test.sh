@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the jar beneath Flink.
 #
-#   test.sh JAR [links] [suites] [recovery] [expiry]
+#   test.sh JAR [links] [suites] [recovery] [modes] [expiry]
 #
 #   FLINK_VERSIONS   the versions to test
 #
@@ -83,6 +83,28 @@ step_recovery() {
   rm -rf "$scratch"
 }
 
+log_lines() { cat "$scratch"/*.log | grep -c "$1" || true; }  # In the log of the last run.
+
+step_modes() {
+  prepare_jobs
+  use_lissom
+  cat "$here/modes.yaml" >>"$home/conf/config.yaml"
+  local -x ROOT_LOG_LEVEL=DEBUG
+  expect_progress "With manual compaction" recovery_job 4 ""
+  # A manual compaction fails if an automatic one has just replaced its files.
+  (($(log_lines "Manually compacting") > $(log_lines "Unable to compact"))) ||
+    fail "no manual compaction has succeeded. See $scratch."
+  if [[ $version != 1.* ]]; then  # Flink 1.20 has the option, but has not implemented it.
+    echo "state.backend.rocksdb.use-ingest-db-restore-mode: true" >>"$home/conf/config.yaml"
+    for tasks in 2 3; do
+      expect_progress "Imported into $tasks tasks" recovery_job "$tasks" checkpoints
+      (($(log_lines "Completed importing exported state") > 0)) ||
+        fail "Flink has copied the state instead of importing it. See $scratch."
+    done
+  fi
+  rm -rf "$scratch"
+}
+
 step_expiry() {
   prepare_jobs
   use_lissom
@@ -94,5 +116,5 @@ step_expiry() {
 }
 
 for version in ${FLINK_VERSIONS:-1.20.5 2.3.0}; do
-  run_steps "links suites recovery expiry" "${@:2}"
+  run_steps "links suites recovery modes expiry" "${@:2}"
 done

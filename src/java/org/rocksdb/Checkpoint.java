@@ -27,5 +27,12 @@ public class Checkpoint extends RocksObject {
     }
   }
 
+  /** Writes the current keys and values of a column family into a new directory. */
+  public ExportImportFilesMetaData exportColumnFamily(ColumnFamilyHandle family, String path)
+      throws RocksDBException {
+    checkOpen();
+    return ExportImportFilesMetaData.exportFrom(database, family, path);
+  }
+
   private static native void write(long database, String path) throws RocksDBException;
 }

@@ -86,7 +86,7 @@ final class EventReceiver {
         FlushReason.values()[in.integer()]);
   }
 
-  private static CompactionJobInfo compaction(Fields in) {
+  static CompactionJobInfo compaction(Fields in) {
     CompactionJobStats stats =
         new CompactionJobStats(
             in.number(),
