@@ -8,7 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
-#include "db/db_impl.h"
+#include "db/bindings.h"
+#include "db/control/submitter.h"
+#include "db/core/db_core.h"
 #include "db/open/destroy.h"
 #include "db/open/options_io.h"
 #include "db/read_only/read_only_db.h"
@@ -19,6 +21,7 @@
 #include "lissom/update_iterator.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/threads/fork.h"
@@ -100,6 +103,26 @@ auto ReadFamily(const DbCore& core, const ColumnFamily& handle, Call call)
   });
 }
 
+// The same for another call on a column family: returns call(family).
+template <typename Call>
+auto OnFamily(const DbCore& core, const ColumnFamily& handle, Call call)
+    -> decltype(call(nullptr)) {
+  return Forward(core, [&]() -> decltype(call(nullptr)) {
+    LISSOM_ASSIGN_OR_RETURN(const auto family, core.UseFamily(handle));
+    return call(family.get());
+  });
+}
+
+// Writes the one change that fill(batch) adds.
+template <typename Fill>
+absl::Status WriteOne(DbCore& core, const WriteOptions& options, Fill fill) {
+  return Forward(core, [&] {
+    SingleBatch batch;
+    fill(*batch);
+    return core.Write(options, *batch);
+  });
+}
+
 // A Get without a place for the value. Null: of the default family.
 [[gnu::cold, gnu::noinline]] absl::Status Exists(DB& db,
                                                  const ReadOptions& options,
@@ -116,11 +139,7 @@ DB::DB(std::shared_ptr<DbCore> impl) : impl_(std::move(impl)) {}
 
 absl::StatusOr<std::unique_ptr<DB>> DB::Open(const Options& options,
                                              const std::string& path) {
-  return Guarded([&]() -> absl::StatusOr<std::unique_ptr<DB>> {
-    LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<DbCore> impl,
-                            DbImpl::Open(options, path));
-    return std::unique_ptr<DB>(new DB(std::move(impl)));
-  });
+  return bindings::Open(options, path, {});
 }
 
 absl::StatusOr<std::unique_ptr<DB>> DB::OpenReadOnly(const Options& options,
@@ -154,11 +173,8 @@ absl::StatusOr<RepairReport> DB::Repair(const Options& options,
   if (impl_->inherited()) return;
   const absl::Status status = Close();
   if (status.ok()) return;
-  Quietly([&] {
-    impl_->log().Log(
-        LogLevel::kError,
-        absl::StrCat("close failed in the destructor: ", PlainText(status)));
-  });
+  LogQuietly(impl_->log(), LogLevel::kError,
+             "close failed in the destructor: ", status);
 }
 
 absl::Status DB::Close() {
@@ -190,28 +206,19 @@ absl::Status DB::Put(const WriteOptions& options, const ColumnFamily& family,
 
 absl::Status DB::Delete(const WriteOptions& options, const ColumnFamily& family,
                         std::string_view key) {
-  return Forward(*impl_, [&] {
-    SingleBatch batch;
-    batch->Delete(family, key);
-    return impl_->Write(options, *batch);
-  });
+  return WriteOne(*impl_, options,
+                  [&](WriteBatch& batch) { batch.Delete(family, key); });
 }
 
 absl::Status DB::Delete(const WriteOptions& options, std::string_view key) {
-  return Forward(*impl_, [&] {
-    SingleBatch batch;
-    batch->Delete(key);
-    return impl_->Write(options, *batch);
-  });
+  return WriteOne(*impl_, options,
+                  [&](WriteBatch& batch) { batch.Delete(key); });
 }
 
 absl::Status DB::DeleteRange(const WriteOptions& options,
                              std::string_view begin, std::string_view end) {
-  return Forward(*impl_, [&] {
-    SingleBatch batch;
-    batch->DeleteRange(begin, end);
-    return impl_->Write(options, *batch);
-  });
+  return WriteOne(*impl_, options,
+                  [&](WriteBatch& batch) { batch.DeleteRange(begin, end); });
 }
 
 absl::Status DB::DeleteRange(const WriteOptions& options,
@@ -229,19 +236,14 @@ absl::Status DB::DeleteRange(const WriteOptions& options,
 
 absl::Status DB::Merge(const WriteOptions& options, std::string_view key,
                        std::string_view operand) {
-  return Forward(*impl_, [&] {
-    SingleBatch batch;
-    batch->Merge(key, operand);
-    return impl_->Write(options, *batch);
-  });
+  return WriteOne(*impl_, options,
+                  [&](WriteBatch& batch) { batch.Merge(key, operand); });
 }
 
 absl::Status DB::Merge(const WriteOptions& options, const ColumnFamily& family,
                        std::string_view key, std::string_view operand) {
-  return Forward(*impl_, [&] {
-    SingleBatch batch;
-    batch->Merge(family, key, operand);
-    return impl_->Write(options, *batch);
+  return WriteOne(*impl_, options, [&](WriteBatch& batch) {
+    batch.Merge(family, key, operand);
   });
 }
 
@@ -263,20 +265,16 @@ absl::Status DB::WriteAndClear(const WriteOptions& options, WriteBatch& batch) {
 absl::Status DB::PutWithExpiry(const WriteOptions& options,
                                std::string_view key, std::string_view value,
                                absl::Time expires_at) {
-  return Forward(*impl_, [&] {
-    SingleBatch batch;
-    batch->PutWithExpiry(key, value, expires_at);
-    return impl_->Write(options, *batch);
+  return WriteOne(*impl_, options, [&](WriteBatch& batch) {
+    batch.PutWithExpiry(key, value, expires_at);
   });
 }
 
 absl::Status DB::PutWithExpiry(const WriteOptions& options,
                                const ColumnFamily& family, std::string_view key,
                                std::string_view value, absl::Time expires_at) {
-  return Forward(*impl_, [&] {
-    SingleBatch batch;
-    batch->PutWithExpiry(family, key, value, expires_at);
-    return impl_->Write(options, *batch);
+  return WriteOne(*impl_, options, [&](WriteBatch& batch) {
+    batch.PutWithExpiry(family, key, value, expires_at);
   });
 }
 
@@ -543,10 +541,8 @@ absl::StatusOr<std::vector<LiveTable>> DB::GetLiveTables() const {
 
 absl::StatusOr<std::vector<LiveTable>> DB::GetLiveTablesOf(
     const ColumnFamily& handle) const {
-  return Forward(*impl_, [&]() -> absl::StatusOr<std::vector<LiveTable>> {
-    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
-                            impl_->UseFamily(handle));
-    return impl_->GetLiveTables(family.get());
+  return OnFamily(*impl_, handle, [&](const Family* family) {
+    return impl_->GetLiveTables(family);
   });
 }
 
@@ -585,28 +581,22 @@ absl::StatusOr<uint64_t> DB::GetIntProperty(std::string_view name) const {
 }
 
 absl::StatusOr<Metrics> DB::GetMetrics(const ColumnFamily& handle) const {
-  return Forward(*impl_, [&]() -> absl::StatusOr<Metrics> {
-    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
-                            impl_->UseFamily(handle));
-    return impl_->GetMetrics(family.get());
+  return OnFamily(*impl_, handle, [&](const Family* family) {
+    return absl::StatusOr<Metrics>(impl_->GetMetrics(family));
   });
 }
 
 absl::StatusOr<std::string> DB::GetProperty(const ColumnFamily& handle,
                                             std::string_view name) const {
-  return Forward(*impl_, [&]() -> absl::StatusOr<std::string> {
-    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
-                            impl_->UseFamily(handle));
-    return impl_->GetProperty(family.get(), name);
+  return OnFamily(*impl_, handle, [&](const Family* family) {
+    return impl_->GetProperty(family, name);
   });
 }
 
 absl::StatusOr<uint64_t> DB::GetIntProperty(const ColumnFamily& handle,
                                             std::string_view name) const {
-  return Forward(*impl_, [&]() -> absl::StatusOr<uint64_t> {
-    LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
-                            impl_->UseFamily(handle));
-    return impl_->GetIntProperty(family.get(), name);
+  return OnFamily(*impl_, handle, [&](const Family* family) {
+    return impl_->GetIntProperty(family, name);
   });
 }
 

@@ -5,33 +5,18 @@
 #include <string>
 #include <string_view>
 
+#include "absl/strings/str_replace.h"
+#include "util/strings.h"
+
 namespace lissom {
 
 // Text as HTML and SVG show it, in elements and in quoted attributes.
 inline std::string EscapeMarkup(std::string_view text) {
-  std::string result;
-  for (const char c : text) {
-    switch (c) {
-      case '&':
-        result += "&amp;";
-        break;
-      case '<':
-        result += "&lt;";
-        break;
-      case '>':
-        result += "&gt;";
-        break;
-      case '"':
-        result += "&quot;";
-        break;
-      case '\'':
-        result += "&#39;";
-        break;
-      default:
-        result += c;
-    }
-  }
-  return result;
+  return absl::StrReplaceAll(ToAbsl(text), {{"&", "&amp;"},
+                                            {"<", "&lt;"},
+                                            {">", "&gt;"},
+                                            {"\"", "&quot;"},
+                                            {"'", "&#39;"}});
 }
 
 }  // namespace lissom

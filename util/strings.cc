@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <utility>
 #include <vector>
 
@@ -17,14 +18,6 @@ void AppendHex(std::string* to, char byte) {
   static constexpr char kHex[] = "0123456789abcdef";
   const auto c = static_cast<unsigned char>(byte);
   *to += {'\\', 'x', kHex[c >> 4], kHex[c & 15]};
-}
-
-// Returns -1 if `c` is not a hexadecimal digit.
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
 }
 
 }  // namespace
@@ -76,10 +69,11 @@ bool IsUtf8(std::string_view bytes) {
 
 std::optional<char> HexByte(std::string_view text) {
   if (text.size() < 2) return std::nullopt;
-  const int high = HexDigit(text[0]);
-  const int low = HexDigit(text[1]);
-  if (high < 0 || low < 0) return std::nullopt;
-  return static_cast<char>(high * 16 + low);
+  uint8_t byte = 0;
+  const char* const end = text.data() + 2;
+  if (std::from_chars(text.data(), end, byte, 16).ptr != end)
+    return std::nullopt;
+  return static_cast<char>(byte);
 }
 
 std::optional<std::string> HexBytes(std::string_view digits) {

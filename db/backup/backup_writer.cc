@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -15,6 +14,7 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
+#include "util/whole_file.h"
 
 namespace lissom {
 namespace {
@@ -146,12 +146,8 @@ class BackupWriter {
 
   absl::Status Publish() {
     LISSOM_ASSIGN_OR_RETURN(const std::string encoded, EncodeBackup(content_));
-    const std::string_view bytes = encoded;
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
-                            files_.Create(directory_.TemporaryPath(), {}));
-    LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, {}));
-    LISSOM_RETURN_IF_ERROR(file->Sync({}));
-    LISSOM_RETURN_IF_ERROR(file->Close());
+    LISSOM_RETURN_IF_ERROR(
+        WriteWholeFile(files_, directory_.TemporaryPath(), encoded));
     // Sync even if all tables were there: an interrupted call may have stored
     // them, or made the directory.
     LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(directory_.tables()));

@@ -1,26 +1,12 @@
 #include "db/backup/rocksdb_options_file.h"
 
 #include <cstdint>
-#include <memory>
 #include <utility>
 
 #include "util/status_macros.h"
+#include "util/whole_file.h"
 
 namespace lissom {
-namespace {
-
-absl::StatusOr<std::string> ReadWholeFile(FileSystem& files,
-                                          const std::string& path) {
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
-                          files.OpenForRead(path, {}));
-  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  std::string scratch(size, '\0');
-  LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                          file->Read(0, scratch.size(), scratch.data(), {}));
-  return std::string(bytes);
-}
-
-}  // namespace
 
 absl::StatusOr<std::optional<std::string>> ReadRocksDbOptions(
     FileSystem& files, const std::string& directory) {
@@ -41,11 +27,7 @@ absl::Status WriteRocksDbOptions(FileSystem& files,
                                  const std::string& directory,
                                  std::string_view bytes) {
   if (bytes.empty()) bytes = "damaged\n";
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
-                          files.Create(directory + kRocksDbOptionsName, {}));
-  LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, {}));
-  LISSOM_RETURN_IF_ERROR(file->Sync({}));
-  return file->Close();
+  return WriteWholeFile(files, directory + kRocksDbOptionsName, bytes);
 }
 
 }  // namespace lissom

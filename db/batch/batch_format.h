@@ -32,6 +32,7 @@
 #include "lissom/write_batch.h"
 #include "table/format/internal_key.h"
 #include "util/coding.h"
+#include "util/status_macros.h"
 
 namespace lissom {
 
@@ -104,6 +105,19 @@ inline bool BatchReader::NextSmallPut(std::string_view* key,
   rest_.remove_prefix(begin + body);
   --left_;
   return true;
+}
+
+// Calls visit(entry) for each entry of a batch but its log data, until that
+// returns an error. Returns that error, or those of BatchReader.
+template <typename Visit>
+absl::Status ForEachEntry(std::string_view bytes, Visit visit) {
+  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(bytes));
+  for (BatchEntry entry; !reader.AtEnd();) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
+    if (!more) break;
+    if (entry.kind != EntryKind::kLogData) LISSOM_RETURN_IF_ERROR(visit(entry));
+  }
+  return absl::OkStatus();
 }
 
 // Calls matches(entry) for the entries of a valid batch until it returns true,

@@ -1,6 +1,5 @@
 #include "db/control/options_file.h"
 
-#include <string_view>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -12,6 +11,7 @@
 #include "util/guarded.h"
 #include "util/quiet_log.h"
 #include "util/status_macros.h"
+#include "util/whole_file.h"
 
 namespace lissom {
 namespace {
@@ -148,11 +148,7 @@ bool OptionsFile::FileHas(const std::string& text) {
       info->size != text.size()) {
     return false;
   }
-  const auto file = files_.OpenForRead(path, {});
-  if (!file.ok()) return false;
-  std::string scratch(text.size(), '\0');
-  const absl::StatusOr<std::string_view> bytes =
-      (*file)->Read(0, scratch.size(), scratch.data(), {});
+  const absl::StatusOr<std::string> bytes = ReadWholeFile(files_, path);
   return bytes.ok() && *bytes == text;
 }
 

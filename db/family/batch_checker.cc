@@ -15,14 +15,11 @@ absl::Status ForEachRange(
     const WriteBatch& batch,
     absl::FunctionRef<absl::Status(uint32_t family, const KeyRange& keys)>
         visit) {
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
-  BatchEntry entry;
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-    if (!more) return absl::OkStatus();
-    if (entry.kind != EntryKind::kRangeDelete) continue;
-    LISSOM_RETURN_IF_ERROR(visit(entry.family, {entry.key, entry.value}));
-  }
+  return ForEachEntry(batch.data(), [visit](const BatchEntry& entry) {
+    return entry.kind == EntryKind::kRangeDelete
+               ? visit(entry.family, {entry.key, entry.value})
+               : absl::OkStatus();
+  });
 }
 
 absl::Status BatchChecker::CheckFirstKey(const WriteBatch& batch) {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "util/error.h"
 #include "util/excess.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 
 namespace lissom {
 namespace {
@@ -51,13 +51,11 @@ SpaceSizes DiskSpace::sizes() const {
 SpaceSizes DiskSpace::MeasureFree() {
   free_or_reserved_bytes_ = reserve_.MeasureFreeOrReserved();
   if (const absl::Status why = reserve_.TakeFailure(); !why.ok()) {
-    Quietly([&] {
-      options_.info_log->Log(
-          LogLevel::kWarning,
-          "no disk space is reserved, so deletes and Open fail while another "
-          "program keeps the disk full: " +
-              PlainText(why));
-    });
+    LogQuietly(
+        *options_.info_log, LogLevel::kWarning,
+        "no disk space is reserved, so deletes and Open fail while another "
+        "program keeps the disk full: ",
+        why);
   }
   const SpaceSizes now = sizes();
   SetCheck(kTight, BudgetOf(now).is_tight);

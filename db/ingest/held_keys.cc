@@ -1,6 +1,5 @@
 #include "db/ingest/held_keys.h"
 
-#include "absl/status/statusor.h"
 #include "db/batch/batch_format.h"
 
 namespace lissom {
@@ -17,26 +16,15 @@ bool HeldKeys::Overlaps(uint32_t family, const KeySpan& span) const {
 }
 
 bool HeldKeys::IsChangedBy(const WriteRequest& request) const {
-  BatchEntry entry;
-  const auto changes = [&] {
+  const auto changes = [this](const BatchEntry& entry) {
     const bool is_range = entry.kind == EntryKind::kRangeDelete;
     return entry.kind != EntryKind::kLogData &&
            Overlaps(entry.family, {.begin = entry.key,
                                    .end = is_range ? entry.value : entry.key,
                                    .end_exclusive = is_range});
   };
-  if (!request.large_value.empty()) {
-    entry = KeyBeforeValue(request.batch);
-    return changes();
-  }
-  absl::StatusOr<BatchReader> reader = BatchReader::Open(request.batch);
-  if (!reader.ok()) return true;
-  while (true) {
-    const absl::StatusOr<bool> more = reader->Next(&entry);
-    if (!more.ok()) return true;
-    if (!*more) return false;
-    if (changes()) return true;
-  }
+  return request.large_value.empty() ? AnyEntry(request.batch, changes)
+                                     : changes(KeyBeforeValue(request.batch));
 }
 
 }  // namespace lissom

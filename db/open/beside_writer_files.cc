@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <optional>
 #include <span>
 #include <utility>
 
@@ -31,7 +30,7 @@ absl::Status ReadFully(const RandomAccessFile& file, uint64_t offset,
 
 }  // namespace
 
-class BesideWriterFiles::FrozenFile {
+class BesideWriterFiles::FrozenFile final : public RandomAccessFile {
  public:
   FrozenFile(std::string path, std::unique_ptr<RandomAccessFile> file)
       : path_(std::move(path)), file_(std::move(file)) {}
@@ -59,12 +58,12 @@ class BesideWriterFiles::FrozenFile {
     return absl::OkStatus();
   }
 
-  uint64_t size() const { return size_; }
+  absl::StatusOr<uint64_t> Size() const override { return size_; }
   uint64_t written() const { return written_; }
 
-  absl::StatusOr<std::string_view> Read(uint64_t offset, size_t size,
-                                        char* scratch,
-                                        const IoContext& context) const {
+  absl::StatusOr<std::string_view> Read(
+      uint64_t offset, size_t size, char* scratch,
+      const IoContext& context) const override {
     if (offset >= size_) return std::string_view();
     size = static_cast<size_t>(std::min<uint64_t>(size, size_ - offset));
     const auto written =
@@ -84,26 +83,10 @@ class BesideWriterFiles::FrozenFile {
   uint64_t written_ = 0;  // Offset after the last byte that is not zero.
 };
 
-class BesideWriterFiles::FrozenHandle final : public RandomAccessFile {
+// A frozen file, or that of a table, which KeptTable may hand out, too.
+class BesideWriterFiles::SharedHandle final : public RandomAccessFile {
  public:
-  explicit FrozenHandle(std::shared_ptr<const FrozenFile> file)
-      : file_(std::move(file)) {}
-
-  absl::StatusOr<std::string_view> Read(
-      uint64_t offset, size_t size, char* scratch,
-      const IoContext& context) const override {
-    return file_->Read(offset, size, scratch, context);
-  }
-  absl::StatusOr<uint64_t> Size() const override { return file_->size(); }
-
- private:
-  const std::shared_ptr<const FrozenFile> file_;
-};
-
-// A table's file, which KeptTable may hand out, too.
-class BesideWriterFiles::KeptHandle final : public RandomAccessFile {
- public:
-  explicit KeptHandle(std::shared_ptr<const RandomAccessFile> file)
+  explicit SharedHandle(std::shared_ptr<const RandomAccessFile> file)
       : file_(std::move(file)) {}
 
   absl::StatusOr<std::string_view> Read(
@@ -181,7 +164,7 @@ BesideWriterFiles::OpenForRead(const std::string& path,
                                const IoContext& context) {
   const auto found = frozen_.find(path);
   if (found != frozen_.end()) {
-    return std::make_unique<FrozenHandle>(found->second);
+    return std::make_unique<SharedHandle>(found->second);
   }
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> file =
       base().OpenForRead(path, context);
@@ -204,7 +187,7 @@ BesideWriterFiles::OpenForRead(const std::string& path,
   if (context.kind == IoContext::Kind::kTable && notes_tables_) {
     std::shared_ptr<const RandomAccessFile> table = *std::move(file);
     NoteTable(path, table);
-    return std::make_unique<KeptHandle>(std::move(table));
+    return std::make_unique<SharedHandle>(std::move(table));
   }
   if (context.kind != IoContext::Kind::kWal &&
       context.kind != IoContext::Kind::kManifest) {
@@ -212,7 +195,7 @@ BesideWriterFiles::OpenForRead(const std::string& path,
   }
   auto frozen = std::make_shared<FrozenFile>(path, *std::move(file));
   LISSOM_RETURN_IF_ERROR(frozen->Freeze(context));
-  return std::make_unique<FrozenHandle>(std::move(frozen));
+  return std::make_unique<SharedHandle>(std::move(frozen));
 }
 
 }  // namespace lissom

@@ -62,8 +62,7 @@ class BesideWriterFiles final : public ReadOnlyFileSystem {
 
  private:
   class FrozenFile;
-  class FrozenHandle;
-  class KeptHandle;
+  class SharedHandle;
 
   void NoteTable(const std::string& path,
                  const std::shared_ptr<const RandomAccessFile>& table);

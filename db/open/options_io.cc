@@ -17,6 +17,7 @@
 #include "util/os/descriptor_retries.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/whole_file.h"
 
 namespace lissom {
 namespace {
@@ -158,15 +159,10 @@ absl::StatusOr<std::string> ReadOptionsFile(FileSystem& files,
   if (info.type != FileInfo::Type::kFile || info.size > kMaxBytes) {
     return DamagedOptionsError(directory);
   }
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
-                          files.OpenForRead(path, {}));
-  // A writer may have replaced the file meanwhile.
-  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  std::string scratch(size, '\0');
-  LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                          file->Read(0, scratch.size(), scratch.data(), {}));
+  // A writer may have replaced the file meanwhile, so its size may differ.
+  LISSOM_ASSIGN_OR_RETURN(std::string bytes, ReadWholeFile(files, path));
   if (bytes.empty()) return DamagedOptionsError(directory, "is empty");
-  return std::string(bytes);
+  return bytes;
 }
 
 // An addition is durable before its family is created. So the manifest tells

@@ -1,7 +1,6 @@
 #include "db/open/read_only_state.h"
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <set>
 #include <utility>

@@ -108,12 +108,8 @@ absl::Status ReplayMemtables::Add(std::string_view batch, SequenceNumber first,
                                   Features* features) {
   LISSOM_ASSIGN_OR_RETURN(const Features used, FeaturesOfBatch(batch));
   *features |= used;
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
-  BatchEntry change;
-  for (SequenceNumber sequence = first; !reader.AtEnd();) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&change));
-    if (!more) break;
-    if (change.kind == EntryKind::kLogData) continue;
+  SequenceNumber sequence = first;
+  return ForEachEntry(batch, [&](const BatchEntry& change) {
     if (change.family > last_family_) {
       return absl::InvalidArgumentError(
           "write batch: it changes a column family that never existed");
@@ -126,8 +122,8 @@ absl::Status ReplayMemtables::Add(std::string_view batch, SequenceNumber first,
       AddChange(found->second, change, sequence);
     }
     ++sequence;
-  }
-  return absl::OkStatus();
+    return absl::OkStatus();
+  });
 }
 
 std::vector<ReplayMemtables::Family*> ReplayMemtables::Largest(size_t bytes) {

@@ -3,7 +3,6 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
 #include "util/error.h"
-#include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom {

@@ -20,7 +20,6 @@
 #include "table/merging_iterator.h"
 #include "util/check.h"
 #include "util/guarded.h"
-#include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom {

@@ -16,6 +16,7 @@
 #include "util/guarded.h"
 #include "util/hash.h"
 #include "util/memory/block_cache.h"
+#include "util/quiet_log.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 
@@ -35,11 +36,8 @@ absl::StatusOr<std::string> OptionsOfWriter(
   absl::StatusOr<std::string> text =
       ReadSavedText(*deps.options.file_system, deps.state.source->directory);
   if (!absl::IsDataLoss(text.status())) return text;
-  Quietly([&] {
-    deps.options.info_log->Log(
-        LogLevel::kWarning,
-        "the saved options are not copied: " + PlainText(text.status()));
-  });
+  LogQuietly(*deps.options.info_log, LogLevel::kWarning,
+             "the saved options are not copied: ", text.status());
   return std::string();
 }
 

@@ -25,6 +25,7 @@
 #include "util/guarded.h"
 #include "util/merge_operator.h"
 #include "util/os/descriptor_retries.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/threads/epoch.h"
@@ -118,13 +119,9 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
   deps.limits.follows_cache = true;
   deps.limits.other_files = 1;  // The directory.
   LISSOM_ASSIGN_OR_RETURN(ReadOnlyState state, LoadReadOnlyState(deps));
-  Quietly([&] {
-    options.info_log->Log(
-        LogLevel::kInfo,
-        absl::StrCat("opened read-only ", path, ": ",
-                     state.version->TableCount(),
-                     " tables, last sequence number ", state.last_sequence));
-  });
+  LogQuietly(*options.info_log, LogLevel::kInfo, "opened read-only ", path,
+             ": ", state.version->TableCount(),
+             " tables, last sequence number ", state.last_sequence);
   return DbCore::Share(
       new ReadOnlyDb(given, options, std::move(deps), std::move(state)));
 }
@@ -513,48 +510,6 @@ absl::StatusOr<ManifestState> ReadOnlyDb::ReadPresentManifest() const {
     if (!IsMissingFile(state.status())) break;
   }
   return state;
-}
-
-absl::Status ReadOnlyDb::Resume() {
-  return closed() ? ClosedError() : absl::OkStatus();
-}
-absl::Status ReadOnlyDb::WaitForIdle() {
-  return closed() ? ClosedError() : absl::OkStatus();
-}
-
-absl::Status ReadOnlyDb::Write(const WriteOptions&, const WriteBatch&) {
-  return Refusal();
-}
-absl::Status ReadOnlyDb::Flush(const FlushOptions&, const ColumnFamily*) {
-  return Refusal();
-}
-absl::Status ReadOnlyDb::SyncWal() { return Refusal(); }
-absl::StatusOr<ColumnFamily> ReadOnlyDb::CreateColumnFamily(
-    const ColumnFamilyOptions&, std::string_view) {
-  return Refusal();
-}
-absl::Status ReadOnlyDb::DropColumnFamily(const ColumnFamily&) {
-  return Refusal();
-}
-absl::Status ReadOnlyDb::CompactRange(const CompactRangeOptions&,
-                                      const ColumnFamily&,
-                                      std::optional<std::string_view>,
-                                      std::optional<std::string_view>) {
-  return Refusal();
-}
-absl::Status ReadOnlyDb::Ingest(
-    const IngestOptions&,
-    std::span<const std::pair<ColumnFamily, std::string>>) {
-  return Refusal();
-}
-absl::Status ReadOnlyDb::SetOptions(const ColumnFamily&,
-                                    const std::map<std::string, std::string>&) {
-  return Refusal();
-}
-// Only the writer knows which records of the logs were acknowledged.
-absl::StatusOr<std::unique_ptr<UpdateIterator>> ReadOnlyDb::GetUpdatesSince(
-    uint64_t) {
-  return Refusal();
 }
 
 absl::StatusOr<uint64_t> ReadOnlyDb::CreateCheckpoint(

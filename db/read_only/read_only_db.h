@@ -37,6 +37,8 @@
 #include "db/read_only/follower_state.h"
 #include "db/read_only/state_follower.h"
 #include "lissom/options.h"
+#include "lissom/update_iterator.h"
+#include "util/error.h"
 #include "util/threads/mutex.h"
 #include "util/threads/published.h"
 
@@ -79,30 +81,45 @@ class ReadOnlyDb final : public DbCore {
   std::map<std::string, absl::Status> UnreadableFamilies() override;
 
   // These do nothing.
-  absl::Status Resume() override;
-  absl::Status WaitForIdle() override;
+  absl::Status Resume() override { return WaitForIdle(); }
+  absl::Status WaitForIdle() override {
+    return closed() ? ClosedError() : absl::OkStatus();
+  }
 
   // These return kFailedPrecondition.
-  absl::Status Write(const WriteOptions& options,
-                     const WriteBatch& batch) override;
-  absl::Status Flush(const FlushOptions& options,
-                     const ColumnFamily* family) override;
-  absl::Status SyncWal() override;
-  absl::StatusOr<ColumnFamily> CreateColumnFamily(
-      const ColumnFamilyOptions& options, std::string_view name) override;
-  absl::Status DropColumnFamily(const ColumnFamily& family) override;
-  absl::Status CompactRange(const CompactRangeOptions& options,
-                            const ColumnFamily& family,
-                            std::optional<std::string_view> begin,
-                            std::optional<std::string_view> end) override;
+  absl::Status Write(const WriteOptions&, const WriteBatch&) override {
+    return Refusal();
+  }
+  absl::Status Flush(const FlushOptions&, const ColumnFamily*) override {
+    return Refusal();
+  }
+  absl::Status SyncWal() override { return Refusal(); }
+  absl::StatusOr<ColumnFamily> CreateColumnFamily(const ColumnFamilyOptions&,
+                                                  std::string_view) override {
+    return Refusal();
+  }
+  absl::Status DropColumnFamily(const ColumnFamily&) override {
+    return Refusal();
+  }
+  absl::Status CompactRange(const CompactRangeOptions&, const ColumnFamily&,
+                            std::optional<std::string_view>,
+                            std::optional<std::string_view>) override {
+    return Refusal();
+  }
   absl::Status Ingest(
-      const IngestOptions& options,
-      std::span<const std::pair<ColumnFamily, std::string>> files) override;
-  absl::Status SetOptions(
-      const ColumnFamily& family,
-      const std::map<std::string, std::string>& changes) override;
+      const IngestOptions&,
+      std::span<const std::pair<ColumnFamily, std::string>>) override {
+    return Refusal();
+  }
+  absl::Status SetOptions(const ColumnFamily&,
+                          const std::map<std::string, std::string>&) override {
+    return Refusal();
+  }
+  // Only the writer knows which records of the logs were acknowledged.
   absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
-      uint64_t sequence) override;
+      uint64_t) override {
+    return Refusal();
+  }
 
   Logger& log() override { return *log_; }
 

@@ -116,19 +116,16 @@ absl::Status LogSalvage::VisitLog(LogReader& reader, Visit visit) {
 absl::Status LogSalvage::Note(const LogRecord& record) {
   if (!begin_.has_value()) begin_ = record.ordinal - record.skipped - 1;
   if (record.skipped != 0) last_unlogged_ = last_skipped_ = record.ordinal - 1;
-  LISSOM_ASSIGN_OR_RETURN(BatchReader batch, BatchReader::Open(record.payload));
-  BatchEntry change;
-  for (SequenceNumber sequence = record.ordinal;;) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, batch.Next(&change));
-    if (!more) return absl::OkStatus();
-    if (change.kind == EntryKind::kLogData) continue;
+  SequenceNumber sequence = record.ordinal;
+  return ForEachEntry(record.payload, [&](const BatchEntry& change) {
     if (change.kind == EntryKind::kIngestMarker) {
       ingestions_.insert(sequence);
       last_unlogged_ = sequence;
     }
     families_.insert(change.family);
     ++sequence;
-  }
+    return absl::OkStatus();
+  });
 }
 
 absl::Status LogSalvage::WriteTables(std::vector<SavedTable>& tables) {

@@ -17,6 +17,7 @@
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
+#include "util/whole_file.h"
 
 namespace lissom {
 namespace {
@@ -26,17 +27,9 @@ constexpr std::string_view kUnfinishedRepair = "lissom unfinished repair\n";
 // In the order of HurtRange::Kind.
 constexpr const char* kKindNames[] = {"lost", "older values", "unconfirmed"};
 
-absl::Status WriteWholeFile(FileSystem& files, const std::string& path,
-                            std::string_view bytes) {
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
-                          files.Create(path, {}));
-  LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, {}));
-  LISSOM_RETURN_IF_ERROR(file->Sync({}));
-  return file->Close();
-}
-
-absl::StatusOr<std::string> ReadWholeFile(FileSystem& files,
-                                          const std::string& path) {
+// As ReadWholeFile, but a short read is an error.
+absl::StatusOr<std::string> ReadExactly(FileSystem& files,
+                                        const std::string& path) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                           files.OpenForRead(path, {}));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
@@ -116,8 +109,7 @@ absl::StatusOr<LostDirectory::Last> LostDirectory::Inspect() {
   const std::string path = CurrentFileName(database_);
   LISSOM_ASSIGN_OR_RETURN(const FileInfo current, files_.GetFileInfo(path));
   if (current.size == kUnfinishedRepair.size()) {
-    LISSOM_ASSIGN_OR_RETURN(const std::string body,
-                            ReadWholeFile(files_, path));
+    LISSOM_ASSIGN_OR_RETURN(const std::string body, ReadExactly(files_, path));
     if (body == kUnfinishedRepair) return Last::kUnfinished;
   }
   LISSOM_ASSIGN_OR_RETURN(const bool has_report, Exists(Path() + "/REPORT"));
@@ -283,7 +275,7 @@ absl::StatusOr<RepairReport> LostDirectory::Report() {
 
 absl::StatusOr<RepairReport> LostDirectory::ReadReport() {
   const std::string path = Path() + "/REPORT";
-  LISSOM_ASSIGN_OR_RETURN(const std::string text, ReadWholeFile(files_, path));
+  LISSOM_ASSIGN_OR_RETURN(const std::string text, ReadExactly(files_, path));
   RepairReport report = {.repaired = true, .lost_directory = Path()};
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     if (line.empty() || ParseReportLine(line, report)) continue;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -88,11 +87,10 @@ absl::Status CheckIsToRepair(FileSystem& files, const std::string& path) {
 absl::Status NoteLoggedBatch(std::string_view batch, ManifestState& state) {
   LISSOM_ASSIGN_OR_RETURN(const Features features, FeaturesOfBatch(batch));
   state.features |= features;
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
-  for (BatchEntry change; change.family <= state.last_family;) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&change));
-    if (!more) return absl::OkStatus();
-  }
+  const auto is_unknown = [&](const BatchEntry& change) {
+    return change.family > state.last_family;
+  };
+  if (!AnyEntry(batch, is_unknown)) return absl::OkStatus();
   return absl::InvalidArgumentError(
       "write batch: it changes a column family that never existed");
 }

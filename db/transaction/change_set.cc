@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <new>
 
-#include "util/check.h"
 #include "util/hash.h"
 #include "util/merge_operator.h"
 #include "util/random.h"

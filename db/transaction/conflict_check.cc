@@ -156,13 +156,9 @@ absl::Status ConflictCheck::OfScans(const ScanLog& scans) {
 absl::Status ConflictCheck::OfChanges(const WriteBatch& batch,
                                       const KeyList& checked,
                                       std::span<const SequenceNumber> since) {
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
-  BatchEntry entry;
   std::vector<Range> ranges;
-  for (size_t changes = 0; !reader.AtEnd();) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-    if (!more) break;
-    if (entry.kind == EntryKind::kLogData) continue;
+  size_t changes = 0;
+  const auto check = [&](const BatchEntry& entry) {
     const SequenceNumber its = since.empty() ? 0 : since[changes++];
     if (entry.kind == EntryKind::kRangeDelete) {
       ranges.push_back(
@@ -170,9 +166,11 @@ absl::Status ConflictCheck::OfChanges(const WriteBatch& batch,
            {.begin = entry.key, .end = entry.value, .end_exclusive = true},
            its});
     } else if (!checked.HasRecent(entry.family, entry.key, its)) {
-      LISSOM_RETURN_IF_ERROR(OfKey(entry.family, entry.key, its));
+      return OfKey(entry.family, entry.key, its);
     }
-  }
+    return absl::OkStatus();
+  };
+  LISSOM_RETURN_IF_ERROR(ForEachEntry(batch.data(), check));
   return ranges.empty() ? absl::OkStatus() : OfRanges(ranges);
 }
 

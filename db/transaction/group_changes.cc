@@ -5,7 +5,6 @@
 #include "db/batch/batch_format.h"
 #include "db/write/queued_writer.h"
 #include "util/guarded.h"
-#include "util/status_macros.h"
 
 namespace lissom {
 
@@ -16,17 +15,14 @@ void GroupChanges::Add(const WriteRequest& request) {
       keys_.emplace(put.family, put.key);
       return absl::OkStatus();
     }
-    LISSOM_ASSIGN_OR_RETURN(BatchReader reader,
-                            BatchReader::Open(request.batch));
-    for (BatchEntry entry;;) {
-      LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-      if (!more) return absl::OkStatus();
+    return ForEachEntry(request.batch, [this](const BatchEntry& entry) {
       if (entry.kind == EntryKind::kRangeDelete) {
         ranges_.push_back({entry.family, entry.key, entry.value});
-      } else if (entry.kind != EntryKind::kLogData) {
+      } else {
         keys_.emplace(entry.family, entry.key);
       }
-    }
+      return absl::OkStatus();
+    });
   });
   if (!status.ok()) is_complete_ = false;
 }

@@ -29,25 +29,21 @@ void KeyChanges::Replace(EntryKind kind, std::string_view value) {
 absl::Status KeyChanges::Scan(std::string_view batch, uint32_t family,
                               const KeyOrder& order, std::string_view key) {
   Clear();
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch));
-  BatchEntry entry;
-  while (!reader.AtEnd()) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
-    if (!more) break;
-    if (entry.family != family || entry.kind == EntryKind::kLogData) continue;
+  return ForEachEntry(batch, [&](const BatchEntry& entry) {
+    if (entry.family != family) return absl::OkStatus();
     const bool changes_key = entry.kind == EntryKind::kRangeDelete
                                  ? order.CompareUser(entry.key, key) <= 0 &&
                                        order.CompareUser(key, entry.value) < 0
                                  : entry.key == key;
-    if (!changes_key) continue;
+    if (!changes_key) return absl::OkStatus();
     if (NeedsOlder(entry.kind)) {
       operands_.push_back(entry.value);
     } else {
       operands_.clear();
       Replace(entry.kind, entry.value);
     }
-  }
-  return absl::OkStatus();
+    return absl::OkStatus();
+  });
 }
 
 void KeyChanges::Collect(const IndexedChange* newest, bool deleted) {

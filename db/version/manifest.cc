@@ -19,6 +19,7 @@
 #include "util/hash.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/whole_file.h"
 
 namespace lissom {
 namespace {
@@ -379,18 +380,13 @@ absl::Status SwitchCurrent(FileSystem& file_system,
                            const std::string& directory,
                            uint64_t manifest_number, bool* rename_tried) {
   const std::string line = FormatCurrent(manifest_number);
-  const std::string_view body = line;
   const std::string temp = CurrentTempFileName(directory, manifest_number);
-  const auto write = [&]() -> absl::Status {
-    LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
-                            file_system.Create(temp, kCurrentIo));
-    LISSOM_RETURN_IF_ERROR(file->Append({&body, 1}, kCurrentIo));
-    LISSOM_RETURN_IF_ERROR(file->Sync(kCurrentIo));
-    LISSOM_RETURN_IF_ERROR(file->Close());
+  absl::Status status = WriteWholeFile(file_system, temp, line, kCurrentIo);
+  if (status.ok()) {
     *rename_tried = true;
-    return file_system.RenameFile(temp, CurrentFileName(directory), kCurrentIo);
-  };
-  absl::Status status = write();
+    status =
+        file_system.RenameFile(temp, CurrentFileName(directory), kCurrentIo);
+  }
   if (!status.ok()) {
     // If this fails, the next open removes the temporary file.
     file_system.RemoveFile(temp, kCurrentIo).IgnoreError();

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "util/guarded.h"
 #include "util/os/system/process.h"
 
@@ -26,26 +27,16 @@ sigset_t BlockedSignals() {
   return blocked;
 }
 
-// Blocks these signals for a scope. A thread that is started in the scope
-// inherits the blocked signals.
-class BlockSignals {
- public:
-  BlockSignals() {
-    const sigset_t blocked = BlockedSignals();
-    pthread_sigmask(SIG_SETMASK, &blocked, &before_);
-  }
-  ~BlockSignals() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-  BlockSignals(const BlockSignals&) = delete;
-  BlockSignals& operator=(const BlockSignals&) = delete;
-
- private:
-  sigset_t before_;
-};
-
 }  // namespace
 
 std::thread StartBackgroundThread(const char* name, std::function<void()> run) {
-  const BlockSignals block;
+  // The new thread inherits the blocked signals.
+  const sigset_t blocked = BlockedSignals();
+  sigset_t before;
+  pthread_sigmask(SIG_SETMASK, &blocked, &before);
+  const absl::Cleanup restore = [&] {
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  };
   return std::thread([name, run = std::move(run)] {
     sys::NameThisThread(name);
     run();

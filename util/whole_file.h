@@ -1,0 +1,36 @@
+// Reads and writes small files in one piece.
+#ifndef LISSOM_UTIL_WHOLE_FILE_H_
+#define LISSOM_UTIL_WHOLE_FILE_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "lissom/file_system.h"
+#include "util/status_macros.h"
+
+namespace lissom {
+
+inline absl::StatusOr<std::string> ReadWholeFile(FileSystem& files,
+                                                 const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const auto file, files.OpenForRead(path, {}));
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  std::string scratch(size, '\0');
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
+                          file->Read(0, size, scratch.data(), {}));
+  return std::string(bytes);
+}
+
+// Creates the file and makes its bytes durable, but not its name.
+inline absl::Status WriteWholeFile(FileSystem& files, const std::string& path,
+                                   std::string_view bytes,
+                                   const IoContext& context = {}) {
+  LISSOM_ASSIGN_OR_RETURN(const auto file, files.Create(path, context));
+  LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, context));
+  LISSOM_RETURN_IF_ERROR(file->Sync(context));
+  return file->Close();
+}
+
+}  // namespace lissom
+
+#endif  // LISSOM_UTIL_WHOLE_FILE_H_
