@@ -11,20 +11,19 @@
 namespace lissom {
 namespace {
 
-// The dead bytes for each live one from which they are collected if writes wait
-// for space, and from which that is urgent.
-constexpr double kMinDeadRatio = 1.0 / 64;
-constexpr double kUrgentDeadRatio = 1.25;
-
 double DeadRatio(uint64_t dead, uint64_t live) {
-  return static_cast<double>(dead) / static_cast<double>(live);
+  return static_cast<double>(dead) / std::max(static_cast<double>(live), 1.0);
 }
 
-double DeadRatioOf(const Version& version) {
-  const BlobSet& blobs = version.blobs();
-  if (blobs.dead_bytes() == 0) return 0;
-  return DeadRatio(blobs.dead_bytes(),
-                   blobs.live_bytes() + version.TableBytes());
+uint64_t LiveBytes(const Version& version) {
+  return version.blobs().live_bytes() + version.TableBytes();
+}
+
+// Returns the dead bytes that may stay for each live one if space is ample.
+double AllowedDeadRatio(const PlanSearch& search) {
+  const uint64_t base = search.options().max_bytes_for_level_base;
+  return std::clamp(1.5 * DeadRatio(base, LiveBytes(search.version())), 1.0 / 3,
+                    1.0);
 }
 
 // Returns the files in quarantine and those that cannot be emptied now, because
@@ -45,10 +44,10 @@ std::set<uint64_t> StuckFiles(const PlanSearch& search) {
   return stuck;
 }
 
-// Returns the numbers of the files to empty next, the deadest first. Together
-// they free a quarter of the dead bytes, and at least what rewriting all tables
-// would cost. None is deleted before its last value has moved, so the disk must
-// have space for all their live values.
+// Returns the numbers of the deadest files, ascending. Together they free a
+// quarter of the dead bytes, and at least what rewriting all tables would cost.
+// None is deleted before its last value has moved, so the disk must have space
+// for all their live values.
 std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
                                    const CompactionSpace& space,
                                    const std::set<uint64_t>& stuck) {
@@ -73,36 +72,47 @@ std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
     dead += files[i].dead_bytes();
     taken.push_back(files[i].number);
   }
+  std::ranges::sort(taken);
   return taken;
 }
 
 }  // namespace
 
-bool IsBlobGarbageUrgent(const Version& version) {
-  return DeadRatioOf(version) > kUrgentDeadRatio;
+bool IsBlobGarbageUrgent(const PlanSearch& search) {
+  const Version& version = search.version();
+  return DeadRatio(version.blobs().dead_bytes(), LiveBytes(version)) >
+         1.25 * AllowedDeadRatio(search);
 }
 
 MaybePlan CollectBlobGarbage(PlanSearch& search) {
   const Version& version = search.version();
-  const CompactionSpace& space = search.space;
-  const double least_ratio = std::max(1 - space.shortage, kMinDeadRatio);
-  if (DeadRatioOf(version) <= least_ratio) return std::nullopt;
-  const std::vector<uint64_t> deadest =
-      DeadestFiles(version, least_ratio, space, StuckFiles(search));
-  std::vector<uint64_t> files = deadest;
-  std::ranges::sort(files);
+  const double allowed =
+      std::clamp(1 - search.space.shortage, 1.0 / 64, AllowedDeadRatio(search));
+  if (DeadRatio(version.blobs().dead_bytes(), LiveBytes(version)) <= allowed)
+    return std::nullopt;
+  const std::vector<uint64_t> files =
+      DeadestFiles(version, allowed, search.space, StuckFiles(search));
   // Take a table of the deadest file, so that this one is freed first.
-  for (const uint64_t file : deadest) {
-    for (int n = kLastLevel; n >= 0; --n) {
-      for (const auto& table : version.level(n)) {
-        if (BlobBytesIn(table->meta().blob_files, {&file, 1}) == 0) continue;
-        MaybePlan plan = search.ForTable(CompactionPlan::Reason::kBlobGarbage,
-                                         n, table, /*goes_down=*/false);
-        if (!plan.has_value()) continue;
-        plan->emptied_blob_files = files;
-        if (MaybePlan fitting = FitPlan(*plan, space)) return fitting;
+  std::vector<RankedTable> tables;
+  for (int n = kLastLevel; n >= 0; --n) {
+    for (const auto& table : version.level(n)) {
+      double rank = 0;
+      for (const BlobUse& use : table->meta().blob_files) {
+        if (!std::ranges::binary_search(files, use.file.number)) continue;
+        const BlobSet::Entry& file = *version.blobs().Find(use.file.number);
+        rank = std::max(rank, DeadRatio(file.dead_bytes(), file.live_bytes));
       }
+      if (rank > 0) tables.push_back({rank, n, table});
     }
+  }
+  SortByRank(tables);
+  for (const RankedTable& each : tables) {
+    MaybePlan plan =
+        search.ForTable(CompactionPlan::Reason::kBlobGarbage, each.level,
+                        each.table, /*goes_down=*/false);
+    if (!plan.has_value()) continue;
+    plan->emptied_blob_files = files;
+    if (MaybePlan fitting = FitPlan(*plan, search.space)) return fitting;
   }
   return std::nullopt;
 }

@@ -3,11 +3,12 @@
 //
 // A file is freed by *emptying* it: each table that refers to it is rewritten,
 // and the live values move to the blob file of the new table. This is due when
-// a column family has more dead bytes than tables and live values together.
-// Then the files with the largest share of dead bytes are emptied, several at a
-// time, because the same tables usually refer to all of them. A file is emptied
-// only if more than half of it is dead, so this writes less than it frees. The
-// shorter the disk space is, the fewer dead bytes are needed.
+// a column family has more dead bytes than a third of its tables and live
+// values. A small family may have as many dead bytes as live ones, up to 1.5
+// times max_bytes_for_level_base, because a few compactions of level 0 find
+// that many. The deadest files are emptied, several at a time, because the same
+// tables usually refer to all of them. The shorter the disk space is, the fewer
+// dead bytes are needed.
 //
 // No state is kept between the plans: a file from which values have moved is
 // deader than before, so it is chosen again. Repeated plans come to an end,
@@ -30,7 +31,7 @@ MaybePlan CollectBlobGarbage(PlanSearch& search);
 
 // Have the dead bytes grown so far that their plans should come before those
 // that are due by size? Otherwise steady writes would leave them no turn.
-bool IsBlobGarbageUrgent(const Version& version);
+bool IsBlobGarbageUrgent(const PlanSearch& search);
 
 // Lets a plan that fits move values so that its tables refer to at most
 // kMaxBlobFilesOfTable files, and adds these to its budget. It does so only if

@@ -52,7 +52,7 @@ MaybePlan CompactRequestedRange(PlanSearch& search) {
 MaybePlan FreeSpaceUrgently(PlanSearch& search) {
   if (search.Level0IsLong()) return std::nullopt;
   MaybePlan plan = search.space.shortage > 0 ? FreeSpace(search) : std::nullopt;
-  if (plan.has_value() || !IsBlobGarbageUrgent(search.version())) return plan;
+  if (plan.has_value() || !IsBlobGarbageUrgent(search)) return plan;
   return CollectBlobGarbage(search);
 }
 

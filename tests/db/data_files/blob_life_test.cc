@@ -274,6 +274,24 @@ TEST(BlobGarbage, OverwritesCostTheSameAtNAndTenNAndLeaveLittleDead) {
   }
 }
 
+TEST(BlobGarbage, OverwritesLeaveAThirdOfTheLiveBytesDead) {
+  constexpr int kKeys = 500;
+  const std::string value(4000, 'v');
+  Random random(TestSeed());
+  const auto db = Create(ApartOn(std::make_shared<MemoryFileSystem>(
+      MemoryFileSystem::Options{.record_operations = false})));
+  for (int i = 0; i < 4 * kKeys; ++i) {
+    const int key = i < kKeys ? i : static_cast<int>(random.Uniform(kKeys));
+    Must(db->Put({}, Key(key), value));
+    if (i < kKeys || i % 50 != 0) continue;
+    Must(db->WaitForIdle());
+    const Metrics m = db->GetMetrics();
+    ASSERT_LE(4 * m.dead_blob_bytes, m.blob_file_bytes + m.table_bytes) << i;
+    // This includes overwritten values that no compaction has found yet.
+    ASSERT_LT(m.blob_file_bytes, kKeys * value.size() * 17 / 10) << i;
+  }
+}
+
 TEST(BlobGarbage, DeletesMakeRoomOnAFullDiskAndAtTheLimit) {
   constexpr uint64_t kBytes = 1 << 20;
   const std::string value(2000, 'v');
