@@ -19,7 +19,9 @@ uint32_t LeftCountOfSplit(const NodeStore::Place& place) {
   if (place.index == 0 && node.lower == Arena::kNull) return 1;
   const uint32_t at = place.index + (node.level > 0 ? 1 : 0);
   // Slots are filled in turn, so the recent entries have the highest numbers.
+  // A node that was only just copied has such numbers too, but few inserts.
   const bool continues_run = at > kRun &&
+                             place.slots.version / SlotNode::kOneOrder > kRun &&
                              place.slots.at[at - 1] == kSlots - 1 &&
                              place.slots.at[at - kRun] == kSlots - kRun;
   return continues_run || (at == kSlots && node.Upper() == Arena::kNull)

@@ -66,6 +66,7 @@ struct alignas(64) SlotNode {
   // 8 says which of the two orders is in use. Release when an order is
   // complete, acquire in ReadSlots, TryLock and EntryTree::ChildAt.
   static constexpr uint64_t kLocked = 0x80;
+  static constexpr uint64_t kOneOrder = 0x100;  // Each insert adds it.
   std::atomic<uint64_t> version;
   Arena::Ref lower;  // The lower fence, an entry; kNull on the left edge.
   // The upper fence. In a leaf, this is the entry after its last one. On the
@@ -189,8 +190,6 @@ struct alignas(64) SlotNode {
   void Prefetch() const { PrefetchLines(this, sizeof(SlotNode)); }
 
  private:
-  static constexpr uint64_t kOneOrder = 0x100;  // In `version`.
-
   static size_t OffsetOfOrder(uint64_t version) {
     return offsetof(SlotNode, order) +
            (version & kOneOrder) / (kOneOrder / kSlots);

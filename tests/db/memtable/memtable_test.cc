@@ -402,6 +402,22 @@ TEST(Memtable, NeedsLittleMemoryForItsNodes) {
   EXPECT_LT(OverheadOfEntries(order, runs, /*with_iterator=*/true), 35);
 }
 
+// The versions of the first key of a leaf go to the end of the full leaf before
+// it.
+TEST(Memtable, AHotKeyAfterAnAscendingRunNeedsNoLeafForEachVersion) {
+  for (int hot = 130; hot < 136; ++hot) {
+    const Ref<Memtable> memtable =
+        Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+    SequenceNumber sequence = 0;
+    for (int i = 100; i < 200; ++i)
+      memtable->Add(++sequence, EntryKind::kPut, std::to_string(i), "");
+    constexpr size_t kVersions = 20'000;
+    for (size_t i = 0; i < kVersions; ++i)
+      memtable->Add(++sequence, EntryKind::kPut, std::to_string(hot), "");
+    EXPECT_LT(memtable->memory_bytes() / kVersions, 100u) << hot;
+  }
+}
+
 TEST(Memtable, AnIteratorKeepsItAlive) {
   Ref<Memtable> memtable = Memtable::Create(KeyOrder(BytewiseComparator()), 1);
   memtable->Add(1, EntryKind::kPut, "a", "1");
