@@ -5,6 +5,7 @@
 
 #include "table/table_iterator.h"
 #include "table/table_reader.h"
+#include "util/versioned_comparator.h"
 
 namespace lissom {
 namespace {
@@ -58,7 +59,7 @@ class ReversePrefixIterator final : public InternalIterator {
 // Returns the first partition that may have a key with the prefix.
 uint32_t FirstPartitionFor(const TableIndex& index, std::string_view prefix) {
   const KeyOrder& order = index.fetcher->order();
-  if (!IsReverseOrder(order)) {
+  if (!order.is_stock() || !IsReverseOrder(order)) {
     return index.top->Find({prefix, kBeforeAllVersions}, order);
   }
   const std::optional<std::string> successor = PrefixSuccessor(prefix);
@@ -78,10 +79,17 @@ std::optional<std::string> PrefixSuccessor(std::string_view prefix) {
 
 bool MayHavePrefix(const TableReader& table, std::string_view prefix,
                    const TableReadOptions& options) {
-  const uint64_t length = table.properties().prefix_length;
-  if (length == 0 || length > prefix.size()) return true;
-  const uint64_t hash = PrefixHash(prefix.substr(0, length));
   const TableIndex& index = table.index();
+  const KeyOrder& order = index.fetcher->order();
+  uint64_t length = table.properties().prefix_length;
+  std::string_view common = prefix;  // All keys of interest begin with it.
+  if (!order.is_stock()) {
+    common.remove_suffix(VersionBytesOf(order.comparator()));
+    length = common.size();
+  } else if (length == 0 || length > prefix.size()) {
+    return true;
+  }
+  const uint64_t hash = PrefixHash(prefix.substr(0, length));
   // The keys of a partition may end before its separator. So the first key with
   // the prefix may be in the next partition, but in no later one.
   const uint32_t first = FirstPartitionFor(index, prefix);
@@ -92,8 +100,8 @@ bool MayHavePrefix(const TableReader& table, std::string_view prefix,
       return true;
     }
     const std::string_view separator = index.top->separator(p).user_key;
-    if (!separator.starts_with(prefix) &&
-        index.fetcher->order().CompareUser(separator, prefix) > 0) {
+    if (!separator.starts_with(common) &&
+        order.CompareUser(separator, prefix) > 0) {
       break;
     }
   }

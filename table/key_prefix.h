@@ -5,7 +5,8 @@
 //   reverse order   successor | prefix ff ff ... ... prefix
 //
 // A prefix that has only bytes ff has no successor, and its keys reach the end
-// of all keys on that side. All functions require one of these two orders.
+// of all keys on that side. All functions except MayHavePrefix require one of
+// these two orders.
 #ifndef LISSOM_TABLE_KEY_PREFIX_H_
 #define LISSOM_TABLE_KEY_PREFIX_H_
 
@@ -39,6 +40,8 @@ std::optional<std::string> PrefixSuccessor(std::string_view prefix);
 // False: the filters of the table say that no entry begins with `prefix`. That
 // says nothing of its range deletes. True also if the filters have no prefixes
 // or longer ones, or cannot be read. Reads at most two partitions.
+// With a VersionedComparator, `prefix` is a whole key instead. False then means
+// that no entry from that key on has its stem.
 bool MayHavePrefix(const TableReader& table, std::string_view prefix,
                    const TableReadOptions& options);
 

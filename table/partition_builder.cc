@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "table/block/bloom_filter.h"
+#include "util/versioned_comparator.h"
 
 namespace lissom {
 namespace {
@@ -32,7 +33,16 @@ double FilterBits(const FilterPolicy& policy) {
       probes_(bits_per_key_ > 0 ? BloomProbes(bits_per_key_) : 0),
       prefix_length_(filtered() && options.order.is_stock()
                          ? options.prefix_extractor.length()
-                         : 0) {}
+                         : 0),
+      version_bytes_(VersionBytesOf(options.order.comparator())) {}
+
+void PartitionBuilder::AddStem(std::string_view user_key) {
+  if (user_key.size() < version_bytes_) return;
+  user_key.remove_suffix(version_bytes_);
+  const uint64_t hash = PrefixHash(user_key);
+  if (hash != last_stem_hash_ || may_begin_partition()) hashes_.push_back(hash);
+  last_stem_hash_ = hash;
+}
 
 void PartitionBuilder::AddBlock(const BlockHandle& handle,
                                 const InternalKeyView& separator,

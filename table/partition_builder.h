@@ -43,9 +43,13 @@ class PartitionBuilder {
                                      bool is_new) {
     // A key whose versions continue in the next partition is in both filters.
     if (!filtered() || !(is_new || may_begin_partition())) return;
-    if (prefix_length_ != 0 && prefix_length_ <= user_key.size() &&
-        (shared < prefix_length_ || may_begin_partition())) {
-      hashes_.push_back(PrefixHash(user_key.substr(0, prefix_length_)));
+    if (has_prefixes_or_stems_) {
+      if (prefix_length_ == 0) {
+        AddStem(user_key);
+      } else if (prefix_length_ <= user_key.size() &&
+                 (shared < prefix_length_ || may_begin_partition())) {
+        hashes_.push_back(PrefixHash(user_key.substr(0, prefix_length_)));
+      }
     }
     hashes_.push_back(hash);
   }
@@ -83,11 +87,15 @@ class PartitionBuilder {
  private:
   // May the next key be the first of a partition?
   bool may_begin_partition() const { return hashes_.size() == queue_end_; }
+  void AddStem(std::string_view user_key);  // See VersionedComparator.
   void CutPartition();
 
   const double bits_per_key_;  // 0: no filter.
   const int probes_;
   const size_t prefix_length_;
+  const size_t version_bytes_;
+  const bool has_prefixes_or_stems_ = prefix_length_ + version_bytes_ != 0;
+  uint64_t last_stem_hash_ = 0;
 
   IndexBlockBuilder partition_;
   // Of the keys in the open partition, in the queue, and in the open block.

@@ -7,6 +7,7 @@
 #include "db/version/level_iterator.h"
 #include "table/key_prefix.h"
 #include "table/merging_iterator.h"
+#include "util/versioned_comparator.h"
 
 namespace lissom {
 namespace {
@@ -38,15 +39,28 @@ std::string JustBelow(std::string prefix) {
   }
 }
 
-// Asks the filters of tables for the prefix of an iterator.
+// Returns the lower bound if both bounds have the same stem, or else nothing.
+std::string_view StartOfStem(const KeyOrder& order, const KeyBounds& bounds) {
+  if (!bounds.lower.has_value() || !bounds.upper.has_value()) return {};
+  const std::string_view lower = *bounds.lower;
+  const size_t version = VersionBytesOf(order.comparator());
+  const bool has_one_stem =
+      version != 0 && version <= lower.size() &&
+      lower.size() == bounds.upper->size() &&
+      bounds.upper->starts_with(lower.substr(0, lower.size() - version));
+  return has_one_stem ? lower : std::string_view();
+}
+
+// Asks the filters of tables for the prefix or the stem of an iterator.
 struct PrefixFilters {
   std::string_view prefix;
   const TableReadOptions& options;
   MetricsRecorder* metrics = nullptr;
+  Counter counter;
 
   bool RuleOut(const TableReader& table) const {
     if (prefix.empty() || MayHavePrefix(table, prefix, options)) return false;
-    if (metrics != nullptr) metrics->Add(Counter::kPrefixFilterUseful);
+    if (metrics != nullptr) metrics->Add(counter);
     return true;
   }
 
@@ -106,7 +120,11 @@ std::unique_ptr<InternalIterator> NewViewIterator(
         "ReadOptions::prefix needs one of the two built-in comparators");
     return nullptr;
   }
-  const PrefixFilters filters = {bounds.prefix, options, metrics};
+  const PrefixFilters filters = {
+      order.is_stock() ? std::string_view(bounds.prefix)
+                       : StartOfStem(order, bounds),
+      options, metrics,
+      has_prefix ? Counter::kPrefixFilterUseful : Counter::kFilterUseful};
   std::vector<std::unique_ptr<InternalIterator>> children;
   const size_t level0 = view.version().level(0).size();
   pins->reserve(level0);
@@ -135,7 +153,8 @@ std::unique_ptr<InternalIterator> NewViewIterator(
         view.version().TablesIn(level, bounds.lower, bounds.upper);
     if (tables.empty()) continue;
     children.push_back(NewLevelIterator(
-        order, has_prefix ? filters.Trim(tables) : tables, options));
+        order, filters.prefix.empty() ? tables : filters.Trim(tables),
+        options));
   }
   if (has_prefix && IsReverseOrder(order)) {
     for (auto& child : children) {
