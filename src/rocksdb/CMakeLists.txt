@@ -12,6 +12,8 @@ lissom_library(rocksdb_parts
   SRCS write/batch.cc write/batch_index.cc errors.cc
     read/iterator.cc read/iterator_layers.cc read/prefix_iterator.cc read/reads.cc
     write/transaction.cc write/writes.cc options/callbacks.cc options/call_options.cc
+    timestamps/history.cc timestamps/pruning.cc timestamps/version_iterator.cc
+    timestamps/version_options.cc timestamps/version_reads.cc timestamps/version_writes.cc
     open/database.cc ${exported}
   COLD files/backups.cc files/feed.cc files/ingestion.cc
     files/family_export.cc files/family_import.cc files/table_ranges.cc

@@ -117,6 +117,10 @@ void Reject(std::string_view what) {
   throw Error(std::string("Invalid argument: ").append(what));
 }
 
+void RefuseWithTimestamps(std::string_view what) {
+  Refuse(std::string(what) + " in a column family with timestamps");
+}
+
 void ReportException(char** errptr) noexcept {
   if (errptr == nullptr) return;
   char* text = strdup(TextOfException());

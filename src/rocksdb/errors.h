@@ -41,6 +41,8 @@ bool HasKind(const absl::Status& status, ErrorKind kind);
 // Throw "Not implemented: " or "Invalid argument: " with `what`.
 [[noreturn]] void Refuse(std::string_view what);
 [[noreturn]] void Reject(std::string_view what);
+// Refuses `what` because the column family has timestamps.
+[[noreturn]] void RefuseWithTimestamps(std::string_view what);
 
 inline void Check(const absl::Status& status) {
   if (!status.ok()) [[unlikely]] {

@@ -164,6 +164,7 @@ void BackupEngineCreateNewBackup(rocksdb_backup_engine_t* handle,
                                  rocksdb_t* database) {
   handle->mark.Check();
   database->SettleSavedOptions();
+  const CopyCount::Scope copying(database->copies);
   Check(handle->engine->CreateBackup(*database->db));
 }
 
@@ -241,6 +242,7 @@ void CheckpointCreate(rocksdb_checkpoint_t* handle, const char* path,
   const rocksdb_t& database = *handle->database;
   CreateParents(*database.files, path);
   database.SettleSavedOptions();
+  const CopyCount::Scope copying(database.copies);
   const absl::Status status = database.db->CreateCheckpoint({}, path).status();
   if (absl::IsAlreadyExists(status)) {
     Reject(absl::StrCat("Directory exists: ", status.message()));

@@ -1,11 +1,13 @@
 #include "src/rocksdb/files/feed.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "src/rocksdb/open/database.h"
+#include "src/rocksdb/timestamps/version_writes.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -16,7 +18,11 @@ class BatchCopier final : public WriteBatch::Handler {
  public:
   using Bytes = std::string_view;
 
-  explicit BatchCopier(Batch& copy) : copy_(copy) {}
+  BatchCopier(const FamilyList& families, Batch& copy)
+      : families_(families), copy_(copy) {}
+
+  // Returns whether the batch was written by a History, and not by the program.
+  bool is_internal() const { return is_internal_; }
 
   absl::Status Put(Bytes key, Bytes value) override {
     return PutCF(0, key, value);
@@ -53,11 +59,20 @@ class BatchCopier final : public WriteBatch::Handler {
 
  private:
   absl::Status Add(const Record& record) {
-    copy_.Add(record);
+    if (record.kind == Record::Kind::kLogData ||
+        !families_.HasTimestamps(record.family)) {
+      copy_.Add(record);
+    } else if (const std::optional<Record> version = RecordOfVersion(record)) {
+      copy_.Add(*version);
+    } else {
+      is_internal_ = true;
+    }
     return absl::OkStatus();
   }
 
+  const FamilyList& families_;
   Batch& copy_;
+  bool is_internal_ = false;
 };
 
 }  // namespace
@@ -72,6 +87,7 @@ rocksdb_wal_iterator_t* GetUpdatesSince(rocksdb_t* handle, uint64_t sequence,
     throw Error("NotFound: this sequence number has not been written yet");
   }
   auto feed = std::make_unique<rocksdb_wal_iterator_t>();
+  feed->database = handle;
   feed->updates =
       Check(handle->db->GetUpdatesSince(std::max<uint64_t>(sequence, 1)));
   WalIterNext(feed.get());
@@ -79,7 +95,7 @@ rocksdb_wal_iterator_t* GetUpdatesSince(rocksdb_t* handle, uint64_t sequence,
 }
 
 // It skips only sequence numbers that changed no key, such as that of a new
-// column family.
+// column family, and those that a History has used.
 void WalIterNext(rocksdb_wal_iterator_t* feed) {
   feed->batch.reset();
   feed->mark.Check();
@@ -93,8 +109,9 @@ void WalIterNext(rocksdb_wal_iterator_t* feed) {
     }
     if (update.kind != Update::Kind::kBatch) continue;
     Batch batch;
-    BatchCopier copier(batch);
+    BatchCopier copier(feed->database->families, batch);
     Check(update.batch.Iterate(&copier));
+    if (copier.is_internal()) continue;
     batch.set_sequence(update.first_sequence);
     feed->sequence = update.first_sequence;
     feed->batch = std::move(batch);

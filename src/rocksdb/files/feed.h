@@ -10,6 +10,7 @@
 #include "src/rocksdb/write/batch.h"
 
 struct rocksdb_wal_iterator_t {
+  const rocksdb_t* database = nullptr;  // Only used if `updates` has a batch.
   std::unique_ptr<lissom::UpdateIterator> updates;
   std::optional<lissom::rocksdb_c::Batch> batch;  // nullopt: at the end.
   uint64_t sequence = 0;                          // The first one of `batch`.

@@ -15,12 +15,6 @@
 namespace lissom::rocksdb_c {
 namespace {
 
-SstFileWriter& FileOf(const rocksdb_sstfilewriter_t* handle) {
-  if (handle->file == nullptr) Reject("the writer has no open file");
-  if (const char* const text = *handle->refusal) throw Error(text);
-  return *handle->file;
-}
-
 // lissom does not move a file that is in the directory of the database and has
 // the name of a table. Returns whether that has caused `status`, although none
 // of `files` is a table of the database.
@@ -55,6 +49,12 @@ void CheckNeedsNoOverlap(const rocksdb_ingestexternalfileoptions_t& options,
 
 }  // namespace
 
+SstFileWriter& FileOf(const rocksdb_sstfilewriter_t* handle) {
+  if (handle->file == nullptr) Reject("the writer has no open file");
+  if (const char* const text = *handle->refusal) throw Error(text);
+  return *handle->file;
+}
+
 rocksdb_sstfilewriter_t* SstfilewriterCreate(
     const rocksdb_envoptions_t* /*env*/, const rocksdb_options_t* options) {
   return new rocksdb_sstfilewriter_t{*options};
@@ -76,16 +76,21 @@ void SstfilewriterOpen(rocksdb_sstfilewriter_t* handle, const char* path) {
 
 void SstfilewriterPut(rocksdb_sstfilewriter_t* handle, std::string_view key,
                       std::string_view value) {
+  handle->options.order.TryKey(key);
   Check(FileOf(handle).Put(key, value));
 }
 
 void SstfilewriterDelete(rocksdb_sstfilewriter_t* handle,
                          std::string_view key) {
+  handle->options.order.TryKey(key);
   Check(FileOf(handle).Delete(key));
 }
 
 void SstfilewriterDeleteRange(rocksdb_sstfilewriter_t* handle,
                               std::string_view begin, std::string_view end) {
+  if (handle->options.order.has_timestamps) {
+    RefuseWithTimestamps("a range delete");
+  }
   Check(FileOf(handle).DeleteRange(begin, end));
 }
 

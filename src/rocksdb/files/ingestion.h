@@ -14,4 +14,11 @@ struct rocksdb_sstfilewriter_t {
   std::unique_ptr<lissom::SstFileWriter> file = nullptr;  // Null before `open`.
 };
 
+namespace lissom::rocksdb_c {
+
+// Returns the open file of a writer. Throws if there is none.
+SstFileWriter& FileOf(const rocksdb_sstfilewriter_t* handle);
+
+}  // namespace lissom::rocksdb_c
+
 #endif  // LISSOM_SRC_ROCKSDB_FILES_INGESTION_H_

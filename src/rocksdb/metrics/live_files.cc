@@ -20,18 +20,36 @@ uint64_t BytesOf(const rocksdb_livefiles_t& files) {
   return bytes;
 }
 
+// In RocksDB the ends of a table are keys with their timestamps. An entry with
+// the state of the family is shown as the empty key.
+void ShowTimestamps(const Family& family, std::vector<LiveTable>& tables) {
+  const VersionOrder& order = family.history->order();
+  for (LiveTable& table : tables) {
+    if (table.family != family.handle.name()) continue;
+    for (std::string* const end : {&table.smallest_key, &table.largest_key}) {
+      if (!order.Parse(*end).has_value()) *end = order.Before("");
+      end->pop_back();
+    }
+  }
+}
+
 // The callers cannot return an error. There is one only in a database that is
 // closed or has no memory, whose other calls fail, too.
 std::vector<LiveTable> OrNoTables(
-    absl::StatusOr<std::vector<LiveTable>> tables) {
-  return std::move(tables).value_or(std::vector<LiveTable>());
+    const rocksdb_t& handle, absl::StatusOr<std::vector<LiveTable>> found) {
+  std::vector<LiveTable> tables =
+      std::move(found).value_or(std::vector<LiveTable>());
+  for (const auto& family : handle.families.All()) {
+    if (family->history != nullptr) ShowTimestamps(*family, tables);
+  }
+  return tables;
 }
 
 }  // namespace
 
 const rocksdb_livefiles_t* Livefiles(rocksdb_t* handle) {
-  rocksdb_livefiles_t files = {handle->path,
-                               OrNoTables(handle->db->GetLiveTables())};
+  rocksdb_livefiles_t files = {
+      handle->path, OrNoTables(*handle, handle->db->GetLiveTables())};
   // In this list RocksDB's names begin with a slash.
   for (LiveTable& table : files.tables) table.file_name.insert(0, "/");
   return new rocksdb_livefiles_t(std::move(files));
@@ -113,7 +131,7 @@ rocksdb_column_family_metadata_t* GetColumnFamilyMetadataCf(
     rocksdb_t* handle, rocksdb_column_family_handle_t* family) {
   const ColumnFamily& its = handle->HandleOf(family);
   rocksdb_column_family_metadata_t metadata = {
-      {handle->path, OrNoTables(handle->db->GetLiveTablesOf(its))},
+      {handle->path, OrNoTables(*handle, handle->db->GetLiveTablesOf(its))},
       std::string(its.name())};
   return new rocksdb_column_family_metadata_t(std::move(metadata));
 }

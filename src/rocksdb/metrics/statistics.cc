@@ -1,6 +1,7 @@
 #include "src/rocksdb/metrics/statistics.h"
 
 #include <algorithm>
+#include <deque>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -193,6 +194,13 @@ void ApproximateSizesCf(rocksdb_t* handle,
   std::vector<KeyRange> ranges(static_cast<size_t>(count));
   for (size_t i = 0; i < ranges.size(); ++i) {
     ranges[i] = {{begins[i], begin_sizes[i]}, {ends[i], end_sizes[i]}};
+  }
+  std::deque<std::string> stored_keys;
+  if (const auto& history = handle->FamilyOf(family)->history) {
+    for (auto& [begin, end] : ranges) {
+      begin = stored_keys.emplace_back(history->order().Before(begin));
+      end = stored_keys.emplace_back(history->order().Before(end));
+    }
   }
   const std::vector<uint64_t> found =
       Check(handle->db->ApproximateSizes(handle->HandleOf(family), ranges));

@@ -28,6 +28,7 @@ namespace lissom::rocksdb_c {
 std::shared_ptr<const Family> FamilyList::Add(Family family) {
   auto added = std::make_shared<const Family>(std::move(family));
   MutexLock lock(mu_);
+  if (added->history != nullptr) with_timestamps_.insert(added->handle.id());
   return by_id_[added->handle.id()] = added;
 }
 
@@ -48,6 +49,11 @@ std::vector<std::shared_ptr<const Family>> FamilyList::All() const {
   all.reserve(by_id_.size());
   for (const auto& [id, family] : by_id_) all.push_back(family);
   return all;
+}
+
+bool FamilyList::HasTimestamps(uint32_t id) const {
+  MutexLock lock(mu_);
+  return with_timestamps_.contains(id);
 }
 
 void ManualCompactions::Disable() {
@@ -71,6 +77,14 @@ absl::Duration TimeoutOf(int64_t milliseconds) {
   return milliseconds < 0 ? kYears : absl::Milliseconds(milliseconds);
 }
 
+void CheckSuits(const rocksdb_t& handle, const FamilyRequest& request) {
+  if (!request.options->order.has_timestamps) return;
+  if (handle.has_transactions) {
+    Refuse("timestamps in a database with transactions");
+  }
+  if (handle.is_ttl_db) Refuse("timestamps in a database with a TTL");
+}
+
 std::shared_ptr<const Family> AddFamily(rocksdb_t& handle, Family family) {
   if (family.options.order.may_throw) {
     const MutexLock lock(handle.options_mu);
@@ -80,11 +94,15 @@ std::shared_ptr<const Family> AddFamily(rocksdb_t& handle, Family family) {
   }
   bindings::SetCompressionSteps(*handle.db, family.handle,
                                 CompressionStepsOf(family.options));
+  if (family.options.order.has_timestamps) {
+    family.history = History::Open(handle, family);
+  }
   return handle.families.Add(std::move(family));
 }
 
 std::shared_ptr<const Family> CreateFamily(rocksdb_t& handle,
                                            const FamilyRequest& request) {
+  CheckSuits(handle, request);
   const ColumnFamilyOptions options = TranslateFamily(request, handle.refusal);
   Family family = {{}, options.comparator, *request.options};
   const bool is_new = handle.memory->AddFamily(request);

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -23,6 +24,7 @@
 #include "src/rocksdb/options/saved_options.h"
 #include "src/rocksdb/options/translate_options.h"
 #include "src/rocksdb/resources/memory.h"
+#include "src/rocksdb/timestamps/history.h"
 #include "util/threads/mutex.h"
 
 namespace lissom::rocksdb_c {
@@ -30,7 +32,8 @@ namespace lissom::rocksdb_c {
 struct Family {
   ColumnFamily handle;
   std::shared_ptr<const Comparator> comparator;
-  rocksdb_options_t options;  // As it was opened or created.
+  rocksdb_options_t options;                   // As it was opened or created.
+  std::shared_ptr<History> history = nullptr;  // Null without timestamps.
 };
 
 // The column families that a program has opened or created, and not dropped.
@@ -40,10 +43,13 @@ class FamilyList {
   void Remove(uint32_t id);
   std::shared_ptr<const Family> Find(uint32_t id) const;  // Null: none.
   std::vector<std::shared_ptr<const Family>> All() const;
+  // This also knows the families that were removed.
+  bool HasTimestamps(uint32_t id) const;
 
  private:
   mutable Mutex mu_;
   std::map<uint32_t, std::shared_ptr<const Family>> by_id_ ABSL_GUARDED_BY(mu_);
+  std::set<uint32_t> with_timestamps_ ABSL_GUARDED_BY(mu_);
 };
 
 // Lets a program forbid manual compactions, and stop those that are running.
@@ -122,11 +128,14 @@ struct rocksdb_t {
       std::make_shared<lissom::rocksdb_c::Refusal>();
   bool flushes_at_shutdown = true;
   bool is_ttl_db = false;  // As in OpenRequest.
+  bool is_read_only = false;
+  bool has_transactions = false;
   // How long a plain write waits for locks. nullopt: there are none.
   std::optional<absl::Duration> lock_timeout;
   // Writes must look at lock_timeout or at file_manager.
   bool has_write_rules = false;
   lissom::rocksdb_c::ManualCompactions manual_compactions;
+  mutable lissom::rocksdb_c::CopyCount copies;
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.
   std::shared_ptr<lissom::rocksdb_c::EventRelay> events;         // May be null.
   std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;  // May be null.
@@ -156,6 +165,8 @@ namespace lissom::rocksdb_c {
 // RocksDB's timeouts are milliseconds, and negative if there is none.
 absl::Duration TimeoutOf(int64_t milliseconds);
 
+// Refuses a family that this kind of database cannot have.
+void CheckSuits(const rocksdb_t& handle, const FamilyRequest& request);
 // Adds a family of the engine to the list of `handle`.
 std::shared_ptr<const Family> AddFamily(rocksdb_t& handle, Family family);
 // Creates a family and adds it.

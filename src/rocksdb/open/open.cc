@@ -5,6 +5,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -181,6 +182,15 @@ void AddToWatchers(const OpenRequest& request, rocksdb_t& handle) {
   handle.has_write_rules = true;
 }
 
+// No family is changed unless the timestamp suits all of them.
+void TrimHistories(const rocksdb_t& handle, const std::string& timestamp) {
+  std::vector<std::shared_ptr<const Family>> families = handle.families.All();
+  std::erase_if(families, [](const auto& its) { return !its->history; });
+  for (const auto& its : families) its->history->CheckNotBelowCutoff(timestamp);
+  for (const auto& its : families) its->history->Trim(timestamp);
+  handle.CheckRefusal();
+}
+
 template <typename Handle = rocksdb_t>
 Handle* OpenDatabase(
     const OpenRequest& request, bool needs_empty_log = false,
@@ -189,6 +199,9 @@ Handle* OpenDatabase(
   Options options = TranslateDatabase(given, request.families, handle->refusal);
   handle->flushes_at_shutdown = given.avoid_flush_during_shutdown == 0;
   handle->is_ttl_db = request.is_ttl_db;
+  handle->is_read_only = request.read_only;
+  handle->has_transactions = !std::is_same_v<Handle, rocksdb_t>;
+  for (const FamilyRequest& each : request.families) CheckSuits(*handle, each);
   const bool exists = HasDatabase(options, request.path);
   if (!exists) CheckMayCreate(request, options);
   CheckFamilies(request, exists, options);
@@ -214,6 +227,9 @@ Handle* OpenDatabase(
   handle->path = request.path;
   AddToWatchers(request, *handle);
   FamilyHandles families = AddFamilies(request, options, *handle);
+  if (request.trim_timestamp.has_value()) {
+    TrimHistories(*handle, *request.trim_timestamp);
+  }
   if (!request.read_only) {
     handle->saved_options = std::make_unique<SavedOptions>(
         OpenedOrSame(options.file_system, request.path), handle->path, given,
@@ -293,6 +309,18 @@ rocksdb_t* OpenColumnFamilies(const rocksdb_options_t* options,
                               rocksdb_column_family_handle_t** handles) {
   return OpenDatabase(
       RequestOf(options, path, count, names, family_options, handles));
+}
+
+rocksdb_t* OpenAndTrimHistory(const rocksdb_options_t* options,
+                              const char* path, int count,
+                              const char* const* names,
+                              const rocksdb_options_t* const* family_options,
+                              rocksdb_column_family_handle_t** handles,
+                              char* timestamp, size_t size) {
+  OpenRequest request =
+      RequestOf(options, path, count, names, family_options, handles);
+  if (size != 0) request.trim_timestamp.emplace(timestamp, size);
+  return OpenDatabase(request);
 }
 
 rocksdb_t* OpenForReadOnlyColumnFamilies(

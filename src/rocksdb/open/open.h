@@ -3,6 +3,7 @@
 #ifndef LISSOM_SRC_ROCKSDB_OPEN_OPEN_H_
 #define LISSOM_SRC_ROCKSDB_OPEN_OPEN_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,8 @@ struct OpenRequest {
   bool read_only = false;
   bool is_ttl_db = false;      // Also if no family has a TTL.
   bool counts_stalls = false;  // See rocksdb_t::stalls.
+  // If it is set, all versions with a newer timestamp are removed.
+  std::optional<std::string> trim_timestamp = std::nullopt;
 };
 
 rocksdb_t* OpenWriter(const OpenRequest& request);

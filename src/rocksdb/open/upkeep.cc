@@ -2,11 +2,14 @@
 #include "src/rocksdb/open/upkeep.h"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "db/bindings.h"
 #include "src/rocksdb/open/database.h"
+#include "src/rocksdb/options/call_options.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -41,12 +44,17 @@ absl::Status CompactRange(rocksdb_t* handle,
   const CompactRangeOptions options = {
       .stop = handle->manual_compactions.Token(),
       .rewrite_last_level = rewrites_last_level};
-  const auto bound = [](std::string_view key) {
-    return key.data() == nullptr ? std::nullopt : std::optional(key);
-  };
+  std::optional<std::string> first;
+  std::optional<std::string> last;
+  if (begin.data() != nullptr) first = begin;
+  if (end.data() != nullptr) last = end;
+  if (const auto& history = handle->FamilyOf(family)->history) {
+    if (first.has_value()) first = history->order().Before(begin);
+    if (last.has_value()) last = history->order().After(end);
+  }
   handle->ExpectFlush(family, FlushReason::kManualCompaction);
-  absl::Status status = handle->db->CompactRange(
-      options, handle->HandleOf(family), bound(begin), bound(end));
+  absl::Status status =
+      handle->db->CompactRange(options, handle->HandleOf(family), first, last);
   handle->NoteNewTables();
   handle->AwaitListeners();
   return status;
@@ -59,6 +67,16 @@ void CompactRangeCfOpt(rocksdb_t* handle,
   constexpr int kForce = 2;  // Of bottommost_level_compaction, and higher ones.
   const bool forces =
       given != nullptr && given->bottommost_level_compaction >= kForce;
+  const std::shared_ptr<History>& history = handle->FamilyOf(family)->history;
+  if (given != nullptr && !given->cutoff.empty() && history != nullptr) {
+    // As in RocksDB, nothing happens if there is also a range, if manual
+    // compactions are disabled, or if the cutoff is rejected.
+    if (begin.data() != nullptr || end.data() != nullptr ||
+        handle->manual_compactions.Token().stop_requested()) {
+      return;
+    }
+    IncreaseFullHistoryTsLow(handle, family, given->cutoff);
+  }
   // The function has no way to return an error. A compaction that fails is in
   // LOG, and changes no key.
   CompactRange(handle, family, forces, begin, end).IgnoreError();

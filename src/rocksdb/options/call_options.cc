@@ -32,8 +32,8 @@ void AfterChange(rocksdb_readoptions_t& options) noexcept {
   ready.readahead_size = std::min(options.readahead_size, size_t{16} << 20);
   ready.ignore_range_deletes = options.ignore_range_deletions != 0;
   options.is_ready =
-      options.deadline == 0 && !options.has_timestamp &&
-      !options.has_start_timestamp &&
+      options.deadline == 0 && options.timestamp.data() == nullptr &&
+      options.start_timestamp.data() == nullptr &&
       (options.read_tier == kAllTiers || options.read_tier == kCacheTier);
 }
 
@@ -56,12 +56,12 @@ void ReadoptionsSetSnapshot(rocksdb_readoptions_t* options,
 // In both, null means that there is none.
 void ReadoptionsSetTimestamp(rocksdb_readoptions_t* options,
                              std::string_view timestamp) {
-  options->has_timestamp = timestamp.data() != nullptr;
+  options->timestamp = timestamp;
   AfterChange(*options);
 }
 void ReadoptionsSetIterStartTs(rocksdb_readoptions_t* options,
                                std::string_view timestamp) {
-  options->has_start_timestamp = timestamp.data() != nullptr;
+  options->start_timestamp = timestamp;
   AfterChange(*options);
 }
 
@@ -114,8 +114,17 @@ lissom::ReadOptions rocksdb_readoptions_t::Translate() const {
   namespace c = lissom::rocksdb_c;
   mark.Check();
   if (is_ready) return ready;
-  if (has_timestamp) c::Refuse("rocksdb_readoptions_set_timestamp");
-  if (has_start_timestamp) c::Refuse("rocksdb_readoptions_set_iter_start_ts");
+  if (timestamp.data() != nullptr || start_timestamp.data() != nullptr) {
+    c::Reject(std::string("rocksdb_readoptions_set_") +
+              (timestamp.data() != nullptr ? "timestamp" : "iter_start_ts") +
+              " needs a column family with timestamps");
+  }
+  return TranslateWithoutTimestamps();
+}
+
+lissom::ReadOptions rocksdb_readoptions_t::TranslateWithoutTimestamps() const {
+  namespace c = lissom::rocksdb_c;
+  mark.Check();
   if (read_tier != c::kAllTiers && read_tier != c::kCacheTier) {
     c::Refuse("read_tier = " + std::to_string(read_tier));
   }

@@ -8,6 +8,7 @@
 #include <rocksdb/c.h>
 
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "lissom/options.h"
@@ -53,17 +54,24 @@ struct rocksdb_readoptions_t : lissom::rocksdb_c::ReadoptionsSettings {
     }
     return read(Translate());
   }
+  // This is for families without timestamps, so it rejects a timestamp.
   lissom::ReadOptions Translate() const;
+  lissom::ReadOptions TranslateWithoutTimestamps() const;
 
   lissom::ReadOptions ready;
   // False if there is a deadline, which needs the clock, or a setting that may
   // be refused.
   bool is_ready = true;
-  bool has_timestamp = false;
-  bool has_start_timestamp = false;
+  // The bytes stay the program's. A view without data means that there is none.
+  std::string_view timestamp;
+  std::string_view start_timestamp;
   std::weak_ptr<const lissom::Snapshot> snapshot;     // That of `ready`.
   std::shared_ptr<lissom::rocksdb_c::Bounds> bounds;  // Null: none were set.
   lissom::rocksdb_c::Mark mark;
+};
+
+struct rocksdb_compactoptions_t : lissom::rocksdb_c::CompactoptionsSettings {
+  std::string cutoff;  // The new full_history_ts_low. Empty: it stays.
 };
 
 struct rocksdb_writeoptions_t : lissom::rocksdb_c::WriteoptionsSettings {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/rocksdb/errors.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -24,13 +25,7 @@ class CallbackComparator final : public Comparator {
     if (a == b) return 0;
     const int result = order_.compare(order_.state, NotNull(a), a.size(),
                                       NotNull(b), b.size());
-    if (result != 0) return result;
-    const char* none = nullptr;
-    refusal_->compare_exchange_strong(none,
-                                      "Not implemented: a comparator that "
-                                      "treats different bytes as the same key",
-                                      std::memory_order_relaxed);
-    return a.compare(b);  // So the files stay in order.
+    return result != 0 ? result : BreakTie(a, b, *refusal_);
   } catch (...) {
     refusal_->store(kFailedComparator);  // See order_guard.h.
     refusal_->notify_all();
@@ -137,6 +132,22 @@ void DestroyUnlessTakenOver(Handle* handle) {
 
 }  // namespace
 
+void Order::TryKeySlowly(std::string_view key) const {
+  if (has_timestamps) {
+    Reject("the column family has timestamps, so the call needs one");
+  }
+  compare(state, key.data(), key.size(), key.data(), key.size());
+}
+
+int BreakTie(std::string_view a, std::string_view b, Refusal& refusal) {
+  const char* none = nullptr;
+  refusal.compare_exchange_strong(none,
+                                  "Not implemented: a comparator that "
+                                  "treats different bytes as the same key",
+                                  std::memory_order_relaxed);
+  return a.compare(b);
+}
+
 std::shared_ptr<const Comparator> NewComparator(
     const Order& order, const std::shared_ptr<Refusal>& refusal) {
   std::shared_ptr<const Comparator> own;
@@ -168,13 +179,16 @@ rocksdb_comparator_t* ComparatorCreate(void* state, void (*destructor)(void*),
 
 rocksdb_comparator_t* ComparatorWithTsCreate(
     void* state, void (*destructor)(void*), decltype(Order::compare) compare,
-    decltype(Order::compare),
-    int (*)(void*, const char*, size_t, unsigned char, const char*, size_t,
-            unsigned char),
-    const char* (*name)(void*), size_t timestamp_size) {
+    decltype(Order::compare) compare_timestamps,
+    decltype(Order::compare_keys) compare_keys, const char* (*name)(void*),
+    size_t timestamp_size) {
   rocksdb_comparator_t* const comparator =
       ComparatorCreate(state, destructor, compare, name);
-  comparator->order.has_timestamps = timestamp_size != 0;
+  Order& order = comparator->order;
+  order.has_timestamps = timestamp_size != 0;
+  order.timestamp_bytes = timestamp_size;
+  order.compare_timestamps = compare_timestamps;
+  order.compare_keys = compare_keys;
   return comparator;
 }
 

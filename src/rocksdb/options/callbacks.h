@@ -54,12 +54,15 @@ inline constexpr char kFailedComparator[] =
 // What options keep of a comparator.
 struct Order {
   // Throws what the callback throws for this key. Writes call it first, because
-  // a log with such a key could not be recovered.
+  // a log with such a key could not be recovered. It also throws if the key
+  // would need a timestamp.
   void TryKey(std::string_view key) const {
-    if (may_throw) [[unlikely]] {
-      compare(state, key.data(), key.size(), key.data(), key.size());
+    if (may_reject_keys()) [[unlikely]] {
+      TryKeySlowly(key);
     }
   }
+  bool may_reject_keys() const { return has_timestamps || may_throw; }
+  void TryKeySlowly(std::string_view key) const;
 
   void* state = nullptr;
   // Null: the order of lissom that has this name.
@@ -68,7 +71,18 @@ struct Order {
   bool has_timestamps = false;
   bool may_throw = false;
   std::shared_ptr<void> owner = nullptr;  // Of `state`. Null: the program.
+
+  // These are set only with has_timestamps.
+  size_t timestamp_bytes = 0;
+  decltype(compare) compare_timestamps = nullptr;
+  // Each flag says whether the key before it ends with a timestamp.
+  int (*compare_keys)(void*, const char*, size_t, unsigned char, const char*,
+                      size_t, unsigned char) = nullptr;
 };
+
+// Call this if a callback has said that the different bytes `a` and `b` are
+// equal. It sets `refusal`, and returns an order that keeps the files sorted.
+int BreakTie(std::string_view a, std::string_view b, Refusal& refusal);
 
 // lissom needs an order in which only equal bytes are equal keys. If the
 // callback breaks this rule or throws, the comparator sets `refusal`.

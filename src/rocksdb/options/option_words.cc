@@ -130,7 +130,6 @@ constexpr std::string_view kTuningOptions[] = {
     "optimize_manifest_for_recovery",
     "paranoid_memory_checks",
     "persist_stats_to_disk",
-    "persist_user_defined_timestamps",
     "plain_table_factory",
     "preclude_last_level_data_seconds",
     "prefix_seek_opt_in_only",

@@ -11,6 +11,7 @@
 #include "src/rocksdb/environment.h"
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/resources/memory.h"
+#include "src/rocksdb/timestamps/version_options.h"
 #include "util/table_generation.h"
 
 namespace lissom::rocksdb_c {
@@ -258,7 +259,6 @@ ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
                                     const std::shared_ptr<Refusal>& refusal) {
   const rocksdb_options_t& given = *family.options;
   given.mark.Check();
-  if (given.order.has_timestamps) Refuse("rocksdb_comparator_with_ts_create");
   CheckCompactionStyle(given);
   if (family.ttl_seconds > 0 && given.merge_operator != nullptr) {
     Refuse("a TTL together with a merge operator");
@@ -276,6 +276,7 @@ ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
       std::clamp(given.max_write_buffer_number, 2, kMaxMemtables);
   TranslateTables(given, options);
   TranslateCompactions(given, options);
+  if (given.order.has_timestamps) TranslateTimestamps(family, refusal, options);
   return options;
 }
 

@@ -17,8 +17,11 @@ rocksdb_iterator_t::~rocksdb_iterator_t() {
 namespace lissom::rocksdb_c {
 namespace {
 
-ReadOptions WithBounds(const rocksdb_readoptions_t& given) {
-  ReadOptions options = given.Translate();
+ReadOptions WithBounds(const rocksdb_readoptions_t& given,
+                       const Family& family) {
+  ReadOptions options = family.history == nullptr
+                            ? given.Translate()
+                            : given.TranslateWithoutTimestamps();
   if (given.bounds == nullptr) return options;
   const auto& [lower, upper] = *given.bounds;
   if (lower.data() != nullptr) options.iterate_lower_bound = lower;
@@ -33,10 +36,18 @@ std::unique_ptr<Iterator> Begin(rocksdb_iterator_t& handle,
                                 std::shared_ptr<const Snapshot> snapshot) {
   DB& db = *handle.database->db;
   std::unique_ptr<Iterator> iterator;
+  const VersionIterator* versions = nullptr;
+  if (const auto& history = handle.family->history) {
+    auto made = std::make_unique<VersionIterator>(*history, handle.options,
+                                                  handle.window);
+    versions = made.get();
+    iterator = std::move(made);
+  }
   if (handle.stays_in_prefix) {
-    iterator = WithinPrefix(db, handle.family, handle.options,
-                            std::move(snapshot), handle.is_tailing);
-  } else {
+    iterator =
+        WithinPrefix(db, handle.family, handle.options, std::move(snapshot),
+                     handle.is_tailing, std::move(iterator));
+  } else if (iterator == nullptr) {
     iterator = db.NewIterator(handle.options, handle.family->handle);
     Check(iterator->status());
     if (handle.is_tailing) iterator = WithLaterWrites(std::move(iterator), db);
@@ -45,6 +56,7 @@ std::unique_ptr<Iterator> Begin(rocksdb_iterator_t& handle,
     iterator = WithStatistics(std::move(iterator), statistics);
   }
   if (handle.iterator != nullptr) handle.iterator->status().IgnoreError();
+  handle.versions = versions;
   return std::exchange(handle.iterator, std::move(iterator));
 }
 
@@ -57,7 +69,7 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
   handle->database = &database;
   handle->family = database.FamilyOf(family);
   try {
-    handle->options = WithBounds(given);
+    handle->options = WithBounds(given, *handle->family);
     handle->given_bounds = given.bounds;
     handle->is_tailing = given.tailing != 0;
     std::shared_ptr<const Snapshot> snapshot;
@@ -82,6 +94,12 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
     }
     handle->stays_in_prefix =
         given.prefix_same_as_start != 0 && options.prefix_extractor != nullptr;
+    if (const auto& history = handle->family->history) {
+      handle->window = WindowOf(given, *history);
+      if (handle->stays_in_prefix && !handle->window.oldest.empty()) {
+        Refuse("iter_start_ts together with prefix_same_as_start");
+      }
+    }
     if (given.pin_data != 0) {
       handle->pinned = std::make_unique<std::set<std::string, std::less<>>>();
     }
@@ -96,8 +114,10 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
 void AddBatch(rocksdb_iterator_t& handle, BatchIndex& index,
               const rocksdb_readoptions_t* options) try {
   if (handle.mark.is_set()) return;
+  if (handle.versions != nullptr) RefuseWithTimestamps("a read of a batch");
   handle.has_batch = true;
-  const ReadOptions bounds = options ? WithBounds(*options) : ReadOptions();
+  const ReadOptions bounds =
+      options ? WithBounds(*options, *handle.family) : ReadOptions();
   handle.iterator->status().IgnoreError();  // In case the next line throws.
   handle.iterator =
       WithBatch(std::move(handle.iterator), handle.family, bounds, index);
@@ -267,6 +287,10 @@ rocksdb_slice_t IterKeySlice(const rocksdb_iterator_t* handle) {
 rocksdb_slice_t IterValueSlice(const rocksdb_iterator_t* handle) {
   return Show(*handle, handle->IsValid() ? handle->iterator->value() : "");
 }
+rocksdb_slice_t IterTimestampSlice(const rocksdb_iterator_t* handle) {
+  const bool has_one = handle->versions != nullptr && handle->IsValid();
+  return Show(*handle, has_one ? handle->versions->timestamp() : "");
+}
 
 const char* IterKey(const rocksdb_iterator_t* handle, size_t* size) {
   *size = 0;
@@ -279,6 +303,12 @@ const char* IterValue(const rocksdb_iterator_t* handle, size_t* size) {
   const rocksdb_slice_t value = IterValueSlice(handle);
   *size = value.size;
   return value.data;
+}
+const char* IterTimestamp(const rocksdb_iterator_t* handle, size_t* size) {
+  *size = 0;
+  const rocksdb_slice_t timestamp = IterTimestampSlice(handle);
+  *size = timestamp.size;
+  return timestamp.data;
 }
 
 void IterGetError(const rocksdb_iterator_t* handle) {

@@ -16,6 +16,7 @@
 
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/options/call_options.h"
+#include "src/rocksdb/timestamps/version_iterator.h"
 #include "src/rocksdb/write/batch_index.h"
 
 struct rocksdb_iterator_t {
@@ -35,6 +36,9 @@ struct rocksdb_iterator_t {
   bool stays_in_prefix = false;
   bool has_batch = false;
   std::unique_ptr<lissom::Iterator> iterator;  // Null only if `mark` is set.
+  // For a family with timestamps. `versions` is the lowest layer of `iterator`.
+  lissom::rocksdb_c::TimeWindow window;
+  const lissom::rocksdb_c::VersionIterator* versions = nullptr;
   // With `pin_data`: all keys and values that the program has seen.
   std::unique_ptr<std::set<std::string, std::less<>>> pinned;
   mutable lissom::rocksdb_c::Mark mark;

@@ -22,19 +22,20 @@ class PrefixIterator final : public Iterator {
  public:
   PrefixIterator(DB& db, std::shared_ptr<const Family> family,
                  ReadOptions options, std::shared_ptr<const Snapshot> snapshot,
-                 bool is_tailing)
+                 bool is_tailing, std::unique_ptr<Iterator> whole)
       : db_(db),
         family_(std::move(family)),
         options_(std::move(options)),
         snapshot_(std::move(snapshot)),
         is_tailing_(is_tailing),
-        may_narrow_(MayNarrow(family_->options, is_tailing)) {
+        may_narrow_(MayNarrow(family_->options, is_tailing)),
+        whole_(std::move(whole)) {
     if (may_narrow_ && snapshot_ == nullptr && !is_tailing) {
       snapshot_ = db.GetSnapshot();  // After Close, the next call says so.
       may_narrow_ = snapshot_ != nullptr;
     }
     options_.snapshot = snapshot_.get();
-    Check(Make(whole_));
+    if (whole_ == nullptr) Check(Make(whole_));
     current_ = whole_.get();
     if (!may_narrow_) snapshot_.reset();
   }
@@ -143,9 +144,11 @@ std::unique_ptr<Iterator> WithinPrefix(DB& db,
                                        std::shared_ptr<const Family> family,
                                        const ReadOptions& options,
                                        std::shared_ptr<const Snapshot> snapshot,
-                                       bool is_tailing) {
+                                       bool is_tailing,
+                                       std::unique_ptr<Iterator> whole) {
   return std::make_unique<PrefixIterator>(db, std::move(family), options,
-                                          std::move(snapshot), is_tailing);
+                                          std::move(snapshot), is_tailing,
+                                          std::move(whole));
 }
 
 }  // namespace lissom::rocksdb_c

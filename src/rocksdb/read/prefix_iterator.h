@@ -16,12 +16,14 @@
 namespace lissom::rocksdb_c {
 
 // `snapshot` owns that of `options`, if they have one. The family must have a
-// prefix extractor. Moves may throw, as those of iterator_layers.h do.
+// prefix extractor. Moves may throw, as those of iterator_layers.h do. `whole`
+// is the iterator to restrict if the family has timestamps, and otherwise null.
 std::unique_ptr<Iterator> WithinPrefix(DB& db,
                                        std::shared_ptr<const Family> family,
                                        const ReadOptions& options,
                                        std::shared_ptr<const Snapshot> snapshot,
-                                       bool is_tailing);
+                                       bool is_tailing,
+                                       std::unique_ptr<Iterator> whole);
 
 }  // namespace lissom::rocksdb_c
 

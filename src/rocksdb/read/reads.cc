@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "src/rocksdb/errors.h"
+#include "src/rocksdb/timestamps/version_reads.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -31,6 +32,9 @@ void Answer(const ManyKeys& many, size_t i, PinnedValue& value) {
 void ReadManyOfDatabase(const rocksdb_t& handle,
                         const rocksdb_readoptions_t& options,
                         const ManyKeys& many) {
+  if (HasTimestamps(handle, many)) [[unlikely]] {
+    return ReadManyVersions(handle, options, many);
+  }
   ReadMany(handle, many, [&](auto families, auto... rest) {
     if (many.families == nullptr) {
       handle.db->MultiGet(options.Translate(), handle.HandleOf(many.family),
@@ -39,6 +43,22 @@ void ReadManyOfDatabase(const rocksdb_t& handle,
       handle.db->MultiGet(options.Translate(), families, rest...);
     }
   });
+}
+
+// Reads a key of any family, as DB::Get does. With `from_memory` it reads no
+// file. `timestamp` may be null.
+absl::Status GetOfFamily(DB& db, const Family& family,
+                         const rocksdb_readoptions_t& options, bool from_memory,
+                         std::string_view key, PinnedValue& value,
+                         std::string* timestamp) {
+  const History* const history = family.history.get();
+  ReadOptions read = history == nullptr ? options.Translate()
+                                        : options.TranslateWithoutTimestamps();
+  if (from_memory) read.read_tier = ReadTier::kCacheOnly;
+  if (history == nullptr) return db.Get(read, family.handle, key, &value);
+  return GetVersion(*history, std::move(read),
+                    {key, ReadTimestampOf(options, *history)}, value,
+                    timestamp);
 }
 
 }  // namespace
@@ -50,9 +70,10 @@ void ReadManyOfDatabase(const rocksdb_t& handle,
 [[gnu::noinline]] bool ReadKeySlowly(
     const rocksdb_t& handle, const rocksdb_readoptions_t& options,
     const rocksdb_column_family_handle_t* family, std::string_view key,
-    PinnedValue& value) {
+    PinnedValue& value, std::string* timestamp) {
   const absl::Status status =
-      handle.db->Get(options.Translate(), handle.HandleOf(family), key, &value);
+      GetOfFamily(*handle.db, *handle.FamilyOf(family), options,
+                  /*from_memory=*/false, key, value, timestamp);
   handle.CheckRefusal();
   return FoundInGet(handle, status, value);
 }
@@ -148,11 +169,10 @@ unsigned char KeyMayExistCf(rocksdb_t* handle,
                             std::string_view /*timestamp*/,
                             unsigned char* has_value) try {
   if (has_value != nullptr) *has_value = 0;
-  ReadOptions read = options->Translate();
-  read.read_tier = ReadTier::kCacheOnly;
   PinnedValue value;
   const absl::Status status =
-      handle->db->Get(read, handle->HandleOf(family), key, &value);
+      GetOfFamily(*handle->db, *handle->FamilyOf(family), *options,
+                  /*from_memory=*/true, key, value, nullptr);
   handle->CheckRefusal();
   if (absl::IsUnavailable(status)) return 1;  // It is not in memory.
   const bool found = Found(status);
@@ -201,17 +221,6 @@ void BatchedMultiGetCfSlice(rocksdb_t* handle,
                       .family = family,
                       .slices = keys,
                       .pinned = values});
-}
-
-void MultiGetWithTs(rocksdb_t* handle, const rocksdb_readoptions_t* /*options*/,
-                    size_t count, const char* const* keys,
-                    const size_t* key_sizes, char** values, size_t* value_sizes,
-                    char** timestamps, size_t* timestamp_sizes, char** errors) {
-  std::fill_n(timestamps, count, nullptr);
-  std::fill_n(timestamp_sizes, count, 0);
-  ReadMany(*handle,
-           {count, nullptr, keys, key_sizes, values, value_sizes, errors},
-           [](auto...) { Refuse("rocksdb_multi_get_with_ts"); });
 }
 
 }  // namespace lissom::rocksdb_c

@@ -43,18 +43,21 @@ inline bool FoundInGet(const rocksdb_t& handle, const absl::Status& status,
   return true;
 }
 
-// ReadKey for options that are not ready.
+// ReadKey for options that are not ready, and for families with timestamps.
+// `timestamp` receives the timestamp of the value, and may be null.
 bool ReadKeySlowly(const rocksdb_t& handle,
                    const rocksdb_readoptions_t& options,
                    const rocksdb_column_family_handle_t* family,
-                   std::string_view key, PinnedValue& value);
+                   std::string_view key, PinnedValue& value,
+                   std::string* timestamp = nullptr);
 
 // Reads a key of the database. False: there is no such key.
 inline bool ReadKey(const rocksdb_t& handle,
                     const rocksdb_readoptions_t& options,
                     const rocksdb_column_family_handle_t* family,
                     std::string_view key, PinnedValue& value) {
-  if (!options.is_ready || options.mark.is_set()) [[unlikely]] {
+  if (!options.is_ready || options.mark.is_set() ||
+      handle.OrderOf(family).has_timestamps) [[unlikely]] {
     return ReadKeySlowly(handle, options, family, key, value);
   }
   const ReadOptions& read = options.ready;

@@ -81,6 +81,19 @@ uint32_t IdOf(const rocksdb_column_family_handle_t* family) {
   return family == nullptr ? 0 : family->family->handle.id();
 }
 
+// Adds a put or a deletion whose call had no timestamp.
+void AddChange(Batch& batch, const rocksdb_column_family_handle_t* family,
+               Kind kind, std::string_view key, std::string_view value = {}) {
+  const size_t timestamp_bytes =
+      family == nullptr ? batch.default_timestamp_bytes()
+                        : family->family->options.order.timestamp_bytes;
+  const Record record = {kind, IdOf(family), key, value};
+  if (timestamp_bytes == 0) [[likely]] {
+    return batch.Add(record);
+  }
+  batch.AddWithoutTimestamp(record, timestamp_bytes);
+}
+
 std::string Join(int count, const char* const* parts, const size_t* sizes) {
   std::string joined;
   for (int i = 0; i < count; ++i)
@@ -149,6 +162,31 @@ void Batch::Add(const Record& record) {
   ++version_;
 }
 
+[[gnu::noinline]] void Batch::AddWithoutTimestamp(Record record,
+                                                  size_t timestamp_bytes) {
+  const std::string key = std::string(record.key).append(timestamp_bytes, '\0');
+  record.key = key;
+  Add(record);
+  lacks_timestamps_ = true;
+}
+
+void Batch::SetTimestamps(std::string_view timestamp,
+                          absl::FunctionRef<bool(uint32_t)> has_timestamps) {
+  if (timestamp.empty()) Reject("the timestamp is empty");
+  min_size_ = kHeaderBytes;  // An index must read all keys again.
+  ++version_;
+  ForEach([&](const Record& record) {
+    if (record.kind == Kind::kLogData || !has_timestamps(record.family)) return;
+    if (record.key.size() < timestamp.size()) {
+      Reject("a key in the batch is too short to end with a timestamp");
+    }
+    const size_t end = static_cast<size_t>(record.key.data() - bytes_.data()) +
+                       record.key.size();
+    timestamp.copy(&bytes_[end - timestamp.size()], timestamp.size());
+  });
+  lacks_timestamps_ = false;
+}
+
 void Batch::Truncate(SavePoint to) {
   bytes_.resize(to.size);
   set_count(to.count);
@@ -160,6 +198,7 @@ void Batch::Clear() {
   Truncate({kHeaderBytes, 0});
   set_sequence(0);
   save_points_.clear();
+  lacks_timestamps_ = false;
   mark_ = Mark();
 }
 
@@ -239,7 +278,7 @@ rocksdb_writebatch_t* WritebatchCreateWithParams(size_t /*reserved_bytes*/,
                                                  size_t timestamp_bytes) {
   Batch batch;
   batch.set_max_bytes(max_bytes);
-  if (timestamp_bytes != 0) batch.mark().SetToRefusal("timestamps in a batch");
+  batch.set_default_timestamp_bytes(timestamp_bytes);
   return NewBatchHandle(std::move(batch));
 }
 
@@ -272,7 +311,7 @@ void WritebatchPopSavePoint(rocksdb_writebatch_t* handle) {
 void WritebatchPutCf(rocksdb_writebatch_t* handle,
                      rocksdb_column_family_handle_t* family,
                      std::string_view key, std::string_view value) {
-  handle->batch->Add({Kind::kPut, IdOf(family), key, value});
+  AddChange(*handle->batch, family, Kind::kPut, key, value);
 }
 
 void WritebatchMergeCf(rocksdb_writebatch_t* handle,
@@ -284,13 +323,13 @@ void WritebatchMergeCf(rocksdb_writebatch_t* handle,
 void WritebatchDeleteCf(rocksdb_writebatch_t* handle,
                         rocksdb_column_family_handle_t* family,
                         std::string_view key) {
-  handle->batch->Add({Kind::kDelete, IdOf(family), key});
+  AddChange(*handle->batch, family, Kind::kDelete, key);
 }
 
 void WritebatchSingledeleteCf(rocksdb_writebatch_t* handle,
                               rocksdb_column_family_handle_t* family,
                               std::string_view key) {
-  handle->batch->Add({Kind::kSingleDelete, IdOf(family), key});
+  AddChange(*handle->batch, family, Kind::kSingleDelete, key);
 }
 
 void WritebatchDeleteRangeCf(rocksdb_writebatch_t* handle,

@@ -5,7 +5,7 @@
 //   record = tag (1 byte), [family (varint)], key, [value]
 //
 // Keys and values begin with their size as a varint. The count leaves out the
-// records of log data.
+// records of log data. In a family with timestamps, a key ends with one.
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_ROCKSDB_WRITE_BATCH_H_
 #define LISSOM_SRC_ROCKSDB_WRITE_BATCH_H_
@@ -54,10 +54,22 @@ class Batch {
   uint64_t version() const { return version_; }
   void set_sequence(uint64_t sequence);
   void set_max_bytes(size_t max_bytes) { max_bytes_ = max_bytes; }  // 0: any.
+  // The size of the timestamps in changes that name no family.
+  size_t default_timestamp_bytes() const { return default_timestamp_bytes_; }
+  void set_default_timestamp_bytes(size_t bytes) {
+    default_timestamp_bytes_ = bytes;
+  }
+  // Returns whether a change waits for SetTimestamps.
+  bool lacks_timestamps() const { return lacks_timestamps_; }
   // A change that could not be added makes the whole batch fail.
   Mark& mark() { return mark_; }
 
   void Add(const Record& record);
+  // Adds the record with zeros in place of its timestamp.
+  void AddWithoutTimestamp(Record record, size_t timestamp_bytes);
+  // Overwrites the end of each key whose family `has_timestamps`.
+  void SetTimestamps(std::string_view timestamp,
+                     absl::FunctionRef<bool(uint32_t family)> has_timestamps);
   void Clear();  // Also clears the mark.
   void SetSavePoint();
   // Both throw NotFound if there is no save point.
@@ -86,6 +98,8 @@ class Batch {
   std::string bytes_ = std::string(kHeaderBytes, '\0');
   std::vector<SavePoint> save_points_;
   size_t max_bytes_ = 0;
+  size_t default_timestamp_bytes_ = 0;
+  bool lacks_timestamps_ = false;
   size_t min_size_ = SIZE_MAX;
   uint64_t version_ = 0;
   Mark mark_;

@@ -14,6 +14,7 @@ bool ReadThroughBatch(rocksdb_writebatch_wi_t& batch, const rocksdb_t& handle,
                       const rocksdb_column_family_handle_t* named,
                       std::string_view key, PinnedValue& value) {
   const Family& family = *handle.FamilyOf(named);
+  if (family.history != nullptr) RefuseWithTimestamps("a read of a batch");
   const KeyChanges changes =
       batch.index->ChangesOf(family.handle.id(), family.comparator, key);
   const bool found =
@@ -131,10 +132,13 @@ KeyChanges BatchIndex::ChangesOf(
 // A read sees only the last change of a key, so `overwrites` makes no
 // difference. The order of keys is that of the database that is read.
 rocksdb_writebatch_wi_t* WritebatchWiCreateWithParams(
-    rocksdb_comparator_t* /*comparator*/, size_t /*reserved_bytes*/,
+    rocksdb_comparator_t* comparator, size_t /*reserved_bytes*/,
     unsigned char /*overwrites*/, size_t max_bytes, size_t /*checksum_bytes*/) {
   auto batch = std::make_unique<Batch>();
   batch->set_max_bytes(max_bytes);
+  if (comparator != nullptr) {
+    batch->set_default_timestamp_bytes(comparator->order.timestamp_bytes);
+  }
   auto index = std::make_unique<BatchIndex>(*batch);
   // The allocation comes before the releases.
   return new rocksdb_writebatch_wi_t(*batch.release(), *index.release());
@@ -165,6 +169,10 @@ char* WritebatchWiGetFromBatchCf(rocksdb_writebatch_wi_t* handle,
                                  std::string_view key, size_t* size) {
   *size = 0;
   const Family* const family = named == nullptr ? nullptr : named->family.get();
+  if (family == nullptr ? handle->batch->default_timestamp_bytes() != 0
+                        : family->history != nullptr) {
+    RefuseWithTimestamps("a read of a batch");
+  }
   const KeyChanges changes =
       family == nullptr ? handle->index->ChangesOf(0, nullptr, key)
                         : handle->index->ChangesOf(family->handle.id(),

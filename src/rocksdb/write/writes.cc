@@ -8,6 +8,7 @@
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/options/call_options.h"
+#include "src/rocksdb/timestamps/version_writes.h"
 #include "src/rocksdb/write/batch.h"
 #include "src/rocksdb/written.h"
 
@@ -67,9 +68,13 @@ void WriteTo(rocksdb_t& handle, const rocksdb_writeoptions_t& options,
 
 // `in` is the handle of the family, or nothing for the default one.
 template <typename... Handle>
-void AddRecord(const Record& record, const Order& order, WriteBatch& batch,
+void AddRecord(const Record& record, const Family& family, WriteBatch& batch,
                const Handle&... in) {
-  if (record.kind != Record::Kind::kLogData) order.TryKey(record.key);
+  const Order& order = family.options.order;
+  if (order.may_reject_keys() && record.kind != Record::Kind::kLogData) {
+    if (order.has_timestamps) return AddVersion(record, family, batch);
+    order.TryKey(record.key);
+  }
   switch (record.kind) {
     case Record::Kind::kPut:
       return batch.Put(in..., record.key, record.value);
@@ -91,14 +96,17 @@ void AddRecord(const Record& record, const Order& order, WriteBatch& batch,
 void Translate(const Batch& given, const rocksdb_t& handle,
                const rocksdb_writeoptions_t& options, WriteBatch& batch) {
   std::shared_ptr<const Family> family;  // Of the last record that had one.
-  const Order& order = handle.default_family->options.order;
+  const Family& first = *handle.default_family;
+  if (given.lacks_timestamps()) {
+    Reject("the batch changes a column family with timestamps without one");
+  }
   given.ForEach([&](const Record& record) {
-    if (record.family == 0) return AddRecord(record, order, batch);
+    if (record.family == 0) return AddRecord(record, first, batch);
     if (family == nullptr || family->handle.id() != record.family) {
       family = handle.families.Find(record.family);
     }
     if (family != nullptr) {
-      return AddRecord(record, family->options.order, batch, family->handle);
+      return AddRecord(record, *family, batch, family->handle);
     }
     if (options.ignore_missing_column_families == 0) {
       Reject("Invalid column family specified in write batch");
@@ -127,6 +135,16 @@ void PutCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
   });
 }
 
+void PutStored(rocksdb_t& handle, const rocksdb_writeoptions_t& options,
+               const rocksdb_column_family_handle_t* family,
+               std::string_view key, std::string_view value, bool is_deletion) {
+  const auto put = [&](const WriteOptions& write) {
+    return handle.db->Put(write, handle.HandleOf(family), key, value);
+  };
+  is_deletion ? WriteTo<false>(handle, options, family, put)
+              : WriteTo<true>(handle, options, family, put);
+}
+
 void DeleteCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
               rocksdb_column_family_handle_t* family, std::string_view key) {
   handle->OrderOf(family).TryKey(key);
@@ -138,6 +156,9 @@ void DeleteCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
 void DeleteRangeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
                    rocksdb_column_family_handle_t* family,
                    std::string_view begin, std::string_view end) {
+  if (handle->OrderOf(family).has_timestamps) {
+    RefuseWithTimestamps("a range delete");
+  }
   handle->OrderOf(family).TryKey(begin);
   handle->OrderOf(family).TryKey(end);
   WriteTo<false>(*handle, *options, family, [=](const WriteOptions& write) {
@@ -148,6 +169,7 @@ void DeleteRangeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
 void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
              rocksdb_column_family_handle_t* family, std::string_view key,
              std::string_view operand) {
+  if (handle->OrderOf(family).has_timestamps) RefuseWithTimestamps("a merge");
   if (handle->FamilyOf(family)->options.merge_operator == nullptr) {
     Refuse("Provide a merge_operator when opening DB, and no TTL");
   }

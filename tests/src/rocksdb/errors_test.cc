@@ -252,7 +252,8 @@ TEST_F(CErrors, ANullTimestampIsNone) {
   for (const auto set : {rocksdb_readoptions_set_timestamp,
                          rocksdb_readoptions_set_iter_start_ts}) {
     set(read_, "12345678", 8);
-    EXPECT_THAT(Get("k"), Refuses("rocksdb_readoptions_set_"));
+    EXPECT_THAT(Get("k"),
+                HasSubstr("Invalid argument: rocksdb_readoptions_set_"));
     set(read_, nullptr, 0);
     EXPECT_EQ(Get("k"), "k");
   }

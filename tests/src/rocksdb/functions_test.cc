@@ -65,7 +65,7 @@ TEST_F(CFunctions, OptionsThatChangeResultsKeepADatabaseFromOpening) {
             rocksdb_comparator_destroy);
   EXPECT_THAT(
       with([&] { rocksdb_options_set_comparator(options_, order.get()); }),
-      Refuses("rocksdb_comparator_with_ts_create"));
+      HasSubstr("rocksdb_comparator_with_ts_create needs all three"));
   rocksdb_options_set_uint64add_merge_operator(options_);
   EXPECT_THAT(ErrorOf(rocksdb_open_with_ttl, options_, path_.c_str(), 60),
               Refuses("TTL"));
@@ -79,7 +79,8 @@ TEST_F(CFunctions, RefusedReadOptionsFailEveryKindOfRead) {
   rocksdb_readoptions_set_read_tier(read_, 0);
   EXPECT_EQ(Get("k"), "absent");
   rocksdb_readoptions_set_timestamp(read_, "12345678", 8);
-  const auto refused = Refuses("rocksdb_readoptions_set_timestamp");
+  const auto refused =
+      HasSubstr("Invalid argument: rocksdb_readoptions_set_timestamp");
   EXPECT_THAT(Get("k"), refused);
   const auto it = NewIterator();
   rocksdb_iter_seek_to_first(it.get());
@@ -115,7 +116,8 @@ TEST_F(CFunctions, ABatchThatHasLostAChangeIsNotWritten) {
   };
   rocksdb_writebatch_put(batch.get(), "k", 1, "", 0);
   rocksdb_writebatch_delete_cf_with_ts(batch.get(), nullptr, "k", 1, "1", 1);
-  EXPECT_THAT(write(), Refuses("rocksdb_writebatch_delete_cf_with_ts"));
+  EXPECT_THAT(write(),
+              HasSubstr("a timestamp in a batch needs a column family"));
   rocksdb_writebatch_clear(batch.get());
   for (int i = 0; i < 5; ++i)
     rocksdb_writebatch_put(batch.get(), "k", 1, "", 0);
