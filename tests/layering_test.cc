@@ -144,6 +144,11 @@ std::optional<std::string> Complaint(const std::string& file,
            "argument";
   }
   if (from == to || target.starts_with("absl/")) return std::nullopt;
+  // The import writes this format for the C API. The header stands alone.
+  if (from == "src/tools/import/" &&
+      target == "src/rocksdb/timestamps/layout.h") {
+    return std::nullopt;
+  }
   if (from == "include/") {
     return start +
            "public headers include only std, absl and lissom/: forward-"

@@ -48,6 +48,9 @@ absl::Status AddSourceOperator(const std::string& text,
 }
 
 const char* OrderOfImported(const ImportedFamily& family) {
+  if (family.has_timestamps) {
+    return family.reversed ? "reverse-bytewise.u64ts" : "bytewise.u64ts";
+  }
   return family.reversed ? "reverse-bytewise" : "bytewise";
 }
 

@@ -12,9 +12,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "lissom/db.h"
+#include "src/rocksdb/timestamps/layout.h"
 #include "src/tools/import/family_copy.h"
 #include "src/tools/import/source_db.h"
 #include "src/tools/import/source_files.h"
+#include "src/tools/import/source_versions.h"
 #include "src/tools/import/store_library.h"
 #include "src/tools/import/target_directory.h"
 #include "src/tools/text.h"
@@ -123,15 +125,20 @@ class Importer {
   absl::Status AddFamily(const std::string& name) {
     const auto order = ValueOr<std::string>(files_.manifest().comparators, name,
                                             kSourceBytewise);
-    const bool reversed = order == kSourceReversed;
-    if (!reversed && order != kSourceBytewise && !order.empty()) {
+    std::string_view of_keys = order;
+    const bool has_timestamps = of_keys.ends_with(kTimestampSuffix);
+    if (has_timestamps) of_keys.remove_suffix(kTimestampSuffix.size());
+    const bool reversed = of_keys == kSourceReversed;
+    if (!reversed && of_keys != kSourceBytewise && !order.empty()) {
       return absl::FailedPreconditionError(
           absl::StrCat("lissom does not know the order of the comparator '",
                        ToReadable(order), "'"));
     }
+    if (has_timestamps) LISSOM_RETURN_IF_ERROR(CheckMayHaveTimestamps());
     families_.push_back(
         {.name = name,
          .reversed = reversed,
+         .has_timestamps = has_timestamps,
          .merge_rule = MergeRule(
              ValueOr(request_.operators, name, request_.other_operator),
              ValueOr(files_.options().merge_operators, name, {}),
@@ -139,9 +146,27 @@ class Importer {
     return absl::OkStatus();
   }
 
+  absl::Status CheckMayHaveTimestamps() const {
+    if (!library_.has_timestamps()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("it has timestamps, which ", library_.file,
+                       " cannot read; name a newer library with --library"));
+    }
+    if (request_.ttl == TtlChoice::kUnset) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        "it has timestamps, which lissom does not support together with a TTL");
+  }
+
   ColumnFamilyOptions OptionsOf(const SourceFamily& family) const {
     ColumnFamilyOptions options =
         static_cast<const ColumnFamilyOptions&>(request_.options);
+    if (family.has_timestamps) {
+      options.comparator = TargetVersionOrder(family.reversed);
+      options.prefix_extractor = PrefixExtractor::None();
+      options.expire_after = absl::ZeroDuration();
+      options.merge_operator = nullptr;
+      return options;
+    }
     options.comparator =
         family.reversed ? ReverseBytewiseComparator() : BytewiseComparator();
     const auto copied =
@@ -184,7 +209,8 @@ class Importer {
   // in the saved options would rule out expiry.
   absl::Status ForgetUnusedOperators() const {
     if (std::ranges::none_of(families_, [this](const SourceFamily& family) {
-          return family.merge_rule.StockOperator() != nullptr &&
+          return !family.has_timestamps &&
+                 family.merge_rule.StockOperator() != nullptr &&
                  OptionsOf(family).merge_operator == nullptr;
         })) {
       return absl::OkStatus();
@@ -202,20 +228,29 @@ class Importer {
             ? db.GetColumnFamily(from.name)
             : db.CreateColumnFamily(OptionsOf(from), from.name));
     FamilyCopy copy(db, target_.database(), family);
+    const auto cutoff =
+        ValueOr<std::string>(files_.manifest().cutoffs, from.name, "");
+    if (from.has_timestamps && !cutoff.empty()) {
+      LISSOM_RETURN_IF_ERROR(copy.Add(rocksdb_c::kCutoffKey, cutoff));
+    }
+    const uint64_t other_entries = copy.digest().count;
     absl::Status copied;
-    const absl::Status scanned =
-        source.Scan(index, [&](std::string_view key, std::string_view value) {
-          const auto converted = values_.Convert(key, value);
-          copied =
-              converted.ok() ? copy.Add(key, *converted) : converted.status();
-          if (copied.ok()) copied = request_.step();
-          return copied;
-        });
+    const auto visit = [&](std::string_view key, std::string_view value) {
+      const absl::StatusOr<std::string_view> converted =
+          from.has_timestamps ? value : values_.Convert(key, value);
+      copied = converted.ok() ? copy.Add(key, *converted) : converted.status();
+      if (copied.ok()) copied = request_.step();
+      return copied;
+    };
+    const absl::Status scanned = from.has_timestamps
+                                     ? source.ScanVersions(index, visit)
+                                     : source.Scan(index, visit);
     LISSOM_RETURN_IF_ERROR(copied);
     if (!scanned.ok()) return Explained(scanned);
     // Values that keep their timestamps would not fit the operator.
-    const bool has_operator =
-        from.merge_rule.HasCounterpart() && request_.ttl != TtlChoice::kKeep;
+    const bool has_operator = !from.has_timestamps &&
+                              from.merge_rule.HasCounterpart() &&
+                              request_.ttl != TtlChoice::kKeep;
     LISSOM_RETURN_IF_ERROR(copy.Finish(has_operator));
     if (const std::string note = from.merge_rule.Note(); !note.empty()) {
       request_.note(AboutFamily(from.name, note));
@@ -223,9 +258,10 @@ class Importer {
     digests_.push_back(copy.digest());
     imported_.push_back(
         {.name = from.name,
-         .source_keys = copy.digest().count,
+         .source_keys = copy.digest().count - other_entries,
          .merged_keys = from.merge_rule.merged_keys(),
          .reversed = from.reversed,
+         .has_timestamps = from.has_timestamps,
          .merge_operator = std::string(
              has_operator ? from.merge_rule.StockOperator()->Name() : "")});
     return absl::OkStatus();
@@ -241,7 +277,9 @@ class Importer {
                               db->GetColumnFamily(name));
       LISSOM_ASSIGN_OR_RETURN(const EntryDigest digest,
                               DigestOf(*db, family, request_.step));
-      imported_[i].target_keys = digest.count;
+      const uint64_t other_entries =
+          digests_[i].count - imported_[i].source_keys;
+      imported_[i].target_keys = digest.count - other_entries;
       if (digest == digests_[i]) continue;
       return absl::DataLossError(AboutFamily(
           name, absl::StrCat("the ", digest.count,

@@ -51,7 +51,8 @@ struct ImportedFamily {
   uint64_t target_keys = 0;  // Counted after the database was opened again.
   uint64_t merged_keys = 0;  // Those of the source that had operands.
   bool reversed = false;
-  std::string merge_operator;  // The name of the new family's; or empty.
+  bool has_timestamps = false;  // The numbers then count versions, not keys.
+  std::string merge_operator;   // The name of the new family's; or empty.
 };
 
 // kFailedPrecondition: the source cannot be imported, or not with this request.

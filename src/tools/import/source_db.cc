@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/tools/import/source_versions.h"
 #include "src/tools/text.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -71,6 +72,11 @@ struct SourceDb::Merger {
                          int count, unsigned char* success, size_t* size) {
     Merger& merger = *static_cast<Merger*>(state);
     merger.status.Update(Guarded([&]() -> absl::Status {
+      if (merger.rule == nullptr) {
+        return absl::FailedPreconditionError(
+            "it has merge operands, which lissom does not support together "
+            "with timestamps");
+      }
       std::vector<std::string_view> views(static_cast<size_t>(count));
       for (size_t i = 0; i < views.size(); ++i) {
         views[i] = {operands[i], sizes[i]};
@@ -93,9 +99,9 @@ struct SourceDb::Merger {
     return static_cast<Merger*>(state)->value.data();
   }
 
-  MergeRule* rule = nullptr;
-  std::string value;    // The last result. The library copies it.
-  absl::Status status;  // The first failure.
+  MergeRule* rule = nullptr;  // Null: the family has timestamps.
+  std::string value;          // The last result. The library copies it.
+  absl::Status status;        // The first failure.
 };
 
 SourceDb::SourceDb(const StoreLibrary& library)
@@ -104,11 +110,7 @@ SourceDb::SourceDb(const StoreLibrary& library)
                     nullptr, KeepState, CompareReversed,
                     [](void*) -> const char* { return kSourceReversed; }),
                 library.comparator_destroy),
-      read_options_(library.readoptions_create(), library.readoptions_destroy),
-      db_(nullptr, library.close) {
-  library.readoptions_set_verify_checksums(read_options_.get(), 1);
-  library.readoptions_set_fill_cache(read_options_.get(), 0);
-}
+      db_(nullptr, library.close) {}
 
 SourceDb::~SourceDb() = default;
 
@@ -153,6 +155,13 @@ SourceDb::Object SourceDb::NewOptions() const {
   return options;
 }
 
+SourceDb::Object SourceDb::NewReadOptions() const {
+  Object options(library_.readoptions_create(), library_.readoptions_destroy);
+  library_.readoptions_set_verify_checksums(options.get(), 1);
+  library_.readoptions_set_fill_cache(options.get(), 0);
+  return options;
+}
+
 absl::Status SourceDb::OpenLevelDb(const std::string& path,
                                    const SourceFamily& family) {
   const Object options = NewOptions();
@@ -178,9 +187,16 @@ absl::Status SourceDb::OpenRocksDb(const std::string& path,
     library_.get_options_from_string(base.get(), options_text.c_str(), its,
                                      &error);
     LISSOM_RETURN_IF_ERROR(TakeLibraryError(library_, error));
-    if (family.reversed) library_.options_set_comparator(its, reversed_.get());
+    if (family.has_timestamps) {
+      const Object& order = version_orders_.emplace_back(
+          NewSourceVersionOrder(library_, family.reversed),
+          library_.comparator_destroy);
+      library_.options_set_comparator(its, order.get());
+    } else if (family.reversed) {
+      library_.options_set_comparator(its, reversed_.get());
+    }
     Merger& merger = *mergers_.emplace_back(std::make_unique<Merger>());
-    merger.rule = &family.merge_rule;
+    if (!family.has_timestamps) merger.rule = &family.merge_rule;
     library_.options_set_merge_operator(its, merger.NewOperator(library_));
     options.push_back(its);
     names.push_back(family.name.c_str());
@@ -197,13 +213,49 @@ absl::Status SourceDb::OpenRocksDb(const std::string& path,
   return absl::OkStatus();
 }
 
-absl::Status SourceDb::Scan(
-    size_t index,
-    absl::FunctionRef<absl::Status(std::string_view, std::string_view)> visit) {
+absl::Status SourceDb::Scan(size_t index, Visit visit) {
+  return ScanWith(NewReadOptions(), index, visit);
+}
+
+absl::Status SourceDb::ScanVersions(size_t index, Visit visit) {
+  const std::string oldest(kSourceTimestampBytes, '\0');
+  const std::string newest(kSourceTimestampBytes, '\xff');
+  const Object options = NewReadOptions();
+  void* const read = options.get();
+  library_.readoptions_set_iter_start_ts(read, oldest.data(), oldest.size());
+  library_.readoptions_set_timestamp(read, newest.data(), newest.size());
+  uint64_t shown = 0;
+  std::string last_key;
+  const auto visit_version = [&](std::string_view key,
+                                 std::string_view value) -> absl::Status {
+    ++shown;
+    LISSOM_ASSIGN_OR_RETURN(StoredVersion version, StoredVersionOf(key, value));
+    // A version that was written twice is shown twice, the later write first.
+    if (version.key == last_key) return absl::OkStatus();
+    last_key = std::move(version.key);
+    return visit(last_key, version.value);
+  };
+  LISSOM_RETURN_IF_ERROR(ScanWith(options, index, visit_version));
+  // The scan has shown neither range deletes nor the versions that they hide,
+  // although reads at an earlier timestamp need those versions.
+  library_.readoptions_set_ignore_range_deletions(read, 1);
+  uint64_t stored = 0;
+  LISSOM_RETURN_IF_ERROR(ScanWith(options, index, [&](auto, auto) {
+    ++stored;
+    return absl::OkStatus();
+  }));
+  if (stored == shown) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "it has range deletes, which lissom does not support together with "
+      "timestamps");
+}
+
+absl::Status SourceDb::ScanWith(const Object& read_options, size_t index,
+                                Visit visit) {
   const Object iterator(
       library_.is_leveldb
-          ? library_.create_iterator(db_.get(), read_options_.get())
-          : library_.create_iterator_cf(db_.get(), read_options_.get(),
+          ? library_.create_iterator(db_.get(), read_options.get())
+          : library_.create_iterator_cf(db_.get(), read_options.get(),
                                         handles_[index].get()),
       library_.iter_destroy);
   void* const it = iterator.get();

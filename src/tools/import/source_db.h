@@ -27,6 +27,7 @@ inline constexpr char kSourceReversed[] = "rocksdb.ReverseBytewiseComparator";
 struct SourceFamily {
   std::string name;
   bool reversed = false;
+  bool has_timestamps = false;  // See source_versions.h.
   MergeRule merge_rule;
 };
 
@@ -45,13 +46,18 @@ class SourceDb {
   SourceDb(const SourceDb&) = delete;
   SourceDb& operator=(const SourceDb&) = delete;
 
+  using Visit = absl::FunctionRef<absl::Status(std::string_view key,
+                                               std::string_view value)>;
+
   // Calls `visit` for each entry of families[index], in order. Returns the
   // first error of the library, of the merge rule or of `visit`.
   // kFailedPrecondition: an entry has wide columns.
-  absl::Status Scan(size_t index,
-                    absl::FunctionRef<absl::Status(std::string_view key,
-                                                   std::string_view value)>
-                        visit);
+  absl::Status Scan(size_t index, Visit visit);
+
+  // Scans a family with timestamps. `visit` gets the stored form of each
+  // version. kFailedPrecondition: the family has merge operands, or a range
+  // delete hides versions.
+  absl::Status ScanVersions(size_t index, Visit visit);
 
  private:
   struct Merger;
@@ -59,6 +65,8 @@ class SourceDb {
 
   explicit SourceDb(const StoreLibrary& library);
   Object NewOptions() const;
+  Object NewReadOptions() const;
+  absl::Status ScanWith(const Object& read_options, size_t index, Visit visit);
   absl::Status OpenLevelDb(const std::string& path, const SourceFamily& family);
   absl::Status OpenRocksDb(const std::string& path,
                            std::vector<SourceFamily>& families,
@@ -67,7 +75,7 @@ class SourceDb {
   // Each object is destroyed before those above it, which it uses.
   const StoreLibrary& library_;
   const Object reversed_;
-  const Object read_options_;
+  std::vector<Object> version_orders_;
   std::vector<std::unique_ptr<Merger>> mergers_;  // By family; only of RocksDB.
   Object db_;
   std::vector<Object> handles_;  // By family; only of RocksDB.

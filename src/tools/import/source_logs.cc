@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "lissom/file_system.h"
+#include "src/tools/import/source_versions.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
 
@@ -228,6 +229,80 @@ void ReadSourceEdit(std::string_view edit, SourceManifest* manifest) {
   }
 }
 
+// Returns the parts of a field of RocksDB: n is a number, and b is bytes after
+// their length. A digit is a list of such bytes with tags, which ends with that
+// tag. nullopt: the field is unknown.
+std::optional<std::string_view> PartsOfField(uint64_t tag) {
+  constexpr std::pair<uint64_t, std::string_view> kFields[] = {
+      {kComparatorTag, "b"},
+      {kLogNumberTag, "n"},
+      {kNextFileTag, "n"},
+      {kLastSequenceTag, "n"},
+      {5, "nb"},  // A compaction cursor.
+      {6, "nn"},  // A removed table.
+      {kPreviousLogTag, "n"},
+      {kMinLogTag, "n"},
+      {100, "nnnbbnn"},   // A new table.
+      {103, "nnnbbnn1"},  // A new table with further fields.
+      {kFamilyTag, "n"},
+      {kNewFamilyTag, "b"},
+      {202, ""},  // The family is dropped.
+      {kMaxFamilyTag, "n"},
+      {300, "n"},       // The edit is part of an atomic group.
+      {400, "nnnbb0"},  // A new blob file.
+      {401, "nnn0"},    // Garbage in a blob file.
+  };
+  for (const auto& [known, parts] : kFields) {
+    if (known == tag) return parts;
+  }
+  if ((tag & kSkippableTagBit) != 0) return "b";
+  return std::nullopt;
+}
+
+// Reads a field. Its last number and its last bytes are stored in the two
+// arguments. False: it is unknown or incomplete.
+bool ReadField(Decoder& fields, uint64_t tag, uint64_t* number,
+               std::string_view* bytes) {
+  const std::optional<std::string_view> parts = PartsOfField(tag);
+  return parts.has_value() && std::ranges::all_of(*parts, [&](char part) {
+           if (part == 'n') return fields.ReadVarint64(number);
+           if (part == 'b') return fields.ReadLengthPrefixed(bytes);
+           while (fields.ReadVarint64(number)) {
+             if (*number == static_cast<uint64_t>(part - '0')) return true;
+             if (!fields.ReadLengthPrefixed(bytes)) break;
+           }
+           return false;
+         });
+}
+
+// A cutoff comes after the tables of its edit, so this reads whole edits.
+absl::Status ReadCutoffs(const std::string& path, SourceManifest* manifest) {
+  constexpr uint64_t kCutoffTag = kSkippableTagBit + 6;
+  std::map<uint64_t, std::string> names = {{0, "default"}};
+  bool is_understood = true;
+  std::string edit;
+  const auto take = [&](const Fragment& fragment) {
+    if (fragment.begins_record) edit.clear();
+    edit.append(fragment.bytes);
+    uint64_t family = 0;  // Its field comes before the other two.
+    for (Decoder fields(edit);
+         fragment.ends_record && is_understood && !fields.empty();) {
+      uint64_t tag = 0;
+      uint64_t number = 0;
+      std::string_view bytes;
+      is_understood =
+          fields.ReadVarint64(&tag) && ReadField(fields, tag, &number, &bytes);
+      if (tag == kFamilyTag) family = number;
+      if (tag == kNewFamilyTag) manifest->cutoffs.erase(names[family] = bytes);
+      if (tag == kCutoffTag) manifest->cutoffs[names[family]] = bytes;
+    }
+  };
+  LISSOM_RETURN_IF_ERROR(WalkLog(path, 0, take).status());
+  if (is_understood) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      path + ": has an unknown field, so full_history_ts_low cannot be read");
+}
+
 }  // namespace
 
 absl::StatusOr<LogEnd> CheckSourceWal(const std::string& path,
@@ -247,6 +322,11 @@ absl::StatusOr<SourceManifest> ReadSourceManifest(const std::string& path) {
   };
   LISSOM_ASSIGN_OR_RETURN(const LogWalk walk, WalkLog(path, 0, take));
   if (walk.end != LogEnd::kClean) return DamagedLog(path, walk.valid_bytes);
+  if (std::ranges::any_of(manifest.comparators, [](const auto& family) {
+        return family.second.ends_with(kTimestampSuffix);
+      })) {
+    LISSOM_RETURN_IF_ERROR(ReadCutoffs(path, &manifest));
+  }
   return manifest;
 }
 

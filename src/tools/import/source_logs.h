@@ -31,11 +31,16 @@ absl::StatusOr<LogEnd> CheckSourceWal(const std::string& path, uint64_t number);
 // What a manifest says, and the C interfaces do not tell.
 struct SourceManifest {
   std::map<std::string, std::string> comparators;  // By column family.
+  // The full_history_ts_low of each column family that has one. RocksDB 7.8 has
+  // a function for it, but that fails an assertion for a family without one.
+  std::map<std::string, std::string> cutoffs;
   uint64_t next_file_number = 0;  // It names no table from this number on.
   bool has_rocksdb_fields = false;
 };
 
 // kDataLoss: it is damaged, or its last record is incomplete.
+// kFailedPrecondition: a family has timestamps, and an edit has an unknown
+// field.
 absl::StatusOr<SourceManifest> ReadSourceManifest(const std::string& path);
 
 }  // namespace lissom::tools

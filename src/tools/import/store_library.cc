@@ -118,6 +118,14 @@ std::string BindFunctions(void* handle, StoreLibrary* library) {
     LISSOM_BIND(column_family_handle_destroy);
     LISSOM_BIND(create_iterator_cf);
   }
+  if (missing.empty() && !library->is_leveldb) {
+    // Older versions lack these, and can still read other column families.
+    LISSOM_BIND(readoptions_set_timestamp);
+    LISSOM_BIND(readoptions_set_iter_start_ts);
+    LISSOM_BIND(readoptions_set_ignore_range_deletions);
+    if (missing.empty()) LISSOM_BIND(comparator_with_ts_create);
+    missing.clear();
+  }
 #undef LISSOM_BIND
   return missing;
 }

@@ -1,6 +1,6 @@
 // StoreLibrary is the user's librocksdb or libleveldb, loaded at run time. It
 // has the functions of their C interfaces that an import needs. These have not
-// changed since RocksDB 5, so lissom is built without a header of either.
+// changed since they were added, so lissom is built without a header of either.
 //
 // The library stays loaded until the process ends. Immutable.
 #ifndef LISSOM_SRC_TOOLS_IMPORT_STORE_LIBRARY_H_
@@ -23,6 +23,8 @@ struct StoreLibrary {
   static absl::StatusOr<StoreLibrary> Load(
       const std::optional<std::string>& path, bool for_leveldb);
 
+  bool has_timestamps() const { return comparator_with_ts_create != nullptr; }
+
   std::string file;  // Symbolic links are followed, so it shows the version.
   bool is_leveldb = false;
   std::optional<WideColumnReader> wide_columns;  // Unset: it cannot show them.
@@ -33,6 +35,9 @@ struct StoreLibrary {
   using Name = const char*(void* state);
   using Compare = int(void* state, const char* a, size_t a_size, const char* b,
                       size_t b_size);
+  using CompareKeys = int(void* state, const char* a, size_t a_size,
+                          unsigned char a_has_timestamp, const char* b,
+                          size_t b_size, unsigned char b_has_timestamp);
   using FullMerge = char*(void* state, const char* key, size_t key_size,
                           const char* existing, size_t existing_size,
                           const char* const* operands, const size_t* sizes,
@@ -84,6 +89,15 @@ struct StoreLibrary {
   Destroy* column_family_handle_destroy = nullptr;
   void* (*create_iterator_cf)(void* db, const void* options,
                               void* handle) = nullptr;
+
+  // Only with has_timestamps().
+  void* (*comparator_with_ts_create)(void* state, Destroy*, Compare*,
+                                     Compare* timestamps, CompareKeys*, Name*,
+                                     size_t timestamp_size) = nullptr;
+  void (*readoptions_set_timestamp)(void*, const char*, size_t) = nullptr;
+  void (*readoptions_set_iter_start_ts)(void*, const char*, size_t) = nullptr;
+  void (*readoptions_set_ignore_range_deletions)(void*,
+                                                 unsigned char) = nullptr;
 };
 
 }  // namespace lissom::tools

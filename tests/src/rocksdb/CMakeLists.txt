@@ -27,6 +27,10 @@ if(NOT "thread" IN_LIST LISSOM_SANITIZE)
   lissom_test(compare_test THREADS DEPS lissom::rocksdb_parts ${CMAKE_DL_LIBS})
   target_compile_definitions(src_rocksdb_compare_test PRIVATE
     LISSOM_SYSTEM_ROCKSDB="${LISSOM_SYSTEM_ROCKSDB}")
+  lissom_test(timestamps_compare_test THREADS
+    DEPS lissom::rocksdb_parts lissom::import ${CMAKE_DL_LIBS})
+  target_compile_definitions(src_rocksdb_timestamps_compare_test PRIVATE
+    LISSOM_SYSTEM_ROCKSDB="${LISSOM_SYSTEM_ROCKSDB}")
 endif()
 
 if(NOT LISSOM_SANITIZE)
