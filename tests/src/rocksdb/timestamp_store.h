@@ -210,7 +210,7 @@ class TimestampStore {
     return WithOptions(read, [&](const rocksdb_readoptions_t* its) {
       char* stamp = nullptr;
       size_t stamp_size = 0;
-      const std::string value = ValueOf([&](size_t* size, char** error) {
+      std::string value = ValueOf([&](size_t* size, char** error) {
         return LISSOM_C(*this, get_cf_with_ts)(db, its, family, key.data(),
                                                key.size(), size, &stamp,
                                                &stamp_size, error);

@@ -267,6 +267,18 @@ TEST_F(Timestamps, ACutoffThatIsRaisedDuringACopyWaitsForItsEnd) {
   EXPECT_EQ(store_.AllVersions(), "k@3=v end");
 }
 
+TEST_F(Timestamps, PruningContinuesAfterAChangeOfOptions) {
+  const char* const name = "target_file_size_base";
+  const char* const value = "1000000";
+  ASSERT_EQ(ErrorOf(rocksdb_set_options_cf, store_.db, store_.family, 1, &name,
+                    &value),
+            "");
+  for (const uint64_t time : {1, 2}) Write("k", time, "v");
+  ASSERT_EQ(store_.RaiseCutoff(3), "");
+  store_.Compact();
+  EXPECT_EQ(store_.AllVersions(), "k@2=v end");
+}
+
 TEST_F(Timestamps, FollowersAndCheckpointsHaveTheCutoff) {
   for (const uint64_t time : {1, 2}) Write("k", time, "v");
   MemoryStore follower(files_);
