@@ -581,6 +581,26 @@ TEST_F(Timestamps, UnsupportedCallsAreRefusedByName) {
   });
 }
 
+TEST_F(Timestamps, ExportImportAndCompactFilesAreRefused) {
+  const auto checkpoint =
+      Owned(rocksdb_checkpoint_object_create(store_.db, nullptr),
+            rocksdb_checkpoint_object_destroy);
+  EXPECT_THAT(ErrorOf(rocksdb_checkpoint_export_column_family, checkpoint.get(),
+                      store_.family, "/export"),
+              Refuses("the export of a column family with timestamps"));
+  const auto metadata = Owned(rocksdb_export_import_files_metadata_create(),
+                              rocksdb_export_import_files_metadata_destroy);
+  const auto how = Owned(rocksdb_import_column_family_options_create(),
+                         rocksdb_import_column_family_options_destroy);
+  EXPECT_THAT(ErrorOf(rocksdb_create_column_family_with_import, store_.db,
+                      store_.options, "new", how.get(), metadata.get()),
+              Refuses("the import of a column family with timestamps"));
+  const char* const name = "000001.sst";
+  EXPECT_THAT(ErrorOf(rocksdb_compact_files_cf, store_.db, store_.family,
+                      nullptr, &name, 1, 1, 0, nullptr, nullptr, nullptr),
+              Refuses("compact_files in a column family with timestamps"));
+}
+
 TEST_F(Timestamps, UnsupportedOptionsAreRefusedByName) {
   const int ttls[] = {0, 60};
   EXPECT_THAT(store_.OpenWith(rocksdb_open_column_families_with_ttl, ttls),
