@@ -135,7 +135,7 @@ std::vector<RankedTable> ByOverlap(const PlanSearch& search, int level) {
       ++had_their_turn;
     }
   }
-  std::ranges::rotate(ranked, ranked.begin() + had_their_turn);
+  std::rotate(ranked.begin(), ranked.begin() + had_their_turn, ranked.end());
   SortByRank(ranked);
   return ranked;
 }
