@@ -59,10 +59,14 @@ History::History(const rocksdb_t& database, const Family& family)
 std::shared_ptr<History> History::Open(const rocksdb_t& database,
                                        const Family& family) {
   auto history = std::make_shared<History>(database, family);
-  if (database.is_read_only) return history;
-  if (const std::string trim = history->Load(kTrimKey); !trim.empty()) {
-    history->FinishTrim(trim);
+  const std::string trim = history->Load(kTrimKey);
+  if (database.is_read_only) {
+    if (trim.empty()) return history;
+    throw Error(
+        "Invalid argument: a trim of the history is not finished; opening the "
+        "database for writing completes it");
   }
+  if (!trim.empty()) history->FinishTrim(trim);
   StartPruning(Check(database.db->GetOptions(family.handle)), history);
   return history;
 }

@@ -386,7 +386,17 @@ TEST(TimestampCrashes, LeaveTheStateAfterAnAcknowledgedCall) {
                                    : CrashPolicy::Torn(seed + point);
     SCOPED_TRACE(absl::StrCat("after ", point, ", ", ToString(policy)));
     MemoryStore store(replayer.Image(policy));
+    const std::string error =
+        store.OpenWith(rocksdb_open_for_read_only_column_families, 0);
+    const auto newest_values = [&] { return store.Scan({kNewest}); };
+    const auto read_only =
+        error.empty() ? std::optional(newest_values()) : std::nullopt;
     ASSERT_EQ(store.Open(), "");
+    if (read_only.has_value()) {
+      EXPECT_EQ(*read_only, newest_values());
+    } else {
+      EXPECT_THAT(error, IsInvalid("trim"));
+    }
     // The state may be the last durable one, or any up to the running call.
     size_t oldest = 0;
     size_t newest = 0;
