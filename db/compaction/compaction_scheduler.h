@@ -213,9 +213,10 @@ class CompactionScheduler {
   uint64_t last_id_ = 0;
   std::map<uint64_t, Running> running_;                      // By id.
   std::vector<std::shared_ptr<ManualCompaction>> requests_;  // Not done.
+  bool waits_for_space_ = false;
+  bool waits_to_trim_ = false;
   int failures_in_a_row_ = 0;
   uint64_t failures_ = 0;  // In total.
-  bool waits_for_space_ = false;
   // Max budget of the next plans. It is reduced after a plan found the disk
   // full.
   uint64_t largest_budget_ = UINT64_MAX;
@@ -223,7 +224,6 @@ class CompactionScheduler {
   int split_waiters_ = 0;
   absl::Duration split_at_ = -absl::InfiniteDuration();
   absl::Duration trim_at_ = -absl::InfiniteDuration();
-  bool waits_to_trim_ = false;
   // The inputs of plans that have ended because a new snapshot saw what a
   // filter had changed. Their next plan skips the filter, so it gets through.
   std::set<uint64_t> unfiltered_;
