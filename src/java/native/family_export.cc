@@ -30,8 +30,6 @@ void ImportExports(rocksdb_t* db, rocksdb_options_t* options, const Bytes& name,
   for (const int64_t address : addresses) {
     exports.push_back(Type<ExportMetadata*>::From(address));
   }
-  // As for any family with a TTL, only its merges are rejected.
-  if (c::HasExpiringValues(exports)) options->merge_operator.reset();
   c::ImportFamily(*db, name, *options, exports, moves_files);
 }
 

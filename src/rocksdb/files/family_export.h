@@ -2,24 +2,20 @@
 // external files, so merges are resolved and blob values are included. An
 // import creates the family, and ingests all files in one atomic step.
 //
-// An external file cannot hold expiry times, but an ingestion can derive them
-// from write times at the ends of the values (db/ingest/external_file.h).
-// Values that expire therefore go into separate files, whose names end with
-// kExpiringSuffix. Their write time is kExportedLifetime before their expiry,
-// and the import creates the family with this TTL. The names and the lifetime
-// are part of the format of an export, and must never change.
+// An external file cannot hold expiry times, so an export fails if it finds a
+// value that expires.
 //
 // After a crash, the imported family is absent, empty or complete. Unless it is
-// complete, the exported files still exist. A marker file in the database
-// directory tells the empty family of an interrupted import, which the next
-// import replaces, from one that the program has created.
+// complete, the exported files still exist. An interrupted import leaves a
+// marker file in the database directory, which lets the next import replace the
+// family of that name. A marker can outlive its import for any length of time,
+// so a family is only replaced if it has no entry in a memtable or a table.
 #ifndef LISSOM_SRC_ROCKSDB_FILES_FAMILY_EXPORT_H_
 #define LISSOM_SRC_ROCKSDB_FILES_FAMILY_EXPORT_H_
 
 #include <memory>
 #include <span>
 #include <string>
-#include <string_view>
 
 #include "src/rocksdb/metrics/live_files.h"
 #include "src/rocksdb/open/database.h"
@@ -33,13 +29,7 @@ struct rocksdb_export_import_files_metadata_t {
 
 namespace lissom::rocksdb_c {
 
-inline constexpr std::string_view kExpiringSuffix = ".ttl.sst";
-inline constexpr int kExportedLifetime = 50 * 365 * 24 * 3600;  // In seconds.
-
 using Exports = std::span<const rocksdb_export_import_files_metadata_t* const>;
-
-// Returns whether one of the exports has values that expire.
-bool HasExpiringValues(Exports exports);
 
 // Creates the family `name` with the keys of all exports, whose key ranges must
 // not overlap. If it throws, there is no new family, unless the error has also

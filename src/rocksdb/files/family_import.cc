@@ -18,10 +18,6 @@ namespace {
 
 constexpr const char* kImportMarkerPrefix = "rocksdb-import-";
 
-bool IsExpiring(const LiveTable& table) {
-  return table.file_name.ends_with(kExpiringSuffix);
-}
-
 void CheckExportsAreDisjoint(Exports exports, const Comparator& comparator) {
   const auto before = [&](std::string_view a, std::string_view b) {
     return comparator.Compare(a, b) < 0;
@@ -59,9 +55,8 @@ std::vector<std::string> PathsToImport(Exports exports, FileSystem& files) {
     }
   }
   // Files from SstFileWriter may overlap, and the newer one must come later.
-  // Expiring files come last, so that only they count as overlapping.
   std::ranges::stable_sort(tables, {}, [](const LiveTable& table) {
-    return std::tuple(IsExpiring(table), -table.level, table.largest_sequence);
+    return std::tuple(-table.level, table.largest_sequence);
   });
   std::vector<std::string> paths;
   paths.reserve(tables.size());
@@ -83,9 +78,8 @@ void CheckImport(const rocksdb_t& handle, const rocksdb_options_t& options,
     Reject("Comparator name mismatch: the export has " + metadata->comparator);
   }
   // Unsupported options must fail now, before there is a marker.
-  const int ttl_seconds = HasExpiringValues(exports) ? kExportedLifetime : 0;
   const ColumnFamilyOptions translated =
-      TranslateFamily({"", &options, ttl_seconds}, handle.refusal);
+      TranslateFamily({"", &options}, handle.refusal);
   if (exports.size() > 1) {
     CheckExportsAreDisjoint(exports, *translated.comparator);
   }
@@ -99,23 +93,17 @@ bool IsEmpty(const DB& db, const ColumnFamily& family) {
 
 absl::Status IngestExports(rocksdb_t& handle, const ColumnFamily& family,
                            const std::vector<std::string>& paths,
-                           bool uses_write_times, bool moves_files) {
+                           bool moves_files) {
   std::vector<std::pair<ColumnFamily, std::string>> files;
   files.reserve(paths.size());
   for (const std::string& path : paths) files.emplace_back(family, path);
   const IngestOptions how = {.move_files = moves_files};
-  return uses_write_times
+  return handle.is_ttl_db
              ? bindings::IngestWithWriteTimes(*handle.db, how, files)
              : handle.db->IngestExternalFiles(how, files);
 }
 
 }  // namespace
-
-bool HasExpiringValues(Exports exports) {
-  return std::ranges::any_of(exports, [](const auto* metadata) {
-    return std::ranges::any_of(metadata->files.tables, IsExpiring);
-  });
-}
 
 std::shared_ptr<const Family> ImportFamily(rocksdb_t& handle,
                                            const std::string& name,
@@ -142,18 +130,16 @@ std::shared_ptr<const Family> ImportFamily(rocksdb_t& handle,
     if (its.family == nullptr || !IsEmpty(*handle.db, *old)) Reject(exists);
     DropColumnFamily(&handle, &its);
   }
-  const bool expires = HasExpiringValues(exports);
   rocksdb_column_family_handle_t created = {
-      CreateFamily(handle, {name, &options, expires ? kExportedLifetime : 0})};
+      CreateFamily(handle, {name, &options})};
   handle.saved_options->SetFamily(name, options);
   const absl::Status status =
-      IngestExports(handle, created.family->handle, paths,
-                    expires || handle.is_ttl_db, moves_files);
+      IngestExports(handle, created.family->handle, paths, moves_files);
   try {
     if (!status.ok()) DropColumnFamily(&handle, &created);
   } catch (const Error&) {
-    Throw(
-        status);  // The family stays as after a crash, and so does the marker.
+    // The family stays as after a crash, and so does the marker.
+    Throw(status);
   }
   // If the marker stays, it only lets an import replace an empty family.
   files.RemoveFile(marker, {}).IgnoreError();

@@ -2,18 +2,20 @@
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
-#include <map>
+#include <fstream>
 #include <memory>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/open/database.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "util/coding.h"
+#include "util/hash.h"
 
 namespace lissom::family_export_test {
 namespace {
@@ -117,10 +119,6 @@ class CFamilyExport : public c_helpers::CFixture {
         rocksdb_list_column_families(options_, path_.c_str(), &count, nullptr);
     rocksdb_list_column_families_destroy(names, count);
     return count;
-  }
-
-  absl::Time ImportedExpiry(const std::string& key) {
-    return db_->db->GetExpiry({}, db_->HandleOf(families_.back()), key).value();
   }
 
   // Writes enough for several exported files, and returns it.
@@ -316,56 +314,54 @@ TEST_F(CFamilyExport, AFailedImportLeavesNoFamilyAndKeepsTheFiles) {
   EXPECT_EQ(StoredFamilies(), 1u);
 }
 
-TEST_F(CFamilyExport, ValuesKeepTheirExpiry) {
+TEST_F(CFamilyExport, RejectsValuesThatWillExpire) {
+  const Entries entries = Fill(50);
+  const absl::Time now = absl::Now();
+  ASSERT_TRUE(db_->db->PutWithExpiry({}, "z", "", now + absl::Hours(1)).ok());
+  EXPECT_THAT(Export(), c_helpers::Refuses("values with a TTL"));
+  EXPECT_FALSE(std::filesystem::exists(export_path_));
+  ASSERT_TRUE(db_->db->PutWithExpiry({}, "z", "", now - absl::Hours(1)).ok());
+  ASSERT_EQ(Export(), "");
+  ASSERT_EQ(Import(), "");
+  EXPECT_EQ(Imported(), entries);
+}
+
+TEST_F(CFamilyExport, ATtlDatabaseImportsWholeValuesWithoutATtl) {
   ASSERT_EQ(Open(), "");
   std::string like_a_write_time;
   AppendFixed32(&like_a_write_time,
                 static_cast<uint32_t>(absl::ToUnixSeconds(absl::Now())));
-  ASSERT_EQ(Put("forever", like_a_write_time), "");
-  const absl::Time now =
-      absl::FromUnixSeconds(absl::ToUnixSeconds(absl::Now()));
-  const std::map<std::string, absl::Time> expiries = {
-      {"decade", now + absl::Hours(24 * 3650)},
-      {"hour", now + absl::Hours(1)},
-      {"week", now + absl::Hours(24 * 7)}};
-  for (const auto& [key, expiry] : expiries) {
-    ASSERT_TRUE(db_->db->PutWithExpiry({}, key, "", expiry).ok());
-  }
-  ASSERT_TRUE(db_->db->PutWithExpiry({}, "gone", "", now).ok());
+  ASSERT_EQ(Put("a", like_a_write_time), "");
   ASSERT_EQ(Export(), "");
-  metadata_ =
-      Rebuilt(kBytewise, export_path_, NamesIn(FilesOf(metadata_).get()));
-  ASSERT_EQ(Import(/*moves=*/true), "");
-  EXPECT_TRUE(std::filesystem::is_empty(export_path_));
-  ASSERT_EQ(OpenFamilies({options_}), "");
-  EXPECT_EQ(Imported(), (Entries{{"decade", ""},
-                                 {"forever", like_a_write_time},
-                                 {"hour", ""},
-                                 {"week", ""}}));
-  EXPECT_EQ(ImportedExpiry("forever"), absl::InfiniteFuture());
-  for (const auto& [key, expiry] : expiries) {
-    EXPECT_EQ(ImportedExpiry(key), expiry) << key;
-  }
+  Close();
+  db_ = rocksdb_open_with_ttl(options_, path_.c_str(), 3600, nullptr);
+  ASSERT_EQ(Import(), "");
+  EXPECT_EQ(Imported(), (Entries{{"a", like_a_write_time}}));
+  EXPECT_EQ(db_->db->GetExpiry({}, db_->HandleOf(families_[0]), "a").value(),
+            absl::InfiniteFuture());
 }
 
-TEST_F(CFamilyExport, ExpiriesOnManyDaysAreOnlyRoundedUp) {
-  ASSERT_EQ(Open(), "");
-  const absl::Time now = absl::Now();
-  const auto expiry_of = [&](int day) { return now + absl::Hours(24 * day); };
-  for (int day = 1; day <= 365; ++day) {
-    const std::string key = std::to_string(day);
-    ASSERT_TRUE(db_->db->PutWithExpiry({}, key, key, expiry_of(day)).ok());
-  }
+TEST_F(CFamilyExport, AnOldMarkerNeverLetsAnImportReplaceData) {
+  ASSERT_EQ(OpenWith({"a"}), "");
   ASSERT_EQ(Export(), "");
-  EXPECT_LE(NamesIn(FilesOf(metadata_).get()).size(), 32u);
+  std::ofstream(
+      absl::StrCat(path_, "/rocksdb-import-", absl::Hex(Hash64("f1"))))
+      .close();
+  families_.push_back(
+      rocksdb_create_column_family(db_, options_, "f1", nullptr));
+  const ColumnFamily family = db_->HandleOf(families_[0]);
+  ASSERT_EQ(ErrorOf(rocksdb_put_cf, db_, write_, families_[0], "b", 1, "b", 1),
+            "");
+  EXPECT_THAT(Import(), HasSubstr("Column family already exists"));
+  ASSERT_TRUE(db_->db->Flush().ok());
+  EXPECT_THAT(Import(), HasSubstr("Column family already exists"));
+  EXPECT_EQ(Imported(), (Entries{{"b", "b"}}));
+  // The marker does take effect once the family is empty.
+  ASSERT_TRUE(db_->db->DropColumnFamily(family).ok());
+  families_.push_back(
+      rocksdb_create_column_family(db_, options_, "f1", nullptr));
   ASSERT_EQ(Import(), "");
-  ASSERT_EQ(Imported().size(), 365u);
-  for (const auto& [key, value] : Imported()) {
-    EXPECT_EQ(value, key);
-    EXPECT_GE(ImportedExpiry(key) + absl::Milliseconds(1),
-              expiry_of(std::stoi(key)));
-    EXPECT_LE(ImportedExpiry(key), expiry_of(std::stoi(key) + 12));
-  }
+  EXPECT_EQ(Imported(), (Entries{{"a", "a"}}));
 }
 
 TEST_F(CFamilyExport, AnExportWritesTheDataOnceAndAMovingImportNotAtAll) {
@@ -393,51 +389,44 @@ TEST_F(CFamilyExport, AnExportWritesTheDataOnceAndAMovingImportNotAtAll) {
 }
 
 TEST_F(CFamilyExport, AfterPowerLossAnImportIsCompleteOrCanBeRepeated) {
-  for (const bool expires : {false, true}) {
-    const auto disk = std::make_shared<MemoryFileSystem>();
-    options_->files = disk;
-    Entries entries = Fill(40);
-    if (expires) {
-      const absl::Time expiry = absl::Now() + absl::Hours(1);
-      ASSERT_TRUE(db_->db->PutWithExpiry({}, "z", "z", expiry).ok());
-      entries.emplace_back("z", "z");
-    }
-    ASSERT_EQ(Export(), "");
-    const size_t begin = disk->operation_count();
-    ASSERT_EQ(Import(/*moves=*/true), "");
-    const size_t end = disk->operation_count();
-    Close();
-    std::set<std::string> outcomes;
-    CrashReplayer replayer(*disk);
-    for (size_t point = begin; point <= end; ++point) {
-      replayer.AdvanceTo(point);
-      for (const CrashPolicy& policy :
-           {CrashPolicy::SyncedOnly(), CrashPolicy::Everything(),
-            CrashPolicy::Torn(point)}) {
-        SCOPED_TRACE(std::to_string(point) + " " + ToString(policy));
-        options_->files = replayer.Image(policy);
-        const bool exists = StoredFamilies() == 2;
-        ASSERT_EQ(exists ? OpenFamilies({options_}) : Open(), "");
-        const bool is_complete = exists && !Imported().empty();
-        outcomes.insert(is_complete ? "complete" : exists ? "empty" : "absent");
-        ASSERT_TRUE(is_complete || point < end);
-        if (is_complete) {
-          ASSERT_THAT(Import(/*moves=*/true), HasSubstr("already exists"));
-        } else {
-          ASSERT_EQ(Import(/*moves=*/true), "");
-        }
-        ASSERT_EQ(Imported(), entries);
-        Close();
-        ASSERT_EQ(ErrorOf(rocksdb_destroy_db, options_, path_.c_str()), "");
-        for (const std::string& name :
-             options_->files->ListDirectory(path_).value_or(
-                 std::vector<std::string>())) {
-          ASSERT_THAT(name, testing::Not(StartsWith("rocksdb-import")));
-        }
+  const auto disk = std::make_shared<MemoryFileSystem>();
+  options_->files = disk;
+  const Entries entries = Fill(40);
+  ASSERT_EQ(Export(), "");
+  const size_t begin = disk->operation_count();
+  ASSERT_EQ(Import(/*moves=*/true), "");
+  const size_t end = disk->operation_count();
+  Close();
+  std::set<std::string> outcomes;
+  CrashReplayer replayer(*disk);
+  for (size_t point = begin; point <= end; ++point) {
+    replayer.AdvanceTo(point);
+    for (const CrashPolicy& policy :
+         {CrashPolicy::SyncedOnly(), CrashPolicy::Everything(),
+          CrashPolicy::Torn(point)}) {
+      SCOPED_TRACE(std::to_string(point) + " " + ToString(policy));
+      options_->files = replayer.Image(policy);
+      const bool exists = StoredFamilies() == 2;
+      ASSERT_EQ(exists ? OpenFamilies({options_}) : Open(), "");
+      const bool is_complete = exists && !Imported().empty();
+      outcomes.insert(is_complete ? "complete" : exists ? "empty" : "absent");
+      ASSERT_TRUE(is_complete || point < end);
+      if (is_complete) {
+        ASSERT_THAT(Import(/*moves=*/true), HasSubstr("already exists"));
+      } else {
+        ASSERT_EQ(Import(/*moves=*/true), "");
+      }
+      ASSERT_EQ(Imported(), entries);
+      Close();
+      ASSERT_EQ(ErrorOf(rocksdb_destroy_db, options_, path_.c_str()), "");
+      for (const std::string& name :
+           options_->files->ListDirectory(path_).value_or(
+               std::vector<std::string>())) {
+        ASSERT_THAT(name, testing::Not(StartsWith("rocksdb-import")));
       }
     }
-    EXPECT_THAT(outcomes, ElementsAre("absent", "complete", "empty"));
   }
+  EXPECT_THAT(outcomes, ElementsAre("absent", "complete", "empty"));
 }
 
 class CCompactFiles : public c_helpers::CFixture {

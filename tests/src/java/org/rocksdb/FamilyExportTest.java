@@ -53,10 +53,10 @@ class FamilyExportTest extends DatabaseFixture {
   }
 
   @Test
-  void importsTheValuesOfATtlDatabaseWithoutWriteTimes() throws Exception {
+  void rejectsTheExportOfValuesThatExpire() throws Exception {
     try (TtlDB source = TtlDB.open(options, path("ttl"), 3600, false)) {
       source.put(KEY, KEY);
-      assertEquals("key", values(db.newIterator(importAll(export(source, path("export"))))));
+      assertFails(Code.NotSupported, () -> export(source, path("export")));
     }
   }
 
