@@ -35,6 +35,7 @@ class FamilyExporter {
                  rocksdb_livefiles_t& files)
       : db_(*handle.db),
         family_(family.handle),
+        is_read_only_(handle.saved_options == nullptr),
         snapshot_(db_.GetSnapshot()),
         files_(files) {
     static_cast<ColumnFamilyOptions&>(options_) =
@@ -46,9 +47,9 @@ class FamilyExporter {
 
   void Run() {
     // Iterators do not report expiry times, so each key must be looked up,
-    // which is only fast if its block is in the cache. The engine allows no
-    // expiry in a family with a merge operator.
-    const bool may_expire = options_.merge_operator == nullptr;
+    // which is only fast if its block is in the cache. A family with expiring
+    // values can be opened with a merge operator only for reading.
+    const bool may_expire = options_.merge_operator == nullptr || is_read_only_;
     ReadOptions read;
     read.snapshot = snapshot_.get();
     read.fill_cache = may_expire;
@@ -106,6 +107,7 @@ class FamilyExporter {
 
   DB& db_;
   const ColumnFamily family_;
+  const bool is_read_only_;
   const std::unique_ptr<const Snapshot> snapshot_;
   rocksdb_livefiles_t& files_;
   Options options_;

@@ -61,6 +61,20 @@ class FamilyExportTest extends DatabaseFixture {
   }
 
   @Test
+  void readerWithAMergeOperatorExportsMergesButNoValuesThatExpire() throws Exception {
+    try (TtlDB source = TtlDB.open(options, path("ttl"), 3600, false)) {
+      source.put(KEY, KEY);
+    }
+    try (RocksDB reader = RocksDB.openReadOnly(options, path("ttl"))) {
+      assertFails(Code.NotSupported, () -> export(reader, path("export")));
+    }
+    exportOf("merged", "a", "a").close();
+    try (RocksDB reader = RocksDB.openReadOnly(options, path("merged-db"))) {
+      assertEquals("a,a", values(db.newIterator(importAll(export(reader, path("export"))))));
+    }
+  }
+
+  @Test
   void misuseThrows() throws Exception {
     ExportImportFilesMetaData closed = exportOf("closed", "a");
     closed.close();
