@@ -265,9 +265,10 @@ class PosixWritableFile final : public WritableFile {
   }
 
   // A file system that copies on write would need space for RemovePadding, and
-  // a Sync that finds the disk full cannot be repeated.
+  // a Sync that finds the disk full cannot be repeated. So this needs the same
+  // file systems as a window.
   void AllowDirectIo() override {
-    if (size_ != 0 || !sys::mapping::OverwritesInPlace(file_.get())) return;
+    if (size_ != 0 || !FileWindow::IsSafeFor(file_.get())) return;
     direct_.Resize(kDirectIoBufferBytes);
     if (sys::file::SetDirectIo(file_.get(), true) < 0) direct_.Clear();
     is_special_ = true;
