@@ -21,7 +21,8 @@
 namespace lissom {
 
 // A lookup is a sample after filters have ruled out this many tables, or after
-// this many tables were searched in vain. Both take about the same time.
+// this many tables were searched without finding the key. Both take about the
+// same time.
 inline constexpr uint64_t kRuledOutPerSample = 4096;
 inline constexpr uint64_t kInVainPerSample = 256;
 // The lookup has passed `passed` tables that did not have the key.
