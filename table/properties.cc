@@ -120,6 +120,13 @@ bool GetNumber(std::string_view bytes, uint64_t* number) {
   return in.ReadVarint64(number) && in.empty();
 }
 
+bool GetFlag(std::string_view bytes, bool* flag) {
+  uint64_t number = 0;
+  if (!GetNumber(bytes, &number)) return false;
+  *flag = number != 0;
+  return true;
+}
+
 bool GetKey(std::string_view bytes, InternalKey* key) {
   if (bytes.size() < sizeof key->trailer) return false;
   const size_t size = bytes.size() - sizeof key->trailer;
@@ -168,6 +175,76 @@ Flaw GetFilter(std::string_view bytes, FilterId* filter) {
   }
   *filter = known ? id : FilterId::kNone;
   return {};
+}
+
+// Reads any property but the filter. False: it is malformed. nullopt: the tag
+// is unknown.
+std::optional<bool> GetProperty(uint64_t tag, std::string_view field,
+                                TableProperties* to) {
+  switch (tag) {
+    case kComparator:
+      to->comparator.assign(field);
+      return true;
+    case kHasHeads:
+      return GetFlag(field, &to->has_heads);
+    case kEntries:
+      return GetNumber(field, &to->entries);
+    case kTombstones:
+      return GetNumber(field, &to->tombstones);
+    case kRawKeyBytes:
+      return GetNumber(field, &to->raw_key_bytes);
+    case kRawValueBytes:
+      return GetNumber(field, &to->raw_value_bytes);
+    case kDataBlocks:
+      return GetNumber(field, &to->data_blocks);
+    case kDataBytes:
+      return GetNumber(field, &to->data_bytes);
+    case kSmallest:
+      return GetKey(field, &to->smallest);
+    case kLargest:
+      return GetKey(field, &to->largest);
+    case kSmallestSequence:
+      return GetNumber(field, &to->smallest_sequence);
+    case kLargestSequence:
+      return GetNumber(field, &to->largest_sequence);
+    case kCodec: {
+      uint64_t number = 0;
+      if (!GetNumber(field, &number)) return false;
+      to->codec = static_cast<Codec>(number);
+      return true;
+    }
+    case kDictionary:
+    case kFrameDictionary:
+      return GetHandle(field, kMaxBlockSize, &to->dictionary);
+    case kFamily:
+      return GetNumber(field, &to->family);
+    case kFamilyName:
+      to->family_name.assign(field);
+      return true;
+    case kRangeDeletes:
+      return GetHandle(field, kMaxRangeDeletesSize, &to->range_deletes);
+    case kPrefixExtractor:
+      return GetExtractor(field, &to->prefix_length);
+    case kReplaces:
+      return GetReplaced(field, &to->replaces);
+    case kExternal:
+      return GetFlag(field, &to->external);
+    case kBlobFiles:
+      return DecodeBlobUses(field, &to->blob_files);
+    case kIsBottommost:
+      return GetFlag(field, &to->is_bottommost);
+    case kSecondHalf:
+      return GetNumber(field, &to->second_half);
+    case kHasLongKeys:
+      return GetFlag(field, &to->has_long_keys);
+    case kPackedValues:
+      return to->codec == Codec::kPacked &&
+             GetDictionaries(field, &to->value_dictionaries);
+    case kHasWriteTimes:
+      return GetFlag(field, &to->has_write_times);
+    default:
+      return std::nullopt;
+  }
 }
 
 }  // namespace
@@ -249,104 +326,15 @@ Flaw TableProperties::Decode(std::string_view bytes) {
     }
     if (tag <= last) return {.what = "properties out of order"};
     last = tag;
-    uint64_t number = 0;
-    bool good = true;
-    switch (tag) {
-      case kComparator:
-        comparator.assign(field);
-        break;
-      case kFilter:
-        if (Flaw flaw = GetFilter(field, &filter)) return flaw;
-        break;
-      case kHasHeads:
-        good = GetNumber(field, &number);
-        has_heads = number != 0;
-        break;
-      case kEntries:
-        good = GetNumber(field, &entries);
-        break;
-      case kTombstones:
-        good = GetNumber(field, &tombstones);
-        break;
-      case kRawKeyBytes:
-        good = GetNumber(field, &raw_key_bytes);
-        break;
-      case kRawValueBytes:
-        good = GetNumber(field, &raw_value_bytes);
-        break;
-      case kDataBlocks:
-        good = GetNumber(field, &data_blocks);
-        break;
-      case kDataBytes:
-        good = GetNumber(field, &data_bytes);
-        break;
-      case kSmallest:
-        good = GetKey(field, &smallest);
-        break;
-      case kLargest:
-        good = GetKey(field, &largest);
-        break;
-      case kSmallestSequence:
-        good = GetNumber(field, &smallest_sequence);
-        break;
-      case kLargestSequence:
-        good = GetNumber(field, &largest_sequence);
-        break;
-      case kCodec:
-        good = GetNumber(field, &number);
-        codec = static_cast<Codec>(number);
-        break;
-      case kDictionary:
-      case kFrameDictionary:
-        good = GetHandle(field, kMaxBlockSize, &dictionary);
-        break;
-      case kFamily:
-        good = GetNumber(field, &family);
-        break;
-      case kFamilyName:
-        family_name.assign(field);
-        break;
-      case kRangeDeletes:
-        good = GetHandle(field, kMaxRangeDeletesSize, &range_deletes);
-        break;
-      case kPrefixExtractor:
-        good = GetExtractor(field, &prefix_length);
-        break;
-      case kReplaces:
-        good = GetReplaced(field, &replaces);
-        break;
-      case kExternal:
-        good = GetNumber(field, &number);
-        external = number != 0;
-        break;
-      case kBlobFiles:
-        good = DecodeBlobUses(field, &blob_files);
-        break;
-      case kIsBottommost:
-        good = GetNumber(field, &number);
-        is_bottommost = number != 0;
-        break;
-      case kSecondHalf:
-        good = GetNumber(field, &second_half);
-        break;
-      case kHasLongKeys:
-        good = GetNumber(field, &number);
-        has_long_keys = number != 0;
-        break;
-      case kPackedValues:
-        good = codec == Codec::kPacked &&
-               GetDictionaries(field, &value_dictionaries);
-        break;
-      case kHasWriteTimes:
-        good = GetNumber(field, &number);
-        has_write_times = number != 0;
-        break;
-      default:
-        if (tag % 2 == 1) {
-          return {.what = "unknown required property", .newer = true};
-        }
+    if (tag == kFilter) {
+      if (Flaw flaw = GetFilter(field, &filter)) return flaw;
+      continue;
     }
-    if (!good) return malformed;
+    const std::optional<bool> is_valid = GetProperty(tag, field, this);
+    if (!is_valid.has_value() && tag % 2 == 1) {
+      return {.what = "unknown required property", .newer = true};
+    }
+    if (!is_valid.value_or(true)) return malformed;
   }
   return {};
 }
