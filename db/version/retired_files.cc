@@ -80,12 +80,6 @@ Version::Level RetiredFiles::TablesInUseAbove(uint32_t family,
   return tables;
 }
 
-void RetiredFiles::AppendInUse(std::vector<uint64_t>* numbers) const {
-  for (const File& file : removed_) {
-    if (!file.object.expired()) numbers->push_back(file.number);
-  }
-}
-
 uint64_t RetiredFiles::bytes() const {
   uint64_t bytes = 0;
   for (const File& file : removed_) bytes += file.bytes;

@@ -43,9 +43,8 @@ class RetiredFiles {
   // only moved are still in the current Version, and are not obsolete.
   void AddOrphans(const VersionEdit& edit, const FamilySources& sources);
 
-  // These four are about removed files, without orphans.
+  // These three are about removed files, without orphans.
   Version::Level TablesInUseAbove(uint32_t family, int level) const;
-  void AppendInUse(std::vector<uint64_t>* numbers) const;
   uint64_t bytes() const;
   std::set<uint32_t> families() const;
 

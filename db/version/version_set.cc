@@ -697,22 +697,6 @@ uint64_t VersionSet::manifest_number() const {
   return rep_->manifest_number;
 }
 
-std::vector<uint64_t> VersionSet::LiveTables() const {
-  std::vector<uint64_t> live;
-  MutexLock lock(rep_->mu);
-  for (const auto& [family, tree] : rep_->trees) {
-    for (int n = 0; n < Version::kLevels; ++n) {
-      for (const auto& table : tree->level(n)) {
-        live.push_back(table->meta().number);
-      }
-    }
-    for (const auto& blob : tree->blobs().files()) live.push_back(blob.number);
-  }
-  rep_->retired.AppendInUse(&live);
-  std::sort(live.begin(), live.end());
-  return live;
-}
-
 size_t VersionSet::LiveVersions() const {
   MutexLock lock(rep_->mu);
   return rep_->trees.size() +

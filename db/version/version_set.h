@@ -122,9 +122,6 @@ class VersionSet {
   uint64_t min_log_number() const;
   uint64_t manifest_number() const;
 
-  // The tables and blob files in use: those of the current Versions, and
-  // removed ones that a Version or an iterator still holds.
-  std::vector<uint64_t> LiveTables() const;
   // The number of Versions in use, including the current ones.
   size_t LiveVersions() const;
   // The bytes of tables and blob files that edits have removed, and that still

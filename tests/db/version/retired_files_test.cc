@@ -67,7 +67,9 @@ TEST_F(RetiredFilesTest, ATableIsTakenOnceAndOnlyWhenNothingHoldsIt) {
   auto held = versions_[0]->level(5)[2];
   Remove(3);
   Numbers in_use;
-  retired_.AppendInUse(&in_use);
+  for (const auto& table : retired_.TablesInUseAbove(0, Version::kLevels)) {
+    in_use.push_back(table->meta().number);
+  }
   EXPECT_EQ(in_use, Numbers{3});
   EXPECT_EQ(TakeTables(), Numbers{});
   EXPECT_EQ(retired_.bytes(), 40u);

@@ -1,5 +1,6 @@
 #include "db/version/version_set.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <new>
 #include <optional>
@@ -29,6 +30,20 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 // --- One thing at a time ----------------------------------------------------
+
+// The numbers of the default family's tables that are in use: those of the
+// current Version, and removed ones that a Version or an iterator still holds.
+std::vector<uint64_t> LiveTables(const VersionSet& set) {
+  std::vector<uint64_t> live;
+  const auto add = [&live](const Version::Level& tables) {
+    for (const auto& table : tables) live.push_back(table->meta().number);
+  };
+  const std::shared_ptr<const Version> current = set.current();
+  for (int n = 0; n < Version::kLevels; ++n) add(current->level(n));
+  add(set.RetiredTablesAbove(0, Version::kLevels));
+  std::ranges::sort(live);
+  return live;
+}
 
 TEST(VersionSet, ANewDatabaseIsEmptyAndReadable) {
   const auto file_system = NewFileSystem();
@@ -303,7 +318,7 @@ TEST(VersionSet, AMovedTableStaysTheSameTable) {
   ASSERT_OK(set->Apply(move));
   EXPECT_EQ(Text(*set), "L2: 7[a-c]");
   EXPECT_EQ(set->current()->level(2)[0], table);
-  EXPECT_THAT(set->LiveTables(), ElementsAre(7u));
+  EXPECT_THAT(LiveTables(*set), ElementsAre(7u));
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty());
 }
 
@@ -315,13 +330,13 @@ TEST(VersionSet, ATableIsObsoleteWhenNobodyHoldsItAnyMore) {
   VersionEdit edit = Adding(2, "8[a-c]");
   edit.removed.push_back({.level = 1, .number = 7});
   ASSERT_OK(set->Apply(edit));
-  EXPECT_THAT(set->LiveTables(), ElementsAre(7u, 8u));
+  EXPECT_THAT(LiveTables(*set), ElementsAre(7u, 8u));
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty());
   old.reset();
-  EXPECT_THAT(set->LiveTables(), ElementsAre(7u, 8u));
+  EXPECT_THAT(LiveTables(*set), ElementsAre(7u, 8u));
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty());
   level.clear();
-  EXPECT_THAT(set->LiveTables(), ElementsAre(8u));
+  EXPECT_THAT(LiveTables(*set), ElementsAre(8u));
   EXPECT_THAT(set->TakeObsoleteTables(), ElementsAre(7u));
   EXPECT_THAT(set->TakeObsoleteTables(), IsEmpty());
 }
@@ -367,7 +382,7 @@ TEST(VersionSet, ATableInUseIsNeverObsoleteEvenIfMemoryRunsOut) {
   for (long n = 0; WithFailingAllocation(n, take); ++n) {
   }
   EXPECT_THAT(obsolete, ElementsAre(7u, 9u));
-  EXPECT_THAT(set->LiveTables(), ElementsAre(8u));
+  EXPECT_THAT(LiveTables(*set), ElementsAre(8u));
 }
 
 // --- Column families
@@ -644,7 +659,7 @@ TEST(VersionSet, EditsOfManyThreadsAllArrive) {
   for (std::thread& thread : threads) thread.join();
   EXPECT_EQ(set->current()->TableCount(), size_t{kThreads});
   set->TakeObsoleteTables();
-  EXPECT_EQ(set->LiveTables().size(), size_t{kThreads});
+  EXPECT_EQ(LiveTables(*set).size(), size_t{kThreads});
   const auto state = ReadManifest(*file_system, kDirectory);
   ASSERT_OK(state);
   EXPECT_EQ(state->tables.size(), size_t{kThreads});
