@@ -31,39 +31,26 @@ absl::StatusOr<std::optional<ManifestNews>> ReadOtherManifest(
   return std::optional(std::move(news));
 }
 
-// Adds up the edits that follow a known state.
-class EditSum {
- public:
-  absl::Status Begin(const ManifestState& known) {
-    return numbers_.Apply(SnapshotOf(known));
-  }
-
-  absl::Status Add(std::string_view bytes) {
-    LISSOM_ASSIGN_OR_RETURN(const VersionEdit edit, VersionEdit::Decode(bytes));
-    LISSOM_RETURN_IF_ERROR(numbers_.Apply(edit));
-    for (const VersionEdit::RemovedTable& table : edit.removed) {
-      if (added_.erase(table.number) == 0) removed_.push_back(table);
-    }
-    for (const VersionEdit::NewTable& table : edit.added) {
-      if (!added_.emplace(table.table.number, table).second) {
-        return absl::DataLossError("a table is added twice");
-      }
-    }
-    return absl::OkStatus();
-  }
-
-  ManifestNews Finish() {
-    ManifestNews news{.state = numbers_.ToState(),
-                      .removed = std::move(removed_)};
-    for (auto& [number, table] : added_) news.added.push_back(std::move(table));
-    return news;
-  }
-
- private:
-  ManifestNumbers numbers_;
-  std::vector<VersionEdit::RemovedTable> removed_;
-  std::map<uint64_t, VersionEdit::NewTable> added_;  // By number.
+// The sum of the edits that follow a known state.
+struct EditSum {
+  ManifestNumbers numbers;
+  std::vector<VersionEdit::RemovedTable> removed;
+  std::map<uint64_t, VersionEdit::NewTable> added;  // By number.
 };
+
+absl::Status AddEdit(std::string_view bytes, EditSum& sum) {
+  LISSOM_ASSIGN_OR_RETURN(const VersionEdit edit, VersionEdit::Decode(bytes));
+  LISSOM_RETURN_IF_ERROR(sum.numbers.Apply(edit));
+  for (const VersionEdit::RemovedTable& table : edit.removed) {
+    if (sum.added.erase(table.number) == 0) sum.removed.push_back(table);
+  }
+  for (const VersionEdit::NewTable& table : edit.added) {
+    if (!sum.added.emplace(table.table.number, table).second) {
+      return absl::DataLossError("a table is added twice");
+    }
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<std::optional<ManifestNews>> ReadNewEdits(
     LogTail& tail, const ManifestState& known) {
@@ -73,11 +60,13 @@ absl::StatusOr<std::optional<ManifestNews>> ReadNewEdits(
     LISSOM_ASSIGN_OR_RETURN(const bool more, tail.Peek(&record));
     if (!more) break;
     absl::Status status;
-    if (edits == known.manifest_edits) status = sum.Begin(known);
+    if (edits == known.manifest_edits) {
+      status = sum.numbers.Apply(SnapshotOf(known));
+    }
     if (record.ordinal != ++edits) {
       status = absl::DataLossError("an edit is out of order");
     }
-    if (status.ok()) status = sum.Add(record.payload);
+    if (status.ok()) status = AddEdit(record.payload, sum);
     if (absl::IsDataLoss(status)) {
       return CorruptionError(tail.path(), tail.offset(),
                              ToStd(status.message()));
@@ -86,7 +75,10 @@ absl::StatusOr<std::optional<ManifestNews>> ReadNewEdits(
   }
   LISSOM_RETURN_IF_ERROR(tail.CheckRest(LogTail::Proof::kLaterRecord));
   if (edits == known.manifest_edits) return std::optional<ManifestNews>();
-  ManifestNews news = sum.Finish();
+  ManifestNews news{.state = sum.numbers.ToState(),
+                    .removed = std::move(sum.removed)};
+  for (auto& [number, table] : sum.added)
+    news.added.push_back(std::move(table));
   news.state.manifest_number = known.manifest_number;
   news.state.manifest_id = known.manifest_id;
   news.state.manifest_bytes = tail.offset();

@@ -542,55 +542,46 @@ absl::StatusOr<std::string> CurrentBytes(FileSystem& file_system,
   return std::string(kUnfinishedCheckpoint);
 }
 
-// Applies the edits of one manifest, one after the other. There may be many of
-// them. So the cost of an edit must not grow with the tables and families that
-// it does not change.
-class ManifestFold {
- public:
-  absl::Status Apply(const VersionEdit& edit) {
-    LISSOM_RETURN_IF_ERROR(numbers_.Apply(edit));
-    for (const VersionEdit::RemovedTable& removed : edit.removed) {
-      const auto found = tables_.find(removed.number);
-      if (found == tables_.end() || found->second.level != removed.level ||
-          found->second.table.family != removed.family ||
-          numbers_.WasDropped(removed.family)) {
-        return absl::DataLossError(absl::StrCat(
-            "table ", removed.number, " cannot be removed from level ",
-            removed.level, ": it is not in that level"));
-      }
-      tables_.erase(found);
+// Includes the tables of dropped families, which FoldedState leaves out.
+using TablesByNumber = std::map<uint64_t, VersionEdit::NewTable>;
+
+// Applies one edit of a manifest. There may be many of them. So the cost of an
+// edit must not grow with the tables and families that it does not change.
+absl::Status FoldEdit(const VersionEdit& edit, ManifestNumbers& numbers,
+                      TablesByNumber& tables) {
+  LISSOM_RETURN_IF_ERROR(numbers.Apply(edit));
+  for (const VersionEdit::RemovedTable& removed : edit.removed) {
+    const auto found = tables.find(removed.number);
+    if (found == tables.end() || found->second.level != removed.level ||
+        found->second.table.family != removed.family ||
+        numbers.WasDropped(removed.family)) {
+      return absl::DataLossError(absl::StrCat(
+          "table ", removed.number, " cannot be removed from level ",
+          removed.level, ": it is not in that level"));
     }
-    for (const VersionEdit::NewTable& added : edit.added) {
-      if (!tables_.emplace(added.table.number, added).second) {
-        return absl::DataLossError(
-            absl::StrCat("table ", added.table.number, " is added twice"));
-      }
-    }
-    return absl::OkStatus();
+    tables.erase(found);
   }
-
-  const ManifestNumbers& numbers() const { return numbers_; }
-
-  ManifestState ToState() const {
-    ManifestState state = numbers_.ToState();
-    state.tables.reserve(tables_.size());
-    for (const auto& [number, table] : tables_) {
-      if (numbers_.WasDropped(table.table.family)) continue;
-      state.tables.push_back(table);
+  for (const VersionEdit::NewTable& added : edit.added) {
+    if (!tables.emplace(added.table.number, added).second) {
+      return absl::DataLossError(
+          absl::StrCat("table ", added.table.number, " is added twice"));
     }
-    std::ranges::sort(state.tables, [](const VersionEdit::NewTable& a,
-                                       const VersionEdit::NewTable& b) {
-      return a.level != b.level ? a.level < b.level
-                                : a.table.number < b.table.number;
-    });
-    return state;
   }
+  return absl::OkStatus();
+}
 
- private:
-  ManifestNumbers numbers_;
-  // By number. Those of dropped families are left out by ToState.
-  std::map<uint64_t, VersionEdit::NewTable> tables_;
-};
+ManifestState FoldedState(const ManifestNumbers& numbers,
+                          const TablesByNumber& tables) {
+  ManifestState state = numbers.ToState();
+  state.tables.reserve(tables.size());
+  for (const auto& [number, added] : tables) {
+    if (!numbers.WasDropped(added.table.family)) state.tables.push_back(added);
+  }
+  std::ranges::sort(state.tables, {}, [](const VersionEdit::NewTable& added) {
+    return std::pair(added.level, added.table.number);
+  });
+  return state;
+}
 
 // Returns `status` with `path` and `offset`, the place of an edit, in its
 // message and its detail.
@@ -648,7 +639,8 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
       const std::unique_ptr<LogReader> reader,
       LogReader::Open(file_system, path, LogKind::kManifest, number));
 
-  ManifestFold fold;
+  ManifestNumbers numbers;
+  TablesByNumber tables;
   LogRecord record;
   uint64_t ordinal = 0;
   while (true) {
@@ -664,10 +656,9 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
     const absl::StatusOr<VersionEdit> edit =
         VersionEdit::Decode(record.payload);
     if (!edit.ok()) return Locate(edit.status(), path, offset);
-    const absl::Status applied = fold.Apply(*edit);
+    const absl::Status applied = FoldEdit(*edit, numbers, tables);
     if (!applied.ok()) return Locate(applied, path, offset);
-    if (!fold.numbers().complete() ||
-        fold.numbers().next_file_number() <= number) {
+    if (!numbers.complete() || numbers.next_file_number() <= number) {
       return CorruptionError(path, offset, "the first edit is incomplete");
     }
   }
@@ -679,7 +670,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
     return CorruptionError(path, reader->end().offset,
                            "an edit that was synced is corrupt or missing");
   }
-  ManifestState state = fold.ToState();
+  ManifestState state = FoldedState(numbers, tables);
   state.manifest_number = number;
   state.manifest_id = reader->header().id;
   state.manifest_bytes = reader->end().offset;
