@@ -12,9 +12,17 @@
 #include "db/wal/log_reader.h"
 #include "util/error.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 
 namespace lissom {
 namespace {
+
+// Returns the manifest's entry for the log with this number, or null.
+template <typename Log>
+const Log* FindLog(const std::vector<Log>& logs, uint64_t number) {
+  const auto found = std::ranges::find(logs, number, &Log::number);
+  return found == logs.end() ? nullptr : &*found;
+}
 
 class Replay {
  public:
@@ -51,24 +59,14 @@ class Replay {
     return WalFileName(input_.directory, number);
   }
 
-  const VersionEdit::LogCreated* Registered(uint64_t number) const {
-    for (const auto& log : input_.manifest.logs) {
-      if (log.number == number) return &log;
-    }
-    return nullptr;
-  }
-
-  const VersionEdit::LogClosed* ClosedCleanly(uint64_t number) const {
-    for (const auto& log : input_.manifest.closed_logs) {
-      if (log.number == number) return &log;
-    }
-    return nullptr;
+  absl::StatusOr<std::unique_ptr<LogReader>> OpenLog(uint64_t number) const {
+    return LogReader::Open(input_.file_system, PathOf(number), LogKind::kWal,
+                           number);
   }
 
   absl::Status CheckPresence() const {
     for (const auto& log : input_.manifest.logs) {
-      if (!std::binary_search(input_.present.begin(), input_.present.end(),
-                              log.number)) {
+      if (!std::ranges::binary_search(input_.present, log.number)) {
         return MissingFileError(
             PathOf(log.number),
             "the manifest lists this WAL file, but it is missing");
@@ -78,9 +76,8 @@ class Replay {
   }
 
   absl::Status VisitLog(uint64_t number) {
-    const VersionEdit::LogCreated* registered = Registered(number);
-    absl::StatusOr<std::unique_ptr<LogReader>> reader = LogReader::Open(
-        input_.file_system, PathOf(number), LogKind::kWal, number);
+    const auto* const registered = FindLog(input_.manifest.logs, number);
+    absl::StatusOr<std::unique_ptr<LogReader>> reader = OpenLog(number);
     if (!reader.ok()) {
       // A log is registered before a write in it is acknowledged. So a log that
       // is not registered and has no valid header was left by a crash during
@@ -143,8 +140,7 @@ class Replay {
   // Does the log have no record, only a header and perhaps zeros?
   absl::StatusOr<bool> IsEmpty(uint64_t number) const {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogReader> reader,
-                            LogReader::Open(input_.file_system, PathOf(number),
-                                            LogKind::kWal, number));
+                            OpenLog(number));
     LogRecord record;
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
     return !more && (reader->end().kind == LogReader::End::Kind::kClean ||
@@ -156,16 +152,15 @@ class Replay {
   // earlier, and has the last sequence of that time.
   absl::StatusOr<std::optional<SequenceNumber>> BeginOf(
       const LogHeader& header) const {
-    const std::string path = PathOf(header.number);
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogReader> reader,
-                            LogReader::Open(input_.file_system, path,
-                                            LogKind::kWal, header.number));
+                            OpenLog(header.number));
     LogRecord record;
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
     if (!more) return std::nullopt;
     if (record.skipped >= record.ordinal) {
       return CorruptionError(
-          path, 0, "a record skips more sequence numbers than precede it");
+          PathOf(header.number), 0,
+          "a record skips more sequence numbers than precede it");
     }
     return record.ordinal - record.skipped - 1;
   }
@@ -210,11 +205,9 @@ class Replay {
     if (end.kind == LogReader::End::Kind::kIncomplete ||
         end.kind == LogReader::End::Kind::kBad) {
       break_ = last_end_;
-      bool any_record = false;
-      LISSOM_RETURN_IF_ERROR(ScanBehind(reader, &any_record));
       // If a valid record follows the bad bytes in the same log, the bad bytes
       // were a record, too, and no later log can replace it.
-      broken_inside_ = any_record;
+      LISSOM_ASSIGN_OR_RETURN(broken_inside_, ScanBehind(reader));
     }
     return absl::OkStatus();
   }
@@ -243,9 +236,7 @@ class Replay {
     }
     if (status.ok()) status = apply_(record.payload, record.ordinal);
     if (absl::IsInvalidArgument(status)) {
-      return CorruptionError(
-          PathOf(number), offset,
-          std::string(status.message().data(), status.message().size()));
+      return CorruptionError(PathOf(number), offset, ToStd(status.message()));
     }
     LISSOM_RETURN_IF_ERROR(status);
     result_.last_applied += batch->count();
@@ -256,7 +247,7 @@ class Replay {
 
   // Checks that a log that was closed cleanly still has exactly the same bytes.
   absl::Status CheckCleanStop(const LogReader& reader, uint64_t number) const {
-    const VersionEdit::LogClosed* closed = ClosedCleanly(number);
+    const auto* const closed = FindLog(input_.manifest.closed_logs, number);
     if (closed == nullptr) return absl::OkStatus();
     const LogReader::End& end = reader.end();
     if (end.kind == LogReader::End::Kind::kClean &&
@@ -281,19 +272,19 @@ class Replay {
       ++break_->records;
     }
     NoteMark(reader.mark());
-    bool any_record = false;
-    LISSOM_RETURN_IF_ERROR(ScanBehind(reader, &any_record));
-    return absl::OkStatus();
+    return ScanBehind(reader).status();
   }
 
-  absl::Status ScanBehind(LogReader& reader, bool* any_record) {
+  // Returns whether there is a valid record behind the end of the log.
+  absl::StatusOr<bool> ScanBehind(LogReader& reader) {
     uint64_t largest_ordinal = 0;
+    bool any_record = false;
     LISSOM_ASSIGN_OR_RETURN(const std::optional<SyncMark> mark,
-                            reader.ScanForMark(&largest_ordinal, any_record));
+                            reader.ScanForMark(&largest_ordinal, &any_record));
     NoteMark(mark);
-    if (*any_record) NoteLost(largest_ordinal);
+    if (any_record) NoteLost(largest_ordinal);
     break_->records += reader.scanned_records();
-    return absl::OkStatus();
+    return any_record;
   }
 
   void NoteMark(const std::optional<SyncMark>& mark) {
