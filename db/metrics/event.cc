@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/metrics/stats_text.h"
+#include "util/error.h"
 #include "util/json_line.h"
 #include "util/strings.h"
 
@@ -20,20 +21,12 @@ constexpr size_t kMaxStatusBytes = 1000;
 constexpr size_t kMaxTables = 64;
 
 std::string Plain(const absl::Status& status) {
-  return status.ToString(absl::StatusToStringMode::kWithNoExtraData)
-      .substr(0, kMaxStatusBytes);
+  return PlainText(status).substr(0, kMaxStatusBytes);
 }
 
 std::string_view NameOf(StallCondition condition) {
-  switch (condition) {
-    case StallCondition::kNormal:
-      return "normal";
-    case StallCondition::kDelayed:
-      return "delayed";
-    case StallCondition::kStopped:
-      return "stopped";
-  }
-  return "unknown";
+  constexpr std::string_view kNames[] = {"normal", "delayed", "stopped"};
+  return kNames[static_cast<size_t>(condition)];
 }
 
 // Most databases have only the default column family. So lines do not name it.
@@ -102,18 +95,18 @@ std::string Text(bool created, const TableEvent& e) {
   return absl::StrCat(table, " could not be deleted yet: ", Plain(e.status));
 }
 
-std::string Text(const StallEvent& e) {
+std::string Text(bool, const StallEvent& e) {
   return absl::StrCat("writes: ", ToAbsl(NameOf(e.now)), ", were ",
                       ToAbsl(NameOf(e.before)), " (",
                       ToAbsl(StallCauseName(e.cause)), Of(e.family), ")");
 }
 
-std::string Text(const BackgroundErrorEvent& e) {
+std::string Text(bool, const BackgroundErrorEvent& e) {
   return absl::StrCat("background error (", e.operation, Of(e.family),
                       "): ", Plain(e.status));
 }
 
-std::string Text(const ResumedEvent& e) {
+std::string Text(bool, const ResumedEvent& e) {
   return absl::StrCat("writes are accepted again",
                       e.automatic ? ", automatically, after " : ", after ",
                       DurationText(e.refused),
@@ -170,33 +163,28 @@ void Write(JsonLine& line, bool created, const TableEvent& e) {
   line.Add("status", Plain(e.status));
 }
 
-void Write(JsonLine& line, const StallEvent& e) {
+void Write(JsonLine& line, bool, const StallEvent& e) {
   line.Add("before", NameOf(e.before))
       .Add("now", NameOf(e.now))
       .Add("cause", StallCauseName(e.cause));
 }
 
-void Write(JsonLine& line, const BackgroundErrorEvent& e) {
+void Write(JsonLine& line, bool, const BackgroundErrorEvent& e) {
   line.Add("operation", e.operation).Add("status", Plain(e.status));
 }
 
-void Write(JsonLine& line, const ResumedEvent& e) {
+void Write(JsonLine& line, bool, const ResumedEvent& e) {
   line.Add("automatic", e.automatic)
       .Add("refused_micros", absl::ToInt64Microseconds(e.refused))
       .Add("cause", Plain(e.cause));
 }
 
 // Flushes, compactions and tables have two kinds of events each. Is this the
-// first one?
+// first one? Text and Write ignore the answer for all other events.
 bool IsFirstOfTwo(Kind kind) {
   return kind == Kind::kFlushBegin || kind == Kind::kCompactionBegin ||
          kind == Kind::kTableCreated;
 }
-
-template <typename T>
-constexpr bool kHasTwo =
-    std::is_same_v<T, FlushEvent> || std::is_same_v<T, CompactionEvent> ||
-    std::is_same_v<T, TableEvent>;
 
 }  // namespace
 
@@ -215,15 +203,9 @@ std::string_view EventName(EventKind kind) {
 }
 
 std::string EventAsText(const Event& event) {
-  return std::visit(
-      [&](const auto& data) {
-        if constexpr (kHasTwo<std::decay_t<decltype(data)>>) {
-          return Text(IsFirstOfTwo(event.kind), data);
-        } else {
-          return Text(data);
-        }
-      },
-      event.data);
+  const bool is_first = IsFirstOfTwo(event.kind);
+  return std::visit([&](const auto& data) { return Text(is_first, data); },
+                    event.data);
 }
 
 std::string EventAsJson(const Event& event) {
@@ -232,11 +214,7 @@ std::string EventAsJson(const Event& event) {
       .Add("time_micros", absl::ToUnixMicros(event.at));
   std::visit(
       [&](const auto& data) {
-        if constexpr (kHasTwo<std::decay_t<decltype(data)>>) {
-          Write(line, IsFirstOfTwo(event.kind), data);
-        } else {
-          Write(line, data);
-        }
+        Write(line, IsFirstOfTwo(event.kind), data);
         if constexpr (requires { data.family; }) {
           if (IsNamed(data.family)) line.Add("family", data.family);
         }

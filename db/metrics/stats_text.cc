@@ -23,8 +23,8 @@ using internal::Ratio;
 using Row = std::vector<std::string>;
 
 // Formats rows as a table. The columns are two spaces apart. The first one is
-// aligned to the left, the others to the right. Each line begins with `indent`.
-std::string TableText(std::string_view indent, const std::vector<Row>& rows) {
+// aligned to the left, the others to the right.
+std::string TableText(const std::vector<Row>& rows) {
   std::vector<size_t> widths;
   for (const Row& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
@@ -34,7 +34,6 @@ std::string TableText(std::string_view indent, const std::vector<Row>& rows) {
   }
   std::string text;
   for (const Row& row : rows) {
-    text += indent;
     for (size_t i = 0; i < row.size(); ++i) {
       const std::string padding(widths[i] - row[i].size(), ' ');
       text += i == 0 ? row[i] + padding : "  " + padding + row[i];
@@ -90,7 +89,7 @@ std::string LevelTable(const Metrics& m) {
                   Number(sum.compactions), Number(sum.moves),
                   BytesText(sum.read_bytes), BytesText(sum.written_bytes),
                   Fixed(m.WriteAmplification()), MicrosText(sum.micros)});
-  return TableText("", rows);
+  return TableText(rows);
 }
 
 std::string WritesText(const Metrics& m) {
@@ -222,7 +221,7 @@ std::string LatenciesText(const Metrics& m) {
                     NanosText(latency.p99), NanosText(latency.p999),
                     NanosText(latency.max)});
   }
-  return rows.size() == 1 ? "latency: no samples\n" : TableText("", rows);
+  return rows.size() == 1 ? "latency: no samples\n" : TableText(rows);
 }
 
 // Returns the width of a bar for `bytes`. A bar for `largest` has the whole
@@ -263,7 +262,7 @@ std::string LevelsText(const Metrics& metrics) {
     rows.push_back({Number(i), Number(metrics.levels[i].tables),
                     BytesText(metrics.levels[i].bytes)});
   }
-  return TableText("", rows);
+  return TableText(rows);
 }
 
 std::string StallsText(const Metrics& metrics) {
@@ -276,7 +275,7 @@ std::string StallsText(const Metrics& metrics) {
                     MicrosText(stall.p99_micros),
                     MicrosText(stall.max_micros)});
   }
-  return rows.size() == 1 ? "stalls: none\n" : TableText("", rows);
+  return rows.size() == 1 ? "stalls: none\n" : TableText(rows);
 }
 
 std::string ShapeText(const Metrics& metrics) {
