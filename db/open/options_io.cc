@@ -56,21 +56,9 @@ bool IsChecksumLine(std::string_view line) {
 // Returns a line without its comment, its end, and the blanks around it.
 std::string_view ContentOfLine(std::string_view line) {
   constexpr std::string_view kBlanks = " \t\r\n";
-  bool in_quotes = false;
-  for (size_t i = 0; i < line.size(); ++i) {
-    if (line[i] == '"') in_quotes = !in_quotes;
-    if (line[i] == '#' && !in_quotes) line = line.substr(0, i);
-  }
+  line = WithoutComment(line);
   line.remove_prefix(std::min(line.find_first_not_of(kBlanks), line.size()));
   return line.substr(0, line.find_last_not_of(kBlanks) + 1);
-}
-
-// Removes the first line from `body`, and returns it with its end.
-std::string_view TakeOptionsLine(std::string_view& body) {
-  const std::string_view line =
-      body.substr(0, std::min(body.find('\n'), body.size() - 1) + 1);
-  body.remove_prefix(line.size());
-  return line;
 }
 
 // Appends a line as Options::ToText has written it. False: it has no content.
@@ -94,7 +82,7 @@ std::optional<std::string> SavedTextIn(std::string_view body,
   std::string text;
   std::string_view checksum_line;
   while (!body.empty()) {
-    const std::string_view line = TakeOptionsLine(body);
+    const std::string_view line = TakeLine(body);
     if (text.empty() && IsChecksumLine(line)) checksum_line = line;
     // A line without an end may be cut short.
     if (AppendContent(line, text) && !line.ends_with('\n')) return std::nullopt;
@@ -116,7 +104,7 @@ std::optional<std::string> WholeTextIn(std::string_view body) {
   body.remove_prefix(found + kAdditionsLine.size());
   std::string section;
   while (text.has_value() && !body.empty()) {
-    const std::string_view line = TakeOptionsLine(body);
+    const std::string_view line = TakeLine(body);
     AppendContent(line, section);
     if (!line.starts_with(kAdditionEnd)) continue;
     if (line != EndOfAddition(section)) break;

@@ -42,12 +42,7 @@ std::string_view TakeOptionLine(std::string_view& text) {
   std::string_view line = text.substr(0, text.find_first_of("\r\n"));
   text.remove_prefix(line.size());
   text.remove_prefix(text.starts_with("\r\n") ? 2 : text.empty() ? 0 : 1);
-  bool in_quotes = false;
-  for (size_t i = 0; i < line.size(); ++i) {
-    if (line[i] == '"') in_quotes = !in_quotes;
-    if (line[i] == '#' && !in_quotes) line = line.substr(0, i);
-  }
-  line = WithoutBlanks(line);
+  line = WithoutBlanks(WithoutComment(line));
   return line.starts_with(';') ? std::string_view() : line;
 }
 

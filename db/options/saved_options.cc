@@ -58,9 +58,7 @@ absl::StatusOr<SavedOptions> SavedOptions::Parse(std::string_view text) {
   text = lines;
   auto* section = &saved.lines_[kTopFamily];
   while (!text.empty()) {
-    const size_t end = text.find('\n');
-    const std::string_view line = WithoutBlanks(text.substr(0, end));
-    text.remove_prefix(end == text.npos ? text.size() : end + 1);
+    const std::string_view line = WithoutBlanks(TakeLine(text));
     if (line.empty() || line.starts_with('#')) continue;
     const size_t equals = line.find('=');
     if (const std::optional<std::string> family = FamilyOfSection(line)) {

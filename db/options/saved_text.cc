@@ -12,20 +12,28 @@ namespace {
 constexpr std::string_view kPackedMark = "; auto = with packed values";
 constexpr std::string_view kCompressionStart = "compression = ";
 
-// Removes the first line from `text`, and returns it with its end.
-std::string_view TakeSavedLine(std::string_view& text) {
+}  // namespace
+
+std::string_view TakeLine(std::string_view& text) {
   const std::string_view line =
       text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
   text.remove_prefix(line.size());
   return line;
 }
 
-}  // namespace
+std::string_view WithoutComment(std::string_view line) {
+  bool in_quotes = false;
+  for (size_t i = 0; i < line.size(); ++i) {
+    if (line[i] == '"') in_quotes = !in_quotes;
+    if (line[i] == '#' && !in_quotes) return line.substr(0, i);
+  }
+  return line;
+}
 
 std::string ToSavedText(std::string_view text) {
   std::string saved;
   while (!text.empty()) {
-    const std::string_view line = TakeSavedLine(text);
+    const std::string_view line = TakeLine(text);
     if (!line.starts_with(kCompressionStart)) {
       saved += line;
     } else if (line.find("auto") != line.npos) {
@@ -41,7 +49,7 @@ std::string FromSavedText(std::string_view saved) {
   std::string text;
   bool means_frames = true;
   while (!saved.empty()) {
-    const std::string_view line = TakeSavedLine(saved);
+    const std::string_view line = TakeLine(saved);
     if (line.starts_with('[')) means_frames = true;
     if (line.starts_with(kPackedMark)) means_frames = false;
     if (line.starts_with(kCompressionStart) &&

@@ -26,6 +26,11 @@ inline constexpr const char* kOptionsHeading =
     "# The options with which this lissom database was last used. It replaces\n"
     "# this file and never applies it. Options::FromText reads it.\n";
 
+// Removes the first line from `text`, and returns it with its end.
+std::string_view TakeLine(std::string_view& text);
+// Returns `line` up to the first # that is not in quotes.
+std::string_view WithoutComment(std::string_view line);
+
 // Requires: `text` has lines as Options::ToText writes them.
 std::string ToSavedText(std::string_view text);
 
