@@ -88,19 +88,16 @@ absl::StatusOr<ManifestState> StateOfEdit(std::string_view bytes) {
 
 void AppendBackupField(char tag, std::string_view value, std::string& body) {
   body += tag;
-  AppendVarint64(&body, value.size());
-  body += value;
+  AppendLengthPrefixed(&body, value);
 }
 
 // Removes the field from the start of `body`, if it is there.
 std::optional<std::string> TakeBackupField(char tag, std::string_view& body) {
+  if (!body.starts_with(tag)) return std::nullopt;
+  Decoder in(body.substr(1));
   std::string_view value;
-  if (!body.starts_with(tag) ||
-      !Decoder(body.substr(1)).ReadLengthPrefixed(&value)) {
-    return std::nullopt;
-  }
-  body.remove_prefix(static_cast<size_t>(value.data() - body.data()) +
-                     value.size());
+  if (!in.ReadLengthPrefixed(&value)) return std::nullopt;
+  body = in.rest();
   return std::string(value);
 }
 

@@ -24,12 +24,9 @@ absl::StatusOr<uint64_t> Checkpointer::Create(
 
 absl::Status Checkpointer::Freeze(FrozenDbUser use) {
   const TableSource& source = deps_.source;
-  const auto open = [&source](const DataFile& data)
-      -> absl::StatusOr<std::shared_ptr<const RandomAccessFile>> {
-    LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
-                            source.file_system->OpenForRead(
-                                data.PathIn(source.directory), kCheckpointIo));
-    return std::shared_ptr<const RandomAccessFile>(std::move(file));
+  const auto open = [&source](const DataFile& data) {
+    return source.file_system->OpenForRead(data.PathIn(source.directory),
+                                           kCheckpointIo);
   };
   const auto lend = [&](ManifestState state,
                         std::string options) -> absl::Status {

@@ -53,14 +53,10 @@ class ReadOnlyCheckpoint {
 
   absl::Status Write(std::vector<uint32_t> families) {
     std::ranges::sort(families);
-    const auto choose = [&](const ReadOnlyTree& tree) {
-      if (families.empty() ||
-          std::ranges::binary_search(families, tree.source->family)) {
-        trees_.push_back(&tree);
-      }
-    };
-    choose(deps_.state);
-    for (const ReadOnlyTree& tree : deps_.state.families) choose(tree);
+    std::erase_if(trees_, [&](const ReadOnlyTree* tree) {
+      return !families.empty() &&
+             !std::ranges::binary_search(families, tree->source->family);
+    });
     ManifestState state = deps_.state.manifest;
     state.flushed_sequence = deps_.state.last_sequence;
     LISSOM_RETURN_IF_ERROR(KeepFamilies(std::move(families), state));
@@ -80,10 +76,10 @@ class ReadOnlyCheckpoint {
         std::move(state), path_);
   }
 
-  // Only writes the memtables of all families.
+  // Only writes the memtables: of all families, unless Write has chosen some.
   absl::Status WriteMemtables(const std::shared_ptr<FileSystem>& files,
                               ManifestState& state) {
-    for (const ReadOnlyTree* const tree : AllTrees(deps_.state)) {
+    for (const ReadOnlyTree* const tree : trees_) {
       LISSOM_RETURN_IF_ERROR(
           AddMemtables(*tree, TargetOf(*tree, files), state));
     }
@@ -100,11 +96,7 @@ class ReadOnlyCheckpoint {
         LISSOM_RETURN_IF_ERROR(AddBlobFiles(*tree, open, target));
       }
     }
-    for (const ReadOnlyTree* const tree : trees_) {
-      LISSOM_RETURN_IF_ERROR(
-          AddMemtables(*tree, TargetOf(*tree, files), state));
-    }
-    return absl::OkStatus();
+    return WriteMemtables(files, state);
   }
 
   // Returns the source of the tables that a family has in the checkpoint.
@@ -232,7 +224,8 @@ class ReadOnlyCheckpoint {
   const ReadOnlyCheckpointDeps& deps_;
   const std::string& path_;
   Random ids_;
-  std::vector<const ReadOnlyTree*> trees_;  // Those that the checkpoint gets.
+  // Those that the checkpoint gets.
+  std::vector<const ReadOnlyTree*> trees_ = AllTrees(deps_.state);
   // It has no room: nothing that is read or written here is needed again.
   const std::shared_ptr<BlockCache> no_cache_ = std::make_shared<BlockCache>(0);
 };
@@ -263,8 +256,7 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
     const std::string path = data.PathIn(directory);
     std::shared_ptr<const RandomAccessFile> file = source.KeptTable(path);
     if (file != nullptr) return file;
-    LISSOM_ASSIGN_OR_RETURN(file, source.OpenForRead(path, kCheckpointIo));
-    return file;
+    return source.OpenForRead(path, kCheckpointIo);
   };
   LISSOM_ASSIGN_OR_RETURN(std::string options, OptionsOfWriter(deps));
   LISSOM_ASSIGN_OR_RETURN(
