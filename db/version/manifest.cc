@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cinttypes>
-#include <cstdio>
 #include <map>
 #include <optional>
 #include <utility>
@@ -459,9 +457,8 @@ absl::Status ManifestWriter::Append(std::string_view edit) {
 
 std::string FormatCurrent(uint64_t manifest_number) {
   const std::string name = ManifestName(manifest_number);
-  char hash[17];
-  std::snprintf(hash, sizeof hash, "%016" PRIx64, Hash64(name));
-  return absl::StrCat(ToAbsl(kCurrentPrefix), name, " ", hash, "\n");
+  return absl::StrCat(ToAbsl(kCurrentPrefix), name, " ",
+                      absl::Hex(Hash64(name), absl::kZeroPad16), "\n");
 }
 
 absl::StatusOr<uint64_t> ParseCurrent(const std::string& path,

@@ -245,7 +245,7 @@ bool ReadId(Decoder* in, FileId* to) {
   return in->ReadFixed64(&to->high) && in->ReadFixed64(&to->low);
 }
 
-bool ReadId(std::string_view bytes, FileId* to) {
+bool ReadIdField(std::string_view bytes, FileId* to) {
   Decoder in(bytes);
   return ReadId(&in, to) && in.empty();
 }
@@ -283,23 +283,14 @@ bool ReadRemovedTable(Decoder in, VersionEdit::RemovedTable* to) {
          IsFileNumber(to->number) && in.empty();
 }
 
-bool ReadFamilyId(Decoder* in, uint32_t* to) {
-  uint64_t id;
-  if (!in->ReadVarint64(&id) || id > std::numeric_limits<uint32_t>::max()) {
-    return false;
-  }
-  *to = static_cast<uint32_t>(id);
-  return true;
-}
-
 bool ReadDroppedFamily(std::string_view bytes, uint32_t* to) {
   Decoder in(bytes);
-  return ReadFamilyId(&in, to) && *to != 0 && in.empty();
+  return in.ReadVarint32(to) && *to != 0 && in.empty();
 }
 
 bool ReadFlushedFamily(std::string_view bytes, VersionEdit::FlushedFamily* to) {
   Decoder in(bytes);
-  return ReadFamilyId(&in, &to->id) && in.ReadVarint64(&to->sequence) &&
+  return in.ReadVarint32(&to->id) && in.ReadVarint64(&to->sequence) &&
          to->sequence <= kMaxSequence && in.empty();
 }
 
@@ -313,7 +304,7 @@ bool ReadExpiryJump(std::string_view bytes, ExpiryJump* to) {
 bool ReadRemovedFamilyTable(std::string_view bytes,
                             VersionEdit::RemovedTable* to) {
   Decoder in(bytes);
-  return ReadFamilyId(&in, &to->family) && to->family != 0 &&
+  return in.ReadVarint32(&to->family) && to->family != 0 &&
          ReadRemovedTable(in, to);
 }
 
@@ -347,7 +338,7 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
     case kTableTailSize:
       return ReadNumber(value, &to->tail_size);
     case kTableId:
-      return ReadId(value, &to->id);
+      return ReadIdField(value, &to->id);
     case kTableSmallest:
       return ReadKey(value, &to->smallest);
     case kTableLargest:
@@ -467,7 +458,7 @@ std::string* FamilyText(uint8_t tag, VersionEdit::Family* family) {
 absl::Status ReadFamily(std::string_view bytes, VersionEdit::Family* to) {
   Decoder in(bytes);
   uint64_t seen = 0;
-  bool valid = ReadFamilyId(&in, &to->id);
+  bool valid = in.ReadVarint32(&to->id);
   while (valid && !in.empty()) {
     uint8_t tag;
     std::string_view value;
@@ -504,14 +495,11 @@ bool ReadString(std::string_view bytes, std::string* to) {
 // more detailed errors.
 std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
                                   VersionEdit* to) {
-  const auto read_id = [](std::string_view bytes, FileId* id) {
-    return ReadId(bytes, id);
-  };
   switch (tag) {
     case kComparator:
       return ReadOnce(value, &to->comparator, ReadString);
     case kDatabaseId:
-      return ReadOnce(value, &to->database_id, read_id);
+      return ReadOnce(value, &to->database_id, ReadIdField);
     case kMinLogNumber:
       return ReadOnce(value, &to->min_log_number, ReadFileNumber);
     case kNextFileNumber:

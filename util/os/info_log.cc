@@ -13,18 +13,6 @@ constexpr IoContext kContext = {.kind = IoContext::Kind::kInfoLog};
 constexpr size_t kMaxLineBytes = 4096;
 constexpr size_t kMaxOpeningBytes = size_t{64} << 10;
 
-char Letter(LogLevel level) {
-  switch (level) {
-    case LogLevel::kInfo:
-      return 'I';
-    case LogLevel::kWarning:
-      return 'W';
-    case LogLevel::kError:
-      return 'E';
-  }
-  return '?';
-}
-
 // Like Escape, but does not escape backslashes: messages may contain escapes
 // already, and JSON in a line must stay valid.
 std::string AsOneLine(std::string_view line) {
@@ -42,10 +30,11 @@ std::string AsOneLine(std::string_view line) {
 
 std::string LogLineOf(absl::Time time, LogLevel level,
                       std::string_view message) {
-  const char letter[] = {' ', Letter(level), ' ', '\0'};
+  // In the order of LogLevel.
+  constexpr const char* kLetters[] = {" I ", " W ", " E "};
   return absl::StrCat(
       absl::FormatTime("%E4Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone()),
-      letter, AsOneLine(message), "\n");
+      kLetters[static_cast<size_t>(level)], AsOneLine(message), "\n");
 }
 
 }  // namespace

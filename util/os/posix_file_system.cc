@@ -132,20 +132,16 @@ class PosixFileSystem final : public FileSystem {
     if (directory == nullptr) return ErrnoError(errno, "opendir", path);
     file.Release();
     std::vector<std::string> names;
-    int error = 0;
     for (;;) {
       errno = 0;
       // Only this thread uses the stream.
       // NOLINTNEXTLINE(concurrency-mt-unsafe)
       const dirent* entry = ::readdir(directory.get());
-      if (entry == nullptr) {
-        error = errno;
-        break;
-      }
+      if (entry == nullptr) break;
       std::string name = entry->d_name;
       if (name != "." && name != "..") names.push_back(std::move(name));
     }
-    if (error != 0) return ErrnoError(error, "readdir", path);
+    if (errno != 0) return ErrnoError(errno, "readdir", path);
     return names;
   }
 
