@@ -63,10 +63,9 @@ bool LooksLikeOtherDatabase(std::string_view name) {
       "appendonlydir",
       // lissom's backups, and an import or a restore that has not ended.
       "backup-tables", "unfinished-import", "lissom-restoring"};
-  return std::any_of(std::begin(kPatterns), std::end(kPatterns),
-                     [name](std::string_view pattern) {
-                       return FitsNamePattern(name, pattern);
-                     });
+  return std::ranges::any_of(kPatterns, [name](std::string_view pattern) {
+    return FitsNamePattern(name, pattern);
+  });
 }
 
 // A new database would replace or remove the file. Does it have content that no

@@ -34,9 +34,7 @@ Ref<Memtable> SliceOf(const Memtable& memtable, const TableSource& source,
                           .key = range.keys.begin,
                           .value = range.keys.end});
   }
-  std::sort(
-      changes.begin(), changes.end(),
-      [](const Change& a, const Change& b) { return a.sequence < b.sequence; });
+  std::ranges::sort(changes, {}, &Change::sequence);
   Ref<Memtable> slice = NewReplayMemtable(source);
   for (const Change& change : changes) {
     InsertReplayed(change.entry, change.sequence, *slice);

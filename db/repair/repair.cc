@@ -479,9 +479,8 @@ class Repairer {
     for (const SavedTable& table : tables_) {
       const uint32_t id = table.meta.family;
       if (table.meta.merge_operands == 0) continue;
-      auto family = std::partition_point(
-          state.families.begin(), state.families.end(),
-          [id](const VersionEdit::Family& its) { return its.id < id; });
+      auto family = std::ranges::lower_bound(state.families, id, {},
+                                             &VersionEdit::Family::id);
       // The default family may have no entry yet.
       if (family == state.families.end() || family->id != id) {
         family = state.families.emplace(family);

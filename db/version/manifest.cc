@@ -55,9 +55,7 @@ std::string ManifestName(uint64_t number) {
 // because callers ask for each family.
 template <typename T>
 const T* FindById(const std::vector<T>& by_id, uint32_t id) {
-  const auto found = std::lower_bound(
-      by_id.begin(), by_id.end(), id,
-      [](const T& element, uint32_t wanted) { return element.id < wanted; });
+  const auto found = std::ranges::lower_bound(by_id, id, {}, &T::id);
   return found == by_id.end() || found->id != id ? nullptr : &*found;
 }
 
