@@ -92,9 +92,9 @@ public final class RecoveryPartition {
     Crash.within(100);
   }
 
-  /** Keeps only the snapshot that the follower of the previous run has received. */
+  /** Keeps only the snapshot that the follower of the previous run has received, if any. */
   private static void takeOverAsLeader(Path data) throws Exception {
-    if (Files.exists(data)) {
+    if (Files.exists(data.resolve("follower"))) {
       FileUtil.deleteFolder(data.resolve("runtime"));
       FileUtil.deleteFolder(data.resolve("leader"));
       Files.move(data.resolve("follower"), data.resolve("leader"));

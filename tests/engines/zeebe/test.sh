@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the jar beneath zeebe-db, the storage layer of Camunda's Zeebe.
 #
-#   test.sh JAR [links] [recovery]
+#   test.sh JAR [links] [recovery] [refusal]
 #
 #   ZEEBE_VERSIONS   the versions to test. Each needs a folder here, such as 8.8.
 #
@@ -47,13 +47,17 @@ broker() {  # broker JAR DATA_DIRECTORY
     io.lissom.engines.RecoveryPartition "$seed" "$scratch/$2"
 }
 
+prepare_broker() {  # prepare_broker VERSION
+  libraries=$(of_zeebe "$1" class_path)
+  begin_runs "zeebe-$1"
+  PATH=$jdk:$PATH compile_java "$scratch/classes" "$libraries:$jar" \
+    "$here"/*.java "$here/${1%.*}" "$here/../Crash.java"
+}
+
 step_recovery() {
   local version libraries
   for version in $versions; do
-    libraries=$(of_zeebe "$version" class_path)
-    begin_runs "zeebe-$version"
-    PATH=$jdk:$PATH compile_java "$scratch/classes" "$libraries:$jar" \
-      "$here"/*.java "$here/${version%.*}" "$here/../Crash.java"
+    prepare_broker "$version"
     expect_progress "A new partition" broker "$jar" new
     expect_progress "From a replicated snapshot" broker "$jar" new
     expect_progress "From the snapshot of that replica" broker "$jar" new
@@ -61,5 +65,21 @@ step_recovery() {
   done
 }
 
+checksums() { (cd "$scratch/$1/snapshots" && find . -type f -exec cksum {} + | sort); }
+
+step_refusal() {
+  local version libraries rocksdb before
+  for version in $versions; do
+    prepare_broker "$version"
+    rocksdb=$(of_zeebe "$version" rocksdb_jar)
+    expect_progress "On RocksDB" broker "$rocksdb" old
+    before=$(checksums old/follower)
+    expect_refusal "lissom import" broker "$jar" old
+    [[ $(checksums old/leader) == "$before" ]] || fail "RocksDB's snapshot has changed. See $scratch."
+    expect_progress "Back on RocksDB" broker "$rocksdb" old
+    rm -rf "$scratch"
+  done
+}
+
 jdk=$(find_jdk)
-run_steps "links recovery" "${@:2}"
+run_steps "links recovery refusal" "${@:2}"

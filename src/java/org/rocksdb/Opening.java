@@ -111,6 +111,28 @@ final class Opening {
       }
       long ofDatabase = call.own(NativeOptions.of(options, null));
       return open(ofDatabase, path, names, ofFamilies, ttlSeconds, mode.ordinal(), lockTimeouts);
+    } catch (RocksDBException e) {
+      protectSnapshotOfZeebe(e);
+      throw e;
+    }
+  }
+
+  /**
+   * Zeebe's snapshot store takes any Exception from an open for corruption. It then starts without
+   * that snapshot, and later deletes it. Only an Error stops it. The code InvalidArgument means
+   * that the files are not corrupt, but have a format that this jar cannot read.
+   */
+  private void protectSnapshotOfZeebe(RocksDBException e) {
+    if (e.getStatus().getCode() == Status.Code.InvalidArgument
+        && Arrays.stream(e.getStackTrace())
+            .anyMatch(frame -> frame.getClassName().startsWith("io.camunda.zeebe.snapshots."))) {
+      throw new Error(
+          "lissom cannot open Zeebe's snapshot "
+              + path
+              + ". Nothing was changed. Start this broker with the jar that wrote the snapshot."
+              + " `lissom import` can copy a snapshot of RocksDB, but do not replace the snapshot"
+              + " with the copy, because Zeebe discards a snapshot whose files have changed.",
+          e);
     }
   }
 
