@@ -7,9 +7,10 @@
 //
 // After a crash, the imported family is absent, empty or complete. Unless it is
 // complete, the exported files still exist. An interrupted import leaves a
-// marker file in the database directory, which lets the next import replace the
+// marker file in the database directory, which lets the next import fill the
 // family of that name. A marker can outlive its import for any length of time,
-// so a family is only replaced if it has no entry in a memtable or a table.
+// so a family is only filled if it has no entry in a memtable or a table. That
+// family is never dropped, because the program can write to it at any moment.
 #ifndef LISSOM_SRC_ROCKSDB_FILES_FAMILY_EXPORT_H_
 #define LISSOM_SRC_ROCKSDB_FILES_FAMILY_EXPORT_H_
 

@@ -1,6 +1,7 @@
 // Creates a column family from exports. family_export.h describes the design.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -91,6 +92,18 @@ bool IsEmpty(const DB& db, const ColumnFamily& family) {
   return metrics.memtable_entries == 0 && metrics.table_bytes == 0;
 }
 
+// Returns what an open family cannot change, and what its answers depend on.
+// Callbacks can be told apart only by their names, if at all.
+auto FixedPartOf(const rocksdb_options_t& options) {
+  const auto& merge = options.merge_operator;
+  const auto& prefix = options.prefix_extractor;
+  return std::tuple(
+      options.order.name, std::string(merge == nullptr ? "" : merge->Name()),
+      options.filter.has_value(), options.filter_factory != nullptr,
+      prefix != nullptr, prefix == nullptr ? std::nullopt : prefix->length,
+      prefix != nullptr && prefix->is_capped);
+}
+
 absl::Status IngestExports(rocksdb_t& handle, const ColumnFamily& family,
                            const std::vector<std::string>& paths,
                            bool moves_files) {
@@ -119,34 +132,38 @@ std::shared_ptr<const Family> ImportFamily(rocksdb_t& handle,
     Reject(exists);
   }
   const std::vector<std::string> paths = PathsToImport(exports, files);
-  // The lock keeps a second import from dropping the family of a running one.
+  // The lock keeps a second import from filling the family of a running one.
   const auto lock = files.LockFile(marker);
   if (HasKind(lock.status(), ErrorKind::kLocked)) Reject(exists);
   Check(lock.status());
   Check(files.SyncDirectory(handle.path));
+  rocksdb_column_family_handle_t target;
   if (old.ok()) {
     // Another import may have finished since the first check.
-    rocksdb_column_family_handle_t its = {handle.families.Find(old->id())};
-    if (its.family == nullptr || !IsEmpty(*handle.db, *old)) Reject(exists);
-    DropColumnFamily(&handle, &its);
+    target.family = handle.families.Find(old->id());
+    if (target.family == nullptr || !IsEmpty(*handle.db, *old)) Reject(exists);
+    if (FixedPartOf(target.family->options) != FixedPartOf(options)) {
+      Reject(exists + ". It is empty, but open with other options, so drop it");
+    }
+  } else {
+    target.family = CreateFamily(handle, {name, &options});
+    handle.saved_options->SetFamily(name, options);
   }
-  rocksdb_column_family_handle_t created = {
-      CreateFamily(handle, {name, &options})};
-  handle.saved_options->SetFamily(name, options);
   const absl::Status status =
-      IngestExports(handle, created.family->handle, paths, moves_files);
+      IngestExports(handle, target.family->handle, paths, moves_files);
+  if (old.ok()) Check(status);  // The family and the marker stay.
   try {
-    if (!status.ok()) DropColumnFamily(&handle, &created);
+    if (!status.ok()) DropColumnFamily(&handle, &target);
   } catch (const Error&) {
     // The family stays as after a crash, and so does the marker.
     Throw(status);
   }
-  // If the marker stays, it only lets an import replace an empty family.
+  // If the marker stays, it only lets an import fill an empty family.
   files.RemoveFile(marker, {}).IgnoreError();
   Check(status);
   handle.NoteNewTables();
   handle.AwaitListeners();
-  return created.family;
+  return target.family;
 }
 
 void RemoveImportMarkers(FileSystem& files, const std::string& directory) {

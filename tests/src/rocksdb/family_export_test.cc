@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/open/database.h"
 #include "tests/src/rocksdb/c_fixture.h"
@@ -111,6 +112,15 @@ class CFamilyExport : public c_helpers::CFixture {
     }
     EXPECT_EQ(ErrorOf(rocksdb_iter_get_error, it.get()), "");
     return entries;
+  }
+
+  // Leaves what an interrupted import does: a marker and an empty family.
+  void LeaveEmptyFamily() {
+    std::ofstream(
+        absl::StrCat(path_, "/rocksdb-import-", absl::Hex(Hash64("f1"))))
+        .close();
+    families_.push_back(
+        rocksdb_create_column_family(db_, options_, "f1", nullptr));
   }
 
   size_t StoredFamilies() {
@@ -344,11 +354,7 @@ TEST_F(CFamilyExport, ATtlDatabaseImportsWholeValuesWithoutATtl) {
 TEST_F(CFamilyExport, AnOldMarkerNeverLetsAnImportReplaceData) {
   ASSERT_EQ(OpenWith({"a"}), "");
   ASSERT_EQ(Export(), "");
-  std::ofstream(
-      absl::StrCat(path_, "/rocksdb-import-", absl::Hex(Hash64("f1"))))
-      .close();
-  families_.push_back(
-      rocksdb_create_column_family(db_, options_, "f1", nullptr));
+  LeaveEmptyFamily();
   const ColumnFamily family = db_->HandleOf(families_[0]);
   ASSERT_EQ(ErrorOf(rocksdb_put_cf, db_, write_, families_[0], "b", 1, "b", 1),
             "");
@@ -362,6 +368,47 @@ TEST_F(CFamilyExport, AnOldMarkerNeverLetsAnImportReplaceData) {
       rocksdb_create_column_family(db_, options_, "f1", nullptr));
   ASSERT_EQ(Import(), "");
   EXPECT_EQ(Imported(), (Entries{{"a", "a"}}));
+}
+
+TEST_F(CFamilyExport, ARepeatedImportKeepsAWriteThatArrivesMeanwhile) {
+  const auto faulty =
+      std::make_shared<FaultInjectionFileSystem>(options_->files);
+  options_->files = faulty;
+  ASSERT_EQ(OpenWith({"a"}), "");
+  ASSERT_EQ(Export(), "");
+  LeaveEmptyFamily();
+  // The ingestion opens the file after the import has found the family empty.
+  std::string write_error = "no write";
+  faulty->Arm({.op = FileOp::kOpen,
+               .path_contains = export_path_,
+               .on_hit = [&](const std::string&) {
+                 write_error = ErrorOf(rocksdb_put_cf, db_, write_,
+                                       families_[0], "b", 1, "b", 1);
+               }});
+  EXPECT_THAT(Import(), StartsWith("IO error"));
+  EXPECT_EQ(write_error, "");
+  ASSERT_EQ(OpenFamilies({options_}), "");
+  EXPECT_EQ(Imported(), (Entries{{"b", "b"}}));
+}
+
+TEST_F(CFamilyExport, ARepeatedImportFillsTheFamilyThatIsOpen) {
+  ASSERT_EQ(OpenWith({"a"}), "");
+  ASSERT_EQ(Export(), "");
+  LeaveEmptyFamily();
+  const auto other = NewOptions();
+  rocksdb_options_set_uint64add_merge_operator(other.get());
+  EXPECT_THAT(Import(false, other.get()), HasSubstr("with other options"));
+  // A failure leaves the family, and the import can still be repeated.
+  const std::string file =
+      export_path_ + NamesIn(FilesOf(metadata_).get()).at(0);
+  std::filesystem::rename(file, file + ".saved");
+  std::ofstream(file) << "not a table";
+  EXPECT_THAT(Import(), HasSubstr(file));
+  std::filesystem::rename(file + ".saved", file);
+  ASSERT_EQ(Import(), "");
+  ASSERT_EQ(ErrorOf(rocksdb_put_cf, db_, write_, families_[0], "b", 1, "b", 1),
+            "");
+  EXPECT_EQ(Imported(), (Entries{{"a", "a"}, {"b", "b"}}));
 }
 
 TEST_F(CFamilyExport, AnExportWritesTheDataOnceAndAMovingImportNotAtAll) {
