@@ -32,8 +32,8 @@ void AfterChange(rocksdb_readoptions_t& options) noexcept {
   ready.readahead_size = std::min(options.readahead_size, size_t{16} << 20);
   ready.ignore_range_deletes = options.ignore_range_deletions != 0;
   options.is_ready =
-      options.deadline == 0 && options.timestamp.data() == nullptr &&
-      options.start_timestamp.data() == nullptr &&
+      options.deadline == 0 && options.timestamp().data() == nullptr &&
+      options.start_timestamp().data() == nullptr &&
       (options.read_tier == kAllTiers || options.read_tier == kCacheTier);
 }
 
@@ -56,12 +56,12 @@ void ReadoptionsSetSnapshot(rocksdb_readoptions_t* options,
 // In both, null means that there is none.
 void ReadoptionsSetTimestamp(rocksdb_readoptions_t* options,
                              std::string_view timestamp) {
-  options->timestamp = timestamp;
+  BoundsOf(*options).timestamp = timestamp;
   AfterChange(*options);
 }
 void ReadoptionsSetIterStartTs(rocksdb_readoptions_t* options,
                                std::string_view timestamp) {
-  options->start_timestamp = timestamp;
+  BoundsOf(*options).start_timestamp = timestamp;
   AfterChange(*options);
 }
 
@@ -114,9 +114,9 @@ lissom::ReadOptions rocksdb_readoptions_t::Translate() const {
   namespace c = lissom::rocksdb_c;
   mark.Check();
   if (is_ready) return ready;
-  if (timestamp.data() != nullptr || start_timestamp.data() != nullptr) {
+  if (timestamp().data() != nullptr || start_timestamp().data() != nullptr) {
     c::Reject(std::string("rocksdb_readoptions_set_") +
-              (timestamp.data() != nullptr ? "timestamp" : "iter_start_ts") +
+              (timestamp().data() != nullptr ? "timestamp" : "iter_start_ts") +
               " needs a column family with timestamps");
   }
   return TranslateWithoutTimestamps();

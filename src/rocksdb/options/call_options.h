@@ -17,11 +17,13 @@
 
 namespace lissom::rocksdb_c {
 
-// The bytes stay the program's, which may change them until it creates an
-// iterator. A view without data means that there is no bound.
+// The limits of a read. The bytes stay the program's, and iterators follow
+// their changes. A view without data means that there is no such limit.
 struct Bounds {
   std::string_view lower;
   std::string_view upper;
+  std::string_view timestamp = {};
+  std::string_view start_timestamp = {};
 };
 
 void AfterChange(rocksdb_readoptions_t& options) noexcept;
@@ -57,14 +59,18 @@ struct rocksdb_readoptions_t : lissom::rocksdb_c::ReadoptionsSettings {
   // This is for families without timestamps, so it rejects a timestamp.
   lissom::ReadOptions Translate() const;
   lissom::ReadOptions TranslateWithoutTimestamps() const;
+  // Both return a view without data if there is none.
+  std::string_view timestamp() const {
+    return bounds == nullptr ? std::string_view() : bounds->timestamp;
+  }
+  std::string_view start_timestamp() const {
+    return bounds == nullptr ? std::string_view() : bounds->start_timestamp;
+  }
 
   lissom::ReadOptions ready;
   // False if there is a deadline, which needs the clock, or a setting that may
   // be refused.
   bool is_ready = true;
-  // The bytes stay the program's. A view without data means that there is none.
-  std::string_view timestamp;
-  std::string_view start_timestamp;
   std::weak_ptr<const lissom::Snapshot> snapshot;     // That of `ready`.
   std::shared_ptr<lissom::rocksdb_c::Bounds> bounds;  // Null: none were set.
   lissom::rocksdb_c::Mark mark;

@@ -23,7 +23,8 @@ ReadOptions WithBounds(const rocksdb_readoptions_t& given,
                             ? given.Translate()
                             : given.TranslateWithoutTimestamps();
   if (given.bounds == nullptr) return options;
-  const auto& [lower, upper] = *given.bounds;
+  const std::string_view lower = given.bounds->lower;
+  const std::string_view upper = given.bounds->upper;
   if (lower.data() != nullptr) options.iterate_lower_bound = lower;
   if (upper.data() != nullptr) options.iterate_upper_bound = upper;
   return options;
@@ -38,6 +39,7 @@ std::unique_ptr<Iterator> Begin(rocksdb_iterator_t& handle,
   std::unique_ptr<Iterator> iterator;
   const VersionIterator* versions = nullptr;
   if (const auto& history = handle.family->history) {
+    if (handle.versions != nullptr) handle.window = handle.versions->window();
     auto made = std::make_unique<VersionIterator>(*history, handle.options,
                                                   handle.window);
     versions = made.get();

@@ -20,11 +20,12 @@ constexpr size_t kSequenceBytes = 7;
 
 TimeWindow WindowOf(const rocksdb_readoptions_t& options,
                     const History& history) {
-  TimeWindow window = {std::string(ReadTimestampOf(options, history))};
+  TimeWindow window = {options.bounds,
+                       std::string(ReadTimestampOf(options, history))};
   if (options.tailing != 0) RefuseWithTimestamps("a tailing iterator");
-  if (options.start_timestamp.data() == nullptr) return window;
-  CheckTimestampSize(options.start_timestamp, window.newest.size());
-  window.oldest = options.start_timestamp;
+  if (options.start_timestamp().data() == nullptr) return window;
+  CheckTimestampSize(options.start_timestamp(), window.newest.size());
+  window.oldest = options.start_timestamp();
   return window;
 }
 
@@ -38,7 +39,8 @@ MarkedValue MarkedValueOf(std::string_view stored) {
 
 VersionIterator::VersionIterator(const History& history, ReadOptions options,
                                  TimeWindow window)
-    : order_(history.order()), window_(std::move(window)) {
+    : history_(history), order_(history.order()), window_(std::move(window)) {
+  FollowWindow();
   for (auto* const bound :
        {&options.iterate_lower_bound, &options.iterate_upper_bound}) {
     if (bound->has_value()) *bound = order_.Before(**bound);
@@ -52,27 +54,47 @@ VersionIterator::~VersionIterator() {
   below_->status().IgnoreError();  // lissom takes an unread one for a mistake.
 }
 
+bool VersionIterator::FollowWindow() {
+  const auto differs = [](const std::string& copy, std::string_view given) {
+    return !copy.empty() && given.data() != nullptr && copy != given;
+  };
+  const Bounds& given = *window_.given;
+  if (differs(window_.oldest, given.start_timestamp)) {
+    CheckTimestampSize(given.start_timestamp, order_.timestamp_bytes());
+    window_.oldest = given.start_timestamp;
+  }
+  if (!differs(window_.newest, given.timestamp)) return false;
+  history_.CheckNotBelowCutoff(given.timestamp);
+  window_.newest = given.timestamp;
+  return true;
+}
+
 void VersionIterator::SeekToFirst() {
+  FollowWindow();
   below_->SeekToFirst();
   SettleForward();
 }
 
 void VersionIterator::SeekToLast() {
+  FollowWindow();
   below_->SeekToLast();
   SettleBackward();
 }
 
 void VersionIterator::Seek(std::string_view target) {
+  FollowWindow();
   below_->Seek(StoredKey({target, window_.newest}));
   SettleForward();
 }
 
 void VersionIterator::SeekForPrev(std::string_view target) {
+  FollowWindow();
   below_->SeekForPrev(order_.After(target));
   SettleBackward();
 }
 
 void VersionIterator::Next() {
+  FollowWindow();
   if (shows_all()) {
     below_->Next();
   } else if (is_ahead_) {
@@ -84,9 +106,14 @@ void VersionIterator::Next() {
 }
 
 // Unless all versions are shown, those of the current key that come before the
-// current one are too new, so they are skipped like any others.
+// current one are too new, so they are skipped like any others. With a new
+// timestamp, they may no longer be too new.
 void VersionIterator::Prev() {
-  if (!is_ahead_) below_->Prev();
+  if (FollowWindow() && !shows_all()) {
+    below_->SeekForPrev(order_.Before(bare_key()));
+  } else if (!is_ahead_) {
+    below_->Prev();
+  }
   SettleBackward();
 }
 

@@ -8,6 +8,8 @@
 //   VersionKind, and seven zeros in place of the sequence number.
 //
 // In both modes, bounds and the targets of seeks are keys without timestamps.
+// As in RocksDB, each move uses the timestamps that the program's read options
+// have at that moment, but the mode never changes.
 // Moves may throw, as those of iterator_layers.h do.
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_ROCKSDB_TIMESTAMPS_VERSION_ITERATOR_H_
@@ -19,12 +21,14 @@
 
 #include "lissom/iterator.h"
 #include "lissom/options.h"
+#include "src/rocksdb/options/call_options.h"
 #include "src/rocksdb/timestamps/history.h"
 
 namespace lissom::rocksdb_c {
 
 // The timestamps that an iterator sees. Both ends are inclusive.
 struct TimeWindow {
+  std::shared_ptr<const Bounds> given;  // The other fields are copies from it.
   std::string newest;
   std::string oldest = {};  // Empty: it shows only one version of each key.
 };
@@ -56,12 +60,16 @@ class VersionIterator final : public Iterator {
 
   // Returns the timestamp of the current version. Requires: Valid().
   std::string_view timestamp() const;
+  const TimeWindow& window() const { return window_; }  // Of the last move.
 
  private:
   bool shows_all() const { return !window_.oldest.empty(); }
   std::string_view bare_key() const { return {key_.data(), key_size_}; }
   void Step(bool forward) { forward ? below_->Next() : below_->Prev(); }
 
+  // Copies the timestamps that the program has changed, and returns whether the
+  // newest one is among them.
+  bool FollowWindow();
   // Moves `below_` to the nearest version in the window, unless it is at one.
   // Returns false if there is none, or after an error.
   bool EnterWindow(bool forward);
@@ -80,8 +88,9 @@ class VersionIterator final : public Iterator {
   void SettleForward();
   void SettleBackward();
 
+  const History& history_;
   const VersionOrder& order_;
-  const TimeWindow window_;
+  TimeWindow window_;
   std::unique_ptr<Iterator> below_;  // Over the stored entries.
   bool is_valid_ = false;
   // `below_` is not at the current version, but at the entry before it.

@@ -30,13 +30,13 @@ void CopyInto(PinnedValue& value, std::string_view bytes) {
 
 std::string_view ReadTimestampOf(const rocksdb_readoptions_t& options,
                                  const History& history) {
-  if (options.timestamp.data() == nullptr) {
+  if (options.timestamp().data() == nullptr) {
     Reject(
         "a read in a column family with timestamps needs "
         "rocksdb_readoptions_set_timestamp");
   }
-  CheckTimestampSize(options.timestamp, history.order().timestamp_bytes());
-  return options.timestamp;
+  CheckTimestampSize(options.timestamp(), history.order().timestamp_bytes());
+  return options.timestamp();
 }
 
 absl::Status GetVersion(const History& history, ReadOptions options,

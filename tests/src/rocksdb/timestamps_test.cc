@@ -197,6 +197,60 @@ TEST_F(Timestamps, AnIteratorStaysInItsPrefixAndCanBeRefreshed) {
   EXPECT_EQ(store_.EntryOf(it.get(), {}), "a1@2=z");
 }
 
+// The iterators of RocksDB 11.8.1 give the same answers, except that they do
+// not reject a timestamp below the cutoff.
+TEST_F(Timestamps, AnIteratorFollowsTheTimestampsOfItsOptions) {
+  for (const char* key : {"a", "b", "c"}) {
+    for (const uint64_t time : {1, 2, 3, 4}) Write(key, time, "v");
+  }
+  auto read = Owned(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
+  uint64_t time = 1;
+  rocksdb_readoptions_set_timestamp(read.get(), reinterpret_cast<char*>(&time),
+                                    sizeof time);
+  auto it = store_.NewIterator(read.get());
+  TimestampStore::Read mode;
+  const auto after = [&](auto move) {
+    move(it.get());
+    return store_.EntryOf(it.get(), mode);
+  };
+  EXPECT_EQ(after(rocksdb_iter_seek_to_last), "c@1=v");
+  time = 2;
+  EXPECT_EQ(after(rocksdb_iter_prev), "b@2=v");
+  EXPECT_EQ(after(rocksdb_iter_next), "c@2=v");
+  time = 3;
+  EXPECT_EQ(after(rocksdb_iter_prev), "b@3=v");
+  time = 1;
+  EXPECT_EQ(after(rocksdb_iter_next), "c@1=v");
+  time = 5;
+  Write("a", 5, "new");
+  EXPECT_EQ(after(rocksdb_iter_seek_to_first), "a@4=v");
+
+  Write("a", 6, "newer");
+  ASSERT_EQ(store_.RaiseCutoff(6), "");
+  const std::string later = Stamp(6);
+  rocksdb_readoptions_set_timestamp(read.get(), later.data(), later.size());
+  ASSERT_EQ(ErrorOf(rocksdb_iter_refresh, it.get()), "");
+  EXPECT_EQ(after(rocksdb_iter_seek_to_first), "a@6=newer");
+
+  std::string start = Stamp(6);
+  rocksdb_readoptions_set_iter_start_ts(read.get(), start.data(), start.size());
+  EXPECT_EQ(after(rocksdb_iter_seek_to_last), "c@4=v");  // Its mode stays.
+  it = store_.NewIterator(read.get());
+  mode.start = 6;
+  EXPECT_EQ(after(rocksdb_iter_seek_to_last), "a@6=newer");
+  start[0] = 5;
+  EXPECT_EQ(after(rocksdb_iter_seek_to_last), "a@5=new");
+
+  const auto too_old = store_.NewIterator(read.get());
+  rocksdb_readoptions_set_timestamp(read.get(), start.data(), start.size());
+  rocksdb_iter_seek_to_first(too_old.get());
+  EXPECT_THAT(store_.EntryOf(too_old.get(), mode), HasSubstr("ts_low"));
+
+  read.reset();  // An iterator then keeps its last timestamps.
+  ASSERT_EQ(ErrorOf(rocksdb_iter_refresh, it.get()), "");
+  EXPECT_EQ(after(rocksdb_iter_seek_to_last), "a@5=new");
+}
+
 // --- Pruning
 
 TEST_F(Timestamps, CompactionsKeepOneVersionBelowTheCutoff) {
