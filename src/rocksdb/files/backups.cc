@@ -95,6 +95,7 @@ void Restore(const rocksdb_backup_engine_t& handle, uint64_t id,
     Throw(destroyed);
   }
   RemoveSavedOptions(files, path);
+  RemoveRepairMarker(files, path);
   MoveDatabase(files, copy, path);
 }
 

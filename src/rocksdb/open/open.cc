@@ -227,6 +227,11 @@ Handle* OpenDatabase(
   handle->path = request.path;
   AddToWatchers(request, *handle);
   FamilyHandles families = AddFamilies(request, options, *handle);
+  if (!request.read_only && std::ranges::any_of(families, [](const auto& its) {
+        return its->family->history != nullptr;
+      })) {
+    RemoveRepairMarker(*handle->files, request.path);  // All have seen it.
+  }
   if (request.trim_timestamp.has_value()) {
     TrimHistories(*handle, *request.trim_timestamp);
   }
@@ -386,7 +391,10 @@ void DestroyDb(const rocksdb_options_t* given, const char* path) {
   const absl::Status status = DB::Destroy(options, path);
   // In RocksDB it is no error if there are only other files.
   if (has_database || !absl::IsInvalidArgument(status)) Check(status);
-  if (has_database) RemoveImportMarkers(*given->files, path);
+  if (has_database) {
+    RemoveImportMarkers(*given->files, path);
+    RemoveRepairMarker(*given->files, path);
+  }
   // The directory stays if it has other files.
   if (RemoveSavedOptions(*given->files, path)) {
     given->files->RemoveDirectory(path).IgnoreError();
@@ -399,6 +407,8 @@ void RepairDb(const rocksdb_options_t* given, const char* path) {
       TranslateDatabase(*given, families, std::make_shared<Refusal>());
   options.file_system = WithFileMode(given->files, /*must_be_valid=*/false);
   HasDatabase(options, path);  // It throws for a database of RocksDB.
+  // Without their comparator, the engine refuses families with timestamps.
+  if (given->order.has_timestamps) return RepairWithHistories(options, path);
   Check(DB::Repair(options, path));
 }
 

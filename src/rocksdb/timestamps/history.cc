@@ -1,11 +1,14 @@
 #include "src/rocksdb/timestamps/history.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "lissom/repair.h"
 #include "src/rocksdb/open/database.h"
+#include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/options/call_options.h"
 #include "src/rocksdb/timestamps/pruning.h"
 #include "src/rocksdb/written.h"
@@ -16,6 +19,19 @@ namespace {
 
 constexpr char kNoTimestamps[] =
     "the call needs a column family with timestamps, and this one has none";
+
+constexpr char kLostCutoff[] =
+    "Corruption: a repair may have lost full_history_ts_low; open the database "
+    "for writing, and set it again with rocksdb_increase_full_history_ts_low";
+
+std::string RepairMarkerIn(const std::string& path) {
+  return path + "/rocksdb-repaired";
+}
+
+// The keys of the state have one byte, and come first.
+bool MayIncludeState(const HurtRange& range) {
+  return !range.first.has_value() || range.first->size() <= 1;
+}
 
 // These writes are small, and the disk space that they free depends on them.
 constexpr WriteOptions kStateWrite = {.sync = true, .frees_space = true};
@@ -52,6 +68,7 @@ History::History(const rocksdb_t& database, const Family& family)
       is_read_only_(database.is_read_only),
       family_(family.handle),
       order_(std::static_pointer_cast<const VersionOrder>(family.comparator)),
+      cutoff_may_be_lost_(!Load(kLostCutoffKey).empty()),
       cutoff_(Load(kCutoffKey)) {}
 
 // A recovery writes the WAL to tables, so the cutoff that is loaded here is
@@ -59,8 +76,13 @@ History::History(const rocksdb_t& database, const Family& family)
 std::shared_ptr<History> History::Open(const rocksdb_t& database,
                                        const Family& family) {
   auto history = std::make_shared<History>(database, family);
+  if (Exists(*database.files, RepairMarkerIn(database.path))) {
+    if (database.is_read_only) throw Error(kLostCutoff);
+    history->DistrustState();
+  }
   const std::string trim = history->Load(kTrimKey);
   if (database.is_read_only) {
+    if (history->cutoff_may_be_lost_) throw Error(kLostCutoff);
     if (trim.empty()) return history;
     throw Error(
         "Invalid argument: a trim of the history is not finished; opening the "
@@ -102,6 +124,11 @@ std::unique_ptr<Iterator> History::NewIteratorAt(
 }
 
 std::string History::Cutoff() const {
+  if (cutoff_may_be_lost_) throw Error(kLostCutoff);
+  return StoredCutoff();
+}
+
+std::string History::StoredCutoff() const {
   // The cutoff of a follower changes whenever any thread lets it catch up.
   if (is_read_only_) return Load(kCutoffKey);
   const MutexLock lock(mu_);
@@ -109,8 +136,12 @@ std::string History::Cutoff() const {
 }
 
 void History::CheckNotBelowCutoff(std::string_view timestamp) const {
+  CheckNotBelow(timestamp, Cutoff());
+}
+
+void History::CheckNotBelow(std::string_view timestamp,
+                            std::string_view cutoff) const {
   CheckTimestampSize(timestamp, order_->timestamp_bytes());
-  const std::string cutoff = Cutoff();
   if (cutoff.empty() || order_->CompareTimestamps(timestamp, cutoff) >= 0) {
     return;
   }
@@ -120,12 +151,15 @@ void History::CheckNotBelowCutoff(std::string_view timestamp) const {
 
 void History::RaiseCutoff(std::string_view timestamp) {
   const MutexLock raising(raise_mu_);
-  CheckNotBelowCutoff(timestamp);
-  std::string cutoff(timestamp);
-  if (cutoff == Cutoff()) return;
-  Store(kCutoffKey, cutoff);
-  const MutexLock lock(mu_);
-  cutoff_ = std::move(cutoff);
+  CheckNotBelow(timestamp, StoredCutoff());
+  if (std::string cutoff(timestamp); cutoff != StoredCutoff()) {
+    Store(kCutoffKey, cutoff);
+    const MutexLock lock(mu_);
+    cutoff_ = std::move(cutoff);
+  }
+  if (!cutoff_may_be_lost_) return;
+  Store(kLostCutoffKey, "");
+  cutoff_may_be_lost_ = false;
 }
 
 // A checkpoint contains the writes up to its beginning, but the tables of a
@@ -159,6 +193,42 @@ void History::FinishTrim(std::string_view timestamp) {
   Check(db_.WriteAndClear({}, batch));
   Check(db_.CompactRange({}, family_, nullptr, nullptr));
   Store(kTrimKey, "");
+}
+
+// The repair may have brought back the entry of a trim that finished long ago,
+// and finishing it again would remove all later writes. So a trim is abandoned.
+// It still needs its compaction, in case it was really interrupted.
+void History::DistrustState() {
+  Store(kLostCutoffKey, std::string(order_->timestamp_bytes(), '\0'));
+  cutoff_may_be_lost_ = true;
+  if (Load(kTrimKey).empty()) return;
+  Check(db_.CompactRange({}, family_, nullptr, nullptr));
+  Store(kTrimKey, "");
+}
+
+// The marker comes first, because a crash or an I/O error would lose the
+// report.
+void RepairWithHistories(const Options& options, const std::string& path) {
+  FileSystem& files = *options.file_system;
+  const bool adds_marker =
+      !LacksDatabase(options, path) && !Exists(files, RepairMarkerIn(path));
+  if (adds_marker) {
+    Check(Check(files.Create(RepairMarkerIn(path), {}))->Close());
+    Check(files.SyncDirectory(path));
+  }
+  const absl::StatusOr<RepairReport> report = DB::Repair(options, path);
+  const bool is_state_intact =
+      report.ok() ? std::ranges::none_of(report->hurt, MayIncludeState)
+                  : absl::IsInvalidArgument(report.status()) ||
+                        absl::IsFailedPrecondition(report.status());
+  if (adds_marker && is_state_intact) RemoveRepairMarker(files, path);
+  Check(report.status());
+}
+
+void RemoveRepairMarker(FileSystem& files, const std::string& path) {
+  if (!Exists(files, RepairMarkerIn(path))) return;
+  Check(files.RemoveFile(RepairMarkerIn(path), {}));
+  Check(files.SyncDirectory(path));
 }
 
 History& HistoryOf(const Family& family) {

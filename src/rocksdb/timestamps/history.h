@@ -6,8 +6,13 @@
 // The cutoff is an entry of the family itself. Checkpoints, backups and
 // followers therefore have it, and it is dropped with the family.
 //
+// A repair can lose that entry, or bring an older one back. It then leaves a
+// marker file in the directory, which the next open for writing turns into an
+// entry of each family. Reads fail until the program has set the cutoff again.
+//
 // Invariant: the tables that a read, a copy or a recovery finds were never
-//   pruned with a higher cutoff than the one that it finds.
+//   pruned with a higher cutoff than the one that it finds, unless it also
+//   finds that the cutoff may be lost.
 // Threads: thread-safe. All functions throw their errors.
 #ifndef LISSOM_SRC_ROCKSDB_TIMESTAMPS_HISTORY_H_
 #define LISSOM_SRC_ROCKSDB_TIMESTAMPS_HISTORY_H_
@@ -65,7 +70,8 @@ class History {
   std::unique_ptr<Iterator> NewIteratorAt(const ReadOptions& options,
                                           std::string_view timestamp) const;
 
-  std::string Cutoff() const;  // Empty: there is none.
+  // Returns an empty string if there is none. Throws if it may be lost.
+  std::string Cutoff() const;
   // Returns when the new cutoff is durable. Rejects a lower one.
   void RaiseCutoff(std::string_view timestamp);
   // Returns the cutoff that a compaction may use if it begins now.
@@ -83,7 +89,11 @@ class History {
   std::string Load(std::string_view key) const;
   void Store(std::string_view key, std::string_view timestamp);
 
+  std::string StoredCutoff() const;  // After a repair, it may be too low.
+  void CheckNotBelow(std::string_view timestamp, std::string_view cutoff) const;
+
   void FinishTrim(std::string_view timestamp);
+  void DistrustState();
 
   DB& db_;
   const CopyCount& copies_;
@@ -91,11 +101,18 @@ class History {
   const ColumnFamily family_;
   const std::shared_ptr<const VersionOrder> order_;
 
+  std::atomic<bool> cutoff_may_be_lost_;
   Mutex raise_mu_;  // Held while the cutoff is written. Taken before mu_.
   mutable Mutex mu_;
   std::string cutoff_ ABSL_GUARDED_BY(mu_);
   std::string cutoff_for_pruning_ ABSL_GUARDED_BY(mu_);
 };
+
+// Repairs a database that may have families with timestamps, and leaves the
+// marker file if their state may be lost.
+void RepairWithHistories(const Options& options, const std::string& path);
+// Durably removes that file, if it exists.
+void RemoveRepairMarker(FileSystem& files, const std::string& path);
 
 // Returns the history of a family, and rejects a family without timestamps.
 History& HistoryOf(const Family& family);

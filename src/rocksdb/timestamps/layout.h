@@ -29,6 +29,9 @@ namespace lissom::rocksdb_c {
 inline constexpr std::string_view kCutoffKey = "c";
 // It exists while the versions after the timestamp in its value are removed.
 inline constexpr std::string_view kTrimKey = "t";
+// It exists from a repair that may have lost the cutoff until the program sets
+// one. Its value is a timestamp without meaning.
+inline constexpr std::string_view kLostCutoffKey = "l";
 
 enum class Place : uint8_t { kBeforeVersions, kVersion, kAfterVersions };
 

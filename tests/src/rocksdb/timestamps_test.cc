@@ -463,6 +463,120 @@ TEST(TimestampCrashes, LeaveTheStateAfterAnAcknowledgedCall) {
   }
 }
 
+// --- Repairs
+
+class TimestampRepairs : public Timestamps {
+ protected:
+  // Returns the path of the table that the flush has written.
+  std::string FlushTable() const {
+    const std::vector<std::string> before = files_->Files();
+    EXPECT_EQ(store_.Flush(), "");
+    for (const std::string& path : files_->Files()) {
+      if (path.ends_with(".sst") && std::ranges::count(before, path) == 0) {
+        return path;
+      }
+    }
+    return "";
+  }
+  // Corrupts the first block of a table, and repairs the database.
+  void CorruptAndRepair(const std::string& table) {
+    store_.Close();
+    ASSERT_TRUE(files_->FlipBit(table, 80).ok());
+    ASSERT_EQ(ErrorOf(rocksdb_repair_db, store_.options, "/db"), "");
+  }
+  // Drops the version that a read at 1 needs, and returns the table that has
+  // the cutoff. An older table has a lower cutoff.
+  std::string PruneBelowThree() {
+    EXPECT_EQ(store_.RaiseCutoff(1), "");
+    for (const uint64_t time : {1, 2}) Write("key", time, "v");
+    store_.Compact();
+    EXPECT_EQ(store_.RaiseCutoff(3), "");
+    return FlushTable();
+  }
+};
+
+TEST_F(TimestampRepairs, ReadsFailUntilALostCutoffIsSetAgain) {
+  CorruptAndRepair(PruneBelowThree());
+  // The database is intact now, so this repair has nothing to report.
+  ASSERT_EQ(ErrorOf(rocksdb_repair_db, store_.options, "/db"), "");
+  const auto is_lost = HasSubstr("Corruption: a repair may have lost");
+  for (int opens = 0; opens < 2; ++opens) {
+    EXPECT_THAT(store_.OpenWith(rocksdb_open_for_read_only_column_families, 0),
+                is_lost);
+    ASSERT_EQ(store_.Open(), "");
+    EXPECT_THAT(store_.Get("key", 1), is_lost);
+    EXPECT_THAT(store_.Scan({1}), is_lost);
+    EXPECT_THAT(
+        ValueOf(rocksdb_get_full_history_ts_low, store_.db, store_.family),
+        is_lost);
+    EXPECT_THAT(store_.RaiseCutoff(0), IsInvalid("ts_low"));
+  }
+  EXPECT_THAT(store_.OpenAndTrim(1), is_lost);
+  ASSERT_EQ(store_.Open(), "");
+  ASSERT_EQ(store_.RaiseCutoff(3), "");
+  for (int opens = 0; opens < 2; ++opens) {
+    EXPECT_THAT(store_.Get("key", 1), IsInvalid("ts_low"));
+    EXPECT_EQ(store_.Get("key", 3), "2=v");
+    ASSERT_EQ(store_.Open(), "");
+  }
+}
+
+TEST_F(TimestampRepairs, TheLossOfOtherKeysLeavesTheCutoffInForce) {
+  PruneBelowThree();
+  Write("other", 4, "v");
+  CorruptAndRepair(FlushTable());
+  ASSERT_EQ(store_.Open(), "");
+  EXPECT_EQ(store_.Cutoff(), 3u);
+  EXPECT_EQ(store_.Scan({4}), "key@2=v end");
+}
+
+TEST_F(TimestampRepairs, AFinishedTrimIsNotRepeated) {
+  for (const uint64_t time : {1, 2}) Write("key", time, "v");
+  ASSERT_EQ(store_.OpenAndTrim(1), "");
+  const std::string table = FlushTable();  // It records the end of the trim.
+  Write("key", 3, "v");
+  CorruptAndRepair(table);
+  ASSERT_EQ(store_.Open(), "");
+  ASSERT_EQ(store_.RaiseCutoff(0), "");
+  EXPECT_EQ(store_.AllVersions(), "key@3=v key@1=v end");
+}
+
+TEST_F(TimestampRepairs, ARefusedRepairChangesNothing) {
+  PruneBelowThree();
+  EXPECT_NE(ErrorOf(rocksdb_repair_db, store_.options, "/db"), "");
+  ASSERT_EQ(store_.Open(), "");
+  EXPECT_EQ(store_.Cutoff(), 3u);
+}
+
+TEST(TimestampCrashes, DoNotHideThatARepairHasLostTheCutoff) {
+  const auto files = std::make_shared<MemoryFileSystem>();
+  MemoryStore store(files);
+  ASSERT_EQ(store.Open() + store.RaiseCutoff(3) + store.Flush(), "");
+  store.Close();
+  for (const std::string& path : files->Files()) {
+    if (!path.ends_with(".sst")) continue;
+    ASSERT_TRUE(files->FlipBit(path, 80).ok());
+  }
+  const size_t begin = files->operation_count();
+  ASSERT_EQ(ErrorOf(rocksdb_repair_db, store.options, "/db"), "");
+  ASSERT_EQ(store.Open(), "");
+  store.Close();
+  CrashReplayer replayer(*files);
+  for (size_t point = begin; point <= files->operation_count(); ++point) {
+    replayer.AdvanceTo(point);
+    for (const CrashPolicy& policy :
+         {CrashPolicy::SyncedOnly(), CrashPolicy::Everything()}) {
+      SCOPED_TRACE(absl::StrCat("after ", point, ", ", ToString(policy)));
+      MemoryStore after(replayer.Image(policy));
+      if (!after.Open().empty()) {
+        ASSERT_EQ(ErrorOf(rocksdb_repair_db, after.options, "/db"), "");
+        ASSERT_EQ(after.Open(), "");
+      }
+      ASSERT_THAT(after.Get("key", 1), HasSubstr("a repair may have lost"));
+    }
+  }
+}
+
 // --- Batches and files
 
 TEST_F(Timestamps, ABatchGetsItsTimestampsLater) {
