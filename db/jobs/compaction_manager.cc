@@ -1,105 +1,21 @@
 #include "db/jobs/compaction_manager.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
-#include "db/compaction/common_sequence.h"
-#include "db/compaction/compaction_job.h"
-#include "db/compaction/compaction_memory.h"
 #include "db/compaction/hidden_bytes.h"
+#include "db/jobs/compaction_run.h"
 #include "db/jobs/flush_manager.h"
-#include "db/open/resources.h"
-#include "db/output/cache_use.h"
-#include "db/output/job_packing.h"
-#include "db/read/expiring_job.h"
 #include "util/error.h"
 #include "util/excess.h"
 #include "util/guarded.h"
-#include "util/memory/block_cache.h"
 #include "util/memory/compression.h"
-#include "util/status_macros.h"
-#include "util/threads/on_stop.h"
-#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
 
-uint64_t BytesRead(const CompactionPlan& plan) {
-  return plan.removes() ? 0 : plan.input_bytes();
-}
-
-CompactionEvent EventOf(const CompactionPlan& plan, uint64_t job,
-                        const Family& family) {
-  CompactionEvent event{.job = job,
-                        .reason = std::string(ReasonName(plan.reason)),
-                        .start_level = plan.start_level,
-                        .output_level = plan.output_level,
-                        .move = plan.moves(),
-                        .read_bytes = BytesRead(plan),
-                        .family = family.name,
-                        .family_id = family.id};
-  event.inputs_at_output_level =
-      plan.overlapping.size() - plan.passed +
-      (plan.stays_in_level() ? plan.inputs.size() : 0);
-  for (const Version::Level* tables : {&plan.inputs, &plan.overlapping}) {
-    for (const auto& table : *tables) {
-      event.inputs.push_back(table->meta().number);
-    }
-  }
-  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
-    event.read_bytes += TotalBytes(shortcut.tables);
-    for (const auto& table : shortcut.tables) {
-      event.inputs.push_back(table->meta().number);
-    }
-  }
-  return event;
-}
-
-// Adds the result of a step to the event, and to the metrics of the levels.
-void CountCompaction(const CompactionPlan& step, const CompactionResult& result,
-                     absl::Duration time, CompactionEvent& event,
-                     MetricsRecorder& metrics) {
-  Quietly([&] {
-    for (const VersionEdit::NewTable& added : result.edit.added) {
-      event.outputs.push_back(added.table.number);
-    }
-  });
-  const OutputCounts& counts = result.counts;
-  event.written_bytes += counts.bytes_written;
-  event.entries_in += counts.entries_in;
-  event.entries_out += counts.entries_out;
-  event.time += time;
-  if (step.moves()) {
-    metrics.AddMove(step.output_level, step.inputs.size());
-    return;
-  }
-  if (step.removes()) {
-    metrics.Add(step.reason == CompactionPlan::Reason::kExpiry
-                    ? Counter::kExpiredTablesRemoved
-                    : Counter::kHiddenTablesRemoved,
-                step.inputs.size());
-    return;
-  }
-  metrics.Add(Counter::kBlobBytesWritten, counts.blob_bytes_written);
-  metrics.Add(Counter::kBlobBytesRead, counts.blob_bytes_read);
-  metrics.Add(Counter::kEntriesExpired, counts.expired);
-  metrics.Add(Counter::kEntriesFiltered, counts.filter_removed);
-  metrics.Add(Counter::kValuesChangedByFilter, counts.filter_changed);
-  metrics.Add(Counter::kValuesNotFiltered, counts.not_filtered);
-  metrics.AddCompaction(
-      {.output_level = step.output_level,
-       // Each step reads a part of the inputs. They count with the last step.
-       .read_bytes = step.end.has_value() ? TotalBytes(step.overlapping)
-                                          : step.input_bytes(),
-       .written_bytes = counts.bytes_written,
-       .entries_in = counts.entries_in,
-       .entries_out = counts.entries_out,
-       .entries_dropped = counts.entries_in - counts.entries_out,
-       .time = time});
-}
+void QuietlyLocked(absl::FunctionRef<void()> work) { Quietly(work); }
 
 }  // namespace
 
@@ -111,9 +27,8 @@ CompactionManager::Waiter::Waiter(CompactionManager& manager)
 
 CompactionManager::Waiter::~Waiter() {
   MutexLock lock(manager_.deps_.mu);
-  if (--manager_.waiters_ == 0) {
+  if (--manager_.waiters_ == 0)
     manager_.rewrites_until_ = absl::InfiniteFuture();
-  }
 }
 
 CompactionManager::CompactionManager(const CompactionManagerDeps& deps)
@@ -146,9 +61,8 @@ CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
       // Close waits only for small compactions.
       .allows_shortcuts = !ending_.load(std::memory_order_relaxed),
       .newest_snapshot = deps_.snapshots.Newest()};
-  if (idle_sequence_ == conditions.snapshots.back()) {
+  if (idle_sequence_ == conditions.snapshots.back())
     conditions.idle_shortage = kHighShortage;
-  }
   conditions.allows_postponing =
       waiters_ == 0 && conditions.allows_shortcuts &&
       conditions.idle_shortage + conditions.space.shortage == 0 &&
@@ -198,10 +112,6 @@ void CompactionManager::NoteIdle(SequenceNumber sequence) {
   TryPoke();
 }
 
-void CompactionManager::IncludeExpiredValues() {
-  included_expiry_ = deps_.snapshots.ExpiredForAll();
-}
-
 bool CompactionManager::LeavesSpaceForCopy(uint64_t bytes) {
   const CompactionScheduler::Conditions conditions = CurrentConditions();
   return conditions.running == 0 ||
@@ -213,8 +123,6 @@ void CompactionManager::BeginCopy(uint64_t bytes) {
   ++copies_;
   copy_bytes_ += bytes;
 }
-
-void CompactionManager::NoteCopied(uint64_t bytes) { copy_bytes_ -= bytes; }
 
 void CompactionManager::EndCopy(uint64_t unwritten_bytes) {
   --copies_;
@@ -242,12 +150,8 @@ bool CompactionManager::IsDue() {
 
 bool CompactionManager::IsPending() {
   bool is_pending = job_.scheduled();
-  if (is_pending && deps_.pool != nullptr) {
-    Quietly([&] {
-      deps_.mu.AssertHeld();
-      is_pending = IsDue();
-    });
-  }
+  if (is_pending && deps_.pool != nullptr)
+    QuietlyLocked([&]() LISSOM_DB_LOCKED { is_pending = IsDue(); });
   return is_pending;
 }
 
@@ -290,8 +194,7 @@ bool CompactionManager::WritesWaitFor(
 
 bool CompactionManager::TryPoke() {
   bool poked = false;
-  Quietly([&] {
-    deps_.mu.AssertHeld();
+  QuietlyLocked([&]() LISSOM_DB_LOCKED {
     job_.Poke();
     poked = true;
   });
@@ -326,38 +229,25 @@ void CompactionManager::CompactAfterTask() {
 
 void CompactionManager::NoteShape() {
   // This comes first: TryPoke sees what becomes due meanwhile.
-  Quietly([this] {
-    deps_.mu.AssertHeld();
-    AwaitWhatMakesDue();
-  });
+  QuietlyLocked([this]() LISSOM_DB_LOCKED { AwaitWhatMakesDue(); });
   urgent_shape_.store(agenda_.has_urgent() ? ++shapes_ : 0,
                       std::memory_order_relaxed);
   deps_.cleaner.CountSpace();
   TryPoke();
   // If this fails, the next call does it.
-  Quietly([this] {
-    deps_.mu.AssertHeld();
-    deps_.owner.OnShape();
-  });
+  QuietlyLocked([this]() LISSOM_DB_LOCKED { deps_.owner.OnShape(); });
 }
 
-std::function<void()> CompactionManager::NoteShapeCall() {
-  return [this] {
-    Quietly([&] {
-      MutexLock lock(deps_.mu);
-      if (deps_.state.closing()) return;
-      NoteShape();
-    });
-  };
+void CompactionManager::NoteShapeUnlessClosing(std::optional<uint32_t> family) {
+  MutexLock lock(deps_.mu);
+  if (deps_.state.closing()) return;
+  if (family.has_value()) agenda_.Add(*family);
+  NoteShape();
 }
 
 void CompactionManager::NoteShapeSoon(uint32_t family) {
-  deps_.state.Schedule(Executor::Priority::kLow, [this, family] {
-    MutexLock lock(deps_.mu);
-    if (deps_.state.closing()) return;
-    agenda_.Add(family);
-    NoteShape();
-  });
+  deps_.state.Schedule(Executor::Priority::kLow,
+                       [this, family] { NoteShapeUnlessClosing(family); });
 }
 
 // When a snapshot ends, or when tables reach the age of `ttl`, compactions
@@ -365,10 +255,11 @@ void CompactionManager::NoteShapeSoon(uint32_t family) {
 void CompactionManager::AwaitWhatMakesDue() {
   const CompactionScheduler::Conditions conditions = CurrentConditions();
   const PickAgain again = agenda_.WhenToPickAgain(conditions);
-  deps_.snapshots.CallWhenOldest(again.snapshot,
-                                 again.snapshot < kMaxSequence
-                                     ? deps_.state.AsTask(NoteShapeCall())
-                                     : nullptr);
+  deps_.snapshots.CallWhenOldest(
+      again.snapshot,
+      again.snapshot < kMaxSequence
+          ? deps_.state.AsTask([this] { NoteShapeUnlessClosing(); })
+          : nullptr);
   if (again.time < age_timer_) SetAgeTimer(again.time, conditions.wall);
 }
 
@@ -376,28 +267,20 @@ void CompactionManager::AwaitWhatMakesDue() {
 // sleeps and does not jump with the wall clock. So a long wait is divided.
 void CompactionManager::SetAgeTimer(absl::Time time, absl::Time now) {
   constexpr absl::Duration kMaxWait = absl::Minutes(1);
-  const uint64_t number = age_timers_ + 1;
-  // Without timers these compactions wait for the next flush.
-  if (deps_.options.executor->ScheduleAfter(
-          std::min(time - now, kMaxWait), Executor::Priority::kLow,
-          deps_.state.AsTask([this, number] { OnAgeTimer(number); }))) {
-    age_timers_ = number;
-    age_timer_ = time;
-  }
-}
-
-void CompactionManager::OnAgeTimer(uint64_t number) {
-  Quietly([&] {
+  const auto on_timer = [this, time, number = age_timers_ + 1] {
     MutexLock lock(deps_.mu);
     if (deps_.state.closing() || number != age_timers_) return;
-    const absl::Time time = std::exchange(age_timer_, absl::InfiniteFuture());
-    const absl::Time now = deps_.options.clock->Now();
-    if (now < time) {
-      SetAgeTimer(time, now);
-    } else {
-      NoteShape();
-    }
-  });
+    age_timer_ = absl::InfiniteFuture();
+    const absl::Time then = deps_.options.clock->Now();
+    if (then < time) return SetAgeTimer(time, then);
+    NoteShape();
+  };
+  // Without timers these compactions wait for the next flush.
+  if (deps_.state.CallLater(std::min(time - now, kMaxWait),
+                            Executor::Priority::kLow, on_timer)) {
+    ++age_timers_;
+    age_timer_ = time;
+  }
 }
 
 bool CompactionManager::RunJob(const Run* paused) {
@@ -410,18 +293,19 @@ bool CompactionManager::RunJob(const Run* paused) {
   std::optional<FileCleaner::Removal> removal;
   if (plan.has_value()) {
     if (status.ok() && plan->measures()) {
-      Measure(*family, *plan);
+      Quietly([&] {
+        MeasureInputs(*plan, [&] {
+          return family->reader().dropped() || deps_.state.stopping();
+        });
+        steps_.fetch_add(1, std::memory_order_relaxed);
+      });
     } else if (status.ok()) {
-      CompactionEvent event;
-      Quietly([&] { event = EventOf(*plan, deps_.events.NewJob(), *family); });
-      // The copy may throw, and the plan must be finished in any case.
-      Quietly([&] { deps_.events.Post(EventKind::kCompactionBegin, event); });
-      status = Guarded([&] { return Compact(*family, *plan, paused, event); });
+      CompactionReport report(deps_, *family, *plan);
+      status = Guarded(
+          [&] { return Run(*this, *family, *plan, paused).Compact(report); });
       // The thread may now be idle for a long time.
       FreeCompressionContexts();
-      event.status = status;
-      deps_.events.Post(EventKind::kCompactionCompleted, std::move(event));
-      deps_.owner.LogMetrics(/*closing=*/false);
+      report.End(status);
     }
     removal.emplace(deps_.cleaner);
     Quietly([&] { FinishCompaction(*family, *plan, status); });
@@ -435,55 +319,14 @@ bool CompactionManager::RunJob(const Run* paused) {
   return had_plan;
 }
 
-// A plan that is due by size is itself what the writes to its family wait for.
-bool CompactionManager::MayPauseFor(const Run& run, const Family& urgent) {
-  if (run.plan.score == 0) return true;
-  if (&urgent == &run.family) return run.is_long;
-  const Keyspace& own = run.family.keyspace();
-  return !own.LimitReached(*own.version()).has_value();
-}
-
-void CompactionManager::LetLevel0GoFirst(Run& run) {
-  const uint64_t shape = urgent_shape_.load(std::memory_order_relaxed);
-  if (shape == 0 || run.thread != std::this_thread::get_id() ||
-      shape == run.checked_shape) {
-    return;
-  }
-  const absl::Duration start = deps_.metrics.Now();
-  if (start < run.next_pause || start == absl::InfiniteDuration()) return;
-  {
-    // Another thread is better, but the executor may have none.
-    MutexLock lock(deps_.mu);
-    run.has_waited_for_task = job_.scheduled() && !run.has_waited_for_task;
-  }
-  if (run.has_waited_for_task) {
-    run.next_pause = start + absl::Milliseconds(100);
-    return;
-  }
-  // The executor may run another part of the same plan during a wait.
-  run.next_pause = absl::InfiniteDuration();
-  bool had_plan = false;
-  Quietly([&] { had_plan = RunJob(&run); });
-  if (!had_plan) run.checked_shape = shape;
-  const absl::Duration pause = deps_.metrics.Now() - start;
-  run.paused += pause;
-  // Writes may wait for a plan that is due by size, too. It keeps half the
-  // time.
-  run.next_pause = start + pause + pause / (run.plan.score > 0 ? 1 : 3);
-}
-
 // Sets `family` and `plan` if there is one. The caller must call
 // FinishCompaction for every plan.
 void CompactionManager::NextCompaction(const Run* paused,
                                        std::shared_ptr<Family>& family,
                                        std::optional<CompactionPlan>& plan) {
   deps_.space.MeasureFree();
-  struct NoSpace {
-    std::shared_ptr<Family> family;
-    absl::Status error;  // OK: it was reported before.
-    absl::Duration retry_at;
-  };
-  std::vector<NoSpace> failures;  // Of the families before this one.
+  // The new errors of the families before this one, which had no space.
+  std::vector<std::pair<std::shared_ptr<Family>, absl::Status>> errors;
   {
     MutexLock lock(deps_.mu);
     CompactionScheduler::Conditions conditions = CurrentConditions();
@@ -491,18 +334,17 @@ void CompactionManager::NextCompaction(const Run* paused,
     if (conditions.interrupts) conditions.allows_shortcuts = false;
     family = agenda_.Search(conditions, [&](Family& next) {
       deps_.mu.AssertHeld();
-      if (paused != nullptr && !MayPauseFor(*paused, next)) return false;
+      if (paused != nullptr && !paused->MayPauseFor(next)) return false;
       const CompactionScheduler& compactions = next.keyspace().compactions();
       const bool was_known = absl::IsResourceExhausted(compactions.error());
       const uint64_t before = compactions.failures();
       plan = agenda_.Next(next, conditions);
       if (plan.has_value()) return true;
       if (compactions.failures() == before) return false;
-      failures.push_back(
-          {.family = deps_.families.FindShared(next.id),
-           .error = was_known ? absl::OkStatus()
-                              : CopyForThread(compactions.error()),
-           .retry_at = compactions.RetryAt().value_or(conditions.now)});
+      RetryLater(compactions, conditions.now);
+      if (was_known) return false;
+      errors.emplace_back(deps_.families.FindShared(next.id),
+                          CopyForThread(compactions.error()));
       return false;
     });
     if (plan.has_value()) {
@@ -511,246 +353,9 @@ void CompactionManager::NextCompaction(const Run* paused,
     }
   }
   Quietly([&] {  // An exception here must not make the plan fail.
-    for (const NoSpace& failure : failures) {
-      if (!failure.error.ok()) {
-        ReportCompactionError(*failure.family, failure.error);
-      }
-      RetryCompactionsAt(failure.retry_at);
-    }
+    for (const auto& [failed, error] : errors)
+      ReportCompactionError(deps_, *failed, error);
   });
-}
-
-void CompactionManager::Measure(const Family& family,
-                                const CompactionPlan& plan) {
-  Quietly([&] {
-    MeasureInputs(plan, [&] {
-      return family.reader().dropped() || deps_.state.stopping();
-    });
-    steps_.fetch_add(1, std::memory_order_relaxed);
-  });
-}
-
-CompactionManager::Settings CompactionManager::SettingsOf(
-    const Family& family) {
-  MutexLock lock(deps_.mu);
-  Settings settings = {.options = family.keyspace().current_options(),
-                       .max_parts = max_parts_};
-  size_t& target = settings.options.target_file_size_base;
-  target = TargetWithin(settings.options, deps_.space.budget().max_table_bytes);
-  return settings;
-}
-
-absl::Status CompactionManager::Compact(Family& family, CompactionPlan& plan,
-                                        const Run* paused,
-                                        CompactionEvent& event) {
-  constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
-  const bool is_little =
-      plan.input_bytes() + plan.moved_blob_bytes() <= kLittleBytes;
-  const auto cancelled = [this, &family, is_little, paused,
-                          flag = plan.cancelled] {
-    return family.reader().dropped() || deps_.state.stopping() ||
-           (paused != nullptr && paused->cancelled()) ||
-           (ending_.load(std::memory_order_relaxed) && !is_little) ||
-           (flag != nullptr && flag->load(std::memory_order_relaxed));
-  };
-  const std::shared_ptr<BlockCache>& cache = family.keyspace().source().cache;
-  FitReadahead(plan, cache->capacity());
-  const Settings settings = SettingsOf(family);
-  Run run = {.family = family,
-             .plan = plan,
-             .cancelled = cancelled,
-             .is_long = plan.start_level > 0 &&
-                        plan.input_bytes() / PlanMaker::kMaxExpandedTargets >
-                            settings.options.target_file_size_base};
-  if (paused != nullptr || ending_.load(std::memory_order_relaxed) ||
-      plan.reason == CompactionPlan::Reason::kSpace) {
-    run.next_pause = absl::InfiniteDuration();
-  }
-  const size_t bytes =
-      BufferBytes(plan, settings.options,
-                  deps_.options.use_direct_io_for_flush_and_compaction) *
-      static_cast<size_t>(settings.max_parts);
-  CompactionMemory::Request memory(
-      SharedResources::Of(deps_.options).CompactionsFor(deps_.options), bytes,
-      deps_.mu, deps_.state.cv(), deps_.options.rate_limiter.get());
-  // Close does not wait for the compactions of other databases.
-  if (!memory.Wait(
-          [&] {
-            return cancelled() || ending_.load(std::memory_order_relaxed);
-          },
-          [this] { return deps_.state.throttle().active(); },
-          [&] {
-            return deps_.output.MeasureLimiter(plan.input_bytes(), cancelled);
-          })) {
-    return absl::CancelledError("the job was cancelled");
-  }
-  // A paused plan and the one in its pause must leave a tiny cache its indexes.
-  const CacheReservation buffers(cache, std::min(bytes, cache->capacity() / 3));
-  std::optional<LatencyTimer> timer;
-  if (!plan.is_only_an_edit()) {
-    timer.emplace(deps_.metrics, Operation::kCompaction);
-  }
-  const DiskSpace::Promise promise(
-      deps_.space, std::min(plan.budget, BytesNeeded(plan)), MayBorrow(plan));
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const bool done,
-                            CompactStep(family, plan, settings, run, event));
-    if (done) return absl::OkStatus();
-    deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
-    LISSOM_RETURN_IF_ERROR(CheckSpaceForStep(plan));
-  }
-}
-
-// An iterator or a flush may still use the tables that the last steps have
-// replaced. The plan then ends before it fills the disk.
-absl::Status CompactionManager::CheckSpaceForStep(const CompactionPlan& plan) {
-  if (deps_.space.obsolete_bytes() == 0) return absl::OkStatus();
-  const uint64_t needed = BytesOfNextStep(plan);
-  {
-    MutexLock lock(deps_.mu);
-    if (SpaceForCompactions().max_budget >= needed) return absl::OkStatus();
-  }
-  constexpr char kText[] =
-      "no space for the next step: replaced tables are still in use";
-  // This status would end a request. It goes on after the other one.
-  if (plan.cancelled == nullptr) return absl::CancelledError(kText);
-  return WithDetail(absl::ResourceExhaustedError(kText),
-                    {.kind = ErrorKind::kNoSpace});
-}
-
-// If a snapshot was taken while a filter changed values, the step runs again.
-// That snapshot is newer than all inputs, so the filter then gets none of them.
-// If the changes are those of earlier steps, the plan ends and its inputs stay.
-absl::StatusOr<CompactionResult> CompactionManager::RunAndInstall(
-    Keyspace& keyspace, CompactionPlan& step, const Settings& settings,
-    Run& run) {
-  const auto& filters = settings.options.compaction_filter_factory;
-  const bool keeps_snapshots =
-      filters != nullptr && !filters->IgnoresSnapshots();
-  // It allocates, and nothing may throw between the merge and its edit.
-  const ExpiryTime last_expiry = step.last_expiry();
-  const ExpiringJob expiring(deps_.snapshots, step.first_expiry(), last_expiry);
-  SequenceNumber newest =
-      step.skips_filter ? kMaxSequence : deps_.snapshots.Newest();
-  SequenceNumber common = 0;
-  if (const auto [version, flushed] = deps_.versions.flushed(keyspace.family());
-      version != nullptr) {
-    common = CommonSequenceOf(step, settings.options, *version, flushed,
-                              deps_.versions.RetiredTablesAbove(
-                                  keyspace.family(), step.output_level));
-  }
-  OutputDeps outputs = deps_.output.LimitedOutputs(
-      keyspace.source(), IoContext::Priority::kCompaction, run.cancelled);
-  // A portion ends after a number of entries or, if they are large, with a
-  // file.
-  const auto poll = [&] {
-    LetLevel0GoFirst(run);
-    return run.cancelled();
-  };
-  outputs.new_file_number = [&] {
-    LetLevel0GoFirst(run);
-    return deps_.versions.NewFileNumber();
-  };
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(
-        CompactionResult result,
-        RunCompaction(outputs, {.plan = step,
-                                .options = settings.options,
-                                .snapshots = deps_.snapshots.ForJob(),
-                                .cancelled = poll,
-                                .max_parts = settings.max_parts,
-                                .executor = deps_.options.executor.get(),
-                                .expired_by = expiring.time(),
-                                .expired_earlier = expiring.earlier(),
-                                .newest_snapshot = newest,
-                                .common_sequence = common}));
-    const OutputCounts& counts = result.counts;
-    // Only to the expiry of a value: the wall clock may be far ahead for a
-    // moment.
-    expiring.clock().Raise(last_expiry == kNeverExpires ? counts.last_expired
-                                                        : expiring.time());
-    LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
-    const bool changes =
-        keeps_snapshots && counts.filter_removed + counts.filter_changed > 0;
-    const SequenceNumber own = changes ? newest : kMaxSequence;
-    const SequenceNumber earlier =
-        step.end.has_value() ? kMaxSequence : step.filtered_above;
-    std::optional<SnapshotList::Pause> pause;
-    if (std::min(own, earlier) < kMaxSequence) {
-      pause.emplace(deps_.snapshots, std::min(own, earlier));
-      newest = deps_.snapshots.Newest();
-    }
-    if (newest > std::min(own, earlier)) {
-      pause.reset();
-      deps_.output.RemoveTables(result.edit);
-      if (newest <= earlier) continue;
-      return Deferred(Deferral::kNewSnapshot,
-                      "a new snapshot sees filtered values");
-    }
-    step.filtered_above = std::min(own, step.filtered_above);
-    const absl::Status applied =
-        Install(keyspace, result.edit, pause.has_value());
-    if (applied.ok()) return result;
-    pause.reset();
-    deps_.writes.Latch(applied);  // This is worse than a failed compaction.
-    return absl::CancelledError("its edit could not be applied");
-  }
-}
-
-absl::Status CompactionManager::Install(Keyspace& keyspace,
-                                        const VersionEdit& edit,
-                                        bool snapshots_wait) {
-  LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
-  if (!snapshots_wait) deps_.output.PrepareForReads(edit);
-  MutexLock lock(deps_.mu);
-  // The compaction has succeeded. If there is no memory for a View without
-  // its inputs, reads use them until the next View.
-  Quietly([&] {
-    deps_.mu.AssertHeld();
-    LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
-    keyspace.PublishView();
-  });
-  keyspace.reader().DeleteAfterIterators();
-  return absl::OkStatus();
-}
-
-absl::StatusOr<bool> CompactionManager::CompactStep(Family& family,
-                                                    CompactionPlan& plan,
-                                                    const Settings& settings,
-                                                    Run& run,
-                                                    CompactionEvent& event) {
-  const absl::Duration start = deps_.metrics.Now() - run.paused;
-  Keyspace& keyspace = family.keyspace();
-  CompactionPlan step = FirstStep(plan);
-  LISSOM_ASSIGN_OR_RETURN(const CompactionResult result,
-                          RunAndInstall(keyspace, step, settings, run));
-  if (!step.is_only_an_edit()) {
-    Quietly([&] {
-      MoveHotBlocks(*step.version, result.edit, *keyspace.version(), [&] {
-        return run.cancelled() || ending_.load(std::memory_order_relaxed);
-      });
-    });
-  }
-  steps_.fetch_add(1, std::memory_order_relaxed);
-  CountCompaction(step, result, deps_.metrics.Now() - run.paused - start, event,
-                  deps_.metrics);
-  if (const uint64_t skipped = result.counts.not_filtered; skipped > 0) {
-    Quietly([&] {
-      deps_.options.info_log->Log(
-          LogLevel::kInfo,
-          absl::StrCat("job ", event.job,
-                       " did not apply the compaction filter to ", skipped,
-                       " values, because a snapshot still sees them"));
-    });
-  }
-  for (const VersionEdit::NewTable& added : result.edit.added) {
-    if (!plan.moves()) deps_.output.TellOfTable(added, event.job, family);
-  }
-  if (!step.end.has_value()) return true;
-  if (family.reader().dropped()) return DroppedFamilyError();
-  plan = AfterStep(std::move(plan), step, keyspace.version(),
-                   result.merged_entries);
-  return false;
 }
 
 void CompactionManager::FinishCompaction(Family& family,
@@ -758,18 +363,15 @@ void CompactionManager::FinishCompaction(Family& family,
                                          const absl::Status& status) {
   Keyspace& keyspace = family.keyspace();
   deps_.owner.OnJobResult(status);  // Before calls that wait for it continue.
-  std::optional<absl::Duration> retry_at;
+  const bool has_failed =
+      !status.ok() && !absl::IsCancelled(status) && !family.reader().dropped();
   {
     MutexLock lock(deps_.mu);
     // If the clock or the comparator throws an exception, the tables of the
     // plan must become free all the same.
     CompactionScheduler::Conditions conditions;
-    Quietly([&] {
-      deps_.mu.AssertHeld();
-      conditions = CurrentConditions();
-    });
-    Quietly([&] {
-      deps_.mu.AssertHeld();
+    QuietlyLocked([&]() LISSOM_DB_LOCKED { conditions = CurrentConditions(); });
+    QuietlyLocked([&]() LISSOM_DB_LOCKED {
       keyspace.compactions().Finished(plan, CopyForThread(status),
                                       keyspace.version(), conditions);
       keyspace.NoteProgress(*keyspace.version());
@@ -777,41 +379,22 @@ void CompactionManager::FinishCompaction(Family& family,
     NotePlanEnded();
     // Its tables are the same, but may now be due or wait for a snapshot.
     if (plan.measures()) agenda_.Add(family.id);
-    retry_at = keyspace.compactions().RetryAt();
     NoteShape();
+    if (has_failed) RetryLater(keyspace.compactions(), conditions.now);
     deps_.state.SignalAll();  // For CompactRange, and for writers that wait.
   }
-  if (status.ok() || absl::IsCancelled(status) || family.reader().dropped()) {
-    return;
-  }
-  ReportCompactionError(family, status);
-  if (!retry_at.has_value()) return;
-  Quietly([&] { RetryCompactionsAt(*retry_at); });
-}
-
-void CompactionManager::ReportCompactionError(const Family& family,
-                                              const absl::Status& status) {
-  deps_.metrics.Add(Counter::kBackgroundErrors);
-  ErrorDetail detail = DetailOf(status).value_or(ErrorDetail{});
-  detail.severity = Severity::kJob;
-  deps_.events.Post(EventKind::kBackgroundError,
-                    BackgroundErrorEvent{.operation = "compaction",
-                                         .status = WithDetail(status, detail),
-                                         .family = family.name});
+  if (has_failed) ReportCompactionError(deps_, family, status);
 }
 
 // Each failure sets a timer of its own: the time of another family may be over,
 // though nothing is due there. Without timers the next flush starts the
 // compactions again.
-void CompactionManager::RetryCompactionsAt(absl::Duration at) {
-  {
-    MutexLock lock(deps_.mu);
-    if (deps_.state.closing()) return;
-  }
-  const absl::Duration delay = at - deps_.options.clock->Monotonic();
-  deps_.options.executor->ScheduleAfter(std::max(delay, absl::ZeroDuration()),
-                                        Executor::Priority::kLow,
-                                        deps_.state.AsTask(NoteShapeCall()));
+void CompactionManager::RetryLater(const CompactionScheduler& failed,
+                                   absl::Duration now) {
+  const std::optional<absl::Duration> at = failed.RetryAt();
+  if (!at.has_value()) return;
+  deps_.state.CallLater(std::max(*at, now) - now, Executor::Priority::kLow,
+                        [this] { NoteShapeUnlessClosing(); });
 }
 
 // Every open after a write creates a table. If a program opens the database
@@ -832,80 +415,6 @@ void CompactionManager::CompactLittle() {
     // It was too large, or it has failed.
     if (steps_.load(std::memory_order_relaxed) == steps) return;
   }
-}
-
-absl::Status CompactionManager::EraseSharedPhrases(
-    const CompactRangeOptions& options, Family& family,
-    std::optional<std::string_view> begin,
-    std::optional<std::string_view> end) {
-  const auto current_version = [&] {
-    MutexLock lock(deps_.mu);
-    return family.keyspace().version();
-  };
-  const auto check_cancelled = [&] {
-    if (options.stop.stop_requested())
-      return absl::CancelledError("the compaction was stopped");
-    MutexLock lock(deps_.mu);
-    return deps_.state.closing() ? ClosedError() : absl::OkStatus();
-  };
-  // A compaction that began before the call may copy a dictionary to a table
-  // outside the ranges that were found. The first round waits for it.
-  for (int round = 0; round < 2; ++round) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const std::vector<ClosedKeyRange> ranges,
-        RangesWithPhrasesOf(*current_version(), begin, end, check_cancelled));
-    if (ranges.empty()) break;
-    for (const ClosedKeyRange& range : ranges) {
-      LISSOM_RETURN_IF_ERROR(CompactRange({.stop = options.stop}, family,
-                                          range.first, range.last));
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status CompactionManager::CompactRange(
-    const CompactRangeOptions& options, Family& family,
-    std::optional<std::string_view> begin,
-    std::optional<std::string_view> end) {
-  Keyspace& keyspace = family.keyspace();
-  const auto owned = [](std::optional<std::string_view> key) {
-    return key.has_value() ? std::optional<std::string>(*key) : std::nullopt;
-  };
-  std::shared_ptr<const ManualCompaction> request;
-  {
-    MutexLock lock(deps_.mu);
-    agenda_.Add(family.id);
-    const ExpiryTime expired_by =
-        std::max(deps_.snapshots.ExpiredForAll(),
-                 deps_.snapshots.eras().current().before().oldest);
-    request = keyspace.compactions().AddManual(
-        owned(begin), owned(end), options, keyspace.version(), expired_by,
-        keyspace.source().open_tables->dictionary_bytes() != 0);
-    job_.Poke();
-  }
-  const OnStop on_stop(options.stop, [&] {
-    MutexLock lock(deps_.mu);
-    keyspace.compactions().Cancel(*request);
-    deps_.state.SignalAll();
-  });
-  MutexLock lock(deps_.mu);
-  // Keep what has ended the wait: a Resume may accept writes again right after
-  // it.
-  absl::Status refused;
-  deps_.state.Await([&]() LISSOM_DB_LOCKED {
-    refused = deps_.writes.latched();
-    return request->done() || deps_.state.closing() || !refused.ok() ||
-           family.reader().dropped();
-  });
-  LISSOM_SYNC_POINT("CompactionManager:RangeAwaited");
-  // The caller wants the space back.
-  if (request->done() && request->status().ok()) deps_.cleaner.AwaitRemovals();
-  if (family.reader().dropped()) return DroppedFamilyError();
-  // A compaction whose edit has failed ends as cancelled. The cause is latched.
-  const bool is_latched = absl::IsCancelled(request->status()) &&
-                          !options.stop.stop_requested() && !refused.ok();
-  if (request->done() && !is_latched) return CopyForThread(request->status());
-  return deps_.state.closing() ? ClosedError() : refused;
 }
 
 }  // namespace lissom

@@ -1,19 +1,12 @@
 // CompactionManager runs the compactions of an open database. Each column
 // family has a CompactionScheduler, which says what to compact, and the
-// CompactionAgenda says which family is next. This class carries out its plan
-// on the executor, installs the result, and sets the timers for compactions
+// CompactionAgenda says which family is next. This class has its plan carried
+// out on the executor (compaction_run.h), and sets the timers for compactions
 // that become due later.
 //
-//   NoteShape --due--> job: NextCompaction --> Compact --> FinishCompaction
-//       ^                                                        |
-//       +--------------------------------------------------------+
-//
-// Level 0 cannot be starved. A compaction merges its entries in small portions.
-// If a family is urgent (compaction_agenda.h) between two of them, the
-// compaction pauses, and its thread carries out the next plan that is due in
-// that family. The paused plan keeps its claims, so the two are as independent
-// as plans on different threads. It keeps at least a quarter of the time, so
-// CompactRange finishes however much is written.
+//   NoteShape --due--> job: NextCompaction --> Run --> FinishCompaction
+//       ^                                                    |
+//       +----------------------------------------------------+
 //
 // A failed compaction is tried again later. This class refuses writes only if
 // the edit of a compaction cannot be applied.
@@ -25,15 +18,11 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <thread>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_scheduler.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/background_job.h"
@@ -106,13 +95,15 @@ class CompactionManager {
   void NoteIdle(SequenceNumber sequence) LISSOM_DB_LOCKED;
   // A put is about to be refused: all values that have expired by now are worth
   // a compaction.
-  void IncludeExpiredValues() LISSOM_DB_LOCKED;
+  void IncludeExpiredValues() LISSOM_DB_LOCKED {
+    included_expiry_ = deps_.snapshots.ExpiredForAll();
+  }
   // An ingestion shares the disk with the compactions. From BeginCopy to
   // EndCopy its copy counts as a running plan, with the bytes that it has still
   // to write as its budget. Only the first function may throw an exception.
   bool LeavesSpaceForCopy(uint64_t bytes) LISSOM_DB_LOCKED;
   void BeginCopy(uint64_t bytes) LISSOM_DB_LOCKED;
-  void NoteCopied(uint64_t bytes) LISSOM_DB_LOCKED;
+  void NoteCopied(uint64_t bytes) LISSOM_DB_LOCKED { copy_bytes_ -= bytes; }
   void EndCopy(uint64_t unwritten_bytes) LISSOM_DB_LOCKED;
   // Is a compaction running, or about to run?
   bool Compacting() LISSOM_DB_LOCKED;
@@ -156,65 +147,23 @@ class CompactionManager {
   void CompactLittle() LISSOM_DB_UNLOCKED;
 
  private:
-  // The options as they were when a compaction began. It keeps them to its end,
-  // because its memory was reserved for them.
-  struct Settings {
-    ColumnFamilyOptions options;
-    int max_parts = 1;
-  };
+  class Run;
 
-  // A compaction that is being carried out. Only its own thread changes this.
-  struct Run {
-    const Family& family;
-    const CompactionPlan& plan;
-    const std::function<bool()> cancelled;
-    const std::thread::id thread = std::this_thread::get_id();
-    bool is_long = false;
-    uint64_t checked_shape = 0;  // The last `urgent_shape_` that had no plan.
-    bool has_waited_for_task = false;
-    absl::Duration next_pause = -absl::InfiniteDuration();  // Not before.
-    absl::Duration paused = {};                             // In total.
-  };
-
-  Settings SettingsOf(const Family& family);
-  absl::Status CheckSpaceForStep(const CompactionPlan& plan);
   bool IsDue() LISSOM_DB_LOCKED;
   void NotePlanEnded() LISSOM_DB_LOCKED;
   void AwaitWhatMakesDue() LISSOM_DB_LOCKED;
-  // A function that calls NoteShape if the database is still open then.
-  std::function<void()> NoteShapeCall();
+  void NoteShapeUnlessClosing(std::optional<uint32_t> family = std::nullopt);
   void SetAgeTimer(absl::Time time, absl::Time now) LISSOM_DB_LOCKED;
-  void OnAgeTimer(uint64_t number);
 
   // `paused`, here and below, is the compaction that waits on this thread, or
   // null. False: there was no plan.
   bool RunJob(const Run* paused = nullptr);
-  // Carries out a plan of an urgent family, if `run` should pause for one now.
-  void LetLevel0GoFirst(Run& run);
-  static bool MayPauseFor(const Run& run,
-                          const Family& urgent) LISSOM_DB_LOCKED;
   void NextCompaction(const Run* paused, std::shared_ptr<Family>& family,
                       std::optional<CompactionPlan>& plan);
-  // Carries out a plan that only measures its inputs.
-  void Measure(const Family& family, const CompactionPlan& plan);
-  // Carries out the plan, in several steps if its budget is too small for one.
-  absl::Status Compact(Family& family, CompactionPlan& plan, const Run* paused,
-                       CompactionEvent& event);
-  // Carries out the first step and removes it from the plan. True: it was the
-  // last step.
-  absl::StatusOr<bool> CompactStep(Family& family, CompactionPlan& plan,
-                                   const Settings& settings, Run& run,
-                                   CompactionEvent& event);
-  absl::StatusOr<CompactionResult> RunAndInstall(Keyspace& keyspace,
-                                                 CompactionPlan& step,
-                                                 const Settings& settings,
-                                                 Run& run);
-  absl::Status Install(Keyspace& keyspace, const VersionEdit& edit,
-                       bool snapshots_wait);
   void FinishCompaction(Family& family, const CompactionPlan& plan,
                         const absl::Status& status);
-  void ReportCompactionError(const Family& family, const absl::Status& status);
-  void RetryCompactionsAt(absl::Duration at);
+  void RetryLater(const CompactionScheduler& failed,
+                  absl::Duration now) LISSOM_DB_LOCKED;
 
   const CompactionManagerDeps deps_;
   // How many steps of compactions were installed. Relaxed: only a number.
