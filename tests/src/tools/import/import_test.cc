@@ -9,11 +9,13 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <memory>
 #include <sstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -21,6 +23,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/rate_limiter.h"
 #include "src/tools/child_process.h"
 #include "src/tools/import/merge_rule.h"
 #include "src/tools/import/recorded_options.h"
@@ -28,6 +31,7 @@
 #include "src/tools/import/wide_columns.h"
 #include "tests/support/allocated_bytes.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/simulated_executor.h"
 #include "util/strings.h"
 
 namespace lissom::tools::import_test {
@@ -50,6 +54,21 @@ void SetBytes(const fs::path& file, const std::string& bytes) {
   fs::remove(file);  // Some file systems sync a file that is truncated.
   std::ofstream(file) << bytes;
 }
+
+// Calls a function whenever a flush or a compaction writes.
+class WriteObserver final : public RateLimiter {
+ public:
+  explicit WriteObserver(std::function<void()> call) : call_(std::move(call)) {}
+
+  uint64_t MostBytes() const override { return uint64_t{1} << 30; }
+  bool Request(uint64_t, IoContext::Priority, Waiter&) override {
+    call_();
+    return true;
+  }
+
+ private:
+  const std::function<void()> call_;
+};
 
 class ImportTest : public ::testing::Test {
  protected:
@@ -138,8 +157,10 @@ class ImportTest : public ::testing::Test {
   struct Cost {
     size_t heap_bytes = 0;
     long descriptors = 0;
+    size_t heap_bytes_in_flush = 0;
   };
-  // The most that the import of such a source adds at any time.
+  // The most that the import of such a source adds at any time. Flushes run on
+  // this thread, or timing would decide whether `heap_bytes` has their buffers.
   Cost CostOf(const std::vector<std::string>& steps) {
     const auto now = [] {
       return Cost{AllocatedBytes(),
@@ -148,17 +169,22 @@ class ImportTest : public ::testing::Test {
     MakeSource(steps);
     const Cost before = now();
     Cost peak = before;
+    size_t in_flush = before.heap_bytes;
+    request_.options.executor = std::make_shared<SimulatedExecutor>(/*seed=*/1);
+    request_.options.rate_limiter = std::make_shared<WriteObserver>(
+        [&] { in_flush = std::max(in_flush, AllocatedBytes()); });
     request_.step = [&, calls = 0]() mutable {
       if (calls++ % 16 == 0) {
         const Cost cost = now();
-        peak = {std::max(peak.heap_bytes, cost.heap_bytes),
-                std::max(peak.descriptors, cost.descriptors)};
+        peak.heap_bytes = std::max(peak.heap_bytes, cost.heap_bytes);
+        peak.descriptors = std::max(peak.descriptors, cost.descriptors);
       }
       return absl::OkStatus();
     };
     EXPECT_EQ(ImportAnew().status(), absl::OkStatus());
     return {peak.heap_bytes - before.heap_bytes,
-            peak.descriptors - before.descriptors};
+            peak.descriptors - before.descriptors,
+            in_flush - before.heap_bytes};
   }
 
   std::string root_;
@@ -408,8 +434,9 @@ TEST_F(ImportTest, MemoryAndDescriptorsDoNotGrowWithTheData) {
   };
   const Cost small = cost(150);
   const Cost large = cost(1500);
-  EXPECT_LE(large.heap_bytes, small.heap_bytes + (3 << 20));  // Of 7 MB more.
+  EXPECT_LE(large.heap_bytes, small.heap_bytes + (1 << 20));  // Of 7 MB more.
   EXPECT_LE(large.descriptors, 110);                          // Of 150 tables.
+  EXPECT_LE(large.heap_bytes_in_flush, small.heap_bytes_in_flush + (1 << 20));
 }
 
 TEST_F(ImportTest, AFamilyCostsLittleMemoryAndAtMostOneDescriptor) {
