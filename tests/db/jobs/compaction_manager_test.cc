@@ -10,6 +10,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
 #include "tests/support/expect_ok.h"
+#include "util/memory/block_cache.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::compaction_manager_test {
@@ -107,6 +108,25 @@ TEST(CompactionManager, CompactRangeFailsAlthoughWritesResumeBeforeItReturns) {
   SyncPoints::ClearAll();
   EXPECT_EQ(db.TablesInLevel0(), 1u);
   EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
+}
+
+// The buffers of even the smallest compaction take more than 1 MiB.
+TEST(CompactionManager, ACompactionReservesAtMostAThirdOfTheBlockCache) {
+  constexpr size_t kThird = size_t{512} << 10;
+  Options options = DbParts::SmallOptions();
+  options.block_cache_size = 3 * kThird;
+  DbParts db(options);
+  FlushTables(db, 2);
+  const BlockCache& cache = *db.KeyspaceOf().source().cache;
+  size_t reserved = 0;
+  SyncPoints::Set("CompactionManager:BeforeCompactionInstall",
+                  [&] { reserved = cache.reserved(); });
+  db.RunTasks();
+  SyncPoints::ClearAll();
+  constexpr size_t kForTables = size_t{64} << 10;
+  EXPECT_GE(reserved, kThird);
+  EXPECT_LE(reserved, kThird + kForTables);
+  EXPECT_LE(cache.reserved(), kForTables);
 }
 #endif
 
