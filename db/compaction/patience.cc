@@ -42,6 +42,13 @@ bool OptionsAllowAdapting(const ColumnFamilyOptions& options) {
          options.max_bytes_for_level_multiplier == kDefaultMultiplier;
 }
 
+int MaxPostponedTables(const ColumnFamilyOptions& options) {
+  const int limit = Level0Limit(options);
+  const int room = options.level0_stop_writes_trigger - limit;
+  return std::clamp(std::min(room * 3 / 4, limit * 4 / 5 - kDefaultTrigger), 0,
+                    static_cast<int>(kMaxLevel0Tables) - kDefaultTrigger);
+}
+
 LevelTargets Patience::Bounds(const Version& version,
                               const ColumnFamilyOptions& options) const {
   if (!MayPostpone(version, options))
@@ -61,13 +68,14 @@ LevelTargets Patience::Bounds(const Version& version,
   LevelTargets bounds = ComputeLevelTargets(
       version, options, base_bytes, 1 / (1 / kDefaultMultiplier + more_share));
   if (MayLevel0Wait(version.summary(0))) {
+    const int max_tables = kDefaultTrigger + MaxPostponedTables(options);
     // When level 0 becomes due, its bytes are pending for all levels at once.
     const double tables =
-        std::min({double{level0_tables_}, 0.8 * Level0Limit(options),
+        std::min({double{level0_tables_}, static_cast<double>(max_tables),
                   soft / 40 / std::max(table_bytes_, 1.0F)});
     bounds.level0_tables = std::max(kDefaultTrigger, static_cast<int>(tables));
     // While deeper levels are due, level 0 grows, which makes its turn cheaper.
-    bounds.level0_tables_per_score = static_cast<int>(kMaxLevel0Tables);
+    bounds.level0_tables_per_score = max_tables;
   }
   // The fixed targets may have left a level that these bounds do not need. It
   // is emptied before level 0 goes down, or all data would have to pass it.

@@ -19,6 +19,11 @@ namespace lissom {
 // the trigger or the multiplier has chosen a shape.
 bool OptionsAllowAdapting(const ColumnFamilyOptions& options);
 
+// Returns how many tables level 0 may have in addition to those of the fixed
+// targets. They raise its slowdown trigger, but not its stop trigger, so they
+// must leave room between the two in which writes can be slowed down.
+int MaxPostponedTables(const ColumnFamilyOptions& options);
+
 class Patience {
  public:
   // Returns the bounds up to which compactions are postponed. They are the

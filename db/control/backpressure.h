@@ -17,6 +17,9 @@
 // of the room. Near max_space_bytes the rate depends only on the space that is
 // left.
 //
+// Tables that waited in level 0 because their compaction was postponed count
+// towards the stop trigger, but not towards the slowdown trigger.
+//
 // Invariant: a write waits only for a job that runs or is due.
 // Threads: thread-safe.
 #ifndef LISSOM_DB_CONTROL_BACKPRESSURE_H_

@@ -21,6 +21,10 @@ Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
       compactions_(current_options_, deps.adapts_compactions),
       reader_(std::move(deps.reads)) {
   MutexLock lock(mu_);
+  // The previous process may have postponed more than this one does at first.
+  const std::shared_ptr<const Version> found = version();
+  if (std::ssize(found->level(0)) < options_.level0_slowdown_writes_trigger)
+    NotePostponed(*found);
   Show(versions_.flushed(family()));
 }
 
@@ -78,13 +82,14 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version,
                                         bool low_pri) const {
   const ColumnFamilyOptions& options = current_options_;
   if (options.disable_auto_compactions) return {};
+  const int postponed = PostponedTables(version);
   const int slowdown = options.level0_slowdown_writes_trigger;
-  const int level0 =
-      low_pri
-          ? std::min(slowdown,
-                     std::max(slowdown / 2,
-                              compactions_.Targets(version).level0_tables + 1))
-          : slowdown;
+  int level0 = slowdown + postponed;
+  if (low_pri) {
+    level0 = std::min(
+        level0, std::max(slowdown / 2 + postponed,
+                         compactions_.Targets(version).level0_tables + 1));
+  }
   const uint64_t pending =
       options.soft_pending_compaction_bytes_limit / (low_pri ? 2 : 1);
   Pressure pressure = {
@@ -102,16 +107,37 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version,
 }
 
 void Keyspace::NoteProgress(const Version& version) {
-  const size_t tables = version.level(0).size();
+  const bool is_behind = compactions_.PendingBytes(version) > 0;
+  if (!is_behind) NotePostponed(version);
+  const auto tables = std::ssize(version.level(0));
+  const int urgent = UrgentLevel0Tables(current_options_);
   const bool is_urgent =
-      !current_options_.disable_auto_compactions &&
-      std::cmp_greater_equal(tables, UrgentLevel0Tables(current_options_));
+      !current_options_.disable_auto_compactions && tables >= urgent;
   const bool is_due = is_urgent || compactions_.compacts_level0();
   if (!is_due && throttle_ == nullptr) return;
-  throttle().level0.Note(metrics_.Now(), tables, is_due);
+  throttle().level0.Note(metrics_.Now(), version.level(0).size(), is_due);
   throttle_->is_catching_up =
-      is_urgent ||
-      (throttle_->is_catching_up && compactions_.PendingBytes(version) > 0);
+      (is_urgent && tables - PostponedTables(version) >= urgent) ||
+      (throttle_->is_catching_up && is_behind);
+}
+
+void Keyspace::NotePostponed(const Version& version) {
+  const int trigger = current_options_.level0_file_num_compaction_trigger;
+  if (std::ssize(version.level(0)) >= trigger &&
+      compactions_.Targets(version).level0_tables > trigger) {
+    throttle().postponed_before =
+        version.level(0).front()->meta().largest_sequence + 1;
+  }
+}
+
+int Keyspace::PostponedTables(const Version& version) const {
+  if (throttle_ == nullptr) return 0;
+  // So many tables may also wait with fixed targets.
+  int tables = 1 - current_options_.level0_file_num_compaction_trigger;
+  for (const auto& table : version.level(0)) {
+    if (table->meta().largest_sequence < throttle_->postponed_before) ++tables;
+  }
+  return std::clamp(tables, 0, MaxPostponedTables(current_options_));
 }
 
 FamilyThrottle& Keyspace::throttle() {

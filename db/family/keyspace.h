@@ -192,6 +192,11 @@ class Keyspace {
  private:
   // Makes reads see the memtables and this version.
   void Show(VersionSet::Flushed current) LISSOM_DB_LOCKED;
+  // Notes that all tables of level 0 wait on purpose (patience.h).
+  void NotePostponed(const Version& version) LISSOM_DB_LOCKED;
+  // Returns how many tables level 0 has only for that reason. They do not count
+  // towards its slowdown trigger.
+  int PostponedTables(const Version& version) const LISSOM_DB_LOCKED;
   void TakeCompressionSteps(const Version& version) LISSOM_DB_LOCKED;
 
   const ColumnFamilyOptions& options_;

@@ -93,6 +93,9 @@ struct FamilyThrottle {
   DebtTimer level0;
   // Level 0 has been urgent, and some compaction has been due ever since.
   bool is_catching_up = false;
+  // The tables of level 0 with only smaller sequence numbers have waited there
+  // although no compaction was due.
+  uint64_t postponed_before = 0;
   size_t table_bytes = 0;  // A moving average of the sizes of its memtables.
   Pacer pacer;
   Pacer low_pri_pacer;

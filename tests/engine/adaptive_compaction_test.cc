@@ -3,18 +3,23 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/sst_file.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
+#include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
+#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::adaptive_compaction_test {
@@ -23,14 +28,21 @@ namespace {
 constexpr size_t kKiB = 1024;
 constexpr uint64_t kKeys = 24'000;  // They take 24 MB.
 
+std::shared_ptr<MemoryFileSystem> NewFiles() {
+  return std::make_shared<MemoryFileSystem>(
+      MemoryFileSystem::Options{.record_operations = false});
+}
+
 // A database in one thread, and the version of each key that it must have.
 class World {
  public:
-  explicit World(uint64_t seed, bool adapts = true)
-      : random_(seed), executor_(std::make_shared<SimulatedExecutor>(seed)) {
+  explicit World(uint64_t seed, bool adapts = true,
+                 std::shared_ptr<FileSystem> files = NewFiles())
+      : random_(seed),
+        executor_(std::make_shared<SimulatedExecutor>(seed, clock_)) {
     options_.create_if_missing = true;
-    options_.file_system = std::make_shared<MemoryFileSystem>(
-        MemoryFileSystem::Options{.record_operations = false});
+    options_.file_system = std::move(files);
+    options_.clock = clock_;
     options_.executor = executor_;
     options_.compact_when_idle = adapts;
     options_.compression = {Compression::None()};
@@ -43,6 +55,7 @@ class World {
   }
 
   DB& db() { return *db_; }
+  Options& options() { return options_; }  // For the next Reopen.
   void Reopen() {
     db_.reset();
     db_ = OpenDb(options_);
@@ -77,8 +90,38 @@ class World {
     EXPECT_EQ(key, kKeys);
     RunJobs();
   }
+  // Flushes tables while compactions get no time, and returns how many there
+  // were before writes were slowed down.
+  int Burst() {
+    for (int tables = 0;; ++tables) {
+      WriteBatch batch;
+      batch.Delete("0");  // With this, the table overlaps all other tables.
+      for (const uint64_t key : {kKeys - 4, kKeys - 3, kKeys - 2, kKeys - 1})
+        batch.Put(Key(key), std::string(1000, versions_[key]));
+      if (!db_->Write({.no_slowdown = true}, batch).ok()) return tables;
+      EXPECT_OK(db_->Flush({.wait = false}));
+      while (executor_->RunOne(Executor::Priority::kHigh)) {
+      }
+    }
+  }
+  void Idle(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      clock_->Advance(absl::Seconds(1));
+      RunJobs();
+    }
+  }
+  void RunJobs() {
+    while (executor_->RunOne()) {
+    }
+  }
+  static std::string Key(uint64_t key) { return absl::StrCat(100'000 + key); }
 
   uint64_t Level0() { return db_->GetMetrics().levels[0].tables; }
+  bool IsWithinFixedTargets() {
+    return std::ranges::all_of(
+        db_->GetMetrics().levels,
+        [](const LevelMetrics& level) { return level.score <= 1; });
+  }
   uint64_t Runs() {
     const Metrics metrics = db_->GetMetrics();
     uint64_t runs = metrics.levels[0].tables;
@@ -93,14 +136,13 @@ class World {
     return bytes;
   }
   // Leaves level 0 with work that was postponed.
-  void FillLevel0() {
+  void FillLevel0(uint64_t tables = 10) {
     Overwrite(8000);
-    for (int i = 0; i < 100 && Level0() < 10; ++i) Overwrite(100);
-    ASSERT_GE(Level0(), 10u);
+    for (int i = 0; i < 100 && Level0() < tables; ++i) Overwrite(100);
+    ASSERT_GE(Level0(), tables);
   }
 
  private:
-  static std::string Key(uint64_t key) { return absl::StrCat(100'000 + key); }
   void Put(uint64_t key) {
     std::string value(1000, 'v');
     value[0] = ++versions_[key];
@@ -110,12 +152,9 @@ class World {
   void Check(uint64_t key, std::string_view value) {
     if (value.empty() || value[0] != versions_[key]) ADD_FAILURE() << key;
   }
-  void RunJobs() {
-    while (executor_->RunOne()) {
-    }
-  }
 
   Random random_;
+  const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
   const std::shared_ptr<SimulatedExecutor> executor_;
   Options options_;
   std::unique_ptr<DB> db_;
@@ -136,6 +175,28 @@ TEST(AdaptiveCompaction, ALoadWritesLessEvenWithThePostponedWork) {
     return static_cast<double>(world.Written() - before);
   };
   EXPECT_LT(written(true), 0.8 * written(false));
+}
+
+TEST(AdaptiveCompaction, PostponedTablesDoNotSlowABurstDownEarlier) {
+  // With fixed targets, 3 tables may wait, and 20 tables slow writes down.
+  constexpr int kWithFixedTargets = 17;
+  const auto files = NewFiles();
+  World world(TestSeed(), /*adapts=*/true, files);
+  world.FillLevel0(15);
+  ASSERT_OK(world.db().SyncWal());
+  const auto crashed = files->CrashImageNow(CrashPolicy::SyncedOnly());
+  EXPECT_EQ(world.Burst(), kWithFixedTargets);
+  EXPECT_LT(world.Level0(), 36u) << "the stop trigger";
+  EXPECT_EQ(world.db().GetMetrics().stall(StallCause::kMemtables).count, 0u);
+
+  world.RunJobs();
+  ASSERT_EQ(world.Level0(), 0u);
+  EXPECT_GE(world.Burst(), 20);
+  EXPECT_LT(world.Level0(), 32u) << "after a burst, fewer tables are postponed";
+
+  world.options().file_system = crashed;
+  world.Reopen();
+  EXPECT_GE(world.Burst(), kWithFixedTargets - 1) << "Open flushes the WAL";
 }
 
 TEST(AdaptiveCompaction, EachKindOfReadEndsThePostponement) {

@@ -88,6 +88,22 @@ TEST_F(PatienceTest, DeeperLevelsGoFirstUntilLevel0IsUrgent) {
   EXPECT_EQ(Pick(Tree(20, kDue)), "L0 -> L5 (level0-count)");
 }
 
+TEST_F(PatienceTest, Level0GoesFirstBeforeItReachesLowTriggers) {
+  constexpr char kDue[] = "L5: 2[a-z]:19M\nL6: 1[a-z]:90M";
+  options.level0_slowdown_writes_trigger = 10;
+  EXPECT_EQ(Pick(Tree(9, kDue)), "L0 -> L5 (level0-count)");
+  options.level0_slowdown_writes_trigger = 20;
+  options.level0_stop_writes_trigger = 12;
+  EXPECT_EQ(Pick(Tree(11, kDue)), "L0 -> L5 (level0-count)");
+}
+
+TEST_F(PatienceTest, PostponedTablesLeaveRoomBelowTheStopTrigger) {
+  options.level0_stop_writes_trigger = 24;
+  EXPECT_EQ(Bounds(Tree(0)).level0_tables, 7);
+  options.level0_stop_writes_trigger = 20;
+  EXPECT_EQ(Bounds(Tree(0)).level0_tables, 4);
+}
+
 TEST_F(PatienceTest, ALevelThatIsNotNeededIsEmptiedWhenWritesContinue) {
   const std::string levels = absl::StrCat("L4: 3[a-z]\n", kLevels);
   EXPECT_EQ(Pick(Tree(3, levels)), "nothing");
