@@ -126,7 +126,7 @@ class DbIterator final : public Iterator {
         inner_.Next();
       }
       FindNextVisible(/*skip_current=*/true);
-      if (++slow_steps_ % kSlowStepsPerSample == 0) SampleSlowStep();
+      if (++slow_steps_ % kSlowStepsPerSample == 0 && valid_) SampleSlowStep();
     });
   }
 
@@ -144,7 +144,6 @@ class DbIterator final : public Iterator {
         inner_.Prev();
       }
       FindPrevVisible(/*before_current=*/true);
-      if (++slow_steps_ % kSlowStepsPerSample == 0) SampleSlowStep();
     });
   }
 
@@ -281,7 +280,7 @@ class DbIterator final : public Iterator {
   }
 
   [[gnu::noinline]] void SampleSlowStep() {
-    if (!valid_ || !inner_.Valid()) return;
+    if (!inner_.Valid()) return;
     if (ChargeSlowStep(*point_.view, bounds_,
                        first_source_ + SourceOfEntry(*merged_),
                        inner_.key().user_key)) {
@@ -582,6 +581,8 @@ class DbIterator final : public Iterator {
         if (NeedsOlder(entry.kind())) return LeaveKey(SeekNewestVisible());
         if (!SkipTombstone()) return false;
       }
+      // Not after the move, which always ends at the oldest version of a key.
+      if (++slow_steps_ % kSlowStepsPerSample == 0) SampleSlowStep();
       inner_.Prev();
     }
     return found;

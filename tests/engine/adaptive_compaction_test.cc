@@ -72,6 +72,36 @@ class World {
     }
     RunJobs();
   }
+  void MultiGet(size_t count) {
+    std::vector<uint64_t> numbers(count);
+    std::vector<std::string> keys;
+    keys.reserve(count);
+    for (uint64_t& key : numbers) {
+      key = random_.Uniform(kKeys);
+      keys.push_back(Key(key));
+    }
+    const std::vector<std::string_view> views(keys.begin(), keys.end());
+    std::vector<PinnedValue> values(count);
+    std::vector<absl::Status> statuses(count);
+    db_->MultiGet({}, views, values, statuses);
+    for (size_t i = 0; i < count; ++i) {
+      ASSERT_OK(statuses[i]);
+      Check(numbers[i], values[i].view());
+    }
+    RunJobs();
+  }
+  // Each prefix is a whole key. With a suffix, no key has the prefix.
+  void SeekPrefixes(int count, const char* suffix) {
+    for (int i = 0; i < count; ++i) {
+      const uint64_t key = random_.Uniform(kKeys);
+      const auto it = db_->NewIterator({.prefix = Key(key) + suffix});
+      it->SeekToFirst();
+      ASSERT_OK(it->status());
+      ASSERT_EQ(it->Valid(), *suffix == '\0');
+      if (it->Valid()) Check(key, it->value());
+    }
+    RunJobs();
+  }
   void Seek(int count) {
     const std::unique_ptr<Iterator> it = db_->NewIterator({});
     for (int i = 0; i < count; ++i) {
@@ -88,6 +118,14 @@ class World {
     for (it->SeekToFirst(); it->Valid() && key < kKeys; it->Next())
       Check(key++, it->value());
     EXPECT_EQ(key, kKeys);
+    RunJobs();
+  }
+  void ScanBackwards() {
+    const std::unique_ptr<Iterator> it = db_->NewIterator({});
+    uint64_t key = kKeys;
+    for (it->SeekToLast(); it->Valid() && key > 0; it->Prev())
+      Check(--key, it->value());
+    EXPECT_EQ(key, 0u);
     RunJobs();
   }
   // Flushes tables while compactions get no time, and returns how many there
@@ -201,9 +239,15 @@ TEST(AdaptiveCompaction, PostponedTablesDoNotSlowABurstDownEarlier) {
 
 TEST(AdaptiveCompaction, EachKindOfReadEndsThePostponement) {
   World world(TestSeed());
+  world.options().prefix_extractor = PrefixExtractor::FixedLength(6);
+  world.Reopen();
+  int kind = 0;
   for (const std::function<void()>& read : std::vector<std::function<void()>>{
            [&] { world.Seek(500); }, [&] { world.Get(4000); },
-           [&] { world.Scan(); }}) {
+           [&] { world.Scan(); }, [&] { world.ScanBackwards(); },
+           [&] { world.MultiGet(4000); }, [&] { world.SeekPrefixes(2000, ""); },
+           [&] { world.SeekPrefixes(2000, "x"); }}) {
+    SCOPED_TRACE(kind++);
     world.FillLevel0();
     int rounds = 0;
     for (; rounds < 300 && world.Level0() >= 4; ++rounds) read();
