@@ -26,6 +26,7 @@ namespace lissom::adaptive_compaction_test {
 namespace {
 
 constexpr size_t kKiB = 1024;
+constexpr uint64_t kMiB = kKiB * kKiB;
 constexpr uint64_t kKeys = 24'000;  // They take 24 MB.
 
 std::shared_ptr<MemoryFileSystem> NewFiles() {
@@ -283,6 +284,147 @@ TEST(AdaptiveCompaction, WithoutCompactWhenIdleReadsRewriteNothing) {
   const uint64_t written = world.Written();
   world.Seek(100'000);
   EXPECT_EQ(world.Written(), written);
+}
+
+TEST(AdaptiveCompaction, AMinuteWithoutWritesEndsThePostponement) {
+  World world(TestSeed());
+  world.FillLevel0();
+  world.Idle(50);
+  EXPECT_GE(world.Level0(), 10u);
+  world.Idle(20);
+  EXPECT_TRUE(world.IsWithinFixedTargets());
+}
+
+TEST(AdaptiveCompaction, DeletingAQuarterFreesItsSpaceAfterTheNextFlush) {
+  World world(TestSeed());
+  world.FillLevel0();
+  WriteBatch batch;
+  for (uint64_t key = 0; key < kKeys; key += 4) batch.Delete(World::Key(key));
+  ASSERT_OK(world.db().Write({}, batch));
+  ASSERT_OK(world.db().Flush());
+  world.RunJobs();
+  EXPECT_LT(world.db().GetMetrics().table_bytes, 1100 * kKeys / 4 * 3);
+}
+
+TEST(AdaptiveCompaction, PostponedWorkFitsOnADiskThatFillsSuddenly) {
+  const auto disk = std::make_shared<SmallDisk>(1024 * kMiB);
+  World world(TestSeed(), /*adapts=*/true, disk);
+  // With the first size, space is not short yet. The second one is less than
+  // level 0 has.
+  for (const uint64_t free_bytes : {3 * kMiB, kMiB}) {
+    disk->set_capacity(1024 * kMiB);
+    world.FillLevel0(15);
+    disk->set_capacity(disk->used() + free_bytes);
+    world.Overwrite(200);
+    for (int i = 0; i < 40; ++i) {
+      ASSERT_LT(world.Level0(), 4u) << free_bytes;
+      world.Overwrite(100);
+    }
+    EXPECT_EQ(world.db().GetMetrics().background_errors, 0u) << free_bytes;
+    world.Scan();
+  }
+}
+
+TEST(AdaptiveCompaction, ACrashLosesNeitherDataNorPostponedWork) {
+  const uint64_t seed = TestSeed();
+  const auto files = NewFiles();
+  const auto disk = std::make_shared<SmallDisk>(1024 * kMiB, files);
+  World world(seed, /*adapts=*/true, disk);
+  world.FillLevel0(15);
+  ASSERT_OK(world.db().SyncWal());
+  // The crashes are before and during the postponed work.
+  std::vector<std::shared_ptr<MemoryFileSystem>> images;
+  uint64_t changes = 0;
+  uint64_t next = 0;
+  disk->set_before_change([&] {
+    if (changes++ != next) return true;
+    images.push_back(files->CrashImageNow(CrashPolicy::Torn(seed + changes)));
+    next = 4 * next + 1 + seed % 8;
+    return true;
+  });
+  ASSERT_OK(world.db().WaitForIdle());
+  disk->set_before_change([] { return true; });
+  ASSERT_GE(images.size(), 3u);
+  for (const auto& image : images) {
+    world.options().file_system = image;
+    world.options().compact_when_idle = !world.options().compact_when_idle;
+    world.Reopen();
+    EXPECT_OK(world.db().Delete({.no_slowdown = true}, "0"));
+    EXPECT_OK(world.db().WaitForIdle());
+    EXPECT_TRUE(world.IsWithinFixedTargets());
+    world.Scan();
+  }
+}
+
+// Each column family is large enough for postponing because it has a link to
+// the same large table, which no compaction overlaps.
+class ManyPostponingFamilies : public testing::Test {
+ protected:
+  void SetUp() override {
+    Options options;
+    options.create_if_missing = true;
+    options.file_system = disk_;
+    options.executor = executor_;
+    options.compression = {Compression::None()};
+    db_ = OpenDb(options);
+    const auto writer = SstFileWriter::Create(options, "/large").value();
+    for (int i = 10; i < 27; ++i)
+      ASSERT_OK(writer->Put(absl::StrCat("z", i), std::string(kMiB, 'v')));
+    ASSERT_OK(writer->Finish());
+    for (int i = 0; i < 100; ++i) {
+      families_.push_back(
+          db_->CreateColumnFamily(options, absl::StrCat(i)).value());
+      ASSERT_OK(disk_->LinkFile("/large", "/link", {}));
+      const std::pair<ColumnFamily, std::string> file(families_.back(),
+                                                      "/link");
+      ASSERT_OK(
+          db_->IngestExternalFiles({.move_files = true}, std::span(&file, 1)));
+    }
+    FlushTables(4);
+    ASSERT_EQ(Level0(), 0u) << "the first compactions rewrite nothing";
+  }
+
+  // All these tables overlap, and each adds one key.
+  void FlushTables(int count) {
+    for (int i = 0; i < count; ++i, ++flushes_) {
+      for (const ColumnFamily& family : families_) {
+        ASSERT_OK(db_->Put({}, family, "a", "v"));
+        ASSERT_OK(db_->Put({}, family, absl::StrCat("b", flushes_),
+                           std::string(4000, 'v')));
+      }
+      ASSERT_OK(db_->Flush());
+      RunJobs();
+    }
+  }
+  void RunJobs() {
+    while (executor_->RunOne()) {
+    }
+  }
+  uint64_t Level0() { return db_->GetMetrics().levels[0].tables; }
+
+  const std::shared_ptr<SmallDisk> disk_ =
+      std::make_shared<SmallDisk>(100'000 * kMiB);
+  const std::shared_ptr<SimulatedExecutor> executor_ =
+      std::make_shared<SimulatedExecutor>(TestSeed());
+  std::unique_ptr<DB> db_;
+  std::vector<ColumnFamily> families_;
+  int flushes_ = 0;
+};
+
+TEST_F(ManyPostponingFamilies, AllCatchUpForWaitForIdleAndWhenTheDiskFills) {
+  FlushTables(5);
+  ASSERT_EQ(Level0(), 500u);
+  ASSERT_OK(db_->WaitForIdle());
+  EXPECT_EQ(Level0(), 0u);
+
+  FlushTables(5);
+  ASSERT_EQ(Level0(), 500u);
+  // Space is not short, and only the default column family changes.
+  disk_->set_capacity(disk_->used() + db_->GetMetrics().table_bytes / 4);
+  ASSERT_OK(db_->Put({}, "a", "v"));
+  ASSERT_OK(db_->Flush());
+  RunJobs();
+  EXPECT_EQ(Level0(), 1u);
 }
 
 // The base level differs between the postponed and the fixed shape.
