@@ -25,6 +25,12 @@ uint64_t HashOfWord(const char* word) {
          0x9e3779b97f4a7c15u;
 }
 
+size_t BytesOf(std::span<const std::string_view> samples) {
+  size_t bytes = 0;
+  for (const std::string_view sample : samples) bytes += sample.size();
+  return bytes;
+}
+
 // Counts the samples that have each word. It may forget rare words.
 class WordCounts {
  public:
@@ -74,9 +80,7 @@ class WordPlaces {
   WordPlaces(std::span<const std::string_view> samples,
              const WordCounts& counts)
       : samples_(samples) {
-    size_t bytes = 0;
-    for (const std::string_view sample : samples) bytes += sample.size();
-    buckets_.resize(std::bit_ceil(bytes / 16 + 1));
+    buckets_.resize(std::bit_ceil(BytesOf(samples) / 16 + 1));
     for (size_t i = 0; i < samples.size(); ++i) {
       for (size_t at = 0; at + kWordBytes <= samples[i].size(); ++at) {
         if (counts.Of(&samples[i][at]) < kMinSamplesOfWord) continue;
@@ -212,12 +216,16 @@ std::string WidespreadPhrases(std::span<const std::string_view> samples,
         .subspan(samples.size() * i / parts);
   };
   WordCounts counts(samples);
+  // A common phrase is also in a few of the samples, so it is enough to take
+  // the candidates from about 40 KiB of them.
+  const size_t stride = std::max<size_t>(
+      BytesOf(samples) * (parts - 2) / parts / (size_t{40} << 10), 1);
   std::priority_queue<Phrase> phrases;
   for (size_t i = 1; i + 1 < parts; ++i) {
     const WordPlaces before(part(i - 1), counts);
     const WordPlaces after(part(i + 1), counts);
-    for (const std::string_view sample : part(i))
-      AddPhrasesOfBoth(sample, before, after, counts, phrases);
+    for (size_t j = 0; j < part(i).size(); j += stride)
+      AddPhrasesOfBoth(part(i)[j], before, after, counts, phrases);
   }
   return JoinBestPhrases(std::move(phrases), counts, max_bytes);
 }
