@@ -224,6 +224,7 @@ class TableFile {
   TableFile& operator=(const TableFile&) = delete;
 
   const TableMetadata& meta() const { return metadata_; }
+  const BlockCache* cache() const { return source_->cache.get(); }
 
   // Returns the reader if the table is open, else null; then Pin can open it.
   // Takes no lock. Requires: the caller is inside an EpochGuard, and uses the

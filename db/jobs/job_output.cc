@@ -202,24 +202,23 @@ absl::Status JobOutput::Apply(const VersionEdit& edit) {
 
 void JobOutput::PrepareForReads(const VersionEdit& edit) {
   constexpr uint64_t kMinReads = 16;
-  constexpr size_t kPartOfCache = 8;
-  // Writers or Close are waiting for this job.
-  if (deps_.state.throttle().active() || deps_.state.stopping()) return;
+  if (deps_.state.stopping()) return;
   const uint64_t reads = deps_.metrics.Sum(Counter::kGets) +
                          deps_.metrics.Sum(Counter::kMultiGetKeys) +
                          deps_.metrics.Sum(Counter::kSeeks);
-  if (reads < reads_.load(std::memory_order_relaxed) + kMinReads) return;
-  reads_.store(reads, std::memory_order_relaxed);
+  // If the throttle is active, writers are waiting for this job.
+  const bool serves_reads =
+      !deps_.state.throttle().active() &&
+      reads >= reads_.load(std::memory_order_relaxed) + kMinReads;
+  if (serves_reads) reads_.store(reads, std::memory_order_relaxed);
   for (auto begin = edit.added.begin(); begin != edit.added.end();) {
     const uint32_t family = begin->table.family;
     const auto end = std::find_if(
         begin, edit.added.end(),
         [&](const auto& next) { return next.table.family != family; });
     Quietly([&] {
-      if (const auto version = deps_.versions.current(family)) {
-        LoadIndexes(*version, {begin, end},
-                    deps_.options.block_cache_size.value_or(0) / kPartOfCache);
-      }
+      if (const auto version = deps_.versions.current(family))
+        LoadIndexes(*version, {begin, end}, serves_reads);
     });
     begin = end;
   }

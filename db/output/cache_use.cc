@@ -53,6 +53,21 @@ const TableFile* TableWithNumber(const Version& version, int level,
   return nullptr;
 }
 
+// Does the cache have the indexes of the tables with numbers below `below`?
+bool AreIndexesCached(const Version& version, uint64_t below) {
+  int votes = 0;  // Of one old table of each level.
+  for (int n = 0; n < Version::kLevels; ++n) {
+    const Version::Level& level = version.level(n);
+    if (level.empty()) continue;
+    const TableFile& table = *level[level.size() / 2];
+    if (table.meta().number >= below) continue;
+    const EpochGuard guard;
+    const TableReader* const reader = table.Peek();
+    votes += reader != nullptr && IsIndexCached(*reader) ? 1 : -1;
+  }
+  return votes >= 0;
+}
+
 // `tables` are in the order of their keys.
 absl::Status CacheSuccessorsIn(std::span<const TableFile* const> tables,
                                const KeyOrder& order, const HotBlock& hot) {
@@ -88,19 +103,19 @@ bool IsMuchCached(const Version& version) {
 
 void LoadIndexes(const Version& version,
                  std::span<const VersionEdit::NewTable> tables,
-                 size_t max_bytes) {
-  int votes = 0;  // Of one old table of each level.
-  for (int n = 0; n < Version::kLevels; ++n) {
-    const Version::Level& level = version.level(n);
-    if (level.empty()) continue;
-    const TableFile& table = *level[level.size() / 2];
-    if (table.meta().number >= tables.front().table.number) continue;
-    const EpochGuard guard;
-    const TableReader* const reader = table.Peek();
-    votes += reader != nullptr && IsIndexCached(*reader) ? 1 : -1;
-  }
-  if (votes < 0) return;
-  auto budget = static_cast<int64_t>(max_bytes);
+                 bool serves_reads) {
+  // The first reads of a smaller column family have little to load.
+  constexpr uint64_t kMinUnreadBytes = uint64_t{16} << 20;
+  const uint64_t number = tables.front().table.number;
+  const TableFile* const first =
+      TableWithNumber(version, tables.front().level, number);
+  if (first == nullptr || first->cache() == nullptr) return;
+  const size_t capacity = first->cache()->capacity();
+  const bool uses_free_room = version.TableBytes() >= kMinUnreadBytes &&
+                              first->cache()->usage() < capacity / 2;
+  if (!uses_free_room && !(serves_reads && AreIndexesCached(version, number)))
+    return;
+  auto budget = static_cast<int64_t>(capacity / 8);
   for (const VersionEdit::NewTable& added : tables) {
     const TableFile* const file =
         TableWithNumber(version, added.level, added.table.number);

@@ -29,12 +29,13 @@ bool IsMuchCached(std::initializer_list<Version::Tables> lists);
 // The same for all tables of the version.
 bool IsMuchCached(const Version& version);
 
-// If reads keep the indexes of the version's other tables in the cache, opens
-// the new tables and loads up to `max_bytes` of their indexes and filters. Then
-// their first reads need not wait for that. Errors are left to those reads.
+// Opens the new tables and loads their indexes and filters, so that their first
+// reads need not wait for that. It does so if half of the cache is unused, or
+// if `serves_reads` and the indexes of the other tables are cached. It loads at
+// most 1/8 of the cache, and leaves errors to the reads.
 void LoadIndexes(const Version& version,
                  std::span<const VersionEdit::NewTable> tables,
-                 size_t max_bytes);
+                 bool serves_reads);
 
 // Removes the data blocks of the tables that `edit` has removed from the cache,
 // and reads the successors of the hot ones from the tables that it has added.

@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/resource_manager.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
@@ -125,6 +127,34 @@ TEST_F(CachedOutputTest, ADatabaseThatIsReadFindsNewIndexesInTheCache) {
   EXPECT_EQ(index_misses(), 0u) << "after a flush";
   Compact();
   EXPECT_EQ(index_misses(), 0u) << "after a compaction";
+}
+
+TEST_F(CachedOutputTest, TheFirstReadsAfterALargeLoadFindIndexesInTheCache) {
+  const auto load_and_get = [&] {
+    db_ = nullptr;
+    db_ = OpenDb(options_);
+    for (int i = 0; i < 2'000; ++i) {
+      EXPECT_OK(db_->Put({}, Key(i), std::string(10'000, 'v')));
+    }
+    EXPECT_OK(db_->Flush());
+    const uint64_t before = db_->GetMetrics().index_cache_misses;
+    for (int i = 0; i < 2'000; i += 100) EXPECT_OK(db_->Get(Key(i)));
+    return db_->GetMetrics().index_cache_misses - before;
+  };
+  EXPECT_EQ(load_and_get(), 0u);
+
+  // They must not evict the blocks of a database that is being read.
+  options_.block_cache_size.reset();
+  options_.resources = *ResourceManager::Create(size_t{256} << 20);
+  ASSERT_OK(options_.resources->SetBlockCacheCapacity(size_t{2} << 20));
+  Options other = options_;
+  other.file_system = std::make_shared<MemoryFileSystem>();
+  std::swap(other, options_);
+  Fill();
+  Read(kKeys, 'a');
+  const std::unique_ptr<DB> busy = std::move(db_);
+  options_ = other;
+  EXPECT_GT(load_and_get(), 0u);
 }
 
 TEST_F(CachedOutputTest, HotBlocksNeedNoRoomForASecondCopy) {
