@@ -4,6 +4,10 @@
 
 #include "db/jobs/db_state.h"
 #include "db/open/resources.h"
+#include "util/guarded.h"
+#include "util/memory/chunk_pool.h"
+#include "util/memory/mapping.h"
+#include "util/threads/pool_executor.h"
 
 namespace lissom {
 
@@ -48,6 +52,20 @@ void MemtableBudget::NoteGrowth() {
   max_active_bytes_ = std::max(part, min_bytes);
   max_bytes_ = are_many ? max_active_bytes_ / 3 * 4 : kNoLimit;
   UpdatePressure();
+  if (bytes >= kHugePageBytes / 4 * 3) PrepareHugePage();
+}
+
+// Otherwise a put would wait for the first access to the next huge page. The
+// threads for jobs may all be busy, so this uses a thread for listeners.
+void MemtableBudget::PrepareHugePage() {
+  if (deps_.pool == nullptr) return;
+  KeepMemory();
+  if (!deps_.memory.chunks()->LacksHugePage()) return;
+  Quietly([this] {
+    deps_.pool->for_listeners().Schedule(
+        Executor::Priority::kHigh,
+        [chunks = deps_.memory.chunks()] { chunks->PrepareHugePage(); });
+  });
 }
 
 MemtableBudget::Room MemtableBudget::RoomOf(const Keyspace& keyspace,
@@ -78,10 +96,12 @@ void MemtableBudget::NoteSealed() {
   constexpr size_t kMinBytesToKeep = size_t{512} << 10;
   UpdatePressure();
   ReportActiveBytes();
-  if (queue_.sealed_bytes() >= kMinBytesToKeep && !deps_.state.closing() &&
-      deps_.memory.BeginWatch(deps_.member)) {
+  if (queue_.sealed_bytes() >= kMinBytesToKeep) KeepMemory();
+}
+
+void MemtableBudget::KeepMemory() {
+  if (!deps_.state.closing() && deps_.memory.BeginWatch(deps_.member))
     WatchKeptMemory();
-  }
 }
 
 size_t MemtableBudget::CountActiveBytes() const {

@@ -21,8 +21,9 @@
 
 namespace lissom {
 
-using MemtableBudgetDeps = DepsOn<part::Options, part::Memory, part::Writes,
-                                  part::State, part::Families, part::Flushes>;
+using MemtableBudgetDeps =
+    DepsOn<part::Options, part::Executor, part::Memory, part::Writes,
+           part::State, part::Families, part::Flushes>;
 
 class MemtableBudget {
  public:
@@ -77,6 +78,8 @@ class MemtableBudget {
   size_t CountActiveBytes() const LISSOM_DB_LOCKED;
   Room RoomOf(const Keyspace& keyspace,
               size_t active_bytes) const LISSOM_DB_LOCKED;
+  void PrepareHugePage() LISSOM_DB_LOCKED;
+  void KeepMemory() LISSOM_DB_LOCKED;
   void WatchKeptMemory() LISSOM_DB_LOCKED;
 
   const MemtableBudgetDeps deps_;

@@ -19,9 +19,9 @@ size_t MostFilled(size_t write_buffer_size) {
 }
 
 // Returns the next size to report of a memtable that has `bytes`: after an
-// eighth more, and at least `least_step`.
+// eighth more, but at least `least_step` and at most half of a huge page.
 size_t GrowthAfter(size_t bytes, size_t least_step) {
-  return bytes + std::max(bytes / 8, least_step);
+  return bytes + std::clamp(bytes / 8, least_step, size_t{1} << 20);
 }
 constexpr size_t kMinStep = size_t{32} << 10;
 // There may be many column families, each with a small memtable.

@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
@@ -16,6 +18,7 @@
 #include "tests/support/simulated_executor.h"
 #include "util/memory/block_memory.h"
 #include "util/os/manual_clock.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::resource_manager_test {
 namespace {
@@ -183,6 +186,31 @@ TEST_F(ResourceManagerTest,
   }
   EXPECT_EQ(resources->kept_memtable_bytes(), 0u);
 }
+
+#ifdef LISSOM_CHECKS
+TEST_F(ResourceManagerTest, ABackgroundThreadPreparesTheNextHugePage) {
+  const auto resources = *ResourceManager::Create(128 * kMiB);
+  Options options = With(resources);
+  options.create_if_missing = true;
+  options.file_system = files_;
+  absl::Notification prepared;
+  std::once_flag once;
+  SyncPoints::Set("ChunkPool:Prepared", [&] {
+    std::call_once(once, [&] {
+      EXPECT_EQ(resources->kept_memtable_bytes(), 2 * kMiB);
+      prepared.Notify();
+    });
+  });
+  std::unique_ptr<DB> db = *DB::Open(options, "/db");
+  for (int i = 0; resources->memtable_bytes() < 1800 << 10; ++i) {
+    ASSERT_OK(db->Put({}, absl::StrCat("key", i), std::string(100, 'v')));
+  }
+  EXPECT_TRUE(prepared.WaitForNotificationWithTimeout(absl::Minutes(1)));
+  db = nullptr;
+  SyncPoints::ClearAll();
+  EXPECT_EQ(resources->kept_memtable_bytes(), 0u);
+}
+#endif
 
 TEST_F(ResourceManagerTest, WhatAFlushFreesServesTheCache) {
   if (!BlockMemory::Suits(4096)) GTEST_SKIP() << "blocks come from the heap";

@@ -9,6 +9,7 @@
 #include "util/check.h"
 #include "util/excess.h"
 #include "util/memory/mapping.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -44,19 +45,16 @@ char* ChunkPool::Take(size_t bytes) {
     taken_ += bytes;
     if (char* const kept = Pop(bytes)) return kept;
   }
-  Release(bytes);
+  Release(std::min(bytes, Excess(kept_bytes(), kHugePageBytes)));
   return MapOrThrow(bytes);
 }
 
 void ChunkPool::GiveBack(char* chunk, size_t bytes) {
-  const auto has_room = [&] {
-    return kept_bytes() + bytes <= max_kept_.load(std::memory_order_relaxed);
-  };
-  if (MayKeep(bytes) && has_room()) {
+  if (MayKeep(bytes) && HasRoomFor(bytes)) {
     // Overwrite the memory, so that tests notice if it is still used.
     if constexpr (kChecksOn) std::memset(chunk, 0xdb, bytes);
     MutexLock lock(mu_);
-    if (has_room()) return Push(chunk, bytes);
+    if (HasRoomFor(bytes)) return Push(chunk, bytes);
   }
   UnmapWhole(chunk, bytes);
 }
@@ -73,6 +71,19 @@ char* ChunkPool::TakeHugePage() {
     return chunk;
   }
   return nullptr;
+}
+
+bool ChunkPool::LacksHugePage() {
+  if (!MayKeep(kHugePageBytes) || !HasRoomFor(kHugePageBytes)) return false;
+  MutexLock lock(mu_);
+  return std::all_of(lists_.begin() + ListOfChunk(kHugePageBytes), lists_.end(),
+                     [](const Chunk* list) { return list == nullptr; });
+}
+
+void ChunkPool::PrepareHugePage() {
+  if (!LacksHugePage()) return;
+  if (char* const page = MapTouchedHugePage()) GiveBack(page, kHugePageBytes);
+  LISSOM_SYNC_POINT("ChunkPool:Prepared");
 }
 
 // Unmaps at least `bytes`, or all. It takes the largest chunk that is no larger

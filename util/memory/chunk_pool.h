@@ -3,7 +3,8 @@
 // millisecond, and 6 ms in some virtual machines. A kept chunk avoids this.
 //
 // Invariant: while it keeps chunks, it unmaps at least as many bytes as it
-//   maps. So it never raises the peak of the memory that the arenas need.
+//   maps, except for its last huge page. So it raises the peak of the memory
+//   that the arenas need by at most that page.
 // Threads: thread-safe. No other lock is taken under its own. A forked child
 //   neither gets nor leaves kept chunks.
 #ifndef LISSOM_UTIL_MEMORY_CHUNK_POOL_H_
@@ -36,6 +37,10 @@ class ChunkPool {
   void GiveBack(char* chunk, size_t bytes);
   // Returns kHugePageBytes of kept memory, or null. The caller unmaps them.
   char* TakeHugePage();
+  // Is there room for a huge page, although none is kept? Then a background
+  // thread should call PrepareHugePage, which does the slow first access.
+  bool LacksHugePage();
+  void PrepareHugePage();
 
   size_t kept_bytes() const { return kept_.load(std::memory_order_relaxed); }
   void SetMaxKept(size_t bytes);
@@ -59,6 +64,9 @@ class ChunkPool {
   };
 
   bool MayKeep(size_t bytes) const;
+  bool HasRoomFor(size_t bytes) const {
+    return kept_bytes() + bytes <= max_kept_.load(std::memory_order_relaxed);
+  }
   void Push(char* chunk, size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   char* Pop(size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);  // Or null.
   void Release(size_t bytes) ABSL_LOCKS_EXCLUDED(mu_);

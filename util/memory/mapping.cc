@@ -45,6 +45,15 @@ void* MapHuge(size_t bytes) {
   return memory;
 }
 
+char* MapTouchedHugePage() {
+  char* const page = static_cast<char*>(MapHuge(kHugePageBytes));
+  // If the system has no huge page, these are many small ones.
+  for (size_t i = 0; page != nullptr && i < kHugePageBytes; i += 4096) {
+    static_cast<volatile char*>(page)[i] = 0;
+  }
+  return page;
+}
+
 char* MapOrThrow(size_t bytes) {
   void* const memory = bytes >= kHugePageBytes
                            ? MapHuge(bytes)

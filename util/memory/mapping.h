@@ -21,6 +21,8 @@ void* MapAligned(size_t bytes, size_t alignment);
 // The same at a multiple of kHugePageBytes, with huge pages if the system has
 // any. The first access to each huge page can take several milliseconds.
 void* MapHuge(size_t bytes);
+// Maps kHugePageBytes like MapHuge, and does that first access.
+char* MapTouchedHugePage();
 
 // Maps any number of bytes, from kHugePageBytes on like MapHuge. Throws
 // std::bad_alloc.

@@ -49,11 +49,7 @@ void PagesAhead::Run() {
       while (!stop_ && ready_bytes_ >= ahead_) wanted_.Wait(mu_);
       if (stop_) return;
     }
-    char* const pages = static_cast<char*>(MapHuge(kHugePageBytes));
-    // If the system has no huge page, these are many small ones.
-    for (size_t i = 0; pages != nullptr && i < kHugePageBytes; i += 4096) {
-      static_cast<volatile char*>(pages)[i] = 0;
-    }
+    char* const pages = MapTouchedHugePage();
     {
       MutexLock lock(mu_);
       if (pages != nullptr) {

@@ -176,9 +176,24 @@ TEST(Arena, APoolMakesRoomForLargePiecesAndDoesNotKeepThem) {
   {
     Arena arena(Arena::Start::kMapped, &pool);
     for (int i = 0; i < 10; ++i) arena.Allocate(5 * kMiB);
-    EXPECT_EQ(pool.kept_bytes(), 0u);
+    EXPECT_EQ(pool.kept_bytes(), 2 * kMiB) << "only the last huge page stays";
   }
-  EXPECT_LT(pool.kept_bytes(), kMiB);
+  EXPECT_LT(pool.kept_bytes(), 3 * kMiB);
+}
+
+TEST(Arena, APreparedHugePageStaysUntilAnArenaNeedsOne) {
+  ChunkPool pool(64 * kMiB);
+  ASSERT_TRUE(pool.LacksHugePage());
+  pool.PrepareHugePage();
+  pool.PrepareHugePage();
+  EXPECT_EQ(pool.kept_bytes(), 2 * kMiB);
+  Arena arena(Arena::Start::kMapped, &pool);
+  Fill(arena, kMiB);
+  EXPECT_FALSE(pool.LacksHugePage());
+  Fill(arena, 2 * kMiB);
+  EXPECT_EQ(pool.kept_bytes(), 0u);
+  pool.SetMaxKept(kMiB);
+  EXPECT_FALSE(pool.LacksHugePage()) << "there is no room for it";
 }
 
 TEST(Arena, APoolKeepsWhatIsSoonNeeded) {
