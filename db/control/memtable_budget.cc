@@ -60,11 +60,13 @@ void MemtableBudget::NoteGrowth() {
 void MemtableBudget::PrepareHugePage() {
   if (deps_.pool == nullptr) return;
   KeepMemory();
-  if (!deps_.memory.chunks()->LacksHugePage()) return;
+  if (!preparing_.expired() || !deps_.memory.chunks()->LacksHugePage()) return;
   Quietly([this] {
+    const auto task =
+        std::make_shared<std::shared_ptr<ChunkPool>>(deps_.memory.chunks());
+    preparing_ = task;
     deps_.pool->for_listeners().Schedule(
-        Executor::Priority::kHigh,
-        [chunks = deps_.memory.chunks()] { chunks->PrepareHugePage(); });
+        Executor::Priority::kHigh, [task] { (*task)->PrepareHugePage(); });
   });
 }
 

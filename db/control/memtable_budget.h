@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include "db/core/db_deps.h"
@@ -84,7 +85,8 @@ class MemtableBudget {
 
   const MemtableBudgetDeps deps_;
   const FlushQueue& queue_;
-  bool seal_largest_ = false;  // Only the leader uses it.
+  bool seal_largest_ = false;      // Only the leader uses it.
+  std::weak_ptr<void> preparing_;  // Expires with the task of PrepareHugePage.
   // The size of all active memtables together at which the largest ones must be
   // sealed, if there are several column families.
   size_t max_active_bytes_ ABSL_GUARDED_BY(db_mutex) = kNoLimit;
