@@ -227,6 +227,8 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   options.blobs.damaged = plan.damaged_blob_files;
   if (plan.limits_blob_files) options.blobs.max_files = kMaxBlobFilesOfTable;
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
+  options.fill_indexes =
+      WantsIndexesCached(deps.source, plan.version->TableBytes());
   options.packing =
       PackingOfCompaction(deps, input.options, plan.output_level, AimOf(plan));
   // In level 0 the number of tables counts, so one table is better than

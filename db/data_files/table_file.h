@@ -224,7 +224,7 @@ class TableFile {
   TableFile& operator=(const TableFile&) = delete;
 
   const TableMetadata& meta() const { return metadata_; }
-  const BlockCache* cache() const { return source_->cache.get(); }
+  const CacheFiller* filler() const { return filler_.get(); }  // May be null.
 
   // Returns the reader if the table is open, else null; then Pin can open it.
   // Takes no lock. Requires: the caller is inside an EpochGuard, and uses the

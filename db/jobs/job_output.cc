@@ -211,6 +211,8 @@ void JobOutput::PrepareForReads(const VersionEdit& edit) {
       !deps_.state.throttle().active() &&
       reads >= reads_.load(std::memory_order_relaxed) + kMinReads;
   if (serves_reads) reads_.store(reads, std::memory_order_relaxed);
+  const size_t max_bytes =
+      serves_reads ? deps_.options.block_cache_size.value_or(0) / 8 : 0;
   for (auto begin = edit.added.begin(); begin != edit.added.end();) {
     const uint32_t family = begin->table.family;
     const auto end = std::find_if(
@@ -218,7 +220,7 @@ void JobOutput::PrepareForReads(const VersionEdit& edit) {
         [&](const auto& next) { return next.table.family != family; });
     Quietly([&] {
       if (const auto version = deps_.versions.current(family))
-        LoadIndexes(*version, {begin, end}, serves_reads);
+        LoadIndexes(*version, {begin, end}, max_bytes);
     });
     begin = end;
   }

@@ -48,9 +48,8 @@ class JobOutput {
   absl::Status AddTables(FlushResult flushed, VersionEdit& edit);
   // VersionSet::Apply, also on a full disk.
   absl::Status Apply(const VersionEdit& edit) LISSOM_DB_UNLOCKED;
-  // Call this after an edit is applied, before reads see it. If the database is
-  // being read, or half of the cache is unused, this loads the indexes of the
-  // new tables. Throws no exception.
+  // Call this after an edit is applied, before reads see it. It opens the new
+  // tables and loads their indexes (cache_use.h). Throws no exception.
   void PrepareForReads(const VersionEdit& edit) LISSOM_DB_UNLOCKED;
   // Posts the event of a table that is installed. Throws no exception.
   void TellOfTable(const VersionEdit::NewTable& added, uint64_t job,

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "table/block/cache_filler.h"
 #include "table/hot_blocks.h"
 #include "util/status_macros.h"
 #include "util/threads/epoch.h"
@@ -101,25 +102,26 @@ bool IsMuchCached(const Version& version) {
   return SampleIsMuchCached(version.summaries());
 }
 
+bool WantsIndexesCached(const TableSource& source, uint64_t bytes) {
+  // The first reads of a smaller column family have little to load.
+  return bytes >= uint64_t{16} << 20 && source.cache != nullptr &&
+         source.cache->usage() < source.cache->capacity() / 2;
+}
+
 void LoadIndexes(const Version& version,
                  std::span<const VersionEdit::NewTable> tables,
-                 bool serves_reads) {
-  // The first reads of a smaller column family have little to load.
-  constexpr uint64_t kMinUnreadBytes = uint64_t{16} << 20;
-  const uint64_t number = tables.front().table.number;
-  const TableFile* const first =
-      TableWithNumber(version, tables.front().level, number);
-  if (first == nullptr || first->cache() == nullptr) return;
-  const size_t capacity = first->cache()->capacity();
-  const bool uses_free_room = version.TableBytes() >= kMinUnreadBytes &&
-                              first->cache()->usage() < capacity / 2;
-  if (!uses_free_room && !(serves_reads && AreIndexesCached(version, number)))
-    return;
-  auto budget = static_cast<int64_t>(capacity / 8);
+                 size_t max_bytes) {
+  const bool loads =
+      max_bytes > 0 && AreIndexesCached(version, tables.front().table.number);
+  auto budget = static_cast<int64_t>(loads ? max_bytes : 0);
   for (const VersionEdit::NewTable& added : tables) {
     const TableFile* const file =
         TableWithNumber(version, added.level, added.table.number);
-    if (file == nullptr || budget <= 0) continue;
+    if (file == nullptr) continue;
+    // With its data blocks, an open table would count as read (IsMuchCached).
+    const bool has_index =
+        file->filler() != nullptr && file->filler()->only_index();
+    if (budget <= 0 && !has_index) continue;
     const absl::StatusOr<TablePin> pin = file->Pin(kReadsOfJob);
     if (!pin.ok() || !CacheIndex(*pin->get(), budget).ok()) return;
   }

@@ -29,13 +29,17 @@ bool IsMuchCached(std::initializer_list<Version::Tables> lists);
 // The same for all tables of the version.
 bool IsMuchCached(const Version& version);
 
-// Opens the new tables and loads their indexes and filters, so that their first
-// reads need not wait for that. It does so if half of the cache is unused, or
-// if `serves_reads` and the indexes of the other tables are cached. It loads at
-// most 1/8 of the cache, and leaves errors to the reads.
+// Should a job cache the indexes and filters that it writes for a column family
+// of this size, even if nothing reads yet? They then use free room only.
+bool WantsIndexesCached(const TableSource& source, uint64_t bytes);
+
+// Saves the first reads of new tables some waits. It opens the tables whose
+// indexes were cached in that way. If reads keep the indexes of the version's
+// other tables in the cache, it also loads up to `max_bytes` of the new indexes
+// and filters. Errors are left to the reads.
 void LoadIndexes(const Version& version,
                  std::span<const VersionEdit::NewTable> tables,
-                 bool serves_reads);
+                 size_t max_bytes);
 
 // Removes the data blocks of the tables that `edit` has removed from the cache,
 // and reads the successors of the hot ones from the tables that it has added.

@@ -73,7 +73,8 @@ FilterPolicy FilterIn(const Version& version, FilterPolicy policy) {
   return FilterPolicy::Bloom(std::min(bits + kMoreBits, kMaxBits));
 }
 
-OutputOptions OptionsOfFlush(const FlushInput& input, size_t min_blob_size) {
+OutputOptions OptionsOfFlush(const OutputDeps& deps, const FlushInput& input,
+                             size_t min_blob_size) {
   OutputOptions options = OutputOptionsFor(input.options, 0);
   // Write one table, however large it is, unless its range deletes do not fit.
   // More tables would only make level 0 longer.
@@ -84,6 +85,11 @@ OutputOptions OptionsOfFlush(const FlushInput& input, size_t min_blob_size) {
   if (input.version != nullptr && !input.options.disable_auto_compactions)
     options.filter_policy = FilterIn(*input.version, options.filter_policy);
   options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
+  if (input.version != nullptr) {
+    options.fill_indexes = WantsIndexesCached(
+        deps.source,
+        input.version->TableBytes() + input.memtables.front()->memory_bytes());
+  }
   return options;
 }
 
@@ -250,8 +256,8 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
   FlushResult result;
   if (is_empty) return result;
   const std::vector<SequenceSlice> slices = SlicesOf(input);
-  OutputOptions options =
-      OptionsOfFlush(input, saves_space ? 0 : input.options.min_blob_size);
+  OutputOptions options = OptionsOfFlush(
+      deps, input, saves_space ? 0 : input.options.min_blob_size);
   options.packing = PackingOfFlush(deps, input.options, input.version.get());
   if (options.packing.has_value())
     ShowMemtables(input.memtables, *options.packing);

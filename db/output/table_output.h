@@ -113,6 +113,7 @@ struct OutputOptions {
   const MergeOperator* merge_operator = nullptr;  // Outlives the output.
   // Put the new blocks into the block cache, too (cache_use.h).
   bool fill_cache = false;
+  bool fill_indexes = false;  // The same only for indexes and filters.
   PrefixExtractor prefix_extractor = PrefixExtractor::None();
   // The tables that the same edit removes, for repairs. Each new table names
   // all.

@@ -10,8 +10,10 @@
 
 namespace lissom {
 
-CacheFiller::CacheFiller(std::shared_ptr<BlockCache> cache)
-    : cache_(std::move(cache)), cache_key_(cache_->NewFileKey()) {}
+CacheFiller::CacheFiller(std::shared_ptr<BlockCache> cache, bool only_index)
+    : cache_(std::move(cache)),
+      cache_key_(cache_->NewFileKey()),
+      only_index_(only_index) {}
 
 CacheFiller::~CacheFiller() {
   Quietly([this] {
@@ -40,7 +42,6 @@ void CacheFiller::AddData(const BlockHandle& handle, std::string_view raw) {
 void CacheFiller::AddPartition(const BlockHandle& handle,
                                std::string_view bytes, const KeyOrder& order,
                                FilterId filter) {
-  if (data_.empty()) return;
   Quietly([&] {
     const Ref<IndexBlock> partition = MakeRef<IndexBlock>(&cache_->memory());
     if (partition->Parse(bytes, order, filter, handle.offset)) return;
@@ -48,7 +49,7 @@ void CacheFiller::AddPartition(const BlockHandle& handle,
     if (cache_->InsertIfRoom(IndexKey(cache_key_, handle), *partition,
                              BlockCache::Rank::kIndex)) {
       // Otherwise the first read of each block would have to search for it.
-      for (uint32_t i = 0; i < partition->count(); ++i) {
+      for (uint32_t i = 0; i < partition->count() && !data_.empty(); ++i) {
         cache_->Link(DataKey(cache_key_, partition->handle(i)),
                      partition->slots(), i);
       }

@@ -27,7 +27,8 @@ namespace lissom {
 
 class CacheFiller {
  public:
-  explicit CacheFiller(std::shared_ptr<BlockCache> cache);
+  explicit CacheFiller(std::shared_ptr<BlockCache> cache,
+                       bool only_index = false);
   ~CacheFiller();
   CacheFiller(const CacheFiller&) = delete;
   CacheFiller& operator=(const CacheFiller&) = delete;
@@ -35,6 +36,8 @@ class CacheFiller {
   // The readers of the table must use this key (TableReaderOptions).
   uint64_t cache_key() const { return cache_key_; }
 
+  // True: it caches the index and the filter, but no data blocks.
+  bool only_index() const { return only_index_; }
   // False: AddData does nothing any more.
   bool takes_data() const { return adding_; }
   // `raw` is the block without compression and without its trailer.
@@ -48,7 +51,8 @@ class CacheFiller {
  private:
   const std::shared_ptr<BlockCache> cache_;
   const uint64_t cache_key_;
-  bool adding_ = true;  // Data blocks.
+  const bool only_index_;
+  bool adding_ = !only_index_;  // Data blocks.
   // The cached data blocks. Those from next_ on still wait for their partition.
   std::vector<BlockHandle> data_;
   size_t next_ = 0;

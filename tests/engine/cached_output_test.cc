@@ -137,9 +137,11 @@ TEST_F(CachedOutputTest, TheFirstReadsAfterALargeLoadFindIndexesInTheCache) {
       EXPECT_OK(db_->Put({}, Key(i), std::string(10'000, 'v')));
     }
     EXPECT_OK(db_->Flush());
-    const uint64_t before = db_->GetMetrics().index_cache_misses;
+    const Metrics before = db_->GetMetrics();
+    EXPECT_EQ(before.index_cache_misses, 0u) << "the flush has read them";
     for (int i = 0; i < 2'000; i += 100) EXPECT_OK(db_->Get(Key(i)));
-    return db_->GetMetrics().index_cache_misses - before;
+    const Metrics after = db_->GetMetrics();
+    return after.index_cache_misses + after.table_opens - before.table_opens;
   };
   EXPECT_EQ(load_and_get(), 0u);
 
