@@ -191,7 +191,8 @@ TEST_F(PackedErasureTest, FollowsADictionaryToTablesOutsideTheRange) {
   for (int i = 0; i < kPerFlush; ++i) Put(i, ValueWith(address));
   Must(db_->Flush());
   Put(0, ValueWith(address));
-  for (int i = kPerFlush; i < 2 * kAll; ++i) Put(i, ValueWith(Letters(40)));
+  // With new addresses, the values would shrink less, and cause a new training.
+  for (int i = kPerFlush; i < 2 * kAll; ++i) Put(i, ValueWith("none"));
   Must(db_->Flush());
   Must(Compact());
   const auto has_address = [&](const auto& file) {
