@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/container/inlined_vector.h"
+#include "util/excess.h"
 
 namespace lissom {
 namespace {
@@ -10,7 +11,7 @@ namespace {
 // What one extra run costs, in the unit of TableFile::lost_time.
 constexpr uint64_t kFilterTime = 2;
 constexpr uint64_t kSeekTime = 16;
-constexpr uint64_t kBlockReadTime = 112;
+constexpr uint64_t kBlockReadTime = 56;
 constexpr uint64_t kSlowStepTime = 4;
 
 struct Run {
@@ -66,14 +67,16 @@ bool ChargeLookup(const Version& version, std::string_view key,
 
 bool ChargeSeek(const Version& version, const KeyBounds& bounds,
                 std::string_view key, uint64_t misses) {
-  const Runs runs = ExtraRunsAt(version, bounds, key);
-  // The count may include the misses of other threads.
-  const uint64_t all = runs.size() + 1;
-  const uint64_t reading = kBlockReadTime * std::min(misses, all) / all;
+  Runs runs = ExtraRunsAt(version, bounds, key);
   // With a prefix, the filters usually rule the extra runs out.
-  const uint64_t time =
-      bounds.prefix.empty() ? kSeekTime + reading : 2 * kFilterTime;
-  return Charge(version, runs, kSeeksPerSample * time);
+  if (!bounds.prefix.empty())
+    return Charge(version, runs, kSeeksPerSample * 2 * kFilterTime);
+  const bool may_be_due = Charge(version, runs, kSeeksPerSample * kSeekTime);
+  // A deeper run is larger and therefore less likely to be cached, so the
+  // misses are assigned from the deepest run upwards. That run is not extra.
+  const uint64_t missed = std::min<uint64_t>(Excess(misses, 1), runs.size());
+  runs.erase(runs.begin(), runs.end() - static_cast<ptrdiff_t>(missed));
+  return Charge(version, runs, kSeeksPerSample * kBlockReadTime) || may_be_due;
 }
 
 bool ChargeSlowStep(const View& view, const KeyBounds& bounds, size_t source,

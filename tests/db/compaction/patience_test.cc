@@ -196,6 +196,21 @@ TEST_F(PatienceTest, ARunIsMergedWhenReadsHaveLostAsMuchAsThatCosts) {
   EXPECT_EQ(Pick(tree), "nothing");
 }
 
+TEST_F(PatienceTest, ARunKeepsItsLostTimeWhenReadsMergeAnotherRunIntoIt) {
+  const auto before = Tree(1);
+  Charge(*before, 5, 9000);
+  CompactionPlan plan;
+  plan.reason = CompactionPlan::Reason::kReads;
+  plan.version = before;
+  plan.output_level = 5;
+  plan.inputs = before->level(0);
+  plan.overlapping = before->level(5);
+  const auto after = Tree(0, "L5: 3[a-m]:3M 4[n-z]:6M\nL6: 1[a-z]:90M");
+  Patience().NoteCompaction(plan, *after, options);
+  EXPECT_NEAR(static_cast<double>(after->level(5)[0]->lost_time()), 3000, 1);
+  EXPECT_NEAR(static_cast<double>(after->level(5)[1]->lost_time()), 6000, 1);
+}
+
 TEST_F(PatienceTest, TheTablesOfLevel0ShareTheCostOfTheirCompaction) {
   const auto tree = Tree(5);
   const uint64_t cost = TimeOfMerging(60, 14 * kMiB);
