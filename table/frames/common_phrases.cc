@@ -217,15 +217,20 @@ std::string WidespreadPhrases(std::span<const std::string_view> samples,
   };
   WordCounts counts(samples);
   // A common phrase is also in a few of the samples, so it is enough to take
-  // the candidates from about 40 KiB of them.
-  const size_t stride = std::max<size_t>(
+  // the candidates from about 40 KiB of them. They are chosen by a hash,
+  // because the kinds of values may repeat with any period.
+  const size_t one_in = std::max<size_t>(
       BytesOf(samples) * (parts - 2) / parts / (size_t{40} << 10), 1);
   std::priority_queue<Phrase> phrases;
   for (size_t i = 1; i + 1 < parts; ++i) {
     const WordPlaces before(part(i - 1), counts);
     const WordPlaces after(part(i + 1), counts);
-    for (size_t j = 0; j < part(i).size(); j += stride)
-      AddPhrasesOfBoth(part(i)[j], before, after, counts, phrases);
+    uint32_t hash = 0;
+    for (const std::string_view sample : part(i)) {
+      if (hash <= UINT32_MAX / one_in)
+        AddPhrasesOfBoth(sample, before, after, counts, phrases);
+      hash += 0x9e3779b9u;
+    }
   }
   return JoinBestPhrases(std::move(phrases), counts, max_bytes);
 }

@@ -57,6 +57,24 @@ TEST(WidespreadPhrases, NeedsThreeConsecutiveParts) {
   EXPECT_EQ(WidespreadPhrases(samples, 3, 1000), "");
 }
 
+// Neighbouring keys often have the columns of one row.
+TEST(WidespreadPhrases, HasEachKindOfValueWhateverTheirPeriod) {
+  const std::vector<std::string> kinds = {
+      "address=" + std::string(92, 'a'), "balance=" + std::string(92, 'b'),
+      "comment=" + std::string(92, 'c'), "deposit=" + std::string(92, 'd')};
+  for (size_t period = 2; period <= kinds.size(); ++period) {
+    std::vector<std::string_view> samples(2592);
+    for (size_t i = 0; i < samples.size(); ++i) samples[i] = kinds[i % period];
+    for (const size_t parts : {size_t{3}, size_t{12}}) {
+      const std::string history = WidespreadPhrases(samples, parts, 1000);
+      for (size_t kind = 0; kind < period; ++kind) {
+        EXPECT_NE(history.find(kinds[kind].substr(0, 8)), std::string::npos)
+            << kind << " of " << period << ", " << parts << " parts";
+      }
+    }
+  }
+}
+
 TEST(WidespreadPhrases, LeavesOutAUniqueCombinationOfCommonWords) {
   const std::string history = WidespreadOf(
       {"Alberta, from Exeter", "Barbara, from London", "Alberta, from London",
