@@ -13,6 +13,7 @@ lissom_test(files_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(family_export_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(memory_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(prefix_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(timestamps_recovery_test THREADS DEPS lissom::rocksdb_parts lissom::util)
 lissom_test(timestamps_test THREADS DEPS lissom::rocksdb_parts lissom::util)
 lissom_test(no_memory_test THREADS ALONE DEPS lissom::rocksdb_parts)
 
