@@ -29,7 +29,8 @@ inline constexpr uint64_t kInVainPerSample = 256;
 bool ChargeLookup(const Version& version, std::string_view key,
                   uint32_t passed);
 
-// The seek has ended at `key`, and has read `misses` blocks from files.
+// The seek has ended at `key`, and has read `misses` blocks from files. That
+// count may include the misses of other threads, which makes merges earlier.
 inline constexpr uint64_t kSeeksPerSample = 256;
 bool ChargeSeek(const Version& version, const KeyBounds& bounds,
                 std::string_view key, uint64_t misses);
