@@ -38,6 +38,9 @@ struct LentCursor {
   DataBlockCursor* cursor = nullptr;  // At the current entry. Null: none.
   // The key from which on another iterator has entries. nullopt: there is none.
   std::optional<std::string_view> limit = std::nullopt;
+  // The cached block that a scan reads next, or null. It is only for
+  // prefetches, because it may be destroyed at any time.
+  const void* next_block = nullptr;
 
   // Makes `key` the limit if it is nearer.
   void LimitTo(const KeyOrder& order, std::string_view key, bool forward) {

@@ -325,17 +325,11 @@ void TableIterator::BeginScan(bool forward) const {
   }
 }
 
-// Prefetches the block that is `distance` blocks from the current one, if the
-// partition has it.
 void TableIterator::FetchBlockAhead(uint32_t distance, bool forward) const {
-  // Before the first block this wraps around, to a number that is too large.
-  const uint32_t b =
-      forward ? block_index_ + distance : block_index_ - distance;
-  if (b >= partition_->count()) return;
-  const EntryEstimate estimate = index_.EstimateFor(*partition_);
-  if (!estimate.large()) return partition_->FetchBlock(b);
-  const void* const block = partition_->AddressOf(b);
+  const void* const block = BlockAhead(distance, forward);
   if (block == nullptr) return;
+  const EntryEstimate estimate = index_.EstimateFor(*partition_);
+  if (!estimate.large()) return CachedBlock::FetchAhead(block);
   DataBlock::FetchHeader(block);
   estimate.ForEachEntry(
       [block](size_t offset) { DataBlock::FetchByte(block, offset); });

@@ -93,7 +93,7 @@ class TableIterator final : public InternalIterator {
   LentCursor Lend(bool forward) override {
     // The first call after a seek tells that a scan begins.
     if (!std::exchange(scans_, true)) BeginScan(forward);
-    return {.cursor = &cursor_};
+    return {.cursor = &cursor_, .next_block = BlockAhead(1, forward)};
   }
 
  private:
@@ -117,6 +117,14 @@ class TableIterator final : public InternalIterator {
   // next.
   bool ScanBlock(uint32_t b, bool forward);
   void BeginScan(bool forward) const;
+  // Returns the address of the block that is `distance` blocks from the current
+  // one. Null: it is not cached, or not in this partition.
+  const void* BlockAhead(uint32_t distance, bool forward) const {
+    // Before the first block this wraps around, to a number that is too large.
+    const uint32_t b =
+        forward ? block_index_ + distance : block_index_ - distance;
+    return b < partition_->count() ? partition_->AddressOf(b) : nullptr;
+  }
   void FetchBlockAhead(uint32_t distance, bool forward) const;
   void LeaveLargeValue();
   bool LoadKeys(uint32_t b);

@@ -21,6 +21,10 @@ bool EntryRun::Begin(const LentCursor& lent, SequenceNumber sequence,
   sequence_ = sequence;
   near_index_ = cursor_->index();
   near_ = PlaceOf(near_index_);
+  to_next_block_ = lent.next_block == nullptr
+                       ? 0
+                       : reinterpret_cast<uintptr_t>(lent.next_block) -
+                             reinterpret_cast<uintptr_t>(cursor_->block());
   limited_ = false;
   if (lent.limit.has_value() && !SetLimit(*lent.limit, forward)) End();
   return active();
@@ -33,7 +37,9 @@ bool EntryRun::SetLimit(std::string_view limit, bool forward) {
   if (limit.starts_with(prefix)) {
     limited_ = true;
     limit.remove_prefix(prefix.size());
-    limit_ = {{.suffix = limit, .value = {}}, order_.Head(limit)};
+    limit_ = {.begin = limit.data(),
+              .suffix_size = limit.size(),
+              .head = order_.Head(limit)};
     return true;
   }
   // The limit is not between keys with this prefix. So in the built-in orders

@@ -22,6 +22,7 @@
 #include "table/block/data_block_cursor.h"
 #include "table/format/internal_key.h"
 #include "table/internal_iterator.h"
+#include "util/memory/prefetch.h"
 
 namespace lissom {
 
@@ -63,7 +64,7 @@ class EntryRun {
       return false;
     }
     Show(i, next, trailer, entry);
-    near_ = next;
+    SetNear(next);
     return true;
   }
   bool Prev(InternalEntry* entry) {
@@ -76,15 +77,22 @@ class EntryRun {
       return false;
     }
     Show(near_index_, near_, trailer, entry);
-    near_ = before;
+    SetNear(before);
     --near_index_;
     return true;
   }
 
  private:
-  // An entry, and the head of its suffix.
+  // An entry, and the head of its suffix. It has no string_views, because GCC
+  // would store their halves on the stack and load them as a whole, which
+  // stalls the CPU for longer than the rest of a step takes.
   struct Place {
-    DataBlock::Entry entry;
+    std::string_view suffix() const { return {begin, suffix_size}; }
+    std::string_view value() const { return {begin + suffix_size, value_size}; }
+
+    const char* begin = nullptr;
+    size_t suffix_size = 0;
+    size_t value_size = 0;
     uint64_t head = 0;
   };
 
@@ -93,11 +101,16 @@ class EntryRun {
 
   Place PlaceOf(uint32_t i) const {
     const DataBlock::Entry entry = cursor_->block()->entry(i);
-    return {entry, order_.Head(entry.suffix)};
+    return {entry.suffix.data(), entry.suffix.size(), entry.value.size(),
+            order_.Head(entry.suffix)};
+  }
+  // An assignment would copy the place through the stack.
+  void SetNear(const Place& place) {
+    near_ = {place.begin, place.suffix_size, place.value_size, place.head};
   }
   bool IsBefore(const Place& a, const Place& b) {
     if (a.head != b.head) return a.head < b.head;
-    return CompareSuffixes(a.entry.suffix, b.entry.suffix) < 0;
+    return CompareSuffixes(a.suffix(), b.suffix()) < 0;
   }
   int CompareSuffixes(std::string_view a, std::string_view b);
 
@@ -107,9 +120,11 @@ class EntryRun {
   }
   void Show(uint32_t i, const Place& place, uint64_t trailer,
             InternalEntry* entry) {
-    cursor_->MoveTo(i, place.entry);
-    entry->key = {cursor_->key().user_key, trailer};
-    entry->value = place.entry.value;
+    entry->key.user_key = cursor_->MoveTo(i, place.suffix(), place.value());
+    entry->key.trailer = trailer;
+    entry->value = place.value();
+    PrefetchLine(place.begin, to_next_block_);
+    PrefetchLine(place.begin, to_next_block_ + kCacheLine);
     idle_ = 0;
   }
 
@@ -120,6 +135,9 @@ class EntryRun {
   // index: so each entry is decoded only once.
   Place near_;
   uint32_t near_index_ = 0;
+  // Each step prefetches the same place in the next block, which is this far
+  // away, modulo 2^64. The CPU would find that block too late by itself.
+  size_t to_next_block_ = 0;
   // If limited_: the suffix and the head of the key that the run must not
   // reach.
   bool limited_ = false;

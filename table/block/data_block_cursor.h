@@ -42,12 +42,17 @@ class DataBlockCursor {
   void Prev() { MoveTo(index_ == 0 ? count_ : index_ - 1); }
 
   // For callers that read the entries of the block themselves. Requires:
-  // Valid(), and `entry` is entry `index` of the block.
+  // Valid(), and `suffix` and `value` are those of entry `index` of the block.
+  // MoveTo returns the user key.
   const DataBlock* block() const { return block_; }
   uint32_t index() const { return index_; }
-  void MoveTo(uint32_t index, const DataBlock::Entry& entry) {
+  std::string_view MoveTo(uint32_t index, std::string_view suffix,
+                          std::string_view value) {
     index_ = index;
-    Take(entry);
+    value_ = value;
+    const std::string_view key = KeyWith(suffix);
+    user_key_ = {key.data(), key.size()};
+    return key;
   }
 
   // Requires: Valid(). The key lives until the next move.
@@ -57,25 +62,23 @@ class DataBlockCursor {
  private:
   void MoveTo(uint32_t index) {
     index_ = index;
-    if (index < count_) Take(block_->entry(index));
+    if (index >= count_) return;
+    const DataBlock::Entry entry = block_->entry(index);
+    MoveTo(index, entry.suffix, entry.value);
   }
-  void Take(const DataBlock::Entry& entry) {
-    value_ = entry.value;
-    if (prefix_size_ == 0) {
-      user_key_ = {entry.suffix.data() - joined_size_,
-                   entry.suffix.size() + joined_size_};
-      return;
-    }
+  std::string_view KeyWith(std::string_view suffix) {
+    if (prefix_size_ == 0)
+      return {suffix.data() - joined_size_, suffix.size() + joined_size_};
     char* to = buffer_.data() + prefix_size_;
-    if (entry.suffix.size() <= kShortSuffix) {
+    if (suffix.size() <= kShortSuffix) {
       // This always copies 16 bytes, because a constant size is faster. The
       // block and the buffer have enough room for it.
-      __builtin_memcpy(to, entry.suffix.data(), kShortSuffix);
+      __builtin_memcpy(to, suffix.data(), kShortSuffix);
     } else {
-      to = LongSuffixRoom(entry.suffix.size());
-      __builtin_memcpy(to, entry.suffix.data(), entry.suffix.size());
+      to = LongSuffixRoom(suffix.size());
+      __builtin_memcpy(to, suffix.data(), suffix.size());
     }
-    user_key_ = {to - prefix_size_, prefix_size_ + entry.suffix.size()};
+    return {to - prefix_size_, prefix_size_ + suffix.size()};
   }
   [[gnu::noinline]] bool JoinSingleKey();
   char* LongSuffixRoom(size_t size);
