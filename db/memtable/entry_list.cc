@@ -6,7 +6,6 @@
 #include "util/check.h"
 #include "util/memory/prefetch.h"
 #include "util/search.h"
-#include "util/threads/epoch.h"
 #include "util/threads/mutex.h"
 #include "util/threads/spin.h"
 #include "util/threads/sync_point.h"
@@ -66,7 +65,6 @@ inline NodeStore::Range EntryList::BeginSearch(
 
 [[gnu::flatten]] const StoredEntry* EntryList::FindVersion(
     const InternalKeyView& target) const {
-  if (!EpochGuard::IsActive()) nodes_.replaced().KeepAll();
   const SlotNode& leaf = *FindLeaf(target);
   const Slots slots = leaf.ReadSlots();
   return VersionIn(leaf, slots, BeginSearch(leaf, slots, target), target);
@@ -76,7 +74,6 @@ inline NodeStore::Range EntryList::BeginSearch(
 [[gnu::flatten]] void EntryList::FindVersions(
     std::span<const InternalKeyView> targets, const StoredEntry** found) const {
   LISSOM_DCHECK(targets.size() <= kMaxTargets);
-  if (!EpochGuard::IsActive()) nodes_.replaced().KeepAll();
   std::array<const SlotNode*, kMaxTargets> leaves;
   if (tree_.has_value()) {
     tree_->FindLeaves(targets, leaves.data());

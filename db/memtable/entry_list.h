@@ -13,7 +13,6 @@
 //   the list grows at its right end, one new leaf may be enough. The old leaf
 //   and its links stay for the readers that are in it. It lacks only entries
 //   that were added later, when these readers had already begun their search.
-//   When they have left, its memory is reused (replaced_nodes.h).
 //
 // Invariants: the lower fence of a leaf is its first entry. The leaf on the
 //   left edge has none. The entries of a leaf are not before its lower fence,
@@ -73,10 +72,6 @@ class EntryList {
   // inserts.
   void InsertGroup(std::span<const Arena::Ref> entries);
 
-  // Lets later splits reuse the nodes that earlier ones have replaced. Call it
-  // between inserts. Requires: no thread inserts.
-  void RecycleNodes() { nodes_.replaced().Advance(); }
-
   // Returns the first entry that is not before `target` if it has the same user
   // key, else nullptr. Cost: O(log n), even if all keys have the same head.
   const StoredEntry* FindVersion(const InternalKeyView& target) const;
@@ -88,16 +83,7 @@ class EntryList {
   // A position in the list. Cheap to make and to copy.
   class Cursor {
    public:
-    // The list then reuses no more nodes, and neither does it after a search
-    // outside an EpochGuard.
-    explicit Cursor(const EntryList& list) : list_(&list) {
-      list.nodes_.replaced().KeepAll();
-    }
-    // This cursor does not have that effect. Requires: it is used within one
-    // EpochGuard, or no thread calls RecycleNodes meanwhile.
-    struct Brief {};
-    Cursor(const EntryList& list, Brief) : list_(&list) {}
-
+    explicit Cursor(const EntryList& list) : list_(&list) {}
     const StoredEntry* entry() const { return entry_; }  // nullptr: no entry.
     void SeekToFirst();
     void SeekToLast();
@@ -158,8 +144,7 @@ class EntryList {
   std::optional<EntryTowers> towers_;
   // The last leaf of the list, if the last entry was added at its end. Null:
   // the entries do not come in sorted order. Release in SetTail, acquire in
-  // Append. With several writers it may be a leaf that was just replaced, but
-  // each split sets it, so it never refers to a reused one.
+  // Append.
   std::atomic<SlotNode*> tail_{nullptr};
   // So many of the next groups are inserted one by one, because the entries of
   // the last one were close together.

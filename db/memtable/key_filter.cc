@@ -37,7 +37,7 @@ void KeyFilter::Begin(const EntryList& list, Arena& arena) {
     return;  // The memtable works without a filter.
   }
   std::uninitialized_value_construct_n(all, count_);
-  EntryList::Cursor cursor(list, EntryList::Cursor::Brief());
+  EntryList::Cursor cursor(list);
   for (cursor.SeekToFirst(); cursor.entry() != nullptr; cursor.Next()) {
     LISSOM_SYNC_POINT("KeyFilter:AddOldKey");
     const uint64_t hash = KeyHash(cursor.entry()->user_key());

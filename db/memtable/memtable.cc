@@ -14,7 +14,6 @@
 #include "util/hash.h"
 #include "util/memory/arena.h"
 #include "util/memory/prefetch.h"
-#include "util/threads/epoch.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
@@ -72,7 +71,6 @@ struct Memtable::Rep {
                   std::memory_order_relaxed);
     largest_sequence.store(largest, std::memory_order_relaxed);
     if (filter.IsDue(arena->used_bytes())) filter.Begin(list, *arena);
-    list.RecycleNodes();
   }
 };
 
@@ -347,8 +345,7 @@ bool Memtable::GetWithoutRangeDeletes(const LookupKey& key,
 
 std::optional<std::string_view> Memtable::FindFalseEqual(
     std::string_view user_key) const {
-  const EpochGuard guard;
-  EntryList::Cursor cursor(rep_->list, EntryList::Cursor::Brief());
+  EntryList::Cursor cursor(rep_->list);
   // This position is before all versions of the key, and of keys that compare
   // equal to it.
   cursor.Seek({user_key, ~uint64_t{0}});

@@ -9,32 +9,10 @@ bool IsOnEdge(const SlotNode& node) {
   return node.lower == Arena::kNull || node.Upper() == Arena::kNull;
 }
 
-// Returns how many slots of a split go to the left node. Where the tree grows
-// at one end, or all recent entries have come in order, the node is cut behind
-// the new entry. Then the nodes that such a run leaves behind are full.
-uint32_t LeftCountOfSplit(const NodeStore::Place& place) {
-  constexpr uint32_t kSlots = SlotNode::kSlots;
-  constexpr uint32_t kRun = kSlots / 2 - 1;
-  const SlotNode& node = *place.node;
-  if (place.index == 0 && node.lower == Arena::kNull) return 1;
-  const uint32_t at = place.index + (node.level > 0 ? 1 : 0);
-  // Slots are filled in turn, so the recent entries have the highest numbers.
-  // A node that was only just copied has such numbers too, but few inserts.
-  const bool continues_run = at > kRun &&
-                             place.slots.version / SlotNode::kOneOrder > kRun &&
-                             place.slots.at[at - 1] == kSlots - 1 &&
-                             place.slots.at[at - kRun] == kSlots - kRun;
-  return continues_run || (at == kSlots && node.Upper() == Arena::kNull)
-             ? std::min(at + 1, kSlots)
-             : kSlots / 2;
-}
-
 }  // namespace
 
 Arena::Ref NodeStore::NewNode() {
-  Arena::Ref ref = replaced_.Take(arena_);
-  if (ref == Arena::kNull)
-    ref = arena_.Allocate(sizeof(SlotNode), alignof(SlotNode));
+  const Arena::Ref ref = arena_.Allocate(sizeof(SlotNode), alignof(SlotNode));
   SlotNode* const node = new (arena_.Resolve(ref)) SlotNode();
   for (auto& word : node->order[0]) {
     word.store(uint64_t{0x0101010101010101} * SlotNode::kPadding,
@@ -100,7 +78,12 @@ NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
   SlotNode& node = *place.node;
   const Arena::Ref upper = node.Upper();
   const Items items = ItemsWith(place, added, replaced);
-  const uint32_t left_count = LeftCountOfSplit(place);
+
+  // Where the tree grows at one end, the nodes that it leaves behind stay full.
+  uint32_t left_count = kSlots / 2;
+  const bool added_last = items.back().ref == added.ref;
+  if (added_last && upper == Arena::kNull) left_count = kSlots;
+  if (place.index == 0 && node.lower == Arena::kNull) left_count = 1;
   const std::span all(items);
   const auto left = all.first(left_count);
   const auto right = all.subspan(left_count);
@@ -114,13 +97,11 @@ NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
   // child was replaced, because readers cannot find the right half of that
   // child yet. A node with an edge_sample is replaced, so that searches need
   // not check its prefix any more.
-  if (fence == added.fence && left_count == kSlots && upper == Arena::kNull &&
-      left_prefix == node.prefix_size && replaced == Arena::kNull &&
-      node.edge_sample == Arena::kNull) {
+  if (left_count == kSlots && left_prefix == node.prefix_size &&
+      replaced == Arena::kNull && node.edge_sample == Arena::kNull) {
     node.upper.store(fence, std::memory_order_release);
   } else {
     split.left = MakeNode(node, node.lower, fence, left_prefix, left);
-    replaced_.Add(place.ref, node);
   }
   return split;
 }
@@ -146,7 +127,6 @@ Arena::Ref NodeStore::CopyEdgeNode(const Place& place, const Item& added,
       MakeNode(node, node.lower, node.Upper(), prefix_size,
                std::span(items).first(place.slots.count + 1));
   if (prefix_size > 0) NodeAt(copy)->edge_sample = added.fence;
-  replaced_.Add(place.ref, *place.node);
   return copy;
 }
 

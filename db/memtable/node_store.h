@@ -16,7 +16,6 @@
 #include <string_view>
 
 #include "db/memtable/entry.h"
-#include "db/memtable/replaced_nodes.h"
 #include "db/memtable/slot_node.h"
 #include "table/format/internal_key.h"
 #include "util/check.h"
@@ -67,8 +66,6 @@ class NodeStore {
   const KeyOrder& order() const { return order_; }
   Arena& arena() const { return arena_; }
   bool guesses() const { return guesses_; }
-  ReplacedNodes& replaced() { return replaced_; }
-  const ReplacedNodes& replaced() const { return replaced_; }
 
   SlotNode* NodeAt(Arena::Ref ref) const {
     return reinterpret_cast<SlotNode*>(arena_.Resolve(ref));
@@ -205,7 +202,6 @@ class NodeStore {
   Arena& arena_;
   const uint64_t head_mask_;  // The reverse order inverts the bits of a head.
   const bool guesses_;
-  ReplacedNodes replaced_;
 };
 
 inline NodeStore::Range NodeStore::SearchHeads(

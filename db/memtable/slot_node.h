@@ -81,7 +81,6 @@ struct alignas(64) SlotNode {
   std::atomic<Arena::Ref> previous;
   // An entry that has the prefix, if a search must check it; otherwise kNull.
   Arena::Ref edge_sample;
-  Arena::Ref next_replaced;  // For ReplacedNodes. Readers never load it.
   bool has_guesses;  // Its heads are guesses, and were sorted when it was made.
 
   alignas(64) std::atomic<uint64_t> order[2][4];

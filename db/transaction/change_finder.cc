@@ -7,7 +7,6 @@
 
 #include "db/read/view_range_deletes.h"
 #include "util/status_macros.h"
-#include "util/threads/epoch.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
@@ -29,7 +28,6 @@ absl::StatusOr<bool> ChangeFinder::HasChanged(std::string_view key,
                                               SequenceNumber up_to) const {
   const LookupKey lookup(key, up_to);
   for (const Ref<const Memtable>& memtable : view_.memtables()) {
-    const EpochGuard guard;  // Without it, the memtable stops reusing nodes.
     Memtable::Entry entry;
     if (memtable->largest_sequence() > after_ &&
         memtable->Get(lookup, &entry) && entry.sequence > after_) {

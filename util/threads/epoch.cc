@@ -11,7 +11,6 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "util/threads/fork.h"
-#include "util/threads/grace_period.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
@@ -244,14 +243,6 @@ bool RetireList::ReclaimOwn() {
 
 size_t RetireList::size() const {
   return rep_->size.load(std::memory_order_relaxed);
-}
-
-void GracePeriod::Begin() {
-  tag_ = internal::current_epoch.value.fetch_add(1, std::memory_order_acq_rel);
-}
-
-bool GracePeriod::HasEnded() const {
-  return EpochRegistry::Get().Oldest() > tag_;
 }
 
 namespace internal {

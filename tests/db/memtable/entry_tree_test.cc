@@ -8,7 +8,6 @@
 #include <map>
 #include <memory>
 #include <new>
-#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
@@ -22,7 +21,6 @@
 #include "tests/support/test_env.h"
 #include "util/memory/arena.h"
 #include "util/random.h"
-#include "util/threads/epoch.h"
 #include "util/threads/mutex.h"
 #include "util/threads/sync_point.h"
 
@@ -64,7 +62,6 @@ class Grove {
   }
   void InsertWritten(Arena::Ref ref) {
     list_.Insert(ref);
-    list_.RecycleNodes();
     const auto* entry =
         reinterpret_cast<const StoredEntry*>(arena_.Resolve(ref));
     model_.emplace(InternalKey(entry->key()), std::string(entry->value()));
@@ -248,7 +245,6 @@ TEST_P(EntryListTest, KeepsItsInvariantsAsItGrowsLarge) {
         list.Insert(StoredEntry::Write(
             arena, {shape.key(random, i), PackTrailer(i, EntryKind::kPut)},
             ""));
-        list.RecycleNodes();
         if (i % 1999 == 0) {
           ASSERT_TRUE(list.CheckInvariants());
         }
@@ -373,62 +369,7 @@ void WalkWhileGrowing(Grove& grove, const KeyShape& shape, Random& random,
   }
 }
 
-// Adds so many random keys that replaced nodes would be reused several times.
-void AddManyKeys(Grove& grove, Random& random) {
-  for (int i = 0; i < 15000; ++i) grove.Insert(RandomBytes(random, 16, 256), 2);
-}
-
-TEST_P(EntryListTest, DoesNotReuseTheLeafOfACursor) {
-  const uint64_t seed = TestSeed();
-  SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", seed));
-  Random random(seed);
-  Grove grove(BytewiseComparator(), GetParam());
-  for (int i = 0; i < 300; ++i) grove.Insert(RandomBytes(random, 16, 256), 1);
-  const Grove::Model old = grove.model();
-  EntryList::Cursor cursor(grove.list());
-  cursor.SeekToFirst();
-  AddManyKeys(grove, random);
-  for (const auto& [key, value] : old) {
-    while (cursor.entry() != nullptr && cursor.entry()->key().sequence() != 1)
-      cursor.Next();
-    ASSERT_NE(cursor.entry(), nullptr);
-    ASSERT_EQ(InternalKey(cursor.entry()->key()), key);
-    cursor.Next();
-  }
-}
-
 #ifdef LISSOM_CHECKS
-TEST_P(EntryListTest, DoesNotReuseTheLeafOfASuspendedSearch) {
-  const uint64_t seed = TestSeed();
-  SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", seed));
-  for (const bool is_guarded : {true, false}) {
-    for (const bool is_multi : {true, false}) {
-      Random random(seed);
-      Grove grove(BytewiseComparator(), GetParam());
-      for (int i = 0; i < 300; ++i)
-        grove.Insert(RandomBytes(random, 16, 256), 1);
-      const Grove::Model old = grove.model();
-      SyncPoints::Set("EntryList:BeforeUpper", [&] {
-        SyncPoints::ClearAll();
-        AddManyKeys(grove, random);
-      });
-      std::optional<EpochGuard> guard;
-      if (is_guarded) guard.emplace();
-      for (const auto& [key, value] : old) {
-        const InternalKeyView target = {key.user_key, SeekTrailer(2)};
-        const StoredEntry* found = nullptr;
-        if (is_multi) {
-          grove.list().FindVersions({&target, 1}, &found);
-        } else {
-          found = grove.list().FindVersion(target);
-        }
-        ASSERT_NE(found, nullptr) << is_guarded << is_multi;
-      }
-      EXPECT_GT(grove.model().size(), old.size());
-    }
-  }
-}
-
 TEST_P(EntryListTest, FindsNoVersionThatIsTooNewForTheReader) {
   for (SequenceNumber keys = 1; keys <= 70; ++keys) {
     Grove grove(BytewiseComparator(), GetParam());
@@ -647,7 +588,6 @@ void InsertInRounds(EntryList& list, Arena& arena,
   constexpr uint64_t kRound = 60;
   Mutex mu;
   std::barrier round_end(kThreads, [&]() noexcept {
-    list.RecycleNodes();
     visible.store(std::min<uint64_t>(visible.load() + kRound, keys.size()),
                   std::memory_order_release);
   });
@@ -707,37 +647,6 @@ void InsertBesideAReader(
 
 TEST_P(EntryListTest, SeveralWritersBesideAReaderLoseNothingInAnyShape) {
   InsertBesideAReader(GetParam(), InsertInRounds);
-}
-
-TEST_P(EntryListTest, SearchesBesideWritersMissNothingWhileNodesAreReused) {
-  const uint64_t seed = TestSeed();
-  for (const KeyShape& shape : {KeyShapes().front(), KeyShapes().back()}) {
-    SCOPED_TRACE(absl::StrCat(shape.name, ", LISSOM_SEED=", seed));
-    Random random(seed);
-    std::vector<std::string> keys;
-    while (keys.size() < Scaled(60000, 20000))
-      keys.push_back(shape.key(random, keys.size() + 1));
-    Arena arena;
-    EntryList list(KeyOrder(BytewiseComparator()), arena, GetParam());
-    std::atomic<uint64_t> visible{0};
-    const auto finds = [&](uint64_t n) {
-      const EpochGuard guard;
-      const StoredEntry* const found =
-          list.FindVersion({keys[n], SeekTrailer(n + 1)});
-      return found != nullptr && found->key().sequence() == n + 1;
-    };
-    std::thread reader([&] {
-      for (uint64_t now = 0; now < keys.size(); std::this_thread::yield()) {
-        now = visible.load(std::memory_order_acquire);
-        for (int i = 0; i < 20 && now > 0; ++i)
-          ASSERT_TRUE(finds(random.Uniform(now)));
-      }
-    });
-    InsertInRounds(list, arena, keys, visible);
-    reader.join();
-    ASSERT_TRUE(list.CheckInvariants());
-    for (uint64_t n = 0; n < keys.size(); ++n) ASSERT_TRUE(finds(n));
-  }
 }
 
 TEST_P(EntryListTest, ReadersBesideAWriterMissNothingInAnyShape) {

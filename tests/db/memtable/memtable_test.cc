@@ -14,7 +14,6 @@
 #include "tests/db/memtable/key_shapes.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
-#include "util/threads/epoch.h"
 
 namespace lissom::memtable_test {
 namespace {
@@ -363,43 +362,6 @@ TEST(Memtable, ReportsWhatItHolds) {
   }
   EXPECT_GT(memtable->memory_bytes(), held);
   EXPECT_LT(memtable->memory_bytes(), held * 2);
-}
-
-// Returns the memory that each entry takes in addition to its own bytes.
-double OverheadOfEntries(const KeyOrder& order, const KeyShape& shape,
-                         bool with_iterator) {
-  constexpr uint64_t kEntries = 100000;
-  const Ref<Memtable> memtable = Memtable::Create(
-      order, 1,
-      std::make_shared<MemtableMemory>(MemtableMemory::Sizes{}, nullptr),
-      MemtableRep::kTree, /*full_bytes=*/size_t{1} << 20);
-  if (with_iterator) memtable->NewIterator();
-  Random random(1);
-  size_t bytes = 0;
-  for (uint64_t i = 1; i <= kEntries; ++i) {
-    const std::string key = shape.key(random, i);
-    memtable->Add(i, EntryKind::kPut, key, "");
-    bytes += Memtable::BytesFor(key, "");
-    if (i % 100 != 0) continue;
-    EXPECT_EQ(memtable->FindFalseEqual(key), std::nullopt);
-    const EpochGuard guard;
-    Memtable::Entry entry;
-    EXPECT_TRUE(memtable->Get(LookupKey(key, i), &entry));
-  }
-  return static_cast<double>(memtable->memory_bytes() - bytes) / kEntries;
-}
-
-// A slot takes 16 bytes, and random keys fill 69% of the slots.
-TEST(Memtable, NeedsLittleMemoryForItsNodes) {
-  const KeyShape random = KeyShapes().front();
-  const KeyShape runs = KeyShapes().back();
-  const KeyOrder order(BytewiseComparator());
-  EXPECT_LT(OverheadOfEntries(order, random, /*with_iterator=*/false), 26);
-  EXPECT_LT(OverheadOfEntries(KeyOrder(std::make_shared<Headless>()), random,
-                              /*with_iterator=*/false),
-            26);
-  EXPECT_LT(OverheadOfEntries(order, runs, /*with_iterator=*/false), 19);
-  EXPECT_LT(OverheadOfEntries(order, runs, /*with_iterator=*/true), 35);
 }
 
 // The versions of the first key of a leaf go to the end of the full leaf before
