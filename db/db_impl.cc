@@ -393,6 +393,13 @@ absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {
   triggers_.MeasureRangeDeletes();
   // A requested flush is pending, too. Its task may not have run yet.
   const absl::Status sealed = controller_.SealRequested();
+  {
+    // Postponed compactions begin after the flushes, to take their tables too.
+    MutexLock lock(state_.mu());
+    state_.AwaitUntil(deadline, [&]() LISSOM_DB_LOCKED {
+      return flushes_.job().idle() || state_.closing();
+    });
+  }
   const CompactionManager::Waiter waiter(compactions_);
   MutexLock lock(state_.mu());
   compactions_.PokeAll();  // A compaction that failed may be due again.

@@ -216,6 +216,17 @@ TEST(AdaptiveCompaction, ALoadWritesLessEvenWithThePostponedWork) {
   EXPECT_LT(written(true), 0.8 * written(false));
 }
 
+TEST(AdaptiveCompaction, WaitForIdleMergesTheTableOfAPendingFlushToo) {
+  World world(TestSeed());
+  for (int i = 0; i < 8; ++i) {  // The executor runs jobs in a random order.
+    world.FillLevel0(6);
+    world.Overwrite(50);
+    ASSERT_OK(world.db().Flush({.wait = false}));
+    ASSERT_OK(world.db().WaitForIdle());
+    EXPECT_EQ(world.Level0(), 0u);
+  }
+}
+
 TEST(AdaptiveCompaction, PostponedTablesDoNotSlowABurstDownEarlier) {
   // With fixed targets, 3 tables may wait, and 20 tables slow writes down.
   constexpr int kWithFixedTargets = 17;
