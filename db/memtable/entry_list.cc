@@ -316,11 +316,13 @@ inline void EntryList::Cursor::Fetch(uint32_t index) const {
       list_->nodes_.EntryAt(leaf_->RefOf(slots_.at[index]));
   PrefetchLine(entry);
   PrefetchLine(entry, kCacheLine);
-  // Its value is probably as large as the current one.
-  const size_t bytes = entry_ == nullptr ? 0 : entry_->value().size();
-  if (bytes <= 2 * kCacheLine) return;
-  for (size_t at = 0; at < std::min(bytes, 12 * kCacheLine); at += kCacheLine)
-    PrefetchLine(entry, 2 * kCacheLine + at);
+  if (entry_ == nullptr) return;
+  // It is probably as large as the current entry, and may begin late in a line.
+  const size_t bytes =
+      std::min(sizeof *entry_ + entry_->key_size() + entry_->value().size(),
+               13 * kCacheLine);
+  for (size_t at = kCacheLine; at < bytes; at += kCacheLine)
+    PrefetchLine(entry, at + kCacheLine);
 }
 
 void EntryList::Cursor::EnterNext() {
