@@ -197,7 +197,7 @@ MaybePlan CompactCheapLevel(PlanSearch& search) {
     MaybePlan plan =
         due.level == 0 ? PickLevel0(search) : PickLevel(search, due);
     if (plan.has_value() && !plan->stays_in_level() &&
-        2 * TotalBytes(plan->overlapping) <= TotalBytes(plan->inputs)) {
+        4 * TotalBytes(plan->overlapping) <= TotalBytes(plan->inputs)) {
       plan->score = due.score;
       return plan;
     }
