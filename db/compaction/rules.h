@@ -85,7 +85,8 @@ struct PlanSearch : PlanMaker {
              const ColumnFamilyOptions& options, Claims claims,
              const CompactionConditions& current, RuleState& remembered);
 
-  // Does level 0 slow writes down?
+  // Has level 0 reached its slowdown trigger? Postponed tables count, because
+  // they bring it closer to the stop trigger.
   bool Level0IsLong() const;
   // Has level 0 been due for several flushes?
   bool Level0IsOverdue() const;

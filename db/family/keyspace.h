@@ -116,6 +116,9 @@ class Keyspace {
   // none.
   std::optional<StallCause> LimitReached(const Version& version) const
       LISSOM_DB_LOCKED;
+  // Returns how many tables level 0 has only because its compaction was
+  // postponed (patience.h). They do not count towards its slowdown trigger.
+  int PostponedTables(const Version& version) const LISSOM_DB_LOCKED;
   // For writes with `low_pri`, the pressure begins at half of the limits.
   Pressure PressureOf(const Version& version,
                       bool low_pri = false) const LISSOM_DB_LOCKED;
@@ -194,9 +197,6 @@ class Keyspace {
   void Show(VersionSet::Flushed current) LISSOM_DB_LOCKED;
   // Notes that all tables of level 0 wait on purpose (patience.h).
   void NotePostponed(const Version& version) LISSOM_DB_LOCKED;
-  // Returns how many tables level 0 has only for that reason. They do not count
-  // towards its slowdown trigger.
-  int PostponedTables(const Version& version) const LISSOM_DB_LOCKED;
   void TakeCompressionSteps(const Version& version) LISSOM_DB_LOCKED;
 
   const ColumnFamilyOptions& options_;

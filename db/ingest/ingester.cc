@@ -34,7 +34,10 @@ constexpr size_t kSmallMemtableBytes = size_t{1} << 20;
 
 // Would an ingested table and the two tables of a divided flush, beside so many
 // of level 0, slow down all writes while a compaction of that level is due?
-bool CrowdsLevel0(const ColumnFamilyOptions& options, int64_t tables) {
+bool CrowdsLevel0(const Keyspace& keyspace, const Version& version,
+                  int64_t tables) LISSOM_DB_LOCKED {
+  const ColumnFamilyOptions& options = keyspace.current_options();
+  tables -= keyspace.PostponedTables(version);
   return !options.disable_auto_compactions &&
          tables >= options.level0_file_num_compaction_trigger &&
          tables + 3 >= options.level0_slowdown_writes_trigger;
@@ -367,8 +370,8 @@ class Ingestion {
       memtables = keyspace.Memtables();
       const std::shared_ptr<const Version> version = keyspace.version();
       target.has_large_memtable = keyspace.active_bytes() > kSmallMemtableBytes;
-      is_crowded = CrowdsLevel0(keyspace.current_options(),
-                                std::ssize(version->level(0)));
+      is_crowded =
+          CrowdsLevel0(keyspace, *version, std::ssize(version->level(0)));
       CompactionScheduler& compactions = keyspace.compactions();
       target.levels = ChooseLevels(
           *version, compactions.AllClaims(),
@@ -446,8 +449,8 @@ class Ingestion {
       for (const auto& table : version->level(0)) {
         if (earlier.contains(table->meta().number)) ++left;
       }
-      return !CrowdsLevel0(keyspace.current_options(), left) ||
-             deps_.state.closing() || !deps_.writes.latched().ok() ||
+      return !CrowdsLevel0(keyspace, *version, left) || deps_.state.closing() ||
+             !deps_.writes.latched().ok() ||
              !keyspace.compactions().error().ok() ||
              !deps_.compactions.WritesWaitFor(
                  keyspace, deps_.compactions.CurrentConditions());

@@ -30,7 +30,8 @@
 //   as kIngestion.
 // - Writes to other keys continue during that flush, even with no_slowdown.
 // - If level 0 is close to level0_slowdown_writes_trigger, the ingestion waits
-//   for a compaction, to avoid slowing down writes.
+//   for a compaction, to avoid slowing down writes. As for writes, tables whose
+//   compaction was postponed do not count (docs/compaction.md).
 // - If more than 64 files would go to level 0, they go to empty levels instead.
 //   If existing tables prevent that, the key range is compacted first, even
 //   while automatic compactions are paused.

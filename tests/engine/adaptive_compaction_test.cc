@@ -129,10 +129,10 @@ class World {
     EXPECT_EQ(key, 0u);
     RunJobs();
   }
-  // Flushes tables while compactions get no time, and returns how many there
-  // were before writes were slowed down.
-  int Burst() {
-    for (int tables = 0;; ++tables) {
+  // Flushes up to `max_tables` while compactions get no time, and returns how
+  // many there were before writes were slowed down.
+  int Burst(int max_tables = 100) {
+    for (int tables = 0; tables < max_tables; ++tables) {
       WriteBatch batch;
       batch.Delete("0");  // With this, the table overlaps all other tables.
       for (const uint64_t key : {kKeys - 4, kKeys - 3, kKeys - 2, kKeys - 1})
@@ -142,6 +142,18 @@ class World {
       while (executor_->RunOne(Executor::Priority::kHigh)) {
       }
     }
+    return max_tables;
+  }
+  // Writes a file with `count` keys from `first` on, and values of 1000 bytes.
+  void WriteFile(const std::string& path, uint64_t first, uint64_t count) {
+    const auto writer = SstFileWriter::Create(options_, path).value();
+    for (uint64_t key = first; key < first + count; ++key)
+      ASSERT_OK(writer->Put(Key(key), std::string(1000, 'v')));
+    ASSERT_OK(writer->Finish());
+  }
+  absl::Status Ingest(const std::string& path) {
+    const std::pair file(db_->DefaultColumnFamily(), path);
+    return db_->IngestExternalFiles({}, std::span(&file, 1));
   }
   void Idle(int seconds) {
     for (int i = 0; i < seconds; ++i) {
@@ -247,6 +259,23 @@ TEST(AdaptiveCompaction, PostponedTablesDoNotSlowABurstDownEarlier) {
   world.options().file_system = crashed;
   world.Reopen();
   EXPECT_GE(world.Burst(), kWithFixedTargets - 1) << "Open flushes the WAL";
+}
+
+TEST(AdaptiveCompaction, PostponedTablesDoNotMakeAnIngestionWaitEarlier) {
+  const uint64_t seed = TestSeed();
+  // Compactions run only if a call waits for them.
+  const auto ingestions_before_a_wait = [seed](bool adapts) {
+    World world(seed, adapts);
+    world.FillLevel0(adapts ? 15 : 3);
+    world.Burst(1);
+    world.WriteFile("/file", 0, 1);
+    for (int count = 0;; ++count) {
+      const uint64_t tables = world.Level0();
+      EXPECT_OK(world.Ingest("/file"));
+      if (world.Level0() <= tables) return count;
+    }
+  };
+  EXPECT_EQ(ingestions_before_a_wait(true), ingestions_before_a_wait(false));
 }
 
 TEST(AdaptiveCompaction, EachKindOfReadEndsThePostponement) {
