@@ -22,9 +22,7 @@ Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
       reader_(std::move(deps.reads)) {
   MutexLock lock(mu_);
   // The previous process may have postponed more than this one does at first.
-  const std::shared_ptr<const Version> found = version();
-  if (std::ssize(found->level(0)) < options_.level0_slowdown_writes_trigger)
-    NotePostponed(*found);
+  NotePostponed(*version());
   Show(versions_.flushed(family()));
 }
 

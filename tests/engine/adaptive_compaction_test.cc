@@ -278,6 +278,26 @@ TEST(AdaptiveCompaction, PostponedTablesDoNotMakeAnIngestionWaitEarlier) {
   EXPECT_EQ(ingestions_before_a_wait(true), ingestions_before_a_wait(false));
 }
 
+TEST(AdaptiveCompaction, PostponedTablesDoNotSlowWritesDownAfterACrash) {
+  const auto files = NewFiles();
+  World world(TestSeed(), /*adapts=*/true, files);
+  world.FillLevel0(15);
+  std::vector<std::pair<uint64_t, std::shared_ptr<FileSystem>>> images;
+  for (const int tables : {1, 4, 8}) {
+    ASSERT_EQ(world.Burst(tables), tables);
+    images.emplace_back(world.Level0(),
+                        files->CrashImageNow(CrashPolicy::SyncedOnly()));
+  }
+  for (const auto& [tables, image] : images) {
+    world.options().file_system = image;
+    world.Reopen();
+    ASSERT_EQ(world.Level0(), tables);
+    world.Burst();
+    EXPECT_EQ(world.Level0(), 32u) << "12 tables do not count, of " << tables;
+    world.Scan();
+  }
+}
+
 TEST(AdaptiveCompaction, EachKindOfReadEndsThePostponement) {
   World world(TestSeed());
   world.options().prefix_extractor = PrefixExtractor::FixedLength(6);

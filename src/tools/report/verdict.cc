@@ -103,7 +103,7 @@ void AddBacklog(const ReportData& data, const Part& part,
       part.where, BytesText(behind), " of ", BytesText(metrics.table_bytes),
       " should be in a deeper level by now, and level 0 has ", Commas(level0),
       level0 == 1 ? " table" : " tables", ". Reads have more tables to search");
-  if (level0 >= slow) text += ", and writes are slowed down";
+  if (level0 >= slow) text += ", and writes may be slowed down";
   absl::StrAppend(&text,
                   ". Compactions run while a program has the database open; ",
                   Command("compact", data), " does them all now.");
