@@ -385,6 +385,86 @@ TEST(AdaptiveCompaction, PostponedWorkFitsOnADiskThatFillsSuddenly) {
   }
 }
 
+// The parameter says whether max_space_bytes or the disk limits the space.
+class PostponingInLimitedSpace : public testing::TestWithParam<bool> {
+ protected:
+  // Returns a database with as long a level 0 as its policy allows.
+  World& Fill(bool adapts, uint64_t file_keys = 1) {
+    constexpr uint64_t kSpace = 48 * kMiB;
+    const auto disk = std::make_shared<SmallDisk>(1024 * kMiB);
+    world_ = std::make_unique<World>(seed_, adapts, disk);
+    const uint64_t before = disk->used();
+    world_->WriteFile("/file", kKeys, file_keys);
+    if (GetParam()) {
+      world_->options().max_space_bytes = kSpace;
+      world_->Reopen();
+    } else {
+      disk->set_capacity(kSpace + disk->used() - before);
+    }
+    world_->FillLevel0(adapts ? 15 : 3);
+    return *world_;
+  }
+
+  const uint64_t seed_ = TestSeed();
+  std::unique_ptr<World> world_;
+};
+
+INSTANTIATE_TEST_SUITE_P(, PostponingInLimitedSpace, testing::Bool());
+
+TEST_P(PostponingInLimitedSpace, AsManyPutsFitAsWithFixedTargets) {
+  const auto puts_that_fit = [this](bool adapts) {
+    World& world = Fill(adapts);
+    Random random(seed_);
+    absl::Status status;
+    int puts = 0;
+    for (; status.ok(); ++puts) {
+      const std::string key =
+          absl::StrCat(World::Key(random.Uniform(kKeys)), "-", puts);
+      status = world.db().Put({}, key, std::string(10'000, 'v'));
+      world.RunJobs();
+    }
+    EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
+    EXPECT_OK(world.db().Delete({}, "0"));
+    world.Get(1000);
+    return puts;
+  };
+  EXPECT_GE(puts_that_fit(true), 0.97 * puts_that_fit(false));
+}
+
+TEST_P(PostponingInLimitedSpace, AnIngestionGetsTheSpaceOfPostponedWork) {
+  // The file does not fit next to the postponed work, but it fits after it.
+  constexpr uint64_t kFileKeys = 21'000;
+  for (const bool adapts : {false, true}) {
+    World& world = Fill(adapts, kFileKeys);
+    EXPECT_OK(world.Ingest("/file")) << adapts;
+    world.Scan();
+  }
+}
+
+TEST(AdaptiveCompaction, CachingNewIndexesRespectsMaxOpenFiles) {
+  World world(TestSeed());
+  world.options().max_open_files = 64;  // 48 of them are for tables.
+  world.Reopen();
+  uint64_t first_usage = 0;
+  for (int round = 0; round < 2; ++round) {
+    for (int i = 0; i < 100; ++i) {
+      world.Overwrite(200);
+      ASSERT_LE(world.db().GetMetrics().open_tables, 48u);
+    }
+    const uint64_t usage = world.db().GetMetrics().block_cache_usage;
+    if (round == 0) first_usage = usage;
+    EXPECT_LT(usage, first_usage * 3 / 2) << "removed tables leave no indexes";
+  }
+  world.FillLevel0(15);
+  const Metrics before = world.db().GetMetrics();
+  world.Get(2000);
+  const Metrics after = world.db().GetMetrics();
+  EXPECT_GT(after.table_opens, before.table_opens + 100);
+  EXPECT_EQ(after.index_cache_misses, before.index_cache_misses)
+      << "the index of a closed table stays in the cache";
+  EXPECT_LE(after.open_tables, 48u);
+}
+
 TEST(AdaptiveCompaction, ACrashLosesNeitherDataNorPostponedWork) {
   const uint64_t seed = TestSeed();
   const auto files = NewFiles();
