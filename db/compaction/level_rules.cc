@@ -186,14 +186,17 @@ MaybePlan CompactDueLevel(PlanSearch& search) {
 }
 
 // Waiting would not make a plan cheaper that rewrites little more than it
-// brings.
+// brings. A large level waits anyway, because every search would rank all its
+// tables. When it is due, its cheapest tables still go first.
 MaybePlan CompactCheapLevel(PlanSearch& search) {
+  constexpr size_t kMaxRankedTables = 256;
   if (!search.conditions.allows_postponing) return std::nullopt;
   const LevelTargets fixed =
       ComputeLevelTargets(search.version(), search.options());
   if (fixed == search.targets()) return std::nullopt;
   for (const DueLevel& due :
        DueLevelsOf(search.version(), fixed, search.claims().leaving)) {
+    if (search.version().level(due.level).size() > kMaxRankedTables) continue;
     MaybePlan plan =
         due.level == 0 ? PickLevel0(search) : PickLevel(search, due);
     if (plan.has_value() && !plan->stays_in_level() &&

@@ -119,6 +119,39 @@ TEST_F(PatienceTest, CheapCompactionsAreNotPostponed) {
       << "the column family is small";
 }
 
+// Each flush leads to such a search, which holds the database's mutex.
+TEST_F(PatienceTest, ASearchDoesNotRankALargeLevelThatIsPostponed) {
+  struct CountingComparator final : Comparator {
+    int Compare(std::string_view a, std::string_view b) const override {
+      ++calls;
+      return a.compare(b);
+    }
+    std::string_view Name() const override { return "counting"; }
+    mutable uint64_t calls = 0;
+  };
+  const auto comparator = std::make_shared<CountingComparator>();
+  const KeyOrder order(comparator);
+  options.target_file_size_base = kMiB / 8;
+  const auto comparisons = [&](int tables) {
+    std::string shape;
+    for (const int level : {5, 6}) {
+      absl::StrAppend(&shape, "\nL", level, ":");
+      for (int i = 100'000; i < 100'000 + tables; ++i) {
+        absl::StrAppend(&shape, " ", (7 - level) * 100'000 + i, "[", i, "a-", i,
+                        "z]:", level == 5 ? "150K" : "1M");
+      }
+    }
+    options.max_bytes_for_level_base = static_cast<uint64_t>(tables) * kMiB / 4;
+    options.soft_pending_compaction_bytes_limit = 1'000'000 * kMiB;
+    const auto tree = testing::ParseShape(shape, order);
+    EXPECT_GT(CompactionDebt(*tree, ComputeLevelTargets(*tree, options)), 0u);
+    comparator->calls = 0;
+    EXPECT_EQ(Pick(tree), "nothing");
+    return comparator->calls;
+  };
+  EXPECT_EQ(comparisons(3000), comparisons(300));
+}
+
 TEST_F(PatienceTest, DeletesAndMergeOperandsDoNotWaitInLevel0) {
   const LevelTargets plain = Bounds(Tree(4));
   for (const char* const suffix : {"!3", "*1", "+1"}) {
