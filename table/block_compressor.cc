@@ -10,6 +10,7 @@
 #include "table/block/spare_dictionary.h"
 #include "table/frames/common_phrases.h"
 #include "table/frames/flat_code.h"
+#include "util/excess.h"
 
 namespace lissom {
 namespace {
@@ -39,6 +40,19 @@ bool IsTurnToTry(uint64_t in_vain, uint64_t long_run) {
 // Packed values save compactions so much time that they may take more space.
 bool PackedSuits(uint64_t packed, uint64_t whole, Codec of_whole) {
   return packed <= whole + whole / (of_whole == Codec::kFrames ? 3 : 8);
+}
+
+// Do the values that were copied with these dictionaries save four times the
+// space that the dictionaries and their spare copies take?
+bool CopiesPay(std::span<const std::string_view> drafts,
+               ValueDictionaries dictionaries) {
+  size_t saved = 0;
+  for (const std::string_view draft : drafts)
+    saved += Excess(RawSizeOfDraft(draft), draft.size());
+  size_t cost = 0;
+  for (const SharedDictionary& one : dictionaries)
+    cost += 2 * one->bytes().size();
+  return cost > 0 && saved >= 4 * cost;
 }
 
 struct FrameSamples {
@@ -251,7 +265,8 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
     for (const std::string_view draft : drafts) bytes += RawSizeOfDraft(draft);
     // A dictionary would be too much of a smaller table, also in memory.
     const bool is_large = bytes >= DictionarySampleBytes(compression_);
-    if (packer_ != nullptr && (is_large || !is_all)) {
+    if (packer_ != nullptr &&
+        (is_large || !is_all || CopiesPay(drafts, packer_->dictionaries()))) {
       packer_->UseDictionaries(drafts);
       packs_ = PackingPays(drafts);
     }

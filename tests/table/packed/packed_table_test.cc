@@ -187,6 +187,37 @@ TEST_F(PackedTableTest, OnlyTheValuesOfPutsAreOfferedForCopies) {
   }
 }
 
+TEST_F(PackedTableTest, ASmallTableKeepsCopiesIfTheyPayForTheirDictionary) {
+  const auto source = MustOpen(BuildTable(options_, entries_));
+  const auto dictionaries_of_copy = [&](size_t raw_bytes) {
+    const auto bytes = std::make_shared<std::string>();
+    const auto builder =
+        TableBuilder::Create(options_, "copy.table",
+                             std::make_unique<StringWritableFile>(bytes.get()));
+    const auto it = source->NewIterator({.fill_cache = false,
+                                         .readahead_bytes = 1 << 20,
+                                         .keeps_compressed = true});
+    it->SeekToFirst();
+    size_t count = 0;
+    for (size_t raw = 0; raw < raw_bytes; it->Next()) {
+      const CompressedValue* const copy = it->compressed_value();
+      const std::string& value = entries_[count++].value;
+      EXPECT_OK(copy != nullptr && builder->TakesCompressed(*copy)
+                    ? builder->AddCompressed(it->key(), *copy)
+                    : builder->Add(it->key(), value));
+      raw += value.size();
+    }
+    const auto table = MustOpen({bytes, builder->Finish().value(), options_});
+    const auto read = table->NewIterator(kUncached);
+    read->SeekToFirst();
+    for (size_t i = 0; i < count; ++i, read->Next())
+      EXPECT_TRUE(IsAt(*read, i)) << i;
+    return table->properties().value_dictionaries.size();
+  };
+  EXPECT_EQ(dictionaries_of_copy(20'000), 0u);
+  EXPECT_EQ(dictionaries_of_copy(400'000), 1u);
+}
+
 TEST_F(PackedTableTest, AnEncoderThatErrsLosesNothing) {
   static size_t frames;
   frames = 0;
