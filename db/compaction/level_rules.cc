@@ -2,6 +2,7 @@
 // (level_targets.h), a short level 0, and no runs of small tables.
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,9 @@ namespace {
 using Reason = CompactionPlan::Reason;
 
 constexpr size_t kMinMerged = LevelSummary::kRunTables;
+// Most searches find no work, and all hold the database's mutex. So a rule that
+// may find nothing in a level makes plans for at most this many of its tables.
+constexpr size_t kMaxRankedTables = 256;
 
 // Returns the bytes of a table plus those of the entries that its tombstones
 // will remove in the level `below`, if these have the average size there.
@@ -170,6 +174,23 @@ Version::Tables WorthMerging(Version::Tables run) {
   return left.empty() ? WorthMerging(run.subspan(largest + 1)) : left;
 }
 
+// Returns the tables of the level on which reads have lost the most time.
+Version::Level SlowestTables(PlanSearch& search, const LevelSummary& level) {
+  // Readers change the times, so the sort needs copies of them.
+  std::vector<std::pair<uint64_t, size_t>> times;
+  for (size_t i = 0; i < level.tables.size(); ++i) {
+    if (level.tables[i]->slows_reads() && !search.Waits(level.tables[i]))
+      times.emplace_back(level.tables[i]->lost_time(), i);
+  }
+  const auto end =
+      times.begin() + std::min<ptrdiff_t>(std::ssize(times), kMaxRankedTables);
+  std::partial_sort(times.begin(), end, times.end(), std::greater());
+  Version::Level slowest;
+  for (auto it = times.begin(); it != end; ++it)
+    slowest.push_back(level.tables[it->second]);
+  return slowest;
+}
+
 }  // namespace
 
 MaybePlan CompactDueLevel(PlanSearch& search) {
@@ -189,7 +210,6 @@ MaybePlan CompactDueLevel(PlanSearch& search) {
 // brings. A large level waits anyway, because every search would rank all its
 // tables. When it is due, its cheapest tables still go first.
 MaybePlan CompactCheapLevel(PlanSearch& search) {
-  constexpr size_t kMaxRankedTables = 256;
   if (!search.conditions.allows_postponing) return std::nullopt;
   const LevelTargets fixed =
       ComputeLevelTargets(search.version(), search.options());
@@ -219,8 +239,7 @@ MaybePlan MergeSlowRun(PlanSearch& search) {
   for (int n = 0; n < kLastLevel; ++n) {
     const LevelSummary& level = search.version().summary(n);
     if (!level.slows_reads.load(std::memory_order_relaxed)) continue;
-    for (const auto& table : level.tables) {
-      if (!table->slows_reads() || search.Waits(table)) continue;
+    for (const auto& table : SlowestTables(search, level)) {
       MaybePlan plan = search.ForTable(Reason::kReads, n, table);
       if (!plan.has_value()) continue;
       uint64_t lost = 0;

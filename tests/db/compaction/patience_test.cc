@@ -229,6 +229,24 @@ TEST_F(PatienceTest, ARunIsMergedWhenReadsHaveLostAsMuchAsThatCosts) {
   EXPECT_EQ(Pick(tree), "nothing");
 }
 
+TEST_F(PatienceTest, OfManySlowTablesTheSlowestIsMergedFirst) {
+  options.target_file_size_base = kMiB / 8;
+  options.max_bytes_for_level_base = 100 * kMiB;
+  std::string shape;
+  for (const int level : {5, 6}) {
+    absl::StrAppend(&shape, "\nL", level, ":");
+    for (int i = 1000; i < 1400; ++i) {
+      absl::StrAppend(&shape, " ", (7 - level) * 1000 + i, "[", i, "a-", i,
+                      "z]:", level == 5 ? "100K" : "1M");
+    }
+  }
+  const auto tree = testing::ParseShape(shape);
+  Charge(*tree, 5, TimeOfMerging(10, 100 << 10));
+  EXPECT_EQ(Pick(tree), "nothing");
+  tree->level(5)[300]->AddLostTime(TimeOfMerging(10, kMiB));
+  EXPECT_EQ(Pick(tree), "L5 -> L6 (reads)");
+}
+
 TEST_F(PatienceTest, ARunKeepsItsLostTimeWhenReadsMergeAnotherRunIntoIt) {
   const auto before = Tree(1);
   Charge(*before, 5, 9000);
