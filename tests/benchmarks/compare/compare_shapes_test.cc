@@ -192,7 +192,7 @@ TEST_F(CompareShapesTest, TheDeepTreeHasItsSpeedsAndTheBytesOfEachPass) {
   plan_.shape_scale = 0.02;  // 12,000 records fill more than one memtable.
   ASSERT_OK(RunServerPart("deep"));
   const Result result = FromJson(ToJson(result_)).value();
-  ASSERT_EQ(CellsOf(result, "deep").size(), 5u);
+  ASSERT_EQ(CellsOf(result, "deep").size(), 7u);
   EXPECT_EQ(FindCell(result, "deep_gets")->samples[1].found, 2000u);
   EXPECT_EQ(FindCell(result, "deep_later_seeks")->samples[1].operations, 2000u);
   ASSERT_EQ(result.amplifications.size(), 4u);
