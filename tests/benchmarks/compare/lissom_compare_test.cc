@@ -104,7 +104,7 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   // them need the package index.
   const size_t phases = kinds == 3 ? 18 : 15;
   // The parts `deep` and `cold` need it too. The part `writers` has 13 cells.
-  const size_t servers = kinds == 3 ? 5 + 9 + 13 : 13;
+  const size_t servers = kinds == 3 ? 7 + 9 + 13 : 13;
   EXPECT_EQ(result->cells.size(), 34 + phases + servers + 4 * kinds);
   for (const Cell& cell : result->cells) {
     size_t engines = cell.group == "write" || cell.group == "read" ? 5 : 2;

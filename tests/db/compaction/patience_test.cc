@@ -111,8 +111,9 @@ TEST_F(PatienceTest, ALevelThatIsNotNeededIsEmptiedWhenWritesContinue) {
 }
 
 TEST_F(PatienceTest, CheapCompactionsAreNotPostponed) {
-  EXPECT_EQ(Pick(Tree(4, "L5: 2[a-z]:2M\nL6: 1[a-z]:90M")),
+  EXPECT_EQ(Pick(Tree(4, "L5: 2[a-z]:1M\nL6: 1[a-z]:90M")),
             "L0 -> L5 (level0-count)");
+  EXPECT_EQ(Pick(Tree(4, "L5: 2[a-z]:2M\nL6: 1[a-z]:90M")), "nothing");
   EXPECT_EQ(Pick(Tree(0, "L5: 2[n-z]:17M\nL6: 1[a-m]:90M")),
             "L5 -> L6 (level-size)");
   EXPECT_EQ(Pick(Tree(4, "L6: 1[a-z]:11M")), "L0 -> L6 (level0-count)")
