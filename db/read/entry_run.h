@@ -63,8 +63,8 @@ class EntryRun {
         !Shows(trailer)) {
       return false;
     }
-    Show(i, next, trailer, entry);
     SetNear(next);
+    Show(i, next, trailer, entry);
     return true;
   }
   bool Prev(InternalEntry* entry) {
@@ -76,9 +76,9 @@ class EntryRun {
         !Shows(trailer)) {
       return false;
     }
-    Show(near_index_, near_, trailer, entry);
+    const Place shown = {near_.begin, near_.suffix_size, near_.value_size};
     SetNear(before);
-    --near_index_;
+    Show(near_index_--, shown, trailer, entry);
     return true;
   }
 
@@ -120,12 +120,12 @@ class EntryRun {
   }
   void Show(uint32_t i, const Place& place, uint64_t trailer,
             InternalEntry* entry) {
-    entry->key.user_key = cursor_->MoveTo(i, place.suffix(), place.value());
     entry->key.trailer = trailer;
     entry->value = place.value();
     PrefetchLine(place.begin, to_next_block_);
     PrefetchLine(place.begin, to_next_block_ + kCacheLine);
     idle_ = 0;
+    entry->key.user_key = cursor_->SkipTo(i, place.suffix());
   }
 
   const KeyOrder& order_;

@@ -42,17 +42,13 @@ class DataBlockCursor {
   void Prev() { MoveTo(index_ == 0 ? count_ : index_ - 1); }
 
   // For callers that read the entries of the block themselves. Requires:
-  // Valid(), and `suffix` and `value` are those of entry `index` of the block.
-  // MoveTo returns the user key.
+  // Valid(), and `suffix` is that of entry `index`. SkipTo returns its user
+  // key. Afterwards key() and value() must not be called before the next move.
   const DataBlock* block() const { return block_; }
   uint32_t index() const { return index_; }
-  std::string_view MoveTo(uint32_t index, std::string_view suffix,
-                          std::string_view value) {
+  std::string_view SkipTo(uint32_t index, std::string_view suffix) {
     index_ = index;
-    value_ = value;
-    const std::string_view key = KeyWith(suffix);
-    user_key_ = {key.data(), key.size()};
-    return key;
+    return KeyWith(suffix);
   }
 
   // Requires: Valid(). The key lives until the next move.
@@ -64,7 +60,8 @@ class DataBlockCursor {
     index_ = index;
     if (index >= count_) return;
     const DataBlock::Entry entry = block_->entry(index);
-    MoveTo(index, entry.suffix, entry.value);
+    value_ = entry.value;
+    user_key_ = KeyWith(entry.suffix);
   }
   std::string_view KeyWith(std::string_view suffix) {
     if (prefix_size_ == 0)
