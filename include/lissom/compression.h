@@ -13,7 +13,9 @@
 // - Entries larger than 16 KiB, and values in blob files.
 // - Tables with less than 512 KiB of entries, and all tables if
 //   target_file_size_base is below 1 MiB, because an open table needs 22 KiB of
-//   the block cache for its dictionary.
+//   the block cache for its dictionary. A table with less than 512 KiB still
+//   keeps the packed values that a compaction copies into it, if they save four
+//   times the space of their dictionaries.
 //
 // After 64 blocks that do not shrink, compression is attempted on only every
 // seventh block, until one does shrink.

@@ -471,7 +471,7 @@ class LISSOM_EXPORT DB final {
   // Waits until no flush or compaction is pending or running. Returns the error
   // that keeps them from finishing, if there is one.
   //
-  // Compactions that were postponed run now.
+  // Compactions that were postponed run once the pending flushes have ended.
   // It also waits until the files that only destroyed or refreshed iterators
   // were using have been removed.
   absl::Status WaitForIdle();

@@ -59,7 +59,7 @@ void RunFrom(const World& world, const DataBlock& block, size_t start,
     ASSERT_TRUE(world.Shows(next, forward)) << next;
     ASSERT_EQ(InternalKey(entry.key), world.keys[next]);
     ASSERT_EQ(entry.value, "value of " + world.keys[next].user_key);
-    ASSERT_EQ(InternalKey(cursor.key()), world.keys[next]);
+    ASSERT_EQ(cursor.index(), next);
     forward ? ++next : --next;
   }
   ASSERT_FALSE(world.Shows(next, forward)) << next;
