@@ -60,8 +60,10 @@ class DataBlockCursor {
     index_ = index;
     if (index >= count_) return;
     const DataBlock::Entry entry = block_->entry(index);
-    value_ = entry.value;
-    user_key_ = KeyWith(entry.suffix);
+    // GCC would copy whole views through the stack, which stalls the CPU.
+    value_ = {entry.value.data(), entry.value.size()};
+    const std::string_view key = KeyWith(entry.suffix);
+    user_key_ = {key.data(), key.size()};
   }
   std::string_view KeyWith(std::string_view suffix) {
     if (prefix_size_ == 0)
