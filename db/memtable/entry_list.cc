@@ -332,10 +332,16 @@ void EntryList::Cursor::EnterNext() {
     return;
   }
   Enter(list_->nodes_.NodeAt(ref));
-  for (uint32_t i = 0; i < kFetchAhead; ++i) Fetch(i);
-  const Arena::Ref next = leaf_->next.load(std::memory_order_acquire);
-  if (next != Arena::kNull) list_->nodes_.NodeAt(next)->Prefetch();
+  for (uint32_t i = 0; i <= kFetchAhead; ++i) Fetch(i);
   Show(0);
+  const Arena::Ref next = leaf_->next.load(std::memory_order_acquire);
+  if (next == Arena::kNull) return;
+  list_->nodes_.NodeAt(next)->Prefetch();
+  // The upper fence is the first entry of the next leaf.
+  if (const Arena::Ref first = leaf_->Upper(); first != Arena::kNull) {
+    PrefetchLine(list_->nodes_.EntryAt(first));
+    PrefetchLine(list_->nodes_.EntryAt(first), kCacheLine);
+  }
 }
 
 void EntryList::Cursor::EnterPrev() {
@@ -345,7 +351,7 @@ void EntryList::Cursor::EnterPrev() {
     return;
   }
   Enter(list_->nodes_.NodeAt(ref));
-  for (uint32_t i = 1; i <= kFetchAhead; ++i) Fetch(slots_.count - i);
+  for (uint32_t i = 0; i <= kFetchAhead; ++i) Fetch(slots_.count - 1 - i);
   const Arena::Ref previous = leaf_->previous.load(std::memory_order_acquire);
   if (previous != Arena::kNull) list_->nodes_.NodeAt(previous)->Prefetch();
   Show(slots_.count - 1);

@@ -90,6 +90,7 @@ NodeStore::Split NodeStore::SplitNode(const Place& place, const Item& added,
   const Arena::Ref fence = right.front().fence;
 
   Split split = {Arena::kNull, Arena::kNull};
+  if (node.lower != Arena::kNull) PrefetchLine(EntryAt(node.lower));
   split.right = MakeNode(node, fence, upper,
                          ChoosePrefix(node, fence, upper, right), right);
   const uint32_t left_prefix = ChoosePrefix(node, node.lower, fence, left);
