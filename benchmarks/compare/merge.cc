@@ -105,7 +105,7 @@ absl::Status AddJavaJobs(std::string_view text, Result& result) {
     if (words.size() > 7 && words[4] == "pairs:") {
       if (!absl::SimpleAtoi(words[5], &job.pairs)) job.pairs = 0;
       if (words[7] != "1.") result.mode = "custom";
-    } else if (words.size() == 3 && words[1] == "beside") {
+    } else if (line.ends_with(".jar")) {  // The heading of a job.
       job.workload = words[0];
     } else if (line.ends_with(" times as fast")) {
       if (job.pairs == 0 || job.workload.empty() ||

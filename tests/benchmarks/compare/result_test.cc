@@ -222,7 +222,7 @@ TEST(Merge, ReadsWhatTheComparisonOfJavaPrints) {
       "Medians (min to max); pairs: 5; scale: 1. The JIT compiler's time is "
       "not counted.\n";
   const std::string job =
-      "flink, beside frocksdbjni-8.10.0.jar\n"
+      "flink, compared with frocksdbjni-8.10.0.jar\n"
       "  processor seconds   9.1 (9.0 to 9.9)  20.0 (18.8 to 21.0)  2.20 (1.90 "
       "to 2.30) times as fast\n"
       "  peak resident MiB   98 (97 to 99)  100 (99 to 101)  0.98 (0.97 to "
