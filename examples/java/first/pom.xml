@@ -16,7 +16,7 @@
     <dependency>
       <groupId>io.lissom</groupId>
       <artifactId>lissom-rocksdbjni</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0</version>
     </dependency>
   </dependencies>
 
