@@ -504,15 +504,15 @@ absl::Status DB::SyncWal() {
 }
 
 absl::Status DB::CompactRange(const CompactRangeOptions& options,
-                              std::optional<std::string_view> begin,
-                              std::optional<std::string_view> end) {
+                              const OptionalKey& begin,
+                              const OptionalKey& end) {
   return CompactRange(options, impl_->DefaultFamily(), begin, end);
 }
 
 absl::Status DB::CompactRange(const CompactRangeOptions& options,
                               const ColumnFamily& family,
-                              std::optional<std::string_view> begin,
-                              std::optional<std::string_view> end) {
+                              const OptionalKey& begin,
+                              const OptionalKey& end) {
   return Forward(
       *impl_, [&] { return impl_->CompactRange(options, family, begin, end); });
 }

@@ -50,6 +50,7 @@
 #ifndef LISSOM_DB_H_
 #define LISSOM_DB_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -57,7 +58,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -69,6 +69,7 @@
 #include "lissom/export.h"
 #include "lissom/iterator.h"
 #include "lissom/metrics.h"
+#include "lissom/optional_key.h"
 #include "lissom/options.h"
 #include "lissom/pinned_value.h"
 #include "lissom/snapshot.h"
@@ -321,11 +322,19 @@ class LISSOM_EXPORT DB final {
                    std::string* value);
   absl::Status Get(const ReadOptions& options, std::string_view key,
                    PinnedValue* value);
+  absl::Status Get(const ReadOptions& options, std::string_view key,
+                   std::nullptr_t) {
+    return Get(options, key, static_cast<std::string*>(nullptr));
+  }
   absl::StatusOr<std::string> Get(std::string_view key);
   absl::Status Get(const ReadOptions& options, const ColumnFamily& family,
                    std::string_view key, std::string* value);
   absl::Status Get(const ReadOptions& options, const ColumnFamily& family,
                    std::string_view key, PinnedValue* value);
+  absl::Status Get(const ReadOptions& options, const ColumnFamily& family,
+                   std::string_view key, std::nullptr_t) {
+    return Get(options, family, key, static_cast<std::string*>(nullptr));
+  }
   absl::StatusOr<std::string> Get(const ColumnFamily& family,
                                   std::string_view key);
   // Returns the time at which the key's value expires, or
@@ -417,12 +426,13 @@ class LISSOM_EXPORT DB final {
   // Other threads can continue to write meanwhile, unless map_wal is set.
   absl::Status SyncWal();
   // Compacts all keys from `begin` to `end` inclusive, and returns when that is
-  // done. A bound of nullopt leaves that side open. All entries in the range,
-  // including those in memtables, move to the deepest level that contains any
-  // of them. As a result, deleted, expired and overwritten entries are removed
-  // from the disk, and all values pass through the compaction filter. Finally,
-  // adjacent SSTables that are much smaller than target_file_size_base are
-  // merged. Entries that are written during the call may stay in higher levels.
+  // done. A bound of nullopt or nullptr leaves that side open. All entries in
+  // the range, including those in memtables, move to the deepest level that
+  // contains any of them. As a result, deleted, expired and overwritten entries
+  // are removed from the disk, and all values pass through the compaction
+  // filter. Finally, adjacent SSTables that are much smaller than
+  // target_file_size_base are merged. Entries that are written during the call
+  // may stay in higher levels.
   //
   // There is one exception: entries that were kept only for a snapshot may stay
   // in a table that is not merged with any other. Set rewrite_last_level to
@@ -439,35 +449,10 @@ class LISSOM_EXPORT DB final {
   //
   // If a compaction fails, its error is returned.
   absl::Status CompactRange(const CompactRangeOptions& options,
-                            std::optional<std::string_view> begin,
-                            std::optional<std::string_view> end);
+                            const OptionalKey& begin, const OptionalKey& end);
   absl::Status CompactRange(const CompactRangeOptions& options,
                             const ColumnFamily& family,
-                            std::optional<std::string_view> begin,
-                            std::optional<std::string_view> end);
-  // Compacts a range whose bounds may be C strings or null pointers. As in
-  // RocksDB, a null pointer leaves that side open.
-  template <typename Begin = std::optional<std::string_view>,
-            typename End = std::optional<std::string_view>>
-  requires std::is_convertible_v<Begin, const char*> ||
-      std::is_convertible_v<End, const char*>
-          absl::Status CompactRange(const CompactRangeOptions& options,
-                                    Begin&& begin, End&& end) {
-    return CompactRange(options, BoundOf(std::forward<Begin>(begin)),
-                        BoundOf(std::forward<End>(end)));
-  }
-  // Compacts a range of `family` whose bounds may be C strings or null
-  // pointers.
-  template <typename Begin = std::optional<std::string_view>,
-            typename End = std::optional<std::string_view>>
-  requires std::is_convertible_v<Begin, const char*> ||
-      std::is_convertible_v<End, const char*>
-          absl::Status CompactRange(const CompactRangeOptions& options,
-                                    const ColumnFamily& family, Begin&& begin,
-                                    End&& end) {
-    return CompactRange(options, family, BoundOf(std::forward<Begin>(begin)),
-                        BoundOf(std::forward<End>(end)));
-  }
+                            const OptionalKey& begin, const OptionalKey& end);
   // Waits until no flush or compaction is pending or running. Returns the error
   // that keeps them from finishing, if there is one.
   //
@@ -643,18 +628,6 @@ class LISSOM_EXPORT DB final {
   friend struct DbAccess;
 
   explicit DB(std::shared_ptr<DbCore> impl);
-
-  template <typename Key>
-  static std::optional<std::string_view> BoundOf(Key&& key) {
-    using Plain = std::remove_cvref_t<Key>;
-    if constexpr (std::is_pointer_v<Plain> || std::is_null_pointer_v<Plain>) {
-      const char* const text = key;
-      if (text == nullptr) return std::nullopt;
-      return text;
-    } else {
-      return std::forward<Key>(key);
-    }
-  }
 
   std::shared_ptr<DbCore> impl_;
 };

@@ -28,6 +28,7 @@
 #ifndef LISSOM_INDEXED_BATCH_H_
 #define LISSOM_INDEXED_BATCH_H_
 
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -65,6 +66,15 @@ class LISSOM_EXPORT IndexedBatch final : public WriteBatch {
   absl::Status Get(DB& db, const ReadOptions& options,
                    const ColumnFamily& family, std::string_view key,
                    PinnedValue* value);
+  absl::Status Get(DB& db, const ReadOptions& options, std::string_view key,
+                   std::nullptr_t) {
+    return Get(db, options, key, static_cast<std::string*>(nullptr));
+  }
+  absl::Status Get(DB& db, const ReadOptions& options,
+                   const ColumnFamily& family, std::string_view key,
+                   std::nullptr_t) {
+    return Get(db, options, family, key, static_cast<std::string*>(nullptr));
+  }
 
   // Returns an iterator over `db` and the batch; the result is never null. The
   // iterator sees the batch as it is now, even after Refresh, and may outlive

@@ -53,6 +53,7 @@
 #include "lissom/filter_policy.h"
 #include "lissom/logger.h"
 #include "lissom/merge_operator.h"
+#include "lissom/optional_key.h"
 #include "lissom/prefix_extractor.h"
 #include "lissom/rate_limiter.h"
 #include "lissom/resource_manager.h"
@@ -540,9 +541,9 @@ struct ReadOptions {
   bool fill_cache = true;
 
   // The inclusive lower bound of an iterator, which makes its own copy of it.
-  std::optional<std::string> iterate_lower_bound = std::nullopt;
+  OptionalKey iterate_lower_bound = std::nullopt;
   // The exclusive upper bound of an iterator, which makes its own copy of it.
-  std::optional<std::string> iterate_upper_bound = std::nullopt;
+  OptionalKey iterate_upper_bound = std::nullopt;
 
   // Where the read may look for data. With kCacheOnly, Get (and MultiGet, for
   // each key) returns kUnavailable if the data is not in memory. An iterator
@@ -572,7 +573,7 @@ struct ReadOptions {
   // Limits an iterator to the keys within its bounds that begin with these
   // bytes. See also prefix_extractor.
   // kInvalidArgument: the column family has a custom comparator.
-  std::optional<std::string> prefix = std::nullopt;
+  OptionalKey prefix = std::nullopt;
 
   // Make an iterator read a value from a blob file (min_blob_size) only when
   // Iterator::PrepareValue is called, not on every move. A scan of keys alone
@@ -698,8 +699,8 @@ struct IngestOptions {
   std::vector<std::pair<ColumnFamily, KeyRange>> replace = {};
   // In a column family with expire_after, let the ingested values expire as if
   // they had been put now. This requires rewriting the files for that family.
-  // If false, the values never expire, and a message in the LOG file says so.
-  bool apply_expire_after = false;
+  // If false, the values never expire.
+  bool apply_expire_after = true;
 };
 
 }  // namespace lissom

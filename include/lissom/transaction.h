@@ -57,6 +57,7 @@
 #ifndef LISSOM_TRANSACTION_H_
 #define LISSOM_TRANSACTION_H_
 
+#include <cstddef>
 #include <memory>
 #include <span>
 #include <string>
@@ -130,6 +131,14 @@ class LISSOM_EXPORT Transaction {
   virtual absl::Status Get(const ReadOptions& options,
                            const ColumnFamily& family, std::string_view key,
                            PinnedValue* value) = 0;
+  absl::Status Get(const ReadOptions& options, std::string_view key,
+                   std::nullptr_t) {
+    return Get(options, key, static_cast<std::string*>(nullptr));
+  }
+  absl::Status Get(const ReadOptions& options, const ColumnFamily& family,
+                   std::string_view key, std::nullptr_t) {
+    return Get(options, family, key, static_cast<std::string*>(nullptr));
+  }
   // Reads several keys like Get, all from the same state of the database.
   // values[i] and statuses[i] are the result for keys[i], which is looked up in
   // families[i]. If `families` is empty, all keys are read from the default
@@ -172,6 +181,16 @@ class LISSOM_EXPORT Transaction {
                                     const ColumnFamily& family,
                                     std::string_view key,
                                     PinnedValue* value) = 0;
+  absl::Status GetForUpdate(const ReadOptions& options, std::string_view key,
+                            std::nullptr_t) {
+    return GetForUpdate(options, key, static_cast<std::string*>(nullptr));
+  }
+  absl::Status GetForUpdate(const ReadOptions& options,
+                            const ColumnFamily& family, std::string_view key,
+                            std::nullptr_t) {
+    return GetForUpdate(options, family, key,
+                        static_cast<std::string*>(nullptr));
+  }
 
   // Sets a save point for RollbackToSavePoint. Save points can be nested.
   virtual absl::Status SetSavePoint() = 0;

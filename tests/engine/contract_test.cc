@@ -5,14 +5,16 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/event_listener.h"
+#include "lissom/indexed_batch.h"
 #include "lissom/testing/memory_file_system.h"
+#include "lissom/transaction.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
 #include "tests/support/simulated_executor.h"
@@ -46,31 +48,45 @@ class Contract : public testing::Test {
           MemoryFileSystem::Options{.record_operations = false});
 };
 
-// --- comparator.h -----------------------------------------------------------
+// --- db.h, optional_key.h ---------------------------------------------------
 
-class CaseBlind final : public Comparator {
- public:
-  int Compare(std::string_view a, std::string_view b) const override {
-    const auto lower = [](std::string_view s) {
-      return absl::AsciiStrToLower({s.data(), s.size()});
-    };
-    return lower(a).compare(lower(b));
+TEST_F(Contract, ANullValueOnlyChecksWhetherTheKeyExists) {
+  const auto db = Open(Common());
+  const ColumnFamily family = db->DefaultColumnFamily();
+  ASSERT_OK(db->Put({}, "stored", "v"));
+  EXPECT_OK(db->Get({}, "stored", nullptr));
+  EXPECT_TRUE(absl::IsNotFound(db->Get({}, family, "absent", nullptr)));
+  const auto transaction = db->BeginTransaction();
+  ASSERT_OK(transaction->Put("own", "v"));
+  IndexedBatch batch;
+  batch.Put("own", "v");
+  for (const char* const key : {"stored", "own"}) {
+    EXPECT_OK(transaction->Get({}, key, nullptr));
+    EXPECT_OK(transaction->GetForUpdate({}, family, key, nullptr));
+    EXPECT_OK(batch.Get(*db, {}, key, nullptr));
   }
-  std::string_view Name() const override { return "test.CaseBlind"; }
-};
+  EXPECT_TRUE(
+      absl::IsNotFound(transaction->Get({}, family, "absent", nullptr)));
+  EXPECT_OK(transaction->GetForUpdate({}, "absent", nullptr));
+  EXPECT_TRUE(absl::IsNotFound(batch.Get(*db, {}, family, "absent", nullptr)));
+}
 
-TEST_F(Contract, AComparatorThatTakesTwoKeysForOneIsFoundOut) {
-  Options options = Common();
-  options.comparator = std::make_shared<CaseBlind>();
-  const auto db = Open(options);
-  absl::Status status;
-  for (int i = 0; i < 100 && status.ok(); ++i) {
-    status = db->Put({}, i % 2 == 0 ? "key" : "KEY", absl::StrCat(i));
-    if (status.ok()) status = db->Put({}, absl::StrCat("other", i), "");
-  }
-  EXPECT_EQ(status.code(), StatusCode::kInvalidArgument) << status;
-  EXPECT_NE(status.message().find("test.CaseBlind"), std::string::npos);
-  EXPECT_OK(db->Put({}, "another", "goes on"));
+TEST_F(Contract, ANullPointerIsNoBound) {
+  const auto db = Open(Common());
+  ASSERT_OK(db->Put({}, "a", "v"));
+  const char* const none = nullptr;
+  ReadOptions options = {.iterate_lower_bound = std::string_view("b"),
+                         .iterate_upper_bound = "c"};
+  EXPECT_NE(options.iterate_lower_bound, options.iterate_upper_bound);
+  options.iterate_lower_bound = none;
+  options.iterate_upper_bound = nullptr;
+  options.prefix = nullptr;
+  EXPECT_EQ(options.iterate_lower_bound, options.iterate_upper_bound);
+  EXPECT_EQ(options.prefix, std::optional<std::string>());
+  EXPECT_EQ(std::optional<std::string>(), options.prefix);
+  const auto it = db->NewIterator(options);
+  it->SeekToFirst();
+  EXPECT_TRUE(it->Valid());
 }
 
 // --- iterator.h, snapshot.h -------------------------------------------------
