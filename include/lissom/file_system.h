@@ -291,6 +291,11 @@ class LISSOM_EXPORT FileSystem {
   virtual absl::StatusOr<std::unique_ptr<WritableFile>> OpenReserve(
       const std::string& path, const IoContext& context);
 
+  // Returns false if nobody holds the lock of LockFile on `path`. It must not
+  // create, change or lock the file. DB::OpenReadOnly applies wal_recovery_mode
+  // only if this returns false. The default returns true, which means unknown.
+  virtual bool MayBeLocked(const std::string& path);
+
   // Returns the machine's file system.
   static std::shared_ptr<FileSystem> Posix();
 };

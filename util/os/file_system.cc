@@ -67,4 +67,6 @@ absl::StatusOr<std::unique_ptr<WritableFile>> FileSystem::OpenReserve(
   return Create(path, context);
 }
 
+bool FileSystem::MayBeLocked(const std::string&) { return true; }
+
 }  // namespace lissom

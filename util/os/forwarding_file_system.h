@@ -83,6 +83,9 @@ class ForwardingFileSystem : public FileSystem {
       const std::string& path, const IoContext& context) override {
     return base_->OpenReserve(path, context);
   }
+  bool MayBeLocked(const std::string& path) override {
+    return base_->MayBeLocked(path);
+  }
 
  protected:
   FileSystem& base() const { return *base_; }
