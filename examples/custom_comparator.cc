@@ -29,6 +29,8 @@ class VersionOrder : public lissom::Comparator {
  public:
   // Stored in the database, which opens only with a comparator of this name.
   std::string_view Name() const override { return "example.VersionOrder"; }
+  // Compare breaks ties by the bytes, so lissom may use Bloom filters.
+  bool EqualKeysHaveEqualBytes() const override { return true; }
 
   int Compare(std::string_view a, std::string_view b) const override {
     std::string_view x = a;

@@ -437,7 +437,7 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
       options.fill_cache && options.verify_checksums &&
       (IsForCompaction(options) ||
        (source_.cache->Admits(key) && (!is_dear || IsTurnToKeep())));
-  if (keep) load.only_key = nullptr;
+  if (keep || !order().has_equal_bytes()) load.only_key = nullptr;
   if (keep || !options.verify_checksums) load.seek = nullptr;
   size_t size = handle.raw_size;
   if (compressed) {

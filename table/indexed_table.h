@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "table/block/data_block.h"
+#include "table/block/data_block_cursor.h"
 #include "table/block/index_block.h"
 #include "table/block_fetcher.h"
 #include "table/format/internal_key.h"
@@ -38,8 +39,8 @@ class IndexedTable : public TableReader {
   const TableIndex& index() const final { return index_; }
 
   absl::Status CheckBlockAt(const Walk& walk) const;
-  static bool ReadEntry(const LookupKey& key, const DataBlock& block,
-                        uint32_t begun, PointResult* result);
+  bool ReadEntry(const LookupKey& key, const DataBlock& block, uint32_t begun,
+                 PointResult* result) const;
 
  protected:
   explicit IndexedTable(BlockFetcher::Source&& source)
@@ -64,8 +65,11 @@ inline absl::Status IndexedTable::CheckBlockAt(const Walk& walk) const {
 // index_block.h. `begun` is the result of DataBlock::BeginFind.
 inline bool IndexedTable::ReadEntry(const LookupKey& key,
                                     const DataBlock& block, uint32_t begun,
-                                    PointResult* result) {
-  const uint32_t i = block.EndFind(begun, key);
+                                    PointResult* result) const {
+  const KeyOrder& order = fetcher_.order();
+  const uint32_t i = order.has_equal_bytes()
+                         ? block.EndFind(begun, key)
+                         : DataBlockCursor::Find(order, block, key);
   if (i == block.count()) return false;
   const uint64_t trailer = block.trailer(i);
   result->kind = TrailerKind(trailer);

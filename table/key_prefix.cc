@@ -5,7 +5,7 @@
 
 #include "table/table_iterator.h"
 #include "table/table_reader.h"
-#include "util/versioned_comparator.h"
+#include "util/binding_comparator.h"
 
 namespace lissom {
 namespace {

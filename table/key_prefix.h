@@ -40,8 +40,8 @@ std::optional<std::string> PrefixSuccessor(std::string_view prefix);
 // False: the filters of the table say that no entry begins with `prefix`. That
 // says nothing of its range deletes. True also if the filters have no prefixes
 // or longer ones, or cannot be read. Reads at most two partitions.
-// With a VersionedComparator, `prefix` is a whole key instead. False then means
-// that no entry from that key on has its stem.
+// With VersionBytes (util/binding_comparator.h), `prefix` is a whole key
+// instead. False then means that no entry from that key on has its stem.
 bool MayHavePrefix(const TableReader& table, std::string_view prefix,
                    const TableReadOptions& options);
 

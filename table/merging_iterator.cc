@@ -246,7 +246,7 @@ class MergingIterator final : public InternalIterator {
       // indexes of the two sources. If it is not in the new direction, skip it.
       const bool tie_is_behind = (&source < leader) == (direction == kForward);
       if (here && tie_is_behind && source.key().sequence() == sequence &&
-          source.key().user_key == key) {
+          order_.IsSameKey(source.key().user_key, key)) {
         direction == kForward ? it.Next() : it.Prev();
         here = Load(source);
       }

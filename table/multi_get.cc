@@ -59,9 +59,9 @@ class MultiWalk {
       walk.begun = walk.block->BeginFind(*request.key);
       return true;
     });
-    ForEach([](auto&, auto& request, auto& walk) {
-      request.found = IndexedTable::ReadEntry(*request.key, *walk.block,
-                                              walk.begun, &request.result);
+    ForEach([](auto& table, auto& request, auto& walk) {
+      request.found = table.ReadEntry(*request.key, *walk.block, walk.begun,
+                                      &request.result);
       return false;
     });
     return missing_;
@@ -297,9 +297,9 @@ void ReadDataBlocks(std::span<PointRequest> requests, WalkSet which,
     const Ref<const DataBlock>& block = blocks.block(i);
     request.status = blocks.status(i);
     request.found =
-        block && IndexedTable::ReadEntry(*request.key, *block,
-                                         block->BeginFind(*request.key),
-                                         &request.result);
+        block && TableOf(request).ReadEntry(*request.key, *block,
+                                            block->BeginFind(*request.key),
+                                            &request.result);
     if (request.found) request.result.pin = block;
   });
 }

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "table/block/bloom_filter.h"
-#include "util/versioned_comparator.h"
+#include "util/binding_comparator.h"
 
 namespace lissom {
 namespace {
@@ -29,7 +29,8 @@ double FilterBits(const FilterPolicy& policy) {
 
 [[gnu::cold]] PartitionBuilder::PartitionBuilder(
     const TableBuilderOptions& options)
-    : bits_per_key_(FilterBits(options.filter_policy)),
+    : bits_per_key_(
+          options.order.uses_filters() ? FilterBits(options.filter_policy) : 0),
       probes_(bits_per_key_ > 0 ? BloomProbes(bits_per_key_) : 0),
       prefix_length_(filtered() && options.order.is_stock()
                          ? options.prefix_extractor.length()

@@ -87,7 +87,7 @@ class PartitionBuilder {
  private:
   // May the next key be the first of a partition?
   bool may_begin_partition() const { return hashes_.size() == queue_end_; }
-  void AddStem(std::string_view user_key);  // See VersionedComparator.
+  void AddStem(std::string_view user_key);  // See VersionBytesOf.
   void CutPartition();
 
   const double bits_per_key_;  // 0: no filter.

@@ -70,7 +70,7 @@ class TableBuilderImpl final : public TableBuilder {
   struct KeyStep {
     int order;      // Negative: it comes later.
     size_t shared;  // First bytes.
-    bool is_new;
+    bool is_new;    // Its bytes differ, and so does its hash.
   };
 
   absl::Status Fail(absl::Status status) { return status_ = std::move(status); }
@@ -307,7 +307,7 @@ InternalKeyView TableBuilderImpl::Separator(const InternalKeyView* next) {
   // The built-in comparators shorten a key soon after the prefix that it shares
   // with the next key. So the rest of a long key is not copied.
   const size_t enough = order.is_stock() ? kLongKey : last.size();
-  if (next == nullptr ? !is_long : next->user_key == last) {
+  if (next == nullptr ? !is_long : order.IsSameKey(next->user_key, last)) {
     separator_.assign(last);
     return {separator_, next == nullptr ? 0 : last_trailer_};
   }

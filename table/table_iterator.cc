@@ -406,7 +406,7 @@ void TableIterator::SeekForPrev(const InternalKeyView& target) {
   cursor_.EndSeek();
   if (!cursor_.Valid()) {
     cursor_.SeekToLast();
-  } else if (cursor_.key() != target) {
+  } else if (index_.fetcher->order().Compare(cursor_.key(), target) != 0) {
     Prev();
   }
 }

@@ -239,8 +239,9 @@ class Verifier {
     // A point read, which uses filter and tags, must find the same as a scan.
     // The keys are in order, so for the first version of a key its tag decides.
     const LookupKey lookup(key.user_key, key.sequence());
-    const bool found =
-        c < 0 ? block.HasTag(i, lookup.hash) : block.Find(lookup) == i;
+    const bool found = c < 0 || !order_.has_equal_bytes()
+                           ? block.HasTag(i, lookup.hash)
+                           : block.Find(lookup) == i;
     if (!found || !filter.MayContain(lookup.hash)) {
       return Flawed(handle, "a key that point reads do not find");
     }

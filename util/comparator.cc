@@ -24,6 +24,7 @@ class Bytewise final : public Comparator {
     return a.compare(b);
   }
   std::string_view Name() const override { return "lissom.BytewiseComparator"; }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
 
   void FindShortestSeparator(std::string* start,
                              std::string_view limit) const override {
@@ -71,6 +72,7 @@ class ReverseBytewise final : public Comparator {
   std::string_view Name() const override {
     return "lissom.ReverseBytewiseComparator";
   }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
   // In this order a prefix of a key comes after the key.
   void FindShortestSeparator(std::string* start,
                              std::string_view limit) const override {

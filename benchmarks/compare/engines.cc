@@ -32,13 +32,14 @@ constexpr std::string_view kMapped = "-mapped";
 constexpr std::string_view kMappedTables = "-mmap";
 constexpr size_t kMinBlobBytes = 1024;  // Below the values of the part `large`.
 
-// Like the comparators of most programs, it has none of the optional functions.
+// Like the comparators of most programs, it has no heads and no separators.
 class VersionedKeysComparator final : public Comparator {
  public:
   int Compare(std::string_view a, std::string_view b) const override {
     return CompareVersionedKeys(a, b);
   }
   std::string_view Name() const override { return kVersionedKeysName; }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
 };
 
 void SetLissomShape(const ShapeSettings& shape, LissomSettings& lissom) {

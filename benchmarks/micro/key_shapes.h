@@ -22,6 +22,7 @@ class Headless final : public Comparator {
     return a.compare(b);
   }
   std::string_view Name() const override { return "bench.Headless"; }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
 };
 
 // What a key is made from.

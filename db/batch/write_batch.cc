@@ -245,7 +245,7 @@ void WriteBatch::AddRange(uint32_t family, std::string_view begin,
     flaw_ = Flaw::kOversized;
     return;
   }
-  // In every order, only keys with the same bytes are equal.
+  // This range is empty in every order. The memtables ignore other empty ones.
   if (begin == end) return;
   features_ |= kRangeDeletes;
   if (end.size() > kMaxShortKeyBytes) features_ |= kLongKeys;

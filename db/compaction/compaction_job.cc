@@ -302,7 +302,7 @@ class Merge {
     // A merge within level 0 does not include all older tables, so it must keep
     // the tombstones.
     EntryFilter filter(
-        input_.snapshots,
+        plan.version->order(), input_.snapshots,
         plan.output_level == 0
             ? EntryFilter::MayLieDeeper()
             : [&deeper](std::string_view key) { return deeper.MayHold(key); },

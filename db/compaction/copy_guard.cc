@@ -12,7 +12,8 @@ namespace lissom {
 CompactionFilter::Decision CopyGuard::Filter(std::string_view key,
                                              std::string_view value,
                                              std::string* new_value) {
-  if (entries_.Valid() && entries_.key().user_key == key) {
+  if (entries_.Valid() &&
+      plan_.version->order().IsSameKey(entries_.key().user_key, key)) {
     const Version::Target target = plan_.version->TargetOf(key);
     const SequenceNumber sequence = entries_.key().sequence();
     if (MayLieDeeper(target, sequence) || MayLieAbove(target, sequence))

@@ -311,7 +311,8 @@ bool PlanMaker::MayMove(const TableMetadata& table,
   const bool has_filter =
       table.filter_id != static_cast<uint8_t>(FilterId::kNone);
   if (is_compressed != to.enabled() ||
-      has_filter != (options_.filter_policy.bits_per_key() > 0)) {
+      has_filter != (plan.version->order().uses_filters() &&
+                     options_.filter_policy.bits_per_key() > 0)) {
     return false;
   }
   // These tombstones and range deletes hide nothing, and no older version

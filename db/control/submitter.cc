@@ -52,7 +52,6 @@ Submitter::Submitter(const SubmitterDeps& deps, uint64_t database,
       backpressure_(controller.backpressure()),
       triggers_(triggers),
       reader_(deps.families.default_keyspace().reader()),
-      has_stock_order_(deps.families.default_keyspace().order().is_stock()),
       checker_(deps.families) {}
 
 [[gnu::always_inline]] inline absl::Status Submitter::Submit(
@@ -61,11 +60,6 @@ Submitter::Submitter(const SubmitterDeps& deps, uint64_t database,
   if (options.sync && options.disable_wal) {
     return absl::InvalidArgumentError(
         "a write with sync needs the WAL: disable_wal must be off");
-  }
-  // If the batch changes several families, CheckFamilies checks their orders.
-  if (!has_stock_order_ && (request.features & kColumnFamilies) == 0)
-      [[unlikely]] {
-    LISSOM_RETURN_IF_ERROR(checker_.CheckOrder(batch));
   }
   request.sync = options.sync;
   request.disable_wal = options.disable_wal;

@@ -100,9 +100,8 @@ class Submitter {
   WriteController& controller_;
   Backpressure& backpressure_;
   FlushTriggers& triggers_;
-  const Reader& reader_;        // Of the default family.
-  const bool has_stock_order_;  // Likewise.
-  const WriteRequest blank_;    // Write begins with a copy of it.
+  const Reader& reader_;      // Of the default family.
+  const WriteRequest blank_;  // Write begins with a copy of it.
   BatchChecker checker_;
   // No write without a Pass is queued any more. Release and acquire in Lock:
   // those writes are visible.

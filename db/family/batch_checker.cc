@@ -22,18 +22,9 @@ absl::Status ForEachRange(
   });
 }
 
-absl::Status BatchChecker::CheckFirstKey(const WriteBatch& batch) {
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
-  BatchEntry first;
-  LISSOM_ASSIGN_OR_RETURN(const bool any, reader.Next(&first));
-  if (!any || first.kind == EntryKind::kLogData) return absl::OkStatus();
-  return families_.default_keyspace().reader().CheckOrder(first.key);
-}
-
 absl::Status BatchChecker::CheckFamilies(const WriteBatch& batch,
                                          std::vector<uint32_t>* merged) {
   LISSOM_ASSIGN_OR_RETURN(BatchReader reader, BatchReader::Open(batch.data()));
-  const bool checks_order = IsOrderSample();
   const EpochGuard guard;
   const FamilySet& families = families_.current();
   BatchEntry entry;
@@ -50,10 +41,6 @@ absl::Status BatchChecker::CheckFamilies(const WriteBatch& batch,
                               "the batch changes column family ", entry.family,
                               ", which does not exist or was dropped")),
                           {.kind = ErrorKind::kDroppedFamily});
-      }
-      if (checks_order && !family->keyspace().order().is_stock() &&
-          entry.kind != EntryKind::kLogData) {
-        LISSOM_RETURN_IF_ERROR(family->reader().CheckOrder(entry.key));
       }
     }
     if (entry.kind == EntryKind::kMerge) {

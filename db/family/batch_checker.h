@@ -1,13 +1,12 @@
 // BatchChecker finds the faults of a batch that only the column families of the
 // database can tell: a family that does not exist, a merge without an operator,
-// expiry with one, a range that ends before it begins, and a comparator that is
-// wrong. It runs on the thread of the writer, before the batch joins the queue.
+// expiry with one, and a range that ends before it begins. It runs on the
+// thread of the writer, before the batch joins the queue.
 //
 // Threads: thread-safe. It takes no lock.
 #ifndef LISSOM_DB_FAMILY_BATCH_CHECKER_H_
 #define LISSOM_DB_FAMILY_BATCH_CHECKER_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -31,14 +30,8 @@ class BatchChecker {
  public:
   explicit BatchChecker(FamilyRegistry& families) : families_(families) {}
 
-  // For a batch that changes only the default family, unless its order
-  // is_stock. kInvalidArgument: the user's comparator says that different keys
-  // are equal. Checks only some of the batches.
-  absl::Status CheckOrder(const WriteBatch& batch) {
-    return IsOrderSample() ? CheckFirstKey(batch) : absl::OkStatus();
-  }
-  // For a batch that changes other families. Checks their orders and merges,
-  // too. kFailedPrecondition: one does not exist, or is being dropped.
+  // For a batch that changes other families than the default one. Checks their
+  // merges, too. kFailedPrecondition: one does not exist, or is being dropped.
   absl::Status CheckFamilies(const WriteBatch& batch,
                              std::vector<uint32_t>* merged);
   // For each merge into `family`. Adds the family to *merged if the manifest
@@ -59,16 +52,7 @@ class BatchChecker {
   absl::StatusOr<size_t> CheckRanges(const WriteBatch& batch);
 
  private:
-  bool IsOrderSample() {
-    constexpr uint32_t kWritesPerSample = 16;
-    return order_samples_.fetch_add(1, std::memory_order_relaxed) %
-               kWritesPerSample ==
-           0;
-  }
-  absl::Status CheckFirstKey(const WriteBatch& batch);
-
   FamilyRegistry& families_;
-  std::atomic<uint32_t> order_samples_{0};  // Relaxed: only a count.
 };
 
 }  // namespace lissom

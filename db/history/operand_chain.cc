@@ -40,7 +40,7 @@ absl::Status OperandChain::Load(size_t part, const Source& source) {
   it.Seek({source.key, SeekTrailer(wanted.newest)});
   for (size_t i = 0; i < wanted.count; ++i) {
     if (i > 0) it.Next();
-    if (!it.Valid() || it.key().user_key != source.key ||
+    if (!it.Valid() || !source.order.IsSameKey(it.key().user_key, source.key) ||
         !NeedsOlder(it.key().kind()) ||
         (i == 0 && it.key().sequence() != wanted.newest)) {
       LISSOM_RETURN_IF_ERROR(it.status());

@@ -36,6 +36,7 @@ class OperandChain {
   // Where the operands came from.
   struct Source {
     InternalIterator& versions;
+    const KeyOrder& order;
     std::string_view key;  // Must not point into `versions`.
     // Called before each part is read. An error ends the work.
     absl::FunctionRef<absl::Status()> may_go_on;

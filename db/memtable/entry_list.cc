@@ -58,7 +58,7 @@ inline NodeStore::Range EntryList::BeginSearch(
   // At the end of the list, the upper fence may be an entry that was added
   // after the slots were read. It can be too new for this reader.
   return entry->trailer <= target.trailer &&
-                 entry->user_key() == target.user_key
+                 nodes_.order().IsSameKey(entry->user_key(), target.user_key)
              ? entry
              : nullptr;
 }

@@ -26,7 +26,8 @@ namespace lissom {
 
 class KeyFilter {
  public:
-  // A filter for a memtable that is full at `memtable_bytes`.
+  // A filter for a memtable that is full at `memtable_bytes`. With 0, it is
+  // never due, so every key passes.
   explicit KeyFilter(size_t memtable_bytes);
 
   // Should Begin be called, now that the memtable uses so many bytes?

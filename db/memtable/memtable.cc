@@ -39,7 +39,7 @@ struct Memtable::Rep {
   std::unique_ptr<Arena> arena;
   const MemtableRep rep;
   const size_t full_bytes;
-  KeyFilter filter{full_bytes};
+  KeyFilter filter{order.has_equal_bytes() ? full_bytes : 0};
   EntryList list{order, *arena, rep};
   RangeDeleteTree range_deletes{order, *arena};
   // Written by Add, read by all threads. Relaxed, because readers find the
@@ -341,20 +341,6 @@ bool Memtable::GetWithoutRangeDeletes(const LookupKey& key,
             .sequence = TrailerSequence(found->trailer),
             .value = found->value()};
   return true;
-}
-
-std::optional<std::string_view> Memtable::FindFalseEqual(
-    std::string_view user_key) const {
-  EntryList::Cursor cursor(rep_->list);
-  // This position is before all versions of the key, and of keys that compare
-  // equal to it.
-  cursor.Seek({user_key, ~uint64_t{0}});
-  if (cursor.entry() == nullptr) return std::nullopt;
-  const std::string_view next = cursor.entry()->user_key();
-  if (next == user_key || rep_->order.CompareUser(next, user_key) != 0) {
-    return std::nullopt;
-  }
-  return next;
 }
 
 std::unique_ptr<InternalIterator> Memtable::NewIterator() const {

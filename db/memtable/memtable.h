@@ -118,12 +118,6 @@ class Memtable final : public RefCounted {
   // Does the same as Get, but does not look at range deletes.
   bool GetWithoutRangeDeletes(const LookupKey& key, Entry* entry) const;
 
-  // Returns a key that the comparator calls equal to `user_key` although its
-  // bytes differ. No comparator may do that, because such entries would hide
-  // each other. nullopt: this search found no such key.
-  std::optional<std::string_view> FindFalseEqual(
-      std::string_view user_key) const;
-
   // Shows the entries, without range deletes. Keeps the memtable alive.
   std::unique_ptr<InternalIterator> NewIterator() const;
   // The same, but the memtable must outlive it.

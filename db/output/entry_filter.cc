@@ -8,7 +8,7 @@ namespace lissom {
 namespace {
 
 // Neighbours mostly differ at their ends.
-bool IsSameKey(std::string_view a, std::string_view b) {
+bool HaveSameBytes(std::string_view a, std::string_view b) {
   const size_t size = a.size();
   return size == b.size() &&
          (size < 8 ||
@@ -25,17 +25,19 @@ bool Repeats(SequenceNumber range_delete, const InternalKeyView& key) {
 
 }  // namespace
 
-EntryFilter::EntryFilter(std::vector<SequenceNumber> snapshots,
+EntryFilter::EntryFilter(const KeyOrder& order,
+                         std::vector<SequenceNumber> snapshots,
                          MayLieDeeper may_lie_deeper,
                          RangeDeleteStream* range_deletes)
-    : retention_(std::move(snapshots)),
+    : order_(order.Borrowed()),
+      retention_(std::move(snapshots)),
       may_lie_deeper_(std::move(may_lie_deeper)),
       range_deletes_(range_deletes) {}
 
 EntryFilter::Verdict EntryFilter::Judge(const InternalKeyView& key) {
-  // Compare the bytes: a comparator may call two keys equal only if their bytes
-  // are equal.
-  at_new_key_ = !any_ || !IsSameKey(user_key_, key.user_key);
+  at_new_key_ = !any_ || !(order_.has_equal_bytes()
+                               ? HaveSameBytes(user_key_, key.user_key)
+                               : order_.IsSameKey(user_key_, key.user_key));
   if (at_new_key_) {
     any_ = true;
     CopyBytes(key.user_key, user_key_);

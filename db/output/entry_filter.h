@@ -27,9 +27,10 @@ class EntryFilter {
 
   // `snapshots` are in ascending order, and the last one stands for now. If
   // `may_lie_deeper` is null, no tombstone is obsolete. `range_deletes` are
-  // those of all inputs, and outlive the filter. Null: there are none. If that
-  // stream fails, the verdicts are wrong: check its status at the end.
-  EntryFilter(std::vector<SequenceNumber> snapshots,
+  // those of all inputs. Null: there are none. If that stream fails, the
+  // verdicts are wrong: check its status at the end. The stream and the
+  // comparator outlive the filter.
+  EntryFilter(const KeyOrder& order, std::vector<SequenceNumber> snapshots,
               MayLieDeeper may_lie_deeper,
               RangeDeleteStream* range_deletes = nullptr);
 
@@ -52,6 +53,7 @@ class EntryFilter {
   bool at_new_key() const { return at_new_key_; }
 
  private:
+  const KeyOrder order_;
   Retention retention_;
   const MayLieDeeper may_lie_deeper_;
   RangeDeleteStream* const range_deletes_;

@@ -204,7 +204,7 @@ absl::Status WriteSlice(const OutputDeps& deps, const FlushInput& input,
   // Frames are smaller, and quicker to scan.
   if (options.packing.has_value() && WillOnlyMove(input, *entries))
     options.packing = Packing();
-  EntryFilter filter(input.snapshots, nullptr,
+  EntryFilter filter(deps.source.order, input.snapshots, nullptr,
                      ranges.empty() ? nullptr : &to_apply);
   PartInput part = {.entries = *entries,
                     .begin = std::nullopt,

@@ -65,8 +65,10 @@ absl::Status OperandWriter::WriteChain(
                ? absl::CancelledError("the job was cancelled")
                : absl::OkStatus();
   };
-  LISSOM_RETURN_IF_ERROR(
-      write({.versions = it, .key = user_key_, .may_go_on = may_go_on}));
+  LISSOM_RETURN_IF_ERROR(write({.versions = it,
+                                .order = output_.order(),
+                                .key = user_key_,
+                                .may_go_on = may_go_on}));
   chain_.Clear();
   if (!current.has_value()) return absl::OkStatus();
   it.Seek({current->user_key, SeekTrailer(current->view().sequence())});

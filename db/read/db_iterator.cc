@@ -559,6 +559,16 @@ class DbIterator final : public Iterator {
     Check(inner_.status());
   }
 
+  bool IsAtKey() const {
+    return inner_.Valid() &&
+           core_->order.IsSameKey(inner_.key().user_key, key_);
+  }
+
+  // Requires: IsAtKey(). Both directions show the bytes of the newest version.
+  void TakeKeyBytes() {
+    if (!core_->order.has_equal_bytes()) key_.assign(inner_.key().user_key);
+  }
+
   // Moves backwards through the versions of key_, from the oldest to the
   // newest, and copies the value of the newest visible one. Leaves inner_
   // before the key. Returns false if that version is a tombstone or no version
@@ -566,7 +576,7 @@ class DbIterator final : public Iterator {
   bool TakeNewestVisible() {
     bool found = false;
     int steps = 0;
-    while (inner_.Valid() && inner_.key().user_key == key_) {
+    while (IsAtKey()) {
       const InternalKeyView entry = inner_.key();
       const bool visible = IsVisible(entry, point_.sequence);
       if (!visible || ++steps > kStepsBeforeSeek) {
@@ -576,6 +586,7 @@ class DbIterator final : public Iterator {
       // This version replaces the one that was found before. That one counts as
       // skipped.
       if (found && !Skip()) return false;
+      TakeKeyBytes();
       found = TakeValue(entry.kind());
       if (!found) {
         if (NeedsOlder(entry.kind())) return LeaveKey(SeekNewestVisible());
@@ -625,7 +636,8 @@ class DbIterator final : public Iterator {
 
   bool SeekNewestVisible() {
     inner_.Seek({key_, SeekTrailer(point_.sequence)});
-    if (!inner_.Valid() || inner_.key().user_key != key_) return false;
+    if (!IsAtKey()) return false;
+    TakeKeyBytes();
     const EntryKind kind = inner_.key().kind();
     return NeedsOlder(kind) ? TakeMergedValue() : TakeValue(kind);
   }

@@ -26,7 +26,8 @@ absl::StatusOr<std::optional<std::string_view>> WalkChain(
   std::optional<std::string_view> base;
   for (it.Seek({chain.key, SeekTrailer(chain.newest)}); it.Valid(); it.Next()) {
     const InternalKeyView version = it.key();
-    if (version.user_key != chain.key || Removes(chain.removed_by, version)) {
+    if (!chain.order.IsSameKey(version.user_key, chain.key) ||
+        Removes(chain.removed_by, version)) {
       break;
     }
     if (ShowsValue(version.kind())) base = it.value();
@@ -66,9 +67,11 @@ absl::StatusOr<Ref<const FoldedValue>> FoldLongChain(
   }
   absl::StatusOr<std::string> value;
   const auto in_time = [&] { return CheckDeadline(options); };
-  LISSOM_RETURN_IF_ERROR(operands.FoldOnto(
-      {.versions = chain.versions, .key = chain.key, .may_go_on = in_time},
-      base, &value));
+  LISSOM_RETURN_IF_ERROR(operands.FoldOnto({.versions = chain.versions,
+                                            .order = chain.order,
+                                            .key = chain.key,
+                                            .may_go_on = in_time},
+                                           base, &value));
   if (!value.ok()) return std::move(value).status();
   Ref<const FoldedValue> folded = MakeRef<const FoldedValue>(
       chain.key, chain.newest, known ? known->sequence() : 0,

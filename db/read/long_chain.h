@@ -32,9 +32,10 @@ inline bool HasRoom(const OperandRun& run) {
 
 struct LongChain {
   InternalIterator& versions;  // Has all versions of the key.
-  const BlobReader& blobs;     // Of the same View.
-  std::string_view key;        // Must not point into `versions`.
-  SequenceNumber newest = 0;   // The newest operand that the reader sees.
+  const KeyOrder& order;
+  const BlobReader& blobs;    // Of the same View.
+  std::string_view key;       // Must not point into `versions`.
+  SequenceNumber newest = 0;  // The newest operand that the reader sees.
   // The newest range delete over the key that the reader sees. 0: there is
   // none, or `versions` marks the entries that are removed.
   SequenceNumber removed_by = 0;

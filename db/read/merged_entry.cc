@@ -19,6 +19,7 @@ absl::Status FoldLongEntry(const MergedEntry& entry, const BlobReader& blobs,
   LISSOM_ASSIGN_OR_RETURN(
       const Ref<const FoldedValue> folded,
       FoldLongChain({.versions = entry.versions.iterator(),
+                     .order = entry.core.order,
                      .blobs = blobs,
                      .key = entry.key,
                      .newest = newest,
@@ -38,6 +39,9 @@ absl::Status FoldMergedEntry(const MergedEntry& entry,
   EntryCursor& it = entry.versions;
   const BlobReader blobs(entry.view, entry.options, entry.core.metrics);
   OperandRun run(entry.core.merge_operator.get());
+  const auto is_at_key = [&] {
+    return entry.core.order.IsSameKey(it.key().user_key, entry.key);
+  };
   do {
     if (!HasRoom(run)) {
       return FoldLongEntry(entry, blobs, run.operands().front().sequence,
@@ -46,13 +50,12 @@ absl::Status FoldMergedEntry(const MergedEntry& entry,
     run.Add(it.key().sequence(), it.value());
     if (entry.options.clock != nullptr) LISSOM_RETURN_IF_ERROR(step());
     it.Next();
-  } while (it.Valid() && it.key().user_key == entry.key &&
-           NeedsOlder(it.key().kind()));
+  } while (it.Valid() && is_at_key() && NeedsOlder(it.key().kind()));
   std::optional<std::string_view> base;
   Ref<const BlobValue> blob;
   if (!it.Valid()) {
     LISSOM_RETURN_IF_ERROR(it.status());
-  } else if (it.key().user_key == entry.key) {
+  } else if (is_at_key()) {
     if (ShowsValue(it.key().kind())) base = it.value();
     if (IsApart(it.key().kind())) {
       LISSOM_ASSIGN_OR_RETURN(blob, blobs.ReadBase(it.value()));

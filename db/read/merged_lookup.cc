@@ -90,6 +90,7 @@ absl::StatusOr<Ref<const FoldedValue>> LookupLongChain(
     cache = nullptr;  // Other reads may have another value.
   }
   return FoldLongChain({.versions = *it,
+                        .order = view.version().order(),
                         .blobs = blobs,
                         .key = key.user_key,
                         .newest = newest,

@@ -451,19 +451,6 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
   return iterator;
 }
 
-absl::Status Reader::CheckOrder(std::string_view key) const {
-  const Ref<const View> view = views_.Acquire();
-  if (view->memtables().empty()) return absl::OkStatus();
-  const std::optional<std::string_view> other =
-      view->memtables().front()->FindFalseEqual(key);
-  if (!other.has_value()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "comparator \"", ToAbsl(deps_.source->order.comparator().Name()),
-      "\" says that the keys \"", ToAbsl(Escape(*other)), "\" and \"",
-      ToAbsl(Escape(key)),
-      "\" are equal, but only keys with the same bytes may be equal"));
-}
-
 std::unique_ptr<const Snapshot> Reader::GetSnapshot() {
   if (closed()) return nullptr;
   if (deps_.shown != nullptr)

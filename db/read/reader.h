@@ -125,10 +125,6 @@ class Reader {
   const IteratorCore& iterator_core() const { return *core_; }
 
   // The functions below are for the owner.
-  //
-  // Returns kInvalidArgument if the active memtable has a key that the
-  // comparator considers equal to `key` although its bytes differ.
-  absl::Status CheckOrder(std::string_view key) const;
   bool closed() const { return !core_->mark.open(); }
   void Close() {
     core_->mark.Close();

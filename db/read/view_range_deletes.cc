@@ -122,8 +122,9 @@ ViewRangeDeletes::CoveredAround(std::string_view key, size_t source,
   std::optional<Covered> covered = owned(block->CoveredAround(key, window));
   if (covered.has_value()) {
     const RangeDeletePiece keys = ranges.KeysOf(index);
-    covered->begin_is_cut = keys.begin == covered->begin;
-    covered->end_is_cut = keys.end == covered->end;
+    covered->begin_is_cut =
+        keys.begin && order_.IsSameKey(*keys.begin, covered->begin);
+    covered->end_is_cut = keys.end && order_.IsSameKey(*keys.end, covered->end);
   }
   return covered;
 }

@@ -7,7 +7,7 @@
 #include "db/version/level_iterator.h"
 #include "table/key_prefix.h"
 #include "table/merging_iterator.h"
-#include "util/versioned_comparator.h"
+#include "util/binding_comparator.h"
 
 namespace lissom {
 namespace {

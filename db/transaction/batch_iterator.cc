@@ -147,11 +147,16 @@ class BatchIterator final : public Iterator {
     }
   }
 
+  bool IsSameKey(std::string_view a, std::string_view b) const {
+    return core_.order.IsSameKey(a, b);
+  }
+
   void Step(bool forward) {
     if (forward != forward_) {
       SeekBoth(key_, forward);
-      own_is_current_ = own_ != nullptr && own_->key() == target_;
-      stored_is_current_ = stored_->Valid() && stored_->key() == target_;
+      own_is_current_ = own_ != nullptr && IsSameKey(own_->key(), target_);
+      stored_is_current_ =
+          stored_->Valid() && IsSameKey(stored_->key(), target_);
     }
     LeaveKey();
   }
@@ -174,7 +179,9 @@ class BatchIterator final : public Iterator {
       stored_->Seek(span->end());
     } else {
       stored_->SeekForPrev(span->begin());
-      if (stored_->Valid() && stored_->key() == span->begin()) stored_->Prev();
+      if (stored_->Valid() && IsSameKey(stored_->key(), span->begin())) {
+        stored_->Prev();
+      }
     }
     return true;
   }

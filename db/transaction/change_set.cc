@@ -110,14 +110,15 @@ const IndexedChange* ChangeSet::Seek(std::optional<std::string_view> from,
 
 const IndexedChange* ChangeSet::Find(std::string_view key) const {
   const IndexedChange* const change = Seek(key, true, true);
-  return change != nullptr && change->key() == key ? change : nullptr;
+  return change != nullptr && order_.IsSameKey(change->key(), key) ? change
+                                                                   : nullptr;
 }
 
 const ChangeSet::Span* ChangeSet::DeletedAround(std::string_view key) const {
   const Span* const span = Nearest(deleted_, key, false, true);
   if (span == nullptr) return nullptr;
   const bool contains = span->last ? order_.CompareUser(key, span->end()) < 0
-                                   : span->begin() == key;
+                                   : order_.IsSameKey(span->begin(), key);
   return contains ? span : nullptr;
 }
 
@@ -178,7 +179,9 @@ Ref<IndexedChange> ChangeSet::NewMerge(
     const MergeOperator* merge_operator) const {
   const Span* const found = Nearest(values_, key, true, true);
   Ref<IndexedChange> older;
-  if (found != nullptr && found->begin() == key) older = found->change;
+  if (found != nullptr && order_.IsSameKey(found->begin(), key)) {
+    older = found->change;
+  }
   if (merge_operator != nullptr && older &&
       older->kind() == EntryKind::kMerge) {
     const std::string_view both[] = {older->value(), operand};

@@ -29,7 +29,8 @@ void GroupChanges::Add(const WriteRequest& request) {
 
 bool GroupChanges::MayChange(uint32_t family, const KeyOrder& order,
                              const KeyInterval& keys) {
-  const bool is_one_key = keys.begin.has_value() && keys.begin == keys.end;
+  const bool is_one_key = order.has_equal_bytes() && keys.begin.has_value() &&
+                          keys.begin == keys.end;
   const size_t steps = ranges_.size() + (is_one_key ? 0 : keys_.size());
   if (!is_complete_ || steps > steps_left_) return true;
   steps_left_ -= steps;

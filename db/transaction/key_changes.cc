@@ -34,7 +34,7 @@ absl::Status KeyChanges::Scan(std::string_view batch, uint32_t family,
     const bool changes_key = entry.kind == EntryKind::kRangeDelete
                                  ? order.CompareUser(entry.key, key) <= 0 &&
                                        order.CompareUser(key, entry.value) < 0
-                                 : entry.key == key;
+                                 : order.IsSameKey(entry.key, key);
     if (!changes_key) return absl::OkStatus();
     if (NeedsOlder(entry.kind)) {
       operands_.push_back(entry.value);

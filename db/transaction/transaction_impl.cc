@@ -455,7 +455,10 @@ absl::Status TransactionImpl::Apply(const Change& change) {
     LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(change.handle));
     LISSOM_RETURN_IF_ERROR(CheckChange(*family, change));
     const bool is_range = change.kind == EntryKind::kRangeDelete;
-    if (is_range && change.key == change.value) return absl::OkStatus();
+    if (is_range &&
+        family->keyspace().order().IsSameKey(change.key, change.value)) {
+      return absl::OkStatus();
+    }
     if (takes_locks()) {
       LISSOM_RETURN_IF_ERROR(
           is_range ? Lock(*family, {change.key, change.value, true})

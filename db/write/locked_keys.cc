@@ -64,8 +64,30 @@ bool LockedKeySet::Overlaps(const LockedKeys& keys) const {
     return !AllBefore(member, keys) && !AllBefore(keys, member);
   };
   if (!keys.is_one_key()) return AnyMember(overlaps);
-  return std::any_of(ranges_.begin(), ranges_.end(), overlaps) ||
-         std::binary_search(hashes_.begin(), hashes_.end(), HashOfOneKey(keys));
+  if (std::any_of(ranges_.begin(), ranges_.end(), overlaps)) return true;
+  if (!keys.order->has_equal_bytes()) return HasEqualKey(keys);
+  return std::binary_search(hashes_.begin(), hashes_.end(), HashOfOneKey(keys));
+}
+
+bool LockedKeySet::HasEqualKey(const LockedKeys& key) const {
+  const auto less = [&](std::string_view a, std::string_view b) {
+    return key.order->CompareUser(a, b) < 0;
+  };
+  if (!sorted_.contains(key.family)) {
+    std::vector<std::string_view> keys;
+    AnyMember([&](const LockedKeys& member) {
+      if (member.family == key.family && member.is_one_key()) {
+        keys.push_back(member.span.begin);
+      }
+      return false;
+    });
+    // Unlike std::sort, this stays within the array whatever `less` answers.
+    std::make_heap(keys.begin(), keys.end(), less);
+    std::sort_heap(keys.begin(), keys.end(), less);
+    sorted_[key.family] = std::move(keys);
+  }
+  const std::vector<std::string_view>& keys = sorted_[key.family];
+  return std::binary_search(keys.begin(), keys.end(), key.span.begin, less);
 }
 
 }  // namespace lissom

@@ -3,6 +3,7 @@
 #define LISSOM_DB_WRITE_LOCKED_KEYS_H_
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -39,23 +40,29 @@ absl::Status ForEachChange(std::string_view batch,
                            absl::FunctionRef<bool(const LockedKeys&)> visit);
 
 // A set of keys and ranges. It needs 8 bytes for each single key.
+// Threads: not thread-safe, not even its const functions.
 class LockedKeySet {
  public:
   // The set has `keys`, and the keys that `batch` changes. The batch is valid
   // or empty. Both must outlive the set.
   LockedKeySet(std::span<const LockedKeys> keys, std::string_view batch);
 
-  // One key is compared with the ranges, and looked up by a hash of 64 bits. A
-  // range is compared with all members. Requires: `keys` has an order.
+  // One key is compared with the ranges, and looked up by a hash of 64 bits,
+  // or with the comparator if equal keys can have different bytes. A range is
+  // compared with all members. Requires: `keys` has an order.
   bool Overlaps(const LockedKeys& keys) const;
 
  private:
   bool AnyMember(absl::FunctionRef<bool(const LockedKeys&)> matches) const;
+  bool HasEqualKey(const LockedKeys& key) const;
 
   const std::span<const LockedKeys> keys_;
   const std::string_view batch_;
   std::vector<LockedKeys> ranges_;
   std::vector<uint64_t> hashes_;  // Of the single keys, sorted.
+  // The single keys of each family that HasEqualKey was asked about. The set
+  // learns a family's order only from that question.
+  mutable std::map<uint32_t, std::vector<std::string_view>> sorted_;
 };
 
 }  // namespace lissom

@@ -3,10 +3,11 @@
 //
 // An implementation must meet these requirements:
 // - It defines a total order that never changes.
-// - Two keys compare equal only if their bytes are equal. (The engine checks
-//   this for some writes. If a key breaks this rule, the write returns
-//   kInvalidArgument.)
 // - It is thread-safe, and Compare does not throw.
+//
+// Keys that compare equal are the same key, even if their bytes differ, as with
+// a comparator that ignores case. If that cannot happen in your order, override
+// EqualKeysHaveEqualBytes, which makes reads faster.
 //
 // The database shares ownership of the comparator, as do iterators and other
 // objects that outlive the database.
@@ -20,6 +21,7 @@
 //       return a.compare(b);
 //     }
 //     std::string_view Name() const override { return "example.ByLength"; }
+//     bool EqualKeysHaveEqualBytes() const override { return true; }
 //   };
 #ifndef LISSOM_COMPARATOR_H_
 #define LISSOM_COMPARATOR_H_
@@ -44,6 +46,11 @@ class LISSOM_EXPORT Comparator {
   // Returns a name that identifies the key order, not the class. If you change
   // the order, you must change the name.
   virtual std::string_view Name() const = 0;
+
+  // Returns whether Compare(a, b) is 0 only if `a` and `b` have the same bytes.
+  // Only then can the engine use Bloom filters and hash indexes. Reads give
+  // wrong results if you return true for an order in which that does not hold.
+  virtual bool EqualKeysHaveEqualBytes() const { return false; }
 
   // May replace *start by a shorter key k with *start <= k < limit. This makes
   // indexes smaller. Requires: *start < limit. The default changes nothing.

@@ -73,7 +73,8 @@ class DataBlock final : public CachedBlock {
   uint32_t count() const { return count_; }
 
   // Returns the index of the newest entry of `key` that is visible at its
-  // sequence, or count() if there is none.
+  // sequence, or count() if there is none. Requires: in the order of the block,
+  // equal keys have equal bytes.
   uint32_t Find(const LookupKey& key) const {
     return EndFind(BeginFind(key), key);
   }

@@ -39,12 +39,22 @@ char* DataBlockCursor::LongSuffixRoom(size_t size) {
   return buffer_.data() + prefix_size_;
 }
 
+uint32_t DataBlockCursor::Find(const KeyOrder& order, const DataBlock& block,
+                               const LookupKey& key) {
+  DataBlockCursor cursor(order);
+  cursor.Attach(&block);
+  cursor.Seek(key.seek_key());
+  return cursor.Valid() && order.IsSameKey(cursor.key().user_key, key.user_key)
+             ? cursor.index()
+             : block.count();
+}
+
 void DataBlockCursor::BeginSeek(const InternalKeyView& target) {
   // Most seeks are for a key that exists. The tags lead to it, and they are in
   // the first lines of the block. The heads are elsewhere in memory.
   sought_ = count_;
   const SequenceNumber sequence = TrailerSequence(target.trailer);
-  if (target.trailer == SeekTrailer(sequence)) {
+  if (target.trailer == SeekTrailer(sequence) && order_.has_equal_bytes()) {
     sought_key_ = LookupKey(target.user_key, sequence);
     sought_ = block_->BeginFind(sought_key_);
   }

@@ -19,6 +19,11 @@ class DataBlockCursor {
  public:
   explicit DataBlockCursor(const KeyOrder& order) : order_(order) {}
 
+  // Returns what DataBlock::Find returns, but works in every order, because it
+  // asks the comparator instead of the tags.
+  static uint32_t Find(const KeyOrder& order, const DataBlock& block,
+                       const LookupKey& key);
+
   // Moves the cursor to `block`, at no entry. The block must live until the
   // next Attach or Detach.
   void Attach(const DataBlock* block);

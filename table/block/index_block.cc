@@ -46,7 +46,10 @@ Flaw IndexBlock::Parse(std::string_view bytes, const KeyOrder& order,
       header.count > header.entries.size() / header.frame()) {
     return {.what = "index block with a bad count"};
   }
-  if (filter != FilterId::kBlockedBloom) header.filter = {};
+  // Releases up to 0.7.0 wrote filters whatever the comparator was.
+  if (filter != FilterId::kBlockedBloom || !order.uses_filters()) {
+    header.filter = {};
+  }
   MakeRoom(header, order.has_heads());
   if (!header.filter.empty()) {
     char* const to = room_.front().bytes;  // Aligned to a cache line.

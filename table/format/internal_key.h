@@ -20,6 +20,7 @@
 
 #include "absl/time/time.h"
 #include "lissom/comparator.h"
+#include "util/binding_comparator.h"
 #include "util/coding.h"
 #include "util/hash.h"
 
@@ -143,7 +144,10 @@ struct LookupKey {
 class KeyOrder {
  public:
   explicit KeyOrder(std::shared_ptr<const Comparator> comparator)
-      : comparator_(std::move(comparator)), form_(FormOf(*comparator_)) {}
+      : comparator_(std::move(comparator)),
+        form_(FormOf(*comparator_)),
+        has_equal_bytes_(comparator_->EqualKeysHaveEqualBytes()),
+        uses_filters_(is_stock() || UsesFilters(*comparator_)) {}
 
   int CompareUser(std::string_view a, std::string_view b) const {
     switch (form_) {
@@ -164,6 +168,17 @@ class KeyOrder {
     };
     return form_ == Form::kBytewise ? next(a) - next(b) : next(b) - next(a);
   }
+
+  // Returns whether two user keys are the same key. Never compare their bytes
+  // to find that out, because a comparator may ignore case, for example.
+  bool IsSameKey(std::string_view a, std::string_view b) const {
+    return a == b || (!has_equal_bytes_ && comparator_->Compare(a, b) == 0);
+  }
+  // True if equal keys have equal bytes. Only then does the absence of a key's
+  // hash prove the absence of the key.
+  bool has_equal_bytes() const { return has_equal_bytes_; }
+  // True if tables get Bloom filters, and reads trust them.
+  bool uses_filters() const { return uses_filters_; }
 
   int Compare(const InternalKeyView& a, const InternalKeyView& b) const {
     const int by_key = CompareUser(a.user_key, b.user_key);
@@ -190,7 +205,7 @@ class KeyOrder {
   // Returns the same order, which does not keep the comparator alive. Its
   // copies change no counter that other threads use.
   KeyOrder Borrowed() const {
-    return KeyOrder({std::shared_ptr<void>(), comparator_.get()}, form_);
+    return KeyOrder({std::shared_ptr<void>(), comparator_.get()}, *this);
   }
 
   const Comparator& comparator() const { return *comparator_; }
@@ -202,8 +217,11 @@ class KeyOrder {
  private:
   enum class Form : uint8_t { kBytewise, kReverse, kCustom, kNoHeads };
 
-  KeyOrder(std::shared_ptr<const Comparator> comparator, Form form)
-      : comparator_(std::move(comparator)), form_(form) {}
+  KeyOrder(std::shared_ptr<const Comparator> comparator, const KeyOrder& same)
+      : comparator_(std::move(comparator)),
+        form_(same.form_),
+        has_equal_bytes_(same.has_equal_bytes_),
+        uses_filters_(same.uses_filters_) {}
 
   static Form FormOf(const Comparator& comparator) {
     if (&comparator == BytewiseComparator().get()) return Form::kBytewise;
@@ -213,6 +231,8 @@ class KeyOrder {
 
   std::shared_ptr<const Comparator> comparator_;
   Form form_;
+  bool has_equal_bytes_;
+  bool uses_filters_;
 };
 
 }  // namespace lissom

@@ -44,8 +44,8 @@ bool RangeDeletesBuilder::IsFull(size_t max_bytes) const {
 }
 
 void RangeDeletesBuilder::MoveTo(std::string_view key) {
-  // A comparator may call two keys equal only if their bytes are equal.
-  if (key == key_) return;
+  // Before the first edge, key_ is not a key that the comparator may get.
+  if (!changed_.empty() && order_.IsSameKey(key, key_)) return;
   Settle();
   key_.assign(key);
 }

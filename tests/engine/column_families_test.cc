@@ -2,7 +2,6 @@
 // moment snapshots, iterators and checkpoints show.
 // column_families_sharing_test has crashes, logs and memory. engine/model_test
 // and engine/crash_test use several families, too.
-#include <cctype>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -216,47 +215,6 @@ TEST_F(ColumnFamiliesTest, EachHasItsOwnOrder) {
 
   saved_options_ = {{"default", {}}};
   EXPECT_TRUE(absl::IsInvalidArgument(MakeOptions(files_).Validate()));
-}
-
-// Says that some different keys are equal, which a comparator must not do.
-class IgnoresCase final : public Comparator {
- public:
-  int Compare(std::string_view a, std::string_view b) const override {
-    return Lower(a).compare(Lower(b));
-  }
-  std::string_view Name() const override { return "test.IgnoresCase"; }
-
- private:
-  static std::string Lower(std::string_view key) {
-    std::string lower(key);
-    for (char& c : lower) {
-      c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    }
-    return lower;
-  }
-};
-
-// Only one write in 16 is checked.
-TEST_F(ColumnFamiliesTest, AWrongComparatorIsNoticedInEachFamily) {
-  Options options = MakeOptions(std::make_shared<MemoryFileSystem>());
-  options.comparator = std::make_shared<IgnoresCase>();
-  ColumnFamilyOptions same_order;
-  same_order.comparator = options.comparator;
-  const auto db = DB::Open(options, "/db");
-  ASSERT_OK(db);
-  const auto users = (*db)->CreateColumnFamily(same_order, "users");
-  ASSERT_OK(users);
-  for (const ColumnFamily& family : {*users, (*db)->DefaultColumnFamily()}) {
-    SCOPED_TRACE(family.name());
-    int refused = 0;
-    for (int i = 0; i < 64; ++i) {
-      WriteBatch batch;
-      batch.Put(family, i % 2 == 0 ? "K" : "k", "v");
-      batch.Put(*users, "other", "v");
-      if (absl::IsInvalidArgument((*db)->Write({}, batch))) ++refused;
-    }
-    EXPECT_GT(refused, 0);
-  }
 }
 
 TEST_F(ColumnFamiliesTest, EachHasItsOwnMergeOperator) {

@@ -16,6 +16,7 @@ class ByLength final : public Comparator {
     return a.compare(b);
   }
   std::string_view Name() const override { return "test.ByLength"; }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
 };
 
 }  // namespace lissom

@@ -7,6 +7,7 @@
 
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/written.h"
+#include "util/binding_comparator.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -16,25 +17,29 @@ const char* NotNull(std::string_view bytes) {
   return bytes.data() == nullptr ? "" : bytes.data();
 }
 
-class CallbackComparator final : public Comparator {
+class CallbackComparator final : public BindingComparator {
  public:
-  CallbackComparator(Order order, std::shared_ptr<Refusal> refusal)
-      : order_(std::move(order)), refusal_(std::move(refusal)) {}
+  CallbackComparator(Order order, bool has_filter,
+                     std::shared_ptr<Refusal> refusal)
+      : order_(std::move(order)),
+        has_filter_(has_filter),
+        refusal_(std::move(refusal)) {}
 
   int Compare(std::string_view a, std::string_view b) const override try {
     if (a == b) return 0;
-    const int result = order_.compare(order_.state, NotNull(a), a.size(),
-                                      NotNull(b), b.size());
-    return result != 0 ? result : BreakTie(a, b, *refusal_);
+    return order_.compare(order_.state, NotNull(a), a.size(), NotNull(b),
+                          b.size());
   } catch (...) {
     refusal_->store(kFailedComparator);  // See order_guard.h.
     refusal_->notify_all();
     throw;  // An invented answer would break what the engine relies on.
   }
   std::string_view Name() const override { return order_.name; }
+  bool InsistsOnFilters() const override { return has_filter_; }
 
  private:
   const Order order_;
+  const bool has_filter_;
   const std::shared_ptr<Refusal> refusal_;
 };
 
@@ -139,17 +144,9 @@ void Order::TryKeySlowly(std::string_view key) const {
   compare(state, key.data(), key.size(), key.data(), key.size());
 }
 
-int BreakTie(std::string_view a, std::string_view b, Refusal& refusal) {
-  const char* none = nullptr;
-  refusal.compare_exchange_strong(none,
-                                  "Not implemented: a comparator that "
-                                  "treats different bytes as the same key",
-                                  std::memory_order_relaxed);
-  return a.compare(b);
-}
-
 std::shared_ptr<const Comparator> NewComparator(
-    const Order& order, const std::shared_ptr<Refusal>& refusal) {
+    const Order& order, const std::shared_ptr<Refusal>& refusal,
+    bool has_filter) {
   std::shared_ptr<const Comparator> own;
   if (order.name == Order().name) own = BytewiseComparator();
   if (order.name == "rocksdb.ReverseBytewiseComparator") {
@@ -159,7 +156,8 @@ std::shared_ptr<const Comparator> NewComparator(
   // `lissom import` has given these two orders the names of lissom's own.
   Order named = order;
   if (own != nullptr) named.name = own->Name();
-  return std::make_shared<CallbackComparator>(std::move(named), refusal);
+  return std::make_shared<CallbackComparator>(std::move(named), has_filter,
+                                              refusal);
 }
 
 std::shared_ptr<CompactionFilterFactory> NewFilterFactory(Filter filter) {

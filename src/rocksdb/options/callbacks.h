@@ -80,14 +80,11 @@ struct Order {
                       size_t, unsigned char) = nullptr;
 };
 
-// Call this if a callback has said that the different bytes `a` and `b` are
-// equal. It sets `refusal`, and returns an order that keeps the files sorted.
-int BreakTie(std::string_view a, std::string_view b, Refusal& refusal);
-
-// lissom needs an order in which only equal bytes are equal keys. If the
-// callback breaks this rule or throws, the comparator sets `refusal`.
+// If the callback throws, the comparator sets `refusal`. `has_filter` says that
+// the program has set a Bloom filter, which is then used as in RocksDB.
 std::shared_ptr<const Comparator> NewComparator(
-    const Order& order, const std::shared_ptr<Refusal>& refusal);
+    const Order& order, const std::shared_ptr<Refusal>& refusal,
+    bool has_filter = false);
 
 // What options keep of a single compaction filter.
 struct Filter {

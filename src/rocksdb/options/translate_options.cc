@@ -91,9 +91,6 @@ void TranslateTables(const rocksdb_options_t& given,
     options.filter_policy = bits >= 0.5
                                 ? FilterPolicy::Bloom(std::clamp(bits, 1., 64.))
                                 : FilterPolicy::None();
-  } else if (given.order.compare != nullptr) {
-    // A filter would hide it if the comparator took other bytes for a key.
-    options.filter_policy = FilterPolicy::None();
   }
   // As in RocksDB, filters have prefixes only if the program asks for both.
   const rocksdb_slicetransform_t* const prefixes = given.prefix_extractor.get();
@@ -264,7 +261,8 @@ ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
     Refuse("a TTL together with a merge operator");
   }
   ColumnFamilyOptions options;
-  options.comparator = NewComparator(given.order, refusal);
+  options.comparator =
+      NewComparator(given.order, refusal, given.table.filter != nullptr);
   options.merge_operator = given.merge_operator;
   options.expire_after = absl::Seconds(std::max(family.ttl_seconds, 0));
   options.compaction_filter_factory = given.filter.has_value()
@@ -276,7 +274,7 @@ ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
       std::clamp(given.max_write_buffer_number, 2, kMaxMemtables);
   TranslateTables(given, options);
   TranslateCompactions(given, options);
-  if (given.order.has_timestamps) TranslateTimestamps(family, refusal, options);
+  if (given.order.has_timestamps) TranslateTimestamps(family, options);
   return options;
 }
 

@@ -52,7 +52,10 @@ std::unique_ptr<Iterator> Begin(rocksdb_iterator_t& handle,
   } else if (iterator == nullptr) {
     iterator = db.NewIterator(handle.options, handle.family->handle);
     Check(iterator->status());
-    if (handle.is_tailing) iterator = WithLaterWrites(std::move(iterator), db);
+    if (handle.is_tailing) {
+      iterator =
+          WithLaterWrites(std::move(iterator), db, *handle.family->comparator);
+    }
   }
   if (const auto& statistics = handle.database->statistics) {
     iterator = WithStatistics(std::move(iterator), statistics);

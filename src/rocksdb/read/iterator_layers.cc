@@ -32,9 +32,10 @@ class Layer : public Iterator {
   Iterator& below() const { return *below_; }
   // Moves to the nearest key after or before `from`. With `seeks` off, the
   // iterator below must be at `from` or at that nearest key.
-  void Pass(const std::string& from, bool forward, bool seeks) {
+  void Pass(const Comparator& order, const std::string& from, bool forward,
+            bool seeks) {
     if (seeks) forward ? below_->Seek(from) : below_->SeekForPrev(from);
-    if (below_->Valid() && below_->key() == from) {
+    if (below_->Valid() && order.Compare(below_->key(), from) == 0) {
       forward ? below_->Next() : below_->Prev();
     }
   }
@@ -100,8 +101,9 @@ class CountingIterator final : public Layer {
 
 class TailingIterator final : public Layer {
  public:
-  TailingIterator(std::unique_ptr<Iterator> below, const DB& db)
-      : Layer(std::move(below)), db_(db) {}
+  TailingIterator(std::unique_ptr<Iterator> below, const DB& db,
+                  const Comparator& order)
+      : Layer(std::move(below)), db_(db), order_(order) {}
 
   void SeekToFirst() override {
     CatchUp();
@@ -135,10 +137,11 @@ class TailingIterator final : public Layer {
   }
   void Step(bool forward) {
     const std::string from(key());
-    Pass(from, forward, CatchUp());
+    Pass(order_, from, forward, CatchUp());
   }
 
   const DB& db_;
+  const Comparator& order_;
   std::optional<uint64_t> sequence_;  // It shows at least this one.
 };
 
@@ -176,14 +179,14 @@ class BatchIterator final : public Layer {
     Settle(false, place);
   }
   void Next() override {
-    Pass(key_, true, !forward_);
+    Pass(*family_->comparator, key_, true, !forward_);
     const BatchIndex::Keys& keys = Keys();
     if (!forward_ || changed_value_)
       return Settle(true, keys.upper_bound(key_));
     Settle(true, ahead_ ? keys.lower_bound(*ahead_) : keys.end());
   }
   void Prev() override {
-    Pass(key_, false, forward_);
+    Pass(*family_->comparator, key_, false, forward_);
     const BatchIndex::Keys& keys = Keys();
     if (forward_ || changed_value_)
       return Settle(false, keys.lower_bound(key_));
@@ -240,13 +243,15 @@ class BatchIterator final : public Layer {
       }
       key_ = entry->first;
       std::optional<std::string_view> before;
-      if (has_below && below().key() == key_) before = below().value();
+      if (has_below && family_->comparator->Compare(below().key(), key_) == 0) {
+        before = below().value();
+      }
       changed_value_ =
           index_.ChangesAt(entry->second)
               .Apply(key_, before, family_->options.merge_operator.get());
       is_valid_ = changed_value_.has_value();
       if (is_valid_) return;
-      Pass(key_, forward, false);
+      Pass(*family_->comparator, key_, forward, false);
     }
   }
 
@@ -264,8 +269,9 @@ class BatchIterator final : public Layer {
 }  // namespace
 
 std::unique_ptr<Iterator> WithLaterWrites(std::unique_ptr<Iterator> below,
-                                          const DB& db) {
-  return std::make_unique<TailingIterator>(std::move(below), db);
+                                          const DB& db,
+                                          const Comparator& order) {
+  return std::make_unique<TailingIterator>(std::move(below), db, order);
 }
 
 std::unique_ptr<Iterator> WithStatistics(

@@ -14,7 +14,8 @@ namespace lissom::rocksdb_c {
 
 // For `tailing`: each move sees the latest state of `db`.
 std::unique_ptr<Iterator> WithLaterWrites(std::unique_ptr<Iterator> below,
-                                          const DB& db);
+                                          const DB& db,
+                                          const Comparator& order);
 
 // Counts the steps and the bytes of all moves. They reach `statistics` with
 // each seek, at the end of the keys, and when the iterator is destroyed.

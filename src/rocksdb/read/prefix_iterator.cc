@@ -87,7 +87,9 @@ class PrefixIterator final : public Iterator {
   absl::Status Make(std::unique_ptr<Iterator>& made) const {
     made = db_.NewIterator(options_, family_->handle);
     absl::Status status = made->status();
-    if (is_tailing_) made = WithLaterWrites(std::move(made), db_);
+    if (is_tailing_) {
+      made = WithLaterWrites(std::move(made), db_, *family_->comparator);
+    }
     return status;
   }
 

@@ -21,7 +21,7 @@
 #include <string>
 #include <string_view>
 
-#include "util/versioned_comparator.h"
+#include "util/binding_comparator.h"
 
 namespace lissom::rocksdb_c {
 
@@ -82,7 +82,7 @@ inline std::optional<MarkedValue> ParseStoredValue(std::string_view stored) {
 
 // The order of stored keys. A subclass supplies the two orders of the program.
 // Immutable.
-class VersionOrder : public VersionedComparator {
+class VersionOrder : public BindingComparator {
  public:
   // `name` is the name of the program's comparator. The stored name differs, so
   // that the family cannot be opened without timestamps, or with another size.
@@ -100,7 +100,8 @@ class VersionOrder : public VersionedComparator {
     const std::optional<StampedKey> right = Parse(b);
     if (!left.has_value()) return right.has_value() ? -1 : a.compare(b);
     if (!right.has_value()) return 1;
-    if (left->key != right->key) return CompareKeys(*left, *right);
+    const int by_key = left->key == right->key ? 0 : CompareKeys(*left, *right);
+    if (by_key != 0) return by_key;
     if (a.back() != b.back()) return a.back() < b.back() ? -1 : 1;
     return CompareTimestamps(right->timestamp, left->timestamp);
   }
@@ -115,6 +116,12 @@ class VersionOrder : public VersionedComparator {
     const size_t size = stored.size() - VersionBytes();
     return StampedKey{stored.substr(0, size),
                       stored.substr(size, timestamp_bytes())};
+  }
+
+  // Returns whether both are versions of one key. Requires: in memory, each
+  // timestamp directly follows its key.
+  bool IsSameKey(const StampedKey& a, const StampedKey& b) const {
+    return a.key == b.key || CompareKeys(a, b) == 0;
   }
 
   // Return the stored keys just before and just after all versions of `key`.

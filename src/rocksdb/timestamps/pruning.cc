@@ -23,8 +23,9 @@ class PruningFilter final : public CompactionFilter {
         order.CompareTimestamps(version->timestamp, cutoff_) >= 0) {
       return Decision::kKeep;
     }
-    if (last_key_ == version->key) return Decision::kRemove;
-    last_key_ = version->key;
+    const std::optional<StampedKey> last = order.Parse(last_key_);
+    if (last && order.IsSameKey(*last, *version)) return Decision::kRemove;
+    last_key_ = stored_key;
     const std::optional<MarkedValue> marked = ParseStoredValue(stored_value);
     const bool hides_nothing = marked.has_value() &&
                                marked->kind != VersionKind::kValue &&
@@ -42,14 +43,16 @@ class PruningFilter final : public CompactionFilter {
          .iterate_upper_bound = history_->order().After(version.key),
          .allow_unprepared_value = true});
     it->SeekToFirst();
-    if (it->Valid() && it->key() == stored) it->Next();
+    if (it->Valid() && history_->order().Compare(it->key(), stored) == 0) {
+      it->Next();
+    }
     return !it->status().ok() || it->Valid();
   }
 
   const std::shared_ptr<const History> history_;
   const std::string cutoff_;
-  // The key of the last version that was below the cutoff.
-  std::optional<std::string> last_key_;
+  // The stored key of the last version that was below the cutoff, if any.
+  std::string last_key_;
 };
 
 class PruningFactory final : public CompactionFilterFactory {

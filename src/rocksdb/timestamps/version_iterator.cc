@@ -172,10 +172,14 @@ bool VersionIterator::Take() {
   return true;
 }
 
+bool VersionIterator::IsCurrentKey(const StampedKey& version) const {
+  return order_.IsSameKey(version, {bare_key(), timestamp()});
+}
+
 bool VersionIterator::IsAtVisibleVersion() const {
   if (!below_->Valid()) return false;
   const std::optional<StampedKey> version = order_.Parse(below_->key());
-  return version.has_value() && version->key == bare_key() &&
+  return version.has_value() && IsCurrentKey(*version) &&
          order_.CompareTimestamps(version->timestamp, window_.newest) <= 0;
 }
 
@@ -184,7 +188,7 @@ void VersionIterator::SkipOlderVersions() {
     below_->Next();
     if (!below_->Valid()) return;
     const std::optional<StampedKey> version = order_.Parse(below_->key());
-    if (!version.has_value() || version->key != bare_key()) return;
+    if (!version.has_value() || !IsCurrentKey(*version)) return;
   }
   below_->Seek(order_.After(bare_key()));
 }

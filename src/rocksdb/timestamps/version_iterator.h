@@ -79,6 +79,7 @@ class VersionIterator final : public Iterator {
   // Returns whether `below_` is at a version of the current key that is not
   // newer than the window.
   bool IsAtVisibleVersion() const;
+  bool IsCurrentKey(const StampedKey& version) const;
   // Moves `below_` forward, past all versions of the current key.
   void SkipOlderVersions();
   // Moves `below_` backward from the oldest version of a key, and takes the

@@ -1,7 +1,6 @@
 #include "src/rocksdb/timestamps/version_options.h"
 
 #include <string_view>
-#include <utility>
 
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/timestamps/layout.h"
@@ -12,34 +11,32 @@ namespace {
 
 class CallbackVersionOrder final : public VersionOrder {
  public:
-  CallbackVersionOrder(const Order& order, std::shared_ptr<Refusal> refusal)
+  CallbackVersionOrder(const Order& order, bool has_filter)
       : VersionOrder(order.name, order.timestamp_bytes),
         order_(order),
-        refusal_(std::move(refusal)) {}
+        has_filter_(has_filter) {}
 
+  bool InsistsOnFilters() const override { return has_filter_; }
   int CompareTimestamps(std::string_view a, std::string_view b) const override {
     if (a == b) return 0;
-    const int result = order_.compare_timestamps(order_.state, a.data(),
-                                                 a.size(), b.data(), b.size());
-    return result != 0 ? result : BreakTie(a, b, *refusal_);
+    return order_.compare_timestamps(order_.state, a.data(), a.size(), b.data(),
+                                     b.size());
   }
 
  private:
   int CompareKeys(const StampedKey& a, const StampedKey& b) const override {
-    const int result = order_.compare_keys(
+    return order_.compare_keys(
         order_.state, a.key.data(), a.key.size() + timestamp_bytes(), 1,
         b.key.data(), b.key.size() + timestamp_bytes(), 1);
-    return result != 0 ? result : BreakTie(a.key, b.key, *refusal_);
   }
 
   const Order order_;
-  const std::shared_ptr<Refusal> refusal_;
+  const bool has_filter_;
 };
 
 }  // namespace
 
 void TranslateTimestamps(const FamilyRequest& family,
-                         const std::shared_ptr<Refusal>& refusal,
                          ColumnFamilyOptions& options) {
   const rocksdb_options_t& given = *family.options;
   const Order& order = given.order;
@@ -54,7 +51,8 @@ void TranslateTimestamps(const FamilyRequest& family,
   if (given.persist_user_defined_timestamps == 0) {
     RefuseWithTimestamps("persist_user_defined_timestamps = 0");
   }
-  options.comparator = std::make_shared<CallbackVersionOrder>(order, refusal);
+  options.comparator = std::make_shared<CallbackVersionOrder>(
+      order, given.table.filter != nullptr);
   options.compaction_filter_factory = NewPruningFactory();
   // Programs often give all families the same options. Merges are refused.
   options.merge_operator = nullptr;

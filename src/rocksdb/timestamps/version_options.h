@@ -11,9 +11,7 @@ namespace lissom::rocksdb_c {
 
 // Gives `options` a VersionOrder and the filter that prunes. Throws if the
 // family has an option that is not supported together with timestamps.
-// `refusal` is set if the callbacks treat different bytes as equal.
 void TranslateTimestamps(const FamilyRequest& family,
-                         const std::shared_ptr<Refusal>& refusal,
                          ColumnFamilyOptions& options);
 
 }  // namespace lissom::rocksdb_c

@@ -1,6 +1,6 @@
 // Gets in column families with timestamps. A get is a seek within the versions
 // of one key, which lets the engine skip tables by their Bloom filters
-// (util/versioned_comparator.h).
+// (util/binding_comparator.h).
 #ifndef LISSOM_SRC_ROCKSDB_TIMESTAMPS_VERSION_READS_H_
 #define LISSOM_SRC_ROCKSDB_TIMESTAMPS_VERSION_READS_H_
 

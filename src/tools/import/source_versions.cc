@@ -58,6 +58,7 @@ class NumberVersionOrder final : public rocksdb_c::VersionOrder {
       : VersionOrder(VersionOrderName(reversed), kSourceTimestampBytes),
         reversed_(reversed) {}
 
+  bool EqualKeysHaveEqualBytes() const override { return true; }
   int CompareTimestamps(std::string_view a, std::string_view b) const override {
     return CompareNumbers(nullptr, a.data(), a.size(), b.data(), b.size());
   }

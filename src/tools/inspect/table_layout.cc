@@ -24,6 +24,7 @@ class NamedOrder final : public Comparator {
     return a.compare(b);
   }
   std::string_view Name() const override { return name_; }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
 
  private:
   const std::string name_;

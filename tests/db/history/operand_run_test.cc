@@ -75,14 +75,15 @@ TEST(OperandChain, AValueThatGrowsIsCopiedOnlyAFewTimes) {
           Operand("k", s, std::string(100, 'v') + std::to_string(s)));
       expected += entries.back().value;
     }
-    VectorIterator it(KeyOrder(BytewiseComparator()), entries);
+    const KeyOrder order(BytewiseComparator());
+    VectorIterator it(order, entries);
     const CountingAppend append;
     OperandChain chain(&append, /*step_bytes=*/500);
     for (it.SeekToFirst(); it.Valid(); it.Next()) {
       chain.Add(it.key().sequence(), it.value());
     }
     const auto go_on = [] { return absl::OkStatus(); };
-    const OperandChain::Source source = {it, "k", go_on};
+    const OperandChain::Source source = {it, order, "k", go_on};
     absl::StatusOr<std::string> value;
     ASSERT_EQ(chain.FoldOnto(source, "base", &value), absl::OkStatus());
     EXPECT_EQ(value.value(), expected);

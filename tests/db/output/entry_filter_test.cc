@@ -21,7 +21,8 @@ using testing::ElementsAre;
 std::vector<Verdict> Judge(const std::vector<TestEntry>& entries,
                            std::vector<SequenceNumber> snapshots,
                            EntryFilter::MayLieDeeper deeper) {
-  EntryFilter filter(std::move(snapshots), std::move(deeper));
+  EntryFilter filter(KeyOrder(BytewiseComparator()), std::move(snapshots),
+                     std::move(deeper));
   std::vector<Verdict> verdicts;
   verdicts.reserve(entries.size());
   for (const TestEntry& e : entries) {
@@ -50,7 +51,8 @@ TEST(EntryFilter, DropsWhatRangeDeletesHideFromAllReaders) {
                                           Put("b", 4, ""), Put("c", 3, "")};
   const auto judge = [&](std::vector<SequenceNumber> snapshots) {
     RangeDeleteStream stream(set);
-    EntryFilter filter(std::move(snapshots), nullptr, &stream);
+    EntryFilter filter(KeyOrder(BytewiseComparator()), std::move(snapshots),
+                       nullptr, &stream);
     std::vector<Verdict> verdicts;
     verdicts.reserve(entries.size());
     for (const TestEntry& e : entries) {
@@ -139,12 +141,13 @@ void CheckHistories(const std::vector<History>& histories,
       }
     }
   }
-  EntryFilter filter(snapshots, [&](std::string_view key) {
-    for (const TestEntry& e : deeper) {
-      if (e.key.user_key == key) return true;
-    }
-    return false;
-  });
+  EntryFilter filter(KeyOrder(BytewiseComparator()), snapshots,
+                     [&](std::string_view key) {
+                       for (const TestEntry& e : deeper) {
+                         if (e.key.user_key == key) return true;
+                       }
+                       return false;
+                     });
   std::vector<TestEntry> before = stream, after;
   for (const TestEntry& e : stream) {
     if (filter.Judge(e.key.view()) == Verdict::kKeep) after.push_back(e);
@@ -246,7 +249,8 @@ void CheckWithRangeDeletes(int code, SequenceNumber deeper,
   }
   RangeDeleteStream stream(set);
   EntryFilter filter(
-      snapshots, [&](std::string_view) { return lies_deeper; }, &stream);
+      KeyOrder(BytewiseComparator()), snapshots,
+      [&](std::string_view) { return lies_deeper; }, &stream);
   for (const TestEntry& e : before) {
     if (e.key.view().sequence() <= deeper ||
         filter.Judge(e.key.view()) == Verdict::kKeep) {

@@ -75,7 +75,7 @@ class OperandWriterTest : public testing::Test {
     OutputOptions options;
     options.merge_operator = merge_operator_.get();
     TableOutput output(deps, options);
-    EntryFilter filter(std::move(snapshots),
+    EntryFilter filter(KeyOrder(BytewiseComparator()), std::move(snapshots),
                        [=](std::string_view) { return may_lie_deeper; });
     const absl::StatusOr<OutputResult> result =
         MergeAll(deps.source, input, entries.size(), filter, output);

@@ -90,7 +90,7 @@ class TableOutputTest : public ::testing::Test {
           testing::ParseShape("L3: " + grandparents)->level(3);
     }
     TableOutput output(deps_, options);
-    EntryFilter filter({kMaxSequence}, nullptr);
+    EntryFilter filter(KeyOrder(BytewiseComparator()), {kMaxSequence}, nullptr);
     return MergeAll(source_, input, entries, filter, output, cancelled_);
   }
 
@@ -165,7 +165,7 @@ TEST_F(TableOutputTest, NeverSplitsTheVersionsOfAKey) {
   std::vector<SequenceNumber> snapshots;
   snapshots.reserve(200);
   for (SequenceNumber s = 0; s < 200; ++s) snapshots.push_back(s);
-  EntryFilter filter(snapshots, nullptr);
+  EntryFilter filter(KeyOrder(BytewiseComparator()), snapshots, nullptr);
   VectorIterator input(source_.order, entries);
   const auto result = MergeAll(source_, input, entries.size(), filter, output);
   EXPECT_EQ(Ends(result), "a..b z..z");
@@ -203,7 +203,8 @@ TEST_F(TableOutputTest, CountsNoGrandparentsThatLieBetweenTables) {
 TEST_F(TableOutputTest, CountsWhatItDrops) {
   OutputOptions options;
   TableOutput output(deps_, options);
-  EntryFilter filter({100}, [](std::string_view) { return false; });
+  EntryFilter filter(KeyOrder(BytewiseComparator()), {100},
+                     [](std::string_view) { return false; });
   VectorIterator input(source_.order,
                        {Put("a", 9, ""), Put("a", 8, ""), Tombstone("b", 7),
                         Put("b", 6, ""), Tombstone("c", 5)});

@@ -103,7 +103,8 @@ class TableWorld {
     if (!ranges.empty()) output_options.range_deletes = &stream;
     const OutputDeps deps = Deps();
     TableOutput output(deps, output_options);
-    EntryFilter keep_all({0}, nullptr);  // Everything is above "now".
+    EntryFilter keep_all(KeyOrder(BytewiseComparator()), {0},
+                         nullptr);  // Everything is above "now".
     auto result =
         MergeAll(deps.source, input, entries.size(), keep_all, output);
     EXPECT_OK(result);

@@ -133,7 +133,7 @@ TEST_F(CFunctions, ABatchThatHasLostAChangeIsNotWritten) {
   EXPECT_EQ(Get("k"), "absent");
 }
 
-TEST_F(CFunctions, AComparatorThatIgnoresCaseIsRefusedWhenThatShows) {
+TEST_F(CFunctions, KeysThatAComparatorCallsEqualAreTheSameKey) {
   const auto compare = [](void*, const char* a, size_t, const char* b, size_t) {
     return (*a | 0x20) - (*b | 0x20);
   };
@@ -145,8 +145,12 @@ TEST_F(CFunctions, AComparatorThatIgnoresCaseIsRefusedWhenThatShows) {
   EXPECT_EQ(Put("a", "1") + Put("B", "2"), "");
   Compact();
   EXPECT_EQ(Get("B"), "2");
-  EXPECT_THAT(Get("b"), Refuses("comparator"));
-  EXPECT_THAT(Put("c", "3"), Refuses("comparator"));
+  EXPECT_EQ(Get("b"), "2");
+  EXPECT_EQ(Put("A", "3"), "");
+  EXPECT_EQ(Get("a"), "3");
+  EXPECT_EQ(ErrorOf(rocksdb_delete, db_, write_, "b", size_t{1}), "");
+  Compact();
+  EXPECT_EQ(Get("a") + Get("B"), "3absent");
   Close();
 }
 

@@ -3,8 +3,9 @@ package org.rocksdb;
 import java.nio.ByteBuffer;
 
 /**
- * Defines a total order of keys. Two keys may compare equal only if their bytes are equal. A
- * comparator must be thread-safe, and must not call a database.
+ * Defines a total order of keys. Keys that compare equal are the same key, even if their bytes
+ * differ; do not set a Bloom filter if that can happen. A comparator must be thread-safe, and must
+ * not call a database.
  *
  * <p>A write, a get or a seek first compares each key with itself. If that comparison throws, only
  * that call fails. After an exception at any other time, the database rejects all reads and writes
