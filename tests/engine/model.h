@@ -28,12 +28,14 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "lissom/comparator.h"
 #include "tests/engine/crossings.h"
 #include "tests/support/history.h"
 
@@ -50,7 +52,7 @@ inline constexpr std::array<FamilyKind, 3> kFamilies = {
     {{"default", Merging::kAppend},
      {"largest", Merging::kMax},
      {"plain", Merging::kNone}}};
-inline constexpr size_t kPlain = 2;  // Only its values can expire.
+inline constexpr size_t kPlain = 2;  // It has no operator, so it can expire.
 static_assert(kFamilies[kPlain].merging == Merging::kNone);
 
 inline constexpr std::string_view kUnlogged = "~unlogged~";
@@ -68,6 +70,8 @@ struct Change {
   uint64_t write;     // The number of its write.
   std::string value;  // Of a put, or the operand of a merge.
   absl::Time expires_at;
+  // Only for a put: the bytes of the key that a scan must return.
+  std::optional<std::string> spelling = std::nullopt;
 };
 using Versions = std::vector<Change>;
 
@@ -79,8 +83,14 @@ struct Key {
 struct KeyOrder {
   using is_transparent = void;
   bool is_reverse = false;
+  // If it is set, it decides alone. Different bytes may then be the same key.
+  std::shared_ptr<const Comparator> custom = nullptr;
   bool operator()(std::string_view a, std::string_view b) const {
+    if (custom != nullptr) return custom->Compare(a, b) < 0;
     return is_reverse ? b < a : a < b;
+  }
+  bool AreEqual(std::string_view a, std::string_view b) const {
+    return custom != nullptr ? custom->Compare(a, b) == 0 : a == b;
   }
 };
 using Keys = std::map<std::string, Key, KeyOrder>;
@@ -108,20 +118,26 @@ struct Answer {
   std::optional<std::string> value = std::nullopt;
   Facts why = 0;
   absl::Time expires_at = absl::InfiniteFuture();
+  // The key as the newest change has spelled it, if that change is a put.
+  std::optional<std::string> spelling = std::nullopt;
 };
 
 class Model {
  public:
   // --- Column families, by their place in kFamilies
 
-  // Both are durable at once, with all writes to the log before them.
+  // All three are durable at once, with all writes to the log before them.
   void Create(size_t family, bool is_reverse) {
+    Create(family, KeyOrder{.is_reverse = is_reverse},
+           kFamilies[family].merging);
+  }
+  void Create(size_t family, const KeyOrder& order, Merging merging) {
     BeginNextWrite();
     families_[family] =
-        std::make_shared<Family>(Family{.keys = Keys(KeyOrder{is_reverse}),
+        std::make_shared<Family>(Family{.keys = Keys(order),
                                         .former = std::move(former_[family]),
                                         .created = now(),
-                                        .merging = kFamilies[family].merging});
+                                        .merging = merging});
     NoteDurable(Log::kOn);
   }
   void Drop(size_t family) {
@@ -153,6 +169,7 @@ class Model {
            absl::Time expires_at = absl::InfiniteFuture()) {
     auto& entry = *families_[family]->keys.try_emplace(key).first;
     Add(family, entry, kind, std::move(value), expires_at);
+    if (kind == Kind::kPut) entry.second.versions.back().spelling = key;
     if (expires_at <= time_) Add(family, entry, Kind::kExpiry, {});
   }
   // Requires: `end` does not come before `begin`.
@@ -181,10 +198,12 @@ class Model {
   // Requires: no power cut can undo a change of the keys that expire.
   void PassTime(absl::Time until) {
     time_ = until;
-    if (!Exists(kPlain)) return;
-    for (auto& entry : families_[kPlain]->keys) {
-      if (entry.second.versions.back().expires_at > until) continue;
-      Add(kPlain, entry, Kind::kExpiry, {});
+    for (size_t family = 0; family < kFamilies.size(); ++family) {
+      if (!Exists(family)) continue;
+      for (auto& entry : families_[family]->keys) {
+        if (entry.second.versions.back().expires_at > until) continue;
+        Add(family, entry, Kind::kExpiry, {});
+      }
     }
     EndWrite();
     NoteDurable(Log::kOn);
@@ -193,11 +212,16 @@ class Model {
   // Another model with one family, which has its values of `sequence`.
   Model CopyOf(size_t family, uint64_t sequence) const {
     Model copy;
-    copy.Create(family, order(family).is_reverse);
     const Family& its = *families_[family];
+    copy.Create(family, order(family), its.merging);
+    Keys& keys = copy.families_[family]->keys;
     for (const auto& [name, key] : its.keys) {
-      const auto value = Fold(its.merging, SeenAt(key.versions, sequence));
-      if (value.has_value()) copy.Add(family, name, Kind::kPut, *value);
+      const Seen seen = SeenAt(key.versions, sequence);
+      std::optional<std::string> value = Fold(its.merging, seen);
+      if (!value.has_value()) continue;
+      auto& entry = *keys.try_emplace(keys.end(), name);
+      copy.Add(family, entry, Kind::kPut, *std::move(value));
+      entry.second.versions.back().spelling = std::prev(seen.end)->spelling;
     }
     copy.EndWrite();
     copy.time_ = time_;
@@ -235,7 +259,10 @@ class Model {
                   .why = FactsOf(versions, seen) |
                          HiddenFacts(family, versions, seen, sequence)};
     if (!answer.value.has_value()) answer.why |= kAbsent;
-    if (seen.begin != seen.end) answer.expires_at = seen.begin->expires_at;
+    if (seen.begin != seen.end) {
+      answer.expires_at = seen.begin->expires_at;
+      answer.spelling = std::prev(seen.end)->spelling;
+    }
     if (answer.expires_at != absl::InfiniteFuture()) answer.why |= kExpiring;
     if (seen.end != versions.begin() &&
         std::prev(seen.end)->write <= family.compacted) {
@@ -247,6 +274,17 @@ class Model {
     if (family.merging != kFamilies[0].merging) answer.why |= kOtherOperator;
     if (family.former.contains(key.first)) answer.why |= kFormer;
     return answer;
+  }
+
+  // Returns the put and the merges that make up the value at `sequence`, or
+  // nothing if there is no value. The result is valid until the next change.
+  std::span<const Change> SourcesOf(size_t family, const std::string& key,
+                                    uint64_t sequence) const {
+    const Keys& keys = families_[family]->keys;
+    const auto it = keys.find(key);
+    if (it == keys.end()) return {};
+    const Seen seen = SeenAt(it->second.versions, sequence);
+    return {seen.begin, seen.end};
   }
 
   // Of the keys that exist now, the `count`-th after `key`, or the last one.

@@ -28,7 +28,9 @@ class Cursor {
   Cursor(const Model& model, size_t family, uint64_t sequence,
          const ReadOptions& options = {})
       : model_(model),
+        family_index_(family),
         family_(model.family(family)),
+        order_(family_->keys.key_comp()),
         sequence_(sequence),
         lower_(options.iterate_lower_bound),
         upper_(options.iterate_upper_bound),
@@ -39,7 +41,16 @@ class Cursor {
   }
 
   bool Valid() const { return answer_.value.has_value(); }
-  const std::string& key() const { return at_->first; }
+  size_t family() const { return family_index_; }
+  const std::string& key() const {
+    return answer_.spelling.has_value() ? *answer_.spelling : at_->first;
+  }
+  // Returns whether an iterator may show these bytes as its key. After a merge,
+  // it may show any spelling that the comparator considers equal.
+  bool IsAt(std::string_view shown) const {
+    return answer_.spelling.has_value() ? shown == key()
+                                        : order_.AreEqual(shown, key());
+  }
   const std::string& value() const { return *answer_.value; }
   absl::Time expires_at() const { return answer_.expires_at; }
   // The facts of each key that the last move has come to or has passed.
@@ -62,7 +73,7 @@ class Cursor {
   using Place = Keys::const_iterator;
 
   bool Before(std::string_view a, std::string_view b) const {
-    return family_->keys.key_comp()(a, b);
+    return order_(a, b);
   }
   bool IsBelowUpper(std::string_view key) const {
     return !upper_.has_value() || Before(key, *upper_);
@@ -103,7 +114,9 @@ class Cursor {
   }
 
   const Model& model_;
+  const size_t family_index_;
   const std::shared_ptr<const Family> family_;
+  const KeyOrder order_;
   const uint64_t sequence_;
   std::optional<std::string> lower_;
   std::optional<std::string> upper_;

@@ -1,5 +1,4 @@
-// Draws makes the random keys, changes and moves of a history, for the database
-// and its model. They depend on the seed alone, not on what the database does.
+// Draws makes the keys, values and writes of model_test's histories.
 // Thread-compatible. The functions report failures to gtest.
 #ifndef LISSOM_TESTS_ENGINE_MODEL_DRAWS_H_
 #define LISSOM_TESTS_ENGINE_MODEL_DRAWS_H_
@@ -7,17 +6,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "absl/time/time.h"
-#include "gtest/gtest.h"
 #include "lissom/db.h"
-#include "tests/engine/crossings.h"
+#include "tests/engine/compared_db.h"
 #include "tests/engine/key_shapes.h"
 #include "tests/engine/model.h"
-#include "tests/engine/model_cursor.h"
-#include "tests/engine/modelled_db.h"
+#include "tests/engine/model_common_draws.h"
 #include "tests/support/operations/batch_changes.h"
 #include "tests/support/operations/write_ways.h"
 #include "tests/support/records.h"
@@ -25,23 +21,21 @@
 
 namespace lissom::model {
 
-class Draws {
+class Draws final : public CommonDraws {
  public:
-  using What = BatchChange::Kind;
-
   // Both are borrowed.
-  Draws(ModelledDb& db, Random& random, KeyShape shape)
-      : db_(db), random_(random), shape_(shape) {}
+  Draws(ComparedDb& db, Random& random, KeyShape shape)
+      : CommonDraws(db, random), shape_(shape) {}
 
   std::string LoggedKey() { return MakeKey(shape_, random_); }
   std::string Key() {
     std::string key = LoggedKey();
     return random_.OneIn(6) ? std::string(kUnlogged) + key : key;
   }
+  std::string LoggedKeyIn(size_t /*f*/) override { return LoggedKey(); }
+  std::string KeyIn(size_t /*f*/) override { return Key(); }
 
-  // Puts a new value. If `special`, it merges the value, or gives it an expiry
-  // in the family without an operator.
-  BatchChange Value(size_t f, const std::string& key, bool special) {
+  BatchChange Value(size_t f, const std::string& key, bool special) override {
     std::string value(
         random_.OneIn(60) ? random_.Uniform(20000) : random_.Uniform(120),
         static_cast<char>('a' + random_.Uniform(26)));
@@ -64,32 +58,7 @@ class Draws {
     return change;
   }
 
-  // Deletes the keys from `begin` on: up to 20, or seldom any number if
-  // `may_be_wide`.
-  BatchChange RangeDelete(size_t f, const std::string& begin,
-                          bool may_be_wide = true) {
-    const Model& model = db_.model();
-    std::string end = model.KeyAfter(f, begin, 1 + random_.Uniform(20));
-    if (may_be_wide && random_.OneIn(20)) end = Key();
-    // Keys with a log and others must not be in one range.
-    const auto side = [](std::string_view key) {
-      return LogOf(key) == Log::kOff ? 0 : key < kUnlogged ? -1 : 1;
-    };
-    if (side(begin) != side(end) || model.order(f)(end, begin)) end = begin;
-    return {What::kRangeDelete, static_cast<uint32_t>(f), begin, end};
-  }
-
-  // Any change that touches the key, and that can be written in this way.
-  BatchChange ChangeOf(size_t f, const std::string& key, WriteWay way) {
-    if (random_.OneIn(4)) {
-      BatchChange range = RangeDelete(f, key);
-      if (range.value != key) return range;
-    }
-    if (random_.OneIn(6)) return {What::kDelete, static_cast<uint32_t>(f), key};
-    return Value(f, key, way != WriteWay::kIngestion && random_.OneIn(2));
-  }
-
-  void Write() {
+  void Write() override {
     const WriteWay way = DrawWriteWay(random_, /*ingest_one_in=*/50);
     const bool ingest = way == WriteWay::kIngestion;
     WriteOptions options;
@@ -109,11 +78,11 @@ class Draws {
         db_.Add(batch, RangeDelete(f, key));
         if (random_.OneIn(2)) continue;
         // It stays.
-        db_.Add(batch, Value(f, key, !ingest && random_.OneIn(2)), way);
+        db_.Add(batch, Value(f, key, !ingest && random_.OneIn(2)));
       } else if (random_.OneIn(4)) {
         db_.Add(batch, {What::kDelete, f, key});
       } else {
-        db_.Add(batch, Value(f, key, !ingest && random_.OneIn(3)), way);
+        db_.Add(batch, Value(f, key, !ingest && random_.OneIn(3)));
       }
     }
     db_.Write(options, batch, way);
@@ -135,55 +104,7 @@ class Draws {
     db_.Write({}, batch);
   }
 
-  // Some bounds, and perhaps a prefix. Returns the facts of such a reader.
-  Facts Narrow(size_t f, ReadOptions* options) {
-    // The second family may have an order that the engine does not know.
-    const bool by_prefix = f != 1 && random_.OneIn(3);
-    const uint64_t one_in = by_prefix ? 8 : 3;
-    if (random_.OneIn(one_in)) options->iterate_lower_bound = Key();
-    if (random_.OneIn(one_in)) options->iterate_upper_bound = Key();
-    options->allow_unprepared_value = random_.OneIn(2);
-    const Facts reader =
-        kByIterator |
-        (options->allow_unprepared_value ? kUnprepared : Facts{0});
-    if (!by_prefix) return reader;
-    const std::string key = Key();
-    options->prefix = key.substr(0, random_.Uniform(key.size() + 1));
-    db_.target().counts.Add(OperationKind::kPrefixRead);
-    return reader | kByPrefix;
-  }
-
-  // Moves an iterator at random, and compares each position.
-  void Walk(Iterator& it, Cursor expected, Facts reader) {
-    for (uint64_t moves = random_.OneIn(20) ? 1000 : 12;
-         moves > 0 && !testing::Test::HasFatalFailure(); --moves) {
-      Move(it, expected);
-      db_.Compare(it, expected, reader);
-    }
-  }
-
  private:
-  // Moves both in the same way.
-  void Move(Iterator& it, Cursor& expected) {
-    const uint64_t move = random_.Uniform(expected.Valid() ? 20 : 4);
-    if (move == 0) {
-      it.SeekToFirst();
-      expected.SeekToFirst();
-    } else if (move == 1) {
-      it.SeekToLast();
-      expected.SeekToLast();
-    } else if (move < 4) {
-      const std::string target = Key();
-      move == 2 ? it.Seek(target) : it.SeekForPrev(target);
-      move == 2 ? expected.Seek(target) : expected.SeekForPrev(target);
-    } else {
-      move < 12 ? it.Next() : it.Prev();
-      move < 12 ? expected.Next() : expected.Prev();
-    }
-  }
-
-  ModelledDb& db_;
-  Random& random_;
   const KeyShape shape_;
   uint64_t counter_ = 0;  // Makes values differ.
 };

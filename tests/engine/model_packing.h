@@ -110,8 +110,7 @@ class PackingSteps {
         db_.Add(batch,
                 i % 10 == 0
                     ? draws_.RangeDelete(f, key, /*may_be_wide=*/has_snapshot)
-                    : draws_.Value(f, key, way == WriteWay::kBatch),
-                way);
+                    : draws_.Value(f, key, way == WriteWay::kBatch));
       }
       db_.Write({}, batch, way);
     }

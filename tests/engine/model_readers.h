@@ -141,7 +141,7 @@ class ReaderSteps {
     const uint64_t first = db_->LatestSequence() + 1;
     WriteBatch batch;
     for (BatchChange& change : changes) {
-      db_.Add(batch, change, way);
+      db_.Add(batch, change);
       change.family = db_.families()[change.family].id();
     }
     db_.Write({.disable_wal = facts == kWithoutLog}, batch, way);

@@ -19,7 +19,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -35,6 +34,7 @@
 #include "tests/engine/model_draws.h"
 #include "tests/engine/model_packing.h"
 #include "tests/engine/model_readers.h"
+#include "tests/engine/model_reads.h"
 #include "tests/engine/model_transactions.h"
 #include "tests/engine/model_vanishing.h"
 #include "tests/engine/modelled_db.h"
@@ -81,90 +81,10 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     return seed;
   }
 
-  // --- Reads ---
-
-  // The present, or the sequence of one of the snapshots.
-  uint64_t DrawSequence(ReadOptions* options) {
-    if (pinned_.empty() || random_.OneIn(2)) return model().now();
-    const Pinned& pinned = pinned_[random_.Uniform(pinned_.size())];
-    options->snapshot = pinned.snapshot.get();
-    return pinned.sequence;
-  }
-
-  void GetStep() {
-    ReadOptions options;
-    const uint64_t sequence = DrawSequence(&options);
-    options.fill_cache = !random_.OneIn(4);
-    const std::string key = draws_.Key();
-    SCOPED_TRACE(Escape(key));
-    if (random_.OneIn(8)) return MultiGetStep(options, sequence, key);
-    const size_t f = random_.Uniform(kFamilies.size());
-    const ColumnFamily& family = db_.families()[f];
-    std::string value;
-    absl::Status status;
-    if (random_.OneIn(2)) {
-      status = db_->Get(options, family, key, &value);
-    } else {
-      PinnedValue pinned;
-      status = db_->Get(options, family, key, &pinned);
-      value = pinned.ToString();
-    }
-    const size_t other = (f + 1) % kFamilies.size();
-    Facts reader = 0;
-    if (model().Get(other, key, sequence).value.has_value()) {
-      reader = kInOtherFamily;
-    }
-    db_.Compare(status, value, model().Get(f, key, sequence), reader);
-  }
-
-  // Gets the key from all families.
-  void MultiGetStep(const ReadOptions& options, uint64_t sequence,
-                    const std::string& key) {
-    const std::vector<std::string_view> keys(kFamilies.size(), key);
-    std::vector<PinnedValue> values(kFamilies.size());
-    std::vector<absl::Status> statuses(kFamilies.size());
-    db_->MultiGet(options, db_.families(), keys, values, statuses);
-    for (size_t f = 0; f < kFamilies.size(); ++f) {
-      db_.Compare(statuses[f], values[f].view(), model().Get(f, key, sequence),
-                  kOverFamilies);
-    }
-  }
-
-  // Moves an iterator at random, and compares each position.
-  void WalkStep() {
-    ReadOptions options;
-    const uint64_t sequence = DrawSequence(&options);
-    const size_t f = random_.Uniform(kFamilies.size());
-    Facts reader = draws_.Narrow(f, &options);
-    std::unique_ptr<Iterator> it;
-    if (!options.prefix.has_value() && random_.OneIn(3)) {
-      auto iterators = db_->NewIterators(options, db_.families());
-      ASSERT_OK(iterators);
-      it = std::move((*iterators)[f]);
-      reader |= kOverFamilies;
-    } else {
-      it = db_->NewIterator(options, db_.families()[f]);
-    }
-    const Cursor expected(model(), f, sequence, options);
-    if (random_.OneIn(4)) draws_.Write();  // The iterator does not show it.
-    draws_.Walk(*it, expected, reader);
-  }
-
   void IndexedBatchStep() {
     ReadOptions options;
-    const uint64_t sequence = DrawSequence(&options);
+    const uint64_t sequence = reads_.DrawSequence(&options);
     transactions_.UseIndexedBatch(options, sequence);
-  }
-
-  void SnapshotStep() {
-    if (pinned_.size() < 4 && random_.OneIn(2)) {
-      pinned_.push_back({db_->GetSnapshot(), model().now()});
-    } else if (!pinned_.empty()) {
-      pinned_.erase(pinned_.begin() +
-                    static_cast<ptrdiff_t>(random_.Uniform(pinned_.size())));
-    }
-    model().KeepFrom(pinned_.empty() ? model().now()
-                                     : pinned_.front().sequence);
   }
 
   // --- Upkeep ---
@@ -177,28 +97,17 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   void Compact() {
     const size_t f = random_.Uniform(kFamilies.size());
     db_.Compact(f, /*rewrite_last_level=*/random_.OneIn(2));
-    CompareSnapshots(f);
+    reads_.CompareSnapshots(f);
   }
 
   // A compaction with a filter, in both families that have one.
   void Filter() {
-    std::optional<uint64_t> newest;
-    if (!pinned_.empty()) newest = pinned_.back().sequence;
+    const std::optional<uint64_t> newest = reads_.newest_snapshot();
     for (const size_t f : {size_t{0}, kPlain}) {
       vanishing_.Filter(f, newest);
-      CompareSnapshots(f);
+      reads_.CompareSnapshots(f);
     }
     vanishing_.FilterBesideTransaction();
-  }
-
-  // They read the same as before.
-  void CompareSnapshots(size_t f) {
-    for (const Pinned& pinned : pinned_) {
-      const std::unique_ptr<Iterator> it = db_->NewIterator(
-          {.snapshot = pinned.snapshot.get()}, db_.families()[f]);
-      db_.CompareAll(*it, Cursor(model(), f, pinned.sequence), random_.OneIn(2),
-                     kByIterator);
-    }
   }
 
   void SetOptions() {
@@ -213,7 +122,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   }
 
   void Reopen() {
-    pinned_.clear();
+    reads_.ReleaseSnapshots();
     db_.Close();
     db_.set_expire_after(absl::Seconds(random_.OneIn(3) ? 5 : 0));
     if (!HasFatalFailure()) db_.Open();
@@ -249,7 +158,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
                                 : DB::Open(options, "/copy");
     ASSERT_OK(copy);
     if (read_only) reader |= kReadOnly;
-    if (!pinned_.empty()) reader |= kBesideSnapshot;
+    if (reads_.newest_snapshot().has_value()) reader |= kBesideSnapshot;
     // That copy was compacted, and so has no packed values.
     if (kWay == CopyWay::kRepairFromTables && db_.packs()) reader = 0;
     db_.CompareAll(**copy, sequence, random_.OneIn(2), reader);
@@ -351,7 +260,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
         CrashPolicy::Torn(random_.Next())};
     const CrashPolicy& policy = policies[random_.Uniform(policies.size())];
     SCOPED_TRACE(lissom::ToString(policy));
-    pinned_.clear();
+    reads_.ReleaseSnapshots();
     std::array<std::string, kFamilies.size()> keys;
     WriteBatch batch;
     for (size_t f = 0; f < kFamilies.size(); ++f) {
@@ -444,11 +353,11 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     } else if (kind < 58) {
       random_.OneIn(2) ? IndexedBatchStep() : vanishing_.Expire();
     } else if (kind < 88) {
-      GetStep();
+      reads_.GetStep();
     } else if (kind < 93) {
-      WalkStep();
+      reads_.WalkStep();
     } else if (kind < 96) {
-      SnapshotStep();
+      reads_.SnapshotStep();
     } else {
       db_.RunTask();
     }
@@ -477,7 +386,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
         if (!HasFailure()) (this->*step)();
       }
     }
-    pinned_.clear();
+    reads_.ReleaseSnapshots();
     if (HasFailure()) return;
     EXPECT_TRUE(!db_.always_has_blobs() || db_->GetMetrics().blob_files > 0);
     EXPECT_EQ(db_->VerifyChecksums(), absl::OkStatus());
@@ -499,22 +408,17 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   static inline OperationCounts counts_;
   static inline std::map<std::tuple<int, OptionSet>, uint64_t> answers_;
 
-  struct Pinned {
-    std::unique_ptr<const Snapshot> snapshot;
-    uint64_t sequence;
-  };
-
   const KeyShape shape_ = static_cast<KeyShape>(std::get<0>(GetParam()));
   // The history is drawn from these numbers alone, and does not depend on what
   // the database does.
   Random random_{Seed() + static_cast<uint64_t>(shape_)};
   ModelledDb db_{std::get<1>(GetParam()), random_.Next(), met_, counts_};
   Draws draws_{db_, random_, shape_};
+  ReadSteps reads_{db_, draws_, random_};
   TransactionSteps transactions_{db_, draws_, random_};
   VanishingSteps vanishing_{db_, draws_, random_};
   ReaderSteps readers_{db_, draws_, random_};
   PackingSteps packing_{db_, draws_, readers_, random_};
-  std::vector<Pinned> pinned_;  // Oldest first.
   std::vector<size_t> upkeep_;  // The kinds that are still to come.
   // Rare cases take turns, so that even short histories have all of them.
   size_t renewals_ = static_cast<size_t>(shape_);

@@ -14,11 +14,11 @@
 #include "lissom/db.h"
 #include "lissom/indexed_batch.h"
 #include "lissom/transaction.h"
+#include "tests/engine/compared_db.h"
 #include "tests/engine/crossings.h"
 #include "tests/engine/model.h"
+#include "tests/engine/model_common_draws.h"
 #include "tests/engine/model_cursor.h"
-#include "tests/engine/model_draws.h"
-#include "tests/engine/modelled_db.h"
 #include "tests/support/operations/batch_changes.h"
 #include "tests/support/operations/write_ways.h"
 #include "util/random.h"
@@ -28,7 +28,7 @@ namespace lissom::model {
 class TransactionSteps {
  public:
   // All are borrowed.
-  TransactionSteps(ModelledDb& db, Draws& draws, Random& random)
+  TransactionSteps(ComparedDb& db, CommonDraws& draws, Random& random)
       : db_(db), draws_(draws), random_(random) {}
 
   // Fills a batch, reads it above the state of `sequence`, and writes it.
@@ -53,7 +53,7 @@ class TransactionSteps {
     const Facts walker = reader | draws_.Narrow(f, &options);
     const auto it = batch.NewIterator(db, options, family);
     batch.SetSavePoint();  // The iterator does not show what follows.
-    const std::string key = draws_.LoggedKey();
+    const std::string key = draws_.LoggedKeyIn(f);
     draws_.ChangeOf(f, key, WriteWay::kBatch).AddTo(batch, family);
     PinnedValue ignored;
     batch.Get(db, options, family, key, &ignored).IgnoreError();
@@ -75,7 +75,7 @@ class TransactionSteps {
         {.concurrency = locks ? Concurrency::kLocks : Concurrency::kOptimistic,
          .track_reads = track_reads});
     Model seen = db_.model().CopyOf(f, db_.model().now());
-    const std::string read = draws_.LoggedKey();
+    const std::string read = draws_.LoggedKeyIn(f);
     std::string value;
     absl::Status status = t->Get({}, family, read, &value);
     db_.Compare(status, value, seen.Get(f, read, seen.now()), kInTransaction);
@@ -86,7 +86,7 @@ class TransactionSteps {
     const BatchChange rival = WriteRival(f,
                                          aim < 2    ? changes[0].key
                                          : aim == 2 ? read
-                                                    : draws_.LoggedKey(),
+                                                    : draws_.LoggedKeyIn(f),
                                          &facts);
     bool conflict = false;
     for (const BatchChange& change : changes) {
@@ -136,7 +136,7 @@ class TransactionSteps {
     std::vector<BatchChange> changes;
     std::string key;
     for (uint64_t i = 1 + random_.Uniform(6); i > 0; --i) {
-      if (changes.empty() || !random_.OneIn(3)) key = draws_.LoggedKey();
+      if (changes.empty() || !random_.OneIn(3)) key = draws_.LoggedKeyIn(f);
       changes.push_back(draws_.ChangeOf(f, key, WriteWay::kBatch));
     }
     return changes;
@@ -156,7 +156,8 @@ class TransactionSteps {
   bool Overlap(const BatchChange& a, const BatchChange& b) {
     const KeyOrder before = db_.model().order(a.family);
     const auto has = [&](const BatchChange& change, const std::string& key) {
-      if (change.kind != What::kRangeDelete) return change.key == key;
+      if (change.kind != What::kRangeDelete)
+        return before.AreEqual(change.key, key);
       return !before(key, change.key) && before(key, change.value);
     };
     return has(a, b.key) || has(b, a.key);
@@ -181,7 +182,8 @@ class TransactionSteps {
   void ChangeOtherFamily(Transaction& t, size_t f,
                          std::vector<BatchChange>* changes) {
     const ColumnFamily& family = db_.families()[f];
-    changes->push_back(draws_.Value(f, draws_.LoggedKey(), random_.OneIn(2)));
+    changes->push_back(
+        draws_.Value(f, draws_.LoggedKeyIn(f), random_.OneIn(2)));
     ASSERT_EQ(changes->back().AddTo(t, family), absl::OkStatus());
     ASSERT_EQ(t.SetSavePoint(), absl::OkStatus());
     ASSERT_EQ(t.Delete(family, changes->back().key), absl::OkStatus());
@@ -204,8 +206,8 @@ class TransactionSteps {
                                 : OperationKind::kOptimisticCommit);
   }
 
-  ModelledDb& db_;
-  Draws& draws_;
+  ComparedDb& db_;
+  CommonDraws& draws_;
   Random& random_;
 };
 

@@ -1,5 +1,5 @@
-// ModelledDb is a database together with its model: each change is made in
-// both, and each answer is compared.
+// ModelledDb is the ComparedDb of model_test. Its options come from an
+// OptionSet, and change at every open.
 //
 // After a power cut it checks what is left, and writes again what was lost. So
 // a history goes on in the same way whatever the options are.
@@ -14,13 +14,13 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "lissom/compaction_filter.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/engine/compared_db.h"
 #include "tests/engine/crossings.h"
 #include "tests/engine/model.h"
 #include "tests/engine/model_cursor.h"
@@ -29,33 +29,12 @@
 #include "tests/support/history.h"
 #include "tests/support/operations/batch_changes.h"
 #include "tests/support/operations/operation_counts.h"
-#include "tests/support/operations/target.h"
-#include "tests/support/operations/wall_clock.h"
-#include "tests/support/operations/write_ways.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
-#include "util/hash.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
-#include "util/strings.h"
 
 namespace lissom::model {
-
-// An order that the engine does not know.
-class OwnOrder final : public Comparator {
- public:
-  explicit OwnOrder(bool is_reverse) : is_reverse_(is_reverse) {}
-  int Compare(std::string_view a, std::string_view b) const override {
-    return is_reverse_ ? b.compare(a) : a.compare(b);
-  }
-  std::string_view Name() const override {
-    return is_reverse_ ? "test.OwnReverse" : "test.Own";
-  }
-
- private:
-  const bool is_reverse_;
-};
 
 // It keeps all values, except while it has a rule. That is for CompactRange,
 // unless `is_automatic`.
@@ -78,34 +57,17 @@ class RuleFilter final : public CompactionFilter,
       rule;
 };
 
-class ModelledDb {
+class ModelledDb final : public ComparedDb {
  public:
   // `seed` is for the options and the order of background work. The others are
   // borrowed.
   ModelledDb(OptionSet set, uint64_t seed, CrossingCounts& met,
              OperationCounts& counts)
-      : set_(set), random_(seed), met_(met), counts_(counts) {
-    model_.PassTime(wall_->Now());
-  }
+      : ComparedDb(met, counts), set_(set), random_(seed) {}
 
-  DB* operator->() { return db_.get(); }
-  Model& model() { return model_; }
-  // As in kFamilies.
-  const std::vector<ColumnFamily>& families() const { return families_; }
-  void RunTask() { executor_->RunOne(); }
-  // A job that has failed is tried again only after a pause.
-  void RetryJobs() {
-    clock_->Advance(absl::Minutes(5));
-    while (executor_->RunOne()) {
-    }
-  }
-  uint64_t hash_of_answers() const { return answers_; }
-  void Note(Facts facts) { met_.Note(facts | is_paused_); }
-  Target target() { return {*db_, options_, "/scratch", counts_}; }
-  WallClock& wall() { return *wall_; }
   RuleFilter& filter() { return *filter_; }  // Of all families but the second.
   void NotePaused(bool is_paused) {
-    is_paused_ = is_paused ? kPaused : Facts{0};
+    lasting_facts_ = is_paused ? kPaused : Facts{0};
   }
 
   // Under the other sets of options, only SetOptions turns blob files on.
@@ -145,18 +107,18 @@ class ModelledDb {
     SetSizes(set_, random_, &options);
     if (always_has_blobs()) options.min_blob_size = DrawBlobSize();
     options.comparator = OrderOf(0);
-    options.merge_operator = OperatorOf(0);
+    options.merge_operator = OperatorOf(kFamilies[0].merging);
     for (size_t f = 1; f < kFamilies.size(); ++f) {
       ColumnFamilyOptions& family = options.column_families[kFamilies[f].name];
       family = static_cast<const ColumnFamilyOptions&>(options);
       family.block_cache_size.reset();
       family.comparator = OrderOf(f);
-      family.merge_operator = OperatorOf(f);
+      family.merge_operator = OperatorOf(kFamilies[f].merging);
     }
     options.keep_wal_bytes = uint64_t{8} << 20;
     ColumnFamilyOptions& plain =
         options.column_families[kFamilies[kPlain].name];
-    plain.expire_after = expire_after_;
+    plain.expire_after = expire_after_[kPlain];
     for (ColumnFamilyOptions* family :
          {&plain, static_cast<ColumnFamilyOptions*>(&options)}) {
       family->compaction_filter_factory = filter_;
@@ -167,21 +129,13 @@ class ModelledDb {
   }
 
   // For the family kPlain. Requires: the database is closed.
-  void set_expire_after(absl::Duration time) { expire_after_ = time; }
+  void set_expire_after(absl::Duration time) { expire_after_[kPlain] = time; }
 
   void Open() {
     options_ = MakeOptions();
-    is_paused_ = 0;
+    lasting_facts_ = 0;
     executor_ = static_cast<SimulatedExecutor*>(options_.executor.get());
-    absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options_, "/db");
-    ASSERT_OK(db);
-    db_ = *std::move(db);
-    model_.NoteOpen();
-    for (size_t f = 0; f < kFamilies.size(); ++f) {
-      const auto family = db_->GetColumnFamily(kFamilies[f].name);
-      ASSERT_EQ(family.ok(), model_.Exists(f)) << kFamilies[f].name;
-      if (family.ok()) families_[f] = *family;
-    }
+    OpenWith(options_);
   }
 
   void Close() {
@@ -206,78 +160,7 @@ class ModelledDb {
 
   // --- Changes
 
-  // In these functions the field `family` of a change is its place in
-  // kFamilies.
-
-  // Adds a change to a model only.
-  void AddTo(Model& model, BatchChange change,
-             WriteWay way = WriteWay::kBatch) {
-    const size_t f = change.family;
-    switch (change.kind) {
-      case BatchChange::Kind::kDelete:
-        return model.Add(f, change.key, Kind::kDelete);
-      case BatchChange::Kind::kRangeDelete:
-        return model.DeleteRange(f, change.key, change.value);
-      case BatchChange::Kind::kMerge:
-        return model.Add(f, change.key, Kind::kMerge, std::move(change.value));
-      case BatchChange::Kind::kPut:
-        if (HasExpireAfter(f) && way != WriteWay::kIngestion) {
-          change.expires_at = wall_->Now() + expire_after_;
-        }
-        break;
-      case BatchChange::Kind::kExpiring:
-        counts_.Add(OperationKind::kPutWithExpiry);
-    }
-    model.Add(f, change.key, Kind::kPut, std::move(change.value),
-              change.expires_at);
-  }
-  bool HasExpireAfter(size_t f) const {
-    return f == kPlain && expire_after_ != absl::ZeroDuration();
-  }
-
-  // Adds a change to the batch and to the model. Write must follow.
-  void Add(WriteBatch& batch, BatchChange change,
-           WriteWay way = WriteWay::kBatch) {
-    change.AddTo(batch, families_[change.family]);
-    AddTo(model_, std::move(change), way);
-  }
-
-  // If the options refuse the write, it is written without them.
-  void Write(const WriteOptions& options, const WriteBatch& batch,
-             WriteWay way = WriteWay::kBatch) {
-    absl::Status status = WriteBy(way, target(), options, batch);
-    if ((options.no_slowdown && absl::IsUnavailable(status)) ||
-        (options.timeout != absl::InfiniteDuration() &&
-         absl::IsDeadlineExceeded(status))) {
-      // Nothing was written: otherwise its merges would come twice now.
-      status = WriteBy(
-          way, target(),
-          {.sync = options.sync, .disable_wal = options.disable_wal}, batch);
-    }
-    ASSERT_OK(status);
-    const bool is_ingested = way == WriteWay::kIngestion;
-    const bool is_committed =
-        way == WriteWay::kOptimistic || way == WriteWay::kLocks;
-    model_.EndWrite(is_ingested    ? kIngested
-                    : is_committed ? kCommitted
-                                   : Facts{0});
-    if (options.sync || is_ingested) model_.NoteDurable(Log::kOn);
-  }
-  void Write(const BatchChange& change, WriteWay way = WriteWay::kBatch) {
-    WriteBatch batch;
-    Add(batch, change, way);
-    Write({.disable_wal = LogOf(change.key) == Log::kOff}, batch, way);
-  }
-
-  // Lets a second pass. The log is synced first, because the states that a
-  // power cut may leave do not expire in the model.
-  void PassTime() {
-    SyncWal();
-    wall_->Move(absl::Seconds(1));
-    model_.PassTime(wall_->Now());
-  }
-
-  void Compact(size_t f, bool rewrite_last_level) {
+  void Compact(size_t f, bool rewrite_last_level) override {
     ASSERT_EQ(db_->CompactRange({.rewrite_last_level = rewrite_last_level},
                                 families_[f], {}, {}),
               absl::OkStatus());
@@ -292,80 +175,10 @@ class ModelledDb {
       if (model_.Exists(f)) model_.NoteBlobFlush(f);
     }
   }
-  void SyncWal() {
-    ASSERT_EQ(db_->SyncWal(), absl::OkStatus());
-    model_.NoteDurable(Log::kOn);
-  }
   // A call has made everything durable, writes without the log, too.
   void NoteFlushed() {
     model_.NoteDurable(Log::kOn);
     model_.NoteDurable(Log::kOff);
-  }
-
-  // --- Answers. `reader` says who has asked.
-
-  void Compare(const absl::Status& status, std::string_view value,
-               const Answer& expected, Facts reader) {
-    if (expected.value.has_value()) {
-      ASSERT_OK(status);
-      ASSERT_EQ(value, *expected.value);
-      answers_ = Hash64(value, answers_);
-    } else {
-      ASSERT_TRUE(IsNotFound(status)) << status;
-      ASSERT_TRUE(status.message().empty());
-    }
-    Note(expected.why | reader);
-  }
-
-  void Compare(Iterator& it, const Cursor& expected, Facts reader) {
-    ASSERT_OK(it.status());
-    ASSERT_EQ(it.Valid(), expected.Valid());
-    if (it.Valid()) {
-      ASSERT_TRUE(it.key() == expected.key())
-          << Escape(it.key()) << " instead of " << Escape(expected.key());
-      // Without this call value() loads the value.
-      if (expected.value().size() % 2 == 0) {
-        ASSERT_EQ(it.PrepareValue(), absl::OkStatus());
-      }
-      ASSERT_EQ(it.value(), expected.value()) << Escape(it.key());
-      answers_ = Hash64(it.value(), answers_);
-    }
-    for (const Facts why : expected.passed()) Note(why | reader);
-  }
-
-  // Compares all keys, forwards or backwards.
-  void CompareAll(Iterator& it, Cursor expected, bool forward, Facts reader) {
-    forward ? it.SeekToFirst() : it.SeekToLast();
-    forward ? expected.SeekToFirst() : expected.SeekToLast();
-    Compare(it, expected, reader);
-    while (expected.Valid() && !testing::Test::HasFatalFailure()) {
-      forward ? it.Next() : it.Prev();
-      forward ? expected.Next() : expected.Prev();
-      Compare(it, expected, reader);
-    }
-  }
-
-  // The same for all families of another database, which has the state of
-  // `sequence`.
-  void CompareAll(DB& other, uint64_t sequence, bool forward, Facts reader) {
-    for (size_t f = 0; f < kFamilies.size(); ++f) {
-      const auto family = other.GetColumnFamily(kFamilies[f].name);
-      ASSERT_OK(family);
-      const std::unique_ptr<Iterator> it = other.NewIterator({}, *family);
-      CompareAll(*it, Cursor(model_, f, sequence), forward, reader);
-    }
-  }
-
-  // Reads a key and its expiry, now or at a snapshot of `sequence`.
-  void CompareKey(const ReadOptions& options, uint64_t sequence, size_t f,
-                  const std::string& key, Facts reader) {
-    const Answer expected = model_.Get(f, key, sequence);
-    const auto expiry = db_->GetExpiry(options, families_[f], key);
-    Compare(expiry.status(), expected.value.value_or(""), expected, reader);
-    ASSERT_EQ(expiry.value_or(absl::InfiniteFuture()), expected.expires_at);
-    std::string value;
-    const absl::Status status = db_->Get(options, families_[f], key, &value);
-    Compare(status, value, expected, reader);
   }
 
   // The entries that a database has now: those whose changes have a log, and
@@ -421,18 +234,6 @@ class ModelledDb {
     return is_reverse ? ReverseBytewiseComparator() : BytewiseComparator();
   }
 
-  static std::shared_ptr<const MergeOperator> OperatorOf(size_t f) {
-    switch (kFamilies[f].merging) {
-      case Merging::kNone:
-        return nullptr;
-      case Merging::kAppend:
-        return MergeOperator::StringAppend(',');
-      case Merging::kMax:
-        return MergeOperator::Max();
-    }
-    return nullptr;
-  }
-
   // Makes the database hold again what the model has.
   void Restore() {
     WriteBatch batch;
@@ -470,24 +271,11 @@ class ModelledDb {
 
   const OptionSet set_;
   Random random_;
-  CrossingCounts& met_;
-  OperationCounts& counts_;
   std::shared_ptr<MemoryFileSystem> files_ = std::make_shared<MemoryFileSystem>(
       MemoryFileSystem::Options{.record_operations = false});
   std::shared_ptr<SmallDisk> disk_ =
       std::make_shared<SmallDisk>(kDiskBytes, files_);
-  const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
-  const std::shared_ptr<WallClock> wall_ = std::make_shared<WallClock>(clock_);
   const std::shared_ptr<RuleFilter> filter_ = std::make_shared<RuleFilter>();
-  absl::Duration expire_after_ = absl::ZeroDuration();
-  Facts is_paused_ = 0;
-  Options options_;                        // Of db_.
-  SimulatedExecutor* executor_ = nullptr;  // Of db_.
-  std::unique_ptr<DB> db_;
-  std::vector<ColumnFamily> families_ =
-      std::vector<ColumnFamily>(kFamilies.size());
-  Model model_;
-  uint64_t answers_ = 0;  // The hash of all values that were compared.
 };
 
 }  // namespace lissom::model

@@ -110,7 +110,10 @@ absl::Status WriteFile(const Options& options, const std::string& path,
   }
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<SstFileWriter> writer,
                           SstFileWriter::Create(options, path));
-  for (const auto& [key, change] : content.entries) {
+  for (const auto& entry : content.entries) {
+    // The comparator may consider keys with different bytes equal.
+    const BatchChange* const change = entry.second;
+    const std::string& key = change->key;
     LISSOM_RETURN_IF_ERROR(change->kind == BatchChange::Kind::kPut
                                ? writer->Put(key, change->value)
                                : writer->Delete(key));
