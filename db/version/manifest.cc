@@ -716,7 +716,8 @@ absl::Status RefuseOtherEngines(FileSystem& file_system,
   if (!body->starts_with(kOthersCurrentPrefix)) return absl::OkStatus();
   return PathError(
       ErrorKind::kForeignFiles, directory,
-      "is not a lissom database (CURRENT was not written by lissom)");
+      "is not a lissom database (CURRENT was not written by lissom); "
+      "'lissom import' copies a RocksDB or LevelDB database");
 }
 
 }  // namespace lissom

@@ -1,4 +1,6 @@
 // The classes of exceptions, and which status becomes which of them.
+#include <unistd.h>
+
 #include <string>
 #include <string_view>
 
@@ -50,8 +52,9 @@ std::string_view AdviceFor(const ErrorDetail& detail) {
     case ErrorKind::kForked:
       return ". In a child process, open the database with read_only=True";
     case ErrorKind::kForeignFiles:
-      return ". If it is a RocksDB or LevelDB database, copy it with `lissom "
-             "import NEW OLD`. pip does not install that program; `./dev "
+      // The message about a database of RocksDB or LevelDB names the command.
+      if (::access((detail.file + "/CURRENT").c_str(), F_OK) != 0) return "";
+      return ". pip does not install the command `lissom import`; `./dev "
              "build` in lissom's repository builds it";
     default:
       return "";

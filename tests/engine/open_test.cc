@@ -477,7 +477,8 @@ TEST_F(OpenTest, OtherEnginesDatabasesAreNotOpenedAndUntouched) {
       EXPECT_EQ(opened.code(), StatusCode::kInvalidArgument);
       EXPECT_EQ(
           opened.message(),
-          "/db: is not a lissom database (CURRENT was not written by lissom)");
+          "/db: is not a lissom database (CURRENT was not written by lissom); "
+          "'lissom import' copies a RocksDB or LevelDB database");
       EXPECT_EQ(files_->Files(), names);
     }
   }

@@ -88,20 +88,10 @@ std::shared_ptr<FileSystem> OpenedOrSame(
   return opened.ok() && *opened != nullptr ? *std::move(opened) : files;
 }
 
-void CheckOpened(const absl::Status& status, FileSystem& files,
-                 const std::string& path) {
-  if (IsForeign(status) && HasCurrentFile(files, path)) {
-    throw Error(
-        TextOf(status) +
-        ". If it is a RocksDB database, copy it with `lissom import NEW OLD`");
-  }
-  Check(status);
-}
-
 bool HasDatabase(const Options& options, const std::string& path) {
   if (!HasCurrentFile(*options.file_system, path)) return false;
   const absl::Status status = DB::ListColumnFamilies(options, path).status();
-  if (IsForeign(status)) CheckOpened(status, *options.file_system, path);
+  if (IsForeign(status)) Throw(status);
   return true;
 }
 

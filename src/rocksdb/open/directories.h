@@ -34,11 +34,6 @@ void CreateDirectoryIfMissing(FileSystem& files, const std::string& path);
 std::shared_ptr<FileSystem> OpenedOrSame(
     const std::shared_ptr<FileSystem>& files, const std::string& path);
 
-// Throws if `status` is an error. If `path` may be a database of RocksDB, the
-// error says how to move its data.
-void CheckOpened(const absl::Status& status, FileSystem& files,
-                 const std::string& path);
-
 // Returns whether lissom's database is at `path`, even a damaged one. Throws if
 // RocksDB's is there.
 bool HasDatabase(const Options& options, const std::string& path);

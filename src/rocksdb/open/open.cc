@@ -54,7 +54,7 @@ std::vector<std::string> StoredFamilies(const Options& options,
                                         const std::string& path) {
   auto names = DB::ListColumnFamilies(options, path);
   if (!names.ok() && LacksDatabase(options, path)) ThrowNoDatabase(path);
-  CheckOpened(names.status(), *options.file_system, path);
+  Check(names.status());
   return *std::move(names);
 }
 
@@ -163,7 +163,7 @@ std::unique_ptr<DB> OpenEngine(const OpenRequest& request, Options options) {
                       ? DB::OpenReadOnly(options, request.path)
                       : bindings::Open(options, request.path, binding);
     if (ReplaceMissingOperator(opened.status(), options)) continue;
-    CheckOpened(opened.status(), *given.files, request.path);
+    Check(opened.status());
     if (given.max_open_files < 0 && given.paranoid_checks != 0) {
       CheckTables(**opened);
     }

@@ -255,7 +255,7 @@ LoadedOptions LoadOptions(const char* path, const rocksdb_options_t& base,
         "NotFound: No options files found in the DB directory: ", path));
   }
   const auto stored = DB::ListColumnFamilies(options, path);
-  CheckOpened(stored.status(), *base.files, path);
+  Check(stored.status());
   const SavedOptionsPlace place = {*base.files, path};
   const std::optional<std::string> bytes = ReadWhole(place);
   const Subjects subjects(bytes.value_or(""));

@@ -237,11 +237,6 @@ std::string Cli::Advice(const absl::Status& status) const {
       return "; give --comparator reverse-bytewise";
     }
   }
-  if (detail.kind == ErrorKind::kForeignFiles &&
-      absl::IsInvalidArgument(
-          RefuseOtherEngines(*FileSystem::Posix(), detail.file))) {
-    return "; 'lissom import' copies a RocksDB or LevelDB database";
-  }
   // A repair helps neither a backup nor an unfinished checkpoint.
   if (IsDataLoss(status) && !directory_.empty() && verb_ != "repair" &&
       verb_ != "backup" &&
