@@ -142,8 +142,8 @@ const std::vector<Door>& Doors() {
        {"std::thread::_M_start_thread"}},
       {"mappings: belong to util/memory/mapping, those who give them back, and "
        "FileWindow",
-       {"block_memory.cc", "mapping.cc", "page_buffer.cc", "pages_ahead.cc",
-        "posix_mapping.cc", "posix_window.cc", "files_linux.cc"},
+       {"block_memory.cc", "mapping.cc", "pages_ahead.cc", "posix_mapping.cc",
+        "posix_window.cc", "files_linux.cc"},
        {"mmap", "mmap64", "munmap", "mremap", "madvise", "mlock", "brk",
         "sbrk"},
        {"lissom::sys::mapping::"}},

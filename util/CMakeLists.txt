@@ -28,7 +28,7 @@ set_source_files_properties(hash_avx2.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION O
 # tests/one_door_test.cc tells them by the names of their objects.
 if(LISSOM_BUILD_TESTS)
   set_source_files_properties(
-    random.cc memory/block_memory.cc memory/mapping.cc memory/page_buffer.cc
+    random.cc memory/block_memory.cc memory/mapping.cc
     memory/pages_ahead.cc os/clock.cc os/posix_descriptor.cc os/posix_file.cc os/posix_file_lock.cc
     os/posix_file_system.cc os/posix_mapping.cc os/posix_window.cc threads/background_thread.cc
     os/posix_holes.cc ${system_files} threads/mutex.cc threads/on_stop.cc

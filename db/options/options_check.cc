@@ -43,6 +43,8 @@ constexpr size_t kGiB = 1024 * kMiB;
 constexpr int kDefaultWriteBuffers = 4;
 constexpr size_t kMaxDerivedBuffer = 64 * kMiB;
 constexpr size_t kMinBuffer = 64 * kKiB;
+// With a smaller budget, the process would not use much less memory.
+constexpr size_t kMinDerivedBudget = 16 * kMiB;
 constexpr size_t kMaxDerivedBudget = 8 * kGiB;
 constexpr size_t kMinBudget = 4 * kMiB;
 // The cache has at least this size, however much the memtables need.
@@ -168,7 +170,7 @@ Options Options::WithSizes() const {
           ? *result.memory_budget
           : std::clamp(static_cast<size_t>(
                            ProcessMemoryLimit(*PosixWithMode(file_mode)) / 4),
-                       64 * kMiB, kMaxDerivedBudget);
+                       kMinDerivedBudget, kMaxDerivedBudget);
   const size_t memtables = MemtableBytes(*this, budget);
   result.max_write_buffer_number =
       max_write_buffer_number.value_or(kDefaultWriteBuffers);

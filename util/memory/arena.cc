@@ -32,18 +32,18 @@ Arena::~Arena() {
   }
   if (sizes_ == nullptr) return;
   for (uint32_t i = heap_chunk_count_; i < chunk_count_; ++i) {
-    pool_ == nullptr ? UnmapWhole(chunks()[i], sizes_[i])
+    pool_ == nullptr ? UnmapOrFree(chunks()[i], sizes_[i])
                      : pool_->GiveBack(chunks()[i], sizes_[i]);
   }
   if (is_early_ && pool_ != nullptr) pool_->EndEarly();
-  UnmapWhole(chunks(), kMaxChunks * (sizeof(char*) + sizeof(size_t)));
+  UnmapOrFree(chunks(), kMaxChunks * (sizeof(char*) + sizeof(size_t)));
 }
 
 void Arena::MapTables() {
   // Both tables are in one mapping. Only the pages that are touched take
   // memory.
   char* const tables =
-      MapOrThrow(kMaxChunks * (sizeof(char*) + sizeof(size_t)));
+      MapOrAllocate(kMaxChunks * (sizeof(char*) + sizeof(size_t)));
   char** const addresses = reinterpret_cast<char**>(tables);
   std::copy_n(heap_chunks_.begin(), heap_chunk_count_, addresses);
   chunks_.store(addresses, std::memory_order_release);
@@ -150,7 +150,7 @@ uint32_t Arena::MapChunk(size_t bytes) {
   if (size < bytes) throw std::bad_alloc();
   if (sizes_ == nullptr) MapTables();
   chunks()[chunk_count_] =
-      pool_ == nullptr ? MapOrThrow(size) : pool_->Take(size);
+      pool_ == nullptr ? MapOrAllocate(size) : pool_->Take(size);
   sizes_[chunk_count_] = size;
   reserved_bytes_.store(reserved_bytes() + size, std::memory_order_relaxed);
   return chunk_count_++;

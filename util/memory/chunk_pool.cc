@@ -46,17 +46,18 @@ char* ChunkPool::Take(size_t bytes) {
     if (char* const kept = Pop(bytes)) return kept;
   }
   Release(std::min(bytes, Excess(kept_bytes(), kHugePageBytes)));
-  return MapOrThrow(bytes);
+  return MapOrAllocate(bytes);
 }
 
 void ChunkPool::GiveBack(char* chunk, size_t bytes) {
-  if (MayKeep(bytes) && HasRoomFor(bytes)) {
+  // Only a mapping can be divided, and unmapped in parts.
+  if (MayKeep(bytes) && HasRoomFor(bytes) && IsMapped(chunk)) {
     // Overwrite the memory, so that tests notice if it is still used.
     if constexpr (kChecksOn) std::memset(chunk, 0xdb, bytes);
     MutexLock lock(mu_);
     if (HasRoomFor(bytes)) return Push(chunk, bytes);
   }
-  UnmapWhole(chunk, bytes);
+  UnmapOrFree(chunk, bytes);
 }
 
 char* ChunkPool::TakeHugePage() {
@@ -102,7 +103,7 @@ void ChunkPool::Release(size_t bytes) {
       if (size == 0) return;
       chunk = Pop(size);
     }
-    UnmapWhole(chunk, size);
+    UnmapOrFree(chunk, size);
     bytes = Excess(bytes, size);
   }
 }

@@ -3,6 +3,7 @@
 #include <sys/mman.h>
 
 #include <cstdint>
+#include <cstdlib>
 #include <new>
 
 #include "util/check.h"
@@ -10,6 +11,9 @@
 
 namespace lissom {
 namespace {
+
+// Memory from malloc begins at an odd multiple of this, unlike any page.
+constexpr size_t kHeapOffset = 64;
 
 // The kernel takes the address as a hint, and follows it if the page is free.
 // mincore could tell that, too, but systemd's filter for services forbids it.
@@ -54,16 +58,32 @@ char* MapTouchedHugePage() {
   return page;
 }
 
-char* MapOrThrow(size_t bytes) {
-  void* const memory = bytes >= kHugePageBytes
-                           ? MapHuge(bytes)
-                           : mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
-                                  MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  if (memory == nullptr || memory == MAP_FAILED) throw std::bad_alloc();
-  return static_cast<char*>(memory);
+char* MapOrAllocate(size_t bytes, bool huge) {
+  void* memory = huge && bytes >= kHugePageBytes
+                     ? MapHuge(bytes)
+                     : mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
+                            MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (memory != nullptr && memory != MAP_FAILED) {
+    return static_cast<char*>(memory);
+  }
+  if (bytes > kMallocArenaBytes ||
+      posix_memalign(&memory, 2 * kHeapOffset, bytes + kHeapOffset) != 0) {
+    throw std::bad_alloc();
+  }
+  return static_cast<char*>(memory) + kHeapOffset;
 }
 
-void UnmapWhole(void* memory, size_t bytes) { munmap(memory, bytes); }
+bool IsMapped(const void* memory) {
+  return (reinterpret_cast<uintptr_t>(memory) & kHeapOffset) == 0;
+}
+
+void UnmapOrFree(void* memory, size_t bytes) {
+  if (IsMapped(memory)) {
+    munmap(memory, bytes);
+  } else {
+    std::free(static_cast<char*>(memory) - kHeapOffset);
+  }
+}
 
 void UnmapPart(void* memory, size_t bytes) {
   madvise(memory, bytes, MADV_FREE);  // Splits a huge page at once.

@@ -11,6 +11,8 @@ namespace lissom {
 inline constexpr size_t kMaxPageBytes = size_t{64} << 10;
 // As on most machines; SystemHugePageBytes knows the real size.
 inline constexpr size_t kHugePageBytes = size_t{2} << 20;
+// The address space that glibc's malloc reserves for a thread.
+inline constexpr size_t kMallocArenaBytes = size_t{64} << 20;
 
 // Maps `bytes` bytes at a multiple of `alignment`. Returns null if this fails.
 // Several of these mappings become neighbours, whether the kernel maps
@@ -24,10 +26,17 @@ void* MapHuge(size_t bytes);
 // Maps kHugePageBytes like MapHuge, and does that first access.
 char* MapTouchedHugePage();
 
-// Maps any number of bytes, from kHugePageBytes on like MapHuge. Throws
-// std::bad_alloc.
-char* MapOrThrow(size_t bytes);
-void UnmapWhole(void* memory, size_t bytes);
+// Returns any number of bytes with unspecified content, or throws
+// std::bad_alloc. From kHugePageBytes on it maps them like MapHuge, unless
+// `huge` is false.
+//
+// If the system rejects the mapping, the memory comes from malloc, and is only
+// aligned to 64 bytes. Under a limit on the address space, malloc often has
+// room when mmap has none, because glibc reserves 64 MiB for each thread.
+char* MapOrAllocate(size_t bytes, bool huge = true);
+// Both require a result of MapOrAllocate.
+bool IsMapped(const void* memory);
+void UnmapOrFree(void* memory, size_t bytes);
 
 // Unmaps memory that may be a part of a huge page. After a plain munmap such a
 // part stays charged to the process until the system lacks memory.

@@ -23,14 +23,6 @@ uint64_t MachineMemory() {
   return static_cast<uint64_t>(pages) * static_cast<uint64_t>(page_size);
 }
 
-uint64_t AddressSpaceLimit() {
-  rlimit limit{};
-  if (getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) {
-    return kNoLimit;
-  }
-  return limit.rlim_cur;
-}
-
 // Returns the limit that the file contains. "max" means that there is no limit,
 // and so does everything that is not a number.
 uint64_t LimitIn(FileSystem& files, const std::string& path,
@@ -56,8 +48,19 @@ uint64_t ControlGroupMemoryLimit(FileSystem& machine_files) {
   return bytes;
 }
 
+uint64_t MappingLimit() {
+  uint64_t bytes = kNoLimit;
+  for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
+    rlimit limit{};
+    if (getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
+      bytes = std::min<uint64_t>(bytes, limit.rlim_cur);
+    }
+  }
+  return bytes;
+}
+
 uint64_t ProcessMemoryLimit(FileSystem& machine_files) {
-  return std::min({MachineMemory(), AddressSpaceLimit(),
+  return std::min({MachineMemory(), MappingLimit() / 2,
                    ControlGroupMemoryLimit(machine_files)});
 }
 

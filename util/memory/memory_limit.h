@@ -1,6 +1,6 @@
 // How many bytes of memory the process may use. This is the minimum of the
 // machine's memory, the limits of the process's control group and of every
-// group above it, and the process's own limit on its address space.
+// group above it, and half of the limits on what it may map.
 #ifndef LISSOM_UTIL_MEMORY_MEMORY_LIMIT_H_
 #define LISSOM_UTIL_MEMORY_MEMORY_LIMIT_H_
 
@@ -13,6 +13,11 @@ namespace lissom {
 // The minimum of these three. `machine_files` are the machine's files, or those
 // of a test.
 uint64_t ProcessMemoryLimit(FileSystem& machine_files);
+
+// The lower one of the process's limits on its address space (ulimit -v) and on
+// its data (ulimit -d). UINT64_MAX: there is none. These limits also count
+// memory that is never used, such as most of each thread's stack.
+uint64_t MappingLimit();
 
 // The limit that control groups of version 1 and 2 set. UINT64_MAX: they set
 // none. /proc/self/cgroup names the groups of the process, and

@@ -1,23 +1,16 @@
 #include "util/memory/page_buffer.h"
 
-#include <sys/mman.h>
-
-#include <new>
 #include <utility>
+
+#include "util/memory/mapping.h"
 
 namespace lissom {
 
 void PageBuffer::Resize(size_t size) {
   if (size > capacity_) {
     Release();
-    if (size < kMappedBytes) {
-      data_ = new char[size];
-    } else {
-      void* const memory = mmap(nullptr, size, PROT_READ | PROT_WRITE,
-                                MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-      if (memory == MAP_FAILED) throw std::bad_alloc();
-      data_ = static_cast<char*>(memory);
-    }
+    data_ = size < kMappedBytes ? new char[size]
+                                : MapOrAllocate(size, /*huge=*/false);
     capacity_ = size;
   }
   size_ = size;
@@ -28,7 +21,7 @@ void PageBuffer::Release() {
   char* const data = std::exchange(data_, nullptr);
   const size_t capacity = std::exchange(capacity_, 0);
   if (capacity >= kMappedBytes) {
-    munmap(data, capacity);
+    UnmapOrFree(data, capacity);
   } else {
     delete[] data;
   }
