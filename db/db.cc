@@ -13,6 +13,7 @@
 #include "db/core/db_core.h"
 #include "db/open/destroy.h"
 #include "db/open/options_io.h"
+#include "db/read/keys_by_family.h"
 #include "db/read_only/read_only_db.h"
 #include "db/repair/repair.h"
 #include "db/transaction/transaction_impl.h"
@@ -421,27 +422,11 @@ void DB::MultiGet(const ReadOptions& given,
     }
     const ReadAtSnapshot at_snapshot(given, impl_->reader());
     if (at_snapshot.options.snapshot == nullptr) return ClosedError();
-    std::vector<bool> done(keys.size());
-    for (size_t i = 0; i < keys.size(); ++i) {
-      if (done[i]) continue;
-      // All keys of this family together.
-      std::vector<size_t> places;
-      std::vector<std::string_view> its_keys;
-      for (size_t j = i; j < keys.size(); ++j) {
-        if (!(families[j] == families[i])) continue;
-        done[j] = true;
-        places.push_back(j);
-        its_keys.push_back(keys[j]);
-      }
-      std::vector<PinnedValue> its_values(places.size());
-      std::vector<absl::Status> its_statuses(places.size());
-      MultiGet(at_snapshot.options, families[i], its_keys, its_values,
-               its_statuses);
-      for (size_t k = 0; k < places.size(); ++k) {
-        values[places[k]] = std::move(its_values[k]);
-        statuses[places[k]] = std::move(its_statuses[k]);
-      }
-    }
+    ReadByFamily(families, {keys, values, statuses},
+                 [&](const ColumnFamily& family, const KeysAndResults& some) {
+                   MultiGet(at_snapshot.options, family, some.keys, some.values,
+                            some.statuses);
+                 });
     return absl::OkStatus();
   };
   SetAll(Forward(*impl_, read), statuses);

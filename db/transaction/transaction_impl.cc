@@ -15,6 +15,7 @@
 #include "db/control/submitter.h"
 #include "db/family/batch_checker.h"
 #include "db/read/error_iterator.h"
+#include "db/read/keys_by_family.h"
 #include "db/transaction/batch_index.h"
 #include "db/transaction/commit_claims.h"
 #include "db/transaction/conflict_check.h"
@@ -237,12 +238,10 @@ class TransactionImpl final : public Transaction {
 
   absl::Status Begin();
   absl::Status CheckNotEnded() const;
+  absl::Status ReadSeveral(const ReadOptions& options,
+                           const ColumnFamily* handle,
+                           const KeysAndResults& some);
   // Every call runs through this. It refuses if the transaction is not open.
-  void ReadSeveral(const ReadOptions& options, const Family& family,
-                   std::span<const size_t> places,
-                   std::span<const std::string_view> keys,
-                   std::span<PinnedValue> values,
-                   std::span<absl::Status> statuses);
   absl::Status Run(absl::FunctionRef<absl::Status()> call);
   absl::Status Fail(absl::Status status);
   absl::Status FailIfInvalid();
@@ -515,6 +514,12 @@ absl::Status TransactionImpl::Read(const ReadOptions& options,
   return status;
 }
 
+void FailAllUnlessOk(const absl::Status& status, const KeysAndResults& all) {
+  if (status.ok()) return;
+  std::ranges::fill(all.statuses, status);
+  for (PinnedValue& value : all.values) value.Reset();
+}
+
 void TransactionImpl::MultiGet(const ReadOptions& options,
                                std::span<const ColumnFamily> families,
                                std::span<const std::string_view> keys,
@@ -534,50 +539,49 @@ void TransactionImpl::MultiGet(const ReadOptions& options,
       if (now == nullptr) return ClosedError();
       at_once.snapshot = now.get();
     }
-    std::map<uint32_t, std::vector<size_t>> by_family;
-    for (size_t i = 0; i < keys.size(); ++i) {
-      const absl::StatusOr<const Family*> family =
-          Use(families.empty() ? nullptr : &families[i]);
-      statuses[i] = family.status();
-      if (family.ok()) by_family[(*family)->id].push_back(i);
+    // A key may point into one of the values that this call replaces.
+    std::vector<std::string> copies;
+    std::vector<std::string_view> copied_keys;
+    if (std::ranges::any_of(values, [](const PinnedValue& value) {
+          return !value.view().empty();
+        })) {
+      copies.assign(keys.begin(), keys.end());
+      copied_keys.assign(copies.begin(), copies.end());
+      keys = copied_keys;
     }
-    // A key may point into a value, so the values are replaced last.
-    std::vector<PinnedValue> read(keys.size());
-    for (const auto& [id, places] : by_family) {
-      ReadSeveral(at_once, families_.Of(id), places, keys, read, statuses);
-      LISSOM_SYNC_POINT("Transaction:ReadOneOfSeveral");
+    for (PinnedValue& value : values) value.Reset();
+    if (families.empty()) {
+      return ReadSeveral(at_once, nullptr, {keys, values, statuses});
     }
-    std::move(read.begin(), read.end(), values.begin());
+    ReadByFamily(families, {keys, values, statuses},
+                 [&](const ColumnFamily& family, const KeysAndResults& some) {
+                   FailAllUnlessOk(ReadSeveral(at_once, &family, some), some);
+                   LISSOM_SYNC_POINT("Transaction:ReadOneOfSeveral");
+                 });
     return absl::OkStatus();
   });
-  if (status.ok()) return;
-  std::fill(statuses.begin(), statuses.end(), status);
-  for (PinnedValue& value : values) value.Reset();
+  FailAllUnlessOk(status, {keys, values, statuses});
 }
 
-// Reads keys[i] into values[i] and statuses[i], for each i in `places`.
-void TransactionImpl::ReadSeveral(const ReadOptions& options,
-                                  const Family& family,
-                                  std::span<const size_t> places,
-                                  std::span<const std::string_view> keys,
-                                  std::span<PinnedValue> values,
-                                  std::span<absl::Status> statuses) {
-  std::vector<std::string_view> its_keys;
-  its_keys.reserve(places.size());
-  for (const size_t i : places) {
-    its_keys.push_back(keys[i]);
-    if (keys[i].size() > WriteBatch::kMaxKeyBytes) continue;  // It is rejected.
+// Reads keys of one family. Returns an error that concerns all keys, or sets
+// the status of each key.
+absl::Status TransactionImpl::ReadSeveral(const ReadOptions& options,
+                                          const ColumnFamily* handle,
+                                          const KeysAndResults& some) {
+  LISSOM_ASSIGN_OR_RETURN(const Family* const family, Use(handle));
+  for (const std::string_view key : some.keys) {
+    if (key.size() > WriteBatch::kMaxKeyBytes) continue;  // It is rejected.
     has_read_ = true;
-    if (options_.track_reads) reads_.Add(family.id, keys[i]);
+    if (options_.track_reads) reads_.Add(family->id, key);
   }
-  std::vector<PinnedValue> its_values(places.size());
-  std::vector<absl::Status> its_statuses(places.size());
-  const absl::Status status = index_.MultiGet(batch_, family, options, its_keys,
-                                              its_values, its_statuses);
-  for (size_t n = 0; n < places.size(); ++n) {
-    values[places[n]] = std::move(its_values[n]);
-    statuses[places[n]] = status.ok() ? its_statuses[n] : status;
+  for (size_t begin = 0; begin < some.keys.size(); begin += kMaxKeysPerStep) {
+    const size_t count = std::min(kMaxKeysPerStep, some.keys.size() - begin);
+    LISSOM_RETURN_IF_ERROR(index_.MultiGet(
+        batch_, *family, options, some.keys.subspan(begin, count),
+        some.values.subspan(begin, count),
+        some.statuses.subspan(begin, count)));
   }
+  return absl::OkStatus();
 }
 
 std::unique_ptr<Iterator> TransactionImpl::NewIterator(

@@ -405,6 +405,22 @@ TEST(Transaction, MultiGetReadsOneStateWithItsOwnChanges) {
   }
 }
 
+TEST(Transaction, TheKeysOfMultiGetMayPointIntoItsValues) {
+  SmallDb db;
+  Must(db->Put({}, "a", "1"));
+  Must(db->Put({}, "b", "2"));
+  std::vector<PinnedValue> values(10'000);
+  std::vector<std::string_view> keys(values.size());
+  std::vector<absl::Status> statuses(values.size());
+  values.front().CopyInline("b");
+  values.back().CopyInline("a");
+  keys.front() = values.back().view();
+  keys.back() = values.front().view();
+  db->BeginTransaction()->MultiGet({}, keys, values, statuses);
+  EXPECT_EQ(values.front().view(), "1");
+  EXPECT_EQ(values.back().view(), "2");
+}
+
 TEST(Transaction, AfterSetSnapshotEveryLaterWriteIsAConflict) {
   SmallDb db;
   Must(db->Put({}, "before", ""));
