@@ -470,8 +470,8 @@ std::unique_ptr<const Snapshot> DB::GetSnapshot() {
   if (impl_->inherited()) return nullptr;
   try {
     return impl_->reader().GetSnapshot();
-  } catch (...) {  // Out of memory: there is no snapshot, as after Close.
-    return nullptr;
+  } catch (...) {
+    return std::unique_ptr<const Snapshot>(SnapshotList::Failed());
   }
 }
 

@@ -24,7 +24,12 @@
 namespace lissom {
 namespace {
 
-absl::Status ForeignSnapshot() {
+absl::Status ForeignSnapshot(const Snapshot* snapshot) {
+  if (snapshot == SnapshotList::Failed()) {
+    return WithDetail(absl::ResourceExhaustedError(
+                          "there was no memory to take this snapshot"),
+                      {.kind = ErrorKind::kNoResources});
+  }
   return absl::InvalidArgumentError("the snapshot belongs to another database");
 }
 
@@ -99,7 +104,7 @@ Reader::ReadSequence(const ReadOptions& options, ReadView& view) const {
       return sequence;
     }
   } else if (!deps_.snapshots->Owns(*options.snapshot)) {
-    return ForeignSnapshot();
+    return ForeignSnapshot(options.snapshot);
   }
   const SequenceNumber sequence = Retake(options.snapshot, view, nullptr);
   if (only_in_snapshots() && IsCurrent(*view)) [[unlikely]] {
@@ -151,7 +156,8 @@ absl::StatusOr<ExpiryTime> Reader::TimeOfRead(
   if (options.snapshot == nullptr) {
     return std::min(deps_.snapshots->eras().clock().Wall(), kNeverExpires - 1);
   }
-  if (!deps_.snapshots->Owns(*options.snapshot)) return ForeignSnapshot();
+  if (!deps_.snapshots->Owns(*options.snapshot))
+    return ForeignSnapshot(options.snapshot);
   const ReadTime then = SnapshotList::TimeOf(*options.snapshot);
   if (then.time > then.era->clock().expired_time()) return then.time;
   return std::min(then.time, then.era->clock().Wall());
@@ -430,7 +436,7 @@ std::unique_ptr<Iterator> Reader::NewIterator(const ReadOptions& options,
   if (closed()) return NewErrorIterator(ClosedError(), core);
   if (options.snapshot != nullptr &&
       !deps_.snapshots->Owns(*options.snapshot)) {
-    return NewErrorIterator(ForeignSnapshot(), core);
+    return NewErrorIterator(ForeignSnapshot(options.snapshot), core);
   }
   // An iterator that was made with a snapshot keeps its sequence when it is
   // refreshed. It keeps its View, too, because the snapshot may be released

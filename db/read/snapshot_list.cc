@@ -1,6 +1,8 @@
 #include "db/read/snapshot_list.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <new>
 #include <utility>
 
 namespace lissom {
@@ -32,6 +34,16 @@ class SnapshotList::Handle final : public Snapshot {
   ExpiryEra* const era_;
   const Ref<const ShownState> state_;
 };
+
+const Snapshot* SnapshotList::Failed() {
+  struct Immortal final : Snapshot {
+    uint64_t sequence() const override { return 0; }
+    static void operator delete(Immortal*, std::destroying_delete_t) {}
+  };
+  alignas(Immortal) static std::byte place[sizeof(Immortal)];
+  static const Snapshot* const failed = ::new (place) Immortal;
+  return failed;
+}
 
 SnapshotList::SnapshotList(const std::atomic<SequenceNumber>& visible,
                            OpenMark::Users users, std::shared_ptr<Clock> clock)
@@ -129,9 +141,9 @@ SnapshotList::Pause::~Pause() {
 }
 
 bool SnapshotList::Owns(const Snapshot& snapshot) const {
-  // Every Snapshot is a Handle: the constructor of Snapshot is protected, and
-  // only Handle derives from it.
-  return static_cast<const Handle&>(snapshot).list() == this;
+  // Every other Snapshot is a Handle, because its constructor is protected.
+  return &snapshot != Failed() &&
+         static_cast<const Handle&>(snapshot).list() == this;
 }
 
 void SnapshotList::CallWhenOldest(SequenceNumber sequence,

@@ -43,6 +43,9 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
 
   // With `state`, the snapshot keeps it and has its sequence.
   std::unique_ptr<const Snapshot> Take(Ref<const ShownState> state = nullptr);
+  // Returns the stand-in for a snapshot that could not be taken, which no list
+  // owns. It needs no memory, and deleting it does nothing.
+  static const Snapshot* Failed();
   // Null: the snapshot was taken without one.
   static const ShownState* StateOf(const Snapshot& snapshot);
 

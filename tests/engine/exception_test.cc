@@ -464,6 +464,23 @@ void ExpectNoUnusedOutput(bool compacts) {
   }
 }
 
+TEST(Exception, ASnapshotWithoutMemoryDoesNotReadTheLatestState) {
+  if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
+  Options options;
+  options.create_if_missing = true;
+  options.file_system = std::make_shared<MemoryFileSystem>();
+  const std::unique_ptr<DB> db = DB::Open(options, "/db").value();
+  for (int round = 0; round < 2; ++round) {
+    std::unique_ptr<const Snapshot> snapshot;
+    ASSERT_TRUE(
+        WithFailingAllocation(0, [&] { snapshot = db->GetSnapshot(); }));
+    ASSERT_OK(db->Put({}, "later", "v"));
+    const ReadOptions read = {.snapshot = snapshot.get()};
+    EXPECT_TRUE(absl::IsResourceExhausted(db->Get(read, "later", nullptr)));
+    EXPECT_TRUE(absl::IsResourceExhausted(db->NewIterator(read)->status()));
+  }
+}
+
 TEST(Exception, AJobWithoutMemoryLeavesNoNewTable) {
   if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer owns operator new";
   ExpectNoUnusedOutput(/*compacts=*/false);
