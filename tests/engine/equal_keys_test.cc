@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -15,27 +14,12 @@
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/transaction.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/ignores_case.h"
 #include "tests/support/test_env.h"
 #include "util/strings.h"
 
 namespace lissom::equal_keys_test {
 namespace {
-
-class IgnoresCase final : public Comparator {
- public:
-  explicit IgnoresCase(bool claims_equal_bytes)
-      : claims_equal_bytes_(claims_equal_bytes) {}
-  int Compare(std::string_view a, std::string_view b) const override {
-    EXPECT_FALSE(a.empty() || b.empty()) << "the program has no such key";
-    return absl::AsciiStrToLower(ToAbsl(a)).compare(
-        absl::AsciiStrToLower(ToAbsl(b)));
-  }
-  std::string_view Name() const override { return "test.IgnoresCase"; }
-  bool EqualKeysHaveEqualBytes() const override { return claims_equal_bytes_; }
-
- private:
-  const bool claims_equal_bytes_;
-};
 
 // Returns the entries as "key=value ...", and expects the same backwards.
 std::string Entries(Iterator& it) {

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <future>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -15,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "lissom/write_batch.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/ignores_case.h"
 #include "tests/support/test_env.h"
 #include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
@@ -115,6 +117,22 @@ TEST_F(LockTableTest, AnIngestionGivesWayInADeadlock) {
   early.Release();
   transaction.join();
   ingestion.join();
+}
+
+TEST_F(LockTableTest, ALockWaitsForAWriteOfAnEqualKey) {
+  const KeyOrder order(std::make_shared<IgnoresCase>());
+  WriteBatch batch;
+  for (const char* key : {"b", "Z", "Ada", "M"}) batch.Put(key, "");
+  LockTable::Pass pass(table_);
+  ASSERT_OK(pass.Await(batch.data(), {}));
+  const auto waits = [&](uint32_t family, std::string_view key) {
+    return absl::IsDeadlineExceeded(
+        LockTable::Owner(table_, Kind::kTransaction)
+            .Lock({family, &order, Key(key).span}, {}));
+  };
+  for (const char* key : {"ADA", "B", "m", "z"}) EXPECT_TRUE(waits(0, key));
+  EXPECT_FALSE(waits(0, "c"));
+  EXPECT_FALSE(waits(1, "b"));
 }
 
 TEST_F(LockTableTest, ALockWaitsOnlyForAWriteOfItsKeys) {

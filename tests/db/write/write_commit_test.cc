@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/write/write_path_world.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/ignores_case.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::write_commit_test {
@@ -126,6 +127,16 @@ TEST_F(WriteCommitTest, WritesThatFailTheirChecksDoNotDivideASyncedGroup) {
     EXPECT_EQ(syncs(), 1u);
   }
   EXPECT_EQ(sent_back_.load(), 0) << "a conflict is final";
+}
+
+TEST(GroupChanges, IncludeKeysThatAreEqualWithOtherBytes) {
+  const KeyOrder order(std::make_shared<IgnoresCase>());
+  WriteBatch batch;
+  batch.Put("Ada", "v");
+  GroupChanges changes;
+  changes.Add({.batch = batch.data(), .count = 1});
+  EXPECT_TRUE(changes.MayChange(0, order, {.begin = "ADA", .end = "ADA"}));
+  EXPECT_FALSE(changes.MayChange(0, order, {.begin = "Bob", .end = "Bob"}));
 }
 
 TEST_F(WriteCommitTest, ACheckSeesTheKeyOfALargePutInItsGroup) {

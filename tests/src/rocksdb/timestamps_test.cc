@@ -51,6 +51,36 @@ TEST(TimestampModel, AgreesWithRandomCalls) {
   }
 }
 
+TEST(TimestampOrder, MayIgnoreTheCaseOfKeys) {
+  using Order = c_helpers::StampedOrder<false>;
+  static constexpr auto kKeys = [](void*, const char* a, size_t, unsigned char,
+                                   const char* b, size_t, unsigned char) {
+    return (*a | 0x20) - (*b | 0x20);
+  };
+  const auto both = [](void*, const char* a, size_t, const char* b, size_t) {
+    const int by_key = kKeys(nullptr, a, 0, 0, b, 0, 0);
+    return by_key != 0 ? by_key : Order::Times(nullptr, b + 1, 8, a + 1, 8);
+  };
+  const auto order = Owned(
+      rocksdb_comparator_with_ts_create(nullptr, c_helpers::Keep, both,
+                                        Order::Times, kKeys, Order::Name, 8),
+      rocksdb_comparator_destroy);
+  MemoryStore store(NewFiles());
+  rocksdb_options_set_comparator(store.options, order.get());
+  store.options->table.filter = nullptr;
+  ASSERT_EQ(store.Open(), "");
+  ASSERT_EQ(store.Write("a", 1, "old") + store.Write("B", 1, "old"), "");
+  ASSERT_EQ(store.Flush(), "");
+  ASSERT_EQ(store.Write("A", 2, "new") + store.Write("b", 2, kDeletion), "");
+  EXPECT_EQ(store.Get("A", 1), "1=old");
+  EXPECT_EQ(store.Get("a", 2), "2=new");
+  EXPECT_EQ(store.Scan({}), "A@2=new end");
+  ASSERT_EQ(store.RaiseCutoff(5), "");
+  store.Compact();
+  EXPECT_EQ(store.Scan({}), "A@2=new end");
+  EXPECT_EQ(store.Get("B", 5), "absent");
+}
+
 // --- Reads
 
 TEST_F(Timestamps, AGetSkipsTablesByTheirBloomFilters) {
