@@ -18,6 +18,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
@@ -31,6 +32,8 @@ namespace lissom::released_data_test {
 namespace {
 
 namespace fs = std::filesystem;
+using ::testing::IsEmpty;
+using ::testing::Not;
 
 // FNV-1a of a list of strings, each after its size in eight bytes.
 class ListHash {
@@ -78,6 +81,7 @@ struct Family {
   std::vector<std::string> figures;  // Entries, scan, gets, and perhaps probes.
   std::map<std::string, std::string> fields = {};  // Those with a name.
   bool has_prefixes = false;  // Keys with one prefix are neighbours.
+  bool is_reversed = false;
 };
 
 struct Sample {
@@ -102,8 +106,8 @@ void Configure(const std::string& order, const std::string& merge,
 // A field that this test does not know would not be checked.
 bool IsKnownField(std::string_view name) {
   const std::set<std::string_view> known = {
-      "beside", "compacts", "expiries", "feed",    "gaps",  "id",
-      "ingest", "kept",     "now",      "refused", "saved", "sequence"};
+      "beside", "compacts", "erased", "expiries", "feed",  "gaps",    "id",
+      "ingest", "kept",     "now",    "refused",  "saved", "sequence"};
   return known.contains(name);
 }
 
@@ -125,6 +129,7 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
     Family& family = sample.families[name];
     family.figures = {words[1], words[2], words[3], words[4]};
     family.has_prefixes = words.at(6) != "by-length";
+    family.is_reversed = words[6] == "reverse";
     for (size_t i = 8; i < words.size(); ++i) {
       const size_t sign = words[i].find('=');
       EXPECT_TRUE(IsKnownField(words[i].substr(0, sign))) << words[i];
@@ -146,12 +151,13 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
   return samples;
 }
 
+std::string UserKey(int number) { return absl::StrFormat("user%08d", number); }
+
 // Reads keys that exist, that were deleted, and that were never written.
 std::string HashOfProbes(DB& db, const ColumnFamily& family) {
   ListHash hash;
   for (int i = 0; i < 4000; ++i) {
-    const absl::StatusOr<std::string> value =
-        db.Get(family, absl::StrFormat("user%08d", i));
+    const absl::StatusOr<std::string> value = db.Get(family, UserKey(i));
     EXPECT_TRUE(value.ok() || absl::IsNotFound(value.status()));
     hash.Add(value.ok() ? "+" + *value : "-");
   }
@@ -214,8 +220,7 @@ void ExpectScansAgree(DB& db, const ColumnFamily& family, bool has_prefixes) {
   EXPECT_FALSE(it->Valid());
   if (!has_prefixes) return;
   for (int i = 0; i < 4000; i += 41) {
-    const std::string prefix =
-        absl::StrFormat("user%08d", i).substr(0, 9 + i % 4);
+    const std::string prefix = UserKey(i).substr(0, 9 + i % 4);
     Entries expected;
     for (const auto& entry : all) {
       if (entry.first.starts_with(prefix)) expected.push_back(entry);
@@ -334,13 +339,17 @@ std::string Describe(const Options& db, const ColumnFamilyOptions& family) {
   return text;
 }
 
+std::string ReadFile(const fs::path& path) {
+  std::ostringstream bytes;
+  bytes << std::ifstream(path).rdbuf();
+  return bytes.str();
+}
+
 void ExpectSavedOptions(const fs::path& path, const Sample& sample) {
-  std::ostringstream text;
-  text << std::ifstream(path / "OPTIONS").rdbuf();
+  const std::string text = ReadFile(path / "OPTIONS");
   for (const auto& [name, family] : sample.families) {
     if (!family.fields.contains("saved")) continue;
-    absl::StatusOr<Options> saved =
-        Options::FromText(text.str(), sample.options);
+    absl::StatusOr<Options> saved = Options::FromText(text, sample.options);
     ASSERT_EQ(saved.status(), absl::OkStatus());
     EXPECT_EQ(Describe(*saved, OptionsOf(name, *saved)),
               family.fields.at("saved"));
@@ -481,6 +490,46 @@ void DamageAndRepair(const std::string& path, const Sample& sample,
   EXPECT_TRUE(report->repaired);
 }
 
+// Returns the names of the files that contain the text of a field `erased`.
+std::set<std::string> FilesWithErasedText(const fs::path& path,
+                                          const Sample& sample) {
+  std::set<std::string> names;
+  for (const auto& [name, family] : sample.families) {
+    const auto text = family.fields.find("erased");
+    if (text == family.fields.end()) continue;
+    for (const auto& entry : fs::recursive_directory_iterator(path)) {
+      if (entry.is_regular_file() &&
+          ReadFile(entry.path()).find(text->second) != std::string::npos) {
+        names.insert(entry.path().filename());
+      }
+    }
+  }
+  return names;
+}
+
+// Erases the first 2,000 keys of each family with the calls that the manual of
+// 0.7.0 prescribes. The tables of the other keys are outside the compacted
+// range, but their dictionaries contain text from the erased values.
+void EraseFirstKeys(const std::string& path, const Sample& sample) {
+  ASSERT_THAT(FilesWithErasedText(path, sample), Not(IsEmpty()));
+  const absl::StatusOr<std::unique_ptr<DB>> opened =
+      DB::Open(sample.options, path);
+  ASSERT_OK(opened);
+  DB& db = **opened;
+  for (const auto& [name, expected] : sample.families) {
+    const absl::StatusOr<ColumnFamily> family = db.GetColumnFamily(name);
+    ASSERT_OK(family);
+    const std::string first = UserKey(expected.is_reversed ? 1999 : 0);
+    const std::string last = UserKey(expected.is_reversed ? 0 : 1999);
+    ASSERT_OK(db.DeleteRange({}, *family, first, last));
+    ASSERT_OK(db.Delete({}, *family, last));
+    ASSERT_OK(db.Flush());
+    ASSERT_OK(
+        db.CompactRange({.rewrite_last_level = true}, *family, first, last));
+  }
+  ASSERT_OK(db.Close());
+}
+
 void ExpectFileOfUser(const fs::path& path, const Family& family) {
   if (!family.fields.contains("beside")) return;
   std::string word;
@@ -501,7 +550,11 @@ void ExpectAllWhole(const std::string& format, size_t databases) {
       const std::pair<std::string, std::string> parts =
           absl::StrSplit(name, '+');
       fs::copy(folder / parts.first, path, fs::copy_options::recursive);
-      if (!parts.second.empty()) DamageAndRepair(path, sample, parts.second);
+      if (parts.second == "erasure") {
+        EraseFirstKeys(path, sample);
+      } else if (!parts.second.empty()) {
+        DamageAndRepair(path, sample, parts.second);
+      }
     } else {
       const std::string backups = scratch.path() + "/backups";
       fs::copy(folder / name.substr(0, at), backups,
@@ -513,6 +566,7 @@ void ExpectAllWhole(const std::string& format, size_t databases) {
       ASSERT_OK(
           Restore(backups, count, std::stoull(name.substr(at + 1)), path));
     }
+    EXPECT_THAT(FilesWithErasedText(path, sample), IsEmpty());
     ExpectSavedOptions(path, sample);  // A writable open replaces the file.
     ASSERT_EQ(Ingest(folder, sample, path), absl::OkStatus());
     for (const Opening opening : {Opening::kReadOnly, Opening::kWritable,
@@ -534,6 +588,8 @@ TEST(ReleasedData, OfVersion040OpenWhole) { ExpectAllWhole("format-0.4", 11); }
 TEST(ReleasedData, OfVersion050OpenWhole) { ExpectAllWhole("format-0.5", 19); }
 
 TEST(ReleasedData, OfVersion060OpenWhole) { ExpectAllWhole("format-0.6", 23); }
+
+TEST(ReleasedData, OfVersion070OpenWhole) { ExpectAllWhole("format-0.7", 7); }
 
 }  // namespace
 }  // namespace lissom::released_data_test

@@ -28,15 +28,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Opens what the jar of 0.6.0 wrote. The README of tests/testdata/released describes the samples.
+ * Opens what released jars wrote. The README of tests/testdata/released describes the samples.
  *
  * <p>Keys and values are strings with one character for each byte. The name of a column family says
  * which comparator, merge operator or TTL it has.
  */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ReleasedDataTest {
-  private static final Path SAMPLES =
-      Path.of(System.getProperty("lissom.released.data"), "format-0.6", "jar");
+  private static final Path RELEASED = Path.of(System.getProperty("lissom.released.data"));
+  private static final Path JAR_0_6 = RELEASED.resolve("format-0.6/jar");
+  private static final Path JAR_0_7 = RELEASED.resolve("format-0.7/jar");
   private static final Map<String, Integer> TTL_SECONDS =
       Map.of("long", 60 * 365 * 24 * 3600, "short", 5);
   private static final Set<String> WITHOUT_OPERATOR =
@@ -53,15 +54,19 @@ class ReleasedDataTest {
   private final Map<String, ColumnFamilyHandle> families = new TreeMap<>();
   private RocksDB db;
 
-  static Stream<String> samples() throws IOException {
-    return Files.readAllLines(SAMPLES.resolve("expected.txt")).stream()
-        .map(line -> line.split(" ")[0])
-        .distinct();
+  static Stream<Path> samples() throws IOException {
+    List<Path> samples = new ArrayList<>();
+    for (Path folder : List.of(JAR_0_6, JAR_0_7)) {
+      for (String line : Files.readAllLines(folder.resolve("expected.txt"))) {
+        samples.add(folder.resolve(line.split(" ")[0]));
+      }
+    }
+    return samples.stream().distinct();
   }
 
   @ParameterizedTest
   @MethodSource("samples")
-  void aSampleKeepsItsEntriesAndAcceptsWrites(String sample) throws Exception {
+  void aSampleKeepsItsEntriesAndAcceptsWrites(Path sample) throws Exception {
     Map<String, String> expected = expectedDigests(sample);
     String path = copyOrRestore(sample);
 
@@ -82,9 +87,10 @@ class ReleasedDataTest {
 
   @Test
   void aFileOfSstFileWriterIsIngested() throws Exception {
-    openWithOwnOptions("operators-killed", copyOrRestore("operators-killed"));
+    Path sample = JAR_0_6.resolve("operators-killed");
+    openWithOwnOptions(sample, copyOrRestore(sample));
     Map<String, String> model = modelOf("reverse");
-    Path file = Files.copy(SAMPLES.resolve("reverse.sst"), directory.resolve("reverse.sst"));
+    Path file = Files.copy(sample.resolveSibling("reverse.sst"), directory.resolve("reverse.sst"));
     db.ingestExternalFile(
         families.get("reverse"), List.of(file.toString()), new IngestExternalFileOptions());
     for (int n = 100; n < 1000; n++) {
@@ -100,25 +106,29 @@ class ReleasedDataTest {
     families.clear();
   }
 
+  private static String nameOf(Path sample) {
+    return sample.getFileName().toString();
+  }
+
   /** Returns "COUNT HASH" for each column family. */
-  private static Map<String, String> expectedDigests(String sample) throws IOException {
+  private static Map<String, String> expectedDigests(Path sample) throws IOException {
     Map<String, String> digests = new TreeMap<>();
-    for (String line : Files.readAllLines(SAMPLES.resolve("expected.txt"))) {
+    for (String line : Files.readAllLines(sample.resolveSibling("expected.txt"))) {
       String[] words = line.split(" ");
-      if (words[0].equals(sample)) digests.put(words[1], words[2] + " " + words[3]);
+      if (words[0].equals(nameOf(sample))) digests.put(words[1], words[2] + " " + words[3]);
     }
     return digests;
   }
 
   /** Returns the path of a database that the test may change. */
-  private String copyOrRestore(String sample) throws IOException, RocksDBException {
-    try (Stream<Path> files = Files.walk(SAMPLES.resolve(sample))) {
+  private String copyOrRestore(Path sample) throws IOException, RocksDBException {
+    try (Stream<Path> files = Files.walk(sample)) {
       for (Path file : files.toList()) {
-        Files.copy(file, directory.resolve(SAMPLES.relativize(file)));
+        Files.copy(file, directory.resolve(sample.getParent().relativize(file)));
       }
     }
-    String copy = directory.resolve(sample).toString();
-    if (!sample.endsWith("-backups")) return copy;
+    String copy = directory.resolve(nameOf(sample)).toString();
+    if (!nameOf(sample).endsWith("-backups")) return copy;
     String restored = directory.resolve("restored").toString();
     try (BackupEngine backups =
         BackupEngine.open(Env.getDefault(), new BackupEngineOptions(copy))) {
@@ -130,7 +140,7 @@ class ReleasedDataTest {
     return restored;
   }
 
-  private void openWithSavedOptions(String sample, String path) throws RocksDBException {
+  private void openWithSavedOptions(Path sample, String path) throws RocksDBException {
     DBOptions options = new DBOptions();
     List<ColumnFamilyDescriptor> saved = new ArrayList<>();
     OptionsUtil.loadLatestOptions(new ConfigOptions(), path, options, saved);
@@ -143,7 +153,7 @@ class ReleasedDataTest {
     open(sample, path, options, saved);
   }
 
-  private void openWithOwnOptions(String sample, String path) throws IOException, RocksDBException {
+  private void openWithOwnOptions(Path sample, String path) throws IOException, RocksDBException {
     List<ColumnFamilyDescriptor> own = new ArrayList<>();
     for (String name : expectedDigests(sample).keySet()) {
       int position = name.equals("default") ? 0 : own.size();
@@ -153,14 +163,14 @@ class ReleasedDataTest {
   }
 
   private void open(
-      String sample, String path, DBOptions options, List<ColumnFamilyDescriptor> descriptors)
+      Path sample, String path, DBOptions options, List<ColumnFamilyDescriptor> descriptors)
       throws RocksDBException {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
-    if (sample.startsWith("ttl-")) {
+    if (nameOf(sample).startsWith("ttl-")) {
       List<Integer> ttls =
           descriptors.stream().map(it -> TTL_SECONDS.getOrDefault(text(it.getName()), 0)).toList();
       db = TtlDB.open(options, path, descriptors, handles, ttls, false);
-    } else if (sample.startsWith("transactions-")) {
+    } else if (nameOf(sample).startsWith("transactions-")) {
       db = TransactionDB.open(options, new TransactionDBOptions(), path, descriptors, handles);
     } else {
       db = RocksDB.open(options, path, descriptors, handles);
