@@ -21,6 +21,9 @@ pkg_check_modules(crypto REQUIRED IMPORTED_TARGET libcrypto)
 lissom_test(released_bindings_test THREADS DEPS lissom::rocksdb_parts PkgConfig::crypto)
 target_compile_definitions(src_rocksdb_released_bindings_test PRIVATE
   LISSOM_RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/testdata/released")
+lissom_test(released_features_test THREADS DEPS lissom::rocksdb_parts PkgConfig::crypto)
+target_compile_definitions(src_rocksdb_released_features_test PRIVATE
+  LISSOM_RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/testdata/released")
 
 # The system's RocksDB is not built for the thread sanitizer, which would report its atomics.
 if(NOT "thread" IN_LIST LISSOM_SANITIZE)

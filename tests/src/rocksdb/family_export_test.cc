@@ -15,6 +15,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/open/database.h"
 #include "tests/src/rocksdb/c_fixture.h"
+#include "tests/src/rocksdb/import_metadata.h"
 #include "util/coding.h"
 #include "util/hash.h"
 
@@ -22,17 +23,16 @@ namespace lissom::family_export_test {
 namespace {
 
 using c_helpers::ErrorOf;
+using c_helpers::Metadata;
 using c_helpers::NewOptions;
 using c_helpers::Owned;
+using c_helpers::Rebuilt;
 using c_helpers::Take;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::StartsWith;
 
 using Entries = std::vector<std::pair<std::string, std::string>>;
-using Metadata =
-    std::unique_ptr<rocksdb_export_import_files_metadata_t,
-                    decltype(&rocksdb_export_import_files_metadata_destroy)>;
 
 std::string TakeText(char* text) { return Take(text, std::strlen(text)); }
 
@@ -47,24 +47,6 @@ std::vector<std::string> NamesIn(const rocksdb_livefiles_t* files) {
     name = rocksdb_livefiles_name(files, i++);
   }
   return names;
-}
-
-// Makes new metadata from nothing but the files' names and their directory.
-Metadata Rebuilt(const std::string& comparator, const std::string& directory,
-                 const std::vector<std::string>& names) {
-  Metadata metadata(rocksdb_export_import_files_metadata_create(),
-                    rocksdb_export_import_files_metadata_destroy);
-  rocksdb_export_import_files_metadata_set_db_comparator_name(
-      metadata.get(), comparator.c_str());
-  rocksdb_livefiles_t* const files = rocksdb_livefiles_create();
-  for (const std::string& name : names) {
-    rocksdb_livefile_t* const file = rocksdb_livefile_create();
-    rocksdb_livefile_set_name(file, name.c_str());
-    rocksdb_livefile_set_directory(file, directory.c_str());
-    rocksdb_livefiles_add(files, file);
-  }
-  rocksdb_export_import_files_metadata_set_files(metadata.get(), files);
-  return metadata;
 }
 
 class CFamilyExport : public c_helpers::CFixture {
