@@ -136,6 +136,7 @@ if ((has_old)) && prints --keep-level "${old[@]}" --help; then old_level=2; fi
 if ((has_old)) && prints 0.4.0 "${old[@]}" --version; then old_level=3; fi
 if ((has_old)) && prints 0.5.0 "${old[@]}" --version; then old_level=4; fi
 if ((has_old)) && prints 0.6.0 "${old[@]}" --version; then old_level=5; fi
+if ((has_old)) && prints 0.7.0 "${old[@]}" --version; then old_level=5; fi
 if ((old_level == new_level)); then
   upgrade_at_the_same_level
 else
