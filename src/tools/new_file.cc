@@ -57,14 +57,14 @@ int Rename(const std::string& from, const std::string& to) {
 
 // Creates a file in the directory of `target`, and sets *temporary to its name.
 // Returns its descriptor, or -1 with errno set.
-int OpenBeside(const std::string& target, mode_t mode, std::string* temporary) {
+int OpenBeside(const std::string& target, std::string* temporary) {
   constexpr int kAttempts = 100;
   int fd = -1;
   for (int i = 0; i < kAttempts && fd < 0; ++i) {
     *temporary = absl::StrCat(target, ".part-",
                               absl::Hex(SystemSeed(), absl::kZeroPad16));
     fd = ::open(temporary->c_str(), O_WRONLY | O_CLOEXEC | O_CREAT | O_EXCL,
-                mode);
+                0600);
     if (fd < 0 && errno != EEXIST) break;
   }
   return fd;
@@ -142,11 +142,8 @@ absl::StatusOr<std::unique_ptr<NewFile>> NewFile::Create(
   Names names = {.given = path,
                  .target = direct ? path : LinksFollowed(path),
                  .temporary = ""};
-  // The old file may be private, so its replacement is private until it gets
-  // the old file's mode.
-  const int fd =
-      direct ? ::open(path.c_str(), O_WRONLY | O_CLOEXEC)
-             : OpenBeside(names.target, exists ? 0600 : 0666, &names.temporary);
+  const int fd = direct ? ::open(path.c_str(), O_WRONLY | O_CLOEXEC)
+                        : OpenBeside(names.target, &names.temporary);
   if (fd < 0) return Failed("write", path, errno);
   std::unique_ptr<NewFile> file(new NewFile(std::move(names), fd, replace));
   if (exists && !direct && !TakeOver(fd, info)) {

@@ -1,8 +1,9 @@
 // NewFile is an output file that appears complete or not at all. It is written
 // under another name in the same directory, and Commit renames it. Without a
 // Commit the destructor removes it. A device or a named pipe is written
-// directly. A symbolic link is kept, and its target is written. A file that
-// replaces another gets its mode, and its owner if that is allowed.
+// directly. A symbolic link is kept, and its target is written. A new file has
+// the mode 0600, because it shows the data of a database. A file that replaces
+// another gets its mode, and its owner if that is allowed.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_NEW_FILE_H_

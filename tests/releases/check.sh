@@ -47,7 +47,10 @@ records() {
 }
 
 has() {  # has VERSION DATABASE FILE [OPTION...]
-  as "$1" dump "$2" --format tsv "${@:4}" >dumped
+  local options=("${@:4}")
+  ((${#options[@]} > 0)) || options=(--family default)
+  [[ $1 != main ]] || options+=(--drop-expiry --keep-formulas)
+  as "$1" dump "$2" --format tsv "${options[@]}" >dumped
   cmp dumped "$3" || fail "$1 does not find the entries of $3 in $2"
 }
 
@@ -287,11 +290,11 @@ await_ready 1
 await prints '"level": 5' redis-cli -p 7101 LISSOM STATUS
 await prints 1 redis-cli -p 7101 HSET otter eats urchins
 stop 1
-as main dump server1 --format ldb >server.before
+as main dump server1 --format ldb --family default >server.before
 for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
   expect 'written by a later version' timeout 60 "$work/$release/lissomd" --dir server1 --listen "$host:7101"
 done
-as main dump server1 --format ldb >server.after
+as main dump server1 --format ldb --family default >server.after
 cmp server.before server.after || fail "a release has changed the entries of a server at level 5"
 start 1
 await prints urchins redis-cli -p 7101 HGET otter eats

@@ -29,6 +29,7 @@ struct DumpFlags {
   RecordFormat format = {};
   std::string file = "-";
   bool force = false;
+  bool drop_expiry = false;
 };
 
 bool IsFile(int fd) {
@@ -42,7 +43,15 @@ absl::StatusOr<std::vector<WalkOptions>> WalksOf(const Cli& cli,
                                                  const DumpFlags& flags, DB& db,
                                                  WalkOptions walk) {
   std::vector<std::string> names = {cli.family()};
-  if (flags.format.all_families) names = db.ColumnFamilyNames();
+  if (flags.format.all_families) {
+    LISSOM_RETURN_IF_ERROR(cli.options_damage());  // The dump has settings.
+    names = db.ColumnFamilyNames();
+  } else if (const std::string others = OtherFamilies(cli, db);
+             !others.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the database has other column families than default: ", others,
+        "; --all-families dumps all of them, and --family NAME dumps one"));
+  }
   std::vector<WalkOptions> walks;
   for (const std::string& name : names) {
     LISSOM_ASSIGN_OR_RETURN(walk.family, db.GetColumnFamily(name));
@@ -58,7 +67,7 @@ absl::StatusOr<std::vector<WalkOptions>> WalksOf(const Cli& cli,
   return walks;
 }
 
-// Gives a writer the times of expiry, and counts those that it cannot hold.
+// Gives a writer the times of expiry, and fails if its format cannot hold one.
 class DumpedTimes {
  public:
   DumpedTimes(const Cli& cli, DB& db, RecordWriter& writer)
@@ -75,17 +84,15 @@ class DumpedTimes {
     LISSOM_ASSIGN_OR_RETURN(const std::optional<absl::Time> time,
                             reader_.Of(family_, key));
     if (time.has_value()) {
-      if (!writer_.SetExpiry(*time)) ++lost_;
-    } else if (puts_expire_) {  // A load must not give it a time.
-      writer_.SetExpiry(absl::InfiniteFuture());
+      if (writer_.SetExpiry(*time)) return absl::OkStatus();
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the value of ", Quoted(key),
+          " expires, but this format has no place for the time: --format jsonl "
+          "keeps it, and --drop-expiry leaves it out"));
     }
+    // A load must not give it the family's expiry time.
+    if (puts_expire_) writer_.SetExpiry(absl::InfiniteFuture());
     return absl::OkStatus();
-  }
-  void Report() const {
-    if (lost_ == 0) return;
-    cli_.Warn(
-        absl::StrCat("values that were written without their expiry time: ",
-                     WithCommas(lost_), "; --format jsonl includes it"));
   }
 
  private:
@@ -94,11 +101,11 @@ class DumpedTimes {
   RecordWriter& writer_;
   ColumnFamily family_;
   bool puts_expire_ = false;
-  uint64_t lost_ = 0;
 };
 
-absl::Status DumpTo(Cli& cli, DB& db, const std::vector<WalkOptions>& walks,
-                    RecordWriter& writer, Output& out) {
+absl::Status DumpTo(Cli& cli, const DumpFlags& flags, DB& db,
+                    const std::vector<WalkOptions>& walks, RecordWriter& writer,
+                    Output& out) {
   Signals signals;
   LISSOM_ASSIGN_OR_RETURN(
       const Metrics metrics,
@@ -123,7 +130,7 @@ absl::Status DumpTo(Cli& cli, DB& db, const std::vector<WalkOptions>& walks,
              [&](std::string_view key, std::string_view value, bool* more) {
                LISSOM_RETURN_IF_ERROR(signals.Check());
                text.clear();
-               LISSOM_RETURN_IF_ERROR(times.Add(key));
+               if (!flags.drop_expiry) LISSOM_RETURN_IF_ERROR(times.Add(key));
                LISSOM_RETURN_IF_ERROR(writer.Add(key, value, &text));
                out.Write(text);
                progress.Add();
@@ -136,7 +143,6 @@ absl::Status DumpTo(Cli& cli, DB& db, const std::vector<WalkOptions>& walks,
   out.Write(text);
   LISSOM_RETURN_IF_ERROR(out.Flush());
   progress.Erase();
-  times.Report();
   return absl::OkStatus();
 }
 
@@ -146,7 +152,7 @@ absl::Status DumpToFile(Cli& cli, const DumpFlags& flags, DB& db,
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> file,
                           NewFile::Create(flags.file, flags.force));
   Output out(file->fd(), flags.file);
-  LISSOM_RETURN_IF_ERROR(DumpTo(cli, db, walks, writer, out));
+  LISSOM_RETURN_IF_ERROR(DumpTo(cli, flags, db, walks, writer, out));
   // If the output is not good, the reader of a pipe went away.
   return out.good() ? file->Commit() : absl::OkStatus();
 }
@@ -178,16 +184,8 @@ absl::Status Dump(Cli& cli, DumpFlags& flags) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<WalkOptions> walks,
                           WalksOf(cli, flags, *db, walk));
   const std::unique_ptr<RecordWriter> writer = NewRecordWriter(flags.format);
-  LISSOM_RETURN_IF_ERROR(flags.file == "-"
-                             ? DumpTo(cli, *db, walks, *writer, cli.out())
-                             : DumpToFile(cli, flags, *db, walks, *writer));
-  std::vector<std::string> messages;
-  writer->Report(&messages);
-  for (const std::string& message : messages) cli.Warn(message);
-  if (!flags.format.all_families) {
-    NameOtherFamilies(cli, *db, "--all-families dumps the whole database");
-  }
-  return absl::OkStatus();
+  return flags.file == "-" ? DumpTo(cli, flags, *db, walks, *writer, cli.out())
+                           : DumpToFile(cli, flags, *db, walks, *writer);
 }
 
 }  // namespace
@@ -213,9 +211,19 @@ void AddDump(Cli& cli) {
   AddFormat(verb, flags->format);
   AddRange(verb, flags->range);
   AddLimit(verb, flags->range);
-  verb.AddFlag("--formulas-as-text", flags->format.formulas_as_text,
-               "csv: put an apostrophe before each field that a spreadsheet "
-               "would compute, such as =1+1. load does not remove it.");
+  verb.AddFlag("--drop-expiry", flags->drop_expiry,
+               "Write values without their expiry times, which only jsonl can "
+               "hold.");
+  const Argument as_text = verb.AddFlagCallback(
+      "--formulas-as-text",
+      [flags] { flags->format.formulas = Formulas::kAsText; },
+      "csv, --quotes, --plain: put an apostrophe before each field that a "
+      "spreadsheet would compute, such as =1+1. load does not remove it.");
+  verb.AddFlagCallback(
+          "--keep-formulas",
+          [flags] { flags->format.formulas = Formulas::kKeep; },
+          "Write such fields unchanged, for a file that no spreadsheet opens.")
+      .Excludes(as_text);
   verb.AddFlag("--force", flags->force, "Replace FILE if it exists.");
 }
 

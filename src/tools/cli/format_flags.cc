@@ -52,17 +52,19 @@ absl::Status CheckFits(const RecordFormat& format, Direction direction) {
   if (format.delimiter.has_value() && format.name != "csv") {
     return UsageError("--delimiter is for --format csv");
   }
-  if (format.formulas_as_text && format.name != "csv" &&
-      format.tsv_text != TsvText::kQuoted) {
+  if (format.formulas == Formulas::kAsText && format.name != "csv" &&
+      format.tsv_text == TsvText::kEscaped) {
     return UsageError(
-        "--formulas-as-text is for --format csv, and tsv with --quotes");
+        "--formulas-as-text is for --format csv, and tsv with --quotes or "
+        "--plain");
   }
-  if (format.tsv_text == TsvText::kQuoted && format.name != "tsv") {
-    return UsageError("--quotes is for --format tsv");
-  }
-  if (format.tsv_text == TsvText::kPlain && format.name != "tsv" &&
+  if (format.tsv_text != TsvText::kEscaped && format.name != "tsv" &&
       !(loads && format.name == "csv")) {
-    return UsageError("--plain is for --format tsv, and for loading csv");
+    return UsageError(
+        "--plain and --quotes are for --format tsv, and for loading csv");
+  }
+  if (format.pad_rows && !has_columns) {
+    return UsageError("--pad-rows is for --format csv, and tsv with columns");
   }
   if (!format.counted && format.name != "ldb" && !format.all_families) {
     return UsageError("--no-count is for --format ldb and --all-families");
@@ -140,8 +142,8 @@ void AddFormat(Arguments verb, RecordFormat& format) {
       .ValueName("FIELD");
   const Argument quotes = AddTsvText(
       verb, "--quotes", TsvText::kQuoted, format,
-      "tsv: fields may be in double quotes, as spreadsheets write them; "
-      "a backslash is text.");
+      "tsv, and loading csv: fields may be in double quotes, as spreadsheets "
+      "write them; a backslash is text.");
   AddTsvText(verb, "--plain", TsvText::kPlain, format,
              "tsv, and loading csv: backslashes and quotes are text. With it "
              "or --quotes, load takes the flags for columns in tsv, too.")
@@ -172,16 +174,16 @@ void AddFormat(Arguments verb, RecordFormat& format) {
 
 void AddReading(Arguments verb, RecordFormat& format, std::string& encoding) {
   AddNumber(verb, "--header-line", format.header_line,
-            "csv: the line with the names of the columns (default: the first "
-            "one that is not empty); 0: there is none.");
+            "csv: the line with the names of the columns; 0: there is none.");
+  verb.AddFlag("--pad-rows", format.pad_rows,
+               "csv: read the fields that a row lacks at its end as empty.");
   verb.AddFlagCallback(
       "--no-count", [&format] { format.counted = false; },
       "ldb, --all-families: accept input that does not end with a record "
       "count, such as the output of 'ldb scan'.");
   verb.AddOption("--encoding", encoding,
-                 "Encoding of the files, as 'iconv -l' lists them (default: "
-                 "UTF-8, or as their byte-order marks say); bytes: take them "
-                 "as they are.")
+                 "Encoding of files without a byte-order mark, as 'iconv -l' "
+                 "lists them (default: UTF-8); bytes: take them as they are.")
       .ValueName("NAME");
 }
 
@@ -194,6 +196,7 @@ absl::Status ChooseFormat(const Cli& cli, Direction direction,
   if (format->name.empty()) {
     LISSOM_ASSIGN_OR_RETURN(format->name,
                             FormatOfFiles(files, *format, direction));
+    format->inferred = true;
   }
   for (const std::string& field : format->key_fields) {
     if (field.empty() || field.find_first_of(": \t\n#") != std::string::npos) {

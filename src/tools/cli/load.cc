@@ -75,7 +75,6 @@ class Loader {
   Loader(Cli& cli, const LoadFlags& flags)
       : cli_(cli),
         flags_(flags),
-        format_(flags.format),
         batch_records_(flags.batch.value_or(kBatchRecords)),
         batch_bytes_(flags.batch.has_value() ? WriteBatch::kMaxBatchBytes
                                              : kBatchBytes),
@@ -92,7 +91,6 @@ class Loader {
     for (const std::string& file : flags_.files) {
       LISSOM_RETURN_IF_ERROR(LoadFile(file, progress));
     }
-    ReportRest();
     LISSOM_RETURN_IF_ERROR(WriteBatchOut());
     if (const absl::Status settled = Settle(); !settled.ok()) {
       return Stopped(settled);
@@ -180,47 +178,17 @@ class Loader {
     LineReader lines(fd, is_stdin ? "stdin" : file,
                      TextOptionsFor(flags_.format, flags_.encoding));
     const std::unique_ptr<RecordReader> reader =
-        NewRecordReader(format_, lines);
+        NewRecordReader(flags_.format, lines);
     absl::Status status = LoadRecords(lines, *reader, progress);
     progress.Erase();
     counter_.Erase();
     if (!status.ok()) return status;
-    if (const uint64_t rows = reader->empty_rows(); rows != 0) {
-      empty_rows_ += rows;
-      Report({absl::StrCat(lines.name(), ": skipped ", WithCommas(rows),
-                           rows == 1 ? " row that has" : " rows that have",
-                           " only delimiters")},
-             &about_records_);
-    }
-    if (flags_.skip_bad && format_.earlier_columns == 0) {
-      format_.earlier_columns = reader->counted_columns();
-    }
+    empty_rows_ += reader->empty_rows();
     // An error at the end may stand for many records: a quote without an end
     // has taken all that follow it, or the file was cut short.
     if (!unshown_.empty()) cli_.Warn(std::exchange(unshown_, ""));
-    std::vector<std::string> messages;
-    reader->Report(&messages);
-    Report(messages, &about_records_);
-    messages.clear();
-    lines.Report(&messages);
-    Report(messages, &about_text_);
+    if (const std::string note = reader->Note(); !note.empty()) cli_.Warn(note);
     return absl::OkStatus();
-  }
-
-  void Report(const std::vector<std::string>& messages, uint64_t* reported) {
-    for (const std::string& message : messages) {
-      if (++*reported <= kWarnings) cli_.Warn(message);
-    }
-  }
-
-  void ReportRest() const {
-    const uint64_t rest = about_records_ - std::min(about_records_, kWarnings) +
-                          about_text_ - std::min(about_text_, kWarnings);
-    if (rest == 0) return;
-    cli_.Warn(
-        absl::StrCat(rest, rest == 1 ? " more message" : " more messages",
-                     " about other files were left out; to see those of a "
-                     "file, load it alone"));
   }
 
   absl::Status LoadRecords(const LineReader& lines, RecordReader& reader,
@@ -329,7 +297,6 @@ class Loader {
 
   Cli& cli_;
   const LoadFlags& flags_;
-  RecordFormat format_;  // For the next file.
   const uint64_t batch_records_;
   const size_t batch_bytes_;
   const Signals signals_;
@@ -345,10 +312,6 @@ class Loader {
   uint64_t skipped_lines_ = 0;
   uint64_t empty_rows_ = 0;  // Those that have only delimiters.
   std::string unshown_;  // The error of the last record, if it was not shown.
-  // The numbers of messages from RecordReader and from LineReader, including
-  // those that were not shown.
-  uint64_t about_records_ = 0;
-  uint64_t about_text_ = 0;
   Counter counter_;
 };
 
@@ -392,10 +355,10 @@ void AddLoad(Cli& cli) {
   Arguments verb = cli.AddVerb(
       {.name = "load",
        .what = "Store the records of files or of a pipe.",
-       .footer = "An invalid record stops the load, and the error names its "
-                 "line. Its batch\nis not written, but earlier batches are. "
-                 "Everything is durable when the\ncommand exits. Records that "
-                 "replace a value are counted on stderr.",
+       .footer = "An invalid or ambiguous record stops the load, and the error "
+                 "names its line. Its\nbatch is not written, but earlier "
+                 "batches are. Everything is durable when the\ncommand exits. "
+                 "Records that replace a value are counted on stderr.",
        .family = true,
        .json = true,
        .tables = true,

@@ -11,11 +11,10 @@
 
 namespace lissom::tools {
 
-void NameOtherFamilies(const Cli& cli, const DB& db, std::string_view advice) {
-  if (cli.one_family()) return;
+std::string OtherFamilies(const Cli& cli, const DB& db) {
+  if (cli.one_family()) return "";
   std::vector<std::string> names = db.ColumnFamilyNames();
   std::erase(names, cli.family());
-  if (names.empty()) return;
   const size_t named = std::min<size_t>(names.size(), 10);
   std::string list;
   for (size_t i = 0; i < named; ++i) {
@@ -24,6 +23,12 @@ void NameOtherFamilies(const Cli& cli, const DB& db, std::string_view advice) {
   if (named < names.size()) {
     absl::StrAppend(&list, " and ", WithCommas(names.size() - named), " more");
   }
+  return list;
+}
+
+void NameOtherFamilies(const Cli& cli, const DB& db, std::string_view advice) {
+  const std::string list = OtherFamilies(cli, db);
+  if (list.empty()) return;
   cli.Warn(absl::StrCat("only the column family ", cli.family(),
                         " was used, not ", list, "; ", ToAbsl(advice)));
 }

@@ -3,6 +3,7 @@
 #ifndef LISSOM_SRC_TOOLS_CLI_OTHER_FAMILIES_H_
 #define LISSOM_SRC_TOOLS_CLI_OTHER_FAMILIES_H_
 
+#include <string>
 #include <string_view>
 
 #include "lissom/db.h"
@@ -10,8 +11,11 @@
 
 namespace lissom::tools {
 
-// Names the first ten families that were left out, and counts the rest.
-// `advice` says how to reach them.
+// Returns the names of the first ten families that the verb leaves out, and the
+// number of the rest. It is empty if there are none, or if --family was given.
+std::string OtherFamilies(const Cli& cli, const DB& db);
+
+// Prints that list, unless it is empty. `advice` says how to reach them.
 void NameOtherFamilies(
     const Cli& cli, const DB& db,
     std::string_view advice = "--family NAME chooses another");

@@ -84,6 +84,7 @@ class PipeLines final : public LineSource {
     LISSOM_ASSIGN_OR_RETURN(const LineReader::Found found,
                             lines_.Next(kMaxLineBytes));
     if (found == LineReader::Found::kEnd) return std::nullopt;
+    lines_.BeginRecord();
     if (found == LineReader::Found::kTooLong) {
       return absl::InvalidArgumentError(
           absl::StrCat(Where(), "the line is longer than 1 GiB"));
@@ -95,7 +96,7 @@ class PipeLines final : public LineSource {
   }
 
  private:
-  LineReader lines_{STDIN_FILENO, "stdin"};
+  LineReader lines_{STDIN_FILENO, "stdin", {.returns_are_text = true}};
 };
 
 class Session {

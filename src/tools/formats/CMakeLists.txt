@@ -2,6 +2,6 @@
 lissom_library(formats
   SRCS expiry_text.cc line_format.cc line_reader.cc record.cc record_csv.cc record_deb822.cc
     record_json.cc row.cc text_source.cc
-  COLD binary_files.cc joined_rows.cc
+  COLD binary_files.cc
   DEPS lissom::text lissom_api lissom::util absl::status absl::statusor absl::strings absl::time
     nlohmann_json::nlohmann_json Iconv::Iconv)

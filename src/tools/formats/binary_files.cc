@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "absl/strings/ascii.h"
+
 namespace lissom::tools {
 namespace {
 
 using std::string_view_literals::operator""sv;
 
 struct Binary {
-  std::string_view magic;  // A '?' stands for any byte but a newline.
+  std::string_view magic;  // A '?' stands for a digit.
   const char* what;
 };
 
@@ -42,7 +44,8 @@ constexpr Binary kBinaries[] = {
 // Returns true if the two match up to the end of the shorter one.
 bool AgreesWith(std::string_view head, std::string_view magic) {
   for (size_t i = 0; i < std::min(head.size(), magic.size()); ++i) {
-    if (magic[i] == '?' ? head[i] == '\n' : head[i] != magic[i]) return false;
+    if (magic[i] == '?' ? !absl::ascii_isdigit(head[i]) : head[i] != magic[i])
+      return false;
   }
   return true;
 }

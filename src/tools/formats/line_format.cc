@@ -21,10 +21,9 @@ absl::StatusOr<bool> LineFormatReader::Next(Record* record) {
           absl::StrCat("the line is longer than ", limits_.bytes, " bytes"));
     }
     lines_.BeginRecord();
-    if (lines_.line().empty()) {
-      begins_empty_ = begins_empty_ || lines_.number() == 1;
-      continue;
-    }
+    if (lines_.line().empty()) continue;
+    const absl::Status is_text = lines_.CheckText(lines_.line());
+    if (!is_text.ok()) return Bad(is_text.message());
     absl::StatusOr<bool> is_record = Parse(lines_.line(), record);
     if (!is_record.ok()) return Bad(is_record.status().message());
     if (!*is_record) continue;

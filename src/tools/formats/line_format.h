@@ -32,8 +32,6 @@ class LineFormatReader : public RecordReader {
   virtual absl::Status End() { return absl::OkStatus(); }
 
   const LineReader& lines() const { return lines_; }
-  // Returns true if the first line was empty and was skipped.
-  bool begins_empty() const { return begins_empty_; }
 
  private:
   absl::Status Bad(absl::string_view message) const;
@@ -41,7 +39,6 @@ class LineFormatReader : public RecordReader {
   const RecordFormat format_;
   LineReader& lines_;
   const LineLimits limits_;
-  bool begins_empty_ = false;
 };
 
 // `widest` is the maximum number of bytes that encode one byte of a record.

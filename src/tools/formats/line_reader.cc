@@ -9,20 +9,17 @@
 #include "util/strings.h"
 
 namespace lissom::tools {
-namespace {
 
 // Quick for ASCII, which most lines are.
-bool IsText(std::string_view line) {
+bool IsText(std::string_view bytes) {
   uint8_t all = 0;
   bool zero = false;
-  for (const char c : line) {
+  for (const char c : bytes) {
     all |= static_cast<uint8_t>(c);
     zero |= c == '\0';
   }
-  return !zero && (all < 0x80 || IsUtf8(line));
+  return !zero && (all < 0x80 || IsUtf8(bytes));
 }
-
-}  // namespace
 
 std::string Quoted(std::string_view text) {
   constexpr size_t kMaxBytes = 48;
@@ -51,49 +48,60 @@ std::string Quoted(std::string_view text) {
   return absl::StrCat(shown, cut ? "...'" : "'");
 }
 
-void Doubt::Add(uint64_t line, std::string_view text) {
-  if (++count_ > 1) return;
-  line_ = line;
-  text_ = Quoted(text);
-}
-
-void Doubt::Report(std::string_view file, std::string_view answer,
-                   std::vector<std::string>* messages) const {
-  if (count_ == 0) return;
-  messages->push_back(
-      absl::StrCat(ToAbsl(file), ":", line_, ": ", text_, " ", ToAbsl(answer),
-                   " (", count_, count_ == 1 ? " such line)" : " such lines)"));
-}
-
 LineReader::LineReader(int fd, std::string name, TextOptions options)
-    : name_(std::move(name)), source_(fd, name_, std::move(options)) {}
+    : name_(std::move(name)),
+      options_(std::move(options)),
+      source_(fd, name_, options_.encoding) {}
 
 absl::StatusOr<bool> LineReader::Fill(uint64_t line) {
-  at_ = 0;
-  absl::Status status = std::exchange(error_ahead_, absl::OkStatus());
-  if (status.ok()) status = source_.Read(&buffer_);
-  if (status.ok()) return !buffer_.empty();
-  buffer_.clear();
+  const std::string unread = buffer_.substr(std::exchange(at_, 0));
+  const absl::Status status = source_.Read(&buffer_);
+  const bool more = !buffer_.empty();
+  buffer_.insert(0, unread);
+  if (status.ok()) return more;
   if (!absl::IsFailedPrecondition(status)) return status;
   return absl::FailedPreconditionError(
       absl::StrCat(name_, ":", line, ": ", status.message()));
 }
 
-absl::Status LineReader::PassOverRest() {
-  while (rest_follows_) {
-    if (at_ == buffer_.size()) {
-      LISSOM_ASSIGN_OR_RETURN(rest_follows_, Fill(number_));
-      continue;
+size_t LineReader::FindLineEnd() const {
+  const size_t newline = std::min(buffer_.find('\n', at_), buffer_.size());
+  if (options_.returns_are_text) return newline;
+  const std::string_view before = std::string_view(buffer_).substr(0, newline);
+  return std::min(before.find('\r', at_), newline);
+}
+
+absl::Status LineReader::TakeLineEnd() {
+  for (const std::string_view end : {"\n", "\r\n", "\r\r\n", "\r"}) {
+    // Waits for more input only if the bytes so far are the start of this end.
+    const auto rest = [&] { return std::string_view(buffer_).substr(at_); };
+    for (bool more = true;
+         more && rest().size() < end.size() && end.starts_with(rest());) {
+      LISSOM_ASSIGN_OR_RETURN(more, Fill(number_));
     }
-    const size_t newline = buffer_.find('\n', at_);
-    rest_follows_ = newline == std::string::npos;
-    at_ = rest_follows_ ? buffer_.size() : newline + 1;
+    if (!rest().starts_with(end)) continue;
+    line_end_ = end;
+    at_ += end.size();
+    break;
   }
   return absl::OkStatus();
 }
 
-void LineReader::EndLine(bool newline) {
-  line_end_ = newline ? "\n" : "";
+absl::Status LineReader::PassOverRest() {
+  while (rest_follows_) {
+    at_ = FindLineEnd();
+    if (at_ < buffer_.size()) {
+      rest_follows_ = false;
+      return TakeLineEnd();
+    }
+    LISSOM_ASSIGN_OR_RETURN(rest_follows_, Fill(number_));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<LineReader::Found> LineReader::EndLine(
+    const LineLimits& limits) {
+  const bool newline = line_end_ == "\n";
   if (line_.ends_with('\r')) {
     line_.pop_back();
     line_end_ = newline ? "\r\n" : "\r";
@@ -102,13 +110,21 @@ void LineReader::EndLine(bool newline) {
     line_.pop_back();
     line_end_ = "\r\r\n";
   }
-  if (source_.guessed() && !IsText(line_)) no_utf8_.Add(number_, line_);
+  // A dump ends with a newline, so this is no dump.
+  if (!newline && !rest_follows_ && !source_.keeps_bytes() &&
+      line_.find('\r') != std::string::npos) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        name_, ":", number_, ": ", Quoted(line_),
+        " has carriage returns, but no newline: if they end lines, convert "
+        "them with: tr '\\r' '\\n'"));
+  }
+  return line_.size() > limits.bytes ? Found::kTooLong : Found::kLine;
 }
 
 absl::StatusOr<LineReader::Found> LineReader::Next(const LineLimits& limits) {
-  if (unread_.has_value()) return *std::exchange(unread_, std::nullopt);
   LISSOM_RETURN_IF_ERROR(PassOverRest());
   line_.clear();
+  line_end_ = "";
   bool any = false;
   bool probed = limits.plausible == nullptr;
   while (true) {
@@ -118,14 +134,14 @@ absl::StatusOr<LineReader::Found> LineReader::Next(const LineLimits& limits) {
     }
     if (!any) ++number_;
     any = true;
-    const size_t newline = buffer_.find('\n', at_);
-    const size_t end = std::min(newline, buffer_.size());
-    const bool ends = newline != std::string::npos;
+    const size_t end = FindLineEnd();
+    const bool ends = end < buffer_.size();
     // Allow two more bytes, because the line's end may have two carriage
     // returns.
     const bool too_long = line_.size() + (end - at_) > limits.bytes + 2;
     if (!too_long) line_.append(buffer_, at_, end - at_);
-    at_ = ends ? end + 1 : end;
+    at_ = end;
+    if (ends) LISSOM_RETURN_IF_ERROR(TakeLineEnd());
     if (!probed && line_.size() > limits.probe_bytes) {
       probed = true;
       rest_follows_ = !limits.plausible(line_) && !ends;
@@ -135,52 +151,24 @@ absl::StatusOr<LineReader::Found> LineReader::Next(const LineLimits& limits) {
       std::string().swap(line_);  // It may have taken gigabytes.
       return Found::kTooLong;
     }
-    if (ends || rest_follows_) {
-      EndLine(ends);
-      return line_.size() > limits.bytes ? Found::kTooLong : Found::kLine;
-    }
+    if (ends || rest_follows_) return EndLine(limits);
   }
   if (!any) return Found::kEnd;
-  EndLine(false);
-  return line_.size() > limits.bytes ? Found::kTooLong : Found::kLine;
-}
-
-bool LineReader::IsAhead(size_t max_bytes,
-                         bool (*matches)(std::string_view line)) {
-  size_t begin = 0;  // Of a line in `text`.
-  std::string more;
-  while (error_ahead_.ok()) {
-    const std::string_view text =
-        std::string_view(buffer_).substr(at_, max_bytes);
-    for (size_t end = 0; (end = text.find('\n', begin)) != text.npos;
-         begin = end + 1) {
-      if (matches(text.substr(begin, end - begin))) return true;
-    }
-    if (text.size() == max_bytes) return begin == 0 && matches(text);
-    error_ahead_ = source_.Read(&more);
-    if (!error_ahead_.ok()) break;
-    if (more.empty()) return matches(text.substr(begin));
-    buffer_ += more;
-  }
-  return false;
+  return EndLine(limits);
 }
 
 void LineReader::BeginRecord() {
-  if (source_.keeps_bytes() || !line_.starts_with(kUtf8Mark)) return;
-  line_.erase(0, kUtf8Mark.size());
-  marks_.Add(number_, line_);
+  if (source_.keeps_bytes()) return;
+  size_t marks = 0;
+  while (line().substr(marks).starts_with(kUtf8Mark)) marks += kUtf8Mark.size();
+  line_.erase(0, marks);
 }
 
-void LineReader::Report(std::vector<std::string>* messages) const {
-  marks_.Report(name_,
-                "began with a byte-order mark, as in files that were joined; "
-                "it was removed, and '--encoding bytes' keeps it",
-                messages);
-  no_utf8_.Report(name_,
-                  "is not UTF-8 text, and its bytes were taken as they are; "
-                  "--encoding converts such text, '--encoding bytes' says that "
-                  "it is right",
-                  messages);
+absl::Status LineReader::CheckText(std::string_view text) const {
+  if (!options_.only_text || source_.keeps_bytes() || IsText(text)) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(Quoted(text), kNotText));
 }
 
 }  // namespace lissom::tools

@@ -1,7 +1,7 @@
 // LineReader reads the text of a file or a pipe (text_source.h) line by line. A
-// line ends with a newline, or with one or two carriage returns and a newline
-// (some programs on Windows add a carriage return twice); the last line may
-// lack its end. Memory is bounded: a line over its limit is not kept.
+// line ends with a newline, a carriage return, or both (some programs on
+// Windows even write two carriage returns); the last line may lack its end.
+// Memory is bounded: a line over its limit is not kept.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_FORMATS_LINE_READER_H_
@@ -9,10 +9,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -20,20 +18,21 @@
 
 namespace lissom::tools {
 
-// Doubt counts the lines of a file that can be read in two ways, for one
-// message at the end that shows the first of them.
-class Doubt {
- public:
-  void Add(uint64_t line, std::string_view text);
-  // Appends "FILE:LINE: 'TEXT' ANSWER (N such lines)" if there was any.
-  void Report(std::string_view file, std::string_view answer,
-              std::vector<std::string>* messages) const;
-
- private:
-  uint64_t count_ = 0;
-  uint64_t line_ = 0;  // The first one.
-  std::string text_;
+struct TextOptions {
+  std::string encoding = {};  // As TextSource takes it.
+  // True if a carriage return ends a line only together with a newline.
+  bool returns_are_text = false;
+  // True if CheckText rejects lines, unless the encoding is "bytes".
+  bool only_text = false;
 };
+
+// Returns true for UTF-8 without zero bytes, which UTF-16 would have.
+bool IsText(std::string_view bytes);
+
+// For a message about bytes that are not such text.
+inline constexpr char kNotText[] =
+    " is not UTF-8 text: --encoding names the encoding of the file, such as "
+    "WINDOWS-1252 or UTF-16LE, and '--encoding bytes' stores it unchanged";
 
 // Quotes text for a message, and cuts it if it is long. Letters of any alphabet
 // and backslashes are unchanged. Bytes that could control a terminal become
@@ -58,7 +57,7 @@ class LineReader {
   };
 
   // `fd` is borrowed; `name` is for messages.
-  LineReader(int fd, std::string name, TextOptions options = {});
+  LineReader(int fd, std::string name, TextOptions options);
   LineReader(const LineReader&) = delete;
   LineReader& operator=(const LineReader&) = delete;
 
@@ -70,50 +69,42 @@ class LineReader {
     return Next(LineLimits{.bytes = max_bytes});
   }
 
-  // Makes the next call of Next return the same line again. `found` is what the
-  // last call has returned.
-  void Unread(Found found) { unread_ = found; }
-
-  // Does one of the lines in the next `max_bytes` match? They stay unread, and
-  // so does an error. A line that goes on beyond this limit counts only if it
-  // is the first.
-  bool IsAhead(size_t max_bytes, bool (*matches)(std::string_view line));
-
   // To be called when a record begins with the line: removes a byte-order mark
-  // from its start. Such marks are there when files were joined.
+  // from its start. Files that were joined have one at the start of each.
   void BeginRecord();
+
+  // kInvalidArgument: TextOptions::only_text applies, and `text`, which was
+  // read from the file, is not UTF-8 text.
+  absl::Status CheckText(std::string_view text) const;
 
   // Valid until the next call of Next or BeginRecord.
   std::string_view line() const { return line_; }
-  // "\n", "\r\n", "\r\r\n", or nothing behind the last line.
+  // "\n", "\r\n", "\r\r\n", "\r", or nothing behind the last line.
   std::string_view line_end() const { return line_end_; }
   uint64_t number() const { return number_; }  // The first one is 1.
   const std::string& name() const { return name_; }
   uint64_t bytes_read() const { return source_.bytes_read(); }
 
-  // Says which lines are no UTF-8, if the user did not name an encoding, and
-  // which ones began with a byte-order mark.
-  void Report(std::vector<std::string>* messages) const;
-
  private:
-  // Returns false at the end of the input. An error in the text is reported for
-  // line number `line`.
+  // Appends to the unread part of buffer_. Returns false at the end of the
+  // input. An error in the text is reported for line number `line`.
   absl::StatusOr<bool> Fill(uint64_t line);
+  // Returns where in buffer_ the line ends, or its size if the line goes on.
+  size_t FindLineEnd() const;
+  // Reads the end of a line, which begins at at_.
+  absl::Status TakeLineEnd();
   absl::Status PassOverRest();
-  void EndLine(bool newline);
+  absl::StatusOr<Found> EndLine(const LineLimits& limits);
 
   const std::string name_;
+  const TextOptions options_;
   TextSource source_;
   std::string buffer_;
   size_t at_ = 0;  // The first byte of buffer_ that was not returned yet.
   std::string line_;
   std::string_view line_end_;
   bool rest_follows_ = false;  // The last line was not read to its end.
-  std::optional<Found> unread_;
-  absl::Status error_ahead_;  // Of the read after buffer_.
   uint64_t number_ = 0;
-  Doubt no_utf8_;
-  Doubt marks_;
 };
 
 }  // namespace lissom::tools

@@ -1,21 +1,21 @@
 #include "src/tools/formats/record.h"
 
-#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/tools/formats/binary_files.h"
 #include "src/tools/formats/line_format.h"
 #include "src/tools/formats/record_formats.h"
+#include "src/tools/formats/row.h"
 #include "src/tools/text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom::tools {
-
-using std::string_view_literals::operator""sv;
 
 const char kFormatNames[] = "csv, deb822, jsonl, ldb, lines, tsv";
 
@@ -26,11 +26,12 @@ absl::Status BadRecord(const LineReader& lines, uint64_t line,
 }
 
 bool MayBegin(std::string_view text) {
-  for (const std::string_view mark :
-       {"\xEF\xBB\xBF"sv, "\xFF\xFE"sv, "\xFE\xFF"sv, "\0\0\xFE\xFF"sv}) {
-    if (text.starts_with(mark)) return false;
-  }
-  return true;
+  return EncodingOfMark(text) == nullptr && DescribeBinaryFile(text) == nullptr;
+}
+
+bool IsDumpHeader(std::string_view first, std::string_view second) {
+  return absl::EqualsIgnoreCase(ToAbsl(first), "key") &&
+         absl::EqualsIgnoreCase(ToAbsl(second), "value");
 }
 
 absl::Status CheckSizes(const RecordFormat& format, size_t key_bytes,
@@ -64,100 +65,104 @@ LineLimits TsvLimits(const RecordFormat& format) {
   return limits;
 }
 
+// Could a program that quotes its fields have written `text`?
+bool MayBeQuoted(std::string_view text) {
+  return text.starts_with('"') && Row('\t', /*plain=*/false).AddLine(text).ok();
+}
+
+// Reads two columns, with escapes or as plain text.
 class TsvReader final : public LineFormatReader {
  public:
   TsvReader(const RecordFormat& format, LineReader& lines)
       : LineFormatReader(format, lines, TsvLimits(format)),
-        plain_(format.tsv_text == TsvText::kPlain) {}
-
-  void Report(std::vector<std::string>* messages) const override {
-    escapes_.Report(
-        lines().name(),
-        "has \\t, \\n, \\r or a letter as \\xNN, which were read as "
-        "escapes; --plain takes backslashes as they are",
-        messages);
-    quotes_.Report(lines().name(),
-                   "is in quotes, which were taken as part of the text; "
-                   "--quotes reads fields in quotes",
-                   messages);
-    empty_.Report(lines().name(),
-                  "was read as the empty key with an empty value; --quotes "
-                  "skips empty rows",
-                  messages);
-  }
+        plain_(format.tsv_text == TsvText::kPlain),
+        inferred_(format.inferred) {}
 
  private:
   absl::StatusOr<bool> Parse(std::string_view line, Record* record) override {
+    if (line.find_first_not_of(' ') == std::string_view::npos) return false;
+    // In a dump, one TAB is the empty key with an empty value.
+    if (line.find_first_not_of('\t') == std::string_view::npos &&
+        (inferred_ || line.size() > 1)) {
+      CountEmptyRow();
+      return false;
+    }
     const size_t tab = line.find('\t');
-    if (line == "\t") empty_.Add(lines().number(), line);
     if (tab == std::string_view::npos) {
-      if (line.find_first_not_of(' ') == std::string_view::npos) return false;
       return absl::InvalidArgumentError(absl::StrCat(
-          "no TAB between key and value",
-          open_quote_ ? "; --quotes reads quoted fields of several lines"
-                      : ""));
+          "no TAB between key and value in ", Quoted(line), AdviceFor(line)));
     }
+    has_seen_tab_ = true;
     const std::string_view key = line.substr(0, tab);
-    const std::string_view value = line.substr(tab + 1);
+    std::string_view value = line.substr(tab + 1);
+    // A spreadsheet writes its empty columns, too.
+    while (inferred_ && value.ends_with('\t')) value.remove_suffix(1);
     if (value.find('\t') != std::string_view::npos) {
-      return absl::InvalidArgumentError(
-          plain_
-              ? "a second TAB, although other rows have two columns; "
-                "'--key-column 1' takes the columns from the first row"
-              : "a second TAB: within a key or value it is written \\x09, and "
-                "--plain or --format csv reads more than two columns");
+      return absl::InvalidArgumentError(absl::StrCat(
+          Quoted(line),
+          " has more than two columns: --key-column and --value-column choose "
+          "among them, together with --plain or --quotes"));
     }
-    if (line.find('\r') != std::string_view::npos && !plain_) {
-      return absl::InvalidArgumentError(
-          "a carriage return: within a key or value it is written \\x0D");
-    }
+    if (inferred_) LISSOM_RETURN_IF_ERROR(CheckIsRecord(key, value));
     LISSOM_RETURN_IF_ERROR(ParseField(key, &record->key));
     LISSOM_RETURN_IF_ERROR(ParseField(value, &record->value));
     return true;
   }
 
-  absl::Status ParseField(std::string_view text, std::string* bytes) {
-    if (plain_) {
+  // Returns the likely cause of a line without a TAB, if there is one.
+  const char* AdviceFor(std::string_view line) const {
+    if (!has_seen_tab_) {
+      return "; --format csv reads commas and semicolons, and --skip N skips a "
+             "title";
+    }
+    return line.ends_with('"')
+               ? "; --quotes reads quoted fields of several lines"
+               : "";
+  }
+
+  static absl::Status CheckIsRecord(std::string_view key,
+                                    std::string_view value) {
+    if (key.empty()) {
+      return absl::InvalidArgumentError(
+          "the key is empty: if that is intended, give --format tsv");
+    }
+    if (!IsDumpHeader(key, value)) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "this row may be a header: '--skip 1' skips a header, and --format tsv "
+        "stores the row");
+  }
+
+  absl::Status ParseField(std::string_view text, std::string* bytes) const {
+    if (!plain_ && inferred_ && MayBeQuoted(text)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          Quoted(text),
+          " may be a quoted field: --quotes removes the quotes, and --plain or "
+          "--format tsv keeps them"));
+    }
+    if (plain_ || text.find('\\') == std::string_view::npos) {
       *bytes = text;
       return absl::OkStatus();
     }
-    if (text.starts_with('"')) {
-      const bool whole = text.size() > 1 && text.ends_with('"');
-      if (whole) quotes_.Add(lines().number(), text);
-      open_quote_ = !whole;
-    }
     absl::StatusOr<std::string> unescaped = FromEscaped(text);
-    if (!unescaped.ok()) {
+    if (inferred_ && unescaped.ok()) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          Quoted(text),
+          " may contain escapes: --format tsv decodes them, as a dump needs, "
+          "and --plain takes backslashes as they are"));
+    }
+    if (!inferred_ && !unescaped.ok()) {
       return absl::InvalidArgumentError(
           absl::StrCat(unescaped.status().message(),
                        "; --plain takes backslashes as they are"));
     }
-    *bytes = *std::move(unescaped);
-    if (HasForeignEscape(text)) escapes_.Add(lines().number(), text);
+    // Backslashes that cannot be escapes, as in C:\Users, can only be text.
+    *bytes = inferred_ ? std::string(text) : *std::move(unescaped);
     return absl::OkStatus();
   }
 
-  // Returns true if `text` has an escape that AppendEscaped does not write.
-  // Requires: each backslash begins a valid escape.
-  static bool HasForeignEscape(std::string_view text) {
-    size_t at = text.find('\\');
-    for (; at != std::string_view::npos; at = text.find('\\', at + 2)) {
-      if (text[at + 1] == '\\') continue;
-      // \x20 to \x7E.
-      if (text[at + 1] != 'x' ||
-          (text[at + 2] >= '2' && text[at + 2] <= '7' &&
-           !absl::EqualsIgnoreCase(ToAbsl(text.substr(at + 2, 2)), "7F"))) {
-        return true;
-      }
-    }
-    return false;
-  }
-
   const bool plain_;
-  bool open_quote_ = false;  // A field began with a quote and had no end.
-  Doubt escapes_;
-  Doubt quotes_;
-  Doubt empty_;
+  const bool inferred_;
+  bool has_seen_tab_ = false;
 };
 
 // Returns the format of csv that reads tsv with any number of columns.
@@ -171,111 +176,130 @@ RecordFormat AsColumns(RecordFormat format) {
   return format;
 }
 
-size_t ColumnsIn(std::string_view line) {
-  return 1 + static_cast<size_t>(std::count(line.begin(), line.end(), '\t'));
-}
-
-// Reads tsv in which all signs are text, if no option chooses columns. The
-// first line with a TAB tells whether there are more than two, unless a line
-// soon after it has two. Then the first one is a header or a broken record,
-// which the user may skip: it must not turn all values into JSON objects.
-class PlainTsvReader final : public RecordReader {
- public:
-  PlainTsvReader(const RecordFormat& format, LineReader& lines)
-      : format_(format),
-        lines_(lines),
-        reader_(std::make_unique<TsvReader>(format, lines)) {}
-
-  absl::StatusOr<bool> Next(Record* record) override {
-    if (columns_ < 2) LISSOM_RETURN_IF_ERROR(CountColumns());
-    return reader_->Next(record);
-  }
-
-  size_t counted_columns() const override {
-    return columns_ < 2 ? 0 : columns_;
-  }
-
-  void Report(std::vector<std::string>* messages) const override {
-    if (columns_ > 2) {
-      messages->push_back(absl::StrCat(
-          lines_.name(), ":", first_line_, ": there are ", columns_,
-          " columns: the key is the first, the value is a JSON object of the "
-          "others; --key-column and --value-column choose, '--header-line ",
-          first_line_, "' takes their names from this line"));
-    }
-    reader_->Report(messages);
-  }
-
- private:
-  // Looks at the next line that is not blank, and leaves it to reader_.
-  absl::Status CountColumns() {
-    LineReader::Found found = LineReader::Found::kEnd;
-    do {
-      LISSOM_ASSIGN_OR_RETURN(found, lines_.Next(TsvLimits(format_)));
-    } while (found == LineReader::Found::kLine &&
-             lines_.line().find_first_not_of(' ') == std::string_view::npos);
-    lines_.Unread(found);
-    first_line_ = lines_.number();
-    if (found != LineReader::Found::kLine) return absl::OkStatus();
-    columns_ = ColumnsIn(lines_.line());
-    constexpr size_t kLookAheadBytes = 1 << 20;
-    const auto has_two = [](std::string_view line) {
-      return ColumnsIn(line) == 2;
-    };
-    if (columns_ > 2 && lines_.IsAhead(kLookAheadBytes, has_two)) columns_ = 2;
-    if (columns_ > 2) reader_ = NewRowReader(AsColumns(format_), lines_);
-    return absl::OkStatus();
-  }
-
-  const RecordFormat format_;
-  LineReader& lines_;
-  std::unique_ptr<RecordReader> reader_;
-  size_t columns_ = 0;
-  uint64_t first_line_ = 0;
-};
-
 std::unique_ptr<RecordReader> NewTsvReader(const RecordFormat& format,
                                            LineReader& lines) {
-  if (format.tsv_text == TsvText::kEscaped || format.earlier_columns == 2) {
-    return std::make_unique<TsvReader>(format, lines);
-  }
   if (!format.key_column.empty() || !format.value_column.empty() ||
       format.header_line.has_value()) {
     return NewRowReader(AsColumns(format), lines);
   }
   if (format.tsv_text == TsvText::kQuoted) return NewRowReader(format, lines);
-  return std::make_unique<PlainTsvReader>(format, lines);
+  return std::make_unique<TsvReader>(format, lines);
+}
+
+// Would a spreadsheet compute the field? Quotes around it do not prevent that.
+bool IsFormula(std::string_view field) {
+  const size_t start = field.find_first_not_of("\t\r");
+  if (start == std::string_view::npos || start + 1 == field.size())
+    return false;
+  if (field[start] == '=' || field[start] == '@') return true;
+  if (field[start] != '+' && field[start] != '-') return false;
+  const std::string_view rest = field.substr(start + 1);
+  double number = 0;  // A number with a sign is no formula.
+  const char* const end = rest.data() + rest.size();
+  return !(absl::ascii_isdigit(rest.front()) || rest.front() == '.') ||
+         std::from_chars(rest.data(), end, number).ptr != end;
+}
+
+// The same for a field whose quotes are written unchanged, so that a
+// spreadsheet removes them.
+bool IsBareFormula(std::string_view field) {
+  return IsFormula(field.substr(field.starts_with('"') ? 1 : 0));
+}
+
+// Keeps formulas away from a writer whose format cannot mark a field as text.
+class FormulaGuard final : public RecordWriter {
+ public:
+  FormulaGuard(const RecordFormat& format, std::unique_ptr<RecordWriter> writer)
+      : as_text_(format.formulas == Formulas::kAsText),
+        is_formula_(format.tsv_text == TsvText::kPlain ? IsBareFormula
+                                                       : IsFormula),
+        writer_(std::move(writer)) {}
+
+  absl::Status Add(std::string_view key, std::string_view value,
+                   std::string* text) override {
+    const bool in_key = is_formula_(key);
+    const bool in_value = is_formula_(value);
+    if (!in_key && !in_value) return writer_->Add(key, value, text);
+    if (as_text_) {
+      return writer_->Add(absl::StrCat(in_key ? "'" : "", ToAbsl(key)),
+                          absl::StrCat(in_value ? "'" : "", ToAbsl(value)),
+                          text);
+    }
+    return absl::InvalidArgumentError(absl::StrCat(
+        "a spreadsheet would compute ", Quoted(in_key ? key : value),
+        " as a formula: --formulas-as-text puts an apostrophe before such "
+        "fields, and --keep-formulas writes them unchanged"));
+  }
+  void Finish(std::string* text) override { writer_->Finish(text); }
+
+ private:
+  const bool as_text_;
+  bool (*const is_formula_)(std::string_view field);
+  const std::unique_ptr<RecordWriter> writer_;
+};
+
+// Without --format, `load` would skip this entry as an empty row.
+absl::Status CheckIsNoEmptyRow(std::string_view key, std::string_view value) {
+  if (!key.empty() || !value.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "the empty key has an empty value, which looks like an empty row: give "
+      "--format tsv to both dump and load");
 }
 
 class TsvWriter final : public RecordWriter {
  public:
+  explicit TsvWriter(const RecordFormat& format)
+      : keeps_formulas_(format.formulas == Formulas::kKeep),
+        inferred_(format.inferred) {}
+
   absl::Status Add(std::string_view key, std::string_view value,
                    std::string* text) override {
-    AppendEscaped(key, text);
+    if (inferred_) LISSOM_RETURN_IF_ERROR(CheckIsNoEmptyRow(key, value));
+    AppendField(key, text);
     *text += '\t';
-    AppendEscaped(value, text);
+    AppendField(value, text);
     *text += '\n';
     return absl::OkStatus();
   }
+
+ private:
+  // A formula begins with an escape, so a spreadsheet shows it as text.
+  void AppendField(std::string_view field, std::string* text) const {
+    if (!keeps_formulas_ && IsBareFormula(field)) {
+      absl::StrAppend(text, "\\x", ToBareHex(field.substr(0, 1)));
+      field.remove_prefix(1);
+    }
+    AppendEscaped(field, text);
+  }
+
+  const bool keeps_formulas_;
+  const bool inferred_;
 };
 
 // Writes keys and values unchanged, provided that they can be read back.
 class PlainTsvWriter final : public RecordWriter {
  public:
+  explicit PlainTsvWriter(const RecordFormat& format)
+      : inferred_(format.inferred) {}
+
   absl::Status Add(std::string_view key, std::string_view value,
                    std::string* text) override {
+    if (inferred_) LISSOM_RETURN_IF_ERROR(CheckIsNoEmptyRow(key, value));
     constexpr std::string_view kSigns = "\t\n\r";
     if (key.find_first_of(kSigns) != std::string_view::npos ||
         value.find_first_of(kSigns) != std::string_view::npos ||
         !MayBegin(key)) {
       return absl::InvalidArgumentError(absl::StrCat(
           "'", Escape(key),
-          "' or its value contains a TAB or a line break, or begins with a "
-          "byte-order mark: omit --plain, or use --quotes"));
+          "' or its value contains a TAB or a line break, or begins like a "
+          "byte-order mark or a binary file: omit --plain, or use --quotes"));
     }
     absl::StrAppend(text, ToAbsl(key), "\t", ToAbsl(value), "\n");
     return absl::OkStatus();
   }
+
+ private:
+  const bool inferred_;
 };
 
 class LinesReader final : public LineFormatReader {
@@ -284,38 +308,12 @@ class LinesReader final : public LineFormatReader {
       : LineFormatReader(format, lines, {.bytes = format.max_key_bytes + 256}) {
   }
 
-  void Report(std::vector<std::string>* messages) const override {
-    // Earlier versions wrote the empty key as an empty first line.
-    if (begins_empty()) {
-      messages->push_back(absl::StrCat(
-          lines().name(),
-          ":1: the line is empty and was skipped; if it stands for the empty "
-          "key, add that with: lissom put DIR '' ''"));
-    }
-    returns_.Report(lines().name(),
-                    "has carriage returns in it, which were taken as part of "
-                    "the key; if they end lines: tr '\\r' '\\n' <FILE | lissom "
-                    "load ...",
-                    messages);
-    blanks_.Report(lines().name(), "was taken as a key made of blanks",
-                   messages);
-  }
-
  private:
   absl::StatusOr<bool> Parse(std::string_view line, Record* record) override {
-    if (line.find('\r') != std::string_view::npos) {
-      returns_.Add(lines().number(), line);
-    }
-    if (line.find_first_not_of(' ') == std::string_view::npos) {
-      blanks_.Add(lines().number(), line);
-    }
     record->key = line;
     record->value.clear();
     return true;
   }
-
-  Doubt returns_;
-  Doubt blanks_;
 };
 
 class LinesWriter final : public RecordWriter {
@@ -335,10 +333,11 @@ class LinesWriter final : public RecordWriter {
           "format");
     }
     if (key.ends_with('\r') || !MayBegin(key)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "'", Escape(key),
-          "' ends with a carriage return or begins with a byte-order mark: use "
-          "another format"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", Escape(key),
+                       "' ends with a carriage return, or begins like a "
+                       "byte-order mark or a "
+                       "binary file: use another format"));
     }
     if (key.find('\n') != std::string_view::npos) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -440,16 +439,14 @@ class LdbWriter final : public RecordWriter {
 }  // namespace
 
 TextOptions TextOptionsFor(const RecordFormat& format, std::string encoding) {
-  const bool lines = format.name == "lines";
-  const bool tsv = format.name == "tsv";
-  return {.encoding = std::move(encoding),
-          // Dumps in these formats have unescaped keys and values.
-          .any_bytes = lines || (tsv && format.tsv_text != TsvText::kEscaped),
-          .quotes =
-              tsv ? format.tsv_text == TsvText::kQuoted
-                  : format.name == "csv" && format.tsv_text != TsvText::kPlain,
-          .tabs = tsv,
-          .returns_are_text = lines || format.name == "deb822"};
+  // A dump in one of the other formats may contain any bytes.
+  const bool is_escaped =
+      format.name == "ldb" ||
+      (format.name == "tsv" && format.tsv_text == TsvText::kEscaped);
+  return {
+      .encoding = std::move(encoding),
+      .returns_are_text = format.name == "lines" || format.name == "deb822",
+      .only_text = format.name != "jsonl" && (format.inferred || is_escaped)};
 }
 
 std::unique_ptr<RecordReader> NewRecordReader(const RecordFormat& format,
@@ -466,14 +463,17 @@ std::unique_ptr<RecordReader> NewRecordReader(const RecordFormat& format,
 }
 
 std::unique_ptr<RecordWriter> NewRecordWriter(const RecordFormat& format) {
-  if (format.name == "csv" ||
-      (format.name == "tsv" && format.tsv_text == TsvText::kQuoted)) {
-    return NewRowWriter(format);
+  if (format.name == "tsv" && format.tsv_text == TsvText::kEscaped) {
+    return std::make_unique<TsvWriter>(format);
   }
-  if (format.name == "tsv" && format.tsv_text == TsvText::kPlain) {
-    return std::make_unique<PlainTsvWriter>();
+  if (format.name == "csv" || format.name == "tsv") {
+    std::unique_ptr<RecordWriter> writer =
+        format.tsv_text == TsvText::kPlain
+            ? std::make_unique<PlainTsvWriter>(format)
+            : NewRowWriter(format);
+    if (format.formulas == Formulas::kKeep) return writer;
+    return std::make_unique<FormulaGuard>(format, std::move(writer));
   }
-  if (format.name == "tsv") return std::make_unique<TsvWriter>();
   if (format.name == "jsonl") return NewJsonWriter(format);
   if (format.name == "lines") return std::make_unique<LinesWriter>();
   if (format.name == "ldb") return std::make_unique<LdbWriter>();

@@ -17,6 +17,10 @@
 //            `ldb dump --hex` of RocksDB writes them (`ldb scan --hex` has
 //            no such end, and older ones have ':' instead of '==>')
 //
+// A reader never chooses between two meanings of a text. A format that the user
+// has named means what its writer writes. With RecordFormat::inferred the file
+// may come from any program, and a record with two meanings is a broken one.
+//
 // All formats are read through text_source.h. Empty lines between records are
 // skipped.
 //
@@ -52,15 +56,25 @@ struct Record {
   std::optional<absl::Time> expires = std::nullopt;
 };
 
-// How keys and values are written in tsv. A reader of csv knows only kPlain.
+// How keys and values are written in tsv. A reader of csv treats kEscaped like
+// kQuoted.
 enum class TsvText {
   kEscaped,  // With the escapes of text.h; a quote is a quote.
   kQuoted,   // As in csv: "he said ""hi""".
   kPlain,    // As they are.
 };
 
+// What a writer of csv, or of tsv without escapes, does with a field that a
+// spreadsheet would compute.
+enum class Formulas {
+  kReject,
+  kAsText,  // It puts an apostrophe before the field.
+  kKeep,
+};
+
 struct RecordFormat {
-  std::string name = {};                              // "tsv" and so on.
+  std::string name = {};  // "tsv" and so on.
+  bool inferred = false;  // The name comes from the extension of the file.
   std::vector<std::string> key_fields = {"Package"};  // Of deb822.
   bool hex = false;  // jsonl, written: hex members only.
   // A record with a larger key or value counts as broken.
@@ -79,16 +93,12 @@ struct RecordFormat {
   // Where the header is; 0: there is none. None given: it is the first line,
   // but tsv has one only if a column is given by its name.
   std::optional<uint64_t> header_line = std::nullopt;
+  bool pad_rows = false;  // Fields that a row lacks at its end are empty.
 
   // ldb and all_families: the last line must have the number of records.
   bool counted = true;
   bool all_families = false;  // jsonl: each record names its column family.
-  // csv and tsv with quotes, written: an apostrophe is put before each field
-  // that a spreadsheet would take for a formula.
-  bool formulas_as_text = false;
-  // Plain tsv, read: the columns of an earlier file, or 0. After a file of two
-  // columns, rows with more are broken records.
-  size_t earlier_columns = 0;
+  Formulas formulas = Formulas::kReject;
 };
 
 // "csv, deb822, jsonl, ldb, lines, tsv", for messages.
@@ -110,17 +120,18 @@ class RecordReader {
   virtual uint64_t lines_of_error() const { return 1; }
 
   // How many rows Next has skipped because they have only delimiters.
-  virtual uint64_t empty_rows() const { return 0; }
+  uint64_t empty_rows() const { return empty_rows_; }
 
-  // Plain tsv: how many columns the rows were found to have. 0: not known.
-  virtual size_t counted_columns() const { return 0; }
-
-  // Appends a message about each thing that was read in one way and could have
-  // been meant in another. Each names a line and an option.
-  virtual void Report(std::vector<std::string>* /*messages*/) const {}
+  // Returns a message about what was read that the user may not expect, or an
+  // empty string.
+  virtual std::string Note() const { return ""; }
 
  protected:
   RecordReader() = default;
+  void CountEmptyRow() { ++empty_rows_; }
+
+ private:
+  uint64_t empty_rows_ = 0;
 };
 
 class RecordWriter {
@@ -144,9 +155,6 @@ class RecordWriter {
                         std::string_view /*comparator*/,
                         std::string_view /*settings*/, std::string* /*text*/) {}
   virtual void BeginFamily(std::string_view /*family*/) {}
-
-  // Appends a message about each thing that other programs may misread.
-  virtual void Report(std::vector<std::string>* /*messages*/) const {}
 
  protected:
   RecordWriter() = default;

@@ -1,7 +1,7 @@
 // Records in rows and columns: csv, and tsv with quotes or many columns. A
-// spreadsheet's file says neither which column is the key nor how its fields
-// are delimited. So the reader infers both from the header, and refuses an
-// ambiguous header.
+// spreadsheet's file says neither whether it has a header nor how its fields
+// are delimited. The reader takes the delimiter from the first row if only one
+// fits, and rejects the file if an option has to decide.
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
@@ -14,7 +14,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "src/tools/formats/joined_rows.h"
 #include "src/tools/formats/record_formats.h"
 #include "src/tools/formats/row.h"
 #include "util/status_macros.h"
@@ -82,6 +81,10 @@ struct Columns {
   }
 };
 
+bool IsPadded(const Row::Field& field) {
+  return !field.quoted && field.text.starts_with(' ');
+}
+
 class RowReader final : public RecordReader {
  public:
   RowReader(RecordFormat format, LineReader& lines)
@@ -93,7 +96,6 @@ class RowReader final : public RecordReader {
     if (!is_tsv()) return;
     delimiter_ = '\t';
     row_.emplace('\t', is_plain());
-    joined_.emplace('\t', /*fields=*/2);
     columns_ = {.names = {"1", "2"}, .named = 2, .key = {0}, .value = 1};
   }
 
@@ -112,18 +114,17 @@ class RowReader final : public RecordReader {
         if (!more) return false;
       }
       if (IsEmptyRow()) {
-        if (row().size() > 1) ++empty_rows_;
+        if (row().size() > 1) CountEmptyRow();
         continue;
       }
-      const absl::Status made = MakeRecord(record);
-      const bool has_lines = lines_.number() > first_line_;
-      if (!made.ok() && has_lines) {
-        return Bad(absl::StrCat(made.message(),
-                                "; a quote extends the row to line ",
-                                lines_.number(), PlainAdvice()));
+      absl::Status made = CheckHasOneMeaning();
+      const char* const advice = made.ok() ? PlainAdvice() : "";
+      if (made.ok()) made = MakeRecord(record);
+      if (!made.ok() && lines_.number() > first_line_) {
+        return Bad(absl::StrCat("a quoted field spans ", lines_of_error(),
+                                " lines; ", made.message(), advice));
       }
       if (!made.ok()) return Bad(made.message());
-      if (has_lines) joined_->EndRow(first_line_, row());
       return true;
     }
   }
@@ -131,8 +132,7 @@ class RowReader final : public RecordReader {
   uint64_t lines_of_error() const override {
     return lines_.number() - first_line_ + 1;
   }
-  uint64_t empty_rows() const override { return empty_rows_; }
-  void Report(std::vector<std::string>* messages) const override;
+  std::string Note() const override { return note_; }
 
  private:
   bool is_tsv() const { return format_.name == "tsv"; }
@@ -151,17 +151,13 @@ class RowReader final : public RecordReader {
     return BadRecord(lines_, first_line_, ToStd(message));
   }
 
-  // For the end of a message about a quote.
+  // For the end of a message about a quote. Files with commas or semicolons
+  // nearly always quote their fields where that is needed; others often do not.
   const char* PlainAdvice() const {
-    return IsUsuallyQuoted(delimiter_.value_or(','))
+    const char delimiter = delimiter_.value_or(',');
+    return delimiter == ',' || delimiter == ';'
                ? ""
                : "; --plain takes quotes as text";
-  }
-
-  // Adds a message about the first row, for Report.
-  void Say(std::string_view message) {
-    messages_.push_back(
-        absl::StrCat(lines_.name(), ":", first_line_, ": ", ToAbsl(message)));
   }
 
   absl::StatusOr<bool> Begin();
@@ -170,11 +166,14 @@ class RowReader final : public RecordReader {
                                    const std::string& found) const;
   absl::Status ChooseColumns();
   absl::Status ChooseKey();
-  void SayWhatTheHeaderIs(std::string_view text);
+  absl::Status ConfirmHeader(std::string_view text);
   absl::StatusOr<size_t> ColumnOf(const char* option, const std::string& name);
   absl::Status CheckNames() const;
 
   absl::StatusOr<bool> ReadRow();
+  bool MayHaveJoinedRows() const;
+  absl::Status CheckHasOneMeaning() const;
+  absl::Status CheckFieldCount() const;
   absl::Status MakeRecord(Record* record);
   absl::Status MakeKey(std::string* key) const;
   absl::Status AppendObject(std::string* json) const;
@@ -184,15 +183,13 @@ class RowReader final : public RecordReader {
   const size_t max_row_bytes_;
   // These are known from the start in tsv, from the first row in csv.
   std::optional<char> delimiter_;
-  std::optional<Row> row_;  // Made when its delimiter is known.
-  std::optional<JoinedRows> joined_;
+  std::optional<Row> row_;   // Made when its delimiter is known.
   bool has_row_ = false;     // The next row was read already.
   uint64_t first_line_ = 0;  // Of the row.
   Columns columns_;
-  bool found_name_ = false;  // An option has named a column of the header.
-  std::vector<std::string> messages_;  // About the header.
-  Doubt short_rows_;
-  uint64_t empty_rows_ = 0;
+  bool found_name_ = false;  // The first row has a name that was expected.
+  bool is_padded_ = false;   // The header has a blank after a delimiter.
+  std::string note_;
 };
 
 // Finds the first row, what delimits it, and the columns. False: there is none.
@@ -201,6 +198,13 @@ absl::StatusOr<bool> RowReader::Begin() {
   Glance glance(format_.delimiter, is_plain());
   LISSOM_ASSIGN_OR_RETURN(const bool any, ReadFirstRow(&text, &glance));
   if (!any) return false;
+  // Not even the header of a dump has a zero byte.
+  if (has_header() && text.find('\0') != std::string::npos) {
+    return Bad(absl::StrCat(Quoted(text), kNotText));
+  }
+  if (const absl::Status is_text = lines_.CheckText(text); !is_text.ok()) {
+    return Bad(is_text.message());
+  }
   LISSOM_ASSIGN_OR_RETURN(delimiter_, DelimiterOf(text, glance.delimiters()));
   Row row(*delimiter_, is_plain());
   const absl::Status added = row.AddLine(text);
@@ -209,42 +213,30 @@ absl::StatusOr<bool> RowReader::Begin() {
     return Bad(
         absl::StrCat("the row has an unterminated quote", PlainAdvice()));
   }
-  joined_.emplace(*delimiter_, row.size());
-  if (lines_.number() > first_line_) {
-    for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-      joined_->AddLine(ToStd(line));
-    }
-    if (has_header()) joined_->EndRow(first_line_, row);
-  }
   row_.emplace(std::move(row));
   has_row_ = !has_header();
-  const absl::Status chosen = ChooseColumns();
-  if (!chosen.ok()) return Bad(chosen.message());
-  // Unless an option confirms that the row is a header, it may be a record.
-  if (!format_.header_line.has_value() && !found_name_ &&
-      columns_.names != std::vector<std::string>{"key", "value"}) {
-    SayWhatTheHeaderIs(text);
-  }
+  absl::Status status = ChooseColumns();
+  if (status.ok() && has_header()) status = ConfirmHeader(text);
+  if (!status.ok()) return Bad(status.message());
   return true;
 }
 
-void RowReader::SayWhatTheHeaderIs(std::string_view text) {
-  std::string key;
-  for (const size_t column : columns_.key) {
-    const std::string& name = columns_.names[column];
-    absl::StrAppend(&key, key.empty() ? "" : " and ",
-                    name.empty() ? absl::StrCat(column + 1) : Quoted(name));
+// Unless an option or its names confirm that the first row is a header, it may
+// be a record.
+absl::Status RowReader::ConfirmHeader(std::string_view text) {
+  if (MayHaveJoinedRows()) return CheckHasOneMeaning();
+  if (format_.header_line.has_value() || found_name_) return absl::OkStatus();
+  if (!format_.inferred) {  // A dump has a header.
+    note_ = absl::StrCat(lines_.name(), ":", first_line_, ": ", Quoted(text),
+                         " was read as the header; '--header-line 0' reads a "
+                         "file without one");
+    return absl::OkStatus();
   }
-  std::string value =
-      columns_.Others() == 0 ? "empty" : "a JSON object of the others";
-  if (columns_.value.has_value()) {
-    value = absl::StrCat("column ", Quoted(columns_.names[*columns_.value]));
-  }
-  Say(absl::StrCat(
-      Quoted(text), " was read as the header: the key is column ", key,
-      ", the value is ", value,
-      "; --key-column and --value-column choose, '--header-line 0' reads a "
-      "file without a header"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      Quoted(text), " may be a header or a record: give '--header-line ",
+      first_line_,
+      "' or --key-column NAME for a header, or '--header-line 0' for a "
+      "record"));
 }
 
 // Reads all lines of the first row that is not empty. The delimiter is not
@@ -278,7 +270,7 @@ absl::StatusOr<bool> RowReader::ReadFirstRow(std::string* text,
         continue;
       }
       if (line.find_first_not_of(kDelimiters) == std::string_view::npos) {
-        if (!has_header() && !line.empty()) ++empty_rows_;
+        if (!has_header() && !line.empty()) CountEmptyRow();
         if (wanted == 0) continue;
         return Bad("the line of the header is empty");
       }
@@ -317,17 +309,12 @@ absl::StatusOr<char> RowReader::DelimiterOf(std::string_view first_row,
 }
 
 absl::Status RowReader::ChooseColumns() {
-  bool blanks = false;
   for (size_t i = 0; i < row().size(); ++i) {
     const std::string_view name =
         ToStd(absl::StripAsciiWhitespace(ToAbsl(row()[i].text)));
-    blanks = blanks || name.size() < row()[i].text.size();
+    if (has_header() && i > 0 && IsPadded(row()[i])) is_padded_ = true;
     columns_.names.push_back(has_header() ? std::string(name)
                                           : absl::StrCat(i + 1));
-  }
-  if (has_header() && blanks) {
-    Say("the blanks around the column names were removed; blanks around the "
-        "fields below are part of the text");
   }
   // Sheets often end with columns that have no name. They may contain anything
   // if --value-column names the column that is wanted.
@@ -343,6 +330,12 @@ absl::Status RowReader::ChooseColumns() {
         "only the first of ", row().size(), " columns has a name, ",
         Quoted(columns_.names[0]),
         ": if it is a title, '--header-line N' says where the header is"));
+  }
+  if (named == 2) {
+    const std::vector<std::string>& names = columns_.names;
+    if (IsDumpHeader(names[1], names[0])) columns_.key = {1};
+    found_name_ =
+        IsDumpHeader(names[columns_.key[0]], names[1 - columns_.key[0]]);
   }
   if (!format_.key_column.empty()) LISSOM_RETURN_IF_ERROR(ChooseKey());
   if (!format_.value_column.empty()) {
@@ -388,10 +381,6 @@ absl::StatusOr<size_t> RowReader::ColumnOf(const char* option,
       return absl::InvalidArgumentError(
           absl::StrCat(option, ": two columns are called ", Quoted(name),
                        ": give the column's number instead, counting from 1"));
-    }
-    if (is_number && number != index + 1) {
-      Say(absl::StrCat(option, " ", name, " was read as the name of column ",
-                       index + 1, ", not as the number of a column"));
     }
     found_name_ = found_name_ || !is_number;
     return index;
@@ -457,11 +446,12 @@ absl::StatusOr<bool> RowReader::ReadRow() {
       row_->AddLineEnd(end);
     } else {
       lines_.BeginRecord();
-      joined_->BeginRow();
     }
     const absl::Status added = row_->AddLine(lines_.line());
     if (!added.ok()) {
       row_->Clear();
+      const absl::Status is_text = lines_.CheckText(lines_.line());
+      if (!is_text.ok()) return Bad(is_text.message());
       return BadRecord(
           lines_, lines_.number(),
           absl::StrCat(
@@ -471,32 +461,96 @@ absl::StatusOr<bool> RowReader::ReadRow() {
                   : absl::StrCat("; the field began in line ", first_line_),
               PlainAdvice()));
     }
-    if (row().open() || lines_.number() > first_line_) {
-      joined_->AddLine(lines_.line());
-    }
   } while (row().open());
   return true;
 }
 
-absl::Status RowReader::MakeRecord(Record* record) {
+// In a file that was written without quoting, a text may begin with a quote. It
+// then takes in the following rows, up to a text that ends with a quote. The
+// sign of this is that the lines of the row have as many delimiters as a row.
+bool RowReader::MayHaveJoinedRows() const {
+  const bool found_tab = delimiter_ == '\t' && !format_.delimiter.has_value();
+  if (lines_.number() == first_line_ || format_.tsv_text != TsvText::kEscaped ||
+      !(format_.inferred || found_tab)) {
+    return false;
+  }
+  std::string text = row()[0].text;
+  for (size_t i = 1; i < row().size(); ++i) text += *delimiter_ + row()[i].text;
+  // Prose has commas, but a TAB in a quoted field is so rare that one is
+  // enough.
+  if (delimiter_ == '\t') {
+    return static_cast<size_t>(std::ranges::count(text, '\t')) >= row().size();
+  }
+  const size_t fields = std::max(row().size(), columns_.named);
+  for (const absl::string_view line :
+       absl::StrSplit(text, absl::ByAnyChar("\r\n"), absl::SkipEmpty())) {
+    const auto count =
+        static_cast<size_t>(std::ranges::count(line, *delimiter_));
+    if (count + 1 != fields) return false;
+  }
+  return true;
+}
+
+absl::Status RowReader::CheckHasOneMeaning() const {
+  if (MayHaveJoinedRows()) {
+    return absl::InvalidArgumentError(
+        "each of its lines could be a row: --quotes reads them as one row, and "
+        "--plain as several");
+  }
+  if (!format_.inferred) return absl::OkStatus();
+  bool repeats_header = has_header() && !is_tsv();
+  for (size_t i = 0; i < row().size(); ++i) {
+    const std::string& text = row()[i].text;
+    LISSOM_RETURN_IF_ERROR(lines_.CheckText(text));
+    if (is_padded_ && IsPadded(row()[i])) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(Quoted(text),
+                       " begins with a blank, like a name in the header: "
+                       "remove such blanks, "
+                       "or give --format to store them"));
+    }
+    if (i < columns_.named && text != columns_.names[i]) repeats_header = false;
+  }
+  if (!repeats_header) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "this row repeats the header: --skip-bad skips it, and --format stores "
+      "it");
+}
+
+absl::Status RowReader::CheckFieldCount() const {
   const size_t columns = columns_.names.size();
-  if (row().size() == 1 && columns > 1) {
+  if (row().size() == 1 && columns > 1 && !format_.pad_rows) {
     return absl::InvalidArgumentError(absl::StrCat(
         "there is no ", NameOf(*delimiter_), " in ", Quoted(row()[0].text)));
   }
+  if (row().size() < columns_.named && !format_.pad_rows) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the row has ", row().size(), " fields for ", columns_.named,
+        " columns: --pad-rows reads the last ones as empty"));
+  }
   for (size_t i = columns; i < row().size(); ++i) {
     if (row()[i].text.empty()) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        row().size(), " fields for ", columns, " columns: a text with ",
-        NameOf(*delimiter_),
-        is_plain() ? " in it cannot be read with --plain"
-                   : " in it must be in quotes",
-        is_tsv() ? "; --format csv reads more than two columns" : ""));
+    const char* const advice =
+        is_tsv()       ? "; --key-column reads more than two columns"
+        : has_header() ? "; if the header is in a later line, give "
+                         "'--header-line N'"
+                       : "";
+    return absl::InvalidArgumentError(
+        absl::StrCat("the row has ", row().size(), " fields, but ",
+                     is_tsv()       ? "a record has "
+                     : has_header() ? "the header names only "
+                                    : "the first row has only ",
+                     columns, ": a text with ", NameOf(*delimiter_),
+                     is_plain() ? " in it cannot be read with --plain"
+                                : " in it must be in quotes",
+                     advice));
   }
+  return absl::OkStatus();
+}
+
+absl::Status RowReader::MakeRecord(Record* record) {
+  LISSOM_RETURN_IF_ERROR(CheckFieldCount());
   LISSOM_RETURN_IF_ERROR(MakeKey(&record->key));
-  if (row().size() < columns_.named) {
-    short_rows_.Add(first_line_, row()[0].text);
-  }
   record->value.clear();
   if (columns_.value.has_value()) {
     record->value = row()[*columns_.value].text;
@@ -549,29 +603,6 @@ absl::Status RowReader::AppendObject(std::string* json) const {
   return absl::OkStatus();
 }
 
-void RowReader::Report(std::vector<std::string>* messages) const {
-  messages->insert(messages->end(), messages_.begin(), messages_.end());
-  short_rows_.Report(lines_.name(),
-                     "begins a row with fewer fields than there are columns; "
-                     "the missing ones were read as empty",
-                     messages);
-  if (joined_.has_value()) joined_->Report(lines_.name(), messages);
-}
-
-// Would a spreadsheet compute the field? Quotes around it do not prevent that.
-bool IsFormula(std::string_view field) {
-  const size_t start = field.find_first_not_of("\t\r");
-  if (start == std::string_view::npos || start + 1 == field.size())
-    return false;
-  if (field[start] == '=' || field[start] == '@') return true;
-  if (field[start] != '+' && field[start] != '-') return false;
-  const std::string_view rest = field.substr(start + 1);
-  double number = 0;  // A number with a sign is no formula.
-  const char* const end = rest.data() + rest.size();
-  return !(absl::ascii_isdigit(rest.front()) || rest.front() == '.') ||
-         std::from_chars(rest.data(), end, number).ptr != end;
-}
-
 // Fields in quotes where they need them.
 class RowWriter final : public RecordWriter {
  public:
@@ -579,7 +610,6 @@ class RowWriter final : public RecordWriter {
       : delimiter_(format.name == "tsv" ? '\t'
                                         : format.delimiter.value_or(',')),
         needs_header_(format.name == "csv" && format.header_line != 0),
-        formulas_as_text_(format.formulas_as_text),
         key_name_(format.key_column.empty() ? "key" : format.key_column),
         value_name_(format.value_column.empty() ? "value"
                                                 : format.value_column) {}
@@ -592,14 +622,6 @@ class RowWriter final : public RecordWriter {
   }
   void Finish(std::string* text) override { AddHeader(text); }
 
-  void Report(std::vector<std::string>* messages) const override {
-    if (formulas_ == 0 || formulas_as_text_) return;
-    messages->push_back(absl::StrCat(
-        "a spreadsheet would compute ", first_formula_, " as a formula (",
-        formulas_, formulas_ == 1 ? " such cell)" : " such cells)",
-        "; --formulas-as-text puts an apostrophe before each"));
-  }
-
  private:
   void AddHeader(std::string* text) {
     if (!std::exchange(needs_header_, false)) return;
@@ -608,20 +630,10 @@ class RowWriter final : public RecordWriter {
 
   void AppendRow(std::string_view key, std::string_view value,
                  std::string* text) {
-    AppendCell(key, key.empty(), text);
+    AppendField(key, key.empty(), text);
     *text += delimiter_;
-    AppendCell(value, false, text);
+    AppendField(value, false, text);
     *text += '\n';
-  }
-
-  void AppendCell(std::string_view cell, bool quote, std::string* text) {
-    const bool is_formula = IsFormula(cell);
-    if (is_formula && ++formulas_ == 1) first_formula_ = Quoted(cell);
-    if (is_formula && formulas_as_text_) {
-      AppendField(absl::StrCat("'", ToAbsl(cell)), quote, text);
-    } else {
-      AppendField(cell, quote, text);
-    }
   }
 
   // With `quote`, the field is quoted even if it need not be.
@@ -641,11 +653,8 @@ class RowWriter final : public RecordWriter {
 
   const char delimiter_;
   bool needs_header_;
-  const bool formulas_as_text_;
   const std::string key_name_;
   const std::string value_name_;
-  uint64_t formulas_ = 0;
-  std::string first_formula_;  // As a message shows it.
 };
 
 }  // namespace

@@ -129,14 +129,6 @@ class StanzaReader final : public RecordReader {
     }
   }
 
-  void Report(std::vector<std::string>* messages) const override {
-    returns_.Report(
-        lines_.name(),
-        "begins a stanza with carriage returns, which were kept because the "
-        "line after it has none; 'tr -d '\\r'' removes them",
-        messages);
-  }
-
  private:
   // *first stays 0 at the end of the input. If the stanza is broken, it is
   // skipped, and its first error is returned.
@@ -156,8 +148,6 @@ class StanzaReader final : public RecordReader {
       if (is_end && *first != 0) {
         if (found == LineReader::Found::kEnd || lines_.line_end() != "\n") {
           EraseReturns(&record->value);
-        } else if (record->value.find('\r') != std::string::npos) {
-          returns_.Add(*first, record->value);
         }
         return bad;
       }
@@ -191,7 +181,6 @@ class StanzaReader final : public RecordReader {
 
   const RecordFormat format_;
   LineReader& lines_;
-  Doubt returns_;
 };
 
 class StanzaWriter final : public RecordWriter {
@@ -214,7 +203,8 @@ class StanzaWriter final : public RecordWriter {
   // Would load read this entry from its value?
   absl::Status Fits(std::string_view key, std::string_view value) const {
     if (!MayBegin(value)) {
-      return absl::InvalidArgumentError("it begins with a byte-order mark");
+      return absl::InvalidArgumentError(
+          "it begins like a byte-order mark or a binary file");
     }
     KeyOfStanza found(format_.key_fields);
     size_t at = 0;

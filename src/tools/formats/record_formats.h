@@ -18,8 +18,11 @@ absl::Status BadRecord(const LineReader& lines, uint64_t line,
                        std::string_view message);
 
 // False if a file that begins with `text` would not be read as it is: because
-// it looks like a byte-order mark.
+// it looks like a byte-order mark, or like a compressed file.
 bool MayBegin(std::string_view text);
+
+// Are these the names that `dump` gives to the columns, in any case?
+bool IsDumpHeader(std::string_view first, std::string_view second);
 
 // Returns an error that says which of the two is over its limit, and by how
 // much, or OK.

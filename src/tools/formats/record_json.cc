@@ -58,19 +58,25 @@ class LineParser : public nlohmann::json_sax<Json> {
   }
 
  private:
-  size_t line_bytes_ = 0;
+  absl::Status Unexpected(size_t begin) const;
+
+  std::string_view line_;  // Only during Parse.
   absl::Status status_;
   bool ended_early_ = false;
 };
 
 absl::Status LineParser::Parse(std::string_view line) {
-  line_bytes_ = line.size();
+  line_ = line;
   if (!Json::sax_parse(line, this)) return status_;
   // The library takes a zero byte for the end, and would lose what follows it.
   const size_t zero = line.find('\0');
-  if (zero == std::string_view::npos) return absl::OkStatus();
-  return Invalid(absl::StrCat("not valid JSON: byte ", zero + 1,
-                              " of the line is not allowed there"));
+  return zero == std::string_view::npos ? absl::OkStatus() : Unexpected(zero);
+}
+
+absl::Status LineParser::Unexpected(size_t begin) const {
+  return Invalid(absl::StrCat("not valid JSON: unexpected ",
+                              Quoted(line_.substr(begin)), " at column ",
+                              begin + 1));
 }
 
 bool LineParser::parse_error(std::size_t position, const std::string&,
@@ -79,12 +85,18 @@ bool LineParser::parse_error(std::size_t position, const std::string&,
   if (error.id == kNumberOutOfRange) {
     return Fail("not valid JSON: a number is out of range");
   }
-  if (position > line_bytes_) {
+  if (position > line_.size()) {
     ended_early_ = true;
     return Fail("not valid JSON: the line ends too early");
   }
-  return Fail(absl::StrCat("not valid JSON: byte ", position,
-                           " of the line is not allowed there"));
+  // The position counts from 1, and may be in the middle of a word.
+  size_t begin = position - 1;
+  while (begin > 0 && absl::ascii_isalnum(line_[begin - 1]) &&
+         absl::ascii_isalnum(line_[begin])) {
+    --begin;
+  }
+  status_ = Unexpected(begin);
+  return false;
 }
 
 // Parses a record, which must be one flat object of strings. It stops at the
@@ -307,23 +319,29 @@ class JsonReader final : public LineFormatReader {
         all_families_(format.all_families),
         counted_(format.counted) {}
 
-  void Report(std::vector<std::string>* messages) const override {
-    expired_.Report(lines().name(),
-                    "is in the past, so the record expired immediately, and "
-                    "its key has no value now, not even an earlier one",
-                    messages);
+  std::string Note() const override {
+    if (expired_ == 0) return "";
+    return absl::StrCat(
+        lines().name(), ": records that had expired already: ", expired_,
+        "; their keys have no value now, not even an earlier one");
   }
 
  private:
   absl::StatusOr<bool> Parse(std::string_view line, Record* record) override {
-    if (line.find_first_not_of(" \t") == std::string_view::npos) return false;
+    const size_t start = line.find_first_not_of(" \t");
+    if (start == std::string_view::npos) return false;
+    if (line[start] == '[') {
+      return Invalid(
+          "this is a JSON array, but JSON Lines has one object in each line: "
+          "jq -c '.[]' converts it");
+    }
     absl::StatusOr<bool> is_record = key_column_.empty()
                                          ? ParseRecord(line, record)
                                          : ParseObject(line, record);
-    if (is_record.ok() || IsUtf8(line)) return is_record;
+    if (is_record.ok() || IsText(line)) return is_record;
     return absl::InvalidArgumentError(
-        "the line is not UTF-8, as JSON must be: --encoding names the encoding "
-        "of the file, for example WINDOWS-1252");
+        "the line is not UTF-8 text, as JSON must be: --encoding names the "
+        "encoding of the file, such as WINDOWS-1252 or UTF-16LE");
   }
 
   absl::StatusOr<bool> ParseObject(std::string_view line,
@@ -380,7 +398,7 @@ class JsonReader final : public LineFormatReader {
               : "'expires' is neither a time such as 2031-05-01T12:00:00Z nor "
                 "never");
     }
-    if (*time <= absl::Now()) expired_.Add(lines().number(), text);
+    if (*time <= absl::Now()) ++expired_;
     return *time;
   }
 
@@ -407,7 +425,7 @@ class JsonReader final : public LineFormatReader {
   const bool counted_;
   uint64_t count_ = 0;  // Records since the start or the last count.
   bool needs_end_ = false;
-  Doubt expired_;
+  uint64_t expired_ = 0;
 };
 
 class JsonWriter final : public RecordWriter {

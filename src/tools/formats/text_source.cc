@@ -3,15 +3,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstddef>
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "src/tools/formats/binary_files.h"
 #include "src/tools/signals.h"
 #include "util/status_macros.h"
@@ -27,99 +24,38 @@ constexpr char kBytes[] = "bytes";
 
 // Returns a converter to UTF-8, or null if there is none.
 iconv_t OpenIconv(const std::string& encoding) {
-  // Python spells some names differently. A byte-order mark is always removed.
-  const std::string respelled = absl::StrReplaceAll(
-      absl::StrReplaceAll(absl::AsciiStrToLower(encoding), {{"_", "-"}}),
-      {{"latin-", "latin"},
-       {"8-sig", "8"},
-       {"-le", "le"},
-       {"-be", "be"},
-       {"mac-roman", "macintosh"}});
-  for (const char* const name : {encoding.c_str(), respelled.c_str()}) {
-    const iconv_t converter = ::iconv_open("UTF-8", name);
-    if (reinterpret_cast<intptr_t>(converter) != -1) return converter;
-  }
-  return nullptr;
+  const iconv_t converter = ::iconv_open("UTF-8", encoding.c_str());
+  return reinterpret_cast<intptr_t>(converter) == -1 ? nullptr : converter;
 }
 
-// An encoding with more than a byte for each character.
-struct WideEncoding {
-  const char* name;
-  std::string_view mark;
-  size_t width;
-  bool big_endian;
+struct ByteOrderMark {
+  std::string_view bytes;
+  const char* encoding;
 };
 
 // UTF-32 comes first, because its little-endian mark begins with that of
 // UTF-16.
-constexpr std::array<WideEncoding, 4> kWideEncodings = {{
-    {"UTF-32LE", "\xFF\xFE\0\0"sv, 4, false},
-    {"UTF-32BE", "\0\0\xFE\xFF"sv, 4, true},
-    {"UTF-16LE", "\xFF\xFE"sv, 2, false},
-    {"UTF-16BE", "\xFE\xFF"sv, 2, true},
-}};
+constexpr ByteOrderMark kByteOrderMarks[] = {
+    {"\xFF\xFE\0\0"sv, "UTF-32LE"}, {"\0\0\xFE\xFF"sv, "UTF-32BE"},
+    {"\xFF\xFE"sv, "UTF-16LE"},     {"\xFE\xFF"sv, "UTF-16BE"},
+    {kUtf8Mark, "UTF-8"},
+};
 
-// Is the newline byte at `at` a newline of the wide encoding?
-bool IsWideNewline(std::string_view text, size_t at,
-                   const WideEncoding& encoding) {
-  const size_t before = encoding.big_endian ? encoding.width - 1 : 0;
-  if (at < before || (at - before) % encoding.width != 0) return false;
-  for (size_t i = at - before; i < at - before + encoding.width; ++i) {
-    if (i != at && (i >= text.size() || text[i] != '\0')) return false;
-  }
-  return true;
-}
-
-// A dump of keys as lines may begin with the bytes of a mark. Its lines are in
-// order, so none begins with a smaller byte than the first one.
-bool AreKeysInOrder(std::string_view text, const WideEncoding& encoding) {
-  bool any_newline = false;
-  for (size_t at = text.find('\n'); at != std::string_view::npos;
-       at = text.find('\n', at + 1)) {
-    if (at + 1 < text.size() && static_cast<uint8_t>(text[at + 1]) <
-                                    static_cast<uint8_t>(text.front())) {
-      return false;
-    }
-    any_newline = any_newline || !IsWideNewline(text, at, encoding);
-  }
-  return any_newline;
-}
-
-// Latin text in UTF-16 without a mark: nearly each second byte is zero, and all
-// newlines are wide.
-bool LooksLike(std::string_view text, const WideEncoding& encoding) {
-  const size_t units = text.size() / encoding.width;
-  size_t latin = 0;
-  for (size_t i = 0; i < units; ++i) {
-    const char first = text[i * encoding.width];
-    const char second = text[i * encoding.width + 1];
-    const char high = encoding.big_endian ? first : second;
-    const char low = encoding.big_endian ? second : first;
-    if (high == '\0' && low != '\0') ++latin;
-  }
-  if (units < 2 || latin * 4 < units * 3) return false;
-  for (size_t at = text.find('\n'); at != std::string_view::npos;
-       at = text.find('\n', at + 1)) {
-    if (!IsWideNewline(text, at, encoding)) return false;
-  }
-  return true;
-}
-
-// Must more be read before the beginning of a file tells its encoding? Not
-// beyond the first line of text, which a user may be typing.
-bool IsUndecided(std::string_view head) {
-  if (head.size() >= kBufferBytes) return false;
-  if (kUtf8Mark.starts_with(head)) return head.size() < kUtf8Mark.size();
-  if (MayBecomeBinaryFile(head)) return true;
-  const bool wide = head.find('\0') != std::string_view::npos ||
-                    head.starts_with('\xFF') || head.starts_with('\xFE');
-  const bool carriage_return = head.find('\r') != std::string_view::npos;
-  // The other half of a newline in UTF-16LE may still come.
-  if (wide && head.ends_with('\n') && head.size() % 2 != 0) return true;
-  return (wide || carriage_return) && head.find('\n') == std::string_view::npos;
+// Is `head` too short to tell whether the file begins with a mark?
+bool MayBecomeMark(std::string_view head) {
+  return std::ranges::any_of(kByteOrderMarks, [&](const ByteOrderMark& mark) {
+    return head.size() < mark.bytes.size() && mark.bytes.starts_with(head);
+  });
 }
 
 }  // namespace
+
+const char* EncodingOfMark(std::string_view text) {
+  for (const ByteOrderMark& mark : kByteOrderMarks) {
+    if (text.starts_with(mark.bytes)) return mark.encoding;
+  }
+  return nullptr;
+}
 
 bool IsEncoding(const std::string& name) {
   if (name == kBytes) return true;
@@ -130,8 +66,8 @@ bool IsEncoding(const std::string& name) {
   return true;
 }
 
-TextSource::TextSource(int fd, std::string name, TextOptions options)
-    : fd_(fd), name_(std::move(name)), options_(std::move(options)) {}
+TextSource::TextSource(int fd, std::string name, std::string encoding)
+    : fd_(fd), name_(std::move(name)), encoding_(std::move(encoding)) {}
 
 TextSource::~TextSource() {
   if (converter_ != nullptr) ::iconv_close(converter_);
@@ -156,50 +92,24 @@ absl::Status TextSource::Fill() {
       "cannot read ", name_, ": ", std::generic_category().message(error)));
 }
 
-absl::Status TextSource::OpenConverter(const std::string& encoding) {
-  converter_ = OpenIconv(encoding);
-  encoding_ = encoding;
+absl::Status TextSource::Begin() {
+  if (keeps_bytes()) return absl::OkStatus();
+  while (!at_end_ && (MayBecomeMark(raw_) || MayBecomeBinaryFile(raw_))) {
+    LISSOM_RETURN_IF_ERROR(Fill());
+  }
+  if (const char* const what = DescribeBinaryFile(raw_)) {
+    return absl::FailedPreconditionError(what);
+  }
+  if (const char* const marked = EncodingOfMark(raw_)) encoding_ = marked;
+  if (encoding_.empty()) return absl::OkStatus();
+  converter_ = OpenIconv(encoding_);
   if (converter_ != nullptr) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("the text is in ", encoding,
+      absl::StrCat("the text is in ", encoding_,
                    ", which this system's iconv cannot convert"));
 }
 
-absl::Status TextSource::Begin() {
-  if (keeps_bytes()) return absl::OkStatus();
-  do {
-    LISSOM_RETURN_IF_ERROR(Fill());
-  } while (!at_end_ && IsUndecided(raw_));
-  if (const char* const what = DescribeBinaryFile(raw_)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        what, options_.any_bytes
-                  ? "; '--encoding bytes' takes the bytes as they are"
-                  : ""));
-  }
-  return options_.encoding.empty() ? Detect()
-                                   : OpenConverter(options_.encoding);
-}
-
-bool TextSource::keeps_bytes() const { return options_.encoding == kBytes; }
-
-absl::Status TextSource::Detect() {
-  const std::string_view head = raw_;
-  for (const WideEncoding& encoding : kWideEncodings) {
-    if (head.starts_with(encoding.mark) && !AreKeysInOrder(head, encoding)) {
-      return OpenConverter(encoding.name);
-    }
-  }
-  for (const WideEncoding& encoding : kWideEncodings) {
-    if (encoding.width == 2 && LooksLike(head, encoding)) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "this looks like ", encoding.name, " without a byte-order mark: '",
-          "--encoding ", encoding.name, "' reads it as that, '--encoding ",
-          kBytes, "' takes the bytes as they are"));
-    }
-  }
-  guessed_ = true;
-  return absl::OkStatus();
-}
+bool TextSource::keeps_bytes() const { return encoding_ == kBytes; }
 
 absl::Status TextSource::Convert(std::string* text) {
   // If that is too small, iconv reports E2BIG.
@@ -222,44 +132,9 @@ absl::Status TextSource::Convert(std::string* text) {
                    "; --encoding names the encoding of the file"));
 }
 
-// True if carriage returns alone end the lines. `text` is the beginning of the
-// file.
-bool TextSource::ReturnsEndLines(std::string_view text) const {
-  if (!at_end_ && options_.returns_are_text) return false;
-  size_t returns = 0;
-  bool quoted = false;
-  bool has_tab = false;  // In the present line.
-  char before = '\n';
-  for (const char c : text) {
-    // A quote after a letter, a digit or a blank is text, as in: 5" pipe.
-    if (c == '"' && options_.quotes &&
-        (quoted ||
-         (absl::ascii_ispunct(before) || absl::ascii_iscntrl(before)))) {
-      quoted = !quoted;
-    }
-    if (!quoted && c == '\n') return false;
-    if (!quoted && c == '\r') {
-      ++returns;
-      if (options_.tabs && !at_end_ && !has_tab && before != '\r') return false;
-      has_tab = false;
-    }
-    has_tab = has_tab || c == '\t';
-    before = c;
-  }
-  return returns > (at_end_ ? 0 : 1);
-}
-
-// Removes the byte-order mark, and detects how the lines end.
-void TextSource::LookAtBeginning(std::string* text) {
-  if (keeps_bytes()) return;
-  if (text->starts_with(kUtf8Mark)) text->erase(0, kUtf8Mark.size());
-  returns_end_lines_ = ReturnsEndLines(*text);
-}
-
 absl::Status TextSource::Read(std::string* text) {
   text->clear();
-  if (!begun_) LISSOM_RETURN_IF_ERROR(Begin());
-  const bool first = !std::exchange(begun_, true);
+  if (!std::exchange(begun_, true)) LISSOM_RETURN_IF_ERROR(Begin());
   while (text->empty()) {
     if (raw_.empty() && !at_end_) LISSOM_RETURN_IF_ERROR(Fill());
     const bool last = raw_.empty();
@@ -270,11 +145,6 @@ absl::Status TextSource::Read(std::string* text) {
     }
     if (last) break;
   }
-  if (first) {
-    LookAtBeginning(text);
-    if (text->empty()) return Read(text);  // There was only the mark.
-  }
-  if (returns_end_lines_) std::replace(text->begin(), text->end(), '\r', '\n');
   return absl::OkStatus();
 }
 

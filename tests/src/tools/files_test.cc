@@ -87,6 +87,15 @@ TEST_F(FilesTest, WhoeverWasFasterKeepsTheName) {
   EXPECT_EQ(Count(), 1u);
 }
 
+TEST_F(FilesTest, ANewFileIsPrivateWhateverTheUmask) {
+  const mode_t old_mask = ::umask(0);
+  auto file = NewFile::Create(Path("f"), false);
+  ::umask(old_mask);
+  ASSERT_OK(file);
+  ASSERT_OK((*file)->Commit());
+  EXPECT_EQ(fs::status(Path("f")).permissions(), fs::perms{0600});
+}
+
 TEST_F(FilesTest, AReplacedFileKeepsItsMode) {
   std::ofstream(Path("f")) << "old";
   for (const mode_t mode : {0600u, 0640u, 0666u}) {

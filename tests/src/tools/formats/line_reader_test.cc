@@ -55,15 +55,15 @@ TEST(Text, AnySpellingOfAFileIsRead) {
               expected);
     const std::string old_mac = absl::StrReplaceAll(text, {{"\n", "\r"}});
     EXPECT_EQ(ReadAll(format, old_mac), expected);
-    EXPECT_EQ(ReadAll(format, old_mac, TextOptionsFor(format, "MACINTOSH")),
-              expected);
+    EXPECT_EQ(ReadAll(format, old_mac, "MACINTOSH"), expected);
     // Without its mark it is refused, and read if its name is given.
-    const Entries refused = ReadAll(format, wide.substr(2));
-    ASSERT_EQ(refused.size(), 1u);
-    EXPECT_THAT(refused[0].second,
-                ::testing::HasSubstr("in:1: this looks like UTF-16LE without"));
-    EXPECT_EQ(ReadAll(format, wide.substr(2), {.encoding = "UTF-16LE"}),
-              expected);
+    RecordFormat inferred = format;
+    inferred.inferred = true;
+    EXPECT_THAT(FirstError(inferred, wide.substr(2)),
+                ::testing::HasSubstr("--encoding"));
+    EXPECT_EQ(ReadAll(format, wide.substr(2), "UTF-16LE"), expected);
+    // The mark knows better than the user.
+    EXPECT_EQ(ReadAll(format, wide, "WINDOWS-1252"), expected);
   }
 }
 
@@ -87,57 +87,73 @@ TEST(Text, FilesThatWereJoinedHaveMarksInBetween) {
   // Within a field it is text.
   EXPECT_EQ(ReadAll({.name = "csv"}, "key,value\na,\"x\n" + mark + "y\"\n"),
             (Entries{{"a", "x\n" + mark + "y"}}));
-  EXPECT_EQ(ReadAll({.name = "lines"}, mark + "a\n", {.encoding = "bytes"}),
+  EXPECT_EQ(ReadAll({.name = "lines"}, mark + "a\n", "bytes"),
             (Entries{{mark + "a", ""}}));
 }
 
 TEST(Text, LongFilesOfOldMacsAreRead) {
-  constexpr size_t kRows = 20'000;  // More than is looked at.
+  constexpr size_t kRows = 20'000;  // More than one read returns.
   std::string text;
   for (size_t i = 0; i < kRows; ++i) absl::StrAppend(&text, i, "\t1\r");
   for (const TsvText how :
        {TsvText::kEscaped, TsvText::kQuoted, TsvText::kPlain}) {
     const RecordFormat format = {.name = "tsv", .tsv_text = how};
     for (const char* encoding : {"", "MACINTOSH"}) {
-      const Entries read =
-          ReadAll(format, text, TextOptionsFor(format, encoding));
+      const Entries read = ReadAll(format, text, encoding);
       ASSERT_EQ(read.size(), kRows);
       EXPECT_EQ(read.back().first, absl::StrCat(kRows - 1));
     }
   }
-  // In a long value they are text.
-  const std::string value = absl::StrCat("a\rb\r", std::string(70'000, 'x'));
-  const RecordFormat plain = {.name = "tsv", .tsv_text = TsvText::kPlain};
-  EXPECT_TRUE(ReadAll(plain, "k\t" + value + "\n", TextOptionsFor(plain, "")) ==
-              (Entries{{"k", value}}));
-  const RecordFormat stanzas = {.name = "deb822"};
-  const std::string stanza = "Text: " + value + "\nPackage: p";
-  const Entries read =
-      ReadAll(stanzas, stanza + "\n\n", TextOptionsFor(stanzas, ""));
-  ASSERT_EQ(read.size(), 2u);  // With a report of the carriage returns.
-  EXPECT_TRUE(read[0].second == stanza);
+  // In these formats they may be text.
+  const std::string stanza = "Text: a\rb\r.\nPackage: p";
+  EXPECT_EQ(ReadAll({.name = "deb822"}, stanza + "\n\n"),
+            (Entries{{"p", stanza}}));
+  EXPECT_EQ(ReadAll({.name = "lines"}, "a\rb\n"), (Entries{{"a\rb", ""}}));
+  EXPECT_THAT(FirstError({.name = "lines"}, "a\rb\r"),
+              ::testing::HasSubstr("but no newline"));
   // A quote behind a letter is text.
   const RecordFormat pipes = {.name = "csv", .value_column = "v"};
-  EXPECT_EQ(
-      ReadAll(pipes, "id,v\r1,5\" pipe\r2,x\r", TextOptionsFor(pipes, "")),
-      (Entries{{"1", "5\" pipe"}, {"2", "x"}}));
+  EXPECT_EQ(ReadAll(pipes, "id,v\r1,5\" pipe\r2,x\r"),
+            (Entries{{"1", "5\" pipe"}, {"2", "x"}}));
   // A newline within a field ends no line.
   const RecordFormat csv = {.name = "csv", .key_column = "id"};
-  EXPECT_EQ(ReadAll(csv, "id,v\r1,\"x\ny\"\r", TextOptionsFor(csv, "")),
-            (Entries{{"1", "x\ny"}}));
+  EXPECT_EQ(ReadAll(csv, "id,v\r1,\"x\ny\"\r"), (Entries{{"1", "x\ny"}}));
 }
 
-TEST(Text, KeysThatBeginLikeAMarkAreNotConverted) {
+TEST(Text, AnEndOfALineMayLieAcrossReads) {
+  for (const std::string end : {"\r", "\r\n", "\r\r\n", "\r\r"}) {
+    for (size_t size = 65'520; size < 65'540; ++size) {
+      const std::string value = std::string(size, 'x') + end + "y";
+      EXPECT_TRUE(ReadAll({.name = "csv", .header_line = 0},
+                          absl::StrCat("a,1", end, "b,\"", value, "\"", end)) ==
+                  (Entries{{"a", "1"}, {"b", value}}))
+          << size;
+    }
+  }
+}
+
+TEST(Text, BytesThatAreNotUtf8NeedAFormatOrAnEncoding) {
+  for (const auto& [name, text] :
+       Entries{{"csv", "key,value\nk,Jos\xE9\n"}, {"tsv", "k\tJos\xE9\n"}}) {
+    const RecordFormat format = {.name = name, .inferred = true};
+    EXPECT_THAT(FirstError(format, text), ::testing::HasSubstr("--encoding"));
+    EXPECT_EQ(ReadAll(format, text, "bytes"), (Entries{{"k", "Jos\xE9"}}));
+    EXPECT_EQ(ReadAll(format, text, "LATIN1"), (Entries{{"k", "Jos\xC3\xA9"}}));
+  }
+  // A dump has such bytes in csv, but never in tsv.
+  EXPECT_EQ(FirstError({.name = "csv"}, "key,value\nk,Jos\xE9\n"), "");
+  EXPECT_THAT(FirstError({.name = "tsv"}, "k\tJos\xE9\n"),
+              ::testing::HasSubstr("--encoding"));
+}
+
+TEST(Text, KeysThatBeginLikeAMarkAreReadAsBytesAndNotWritten) {
   // As the first release dumped them.
   const std::string dump = "\xFF\xFE one\n\xFF\xFEtwo\n\xFF\xFF\n";
   EXPECT_EQ(
-      ReadAll({.name = "lines"}, dump, {.any_bytes = true}),
+      ReadAll({.name = "lines"}, dump, "bytes"),
       (Entries{{"\xFF\xFE one", ""}, {"\xFF\xFEtwo", ""}, {"\xFF\xFF", ""}}));
-  for (const std::string& key :
-       {std::string("\xFF\xFE"), std::string("a\0b\0", 4)}) {
-    EXPECT_EQ(ReadAll({.name = "lines"}, key + "\n", {.any_bytes = true}),
-              (Entries{{key, ""}}));
-  }
+  const std::string zeros("a\0b\0", 4);
+  EXPECT_EQ(ReadAll({.name = "lines"}, zeros + "\n"), (Entries{{zeros, ""}}));
   std::string text;
   EXPECT_EQ(
       NewRecordWriter({.name = "lines"})->Add("\xFF\xFE", "", &text).code(),
@@ -145,10 +161,10 @@ TEST(Text, KeysThatBeginLikeAMarkAreNotConverted) {
 }
 
 TEST(Text, AnEncodingCanBeNamed) {
-  EXPECT_EQ(ReadAll({.name = "lines"}, "Jos\xE9\n", {.encoding = "LATIN1"}),
+  EXPECT_EQ(ReadAll({.name = "lines"}, "Jos\xE9\n", "LATIN1"),
             (Entries{{"Jos\xC3\xA9", ""}}));
   // The wrong one is noticed, and the lines before are read.
-  EXPECT_EQ(ReadAll({.name = "lines"}, "a\nJos\xE9\n", {.encoding = "UTF-8"}),
+  EXPECT_EQ(ReadAll({.name = "lines"}, "a\nJos\xE9\n", "UTF-8"),
             (Entries{{"a", ""},
                      {"!",
                       "in:2: the bytes '\\xe9\\x0a' are not UTF-8; --encoding "
@@ -186,12 +202,12 @@ TEST(Text, CompressedFilesAreNamedInEveryFormatAndEncoding) {
     for (const char* name : {"csv", "deb822", "jsonl", "ldb", "lines", "tsv"}) {
       for (const char* encoding : {"", "LATIN1"}) {
         const RecordFormat format = {.name = name};
-        EXPECT_THAT(ReadAll(format, bytes, TextOptionsFor(format, encoding)),
+        EXPECT_THAT(ReadAll(format, bytes, encoding),
                     ::testing::ElementsAre(
                         ::testing::Pair("!", ::testing::HasSubstr(kind))));
       }
     }
-    EXPECT_EQ(ReadAll({.name = "lines"}, bytes, {.encoding = "bytes"}),
+    EXPECT_EQ(ReadAll({.name = "lines"}, bytes, "bytes"),
               (Entries{{bytes, ""}}));
   }
   EXPECT_EQ(ReadAll({.name = "lines"}, "BZh9"), (Entries{{"BZh9", ""}}));
@@ -202,8 +218,6 @@ TEST(LineReader, LinesOfAnyLengthComeWhole) {
   std::string text;
   std::vector<std::string> expected;
   for (int i = 0; i < 200; ++i) {
-    // The first line is short: in a file that begins without a newline,
-    // carriage returns may end the lines.
     std::string line = RandomBytes(random, i % 10 == 9 ? 200'000 : 100);
     std::erase(line, '\n');
     line += '.';  // A carriage return at the end would be part of the line's.
@@ -214,7 +228,8 @@ TEST(LineReader, LinesOfAnyLengthComeWhole) {
   std::FILE* const file = std::tmpfile();
   ASSERT_EQ(std::fwrite(text.data(), 1, text.size(), file), text.size());
   std::rewind(file);
-  LineReader lines(fileno(file), "in", {.any_bytes = true});
+  LineReader lines(fileno(file), "in",
+                   {.encoding = "bytes", .returns_are_text = true});
   for (const std::string& line : expected) {
     ASSERT_EQ(*lines.Next({.bytes = 1'000'000}), LineReader::Found::kLine);
     ASSERT_EQ(lines.line(), line);

@@ -13,6 +13,10 @@
 namespace lissom::tools::record_csv_test {
 namespace {
 
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
 TEST(Tsv, BackslashesAndQuotesAreWhatTheOptionSays) {
   const std::string text =
       "k1\tC:\\temp\\new\nk2\t\"he said \"\"hi\"\"\"\nk3\tplain\n";
@@ -24,18 +28,60 @@ TEST(Tsv, BackslashesAndQuotesAreWhatTheOptionSays) {
       ReadAll({.name = "tsv", .tsv_text = TsvText::kQuoted}, text),
       (Entries{
           {"k1", "C:\\temp\\new"}, {"k2", "he said \"hi\""}, {"k3", "plain"}}));
-  const Entries escaped = ReadAll({.name = "tsv"}, text);
-  ASSERT_EQ(escaped.size(), 5u);
-  EXPECT_EQ(escaped[0].second, "C:\temp\new");
-  EXPECT_EQ(escaped[1].second, "\"he said \"\"hi\"\"\"");
-  EXPECT_THAT(escaped[3].second,
-              ::testing::AllOf(::testing::HasSubstr("in:1: "),
-                               ::testing::HasSubstr("--plain"),
-                               ::testing::HasSubstr("1 such line")));
-  EXPECT_THAT(escaped[4].second,
-              ::testing::AllOf(::testing::HasSubstr("in:2: "),
-                               ::testing::HasSubstr("--quotes"),
-                               ::testing::HasSubstr("1 such line")));
+  EXPECT_EQ(ReadAll({.name = "tsv"}, text),
+            (Entries{{"k1", "C:\temp\new"},
+                     {"k2", "\"he said \"\"hi\"\"\""},
+                     {"k3", "plain"}}));
+}
+
+TEST(Tsv, WithoutAFormatARecordWithTwoMeaningsIsRejected) {
+  const RecordFormat format = {.name = "tsv", .inferred = true};
+  for (const auto& [line, flag] : Entries{{"a\tC:\\temp\\new", "--plain"},
+                                          {"a\tcaf\\xC3\\xA9", "--format tsv"},
+                                          {"\"a\"\t\"b\"", "--quotes"},
+                                          {"a\t\"two\nb\tlines\"", "--quotes"},
+                                          {"Key\tValue", "--skip 1"},
+                                          {"\tx", "--format tsv"}}) {
+    EXPECT_THAT(FirstError(format, line),
+                AllOf(StartsWith("in:1: "), HasSubstr(flag)));
+    EXPECT_EQ(FirstError({.name = "tsv"}, line), "");
+  }
+  EXPECT_EQ(
+      ReadAll(format,
+              "a\tC:\\Users\\new\n\t\nb\t\"A\" Street\t\t\n\t\t\nc\t5\"\n"),
+      (Entries{{"a", "C:\\Users\\new"}, {"b", "\"A\" Street"}, {"c", "5\""}}));
+}
+
+TEST(Tsv, TheEmptyEntryNeedsAFormatInBothDirections) {
+  const Entries empty = {{"", ""}};
+  for (const TsvText how : {TsvText::kEscaped, TsvText::kPlain}) {
+    RecordFormat format = {.name = "tsv", .tsv_text = how};
+    EXPECT_EQ(ReadAll(format, WriteAll(format, empty)), empty);
+    format.inferred = true;
+    std::string text;
+    EXPECT_THAT(NewRecordWriter(format)->Add("", "", &text).ToString(),
+                HasSubstr("--format tsv"));
+  }
+}
+
+TEST(Formulas, AreEscapedInTsvAndNeedAChoiceElsewhere) {
+  const Entries entries = {{"@a", "=1+1"}, {"b", "-1.5"}, {"c", "\"=2\""}};
+  const std::string text = WriteAll({.name = "tsv"}, entries);
+  EXPECT_EQ(text, "\\x40a\t\\x3D1+1\nb\t-1.5\nc\t\\x22=2\"\n");
+  EXPECT_EQ(ReadAll({.name = "tsv"}, text), entries);
+  for (RecordFormat format :
+       {FormatOf("csv"), FormatOf("tsv_quotes"),
+        RecordFormat{.name = "tsv", .tsv_text = TsvText::kPlain}}) {
+    std::string written;
+    EXPECT_THAT(NewRecordWriter(format)->Add("a", "=1+1", &written).ToString(),
+                HasSubstr("--formulas-as-text"));
+    EXPECT_EQ(written, "");
+    format.formulas = Formulas::kKeep;
+    EXPECT_EQ(ReadAll(format, WriteAll(format, entries)), entries);
+    format.formulas = Formulas::kAsText;
+    EXPECT_EQ(ReadAll(format, WriteAll(format, {entries[0], entries[1]})),
+              (Entries{{"'@a", "'=1+1"}, {"b", "-1.5"}}));
+  }
 }
 
 TEST(Tsv, ADumpIsReadWithoutRemarks) {
@@ -82,7 +128,7 @@ TEST(Csv, ColumnsAreChosenByNameOrNumber) {
   format.value_column = "1";
   // Numbers do not confirm that the first row is a header.
   EXPECT_THAT(ReadAll(format, kPeople).back().second,
-              ::testing::HasSubstr("was read as the header"));
+              HasSubstr("was read as the header"));
   format.header_line = 1;
   EXPECT_EQ(ReadAll(format, kPeople),
             (Entries{{"London, UK", "1"}, {"New York", "2"}}));
@@ -93,13 +139,35 @@ TEST(Csv, ColumnsAreChosenByNameOrNumber) {
                       "are 'id', 'name', 'city'"}}));
 }
 
-TEST(Csv, AHeaderThatNobodyNamedIsReported) {
+TEST(Csv, WithoutAFormatTheFirstRowMustBeKnownToBeAHeader) {
+  const RecordFormat format = {.name = "csv", .inferred = true};
+  EXPECT_THAT(ReadAll(format, "otter,urchins\npanda,bamboo\n"),
+              ::testing::ElementsAre(
+                  ::testing::Pair("!", HasSubstr("--header-line 0"))));
+  const Entries expected = {{"a", "1"}};
+  for (const char* text :
+       {"key,value\na,1\n", "Key ; VALUE;\na;1;\n", "value,key\n1,a\n"}) {
+    EXPECT_EQ(ReadAll(format, text), expected) << text;
+  }
+  EXPECT_EQ(ReadAll({.name = "csv", .inferred = true, .key_column = "id"},
+                    "id,x\na,1\n"),
+            expected);
+}
+
+TEST(Csv, WithoutAFormatARowWithTwoMeaningsIsRejected) {
+  for (const char* text : {"key, value\na, 1\n", "key,value\nkey,value\n"}) {
+    EXPECT_THAT(FirstError({.name = "csv", .inferred = true}, text),
+                AllOf(StartsWith("in:2: "), HasSubstr("--format")));
+    EXPECT_EQ(FirstError({.name = "csv"}, text), "");
+  }
+}
+
+TEST(Csv, WithAFormatTheFirstRowIsTheHeader) {
   const Entries read = ReadAll({.name = "csv"}, "a,1\nb,2\n");
   ASSERT_EQ(read.size(), 2u);
   EXPECT_EQ(read[0], (std::pair<std::string, std::string>("b", "2")));
-  EXPECT_THAT(read[1].second,
-              ::testing::AllOf(::testing::HasSubstr("in:1: 'a,1' was read as"),
-                               ::testing::HasSubstr("--header-line 0")));
+  EXPECT_THAT(read[1].second, AllOf(HasSubstr("in:1: 'a,1' was read as"),
+                                    HasSubstr("--header-line 0")));
   EXPECT_EQ(ReadAll({.name = "csv", .header_line = 0}, "a,1\nb,2\n"),
             (Entries{{"a", "1"}, {"b", "2"}}));
   EXPECT_EQ(ReadAll({.name = "csv", .header_line = 0}, "a,1,x\n"),
@@ -127,7 +195,7 @@ TEST(Csv, TitlesAndEmptyRowsAreNotRecords) {
   for (const std::string title : {"Sales 2024,,\n", "Sales 2024\n"}) {
     const Entries read = ReadAll({.name = "csv"}, title + "id,name,x\n1,a,b\n");
     ASSERT_EQ(read.size(), 1u);
-    EXPECT_THAT(read[0].second, ::testing::HasSubstr("--header-line"));
+    EXPECT_THAT(read[0].second, HasSubstr("--header-line"));
   }
 }
 
@@ -141,8 +209,9 @@ TEST(Csv, BrokenRowsArePassedOver) {
            "in:2: ' b' follows the closing quote of a field; a quote within "
            "the text is written twice"},
           {"!",
-           "in:3: 3 fields for 2 columns: a text with ',' in it must be in "
-           "quotes"},
+           "in:3: the row has 3 fields, but the header names only 2: a text "
+           "with ',' in it must be in "
+           "quotes; if the header is in a later line, give '--header-line N'"},
           {"!", "in:4: there is no ',' in 'Total'"},
           {"!",
            "in:5: the key is empty; if that is intended, write it as \"\""},
@@ -156,18 +225,19 @@ TEST(Csv, BrokenRowsArePassedOver) {
            "continues to the end of the file, line 10"}}));
 }
 
-TEST(Csv, ShortRowsAreReported) {
-  const Entries read =
-      ReadAll({.name = "csv", .key_column = "k"}, "k,a,b\n1,2\n3,4,5\n");
-  ASSERT_EQ(read.size(), 3u);
-  EXPECT_EQ(read[0].second, R"({"a":"2","b":""})");
-  EXPECT_THAT(read[2].second, ::testing::HasSubstr("in:2: '1' begins a row"));
+TEST(Csv, ShortRowsArePaddedOnlyOnRequest) {
+  RecordFormat format = {.name = "csv", .key_column = "k"};
+  EXPECT_THAT(FirstError(format, "k,a,b\n1,2\n"),
+              AllOf(StartsWith("in:2: "), HasSubstr("--pad-rows")));
+  format.pad_rows = true;
+  EXPECT_EQ(ReadAll(format, "k,a,b\n1,2\n"),
+            (Entries{{"1", R"({"a":"2","b":""})"}}));
 }
 
 TEST(Csv, AColumnNeedsANameOfItsOwnInAnObject) {
   const Entries read = ReadAll({.name = "csv"}, "k,a,a\n1,2,3\n");
   ASSERT_EQ(read.size(), 1u);
-  EXPECT_THAT(read[0].second, ::testing::HasSubstr("--value-column"));
+  EXPECT_THAT(read[0].second, HasSubstr("--value-column"));
   EXPECT_EQ(ReadAll({.name = "csv", .value_column = "3", .header_line = 1},
                     "k,a,a\n1,2,3\n"),
             (Entries{{"1", "3"}}));
@@ -217,101 +287,49 @@ TEST(Plain, ReadsAnyColumnsInTsvAndCsv) {
   EXPECT_EQ(ReadAll(format, kPlaces), names);
 }
 
-constexpr char kSecondTab[] =
-    "a second TAB, although other rows have two columns; '--key-column 1' "
-    "takes the columns from the first row";
-
-TEST(Plain, TheFirstLineWithATabTellsTheColumns) {
-  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
-  const Entries read = ReadAll(format, absl::StrCat("\nTitle\n \n", kPlaces));
-  ASSERT_EQ(read.size(), 6u);
-  EXPECT_EQ(read[0].second, "in:2: no TAB between key and value");
-  EXPECT_EQ(read[1].second, R"({"2":"\"Old Town","3":"LV"})");
-  EXPECT_THAT(read[5].second,
-              ::testing::StartsWith("in:4: there are 3 columns: "));
-  EXPECT_EQ(ReadAll(format, "a\t1\nb\t2\t3\n"),
-            (Entries{{"a", "1"}, {"!", absl::StrCat("in:2: ", kSecondTab)}}));
-  EXPECT_EQ(ReadAll(format, "a\t1\t2\nb\t1\t2\t3\n")[1].second,
-            "in:2: 4 fields for 3 columns: a text with TAB in it cannot be "
-            "read with --plain");
-  EXPECT_EQ(ReadAll(format, "\n"), Entries());
+TEST(Plain, MoreThanTwoColumnsNeedAnOption) {
+  RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
+  EXPECT_THAT(FirstError(format, kPlaces),
+              AllOf(StartsWith("in:1: "), HasSubstr("--key-column")));
+  format.key_column = "1";
+  EXPECT_EQ(ReadAll(format, kPlaces)[1].second, R"({"2":"Riga","3":"LV"})");
 }
 
-// Such a line is passed over with --skip or --skip-bad.
-TEST(Plain, AFirstLineWithMoreTabsDoesNotChangeTheValuesOfTwoColumns) {
-  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
-  const std::string error = absl::StrCat("in:1: ", kSecondTab);
-  for (const std::string& value :
-       {std::string("1"), std::string(2 << 20, 'v')}) {
-    for (const char* end : {"", "\n"}) {
-      EXPECT_TRUE(ReadAll(format, absl::StrCat("k\tv\t\na\t", value, end)) ==
-                  (Entries{{"!", error}, {"a", value}}));
-    }
-  }
-  std::string broken;
-  for (int i = 0; i < 20'000; ++i) absl::StrAppend(&broken, i, "\tx\ty\n");
-  const Entries read = ReadAll(format, broken + "a\t1\n");
-  ASSERT_EQ(read.size(), 20'001u);
-  EXPECT_EQ(read.front().second, error);
-  EXPECT_EQ(read.back().second, "1");
-}
-
-TEST(Plain, LookingAheadLosesNoRowAndNoError) {
-  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
-  // The reader stops looking within a second field.
-  std::string text;
-  for (int i = 0; i < 1500; ++i) {
-    absl::StrAppend(&text, i, "\t", std::string(1000, 'x'), "\ty\n");
-  }
-  Entries read = ReadAll(format, text);
-  ASSERT_EQ(read.size(), 1501u);
-  EXPECT_EQ(read[1499].first, "1499");
-  read = ReadAll(format, "a\t1\t2\nb\t1\t2\n\xff\n", {.encoding = "ASCII"});
-  ASSERT_EQ(read.size(), 4u);
-  EXPECT_EQ(read[1].first, "b");
-  EXPECT_THAT(read[2].second, ::testing::StartsWith("in:3: "));
-}
-
-// Returns the report about lines that a quote has taken in, or nothing.
-std::string JoinedIn(const RecordFormat& format, const std::string& text) {
-  for (const auto& [key, message] : ReadAll(format, text)) {
-    if (key == "(report)" &&
-        message.find("includes the next lines") != std::string::npos) {
-      return message;
-    }
-  }
-  return "";
-}
-
-TEST(Csv, RowsThatAQuoteHasJoinedAreReported) {
-  const auto names = [](const char* start, const char* lines) {
-    return ::testing::AllOf(::testing::StartsWith(start),
-                            ::testing::HasSubstr(lines),
-                            ::testing::HasSubstr("--plain"));
+TEST(Csv, RowsThatAQuoteMayHaveJoinedAreRejected) {
+  const auto in_line = [](const char* start) {
+    return AllOf(StartsWith(start), HasSubstr("--plain"),
+                 HasSubstr("--quotes"));
   };
-  const RecordFormat csv = {.name = "csv"};
-  const std::string text = absl::StrCat("id\tname\tland\n", kPlaces, kPlaces);
-  EXPECT_THAT(JoinedIn(csv, text), names("in:2: '1' ", "; 4 lines "));
-  EXPECT_THAT(JoinedIn(csv, absl::StrReplaceAll(text, {{"\t", ","}})),
-              names("in:2: '1' ", "; 4 lines "));
+  const std::string tabs = absl::StrCat("id\tname\tland\n", kPlaces);
+  const std::string commas = absl::StrReplaceAll(tabs, {{"\t", ","}});
+  RecordFormat format = {
+      .name = "csv", .inferred = true, .key_column = "1", .header_line = 1};
+  EXPECT_THAT(FirstError(format, commas),
+              in_line("in:2: a quoted field spans 3 lines"));
   // In the first row, whether or not it is the header.
-  EXPECT_THAT(JoinedIn(csv, kPlaces), names("in:1: '1' ", "; 2 lines "));
-  EXPECT_THAT(JoinedIn({.name = "csv", .header_line = 0}, kPlaces),
-              names("in:1: '1' ", "; 2 lines "));
+  EXPECT_THAT(FirstError(format, kPlaces), in_line("in:1: "));
+  format.header_line = 0;
+  EXPECT_THAT(FirstError(format, kPlaces), in_line("in:1: "));
+  format.header_line = 1;
+  format.tsv_text = TsvText::kQuoted;
+  EXPECT_EQ(ReadAll(format, commas)[0].first, "1");
   // With a row that lacks its last field.
-  EXPECT_THAT(JoinedIn(csv, "k\ta\tb\n1\t\"x\n2\ty\"\tz\n"),
-              names("in:2: '1' ", "; 1 line "));
-  EXPECT_THAT(JoinedIn({.name = "tsv", .tsv_text = TsvText::kQuoted},
-                       "a\t\"x\nb\ty\"\n"),
-              names("in:1: 'a' ", "; 1 line "));
+  EXPECT_THAT(FirstError({.name = "csv"}, "k\ta\tb\n1\t\"x\n2\ty\"\tz\n"),
+              in_line("in:2: "));
+  // A dump has commas, unless it was given a delimiter.
+  EXPECT_THAT(FirstError({.name = "csv"}, tabs), in_line("in:2: "));
+  EXPECT_EQ(ReadAll({.name = "csv"}, commas)[0].first, "1");
 }
 
-TEST(Csv, OrdinaryTextsOfSeveralLinesAreNotReported) {
+TEST(Csv, OrdinaryTextsOfSeveralLinesAreRead) {
   for (const char* text :
        {kPeople, "k,v\n1,\"Dear Ada,\nthanks, and\ngoodbye\"\n",
         "k\ta\tb\n1\t\"x\ny\"\tz\n", "k\ta\tb\n\"1\n2\"\tx\ty\n",
         "k\ta\tb\n1\tx\t\"y\n\nz\"\n"}) {
-    EXPECT_EQ(JoinedIn({.name = "csv"}, text), "") << text;
+    EXPECT_EQ(
+        FirstError({.name = "csv", .inferred = true, .header_line = 1}, text),
+        "")
+        << text;
   }
 }
 

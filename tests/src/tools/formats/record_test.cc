@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "src/tools/formats/expiry_text.h"
 #include "src/tools/formats/line_reader.h"
+#include "src/tools/formats/record_formats.h"
 #include "tests/src/tools/formats/record_texts.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
@@ -23,15 +24,6 @@
 
 namespace lissom::tools::record_test {
 namespace {
-
-// Leaves out the report. There is one if random text has quotes, a key made of
-// blanks, or bytes that are not UTF-8.
-Entries ReadRecords(const RecordFormat& format, const std::string& text) {
-  Entries read = ReadAll(format, text);
-  std::erase_if(read,
-                [](const auto& entry) { return entry.first == "(report)"; });
-  return read;
-}
 
 class AnyBytes : public ::testing::TestWithParam<const char*> {};
 
@@ -45,9 +37,13 @@ TEST_P(AnyBytes, ReadBack) {
       entries.emplace_back(RandomBytes(random, 30), RandomBytes(random, most));
     }
     RecordFormat format = FormatOf(GetParam());
+    // Only tsv with escapes can write a formula so that it is text.
+    if (format.name != "tsv" || format.tsv_text != TsvText::kEscaped) {
+      format.formulas = Formulas::kKeep;
+    }
     format.hex = random.Uniform(2) == 0;
     const std::string text = WriteAll(format, entries);
-    ASSERT_EQ(ReadRecords(format, text), entries) << text.substr(0, 1000);
+    ASSERT_EQ(ReadAll(format, text), entries) << text.substr(0, 1000);
   }
 }
 
@@ -55,25 +51,17 @@ INSTANTIATE_TEST_SUITE_P(Formats, AnyBytes,
                          ::testing::Values("tsv", "tsv_quotes", "csv",
                                            "csv_semicolon", "jsonl", "ldb"));
 
-// The format "lines" refuses such a key.
-bool BeginsWithByteOrderMark(const std::string& key) {
-  return key.starts_with("\xEF\xBB\xBF") || key.starts_with("\xFF\xFE") ||
-         key.starts_with("\xFE\xFF") ||
-         key.starts_with(std::string("\0\0\xFE\xFF", 4));
-}
-
 TEST(Lines, AnyKeysWithoutEndsOfLinesReadBack) {
   Random random(TestSeed());
   Entries entries;
   for (int i = 0; i < 1000; ++i) {
     std::string key = RandomBytes(random, 80);
     std::erase(key, '\n');
-    std::erase(key, '\r');
-    if (key.empty() || BeginsWithByteOrderMark(key)) continue;
+    if (key.empty() || key.ends_with('\r') || !MayBegin(key)) continue;
     entries.emplace_back(key, "");
   }
   const RecordFormat format = {.name = "lines"};
-  EXPECT_EQ(ReadRecords(format, WriteAll(format, entries)), entries);
+  EXPECT_EQ(ReadAll(format, WriteAll(format, entries)), entries);
 }
 
 TEST(Deb822, StanzasReadBack) {
@@ -149,14 +137,6 @@ TEST(Deb822, WhatIsNoStanzaOfItsKeyIsNotWritten) {
   EXPECT_EQ(text, "Package: k\n\n");
 }
 
-// The first release dumped the empty key so.
-TEST(Lines, AnEmptyFirstLineIsReported) {
-  const Entries read = ReadAll({.name = "lines"}, "\na\n\n");
-  ASSERT_EQ(read.size(), 2u);
-  EXPECT_EQ(read[0], (std::pair<std::string, std::string>("a", "")));
-  EXPECT_THAT(read[1].second, ::testing::HasSubstr("the empty key"));
-}
-
 TEST(Lines, EntriesWithValuesAreNotWritten) {
   const auto writer = NewRecordWriter({.name = "lines"});
   std::string text;
@@ -165,6 +145,8 @@ TEST(Lines, EntriesWithValuesAreNotWritten) {
   EXPECT_EQ(writer->Add("k\nl", "", &text).code(),
             absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(writer->Add("k\r", "", &text).code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(writer->Add("\037\213 as in gzip", "", &text).code(),
             absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(writer->Add("", "", &text).code(),
             absl::StatusCode::kInvalidArgument);
@@ -197,7 +179,9 @@ TEST(Jsonl, BrokenLinesSayWhatIsWrong) {
               "{\"key_hex\":\"6\",\"value\":\"\"}\n"
               "{\"value\":\"\\u00e9\",\"key\":\"ok\"}\n"),
       (Entries{{"!", "in:1: neither 'value' nor 'value_hex' in the object"},
-               {"!", "in:2: the line is not a JSON object"},
+               {"!",
+                "in:2: this is a JSON array, but JSON Lines has one object in "
+                "each line: jq -c '.[]' converts it"},
                {"!", "in:3: 'key' is not a string"},
                {"!", "in:4: not valid JSON: the line ends too early"},
                {"!", "in:5: both 'key' and 'key_hex' in the object"},
@@ -209,6 +193,19 @@ TEST(Jsonl, BrokenLinesSayWhatIsWrong) {
                 "each byte, with or "
                 "without 0x before them"},
                {"ok", "\xC3\xA9"}}));
+}
+
+TEST(Jsonl, AMessageShowsWhatIsNotJson) {
+  const RecordFormat format = {.name = "jsonl", .key_column = "id"};
+  for (const auto& [line, found] :
+       Entries{{R"({"id":1,"x":NaN})", "'NaN}' at column 13"},
+               {R"({"id":1,"x":Infinity})", "'Infinity}' at column 13"},
+               {R"({"id":1,"x":nope})", "'nope}' at column 13"},
+               {R"({"id":1,})", "'}' at column 9"},
+               {R"({"id":1} // note)", "'// note' at column 10"}}) {
+    EXPECT_EQ(FirstError(format, line),
+              "in:1: not valid JSON: unexpected " + found);
+  }
 }
 
 TEST(Jsonl, TimesAreReadAsProgramsPrintThem) {
@@ -245,11 +242,8 @@ TEST(Jsonl, TimesThatHavePassedAreReported) {
 {"key":"e","value":"5","expires":"1970-01-01T00:00:00Z"})");
   ASSERT_EQ(read.size(), 6u);
   EXPECT_EQ(read[2].first, "c");
-  EXPECT_THAT(
-      read[5].second,
-      ::testing::AllOf(
-          ::testing::StartsWith("in:3: '2001-05-04 12:00:00Z' is in the past"),
-          ::testing::EndsWith("(2 such lines)")));
+  EXPECT_THAT(read[5].second, ::testing::StartsWith(
+                                  "in: records that had expired already: 2;"));
 }
 
 TEST(Sizes, OverTheLimitIsABrokenRecordAndNotKept) {
@@ -283,7 +277,7 @@ TEST(Sizes, ALineThatCannotBeARecordIsNotReadWhole) {
     const std::string text = begin + rest + "\n";
     ASSERT_EQ(std::fwrite(text.data(), 1, text.size(), file), text.size());
     std::rewind(file);
-    LineReader lines(fileno(file), "in");
+    LineReader lines(fileno(file), "in", {});
     const auto reader =
         NewRecordReader({.name = name, .max_key_bytes = 1 << 20}, lines);
     Record record;
@@ -313,11 +307,7 @@ TEST(Deb822, CarriageReturnsOfWindowsAreNotKept) {
             expected);
   // A dump of the first release may have them in values.
   const Entries kept = {{"a", "Package: a\r\nX: 1\r"}, {"b", "Package: b"}};
-  Entries read = ReadAll(format, WriteAll(format, kept));
-  ASSERT_EQ(read.size(), 3u);
-  EXPECT_THAT(read.back().second, ::testing::HasSubstr("in:1: "));
-  read.pop_back();
-  EXPECT_EQ(read, kept);
+  EXPECT_EQ(ReadAll(format, WriteAll(format, kept)), kept);
 }
 
 TEST(Ldb, AScanHasNoCount) {

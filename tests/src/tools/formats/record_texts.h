@@ -19,15 +19,15 @@ namespace lissom::tools {
 
 using Entries = std::vector<std::pair<std::string, std::string>>;
 
-// Everything a reader says of `text`: entries, errors as "!" and what Report()
-// says as "(report)".
+// Everything a reader says of `text`: entries, errors as "!" and its Note() as
+// "(note)".
 inline Entries ReadAll(const RecordFormat& format, const std::string& text,
-                       const TextOptions& options = {}) {
+                       const std::string& encoding = "") {
   std::FILE* const file = std::tmpfile();
   EXPECT_EQ(std::fwrite(text.data(), 1, text.size(), file), text.size());
   std::rewind(file);
   Entries entries;
-  LineReader lines(fileno(file), "in", options);
+  LineReader lines(fileno(file), "in", TextOptionsFor(format, encoding));
   const std::unique_ptr<RecordReader> reader = NewRecordReader(format, lines);
   Record record;
   while (true) {
@@ -42,13 +42,19 @@ inline Entries ReadAll(const RecordFormat& format, const std::string& text,
       entries.emplace_back(record.key, record.value);
     }
   }
-  std::vector<std::string> messages;
-  reader->Report(&messages);
-  for (std::string& message : messages) {
-    entries.emplace_back("(report)", std::move(message));
-  }
+  if (!reader->Note().empty()) entries.emplace_back("(note)", reader->Note());
   std::fclose(file);
   return entries;
+}
+
+// Returns the first error of ReadAll, or an empty string.
+inline std::string FirstError(const RecordFormat& format,
+                              const std::string& text,
+                              const std::string& encoding = "") {
+  for (const auto& [key, message] : ReadAll(format, text, encoding)) {
+    if (key == "!") return message;
+  }
+  return "";
 }
 
 inline std::string WriteAll(const RecordFormat& format,
