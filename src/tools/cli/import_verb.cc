@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/options/option_values.h"
 #include "src/tools/import/import.h"
 #include "src/tools/import/merge_rule.h"
 #include "src/tools/signals.h"
@@ -26,6 +27,7 @@ constexpr size_t kImportWriteBufferSize = size_t{16} << 20;
 struct ImportFlags {
   ImportRequest request;
   std::vector<std::string> operators;
+  std::vector<std::string> ttls;
 };
 
 // Parses "NAME" or "FAMILY=NAME". Both parts may contain '=' themselves.
@@ -45,6 +47,28 @@ absl::Status AddSourceOperator(const std::string& text,
   return UsageError(absl::StrCat(
       "--operator: '", ToReadable(text),
       "' is not one of uint64add, max, put, bytesxor, stringappend:DELIMITER"));
+}
+
+// Parses "TTL" or "FAMILY=TTL".
+absl::Status AddSourceTtl(const std::string& text, ImportRequest* request) {
+  if (request->ttl != TtlChoice::kStrip) {
+    return UsageError("--ttl needs --strip-ttl");
+  }
+  const size_t at = text.rfind('=');
+  const std::string value = at == text.npos ? text : text.substr(at + 1);
+  const absl::Duration ttl =
+      value == "never"
+          ? absl::InfiniteDuration()
+          : ParseDurationValue(value).value_or(absl::ZeroDuration());
+  if (ttl <= absl::ZeroDuration()) {
+    return UsageError("--ttl: give a duration such as 90s or 24h, or never");
+  }
+  if (at == text.npos) {
+    request->other_ttl = ttl;
+  } else {
+    request->ttls[text.substr(0, at)] = ttl;
+  }
+  return absl::OkStatus();
 }
 
 const char* OrderOfImported(const ImportedFamily& family) {
@@ -93,6 +117,9 @@ absl::Status RunImport(Cli& cli, const ImportFlags& flags) {
   for (const std::string& text : flags.operators) {
     LISSOM_RETURN_IF_ERROR(AddSourceOperator(text, &request));
   }
+  for (const std::string& text : flags.ttls) {
+    LISSOM_RETURN_IF_ERROR(AddSourceTtl(text, &request));
+  }
   request.options = cli.DbOptions();
   request.options.memory_budget = kImportMemoryBudget;
   request.options.write_buffer_size = kImportWriteBufferSize;
@@ -112,6 +139,12 @@ absl::Status RunImport(Cli& cli, const ImportFlags& flags) {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<ImportedFamily> families,
                           Import(request));
   progress.Erase();
+  for (const ImportedFamily& family : families) {
+    if (family.expired_keys == 0) continue;
+    cli.Warn(absl::StrCat("column family ", ToReadable(family.name),
+                          ": keys that had expired, and were left out: ",
+                          WithCommas(family.expired_keys)));
+  }
   cli.out().Write(cli.json() ? ImportedJson(families)
                              : ImportedTable(families));
   return absl::OkStatus();
@@ -153,12 +186,28 @@ void AddImport(Cli& cli) {
       .ValueName("[FAMILY=]NAME");
   const Argument strip = verb.AddFlagCallback(
       "--strip-ttl", [&request] { request.ttl = TtlChoice::kStrip; },
-      "SOURCE has a TTL: remove the timestamp from each value. Keys will not "
-      "expire.");
+      "SOURCE has a TTL: turn the timestamp of each value into its expiry "
+      "time. Needs --ttl.");
+  verb.AddOption("--ttl", flags->ttls,
+                 "The TTL of all column families of SOURCE, or of one: a "
+                 "duration such as 24h, or never.")
+      .ValueName("[FAMILY=]TTL");
+  const Argument keep =
+      verb.AddFlagCallback(
+              "--keep-ttl", [&request] { request.ttl = TtlChoice::kKeep; },
+              "SOURCE has a TTL: keep the 4-byte timestamp in each value. Keys "
+              "will not expire.")
+          .Excludes(strip);
   verb.AddFlagCallback(
-          "--keep-ttl", [&request] { request.ttl = TtlChoice::kKeep; },
-          "SOURCE has a TTL: keep the 4-byte timestamp in each value.")
-      .Excludes(strip);
+          "--no-ttl", [&request] { request.ttl = TtlChoice::kNone; },
+          "SOURCE has no TTL, whatever its OPTIONS file or its values suggest.")
+      .Excludes(strip)
+      .Excludes(keep);
+  verb.AddFlag("--drop-prepared", request.drop_prepared,
+               "Roll back the transactions that are prepared, but not "
+               "committed.");
+  verb.AddFlag("--drop-columns", request.drop_columns,
+               "Of a key with wide columns, keep only the default column.");
 }
 
 }  // namespace lissom::tools

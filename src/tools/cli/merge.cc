@@ -41,8 +41,10 @@ absl::StatusOr<std::shared_ptr<const MergeOperator>> OperatorOf(
                                    "' is not one of lissom.UInt64Add, "
                                    "lissom.Max, lissom.StringAppend:HH"));
   }
-  const std::string stored = cli.StoredMergeOperator(cli.family());
-  if (!stored.empty()) return FindStockMergeOperator(stored);
+  auto known = KnownOperator(cli, cli.family());
+  if (known != nullptr || !cli.StoredMergeOperator(cli.family()).empty()) {
+    return known;
+  }
   // If there is no database at all, that is the error.
   LISSOM_RETURN_IF_ERROR(cli.OpenToRead().status());
   return UsageError("the first merge into a database needs --operator");
@@ -122,6 +124,12 @@ absl::Status CheckMerge(DB& db, const ColumnFamily& family,
              merge_operator,
              {.key = key, .existing = *existing, .operands = {&operand, 1}})
       .status();
+}
+
+std::shared_ptr<const MergeOperator> KnownOperator(const Cli& cli,
+                                                   const std::string& family) {
+  const auto its = cli.FamilyOptions(family).merge_operator;
+  return its == nullptr ? nullptr : FindStockMergeOperator(its->Name());
 }
 
 void AddMerge(Cli& cli) {

@@ -3,6 +3,7 @@
 #ifndef LISSOM_SRC_TOOLS_CLI_MERGE_H_
 #define LISSOM_SRC_TOOLS_CLI_MERGE_H_
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,11 @@
 namespace lissom::tools {
 
 void AddMerge(Cli& cli);
+
+// Returns the operator that the family's data needs or, if it never had an
+// operand, the one in its saved options. Null: there is none that is built in.
+std::shared_ptr<const MergeOperator> KnownOperator(const Cli& cli,
+                                                   const std::string& family);
 
 // Encodes a decimal number as an operand of MergeOperator::UInt64Add. The sum
 // wraps around, so a negative number subtracts. UsageError: `text` is not a

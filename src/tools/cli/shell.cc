@@ -27,7 +27,6 @@
 #include "src/tools/signals.h"
 #include "src/tools/text.h"
 #include "src/tools/words.h"
-#include "util/merge_operator.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -259,8 +258,7 @@ class Session {
         const std::string operand,
         is_number ? NumberOperand(words.back()) : Bytes("merge", words.back()));
     const std::shared_ptr<const MergeOperator> merge_operator =
-        FindStockMergeOperator(
-            cli_.StoredMergeOperator(std::string(family_.name())));
+        KnownOperator(cli_, std::string(family_.name()));
     if (merge_operator == nullptr) {
       return UsageError(
           "the first merge into a column family needs 'lissom merge' with "

@@ -33,7 +33,8 @@ absl::StatusOr<EntryDigest> DigestOf(
   return digest;
 }
 
-absl::Status FamilyCopy::Add(std::string_view key, std::string_view value) {
+absl::Status FamilyCopy::Add(std::string_view key, std::string_view value,
+                             absl::Time expires) {
   if (key.size() > WriteBatch::kMaxKeyBytes ||
       value.size() > WriteBatch::kMaxValueBytes) {
     return absl::FailedPreconditionError(absl::StrCat(
@@ -41,39 +42,24 @@ absl::Status FamilyCopy::Add(std::string_view key, std::string_view value) {
         value.size(), "; lissom allows 8 MiB and 1 GiB"));
   }
   digest_.Add(key, value);
-  last_key_ = key;
+  const bool has_time = expires != absl::InfiniteFuture();
+  if (has_time) may_ingest_ = false;  // A run cannot hold times.
   if (may_ingest_ && written_bytes_ >= LoadRun::kSmallInputBytes) {
     run_.Put(family_, key, value);
     return run_.is_full() ? run_.Ingest() : absl::OkStatus();
   }
-  batch_.Put(family_, key, value);
-  LISSOM_RETURN_IF_ERROR(batch_.Validate());
-  if (batch_.ByteSize() < kImportBatchBytes) return absl::OkStatus();
-  LISSOM_RETURN_IF_ERROR(WriteOut());
-  if (!may_ingest_ || written_bytes_ < LoadRun::kSmallInputBytes) {
-    return absl::OkStatus();
+  if (has_time) {
+    batch_.PutWithExpiry(family_, key, value, expires);
+  } else {
+    batch_.Put(family_, key, value);
   }
-  // Finish may write the last key. In one table with the first keys it would
-  // overlap all ingested tables, and a compaction would write them again.
-  return db_.Flush({.wait = false}, family_);
+  LISSOM_RETURN_IF_ERROR(batch_.Validate());
+  return batch_.ByteSize() < kImportBatchBytes ? absl::OkStatus() : WriteOut();
 }
 
-absl::Status FamilyCopy::Finish(bool store_operator) {
+absl::Status FamilyCopy::Finish() {
   LISSOM_RETURN_IF_ERROR(WriteOut());
-  LISSOM_RETURN_IF_ERROR(run_.Ingest());
-  if (!store_operator) return absl::OkStatus();
-  // The name is stored at the first merge. So merge into the last key, and
-  // restore that. Every stock operator accepts this operand.
-  batch_.Delete(family_, last_key_);
-  batch_.Merge(family_, last_key_, std::string(sizeof(uint64_t), '\0'));
-  if (digest_.count == 0) {
-    batch_.Delete(family_, last_key_);
-  } else {
-    LISSOM_ASSIGN_OR_RETURN(const std::string value,
-                            db_.Get(family_, last_key_));
-    batch_.Put(family_, last_key_, value);
-  }
-  return WriteOut();
+  return run_.Ingest();
 }
 
 absl::Status FamilyCopy::WriteOut() {

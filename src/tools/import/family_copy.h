@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "lissom/db.h"
 #include "src/tools/load_run.h"
 
@@ -42,12 +43,11 @@ class FamilyCopy {
         run_(db, std::move(directory)) {}
 
   // kFailedPrecondition: the entry is too large for lissom.
-  absl::Status Add(std::string_view key, std::string_view value);
+  absl::Status Add(std::string_view key, std::string_view value,
+                   absl::Time expires = absl::InfiniteFuture());
 
   // Writes the rest. The entries are durable after the database was closed.
-  // With `store_operator` the database stores the name of the family's merge
-  // operator, which must be a stock one.
-  absl::Status Finish(bool store_operator);
+  absl::Status Finish();
 
   const EntryDigest& digest() const { return digest_; }
 
@@ -56,11 +56,10 @@ class FamilyCopy {
 
   DB& db_;
   const ColumnFamily family_;
-  const bool may_ingest_;
+  bool may_ingest_;
   WriteBatch batch_;
   uint64_t written_bytes_ = 0;  // Of all batches.
   LoadRun run_;
-  std::string last_key_;
   EntryDigest digest_;
 };
 

@@ -1,16 +1,14 @@
 #include "src/tools/import/import.h"
 
 #include <algorithm>
-#include <ctime>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
+#include "lissom/clock.h"
 #include "lissom/db.h"
 #include "src/rocksdb/timestamps/layout.h"
 #include "src/tools/import/family_copy.h"
@@ -20,7 +18,6 @@
 #include "src/tools/import/store_library.h"
 #include "src/tools/import/target_directory.h"
 #include "src/tools/text.h"
-#include "util/os/system/libraries.h"
 #include "util/status_macros.h"
 
 namespace lissom::tools {
@@ -55,17 +52,21 @@ bool IsWithin(const std::string& path, const std::string& directory) {
   return false;
 }
 
-// Of a text such as "7.8.3". Zeros: it is none.
-std::pair<int, int> MajorAndMinor(absl::string_view version) {
-  const std::pair<absl::string_view, absl::string_view> parts =
-      absl::StrSplit(version, '.');
-  std::pair<int, int> numbers;
-  if (absl::SimpleAtoi(parts.first, &numbers.first) &&
-      absl::SimpleAtoi(parts.second, &numbers.second)) {
-    return numbers;
-  }
-  return {0, 0};
+std::string VersionText(const RocksDbVersion& version) {
+  return absl::StrCat(version.first, ".", version.second);
 }
+
+// Its wall-clock time stands still, so that no value expires between being
+// copied and being read back.
+class StoppedClock final : public Clock {
+ public:
+  absl::Time Now() override { return now_; }
+  absl::Duration Monotonic() override { return system_->Monotonic(); }
+
+ private:
+  const std::shared_ptr<Clock> system_ = Clock::System();
+  const absl::Time now_ = system_->Now();
+};
 
 // One import, from the moment at which the source's files are known.
 class Importer {
@@ -76,32 +77,85 @@ class Importer {
         files_(files),
         library_(library),
         target_(target),
-        values_(request.ttl, std::time(nullptr),
-                !files.is_leveldb() && !files.options().present) {}
+        ttl_signs_(absl::ToUnixSeconds(clock_->Now()),
+                   !files.options().present) {}
 
   absl::StatusOr<std::vector<ImportedFamily>> Run() {
     LISSOM_RETURN_IF_ERROR(files_.Mirror(target_.scratch()));
+    LISSOM_RETURN_IF_ERROR(CheckLibrary());
     LISSOM_RETURN_IF_ERROR(FindFamilies());
     LISSOM_RETURN_IF_ERROR(CopyAll());
+    LISSOM_RETURN_IF_ERROR(CheckHasNoTtl());
     LISSOM_RETURN_IF_ERROR(ReadBack());
-    if (const std::string note = values_.Note(); !note.empty()) {
-      request_.note(note);
-    }
-    if (MayHaveUnseenColumns()) {
-      request_.note(absl::StrCat(
-          "lissom cannot see wide columns with ", library_.file,
-          "; if your program calls PutEntity, only the default column of those "
-          "keys was copied"));
-    }
     return imported_;
   }
 
  private:
-  bool MayHaveUnseenColumns() const {
-    if (files_.is_leveldb() || library_.wide_columns.has_value()) return false;
-    constexpr std::pair<int, int> kFirstWithColumns = {7, 5};
-    const std::pair<int, int> writer = MajorAndMinor(files_.options().version);
-    return writer.first == 0 || writer >= kFirstWithColumns;
+  // A library may take a newer record for the end of a log, or skip a newer
+  // field, and then shows a part of the data without an error.
+  absl::Status CheckLibrary() const {
+    if (files_.is_leveldb()) return absl::OkStatus();
+    // The C interface does not tell its version, but an OPTIONS file does.
+    const std::string empty = target_.scratch() + "/empty";
+    LISSOM_RETURN_IF_ERROR(SourceDb::CreateEmpty(library_, empty));
+    LISSOM_ASSIGN_OR_RETURN(const RecordedOptions own,
+                            ReadRecordedOptions(empty));
+    if (own.version < files_.needed_version()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          request_.source, ": needs RocksDB ",
+          VersionText(files_.needed_version()), " or later, but ",
+          library_.file, " is ", VersionText(own.version),
+          " and could miss data; name a newer library with --library"));
+    }
+    constexpr RocksDbVersion kFirstWithColumns = {7, 5};
+    const RocksDbVersion writer =
+        files_.options().present ? files_.needed_version() : own.version;
+    if (writer < kFirstWithColumns || library_.wide_columns.has_value() ||
+        request_.drop_columns) {
+      return absl::OkStatus();
+    }
+    return absl::FailedPreconditionError(absl::StrCat(
+        "lissom cannot see wide columns with ", library_.file,
+        "; if your program never calls PutEntity, give --drop-columns"));
+  }
+
+  // The OPTIONS files may be missing, or be those of a tool such as ldb.
+  absl::Status CheckHasNoTtl() const {
+    if (request_.ttl != TtlChoice::kUnset || files_.is_leveldb() ||
+        !ttl_signs_.all_may_have_one()) {
+      return absl::OkStatus();
+    }
+    return absl::FailedPreconditionError(
+        request_.source +
+        ": all values end with four bytes that could be the timestamp of a "
+        "TTL, "
+        "although no OPTIONS file names one; give --strip-ttl, --keep-ttl or "
+        "--no-ttl");
+  }
+
+  bool has_ttl() const {
+    return request_.ttl == TtlChoice::kStrip ||
+           request_.ttl == TtlChoice::kKeep;
+  }
+
+  // Returns nullopt if the request has none for this family.
+  std::optional<absl::Duration> TtlOf(const std::string& family) const {
+    if (request_.ttl != TtlChoice::kStrip) return absl::InfiniteDuration();
+    const auto found = request_.ttls.find(family);
+    return found == request_.ttls.end() ? request_.other_ttl : found->second;
+  }
+
+  template <typename Value>
+  absl::Status CheckAreFamilies(const char* flag,
+                                const std::map<std::string, Value>& given,
+                                const std::vector<std::string>& names) const {
+    for (const auto& [name, value] : given) {
+      if (std::ranges::count(names, name) > 0) continue;
+      return absl::FailedPreconditionError(
+          absl::StrCat(flag, ": ", request_.source, " has no column family ",
+                       ToReadable(name)));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status FindFamilies() {
@@ -110,12 +164,9 @@ class Importer {
     if (names->empty()) {
       return absl::DataLossError(request_.source + ": has no column family");
     }
-    for (const auto& [name, merge_operator] : request_.operators) {
-      if (std::ranges::count(*names, name) > 0) continue;
-      return absl::FailedPreconditionError(
-          absl::StrCat("--operator: ", request_.source,
-                       " has no column family ", ToReadable(name)));
-    }
+    LISSOM_RETURN_IF_ERROR(
+        CheckAreFamilies("--operator", request_.operators, *names));
+    LISSOM_RETURN_IF_ERROR(CheckAreFamilies("--ttl", request_.ttls, *names));
     for (const std::string& name : *names) {
       LISSOM_RETURN_IF_ERROR(InFamily(name, AddFamily(name)));
     }
@@ -135,14 +186,18 @@ class Importer {
                        ToReadable(order), "'"));
     }
     if (has_timestamps) LISSOM_RETURN_IF_ERROR(CheckMayHaveTimestamps());
+    if (!TtlOf(name).has_value()) {
+      return absl::FailedPreconditionError(
+          "RocksDB does not record the TTL; give your program's with --ttl, as "
+          "in '--ttl 24h', or '--ttl never' to make the values permanent");
+    }
     families_.push_back(
         {.name = name,
          .reversed = reversed,
          .has_timestamps = has_timestamps,
          .merge_rule = MergeRule(
              ValueOr(request_.operators, name, request_.other_operator),
-             ValueOr(files_.options().merge_operators, name, {}),
-             request_.ttl != TtlChoice::kUnset)});
+             ValueOr(files_.options().merge_operators, name, {}), has_ttl())});
     return absl::OkStatus();
   }
 
@@ -152,7 +207,7 @@ class Importer {
           absl::StrCat("it has timestamps, which ", library_.file,
                        " cannot read; name a newer library with --library"));
     }
-    if (request_.ttl == TtlChoice::kUnset) return absl::OkStatus();
+    if (!has_ttl()) return absl::OkStatus();
     return absl::FailedPreconditionError(
         "it has timestamps, which lissom does not support together with a TTL");
   }
@@ -169,9 +224,12 @@ class Importer {
     }
     options.comparator =
         family.reversed ? ReverseBytewiseComparator() : BytewiseComparator();
-    const auto copied =
-        std::ranges::find(imported_, family.name, &ImportedFamily::name);
-    if (copied == imported_.end() || !copied->merge_operator.empty()) {
+    // Only the saved options name the operator, since no operand is stored. So
+    // the database also opens with the program's own operator. An operator
+    // would rule out expiry, and would not fit values that keep their
+    // timestamps.
+    if (request_.ttl != TtlChoice::kKeep &&
+        TtlOf(family.name) == absl::InfiniteDuration()) {
       options.merge_operator = family.merge_rule.StockOperator();
     }
     return options;
@@ -179,6 +237,7 @@ class Importer {
 
   Options TargetOptions() const {
     Options options = request_.options;
+    options.clock = clock_;
     for (const SourceFamily& family : families_) {
       ColumnFamilyOptions& its = family.name == kDefaultFamilyName
                                      ? options
@@ -201,23 +260,30 @@ class Importer {
           InFamily(families_[i].name, CopyFamily(**source, i, *db)));
     }
     LISSOM_RETURN_IF_ERROR(db->Flush());
-    LISSOM_RETURN_IF_ERROR(db->Close());
-    return ForgetUnusedOperators();
+    return db->Close();
   }
 
-  // Only the copying shows whether a family keeps its operator. One that stayed
-  // in the saved options would rule out expiry.
-  absl::Status ForgetUnusedOperators() const {
-    if (std::ranges::none_of(families_, [this](const SourceFamily& family) {
-          return !family.has_timestamps &&
-                 family.merge_rule.StockOperator() != nullptr &&
-                 OptionsOf(family).merge_operator == nullptr;
-        })) {
-      return absl::OkStatus();
+  // Copies an entry of a family without user-defined timestamps, or counts it
+  // in *expired.
+  absl::Status CopyEntry(std::string_view key, std::string_view value,
+                         absl::Duration ttl, FamilyCopy& copy,
+                         uint64_t* expired) {
+    ttl_signs_.Add(value);
+    if (request_.ttl != TtlChoice::kStrip) return copy.Add(key, value);
+    const std::optional<uint32_t> written = TtlTimestampOf(value);
+    if (!written.has_value()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("the value of key '", ToReadable(key, 200),
+                       "' does not end with a timestamp, so --strip-ttl is not "
+                       "for this database"));
     }
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db,
-                            DB::Open(TargetOptions(), target_.database()));
-    return db->Close();
+    value.remove_suffix(kTtlTimestampBytes);
+    // RocksDB counts whole seconds, and keeps a value during the last one.
+    const absl::Time expires =
+        absl::FromUnixSeconds(int64_t{*written} + 1) + ttl;
+    if (expires > clock_->Now()) return copy.Add(key, value, expires);
+    ++*expired;
+    return absl::OkStatus();
   }
 
   absl::Status CopyFamily(SourceDb& source, size_t index, DB& db) {
@@ -234,11 +300,13 @@ class Importer {
       LISSOM_RETURN_IF_ERROR(copy.Add(rocksdb_c::kCutoffKey, cutoff));
     }
     const uint64_t other_entries = copy.digest().count;
+    const absl::Duration ttl =
+        TtlOf(from.name).value_or(absl::InfiniteDuration());
+    uint64_t expired = 0;
     absl::Status copied;
     const auto visit = [&](std::string_view key, std::string_view value) {
-      const absl::StatusOr<std::string_view> converted =
-          from.has_timestamps ? value : values_.Convert(key, value);
-      copied = converted.ok() ? copy.Add(key, *converted) : converted.status();
+      copied = from.has_timestamps ? copy.Add(key, value)
+                                   : CopyEntry(key, value, ttl, copy, &expired);
       if (copied.ok()) copied = request_.step();
       return copied;
     };
@@ -247,23 +315,21 @@ class Importer {
                                      : source.Scan(index, visit);
     LISSOM_RETURN_IF_ERROR(copied);
     if (!scanned.ok()) return Explained(scanned);
-    // Values that keep their timestamps would not fit the operator.
-    const bool has_operator = !from.has_timestamps &&
-                              from.merge_rule.HasCounterpart() &&
-                              request_.ttl != TtlChoice::kKeep;
-    LISSOM_RETURN_IF_ERROR(copy.Finish(has_operator));
+    LISSOM_RETURN_IF_ERROR(copy.Finish());
     if (const std::string note = from.merge_rule.Note(); !note.empty()) {
       request_.note(AboutFamily(from.name, note));
     }
     digests_.push_back(copy.digest());
+    const auto merge_operator = OptionsOf(from).merge_operator;
     imported_.push_back(
         {.name = from.name,
-         .source_keys = copy.digest().count - other_entries,
+         .source_keys = copy.digest().count - other_entries + expired,
+         .expired_keys = expired,
          .merged_keys = from.merge_rule.merged_keys(),
          .reversed = from.reversed,
          .has_timestamps = from.has_timestamps,
          .merge_operator = std::string(
-             has_operator ? from.merge_rule.StockOperator()->Name() : "")});
+             merge_operator != nullptr ? merge_operator->Name() : "")});
     return absl::OkStatus();
   }
 
@@ -277,8 +343,9 @@ class Importer {
                               db->GetColumnFamily(name));
       LISSOM_ASSIGN_OR_RETURN(const EntryDigest digest,
                               DigestOf(*db, family, request_.step));
-      const uint64_t other_entries =
-          digests_[i].count - imported_[i].source_keys;
+      const uint64_t other_entries = digests_[i].count +
+                                     imported_[i].expired_keys -
+                                     imported_[i].source_keys;
       imported_[i].target_keys = digest.count - other_entries;
       if (digest == digests_[i]) continue;
       return absl::DataLossError(AboutFamily(
@@ -301,13 +368,6 @@ class Importer {
           absl::StrCat(text, "; tables of the format ",
                        recorded.other_table_format, " cannot be imported"));
     }
-    const std::pair<int, int> version =
-        MajorAndMinor(sys::LibraryVersion(library_.file));
-    if (version.first != 0 && version < MajorAndMinor(recorded.version)) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          text, "; RocksDB ", recorded.version, " wrote this database, and ",
-          library_.file, " is older: name a newer one with --library"));
-    }
     return {status.code(), absl::StrCat(request_.source, ": ", text,
                                         " (read with ", library_.file, ")")};
   }
@@ -316,7 +376,8 @@ class Importer {
   const SourceFiles& files_;
   const StoreLibrary& library_;
   const TargetDirectory& target_;
-  TtlValues values_;
+  const std::shared_ptr<Clock> clock_ = std::make_shared<StoppedClock>();
+  TtlSigns ttl_signs_;
   std::vector<SourceFamily> families_;
   // Of the families that were copied, in the same order.
   std::vector<EntryDigest> digests_;
@@ -335,7 +396,28 @@ absl::Status CheckTtlChoice(const ImportRequest& request,
   return absl::FailedPreconditionError(
       request.source +
       ": has a TTL, so each value ends with a timestamp of four bytes; give "
-      "--strip-ttl or --keep-ttl");
+      "--strip-ttl with --ttl, or --keep-ttl");
+}
+
+// A prepared transaction may be committed elsewhere already, so only its
+// program can tell whether to roll it back.
+absl::Status CheckNonePrepared(const ImportRequest& request,
+                               const SourceFiles& files) {
+  const SourceWals& wals = files.wals();
+  const bool may_hide_one =
+      wals.has_unread_batches && files.options().two_phase_commit;
+  if (request.drop_prepared || (wals.prepared.empty() && !may_hide_one)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      request.source,
+      may_hide_one
+          ? ": may have prepared transactions in a compressed or unknown WAL "
+            "record"
+          : absl::StrCat(": has prepared transactions, such as '",
+                         ToReadable(*wals.prepared.begin(), 200), "'"),
+      "; let the database's own program finish them, or give --drop-prepared "
+      "to roll them back"));
 }
 
 }  // namespace
@@ -346,13 +428,15 @@ absl::StatusOr<std::vector<ImportedFamily>> Import(
       const SourceFiles files,
       SourceFiles::Read(request.source, request.wal_directory, request.note));
   LISSOM_RETURN_IF_ERROR(CheckTtlChoice(request, files.options()));
+  LISSOM_RETURN_IF_ERROR(CheckNonePrepared(request, files));
   if (IsWithin(request.target, request.source)) {
     return absl::FailedPreconditionError(
         request.target + ": the new directory must be outside of the source");
   }
   LISSOM_ASSIGN_OR_RETURN(
-      const StoreLibrary library,
+      StoreLibrary library,
       StoreLibrary::Load(request.library, files.is_leveldb()));
+  if (request.drop_columns) library.wide_columns.reset();
   TargetDirectory target(request.target);
   LISSOM_RETURN_IF_ERROR(target.Create(request.options.file_mode));
   auto imported = Importer(request, files, library, target).Run();

@@ -4,8 +4,10 @@
 //       --> each column family copied --> all read back and compared
 //       --> source still unchanged --> the database moved into place
 //
-// It copies the newest state: merge operands become values, and deleted keys
-// are left out. The source is not changed. After an error nothing is left.
+// It copies the newest state: merge operands become values, and deleted or
+// expired keys are left out. Whatever else would be lost or guessed is an
+// error, unless the request decides it. The source is not changed. After an
+// error nothing is left.
 #ifndef LISSOM_SRC_TOOLS_IMPORT_IMPORT_H_
 #define LISSOM_SRC_TOOLS_IMPORT_IMPORT_H_
 
@@ -19,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "lissom/merge_operator.h"
 #include "lissom/options.h"
 #include "src/tools/import/ttl_values.h"
@@ -31,6 +34,12 @@ struct ImportRequest {
   std::optional<std::string> library;        // Unset: it is searched for.
   std::optional<std::string> wal_directory;  // Unset: as the source says.
   TtlChoice ttl = TtlChoice::kUnset;
+  // With kStrip: the TTLs of the column families, by their names, and that of
+  // all others. Each family needs one, which may be infinite.
+  std::map<std::string, absl::Duration> ttls;
+  std::optional<absl::Duration> other_ttl;
+  bool drop_prepared = false;  // Prepared transactions are rolled back.
+  bool drop_columns = false;   // Of wide columns only the default one is kept.
   // The operators of the source's column families, by their names, and that of
   // all others. Null: as the source's OPTIONS files say.
   std::map<std::string, std::shared_ptr<const MergeOperator>> operators;
@@ -48,8 +57,9 @@ struct ImportRequest {
 struct ImportedFamily {
   std::string name;
   uint64_t source_keys = 0;
-  uint64_t target_keys = 0;  // Counted after the database was opened again.
-  uint64_t merged_keys = 0;  // Those of the source that had operands.
+  uint64_t target_keys = 0;   // Counted after the database was opened again.
+  uint64_t expired_keys = 0;  // Those of the source that were left out.
+  uint64_t merged_keys = 0;   // Those of the source that had operands.
   bool reversed = false;
   bool has_timestamps = false;  // The numbers then count versions, not keys.
   std::string merge_operator;   // The name of the new family's; or empty.

@@ -109,7 +109,7 @@ MergeRule::MergeRule(std::shared_ptr<const MergeOperator> given,
       recorded_(std::move(recorded)),
       ttl_(ttl),
       operator_(std::move(given)) {
-  if (!given_ && recorded_.size() == 1) {
+  if (!given_ && recorded_.size() == 1 && !MayBeFromLdb()) {
     operator_ = FindSourceOperator(recorded_[0]);
   }
 }
@@ -141,6 +141,10 @@ std::string MergeRule::WhyUnknown() const {
                         QuotedName(recorded_[0]), " and ",
                         QuotedName(recorded_[1]));
   }
+  if (MayBeFromLdb()) {
+    return "the OPTIONS file names 'stringappend::', which ldb writes in place "
+           "of any operator that it does not know";
+  }
   if (recorded_[0] == "StringAppendOperator") {
     return "the OPTIONS file names StringAppendOperator without its delimiter";
   }
@@ -159,12 +163,8 @@ std::shared_ptr<const MergeOperator> MergeRule::StockOperator() const {
   return FindStockMergeOperator(operator_->Name());
 }
 
-bool MergeRule::HasCounterpart() const {
-  return StockOperator() != nullptr && (merged_keys_ > 0 || !MayBeFromLdb());
-}
-
 std::string MergeRule::Note() const {
-  if (operator_ == nullptr && !recorded_.empty()) {
+  if (operator_ == nullptr && !recorded_.empty() && !MayBeFromLdb()) {
     return absl::StrCat(
         "no key has merge operands; the new column family has no merge "
         "operator, because ",
@@ -173,11 +173,7 @@ std::string MergeRule::Note() const {
   if (given_ || merged_keys_ == 0) return "";
   return absl::StrCat(
       merged_keys_, merged_keys_ == 1 ? " key was" : " keys were",
-      " merged with ", QuotedName(recorded_[0]), ", as the OPTIONS file says",
-      MayBeFromLdb() ? ", but ldb writes that in place of operators that it "
-                       "does not know"
-                     : "",
-      "; if your program has another operator, these values are wrong");
+      " merged with ", QuotedName(recorded_[0]), ", as the OPTIONS file says");
 }
 
 }  // namespace lissom::tools

@@ -38,8 +38,6 @@ class MergeRule {
 
   // The following are for the time after the last Merge.
 
-  // Should the new column family have StockOperator()?
-  bool HasCounterpart() const;
   // What the user must know about the merges. Empty: nothing.
   std::string Note() const;
   uint64_t merged_keys() const { return merged_keys_; }

@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "util/strings.h"
+
 namespace lissom::tools {
 namespace {
 
@@ -48,6 +52,17 @@ std::string RecordedOperator(std::string_view value) {
   return UnescapeOption(value);
 }
 
+// Parses a text such as "7.8.3".
+RocksDbVersion ParseRocksDbVersion(std::string_view text) {
+  const std::pair<absl::string_view, absl::string_view> parts =
+      absl::StrSplit(ToAbsl(text), '.');
+  RocksDbVersion version;
+  return absl::SimpleAtoi(parts.first, &version.first) &&
+                 absl::SimpleAtoi(parts.second, &version.second)
+             ? version
+             : RocksDbVersion();
+}
+
 }  // namespace
 
 void RecordedOptions::Add(std::string_view text) {
@@ -73,8 +88,10 @@ void RecordedOptions::Add(std::string_view text) {
       ttl = ttl || IsTtlWrapper(line);
     } else if (line == "allow_2pc=true") {
       two_phase_commit = true;
-    } else if (newest && Unwrap(&line, "rocksdb_version=")) {
-      version = line;
+    } else if (Unwrap(&line, "rocksdb_version=")) {
+      version = std::max(version, ParseRocksDbVersion(line));
+    } else if (line.starts_with("pebble_version=")) {
+      pebble = true;
     } else if (newest && Unwrap(&line, "wal_dir=")) {
       wal_directory = UnescapeOption(line);
     } else if (newest && Unwrap(&line, "table_factory=") &&

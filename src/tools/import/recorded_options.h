@@ -7,9 +7,13 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace lissom::tools {
+
+// The major and minor version of RocksDB. Zeros mean that it is not known.
+using RocksDbVersion = std::pair<int, int>;
 
 struct RecordedOptions {
   // Adds the text of a file. Requires: newer files are added first. Lines that
@@ -17,11 +21,12 @@ struct RecordedOptions {
   void Add(std::string_view text);
 
   bool present = false;
+  RocksDbVersion version;  // The highest one that has written a file.
   // Of the newest file. Empty: it does not say.
-  std::string version;
   std::string wal_directory;
   std::string other_table_format;  // If one is not BlockBasedTable.
   // Does any file say so?
+  bool pebble = false;
   bool ttl = false;
   bool two_phase_commit = false;
   // By column family: the different merge operators that the files name, the

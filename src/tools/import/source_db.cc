@@ -26,6 +26,17 @@ absl::Status TakeLibraryError(const StoreLibrary& library, char* error) {
   if (error == nullptr) return absl::OkStatus();
   const std::string text = error;
   library.free(error);
+  // The libraries say this only of a block whose checksum is right.
+  if (text.ends_with("bad block type") ||
+      absl::StrContains(text, "compressed block") ||
+      absl::StrContains(text, "not supported or corrupted")) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "its tables have an unsupported format, such as that of Minecraft "
+        "Bedrock, whose compression ",
+        library.file,
+        " does not know; name the library of the database's own program with "
+        "--library"));
+  }
   // The last is LevelDB's answer if a table points beyond its own end.
   const bool damage =
       text.starts_with("Corruption") ||
@@ -44,7 +55,8 @@ absl::Status CheckNoWideColumns(const StoreLibrary& library,
       "key '", ToReadable(key, kMaxBytes), "' has wide columns, such as '",
       ToReadable(column, kMaxBytes),
       "', but lissom stores one value per key; let the database's own program "
-      "rewrite such keys with Put"));
+      "rewrite such keys with Put, or give --drop-columns to keep only the "
+      "default column"));
 }
 
 void KeepState(void*) {}
@@ -113,6 +125,16 @@ SourceDb::SourceDb(const StoreLibrary& library)
       db_(nullptr, library.close) {}
 
 SourceDb::~SourceDb() = default;
+
+absl::Status SourceDb::CreateEmpty(const StoreLibrary& library,
+                                   const std::string& path) {
+  const Object options(library.options_create(), library.options_destroy);
+  library.options_set_create_if_missing(options.get(), 1);
+  char* error = nullptr;
+  const Object db(library.open(options.get(), path.c_str(), &error),
+                  library.close);
+  return TakeLibraryError(library, error);
+}
 
 absl::StatusOr<std::vector<std::string>> SourceDb::ListFamilies(
     const StoreLibrary& library, const std::string& path) {

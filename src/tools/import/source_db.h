@@ -1,7 +1,8 @@
 // SourceDb is a database that a StoreLibrary has opened, to be scanned.
 //
 // Errors have the library's text. kDataLoss: it has found damage, or misses a
-// file. kInternal: any other.
+// file. kFailedPrecondition: it does not support the compression of a table.
+// kInternal: any other.
 // Thread-compatible. The library and the merge rules must outlive it.
 #ifndef LISSOM_SRC_TOOLS_IMPORT_SOURCE_DB_H_
 #define LISSOM_SRC_TOOLS_IMPORT_SOURCE_DB_H_
@@ -33,6 +34,10 @@ struct SourceFamily {
 
 class SourceDb {
  public:
+  // Makes an empty database in the new directory `path`.
+  static absl::Status CreateEmpty(const StoreLibrary& library,
+                                  const std::string& path);
+
   // The names of the column families, "default" first.
   static absl::StatusOr<std::vector<std::string>> ListFamilies(
       const StoreLibrary& library, const std::string& path);

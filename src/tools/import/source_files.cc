@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <charconv>
 #include <filesystem>
 #include <memory>
@@ -110,6 +111,20 @@ uint64_t FingerprintOfDirectory(const std::string& directory) {
 
 }  // namespace
 
+absl::StatusOr<RecordedOptions> ReadRecordedOptions(
+    const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const NamesByNumber names,
+                          ListNumbered(directory, "OPTIONS-", ""));
+  RecordedOptions options;
+  for (auto file = names.rbegin(); file != names.rend(); ++file) {
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::string text,
+        ReadWholeFile(absl::StrCat(directory, "/", file->second)));
+    options.Add(text);
+  }
+  return options;
+}
+
 absl::StatusOr<SourceFiles> SourceFiles::Read(
     const std::string& directory,
     const std::optional<std::string>& wal_directory, const TakeNote& note) {
@@ -129,6 +144,15 @@ absl::StatusOr<SourceFiles> SourceFiles::Read(
 }
 
 absl::Status SourceFiles::ReadNames() {
+  if (IsDirectory(directory_)) {
+    LISSOM_ASSIGN_OR_RETURN(options_, ReadRecordedOptions(directory_));
+  }
+  if (options_.pebble) {  // Its files have the same names, but other formats.
+    return absl::FailedPreconditionError(
+        directory_ +
+        ": is a Pebble database, and that format is unsupported; let a program "
+        "that uses Pebble write the entries for 'lissom load'");
+  }
   const std::string current_path = directory_ + "/CURRENT";
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                           FileSystem::Posix()->GetFileInfo(current_path));
@@ -151,14 +175,7 @@ absl::Status SourceFiles::ReadNames() {
   for (const std::string& name : names) {
     if (TableNumber(name).has_value()) tables_.push_back(name);
     if (name == "IDENTITY") has_identity_ = true;
-  }
-  LISSOM_ASSIGN_OR_RETURN(const NamesByNumber options,
-                          ListNumbered(directory_, "OPTIONS-", ""));
-  for (auto file = options.rbegin(); file != options.rend(); ++file) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const std::string text,
-        ReadWholeFile(absl::StrCat(directory_, "/", file->second)));
-    options_.Add(text);
+    if (name == "LOCK") has_lock_ = true;
   }
   return absl::OkStatus();
 }
@@ -181,21 +198,31 @@ absl::Status SourceFiles::FindWals(const std::optional<std::string>& given,
   std::error_code ignored;  // Then they are different.
   if (!given.has_value() && IsDirectory(recorded) &&
       !std::filesystem::equivalent(recorded, directory_, ignored)) {
-    note(absl::StrCat("the WAL is read from ", chosen,
-                      chosen == recorded
-                          ? ", as the OPTIONS file says"
-                          : ", although the OPTIONS file names " + recorded,
-                      "; --wal-dir names another directory"));
+    LISSOM_ASSIGN_OR_RETURN(const NamesByNumber there,
+                            ListNumbered(recorded, "", ".log"));
+    // The WALs there may be those of the database of which this is a copy.
+    if (!there.empty() && (!wals_.empty() || !has_lock_)) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          directory_, ": its OPTIONS file names the WAL in ", recorded,
+          ", which may belong to another copy of the database; choose with "
+          "--wal-dir (a checkpoint needs its own directory)"));
+    }
+    if (chosen == recorded) {
+      note(absl::StrCat("the WAL is read from ", chosen,
+                        ", as the OPTIONS file says"));
+    }
   }
   wal_directory_ = chosen;
   if (chosen != directory_) {
     fingerprint_ += FingerprintOfDirectory(chosen);
     LISSOM_ASSIGN_OR_RETURN(wals_, ListNumbered(chosen, "", ".log"));
   }
-  if (wals_.empty()) {
-    note(chosen +
-         " has no WAL; if there is one elsewhere, its changes are missing "
-         "unless you give --wal-dir");
+  // A checkpoint may have no WAL, but a database that was written to has one.
+  if (wals_.empty() && has_lock_ && !given.has_value()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        chosen,
+        ": has no WAL, so the latest changes may be missing; name the WAL's "
+        "directory with --wal-dir, or this one if there is no WAL"));
   }
   return absl::OkStatus();
 }
@@ -222,7 +249,8 @@ absl::Status SourceFiles::CheckLogs(const TakeNote& note) {
                        " has later ones; if a crash caused this, let the "
                        "database's own program recover it first"));
     }
-    LISSOM_ASSIGN_OR_RETURN(const LogEnd end, CheckSourceWal(path, number));
+    LISSOM_ASSIGN_OR_RETURN(const LogEnd end,
+                            CheckSourceWal(path, number, &wal_content_));
     if (end == LogEnd::kTorn) torn = path;
     if (end == LogEnd::kClean) continue;
     note(absl::StrCat(
@@ -231,6 +259,14 @@ absl::Status SourceFiles::CheckLogs(const TakeNote& note) {
         "; that is left out"));
   }
   return absl::OkStatus();
+}
+
+RocksDbVersion SourceFiles::needed_version() const {
+  RocksDbVersion version = options_.version;
+  // From this version on, tables may omit their timestamps. Earlier versions
+  // would take the end of each key for one.
+  if (!options_.present && manifest_.has_timestamps) version = {8, 5};
+  return std::max(version, wal_content_.needed_version);
 }
 
 absl::Status SourceFiles::Mirror(const std::string& path) const {

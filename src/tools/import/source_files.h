@@ -22,6 +22,10 @@ namespace lissom::tools {
 // Gets what the user must know although the import goes on.
 using TakeNote = std::function<void(const std::string&)>;
 
+// Reads the OPTIONS files in `directory`.
+absl::StatusOr<RecordedOptions> ReadRecordedOptions(
+    const std::string& directory);
+
 class SourceFiles {
  public:
   // Finds the files, and checks the manifest and the WALs. These are in
@@ -34,6 +38,9 @@ class SourceFiles {
 
   const RecordedOptions& options() const { return options_; }
   const SourceManifest& manifest() const { return manifest_; }
+  const SourceWals& wals() const { return wal_content_; }
+  // The oldest version of RocksDB that is sure to understand the database.
+  RocksDbVersion needed_version() const;
   bool is_leveldb() const {
     return !options_.present && !has_identity_ && !manifest_.has_rocksdb_fields;
   }
@@ -60,8 +67,10 @@ class SourceFiles {
   std::vector<std::string> tables_;  // Their names, and those of blob files.
   std::map<uint64_t, std::string> wals_;  // Their names, by number.
   bool has_identity_ = false;
+  bool has_lock_ = false;  // A checkpoint has none until it is written to.
   RecordedOptions options_;
   SourceManifest manifest_;
+  SourceWals wal_content_;
   uint64_t fingerprint_ = 0;
 };
 

@@ -22,6 +22,8 @@ constexpr size_t kLogBlockBytes = 32768;
 constexpr size_t kTypeOffset = 6;
 constexpr size_t kPlainHeaderBytes = 7;
 constexpr size_t kRecycledHeaderBytes = 11;
+constexpr int kLastDataType = 8;  // Later types are about the log itself.
+constexpr int kCompressionType = 9;
 
 constexpr std::array<uint32_t, 256> kCrc32cTable = [] {
   std::array<uint32_t, 256> table = {};
@@ -50,6 +52,7 @@ class FragmentChecksum {
 struct Fragment {
   size_t size = 0;  // With the header.
   std::string_view bytes;
+  int type = 0;
   bool recycled = false;
   bool begins_record = false;
   bool ends_record = false;
@@ -71,10 +74,10 @@ std::optional<Fragment> ParseFragment(std::string_view rest, uint64_t number) {
   for (size_t i = kTypeOffset; i < size; ++i) checksum.Add(rest[i]);
   if (!checksum.IsThatOf(rest)) return std::nullopt;
   // 1: a whole record, 2: its first fragment, 3: a middle one, 4: the last.
-  // Types above 8 are whole records about the log itself.
-  const int part = type > 8 ? 1 : (type - 1) % 4 + 1;
+  const int part = type > kLastDataType ? 1 : (type - 1) % 4 + 1;
   return Fragment{.size = size,
                   .bytes = rest.substr(header, size - header),
+                  .type = type,
                   .recycled = recycled,
                   .begins_record = part <= 2,
                   .ends_record = part == 1 || part == 4};
@@ -259,11 +262,10 @@ std::optional<std::string_view> PartsOfField(uint64_t tag) {
   return std::nullopt;
 }
 
-// Reads a field. Its last number and its last bytes are stored in the two
-// arguments. False: it is unknown or incomplete.
-bool ReadField(Decoder& fields, uint64_t tag, uint64_t* number,
-               std::string_view* bytes) {
-  const std::optional<std::string_view> parts = PartsOfField(tag);
+// Reads a field with these `parts`. Its last number and its last bytes are
+// stored in the two last arguments. False: it is unknown or incomplete.
+bool ReadField(Decoder& fields, std::optional<std::string_view> parts,
+               uint64_t* number, std::string_view* bytes) {
   return parts.has_value() && std::ranges::all_of(*parts, [&](char part) {
            if (part == 'n') return fields.ReadVarint64(number);
            if (part == 'b') return fields.ReadLengthPrefixed(bytes);
@@ -273,6 +275,15 @@ bool ReadField(Decoder& fields, uint64_t tag, uint64_t* number,
            }
            return false;
          });
+}
+
+// RocksDB keeps the highest cutoff, which need not be the last one.
+void RaiseCutoff(std::string_view given, std::string* cutoff) {
+  const auto number = [](std::string_view bytes) {
+    return bytes.size() == kSourceTimestampBytes ? DecodeFixed64(bytes.data())
+                                                 : 0;
+  };
+  if (number(given) >= number(*cutoff)) *cutoff = given;
 }
 
 // A cutoff comes after the tables of its edit, so this reads whole edits.
@@ -290,11 +301,13 @@ absl::Status ReadCutoffs(const std::string& path, SourceManifest* manifest) {
       uint64_t tag = 0;
       uint64_t number = 0;
       std::string_view bytes;
-      is_understood =
-          fields.ReadVarint64(&tag) && ReadField(fields, tag, &number, &bytes);
+      is_understood = fields.ReadVarint64(&tag) &&
+                      ReadField(fields, PartsOfField(tag), &number, &bytes);
       if (tag == kFamilyTag) family = number;
       if (tag == kNewFamilyTag) manifest->cutoffs.erase(names[family] = bytes);
-      if (tag == kCutoffTag) manifest->cutoffs[names[family]] = bytes;
+      if (tag == kCutoffTag) {
+        RaiseCutoff(bytes, &manifest->cutoffs[names[family]]);
+      }
     }
   };
   LISSOM_RETURN_IF_ERROR(WalkLog(path, 0, take).status());
@@ -303,12 +316,60 @@ absl::Status ReadCutoffs(const std::string& path, SourceManifest* manifest) {
       path + ": has an unknown field, so full_history_ts_low cannot be read");
 }
 
+// Returns the first version of RocksDB that knows this type of fragment.
+RocksDbVersion VersionThatKnows(int type) {
+  if (type <= kLastDataType) return {};
+  if (type == kCompressionType) return {7, 1};
+  if (type <= 11) return {8, 4};  // The sizes of timestamps.
+  return {9, 11};                 // Facts about the previous WAL.
+}
+
+// Finds the prepared transactions of a write batch, and those that it finishes.
+// False: the batch has an unknown or incomplete entry.
+bool ReadTransactions(std::string_view batch, std::set<std::string>* prepared) {
+  constexpr size_t kBatchHeaderBytes = 12;
+  enum : uint8_t { kPrepare = 10, kCommit, kRollback, kCommitWithTime = 21 };
+  // The parts of an entry, by its tag, as in PartsOfField.
+  constexpr std::string_view kEntries[] = {
+      "b", "bb", "bb", "b",  "nb", "nbb", "nbb", "b",   "nb",
+      "",  "b",  "b",  "b",  "",   "nbb", "bb",  "nbb", "bb",
+      "",  "",   "b",  "bb", "bb", "nbb", "bb",  "nbb"};
+  if (batch.size() < kBatchHeaderBytes) return false;
+  for (Decoder entries(batch.substr(kBatchHeaderBytes)); !entries.empty();) {
+    uint64_t tag = 0;
+    uint64_t family = 0;
+    std::string_view name;
+    if (!entries.ReadVarint64(&tag) || tag >= std::size(kEntries) ||
+        !ReadField(entries, kEntries[tag], &family, &name)) {
+      return false;
+    }
+    if (tag == kPrepare) prepared->emplace(name);
+    if (tag == kCommit || tag == kRollback || tag == kCommitWithTime) {
+      prepared->erase(std::string(name));
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
-absl::StatusOr<LogEnd> CheckSourceWal(const std::string& path,
-                                      uint64_t number) {
-  LISSOM_ASSIGN_OR_RETURN(const LogWalk walk,
-                          WalkLog(path, number, [](const Fragment&) {}));
+absl::StatusOr<LogEnd> CheckSourceWal(const std::string& path, uint64_t number,
+                                      SourceWals* wals) {
+  std::string batch;
+  bool is_compressed = false;
+  const auto take = [&](const Fragment& fragment) {
+    wals->needed_version =
+        std::max(wals->needed_version, VersionThatKnows(fragment.type));
+    if (fragment.type == kCompressionType) is_compressed = true;
+    if (fragment.type > kLastDataType) return;
+    if (fragment.begins_record) batch.clear();
+    batch.append(fragment.bytes);
+    if (fragment.ends_record &&
+        (is_compressed || !ReadTransactions(batch, &wals->prepared))) {
+      wals->has_unread_batches = true;
+    }
+  };
+  LISSOM_ASSIGN_OR_RETURN(const LogWalk walk, WalkLog(path, number, take));
   return walk.end;
 }
 
@@ -325,6 +386,7 @@ absl::StatusOr<SourceManifest> ReadSourceManifest(const std::string& path) {
   if (std::ranges::any_of(manifest.comparators, [](const auto& family) {
         return family.second.ends_with(kTimestampSuffix);
       })) {
+    manifest.has_timestamps = true;
     LISSOM_RETURN_IF_ERROR(ReadCutoffs(path, &manifest));
   }
   return manifest;

@@ -13,9 +13,11 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "src/tools/import/recorded_options.h"
 
 namespace lissom::tools {
 
@@ -25,8 +27,21 @@ enum class LogEnd : uint8_t {
   kRecycled,  // Other bytes follow the last record of a recycled file.
 };
 
-// Checks all checksums of the WAL with this number. kDataLoss: it is damaged.
-absl::StatusOr<LogEnd> CheckSourceWal(const std::string& path, uint64_t number);
+// What the WALs of a database contain, and the C interfaces do not tell.
+struct SourceWals {
+  // Earlier versions would take one of the records for the end of its WAL.
+  RocksDbVersion needed_version;
+  // The transactions that were prepared, but neither committed nor rolled back.
+  std::set<std::string> prepared;
+  // If true, `prepared` may be wrong, because records are compressed or
+  // unknown.
+  bool has_unread_batches = false;
+};
+
+// Checks all checksums of the WAL with this number, and adds its content to
+// *wals. Requires: older WALs were added before. kDataLoss: it is damaged.
+absl::StatusOr<LogEnd> CheckSourceWal(const std::string& path, uint64_t number,
+                                      SourceWals* wals);
 
 // What a manifest says, and the C interfaces do not tell.
 struct SourceManifest {
@@ -36,6 +51,7 @@ struct SourceManifest {
   std::map<std::string, std::string> cutoffs;
   uint64_t next_file_number = 0;  // It names no table from this number on.
   bool has_rocksdb_fields = false;
+  bool has_timestamps = false;  // In any column family.
 };
 
 // kDataLoss: it is damaged, or its last record is incomplete.

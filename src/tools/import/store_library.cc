@@ -86,9 +86,11 @@ std::string BindFunctions(void* handle, StoreLibrary* library) {
 #define LISSOM_BIND(name) \
   library->name = reinterpret_cast<decltype(library->name)>(find(#name))
   LISSOM_BIND(close);
+  LISSOM_BIND(open);
   LISSOM_BIND(free);
   LISSOM_BIND(options_create);
   LISSOM_BIND(options_destroy);
+  LISSOM_BIND(options_set_create_if_missing);
   LISSOM_BIND(options_set_paranoid_checks);
   LISSOM_BIND(options_set_max_open_files);
   LISSOM_BIND(options_set_comparator);
@@ -106,7 +108,6 @@ std::string BindFunctions(void* handle, StoreLibrary* library) {
   LISSOM_BIND(iter_value);
   LISSOM_BIND(iter_get_error);
   if (library->is_leveldb) {
-    LISSOM_BIND(open);
     LISSOM_BIND(create_iterator);
   } else {
     LISSOM_BIND(get_options_from_string);

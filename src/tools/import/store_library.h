@@ -49,9 +49,11 @@ struct StoreLibrary {
 
   // Both libraries have these, after the prefix "rocksdb_" or "leveldb_".
   Destroy* free = nullptr;
+  void* (*open)(const void* options, const char* path, char**) = nullptr;
   Destroy* close = nullptr;
   void* (*options_create)() = nullptr;
   Destroy* options_destroy = nullptr;
+  void (*options_set_create_if_missing)(void*, unsigned char) = nullptr;
   void (*options_set_paranoid_checks)(void*, unsigned char) = nullptr;
   void (*options_set_max_open_files)(void*, int) = nullptr;
   void (*options_set_comparator)(void*, void*) = nullptr;
@@ -70,7 +72,6 @@ struct StoreLibrary {
   void (*iter_get_error)(const void*, char**) = nullptr;
 
   // Only of LevelDB.
-  void* (*open)(const void* options, const char* path, char**) = nullptr;
   void* (*create_iterator)(void* db, const void* options) = nullptr;
 
   // Only of RocksDB.

@@ -2,11 +2,8 @@
 
 #include <algorithm>
 
-#include "absl/status/status.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
 #include "util/coding.h"
-#include "util/strings.h"
 
 namespace lissom::tools {
 
@@ -20,36 +17,15 @@ std::optional<uint32_t> TtlTimestampOf(std::string_view value) {
   return seconds;
 }
 
-absl::StatusOr<std::string_view> TtlValues::Convert(std::string_view key,
-                                                    std::string_view value) {
+void TtlSigns::Add(std::string_view value) {
   constexpr int64_t kClockErrorSeconds = 86400;
   const std::optional<uint32_t> time = TtlTimestampOf(value);
-  if (choice_ == TtlChoice::kStrip) {
-    if (time.has_value()) {
-      return value.substr(0, value.size() - kTtlTimestampBytes);
-    }
-    return absl::FailedPreconditionError(
-        absl::StrCat("the value of key '", Escape(key),
-                     "' does not end with a timestamp, so --strip-ttl is not "
-                     "for this database"));
+  const bool has_one = time.has_value() && *time <= now_ + kClockErrorSeconds;
+  (has_one ? any_with_ : any_without_) = true;
+  if (has_one && !std::all_of(value.end() - kTtlTimestampBytes, value.end(),
+                              absl::ascii_isprint)) {
+    suspect_ = true;
   }
-  if (!time.has_value() || *time > now_ + kClockErrorSeconds) {
-    any_without_ = true;
-  } else {
-    any_with_timestamp_ = true;
-    suspect_ = suspect_ || !std::all_of(value.end() - kTtlTimestampBytes,
-                                        value.end(), absl::ascii_isprint);
-  }
-  return value;
-}
-
-std::string TtlValues::Note() const {
-  if (choice_ != TtlChoice::kUnset || !suspect_ || !any_with_timestamp_ ||
-      any_without_) {
-    return "";
-  }
-  return "all values end with four bytes that could be a timestamp; if the "
-         "database has a TTL, import it again with --strip-ttl";
 }
 
 }  // namespace lissom::tools

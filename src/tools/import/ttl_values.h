@@ -1,23 +1,18 @@
-// TtlValues removes the timestamps that RocksDB's DBWithTTL adds to all values.
-// Only an OPTIONS file tells that a database has them. That may be missing or
-// wrong, so this also notices if all values look as if they had one.
-//
-// Thread-compatible.
+// The timestamps that RocksDB's DBWithTTL adds to all values. Only an OPTIONS
+// file tells that a database has them, and it may be missing or wrong.
 #ifndef LISSOM_SRC_TOOLS_IMPORT_TTL_VALUES_H_
 #define LISSOM_SRC_TOOLS_IMPORT_TTL_VALUES_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
-
-#include "absl/status/statusor.h"
 
 namespace lissom::tools {
 
 enum class TtlChoice : uint8_t {
-  kUnset,  // A database that is known to have timestamps is refused.
+  kUnset,  // A database that has timestamps, or may have, is rejected.
+  kNone,   // The database has no TTL, whatever its files say.
   kStrip,
   kKeep,
 };
@@ -27,27 +22,25 @@ enum class TtlChoice : uint8_t {
 inline constexpr size_t kTtlTimestampBytes = 4;
 std::optional<uint32_t> TtlTimestampOf(std::string_view value);
 
-class TtlValues {
+// TtlSigns notices if all values look as if they ended with a timestamp.
+// Thread-compatible.
+class TtlSigns {
  public:
-  // `now` is in seconds since 1970. `options_lost`: the database is one of
-  // RocksDB, but has no OPTIONS file.
-  TtlValues(TtlChoice choice, int64_t now, bool options_lost)
-      : choice_(choice), now_(now), suspect_(options_lost) {}
+  // `now` is in seconds since 1970. `options_lost`: there is no OPTIONS file.
+  TtlSigns(int64_t now, bool options_lost)
+      : now_(now), suspect_(options_lost) {}
 
-  // The value to store. kFailedPrecondition: it has no timestamp to strip.
-  absl::StatusOr<std::string_view> Convert(std::string_view key,
-                                           std::string_view value);
-
-  // What the user must know after the last value. Empty: nothing.
-  std::string Note() const;
+  void Add(std::string_view value);
+  bool all_may_have_one() const {
+    return suspect_ && any_with_ && !any_without_;
+  }
 
  private:
-  const TtlChoice choice_;
   const int64_t now_;
   // Many texts end with four bytes that could be a time. They alone are no
   // reason to doubt an OPTIONS file.
   bool suspect_;
-  bool any_with_timestamp_ = false;
+  bool any_with_ = false;
   bool any_without_ = false;
 };
 

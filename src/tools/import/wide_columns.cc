@@ -16,10 +16,10 @@ struct IteratorLayout {
   size_t columns;  // The place of Iterator::columns in the pattern.
 };
 constexpr IteratorLayout kIteratorLayouts[] = {
-    {"ppppppppp-p-", 9},     // As in RocksDB 7.8.
-    {"ppppppppp-p--", 9},    // As in RocksDB 8.9 to 9.0.
+    {"ppppppppp-p-", 9},     // As in RocksDB 7.8 to 8.5.
+    {"ppppppppp-p--", 9},    // As in RocksDB 8.9 to 9.1.
     {"ppppppp--ppp-", 12},   // As in RocksDB 9.7.
-    {"ppppppp---ppp-", 13},  // As in RocksDB 11.8.
+    {"ppppppp---ppp-", 13},  // As in RocksDB 9.11 to 11.8.
 };
 constexpr size_t kDestructorSlots = 2;
 constexpr size_t kMaxPatternSlots = 32;
@@ -49,10 +49,13 @@ Member FirstMemberOf(const void* object) {
 
 std::optional<WideColumnReader> WideColumnReader::For(void* library) {
   const void* const table = ::dlsym(library, "_ZTVN7rocksdb8IteratorE");
-  const void* const get_property =
+  const void* get_property =
       ::dlsym(library,
               "_ZN7rocksdb8Iterator11GetPropertyENSt7__cxx1112basic_"
               "stringIcSt11char_traitsIcESaIcEEEPS6_");
+  if (get_property == nullptr) {  // RocksDB's jars use the older std::string.
+    get_property = ::dlsym(library, "_ZN7rocksdb8Iterator11GetPropertyESsPSs");
+  }
   if (table == nullptr || get_property == nullptr) return std::nullopt;
   // The functions follow an offset and the address of the type's description.
   return For(static_cast<const void* const*>(table) + 2, get_property);

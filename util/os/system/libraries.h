@@ -2,7 +2,6 @@
 #ifndef LISSOM_UTIL_OS_SYSTEM_LIBRARIES_H_
 #define LISSOM_UTIL_OS_SYSTEM_LIBRARIES_H_
 
-#include <cstddef>
 #include <string>
 
 namespace lissom::sys {
@@ -15,17 +14,6 @@ inline std::string LibraryName(const std::string& name,
 #else
   return "lib" + name + ".so" + version;
 #endif
-}
-
-// Returns "1.3" for a path of "libz.so.1.3" or "libz.1.3.dylib". The result is
-// empty if the name has no version.
-inline std::string LibraryVersion(const std::string& path) {
-  std::string name = path.substr(path.rfind('/') + 1);
-  const bool is_apples = name.ends_with(".dylib");
-  if (is_apples) name.resize(name.rfind('.'));
-  const std::string before = is_apples ? "." : ".so.";
-  const size_t at = name.find(before);
-  return at == std::string::npos ? "" : name.substr(at + before.size());
 }
 
 // Does this text of dlerror say that there is no library `name`? Otherwise it

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <bit>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -20,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
@@ -27,11 +29,13 @@
 #include "src/tools/child_process.h"
 #include "src/tools/import/merge_rule.h"
 #include "src/tools/import/recorded_options.h"
+#include "src/tools/import/source_files.h"
 #include "src/tools/import/source_logs.h"
 #include "src/tools/import/wide_columns.h"
 #include "tests/support/allocated_bytes.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
+#include "util/coding.h"
 #include "util/strings.h"
 
 namespace lissom::tools::import_test {
@@ -53,6 +57,24 @@ std::string BytesOf(const fs::path& file) {
 void SetBytes(const fs::path& file, const std::string& bytes) {
   fs::remove(file);  // Some file systems sync a file that is truncated.
   std::ofstream(file) << bytes;
+}
+
+// The checksum of RocksDB and LevelDB: a masked CRC-32C.
+std::string ChecksumOf(const std::string& bytes) {
+  uint32_t crc = ~uint32_t{0};
+  for (const char byte : bytes) {
+    crc ^= static_cast<uint8_t>(byte);
+    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ (crc & 1) * 0x82F63B78;
+  }
+  std::string checksum(4, '\0');
+  EncodeFixed32(checksum.data(), std::rotr(~crc, 15) + 0xA282EAD8);
+  return checksum;
+}
+
+// A record of a WAL or a manifest. Requires: it has fewer than 256 bytes.
+std::string LogRecord(char type, const std::string& bytes) {
+  return ChecksumOf(type + bytes) + static_cast<char>(bytes.size()) + '\0' +
+         type + bytes;
 }
 
 // Calls a function whenever a flush or a compaction writes.
@@ -230,10 +252,29 @@ TEST_F(ImportTest, AllFamiliesArriveWithTheirOrdersAndMergedValues) {
             "xor(): x=!b\n");
   EXPECT_THAT(notes_, HasSubstr("lists: 2 keys were merged with "
                                 "'stringappend:;', as the OPTIONS file says"));
-  Options options;
-  options.column_families["back"].comparator = ReverseBytewiseComparator();
-  EXPECT_THAT(DB::Open(options, request_.target).status().ToString(),
-              HasSubstr("lissom.Max"));
+}
+
+TEST_F(ImportTest, TheResultOpensWithTheSavedOperatorOrTheProgramsOwn) {
+  class Own final : public MergeOperator {
+    bool FullMerge(const Input& input, std::string* result) const override {
+      *result = std::string(input.existing.value_or("")) + " and more";
+      return true;
+    }
+    std::string_view Name() const override { return "MaxOperator"; }
+  };
+  MakeSource({"rocksdb merge_operator=max", "put a 1", "merge a 2"});
+  const auto merged_with = [&](const Options& options) {
+    EXPECT_OK(ImportAnew());
+    const std::unique_ptr<DB> db = DB::Open(options, request_.target).value();
+    EXPECT_OK(db->Merge({}, "a", "3"));
+    return db->Get("a").value();
+  };
+  Options own;
+  own.merge_operator = std::make_shared<Own>();
+  EXPECT_EQ(merged_with(own), "2 and more");
+  Options saved;
+  saved.use_saved_options = true;
+  EXPECT_EQ(merged_with(saved), "3");
 }
 
 TEST_F(ImportTest, ASourceMayHaveManyLevels) {
@@ -267,6 +308,9 @@ TEST_F(ImportTest, WideColumnsAreRefusedUnlessNoneWouldBeLost) {
   EXPECT_THAT(Refused(), names_them);
   MakeSource({"rocksdb", "put a 1", "entity k age", "flush"});
   EXPECT_THAT(Refused(), names_them);
+  request_.drop_columns = true;
+  EXPECT_EQ(Imported(), "default(): a=1 k=d\n");
+  request_.drop_columns = false;
   MakeSource({"rocksdb", "entity a", "entity k age", "flush", "put k 2"});
   EXPECT_EQ(Imported(), "default(): a=d k=2\n");
   EXPECT_THAT(notes_, IsEmpty());
@@ -290,12 +334,20 @@ TEST(WideColumnReader, CallsNothingInALayoutThatItDoesNotKnow) {
 // ldb records this operator in each family that it writes to.
 TEST_F(ImportTest, AnOperatorThatIsNotReportedIsNotSaved) {
   MakeSource(
-      {"rocksdb merge_operator={id=stringappend;delimiter=\\:}", "put a 1"});
+      {"rocksdb merge_operator={id=stringappend;delimiter=:}", "put a 1"});
   EXPECT_EQ(ImportAnew().value().at(0).merge_operator, "");
   Options options;
   options.use_saved_options = true;
   const std::unique_ptr<DB> db = DB::Open(options, request_.target).value();
   EXPECT_EQ(db->Merge({}, "a", "2").code(), absl::StatusCode::kInvalidArgument);
+}
+
+TEST_F(ImportTest, TheOperatorThatLdbRecordsIsNotTrusted) {
+  MakeSource({"rocksdb merge_operator={id=stringappend;delimiter=:}",
+              "merge a 1", "merge a 2"});
+  EXPECT_THAT(Refused(), AllOf(HasSubstr("ldb"), HasSubstr("--operator")));
+  request_.other_operator = FindSourceOperator("stringappend::");
+  EXPECT_EQ(Imported(), "default(lissom.StringAppend:3a): a=1:2\n");
 }
 
 TEST_F(ImportTest, OperandsAreMergedOnlyWithAKnownOperator) {
@@ -320,14 +372,132 @@ TEST_F(ImportTest, TimestampsAreStrippedOrKeptOnlyOnRequest) {
               "merge l y", "merge l z"});
   EXPECT_THAT(Refused(), HasSubstr("--strip-ttl"));
   request_.ttl = TtlChoice::kStrip;
+  EXPECT_THAT(Refused(), HasSubstr("--ttl"));
+  request_.other_ttl = absl::InfiniteDuration();
   EXPECT_EQ(Imported(), "default(lissom.StringAppend:2c): a=1 l=x,y,z\n");
 
   MakeSource({"ttl", "put a 1"});
   request_.ttl = TtlChoice::kUnset;
   EXPECT_THAT(Refused(), HasSubstr("--strip-ttl"));
   RemoveOptionsFiles();
+  EXPECT_THAT(Refused(), HasSubstr("--no-ttl"));
+  request_.ttl = TtlChoice::kNone;
   EXPECT_OK(ImportAnew());
-  EXPECT_THAT(notes_, HasSubstr("--strip-ttl"));
+}
+
+TEST_F(ImportTest, ValuesExpireAtTheirWriteTimePlusTheTtlOfTheirFamily) {
+  // The last four bytes of these values are times in 2021 and in 2026.
+  constexpr int64_t kOld = 0x60606060;
+  constexpr int64_t kNew = 0x6A6A6A6A;
+  MakeSource({"rocksdb merge_operator=max", "put new 1jjjj", "put old 2````",
+              "family kept", "put old 3````"});
+  request_.ttl = TtlChoice::kStrip;
+  const absl::Duration ttl =
+      absl::Seconds(absl::ToUnixSeconds(absl::Now()) - kOld - 1);
+  request_.ttls["default"] = ttl;
+  EXPECT_THAT(Refused(), AllOf(HasSubstr("family kept"), HasSubstr("--ttl")));
+  request_.other_ttl = absl::InfiniteDuration();
+  const auto families = ImportAnew();
+  ASSERT_OK(families);
+  EXPECT_EQ(families->at(0).source_keys, 2u);
+  EXPECT_EQ(families->at(0).target_keys, 1u);
+  const auto db = DB::OpenReadOnly({}, request_.target).value();
+  EXPECT_EQ(db->Get("old").status().code(), Code::kNotFound);
+  EXPECT_EQ(db->Get("new").value(), "1");
+  EXPECT_EQ(db->GetExpiry({}, "new").value(),
+            absl::FromUnixSeconds(kNew + 1) + ttl);
+  EXPECT_EQ(db->GetExpiry({}, *db->GetColumnFamily("kept"), "old").value(),
+            absl::InfiniteFuture());
+}
+
+TEST_F(ImportTest, APreparedTransactionIsDroppedOnlyOnRequest) {
+  MakeSource({"transactions", "prepare a", "commit", "prepare b", "rollback"});
+  EXPECT_EQ(Imported(), "default(): a=1\n");
+  MakeSource({"transactions", "prepare open", "prepare a", "commit"});
+  EXPECT_THAT(Refused(),
+              AllOf(HasSubstr("'open'"), HasSubstr("--drop-prepared")));
+  MakeSource({"transactions wal_compression=kZSTD", "prepare open", "prepare a",
+              "commit"});
+  EXPECT_THAT(Refused(), HasSubstr("--drop-prepared"));
+  request_.drop_prepared = true;
+  EXPECT_EQ(Imported(), "default(): a=1\n");
+}
+
+TEST_F(ImportTest, ALibraryThatIsOlderThanTheSourceIsRejected) {
+  MakeSource({"rocksdb", "put a 1"});
+  SetBytes(request_.source + "/OPTIONS-000001",
+           "[Version]\n  rocksdb_version=99.1.0\n");
+  EXPECT_THAT(Refused(),
+              AllOf(HasSubstr("needs RocksDB 99.1"), HasSubstr("--library")));
+}
+
+// RocksDB 7.8 takes this record for the end of the WAL.
+TEST_F(ImportTest, AWalShowsItsVersionWithoutAnOptionsFile) {
+  MakeSource({"rocksdb", "put a 1"});
+  RemoveOptionsFiles();
+  const fs::path wal = SourceFile(".log");
+  SetBytes(wal, LogRecord(/*type=*/10, "") + BytesOf(wal));
+  EXPECT_EQ(SourceFiles::Read(request_.source, std::nullopt, request_.note)
+                .value()
+                .needed_version(),
+            RocksDbVersion(8, 4));
+}
+
+TEST_F(ImportTest, TimestampsNeedTheHighestCutoffAndAKnownVersion) {
+  const std::string order = "leveldb.BytewiseComparator.u64ts";
+  const auto number = [](uint64_t value) {
+    std::string bytes(8, '\0');
+    EncodeFixed64(bytes.data(), value);
+    return bytes;
+  };
+  std::string manifest =
+      LogRecord(1, "\1" + (static_cast<char>(order.size()) + order));
+  for (const uint64_t cutoff : {7, 256, 255}) {
+    manifest += LogRecord(1, "\x86\x40\x08" + number(cutoff));
+  }
+  MakeSource({"rocksdb"});
+  RemoveOptionsFiles();
+  SetBytes(SourceFile("MANIFEST"), manifest);
+  const SourceFiles files =
+      SourceFiles::Read(request_.source, std::nullopt, request_.note).value();
+  EXPECT_EQ(files.manifest().cutoffs.at("default"), number(256));
+  EXPECT_EQ(files.needed_version(), RocksDbVersion(8, 5));
+}
+
+TEST_F(ImportTest, TheFormatsOfPebbleAndOfForksAreNotCalledCorrupt) {
+  MakeSource({"leveldb", "put a 1", "flush"});
+  // The first block ends with its compression and a checksum that covers both.
+  const fs::path table = SourceFile(".ldb");
+  std::string bytes = BytesOf(table);
+  size_t end = 1;
+  while (bytes.substr(end, 4) != ChecksumOf(bytes.substr(0, end))) {
+    ASSERT_LT(++end, bytes.size());
+  }
+  bytes[end - 1] = 4;  // Minecraft's number for zlib.
+  bytes.replace(end, 4, ChecksumOf(bytes.substr(0, end)));
+  SetBytes(table, bytes);
+  EXPECT_THAT(Refused(), AllOf(HasSubstr("unsupported"), HasSubstr("Bedrock")));
+
+  SetBytes(request_.source + "/OPTIONS-000003",
+           "[Version]\n  pebble_version=0.1\n");
+  EXPECT_THAT(Refused(), AllOf(HasSubstr("unsupported"), HasSubstr("Pebble")));
+  fs::remove(SourceFile("CURRENT"));  // Later formats of Pebble have none.
+  EXPECT_THAT(Refused(), HasSubstr("Pebble"));
+}
+
+TEST_F(ImportTest, TheUserChoosesIfThereIsNoWalOrMoreThanOne) {
+  MakeSource(
+      {"rocksdb wal_dir=" + root_ + "/wal", "put a 1", "flush", "put b 2"});
+  SetBytes(request_.source + "/000001.log", "");
+  EXPECT_THAT(Refused(), HasSubstr("choose with --wal-dir"));
+  MakeSource({"rocksdb", "put a 1", "flush", "put b 2"});
+  while (!SourceFile(".log").empty()) fs::remove(SourceFile(".log"));
+  EXPECT_THAT(Refused(), AllOf(HasSubstr("no WAL"), HasSubstr("--wal-dir")));
+  request_.wal_directory = request_.source;
+  EXPECT_EQ(Imported(), "default(): a=1\n");
+  request_.wal_directory.reset();
+  fs::remove(SourceFile("LOCK"));  // Now it is like a checkpoint.
+  EXPECT_EQ(Imported(), "default(): a=1\n");
 }
 
 TEST_F(ImportTest, AWalInAnotherDirectoryIsFoundOrMissed) {
@@ -380,13 +550,15 @@ TEST_F(ImportTest, NoChangedByteOfAWalLooksLikeItsEnd) {
   MakeSource({"rocksdb", "put a 1", "put b 2", "put c 3"});
   const fs::path wal = SourceFile(".log");
   const std::string whole = BytesOf(wal);
+  SourceWals wals;
   for (size_t i = 0; i < whole.size(); ++i) {
     std::string damaged = whole;
     damaged[i] ^= 0x40;
     SetBytes(wal, damaged);
-    EXPECT_EQ(CheckSourceWal(wal, 0).status().code(), Code::kDataLoss) << i;
+    EXPECT_EQ(CheckSourceWal(wal, 0, &wals).status().code(), Code::kDataLoss)
+        << i;
     SetBytes(wal, whole.substr(0, i));
-    EXPECT_EQ(CheckSourceWal(wal, 0).value(),
+    EXPECT_EQ(CheckSourceWal(wal, 0, &wals).value(),
               i % (whole.size() / 3) == 0 ? LogEnd::kClean : LogEnd::kTorn);
   }
 }

@@ -7,6 +7,7 @@
 //
 //   rocksdb [OPTIONS]       OPTIONS is in RocksDB's syntax, or own_order or
 //   ttl [OPTIONS]           own_operator
+//   transactions [OPTIONS]
 //   leveldb
 //   family NAME [OPTIONS]   creates it; later steps write to it
 //   put KEY VALUE           the value #N is the number N in eight bytes
@@ -15,6 +16,8 @@
 //                           and COLUMN is "c"
 //   delete KEY              in the default family
 //   fill COUNT BYTES        puts so many keys with values of this size
+//   prepare NAME            a transaction that puts the key NAME
+//   commit, rollback        the last prepared transaction
 //   flush
 //   compact                 the default family of RocksDB
 #include <leveldb/c.h>
@@ -121,6 +124,14 @@ struct Store {
     }
   }
 
+  void Prepare(const std::string& name) {
+    prepared = rocksdb_transaction_begin(
+        transactions, write, rocksdb_transaction_options_create(), nullptr);
+    rocksdb_transaction_set_name(prepared, name.data(), name.size(), &error);
+    rocksdb_transaction_put(prepared, name.data(), name.size(), "1", 1, &error);
+    rocksdb_transaction_prepare(prepared, &error);
+  }
+
   void Flush() const {
     if (leveldb != nullptr) {
       leveldb_compact_range(leveldb, nullptr, 0, nullptr, 0);
@@ -140,6 +151,16 @@ struct Store {
       rocksdb = rocksdb_open(ParseOptions(first), path, &error);
     } else if (verb == "ttl") {
       rocksdb = rocksdb_open_with_ttl(ParseOptions(first), path, 1000, &error);
+    } else if (verb == "transactions") {
+      transactions = rocksdb_transactiondb_open(
+          ParseOptions(first), rocksdb_transactiondb_options_create(), path,
+          &error);
+    } else if (verb == "prepare") {
+      Prepare(first);
+    } else if (verb == "commit") {
+      rocksdb_transaction_commit(prepared, &error);
+    } else if (verb == "rollback") {
+      rocksdb_transaction_rollback(prepared, &error);
     } else if (verb == "leveldb") {
       leveldb_options_t* const options = leveldb_options_create();
       leveldb_options_set_create_if_missing(options, 1);
@@ -169,6 +190,8 @@ struct Store {
   }
 
   rocksdb_t* rocksdb = nullptr;
+  rocksdb_transactiondb_t* transactions = nullptr;
+  rocksdb_transaction_t* prepared = nullptr;
   rocksdb_column_family_handle_t* family = nullptr;  // Null: the default one.
   rocksdb_writeoptions_t* write = rocksdb_writeoptions_create();
   rocksdb_flushoptions_t* flush = rocksdb_flushoptions_create();

@@ -9,14 +9,6 @@
 namespace lissom::libraries_test {
 namespace {
 
-TEST(Libraries, HaveTheirVersionInTheirName) {
-  EXPECT_EQ(sys::LibraryVersion(sys::LibraryName("z", ".1.3")), "1.3");
-  EXPECT_EQ(sys::LibraryVersion("/a.so.2/libz.so.1.3"), "1.3");
-  EXPECT_EQ(sys::LibraryVersion("/2.0/libz.1.3.dylib"), "1.3");
-  EXPECT_EQ(sys::LibraryVersion("/2.0/libz.so"), "");
-  EXPECT_EQ(sys::LibraryVersion("/2.0/libz.dylib"), "");
-}
-
 TEST(Libraries, TheLoaderSaysWhichOneIsAbsent) {
   const std::string name = sys::LibraryName("lissom-absent");
   ASSERT_EQ(::dlopen(name.c_str(), RTLD_NOW), nullptr);
