@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
-# Tries today's programs together with the real releases 0.2.0 to 0.6.0:
+# Tries today's programs together with the real releases 0.2.0 to 0.7.0:
 #
 #   tests/releases/check.sh LISSOM LISSOMD JAR WORKDIR
 #
-# - Each release reads and changes a database that today's program wrote, and the reverse.
-# - Each release refuses newer features by their names, and leaves the data as they are.
-# - A Java program that was compiled against the jar of 0.6.0 alternates between it and JAR.
+# - Today's program reads and changes the databases that each release wrote.
+# - Each release either reads today's databases correctly, or rejects them by the name of a
+#   feature and changes nothing. Downgrades are not promised: if a new feature ends one that
+#   is checked here, use opens_whole_or_is_refused in that check.
+# - A Java program that was compiled against the jar of 0.6.0 alternates between it and JAR,
+#   and continues with JAR on data that the jar of 0.7.0 wrote.
 # - Clusters of each release are upgraded under load.
 #
 # The releases are built in WORKDIR (build.sh), where a later run finds them again.
@@ -18,15 +21,17 @@ here=$(cd "$(dirname -- "$0")" && pwd)
 mkdir -p "$4"
 work=$(cd "$4" && pwd)
 declare -A cli=([main]=$(readlink -f -- "$1"))
-for release in 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0; do cli[$release]=$work/$release/lissom; done
+for release in 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 0.7.0; do cli[$release]=$work/$release/lissom; done
 new_server=$(readlink -f -- "$2")
-declare -A jar=([main]=$(readlink -f -- "$3") [0.6.0]=$work/0.6.0/lissom-rocksdbjni.jar)
+declare -A jar=([main]=$(readlink -f -- "$3"))
+for release in 0.6.0 0.7.0; do jar[$release]=$work/$release/lissom-rocksdbjni.jar; done
 
 "$here/build.sh" 4cce767 "$work/0.2.0"
 "$here/build.sh" 2b468e7 "$work/0.3.0"
 "$here/build.sh" 40251b01 "$work/0.4.0"
 "$here/build.sh" a4af802f "$work/0.5.0"
 "$here/build.sh" e4e1a8fe "$work/0.6.0"
+"$here/build.sh" ff630bc4 "$work/0.7.0"
 
 # shellcheck source=tests/src/distributed/cluster/tasks/lib.sh
 source "$here/../src/distributed/cluster/tasks/lib.sh" "$new_server"
@@ -105,15 +110,26 @@ is_refused() {  # is_refused DATABASE FEATURE [VERSION]
   echo "$version refuses $1 because of $2, and changes nothing"
 }
 
-for writer in 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 main; do write_plain "$writer" "plain-$writer"; done
-for pair in 0.{2..6}.0' main' 'main '0.{2..6}.0; do
+# Only a release may reject a database. Today's program must open all of them.
+opens_whole_or_is_refused() {  # opens_whole_or_is_refused VERSION DATABASE FILE
+  rm -rf probe
+  cp -r "$2" probe
+  if [[ $1 == main ]] || "${cli[$1]}" verify probe >refusal 2>&1; then
+    opens_whole "$@"
+  else
+    is_refused probe '' "$1"
+  fi
+}
+
+for writer in 0.{2..7}.0 main; do write_plain "$writer" "plain-$writer"; done
+for pair in 0.{2..7}.0' main' 'main '0.{2..6}.0; do
   read -r writer reader <<<"$pair"
   opens_whole "$reader" "plain-$writer" plain.tsv
   has "$reader" copy reversed.tsv --family reversed
   mv copy back
-  opens_whole "$writer" back plain.tsv
+  opens_whole_or_is_refused "$writer" back plain.tsv
   rm -r back
-  echo "$reader opens a database of $writer, and $writer opens it again"
+  echo "$reader opens a database of $writer, and $writer does not misread the result"
 done
 
 # Rows get frames, unless the compression of 0.3.0 is asked for.
@@ -199,10 +215,23 @@ for pair in '0.6.0 main' 'main 0.6.0'; do
   echo "$reader opens packed values and a backup of $writer, and $writer opens what $reader has added"
 done
 
+# 0.7.0 records the origins of its dictionaries.
+for name in large fields; do
+  written=packed-$name-0.7.0
+  as 0.7.0 load "$written" "$name.tsv" --create >/dev/null
+  is_refused "$written" 'packed values' 0.5.0
+  as 0.7.0 backup create "$written.backups" "$written" >/dev/null
+  as main backup restore "$written.backups" "$written.restored" >/dev/null
+  as main load "$written.restored" "$name.tsv" --format tsv >/dev/null
+  for database in "$written"{,.restored}; do opens_whole main "$database" "$name.tsv"; done
+  opens_whole_or_is_refused 0.7.0 "$written.restored" "$name.tsv"
+done
+echo "main opens packed values and a backup of 0.7.0, and 0.7.0 does not misread what main has added"
+
 # The features of 0.3.0. `load` ingests what comes after the first 16 MiB.
 records 1 2200 8000 >ingested.tsv
 records 1 300 2000 >blobs.tsv
-for writer in 0.3.0 0.4.0 0.5.0 0.6.0 main; do
+for writer in 0.{3..7}.0 main; do
   as "$writer" load "ingested-$writer" ingested.tsv --create --compression zstd:-1 >/dev/null
   as "$writer" load "blobs-$writer" blobs.tsv --create --min-blob-size 1000 >/dev/null
   as "$writer" compact "blobs-$writer" >/dev/null
@@ -217,7 +246,7 @@ for writer in 0.3.0 0.4.0 0.5.0 0.6.0 main; do
   is_refused "blobs-$writer" 'blob files'
   is_refused "expiry-$writer" expiry
 done
-for pair in 0.{3..6}.0' main' 'main '0.{3..6}.0; do
+for pair in 0.{3..7}.0' main' 'main '0.{3..6}.0; do
   read -r writer reader <<<"$pair"
   for name in ingested blobs expiry; do opens_whole "$reader" "$name-$writer" "$name.tsv"; done
   as "$reader" backup restore "backups-$writer" restored >/dev/null
@@ -225,6 +254,7 @@ for pair in 0.{3..6}.0' main' 'main '0.{3..6}.0; do
   rm -r restored
   echo "$reader opens ingested tables, blob files, expiry and a backup of $writer"
 done
+for name in plain ingested blobs expiry; do opens_whole_or_is_refused 0.7.0 "$name-main" "$name.tsv"; done
 
 # The features of 0.4.0: frames, and settings and times of expiry that backups and dumps carry.
 write_settings() {  # write_settings VERSION DATABASE
@@ -236,7 +266,7 @@ write_settings() {  # write_settings VERSION DATABASE
   as "$1" dump "$2" "$2.jsonl" --all-families
 } >/dev/null
 
-for pair in 0.{4..6}.0' main' 'main '0.{4..6}.0; do
+for pair in 0.{4..7}.0' main' 'main '0.{4..6}.0; do
   read -r writer reader <<<"$pair"
   written=settings-$writer-$reader
   write_settings "$writer" "$written"
@@ -246,9 +276,11 @@ for pair in 0.{4..6}.0' main' 'main '0.{4..6}.0; do
     opens_whole "$reader" "$database" rows.tsv
     grep -qx 'filter_policy = bloom:7' copy/OPTIONS || fail "$reader has lost a setting of $database"
     expect 2200-01-01T00:00:00 as "$reader" get copy otter --family reversed --expiry
-    has "$writer" copy rows.tsv
+    mv copy back
+    opens_whole_or_is_refused "$writer" back rows.tsv
+    rm -r back
   done
-  echo "$reader opens frames, settings, a backup and a dump of $writer, and $writer opens them again"
+  echo "$reader opens frames, settings, a backup and a dump of $writer, and $writer does not misread the result"
 done
 
 # Keys of 1 MiB suit every release, and so does the delete of a prefix in the reverse order. Longer keys do not.
@@ -273,7 +305,7 @@ for reader in 0.5.0 0.6.0 main; do opens_whole "$reader" long-keys long-keys.tsv
 
 # Each round checks the databases, checkpoints and backups of the round before, which used the other jar.
 javac -encoding UTF-8 -Xlint:all -Werror -cp "${jar[0.6.0]}" -d classes "$here/JarRounds.java"
-for versions in '0.6.0 main 0.6.0' 'main 0.6.0 main'; do
+for versions in '0.6.0 main 0.6.0' 'main 0.6.0 main' '0.7.0 main'; do
   round=0
   for version in $versions; do
     java -XX:TieredStopAtLevel=1 -cp "classes:${jar[$version]}" JarRounds java "$round" ||
@@ -346,7 +378,7 @@ for key in older newer; do await prints "$large" redis-cli -p 7102 GET "$key"; d
 stop 2
 echo "today's server uses a directory of 0.6.0, and 0.6.0 does so again"
 
-for release in 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0; do
+for release in 0.{2..7}.0; do
   printf 'upgrade from %s: ' "$release"
   bash "$here/../src/distributed/cluster/tasks/upgrade.sh" "$new_server" "$work/$release/lissomd"
 done
