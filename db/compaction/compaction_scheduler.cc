@@ -180,6 +180,11 @@ bool CompactionScheduler::WaitsForPlans(const ManualCompaction& request) const {
 Claims CompactionScheduler::AllClaims() const {
   Claims claims = ingestion_claims_;
   if (flushed_ < expected_flush_) claims.mergeable_through = flushed_;
+  for (const auto& request : requests_) {
+    if (!request->needs_level0()) continue;
+    claims.mergeable_through =
+        std::min(claims.mergeable_through, *request->old_through());
+  }
   for (const auto& [id, running] : running_) AddAll(running.claims, claims);
   return claims;
 }

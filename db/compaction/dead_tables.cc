@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <set>
 
 #include "absl/functional/function_ref.h"
@@ -37,7 +38,12 @@ bool IsSeen(const TableMetadata& table, const Cover& cover,
 
 Version::Level HiddenIn(const PlanSearch& search, const VersionCovers& covers,
                         int level) {
-  const std::vector<SequenceNumber>& snapshots = search.conditions.snapshots;
+  std::vector<SequenceNumber> snapshots = search.conditions.snapshots;
+  for (const auto& request : search.requests) {
+    const std::optional<SequenceNumber> old = request->old_through();
+    if (old.has_value())
+      snapshots.insert(std::ranges::lower_bound(snapshots, *old), *old);
+  }
   auto taken = search.claims().tables;
   // One plan takes the tables of all covers. With a plan for each cover, the
   // search would be repeated as often.

@@ -10,7 +10,8 @@
 // - The table with the cover is in the version, so the range deletes are
 //   durable. If only the memory or a log had them, a power cut could lose them
 //   together with the keys.
-// - No snapshot sees the table without the range deletes.
+// - No snapshot sees the table without the range deletes. A running
+//   CompactRange counts as a snapshot (ManualCompaction::old_through).
 //
 // A table has *expired* as a whole if
 // - all its values have expired for all readers;

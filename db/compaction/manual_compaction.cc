@@ -22,6 +22,15 @@ uint64_t LargestNumber(const Version& version) {
   return largest;
 }
 
+SequenceNumber NewestChange(const Version& version) {
+  SequenceNumber newest = 0;
+  for (int n = 0; n < Version::kLevels; ++n) {
+    for (const auto& table : version.level(n))
+      newest = std::max(newest, table->meta().largest_sequence);
+  }
+  return newest;
+}
+
 }  // namespace
 
 void ManualCompaction::Settle(const PlanMaker& maker) {
@@ -54,10 +63,7 @@ void ManualCompaction::BeginStage(const Version& version) {
     return;
   }
   walk_ = Walk();
-  for (const auto& table : version.level(0)) {
-    walk_->last_sequence =
-        std::max(walk_->last_sequence, table->meta().largest_sequence);
-  }
+  if (level_ == 0) old_through_ = NewestChange(version);
   const Version::Level tables =
       version.Overlapping(level_, request_.begin, request_.end);
   if (stage_ == Stage::kCollect) {
@@ -79,7 +85,16 @@ void ManualCompaction::EndStage(const Version& version) {
       break;
     case Stage::kRewrite:
       // A table that was moved further down meanwhile has not been rewritten.
-      if (DeepestLevel(version) <= level_) stage_ = Stage::kJoin;
+      // And tombstones have stayed if a deeper table now overlaps them.
+      if (DeepestLevel(version) <= level_) {
+        stage_ = Stage::kJoin;
+      } else if (std::ranges::any_of(
+                     version.Overlapping(level_, request_.begin, request_.end),
+                     [](const auto& table) {
+                       return table->meta().Hides() > 0;
+                     })) {
+        stage_ = Stage::kDown;
+      }
       break;
     case Stage::kJoin:
       stage_ = Stage::kCollect;
@@ -108,22 +123,30 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
       version.Overlapping(level_, request_.begin, request_.end);
   if (level_ == 0) {
     std::erase_if(tables, [this](const auto& table) {
-      return table->meta().smallest_sequence > walk_->last_sequence;
+      return table->meta().smallest_sequence > *old_through_;
     });
     return tables;
   }
   const KeyOrder& order = version.order();
   std::erase_if(tables, [&](const auto& table) {
     const TableMetadata& meta = table->meta();
-    return (walk_->after.has_value() &&
-            order.CompareUser(meta.smallest.user_key, *walk_->after) <
-                (walk_->after_exclusive ? 0 : 1)) ||
+    return WasTaken(order, meta) ||
            order.CompareUser(meta.smallest.user_key, walk_->end) > 0 ||
            (stage_ == Stage::kRewrite && !NeedsRewrite(meta)) ||
            (stage_ == Stage::kCollect &&
             BlobBytesIn(meta.blob_files, walk_->blob_files) == 0);
   });
   return tables;
+}
+
+// The end of the table decides, because another plan may have merged keys that
+// were not taken yet into a table that begins before them.
+bool ManualCompaction::WasTaken(const KeyOrder& order,
+                                const TableMetadata& table) const {
+  if (!walk_->after.has_value()) return false;
+  return walk_->after_exclusive
+             ? table.EndsBefore(order, *walk_->after)
+             : order.CompareUser(table.largest.user_key, *walk_->after) <= 0;
 }
 
 bool ManualCompaction::NeedsRewrite(const TableMetadata& table) const {

@@ -17,8 +17,13 @@
 //   collect     Tables of the deepest level are written again if that frees a
 //               blob file with dead bytes. If min_blob_size is 0, all their
 //               values come back from blob files.
-// Each stage runs once and handles each key once. So the request ends, however
+// A stage only moves forward through the keys. So the request ends, however
 // much is written meanwhile.
+//
+// Invariant: the levels above the stage, and its level up to the last key that
+//   it has taken, hold no change in the range that is older than the request.
+//   Other plans may run meanwhile, but they must not replace such a change by
+//   a newer one that the request would leave behind (see old_through).
 //
 // If one of its plans fails or is cancelled, the request ends. But if a plan
 // has found the disk full, the stage continues with smaller plans. If the
@@ -66,6 +71,17 @@ class ManualCompaction {
 
   // The scheduler calls Settle only when the plans up to this id have ended.
   uint64_t after_plan() const { return request_.after_plan; }
+  // While the request takes tables down, it needs the changes up to this
+  // sequence number, as a snapshot would: if a newer change replaced one of
+  // them, the value that it has deleted could stay in a deeper level.
+  std::optional<SequenceNumber> old_through() const {
+    return stage_ == Stage::kDown ? old_through_ : std::nullopt;
+  }
+  // True if level 0 has tables that the request has yet to take.
+  bool needs_level0() const {
+    return stage_ == Stage::kDown && level_ == 0 && walk_.has_value() &&
+           !walk_->all_taken;
+  }
   // Advances to the stage that has work in the maker's version. If there is
   // none, the request is done.
   void Settle(const PlanMaker& maker);
@@ -91,12 +107,10 @@ class ManualCompaction {
   struct Walk {
     // Tables that begin after this key do not belong to the stage.
     std::string end;
-    // Tables that begin before this key were already taken. So were those that
-    // begin with it, unless the last of them ends before it.
+    // The keys before this one were already taken. So was the key itself,
+    // unless `after_exclusive` is set.
     std::optional<std::string> after;
     bool after_exclusive = false;
-    // Level 0: tables that have only newer changes do not belong to the stage.
-    SequenceNumber last_sequence = 0;
     bool all_taken = false;            // True if no table is left.
     std::vector<uint64_t> blob_files;  // Those that the last stage empties.
   };
@@ -106,6 +120,7 @@ class ManualCompaction {
   void BeginStage(const Version& version);
   void EndStage(const Version& version);
   Version::Level Rest(const Version& version) const;
+  bool WasTaken(const KeyOrder& order, const TableMetadata& table) const;
   bool NeedsRewrite(const TableMetadata& table) const;
   Version::Level SmallRun(const PlanMaker& maker) const;
   int DeepestLevel(const Version& version) const;
@@ -122,6 +137,8 @@ class ManualCompaction {
   std::optional<Walk> walk_;  // None: the stage has not begun.
   // The largest number of a table when the request came; 0 until it is known.
   uint64_t largest_number_ = 0;
+  // The newest change in any table when the stage of level 0 began.
+  std::optional<SequenceNumber> old_through_;
   int running_ = 0;  // Running plans.
   bool stopped_ = false;
   bool done_ = false;

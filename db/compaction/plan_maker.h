@@ -86,7 +86,8 @@ struct Claims {
   bool level0_merge = false;    // A plan merges tables of level 0.
   bool measures = false;        // A plan measures range deletes.
   // Newer tables of level 0 are not merged within that level, because the
-  // tables of a flush will come between them and the older ones.
+  // tables of a flush will come between them and the older ones, or because
+  // CompactRange has yet to take the older ones.
   SequenceNumber mergeable_through = kMaxSequence;
 
   // Adds what `plan` claims.

@@ -528,6 +528,52 @@ TEST_F(Scheduler, DoesNotChaseWhatArrivesBehindTheEndOfAStage) {
   EXPECT_TRUE(request->done());
 }
 
+TEST_F(Scheduler, TakesATableThatAnotherPlanHasExtendedBackwards) {
+  const std::string last = "\nL6: 7[a-d]:45M 8[e-h]:45M";
+  const VersionPtr v1 = ParseShape("L5: 1[a-b]:2M 2[e-f]:2M" + last);
+  const auto request = Ask(std::nullopt, std::nullopt, v1);
+  ASSERT_EQ(Next(v1), "compact 1 L5 + 7 L6 -> L6");
+  // A new table of level 0 was merged with table 2.
+  const VersionPtr v2 = ParseShape("L5: 9[a-f]:2M" + last);
+  Finish(0, absl::OkStatus(), v2);
+  EXPECT_FALSE(request->done());
+  EXPECT_EQ(Next(v2), "compact 9 L5 + 7 8 L6 -> L6");
+}
+
+// The merged table might have only changes that are newer than the request.
+TEST_F(Scheduler, APauseMergesNoNewTablesWithThoseThatARequestNeeds) {
+  const std::string last = "\nL6: 1[a-z]:900M";
+  options_.max_bytes_for_level_base = uint64_t{1} << 30;
+  Ask(std::nullopt, std::nullopt, ParseShape("L0: 2[a-z]" + last));
+  Conditions pause = At(0);
+  pause.interrupts = true;
+  const MaybePlan plan = scheduler_.Next(
+      ParseShape("L0: 6[a-z] 5[a-z] 4[a-z] 3[a-z] 2[a-z]" + last), pause);
+  ASSERT_TRUE(plan.has_value());
+  EXPECT_EQ(DebugString(*plan), "compact 6 5 4 3 2 L0 + 1 L6 -> L6");
+}
+
+// Without table 2, its tombstones would never meet the values in table 1.
+TEST_F(Scheduler, ALaterRangeDeleteRemovesNoTableThatARequestNeeds) {
+  const std::string tree = "L5: 2[c-d]!1\nL6: 1[a-z]:60M";
+  Ask(std::nullopt, std::nullopt, ParseShape(tree));
+  Conditions conditions = At(0);
+  conditions.snapshots = {99};
+  const MaybePlan plan =
+      scheduler_.Next(ParseShape("L0: 9[b-f)\n" + tree), conditions);
+  ASSERT_TRUE(plan.has_value());
+  EXPECT_EQ(DebugString(*plan), "compact 2 L5 + 1 L6 -> L6");
+}
+
+TEST_F(Scheduler, TakesTombstonesDownToATableThatHasAppearedBelowThem) {
+  const VersionPtr v1 = ParseShape("L5: 3[m-n]!1\nL6: 1[a-b]:60M 2[x-z]");
+  const auto request = Ask("m", "n", v1, true);
+  ASSERT_EQ(Next(v1), "rewrite 3 L5");
+  const VersionPtr v2 = ParseShape("L5: 5[m-n]!1\nL6: 4[a-z]:61M");
+  Finish(0, absl::OkStatus(), v2);
+  EXPECT_EQ(Next(v2), "compact 5 L5 + 4 L6 -> L6");
+}
+
 TEST_F(Scheduler, MovesARowOfTablesButNoneOutsideTheRange) {
   const VersionPtr version =
       ParseShape("L5: 1[a-b] 2[c-d] 3[e-f] 4[g-h]\nL6: 9[c-c]:1M 10[i-z]:60M");

@@ -7,8 +7,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -112,6 +114,29 @@ class PretendTree {
             << version_->DebugString();
       }
     }
+  }
+
+  // Returns a check that no table has a version of a key in [begin, end] that
+  // is replaced by now.
+  std::function<void()> ErasureCheck(std::optional<std::string> begin,
+                                     std::optional<std::string> end) const {
+    Contents newest = model_;
+    std::erase_if(newest, [&](const auto& each) {
+      return each.first < begin || (end.has_value() && each.first > end);
+    });
+    return [this, newest = std::move(newest)] {
+      for (int n = 0; n < Version::kLevels; ++n) {
+        for (const auto& table : version_->level(n)) {
+          for (const auto& [key, entry] : contents_.at(table->meta().number)) {
+            const auto found = newest.find(key);
+            ASSERT_TRUE(found == newest.end() ||
+                        found->second.sequence <= entry.sequence)
+                << key << " in " << table->meta().number << "\n"
+                << version_->DebugString();
+          }
+        }
+      }
+    };
   }
 
  private:

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -149,6 +150,7 @@ class Life {
       tree_.Check();
     }
     scheduler_.Finished(plan, ended, tree_.version(), Now());
+    CheckErasures();
   }
 
   absl::Status Failure() {
@@ -159,11 +161,23 @@ class Life {
   void Ask() {
     const auto key = [this]() -> std::optional<std::string> {
       if (random_.OneIn(4)) return std::nullopt;
-      return absl::StrFormat("%03d", random_.Uniform(PretendTree::kKeys));
+      return absl::StrFormat("%05d", random_.Uniform(PretendTree::kKeys));
     };
+    std::optional<std::string> begin = key();
+    std::optional<std::string> end = key();
+    if (end.has_value() && end < begin) std::swap(begin, end);
     requests_.push_back(scheduler_.AddManual(
-        key(), key(), {.rewrite_last_level = random_.OneIn(2)},
-        tree_.version()));
+        begin, end, {.rewrite_last_level = random_.OneIn(2)}, tree_.version()));
+    unchecked_.emplace_back(requests_.back(), tree_.ErasureCheck(begin, end));
+    CheckErasures();
+  }
+
+  void CheckErasures() {
+    std::erase_if(unchecked_, [](const auto& each) {
+      const auto& [request, check] = each;
+      if (request->done() && request->status().ok()) check();
+      return request->done();
+    });
   }
 
   Random random_;
@@ -173,6 +187,9 @@ class Life {
   double seconds_ = 0;
   std::vector<CompactionPlan> running_;
   std::vector<std::shared_ptr<const ManualCompaction>> requests_;
+  std::vector<
+      std::pair<std::shared_ptr<const ManualCompaction>, std::function<void()>>>
+      unchecked_;
 };
 
 TEST(SchedulerLife, PlansNeverMeetAndReadsFindWhatTheyMust) {
