@@ -12,6 +12,7 @@
 #include "lissom/comparator.h"
 #include "lissom/status.h"
 #include "tests/db/read_only/writer_world.h"
+#include "tests/support/by_length.h"
 #include "tests/support/expect_ok.h"
 #include "util/os/forwarding_file_system.h"
 #include "util/random.h"
@@ -344,9 +345,9 @@ TEST_F(FollowerTest, NeedsTheWritersMergeOperatorOnlyForMergedKeys) {
 }
 
 TEST_F(FollowerTest, GoesOnWithoutAFamilyWhoseComparatorItLacks) {
-  ColumnFamilyOptions reverse;
-  reverse.comparator = ReverseBytewiseComparator();
-  const ColumnFamily unknown = *writer_->CreateColumnFamily(reverse, "unknown");
+  ColumnFamilyOptions custom;
+  custom.comparator = std::make_shared<ByLength>();
+  const ColumnFamily unknown = *writer_->CreateColumnFamily(custom, "unknown");
   const ColumnFamily known = Create("known");
   const auto backups =
       BackupEngine::Open({.file_system = files_}, "/backups").value();
@@ -384,10 +385,14 @@ TEST_F(FollowerTest, GoesOnWithoutAFamilyWhoseComparatorItLacks) {
 }
 
 TEST_F(FollowerTest, AnotherMergeOperatorStopsItOnlyInAFamilyThatIsUsed) {
-  ColumnFamilyOptions max;
-  max.merge_operator = MergeOperator::Max();
-  const ColumnFamily unused = *writer_->CreateColumnFamily(max, "unused");
-  const ColumnFamily used = *writer_->CreateColumnFamily(max, "used");
+  struct KeepNothing final : MergeOperator {
+    bool FullMerge(const Input&, std::string*) const override { return true; }
+    std::string_view Name() const override { return "test.KeepNothing"; }
+  };
+  ColumnFamilyOptions custom;
+  custom.merge_operator = std::make_shared<KeepNothing>();
+  const ColumnFamily unused = *writer_->CreateColumnFamily(custom, "unused");
+  const ColumnFamily used = *writer_->CreateColumnFamily(custom, "used");
   Ok(follower_->CatchUp());
   Ok(follower_->GetColumnFamily("used").status());
   for (const char* value : {"1", "2"}) {
