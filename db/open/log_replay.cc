@@ -24,6 +24,14 @@ const Log* FindLog(const std::vector<Log>& logs, uint64_t number) {
   return found == logs.end() ? nullptr : &*found;
 }
 
+// Ends a message about an invalid record that `count` valid ones follow.
+std::string AndValidRecords(uint64_t count) {
+  if (count == 0) return "";
+  return absl::StrCat(
+      ", and ", count,
+      count == 1 ? " valid record follows" : " valid records follow");
+}
+
 class Replay {
  public:
   Replay(
@@ -53,6 +61,7 @@ class Replay {
     LogReader::End::Kind kind;
     // The valid records behind the break, in this log and in later logs.
     uint64_t records = 0;
+    bool may_be_torn = true;  // See LogReader::MayBeTorn.
   };
 
   std::string PathOf(uint64_t number) const {
@@ -205,6 +214,7 @@ class Replay {
     if (end.kind == LogReader::End::Kind::kIncomplete ||
         end.kind == LogReader::End::Kind::kBad) {
       break_ = last_end_;
+      LISSOM_ASSIGN_OR_RETURN(break_->may_be_torn, reader.MayBeTorn());
       // If a valid record follows the bad bytes in the same log, the bad bytes
       // were a record, too, and no later log can replace it.
       LISSOM_ASSIGN_OR_RETURN(broken_inside_, ScanBehind(reader));
@@ -342,8 +352,16 @@ class Replay {
   }
 
   // Ends the replay at the break. No sync mark points beyond it. Returns an
-  // error if the mode does not accept such an end.
+  // error if no crash leaves such an end, or the mode does not accept it.
   absl::Status AcceptBreak() {
+    if (!break_->may_be_torn) {
+      return CorruptionError(PathOf(break_->at.log_number), break_->at.offset,
+                             break_->records == 0
+                                 ? "the WAL ends with a corrupt record"
+                                 : "the WAL is corrupt" +
+                                       AndValidRecords(break_->records) +
+                                       " the bad record");
+    }
     if (!ModeAllowsBreak()) {
       return CorruptionError(PathOf(break_->at.log_number), break_->at.offset,
                              "the end of the WAL is incomplete or invalid, and "
@@ -379,14 +397,19 @@ absl::StatusOr<LogReplayResult> ReplayLogs(
   return Replay(input, apply).Run();
 }
 
+absl::StatusOr<LogReplayResult> WithRepairAdvice(
+    absl::StatusOr<LogReplayResult> replay) {
+  if (!absl::IsDataLoss(replay.status())) return replay;
+  return Reworded(
+      replay.status(),
+      absl::StrCat(
+          replay.status().message(),
+          "; restore a backup, or save the rest with 'lissom repair'"));
+}
+
 std::string DescribeTornTail(const LogReplayResult& replay) {
-  std::string text =
-      absl::StrCat("the WAL is incomplete, starting in ", replay.torn_where);
-  const uint64_t count = replay.records_left_out;
-  if (count == 0) return text;
-  return absl::StrCat(
-      text, ", and ", count,
-      count == 1 ? " valid record follows" : " valid records follow");
+  return absl::StrCat("the WAL is incomplete, starting in ", replay.torn_where,
+                      AndValidRecords(replay.records_left_out));
 }
 
 std::vector<std::string> WarningsOfEnds(const ManifestState& manifest,

@@ -10,8 +10,8 @@
 //     has lost its end.
 // Records after the break are not applied, but they are searched for sync
 // marks. If a mark points beyond the break, the bytes there were durable once.
-// Then the log is damaged (kDataLoss). Without such a mark, the rest is a torn
-// tail.
+// Then the log is corrupt (kDataLoss). It is also corrupt if no crash can leave
+// the bytes at the break. Otherwise the rest is a torn tail.
 #ifndef LISSOM_DB_OPEN_LOG_REPLAY_H_
 #define LISSOM_DB_OPEN_LOG_REPLAY_H_
 
@@ -63,13 +63,17 @@ struct LogReplayResult {
 
 // Calls `apply` in order for each valid batch, with the sequence of its first
 // change. Changes nothing on disk. kDataLoss, with file and offset: a log is
-// missing, is damaged before a sync mark, does not match what a clean close
-// wrote about it, or has a torn tail that `mode` does not accept.
+// missing or corrupt, does not match what a clean close wrote about it, or has
+// a torn tail that `mode` does not accept.
 absl::StatusOr<LogReplayResult> ReplayLogs(
     const LogReplayInput& input,
     absl::FunctionRef<absl::Status(std::string_view batch,
                                    SequenceNumber first)>
         apply);
+
+// Adds to a kDataLoss of ReplayLogs what the user can do about it.
+absl::StatusOr<LogReplayResult> WithRepairAdvice(
+    absl::StatusOr<LogReplayResult> replay);
 
 // Says where the torn tail begins, and what it has. Requires: replay.torn.
 std::string DescribeTornTail(const LogReplayResult& replay);

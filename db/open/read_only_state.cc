@@ -37,6 +37,12 @@ class Attempt {
         files_(std::make_shared<BesideWriterFiles>(deps.file_system)) {}
 
   absl::StatusOr<ReadOnlyState> Run() {
+    // The end of a log that is being written looks torn. A writer that starts
+    // after this check changes the directory, which causes another attempt.
+    if (mode_ != WalRecoveryMode::kPointInTime &&
+        files_->MayBeLocked(LockFileName(deps_.directory))) {
+      mode_ = WalRecoveryMode::kPointInTime;
+    }
     LISSOM_RETURN_IF_ERROR(ReadVersion());
     LISSOM_SYNC_POINT("ReadOnly:ManifestRead");
     state_.keeper =
@@ -64,12 +70,13 @@ class Attempt {
     const auto pass = [](std::string_view, SequenceNumber) {
       return absl::OkStatus();
     };
-    LISSOM_ASSIGN_OR_RETURN(const LogReplayResult replay,
-                            ReplayLogs({.file_system = *files_,
-                                        .directory = deps_.directory,
-                                        .manifest = manifest_,
-                                        .present = logs_},
-                                       pass));
+    LISSOM_ASSIGN_OR_RETURN(
+        const LogReplayResult replay,
+        WithRepairAdvice(ReplayLogs({.file_system = *files_,
+                                     .directory = deps_.directory,
+                                     .manifest = manifest_,
+                                     .present = logs_},
+                                    pass)));
     if (replay.records_left_out == 0) {
       return WarningsOfEnds(manifest_, replay, deps_.directory);
     }
@@ -188,11 +195,10 @@ class Attempt {
     bool has_stopped = false;  // At an ingestion.
     LISSOM_ASSIGN_OR_RETURN(
         const LogReplayResult replay,
-        ReplayLogs(
+        WithRepairAdvice(ReplayLogs(
             {.file_system = *files_,
              .directory = deps_.directory,
-             // The end of a log that is being written looks torn.
-             .mode = WalRecoveryMode::kPointInTime,
+             .mode = mode_,
              .manifest = manifest_,
              .present = logs_,
              .position = &position},
@@ -209,7 +215,7 @@ class Attempt {
                 KeepMemtables(memtables);
               }
               return absl::OkStatus();
-            }));
+            })));
     KeepMemtables(memtables);
     if (!has_stopped) state_.position = position;
     state_.is_torn = replay.torn;
@@ -228,6 +234,7 @@ class Attempt {
 
   const ReadOnlyDeps& deps_;
   const std::shared_ptr<BesideWriterFiles> files_;
+  WalRecoveryMode mode_ = deps_.recovery_mode;
   ManifestState manifest_;
   FamilySources sources_;
   std::vector<uint64_t> logs_;  // Logs from min_log_number on, sorted.

@@ -40,6 +40,8 @@ struct ReadOnlyDeps {
   // See SourcesOfFamilies. An error only makes that family unreadable.
   OrderOfFamily order_of = nullptr;
   size_t threads = 1;  // How many threads may open the tables at once.
+  // It applies only while no writer has the database open.
+  WalRecoveryMode recovery_mode = WalRecoveryMode::kPointInTime;
 };
 
 class TableKeeper;  // Both are in table_keeper.h.

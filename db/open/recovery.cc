@@ -199,15 +199,15 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
   const ManifestState manifest = state.manifest;
   Replayer replayer(deps, state);
   LISSOM_ASSIGN_OR_RETURN(
-      state.replay,
-      ReplayLogs({.file_system = file_system,
-                  .directory = directory,
-                  .mode = deps.mode,
-                  .manifest = manifest,
-                  .present = std::move(logs)},
-                 [&](std::string_view batch, SequenceNumber first) {
-                   return replayer.Apply(batch, first);
-                 }));
+      state.replay, WithRepairAdvice(ReplayLogs(
+                        {.file_system = file_system,
+                         .directory = directory,
+                         .mode = deps.mode,
+                         .manifest = manifest,
+                         .present = std::move(logs)},
+                        [&](std::string_view batch, SequenceNumber first) {
+                          return replayer.Apply(batch, first);
+                        })));
   LISSOM_RETURN_IF_ERROR(CheckHasIngestions(manifest, state.replay, directory));
   LISSOM_RETURN_IF_ERROR(replayer.FlushAll());
   // The new manifest will have this number.

@@ -312,7 +312,7 @@ StateFollower::OpenLogs() {
       LogRecord record;
       LISSOM_ASSIGN_OR_RETURN(const bool has_record, tail->Peek(&record));
       if (!has_record) {
-        LISSOM_RETURN_IF_ERROR(tail->CheckRest(LogTail::Proof::kSyncMark));
+        LISSOM_RETURN_IF_ERROR(tail->CheckRest(LogTail::Proof::kAsInRecovery));
         continue;
       }
     }
@@ -367,7 +367,7 @@ absl::StatusOr<bool> StateFollower::ReadLog(LogTail& tail) {
     bytes = tail.offset();
     position_ = {.number = header.number, .id = header.id, .offset = bytes};
   }
-  LISSOM_RETURN_IF_ERROR(tail.CheckRest(LogTail::Proof::kSyncMark));
+  LISSOM_RETURN_IF_ERROR(tail.CheckRest(LogTail::Proof::kAsInRecovery));
   return true;
 }
 

@@ -203,6 +203,19 @@ LogBodyVerdict ParseLogBody(std::string_view body, const LogHeader& header,
       {.file = path, .offset = offset});
 }
 
+[[gnu::cold]] std::optional<uint64_t> LengthOfLogBody(std::string_view bytes) {
+  Decoder in(bytes);
+  uint8_t tag;
+  uint32_t length;
+  for (std::string_view field; in.ReadByte(&tag) && in.ReadVarint32(&length);) {
+    if (tag == kLogFieldPayload) {
+      return uint64_t{length} + bytes.size() - in.rest().size();
+    }
+    if (!in.ReadBytes(length, &field)) break;
+  }
+  return std::nullopt;
+}
+
 IoContext LogIoContext(LogKind kind) {
   return {.kind = kind == LogKind::kWal ? IoContext::Kind::kWal
                                         : IoContext::Kind::kManifest};

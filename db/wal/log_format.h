@@ -129,6 +129,10 @@ LogBodyVerdict ParseLogBody(std::string_view body, const LogHeader& header,
 absl::Status LogBodyError(LogBodyVerdict verdict, const std::string& path,
                           uint64_t offset);
 
+// Returns the length of the body that begins with `bytes`, according to its
+// fields, of which the payload is the last. nullopt: no payload begins there.
+std::optional<uint64_t> LengthOfLogBody(std::string_view bytes);
+
 // Returns the chain hash after one more record. `checksum` is the whole 64-bit
 // checksum of that record.
 constexpr uint64_t ExtendLogChain(uint64_t chain, uint64_t checksum) {

@@ -5,6 +5,7 @@
 #include <new>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "lissom/status.h"
@@ -21,6 +22,12 @@ constexpr size_t kWindowBytes = size_t{256} << 10;
 // ScanForMark gives up when the records that it has checked are together this
 // many times as long as the file. A normal file has almost no false tag words.
 constexpr uint64_t kMaxScanFactor = 16;
+// The smallest unit in which a disk loses writes.
+constexpr uint64_t kSectorBytes = 512;
+// MayBeTorn tries all values for at most so many bytes that may be missing from
+// a record, if that needs checksums over at most kMaxGuessCost bytes.
+constexpr size_t kMaxGuessedBytes = 2;
+constexpr uint64_t kMaxGuessCost = uint64_t{256} << 20;
 
 // Reads ranges of a file. Small ranges come from a window that moves forward.
 // Large ones have a buffer of their own.
@@ -130,7 +137,7 @@ struct LogReader::Rep {
   uint64_t record_keyless = 0;
   bool ended = false;
   uint64_t scanned_records = 0;
-  uint64_t skip_cost = 0;  // What SkipDamage has used of its budget.
+  uint64_t skip_cost = 0;  // What FindNextRecord has used of its budget.
   End end;
 
   Rep(FileView f, const DecodedLogHeader& h)
@@ -167,6 +174,12 @@ struct LogReader::Rep {
   }
   absl::StatusOr<uint64_t> ScanWindow(uint64_t at, Scan* scan);
   absl::StatusOr<uint64_t> TryRecord(uint64_t at, Scan* scan);
+  absl::StatusOr<std::optional<uint64_t>> FindNextRecord();
+
+  using Offsets = std::vector<uint64_t>;
+  absl::StatusOr<Offsets> FindUnwritten(uint64_t begin, uint64_t limit);
+  absl::StatusOr<bool> IsValidWithLength(uint64_t at, uint64_t body_bytes);
+  absl::StatusOr<bool> MayLackBytes(uint64_t at, uint64_t size);
 };
 
 // Returns the size of the record whose header is at `at`; nullopt if the bytes
@@ -320,7 +333,7 @@ absl::StatusOr<uint64_t> LogReader::Rep::TryRecord(uint64_t at, Scan* scan) {
   LogBody body;
   LISSOM_RETURN_IF_ERROR(Parse(at, bytes, &body));
   scan->any_record = true;
-  ++scanned_records;
+  if (!scan->stops) ++scanned_records;
   scan->largest_ordinal = std::max(scan->largest_ordinal, body.record.ordinal);
   if (body.mark > scan->mark) scan->mark = body.mark;
   return scan->stops ? at : at + *size;
@@ -362,21 +375,120 @@ absl::StatusOr<std::optional<SyncMark>> LogReader::ScanForMark(
   return scan.mark;
 }
 
-absl::StatusOr<bool> LogReader::SkipDamage() {
-  Rep& rep = *rep_;
-  LISSOM_DCHECK(rep.ended);
-  Rep::Scan scan;
-  scan.budget = rep.ScanBudget() - rep.skip_cost;
+// Returns the offset of the first valid record after end.offset, if any.
+absl::StatusOr<std::optional<uint64_t>> LogReader::Rep::FindNextRecord() {
+  LISSOM_DCHECK(ended);
+  Scan scan;
+  scan.budget = ScanBudget() - skip_cost;
   scan.stops = true;
-  uint64_t at = rep.end.offset;
-  while (!scan.any_record && rep.file.size() - at > kLogRecordHeaderBytes) {
-    LISSOM_ASSIGN_OR_RETURN(at, rep.ScanWindow(at, &scan));
+  uint64_t at = end.offset;
+  while (!scan.any_record && file.size() - at > kLogRecordHeaderBytes) {
+    LISSOM_ASSIGN_OR_RETURN(at, ScanWindow(at, &scan));
   }
-  rep.skip_cost = rep.ScanBudget() - scan.budget;
-  if (!scan.any_record) return false;
-  rep.offset = at;
-  rep.ended = false;
+  skip_cost = ScanBudget() - scan.budget;
+  return scan.any_record ? std::optional(at) : std::nullopt;
+}
+
+absl::StatusOr<bool> LogReader::SkipDamage() {
+  LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> next,
+                          rep_->FindNextRecord());
+  if (!next.has_value()) return false;
+  rep_->offset = *next;
+  rep_->ended = false;
   return true;
+}
+
+// Returns the offsets in [begin, limit) of the bytes that may never have been
+// written: zeros that reach the end of their sector or of the file. It stops
+// when it has found more than kMaxGuessedBytes.
+absl::StatusOr<LogReader::Rep::Offsets> LogReader::Rep::FindUnwritten(
+    uint64_t begin, uint64_t limit) {
+  Offsets found;
+  while (begin < limit && found.size() <= kMaxGuessedBytes) {
+    const uint64_t sector_end =
+        std::min(file.size(), (begin / kSectorBytes + 1) * kSectorBytes);
+    LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
+                            file.Get(begin, sector_end - begin));
+    // If all bytes are zeros, npos + 1 is 0.
+    uint64_t zero = begin + (bytes.find_last_not_of('\0') + 1);
+    for (; zero < std::min(limit, sector_end); ++zero) found.push_back(zero);
+    begin = sector_end;
+  }
+  return found;
+}
+
+// Would the record at `at` be valid if its header had this length?
+absl::StatusOr<bool> LogReader::Rep::IsValidWithLength(uint64_t at,
+                                                       uint64_t body_bytes) {
+  const uint64_t size = kLogRecordHeaderBytes + body_bytes;
+  if (size > file.size() - at) return false;
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view record, file.Get(at, size));
+  char length[sizeof(uint32_t)];
+  EncodeFixed32(length, static_cast<uint32_t>(body_bytes));
+  const std::string_view pieces[] = {{length, sizeof length},
+                                     record.substr(kLogTagOffset)};
+  return static_cast<uint32_t>(FileChecksum(header.header.id, at, pieces)) ==
+         DecodeFixed32(record.data());
+}
+
+// Can unwritten bytes explain the wrong checksum of the record at `at`, whose
+// length and tag word are right? One or two zeros at the end of a sector are
+// common in complete records too, so all other values are tried in their place.
+absl::StatusOr<bool> LogReader::Rep::MayLackBytes(uint64_t at, uint64_t size) {
+  LISSOM_ASSIGN_OR_RETURN(Offsets zeros, FindUnwritten(at, at + 4));
+  LISSOM_ASSIGN_OR_RETURN(const Offsets in_body,
+                          FindUnwritten(at + kLogRecordHeaderBytes, at + size));
+  zeros.insert(zeros.end(), in_body.begin(), in_body.end());
+  if (zeros.empty()) return false;
+  if (zeros.size() > kMaxGuessedBytes) return true;
+  const uint64_t guesses = uint64_t{1} << (8 * zeros.size());
+  if (guesses * size > kMaxGuessCost) return true;
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view stored, file.Get(at, size));
+  std::string record(stored);
+  for (uint64_t guess = 0; guess < guesses; ++guess) {
+    for (size_t i = 0; i < zeros.size(); ++i) {
+      record[zeros[i] - at] = static_cast<char>(guess >> (8 * i));
+    }
+    if (uint64_t checksum; Verify(at, record, &checksum)) return true;
+  }
+  return false;
+}
+
+absl::StatusOr<bool> LogReader::MayBeTorn() {
+  // Enough for the header and for all fields before the payload.
+  constexpr uint64_t kHeadBytes = 128;
+  Rep& rep = *rep_;
+  const uint64_t at = end().offset;
+  const uint64_t left = rep.file.size() - at;
+  if (left <= kLogRecordHeaderBytes) return true;
+  LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> next,
+                          rep.FindNextRecord());
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view head,
+                          rep.file.Get(at, std::min(left, kHeadBytes)));
+  const uint64_t body_bytes = DecodeFixed32(head.data() + 4);
+  const std::optional<uint64_t> by_fields =
+      LengthOfLogBody(head.substr(kLogRecordHeaderBytes));
+  int wrong_tag_bytes = 0;
+  for (size_t i = 0; i < sizeof rep.tag_word; ++i) {
+    if (head[kLogTagOffset + i] != rep.tag_bytes()[i]) ++wrong_tag_bytes;
+  }
+  if (wrong_tag_bytes != 0 || by_fields != body_bytes) {
+    LISSOM_ASSIGN_OR_RETURN(
+        const Rep::Offsets zeros,
+        rep.FindUnwritten(at + 4, at + kLogRecordHeaderBytes));
+    if (!zeros.empty()) return true;
+    // What does not resemble a record may be a stale block of the disk.
+    if (wrong_tag_bytes != 0) return wrong_tag_bytes > 1 && !next.has_value();
+    if (by_fields.has_value()) {
+      LISSOM_ASSIGN_OR_RETURN(const bool has_wrong_length,
+                              rep.IsValidWithLength(at, *by_fields));
+      if (has_wrong_length) return false;
+    }
+  }
+  const uint64_t size = kLogRecordHeaderBytes + body_bytes;
+  if (next.has_value() && *next - at < size) return false;
+  if (size > left) return true;
+  return rep.MayLackBytes(at, size);
 }
 
 const LogHeader& LogReader::header() const { return rep_->header.header; }

@@ -4,7 +4,7 @@
 //   Open; Next until it returns false; then end(), and ScanForMark() if
 //   anything follows the last record
 //
-// It does not decide whether an invalid end is a torn tail or damage. That
+// It does not decide whether an invalid end is accepted as a torn tail. That
 // depends on all logs together and on the recovery mode (db/open).
 // Memory: one record and a read buffer. A length that goes beyond the end of
 // the file makes a record invalid; no memory is allocated for it.
@@ -77,6 +77,12 @@ class LogReader {
                                                       bool* any_record);
 
   uint64_t scanned_records() const;  // How many that call has found.
+
+  // Returns whether a crash, or a writer that is still appending, can have left
+  // the bytes at end().offset. If not, a record is corrupt. The rule is in
+  // db/FORMAT.md. Cost and errors: as for ScanForMark, plus checksums over at
+  // most 256 MiB. Requires: Next returned false.
+  absl::StatusOr<bool> MayBeTorn();
 
   // For a repair: goes on to the first valid record after end().offset, so that
   // Next returns it. False: there is none. Cost and errors: as for ScanForMark,

@@ -146,12 +146,15 @@ absl::Status LogTail::SearchRest(Proof proof) const {
   bool any_record = false;
   LISSOM_ASSIGN_OR_RETURN(const std::optional<SyncMark> mark,
                           reader->ScanForMark(&largest_ordinal, &any_record));
-  const bool is_damaged = proof == Proof::kLaterRecord
-                              ? any_record
-                              : mark > SyncMark{header_.number, offset_};
-  if (!is_damaged) return absl::OkStatus();
-  return CorruptionError(path_, offset_,
-                         "a record is corrupt, and there are later ones");
+  if (proof == Proof::kLaterRecord ? any_record
+                                   : mark > SyncMark{header_.number, offset_}) {
+    return CorruptionError(path_, offset_,
+                           "a record is corrupt, and there are later ones");
+  }
+  if (proof == Proof::kLaterRecord) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(const bool may_be_torn, reader->MayBeTorn());
+  return may_be_torn ? absl::OkStatus()
+                     : CorruptionError(path_, offset_, "a record is corrupt");
 }
 
 }  // namespace lissom

@@ -52,8 +52,10 @@ class LogTail {
   bool has_rest() const { return has_rest_; }
   // What shows that invalid bytes are damage, and not an unfinished record.
   enum class Proof {
-    kSyncMark,     // A later record says that they were durable.
-    kLaterRecord,  // Any later record. A power cut can leave these, too.
+    // A later record says that they were durable, or no crash leaves such
+    // bytes.
+    kAsInRecovery,
+    kLaterRecord,  // Any later record. Power loss can leave these, too.
   };
   // Call this after Peek returned false. kDataLoss: the log is damaged at the
   // position. Cost: none without has_rest; else it may read the remaining file.

@@ -17,7 +17,7 @@ namespace lissom {
 namespace {
 
 // A batch without changes. It is the payload of a record that only says which
-// sequences were skipped.
+// sequences were skipped, or how far the logs are durable.
 constexpr std::string_view kEmptyBatch("\0\0\0\0\0", kBatchHeaderBytes);
 
 }  // namespace
@@ -40,6 +40,25 @@ absl::Status WriteLogs::WriteMarker(SequenceNumber first,
   absl::Status status = log_->Write();
   current_bytes_.store(log_->size(), std::memory_order_release);
   return status;
+}
+
+absl::Status WriteLogs::WriteMark(SequenceNumber next) {
+  {
+    MutexLock lock(mu_);
+    if (!has_new_mark() || !failure_.ok()) return absl::OkStatus();
+    has_new_mark_.store(false, std::memory_order_relaxed);
+    mark_ = durable_;
+  }
+  if (is_empty()) return absl::OkStatus();  // It must stay reusable.
+  const uint64_t begin = log_->size();
+  // Skipped sequences wait for the next record, because this one may be lost.
+  log_->Add({.ordinal = next - skipped_, .payload = kEmptyBatch}, mark_);
+  LISSOM_RETURN_IF_ERROR(log_->Write());
+  MutexLock lock(mu_);
+  if (begin != marks_end_) marks_begin_ = begin;
+  marks_end_ = log_->size();
+  current_bytes_.store(marks_end_, std::memory_order_release);
+  return absl::OkStatus();
 }
 
 absl::Status WriteLogs::End(SequenceNumber next) {
@@ -84,6 +103,7 @@ void WriteLogs::SwitchTo(std::unique_ptr<LogWriter> log) {
 void WriteLogs::SwapCurrent(std::shared_ptr<LogWriter>& log) {
   log_.swap(log);
   header_bytes_ = log_->size();
+  marks_end_ = 0;
   current_bytes_.store(log_->size(), std::memory_order_release);
   may_overlap_ = log_->MayAppendDuringSync();
 }
@@ -151,7 +171,7 @@ absl::Status WriteLogs::SyncOldest(bool closes) {
   durable_ = std::max(durable_, end);
   if (is_current) {
     ++rounds_;
-    has_new_mark_.store(true, std::memory_order_relaxed);
+    has_new_mark_.store(mark_ != durable_, std::memory_order_relaxed);
   }
   return absl::OkStatus();
 }
@@ -164,9 +184,10 @@ const std::shared_ptr<LogWriter>& WriteLogs::OldestUnsynced() const {
 }
 
 SyncMark WriteLogs::EndOf(const LogWriter& log) const {
-  return {log.header().number,
-          &log == log_.get() ? current_bytes_.load(std::memory_order_acquire)
-                             : log.size()};
+  // The marks in a later log claim that all of an older one is durable.
+  if (&log != log_.get()) return {log.header().number, log.size()};
+  const uint64_t size = current_bytes_.load(std::memory_order_acquire);
+  return {log.header().number, size == marks_end_ ? marks_begin_ : size};
 }
 
 absl::Status WriteLogs::SyncEnded(uint64_t number) {

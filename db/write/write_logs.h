@@ -10,6 +10,9 @@
 // Syncs: one thread at a time has the turn to sync. It syncs all that has been
 //   written when it begins, so the threads that wait meanwhile share the next
 //   sync. A failed sync is never repeated: all later ones fail until Restart.
+// Marks: after a sync, the next record says how far the logs are durable, so
+//   that recovery can tell corruption from a torn tail. WriteMark appends a
+//   record only for that purpose. It is never a reason to sync the current log.
 // Errors: after one, no record may be added until Restart. The caller sees to
 //   that; this class does not latch.
 // Threads: the functions from current() to Close are for the leader of the
@@ -62,7 +65,7 @@ class WriteLogs {
   // Requires: !is_reused().
   void Add(SequenceNumber first, std::string_view batch,
            std::string_view large_value = {}) {
-    if (has_new_mark_.load(std::memory_order_relaxed)) [[unlikely]]
+    if (has_new_mark()) [[unlikely]]
       TakeMark();
     log_->Add({.ordinal = first,
                .payload = batch,
@@ -74,6 +77,13 @@ class WriteLogs {
   absl::Status Write();
   // Appends a record that no user has written. The metrics do not count it.
   absl::Status WriteMarker(SequenceNumber first, std::string_view batch);
+  // Has a sync finished that no record mentions yet? Any thread may ask.
+  bool has_new_mark() const {
+    return has_new_mark_.load(std::memory_order_relaxed);
+  }
+  // Appends an empty batch with the new mark, unless the logs have no record.
+  // `next` is the first sequence that is not used.
+  absl::Status WriteMark(SequenceNumber next) ABSL_LOCKS_EXCLUDED(mu_);
   // Ends the current log. If sequences were skipped after its last record, one
   // more record says so. `next` is the first sequence that is not used.
   absl::Status End(SequenceNumber next);
@@ -134,6 +144,7 @@ class WriteLogs {
   // The oldest log that is needed and not durable, or else the current one.
   const std::shared_ptr<LogWriter>& OldestUnsynced() const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // How far a sync must make the log durable.
   SyncMark EndOf(const LogWriter& log) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status CloseSynced(uint64_t below) ABSL_LOCKS_EXCLUDED(mu_);
   bool IsReleased(const LogWriter& log) const ABSL_SHARED_LOCKS_REQUIRED(mu_) {
@@ -147,9 +158,9 @@ class WriteLogs {
 
   // The leader changes it under mu_, and other threads read it under mu_.
   std::shared_ptr<LogWriter> log_;
-  // Only the leader uses these two.
-  SyncMark mark_;         // durable_, as the leader has last read it.
-  uint64_t skipped_ = 0;  // Sequences after the last record.
+  // durable_, as the leader has last read it. It is shared like log_.
+  SyncMark mark_;
+  uint64_t skipped_ = 0;  // Sequences after the last record. For the leader.
   std::atomic<bool> has_new_mark_{false};  // Changes under mu_.
 
   // The size of log_, which only the leader sets. Release after an append,
@@ -166,7 +177,10 @@ class WriteLogs {
   std::deque<std::shared_ptr<LogWriter>> older_ ABSL_GUARDED_BY(mu_);
   uint64_t release_below_ ABSL_GUARDED_BY(mu_) = 0;
   SyncMark durable_ ABSL_GUARDED_BY(mu_);  // What finished syncs have covered.
-  bool may_overlap_ ABSL_GUARDED_BY(mu_);  // Appends and syncs of log_.
+  // The last run of records that WriteMark has appended to log_.
+  uint64_t marks_begin_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t marks_end_ ABSL_GUARDED_BY(mu_) = 0;
+  bool may_overlap_ ABSL_GUARDED_BY(mu_);         // Appends and syncs of log_.
   bool is_syncing_ ABSL_GUARDED_BY(mu_) = false;  // A thread has the turn.
   uint64_t rounds_ ABSL_GUARDED_BY(mu_) = 0;      // Checks of the directory.
   absl::Status failure_ ABSL_GUARDED_BY(mu_);

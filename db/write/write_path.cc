@@ -198,7 +198,7 @@ absl::Status WritePath::Write(const WriteRequest& request) {
   if (!sync) return absl::OkStatus();
   // It may wait for a flush that syncs a log.
   first.queue_scope.Begin(&queue_);
-  return SyncLogs();
+  return SyncWithoutMark();
 }
 
 [[gnu::always_inline]] inline absl::Status WritePath::InsertGroup(
@@ -217,9 +217,11 @@ absl::Status WritePath::Write(const WriteRequest& request) {
 }
 
 absl::Status WritePath::CommitGroup(Writer& first, Writer& last) {
-  return Commit(
+  absl::Status status = Commit(
       [&] { return AppendGroup(first, last); },
       [&](SequenceNumber before) { return InsertGroup(first, last, before); });
+  if (logs_.has_new_mark() && status.ok()) MarkSync();
+  return status;
 }
 
 // Offers each batch to its writer, and inserts those that no writer has begun
@@ -364,15 +366,32 @@ void WritePath::TakeSequence() {
   return status;
 }
 
-absl::Status WritePath::SyncLogs() {
+absl::Status WritePath::SyncWithoutMark() {
   return Latching([this] { return logs_.Sync(); });
+}
+
+[[gnu::noinline]] void WritePath::MarkSync() {
+  // What was synced stays durable, so only later writes get the error.
+  Quietly([this] {
+    Latching([this] {
+      return logs_.WriteMark(last_sequence_ + 1);
+    }).IgnoreError();
+  });
+}
+
+absl::Status WritePath::SyncLogs() {
+  LISSOM_RETURN_IF_ERROR(SyncWithoutMark());
+  MarkSync();
+  return absl::OkStatus();
 }
 
 absl::Status WritePath::SyncWal() {
   LISSOM_RETURN_IF_ERROR(latched());
   bool must_lead = false;
-  absl::Status status = Latching([&] { return logs_.Sync(&must_lead); });
-  return must_lead ? RunIfWritable([this] { return SyncLogs(); }) : status;
+  LISSOM_RETURN_IF_ERROR(Latching([&] { return logs_.Sync(&must_lead); }));
+  if (must_lead) return RunIfWritable([this] { return SyncLogs(); });
+  if (logs_.has_new_mark()) queue_.MarkSyncWhenIdle();
+  return absl::OkStatus();
 }
 
 [[gnu::cold]] absl::Status WritePath::LogIngestion(uint32_t sequences) {
@@ -382,7 +401,8 @@ absl::Status WritePath::SyncWal() {
   last_sequence_ += sequences;
   LISSOM_RETURN_IF_ERROR(
       Latching([&] { return logs_.WriteMarker(first, marker); }));
-  return SyncLogs();
+  // Any record after the marker would claim that the ingestion has finished.
+  return SyncWithoutMark();
 }
 
 absl::Status WritePath::EndLog() {

@@ -7,9 +7,10 @@
 // has the logs, and ActiveMemtables the memtables.
 //
 // Order of a commit: append to the log, [sync older logs, sync this log],
-// memtable, publish. A failure before publish fails the whole group and
-// latches: no later write is acknowledged, and the sequences of the group are
-// never used again (P6).
+// memtable, publish, [append a sync mark]. A failure before publish fails the
+// whole group and latches: no later write is acknowledged, and the sequences of
+// the group are never used again (P6). If only the mark fails, the group is
+// durable and succeeds, but later writes are refused in the same way.
 //
 // Threads: thread-safe, except for the functions that are for the leader.
 #ifndef LISSOM_DB_WRITE_WRITE_PATH_H_
@@ -124,8 +125,8 @@ class WritePath final : private GroupCommitter {
   // Takes the place of EndLog and SwitchTo: the log stays (see LogStart).
   // Requires: logs().is_empty(), and all memtables with changes were sealed.
   void ReuseLog(Ref<Memtable> memtable);
-  // Makes every acknowledged write durable, oldest log first. Latches a
-  // failure.
+  // Makes every acknowledged write durable, oldest log first, and then appends
+  // a sync mark. Latches a failure, but returns only that of the sync.
   absl::Status SyncLogs();
   // Returns false if a part of a failed group is in the memtable. Then writes
   // are accepted again only after the database was reopened. Thread-safe.
@@ -200,6 +201,7 @@ class WritePath final : private GroupCommitter {
   template <typename Append, typename Insert>
   absl::Status Commit(Append append, Insert insert);
   absl::Status CommitGroup(Writer& first, Writer& last) override;
+  void MarkSync() override;
   absl::Status CommitAlone(const WriteRequest& request);
   absl::Status BeginAppend(uint64_t count);
   void AddToLog(const WriteRequest& request);
@@ -209,6 +211,7 @@ class WritePath final : private GroupCommitter {
                            SequenceNumber sequence);
   absl::Status InsertTogether(Writer& first, Writer& last,
                               SequenceNumber sequence, bool wakes);
+  absl::Status SyncWithoutMark();
   absl::Status Latching(absl::FunctionRef<absl::Status()> step);
 
   const WritePathDeps deps_;

@@ -252,13 +252,33 @@ void WriteQueue::Leave(Writer& last, const absl::Status& status) {
     if (writer == &last) break;
   }
   if (front_ == nullptr) {
-    back_ = nullptr;
-    if (refusal_.ok() && !is_restricted_) {
-      gate_.store(Gate::kOpen, std::memory_order_release);
-    }
+    BecomeIdle();
   } else {
     front_->Call();
   }
+}
+
+void WriteQueue::BecomeIdle() {
+  back_ = nullptr;
+  if (!refusal_.ok()) return;
+  if (wants_mark_) [[unlikely]] {
+    wants_mark_ = false;
+    stand_in_->next = nullptr;
+    front_ = back_ = stand_in_.get();
+    {
+      MutexUnlock unlock(mu_);
+      deps_.committer.MarkSync();
+    }
+    return Leave(*stand_in_, absl::OkStatus());
+  }
+  if (!is_restricted_) gate_.store(Gate::kOpen, std::memory_order_release);
+}
+
+void WriteQueue::MarkSyncWhenIdle() {
+  MutexLock lock(mu_);
+  wants_mark_ = true;
+  CloseGate();
+  if (front_ == nullptr) BecomeIdle();
 }
 
 QueuedWriter& WriteQueue::GatherGroup(Writer& leader) {

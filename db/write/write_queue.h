@@ -50,6 +50,8 @@ class GroupCommitter {
   virtual absl::Status Admit(const WriteRequest& request) = 0;
   // All writers from `first` to `last` get the result. Must not throw.
   virtual absl::Status CommitGroup(QueuedWriter& first, QueuedWriter& last) = 0;
+  // See WriteQueue::MarkSyncWhenIdle. Must not throw.
+  virtual void MarkSync() = 0;
 };
 
 struct WriteQueueDeps {
@@ -102,6 +104,10 @@ class WriteQueue {
   // before any of them can leave, and returns false.
   bool TryRunExclusive(absl::FunctionRef<absl::Status()> action,
                        absl::FunctionRef<void()> if_busy);
+  // Has a leader call GroupCommitter::MarkSync, unless writes are refused. If
+  // the queue is empty, this thread does it now. Otherwise the writer that
+  // empties the queue does it, so this call never waits for other writers.
+  void MarkSyncWhenIdle();
   // Is the calling thread in the queue already, as the leader or behind it?
   // This is possible in a task of the executor, which a thread may run while it
   // waits. Such a task must not call RunExclusive: its thread would wait for
@@ -191,6 +197,9 @@ class WriteQueue {
   // them `status`. The next writer becomes the leader.
   void Leave(Writer& last, const absl::Status& status)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Opens the gate, after a MarkSync if one is wanted. Requires: the queue is
+  // empty, and the gate is closed.
+  void BecomeIdle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Forms the group of `leader`, and returns the last writer in it.
   Writer& GatherGroup(Writer& leader) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Moves the writers up to `end` whose checks have failed behind the others.
@@ -236,6 +245,7 @@ class WriteQueue {
   std::atomic<bool> requires_locks_{false};   // Changes under mu_, too.
   // Locks are required, or writes are held.
   bool is_restricted_ ABSL_GUARDED_BY(mu_) = false;
+  bool wants_mark_ ABSL_GUARDED_BY(mu_) = false;  // See MarkSyncWhenIdle.
   struct Hold {
     const IsHeld* is_held = nullptr;  // Null: no writes are held.
     uint64_t asked = 0;               // The calls of HoldWrites.

@@ -472,6 +472,10 @@ std::optional<uint64_t> FaultInjectionFileSystem::FreeBytes(
   return base_->FreeBytes(path);
 }
 
+bool FaultInjectionFileSystem::MayBeLocked(const std::string& path) {
+  return base_->MayBeLocked(path);
+}
+
 absl::Status FaultInjectionFileSystem::SyncFile(const std::string& path,
                                                 const IoContext& context) {
   return injector_->Through(Call{FileOp::kSync, context.kind, path},

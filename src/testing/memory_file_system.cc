@@ -292,6 +292,11 @@ absl::StatusOr<std::unique_ptr<FileLock>> MemoryFileSystem::LockFile(
   return std::make_unique<Lock>(state_, std::move(node));
 }
 
+bool MemoryFileSystem::MayBeLocked(const std::string& path) {
+  MutexLock lock(state_->mu);
+  return state_->locked.contains(state_->disk.Find(path).get());
+}
+
 absl::Status MemoryFileSystem::SyncFile(const std::string& path,
                                         const IoContext&) {
   return state_->Apply(OnPath(Kind::kSyncFile, path));

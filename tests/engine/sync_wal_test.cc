@@ -1,4 +1,5 @@
-// SyncWal lets writes continue, and is no less safe for it.
+// SyncWal lets writes continue, and is no less safe for it. After any sync,
+// corruption of the synced writes is an error.
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -11,8 +12,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/repair.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
@@ -21,6 +24,7 @@
 #include "tests/support/test_env.h"
 #include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::sync_wal_test {
 namespace {
@@ -98,6 +102,31 @@ class SyncWal : public testing::Test {
     for (uint64_t i = 0; i < 8; ++i) {
       EXPECT_GE(KeysIn(memory_->CrashImageNow(CrashPolicy::Torn(seed_ + i))),
                 keys);
+    }
+  }
+  // Returns options for what kill -9 leaves now, after `spoil` has changed the
+  // WAL that has the first key.
+  Options KilledAndSpoilt(const std::function<void(std::string&)>& spoil) {
+    const std::shared_ptr<MemoryFileSystem> image = memory_->Clone();
+    for (const std::string& path : image->Files()) {
+      std::string bytes = *image->GetBytes(path);
+      if (!path.ends_with(".log") || bytes.find("vvv") > 512) continue;
+      spoil(bytes);
+      EXPECT_OK(image->SetBytes(path, bytes));
+    }
+    Options options = options_;
+    options.file_system = image;
+    return options;
+  }
+  // Power loss can do this too, but only to writes that were not synced.
+  static void ZeroASector(std::string& wal) { wal.replace(512, 512, 512, 0); }
+  static void ExpectCorrupt(const Options& options) {
+    for (const absl::Status& status :
+         {DB::OpenReadOnly(options, "/db").status(),
+          DB::Open(options, "/db").status()}) {
+      EXPECT_TRUE(absl::IsDataLoss(status)) << status;
+      EXPECT_THAT(std::string(status.message()),
+                  testing::HasSubstr("lissom repair"));
     }
   }
 
@@ -184,6 +213,67 @@ TEST_F(SyncWal, AFileThatDoesNotAllowItGetsNoAppendDuringASync) {
   ASSERT_OK(db_->SyncWal());
   EXPECT_EQ(during.code(), absl::StatusCode::kDeadlineExceeded);
   EXPECT_EQ(DurableKeys(), 1);
+}
+
+TEST_F(SyncWal, ALostSectorIsCorruptionAsSoonAsItWasSynced) {
+  for (const bool allows_appends : {true, false}) {
+    for (const bool by_write : {true, false}) {
+      disk_->allows_appends = allows_appends;
+      db_.reset();
+      db_ = OpenDb(options_);
+      ASSERT_OK(PutNext());
+      EXPECT_OK(DB::Open(KilledAndSpoilt(ZeroASector), "/db"));
+      files_->ResetCounters();
+      ASSERT_OK(by_write ? db_->Put({.sync = true}, "last", "")
+                         : db_->SyncWal());
+      ExpectCorrupt(KilledAndSpoilt(ZeroASector));
+      ASSERT_OK(db_->SyncWal());
+      EXPECT_EQ(files_->count(FileOp::kSync, IoContext::Kind::kWal), 1u);
+    }
+  }
+}
+
+#ifdef LISSOM_CHECKS
+TEST_F(SyncWal, AWriteThatIsUnderWayLeavesTheMarkWhenItEnds) {
+  db_ = OpenDb(options_);
+  SyncPoints::Set("WritePath:Logged", [&] { EXPECT_OK(db_->SyncWal()); });
+  EXPECT_OK(PutNext());
+  SyncPoints::ClearAll();
+  ExpectCorrupt(KilledAndSpoilt(ZeroASector));
+}
+#endif
+
+TEST_F(SyncWal, AFlippedBitIsCorruptionAndARepairSavesTheOtherWrites) {
+  db_ = OpenDb(options_);
+  for (int i = 0; i < 10; ++i) ASSERT_OK(PutNext());
+  for (const bool is_synced : {false, true}) {
+    if (is_synced) {
+      ASSERT_OK(db_->SyncWal());
+    }
+    const Options options =
+        KilledAndSpoilt([](std::string& wal) { wal[600] ^= 1; });
+    ExpectCorrupt(options);
+    const absl::StatusOr<RepairReport> report = DB::Repair(options, "/db");
+    ASSERT_OK(report);
+    EXPECT_FALSE(report->hurt.empty());
+    const std::unique_ptr<DB> db = OpenDb(options);
+    for (int key = 1; key < keys_; ++key) EXPECT_OK(db->Get(absl::StrCat(key)));
+  }
+}
+
+TEST_F(SyncWal, AWriteSucceedsEvenIfItsMarkFails) {
+  db_ = OpenDb(options_);
+  files_->Arm(
+      {.op = FileOp::kAppend, .kind = IoContext::Kind::kWal, .skip = 1});
+  ASSERT_OK(db_->Put({.sync = true}, absl::StrCat(keys_++), "v"));
+  EXPECT_OK(db_->Get("0"));
+  ExpectAtLeast(1);
+  EXPECT_EQ(db_->Put({}, "later", "").code(),
+            absl::StatusCode::kFailedPrecondition);
+  ASSERT_OK(db_->Resume());
+  ASSERT_OK(PutNext());
+  ASSERT_OK(db_->SyncWal());
+  EXPECT_EQ(DurableKeys(), 2);
 }
 
 TEST_F(SyncWal, CloseWaitsForIt) {

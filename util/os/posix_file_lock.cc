@@ -302,4 +302,13 @@ absl::StatusOr<std::unique_ptr<FileLock>> LockPosixFile(
   return LockedError(path, /*by_this_process=*/false);
 }
 
+bool MayPosixFileBeLocked(const Place& place) {
+  const Descriptor file = Open(place, O_RDONLY | O_NONBLOCK);
+  if (!file.open()) return errno != ENOENT;
+  struct flock lock = {};
+  lock.l_type = F_RDLCK;
+  lock.l_whence = SEEK_SET;  // The whole file.
+  return ::fcntl(file.get(), F_OFD_GETLK, &lock) < 0 || lock.l_type != F_UNLCK;
+}
+
 }  // namespace lissom

@@ -26,6 +26,9 @@ absl::StatusOr<std::unique_ptr<FileLock>> LockPosixFile(
     const std::string& path, const Place& place,
     const std::shared_ptr<Clock>& clock);
 
+// FileSystem::MayBeLocked for the file `place`.
+bool MayPosixFileBeLocked(const Place& place);
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_OS_POSIX_FILE_LOCK_H_

@@ -196,6 +196,10 @@ class PosixFileSystem final : public FileSystem {
     return lock;
   }
 
+  bool MayBeLocked(const std::string& path) override {
+    return MayPosixFileBeLocked(Find(path));
+  }
+
   absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
       const std::string& path) override {
     Descriptor directory = Open(Find(path), O_RDONLY | O_DIRECTORY);

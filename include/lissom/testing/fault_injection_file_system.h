@@ -135,6 +135,7 @@ class LISSOM_EXPORT FaultInjectionFileSystem final : public FileSystem {
   absl::Status SyncDirectory(const std::string& path) override;
   absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
       const std::string& path) override;
+  bool MayBeLocked(const std::string& path) override;
   // Counts as opening a file of kind kDirectory. The result shares the faults
   // and counters of this file system.
   absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(

@@ -151,6 +151,7 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
   // Protects against other users of this MemoryFileSystem only.
   absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
       const std::string& path) override;
+  bool MayBeLocked(const std::string& path) override;
   absl::Status LinkFile(const std::string& from, const std::string& to,
                         const IoContext& context) override;
   absl::Status SyncFile(const std::string& path,

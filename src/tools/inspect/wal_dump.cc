@@ -250,6 +250,14 @@ class LogDump {
               mark.offset, " of WAL file ", mark.log_number))));
       return absl::OkStatus();
     }
+    LISSOM_ASSIGN_OR_RETURN(const bool may_be_torn, reader_->MayBeTorn());
+    if (!may_be_torn) {
+      ShowVerdict("damage",
+                  text + ": corruption, because no crash leaves such bytes");
+      flaw_.Note(
+          CorruptionError(path_, end.offset, "a record of the WAL is corrupt"));
+      return absl::OkStatus();
+    }
     ShowVerdict("torn", absl::StrCat(text,
                                      ": a torn tail, because no mark in this "
                                      "log says that it was durable"));

@@ -51,6 +51,9 @@ TestRecord Record(SequenceNumber first, uint64_t changes = 1,
   }
   return {first, std::string(batch.data()), mark, skipped};
 }
+// A record with so many changes is longer than a sector.
+constexpr uint64_t kMany = 50;
+
 TestRecord Skipping(uint64_t skipped, SequenceNumber first,
                     uint64_t changes = 1) {
   return Record(first, changes, {}, skipped);
@@ -95,6 +98,12 @@ class LogReplay : public ::testing::Test {
   }
   void Damage(uint64_t number, uint64_t offset) {
     EXPECT_OK(disk_->FlipBit(PathOf(number), offset * 8 + 3));
+  }
+  // Power loss has kept only the bytes before `offset` of a sector.
+  void Lose(uint64_t number, uint64_t offset) {
+    std::string bytes = BytesOf(number);
+    const size_t lost = std::min(512 - offset % 512, bytes.size() - offset);
+    SetBytes(number, bytes.replace(offset, lost, lost, '\0'));
   }
   // The manifest says that the log was closed as it is now.
   void NoteClosed(uint64_t number) {
@@ -284,14 +293,6 @@ TEST_F(LogReplay, AcceptsAnEndAsTheModeSays) {
          return bytes.substr(0, last + 20) + std::string(500, '\0');
        },
        {1}},
-      {"a record with a wrong byte in its midst",
-       EndKind::kBad,
-       [](const std::string& bytes, uint64_t) {
-         std::string spoilt = bytes;
-         spoilt[spoilt.size() - 3] ^= 1;
-         return spoilt;
-       },
-       {1}},
       {"bytes of something else",
        EndKind::kBad,
        [](const std::string& bytes, uint64_t) {
@@ -332,41 +333,64 @@ TEST_F(LogReplay, SaysWhereItTore) {
 // --- Holes ------------------------------------------------------------------
 
 TEST_F(LogReplay, StopsAtAHoleAndGivesNoSequenceBehindItOutAgain) {
-  const auto ends = AddLog(7, 0, {Record(1), Record(2), Record(3)});
-  Damage(7, ends[1] + 20);
+  const auto ends =
+      AddLog(7, 0, {Record(1), Record(2, kMany), Record(2 + kMany)});
+  Lose(7, ends[1] + 20);
   ExpectReplay(WalRecoveryMode::kPointInTime, {1}, true);
-  EXPECT_GE(Result().last_seen, 3 + kMaxChanges);
+  EXPECT_GE(Result().last_seen, 2 + kMany + kMaxChanges);
   ExpectDataLoss(WalRecoveryMode::kTornTailOnly, 7, ends[1]);
   ExpectDataLoss(WalRecoveryMode::kAbsolute, 7, ends[1]);
 }
 
-TEST_F(LogReplay, ADamagedLengthBeforeAnotherRecordIsNoTornTail) {
-  const auto ends = AddLog(7, 0, {Record(1), Record(2), Record(3)});
-  // Now the record seems to reach beyond the end of the file.
-  Damage(7, ends[1] + 6);
-  ExpectReplay(WalRecoveryMode::kPointInTime, {1}, true);
-  ExpectDataLoss(WalRecoveryMode::kTornTailOnly, 7, ends[1]);
+TEST_F(LogReplay, AnyWrongByteOfARecordIsCorruptionEvenWithoutAMark) {
+  const auto ends = AddLog(
+      7, 0, {Record(1), Skipping(3, 5), Record(6, 1, {7, kLogHeaderBytes})});
+  const std::string records = BytesOf(7);
+  for (const size_t preallocated : {0, 70'000}) {
+    for (size_t at = ends[0]; at < ends[3]; ++at) {
+      for (const int bits : {1, 2, 4, 8, 16, 32, 64, 128, 255}) {
+        SCOPED_TRACE(absl::StrCat(preallocated, " ", at, " ", bits));
+        std::string bytes = records + std::string(preallocated, '\0');
+        bytes[at] = static_cast<char>(bytes[at] ^ bits);
+        SetBytes(7, bytes);
+        const uint64_t record = *(std::ranges::upper_bound(ends, at) - 1);
+        ExpectDataLoss(WalRecoveryMode::kPointInTime, 7, record);
+        ASSERT_FALSE(HasFailure());
+      }
+    }
+  }
 }
 
 TEST_F(LogReplay, AHoleBelowAMarkIsDamage) {
-  const auto ends = WriteLog({Record(1), Record(2)}, HeaderOf(7, 0)).ends;
-  AddLog(7, 0, {Record(1), Record(2), Record(3, 1, {7, ends[2]})});
-  Damage(7, ends[1] + 20);
+  const auto ends =
+      WriteLog({Record(1), Record(2, kMany)}, HeaderOf(7, 0)).ends;
+  AddLog(7, 0,
+         {Record(1), Record(2, kMany), Record(2 + kMany, 0, {7, ends[2]})});
+  Lose(7, ends[1] + 20);
   ExpectDataLossInEveryMode(7, ends[1]);
 }
 
 TEST_F(LogReplay, AMarkThatEndsWhereTheHoleBeginsProvesNothing) {
-  const auto ends = WriteLog({Record(1), Record(2)}, HeaderOf(7, 0)).ends;
-  AddLog(7, 0, {Record(1), Record(2), Record(3, 1, {7, ends[1]})});
-  Damage(7, ends[1] + 20);
+  const auto ends = WriteLog({Record(1)}, HeaderOf(7, 0)).ends;
+  AddLog(7, 0,
+         {Record(1), Record(2, kMany), Record(2 + kMany, 1, {7, ends[1]})});
+  Lose(7, ends[1] + 20);
   ExpectReplay(WalRecoveryMode::kPointInTime, {1}, true);
 }
 
 TEST_F(LogReplay, NoLaterLogMakesUpForAHole) {
-  const auto ends = AddLog(7, 0, {Record(1), Record(2), Record(3)});
+  const auto ends =
+      AddLog(7, 0, {Record(1), Record(2, kMany), Record(2 + kMany)});
   AddLog(9, 1, {Record(2)});
-  Damage(7, ends[1] + 20);
+  Lose(7, ends[1] + 20);
   ExpectReplay(WalRecoveryMode::kPointInTime, {1}, true);
+}
+
+TEST_F(LogReplay, ACorruptLastRecordOfAnOlderLogIsNoTornTail) {
+  const auto ends = AddLog(7, 0, {Record(1), Record(2)});
+  AddLog(9, 2, {Record(3)});
+  Damage(7, ends[1] + 20);
+  ExpectDataLossInEveryMode(7, ends[1]);
 }
 
 // --- Two logs ---------------------------------------------------------------
@@ -654,11 +678,11 @@ TEST_F(LogReplay, AnUnregisteredLogWithRecordsMustFollow) {
 }
 
 TEST_F(LogReplay, NoSequenceBeyondTheLastIsEverSkippedTo) {
-  manifest_.flushed_sequence = kMaxSequence - 10;
-  const auto ends = AddLog(7, kMaxSequence - 10,
-                           {Record(kMaxSequence - 9), Record(kMaxSequence - 8),
-                            Record(kMaxSequence - 7)});
-  Damage(7, ends[1] + 20);
+  manifest_.flushed_sequence = kMaxSequence - 100;
+  const auto ends =
+      AddLog(7, kMaxSequence - 100,
+             {Record(kMaxSequence - 99, kMany), Record(kMaxSequence - 7)});
+  Lose(7, ends[0] + 20);
   EXPECT_EQ(Result().last_seen, kMaxSequence);
 }
 
@@ -756,16 +780,15 @@ TEST_F(LogReplay, JudgesEveryCutAndFlipRight) {
       last_left = r.last;
       if (r.last < hit.first) applied.push_back(r.first);
     }
-    if (greatest > SyncMark{number, hit.begin}) {
+    if (!cut || greatest > SyncMark{number, hit.begin}) {
       ++damages;
       ExpectDataLossInEveryMode(number, hit.begin);
     } else {
       ++tears;
       // What is left of the record may be zeros, as a log that was preallocated
       // ends with.
-      const bool nothing_left =
-          cut && BytesOf(number).find_first_not_of('\0', hit.begin) ==
-                     std::string::npos;
+      const bool nothing_left = BytesOf(number).find_first_not_of(
+                                    '\0', hit.begin) == std::string::npos;
       bool clean_end = nothing_left && last_left < hit.first;
       for (uint64_t i = hit.log_index + 1; i < history.bases.size(); ++i) {
         clean_end = clean_end && history.bases[i] < hit.first;

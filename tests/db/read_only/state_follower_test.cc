@@ -441,6 +441,12 @@ TEST_F(FollowerTest, ReportsADamagedLogAndAMissingTable) {
   EXPECT_EQ(Dump(*follower_), "");
 }
 
+TEST_F(FollowerTest, ReportsACorruptRecordThatWasNeverSynced) {
+  Put("damaged");
+  Damage("damaged");
+  EXPECT_TRUE(absl::IsDataLoss(follower_->CatchUp()));
+}
+
 TEST_F(FollowerTest, CostsTheSameWithTenTimesTheTablesAndLogs) {
   std::vector<uint64_t> calls;
   for (const int tables : {3, 27}) {

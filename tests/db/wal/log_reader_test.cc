@@ -405,5 +405,69 @@ TEST(LogReader, ReturnsAPrefixWhateverTheDamage) {
   }
 }
 
+// Returns what MayBeTorn says after the valid records of a log.
+bool MayBeTorn(std::string_view bytes) {
+  const auto files = NewFiles();
+  EXPECT_OK(files->SetBytes(kLogPath, bytes));
+  const auto reader = *LogReader::Open(*files, kLogPath, LogKind::kWal, 7);
+  for (LogRecord record; reader->Next(&record).value_or(false);) {
+  }
+  const absl::StatusOr<bool> may_be_torn = reader->MayBeTorn();
+  EXPECT_OK(may_be_torn);
+  return may_be_torn.value_or(false);
+}
+
+// Each sector keeps any prefix of its bytes, which includes all that a disk, a
+// killed process or a concurrent append can leave.
+TEST(LogReader, WhateverACrashLeavesMayBeTorn) {
+  const uint64_t seed = TestSeed();
+  Random random(seed);
+  for (uint64_t round = 0; round < Scaled(20'000, 500); ++round) {
+    std::vector<TestRecord> records;
+    for (uint64_t i = 0; i < 8; ++i) {
+      std::string payload(random.Uniform(random.OneIn(2) ? 40 : 1100), 'p');
+      for (char& byte : payload) byte = random.OneIn(3) ? '\0' : byte;
+      records.push_back({42 + i, payload, {7, random.Uniform(3)}});
+    }
+    std::string bytes = WriteLog(records).bytes;
+    if (random.OneIn(2)) bytes.resize(bytes.size() + random.Uniform(1024));
+    for (size_t end = 512; end < bytes.size() + 512; end += 512) {
+      if (!random.OneIn(3)) continue;
+      const size_t lost = 1 + random.Uniform(random.OneIn(2) ? 12 : 512);
+      for (size_t at = std::max(end - lost, kLogHeaderBytes);
+           at < std::min(end, bytes.size()); ++at) {
+        bytes[at] = '\0';
+      }
+    }
+    if (random.OneIn(4)) {
+      bytes.resize(bytes.size() -
+                   random.Uniform(bytes.size() - kLogHeaderBytes));
+    }
+    ASSERT_TRUE(MayBeTorn(bytes)) << "LISSOM_SEED=" << seed << " " << round;
+  }
+}
+
+TEST(LogReader, AFewZerosAtTheEndOfASectorDoNotExcuseAFlippedBit) {
+  const size_t payload_at =
+      WriteLog({{42, std::string(1000, 'p')}}).bytes.find("pppp");
+  for (const size_t zeros : {0, 1, 2, 3, 300}) {
+    std::string payload(1000, 'p');
+    payload.replace(512 - zeros - payload_at, zeros, zeros, '\0');
+    std::string bytes = WriteLog({{42, payload}, {43, "next"}}).bytes;
+    bytes[700] ^= 1;
+    // More zeros cannot be told from bytes that were never written.
+    EXPECT_EQ(MayBeTorn(bytes), zeros > 2) << zeros;
+  }
+}
+
+TEST(LogReader, ZerosThatEndWithinASectorAreNotTorn) {
+  std::string bytes =
+      WriteLog({{42, std::string(1000, 'p')}, {43, "next"}}).bytes;
+  for (const size_t begin : {kLogHeaderBytes, size_t{200}}) {
+    EXPECT_FALSE(MayBeTorn(
+        std::string(bytes).replace(begin, 511 - begin, 511 - begin, '\0')));
+  }
+}
+
 }  // namespace
 }  // namespace lissom::log_reader_test

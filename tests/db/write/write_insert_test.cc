@@ -63,7 +63,7 @@ TEST_F(WriteInsertTest, WritersOfAGroupInsertLargeBatchesAtTheSameTime) {
       Queued({Writing(LargeBatch("a")), Writing(LargeBatch("b"), /*sync=*/true),
               Writing(LargeBatch("c"))});
   EXPECT_THAT(statuses, Each(absl::OkStatus()));
-  EXPECT_EQ(appends(), 1u) << "it is one group";
+  EXPECT_EQ(appends(), 2u) << "one group and its sync mark";
   EXPECT_EQ(visible(), 120u);
   EXPECT_EQ(path_->memtable()->entries(), 120u);
   EXPECT_EQ(path_->memtable()->largest_sequence(), 120u);

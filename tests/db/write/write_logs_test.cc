@@ -65,6 +65,32 @@ TEST_F(WriteLogsTest, AMarkNamesOnlyWhatIsDurable) {
   EXPECT_EQ(ReadLog(3).mark, synced);
 }
 
+TEST_F(WriteLogsTest, AMarkIsWrittenOnceAndNeedsNoSync) {
+  ASSERT_OK(logs_.Sync());
+  const SyncMark synced{3, BytesOf(3)};
+  Skip(2);
+  begin_ = disk_->operation_count();
+  for (int i = 0; i < 3; ++i) {
+    ASSERT_OK(logs_.WriteMark(next_));
+    ASSERT_OK(logs_.Sync());
+  }
+  EXPECT_THAT(SyncsSince(begin_), IsEmpty());
+  EXPECT_EQ(ReadLog(3).mark, synced);
+  Append();
+  ASSERT_THAT(OrdinalsIn(3), ElementsAre(3, 4, 6));
+  EXPECT_EQ(ReadLog(3).records[2].skipped, 2u);
+  ASSERT_OK(logs_.Sync());
+  EXPECT_THAT(SyncsSince(begin_), ElementsAre(Name(3)));
+}
+
+TEST_F(WriteLogsTest, LogsWithoutRecordsGetNoMark) {
+  logs_.SwitchTo(NewLog(4, 0));
+  logs_.ReleaseBelow(4);
+  ASSERT_OK(logs_.Sync());
+  ASSERT_OK(logs_.WriteMark(next_));
+  EXPECT_TRUE(logs_.is_empty());
+}
+
 TEST_F(WriteLogsTest, CountsTheBytesOfTheLogsThatAreNotReleased) {
   EXPECT_EQ(logs_.bytes(), BytesOf(1) + BytesOf(2) + BytesOf(3));
   logs_.ReleaseBelow(100);

@@ -136,18 +136,21 @@ TEST_F(WritePathTest, OnlySmallWritesOutsideGroupsWatchTheGate) {
 }
 #endif
 
+// The size of a record with only a sync mark, near the start of a log.
+constexpr uint64_t kMarkBytes = 24;
+
 // --- Groups -----------------------------------------------------------------
 
-TEST_F(WritePathTest, AGroupCostsOneAppendAndOneSync) {
+TEST_F(WritePathTest, AGroupCostsOneAppendOneSyncAndOneMark) {
   const auto statuses = Queued(
       {Writing(Puts({"a"})), Writing(Puts({"b", "c"}), true),
        Writing(Puts({"d"})), Writing(Puts({"e"}), true), Writing(Puts({"f"}))});
   EXPECT_THAT(statuses, Each(absl::OkStatus()));
-  EXPECT_EQ(appends(), 1u);
+  EXPECT_EQ(appends(), 2u);
   EXPECT_EQ(syncs(), 1u);
   EXPECT_EQ(visible(), 6u);
-  EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1, 2, 4, 5, 6))
-      << "a record a batch, in the order of the queue";
+  EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1, 2, 4, 5, 6, 7))
+      << "a record for each batch, in the order of the queue, and the mark";
   EXPECT_EQ(path_->memtable()->entries(), 6u);
 }
 
@@ -163,8 +166,9 @@ TEST_F(WritePathTest, OneThatWantsASyncMakesItForAll) {
       {Writing(Puts({"a"})), Writing(Puts({"b"})), Writing(Puts({"c"}), true)});
   EXPECT_THAT(statuses, Each(absl::OkStatus()));
   EXPECT_EQ(syncs(), 1u);
-  const uint64_t end = ReadLog(kFirstLog).end.offset;
-  EXPECT_EQ(MarkOfNextRecord(), (SyncMark{kFirstLog, end}));
+  // An offset from 128 on takes one more byte in the mark.
+  const uint64_t end = ReadLog(kFirstLog).end.offset - (kMarkBytes + 1);
+  EXPECT_EQ(ReadLog(kFirstLog).mark, (SyncMark{kFirstLog, end}));
 }
 
 TEST_F(WritePathTest, TheSyncOfAGroupIsNotTheNextOnes) {
@@ -173,7 +177,7 @@ TEST_F(WritePathTest, TheSyncOfAGroupIsNotTheNextOnes) {
        [&] { return path_->RunExclusive([] { return absl::OkStatus(); }); },
        Writing(Puts({"b"}))});
   EXPECT_THAT(statuses, Each(absl::OkStatus()));
-  EXPECT_EQ(appends(), 2u);
+  EXPECT_EQ(appends(), 3u) << "two groups and one sync mark";
   EXPECT_EQ(syncs(), 1u);
   const uint64_t end = ReadLog(kFirstLog).end.offset;
   EXPECT_LT(MarkOfNextRecord().offset, end);
@@ -207,10 +211,10 @@ TEST_F(WritePathTest, AGroupEndsWhereItsBytesDo) {
           Writing(PutOf(absl::StrCat("k", calls.size()), bytes), true));
     }
     EXPECT_THAT(Queued(calls), Each(absl::OkStatus()));
-    EXPECT_EQ(appends(), g.groups);
+    EXPECT_EQ(appends(), 2 * g.groups) << "each group has a sync mark";
     EXPECT_EQ(syncs(), g.groups);
     EXPECT_EQ(visible(), g.bytes.size());
-    EXPECT_EQ(OrdinalsIn(kFirstLog).size(), g.bytes.size());
+    EXPECT_EQ(OrdinalsIn(kFirstLog).size(), g.bytes.size() + g.groups);
   }
 }
 
@@ -248,6 +252,7 @@ TEST_F(WritePathTest, ManyWritersLoseNothingAndShareNoSequence) {
       ASSERT_EQ(record.ordinal, next);
       const auto batch = WriteBatch::FromData(record.payload);
       ASSERT_OK(batch);
+      if (batch->Count() == 0) continue;  // A sync mark.
       next += batch->Count();
       auto reader = BatchReader::Open(record.payload);
       BatchEntry entry;
@@ -517,14 +522,13 @@ TEST_F(WritePathTest, TheLogInUseIsNeverReleased) {
 
 TEST_F(WritePathTest, RecordsSayHowFarOlderLogsAreDurable) {
   ASSERT_OK(Write(Puts({"a"}), true));
-  const SyncMark durable{kFirstLog, ReadLog(kFirstLog).end.offset};
+  const SyncMark durable{kFirstLog, ReadLog(kFirstLog).end.offset - kMarkBytes};
   ASSERT_OK(Write(Puts({"b"})));
   SwitchTo(8);
   ASSERT_OK(Write(Puts({"c"})));
   EXPECT_EQ(ReadLog(8).mark, durable);
-  ASSERT_OK(SyncLogs());
   const SyncMark synced{8, ReadLog(8).end.offset};
-  ASSERT_OK(Write(Puts({"d"})));
+  ASSERT_OK(SyncLogs());
   EXPECT_EQ(ReadLog(8).mark, synced);
 }
 
@@ -631,7 +635,7 @@ TEST_F(WritePathTest, NoRoomIsTheLeadersErrorOnly) {
   EXPECT_EQ(statuses[0], absl::CancelledError("no room"));
   EXPECT_OK(statuses[1]) << "it asked no more: the hint was taken";
   EXPECT_OK(path_->latched());
-  EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1));
+  EXPECT_THAT(OrdinalsIn(kFirstLog), ElementsAre(1, 2)) << "2 is a sync mark";
   EXPECT_EQ(visible(), 1u) << "who found no room took no sequence";
 }
 

@@ -518,8 +518,9 @@ TEST_F(RestartTest, WritesGoOnBehindTheSequencesOfTheFailedGroup) {
   EXPECT_OK(path_->latched());
   EXPECT_EQ(path_->last_sequence(), 3u);
   const SyncMark header{8, ReadLog(8).end.offset};
-  ASSERT_OK(Write(Puts({"d"}), true));
+  ASSERT_OK(Write(Puts({"d"})));
   EXPECT_EQ(ReadLog(8).mark, header);
+  ASSERT_OK(SyncLogs());
   EXPECT_EQ(visible(), 4u);
   EXPECT_THAT(Replayed({8}, 3), ElementsAre(Pair(4, "d")));
 }

@@ -81,6 +81,17 @@ TEST_F(PosixFileLockTest, WaitsForWhoHasALease) {
 }
 #endif
 
+TEST_F(PosixFileLockTest, TellsWhetherAFileIsLockedWithoutChangingThat) {
+  EXPECT_FALSE(fs_->MayBeLocked(Path("LOCK")));
+  EXPECT_EQ(fs_->GetFileInfo(Path("LOCK"))->type, FileInfo::Type::kAbsent);
+  auto lock = fs_->LockFile(Path("LOCK"));
+  ASSERT_OK(lock);
+  EXPECT_TRUE(fs_->MayBeLocked(Path("LOCK")));
+  EXPECT_TRUE(IsLocked(fs_->LockFile(Path("LOCK")).status()));
+  lock->reset();
+  EXPECT_FALSE(fs_->MayBeLocked(Path("LOCK")));
+}
+
 TEST_F(PosixFileLockTest, LocksOnceInAProcess) {
   auto lock = fs_->LockFile(Path("LOCK"));
   ASSERT_OK(lock);
