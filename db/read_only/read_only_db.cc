@@ -118,6 +118,7 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
   deps.limits.others_remove_files = true;
   deps.limits.follows_cache = true;
   deps.limits.other_files = 1;  // The directory.
+  deps.recovery_mode = options.wal_recovery_mode;
   LISSOM_ASSIGN_OR_RETURN(ReadOnlyState state, LoadReadOnlyState(deps));
   LogQuietly(*options.info_log, LogLevel::kInfo, "opened read-only ", path,
              ": ", state.version->TableCount(),

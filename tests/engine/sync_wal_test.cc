@@ -276,6 +276,17 @@ TEST_F(SyncWal, AWriteSucceedsEvenIfItsMarkFails) {
   EXPECT_EQ(DurableKeys(), 2);
 }
 
+TEST_F(SyncWal, AReadOnlyOpenAppliesTheRecoveryModeUnlessAWriterRuns) {
+  db_ = OpenDb(options_);
+  ASSERT_OK(PutNext());
+  Options options = KilledAndSpoilt([](std::string& wal) { wal.resize(600); });
+  EXPECT_OK(DB::OpenReadOnly(options, "/db"));
+  options.wal_recovery_mode = WalRecoveryMode::kAbsolute;
+  ExpectCorrupt(options);
+  const auto writer = options.file_system->LockFile("/db/LOCK");
+  EXPECT_OK(DB::OpenReadOnly(options, "/db"));
+}
+
 TEST_F(SyncWal, CloseWaitsForIt) {
   options_.executor = nullptr;
   db_ = OpenDb(options_);

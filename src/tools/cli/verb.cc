@@ -237,9 +237,10 @@ std::string Cli::Advice(const absl::Status& status) const {
       return "; give --comparator reverse-bytewise";
     }
   }
-  // A repair helps neither a backup nor an unfinished checkpoint.
+  // A repair helps neither a backup nor an unfinished checkpoint. For a WAL
+  // file, the library's message already has this advice.
   if (IsDataLoss(status) && !directory_.empty() && verb_ != "repair" &&
-      verb_ != "backup" &&
+      verb_ != "backup" && !detail.file.ends_with(".log") &&
       !IsUnfinishedCheckpoint(*FileSystem::Posix(), directory_)) {
     return "; restore a backup, or save the rest with 'lissom repair'";
   }
