@@ -384,7 +384,8 @@ absl::StatusOr<std::unique_ptr<UpdateIterator>> DbImpl::GetUpdatesSince(
                             .source = *parts_.source,
                             .versions = *parts_.versions,
                             .logs = logs_,
-                            .last_unlogged = writes_->last_unlogged()},
+                            .writes = *writes_,
+                            .state = state_},
                            sequence);
 }
 

@@ -134,6 +134,15 @@ std::unique_ptr<LogWriter> LogSet::TakeNext() {
   return std::move(next_);
 }
 
+absl::Status LogSet::Reserve(SequenceNumber sequence) {
+  if (sequence > reserved_.load(std::memory_order_relaxed)) {
+    deps_.versions.RaiseLastSequence(sequence);
+    LISSOM_RETURN_IF_ERROR(deps_.versions.Apply({}));
+    reserved_.store(sequence, std::memory_order_relaxed);
+  }
+  return absl::OkStatus();
+}
+
 size_t LogSet::count() const {
   MutexLock lock(mu_);
   return files_.size();

@@ -89,6 +89,10 @@ class LogSet {
   // The log that CreateNext has created, or null.
   std::unique_ptr<LogWriter> TakeNext();
 
+  // Makes sure that no crash leads to a reuse of the sequences up to this one,
+  // even if no log has them. It writes an edit, unless an earlier call has.
+  absl::Status Reserve(SequenceNumber sequence);
+
   // How many log files exist, without the kept ones.
   size_t count() const;
   // Takes the logs with smaller numbers out of the set. The caller removes
@@ -117,6 +121,7 @@ class LogSet {
   const LogSetDeps deps_;
   KeptLogs kept_;
   mutable LogBookmarks bookmarks_;
+  std::atomic<SequenceNumber> reserved_{0};  // Relaxed: it only saves edits.
   mutable Mutex mu_;
   std::map<uint64_t, LogFile> files_ ABSL_GUARDED_BY(mu_);  // By number.
   std::vector<LogFile> restarts_ ABSL_GUARDED_BY(mu_);      // See Listing.

@@ -5,11 +5,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "db/filename.h"
 #include "db/open/log_replay.h"
 #include "db/wal/log_tail.h"
+#include "db/write/queue_scope.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -26,6 +28,7 @@ class UpdateFeed final : public UpdateIterator {
 
   // Finds the first update, so that it is known at once if it is gone.
   absl::Status Start() {
+    LISSOM_RETURN_IF_ERROR(MakeDurable(next_ - 1, next_ - 1).status());
     const std::vector<LogFile> logs = deps_.logs.ListFrom(0).logs;
     for (auto log = logs.rbegin(); log != logs.rend() && !tail_; ++log) {
       if (log->base >= next_) continue;
@@ -95,18 +98,44 @@ class UpdateFeed final : public UpdateIterator {
         return GoneError();
       }
       if (content == Content::kUnfinished) return false;
-      return GiveGap(
-          visible_ + 1,
-          next_ <= deps_.last_unlogged.load(std::memory_order_relaxed), update);
+      if (deps_.writes.last_skipped() < visible_) return MissingError();
+      const SequenceNumber unlogged =
+          deps_.writes.last_unlogged().load(std::memory_order_relaxed);
+      return GiveGap(visible_ + 1, next_ <= unlogged, update);
     }
     return false;
+  }
+
+  // Makes the sequences from `least` to `most` survive a crash, and returns the
+  // last one that does. That is below `most` only if a sync has failed.
+  absl::StatusOr<SequenceNumber> MakeDurable(SequenceNumber least,
+                                             SequenceNumber most) const {
+    const SequenceNumber flushed = deps_.versions.flushed().sequence;
+    if (most <= flushed) return most;
+    // A listener that closes the database must not run on this thread
+    // meanwhile.
+    QueueScope scope;
+    scope.Begin(this);
+    if (!deps_.state.BeginFileWork()) return ClosedError();
+    const absl::Cleanup end = [this] { deps_.state.EndFileWork(); };
+    if (const SequenceNumber skipped = deps_.writes.last_skipped();
+        skipped >= least && skipped > flushed) {
+      LISSOM_RETURN_IF_ERROR(deps_.logs.Reserve(std::min(skipped, most)));
+    }
+    absl::Status synced = deps_.writes.SyncThrough(most);
+    if (synced.ok()) return most;
+    const SequenceNumber durable = std::max(flushed, deps_.writes.synced());
+    if (durable < least) return synced;
+    return std::min(durable, most);
   }
 
   // The order matters: the list has all logs and restarts up to the visible
   // sequence, and a log that it lacks was flushed.
   absl::Status Look() {
-    const SequenceNumber visible = deps_.reader.LatestSequence();
-    if (visible < next_) return absl::OkStatus();
+    const SequenceNumber latest = deps_.reader.LatestSequence();
+    if (latest < next_) return absl::OkStatus();
+    LISSOM_ASSIGN_OR_RETURN(const SequenceNumber visible,
+                            MakeDurable(next_, latest));
     listing_ = deps_.logs.ListFrom(log_);
     restart_ = 0;
     flushed_ = deps_.versions.flushed().sequence;
@@ -248,6 +277,14 @@ class UpdateFeed final : public UpdateIterator {
     if (!absl::IsInvalidArgument(status)) return status;
     return CorruptionError(tail_->path(), tail_->offset(),
                            ToStd(status.message()));
+  }
+
+  absl::Status MissingError() const {
+    return CorruptionError(
+        tail_ == nullptr ? deps_.source.directory : tail_->path(),
+        tail_ == nullptr ? 0 : tail_->offset(),
+        ToStd(absl::StrCat("the WAL lacks the record with sequence number ",
+                           next_)));
   }
 
   absl::Status GoneError() const {

@@ -1,6 +1,11 @@
 // The UpdateIterator of a writable database. It reads the logs with a LogTail,
 // and shows a record only when the visible sequence has passed it.
 //
+// Recovery gives the sequences of lost writes to new ones, which a feed that
+// continues would skip. So the feed accepts and returns only positions that
+// survive a crash: it syncs the logs, and has the manifest reserve the
+// sequences that are in no log.
+//
 // A sequence that has no record is explained in one of three ways, and is then
 // reported as Update::Kind::kNotLogged:
 //   - the next record says that it was skipped,
@@ -15,14 +20,15 @@
 #ifndef LISSOM_DB_READ_ONLY_UPDATE_FEED_H_
 #define LISSOM_DB_READ_ONLY_UPDATE_FEED_H_
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 
 #include "absl/status/statusor.h"
 #include "db/files/log_set.h"
+#include "db/jobs/db_state.h"
 #include "db/read/reader.h"
 #include "db/version/version_set.h"
+#include "db/write/write_path.h"
 #include "lissom/update_iterator.h"
 
 namespace lissom {
@@ -32,8 +38,9 @@ struct UpdateFeedDeps {               // Everything that a feed may touch.
   const Reader& reader;  // Has the visible sequence, and knows of Close.
   const TableSource& source;
   const VersionSet& versions;
-  const LogSet& logs;
-  const std::atomic<SequenceNumber>& last_unlogged;  // Of the WritePath.
+  LogSet& logs;
+  WritePath& writes;
+  DbState& state;
 };
 
 // DB::GetUpdatesSince. Cost: it reads the log that has `sequence` up to there,

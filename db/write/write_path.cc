@@ -71,7 +71,8 @@ WritePath::WritePath(const WritePathDeps& deps, Ref<Memtable> memtable,
       unnamed_features_(~deps_.features),
       last_sequence_(last_sequence),
       max_wal_bytes_(deps_.max_wal_bytes),
-      visible_(last_sequence) {}
+      visible_(last_sequence),
+      synced_(last_sequence) {}
 
 WritePath::~WritePath() = default;
 
@@ -355,6 +356,7 @@ absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
 
 void WritePath::TakeSequence() {
   logs_.SkipKeyless(++last_sequence_);
+  last_keyless_.store(last_sequence_, std::memory_order_relaxed);
   visible_.store(last_sequence_, std::memory_order_release);
 }
 
@@ -367,7 +369,9 @@ void WritePath::TakeSequence() {
 }
 
 absl::Status WritePath::SyncWithoutMark() {
-  return Latching([this] { return logs_.Sync(); });
+  LISSOM_RETURN_IF_ERROR(Latching([this] { return logs_.Sync(); }));
+  synced_.store(last_sequence_, std::memory_order_relaxed);
+  return absl::OkStatus();
 }
 
 [[gnu::noinline]] void WritePath::MarkSync() {
@@ -385,13 +389,25 @@ absl::Status WritePath::SyncLogs() {
   return absl::OkStatus();
 }
 
-absl::Status WritePath::SyncWal() {
-  LISSOM_RETURN_IF_ERROR(latched());
+absl::Status WritePath::SyncBesideLeader() {
+  const SequenceNumber visible = visible_.load(std::memory_order_acquire);
   bool must_lead = false;
   LISSOM_RETURN_IF_ERROR(Latching([&] { return logs_.Sync(&must_lead); }));
-  if (must_lead) return RunIfWritable([this] { return SyncLogs(); });
+  if (must_lead) {
+    LISSOM_RETURN_IF_ERROR(RunExclusive([this] { return SyncWithoutMark(); }));
+  }
+  if (synced() < visible) synced_.store(visible, std::memory_order_relaxed);
   if (logs_.has_new_mark()) queue_.MarkSyncWhenIdle();
   return absl::OkStatus();
+}
+
+absl::Status WritePath::SyncWal() {
+  LISSOM_RETURN_IF_ERROR(latched());
+  return SyncBesideLeader();
+}
+
+absl::Status WritePath::SyncThrough(SequenceNumber sequence) {
+  return sequence <= synced() ? absl::OkStatus() : SyncBesideLeader();
 }
 
 [[gnu::cold]] absl::Status WritePath::LogIngestion(uint32_t sequences) {

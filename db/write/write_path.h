@@ -16,6 +16,7 @@
 #ifndef LISSOM_DB_WRITE_WRITE_PATH_H_
 #define LISSOM_DB_WRITE_WRITE_PATH_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -160,6 +161,14 @@ class WritePath final : private GroupCommitter {
   // Does what SyncLogs does, for a thread that is not the leader. Writes
   // continue meanwhile if the file allows that. Not during CloseLogs.
   absl::Status SyncWal();
+  // Does the same, unless the records up to `sequence` are known to be durable.
+  // It also works while writes are refused, unless a sync has failed.
+  // Requires: `sequence` is visible.
+  absl::Status SyncThrough(SequenceNumber sequence);
+  // The records up to this sequence are known to be durable. Thread-safe.
+  SequenceNumber synced() const {
+    return synced_.load(std::memory_order_relaxed);
+  }
   // Syncs the logs below `number`, oldest first, and closes their files. They
   // have ended, so writes do not wait for this. Do not call it during Restart
   // or CloseLogs.
@@ -189,6 +198,11 @@ class WritePath final : private GroupCommitter {
   const std::atomic<SequenceNumber>& last_unlogged() const {
     return last_unlogged_;
   }
+  // The same, but the sequences of TakeSequence count too.
+  SequenceNumber last_skipped() const {
+    return std::max(last_unlogged_.load(std::memory_order_relaxed),
+                    last_keyless_.load(std::memory_order_relaxed));
+  }
 
  private:
   using Writer = QueuedWriter;
@@ -212,6 +226,7 @@ class WritePath final : private GroupCommitter {
   absl::Status InsertTogether(Writer& first, Writer& last,
                               SequenceNumber sequence, bool wakes);
   absl::Status SyncWithoutMark();
+  absl::Status SyncBesideLeader();
   absl::Status Latching(absl::FunctionRef<absl::Status()> step);
 
   const WritePathDeps deps_;
@@ -240,6 +255,9 @@ class WritePath final : private GroupCommitter {
   std::atomic<bool> half_inserted_{false};
   // Relaxed: the release of visible_ publishes it.
   std::atomic<SequenceNumber> last_unlogged_{0};
+  std::atomic<SequenceNumber> last_keyless_{0};  // The same.
+  // Relaxed. It may go back if syncs race, which only costs another sync.
+  std::atomic<SequenceNumber> synced_;
 
   bool manifest_stalls_ = true;  // Only the leader uses it, and seldom.
 };

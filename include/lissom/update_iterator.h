@@ -6,10 +6,16 @@
 // ended. Changes that are not in the WAL are never skipped silently. They are
 // reported as an Update whose kind is not kBatch, so always check the kind.
 //
+// It returns a change only when it is durable, and syncs the WAL if necessary.
+// A position that GetUpdatesSince has accepted, or that Next has returned,
+// therefore keeps its meaning after a crash or power loss.
+//
 // The iterator keeps one WAL file open. It may outlive the database; after
 // Close, Next returns kCancelled. It is thread-compatible.
 //
 // Cost: Next reads only new records, and does no file I/O if there are none.
+// If it finds new writes that were not synced, one sync covers all of them.
+// Writes with disable_wal cost a sync of the manifest in the same way.
 // GetUpdatesSince searches one WAL file for the sequence number. It starts at
 // the position where an earlier feed began, so if you create a new feed for
 // each poll, each record is read only about twice.
@@ -63,6 +69,7 @@ class LISSOM_EXPORT UpdateIterator {
   // kUnavailable: the next update is no longer in the WAL
   // (Options::keep_wal_bytes).
   // kDataLoss: a WAL file is corrupt.
+  // If a sync has failed, its error is returned until the database has resumed.
   virtual absl::StatusOr<bool> Next(Update* update) = 0;
 
  protected:

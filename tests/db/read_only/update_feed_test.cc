@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -213,6 +214,66 @@ TEST_F(FeedTest, NeverShowsAWriteThatFailed) {
     Reopen();
     EXPECT_EQ(Since(1), keep == 0 ? "UNAVAILABLE" : "1 2? 3 ");
   }
+}
+
+TEST_F(FeedTest, APositionKeepsItsMeaningAfterPowerLoss) {
+  const std::function<void()> changes[] = {[this] { Put("a"); },
+                                           [this] { PutUnlogged(); }};
+  for (const uint64_t keep : {0, 1 << 20}) {
+    options_.keep_wal_bytes = keep;
+    for (const auto& change : changes) {
+      for (const bool reads : {false, true}) {
+        const auto feed =
+            *writer_->GetUpdatesSince(writer_->LatestSequence() + 1);
+        for (int i = 0; i < 3; ++i) change();
+        const uint64_t position = writer_->LatestSequence() + 1;
+        // A feed either returns the position or accepts it.
+        EXPECT_EQ((reads ? Drain(*feed) : Since(position)).empty(), !reads);
+        disk_ = disk_->CrashImageNow(CrashPolicy::SyncedOnly());
+        Crash();
+        std::string later;
+        for (int i = 0; i < 5; ++i) {
+          Put("b");
+          absl::StrAppend(&later, writer_->LatestSequence(), " ");
+        }
+        EXPECT_EQ(Since(position), later);
+      }
+    }
+  }
+}
+
+TEST_F(FeedTest, SyncsOnceForAllWritesThatItFinds) {
+  const auto syncs_of_reading = [this] {
+    files_->ResetCounters();
+    Since(1);
+    return files_->count(FileOp::kSync);
+  };
+  for (int i = 0; i < 20; ++i) Put("a");
+  EXPECT_EQ(syncs_of_reading(), 1u);
+  EXPECT_EQ(syncs_of_reading(), 0u);
+  Ok(writer_->Put({.sync = true}, "a", "1"));
+  EXPECT_EQ(syncs_of_reading(), 0u);
+  for (int i = 0; i < 20; ++i) PutUnlogged();
+  EXPECT_EQ(syncs_of_reading(), 1u);
+  EXPECT_EQ(syncs_of_reading(), 0u);
+}
+
+TEST_F(FeedTest, AfterAFailedSyncShowsOnlyWhatIsDurable) {
+  Ok(writer_->Put({.sync = true}, "a", "1"));
+  Put("b");
+  FailAWrite();
+  const auto feed = *writer_->GetUpdatesSince(1);
+  EXPECT_EQ(Drain(*feed), "1 INTERNAL");
+  Ok(writer_->Resume());
+  EXPECT_EQ(Drain(*feed), "2 3? ");
+}
+
+TEST_F(FeedTest, ALostEndOfTheWalIsNotTakenForAGap) {
+  Put("a");
+  Ok(writer_->SyncWal());
+  const std::string path = Files(".log").back();
+  Ok(memory_->Truncate(path, kLogHeaderBytes));
+  EXPECT_EQ(Since(1), "DATA_LOSS");
 }
 
 TEST_F(FeedTest, IsUnavailableWhenALogIsGone) {
