@@ -2,9 +2,6 @@
 // with checks size it as for two processors.
 #include "lissom/default_pool.h"
 
-#include <sched.h>
-#include <sys/resource.h>
-
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -21,6 +18,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
+#include "tests/support/scheduling.h"
 #include "tests/support/test_env.h"
 #include "util/os/default_pool.h"
 #include "util/threads/mutex.h"
@@ -340,24 +338,12 @@ TEST_F(DefaultPoolTest, BlockedFiltersMakeRoomForOtherDatabases) {
 }
 
 #ifdef __linux__  // Other systems have one priority for the whole process.
-// The nice value of this thread, and how many CPUs it may use.
-std::pair<int, int> PriorityAndCpus() {
-  cpu_set_t cpus;
-  EXPECT_EQ(sched_getaffinity(0, sizeof cpus, &cpus), 0);
-  return {getpriority(PRIO_PROCESS, 0), CPU_COUNT(&cpus)};
-}
-
 TEST_F(DefaultPoolTest, ThreadsInheritFromTheOpenerAndNotFromAWriter) {
   const std::pair<int, int> of_opener = PriorityAndCpus();
   Open(plain_, /*tables=*/0);
   const auto shared = JoinDefaultPool(2, {});
   const auto own = Executor::NewThreadPool();
-  std::thread([&] {
-    cpu_set_t one;
-    CPU_ZERO(&one);
-    CPU_SET(static_cast<size_t>(sched_getcpu()), &one);
-    EXPECT_EQ(sched_setaffinity(0, sizeof one, &one), 0);
-    EXPECT_EQ(setpriority(PRIO_PROCESS, 0, 19), 0);
+  RunOnOneCpu(19, [&] {
     const auto check = [&] {
       EXPECT_EQ(PriorityAndCpus(), of_opener);
       blocker_.Block();
@@ -366,7 +352,7 @@ TEST_F(DefaultPoolTest, ThreadsInheritFromTheOpenerAndNotFromAWriter) {
     shared->Schedule(Priority::kLow, check);
     shared->for_listeners().Schedule(Priority::kLow, check);
     own->Schedule(Priority::kLow, check);
-  }).join();
+  });
   blocker_.begun.AwaitAtLeast(4);
   blocker_.released.Add();
 }

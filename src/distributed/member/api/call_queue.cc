@@ -12,6 +12,13 @@
 
 namespace lissom {
 
+CallQueue::CallQueue(Clock& clock, CallbackThread& callbacks,
+                     std::shared_ptr<Clock> real_clock)
+    : clock_(clock),
+      callbacks_(callbacks),
+      real_clock_(std::move(real_clock)),
+      thread_(StartBackgroundThread("lissom-calls", [this] { Run(); })) {}
+
 absl::Status CallQueue::Add(size_t bytes, absl::Duration timeout, Start start,
                             Done done) {
   constexpr size_t kBytesOfEntry = 1024;  // With its functions and its result.
@@ -38,9 +45,6 @@ absl::Status CallQueue::BeginOrQueue(Entry call) {
       return cluster::NotWritten("too many calls wait at this server");
     }
     if (!waiting_.empty() || under_way_ >= kWindowBytes) {
-      if (!thread_.joinable()) {
-        thread_ = StartBackgroundThread("lissom-calls", [this] { Run(); });
-      }
       if (waiting_.empty()) {
         last_look_ = real_clock_->Monotonic();
         changed_.Signal();

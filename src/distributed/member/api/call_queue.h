@@ -13,8 +13,8 @@
 // its timeout if nothing is answered. After a pause of the whole process, in
 // which no answer could arrive, the count begins again.
 //
-// Threads: thread-safe, but only one thread at a time may call Close. Its own
-// thread starts when the first call has to wait.
+// Threads: thread-safe, but only one thread at a time may call Close. The
+// constructor starts its own thread, and throws what std::thread does.
 #ifndef LISSOM_SRC_DISTRIBUTED_MEMBER_API_CALL_QUEUE_H_
 #define LISSOM_SRC_DISTRIBUTED_MEMBER_API_CALL_QUEUE_H_
 
@@ -49,10 +49,7 @@ class CallQueue {
   // `clock` and `callbacks` outlive it, and it outlives the calls that it has
   // begun. Only a pause makes `real_clock` jump.
   CallQueue(Clock& clock, CallbackThread& callbacks,
-            std::shared_ptr<Clock> real_clock = Clock::System())
-      : clock_(clock),
-        callbacks_(callbacks),
-        real_clock_(std::move(real_clock)) {}
+            std::shared_ptr<Clock> real_clock = Clock::System());
   ~CallQueue() { Close(absl::ZeroDuration()); }
   CallQueue(const CallQueue&) = delete;
   CallQueue& operator=(const CallQueue&) = delete;

@@ -8,16 +8,18 @@
 
 namespace lissom {
 
+CallbackThread::CallbackThread() {
+  MutexLock lock(mu_);
+  thread_ = StartBackgroundThread("lissom-callback", [this] { Run(); });
+  id_ = thread_.get_id();
+}
+
 absl::StatusOr<CallbackThread::Place> CallbackThread::Begin(Callback callback) {
   std::list<PendingCall> call(1);
   call.front().callback = std::move(callback);
   const auto place = call.begin();
   MutexLock lock(mu_);
   if (closed_) return ClosedError();
-  if (!thread_.joinable()) {
-    thread_ = StartBackgroundThread("lissom-callback", [this] { Run(); });
-    id_ = thread_.get_id();
-  }
   begun_.splice(begun_.end(), call);
   return place;
 }

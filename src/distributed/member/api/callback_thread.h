@@ -3,7 +3,8 @@
 // begins, so its result is delivered even if memory has run out by then.
 //
 // Threads: thread-safe, but only one thread at a time may call Close. The
-// thread starts with the first call.
+// constructor starts the thread, so that it does not inherit the CPU affinity
+// and the priority of whichever thread makes the first call.
 #ifndef LISSOM_SRC_DISTRIBUTED_MEMBER_API_CALLBACK_THREAD_H_
 #define LISSOM_SRC_DISTRIBUTED_MEMBER_API_CALLBACK_THREAD_H_
 
@@ -26,7 +27,7 @@ class CallbackThread {
   };
   using Place = std::list<PendingCall>::iterator;
 
-  CallbackThread() = default;
+  CallbackThread();  // Throws what std::thread does.
   ~CallbackThread() { Close(); }
   CallbackThread(const CallbackThread&) = delete;
   CallbackThread& operator=(const CallbackThread&) = delete;

@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/src/distributed/member/await.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/scheduling.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::call_queue_test {
@@ -92,6 +93,27 @@ TEST_F(QueuedCalls, WaitAsLongAsOthersAreAnswered) {
   AnswerSlowly(5 * kWindow, absl::Seconds(1), cluster::Reply());
   EXPECT_TRUE(AwaitEnded(Code::kOk, 5 * kWindow));
 }
+
+#ifdef __linux__
+TEST_F(QueuedCalls, ThreadsInheritFromTheOpenerAndNotFromACaller) {
+  const std::pair<int, int> of_opener = PriorityAndCpus();
+  std::atomic<bool> is_done = false;
+  const auto start = [&](absl::Duration, const CallQueue::Done& finish) {
+    EXPECT_EQ(PriorityAndCpus(), of_opener);
+    finish(cluster::Reply());
+  };
+  const auto done = [&](const absl::StatusOr<cluster::Reply>&) {
+    EXPECT_EQ(PriorityAndCpus(), of_opener);
+    is_done = true;
+  };
+  RunOnOneCpu(19, [&] {
+    Add(kWindow);
+    EXPECT_OK(queue_.Add(10, absl::Seconds(2), start, done));
+  });
+  Answer(kWindow, cluster::Reply());
+  EXPECT_TRUE(Await([&] { return is_done.load(); }));
+}
+#endif
 
 TEST_F(QueuedCalls, EndTogetherIfNoneIsAnswered) {
   Add(kWindow + 2, absl::InfiniteDuration());  // One becomes a probe.
