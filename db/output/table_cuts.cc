@@ -5,12 +5,15 @@
 namespace lissom {
 
 size_t TableCutter::PassSamples(std::string_view user_key) {
-  const size_t first = next_sample_;
-  while (next_sample_ < cuts_.samples.size() &&
-         order_.CompareUser(cuts_.samples[next_sample_], user_key) < 0) {
-    ++next_sample_;
+  size_t passed = 0;
+  for (; next_sample_ < cuts_.samples.size(); ++next_sample_) {
+    const int side = order_.CompareUser(cuts_.samples[next_sample_], user_key);
+    if (side > 0) break;
+    // A sample of this key is a tombstone that is written again. A cut after it
+    // would divide the tombstones, and reads may never pay for a short rest.
+    if (side < 0) ++passed;
   }
-  return next_sample_ - first;
+  return passed;
 }
 
 bool TableCutter::CutsBefore(std::string_view user_key, uint64_t table_bytes) {

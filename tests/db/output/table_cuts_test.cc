@@ -41,6 +41,12 @@ TEST(TableCuts, OneSmallTableFollowsARunOfTombstones) {
             "a|de|fghi");
 }
 
+// Reads that begin at the same key offer the same samples again and again.
+TEST(TableCuts, TombstonesThatAreWrittenStayInOneTable) {
+  EXPECT_EQ(Cut("abcdef", {.samples = {"b", "b", "d", "d"}, .small_bytes = 9}),
+            "abcdef");
+}
+
 TEST(TableCuts, ScatteredTombstonesMakeNoCut) {
   EXPECT_EQ(Cut("aceg", {.samples = {"b", "d", "f"}, .small_bytes = 1}),
             "aceg");
