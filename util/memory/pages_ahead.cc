@@ -10,10 +10,13 @@
 #include "util/guarded.h"
 #include "util/memory/mapping.h"
 #include "util/memory/memory_limit.h"
+#include "util/os/system/process.h"
 #include "util/threads/background_thread.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
+
+PagesAhead::PagesAhead() : scheduling_(std::make_unique<sys::Scheduling>()) {}
 
 void* PagesAhead::Take(size_t ahead) {
   if (!mu_.TryLock()) return nullptr;
@@ -24,7 +27,7 @@ void* PagesAhead::Take(size_t ahead) {
   }
   ahead_ = ahead;
   const bool wanted = ready_bytes_ < ahead_ && !mark_.made_elsewhere();
-  if (wanted && !started_) {
+  if (wanted && !started_ && !scheduling_->IsAboveThisThread()) {
     started_ = true;
     try {
       thread_ = StartBackgroundThread("lissom-pages", [this] { Run(); });
@@ -38,6 +41,7 @@ void* PagesAhead::Take(size_t ahead) {
 }
 
 void PagesAhead::Run() {
+  scheduling_->Apply();
   // On arm64 with pages of 16 or 64 KiB, a huge page has 32 or 512 MiB. This
   // thread would only prepare small ones.
   uint64_t huge_bytes = 0;

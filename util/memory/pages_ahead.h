@@ -6,13 +6,15 @@
 // system has to clear it. So a thread does that before the memory is needed.
 //
 // Threads: thread-safe. Its own thread starts with the first Take that wants
-//   memory.
+//   memory. It gets the CPU affinity and the priority of the constructor's
+//   caller, so a caller with a lower priority does not start it.
 // Fork: a child may take what is ready. Nothing more becomes ready there. It
 //   must not destroy the object, because it would wait for the parent's thread.
 #ifndef LISSOM_UTIL_MEMORY_PAGES_AHEAD_H_
 #define LISSOM_UTIL_MEMORY_PAGES_AHEAD_H_
 
 #include <cstddef>
+#include <memory>
 #include <thread>
 
 #include "util/threads/fork.h"
@@ -20,11 +22,15 @@
 
 namespace lissom {
 
+namespace sys {
+class Scheduling;
+}  // namespace sys
+
 class PagesAhead {
  public:
   static constexpr size_t kPieceBytes = size_t{256} << 10;
 
-  PagesAhead() = default;
+  PagesAhead();
   ~PagesAhead();
   PagesAhead(const PagesAhead&) = delete;
   PagesAhead& operator=(const PagesAhead&) = delete;
@@ -44,6 +50,7 @@ class PagesAhead {
   void Add(char* pages) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const OpenMark mark_;
+  const std::unique_ptr<const sys::Scheduling> scheduling_;
   Mutex mu_;
   CondVar wanted_;  // With mu_: the thread has something to do.
   Piece* ready_ ABSL_GUARDED_BY(mu_) = nullptr;

@@ -7,8 +7,10 @@
 #include <cstdint>
 #include <semaphore>
 #include <set>
+#include <utility>
 
 #include "gtest/gtest.h"
+#include "tests/support/scheduling.h"
 #include "util/memory/mapping.h"
 #include "util/memory/memory_limit.h"
 #include "util/threads/sync_point.h"
@@ -71,6 +73,22 @@ TEST_F(PagesAheadTest, ReadyMemoryGrowsWithWhatIsWanted) {
   ASSERT_NE(piece, nullptr);
   munmap(piece, PagesAhead::kPieceBytes);
 }
+
+#if defined(__linux__) && defined(LISSOM_CHECKS)
+TEST_F(PagesAheadTest, TheThreadInheritsFromTheCreatorAndNotFromAReader) {
+  const std::pair<int, int> of_creator = PriorityAndCpus();
+  std::pair<int, int> of_thread;
+  SyncPoints::Set("PagesAhead:Ready", [&] {
+    of_thread = PriorityAndCpus();
+    ready_.release();
+  });
+  for (const int nice : {19, of_creator.first}) {
+    RunOnOneCpu(nice, [&] { pages_.Take(1); });
+  }
+  ready_.acquire();
+  EXPECT_EQ(of_thread, of_creator);
+}
+#endif
 
 TEST_F(PagesAheadTest, AForkedChildTakesWhatIsReady) {
   EXPECT_EQ(pages_.Take(1), nullptr);

@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <unistd.h>
 #ifdef __APPLE__
 #include <sys/sysctl.h>
@@ -40,6 +41,26 @@ inline uint64_t MaxDescriptors();
 inline void NameThisThread(const char* name);
 // Is this the thread with which the process began?
 inline bool IsMainThread();
+
+// The CPU affinity and the priority of the thread that constructs it, which a
+// new thread inherits from the one that starts it.
+class Scheduling {
+ public:
+  Scheduling();
+
+  // Without privileges, a thread cannot raise its priority to this one.
+  bool IsAboveThisThread() const;
+  // Gives them to the calling thread, as far as the system allows.
+  void Apply() const;
+
+#ifndef __APPLE__
+ private:
+  cpu_set_t cpus_ = {};
+  sched_param parameters_ = {};
+  int policy_ = ::sched_getscheduler(0);
+  int nice_ = ::getpriority(PRIO_PROCESS, 0);
+#endif
+};
 
 // pipe, with descriptors that exec closes.
 inline int Pipe(int ends[2]);
@@ -74,6 +95,10 @@ inline uint64_t MaxDescriptors() {
 inline void NameThisThread(const char* name) { ::pthread_setname_np(name); }
 
 inline bool IsMainThread() { return ::pthread_main_np() != 0; }
+
+inline Scheduling::Scheduling() = default;
+inline bool Scheduling::IsAboveThisThread() const { return false; }
+inline void Scheduling::Apply() const {}
 
 inline int Pipe(int ends[2]) {
   if (::pipe(ends) < 0) return -1;
@@ -115,6 +140,27 @@ inline void NameThisThread(const char* name) {
 
 // glibc has gettid only since 2.30.
 inline bool IsMainThread() { return ::syscall(SYS_gettid) == ::getpid(); }
+
+inline Scheduling::Scheduling() {
+  ::sched_getaffinity(0, sizeof cpus_, &cpus_);
+  ::sched_getparam(0, &parameters_);
+}
+
+inline bool Scheduling::IsAboveThisThread() const {
+  const Scheduling now;
+  return now.nice_ > nice_ ||
+         (now.policy_ == SCHED_IDLE && policy_ != SCHED_IDLE);
+}
+
+// It sets only what differs, because a sandbox may forbid these calls.
+inline void Scheduling::Apply() const {
+  const Scheduling now;
+  if (!CPU_EQUAL(&now.cpus_, &cpus_)) {
+    ::sched_setaffinity(0, sizeof cpus_, &cpus_);
+  }
+  if (now.policy_ != policy_) ::sched_setscheduler(0, policy_, &parameters_);
+  if (now.nice_ != nice_) ::setpriority(PRIO_PROCESS, 0, nice_);
+}
 
 inline int Pipe(int ends[2]) { return ::pipe2(ends, O_CLOEXEC); }
 
