@@ -21,7 +21,7 @@ size_t RoundUp(size_t bytes, size_t to) { return (bytes + to - 1) & ~(to - 1); }
 
 }  // namespace
 
-Arena::Arena(Start start, ChunkPool* pool) : start_(start), pool_(pool) {
+Arena::Arena(Start start, ChunkPool* pool) : pool_(pool) {
   chunks_.store(heap_chunks_.data(), std::memory_order_relaxed);
   if (start == Start::kMapped) MapTables();
 }
@@ -55,8 +55,7 @@ void Arena::MapTables() {
 
 Arena::Ref Arena::Allocate(size_t bytes, size_t alignment) {
   LISSOM_DCHECK(bytes > 0);
-  LISSOM_DCHECK(alignment >= kUnit && alignment <= kPageBytes);
-  LISSOM_DCHECK(start_ == Start::kMapped ||
+  LISSOM_DCHECK(alignment >= kUnit &&
                 alignment <= static_cast<size_t>(kHeapChunkAlignment));
   // Not inline, so that the usual call need not save any register.
   const auto in_new_chunk = [](Arena& arena, size_t size, size_t unit)

@@ -49,8 +49,8 @@ class Arena {
   Arena& operator=(const Arena&) = delete;
 
   // Returns memory for `bytes` bytes. Their content is unspecified. Requires:
-  // bytes > 0, and `alignment` is a power of two from 8 to 4096, with kSmall to
-  // 64. Throws std::bad_alloc if there is no memory, or if 4096 chunks are not
+  // bytes > 0, and `alignment` is a power of two from 8 to 64.
+  // Throws std::bad_alloc if there is no memory, or if 4096 chunks are not
   // enough. The content of the arena is then unchanged.
   Ref Allocate(size_t bytes, size_t alignment = kUnit);
 
@@ -114,7 +114,6 @@ class Arena {
   // Resolve: a reader that sees the new table sees what was copied into it.
   std::atomic<char**> chunks_;
   size_t* sizes_ = nullptr;
-  const Start start_;
   ChunkPool* const pool_;
   std::array<char*, kMaxHeapChunks> heap_chunks_ = {};  // The first chunks.
   // Allocate writes the members from here on. They are in another cache line

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <cstdlib>
 #include <new>
 #include <utility>
 
@@ -133,6 +134,7 @@ struct BlockMemory::Slab {
   // The next slab of its class that has room, or the next empty slab.
   Slab* next = nullptr;
   Slab* previous = nullptr;
+  void* from_malloc = nullptr;  // The memory around it. Null: it is mapped.
 
   char* object(size_t index) {
     return reinterpret_cast<char*>(this) + kHeaderBytes + index * kSizes[which];
@@ -185,7 +187,7 @@ BlockMemory::~BlockMemory() {
   while (empty_ != nullptr) {
     Slab* const slab = empty_;
     empty_ = slab->next;
-    munmap(slab, kSlabBytes);
+    Unmap(slab);
   }
 }
 
@@ -293,7 +295,8 @@ void BlockMemory::GiveBack(Slab* slab) {
 }
 
 void BlockMemory::Unmap(Slab* slab) {
-  UnmapPart(slab, kSlabBytes);
+  slab->from_malloc != nullptr ? std::free(slab->from_malloc)
+                               : UnmapPart(slab, kSlabBytes);
   slabs_.fetch_sub(1, std::memory_order_relaxed);
 }
 
@@ -326,6 +329,20 @@ void* BlockMemory::Allocate(size_t bytes) {
   return object != nullptr ? object : AllocateFromSlabs(which, spares);
 }
 
+void* BlockMemory::AllocateOrThrow(size_t bytes) {
+  while (true) {
+    if (void* const object = Allocate(bytes)) return object;
+    // glibc's posix_memalign often cannot reuse what it has allocated before.
+    char* const memory = static_cast<char*>(std::malloc(2 * kSlabBytes));
+    if (memory == nullptr) throw std::bad_alloc();
+    MutexLock lock(empty_mu_);
+    empty_ = ::new (Slab::Of(memory + kSlabBytes))
+        Slab{.next = empty_, .from_malloc = memory};
+    ++empty_count_;
+    slabs_.fetch_add(1, std::memory_order_relaxed);
+  }
+}
+
 void* BlockMemory::AllocateFromSlabs(size_t which, Spares* spares) {
   Class& of = classes_[which];
   MutexLock lock(of.mu);
@@ -333,7 +350,10 @@ void* BlockMemory::AllocateFromSlabs(size_t which, Spares* spares) {
   if (of.first == nullptr) {
     Slab* const slab = TakeSlab();
     if (slab == nullptr) return nullptr;
-    *slab = Slab{.owner = this, .which = which, .fresh = kRoom / kSizes[which]};
+    *slab = Slab{.owner = this,
+                 .which = which,
+                 .fresh = kRoom / kSizes[which],
+                 .from_malloc = slab->from_malloc};
     of.Prepend(slab);
     AddRef();
   }

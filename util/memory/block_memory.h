@@ -75,7 +75,11 @@ class BlockMemory final : public RefCounted {
   // kMaxLargeObjects. It always does under AddressSanitizer, because the
   // sanitizer would not see the misuse of such objects.
   void* Allocate(size_t bytes);
-  // Requires: Allocate returned `object`.
+  // Like Allocate, but takes a slab from malloc if none can be mapped. That
+  // wastes addresses, so it is for callers that cannot use malloc themselves.
+  // Throws std::bad_alloc. Requires: Suits(bytes).
+  void* AllocateOrThrow(size_t bytes);
+  // Requires: one of these two returned `object`.
   static void Free(void* object);
 
   // A few empty slabs are always kept for later objects. This allows `bytes` of
@@ -158,11 +162,8 @@ class BlockAllocator {
   BlockAllocator(const BlockAllocator<U>& other) : memory_(other.memory()) {}
 
   T* allocate(size_t count) {
-    const size_t bytes = count * sizeof(T);
     if (!Pooled(count)) return std::allocator<T>().allocate(count);
-    void* const place = memory_->Allocate(bytes);
-    if (place == nullptr) throw std::bad_alloc();
-    return static_cast<T*>(place);
+    return static_cast<T*>(memory_->AllocateOrThrow(count * sizeof(T)));
   }
   void deallocate(T* array, size_t count) {
     if (Pooled(count)) return BlockMemory::Free(array);

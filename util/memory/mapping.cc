@@ -59,18 +59,24 @@ char* MapTouchedHugePage() {
 }
 
 char* MapOrAllocate(size_t bytes, bool huge) {
-  void* memory = huge && bytes >= kHugePageBytes
-                     ? MapHuge(bytes)
-                     : mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
-                            MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  void* const memory = huge && bytes >= kHugePageBytes
+                           ? MapHuge(bytes)
+                           : mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
+                                  MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (memory != nullptr && memory != MAP_FAILED) {
     return static_cast<char*>(memory);
   }
-  if (bytes > kMallocArenaBytes ||
-      posix_memalign(&memory, 2 * kHeapOffset, bytes + kHeapOffset) != 0) {
-    throw std::bad_alloc();
-  }
-  return static_cast<char*>(memory) + kHeapOffset;
+  // glibc's posix_memalign often cannot reuse what it has allocated before. The
+  // byte before the result says how far that is from the start of the block.
+  char* const block = static_cast<char*>(
+      bytes > kMallocArenaBytes ? nullptr
+                                : std::malloc(bytes + 2 * kHeapOffset));
+  if (block == nullptr) throw std::bad_alloc();
+  const size_t distance =
+      2 * kHeapOffset -
+      (reinterpret_cast<uintptr_t>(block) + kHeapOffset) % (2 * kHeapOffset);
+  block[distance - 1] = static_cast<char>(distance - 1);
+  return block + distance;
 }
 
 bool IsMapped(const void* memory) {
@@ -81,7 +87,8 @@ void UnmapOrFree(void* memory, size_t bytes) {
   if (IsMapped(memory)) {
     munmap(memory, bytes);
   } else {
-    std::free(static_cast<char*>(memory) - kHeapOffset);
+    char* const before = static_cast<char*>(memory) - 1;
+    std::free(before - *before);
   }
 }
 

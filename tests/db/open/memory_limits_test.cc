@@ -92,7 +92,7 @@ TEST_F(MemoryLimits, PutsSucceedWithASmallLimitOnData) {
 }
 
 // Each writer has an arena of malloc, and nothing else is left.
-TEST_F(MemoryLimits, PutsSucceedWhenMallocHasAllTheAddressSpace) {
+TEST_F(MemoryLimits, CallsSucceedWhenMallocHasAllTheAddressSpace) {
   ExpectInChild([&] {
     constexpr int kWriters = 8;
     options_.memory_budget = 32 * kMiB;
@@ -108,6 +108,7 @@ TEST_F(MemoryLimits, PutsSucceedWhenMallocHasAllTheAddressSpace) {
         have_arenas.count_down();
         is_limited.wait();
         Write(i, 8 * kMiB);
+        Read(i, 8 * kMiB);
       });
     }
     have_arenas.wait();

@@ -3,6 +3,6 @@ lissom_test(block_cache_test DEPS lissom::util THREADS_IN AReaderThatTakesLong T
 lissom_test(block_memory_test DEPS lissom::util ALONE THREADS)
 lissom_test(compression_test DEPS lissom::util THREADS)
 lissom_test(page_buffer_test DEPS lissom::util)
-lissom_test(mapping_test DEPS lissom::util ALONE)
+lissom_test(mapping_test DEPS lissom::util ALONE THREADS)
 lissom_test(memory_limit_test DEPS lissom::util)
 lissom_test(pages_ahead_test DEPS lissom::util ALONE THREADS)

@@ -65,7 +65,7 @@ TEST(Arena, ASmallOneCountsItsMemoryAndKeepsItsContentWhenItGrows) {
 
 TEST(Arena, Aligns) {
   Arena arena;
-  for (size_t alignment = 8; alignment <= 4096; alignment *= 2) {
+  for (size_t alignment = 8; alignment <= 64; alignment *= 2) {
     arena.Allocate(1);
     const auto at = reinterpret_cast<uintptr_t>(
         arena.Resolve(arena.Allocate(24, alignment)));

@@ -18,6 +18,8 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/in_child.h"
+#include "tests/support/mapping_limit.h"
 #include "tests/support/test_env.h"
 #include "tests/support/this_system.h"
 #include "util/random.h"
@@ -283,6 +285,32 @@ TEST_F(BlockMemoryTest, ALargeMemoryKeepsEveryByteToo) {
     BlockMemory::Free(object.at);
   }
   EXPECT_LE(memory_->mapped_bytes(), kBytes / 32);
+}
+
+TEST_F(BlockMemoryTest, ArraysUseMallocIfNothingCanBeMapped) {
+  if (!kCanLimitMappings) GTEST_SKIP() << "this build cannot use the limit";
+  const auto use_arrays = [&] {
+    using Array = std::vector<char, BlockAllocator<char>>;
+    const Array model(60'000, 'x');
+    LeaveAddressSpace(0);
+    // Together they are larger than an arena, so slabs must be freed.
+    for (int round = 0; round < 10; ++round) {
+      std::vector<Array> arrays;
+      arrays.reserve(200);
+      while (arrays.size() < 200) {
+        arrays.emplace_back(model, BlockAllocator<char>(memory_.get()));
+      }
+      for (const Array& array : arrays) {
+        if (array != model) _exit(1);
+      }
+    }
+  };
+  // Unlike the main thread, a new one has an arena with reserved addresses.
+  EXPECT_EQ(InChild([&] {
+              std::thread(use_arrays).join();
+              return 0;
+            }),
+            0);
 }
 
 // The memory is destroyed with its last object. In a child that must not wait

@@ -13,8 +13,11 @@
 #include <fstream>
 #include <limits>
 #include <string>
+#include <thread>
 
 #include "gtest/gtest.h"
+#include "tests/support/in_child.h"
+#include "tests/support/mapping_limit.h"
 #include "tests/support/this_system.h"
 
 #ifdef __linux__
@@ -115,6 +118,29 @@ TEST(Mapping, AHugePageIsSplitWhenAPartIsUnmapped) {
   munmap(memory, kMaxPageBytes);
   munmap(memory + 2 * kMaxPageBytes, kHugePageBytes - 2 * kMaxPageBytes);
   if (!was_huge) GTEST_SKIP() << "no huge page was seen";
+}
+
+TEST(Mapping, MallocServesWhatCannotBeMapped) {
+  if (!kCanLimitMappings) GTEST_SKIP() << "this build cannot use the limit";
+  const auto allocate = [] {
+    LeaveAddressSpace(0);
+    // Together they are larger than an arena, so they must be freed.
+    for (size_t i = 0; i < 100; ++i) {
+      const std::string shifts_the_address(100 + 16 * i, 'x');
+      char* const memory = MapOrAllocate(kHugePageBytes);
+      if (IsMapped(memory) || reinterpret_cast<uintptr_t>(memory) % 64 != 0) {
+        _exit(1);
+      }
+      memory[0] = memory[kHugePageBytes - 1] = 'x';
+      UnmapOrFree(memory, kHugePageBytes);
+    }
+  };
+  // Unlike the main thread, a new one has an arena with reserved addresses.
+  EXPECT_EQ(InChild([&] {
+              std::thread(allocate).join();
+              return 0;
+            }),
+            0);
 }
 
 TEST(Mapping, TooMuchIsNull) {
