@@ -4,11 +4,15 @@
 #include <cerrno>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
 #include "db/open/directory_state.h"
@@ -20,6 +24,7 @@
 #include "util/error.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/whole_file.h"
 
 namespace lissom {
 namespace {
@@ -132,6 +137,75 @@ absl::StatusOr<std::vector<std::string>> NamesToRemove(
   return names;
 }
 
+// Returns no names if `path` is not a directory.
+absl::StatusOr<std::vector<std::string>> NamesIn(FileSystem& files,
+                                                 const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+  if (info.type == FileInfo::Type::kDirectory) return files.ListDirectory(path);
+  return std::vector<std::string>();
+}
+
+// Removes the directory, or else makes the removals in it durable.
+absl::Status RemoveIfEmpty(FileSystem& files, const std::string& path) {
+  return files.RemoveDirectory(path).ok() ? absl::OkStatus()
+                                          : files.SyncDirectory(path);
+}
+
+// Removes what one repair has put into `directory`, which
+// db/repair/lost_directory.h describes. False: it is not that of a repair.
+absl::StatusOr<bool> RemoveFilesOfRepair(FileSystem& files,
+                                         const std::string& directory) {
+  const auto remove = [&](const std::string& name) {
+    return files.RemoveFile(absl::StrCat(directory, "/", name), IoContext{});
+  };
+  LISSOM_ASSIGN_OR_RETURN(const auto fresh, NamesIn(files, directory + "/new"));
+  for (const std::string& name : fresh) {
+    if (ParseFileName(name) || name == "REPORT" || name == "CURRENT.old")
+      LISSOM_RETURN_IF_ERROR(remove("new/" + name));
+  }
+  if (!fresh.empty())
+    LISSOM_RETURN_IF_ERROR(RemoveIfEmpty(files, directory + "/new"));
+  LISSOM_ASSIGN_OR_RETURN(const auto names, NamesIn(files, directory));
+  if (std::ranges::count(names, "REPORT") == 0) return !fresh.empty();
+  LISSOM_ASSIGN_OR_RETURN(const std::string report,
+                          ReadWholeFile(files, directory + "/REPORT"));
+  std::set<absl::string_view> moved = {"CURRENT"};
+  for (absl::string_view line : absl::StrSplit(report, '\n')) {
+    if (absl::ConsumePrefix(&line, "moved\t")) {
+      moved.insert(line);
+    } else if (!line.empty() && std::ranges::count(line, '\t') != 4) {
+      return !fresh.empty();  // The report is a user's.
+    }
+  }
+  for (const std::string& name : names) {
+    const std::optional<ParsedFileName> file = ParseFileName(name);
+    if (file && (moved.contains(name) || file->type == FileType::kCurrentTemp))
+      LISSOM_RETURN_IF_ERROR(remove(name));
+  }
+  // The report goes last, because only it says which files are the repair's.
+  LISSOM_RETURN_IF_ERROR(files.SyncDirectory(directory));
+  LISSOM_RETURN_IF_ERROR(remove("REPORT"));
+  return true;
+}
+
+absl::Status RemoveLostFiles(FileSystem& files, const std::string& path) {
+  const std::string lost = path + "/lost";
+  LISSOM_ASSIGN_OR_RETURN(const auto names, NamesIn(files, lost));
+  bool has_repairs = false;
+  for (const std::string& name : names) {
+    if (name.size() < 6 || !std::ranges::all_of(name, absl::ascii_isdigit))
+      continue;
+    const std::string directory = absl::StrCat(lost, "/", name);
+    LISSOM_ASSIGN_OR_RETURN(const bool is_of_repair,
+                            RemoveFilesOfRepair(files, directory));
+    if (is_of_repair) LISSOM_RETURN_IF_ERROR(RemoveIfEmpty(files, directory));
+    has_repairs |= is_of_repair;
+  }
+  if (!has_repairs) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(RemoveIfEmpty(files, lost));
+  return files.SyncDirectory(path);
+}
+
 }  // namespace
 
 absl::Status DestroyDb(const Options& given, const std::string& given_path) {
@@ -140,7 +214,8 @@ absl::Status DestroyDb(const Options& given, const std::string& given_path) {
   const std::string path = WithoutTrailingSlashes(given_path);
   LISSOM_RETURN_IF_ERROR(CheckPath(path));
   LISSOM_ASSIGN_OR_RETURN(Proof proof, FindProof(*options.file_system, path));
-  if (!proof.has_value()) return absl::OkStatus();
+  // The Destroy of releases up to 0.7.0 has left the files of repairs.
+  if (!proof.has_value()) return RemoveLostFiles(*options.file_system, path);
   // From here on all steps work in this directory, even if another one takes
   // its place.
   LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<FileSystem> opened,
@@ -152,6 +227,7 @@ absl::Status DestroyDb(const Options& given, const std::string& given_path) {
       GuardDirectory(std::move(options.file_system), std::move(lock));
   // Look again now that the directory is locked: its content may have changed.
   LISSOM_ASSIGN_OR_RETURN(proof, FindProof(*guarded.files, path));
+  LISSOM_RETURN_IF_ERROR(RemoveLostFiles(*guarded.files, path));
   const absl::StatusOr<ManifestState> manifest =
       ReadManifest(*guarded.files, path);
   return RemoveDatabase(*guarded.files, path,

@@ -14,6 +14,7 @@
 // fields, which have the escapes of C. A key is in quotes, and "no limit" is -.
 //   lost | older values | unconfirmed, family, first key, last key, reason
 //   moved, name
+// Destroy reads it, too (db/open/destroy.cc).
 //
 // Threads: thread-compatible. Requires: the database is locked.
 #ifndef LISSOM_DB_REPAIR_LOST_DIRECTORY_H_

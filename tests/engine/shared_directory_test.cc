@@ -146,11 +146,7 @@ TEST_F(SharedDirectory, ADatabaseLivesAndEndsBesideThem) {
     EXPECT_EQ(db->Get("logged").value_or("?"), "2");
     db.reset();
     ASSERT_OK(DB::Destroy(options_, "/db"));
-    Contents left = All();
-    std::erase_if(left, [](const auto& file) {
-      return file.first.starts_with("/db/lost/");
-    });
-    EXPECT_EQ(left, UsersFiles());
+    EXPECT_EQ(All(), UsersFiles());
   }
 }
 
