@@ -150,12 +150,14 @@ Ref Expiry(View& view, const Arguments& arguments) {
 }
 
 Ref Compact(View& view, const Arguments& arguments) {
-  const auto [start, stop] = arguments.Exactly<2>();
+  const auto [start, stop, rewrite] = arguments.Exactly<3>();
+  const bool rewrites = IsTrue(rewrite);
   const std::optional<std::string> begin = BoundOf(start);
   const std::optional<std::string> end = BoundOf(stop);
   DB& db = view.db();
   return Done(view.store().Long([&](const std::stop_token& token) {
-    return db.CompactRange({.stop = token}, view.family, begin, end);
+    return db.CompactRange({.stop = token, .rewrite_last_level = rewrites},
+                           view.family, begin, end);
   }));
 }
 

@@ -171,14 +171,17 @@ class Family(ReaderWriter):
         """
         self._flush(self._is_database)
 
-    def compact(self, first: Data | None = None,
-                last: Data | None = None) -> None:
+    def compact(self, first: Data | None = None, last: Data | None = None, *,
+                rewrite: bool = False) -> None:
         """Reclaims the disk space of deleted, expired and overwritten values.
 
         It compacts the keys of this column family from `first` to `last`
-        inclusive. Ctrl-C interrupts the call.
+        inclusive. With `rewrite`, it also rewrites the SSTables that are
+        already in the last level. With `rewrite` or without bounds, it erases
+        those values and deleted keys from all files of the database. Ctrl-C
+        interrupts the call.
         """
-        self._compact(first, last)
+        self._compact(first, last, rewrite)
 
     def metrics(self) -> dict[str, float]:
         """Returns the counters and gauges, named as in lissom/metrics.h."""

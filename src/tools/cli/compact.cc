@@ -165,8 +165,10 @@ void AddCompact(Cli& cli) {
        .tables = true},
       [&cli, flags] { return Compact(cli, *flags); });
   AddRange(verb, flags->range);
-  verb.AddFlag("--rewrite", flags->rewrite,
-               "Also rewrite tables that are already in the last level.");
+  verb.AddFlag(
+      "--rewrite", flags->rewrite,
+      "Also rewrite tables that are already in the last level, and erase "
+      "the deleted data of a range from all files.");
 }
 
 }  // namespace lissom::tools

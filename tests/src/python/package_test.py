@@ -741,6 +741,14 @@ class FilesTest(WithDatabase):
             lissom.destroy(path)
             self.assertFalse(os.path.exists(path))
 
+    def test_compact_rewrites_the_last_level_on_request(self) -> None:
+        self.db["ada"] = "profile"
+        self.db.compact()
+        for rewrite in False, True:
+            table, = Path("db").glob("*.sst")
+            self.db.compact("ada", "ada", rewrite=rewrite)
+            self.assertEqual(table.exists(), not rewrite)
+
     def test_damage_is_raised_again_and_again_and_repaired(self) -> None:
         self.reopen(compression=["none"])
         self.db.update((b"%05d" % i, bytes(100)) for i in range(1000))
