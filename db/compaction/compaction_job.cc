@@ -390,7 +390,7 @@ class Merge {
 
   // Completes what the table says about snapshots.
   void NoteSnapshots(TableMetadata& table) const {
-    if (table.old_version_bytes > 0) {
+    if (table.old_version_bytes > 0 || table.Hides() > 0) {
       table.older_snapshots =
           SnapshotsBefore(table.largest_sequence, input_.snapshots);
     }

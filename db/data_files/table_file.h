@@ -101,8 +101,8 @@ struct TableMetadata {
   // did not get. 0: none.
   uint64_t old_version_bytes = 0;
   SequenceNumber unfiltered_sequence = 0;
-  // With old versions: how many snapshots were before largest_sequence when a
-  // compaction wrote the table. 0: unknown.
+  // With old versions or deletes: how many snapshots were before
+  // largest_sequence when a compaction wrote the table. 0: none, or unknown.
   uint64_t older_snapshots = 0;
   // The start of the file that is no longer a part of the table
   // (db/compaction/table_trim.h). With any, `entries` is still exact, but the

@@ -156,6 +156,12 @@ absl::Status FileRemover::last_error() const {
   return CopyForThread(last_error_);
 }
 
+absl::Status FileRemover::CheckAllRemoved() {
+  MutexLock retrying(retry_mu_);
+  MutexLock lock(mu_);
+  return unremoved_.empty() ? absl::OkStatus() : CopyForThread(last_error_);
+}
+
 // --- Another attempt --------------------------------------------------------
 
 void FileRemover::TryAgainLater() {

@@ -86,6 +86,8 @@ class FileRemover {
   // The size of the files that could not be removed, and the last error.
   uint64_t unremoved_bytes() const;
   absl::Status last_error() const;
+  // That error if such a file still exists, and otherwise OK.
+  absl::Status CheckAllRemoved();
 
   // Makes another attempt due after a second, unless one is planned already.
   // Without timers no attempt is made: the next job, or Close, removes the
