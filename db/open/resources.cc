@@ -5,6 +5,7 @@
 
 #include "db/options/family_options.h"
 #include "util/excess.h"
+#include "util/memory/memory_limit.h"
 #include "util/status_macros.h"
 #include "util/threads/while_used.h"
 
@@ -28,6 +29,7 @@ SharedResources::SharedResources(const Options& sizes)
       parts_{.budget = *sizes.memory_budget,
              .cache = std::make_shared<BlockCache>(*sizes.block_cache_size)},
       max_lent_(Excess(parts_.budget / 4, MemtableShare(sizes))) {
+  LimitMallocArenas();
   const size_t share = MemtableShare(sizes);
   parts_.memtables = std::make_shared<MemtableMemory>(
       MemtableMemory::Sizes{.share = share, .limit = share + max_lent_},

@@ -2,14 +2,22 @@
 
 #include <sys/resource.h>
 #include <unistd.h>
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
 
 #include <algorithm>
+#include <cstdlib>
+#include <cstring>
 #include <limits>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "util/control_groups.h"
+#include "util/memory/mapping.h"
+#include "util/os/system/process.h"
 
 namespace lissom {
 namespace {
@@ -21,6 +29,14 @@ uint64_t MachineMemory() {
   const long page_size = sysconf(_SC_PAGESIZE);
   if (pages <= 0 || page_size <= 0) return kNoLimit;
   return static_cast<uint64_t>(pages) * static_cast<uint64_t>(page_size);
+}
+
+uint64_t SoftLimit(decltype(RLIMIT_AS) resource) {
+  rlimit limit{};
+  if (getrlimit(resource, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) {
+    return kNoLimit;
+  }
+  return limit.rlim_cur;
 }
 
 // Returns the limit that the file contains. "max" means that there is no limit,
@@ -49,14 +65,24 @@ uint64_t ControlGroupMemoryLimit(FileSystem& machine_files) {
 }
 
 uint64_t MappingLimit() {
-  uint64_t bytes = kNoLimit;
-  for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
-    rlimit limit{};
-    if (getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
-      bytes = std::min<uint64_t>(bytes, limit.rlim_cur);
-    }
+  return std::min(SoftLimit(RLIMIT_AS), SoftLimit(RLIMIT_DATA));
+}
+
+void LimitMallocArenas() {
+#ifdef __GLIBC__
+  const uint64_t arenas =
+      std::max<uint64_t>(1, SoftLimit(RLIMIT_AS) / 4 / kMallocArenaBytes);
+  // By default, glibc allows eight arenas for each CPU.
+  if (std::cmp_greater_equal(arenas, 8 * sys::ProcessorCount())) return;
+  // NOLINTBEGIN(concurrency-mt-unsafe): the library never changes the
+  // environment, and mallopt takes a lock once malloc has been used.
+  const char* const tunables = std::getenv("GLIBC_TUNABLES");
+  if (std::getenv("MALLOC_ARENA_MAX") == nullptr &&
+      (tunables == nullptr || std::strstr(tunables, "arena_max") == nullptr)) {
+    mallopt(M_ARENA_MAX, static_cast<int>(arenas));
   }
-  return bytes;
+  // NOLINTEND(concurrency-mt-unsafe)
+#endif
 }
 
 uint64_t ProcessMemoryLimit(FileSystem& machine_files) {

@@ -19,6 +19,12 @@ uint64_t ProcessMemoryLimit(FileSystem& machine_files);
 // memory that is never used, such as most of each thread's stack.
 uint64_t MappingLimit();
 
+// glibc's malloc reserves 64 MiB of addresses for each thread, until none are
+// left for anything else. Under a limit on the address space, this makes later
+// threads share arenas once these take 25% of it. It does nothing without such
+// a limit, or if the environment sets the number of arenas.
+void LimitMallocArenas();
+
 // The limit that control groups of version 1 and 2 set. UINT64_MAX: they set
 // none. /proc/self/cgroup names the groups of the process, and
 // /proc/self/mountinfo says where their hierarchies are mounted. The result is

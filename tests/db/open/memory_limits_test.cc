@@ -91,6 +91,24 @@ TEST_F(MemoryLimits, PutsSucceedWithASmallLimitOnData) {
   });
 }
 
+// With an arena of malloc for each thread, no addresses would be left.
+TEST_F(MemoryLimits, ManyThreadsFitIntoASmallAddressSpace) {
+  ExpectInChild([&] {
+    constexpr int kWriters = 16;
+    LimitMappings(RLIMIT_AS, 512 * kMiB);
+    Open();
+    std::latch have_written(kWriters);
+    std::vector<std::jthread> writers(kWriters);
+    for (int i = 0; i < kWriters; ++i) {
+      writers[i] = std::jthread([&, i] {
+        Write(i, 3 * kMiB);
+        have_written.arrive_and_wait();
+        Read(i, 3 * kMiB);
+      });
+    }
+  });
+}
+
 // Each writer has an arena of malloc, and nothing else is left.
 TEST_F(MemoryLimits, CallsSucceedWhenMallocHasAllTheAddressSpace) {
   ExpectInChild([&] {
