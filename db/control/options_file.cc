@@ -51,7 +51,8 @@ absl::Status OptionsFile::SaveFamily(absl::FunctionRef<Options()> alone) {
     unsaved_ = 0;
   }
   return FinishSave([&] {
-    return appends ? Append(alone()) : Replace(/*stays_open=*/are_many);
+    if (appends && Append(alone())) return absl::OkStatus();
+    return Replace(/*stays_open=*/are_many && !appends, /*is_durable=*/true);
   });
 }
 
@@ -67,7 +68,9 @@ void OptionsFile::Save(When when) {
     is_saving_ = true;
     unsaved_ = 0;
   }
-  const auto replace = [this] { return Replace(/*stays_open=*/false); };
+  const auto replace = [this] {
+    return Replace(/*stays_open=*/false, deps_.options.use_saved_options);
+  };
   FinishSave(replace).IgnoreError();  // It is in the log.
 }
 
@@ -103,7 +106,7 @@ void OptionsFile::OnTimer() {
   Save(When::kNow);
 }
 
-absl::Status OptionsFile::Append(const Options& alone) {
+bool OptionsFile::Append(const Options& alone) {
   bool has_changed;  // A section has only what differs from the default family.
   {
     MutexLock lock(deps_.mu);
@@ -116,18 +119,16 @@ absl::Status OptionsFile::Append(const Options& alone) {
     const auto info = files_.GetFileInfo(OptionsFileName(deps_.path));
     return info.ok() && info->size == file_->size();
   };
-  if (!has_changed && is_as_written() &&
-      AddSavedSection(*file_, text.substr(text.find("\n["))).ok() &&
-      is_as_written()) {
-    return absl::OkStatus();
-  }
-  return Replace(/*stays_open=*/false);
+  return !has_changed && is_as_written() &&
+         AddSavedSection(*file_, text.substr(text.find("\n["))).ok() &&
+         is_as_written();
 }
 
-absl::Status OptionsFile::Replace(bool stays_open) {
+absl::Status OptionsFile::Replace(bool stays_open, bool is_durable) {
   if (const auto file = std::move(file_))
     file->Close().IgnoreError();  // It is replaced.
-  const std::string text = ToSavedText(options_().ToText());
+  const Options options = options_();
+  const std::string text = ToSavedText(options.ToText());
   if (!FileHas(OptionsFileBytes(text))) {
     LISSOM_RETURN_IF_ERROR(CheckMayReplace(files_, deps_.path));
     // A user's file system may be unable to rename an open file.
@@ -135,9 +136,10 @@ absl::Status OptionsFile::Replace(bool stays_open) {
       file_ = BeginSavedText(files_, deps_.path, text).value_or(nullptr);
     if (file_ == nullptr)
       LISSOM_RETURN_IF_ERROR(WriteSavedText(files_, deps_.path, text));
+    // The next open needs the file to notice a forgotten expire_after.
+    if (options.expire_after != absl::ZeroDuration()) is_durable = true;
   }
-  return deps_.options.use_saved_options ? files_.SyncDirectory(deps_.path)
-                                         : absl::OkStatus();
+  return is_durable ? files_.SyncDirectory(deps_.path) : absl::OkStatus();
 }
 
 // Most opens have the same options as the one before, and need no sync.

@@ -4,8 +4,8 @@
 //
 //   OPTIONS.tmp: written, synced --> renamed to OPTIONS
 //
-// After a power cut the file is valid. Without `use_saved_options` it may be
-// an older one.
+// After power loss the file is valid. Without `use_saved_options` it may be an
+// older one, which differs only in settings that change no results.
 //
 // The file has a section for each column family. If every change wrote it,
 // changing n families would write n * n sections. So it is written at once only
@@ -52,6 +52,7 @@ class OptionsFile {
   void SaveSoon() { Save(When::kSoon); }
   // OK: the file has the options of a new family, which are among those to
   // save. `alone` returns the same without all other families.
+  // kAlreadyExists: a file of the user has the name OPTIONS.
   absl::Status SaveFamily(absl::FunctionRef<Options()> alone);
   // Saves at once, unless the file has these options already.
   void Start() { Save(When::kNow); }
@@ -67,8 +68,8 @@ class OptionsFile {
   absl::Status FinishSave(absl::FunctionRef<absl::Status()> write);
   void SetTimer() LISSOM_DB_LOCKED;
   void OnTimer();
-  absl::Status Append(const Options& alone);
-  absl::Status Replace(bool stays_open);
+  bool Append(const Options& alone);  // False: the file must be replaced.
+  absl::Status Replace(bool stays_open, bool is_durable);
   bool FileHas(const std::string& text);
 
   const OptionsFileDeps deps_;

@@ -69,7 +69,7 @@ Tuner::Tuner(const TunerDeps& deps, FamilyManager& family_manager,
       given_(std::move(given)),
       file_(deps, [this] { return OptionsToSave(); }) {
   for (const auto& [name, its] : deps.options.column_families) {
-    if (!GiveSameResults(its, deps.options)) has_saved_special_ = true;
+    if (DependsOnSavedSettings(its)) has_saved_special_ = true;
   }
 }
 
@@ -83,9 +83,8 @@ absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
     if (family.ok() != is_saved) NoteFamilies();
     return family;
   };
-  if (!deps_.options.use_saved_options) return create(/*is_saved=*/false);
   LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
-  {
+  if (deps_.options.use_saved_options) {
     MutexLock lock(deps_.mu);
     KeepTableGeneration(deps_.families.default_keyspace().current_options(),
                         its);
@@ -100,17 +99,22 @@ absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
     deps_.state.SignalAll();
   };
   if (!must_save) return create(/*is_saved=*/false);
-  LISSOM_RETURN_IF_ERROR(file_.SaveFamily([&] {
+  const absl::Status saved = file_.SaveFamily([&] {
     Options alone = OptionsOfDatabase();
     alone.column_families.emplace(key, sized);
     return WithGivenSizes(std::move(alone));
-  }));
+  });
+  // A program that keeps a file of its own under that name saves no settings.
+  if (absl::IsAlreadyExists(saved) && !deps_.options.use_saved_options) {
+    return create(/*is_saved=*/false);
+  }
+  LISSOM_RETURN_IF_ERROR(saved);
   return create(/*is_saved=*/true);
 }
 
 absl::StatusOr<bool> Tuner::Announce(const std::string& name,
                                      ColumnFamilyOptions sized) {
-  const bool is_special = !GiveSameResults(sized, deps_.options);
+  const bool is_special = DependsOnSavedSettings(sized);
   MutexLock lock(deps_.mu);
   const auto is_free = [&]() LISSOM_DB_LOCKED {
     return !announced_.contains(name);

@@ -42,8 +42,8 @@ class Tuner {
   // As in lissom/db.h.
   absl::Status SetOptions(const Family& family, const Changes& changes);
   Options GetOptions();
-  // With use_saved_options it saves the options first, so that no crash leaves
-  // the family without them.
+  // Saves the options first if the family's results depend on them, so that no
+  // crash leaves the family without them.
   absl::StatusOr<ColumnFamily> CreateFamily(const ColumnFamilyOptions& options,
                                             std::string_view name);
   // For the file OPTIONS, also that of a checkpoint.
@@ -76,9 +76,8 @@ class Tuner {
   // The families that CreateFamily is creating.
   std::map<std::string, ColumnFamilyOptions> announced_
       ABSL_GUARDED_BY(db_mutex);
-  // May the file have a family that gives other results than the default one?
-  // It may have been dropped, and a new one of its name must not get its
-  // options.
+  // May the file have a family whose results depend on its saved settings? It
+  // may have been dropped, and a new one of its name must not get its options.
   bool has_saved_special_ ABSL_GUARDED_BY(db_mutex) = false;
 };
 

@@ -19,13 +19,11 @@
 #include "db/open/loggers.h"
 #include "db/open/mapped_tables.h"
 #include "db/open/option_checks.h"
-#include "db/open/options_io.h"
 #include "db/open/own_files.h"
 #include "db/open/paths.h"
 #include "db/open/recovery.h"
 #include "db/open/resources.h"
 #include "db/options/family_options.h"
-#include "db/options/saved_options.h"
 #include "db/output/flush_job.h"
 #include "db/version/manifest.h"
 #include "lissom/executor.h"
@@ -86,7 +84,9 @@ class Opener {
       options_.executor = std::move(pool);
     }
     LISSOM_RETURN_IF_ERROR(EnterWhenUnlocked());
-    if (exists_) LISSOM_RETURN_IF_ERROR(TakeSavedOptions());
+    // No setting concerns the memory or the threads, which exist by now.
+    if (exists_) LISSOM_RETURN_IF_ERROR(settings_.Read(given_));
+    NormalizeExpiry(options_);
     OpenTableLimits limits = TableLimits(options_);
     // Each further job writes a table, and perhaps a blob file.
     limits.tables -=
@@ -239,25 +239,6 @@ class Opener {
     }
   }
 
-  // No setting concerns the memory or the threads, which exist by now.
-  absl::Status TakeSavedOptions() {
-    if (!options_.use_saved_options) {
-      // They are only needed for LOG.
-      Quietly([this] {
-        absl::StatusOr<SavedOptions> saved = ReadSavedOptions(files(), path_);
-        unread_options_ = saved.status();
-        if (saved.ok()) saved_ = *std::move(saved);
-      });
-      return absl::OkStatus();
-    }
-    LISSOM_ASSIGN_OR_RETURN(saved_, ReadSavedOptions(files(), path_));
-    absl::Status status = saved_.ApplyTo(given_);
-    if (status.ok()) status = given_.Validate();
-    if (status.ok()) return saved_.ApplyTo(options_);
-    return absl::InvalidArgumentError(
-        absl::StrCat(path_, ": with its saved options: ", status.message()));
-  }
-
   absl::Status NoDatabaseError() const {
     return PathError(ErrorKind::kNoDatabase, path_,
                      "no database there, and create_if_missing is off");
@@ -276,8 +257,7 @@ class Opener {
     RecoveredState state;
     if (exists_) {
       LISSOM_ASSIGN_OR_RETURN(state, RecoverState());
-      LISSOM_RETURN_IF_ERROR(CheckExpiry(options_, path_, state));
-      LISSOM_RETURN_IF_ERROR(CheckFilters(options_, saved_, path_, state));
+      LISSOM_RETURN_IF_ERROR(settings_.Check(given_, state));
     } else {
       LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation(files(), path_, state));
     }
@@ -327,14 +307,10 @@ class Opener {
           }
           return std::move(flushed.table);
         },
-        .order_of = [this](const VersionEdit::Family& family)
-            -> absl::StatusOr<KeyOrder> {
-          const ColumnFamilyOptions& its =
-              FamilyOptionsOf(options_, family.name);
-          LISSOM_RETURN_IF_ERROR(
-              CheckMergeOperator(family, its.merge_operator.get(), path_));
-          return OrderOfSavedFamily(options_, path_, family);
-        },
+        .order_of =
+            [this](const VersionEdit::Family& family) {
+              return settings_.AddFamily(given_, family);
+            },
         .families_bytes = CurrentMemtableShare(options_),
         .threads = ThreadsForOpen(given_)};
     return Recover(deps);
@@ -475,6 +451,7 @@ class Opener {
                           .source = source,
                           .has_operands = merged.contains(id)});
     }
+    LISSOM_RETURN_IF_ERROR(settings_.SaveIfResultsChange());
     LISSOM_ASSIGN_OR_RETURN(
         Session session,
         BeginSession(state, std::move(sources), edit, switched));
@@ -497,7 +474,7 @@ class Opener {
           absl::StrCat("only ", max_tables, " tables stay open; for faster ",
                        "reads raise max_open_files, or `ulimit -n`"));
     }
-    LogChangedSettings(options_, saved_, unread_options_, state);
+    settings_.LogChanges(state);
     if (log_file_ != nullptr) log_file_->EndOpening();
     const uint64_t log_number = log->header().number;
     if (pool_ != nullptr) pool_->InheritFromThisThread();
@@ -543,8 +520,7 @@ class Opener {
   const BindingOptions& binding_;
   std::shared_ptr<FileHold> hold_;  // May be null.
   bool exists_ = false;
-  SavedOptions saved_;
-  absl::Status unread_options_;  // Why saved_ is empty.
+  SettingsAtOpen settings_{options_, path_, binding_.checks_saved_settings};
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<DiskReserve> reserve_;
   std::shared_ptr<const TableSource> source_;

@@ -2,37 +2,56 @@
 
 #include <cstdint>
 #include <set>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/family/family.h"
+#include "db/filename.h"
+#include "db/open/options_heading.h"
+#include "db/open/options_io.h"
 #include "db/options/family_options.h"
+#include "db/options/saved_text.h"
 #include "lissom/clock.h"
 #include "table/format/internal_key.h"
 #include "util/error.h"
+#include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom {
 
-absl::Status CheckFilters(const Options& options, const SavedOptions& saved,
-                          const std::string& directory,
-                          const RecoveredState& state) {
-  if (!options.use_saved_options) return absl::OkStatus();
-  for (const auto& [id, source] : state.sources) {
-    const std::string name(FamilyNameOf(*source));
-    for (const SavedOptions::Change& change : saved.ChangesIn(options, name)) {
-      if (change.name != kFilterOption || change.now != "none") continue;
-      return absl::InvalidArgumentError(
-          absl::StrCat(directory, ": column family ", Escape(name),
-                       " was last used with a compaction filter; pass the "
-                       "filter again, or open once without use_saved_options"));
-    }
+absl::Status SettingsAtOpen::Read(Options& given) {
+  absl::StatusOr<SavedOptions> saved =
+      ReadSavedOptions(*options_.file_system, directory_);
+  unread_ = saved.status();
+  if (saved.ok()) saved_ = *std::move(saved);
+  if (!options_.use_saved_options) {
+    // After an I/O error the file may still be intact, so it must not be
+    // replaced.
+    return checks_ && !absl::IsDataLoss(unread_) ? unread_ : absl::OkStatus();
   }
-  return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(unread_);
+  absl::Status status = saved_.ApplyTo(given);
+  if (status.ok()) status = given.Validate();
+  if (status.ok()) return saved_.ApplyTo(options_);
+  return absl::InvalidArgumentError(
+      absl::StrCat(directory_, ": with its saved options: ", status.message()));
 }
 
-absl::Status CheckExpiry(const Options& options, const std::string& directory,
-                         const RecoveredState& state) {
+absl::StatusOr<KeyOrder> SettingsAtOpen::AddFamily(
+    const Options& given, const VersionEdit::Family& family) {
+  ColumnFamilyOptions& its = options_.column_families[family.name];
+  if (!given.column_families.contains(family.name)) {
+    LISSOM_ASSIGN_OR_RETURN(its, saved_.OfUnlisted(given, family));
+  }
+  NormalizeExpiry(its);
+  LISSOM_RETURN_IF_ERROR(
+      CheckMergeOperator(family, its.merge_operator.get(), directory_));
+  return OrderOfSavedFamily(given, directory_, family);
+}
+
+absl::Status SettingsAtOpen::Check(const Options& given,
+                                   const RecoveredState& state) const {
   std::set<uint32_t> expiring;
   for (const VersionEdit::NewTable& entry : state.manifest.tables) {
     if (entry.table.first_expiry != 0) expiring.insert(entry.table.family);
@@ -40,40 +59,96 @@ absl::Status CheckExpiry(const Options& options, const std::string& directory,
   for (const TableMetadata& table : state.tables) {
     if (table.first_expiry != 0) expiring.insert(table.family);
   }
+  std::set<uint32_t> merged;
+  for (const VersionEdit::Family& family : state.manifest.families) {
+    if (!family.merge_operator.empty()) merged.insert(family.id);
+  }
   for (const auto& [id, source] : state.sources) {
-    if (!expiring.contains(id) ||
-        FamilyOptionsOf(options, source->family_name).merge_operator ==
-            nullptr) {
-      continue;
+    const std::string name = FamilyNameOf(*source);
+    const bool expires = expiring.contains(id);
+    if (expires && FamilyOptionsOf(options_, name).merge_operator != nullptr) {
+      return MismatchError(
+          {.kind = ErrorKind::kMergeOperator,
+           .file = directory_,
+           .family = name},
+          absl::StrCat("column family ", Escape(name),
+                       " has values with an expiry, but is opened with a "
+                       "merge operator"));
     }
-    return MismatchError(
-        {.kind = ErrorKind::kMergeOperator,
-         .file = directory,
-         .family = source->family_name},
-        absl::StrCat(
-            "column family ", Escape(FamilyNameOf(*source)),
-            " has values with an expiry, but is opened with a merge operator"));
+    if (!checks_) continue;
+    LISSOM_RETURN_IF_ERROR(CheckKeepsFilter(given, name));
+    // A family with operands has no expiry, even if an outdated file says so.
+    if (merged.contains(id)) continue;
+    LISSOM_RETURN_IF_ERROR(CheckKeepsExpiry(given, name, expires));
   }
   return absl::OkStatus();
 }
 
-void LogChangedSettings(const Options& options, const SavedOptions& saved,
-                        const absl::Status& unread_options,
-                        const RecoveredState& state) {
-  if (!unread_options.ok()) {
-    options.info_log->Log(LogLevel::kWarning,
-                          absl::StrCat("all saved options are dropped: ",
-                                       PlainText(unread_options)));
+// Nothing else would tell a program that it has left out a filter. The manifest
+// does so for comparators and merge operators.
+absl::Status SettingsAtOpen::CheckKeepsFilter(const Options& given,
+                                              const std::string& name) const {
+  const bool is_listed =
+      name == kDefaultFamilyName || given.column_families.contains(name);
+  if (!saved_.HasOwnFilter(name) || (is_listed && !given.use_saved_options) ||
+      FamilyOptionsOf(options_, name).compaction_filter_factory != nullptr) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      directory_, ": column family ", Escape(name),
+      " was last used with a compaction filter; pass the filter again in the "
+      "family's options, or remove it by opening once with the family's "
+      "options and without use_saved_options"));
+}
+
+absl::Status SettingsAtOpen::CheckKeepsExpiry(const Options& given,
+                                              const std::string& name,
+                                              bool has_expiring_values) const {
+  if (FamilyOptionsOf(given, name).expire_after != absl::ZeroDuration() ||
+      FamilyOptionsOf(options_, name).expire_after != absl::ZeroDuration()) {
+    return absl::OkStatus();
+  }
+  if (has_expiring_values && !unread_.ok()) {
+    // The corrupt file may have had an expire_after for this family.
+    LISSOM_ASSIGN_OR_RETURN(
+        const bool is_foreign,
+        HasForeignOptionsFile(*options_.file_system, directory_));
+    if (!is_foreign) return unread_;
+  }
+  const std::string saved = saved_.ExpiryOf(name);
+  if (saved == "0") return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      directory_, ": column family ", Escape(name),
+      " was last used with expire_after = ", saved,
+      ", but is opened without it; to keep the expiry, pass expire_after again "
+      "or set use_saved_options; to turn it off, open once with an infinite "
+      "expire_after"));
+}
+
+absl::Status SettingsAtOpen::SaveIfResultsChange() const {
+  if (!checks_ || !saved_.HasOtherResults(options_)) return absl::OkStatus();
+  FileSystem& files = *options_.file_system;
+  // A crash may have left it. If it cannot be removed, the next step fails.
+  files.RemoveFile(OptionsTempFileName(directory_), {}).IgnoreError();
+  LISSOM_RETURN_IF_ERROR(
+      WriteSavedText(files, directory_, ToSavedText(options_.ToText())));
+  return files.SyncDirectory(directory_);
+}
+
+void SettingsAtOpen::LogChanges(const RecoveredState& state) const {
+  Logger& log = *options_.info_log;
+  if (!unread_.ok()) {
+    log.Log(LogLevel::kWarning, absl::StrCat("all saved options are dropped: ",
+                                             PlainText(unread_)));
   }
   for (const auto& [id, source] : state.sources) {
-    const std::string name(FamilyNameOf(*source));
-    if (options.use_saved_options && !saved.Has(name)) {
-      options.info_log->Log(LogLevel::kWarning,
-                            absl::StrCat("column family ", Escape(name),
-                                         " has no saved options"));
+    const std::string name = FamilyNameOf(*source);
+    if (!saved_.Has(name) && (id != 0 || options_.use_saved_options)) {
+      log.Log(LogLevel::kWarning, absl::StrCat("column family ", Escape(name),
+                                               " has no saved options"));
     }
-    for (const SavedOptions::Change& change : saved.ChangesIn(options, name)) {
-      options.info_log->Log(
+    for (const auto& change : saved_.ChangesIn(options_, name)) {
+      log.Log(
           ChangesResults(change.name) ? LogLevel::kWarning : LogLevel::kInfo,
           absl::StrCat("column family ", Escape(name), " changes its saved ",
                        ToAbsl(change.name), " = ", change.saved, " to ",

@@ -1,5 +1,5 @@
-// These functions compare the options of a writable open with what recovery has
-// found. The checks refuse the open, and the others write to the info log.
+// The part of a writable open that combines the program's options with the
+// saved settings, and compares them with what recovery has found.
 #ifndef LISSOM_DB_OPEN_OPTION_CHECKS_H_
 #define LISSOM_DB_OPEN_OPTION_CHECKS_H_
 
@@ -12,20 +12,44 @@
 
 namespace lissom {
 
-// Nothing else would tell a program that it has left out a filter. The
-// manifest does so for comparators and merge operators.
-absl::Status CheckFilters(const Options& options, const SavedOptions& saved,
-                          const std::string& directory,
-                          const RecoveredState& state);
+// The saved settings during one writable open. They are applied where the
+// program has asked for that or has not listed a column family, and no expiry
+// is dropped by accident.
+//
+// Threads: thread-compatible. Requires: the directory is locked.
+class SettingsAtOpen {
+ public:
+  // `options` are those of the open, which this object completes. See
+  // BindingOptions::checks_saved_settings for `checks`.
+  SettingsAtOpen(Options& options, const std::string& directory, bool checks)
+      : options_(options), directory_(directory), checks_(checks) {}
 
-// A family has either values with expiry or a merge operator.
-absl::Status CheckExpiry(const Options& options, const std::string& directory,
-                         const RecoveredState& state);
+  // Reads OPTIONS of an existing database. With use_saved_options it applies
+  // the settings, also to `given`, the options as the program has passed them.
+  absl::Status Read(Options& given);
+  // Adds a family of the manifest to the options unless the program has listed
+  // it, checks its comparator and its merge operator, and returns its order.
+  absl::StatusOr<KeyOrder> AddFamily(const Options& given,
+                                     const VersionEdit::Family& family);
+  // Rejects options that do not fit the data, or that forget a saved setting.
+  absl::Status Check(const Options& given, const RecoveredState& state) const;
+  // Makes the options durable if they give other results than the saved ones.
+  // Otherwise a later open could bring back an expiry that this one has ended.
+  absl::Status SaveIfResultsChange() const;
+  void LogChanges(const RecoveredState& state) const;
 
-// `unread_options` says why `saved` is empty, or is OK.
-void LogChangedSettings(const Options& options, const SavedOptions& saved,
-                        const absl::Status& unread_options,
-                        const RecoveredState& state);
+ private:
+  absl::Status CheckKeepsFilter(const Options& given,
+                                const std::string& name) const;
+  absl::Status CheckKeepsExpiry(const Options& given, const std::string& name,
+                                bool has_expiring_values) const;
+
+  Options& options_;
+  const std::string& directory_;
+  const bool checks_;
+  SavedOptions saved_;
+  absl::Status unread_;  // Why saved_ is empty.
+};
 
 // The new manifest starts from `manifest`, so this can lower its time.
 void CompareWithClock(const Options& options, ManifestState& manifest);

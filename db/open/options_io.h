@@ -43,7 +43,7 @@ absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
 absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
                                               const std::string& directory);
 
-// Returns `options`, with the saved settings if they have use_saved_options.
+// Returns `options`, with SavedOptions::ApplyTo if they have use_saved_options.
 // For callers that do not replace the file, and so need no lock.
 absl::StatusOr<Options> WithSavedOptions(Options options,
                                          const std::string& directory);

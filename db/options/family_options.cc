@@ -28,8 +28,17 @@ absl::Status MismatchError(ErrorDetail detail, std::string_view what) {
 
 const ColumnFamilyOptions& FamilyOptionsOf(const Options& database,
                                            const std::string& name) {
+  if (name.empty() || name == "default") return database;
   const auto found = database.column_families.find(name);
-  return found == database.column_families.end() ? database : found->second;
+  if (found != database.column_families.end()) return found->second;
+  static const auto* const plain = new ColumnFamilyOptions;
+  return *plain;
+}
+
+void NormalizeExpiry(ColumnFamilyOptions& options) {
+  if (options.expire_after == absl::InfiniteDuration()) {
+    options.expire_after = absl::ZeroDuration();
+  }
 }
 
 absl::StatusOr<ColumnFamilyOptions> SizedFamilyOptions(
@@ -40,6 +49,7 @@ absl::StatusOr<ColumnFamilyOptions> SizedFamilyOptions(
   Options alone;
   static_cast<ColumnFamilyOptions&>(alone) = family;
   absl::Status status = alone.Validate();
+  NormalizeExpiry(alone);
   if (!alone.write_buffer_size.has_value()) {
     alone.write_buffer_size = database.write_buffer_size;
   }
@@ -59,12 +69,27 @@ absl::StatusOr<ColumnFamilyOptions> SizedFamilyOptions(
       absl::StrCat("column family ", Escape(name), ": ", status.message()));
 }
 
+std::shared_ptr<const Comparator> FindComparator(const Options& database,
+                                                 std::string_view name) {
+  for (const std::shared_ptr<const Comparator>& known :
+       {database.comparator, BytewiseComparator(),
+        ReverseBytewiseComparator()}) {
+    if (known->Name() == name) return known;
+  }
+  return nullptr;
+}
+
 absl::StatusOr<KeyOrder> OrderOfSavedFamily(const Options& database,
                                             const std::string& directory,
                                             const VersionEdit::Family& family) {
-  KeyOrder order(FamilyOptionsOf(database, family.name).comparator);
-  const std::string_view name = order.comparator().Name();
-  if (family.comparator == name) return order;
+  const auto listed = database.column_families.find(family.name);
+  std::shared_ptr<const Comparator> comparator =
+      listed == database.column_families.end()
+          ? FindComparator(database, family.comparator)
+          : listed->second.comparator;
+  if (comparator == nullptr) comparator = database.comparator;
+  const std::string_view name = comparator->Name();
+  if (family.comparator == name) return KeyOrder(comparator);
   return MismatchError(
       {.kind = ErrorKind::kComparator,
        .file = directory,

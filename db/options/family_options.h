@@ -4,6 +4,7 @@
 #define LISSOM_DB_OPTIONS_FAMILY_OPTIONS_H_
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -25,10 +26,16 @@ absl::Status FamilyExistsError(std::string_view name);  // kAlreadyExists.
 // it is in the manifest.
 absl::Status MismatchError(ErrorDetail detail, std::string_view what);
 
-// Returns the options of a family that exists: those that
-// Options::column_families has for the name, or else those of the database.
+// Returns the options of the default family (whose name may be empty), or those
+// in Options::column_families. A family that is not listed there never gets the
+// default family's options, but ColumnFamilyOptions(). Callers add the families
+// that the program has not listed beforehand (saved_options.h).
 const ColumnFamilyOptions& FamilyOptionsOf(const Options& database,
                                            const std::string& name);
+
+// An infinite expire_after only serves to override a saved one, so the engine
+// replaces it by zero.
+void NormalizeExpiry(ColumnFamilyOptions& options);
 
 // Returns `family` with every size set: those that are unset are the
 // database's. kInvalidArgument, which names the family: a field is wrong, or
@@ -43,6 +50,11 @@ inline size_t MemtableShare(const Options& database) {
   return *database.write_buffer_size *
          static_cast<size_t>(*database.max_write_buffer_number);
 }
+
+// Returns the default family's comparator or the built-in one that has this
+// name, or null.
+std::shared_ptr<const Comparator> FindComparator(const Options& database,
+                                                 std::string_view name);
 
 // Returns the order of a family that the manifest describes. kInvalidArgument
 // (kComparator): it was created with another comparator than the options have.

@@ -127,9 +127,10 @@ void CheckFileOptions(const DBOptions& options, Faults& faults) {
 // Expiry, prefixes and blob files.
 void CheckFeatures(const ColumnFamilyOptions& options, Faults& faults) {
   const absl::Duration life = options.expire_after;
-  faults.Add(life >= absl::ZeroDuration() && life < absl::InfiniteDuration(),
-             "expire_after", "must not be negative or infinite");
-  faults.Add(life == absl::ZeroDuration() || options.merge_operator == nullptr,
+  faults.Add(life >= absl::ZeroDuration(), "expire_after",
+             "must not be negative");
+  faults.Add(life == absl::ZeroDuration() || life == absl::InfiniteDuration() ||
+                 options.merge_operator == nullptr,
              "expire_after", "must not be set together with a merge_operator");
   const size_t prefix = options.prefix_extractor.length();
   faults.Add(prefix <= kMiB, "prefix_extractor",

@@ -10,6 +10,7 @@
 #include "db/options/option_field.h"
 #include "db/options/option_values.h"
 #include "db/options/saved_text.h"
+#include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/table_generation.h"
@@ -18,6 +19,7 @@ namespace lissom {
 namespace {
 
 constexpr char kTopFamily[] = "default";
+constexpr std::string_view kFilterOption = "compaction_filter_factory";
 
 // With those of `database`, unless that is null.
 std::vector<OptionField> SettingsOf(ColumnFamilyOptions& family,
@@ -47,6 +49,16 @@ std::optional<std::string> FamilyOfSection(std::string_view line) {
   if (!line.starts_with(kStart) || !line.ends_with(']')) return std::nullopt;
   line.remove_suffix(1);
   return ParseNameValue(line.substr(kStart.size()));
+}
+
+// Returns the default family's merge operator if it can stand in for the one
+// with this name, or else the built-in one, or null.
+std::shared_ptr<const MergeOperator> FindOperator(const Options& options,
+                                                  std::string_view name) {
+  const std::shared_ptr<const MergeOperator>& shared = options.merge_operator;
+  return shared != nullptr && CanMerge(*shared, name)
+             ? shared
+             : FindStockMergeOperator(name);
 }
 
 }  // namespace
@@ -89,26 +101,60 @@ absl::Status SavedOptions::ApplyTo(Options& options,
                                    const StandIns* stand_ins) const {
   if (lines_.empty()) return absl::OkStatus();
   // First, because other families may share its objects.
-  LISSOM_RETURN_IF_ERROR(ApplyToFamily(kTopFamily, options, stand_ins));
-  for (const auto& [family, section] : lines_) {
-    if (family == kTopFamily) continue;
-    LISSOM_RETURN_IF_ERROR(ApplyToFamily(family, options, stand_ins));
-  }
+  LISSOM_RETURN_IF_ERROR(
+      ApplyToFamily(kTopFamily, options, options, &options, stand_ins));
   for (auto& [family, its] : options.column_families) {
-    if (!Has(family)) KeepTableGeneration(options, its);
+    if (Has(family)) {
+      LISSOM_RETURN_IF_ERROR(
+          ApplyToFamily(family, options, its, nullptr, stand_ins));
+    } else {
+      KeepTableGeneration(options, its);
+    }
   }
   return absl::OkStatus();
 }
 
+absl::Status SavedOptions::AddUnlisted(Options& options,
+                                       const StandIns* stand_ins) const {
+  for (const auto& [family, section] : lines_) {
+    if (family == kTopFamily) continue;
+    const auto [added, is_new] = options.column_families.try_emplace(family);
+    if (!is_new) continue;
+    LISSOM_RETURN_IF_ERROR(
+        ApplyToFamily(family, options, added->second, nullptr, stand_ins));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ColumnFamilyOptions> SavedOptions::OfUnlisted(
+    const Options& options, const VersionEdit::Family& family) const {
+  ColumnFamilyOptions its;
+  if (Has(family.name)) {
+    LISSOM_RETURN_IF_ERROR(
+        ApplyToFamily(family.name, options, its, nullptr, nullptr));
+    its.disable_auto_compactions =
+        options.disable_auto_compactions && !options.use_saved_options;
+  } else {
+    its = OnlyTuningOf(options);
+  }
+  if (auto known = FindComparator(options, family.comparator)) {
+    its.comparator = std::move(known);
+  }
+  if (!family.merge_operator.empty()) {
+    its.merge_operator = FindOperator(options, family.merge_operator);
+    its.expire_after = absl::ZeroDuration();
+  }
+  return its;
+}
+
 absl::Status SavedOptions::ApplyToFamily(const std::string& family,
-                                         Options& options,
+                                         const Options& options,
+                                         ColumnFamilyOptions& its,
+                                         DBOptions* top,
                                          const StandIns* stand_ins) const {
-  const bool is_top = family == kTopFamily;
-  ColumnFamilyOptions& its = is_top ? options : options.column_families[family];
   Options unset;
   const std::vector<OptionField> defaults = SettingsOf(unset, &unset);
-  const std::vector<OptionField> fields =
-      SettingsOf(its, is_top ? &options : nullptr);
+  const std::vector<OptionField> fields = SettingsOf(its, top);
   for (size_t i = 0; i < fields.size(); ++i) {
     const OptionField& field = fields[i];
     const std::string* const value = Find(family, field.name);
@@ -117,20 +163,19 @@ absl::Status SavedOptions::ApplyToFamily(const std::string& family,
         field.Set(*value, {.family = its, .database = options});
     if (status.ok()) continue;
     if (!NamesObject(field.name)) return status;
-    const bool is_filter = field.name == kFilterOption;
-    if (!is_filter && field.name != "merge_operator") continue;
-    // Without a line of its own, it had the very object of the default family.
-    // An operator may have a new name now.
-    const bool is_shared = !lines_.at(family).contains(field.name);
-    if (!is_shared && stand_ins == nullptr) continue;
-    if (is_filter) {
-      its.compaction_filter_factory =
-          is_shared ? options.compaction_filter_factory : stand_ins->filter();
-    } else {
-      its.merge_operator =
-          is_shared
-              ? options.merge_operator
-              : stand_ins->merge_operator(ParseNameValue(*value).value_or(""));
+    if (field.name == kFilterOption) {
+      if (!HasOwnFilter(family)) {
+        its.compaction_filter_factory = options.compaction_filter_factory;
+      } else if (stand_ins != nullptr) {
+        its.compaction_filter_factory = stand_ins->filter();
+      }
+    } else if (field.name == "merge_operator") {
+      // The operator may have a new name now.
+      std::string name = ParseNameValue(*value).value_or("");
+      its.merge_operator = FindOperator(options, name);
+      if (its.merge_operator == nullptr && stand_ins != nullptr) {
+        its.merge_operator = stand_ins->merge_operator(std::move(name));
+      }
     }
   }
   return absl::OkStatus();
@@ -153,6 +198,28 @@ std::vector<SavedOptions::Change> SavedOptions::ChangesIn(
   return changes;
 }
 
+bool SavedOptions::HasOtherResults(const Options& options) const {
+  return std::ranges::any_of(lines_, [&](const auto& section) {
+    return std::ranges::any_of(ChangesIn(options, section.first),
+                               ChangesResults, &Change::name);
+  });
+}
+
+// Filters have no names. A family without a line of its own had the same object
+// as the default family.
+bool SavedOptions::HasOwnFilter(const std::string& family) const {
+  if (!Has(family)) return false;
+  const auto& section = lines_.at(family);
+  const auto line = section.find(kFilterOption);
+  return line != section.end() && line->second != "none";
+}
+
+std::string SavedOptions::ExpiryOf(const std::string& family) const {
+  const std::string* const value =
+      Has(family) ? Find(family, "expire_after") : nullptr;
+  return value == nullptr ? "0" : *value;
+}
+
 void KeepTableGeneration(const ColumnFamilyOptions& of_default,
                          ColumnFamilyOptions& family) {
   if (family.compression != ColumnFamilyOptions().compression) return;
@@ -170,12 +237,17 @@ bool ChangesResults(std::string_view name) {
   return NamesObject(name) || name == "expire_after";
 }
 
-bool GiveSameResults(const ColumnFamilyOptions& a,
-                     const ColumnFamilyOptions& b) {
-  return a.comparator->Name() == b.comparator->Name() &&
-         a.merge_operator == b.merge_operator &&
-         a.compaction_filter_factory == b.compaction_filter_factory &&
-         a.expire_after == b.expire_after;
+bool DependsOnSavedSettings(const ColumnFamilyOptions& family) {
+  return family.merge_operator != nullptr ||
+         family.compaction_filter_factory != nullptr ||
+         family.expire_after != absl::ZeroDuration();
+}
+
+ColumnFamilyOptions OnlyTuningOf(ColumnFamilyOptions family) {
+  family.merge_operator = nullptr;
+  family.compaction_filter_factory = nullptr;
+  family.expire_after = absl::ZeroDuration();
+  return family;
 }
 
 std::string SettingsText(ColumnFamilyOptions options) {

@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/version/version_edit.h"
 #include "lissom/options.h"
 
 namespace lissom {
@@ -42,23 +43,44 @@ class SavedOptions {
   // The default family has the name "default" in this class.
   bool Has(const std::string& family) const { return lines_.contains(family); }
 
-  // Gives the saved value to each setting that is at its default, and adds the
-  // saved families. A setting stays as it is if it names an object that
-  // `options` lack, unless `stand_ins` can make one.
-  // kInvalidArgument: a saved value is malformed.
+  // Gives the saved value to each setting that is at its default, in the
+  // default family and in those that `options` list. A setting stays as it is
+  // if it names an object that `options` lack, unless `stand_ins` can make one.
+  // kInvalidArgument, here and below: a saved value is malformed.
   absl::Status ApplyTo(Options& options,
                        const StandIns* stand_ins = nullptr) const;
+  // Adds the saved families that `options` do not list, with their settings.
+  absl::Status AddUnlisted(Options& options,
+                           const StandIns* stand_ins = nullptr) const;
+
+  // Returns the options of an existing family that `options` do not list. These
+  // are its saved settings. If it has none, it is tuned like the default
+  // family, but has no expiry and no compaction filter. The manifest's names of
+  // the comparator and the merge operator take precedence, because the saved
+  // ones may be older or missing.
+  absl::StatusOr<ColumnFamilyOptions> OfUnlisted(
+      const Options& options, const VersionEdit::Family& family) const;
 
   // The settings of a family in which `options` differ from the saved ones.
   // Those of the whole database count for the default family.
   std::vector<Change> ChangesIn(const Options& options,
                                 const std::string& family) const;
 
+  // Does any saved family give other results with `options` than it did?
+  bool HasOtherResults(const Options& options) const;
+  // Did the family have a compaction filter that it did not merely share with
+  // the default family?
+  bool HasOwnFilter(const std::string& family) const;
+  // Returns the text of the family's saved expire_after, or "0".
+  std::string ExpiryOf(const std::string& family) const;
+
  private:
   // Null: neither the family nor the default one has a line for the option.
   const std::string* Find(const std::string& family,
                           std::string_view name) const;
-  absl::Status ApplyToFamily(const std::string& family, Options& options,
+  // `top` is null except for the default family.
+  absl::Status ApplyToFamily(const std::string& family, const Options& options,
+                             ColumnFamilyOptions& its, DBOptions* top,
                              const StandIns* stand_ins) const;
 
   // The values by family and option.
@@ -70,13 +92,13 @@ class SavedOptions {
 void KeepTableGeneration(const ColumnFamilyOptions& of_default,
                          ColumnFamilyOptions& family);
 
-inline constexpr std::string_view kFilterOption = "compaction_filter_factory";
-
 // Does the option of this name decide what reads return?
 bool ChangesResults(std::string_view name);
-// Do the two agree in all such options?
-bool GiveSameResults(const ColumnFamilyOptions& a,
-                     const ColumnFamilyOptions& b);
+// Would the family give other results if its saved settings were lost? The
+// manifest has the name of its comparator in any case.
+bool DependsOnSavedSettings(const ColumnFamilyOptions& family);
+// Removes what makes that so.
+ColumnFamilyOptions OnlyTuningOf(ColumnFamilyOptions family);
 
 // The lines for those settings of one family that are not at their default.
 std::string SettingsText(ColumnFamilyOptions options);

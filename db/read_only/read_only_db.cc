@@ -12,6 +12,7 @@
 #include "db/open/data_files.h"
 #include "db/open/mapped_tables.h"
 #include "db/open/open.h"
+#include "db/open/options_io.h"
 #include "db/open/paths.h"
 #include "db/open/recovery.h"
 #include "db/open/resources.h"
@@ -40,13 +41,25 @@ class NoLog final : public Logger {
   void Log(LogLevel, std::string_view) override {}
 };
 
+// Returns the merge operator for a column family that has the options `its`. If
+// they have none, the default family's is a candidate for a family that is not
+// listed: it is only used for operands that the manifest says it can merge.
+const std::shared_ptr<const MergeOperator>& CandidateOperator(
+    const Options& options, const std::string& name,
+    const ColumnFamilyOptions& its) {
+  return its.merge_operator != nullptr || options.column_families.contains(name)
+             ? its.merge_operator
+             : options.merge_operator;
+}
+
 // Returns the merge operator of a column family. Null: the options have none
 // that can merge its operands. All keys can be read that have no operands.
 std::shared_ptr<const MergeOperator> OperatorFor(const Options& options,
+                                                 const ColumnFamilyOptions& its,
                                                  const ReadOnlyTree& tree) {
   const std::string& name = tree.source->family_name;
   const std::shared_ptr<const MergeOperator>& given =
-      FamilyOptionsOf(options, name).merge_operator;
+      CandidateOperator(options, name, its);
   if (tree.merge_operator.empty() ||
       (given != nullptr && CanMerge(*given, tree.merge_operator))) {
     return given;
@@ -76,6 +89,16 @@ bool StaysIn(const FollowerState& next, const FollowerState& before,
   return next.ViewOf(*(*before.trees)[index + 1]->source) != nullptr;
 }
 
+// Returns the options of a column family of `state`.
+const ColumnFamilyOptions& OptionsIn(const FollowerState& state,
+                                     const Options& options,
+                                     const std::string& name) {
+  const ShownFamilies& families = *state.families;
+  const auto found = families.index_by_name.find(name);
+  if (found == families.index_by_name.end()) return options;
+  return families.by_id[found->second]->options;
+}
+
 // For calls that must not miss a family.
 absl::Status CheckHasAll(const std::vector<UnreadableFamily>& unreadable) {
   return unreadable.empty() ? absl::OkStatus() : unreadable.front().reason;
@@ -95,6 +118,7 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
       SharedResources::For(options, SharedResources::Access::kRead);
   options.resources = resources;
   FillIn(options);
+  NormalizeExpiry(options);
   if (options.info_log == nullptr) options.info_log = std::make_shared<NoLog>();
   // Read all files from this directory, even if another one takes its place. If
   // it cannot be opened, LoadReadOnlyState returns the reason.
@@ -152,7 +176,7 @@ ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
       log_(options.info_log),
       snapshots_(std::make_shared<SnapshotList>(
           visible_, OpenMark::Users::kChildrenToo, options.clock)),
-      own_reader_(NewReader(state)),
+      own_reader_(NewReader(state, options)),
       follower_(std::move(deps), std::move(state),
                 [this] { return closed(); }) {
   reader_ = own_reader_.get();
@@ -175,7 +199,8 @@ Ref<const FollowerState> ReadOnlyDb::State() const {
       static_cast<const FollowerState*>(shown_.current()));
 }
 
-std::unique_ptr<Reader> ReadOnlyDb::NewReader(const ReadOnlyTree& tree) {
+std::unique_ptr<Reader> ReadOnlyDb::NewReader(
+    const ReadOnlyTree& tree, const ColumnFamilyOptions& options) {
   auto reader = std::make_unique<Reader>(
       ReaderDeps{.source = tree.source,
                  .visible = visible_,
@@ -185,7 +210,7 @@ std::unique_ptr<Reader> ReadOnlyDb::NewReader(const ReadOnlyTree& tree) {
                  .delete_obsolete_files = {},
                  .metrics = metrics_,
                  .users = OpenMark::Users::kChildrenToo,
-                 .merge_operator = OperatorFor(options_, tree),
+                 .merge_operator = OperatorFor(options_, options, tree),
                  // The Views have their own caches for the results of merges,
                  // because a CatchUp may change what is under an operand.
                  .has_compaction_filter = true,
@@ -246,7 +271,9 @@ absl::Status ReadOnlyDb::CheckMergeOperators(const FollowerState& before,
     if (old == nullptr || old->merge_operator == family.merge_operator)
       continue;
     const MergeOperator* const given =
-        FamilyOptionsOf(options_, family.name).merge_operator.get();
+        CandidateOperator(options_, family.name,
+                          OptionsIn(before, options_, family.name))
+            .get();
     if (given == nullptr || (!old->merge_operator.empty() &&
                              !CanMerge(*given, old->merge_operator))) {
       continue;
@@ -284,19 +311,40 @@ std::shared_ptr<const ShownFamilies> ReadOnlyDb::FamiliesOf(
       if (!dropped.expired()) families->dropped.push_back(dropped);
     }
   }
+  std::optional<SavedOptions> saved;
   for (const std::shared_ptr<const ShownTree>& tree : *next.trees) {
     const TableSource& source = *tree->source;
     if (source.family == 0) continue;
     std::shared_ptr<Family> family = staying[source.family];
     if (family == nullptr) {
       family = NewFamily(source.family, source.family_name);
-      family->options = FamilyOptionsOf(options_, source.family_name);
-      family->Own(NewReader(*tree));
+      family->options = OptionsOfNewFamily(*tree, saved);
+      family->Own(NewReader(*tree, family->options));
     }
     families->index_by_name[family->name] = families->by_id.size();
     families->by_id.push_back(std::move(family));
   }
   return families;
+}
+
+// The writer saves the settings of a family before it creates the family. Reads
+// give the same results without them, so an error is no reason to fail.
+ColumnFamilyOptions ReadOnlyDb::OptionsOfNewFamily(
+    const ReadOnlyTree& tree, std::optional<SavedOptions>& saved) const {
+  const TableSource& source = *tree.source;
+  if (options_.column_families.contains(source.family_name)) {
+    return FamilyOptionsOf(options_, source.family_name);
+  }
+  if (!saved.has_value()) {
+    saved = ReadSavedOptions(*options_.file_system, source.directory)
+                .value_or(SavedOptions());
+  }
+  const VersionEdit::Family family = {
+      .name = source.family_name,
+      .comparator = std::string(source.order.comparator().Name()),
+      .merge_operator = tree.merge_operator};
+  absl::StatusOr<ColumnFamilyOptions> its = saved->OfUnlisted(options_, family);
+  return *(its.ok() ? its : SavedOptions().OfUnlisted(options_, family));
 }
 
 // Throws no exception.
@@ -376,7 +424,7 @@ Metrics ReadOnlyDb::GaugesOf(const FollowerState& state, const Family* family) {
     }
     trees.push_back(
         {.version = tree->version,
-         .options = FamilyOptionsOf(options_, tree->source->family_name),
+         .options = OptionsIn(state, options_, tree->source->family_name),
          .cache = tree->source->cache});
   }
   // The family may just have been dropped.
@@ -529,7 +577,7 @@ absl::StatusOr<uint64_t> ReadOnlyDb::CreateCheckpoint(
     families.push_back(family.id());
   }
   LISSOM_RETURN_IF_ERROR(
-      WriteReadOnlyCheckpoint({.options = options_,
+      WriteReadOnlyCheckpoint({.options = OptionsToCopy(),
                                .state = state,
                                .cancelled = [this] { return closed(); }},
                               std::move(families), path));
@@ -541,10 +589,18 @@ absl::Status ReadOnlyDb::Freeze(
   if (closed()) return ClosedError();
   const ReadOnlyState state = StateToCopy();
   LISSOM_RETURN_IF_ERROR(CheckHasAll(state.unreadable));
-  return FreezeReadOnly({.options = options_,
+  return FreezeReadOnly({.options = OptionsToCopy(),
                          .state = state,
                          .cancelled = [this] { return closed(); }},
                         use);
+}
+
+Options ReadOnlyDb::OptionsToCopy() {
+  Options options = options_;
+  for (const std::shared_ptr<Family>& family : OtherFamilies()) {
+    options.column_families[family->name] = family->options;
+  }
+  return options;
 }
 
 ReadOnlyState ReadOnlyDb::StateToCopy() const {

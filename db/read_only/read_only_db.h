@@ -32,6 +32,7 @@
 #include "db/metrics/metrics_recorder.h"
 #include "db/open/read_only_state.h"
 #include "db/options/given_options.h"
+#include "db/options/saved_options.h"
 #include "db/read/reader.h"
 #include "db/read/snapshot_list.h"
 #include "db/read_only/follower_state.h"
@@ -128,7 +129,12 @@ class ReadOnlyDb final : public DbCore {
   Ref<const FollowerState> State() const;
   // For a checkpoint or a backup.
   ReadOnlyState StateToCopy() const;
-  std::unique_ptr<Reader> NewReader(const ReadOnlyTree& tree);
+  Options OptionsToCopy();  // These list all column families.
+  std::unique_ptr<Reader> NewReader(const ReadOnlyTree& tree,
+                                    const ColumnFamilyOptions& options);
+  // Reads OPTIONS into `saved` when that is first needed.
+  ColumnFamilyOptions OptionsOfNewFamily(
+      const ReadOnlyTree& tree, std::optional<SavedOptions>& saved) const;
   absl::Status CheckMergeOperators(const FollowerState& before,
                                    Ref<FollowerState>& next)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(catch_up_mu_);

@@ -487,8 +487,7 @@ class Repairer {
       }
       state.features |= kMergeOperators;
       if (!family->merge_operator.empty()) continue;
-      const std::shared_ptr<const MergeOperator>& given =
-          FamilyOptionsOf(job_.options(), family->name).merge_operator;
+      const MergeOperator* const given = job_.OperatorOf(family->name);
       if (given == nullptr) {
         return MismatchError(
             {.kind = ErrorKind::kMergeOperator,
@@ -499,6 +498,11 @@ class Repairer {
                          "have no merge operator for it"));
       }
       family->merge_operator = given->Name();
+      if (!job_.GuessesOperatorOf(family->name)) continue;
+      job_.Hurt({.kind = HurtRange::Kind::kUnconfirmed,
+                 .family = family->name,
+                 .reason = "no file names the merge operator of this column "
+                           "family, so it now uses the default family's"});
     }
     return absl::OkStatus();
   }
@@ -566,6 +570,10 @@ absl::StatusOr<RepairReport> RepairDb(const Options& given,
   const GuardedDirectory guarded =
       GuardDirectory(options.file_system, std::move(lock));
   options.file_system = guarded.files;
+  // If the saved settings are corrupt too, the repair continues without them.
+  if (const auto saved = ReadSavedOptions(*guarded.files, path); saved.ok()) {
+    saved->AddUnlisted(options).IgnoreError();
+  }
   return Repairer(options, path).Run();
 }
 

@@ -20,11 +20,9 @@ absl::StatusOr<KeyOrder> OrderForRepair(const Options& options,
                                         const std::string& directory,
                                         const std::string& family,
                                         const std::string& comparator) {
-  for (const std::shared_ptr<const Comparator>& known :
-       {FamilyOptionsOf(options, family).comparator, BytewiseComparator(),
-        ReverseBytewiseComparator()}) {
-    if (known->Name() == comparator) return KeyOrder(known);
-  }
+  const auto& listed = FamilyOptionsOf(options, family).comparator;
+  if (listed->Name() == comparator) return KeyOrder(listed);
+  if (auto known = FindComparator(options, comparator)) return KeyOrder(known);
   return MismatchError({.kind = ErrorKind::kComparator,
                         .file = directory,
                         .family = family,
@@ -75,6 +73,11 @@ ColumnFamilyOptions RepairJob::OptionsOf(uint32_t family) const {
   return options;
 }
 
+const MergeOperator* RepairJob::OperatorOf(const std::string& family) const {
+  return FamilyOptionsOf(options_, GuessesOperatorOf(family) ? "" : family)
+      .merge_operator.get();
+}
+
 void RepairJob::WriteTo(const std::string& directory) {
   for (const auto& [family, source] : sources_) {
     TableSource target = *source;
@@ -109,8 +112,7 @@ void RepairJob::Hurt(HurtRange::Kind kind, std::string family,
 void RepairJob::NoteLostValue(uint32_t family, const InternalKeyView& key) {
   // The name of the operator may be lost with the manifest.
   const std::string& name = sources_.at(family)->family_name;
-  if (FamilyOptionsOf(options_, name).merge_operator == nullptr &&
-      MergeOperatorOf(state_, family).empty()) {
+  if (OperatorOf(name) == nullptr && MergeOperatorOf(state_, family).empty()) {
     return;
   }
   SequenceNumber& newest = lost_values_[family][std::string(key.user_key)];

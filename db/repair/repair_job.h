@@ -69,6 +69,12 @@ class RepairJob {
   // Without a merge operator: a repair leaves operands as they are. Without
   // min_blob_size: it writes only tables.
   ColumnFamilyOptions OptionsOf(uint32_t family) const;
+  // Returns the merge operator of a family, or null. If neither the program nor
+  // OPTIONS knows the family, it is only a guess: the default family's.
+  const MergeOperator* OperatorOf(const std::string& family) const;
+  bool GuessesOperatorOf(const std::string& family) const {
+    return !family.empty() && !options_.column_families.contains(family);
+  }
 
   // New tables are written to this directory. Requires: the state is final,
   // except for its tables and counters.

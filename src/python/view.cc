@@ -96,12 +96,34 @@ std::shared_ptr<Store> OpenReader(Options options, const std::string& path,
       true, limit);
 }
 
+// For the engine, an expire_after of zero is not set, and only an infinite one
+// turns a saved expiry off. A program that names zero means the latter.
+Options WithExplicitExpiry(Options given, PyObject* text, PyObject* families) {
+  Options named = given;
+  named.expire_after = absl::InfiniteDuration();
+  for (auto& [name, its] : named.column_families) {
+    its.expire_after = absl::InfiniteDuration();
+  }
+  named = WithTexts(named, text, families, false);
+  const auto mark = [](const ColumnFamilyOptions& from,
+                       ColumnFamilyOptions& to) {
+    if (from.expire_after == absl::ZeroDuration()) {
+      to.expire_after = absl::InfiniteDuration();
+    }
+  };
+  mark(named, given);
+  for (auto& [name, its] : given.column_families) {
+    mark(named.column_families[name], its);
+  }
+  return given;
+}
+
 // The engine takes the saved value for an option that has its default, even if
-// the program has named it, as in expire_after=0. Then the database is opened
+// the program has named it, as in min_blob_size=0. Then the database is opened
 // once with all options spelled out, which saves them.
 std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
                                   PyObject* families, PyObject* no_create) {
-  Options given = OptionsOf(text, families);
+  Options given = WithExplicitExpiry(OptionsOf(text, families), text, families);
   std::shared_ptr<Store> store = OpenStore(given, path, no_create);
   const Options now =
       Check(store->Read([&] { return store->db().GetOptions(); }));

@@ -206,6 +206,7 @@ TEST_F(ColumnFamiliesTest, EachHasItsOwnOrder) {
   EXPECT_THAT(Keys(*users), ElementsAre("c", "b", "a"));
   ASSERT_OK(db_->Close());
 
+  saved_options_ = {{"users", {}}};
   const absl::Status refused = DB::Open(MakeOptions(files_), "/db").status();
   EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
   EXPECT_THAT(std::string(refused.message()), HasSubstr("column family users"));
@@ -237,6 +238,7 @@ TEST_F(ColumnFamiliesTest, EachHasItsOwnMergeOperator) {
   EXPECT_EQ(Get(*lists, "a"), "1,2");
   ASSERT_OK(db_->Close());
   db_.reset();
+  saved_options_["lists"] = {};
   const absl::Status without = DB::Open(MakeOptions(files_), "/db").status();
   EXPECT_TRUE(absl::IsInvalidArgument(without)) << without;
   EXPECT_THAT(std::string(without.message()), HasSubstr("lists"));

@@ -61,7 +61,9 @@ ColumnFamilyOptions FamilyOptions(std::string_view name) {
     options.expire_after = absl::Hours(1000);
   } else {
     options.merge_operator = MergeOperator::StringAppend(',');
-    options.compaction_filter_factory = std::make_shared<JunkFilter>(counts);
+    // The family "one" is not listed, so it must share the default's filter.
+    static const auto filter = std::make_shared<JunkFilter>(counts);
+    options.compaction_filter_factory = filter;
   }
   options.prefix_extractor = PrefixExtractor::FixedLength(2);
   if (name != "one") options.min_blob_size = 250;

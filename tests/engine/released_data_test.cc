@@ -138,9 +138,14 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
     // Saved options bring back all but an order of the program's own.
     if (family.fields.contains("kept")) sample.options.use_saved_options = true;
     if (!family.fields.contains("kept") || words[6] == "by-length") {
-      Configure(words[6], words.at(7),
-                name == "default" ? sample.options
-                                  : sample.options.column_families[name]);
+      ColumnFamilyOptions& its = name == "default"
+                                     ? sample.options
+                                     : sample.options.column_families[name];
+      Configure(words[6], words.at(7), its);
+      // The digests do not say which expire_after the family has saved.
+      if (!family.fields.contains("kept")) {
+        its.expire_after = absl::InfiniteDuration();
+      }
     }
     if (family.fields.contains("feed")) sample.options.keep_wal_bytes = 1 << 30;
     if (family.fields.contains("now")) {

@@ -162,9 +162,8 @@ Options Session::DrawOptions(uint64_t round) const {
     if (flags_.packed != 0 || random.OneIn(4)) AllowPackedValues(&options);
   }
   SetOperators(&options);
-  if (random.OneIn(2)) {
-    options.column_families.begin()->second.expire_after = absl::Hours(10'000);
-  }
+  options.column_families.begin()->second.expire_after =
+      random.OneIn(2) ? absl::Hours(10'000) : absl::InfiniteDuration();
   if (random.OneIn(3)) {
     options.rate_limiter =
         *RateLimiter::NewTokenBucket((32 * kMiB) << random.Uniform(3));

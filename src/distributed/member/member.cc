@@ -55,19 +55,6 @@ absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
   return DB::Open(db, options.directory);
 }
 
-// CheckOptions cannot remove the value that use_saved_options brings back, and
-// only an Open can change it.
-absl::StatusOr<std::unique_ptr<DB>> WithoutSavedExpiry(
-    std::unique_ptr<DB> db, const std::string& directory) {
-  LISSOM_ASSIGN_OR_RETURN(Options options, db->GetOptions());
-  if (options.expire_after == absl::ZeroDuration()) return db;
-  options.expire_after = absl::ZeroDuration();
-  options.use_saved_options = false;
-  LISSOM_RETURN_IF_ERROR(db->Close());
-  db.reset();
-  return DB::Open(options, directory);
-}
-
 std::string DownText(cluster::ServerNumber server) {
   return absl::StrCat("server ", server,
                       " is down: start it, or use LISSOM REPLACE ", server);
@@ -133,7 +120,8 @@ Member::~Member() {
 }
 
 absl::StatusOr<std::unique_ptr<Member>> Member::Open(MemberOptions options) {
-  const bool has_expiry = options.db.expire_after != absl::ZeroDuration();
+  const bool has_expiry = options.db.expire_after != absl::ZeroDuration() &&
+                          options.db.expire_after != absl::InfiniteDuration();
   const bool has_filter = options.db.compaction_filter_factory != nullptr;
   LISSOM_ASSIGN_OR_RETURN(MemberOptions checked,
                           CheckOptions(std::move(options)));
@@ -169,8 +157,6 @@ absl::Status Member::OpenAll() {
   }
   if (rejoin.has_value()) options_.directory = rejoin->directory;
   LISSOM_ASSIGN_OR_RETURN(db_, OpenDatabase(options_, rejoin.has_value()));
-  LISSOM_ASSIGN_OR_RETURN(
-      db_, WithoutSavedExpiry(std::move(db_), options_.directory));
   std::optional<cluster::JoinOptions> join;
   if (rejoin.has_value()) {  // The log may be in the new directory.
     options_.log->Log(LogLevel::kInfo,

@@ -74,7 +74,7 @@ absl::Status RewriteExpiring(DB& db, Logger& log) {
 }  // namespace
 
 void ProtectRecords(Options& options) {
-  options.expire_after = absl::ZeroDuration();
+  options.expire_after = absl::InfiniteDuration();  // Overrides a saved one.
   // With use_saved_options, a database that had a filter needs one to open.
   std::shared_ptr<CompactionFilterFactory>& filter =
       options.compaction_filter_factory;

@@ -120,7 +120,8 @@ BindingOptions BindingOptionsOf(const OpenRequest& request) {
       .log_notes = NotesOnOptions(given, request.families),
       .can_hold_files = true,
       .close_saves_unlogged = given.avoid_flush_during_shutdown == 0,
-      .holds_events = !given.listeners.empty()};
+      .holds_events = !given.listeners.empty(),
+      .checks_saved_settings = false};
   if (!given.log_directory.empty()) {
     binding.log_path = LogPathIn(given.log_directory, request.path);
   }

@@ -51,6 +51,7 @@ absl::StatusOr<std::optional<Options>> SavedSettings(
             return std::make_shared<AbsentOperator>(std::move(name));
           }};
   LISSOM_RETURN_IF_ERROR(saved.ApplyTo(options.emplace(), &stand_ins));
+  LISSOM_RETURN_IF_ERROR(saved.AddUnlisted(*options, &stand_ins));
   LISSOM_RETURN_IF_ERROR(options->Validate());
   return options;
 }

@@ -21,6 +21,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "db/open/options_heading.h"
+#include "db/options/saved_options.h"
 #include "db/version/manifest.h"
 #include "lissom/comparator.h"
 #include "lissom/version.h"
@@ -573,9 +574,9 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   const ColumnFamilyOptions* const saved = SettingsOf(name);
   ColumnFamilyOptions options =
       saved == nullptr ? ColumnFamilyOptions() : *saved;
-  // After a crash OPTIONS may lack a family that is like the default one.
+  // After a crash OPTIONS may lack a family. It is tuned like the default one.
   if (saved == nullptr && saved_.has_value() && stored_.contains(name)) {
-    options = static_cast<const ColumnFamilyOptions&>(*saved_);
+    options = OnlyTuningOf(*saved_);
   }
   // Older releases refuse later generations of tables, so a database that
   // exists gets them only on request. It may be that of a server.

@@ -1,6 +1,7 @@
 // Settings are not lost: by an Open, a crash, a checkpoint or a backup.
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "db/bindings.h"
 #include "db/open/options_io.h"
 #include "db/version/feature.h"
 #include "db/version/manifest.h"
@@ -15,6 +17,7 @@
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/compaction_filter.h"
+#include "lissom/repair.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/db/control/tuned_db.h"
 
@@ -100,17 +103,6 @@ TEST_F(UseSavedOptions, WhatIsSetWinsForItsFamilyAndMemoryIsNotTaken) {
   EXPECT_EQ(HoursOfCarts(*db_), 3);
 }
 
-TEST_F(UseSavedOptions, APlainOpenLogsWhatItDrops) {
-  OpenWithCarts();
-  options_.use_saved_options = false;
-  Open();
-  EXPECT_EQ(HoursOfCarts(*db_), 0);
-  EXPECT_THAT(
-      log_->text,
-      HasSubstr(
-          "column family carts changes its saved expire_after = 1h to 0\n"));
-}
-
 TEST_F(UseSavedOptions, AFilterMustBeGivenAgainAndReachesNoOtherFamily) {
   ColumnFamilyOptions own;
   own.compaction_filter_factory = std::make_shared<NoFilters>();
@@ -181,8 +173,16 @@ TEST_F(UseSavedOptions, CommentsDoNoHarm) {
   EXPECT_THAT(TryOpen().ToString(), HasSubstr("OPTIONS: is empty; remove it"));
 }
 
-TEST_F(UseSavedOptions, NoPowerCutLeavesAFamilyWithoutItsOwnSettings) {
+class EitherWay : public UseSavedOptions,
+                  public ::testing::WithParamInterface<bool> {
+ protected:
+  EitherWay() { options_.use_saved_options = GetParam(); }
+};
+INSTANTIATE_TEST_SUITE_P(UseSavedOptions, EitherWay, ::testing::Bool());
+
+TEST_P(EitherWay, NoPowerCutLeavesAFamilyWithoutItsOwnSettings) {
   const uint64_t seed = TestSeed();
+  options_.expire_after = absl::Hours(5);
   Open();
   // With so many, a timer saves other changes.
   for (int i = 0; i < 17; ++i) {
@@ -207,7 +207,7 @@ TEST_F(UseSavedOptions, NoPowerCutLeavesAFamilyWithoutItsOwnSettings) {
   }
 }
 
-TEST_F(UseSavedOptions, AFamilyIsNotCreatedIfItsSettingsCannotBeSaved) {
+TEST_P(EitherWay, AFamilyIsNotCreatedIfItsSettingsCannotBeSaved) {
   Open();
   files_->Arm({.op = FileOp::kSync, .path_contains = "OPTIONS"});
   EXPECT_EQ(db_->CreateColumnFamily(Living(1), "carts").status().code(),
@@ -219,7 +219,7 @@ TEST_F(UseSavedOptions, AFamilyIsNotCreatedIfItsSettingsCannotBeSaved) {
   EXPECT_EQ(HoursOfCarts(*db_), 2);
 }
 
-TEST_F(UseSavedOptions, CheckpointsAndBackupsHaveThoseOfTheWriter) {
+TEST_P(EitherWay, CheckpointsAndBackupsHaveThoseOfTheWriter) {
   OpenWithCarts();
   Must(db_->CreateColumnFamily({}, "secret"));
   Options plain;
@@ -311,6 +311,195 @@ TEST_F(UseSavedOptions, ARewriteWithFramesOpensTheWayBackToRelease050) {
   Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
   EXPECT_EQ(Must(db_->Get("b")), value);
   EXPECT_FALSE(close_and_find_packed());
+}
+
+TEST_P(EitherWay, AnInfiniteExpiryTurnsTheSavedOneOff) {
+  options_.expire_after = absl::Hours(2);
+  OpenWithCarts();
+  options_.expire_after = absl::InfiniteDuration();
+  options_.column_families["carts"].expire_after = absl::InfiniteDuration();
+  options_.column_families["carts"].merge_operator = MergeOperator::Max();
+  Open();
+  Must(db_->Put({}, "ada", ""));
+  EXPECT_EQ(Must(db_->GetExpiry({}, "ada")), absl::InfiniteFuture());
+  EXPECT_THAT(log_->text,
+              HasSubstr("carts changes its saved expire_after = 1h to 0\n"));
+  options_.expire_after = absl::ZeroDuration();
+  options_.column_families.clear();
+  Open();
+  EXPECT_EQ(Must(db_->GetOptions()).expire_after, absl::ZeroDuration());
+  EXPECT_EQ(HoursOfCarts(*db_), 0);
+}
+
+TEST_P(EitherWay, AnExpiryThatWasTurnedOffNeverComesBack) {
+  OpenWithCarts();
+  options_.column_families["carts"].expire_after = absl::InfiniteDuration();
+  files_->Arm({.op = FileOp::kSync, .path_contains = "OPTIONS"});
+  EXPECT_EQ(TryOpen().code(), absl::StatusCode::kInternal);
+  Open();
+  options_.column_families.clear();
+  options_.file_system = memory_->CrashImageNow(CrashPolicy::SyncedOnly());
+  Open();
+  EXPECT_EQ(HoursOfCarts(*db_), 0);
+}
+
+// Without use_saved_options.
+class PlainOpen : public UseSavedOptions {
+ protected:
+  PlainOpen() { options_.use_saved_options = false; }
+  static ColumnFamilyOptions OptionsOf(DB& db, const std::string& name) {
+    return Must(db.GetOptions(Must(db.GetColumnFamily(name))));
+  }
+  std::map<std::string, std::string> Contents() const {
+    std::map<std::string, std::string> contents;
+    for (const std::string& path : memory_->Files()) {
+      contents[path] = Must(memory_->GetBytes(path));
+    }
+    return contents;
+  }
+};
+
+TEST_F(PlainOpen, AFamilyThatIsNotListedKeepsItsOwnSettings) {
+  options_.expire_after = absl::Minutes(1);
+  options_.compaction_filter_factory = std::make_shared<NoFilters>();
+  OpenWithCarts();
+  ColumnFamilyOptions accounts;
+  accounts.comparator = ReverseBytewiseComparator();
+  accounts.block_size = 512;
+  Must(db_->CreateColumnFamily(accounts, "accounts"));
+  Must(db_->CreateColumnFamily(options_, "same"));
+  const std::string first = Must(db_->GetOptions()).ToText();
+  for (int run = 0; run < 2; ++run) {
+    Open();
+    const ColumnFamily family = Must(db_->GetColumnFamily("accounts"));
+    Must(db_->Put({}, family, "ada", "100 EUR"));
+    clock_->Advance(absl::Hours(2));
+    EXPECT_EQ(db_->Get(family, "ada").value_or("gone"), "100 EUR");
+    EXPECT_EQ(Must(db_->GetOptions()).ToText(), first);
+    EXPECT_EQ(
+        Must(Must(DB::OpenReadOnly(options_, "/db"))->GetOptions()).ToText(),
+        first);
+  }
+}
+
+TEST_F(PlainOpen, ForgettingAnExpiryFailsAndChangesNothing) {
+  options_.expire_after = absl::Hours(2);
+  const ColumnFamily carts = OpenWithCarts();
+  Must(db_->Put({}, carts, "ada", "only in the WAL"));
+  db_.reset();
+  const auto before = Contents();
+  options_.column_families["carts"].block_size = 512;
+  EXPECT_THAT(TryOpen().ToString(),
+              HasSubstr("carts was last used with expire_after = 1h"));
+  options_.column_families.clear();
+  options_.expire_after = absl::ZeroDuration();
+  const absl::Status status = TryOpen();
+  EXPECT_TRUE(absl::IsInvalidArgument(status));
+  for (const char* const part :
+       {"default was last used with expire_after = 2h", "pass expire_after",
+        "set use_saved_options", "infinite expire_after"}) {
+    EXPECT_THAT(status.ToString(), HasSubstr(part));
+  }
+  EXPECT_EQ(Contents(), before);
+  EXPECT_OK(DB::OpenReadOnly(options_, "/db").status());
+}
+
+TEST_F(PlainOpen, ABindingMayChangeOrDropAnExpiry) {
+  options_.expire_after = absl::Hours(2);
+  OpenWithCarts();
+  db_.reset();
+  options_.expire_after = absl::ZeroDuration();
+  options_.column_families["carts"] = {};
+  db_ = Must(bindings::Open(options_, "/db", {.checks_saved_settings = false}));
+  EXPECT_EQ(HoursOfCarts(*db_), 0);
+}
+
+TEST_F(PlainOpen, AFamilyWithItsOwnFilterMustBeListed) {
+  ColumnFamilyOptions own;
+  own.compaction_filter_factory = std::make_shared<NoFilters>();
+  options_.compaction_filter_factory = std::make_shared<NoFilters>();
+  Open();
+  Must(db_->CreateColumnFamily(own, "own"));
+  EXPECT_THAT(TryOpen().ToString(), HasSubstr("own was last used with"));
+  options_.column_families["own"] = {};
+  Open();
+  options_.column_families.clear();
+  Open();
+  EXPECT_EQ(OptionsOf(*db_, "own").compaction_filter_factory, nullptr);
+}
+
+TEST_F(PlainOpen, WithoutSavedSettingsAFamilyTakesOnlyWhatTheManifestNames) {
+  options_.expire_after = absl::Minutes(1);
+  options_.compaction_filter_factory = std::make_shared<NoFilters>();
+  options_.block_size = 512;
+  Open();
+  ColumnFamilyOptions counters;
+  counters.comparator = ReverseBytewiseComparator();
+  counters.merge_operator = MergeOperator::Max();
+  Must(db_->Merge({}, Must(db_->CreateColumnFamily(counters, "counters")), "a",
+                  "1"));
+  Must(db_->CreateColumnFamily({}, "accounts"));
+  db_.reset();
+  Must(memory_->RemoveFile("/db/OPTIONS", {}));
+  Open();
+  const ColumnFamilyOptions accounts = OptionsOf(*db_, "accounts");
+  EXPECT_EQ(accounts.expire_after, absl::ZeroDuration());
+  EXPECT_EQ(accounts.compaction_filter_factory, nullptr);
+  EXPECT_EQ(accounts.block_size, 512u);
+  EXPECT_EQ(Must(db_->Get(Must(db_->GetColumnFamily("counters")), "a")), "1");
+}
+
+TEST_F(PlainOpen, ACorruptFileDoesNotEndAnExpirySilently) {
+  const ColumnFamily carts = OpenWithCarts();
+  Must(db_->Put({}, carts, "ada", "plush"));
+  db_.reset();
+  const std::string good = Must(memory_->GetBytes("/db/OPTIONS"));
+  files_->Arm({.op = FileOp::kRead, .path_contains = "OPTIONS"});
+  EXPECT_EQ(TryOpen().code(), absl::StatusCode::kInternal);
+  Must(memory_->SetBytes("/db/OPTIONS", good.substr(0, good.size() / 2)));
+  EXPECT_THAT(TryOpen().ToString(), HasSubstr("OPTIONS: is corrupt"));
+  options_.column_families["carts"] = Living(1);
+  Open();
+  EXPECT_EQ(Must(memory_->GetBytes("/db/OPTIONS")), good);
+}
+
+TEST_F(PlainOpen, AFollowerFindsTheSettingsOfALaterFamily) {
+  options_.expire_after = absl::Hours(2);
+  Open();
+  const auto follower = Must(DB::OpenReadOnly(options_, "/db"));
+  ColumnFamilyOptions counters;
+  counters.comparator = ReverseBytewiseComparator();
+  counters.merge_operator = MergeOperator::Max();
+  const ColumnFamily family =
+      Must(db_->CreateColumnFamily(counters, "counters"));
+  Must(db_->CreateColumnFamily(Living(1), "carts"));
+  Must(follower->CatchUp());
+  EXPECT_EQ(HoursOfCarts(*follower), 1);
+  Must(db_->Merge({}, family, "a", "1"));
+  Must(follower->CatchUp());
+  EXPECT_EQ(
+      Must(follower->Get(Must(follower->GetColumnFamily("counters")), "a")),
+      "1");
+}
+
+TEST_F(PlainOpen, ARepairDoesNotGiveAFamilyTheOperatorOfTheDefaultOne) {
+  options_.merge_operator = MergeOperator::StringAppend(',');
+  Open();
+  ColumnFamilyOptions counters;
+  counters.merge_operator = MergeOperator::Max();
+  const ColumnFamily family =
+      Must(db_->CreateColumnFamily(counters, "counters"));
+  for (const char* const operand : {"2", "1"}) {
+    Must(db_->Merge({}, family, "a", operand));
+    Must(db_->Flush());
+  }
+  db_.reset();
+  for (const std::string& path : memory_->Files()) {
+    if (path.starts_with("/db/MANIFEST")) Must(memory_->RemoveFile(path, {}));
+  }
+  Must(DB::Repair(options_, "/db"));
+  Open();
+  EXPECT_EQ(Must(db_->Get(Must(db_->GetColumnFamily("counters")), "a")), "2");
 }
 
 }  // namespace

@@ -44,7 +44,9 @@ struct IngestWorld {
 
   void Reopen() {
     db.reset();
-    db = DB::Open(options, "/db").value();
+    Options all = options;
+    all.column_families.try_emplace("second", options);
+    db = DB::Open(all, "/db").value();
     first = db->DefaultColumnFamily();
     const absl::StatusOr<ColumnFamily> found = db->GetColumnFamily("second");
     second =

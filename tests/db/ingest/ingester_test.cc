@@ -195,7 +195,7 @@ TEST(Ingester, ItWaitsForLocksAndConflictsWithTransactions) {
   EXPECT_TRUE(absl::IsAborted(late->Commit()));
 }
 
-TEST(Ingester, ValuesExpireOnRequestOrTheLogSaysThatTheyDoNot) {
+TEST(Ingester, ValuesExpireByDefaultOrTheLogSaysThatTheyDoNot) {
   struct Warnings final : Logger {
     void Log(LogLevel level, std::string_view line) override {
       if (level == LogLevel::kWarning) text += line;
@@ -211,11 +211,12 @@ TEST(Ingester, ValuesExpireOnRequestOrTheLogSaysThatTheyDoNot) {
     world.options.merge_operator = nullptr;
     world.options.expire_after = absl::Hours(1);
     world.Reopen();
-    world.Must(
-        world.Ingest({{world.first, world.File("-a b..d c=1 d=1")},
-                      {world.first, world.File("e..f")},
-                      {world.second, world.File("a=2")}},
-                     {.move_files = true, .apply_expire_after = applies}));
+    IngestOptions options = {.move_files = true};
+    if (!applies) options.apply_expire_after = false;
+    world.Must(world.Ingest({{world.first, world.File("-a b..d c=1 d=1")},
+                             {world.first, world.File("e..f")},
+                             {world.second, world.File("a=2")}},
+                            options));
     EXPECT_EQ(world.Count("/in"), 1u);
     EXPECT_EQ(warnings->text.find("2 ingested values never expire") ==
                   std::string::npos,

@@ -58,7 +58,7 @@ TEST_F(ExpiringReads, TheFamilysTimeIsOnlyForPlainPutsAndIsStored) {
   Ok(db_->PutWithExpiry({}, "never", "3", absl::InfiniteFuture()));
   Ok(db_->PutWithExpiry({}, "past", "4", absl::InfinitePast()));
   time_->SetNow(At(9));
-  options_.expire_after = absl::ZeroDuration();
+  options_.expire_after = absl::InfiniteDuration();
   Open(disk_->Clone());  // Replays the log.
   EXPECT_EQ(Scan(), "before=0 later=2 never=3 plain=1 ");
   time_->SetNow(At(10));

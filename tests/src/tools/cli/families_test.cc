@@ -97,7 +97,10 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
   EXPECT_EQ(shell.Run("lissom get copy b"), "2\n");
 
   shell.Run("echo 'block_size = 8192' >> copy/OPTIONS");
-  ASSERT_OK(DB::Open({}, directory + "copy"));
+  Options plain;
+  EXPECT_TRUE(absl::IsDataLoss(DB::Open(plain, directory + "copy").status()));
+  plain.expire_after = absl::InfiniteDuration();
+  ASSERT_OK(DB::Open(plain, directory + "copy"));
   EXPECT_EQ(shell.Run("grep -c 'options are dropped' copy/LOG"), "1\n");
 }
 
