@@ -274,6 +274,7 @@ class CountingOrder final : public Comparator {
     return a.compare(b);
   }
   std::string_view Name() const override { return "test.CountingOrder"; }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
   mutable std::atomic<uint64_t> comparisons{0};
 };
 
