@@ -118,7 +118,9 @@ class ModelledDb final : public ComparedDb {
     options.keep_wal_bytes = uint64_t{8} << 20;
     ColumnFamilyOptions& plain =
         options.column_families[kFamilies[kPlain].name];
-    plain.expire_after = expire_after_[kPlain];
+    // Only an infinite duration turns a saved expiry off.
+    plain.expire_after = HasExpireAfter(kPlain) ? expire_after_[kPlain]
+                                                : absl::InfiniteDuration();
     for (ColumnFamilyOptions* family :
          {&plain, static_cast<ColumnFamilyOptions*>(&options)}) {
       family->compaction_filter_factory = filter_;
