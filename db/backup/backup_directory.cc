@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
+#include <map>
 #include <set>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -25,6 +28,24 @@ bool IsStoredName(std::string_view name) {
   return name.find_first_not_of("0123456789abcdef") == kIdDigits &&
          name[kIdDigits] == '-' &&
          (name.ends_with(".sst") || name.ends_with(".blob"));
+}
+
+// The ids of the intact backups by the path and the id of their database,
+// newest first. The id alone is not enough, because `cp -r` copies it.
+using BackupsByDatabase =
+    std::map<std::pair<std::string, std::string>, std::vector<uint64_t>>;
+
+BackupsByDatabase ByDatabase(const std::vector<BackupInfo>& all) {
+  BackupsByDatabase databases;
+  std::map<std::string, std::string> paths;  // By id.
+  for (auto backup = all.rbegin(); backup != all.rend(); ++backup) {
+    if (!backup->status.ok()) continue;
+    // A backup of an older release takes the path of the next one with its id.
+    std::string& path = paths[backup->database_id];
+    if (!backup->database_path.empty()) path = backup->database_path;
+    databases[{path, backup->database_id}].push_back(backup->id);
+  }
+  return databases;
 }
 
 }  // namespace
@@ -119,6 +140,46 @@ absl::StatusOr<BackupDirectory::Ids> BackupDirectory::ListIds() const {
   return ids;
 }
 
+absl::StatusOr<std::vector<BackupInfo>> BackupDirectory::List() const {
+  LISSOM_ASSIGN_OR_RETURN(const Ids ids, ListIds());
+  std::vector<BackupInfo> all;
+  for (const uint64_t id : ids.backups) {
+    absl::StatusOr<BackupInfo> info =
+        ReadBackupInfo(*files_, BackupPath(id), id);
+    if (IsMissingFile(info.status())) continue;  // It was just deleted.
+    if (absl::IsDataLoss(info.status())) {
+      info = BackupInfo{.id = id, .status = info.status()};
+    }
+    LISSOM_RETURN_IF_ERROR(info.status());
+    all.push_back(*std::move(info));
+  }
+  return all;
+}
+
+absl::StatusOr<uint64_t> BackupDirectory::Newest() const {
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<BackupInfo> all, List());
+  if (all.empty()) {
+    return WithDetail(
+        absl::FailedPreconditionError(path_ + ": no backups there"),
+        {.kind = ErrorKind::kNoBackup});
+  }
+  // A database that was restored or repaired in its place has a new id, but it
+  // continues the old one.
+  std::map<std::string, uint64_t> newest;
+  for (const auto& [database, ids] : ByDatabase(all)) {
+    const auto& [path, id] = database;
+    uint64_t& its = newest[path.empty() ? "database " + id : path];
+    its = std::max(its, ids.front());
+  }
+  if (newest.size() <= 1) return all.back().id;
+  std::string message =
+      path_ + ": has backups of several databases, so name the one you want";
+  for (const auto& [name, id] : newest) {
+    absl::StrAppend(&message, "; the newest of ", name, " is ", id);
+  }
+  return absl::FailedPreconditionError(message);
+}
+
 absl::Status BackupDirectory::NoBackupError(uint64_t id) const {
   return WithDetail(absl::FailedPreconditionError(
                         absl::StrCat(path_, ": there is no backup ", id)),
@@ -158,10 +219,23 @@ absl::Status BackupDirectory::Delete(uint64_t id,
 absl::Status BackupDirectory::Purge(
     size_t keep, absl::FunctionRef<absl::Status(uint64_t id)> verify) const {
   LISSOM_ASSIGN_OR_RETURN(const Ids ids, ListIds());
-  const auto first_kept = ids.backups.end() - static_cast<ptrdiff_t>(std::min(
-                                                  keep, ids.backups.size()));
+  std::vector<BackupInfo> all;
+  if (keep > 0) {
+    LISSOM_ASSIGN_OR_RETURN(all, List());
+  }
+  for (const BackupInfo& backup :
+       std::span(all).last(std::min(keep, all.size()))) {
+    LISSOM_RETURN_IF_ERROR(backup.status);
+  }
+  const BackupsByDatabase databases = ByDatabase(all);
+  std::vector<uint64_t> kept;
+  for (const auto& [database, its] : databases) {
+    std::copy_n(its.begin(), std::min(keep, its.size()),
+                std::back_inserter(kept));
+  }
+  std::ranges::sort(kept);
   StoredFileIndex needed;
-  LISSOM_RETURN_IF_ERROR(Index({first_kept, ids.backups.end()}, needed));
+  LISSOM_RETURN_IF_ERROR(Index(kept, needed));
   // Good backups must not make room for one that cannot be restored.
   for (const auto& [name, count] : needed.files()) {
     LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
@@ -173,16 +247,18 @@ absl::Status BackupDirectory::Purge(
                        " is missing, but a remaining backup needs it"));
     }
   }
-  if (keep > 0 && keep < ids.backups.size()) {
-    // One of those that stay must be sound.
-    auto next = ids.backups.end();
-    absl::Status status;
-    do {
-      status = verify(*--next);
-    } while (absl::IsDataLoss(status) && next != first_kept);
+  for (const auto& [database, its] : databases) {
+    if (its.size() <= keep) continue;
+    // One of those that stay must be intact.
+    absl::Status status = verify(its.front());
+    for (size_t i = 1; i < keep && absl::IsDataLoss(status); ++i) {
+      status = verify(its[i]);
+    }
     LISSOM_RETURN_IF_ERROR(status);
   }
-  LISSOM_RETURN_IF_ERROR(RemoveBackups({ids.backups.begin(), first_kept}, ids));
+  std::vector<uint64_t> old;
+  std::ranges::set_difference(ids.backups, kept, std::back_inserter(old));
+  LISSOM_RETURN_IF_ERROR(RemoveBackups(old, ids));
   return RemoveTablesExcept(needed);
 }
 

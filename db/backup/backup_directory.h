@@ -56,6 +56,8 @@ class BackupDirectory {
   std::string BackupPath(uint64_t id) const;
 
   absl::StatusOr<Ids> ListIds() const;
+  absl::StatusOr<std::vector<BackupInfo>> List() const;  // Oldest first.
+  absl::StatusOr<uint64_t> Newest() const;  // As BackupEngine::NewestBackup.
   // Returns `status` of a call that has read this backup. But if a file was
   // missing because the backup does not exist, it returns kFailedPrecondition.
   absl::Status Explain(absl::Status status, uint64_t id) const;

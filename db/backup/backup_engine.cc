@@ -104,23 +104,13 @@ absl::StatusOr<BackupInfo> BackupEngine::CreateBackup(DB& db) {
 }
 
 absl::StatusOr<std::vector<BackupInfo>> BackupEngine::ListBackups() const {
-  return Guarded([this]() -> absl::StatusOr<std::vector<BackupInfo>> {
-    const BackupDirectory directory(options_.file_system, path_);
-    LISSOM_ASSIGN_OR_RETURN(const BackupDirectory::Ids ids,
-                            directory.ListIds());
-    std::vector<BackupInfo> all;
-    for (const uint64_t id : ids.backups) {
-      absl::StatusOr<BackupInfo> info =
-          ReadBackupInfo(*options_.file_system, directory.BackupPath(id), id);
-      if (IsMissingFile(info.status())) continue;  // It was just deleted.
-      if (absl::IsDataLoss(info.status())) {
-        info = BackupInfo{.id = id, .status = info.status()};
-      }
-      LISSOM_RETURN_IF_ERROR(info.status());
-      all.push_back(*std::move(info));
-    }
-    return all;
-  });
+  return Guarded(
+      [this] { return BackupDirectory(options_.file_system, path_).List(); });
+}
+
+absl::StatusOr<uint64_t> BackupEngine::NewestBackup() const {
+  return Guarded(
+      [this] { return BackupDirectory(options_.file_system, path_).Newest(); });
 }
 
 absl::Status BackupEngine::VerifyBackup(uint64_t id) const {

@@ -18,6 +18,8 @@ constexpr size_t kWord = sizeof(uint64_t);
 constexpr size_t kBackupHeaderBytes = 10 * kWord;
 constexpr char kOptionsTag = 127;
 constexpr char kRocksDbOptionsTag = 126;
+constexpr char kDatabaseTag = 125;
+constexpr size_t kIdDigits = 32;
 
 struct CheckedBackup {
   BackupInfo info;
@@ -101,12 +103,34 @@ std::optional<std::string> TakeBackupField(char tag, std::string_view& body) {
   return std::string(value);
 }
 
+// Returns the content without the state and the files.
+BackupContent FieldsOf(const CheckedBackup& checked) {
+  BackupContent content = {.info = checked.info};
+  BackupInfo& info = content.info;
+  std::string_view body = checked.body;
+  body.remove_prefix((info.tables + info.blob_files) * kWord);
+  content.options = TakeBackupField(kOptionsTag, body).value_or("");
+  content.rocksdb_options = TakeBackupField(kRocksDbOptionsTag, body);
+  const std::string database = TakeBackupField(kDatabaseTag, body).value_or("");
+  if (database.size() >= kIdDigits) {
+    info.database_id = database.substr(0, kIdDigits);
+    info.database_path = database.substr(kIdDigits);
+  } else if (const auto edit = VersionEdit::Decode(body); edit.ok()) {
+    info.database_id = DigitsOfId(edit->database_id.value_or(FileId()));
+  }
+  return content;
+}
+
 }  // namespace
 
+std::string DigitsOfId(const FileId& id) {
+  return absl::StrCat(absl::Hex(id.high, absl::kZeroPad16),
+                      absl::Hex(id.low, absl::kZeroPad16));
+}
+
 std::string StoredFile::Name() const {
-  return absl::StrCat(absl::Hex(data.id.high, absl::kZeroPad16),
-                      absl::Hex(data.id.low, absl::kZeroPad16), "-", data.size,
-                      "-", absl::Hex(hash, absl::kZeroPad16),
+  return absl::StrCat(DigitsOfId(data.id), "-", data.size, "-",
+                      absl::Hex(hash, absl::kZeroPad16),
                       data.is_blob ? ".blob" : ".sst");
 }
 
@@ -124,8 +148,9 @@ absl::StatusOr<std::string> EncodeBackup(const BackupContent& content) {
   if (content.rocksdb_options.has_value()) {
     AppendBackupField(kRocksDbOptionsTag, *content.rocksdb_options, body);
   }
-  body += record;
   const BackupInfo& info = content.info;
+  AppendBackupField(kDatabaseTag, info.database_id + info.database_path, body);
+  body += record;
   std::string bytes(kBackupMagic);
   for (const uint64_t word :
        {info.blob_files << 32, info.id,
@@ -146,7 +171,7 @@ absl::StatusOr<BackupInfo> ReadBackupInfo(FileSystem& files,
                                           uint64_t id) {
   LISSOM_ASSIGN_OR_RETURN(const CheckedBackup checked,
                           ReadCheckedBackup(files, path, id));
-  return checked.info;
+  return FieldsOf(checked).info;
 }
 
 absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
@@ -154,7 +179,7 @@ absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(const CheckedBackup checked,
                           ReadCheckedBackup(files, path, id));
   std::string_view body = checked.body;
-  BackupContent content = {.info = checked.info};
+  BackupContent content = FieldsOf(checked);
   const uint64_t count = checked.info.tables + checked.info.blob_files;
   absl::StatusOr<ManifestState> state = StateOfEdit(body.substr(count * kWord));
   if (absl::IsUnimplemented(state.status())) {
@@ -171,8 +196,6 @@ absl::StatusOr<BackupContent> ReadBackup(FileSystem& files,
     content.files.push_back({.data = data, .hash = DecodeFixed64(body.data())});
     body.remove_prefix(kWord);
   }
-  content.options = TakeBackupField(kOptionsTag, body).value_or("");
-  content.rocksdb_options = TakeBackupField(kRocksDbOptionsTag, body);
   content.state = *std::move(state);
   return content;
 }

@@ -7,7 +7,9 @@
 //   body    HashOfEnds of each file, in the order of DataFilesOf;
 //           perhaps the byte 127, a varint length and the text of the options;
 //           perhaps the byte 126, a varint length and the file rocksdb-options;
-//           older versions skip these two as unknown fields of
+//           since 0.8.0 the byte 125, a varint length, the database's id as 32
+//           hexadecimal digits and its path;
+//           older versions skip these three as unknown fields of
 //           the first edit of a manifest (db/FORMAT.md)
 //   end     XXH3-64 of the body, with the checksum of the header as its seed
 #ifndef LISSOM_DB_BACKUP_BACKUP_FILE_H_
@@ -28,6 +30,9 @@
 namespace lissom {
 
 inline constexpr std::string_view kBackupMagic = "lissombk";
+
+// Returns the id as in BackupInfo::database_id.
+std::string DigitsOfId(const FileId& id);
 
 struct StoredFile {
   DataFile data = {};

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <string>
@@ -18,6 +19,14 @@
 
 namespace lissom {
 namespace {
+
+// Returns one spelling for all the paths that lead to a directory. A path of
+// the user's own file system may be unknown to the machine, and then stays.
+std::string ResolvedPath(const std::string& path) {
+  const std::unique_ptr<char, decltype(&std::free)> resolved(
+      realpath(path.c_str(), nullptr), &std::free);
+  return resolved == nullptr ? path : resolved.get();
+}
 
 class BackupWriter {
  public:
@@ -44,7 +53,9 @@ class BackupWriter {
     content_.info = {
         .id = ids.last + 1,
         .time = absl::FromUnixMicros(absl::ToUnixMicros(options_.clock->Now())),
-        .last_sequence = db_.state.flushed_sequence};
+        .last_sequence = db_.state.flushed_sequence,
+        .database_id = DigitsOfId(db_.state.database_id),
+        .database_path = ResolvedPath(db_.directory)};
     content_.options = db_.options;
     content_.rocksdb_options = db_.rocksdb_options;
     ManifestState& state = content_.state;

@@ -21,8 +21,8 @@
 //
 // Cost: listing and deleting backups read only the .backup files, not the
 // tables. A BackupEngine caches their contents, so consecutive deletes do not
-// read them again. A purge also reads the remaining backups, newest first,
-// until it finds an intact one.
+// read them again. A purge also reads the remaining backups of a database,
+// newest first, until it finds an intact one.
 //
 // A call opens one table at a time. It needs 1 MiB of memory, plus enough for
 // the list of tables and for the largest block or value.
@@ -84,6 +84,12 @@ struct BackupInfo {
   uint64_t bytes = 0;         // The size of all its files, shared or not.
   uint64_t copied_bytes = 0;  // The size of the files that were copied for it.
   uint64_t blob_files = 0;    // The number of its blob files.
+  // The property lissom.database-id of the database. A checkpoint and a
+  // restored database have a new id.
+  std::string database_id = {};
+  // The absolute path of the database's directory. It is empty for backups of
+  // releases up to 0.7.0.
+  std::string database_path = {};
 };
 
 class LISSOM_EXPORT BackupEngine {
@@ -110,6 +116,11 @@ class LISSOM_EXPORT BackupEngine {
   // Returns all backups, oldest first.
   absl::StatusOr<std::vector<BackupInfo>> ListBackups() const;
 
+  // Returns the id of the newest backup.
+  // kFailedPrecondition: there is no backup, or the backups are of databases in
+  // different directories. The message then names the newest backup of each.
+  absl::StatusOr<uint64_t> NewestBackup() const;
+
   // Reads and verifies every byte of a backup.
   // kDataLoss: the backup is corrupt. The error names the first corrupt file.
   absl::Status VerifyBackup(uint64_t id) const;
@@ -129,11 +140,14 @@ class LISSOM_EXPORT BackupEngine {
   // .backup file of another backup is corrupt, the call may have to keep all
   // tables.
   absl::Status DeleteBackup(uint64_t id);
-  // Deletes all backups except the `keep` newest, and any leftovers from
-  // interrupted calls. A purge that deletes a backup first reads the newest
-  // backup to verify it.
-  // kDataLoss: among the backups that would remain, one has a corrupt .backup
-  // file, one lacks a table, or none passes VerifyBackup. Nothing was deleted.
+  // Deletes all backups except the `keep` newest of each database, and any
+  // leftovers from interrupted calls. Two backups are of the same database if
+  // they have the same database_id and database_path. Before a purge deletes a
+  // backup, it verifies one that remains of the same database. A backup with a
+  // corrupt .backup file belongs to no database, and is deleted too.
+  // kDataLoss: one of the `keep` newest backups has a corrupt .backup file, a
+  // remaining backup lacks a table, or none of a database's remaining backups
+  // passes VerifyBackup. Nothing was deleted.
   absl::Status PurgeOldBackups(size_t keep);
 
  private:

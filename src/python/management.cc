@@ -231,11 +231,16 @@ Ref Restore(const Arguments& arguments) {
   const auto [given_from, given_id, given_to, text] = arguments.Exactly<4>();
   const Options options = WithText({}, text);
   const std::string from = TextOf(given_from);
-  const uint64_t id = CountOf(given_id);
+  const std::optional<uint64_t> id =
+      given_id == Py_None ? std::nullopt : std::optional(CountOf(given_id));
   const std::string to = TextOf(given_to);
   return Done(Interruptibly(Fork::kMayHappen, [&](const std::stop_token& stop) {
     const auto backups = OpenBackups(from, false, stop, options);
-    return backups.ok() ? (*backups)->RestoreBackup(id, to) : backups.status();
+    if (!backups.ok()) return backups.status();
+    const absl::StatusOr<uint64_t> chosen =
+        id.has_value() ? *id : (*backups)->NewestBackup();
+    return chosen.ok() ? (*backups)->RestoreBackup(*chosen, to)
+                       : chosen.status();
   }));
 }
 

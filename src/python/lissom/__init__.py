@@ -91,14 +91,10 @@ def restore(directory: StrOrBytesPath, path: StrOrBytesPath, *,
             number: int | None = None, file_mode: int = 0o600) -> None:
     """Restores the newest backup, or the one with the given `number`.
 
+    If the directory has backups of several databases, `number` is required.
     `path` must be an empty directory or must not exist. Ctrl-C interrupts the
     call.
     """
-    if number is None:
-        found = backups(directory)
-        if not found:
-            raise Error(f"there is no backup in {os.fsdecode(directory)}")
-        number = found[-1].number
     _core.restore(os.fsencode(directory), number, os.fsencode(path),
                   _options.to_text({"file_mode": file_mode}))
 

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,7 +77,16 @@ absl::StatusOr<std::unique_ptr<BackupEngine>> OpenBackups(
   return absl::FailedPreconditionError(engine.status().message());
 }
 
-void PrintBackup(Cli& cli, const BackupInfo& info) {
+bool HasSeveralDatabases(const std::vector<BackupInfo>& backups) {
+  std::set<std::pair<std::string, std::string>> databases;
+  for (const BackupInfo& info : backups) {
+    if (info.status.ok())
+      databases.emplace(info.database_id, info.database_path);
+  }
+  return databases.size() > 1;
+}
+
+void PrintBackup(Cli& cli, const BackupInfo& info, bool names_database) {
   const std::string time =
       absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", info.time, absl::UTCTimeZone());
   if (cli.json()) {
@@ -89,6 +99,10 @@ void PrintBackup(Cli& cli, const BackupInfo& info) {
           .Add("bytes", info.bytes)
           .Add("copied_bytes", info.copied_bytes);
       if (info.blob_files != 0) line.Add("blob_files", info.blob_files);
+      if (names_database) {
+        line.Add("database_id", info.database_id)
+            .Add("database_path", PrintableText(info.database_path));
+      }
     }
     cli.out().Write(std::move(line).Finish() + "\n");
   } else if (!info.status.ok()) {
@@ -100,7 +114,11 @@ void PrintBackup(Cli& cli, const BackupInfo& info) {
         info.blob_files == 0 ? ""
                              : " and " + Counted(info.blob_files, "blob file"),
         " of ", BytesText(info.bytes), "\t", BytesText(info.copied_bytes),
-        " copied\n"));
+        " copied",
+        names_database ? absl::StrCat("\tdatabase ", info.database_id, "\t",
+                                      PrintableText(info.database_path))
+                       : "",
+        "\n"));
   }
 }
 
@@ -112,7 +130,7 @@ absl::Status CreateOneBackup(Cli& cli, const BackupFlags& flags) {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<BackupEngine> engine,
                             OpenBackups(cli, flags));
     LISSOM_ASSIGN_OR_RETURN(const BackupInfo info, engine->CreateBackup(*db));
-    PrintBackup(cli, info);
+    PrintBackup(cli, info, /*names_database=*/false);
     return absl::OkStatus();
   });
 }
@@ -144,9 +162,10 @@ absl::Status RunBackup(Cli& cli, const BackupFlags& flags) {
     LISSOM_ASSIGN_OR_RETURN(backups, engine->ListBackups());
   }
   if (flags.action == "list") {
+    const bool names_databases = HasSeveralDatabases(backups);
     absl::Status damage;
     for (const BackupInfo& info : backups) {
-      PrintBackup(cli, info);
+      PrintBackup(cli, info, names_databases);
       damage.Update(info.status);
     }
     return damage;
@@ -156,7 +175,13 @@ absl::Status RunBackup(Cli& cli, const BackupFlags& flags) {
   }
   if (flags.action == "verify") return VerifyBackups(cli, *engine, backups);
   if (flags.action == "delete") return engine->DeleteBackup(backups.back().id);
-  return engine->RestoreBackup(backups.back().id, flags.directory.value_or(""));
+  const absl::StatusOr<uint64_t> id =
+      flags.id.has_value() ? *flags.id : engine->NewestBackup();
+  if (absl::IsFailedPrecondition(id.status())) {
+    return WithAdvice(id.status(), "give --id");
+  }
+  LISSOM_RETURN_IF_ERROR(id.status());
+  return engine->RestoreBackup(*id, flags.directory.value_or(""));
 }
 
 }  // namespace
@@ -189,7 +214,7 @@ void AddBackup(Cli& cli) {
   AddNumber(verb, "--id", flags->id,
             "The backup to verify, restore or delete.");
   AddNumber(verb, "--keep", flags->keep,
-            "How many of the newest backups a purge keeps.");
+            "How many backups of each database a purge keeps.");
   verb.AddFlag("--quick", flags->quick,
                "Do not read the tables that a new backup shares with others.");
 }

@@ -253,6 +253,51 @@ TEST_F(BackupTest, APurgeNeverRemovesTheLastSoundBackup) {
   EXPECT_EQ(IdsOf(*engine_), (Ids{2, 3}));
 }
 
+TEST_F(BackupTest, APurgeKeepsTheNewestBackupsOfEachDatabase) {
+  AddTable();
+  for (int i = 0; i < 3; ++i) Backup();
+  EXPECT_EQ(Must(engine_->NewestBackup()), 3u);
+  // A checkpoint, a restored database, and a plain copy, which has the same id.
+  Must(db_->CreateCheckpoint({}, "/checkpoint"));
+  Must(engine_->RestoreBackup(3, "/restored", home_));
+  db_.reset();
+  Must(home_->CreateDirectory("/copy"));
+  for (const std::string& path : FilesWith(*home_, "/db/")) {
+    Must(
+        home_->SetBytes("/copy" + path.substr(3), Must(home_->GetBytes(path))));
+  }
+  for (const char* const path : {"/checkpoint", "/restored", "/copy"}) {
+    db_ = Must(DB::Open(OptionsOn(home_), path));
+    Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
+    for (int i = 0; i < 3; ++i) Backup();
+  }
+  Must(engine_->PurgeOldBackups(2));
+  EXPECT_EQ(IdsOf(*engine_), (Ids{2, 3, 5, 6, 8, 9, 11, 12}));
+  EXPECT_EQ(Restored(*engine_, 3), contents_[3]);
+  const BackupInfo last = Must(engine_->ListBackups()).back();
+  EXPECT_EQ(last.database_id, Must(db_->GetProperty("lissom.database-id")));
+  EXPECT_EQ(last.database_path, "/copy");
+  EXPECT_THAT(engine_->NewestBackup().status().ToString(),
+              testing::HasSubstr("the newest of /db is 3"));
+}
+
+TEST_F(BackupTest, ANewDatabaseInTheSamePlaceDoesNotPushOutTheOldOne) {
+  Backup();
+  AddTable();
+  Backup();
+  db_.reset();
+  Must(DB::Destroy(OptionsOn(home_), "/db"));
+  db_ = Create(OptionsOn(home_));
+  Backup();
+  EXPECT_EQ(Must(engine_->NewestBackup()), 3u);
+  // Each database must keep an intact backup.
+  Must(disk_->FlipBit(Stored().back(), 800));
+  EXPECT_EQ(engine_->PurgeOldBackups(1).code(), StatusCode::kDataLoss);
+  Must(disk_->FlipBit(Stored().back(), 800));
+  Must(engine_->PurgeOldBackups(1));
+  EXPECT_EQ(IdsOf(*engine_), (Ids{2, 3}));
+}
+
 TEST_F(BackupTest, WrongCallsChangeNothing) {
   AddTable();
   Backup();
