@@ -66,8 +66,11 @@ EntryRange DataBlockBytes::EntriesAround(const KeyOrder& order,
       last = middle;
     }
   }
+  const auto may_be_version = [&](size_t i) {
+    return order.has_equal_bytes() ? tags_[i] == tags_[begin] : side(i) == 0;
+  };
   size_t end = begin + 1;
-  while (end < count() && tags_[end] == tags_[begin]) ++end;  // Its versions.
+  while (end < count() && may_be_version(end)) ++end;
   return {begin, end};
 }
 

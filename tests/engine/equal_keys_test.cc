@@ -6,16 +6,20 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/indexed_batch.h"
+#include "lissom/repair.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/transaction.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/ignores_case.h"
+#include "tests/support/records.h"
 #include "tests/support/test_env.h"
+#include "util/random.h"
 #include "util/strings.h"
 
 namespace lissom::equal_keys_test {
@@ -121,6 +125,46 @@ TEST_F(EqualKeys, VersionsThatSnapshotsKeepMaySpanBlocks) {
               (i % 2 == 0 ? "key=" : "KEY=") + value(i) + " ");
   }
   EXPECT_OK(db_->VerifyChecksums());
+}
+
+// A seek in a block that stays out of the cache unpacks only one key's values.
+TEST_F(EqualKeys, AreAllUnpackedByASeek) {
+  constexpr int kKeys = 1500;
+  Random random(1);
+  std::vector<std::string> oldest;
+  std::vector<std::unique_ptr<const Snapshot>> snapshots;
+  for (const char* const spelling : {"key", "Key", "KEY"}) {
+    for (int i = 0; i < kKeys; ++i) {
+      const std::string value = RandomRecord(random);
+      ASSERT_OK(db_->Put({}, absl::StrCat(spelling, i), value));
+      if (snapshots.empty()) oldest.push_back(value);
+    }
+    snapshots.push_back(db_->GetSnapshot());
+  }
+  ASSERT_OK(db_->Flush());
+  for (int i = 0; i < kKeys; i += 7) {
+    const std::string key = absl::StrCat("key", i);
+    const auto it = db_->NewIterator(
+        {.snapshot = snapshots.front().get(), .fill_cache = false});
+    it->SeekForPrev(key);
+    ASSERT_TRUE(it->Valid());
+    ASSERT_EQ(it->key(), key);
+    ASSERT_EQ(it->value(), oldest[static_cast<size_t>(i)]);
+  }
+}
+
+TEST_F(EqualKeys, ARepairDropsTheOperandsOfALostValue) {
+  options_.min_blob_size = 64;
+  Open();
+  ASSERT_OK(db_->Put({}, "List", std::string(100, 'v')));
+  ASSERT_OK(db_->Flush());
+  const std::string blob = db_->GetLiveTables()->front().blob_files.at(0);
+  ASSERT_OK(db_->Merge({}, "LIST", "operand"));
+  db_.reset();
+  ASSERT_OK(options_.file_system->RemoveFile("/db/" + blob, {}));
+  ASSERT_OK(DB::Repair(options_, "/db"));
+  Open();
+  EXPECT_EQ(Get("list"), "absent");
 }
 
 TEST_F(EqualKeys, ShareTheirMergeOperands) {
