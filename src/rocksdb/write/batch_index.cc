@@ -130,16 +130,19 @@ KeyChanges BatchIndex::ChangesOf(
 }
 
 // A read sees only the last change of a key, so `overwrites` makes no
-// difference. The order of keys is that of the database that is read.
+// difference. The order of keys is that of the database that is read, and until
+// then that of `comparator`.
 rocksdb_writebatch_wi_t* WritebatchWiCreateWithParams(
     rocksdb_comparator_t* comparator, size_t /*reserved_bytes*/,
     unsigned char /*overwrites*/, size_t max_bytes, size_t /*checksum_bytes*/) {
   auto batch = std::make_unique<Batch>();
   batch->set_max_bytes(max_bytes);
+  auto index = std::make_unique<BatchIndex>(*batch);
   if (comparator != nullptr) {
     batch->set_default_timestamp_bytes(comparator->order.timestamp_bytes);
+    index->KeysOf(
+        0, NewComparator(comparator->order, std::make_shared<Refusal>()));
   }
-  auto index = std::make_unique<BatchIndex>(*batch);
   // The allocation comes before the releases.
   return new rocksdb_writebatch_wi_t(*batch.release(), *index.release());
 }
