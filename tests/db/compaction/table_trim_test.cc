@@ -211,6 +211,7 @@ TEST_P(TableTrimTest, ARepairTellsTheLinkOfATrimFromASecondIngestion) {
       Largest(*DB::OpenReadOnly(On(images[0]), "/db").value());
   ASSERT_OK(
       images[0]->LinkFile("/db/" + table.file_name, "/db/000900.sst", {}));
+  ASSERT_OK(images[0]->SetBytes("/db/INGESTED-000900", ""));
   EXPECT_EQ(repair(images[0]), 1);
 }
 
