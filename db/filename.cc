@@ -69,6 +69,9 @@ std::optional<ParsedFileName> ParseFileName(std::string_view name) {
   if (Strip(&name, "MANIFEST-", ""))
     return ParseNumbered(FileType::kManifest, name);
   if (Strip(&name, "SYNCED-", "")) return ParseSyncedEdit(name);
+  if (Strip(&name, "INGESTED-", "")) {
+    return ParseNumbered(FileType::kIngestMark, name);
+  }
   if (Strip(&name, "CURRENT.", ".tmp")) {
     return ParseNumbered(FileType::kCurrentTemp, name);
   }
@@ -88,6 +91,9 @@ std::optional<ParsedFileName> ParseFileName(std::string_view name) {
 
 std::string TableFileName(const std::string& directory, uint64_t number) {
   return Numbered(directory, "", number, ".sst");
+}
+std::string IngestMarkFileName(const std::string& directory, uint64_t number) {
+  return Numbered(directory, "INGESTED-", number, "");
 }
 std::string BlobFileName(const std::string& directory, uint64_t number) {
   return Numbered(directory, "", number, ".blob");

@@ -1,6 +1,7 @@
 // The names of the files in the directory of a database:
 //
 //   000012.sst          a table
+//   INGESTED-000012     is empty, and says that this table was ingested
 //   000013.blob         a blob file: values that tables refer to
 //   000007.log          a WAL
 //   MANIFEST-000003     a manifest
@@ -40,7 +41,8 @@ enum class FileType {
   kOptions,
   kOptionsTemp,
   kBlob,
-  kSyncedEdit
+  kSyncedEdit,
+  kIngestMark
 };
 
 struct ParsedFileName {
@@ -56,6 +58,12 @@ inline constexpr char kUnfinishedName[] = "CURRENT.unfinished";
 std::optional<ParsedFileName> ParseFileName(std::string_view name);
 
 std::string TableFileName(const std::string& directory, uint64_t number);
+std::string IngestMarkFileName(const std::string& directory, uint64_t number);
+// While SstFileWriter writes a file with the name of a table, this empty file
+// is beside it. No database ever removes either of them.
+inline std::string WriterMarkFileName(const std::string& table_path) {
+  return table_path + ".unfinished";
+}
 std::string BlobFileName(const std::string& directory, uint64_t number);
 std::string WalFileName(const std::string& directory, uint64_t number);
 std::string ManifestFileName(const std::string& directory, uint64_t number);

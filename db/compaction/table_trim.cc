@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/ingest_mark.h"
 #include "db/filename.h"
 #include "lissom/status.h"
 #include "table/block/index_block.h"
@@ -54,6 +55,8 @@ TableTrim::~TableTrim() {
       deps_.on_unremoved(link_);
     }
   });
+  UnmarkRemovedTables(*deps_.source.file_system, deps_.source.directory,
+                      {&rest_.number, 1});
 }
 
 absl::StatusOr<std::string> TableTrim::Begin() {
@@ -120,13 +123,22 @@ absl::StatusOr<TableMetadata> TableTrim::LinkRest(
   rest_.covers.clear();
   // Of tables with equal sequences, level 0 gives up the lowest numbers first.
   // So the new tables can leave it before the rest does.
-  rest_.number = deps_.new_file_number();
   FileSystem& files = *deps_.source.file_system;
-  link_ = TableFileName(deps_.source.directory, rest_.number);
+  const std::string& directory = deps_.source.directory;
+  const absl::StatusOr<uint64_t> number =
+      NewMarkedNumber(files, directory, deps_.new_file_number);
+  LISSOM_RETURN_IF_ERROR(OrNoTrim(number.status()));
+  rest_.number = *number;
+  link_ = TableFileName(directory, rest_.number);
+  LISSOM_RETURN_IF_ERROR(files.SyncDirectory(directory));
   const absl::Status linked = files.LinkFile(path_, link_, kCompactionReads.io);
-  if (absl::IsAlreadyExists(linked)) link_.clear();  // That file is not ours.
+  if (absl::IsAlreadyExists(linked)) {  // That file is not ours.
+    link_.clear();
+    LISSOM_RETURN_IF_ERROR(
+        files.RemoveFile(IngestMarkFileName(directory, rest_.number), {}));
+  }
   LISSOM_RETURN_IF_ERROR(OrNoTrim(linked));
-  LISSOM_RETURN_IF_ERROR(files.SyncDirectory(deps_.source.directory));
+  LISSOM_RETURN_IF_ERROR(files.SyncDirectory(directory));
   LISSOM_SYNC_POINT("TableTrim:Linked");
   return std::move(rest_);
 }

@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "db/data_files/ingest_mark.h"
 #include "db/filename.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -38,6 +39,8 @@ bool FileRemover::RemoveTables() {
       deps_.events.Post(EventKind::kTableDeleted, std::move(event));
     });
   }
+  UnmarkRemovedTables(*deps_.source.file_system, deps_.source.directory,
+                      tables);
   const std::vector<uint64_t> blobs = deps_.versions.TakeObsoleteBlobFiles();
   for (const uint64_t number : blobs) RemoveUnneeded(BlobFileName, number);
   return any || !tables.empty() || !blobs.empty();
@@ -81,6 +84,9 @@ void FileRemover::RemoveUnneeded(NameOfFile& name, uint64_t number) {
     deps_.log.Log(LogLevel::kWarning, absl::StrCat("could not remove ", path,
                                                    ": ", PlainText(status)));
   });
+  if (&name != &TableFileName) return;
+  UnmarkRemovedTables(*deps_.source.file_system, deps_.source.directory,
+                      {&number, 1});
 }
 
 absl::Status FileRemover::Remove(const std::string& path,

@@ -91,8 +91,9 @@ absl::Status CopyChanges(const TableReader& from, const KeyOrder& order,
   std::unique_ptr<SstFileWriter> to;
   uint64_t bytes = 0;
   const auto begin = [&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const std::string next, terms.next_path());
     LISSOM_ASSIGN_OR_RETURN(
-        to, CreateExternalFile(terms.options, terms.next_path(), terms.expiry));
+        to, CreateExternalFile(terms.options, next, terms.expiry));
     return absl::OkStatus();
   };
   const auto finish = [&](std::optional<std::string_view> end) -> absl::Status {

@@ -65,7 +65,7 @@ struct RewriteTerms {
   uint64_t piece_bytes = UINT64_MAX;
   // kResourceExhausted if the new files have more together.
   uint64_t max_bytes = UINT64_MAX;
-  absl::FunctionRef<std::string()> next_path;
+  absl::FunctionRef<absl::StatusOr<std::string>()> next_path;
   absl::FunctionRef<absl::Status()> may_go_on;
 };
 

@@ -2,12 +2,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/filename.h"
 #include "db/ingest/external_file.h"
 #include "lissom/sst_file.h"
 #include "lissom/status.h"
@@ -76,9 +78,20 @@ class ExternalFileWriter final : public SstFileWriter {
     KeepForever(std::make_pair(std::move(builder_), std::move(file_)));
   }
 
-  absl::Status CreateFile() {
-    absl::StatusOr<std::unique_ptr<WritableFile>> file =
-        file_system_->Create(path_, kExternalIo);
+  // With `is_users`, a database must not mistake the unfinished file for a
+  // leftover of its own.
+  absl::Status CreateFile(bool is_users) {
+    const std::optional<ParsedFileName> name =
+        ParseFileName(path_.substr(path_.rfind('/') + 1));
+    const bool needs_mark =
+        is_users && name.has_value() && name->type == FileType::kTable;
+    absl::StatusOr<std::unique_ptr<WritableFile>> file;
+    if (absl::Status marked = needs_mark ? CreateMark() : absl::OkStatus();
+        marked.ok()) {
+      file = file_system_->Create(path_, kExternalIo);
+    } else {
+      file = std::move(marked);
+    }
     if (IsMissingFile(file.status())) {
       return PathError(ErrorKind::kMissingFile, path_,
                        "is in a directory that does not exist");
@@ -126,6 +139,25 @@ class ExternalFileWriter final : public SstFileWriter {
     }
   }
 
+  absl::Status CreateMark() {
+    const std::string mark = WriterMarkFileName(path_);
+    const auto file = file_system_->Create(mark, {});
+    // It is another writer's if the file exists too. Otherwise it is stale.
+    if (absl::IsAlreadyExists(file.status())) {
+      LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
+                              file_system_->GetFileInfo(path_));
+      has_mark_ = info.type == FileInfo::Type::kAbsent;
+      return absl::OkStatus();
+    }
+    has_mark_ = file.ok();
+    return file.ok() ? (*file)->Close() : file.status();
+  }
+
+  absl::Status RemoveMark() {
+    if (!std::exchange(has_mark_, false)) return absl::OkStatus();
+    return file_system_->RemoveFile(WriterMarkFileName(path_), {});
+  }
+
   absl::Status Fail(absl::Status status) {
     Discard();
     return status_ = std::move(status);
@@ -134,11 +166,14 @@ class ExternalFileWriter final : public SstFileWriter {
   void Discard() {
     builder_.reset();
     file_.reset();
-    if (!std::exchange(unfinished_, false)) return;
     // If the file stays, it is incomplete or not acknowledged, as after a
     // crash.
-    Quietly(
-        [&] { file_system_->RemoveFile(path_, kExternalIo).IgnoreError(); });
+    Quietly([&] {
+      if (std::exchange(unfinished_, false)) {
+        file_system_->RemoveFile(path_, kExternalIo).IgnoreError();
+      }
+      RemoveMark().IgnoreError();
+    });
   }
 
   absl::Status AddEntry(std::string_view key, EntryKind kind,
@@ -255,7 +290,8 @@ class ExternalFileWriter final : public SstFileWriter {
     const absl::StatusOr<TableSummary> summary =
         builder_->Finish(EndLimit{.user_key = last_, .inclusive = true});
     if (!summary.ok()) return Fail(summary.status());
-    absl::Status status = file_system_->SyncDirectory(ParentOf(path_));
+    absl::Status status = RemoveMark();
+    if (status.ok()) status = file_system_->SyncDirectory(ParentOf(path_));
     if (!status.ok()) return Fail(std::move(status));
     unfinished_ = false;
     finished_size_ = summary->file_size;
@@ -279,19 +315,14 @@ class ExternalFileWriter final : public SstFileWriter {
   std::string last_;
   std::vector<Range> ranges_;
   bool unfinished_ = false;  // The file exists, and Finish has not succeeded.
+  bool has_mark_ = false;    // See WriterMarkFileName.
   uint64_t finished_size_ = 0;
   absl::Status status_;  // The error that has ended the writer.
 };
 
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<SstFileWriter>> SstFileWriter::Create(
-    const Options& options, const std::string& path) {
-  return CreateExternalFile(options, path, /*expiry=*/{});
-}
-
-absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
-    const Options& options, const std::string& path, PutExpiry expiry) {
+absl::StatusOr<std::unique_ptr<SstFileWriter>> NewExternalFileWriter(
+    const Options& options, const std::string& path, PutExpiry expiry,
+    bool is_users) {
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<SstFileWriter>> {
     LISSOM_RETURN_IF_ERROR(options.Validate());
     if (path.empty() || path.find('\0') != std::string::npos) {
@@ -299,9 +330,21 @@ absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
           "the path is empty or contains a zero byte");
     }
     auto writer = std::make_unique<ExternalFileWriter>(options, path, expiry);
-    LISSOM_RETURN_IF_ERROR(writer->CreateFile());
+    LISSOM_RETURN_IF_ERROR(writer->CreateFile(is_users));
     return writer;
   });
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<SstFileWriter>> SstFileWriter::Create(
+    const Options& options, const std::string& path) {
+  return NewExternalFileWriter(options, path, /*expiry=*/{}, /*is_users=*/true);
+}
+
+absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
+    const Options& options, const std::string& path, PutExpiry expiry) {
+  return NewExternalFileWriter(options, path, expiry, /*is_users=*/false);
 }
 
 }  // namespace lissom

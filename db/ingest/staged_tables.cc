@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
 #include "db/compaction/part_runner.h"
+#include "db/data_files/ingest_mark.h"
 #include "db/data_files/table_check.h"
 #include "db/filename.h"
 #include "db/ingest/external_file.h"
@@ -75,6 +76,9 @@ void StagedTables::RemoveTables(File& file) {
     deps_.remover.RemoveUnneeded(TableFileName, number);
   }
   file.numbers.clear();
+  const uint64_t unused = std::exchange(file.next_number, 0);
+  if (unused == 0) return;
+  UnmarkRemovedTables(file_system_, deps_.source.directory, {&unused, 1});
 }
 
 bool StagedTables::has_split() const {
@@ -130,7 +134,10 @@ absl::StatusOr<StagedTables::Source> StagedTables::InspectFile(
     const absl::StatusOr<TableIdentity> own = ReadTableIdentity(
         file_system_, TableFileName(deps_.source.directory, name->number));
     if (!own.ok() && !IsDataLoss(own.status())) return own.status();
-    if (own.ok() && own->id == found->id) {
+    LISSOM_ASSIGN_OR_RETURN(const bool is_own, own.ok() && own->id == found->id
+                                                   ? OwnsTable(name->number)
+                                                   : false);
+    if (is_own) {
       return PathError(ErrorKind::kOwnTable, path,
                        "is a table of this database, and cannot be moved");
     }
@@ -142,17 +149,31 @@ absl::StatusOr<StagedTables::Source> StagedTables::InspectFile(
       .has_write_times = part.uses_write_times && properties.has_write_times};
 }
 
+// An open may have failed to add the mark, and an obsolete table has only that.
+absl::StatusOr<bool> StagedTables::OwnsTable(uint64_t number) const {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo mark,
+                          file_system_.GetFileInfo(IngestMarkFileName(
+                              deps_.source.directory, number)));
+  return mark.type != FileInfo::Type::kAbsent ||
+         std::ranges::any_of(deps_.versions.PinState().state.tables,
+                             [number](const VersionEdit::NewTable& live) {
+                               return live.table.number == number;
+                             });
+}
+
 absl::Status StagedTables::Stage(
     absl::FunctionRef<void(uint64_t bytes)> on_written) {
   copies_ = std::make_shared<WriteMeter>(deps_.source.file_system, on_written);
   for (IngestPart& part : parts_) {
     const size_t first = part.replace.empty() ? 0 : 1;
     for (size_t i = 0; i < first + part.paths.size(); ++i) {
-      files_.push_back({.part = &part,
-                        .source = i < first ? nullptr : &part.paths[i - first],
-                        .first_number = deps_.versions.NewFileNumber()});
+      files_.push_back(
+          {.part = &part,
+           .source = i < first ? nullptr : &part.paths[i - first]});
+      LISSOM_ASSIGN_OR_RETURN(files_.back().next_number, NewNumber());
     }
   }
+  LISSOM_RETURN_IF_ERROR(file_system_.SyncDirectory(deps_.source.directory));
   std::atomic<size_t> next{0};  // Relaxed: RunParts orders the results.
   const auto work = [&](size_t, const std::atomic<bool>& stop) -> absl::Status {
     const std::function<bool()> cancelled = [&] {
@@ -184,7 +205,10 @@ absl::Status StagedTables::StageFile(File& file,
   const absl::Status made = MakeTables(file, cancelled);
   // That file is not ours.
   if (absl::IsAlreadyExists(made) && !file.numbers.empty()) {
+    const uint64_t number = file.numbers.back();
     file.numbers.pop_back();
+    LISSOM_RETURN_IF_ERROR(file_system_.RemoveFile(
+        IngestMarkFileName(deps_.source.directory, number), {}));
   }
   LISSOM_RETURN_IF_ERROR(made);
   const Keyspace& keyspace = file.part->family->keyspace();
@@ -212,7 +236,10 @@ absl::Status StagedTables::StageFile(File& file,
 
 absl::Status StagedTables::MakeTables(File& file,
                                       const std::function<bool()>& cancelled) {
-  if (file.source == nullptr) return WriteReplace(*file.part, NextPath(file));
+  if (file.source == nullptr) {
+    LISSOM_ASSIGN_OR_RETURN(const std::string to, NextPath(file));
+    return WriteReplace(*file.part, to);
+  }
   const IngestPart& part = *file.part;
   if (part.expiry != 0 || part.files_with_write_times != 0) {
     LISSOM_ASSIGN_OR_RETURN(const Source source,
@@ -227,9 +254,10 @@ absl::Status StagedTables::MakeTables(File& file,
     }
   }
   if (move_) {
-    LISSOM_ASSIGN_OR_RETURN(const bool linked,
-                            Link(*file.source, NextPath(file)));
+    LISSOM_ASSIGN_OR_RETURN(const std::string to, NextPath(file));
+    LISSOM_ASSIGN_OR_RETURN(const bool linked, Link(*file.source, to));
     if (linked) return absl::OkStatus();
+    file.next_number = file.numbers.back();
     file.numbers.clear();
   }
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
@@ -241,17 +269,25 @@ absl::Status StagedTables::MakeTables(File& file,
       absl::Status status = Rewrite(file, source.put_bytes, cancelled);
       if (!absl::IsResourceExhausted(status)) return status;
       RemoveTables(file);  // The family may compress less than its writer.
-      file.first_number = deps_.versions.NewFileNumber();
     }
   }
-  return Copy(*file.source, NextPath(file), cancelled);
+  LISSOM_ASSIGN_OR_RETURN(const std::string to, NextPath(file));
+  return Copy(*file.source, to, cancelled);
 }
 
-std::string StagedTables::NextPath(File& file) {
-  const uint64_t number =
-      file.numbers.empty() ? file.first_number : deps_.versions.NewFileNumber();
-  std::string path = TableFileName(deps_.source.directory, number);
-  file.numbers.push_back(number);
+absl::StatusOr<uint64_t> StagedTables::NewNumber() {
+  return NewMarkedNumber(file_system_, deps_.source.directory,
+                         [this] { return deps_.versions.NewFileNumber(); });
+}
+
+absl::StatusOr<std::string> StagedTables::NextPath(File& file) {
+  if (file.next_number == 0) {
+    LISSOM_ASSIGN_OR_RETURN(file.next_number, NewNumber());
+    LISSOM_RETURN_IF_ERROR(file_system_.SyncDirectory(deps_.source.directory));
+  }
+  std::string path = TableFileName(deps_.source.directory, file.next_number);
+  file.numbers.push_back(file.next_number);
+  file.next_number = 0;
   return path;
 }
 
@@ -266,7 +302,7 @@ absl::Status StagedTables::WriteReplace(const IngestPart& part,
   options.file_system = deps_.source.file_system;
   options.comparator = part.family->keyspace().options().comparator;
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<SstFileWriter> writer,
-                          SstFileWriter::Create(options, to));
+                          CreateExternalFile(options, to, /*expiry=*/{}));
   for (const KeyRange& range : part.replace) {
     LISSOM_RETURN_IF_ERROR(writer->DeleteRange(range.begin, range.end));
   }

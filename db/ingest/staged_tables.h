@@ -96,7 +96,8 @@ class StagedTables {
   struct File {
     IngestPart* part = nullptr;
     const std::string* source = nullptr;  // Null: the table of `replace`.
-    uint64_t first_number = 0;  // So that the numbers follow the paths.
+    // Marked in advance, so that the numbers follow the paths. 0: it is used.
+    uint64_t next_number = 0;
     std::vector<uint64_t> numbers = {};  // Of its tables that may exist.
     std::optional<TableMetadata> whole = std::nullopt;  // If it was rewritten.
     std::vector<TableMetadata> tables = {};
@@ -112,8 +113,11 @@ class StagedTables {
                                      const IngestPart& part) const;
   absl::Status StageFile(File& file, const std::function<bool()>& cancelled);
   absl::Status MakeTables(File& file, const std::function<bool()>& cancelled);
-  // Returns the path of one more table of `file`.
-  std::string NextPath(File& file);
+  absl::StatusOr<uint64_t> NewNumber();  // Its mark is not durable yet.
+  // Returns the path of one more table of `file`, whose mark is durable.
+  absl::StatusOr<std::string> NextPath(File& file);
+  // Does the database have a table with this number?
+  absl::StatusOr<bool> OwnsTable(uint64_t number) const;
   void RemoveTables(File& file);
   absl::Status WriteReplace(const IngestPart& part, const std::string& to);
   // `bytes`: the size of the source.

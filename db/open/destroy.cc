@@ -107,6 +107,14 @@ bool IsFileOfCFunctions(std::string_view name) {
   return name == "rocksdb-options" || name == "rocksdb-options.tmp";
 }
 
+bool HelpsToFindOthers(std::string_view name) {
+  const std::optional<ParsedFileName> file = ParseFileName(name);
+  return file.has_value() && (file->type == FileType::kManifest ||
+                              file->type == FileType::kOptions ||
+                              file->type == FileType::kCurrent ||
+                              file->type == FileType::kIngestMark);
+}
+
 // Returns those of `names` that are the database's. Those come last that
 // help to find the others after an interruption.
 absl::StatusOr<std::vector<std::string>> NamesToRemove(
@@ -128,10 +136,7 @@ absl::StatusOr<std::vector<std::string>> NamesToRemove(
                               HasForeignOptionsFile(files, path));
       if (is_foreign) continue;
     }
-    const bool helps = file.type == FileType::kManifest ||
-                       file.type == FileType::kOptions ||
-                       file.type == FileType::kCurrent;
-    (helps ? last : names).push_back(file.name);
+    (HelpsToFindOthers(file.name) ? last : names).push_back(file.name);
   }
   names.insert(names.end(), last.begin(), last.end());
   return names;
@@ -248,7 +253,12 @@ absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
   // CURRENT of an unfinished checkpoint proves nothing.
   if (std::ranges::count(own, kUnfinishedName) != 0) proof = kUnfinishedName;
   bool has_proof = false;
+  const auto first_helper = std::ranges::find_if(own, HelpsToFindOthers);
   for (const std::string& name : own) {
+    // An ingested table that outlasted its mark would look like a user's file.
+    if (first_helper != own.end() && name == *first_helper) {
+      LISSOM_RETURN_IF_ERROR(files.SyncDirectory(path));
+    }
     if (name == "LOCK") continue;
     if (name == proof) {
       has_proof = true;

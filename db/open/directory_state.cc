@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/data_files/table_check.h"
 #include "db/filename.h"
 #include "db/open/options_heading.h"
 #include "db/open/own_files.h"
@@ -26,6 +25,7 @@ bool MayBeUnfinishedCreation(const ParsedFileName& file) {
     case FileType::kCurrentTemp:
     case FileType::kOptions:
     case FileType::kOptionsTemp:
+    case FileType::kIngestMark:  // An interrupted Destroy may leave it.
     case FileType::kSyncedEdit:  // The Destroy of release 0.3.0 leaves it.
       return true;
     case FileType::kManifest:
@@ -104,9 +104,7 @@ absl::StatusOr<std::string> FindObstacle(
 
 // Other databases use the same names, and count from 1, too. A user's files
 // mostly have dates, of six or eight digits.
-std::string FindFileOfOtherDatabase(FileSystem& files,
-                                    const std::string& directory,
-                                    const FoundFiles& found) {
+std::string FindFileOfOtherDatabase(const FoundFiles& found) {
   for (const FoundFile& file : found.foreign) {
     const bool is_table = file.type == FileType::kTable;
     if (file.number < 100'000 &&
@@ -114,11 +112,10 @@ std::string FindFileOfOtherDatabase(FileSystem& files,
          (is_table && file.evidence == FileEvidence::kForeign))) {
       return file.name;
     }
-    if (!is_table || file.evidence != FileEvidence::kFormat ||
-        file.number >= 10'000'000)
-      continue;
-    const auto table = ReadTableIdentity(files, directory + "/" + file.name);
-    if (!table.ok() || !table->properties.external) return file.name;
+    if (is_table && file.evidence == FileEvidence::kFormat &&
+        file.number < 10'000'000) {
+      return file.name;
+    }
   }
   return "";
 }
@@ -144,7 +141,7 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
   }
   LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
                           SortOutFiles(files, directory, names));
-  std::string obstacle = FindFileOfOtherDatabase(files, directory, found);
+  std::string obstacle = FindFileOfOtherDatabase(found);
   const bool was_opened = HasName(names, "LOCK");
   std::string ours;
   for (const FoundFile& file : found.own) {
@@ -187,8 +184,7 @@ absl::StatusOr<std::string> FindFileOfLissom(FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
                           SortOutFiles(files, directory, names, ManifestState(),
                                        /*is_whole=*/false));
-  if (const std::string name = FindFileOfOtherDatabase(files, directory, found);
-      !name.empty()) {
+  if (const std::string name = FindFileOfOtherDatabase(found); !name.empty()) {
     return PathError(ErrorKind::kForeignFiles, directory,
                      absl::StrCat("is not a lissom database (", name,
                                   " was not written by lissom)"));

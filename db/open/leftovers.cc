@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/ingest_mark.h"
 #include "db/filename.h"
 #include "db/open/data_files.h"
 #include "db/open/obsolete_files.h"
@@ -16,6 +17,25 @@
 #include "util/status_macros.h"
 
 namespace lissom {
+namespace {
+
+// `marked` is sorted. After an error the next open tries again. Until then, the
+// worst outcome is that a crash leaves an obsolete table behind.
+void AddMissingMarks(FileSystem& files, const std::string& directory,
+                     const ManifestState& manifest,
+                     const std::vector<uint64_t>& marked) {
+  bool has_added = false;
+  for (const auto& [level, table] : manifest.tables) {
+    if (table.global_sequence == 0 ||
+        std::ranges::binary_search(marked, table.number)) {
+      continue;
+    }
+    has_added |= MarkAsIngested(files, directory, table.number).ok();
+  }
+  if (has_added) files.SyncDirectory(directory).IgnoreError();
+}
+
+}  // namespace
 
 absl::Status ClearUnfinishedCreation(FileSystem& files,
                                      const std::string& directory,
@@ -102,7 +122,12 @@ std::vector<std::string> RemoveObsolete(FileSystem& files,
   std::set<uint64_t> kept;
   for (const LogFile& file : kept_logs) kept.insert(file.number);
   std::vector<std::string> names;
+  std::vector<uint64_t> marked;
   for (const FoundFile& file : state.files.own) {
+    if (file.type == FileType::kIngestMark) {
+      marked.push_back(file.number);
+      continue;
+    }
     if (file.type == FileType::kWal && kept.contains(file.number)) continue;
     if (file.type == FileType::kReserve) continue;  // It keeps its space.
     if (!file.unread.ok()) {
@@ -124,6 +149,10 @@ std::vector<std::string> RemoveObsolete(FileSystem& files,
     log.Log(LogLevel::kWarning, absl::StrCat("could not remove ", name));
     unremoved.push_back(std::move(path));
   }
+  AddMissingMarks(files, directory, state.manifest, marked);
+  std::erase_if(
+      marked, [&](uint64_t number) { return needed.tables.contains(number); });
+  UnmarkRemovedTables(files, directory, marked);
   return unremoved;
 }
 

@@ -38,7 +38,7 @@ std::vector<LogFile> KeptLogsAmong(FileSystem& files,
                                    const LogWriter& next);
 
 // Looks only at the files that were there before the recovery. Returns those
-// that could not be removed.
+// that could not be removed. Also gives each ingested table its mark.
 std::vector<std::string> RemoveObsolete(FileSystem& files,
                                         const std::string& directory,
                                         const RecoveredState& state,

@@ -11,6 +11,7 @@ bool IsNeeded(const ParsedFileName& file, const NeededFiles& needed) {
   switch (file.type) {
     case FileType::kTable:
     case FileType::kBlob:
+    case FileType::kIngestMark:
       return needed.tables.contains(file.number);
     case FileType::kWal:
       return file.number >= needed.min_log_number;

@@ -39,14 +39,24 @@ absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
                                              const std::string& path) {
   constexpr std::string_view kRocksDb = "\xf7\xcf\xf4\x85\xb7\x41\xe2\x88";
   constexpr std::string_view kLevelDb = "\x57\xfb\x80\x8b\x24\x75\x47\xdb";
+  // First, because the writer may finish the file at any moment.
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo mark,
+                          files.GetFileInfo(WriterMarkFileName(path)));
+  if (mark.type != FileInfo::Type::kAbsent) return FileEvidence::kWriter;
   LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> end,
                           ReadEdge(files, path, 8, /*at_end=*/true));
   if (!end.has_value()) return FileEvidence::kForeign;
   // Comparing the string with a literal makes g++ 12 warn falsely.
   const std::string_view magic = *end;
-  if (magic == "lissomtb") return FileEvidence::kFormat;
-  return magic == kRocksDb || magic == kLevelDb ? FileEvidence::kForeign
-                                                : FileEvidence::kNone;
+  if (magic == kRocksDb || magic == kLevelDb) return FileEvidence::kForeign;
+  if (magic != "lissomtb") return FileEvidence::kNone;
+  const absl::StatusOr<TableIdentity> table = ReadTableIdentity(files, path);
+  if (table.ok() && table->properties.external) return FileEvidence::kWriter;
+  if (table.ok() || absl::IsDataLoss(table.status()) ||
+      absl::IsUnimplemented(table.status())) {
+    return FileEvidence::kFormat;
+  }
+  return table.status();
 }
 
 absl::StatusOr<FileEvidence> EvidenceOfBytes(FileSystem& files,
@@ -70,17 +80,22 @@ absl::Status ExamineFile(FileSystem& files, const std::string& path,
     return absl::OkStatus();
   }
   if (file.evidence != FileEvidence::kFormat) return file.unread;
-  if (file.type == FileType::kBlob) file.evidence = FileEvidence::kProof;
-  if (file.type != FileType::kTable) return absl::OkStatus();
-  const absl::StatusOr<TableIdentity> table = ReadTableIdentity(files, path);
-  if (!table.ok() && !absl::IsDataLoss(table.status()) &&
-      !absl::IsUnimplemented(table.status())) {
-    return table.status();
-  }
-  if (!table.ok() || !table->properties.external) {
+  if (file.type == FileType::kBlob || file.type == FileType::kTable) {
     file.evidence = FileEvidence::kProof;
   }
   return absl::OkStatus();
+}
+
+// Returns the numbers of the tables that have the mark of an ingestion.
+std::set<uint64_t> MarkedAmong(const std::vector<std::string>& names) {
+  std::set<uint64_t> marked;
+  for (const std::string& name : names) {
+    const std::optional<ParsedFileName> file = ParseFileName(name);
+    if (file.has_value() && file->type == FileType::kIngestMark) {
+      marked.insert(file->number);
+    }
+  }
+  return marked;
 }
 
 std::set<std::pair<FileType, uint64_t>> NamedBy(const ManifestState& state) {
@@ -153,6 +168,7 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                 std::max(
                     next,
                     ReadCurrent(files, directory).value_or(kMaxFileNumber));
+  const std::set<uint64_t> marked = MarkedAmong(names);
   std::vector<FoundFile> all;
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> parsed = ParseFileName(name);
@@ -161,7 +177,9 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
     if (!MayBeOfUser(file.type)) continue;
     if (!IsFileNumber(file.number)) {
       file.evidence = FileEvidence::kForeign;
-    } else if (named.erase({file.type, file.number}) == 0) {
+    } else if (named.erase({file.type, file.number}) == 0 &&
+               !(file.type == FileType::kTable &&
+                 marked.contains(file.number))) {
       LISSOM_RETURN_IF_ERROR(ExamineFile(files,
                                          absl::StrCat(directory, "/", name),
                                          file.number >= copies_from, file));
@@ -174,14 +192,25 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
   std::sort(all.begin(), all.end(), [](const FoundFile& a, const FoundFile& b) {
     return std::tie(a.number, a.name) < std::tie(b.number, b.name);
   });
+  // A checkpoint begins in an empty directory, and has no marks.
+  const auto is_in_checkpoint = [&] {
+    return std::ranges::count(names, kUnfinishedName) != 0 ||
+           IsUnfinishedCheckpoint(files, directory);
+  };
+  const bool takes_all_tables = std::ranges::count(all, FileEvidence::kWriter,
+                                                   &FoundFile::evidence) != 0 &&
+                                is_in_checkpoint();
   for (FoundFile& file : all) {
+    if (takes_all_tables && file.evidence == FileEvidence::kWriter) {
+      file.evidence = FileEvidence::kFormat;
+    }
     const bool is_ahead = file.number >= next + kMaxNumberGap;
     // An old table may have become obsolete just now, but a torn file is new.
     const bool is_behind = is_whole && file.evidence == FileEvidence::kNone &&
                            file.number + kMaxNumberGap < known.next_file_number;
     const bool is_own =
         file.evidence == FileEvidence::kProof ||
-        (file.evidence != FileEvidence::kForeign && !is_ahead && !is_behind);
+        (file.evidence >= FileEvidence::kNone && !is_ahead && !is_behind);
     if (is_own && !is_ahead) next = std::max(next, file.number + 1);
     (is_own ? found.own : found.foreign).push_back(std::move(file));
   }

@@ -5,6 +5,8 @@
 // A log, manifest, table or blob file is the database's own if the manifest
 // names it, or if the database can have written both its bytes and its number.
 // The less its bytes say, the closer its number must be to the file counter.
+// A file of SstFileWriter that the manifest does not name is the database's
+// only if it has a mark (db/data_files/ingest_mark.h).
 #ifndef LISSOM_DB_OPEN_OWN_FILES_H_
 #define LISSOM_DB_OPEN_OWN_FILES_H_
 
@@ -31,9 +33,10 @@ bool MayBeOfUser(FileType type);
 // What speaks for a file, from least to most.
 enum class FileEvidence {
   kForeign,  // Neither lissom nor a crash leaves such bytes.
+  kWriter,   // SstFileWriter writes or wrote it, and it was not ingested.
   kNone,     // It is empty or torn, or cannot be read.
-  kFormat,   // It has lissom's format, but may be a copy or one to ingest.
-  kProof,    // The manifest names it, or its header has its number.
+  kFormat,   // It has lissom's format, but may be a copy.
+  kProof,    // The manifest or a mark names it, or its header has its number.
 };
 
 struct FoundFile : ParsedFileName {

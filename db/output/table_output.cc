@@ -227,14 +227,26 @@ bool TableOutput::IsLargeEnough(bool at_boundary) {
 }
 
 [[gnu::cold]] absl::StatusOr<std::unique_ptr<WritableFile>>
-TableOutput::CreateFile(const std::string& path, uint64_t number,
+TableOutput::CreateFile(std::string (&name)(const std::string&, uint64_t),
                         std::vector<uint64_t>& made) {
-  // The number is in the list first, because Create may throw after it has made
-  // the file.
-  made.push_back(number);
-  absl::StatusOr<std::unique_ptr<WritableFile>> file =
-      deps_.source.file_system->Create(path, io());
-  if (!file.ok()) made.pop_back();
+  FileSystem& files = *deps_.source.file_system;
+  absl::StatusOr<std::unique_ptr<WritableFile>> file;
+  std::string path;
+  // A user may have created a file of this name since the open.
+  const auto is_taken = [&] {
+    return absl::IsAlreadyExists(file.status()) &&
+           files.GetFileInfo(path).value_or(FileInfo()).type !=
+               FileInfo::Type::kAbsent;
+  };
+  do {
+    const uint64_t number = deps_.new_file_number();
+    path = name(deps_.source.directory, number);
+    // The number is in the list first, because Create may throw after it has
+    // made the file.
+    made.push_back(number);
+    file = files.Create(path, io());
+    if (!file.ok()) made.pop_back();
+  } while (is_taken());
   if (file.ok() && deps_.direct_io) (*file)->AllowDirectIo();
   if (!file.ok() || deps_.may_append == nullptr) return file;
   return NewLimitedFile(*std::move(file), deps_.may_append);
@@ -242,21 +254,17 @@ TableOutput::CreateFile(const std::string& path, uint64_t number,
 
 [[gnu::cold]] absl::StatusOr<std::unique_ptr<BlobWriter>>
 TableOutput::StartBlobFile() {
-  const uint64_t number = deps_.new_file_number();
-  LISSOM_ASSIGN_OR_RETURN(
-      std::unique_ptr<WritableFile> file,
-      CreateFile(BlobFileName(deps_.source.directory, number), number,
-                 blob_numbers_));
-  return std::make_unique<BlobWriter>(std::move(file), number,
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
+                          CreateFile(BlobFileName, blob_numbers_));
+  return std::make_unique<BlobWriter>(std::move(file), blob_numbers_.back(),
                                       deps_.new_file_id(),
                                       options_.blobs.compression, io());
 }
 
 [[gnu::cold]] absl::Status TableOutput::StartTable() {
-  const uint64_t number = deps_.new_file_number();
-  std::string path = TableFileName(deps_.source.directory, number);
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
-                          CreateFile(path, number, numbers_));
+                          CreateFile(TableFileName, numbers_));
+  std::string path = TableFileName(deps_.source.directory, numbers_.back());
   id_ = deps_.new_file_id();
   std::optional<EndLimit> smallest_limit = options_.smallest_limit;
   if (!tables_.empty()) {

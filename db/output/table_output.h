@@ -212,8 +212,10 @@ class TableOutput {
   absl::Status MoveOnTo(std::string_view user_key);
   absl::Status ApplyRareCuts(std::string_view user_key);
   absl::Status StartTable();
+  // Creates a file with a new number, which it appends to `made`.
   absl::StatusOr<std::unique_ptr<WritableFile>> CreateFile(
-      const std::string& path, uint64_t number, std::vector<uint64_t>& made);
+      std::string (&name)(const std::string&, uint64_t),
+      std::vector<uint64_t>& made);
   absl::StatusOr<std::unique_ptr<BlobWriter>> StartBlobFile();
   void RemoveFiles(const std::vector<uint64_t>& numbers,
                    std::string (&name)(const std::string&, uint64_t));

@@ -303,6 +303,14 @@ class Repairer {
     if (!found_.foreign.empty()) {
       absl::StrAppend(&reason, "; ", found_.DescribeForeign());
     }
+    // A checkpoint that was never opened has no marks of ingested tables, and
+    // neither has a database of release 0.7.0.
+    if (std::ranges::count(found_.foreign, FileEvidence::kWriter,
+                           &FoundFile::evidence) != 0) {
+      absl::StrAppend(&reason,
+                      "; if the database had ingested a .sst file among them, "
+                      "its keys are missing until you ingest it again");
+    }
     job_.Hurt({.kind = HurtRange::Kind::kUnconfirmed, .reason = reason});
     return absl::OkStatus();
   }

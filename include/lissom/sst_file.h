@@ -67,6 +67,10 @@ class LISSOM_EXPORT SstFileWriter {
   // element of compression. The comparator must match the column family that
   // will ingest the file. All values are stored in the file, regardless of
   // min_blob_size.
+  //
+  // The file may be in the directory of a database, which never removes it. If
+  // its name looks like a table's, such as 000123.sst, the empty file
+  // 000123.sst.unfinished exists beside it until Finish.
   // kAlreadyExists: `path` exists.
   // kInvalidArgument: an option is invalid, or the directory does not exist.
   static absl::StatusOr<std::unique_ptr<SstFileWriter>> Create(
@@ -76,8 +80,8 @@ class LISSOM_EXPORT SstFileWriter {
   virtual ~SstFileWriter() = default;
 
   // Adds a value. Its key must come after the key of the previous Put or
-  // Delete, in the comparator's order. The value expires only if the file is
-  // ingested with IngestOptions::apply_expire_after.
+  // Delete, in the comparator's order. The value expires according to the
+  // expire_after of the column family that ingests the file.
   // kInvalidArgument: the key is out of order, or the key or the value exceeds
   // its size limit (see WriteBatch).
   virtual absl::Status Put(std::string_view key, std::string_view value) = 0;

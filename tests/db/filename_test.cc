@@ -38,6 +38,7 @@ TEST(FileName, IsReadBack) {
       {"OPTIONS", FileType::kOptions, 0},
       {"OPTIONS.tmp", FileType::kOptionsTemp, 0},
       {"SYNCED-000003-000009", FileType::kSyncedEdit, 3},
+      {"INGESTED-000012", FileType::kIngestMark, 12},
       {"BULK.000007.tmp", FileType::kCurrentTemp, 0},
       {"4611686018427387903.sst", FileType::kTable, (uint64_t{1} << 62) - 1},
   };

@@ -263,8 +263,8 @@ TEST_F(TableOutputTest, NamesTheFilesThatItCannotRemove) {
 
 TEST_F(TableOutputTest, TouchesNoFileThatItDidNotMake) {
   ASSERT_OK(disk_->SetBytes(TableFileName("/db", 10), "precious"));
-  EXPECT_EQ(Merge(Letters("abc"), 15).status().code(),
-            absl::StatusCode::kAlreadyExists);
+  EXPECT_OK(Merge(Letters("abc"), 15).status());
+  EXPECT_THAT(disk_->Files(), ElementsAre("/db/000010.sst", "/db/000011.sst"));
   EXPECT_EQ(disk_->GetBytes(TableFileName("/db", 10)).value(), "precious");
 }
 
