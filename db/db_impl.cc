@@ -8,6 +8,7 @@
 #include "db/backup/checkpoint.h"
 #include "db/core/db_metrics.h"
 #include "db/jobs/manifest_wait.h"
+#include "db/jobs/range_compaction.h"
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
 #include "db/read_only/update_feed.h"
@@ -289,6 +290,19 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
   return flushes_.WaitForFlush(only.get());
 }
 
+absl::Status DbImpl::FlushAndReleaseLogs() {
+  LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
+  controller_.AwaitRoomToSeal(nullptr);
+  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive([this]() -> absl::Status {
+    if (writes_->logs().is_empty() || !sealer_.ChangedKeyspaces().empty())
+      return controller_.SealChanged(nullptr);
+    // No memtable needs these WALs, for example because its family was dropped.
+    LISSOM_RETURN_IF_ERROR(writes_->latched());
+    return sealer_.SealMemtables({}, /*more=*/false);
+  }));
+  return flushes_.WaitForFlush(nullptr);
+}
+
 absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
                                   const ColumnFamily& handle,
                                   std::optional<std::string_view> begin,
@@ -301,13 +315,10 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
       keyspace.order().CompareUser(*begin, *end) > 0) {
     return absl::InvalidArgumentError("the range ends before it begins");
   }
-  const FamilyDictionaries::Retirement retirement(
-      DictionariesOf(keyspace.source()));
-  LISSOM_RETURN_IF_ERROR(Flush({}, &handle));
-  LISSOM_RETURN_IF_ERROR(
-      compactions_.CompactRange(options, *family, begin, end));
-  LISSOM_RETURN_IF_ERROR(
-      compactions_.EraseSharedPhrases(options, *family, begin, end));
+  RangeCompaction call(deps_, *family, options, begin, end);
+  LISSOM_RETURN_IF_ERROR(call.is_thorough() ? FlushAndReleaseLogs()
+                                            : Flush({}, &handle));
+  LISSOM_RETURN_IF_ERROR(call.Run());
   space_.TrimReserve();  // The caller wants space back.
   return absl::OkStatus();
 }

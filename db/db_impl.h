@@ -130,6 +130,8 @@ class DbImpl final : public DbCore,
   void Start();
   WritePathDeps WriteDeps();
   DbDeps SharedDeps();
+  // Flushes all column families. No WAL with an earlier write is needed then.
+  absl::Status FlushAndReleaseLogs();
 
   void FlushSoon() override { triggers_.FlushSoon(); }
 

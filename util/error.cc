@@ -9,6 +9,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "util/strings.h"
 
 #if defined(__has_feature)
@@ -257,6 +258,14 @@ absl::Status ClosedError() {
 
 std::string PlainText(const absl::Status& status) {
   return status.ToString(absl::StatusToStringMode::kWithNoExtraData);
+}
+
+std::string LogText(const absl::Status& status) {
+  const std::string key = GetText(status, kKeyUrl);
+  if (key.empty()) return PlainText(status);
+  return absl::StrReplaceAll(
+      PlainText(status),
+      {{absl::StrCat("'", Escape(key), "'"), "(not logged)"}});
 }
 
 absl::Status CopyForThread(const absl::Status& status) {

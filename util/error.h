@@ -60,6 +60,10 @@ absl::Status ClosedError();
 // Code and message without the detail, for people to read.
 std::string PlainText(const absl::Status& status);
 
+// PlainText without the key that the detail of `status` names. A log must have
+// no keys, because CompactRange could not erase them from it.
+std::string LogText(const absl::Status& status);
+
 // Returns a copy for another thread. The packaged Abseil is not built for
 // ThreadSanitizer, which therefore does not see its reference counts. In builds
 // with ThreadSanitizer the copy shares no memory with `status`.

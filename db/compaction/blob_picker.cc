@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -132,22 +131,6 @@ void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space) {
     return;
   plan.limits_blob_files = true;
   plan.budget = BytesNeeded(plan);
-}
-
-std::vector<uint64_t> BlobFilesToEmpty(const Version& version,
-                                       const Version::Level& tables, bool all) {
-  std::map<uint64_t, uint64_t> used;  // The bytes of each file.
-  for (const auto& table : tables) {
-    for (const BlobUse& use : table->meta().blob_files)
-      used[use.file.number] += use.bytes;
-  }
-  std::vector<uint64_t> files;
-  for (const auto& [number, bytes] : used) {
-    const BlobSet::Entry& file = *version.blobs().Find(number);
-    if (all || (bytes == file.live_bytes && file.dead_bytes() > 0))
-      files.push_back(number);
-  }
-  return files;
 }
 
 }  // namespace lissom

@@ -39,11 +39,6 @@ bool IsBlobGarbageUrgent(const PlanSearch& search);
 // only memory.
 void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space);
 
-// For CompactRange: returns the files that have dead bytes and that only
-// `tables` refer to, ascending. With `all`, every file that these refer to.
-std::vector<uint64_t> BlobFilesToEmpty(const Version& version,
-                                       const Version::Level& tables, bool all);
-
 }  // namespace lissom
 
 #endif  // LISSOM_DB_COMPACTION_BLOB_PICKER_H_

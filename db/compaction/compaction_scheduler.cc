@@ -167,14 +167,10 @@ bool CompactionScheduler::AnyUnsettled(const VersionPtr& version) const {
   if (requests_.empty()) return false;
   const PlanMaker maker(version, options_, state_.quarantined);
   return std::ranges::any_of(requests_, [&](const auto& request) {
-    if (!request->idle() || WaitsForPlans(*request)) return false;
+    if (!request->idle() || RunsPlanUpTo(request->after_plan())) return false;
     const MaybePlan plan = request->Want(maker);
     return !plan.has_value() || maker.QuarantinedIn(*plan).has_value();
   });
-}
-
-bool CompactionScheduler::WaitsForPlans(const ManualCompaction& request) const {
-  return !running_.empty() && running_.begin()->first <= request.after_plan();
 }
 
 Claims CompactionScheduler::AllClaims() const {
@@ -333,34 +329,24 @@ bool CompactionScheduler::QuarantineDamaged(const absl::Status& status) {
 // --- Requests ---------------------------------------------------------------
 
 std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
-    std::optional<std::string> begin, std::optional<std::string> end,
-    const CompactRangeOptions& options, const VersionPtr& version,
-    ExpiryTime expired_by, bool has_dictionaries) {
+    ManualCompaction::Request request, const VersionPtr& version) {
   // A filter must see all values of the range. The running plans have filters
-  // and dictionaries that were made before the request, so their tables count
-  // as old ones.
-  const bool rewrites = options.rewrite_last_level ||
-                        options_.compaction_filter_factory != nullptr;
-  auto request = std::make_shared<ManualCompaction>(ManualCompaction::Request{
-      .begin = std::move(begin),
-      .end = std::move(end),
-      .rewrite_last_level = rewrites,
-      .expired_by = expired_by,
-      .after_plan = rewrites || has_dictionaries ? last_id_ : 0,
-      .empties_all_blob_files = options_.min_blob_size == 0});
-  if (options.stop.stop_requested()) {
-    request->Stop(absl::CancelledError("the compaction was stopped"));
-    return request;
-  }
-  requests_.push_back(request);
+  // that were made before the request, so their tables count as old ones.
+  if (request.only == nullptr && options_.compaction_filter_factory != nullptr)
+    request.rewrite_last_level = true;
+  const uint64_t after_plan =
+      request.rewrite_last_level || request.waits_for_plans ? last_id_ : 0;
+  auto added =
+      std::make_shared<ManualCompaction>(std::move(request), after_plan);
+  requests_.push_back(added);
   SettleRequests(version);
-  return request;
+  return added;
 }
 
 void CompactionScheduler::Cancel(const ManualCompaction& request) {
   for (const auto& there : requests_) {
     if (there.get() != &request) continue;
-    there->Stop(absl::CancelledError("the compaction was stopped"));
+    there->Stop(StoppedError());
   }
   std::erase_if(requests_, [](const auto& there) { return there->done(); });
 }
@@ -371,7 +357,7 @@ void CompactionScheduler::SettleRequests(const VersionPtr& version) {
   if (requests_.empty()) return;
   const PlanMaker maker(version, options_, state_.quarantined);
   for (const auto& request : requests_) {
-    if (WaitsForPlans(*request)) continue;
+    if (RunsPlanUpTo(request->after_plan())) continue;
     request->Settle(maker);
     const MaybePlan plan = request->Want(maker);
     if (!plan.has_value()) continue;

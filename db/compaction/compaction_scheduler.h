@@ -112,6 +112,11 @@ class CompactionScheduler {
   // The last failure, with Severity::kJob; OK if a later plan has succeeded.
   const absl::Status& error() const { return error_; }
   int running() const { return static_cast<int>(running_.size()); }
+  // Plans get ascending ids when they begin.
+  uint64_t last_id() const { return last_id_; }
+  bool RunsPlanUpTo(uint64_t id) const {
+    return !running_.empty() && running_.begin()->first <= id;
+  }
   // Does a running plan take tables out of level 0?
   bool compacts_level0() const {
     return std::ranges::any_of(running_, [](const auto& each) {
@@ -160,12 +165,9 @@ class CompactionScheduler {
 
   // Requests the compaction of a range (manual_compaction.h). If there is
   // nothing to do, the request is done() when this returns. Otherwise Next,
-  // Finished and Cancel may end it. `expired_by` is as in Conditions.
-  // `has_dictionaries`: running plans may have some for packed values.
+  // Finished and Cancel may end it.
   std::shared_ptr<const ManualCompaction> AddManual(
-      std::optional<std::string> begin, std::optional<std::string> end,
-      const CompactRangeOptions& options, const VersionPtr& version,
-      ExpiryTime expired_by = 0, bool has_dictionaries = false);
+      ManualCompaction::Request request, const VersionPtr& version);
   // Ends a request with kCancelled as soon as its running plans have ended.
   void Cancel(const ManualCompaction& request);
 
@@ -195,7 +197,6 @@ class CompactionScheduler {
   void NoteNoSpace(const CompactionPlan& plan, const VersionPtr& version,
                    const Conditions& conditions);
   bool AnyUnsettled(const VersionPtr& version) const;
-  bool WaitsForPlans(const ManualCompaction& request) const;
   bool MayRun(const Conditions& conditions) const;
   void SettleRequests(const VersionPtr& version);
   void NoteSuccess(const Running& ended);

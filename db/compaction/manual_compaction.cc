@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "db/compaction/blob_picker.h"
+#include "db/compaction/rules.h"
 #include "lissom/status.h"
 #include "util/check.h"
 #include "util/error.h"
@@ -57,19 +57,15 @@ void ManualCompaction::BeginStage(const Version& version) {
   if (stage_ == Stage::kDown && level_ != 0 && level_ >= deepest) {
     stage_ = Stage::kRewrite;
   }
-  if (stage_ != Stage::kDown) level_ = deepest;
-  if (stage_ != Stage::kDown && deepest == 0) {
-    done_ = true;
-    return;
+  if (stage_ == Stage::kRewrite || stage_ == Stage::kJoin) {
+    level_ = deepest;
+    done_ = deepest == 0;
+    if (done_) return;
   }
   walk_ = Walk();
   if (level_ == 0) old_through_ = NewestChange(version);
   const Version::Level tables =
       version.Overlapping(level_, request_.begin, request_.end);
-  if (stage_ == Stage::kCollect) {
-    walk_->blob_files =
-        BlobFilesToEmpty(version, tables, request_.empties_all_blob_files);
-  }
   if (tables.empty()) {
     walk_->all_taken = true;
   } else {
@@ -97,10 +93,10 @@ void ManualCompaction::EndStage(const Version& version) {
       }
       break;
     case Stage::kJoin:
-      stage_ = Stage::kCollect;
-      break;
-    case Stage::kCollect:
       done_ = true;
+      break;
+    case Stage::kOnly:
+      done_ = ++level_ == Version::kLevels;
       break;
   }
 }
@@ -122,9 +118,18 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
   Version::Level tables =
       version.Overlapping(level_, request_.begin, request_.end);
   if (level_ == 0) {
-    std::erase_if(tables, [this](const auto& table) {
+    const auto is_new = [this](const auto& table) {
       return table->meta().smallest_sequence > *old_through_;
-    });
+    };
+    if (stage_ == Stage::kOnly) {
+      // One table at a time, with those that must go down with it.
+      const auto next = std::ranges::find_if(tables, [&](const auto& table) {
+        return !is_new(table) && request_.only(table->meta());
+      });
+      if (next == tables.end()) return {};
+      tables = version.Overlapping(0, SpanOf((*next)->meta()));
+    }
+    std::erase_if(tables, is_new);
     return tables;
   }
   const KeyOrder& order = version.order();
@@ -132,9 +137,8 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
     const TableMetadata& meta = table->meta();
     return WasTaken(order, meta) ||
            order.CompareUser(meta.smallest.user_key, walk_->end) > 0 ||
-           (stage_ == Stage::kRewrite && !NeedsRewrite(meta)) ||
-           (stage_ == Stage::kCollect &&
-            BlobBytesIn(meta.blob_files, walk_->blob_files) == 0);
+           (stage_ == Stage::kRewrite && !NeedsRewrite(version, meta)) ||
+           (stage_ == Stage::kOnly && !request_.only(meta));
   });
   return tables;
 }
@@ -149,11 +153,23 @@ bool ManualCompaction::WasTaken(const KeyOrder& order,
              : order.CompareUser(table.largest.user_key, *walk_->after) <= 0;
 }
 
-bool ManualCompaction::NeedsRewrite(const TableMetadata& table) const {
+bool ManualCompaction::NeedsRewrite(const Version& version,
+                                    const TableMetadata& table) const {
   // A shared dictionary may have phrases of deleted values from any table.
-  return table.has_value_dictionaries ||
-         (request_.rewrite_last_level && table.number <= largest_number_) ||
-         (table.first_expiry != 0 && table.first_expiry <= request_.expired_by);
+  if (table.has_value_dictionaries ||
+      (request_.rewrite_last_level && table.number <= largest_number_) ||
+      (table.first_expiry != 0 && table.first_expiry <= request_.expired_by)) {
+    return true;
+  }
+  if (table.older_snapshots != 0) {
+    return table.older_snapshots >
+           SnapshotsBefore(table.largest_sequence, request_.snapshots);
+  }
+  // It is not known why the table has kept them. Tombstones outside the range
+  // may still hide entries in a deeper level.
+  return table.old_version_bytes > 0 ||
+         (table.Hides() > 0 &&
+          !version.OverlapsBelow(level_ + 1, SpanOf(table)));
 }
 
 // Returns the first neighbours that should be one table, among the tables of
@@ -184,14 +200,17 @@ MaybePlan ManualCompaction::Want(const PlanMaker& maker) const {
   Version::Level rest =
       stage_ == Stage::kJoin ? SmallRun(maker) : Rest(maker.version());
   if (rest.empty()) return std::nullopt;
-  if (level_ == 0) return maker.Down(Reason::kManual, 0, std::move(rest));
-  if (stage_ == Stage::kJoin) {
-    return maker.Stay(Reason::kSmallTables, level_, std::move(rest));
+  CompactionPlan plan;
+  if (level_ == 0) {
+    plan = maker.Down(Reason::kManual, 0, std::move(rest));
+  } else if (stage_ == Stage::kJoin) {
+    plan = maker.Stay(Reason::kSmallTables, level_, std::move(rest));
+  } else if (stage_ == Stage::kDown) {
+    plan = ChunkDown(maker, std::move(rest));
+  } else {
+    plan = maker.Stay(Reason::kManual, level_, ChunkToRewrite(maker, rest));
   }
-  if (stage_ == Stage::kDown) return ChunkDown(maker, std::move(rest));
-  CompactionPlan plan =
-      maker.Stay(Reason::kManual, level_, ChunkToRewrite(maker, rest));
-  plan.emptied_blob_files = walk_->blob_files;
+  plan.emptied_blob_files = request_.emptied_blob_files;
   return plan;
 }
 
@@ -232,9 +251,11 @@ Version::Level ManualCompaction::ChunkToRewrite(
 void ManualCompaction::NoteStarted(const CompactionPlan& plan) {
   if (level_ == 0) {
     const Version::Level rest = Rest(*plan.version);
-    walk_->all_taken = std::ranges::all_of(rest, [&plan](const auto& table) {
-      return std::ranges::find(plan.inputs, table) != plan.inputs.end();
-    });
+    walk_->all_taken =
+        stage_ == Stage::kDown &&
+        std::ranges::all_of(rest, [&plan](const auto& table) {
+          return std::ranges::find(plan.inputs, table) != plan.inputs.end();
+        });
   } else {
     walk_->after = plan.inputs.back()->meta().largest.user_key;
     walk_->after_exclusive = plan.inputs.back()->meta().largest_exclusive;

@@ -10,13 +10,12 @@
 //               at a time, in the order of their keys. The stage ends at the
 //               last key that they had when it began.
 //   rewrite     Tables of the deepest level are written again in their level:
-//               those with expired values or dictionaries of packed values and,
-//               if that was requested, all that are older than the request.
+//               those with expired values, with dictionaries of packed values,
+//               or with entries that they kept for released snapshots and, if
+//               that was requested, all that are older than the request.
 //   join        Neighbours in the deepest level that are much smaller than a
 //               table should be are merged into one table.
-//   collect     Tables of the deepest level are written again if that frees a
-//               blob file with dead bytes. If min_blob_size is 0, all their
-//               values come back from blob files.
+// A request with Request::only has a rewrite stage for each level instead.
 // A stage only moves forward through the keys. So the request ends, however
 // much is written meanwhile.
 //
@@ -35,6 +34,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -48,19 +48,32 @@
 
 namespace lissom {
 
+// The status of a request that its caller has stopped.
+inline absl::Status StoppedError() {
+  return absl::CancelledError("the compaction was stopped");
+}
+
 class ManualCompaction {
  public:
   struct Request {
     // It compacts the tables that have a key in [begin, end]. nullopt: no limit
     // on that side.
-    std::optional<std::string> begin;
-    std::optional<std::string> end;
+    std::optional<std::string> begin = {};
+    std::optional<std::string> end = {};
     bool rewrite_last_level = false;
     ExpiryTime expired_by = 0;  // Values up to it have expired for all readers.
-    uint64_t after_plan = 0;    // See after_plan().
-    bool empties_all_blob_files = false;
+    std::vector<SequenceNumber> snapshots = {};  // SnapshotList::ForJob.
+    // It begins when the plans have ended that are running now.
+    bool waits_for_plans = false;
+    // If set, it only rewrites the tables for which this returns true, each in
+    // its level. Those of level 0 go down.
+    std::function<bool(const TableMetadata&)> only = nullptr;
+    std::vector<uint64_t> emptied_blob_files = {};  // As in CompactionPlan.
   };
-  explicit ManualCompaction(Request request) : request_(std::move(request)) {}
+  ManualCompaction(Request request, uint64_t after_plan)
+      : request_(std::move(request)),
+        after_plan_(after_plan),
+        stage_(request_.only == nullptr ? Stage::kDown : Stage::kOnly) {}
 
   // True if nothing is left to do and no plan of the request is running.
   bool done() const { return done_; }
@@ -70,7 +83,7 @@ class ManualCompaction {
   // --- For the scheduler -----------------------------------------------------
 
   // The scheduler calls Settle only when the plans up to this id have ended.
-  uint64_t after_plan() const { return request_.after_plan; }
+  uint64_t after_plan() const { return after_plan_; }
   // While the request takes tables down, it needs the changes up to this
   // sequence number, as a snapshot would: if a newer change replaced one of
   // them, the value that it has deleted could stay in a deeper level.
@@ -111,17 +124,16 @@ class ManualCompaction {
     // unless `after_exclusive` is set.
     std::optional<std::string> after;
     bool after_exclusive = false;
-    bool all_taken = false;            // True if no table is left.
-    std::vector<uint64_t> blob_files;  // Those that the last stage empties.
+    bool all_taken = false;  // True if no table is left.
   };
 
-  enum class Stage { kDown, kRewrite, kJoin, kCollect };
+  enum class Stage { kDown, kRewrite, kJoin, kOnly };
 
   void BeginStage(const Version& version);
   void EndStage(const Version& version);
   Version::Level Rest(const Version& version) const;
   bool WasTaken(const KeyOrder& order, const TableMetadata& table) const;
-  bool NeedsRewrite(const TableMetadata& table) const;
+  bool NeedsRewrite(const Version& version, const TableMetadata& table) const;
   Version::Level SmallRun(const PlanMaker& maker) const;
   int DeepestLevel(const Version& version) const;
   CompactionPlan ChunkDown(const PlanMaker& maker, Version::Level rest) const;
@@ -129,10 +141,11 @@ class ManualCompaction {
                                 const Version::Level& rest) const;
 
   const Request request_;
+  const uint64_t after_plan_;
   const std::shared_ptr<std::atomic<bool>> cancelled_ =
       std::make_shared<std::atomic<bool>>(false);
 
-  Stage stage_ = Stage::kDown;
+  Stage stage_;
   int level_ = 0;             // Level of the stage.
   std::optional<Walk> walk_;  // None: the stage has not begun.
   // The largest number of a table when the request came; 0 until it is known.

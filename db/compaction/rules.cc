@@ -38,13 +38,6 @@ MaybePlan CompactRequestedRange(PlanSearch& search) {
   if (!plan.has_value()) return std::nullopt;
   // Even a single table is rewritten, because that moves the request on.
   LimitSmallTables(search, *plan);
-  // A blob file stays until its last value has moved. So a part of the plan
-  // would only use space up.
-  std::vector<uint64_t>& files = plan->emptied_blob_files;
-  while (search.options().min_blob_size != 0 && !files.empty() &&
-         BytesNeeded(*plan) > search.space.target_budget) {
-    files.resize(files.size() / 2);
-  }
   return FitOrSetAside(search, *std::move(plan));
 }
 

@@ -11,6 +11,8 @@
 #include "util/excess.h"
 #include "util/guarded.h"
 #include "util/memory/compression.h"
+#include "util/threads/on_stop.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -395,6 +397,50 @@ void CompactionManager::RetryLater(const CompactionScheduler& failed,
   if (!at.has_value()) return;
   deps_.state.CallLater(std::max(*at, now) - now, Executor::Priority::kLow,
                         [this] { NoteShapeUnlessClosing(); });
+}
+
+absl::Status CompactionManager::Compact(Family& family,
+                                        ManualCompaction::Request wanted,
+                                        const std::stop_token& stop) {
+  if (stop.stop_requested()) return StoppedError();
+  Keyspace& keyspace = family.keyspace();
+  std::shared_ptr<const ManualCompaction> request;
+  {
+    MutexLock lock(deps_.mu);
+    agenda_.Add(family.id);
+    wanted.expired_by =
+        std::max(deps_.snapshots.ExpiredForAll(),
+                 deps_.snapshots.eras().current().before().oldest);
+    wanted.snapshots = deps_.snapshots.ForJob();
+    request =
+        keyspace.compactions().AddManual(std::move(wanted), keyspace.version());
+    job_.Poke();
+  }
+  const OnStop on_stop(stop, [&] {
+    MutexLock lock(deps_.mu);
+    keyspace.compactions().Cancel(*request);
+    agenda_.Add(family.id);  // The request may have held other plans back.
+    TryPoke();
+    deps_.state.SignalAll();
+  });
+  MutexLock lock(deps_.mu);
+  // Keep what has ended the wait: a Resume may accept writes again right after
+  // it.
+  absl::Status refused;
+  deps_.state.Await([&]() LISSOM_DB_LOCKED {
+    refused = deps_.writes.latched();
+    return request->done() || deps_.state.closing() || !refused.ok() ||
+           family.reader().dropped();
+  });
+  LISSOM_SYNC_POINT("CompactionManager:RangeAwaited");
+  // The caller wants the space back.
+  if (request->done() && request->status().ok()) deps_.cleaner.AwaitRemovals();
+  if (family.reader().dropped()) return DroppedFamilyError();
+  // A compaction whose edit has failed ends as cancelled. The cause is latched.
+  const bool is_latched = absl::IsCancelled(request->status()) &&
+                          !stop.stop_requested() && !refused.ok();
+  if (request->done() && !is_latched) return CopyForThread(request->status());
+  return deps_.state.closing() ? ClosedError() : refused;
 }
 
 // Every open after a write creates a table. If a program opens the database

@@ -20,6 +20,8 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stop_token>
+#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -130,18 +132,18 @@ class CompactionManager {
   // TryPoke at the end of another task. If the executor refuses a task, the
   // compaction runs here, because a writer may wait for it.
   void CompactAfterTask() LISSOM_DB_UNLOCKED;
-  // DB::CompactRange, after the memtables of the family were flushed.
+  // Adds the request to the family's scheduler, with the present snapshots and
+  // time of expiry, and waits until it is done.
+  absl::Status Compact(Family& family, ManualCompaction::Request wanted,
+                       const std::stop_token& stop = {}) LISSOM_DB_UNLOCKED;
+  // Only moves the tables of the range down, unlike DB::CompactRange.
   absl::Status CompactRange(const CompactRangeOptions& options, Family& family,
-                            std::optional<std::string_view> begin,
-                            std::optional<std::string_view> end)
-      LISSOM_DB_UNLOCKED;
-  // Also compacts the tables outside that range whose dictionaries may have
-  // phrases that only its values had. Requires: CompactRange has succeeded, and
-  // a FamilyDictionaries::Retirement has existed since before the flush.
-  absl::Status EraseSharedPhrases(
-      const CompactRangeOptions& options, Family& family,
-      std::optional<std::string_view> begin,
-      std::optional<std::string_view> end) LISSOM_DB_UNLOCKED;
+                            std::string_view begin,
+                            std::string_view end) LISSOM_DB_UNLOCKED {
+    return Compact(family,
+                   {.begin = std::string(begin), .end = std::string(end)},
+                   options.stop);
+  }
   // Carries out a few small compactions that are due, on this thread. Requires:
   // the database closes, and the job is stopped and idle.
   void CompactLittle() LISSOM_DB_UNLOCKED;

@@ -1,83 +1,251 @@
-// The functions of CompactionManager in which a caller waits for a key range.
-#include <algorithm>
-#include <string>
-#include <vector>
+#include "db/jobs/range_compaction.h"
 
-#include "db/jobs/compaction_manager.h"
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "db/jobs/file_cleaner.h"
+#include "db/jobs/flush_manager.h"
 #include "db/output/job_packing.h"
 #include "util/error.h"
+#include "util/excess.h"
 #include "util/status_macros.h"
 #include "util/threads/on_stop.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
+namespace {
 
-absl::Status CompactionManager::EraseSharedPhrases(
-    const CompactRangeOptions& options, Family& family,
-    std::optional<std::string_view> begin,
-    std::optional<std::string_view> end) {
-  const auto check_cancelled = [&] {
-    if (options.stop.stop_requested())
-      return absl::CancelledError("the compaction was stopped");
-    MutexLock lock(deps_.mu);
-    return deps_.state.closing() ? ClosedError() : absl::OkStatus();
-  };
-  // A compaction that began before the call may copy a dictionary to a table
-  // outside the ranges that were found. The first round waits for it.
-  for (int round = 0; round < 2; ++round) {
-    LISSOM_ASSIGN_OR_RETURN(const std::vector<ClosedKeyRange> ranges,
-                            RangesWithPhrasesOf(*family.keyspace().version(),
-                                                begin, end, check_cancelled));
-    if (ranges.empty()) break;
-    for (const ClosedKeyRange& range : ranges) {
-      LISSOM_RETURN_IF_ERROR(CompactRange({.stop = options.stop}, family,
-                                          range.first, range.last));
+// The current version, for a short time. A concurrent call waits for its end,
+// because it keeps the tables on the disk that the other call replaces.
+struct BorrowedVersion {
+  BorrowedVersion(FileCleaner& cleaner, const Keyspace& keyspace)
+      : removal(cleaner), version(keyspace.version()) {}
+  const Version& operator*() const { return *version; }
+  const Version* operator->() const { return version.get(); }
+
+  const FileCleaner::Removal removal;
+  const std::shared_ptr<const Version> version;
+};
+
+template <typename Predicate>
+Version::Level TablesWhere(const Version& version, const Predicate& matches) {
+  Version::Level tables;
+  for (int n = 0; n < Version::kLevels; ++n) {
+    for (const auto& table : version.level(n)) {
+      if (matches(table->meta())) tables.push_back(table);
     }
+  }
+  return tables;
+}
+
+}  // namespace
+
+RangeCompaction::RangeCompaction(const RangeCompactionDeps& deps,
+                                 Family& family,
+                                 const CompactRangeOptions& options,
+                                 std::optional<std::string_view> begin,
+                                 std::optional<std::string_view> end)
+    : deps_(deps),
+      family_(family),
+      options_(options),
+      begin_(begin),
+      end_(end),
+      retirement_(DictionariesOf(keyspace_.source())) {}
+
+absl::Status RangeCompaction::Run() {
+  const SequenceNumber old_through =
+      deps_.writes.visible().load(std::memory_order_acquire);
+  // The running plans may still put a retired dictionary into any table.
+  LISSOM_RETURN_IF_ERROR(
+      Compact({.begin = begin_,
+               .end = end_,
+               .rewrite_last_level = options_.rewrite_last_level,
+               .waits_for_plans =
+                   keyspace_.source().open_tables->dictionary_bytes() != 0}));
+  if (is_thorough() && bounded())
+    LISSOM_RETURN_IF_ERROR(DropRangeDeletes(old_through));
+  LISSOM_RETURN_IF_ERROR(EmptyBlobFiles());
+  LISSOM_RETURN_IF_ERROR(RewriteTablesWithRemains());
+  if (is_thorough()) LISSOM_RETURN_IF_ERROR(RenewManifest());
+  LISSOM_RETURN_IF_ERROR(RemoveReplacedFiles());
+  LISSOM_RETURN_IF_ERROR(deps_.cleaner.remover().CheckAllRemoved());
+  // Without this, the removed files could be back after power loss.
+  return deps_.source.file_system->SyncDirectory(deps_.source.directory);
+}
+
+absl::Status RangeCompaction::Compact(ManualCompaction::Request request) {
+  return deps_.compactions.Compact(family_, std::move(request), options_.stop);
+}
+
+// A range delete stays as long as it overlaps a deeper table, even outside the
+// range. One of its bounds may be a deleted key of the range.
+absl::Status RangeCompaction::DropRangeDeletes(SequenceNumber old_through) {
+  const KeyOrder& order = keyspace_.order();
+  const auto may_have_bound = [&](const TableMetadata& table) {
+    return table.range_deletes > 0 && table.smallest_sequence <= old_through &&
+           (!begin_.has_value() ||
+            order.CompareUser(*begin_, table.largest.user_key) <= 0) &&
+           (!end_.has_value() ||
+            order.CompareUser(table.smallest.user_key, *end_) <= 0);
+  };
+  ManualCompaction::Request request;
+  {
+    const BorrowedVersion version(deps_.cleaner, keyspace_);
+    const Version::Level tables = TablesWhere(*version, may_have_bound);
+    if (tables.empty()) return absl::OkStatus();
+    const KeySpan span = RangeOf(order, tables);
+    request.begin = span.begin;
+    request.end = span.end;
+  }
+  return Compact(std::move(request));
+}
+
+// The result is in ascending order.
+std::vector<uint64_t> RangeCompaction::BlobFilesToEmpty(
+    bool all_of_range) const {
+  const BorrowedVersion version(deps_.cleaner, keyspace_);
+  std::vector<uint64_t> files;
+  if (version->blobs().empty()) return files;
+  std::map<uint64_t, uint64_t> bytes_in_range;
+  for (int n = 1; n < Version::kLevels; ++n) {
+    for (const auto& table : version->Overlapping(n, begin_, end_)) {
+      for (const BlobUse& use : table->meta().blob_files)
+        bytes_in_range[use.file.number] += use.bytes;
+    }
+  }
+  for (const BlobSet::Entry& file : version->blobs().files()) {
+    const uint64_t in_range = bytes_in_range[file.number];
+    // A compaction in steps makes records count twice, which may hide dead
+    // bytes. So too many live bytes count as well.
+    const bool may_have_dead =
+        file.live_bytes + kBlobHeaderBytes != file.file->info().size;
+    if ((all_of_range && in_range > 0) ||
+        (may_have_dead && (is_thorough() || in_range == file.live_bytes))) {
+      files.push_back(file.number);
+    }
+  }
+  return files;
+}
+
+// A blob file stays until its last value has moved. So each request empties
+// only as many files as the disk has space for.
+absl::Status RangeCompaction::EmptyBlobFiles() {
+  const std::vector<uint64_t> files =
+      BlobFilesToEmpty(keyspace_.CopyOfOptions().min_blob_size == 0);
+  for (size_t next = 0; next < files.size();) {
+    if (next > 0) LISSOM_RETURN_IF_ERROR(RemoveReplacedFiles());
+    std::vector<uint64_t> some;
+    {
+      const BorrowedVersion version(deps_.cleaner, keyspace_);
+      MutexLock lock(deps_.mu);
+      const CompactionConditions now = deps_.compactions.CurrentConditions();
+      const uint64_t budget =
+          Excess(now.space.target_budget, now.running_budget);
+      for (uint64_t bytes = 0; next < files.size(); ++next) {
+        const BlobSet::Entry* const file = version->blobs().Find(files[next]);
+        if (file != nullptr) bytes += file->live_bytes;
+        if (!some.empty() && bytes > budget) break;
+        some.push_back(files[next]);
+      }
+    }
+    LISSOM_RETURN_IF_ERROR(
+        Compact({.begin = is_thorough() ? std::nullopt : begin_,
+                 .end = is_thorough() ? std::nullopt : end_,
+                 .only =
+                     [some](const TableMetadata& table) {
+                       return BlobBytesIn(table.blob_files, some) > 0;
+                     },
+                 .emptied_blob_files = some}));
   }
   return absl::OkStatus();
 }
 
-absl::Status CompactionManager::CompactRange(
-    const CompactRangeOptions& options, Family& family,
-    std::optional<std::string_view> begin,
-    std::optional<std::string_view> end) {
-  Keyspace& keyspace = family.keyspace();
-  std::shared_ptr<const ManualCompaction> request;
-  {
+// The tables of a compaction that began before the call may inherit a
+// dictionary, so the search is repeated until it finds nothing.
+absl::Status RangeCompaction::RewriteTablesWithRemains() {
+  const auto check_interrupted = [this] {
     MutexLock lock(deps_.mu);
-    agenda_.Add(family.id);
-    const ExpiryTime expired_by =
-        std::max(deps_.snapshots.ExpiredForAll(),
-                 deps_.snapshots.eras().current().before().oldest);
-    request = keyspace.compactions().AddManual(
-        std::optional<std::string>(begin), std::optional<std::string>(end),
-        options, keyspace.version(), expired_by,
-        keyspace.source().open_tables->dictionary_bytes() != 0);
-    job_.Poke();
+    return CheckInterrupted();
+  };
+  while (true) {
+    ManualCompaction::Request request;
+    {
+      const BorrowedVersion version(deps_.cleaner, keyspace_);
+      std::set<uint64_t> with_phrases;
+      if (!is_thorough()) {
+        LISSOM_ASSIGN_OR_RETURN(
+            with_phrases,
+            TablesWithPhrasesOf(*version, begin_, end_, check_interrupted));
+      }
+      // The request may outlive this object.
+      request.only = [with_phrases, is_thorough = is_thorough(),
+                      order = keyspace_.order(),
+                      begin = begin_](const TableMetadata& table) {
+        // The file of a trimmed table may still have the keys before its first.
+        return with_phrases.contains(table.number) ||
+               (is_thorough && table.has_value_dictionaries) ||
+               (table.trimmed_bytes != 0 &&
+                (!begin.has_value() ||
+                 order.CompareUser(*begin, table.smallest.user_key) < 0));
+      };
+      if (TablesWhere(*version, request.only).empty()) return absl::OkStatus();
+    }
+    LISSOM_RETURN_IF_ERROR(Compact(std::move(request)));
   }
-  const OnStop on_stop(options.stop, [&] {
-    MutexLock lock(deps_.mu);
-    keyspace.compactions().Cancel(*request);
-    deps_.state.SignalAll();
-  });
+}
+
+absl::Status RangeCompaction::RenewManifest() {
+  absl::Status status;
+  {
+    const DbState::Editing editing(deps_.state, StallCause::kManifest);
+    if (!deps_.state.BeginFileWork()) return ClosedError();
+    const absl::Cleanup end = [this] { deps_.state.EndFileWork(); };
+    status = deps_.versions.ForgetRemovedKeys();
+  }
+  if (!status.ok()) deps_.writes.Latch(status);
+  return status;
+}
+
+// A flush or a compaction holds all tables that the family had when it began.
+absl::Status RangeCompaction::RemoveReplacedFiles() {
+  deps_.cleaner.DeleteObsoleteFiles();
+  if (deps_.versions.FamiliesWithObsoleteTables().contains(family_.id)) {
+    LISSOM_SYNC_POINT("RangeCompaction:AwaitsJobs");
+    const OnStop on_stop(options_.stop, [this] {
+      MutexLock lock(deps_.mu);
+      deps_.state.SignalAll();
+    });
+    {
+      MutexLock lock(deps_.mu);
+      const SequenceNumber seal = deps_.flushes.queue().newest_seal().after;
+      const uint64_t plan = keyspace_.compactions().last_id();
+      absl::Status interrupted;
+      deps_.state.Await([&]() LISSOM_DB_LOCKED {
+        interrupted = CheckInterrupted();
+        return !interrupted.ok() ||
+               (keyspace_.IsFlushedThrough(seal) &&
+                !keyspace_.compactions().RunsPlanUpTo(plan));
+      });
+      LISSOM_RETURN_IF_ERROR(interrupted);
+      deps_.cleaner.AwaitRemovals();
+    }
+    deps_.cleaner.DeleteObsoleteFiles();
+  }
   MutexLock lock(deps_.mu);
-  // Keep what has ended the wait: a Resume may accept writes again right after
-  // it.
-  absl::Status refused;
-  deps_.state.Await([&]() LISSOM_DB_LOCKED {
-    refused = deps_.writes.latched();
-    return request->done() || deps_.state.closing() || !refused.ok() ||
-           family.reader().dropped();
-  });
-  LISSOM_SYNC_POINT("CompactionManager:RangeAwaited");
-  // The caller wants the space back.
-  if (request->done() && request->status().ok()) deps_.cleaner.AwaitRemovals();
-  if (family.reader().dropped()) return DroppedFamilyError();
-  // A compaction whose edit has failed ends as cancelled. The cause is latched.
-  const bool is_latched = absl::IsCancelled(request->status()) &&
-                          !options.stop.stop_requested() && !refused.ok();
-  if (request->done() && !is_latched) return CopyForThread(request->status());
-  return deps_.state.closing() ? ClosedError() : refused;
+  deps_.cleaner.AwaitRemovals();
+  // No file is removed after a failed edit.
+  return deps_.state.closing() ? ClosedError() : deps_.writes.latched();
+}
+
+absl::Status RangeCompaction::CheckInterrupted() {
+  if (options_.stop.stop_requested()) return StoppedError();
+  if (deps_.state.closing()) return ClosedError();
+  if (family_.reader().dropped()) return DroppedFamilyError();
+  return deps_.writes.latched();
 }
 
 }  // namespace lissom

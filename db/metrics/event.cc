@@ -16,12 +16,12 @@ namespace {
 
 using Kind = EventKind;
 
-// Longer messages are cut, because a message may contain a key of 8 MiB.
+// Longer messages are cut, because a callback may throw a text of any size.
 constexpr size_t kMaxStatusBytes = 1000;
 constexpr size_t kMaxTables = 64;
 
 std::string Plain(const absl::Status& status) {
-  return PlainText(status).substr(0, kMaxStatusBytes);
+  return LogText(status).substr(0, kMaxStatusBytes);
 }
 
 std::string_view NameOf(StallCondition condition) {

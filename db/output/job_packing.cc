@@ -139,7 +139,7 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
   return packing;
 }
 
-absl::StatusOr<std::vector<ClosedKeyRange>> RangesWithPhrasesOf(
+absl::StatusOr<std::set<uint64_t>> TablesWithPhrasesOf(
     const Version& version, std::optional<std::string_view> begin,
     std::optional<std::string_view> end,
     absl::FunctionRef<absl::Status()> check_cancelled) {
@@ -150,13 +150,14 @@ absl::StatusOr<std::vector<ClosedKeyRange>> RangesWithPhrasesOf(
   };
   // One boundary is enough, because it is a key or the common prefix of two
   // keys, with a short ending. If it lies outside the range, so does one of
-  // these keys.
-  const auto has_boundary_in_range = [&](const SharedDictionary& dictionary) {
-    return std::ranges::any_of(dictionary->origins(), [&](const auto& origin) {
-      return is_in_range(origin.first) || is_in_range(origin.last);
-    });
+  // these keys. A dictionary without origins may have bytes of any value.
+  const auto may_have_phrases = [&](const SharedDictionary& dictionary) {
+    return dictionary->origins().empty() ||
+           std::ranges::any_of(dictionary->origins(), [&](const auto& origin) {
+             return is_in_range(origin.first) || is_in_range(origin.last);
+           });
   };
-  std::vector<ClosedKeyRange> tables;
+  std::set<uint64_t> tables;
   for (int level = 0; level < Version::kLevels; ++level) {
     for (const auto& table : version.level(level)) {
       const TableMetadata& meta = table->meta();
@@ -166,24 +167,12 @@ absl::StatusOr<std::vector<ClosedKeyRange>> RangesWithPhrasesOf(
       if (absl::IsDataLoss(pin.status())) continue;
       if (!pin.ok()) return pin.status();
       if (std::ranges::any_of(pin->get()->index().fetcher->value_dictionaries(),
-                              has_boundary_in_range)) {
-        tables.push_back({meta.smallest.user_key, meta.largest.user_key});
+                              may_have_phrases)) {
+        tables.insert(meta.number);
       }
     }
   }
-  std::ranges::sort(tables, [&](const auto& a, const auto& b) {
-    return order.CompareUser(a.first, b.first) < 0;
-  });
-  std::vector<ClosedKeyRange> ranges;
-  for (const ClosedKeyRange& next : tables) {
-    if (ranges.empty() ||
-        order.CompareUser(ranges.back().last, next.first) < 0) {
-      ranges.push_back(next);
-    } else if (order.CompareUser(ranges.back().last, next.last) < 0) {
-      ranges.back().last = next.last;
-    }
-  }
-  return ranges;
+  return tables;
 }
 
 }  // namespace lissom

@@ -5,9 +5,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string_view>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -38,12 +38,12 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            const ColumnFamilyOptions& options,
                                            int output_level, CompactionAim aim);
 
-// Returns disjoint ranges that consist of the tables whose dictionaries may
-// have bytes that only keys or values from `begin` to `end` had
-// (value_dictionary.h). A bound of nullopt is no limit. It opens each table
-// that has packed values, and skips those that are too corrupt for that. Before
-// it opens one, it calls `check_cancelled`, and returns its error.
-absl::StatusOr<std::vector<ClosedKeyRange>> RangesWithPhrasesOf(
+// Returns the numbers of the tables whose dictionaries may have bytes that only
+// keys or values from `begin` to `end` had (value_dictionary.h). A bound of
+// nullopt is no limit. It opens each table that has packed values, and skips
+// those that are too corrupt for that. Before it opens one, it calls
+// `check_cancelled`, and returns its error.
+absl::StatusOr<std::set<uint64_t>> TablesWithPhrasesOf(
     const Version& version, std::optional<std::string_view> begin,
     std::optional<std::string_view> end,
     absl::FunctionRef<absl::Status()> check_cancelled);

@@ -52,7 +52,7 @@ void ReportUnreadError(const IteratorCore* core, const absl::Status& status) {
     core->log->Log(
         LogLevel::kError,
         absl::StrCat("an iterator was destroyed with an unread error: ",
-                     PlainText(status)));
+                     LogText(status)));
   }
   LISSOM_DCHECK(status.ok() && "iterator error was never read");
 }

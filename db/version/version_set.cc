@@ -41,6 +41,12 @@ absl::Status BadState(const absl::Status& status, const std::string& path) {
   return CorruptionError(path, 0, ToStd(status.message()));
 }
 
+uint64_t EntriesOf(const Version& version) {
+  uint64_t entries = 0;
+  for (const auto& level : version.summaries()) entries += level->entries;
+  return entries;
+}
+
 // An edit, and the state after it. Of the column families it has only those
 // that the edit names.
 struct Step {
@@ -135,6 +141,9 @@ struct VersionSet::Rep {
   uint64_t roll_bytes ABSL_GUARDED_BY(apply_mu) = 0;
   std::function<ExpiredTimes()> expired_times ABSL_GUARDED_BY(apply_mu);
   bool last_edit_had_time ABSL_GUARDED_BY(apply_mu) = false;  // Of expiry.
+  // An edit of this manifest may have dropped keys.
+  bool has_removed_keys ABSL_GUARDED_BY(apply_mu) = false;
+  bool must_roll ABSL_GUARDED_BY(apply_mu) = false;
   bool closed ABSL_GUARDED_BY(apply_mu) = false;
   absl::Status latched ABSL_GUARDED_BY(apply_mu);
 
@@ -255,6 +264,15 @@ absl::Status VersionSet::Apply(const VersionEdit& edit) {
     rep.NoteOrphans(edit);
   }
   return status;
+}
+
+absl::Status VersionSet::ForgetRemovedKeys() {
+  {
+    MutexLock lock(rep_->apply_mu);
+    if (!rep_->has_removed_keys) return absl::OkStatus();
+    rep_->must_roll = true;
+  }
+  return Apply(VersionEdit());
 }
 
 absl::Status VersionSet::Resume(const VersionEdit& edit, bool* switched) {
@@ -414,8 +432,9 @@ VersionEdit VersionSet::Rep::SnapshotAfter(const Step& step) {
 absl::Status VersionSet::Rep::Write(Step& step) {
   const bool needs_proof = std::exchange(step.edit.needs_proof, false);
   last_edit_had_time = step.edit.expired_time != 0;
-  if (manifest->size() > roll_bytes &&
+  if ((must_roll || manifest->size() > roll_bytes) &&
       (deps.keeps_manifest == nullptr || !deps.keeps_manifest())) {
+    if (must_roll) return Roll(step);
     const uint64_t fresh_bytes = SnapshotAfter(step).Encode().size();
     if (manifest->size() > 2 * fresh_bytes) return Roll(step);
     // Measuring takes time for the whole state, so it must not happen again
@@ -456,6 +475,7 @@ absl::Status VersionSet::Rep::StartManifest(const Step& step, uint64_t number,
       manifest,
       ManifestWriter::Install(*deps.source->file_system, deps.source->directory,
                               number, NewFileId(), record, switched));
+  has_removed_keys = must_roll = false;
   roll_bytes = std::max<uint64_t>(deps.manifest_roll_bytes, 2 * record.size());
   manifest_bytes.store(manifest->size(), std::memory_order_relaxed);
   return absl::OkStatus();
@@ -490,6 +510,12 @@ void VersionSet::Rep::Show(Step step) {
     if (next == step.trees.end() || next->second != tree) {
       replaced.push_back(tree);
     }
+    // Compactions that drop no entry keep all keys. Those that drop a range
+    // delete may keep all entries.
+    has_removed_keys |=
+        next == step.trees.end() ||
+        EntriesOf(*next->second) < EntriesOf(*tree) ||
+        (tree->has_range_deletes() && !step.edit.removed.empty());
     trees.erase(family);
   }
   for (const auto& [family, tree] : step.trees) {

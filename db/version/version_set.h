@@ -64,6 +64,11 @@ class VersionSet {
   // says of this family is then left out, and its new tables become obsolete.
   absl::Status Apply(const VersionEdit& edit);
 
+  // The manifest has the first and last keys of all tables that it has ever
+  // listed. If one of these keys may be gone, this writes a new manifest; while
+  // Deps::keeps_manifest forbids that, a later edit does. It fails like Apply.
+  absl::Status ForgetRemovedKeys();
+
   // Call this before an edit that creates the family of `source`.
   void AddFamily(std::shared_ptr<const TableSource> source);
   // The largest id that a family ever had.

@@ -204,6 +204,26 @@ TEST_F(PackedErasureTest, FollowsADictionaryToTablesOutsideTheRange) {
   ExpectContent(*db_);
 }
 
+// No single call has all values with the address in its range.
+TEST_F(PackedErasureTest, ErasesWhatSeparateCallsHaveDeleted) {
+  const std::string address = Letters(40);
+  Open();
+  for (int i = 0; i < kPerFlush; ++i) Put(i, ValueWith(address));
+  Must(db_->Flush());
+  Put(0, ValueWith(address));
+  for (int i = kPerFlush; i < 2 * kAll; ++i) Put(i, ValueWith("none"));
+  Must(db_->Flush());
+  Must(db_->DeleteRange({}, Key(1), Key(kPerFlush)));
+  Forget(0, kPerFlush);
+  Must(db_->Flush());
+  Must(Compact());
+  Must(db_->Delete({}, Key(0)));
+  Must(db_->CompactRange({.rewrite_last_level = true}, Key(0), Key(0)));
+  gone_.push_back(address);
+  ExpectGone();
+  ExpectContent(*db_);
+}
+
 // The second and the fourth of five customers each contain one boundary of the
 // dictionary's origin.
 TEST_F(PackedErasureTest, ErasesKeysFromTheBoundariesOfOrigins) {

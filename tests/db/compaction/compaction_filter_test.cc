@@ -157,7 +157,7 @@ TEST(FilteredRange, WaitsForThePlansThatBeganBeforeIt) {
   const std::optional<CompactionPlan> running =
       scheduler.Next(before, conditions);
   ASSERT_TRUE(running.has_value());
-  const auto request = scheduler.AddManual({}, {}, {}, before);
+  const auto request = scheduler.AddManual({}, before);
   EXPECT_FALSE(request->done() || scheduler.HasWork(before, conditions));
   const auto after = testing::ParseShape("L6: 3[a-c] 2[d-f]");
   scheduler.Finished(*running, absl::OkStatus(), after, conditions);
@@ -172,8 +172,8 @@ TEST(FilteredRange, OnlyThePlanThatASnapshotHasEndedSkipsTheFilter) {
   const CompactionScheduler::Conditions conditions = {.now =
                                                           absl::ZeroDuration()};
   const auto skips = [&](const char* key, const absl::Status& end) {
-    const auto request =
-        scheduler.AddManual(key, key, {.rewrite_last_level = true}, tree);
+    const auto request = scheduler.AddManual(
+        {.begin = key, .end = key, .rewrite_last_level = true}, tree);
     const CompactionPlan plan = scheduler.Next(tree, conditions).value();
     scheduler.Cancel(*request);
     scheduler.Finished(plan, end, tree, conditions);
@@ -222,7 +222,8 @@ TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
         TwoTables("1[a-b]:60M", 5, "2[c-d]", expiry),
         TwoTables("3[a-b]:60M", 6, "2[c-d]", expiry),
         TwoTables("3[a-b]:60M", 6, "4[c-d]", expiry)};
-    const auto request = scheduler.AddManual({}, {}, {}, versions[0], expiry);
+    const auto request =
+        scheduler.AddManual({.expired_by = expiry}, versions[0]);
     std::string plans;
     for (size_t i = 0; i < 2 && !request->done(); ++i) {
       const CompactionPlan plan =

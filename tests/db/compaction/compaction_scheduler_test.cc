@@ -54,8 +54,10 @@ class Scheduler : public ::testing::Test {
                                               std::optional<std::string> end,
                                               const VersionPtr& version,
                                               bool rewrite = false) {
-    return scheduler_.AddManual(std::move(begin), std::move(end),
-                                {.rewrite_last_level = rewrite}, version);
+    return scheduler_.AddManual({.begin = std::move(begin),
+                                 .end = std::move(end),
+                                 .rewrite_last_level = rewrite},
+                                version);
   }
 
   ColumnFamilyOptions options_ = SmallOptions();
@@ -308,8 +310,7 @@ TEST_F(Scheduler, SmallTablesBecomeNoLargerThanATenthOfTheSpace) {
   const VersionPtr version = ParseShape(shape);
   for (const bool is_requested : {false, true}) {
     CompactionScheduler scheduler(options_);
-    if (is_requested)
-      scheduler.AddManual("a", "z", {.rewrite_last_level = false}, version);
+    if (is_requested) scheduler.AddManual({.begin = "a", .end = "z"}, version);
     const auto plan = scheduler.Next(version, Holding(20));
     ASSERT_TRUE(plan.has_value());
     EXPECT_EQ(plan->inputs.size(), 3u) << is_requested;
@@ -653,15 +654,6 @@ TEST_F(Scheduler, CancelCallsThePlansOfARequestOff) {
   EXPECT_EQ(request->status().code(), absl::StatusCode::kCancelled);
   EXPECT_OK(scheduler_.error());
   scheduler_.Cancel(*request);
-}
-
-TEST_F(Scheduler, ARequestThatIsStoppedBeforehandDoesNothing) {
-  std::stop_source source;
-  source.request_stop();
-  const auto request = scheduler_.AddManual(
-      "i", "j", {.stop = source.get_token()}, ParseShape(kDue));
-  EXPECT_TRUE(request->done());
-  EXPECT_EQ(request->status().code(), absl::StatusCode::kCancelled);
 }
 
 // A comparator may throw in the midst of Finished; Close and callers wait.

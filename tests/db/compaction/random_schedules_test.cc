@@ -167,7 +167,8 @@ class Life {
     std::optional<std::string> end = key();
     if (end.has_value() && end < begin) std::swap(begin, end);
     requests_.push_back(scheduler_.AddManual(
-        begin, end, {.rewrite_last_level = random_.OneIn(2)}, tree_.version()));
+        {.begin = begin, .end = end, .rewrite_last_level = random_.OneIn(2)},
+        tree_.version()));
     unchecked_.emplace_back(requests_.back(), tree_.ErasureCheck(begin, end));
     CheckErasures();
   }

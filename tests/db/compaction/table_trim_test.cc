@@ -166,6 +166,23 @@ TEST_P(TableTrimTest, SplitsTheTableAndLeavesNothingThatOlderReleasesRefuse) {
   EXPECT_FALSE(names_feature());
 }
 
+// The key has left the table, but the hole over it is not punched yet.
+TEST_P(TableTrimTest, CompactRangeDoesNotOverlookTheStartOfTheFile) {
+  IngestUntil([&] {
+    EXPECT_OK(db_->SetOptions({{"disable_auto_compactions", "true"}}));
+  });
+  const std::string key =
+      Key(std::stoi(Largest(*db_).smallest_key) - 100'000 - 2);
+  ASSERT_OK(db_->Delete({}, key));
+  const absl::Status status = db_->CompactRange({}, key, key);
+  const bool stays =
+      std::ranges::any_of(memory_->Files(), [&](const std::string& path) {
+        return memory_->GetBytes(path)->find(rows_[key]) != path.npos;
+      });
+  EXPECT_TRUE(stays ? absl::IsResourceExhausted(status) : status.ok())
+      << status;
+}
+
 TEST_P(TableTrimTest, APowerCutLosesNothing) {
   WriteFile();
   std::vector<std::shared_ptr<MemoryFileSystem>> images;

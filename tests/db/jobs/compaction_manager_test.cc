@@ -91,8 +91,7 @@ TEST(CompactionManager, AnEditThatFailsRefusesWrites) {
 TEST(CompactionManager, CompactRangeWaitsForACompactionThatIsNotDue) {
   DbParts db;
   FlushTables(db, 1);
-  EXPECT_OK(db.compactions.CompactRange({}, db.families.default_family(),
-                                        std::nullopt, std::nullopt));
+  EXPECT_OK(db.compactions.Compact(db.families.default_family(), {}));
   EXPECT_EQ(db.TablesInLevel0(), 0u);
 }
 
@@ -103,8 +102,8 @@ TEST(CompactionManager, CompactRangeFailsAlthoughWritesResumeBeforeItReturns) {
   db.writes->Latch(absl::InternalError("a flush failed"));
   SyncPoints::Set("CompactionManager:RangeAwaited",
                   [&] { db.writes->queue().Restart(/*log_number=*/100); });
-  const absl::Status status = db.compactions.CompactRange(
-      {}, db.families.default_family(), std::nullopt, std::nullopt);
+  const absl::Status status =
+      db.compactions.Compact(db.families.default_family(), {});
   SyncPoints::ClearAll();
   EXPECT_EQ(db.TablesInLevel0(), 1u);
   EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
@@ -143,8 +142,8 @@ TEST(CompactionAgenda, EachRequestThatFindsNoSpaceEnds) {
   std::vector<std::shared_ptr<const ManualCompaction>> requests;
   requests.reserve(2);
   for (int i = 0; i < 2; ++i) {
-    requests.push_back(keyspace.compactions().AddManual(
-        std::nullopt, std::nullopt, {}, keyspace.version()));
+    requests.push_back(
+        keyspace.compactions().AddManual({}, keyspace.version()));
   }
   for (const auto& request : requests) {
     agenda.Search(conditions, [&](Family& family) LISSOM_DB_LOCKED {
