@@ -112,17 +112,18 @@ class LISSOM_EXPORT DB final {
   // Opens the database in the directory `path`, and recovers it if it was not
   // closed cleanly.
   //
-  // The directory may contain other files, but avoid the names that lissom uses
-  // (docs/concepts.md). In particular, any numbered `.sst` file can be mistaken
-  // for a leftover from a crash and deleted, once the database's own file
-  // numbers come within 10,000 of its number. That can also happen to another
-  // file with one of lissom's numbered names if it is empty or is a copy of a
-  // lissom file.
+  // The directory may contain other files, including files of SstFileWriter
+  // with any name. Otherwise avoid the names that lissom uses
+  // (docs/concepts.md), because a file with such a name that is empty or is a
+  // copy of a database's file, or any other numbered `.sst` file, can be
+  // mistaken for a leftover from a crash and deleted.
   //
   // kInvalidArgument: the options are invalid; there is no database and
   // create_if_missing is false; the directory has files that appear to belong
   // to another database; the database was created with a different comparator;
-  // or it contains merge operands, and the options have no operator for them.
+  // it contains merge operands, and the options have no operator for them; or
+  // the options lack a saved expire_after or compaction filter
+  // (docs/changing-options.md).
   // kAlreadyExists: the database exists, and error_if_exists is true.
   // kFailedPrecondition: the database is already open, in this process or in
   // another, and Options::lock_wait has elapsed.
@@ -140,8 +141,8 @@ class LISSOM_EXPORT DB final {
   //
   // This call takes no lock and writes no files, not even the LOG file; set
   // options.info_log to receive log messages. It reads the WAL files into
-  // memory. It ignores create_if_missing, error_if_exists, wal_recovery_mode
-  // and executor.
+  // memory. It ignores create_if_missing, error_if_exists and executor, and it
+  // ignores wal_recovery_mode while a writer has the database open.
   // kInvalidArgument: the options are invalid, there is no database, or its
   // default column family was created with a different comparator. If the
   // options lack the comparator of any other family, that family is left out;
@@ -381,16 +382,16 @@ class LISSOM_EXPORT DB final {
   absl::StatusOr<std::vector<std::unique_ptr<Iterator>>> NewIterators(
       const ReadOptions& options, std::span<const ColumnFamily> families);
 
-  // Returns a snapshot of the current state. The result is null after Close, or
-  // if memory runs out. Check for null, because a null ReadOptions::snapshot
-  // reads the latest state without reporting an error.
+  // Returns a snapshot of the current state. The result is null after Close. If
+  // memory runs out, the result is a snapshot with the sequence number 0, and
+  // every read of it returns kResourceExhausted.
   std::unique_ptr<const Snapshot> GetSnapshot();
 
   // Creates a column family, which is empty and durable when this call returns.
-  // Sizes that `options` leaves unset are taken from the database. To reopen
-  // the database with these options, set use_saved_options or put them into
-  // Options::column_families; the comparator and the merge operator must stay
-  // the same.
+  // Sizes that `options` leaves unset are taken from the database. The family
+  // keeps its settings when the database is reopened. If it has a comparator, a
+  // merge operator or a compaction filter of your own that the default family
+  // does not share, list it in Options::column_families at every Open.
   //
   // With use_saved_options, a `compression` that is left at its default packs
   // values (lissom/compression.h) only if the default family does.
@@ -434,15 +435,12 @@ class LISSOM_EXPORT DB final {
   // target_file_size_base are merged. Entries that are written during the call
   // may stay in higher levels.
   //
-  // There is one exception: entries that were kept only for a snapshot may stay
-  // in a table that is not merged with any other. Set rewrite_last_level to
-  // remove these too, and to apply new compression or Bloom filter settings.
-  //
-  // With Compression::Auto, tables share dictionaries of byte strings that at
-  // least three values had. If only values in the range may have had such a
-  // string, the call also compacts the other tables that use its dictionary. To
-  // erase data that several values shared, include all of their keys in one
-  // call. Dictionaries that 0.6.0 wrote need one call without bounds.
+  // When the call returns OK, no SSTable has what was deleted or overwritten in
+  // the range before the call, unless a reader or disabled file deletions hold
+  // it. A call without bounds, or with rewrite_last_level, also erases it from
+  // blob files, compression dictionaries, the manifest and the WAL, except for
+  // the files of keep_wal_bytes. Such a call flushes all column families, and
+  // may rewrite files outside its range.
   //
   // kInvalidArgument: `begin` comes after `end`.
   // kCancelled: options.stop requested a stop, or the database was closed.
@@ -504,7 +502,8 @@ class LISSOM_EXPORT DB final {
   // docs/changing-options.md lists the options that can change. Without a
   // column family, the call changes the default family and the database-wide
   // options. The next Open uses the options that are passed to it, unless
-  // use_saved_options is set.
+  // use_saved_options is set, or the family is not listed in
+  // Options::column_families.
   // kInvalidArgument: a name is unknown, the option cannot be changed, or its
   // value is invalid.
   absl::Status SetOptions(const std::map<std::string, std::string>& changes);
@@ -553,6 +552,8 @@ class LISSOM_EXPORT DB final {
   absl::Status CatchUp();
   // Returns a change feed of the batches in the WAL, starting with the batch
   // that contains the sequence number `sequence` (lissom/update_iterator.h).
+  // It first syncs the writes before `sequence`, if necessary, so that the
+  // position survives power loss.
   // kUnavailable: the WAL no longer goes back that far; see
   // Options::keep_wal_bytes.
   // kInvalidArgument: `sequence` is greater than LatestSequence() + 1.
@@ -621,7 +622,8 @@ class LISSOM_EXPORT DB final {
   absl::StatusOr<std::vector<uint64_t>> ApproximateSizes(
       const ColumnFamily& family, std::span<const KeyRange> ranges);
 
-  // Returns the sequence number of the last acknowledged change.
+  // Returns the sequence number of the last acknowledged change. That includes
+  // unsynced writes, whose numbers are used again if power loss undoes them.
   uint64_t LatestSequence() const;
 
  private:

@@ -61,12 +61,12 @@
 
 namespace lissom {
 
-// What DB::Open does if it cannot read the part of the write-ahead log (WAL)
-// that follows the last synced write. Corruption before that point returns
-// kDataLoss in every mode, because those writes were acknowledged as durable.
+// What DB::Open does with the incomplete end that a crash can leave in the
+// write-ahead log (WAL). Corruption returns kDataLoss in every mode: that is an
+// invalid record that was synced, or one that no crash can explain.
 enum class WalRecoveryMode : uint8_t {
-  // Recover up to the first bad record. The resulting state is a prefix of the
-  // history of writes.
+  // Recover up to the first incomplete record. The resulting state is a prefix
+  // of the history of writes.
   kPointInTime,
   // Accept only an incomplete last record; anything else returns kDataLoss.
   kTornTailOnly,
@@ -105,7 +105,7 @@ struct DBOptions {
   // Return kAlreadyExists if the database exists.
   bool error_if_exists = false;
 
-  // What DB::Open does if it cannot read the end of the WAL.
+  // What DB::Open does if a crash has left the end of the WAL incomplete.
   WalRecoveryMode wal_recovery_mode = WalRecoveryMode::kPointInTime;
 
   // The total memory for memtables, the block cache, indexes and filters, open
@@ -113,24 +113,26 @@ struct DBOptions {
   // as write_buffer_size are parts of this budget, and are derived from it if
   // you do not set them.
   //
-  // The process's memory use grows by at most 1.5 times the budget plus twice
-  // the size of the largest entry. This bound also holds for large values, and
-  // it holds for long keys if the budget is at least 64 times the longest key.
-  // It does not include memory that your own calls hold: batches (and the copy
-  // of a very large one in the memtable, until its write returns), the values
-  // that reads return, and, for each iterator, one entry from each level-0
-  // table. With a custom comparator, long keys need more memory, because the
-  // first and last key of each table stay in memory. Range deletes are another
-  // exception: each takes up to 1 KB of the memtable, so one batch with a
-  // million of them needs about 1.2 GB until it is flushed, whatever the
-  // budget.
+  // With a budget of at least 16 MiB, the process's memory use grows by at most
+  // 1.5 times the budget plus twice the size of the largest entry. A smaller
+  // budget saves little, because code, threads and buffers need about 15 MiB.
+  // The bound also holds for large values, and it holds for long keys if the
+  // budget is at least 64 times the longest key. It does not include memory
+  // that your own calls hold: batches (and the copy of a very large one in the
+  // memtable, until its write returns), the values that reads return, and, for
+  // each iterator, one entry from each level-0 table. With a custom comparator,
+  // long keys need more memory, because the first and last key of each table
+  // stay in memory. Range deletes are another exception: each takes up to 1 KB
+  // of the memtable, so one batch with a million of them needs about 1.2 GB
+  // until it is flushed, whatever the budget.
   //
   // If unset, the budget is 25% of the memory available to the process, between
-  // 64 MiB and 8 GiB, or more if the sizes that you set need more. The
-  // available memory is determined by the machine's memory, the process's
-  // resource limits and its cgroup limits. All databases in a process that
-  // leave this option unset share one budget, except read-only databases, which
-  // share a second one (lissom/resource_manager.h). A database that sets
+  // 16 MiB and 8 GiB, or more if the sizes that you set need more. The
+  // available memory is the minimum of the machine's memory, the process's
+  // cgroup limits, and half of its limits on address space and on data
+  // (RLIMIT_AS and RLIMIT_DATA). All databases in a process that leave this
+  // option unset share one budget, except read-only databases, which share a
+  // second one (lissom/resource_manager.h). A database that sets
   // block_cache_size has its own cache in addition.
   std::optional<size_t> memory_budget;
 
@@ -253,8 +255,7 @@ struct DBOptions {
   // Restore the options with which the database was last used, so that settings
   // such as expire_after are not lost. Each option that you leave at its
   // default gets its saved value; an option that you set to any other value
-  // keeps your value. A column family that is not named in column_families gets
-  // its own saved options, not the default family's.
+  // keeps your value.
   //
   // This applies to keep_wal_bytes, max_space_bytes, max_total_wal_size, and
   // all ColumnFamilyOptions except the memtable and cache sizes and
@@ -396,7 +397,8 @@ struct ColumnFamilyOptions {
   std::vector<Compression> compression = {
       Compression::Auto(), Compression::Auto(), Compression::Auto()};
 
-  // The Bloom filter of each SSTable.
+  // The Bloom filter of each SSTable. With a custom comparator, it applies only
+  // if Comparator::EqualKeysHaveEqualBytes returns true.
   FilterPolicy filter_policy = FilterPolicy::Bloom(10);
 
   // The size at which a compaction starts a new output SSTable. The range is 16
@@ -446,10 +448,15 @@ struct ColumnFamilyOptions {
   // with a custom comparator. Otherwise, use the tree.
   MemtableRep memtable_rep = MemtableRep::kTree;
 
-  // Every Put expires this long after it was written (see DB::PutWithExpiry).
-  // Zero means never. If you change this option, earlier puts keep their expiry
-  // time. It cannot be combined with a merge_operator in the same column
-  // family.
+  // Every Put expires this long after it was written (see DB::PutWithExpiry),
+  // and so does every ingested value. If you change this option, earlier puts
+  // keep their expiry time. It cannot be combined with a merge_operator in the
+  // same column family.
+  //
+  // Zero means that the option is not set, so values do not expire. If the
+  // family was last used with an expiry, a writable Open then fails, unless
+  // use_saved_options restores the expiry. To turn it off, open the database
+  // once with absl::InfiniteDuration(), which is saved as zero.
   absl::Duration expire_after = absl::ZeroDuration();
 
   // Lets compactions remove or change values (lissom/compaction_filter.h). If
@@ -479,10 +486,12 @@ struct ColumnFamilyOptions {
 };
 
 struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
-  // The options of individual column families, by name. Families that are not
-  // listed here use the fields of Options itself. That includes the default
-  // family, which must not be listed. Sizes that are unset here are also taken
-  // from Options itself. Names of families that do not exist are ignored;
+  // The options of individual column families, by name. The default family
+  // uses the fields of Options itself, and must not be listed. Any other family
+  // that is not listed keeps its saved settings, and gets the default family's
+  // comparator, merge operator or compaction filter only if it had the same one
+  // before (docs/changing-options.md). Sizes that are unset here are taken from
+  // Options itself. Names of families that do not exist are ignored;
   // DB::CreateColumnFamily takes its own options.
   std::map<std::string, ColumnFamilyOptions> column_families;
 
@@ -642,8 +651,8 @@ struct CompactRangeOptions {
   // are cancelled, no new one starts, and the call returns kCancelled.
   std::stop_token stop = {};
   // Also rewrite the SSTables of the deepest level that existed before the
-  // call. This applies the current options to them, and removes versions and
-  // tombstones that are no longer needed.
+  // call, which applies the current options to them, and erase deleted data
+  // from all other files too (see DB::CompactRange).
   bool rewrite_last_level = false;
 };
 
