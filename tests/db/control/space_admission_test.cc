@@ -202,7 +202,7 @@ TEST_F(DbSpaceTest, WhatCannotBeRemovedCounts) {
   ASSERT_OK(db_->Flush());
   files_->Arm({.op = FileOp::kRemove, .path_contains = ".sst", .sticky = true});
   for (int i = 0; i < count; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
-  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_FALSE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
   EXPECT_LT(Fill(), count / 4);
   const std::string value(10'000, 'v');
   EXPECT_THAT(std::string(db_->Put({}, "a", value).message()),
@@ -281,7 +281,7 @@ TEST_F(DbSpaceTest, APutUsesSpaceThatAnotherOneHasJustFreed) {
   ASSERT_OK(db_->Flush());
   files_->Arm({.op = FileOp::kRemove, .path_contains = ".sst", .sticky = true});
   for (int i = 0; i < count; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
-  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_FALSE(db_->CompactRange({}, std::nullopt, std::nullopt).ok());
   Fill();
   files_->DisarmAll();
   const auto put = [&](const std::string& key) {
