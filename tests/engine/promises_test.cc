@@ -1,0 +1,265 @@
+// With default options, the database never loses, leaks or misreads data.
+//
+// Random programs (promise_program.h) compare every answer with a model. After
+// each CompactRange, they search the files for what that call must have erased
+// (erasure_ledger.h). The other tests here show that this search finds what is
+// there.
+//
+// LISSOM_SEED replays a run; LISSOM_SCALE sets the number of programs.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "db/data_files/table_check.h"
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "lissom/testing/memory_file_system.h"
+#include "tests/engine/promise_draws.h"
+#include "tests/engine/promise_program.h"
+#include "tests/engine/secret_search.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/records.h"
+#include "tests/support/simulated_executor.h"
+#include "tests/support/test_env.h"
+#include "util/random.h"
+
+namespace lissom::promises_test {
+namespace {
+
+using model::Outcome;
+using model::RandomProgram;
+
+// Calls `test` with the plans of `count` programs, until one of them fails.
+template <typename Test>
+void ForEachProgram(uint64_t count, Test test) {
+  const uint64_t seed = TestSeed();
+  Random seeds(seed);
+  for (uint64_t i = 0; i < count && !testing::Test::HasFailure(); ++i) {
+    SCOPED_TRACE(absl::StrCat("LISSOM_SEED=", seed, ", program ", i));
+    test(RandomProgram::Plan{.seed = seeds.Next(),
+                             .has_large_loads = i % 4 == 1});
+  }
+}
+
+TEST(Promises, HoldForRandomProgramsWithDefaultOptions) {
+  constexpr uint64_t kPrograms = 20;
+  const uint64_t programs = Scaled(kPrograms, 2);
+  StorageCounts erasures = {};
+  ForEachProgram(programs, [&](const RandomProgram::Plan& plan) {
+    const Outcome outcome = RandomProgram(plan).Run();
+    for (size_t i = 0; i < erasures.size(); ++i) {
+      erasures[i] += outcome.erasures[i];
+    }
+  });
+  if (HasFailure()) return;
+  for (size_t i = 0; i < erasures.size(); ++i) {
+    std::printf("%9llu secrets were erased from %s\n",
+                static_cast<unsigned long long>(erasures[i]), kStorageNames[i]);
+    // A short run may miss a kind of storage. LOG has keys only after errors.
+    if (programs >= kPrograms &&
+        static_cast<Storage>(i) != Storage::kOtherFile) {
+      EXPECT_GT(erasures[i], 0u) << kStorageNames[i];
+    }
+  }
+}
+
+TEST(Promises, AdaptiveCompactionChangesNoAnswer) {
+  ForEachProgram(Scaled(2), [](RandomProgram::Plan plan) {
+    plan.seed += 1;  // These are other programs than those of the test above.
+    const Outcome adaptive = RandomProgram(plan).Run();
+    if (HasFailure()) return;
+    SCOPED_TRACE("with fixed targets");
+    plan.adjust = [](Options& options) { options.compact_when_idle = false; };
+    const Outcome fixed = RandomProgram(plan).Run();
+    EXPECT_EQ(adaptive.bytes_put, fixed.bytes_put);
+    EXPECT_EQ(adaptive.hash_of_answers, fixed.hash_of_answers);
+  });
+}
+
+class SecretSearchTest : public testing::Test {
+ protected:
+  SecretSearchTest() {
+    options_.create_if_missing = true;
+    options_.file_system = files_;
+    options_.executor = std::make_shared<SimulatedExecutor>(1);
+    options_.random_seed = 1;
+  }
+
+  void Open() { db_ = DB::Open(options_, "/db").value(); }
+
+  // Returns about `bytes` bytes that compress well and end with a new secret.
+  // Its first part is repeated before it, so compression does not leave the
+  // secret in one piece.
+  std::string NewValue(size_t bytes) {
+    secrets_.push_back(NewSecret(random_));
+    const std::string text = RandomRecord(random_, 0, 20);
+    std::string value = RandomRecord(random_, 0, bytes * 3 / 4);
+    do {
+      absl::StrAppend(&value, text, secrets_.back().substr(0, 7), "|");
+    } while (value.size() < bytes);
+    return value + text + secrets_.back();
+  }
+
+  void PutAndFlush(int count, size_t bytes, const std::string& shared = "") {
+    for (int i = 0; i < count; ++i) {
+      ASSERT_OK(db_->Put({}, absl::StrCat("key", 100000 + i),
+                         shared + NewValue(bytes)));
+    }
+    ASSERT_OK(db_->Flush());
+  }
+
+  TableProperties PropertiesOfTable() {
+    const std::string name = db_->GetLiveTables().value().at(0).file_name;
+    return ReadTableIdentity(*files_, "/db/" + name).value().properties;
+  }
+
+  std::vector<Secret> FoundIn(Storage storage) {
+    std::vector<Secret> found;
+    for (const auto& [name, file] : search_.SearchAll()) {
+      for (const Finding& finding : file.findings) {
+        if (finding.storage == storage) found.push_back(finding.secret);
+      }
+    }
+    std::ranges::sort(found);
+    return found;
+  }
+  bool IsFound(const std::string& secret, Storage storage) {
+    return std::ranges::binary_search(FoundIn(storage),
+                                      SecretsIn(secret).at(0));
+  }
+
+  // The search finds all secrets of NewValue, although the raw bytes of the
+  // files lack many of them.
+  void ExpectCompressedSecretsIn(Storage storage) {
+    std::string raw;
+    for (const std::string& path : files_->Files()) {
+      raw += files_->GetBytes(path).value();
+    }
+    std::vector<Secret> readable = SecretsIn(raw);
+    std::ranges::sort(readable);
+    const std::vector<Secret> found = FoundIn(storage);
+    size_t hidden = 0;
+    for (const std::string& text : secrets_) {
+      const Secret secret = SecretsIn(text).at(0);
+      ASSERT_TRUE(std::ranges::binary_search(found, secret)) << text;
+      if (!std::ranges::binary_search(readable, secret)) ++hidden;
+    }
+    EXPECT_GT(hidden, secrets_.size() / 10);
+  }
+
+  Random random_{1};
+  const std::shared_ptr<MemoryFileSystem> files_ =
+      std::make_shared<MemoryFileSystem>(
+          MemoryFileSystem::Options{.record_operations = false});
+  Options options_;
+  std::unique_ptr<DB> db_;
+  SecretSearch search_{files_, "/db", {BytewiseComparator()}};
+  std::vector<std::string> secrets_;
+};
+
+TEST_F(SecretSearchTest, FindsOnlyCompleteSecrets) {
+  const std::string secret = NewSecret(random_);
+  const std::vector<Secret> found =
+      SecretsIn("##short|" + secret + secret.substr(0, 9));
+  ASSERT_EQ(found.size(), 1u);
+  EXPECT_EQ(TextOfSecret(found[0]), secret);
+}
+
+TEST_F(SecretSearchTest, FindsKeysAndValuesInTheWalUntilTheyAreFlushed) {
+  Open();
+  const std::string key = NewSecret(random_);
+  const std::string value = NewSecret(random_);
+  ASSERT_OK(db_->Put({}, key, value));
+  for (const std::string& secret : {key, value}) {
+    EXPECT_TRUE(IsFound(secret, Storage::kWal));
+    EXPECT_FALSE(IsFound(secret, Storage::kTable));
+  }
+  ASSERT_OK(db_->Flush());
+  for (const std::string& secret : {key, value}) {
+    EXPECT_FALSE(IsFound(secret, Storage::kWal));
+    EXPECT_TRUE(IsFound(secret, Storage::kTable));
+  }
+  EXPECT_TRUE(IsFound(key, Storage::kManifest));
+  EXPECT_FALSE(IsFound(value, Storage::kManifest));
+}
+
+TEST_F(SecretSearchTest, FindsValuesInBlocksOfZstd) {
+  Open();
+  PutAndFlush(100, 300);
+  ASSERT_EQ(PropertiesOfTable().codec, Codec::kZstd);
+  ExpectCompressedSecretsIn(Storage::kTable);
+}
+
+TEST_F(SecretSearchTest, FindsValuesInFramesAndPhrasesInTheirDictionary) {
+  Open();
+  const std::string shared = NewSecret(random_);
+  PutAndFlush(8000, 40, "{address: " + shared + " Street}");
+  ASSERT_EQ(PropertiesOfTable().codec, Codec::kFrames);
+  ExpectCompressedSecretsIn(Storage::kTable);
+  EXPECT_TRUE(IsFound(shared, Storage::kDictionary));
+}
+
+TEST_F(SecretSearchTest, FindsPackedValuesAndPhrasesInTheirDictionary) {
+  Open();
+  const std::string shared = NewSecret(random_);
+  PutAndFlush(1500, 600, "{address: " + shared + " Street}");
+  ASSERT_FALSE(PropertiesOfTable().value_dictionaries.empty());
+  ExpectCompressedSecretsIn(Storage::kTable);
+  EXPECT_TRUE(IsFound(shared, Storage::kDictionary));
+}
+
+TEST_F(SecretSearchTest, FindsLargeValuesInTables) {
+  Open();
+  for (const size_t bytes : {20'000u, 200'000u, 1'000'000u}) {
+    secrets_.clear();
+    PutAndFlush(3, bytes);
+    ExpectCompressedSecretsIn(Storage::kTable);
+  }
+}
+
+TEST_F(SecretSearchTest, FindsValuesInBlobFiles) {
+  options_.min_blob_size = 256;
+  Open();
+  const std::string plain = NewSecret(random_);
+  ASSERT_OK(db_->Put({}, "plain", plain + model::RandomBytes(random_, 5000)));
+  PutAndFlush(20, 5000);
+  ExpectCompressedSecretsIn(Storage::kBlobFile);
+  EXPECT_TRUE(IsFound(plain, Storage::kBlobFile));
+  EXPECT_FALSE(IsFound(plain, Storage::kTable));
+}
+
+// The secrets are in the middle of the table, so its properties lack them.
+TEST_F(SecretSearchTest, FindsWhatReadsNoLongerSeeInTables) {
+  Open();
+  const std::string deleted = NewSecret(random_);
+  const std::string bound = NewSecret(random_);
+  ASSERT_OK(db_->Put({}, "a", ""));
+  ASSERT_OK(db_->Put({}, "key100000", NewValue(1000)));
+  const auto snapshot = db_->GetSnapshot();
+  ASSERT_OK(db_->Delete({}, "b" + deleted));
+  ASSERT_OK(db_->DeleteRange({}, "c" + bound, "d"));
+  PutAndFlush(100, 300);
+  ExpectCompressedSecretsIn(Storage::kTable);
+  EXPECT_TRUE(IsFound(deleted, Storage::kTable));
+  EXPECT_TRUE(IsFound(bound, Storage::kTable));
+}
+
+TEST_F(SecretSearchTest, FindsTextInTheLogFile) {
+  Open();
+  const std::string name = NewSecret(random_);
+  const ColumnFamily family = db_->CreateColumnFamily({}, name).value();
+  ASSERT_OK(db_->Put({}, family, "key", "value"));
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->Close());
+  const Finding wanted = {SecretsIn(name).at(0), Storage::kOtherFile};
+  EXPECT_GT(std::ranges::count(search_.SearchAll().at("LOG").findings, wanted),
+            0);
+}
+
+}  // namespace
+}  // namespace lissom::promises_test
