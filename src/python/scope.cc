@@ -12,6 +12,9 @@
 namespace lissom::python {
 namespace {
 
+// How long a write outside a transaction waits for a lock.
+constexpr absl::Duration kPlainLockWait = absl::Seconds(10);
+
 absl::Status Unsupported(const char* what) {
   return absl::InvalidArgumentError(std::string("this object cannot ") + what);
 }
@@ -125,6 +128,19 @@ class DatabaseScope final : public ReadingScope {
           return family.id() == 0 ? ApplyChange(change, db, options)
                                   : ApplyChange(change, db, options, family);
         });
+  }
+  // The key's lock lets only one of several threads succeed.
+  absl::Status DeleteExisting(const ColumnFamily& family,
+                              std::string_view key) override {
+    absl::Status status = Find(family, key);
+    if (!KeyExists(status)) return status;
+    const std::shared_ptr<Scope> transaction = NewTransactionScope(
+        store_,
+        {.options = {.lock_timeout = kPlainLockWait, .read_latest = true}});
+    status = transaction->Apply(family, {Change::Kind::kDelete, key});
+    if (!status.ok()) return status;
+    status = Find(family, key);  // Unlike GetForUpdate, it reads no blob.
+    return KeyExists(status) ? transaction->Commit() : status;
   }
 };
 
@@ -368,11 +384,8 @@ absl::Status Scope::Find(const ColumnFamily& family, std::string_view key) {
   return Get(family, key, value);
 }
 
-absl::Status Scope::DeleteExisting(const ColumnFamily& family,
-                                   std::string_view key) {
-  absl::Status status = Find(family, key);
-  return KeyExists(status) ? Apply(family, {Change::Kind::kDelete, key})
-                           : status;
+absl::Status Scope::DeleteExisting(const ColumnFamily&, std::string_view) {
+  return Unsupported("write");
 }
 
 void Scope::Retire(std::unique_ptr<Iterator> iterator) noexcept {

@@ -191,7 +191,6 @@ class Family(ReaderWriter):
 
     def set_options(self, **options: object) -> None:
         """Changes options of the open database, either all of them or none."""
-        _options.warn_of_ttl(options)
         self._set_options(_options.flat(_options.values_of(options)))
 
     def _enforce(self, options: Options) -> None:
@@ -248,7 +247,6 @@ class Database(Family):
                  families: Mapping[str, Options] | None = None,
                  **options: object) -> None:
         families = dict(families or {})
-        _options.warn_of_ttl(options, *families.values())
         origin = _Origin(os.fsencode(path), read_only, families, options)
         when_unlocked(lambda: self._open_as(origin, create=create), wait)
 
@@ -269,7 +267,6 @@ class Database(Family):
         are saved with the database, so later calls need not repeat them.
         """
         encoded = _options.encode_name(name)
-        _options.warn_of_ttl(options)
         with _options.errors_with_keywords("create"):
             if create and not self._has_family(encoded):
                 self._create_family(encoded, _options.to_text(

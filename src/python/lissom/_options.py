@@ -1,8 +1,6 @@
 """Converts keyword arguments to the options text that the engine reads."""
 import contextlib
 import math
-import sys
-import warnings
 from collections.abc import Iterator, Mapping
 from datetime import timedelta
 
@@ -75,19 +73,12 @@ def values_of(options: Options) -> dict[str, str]:
             values[name] = _duration(name, value)
         else:
             values[name] = _text_of(name, value)
+    if (values.get("ttl", "0") not in ("0", "0s")
+            and "expire_after" not in values):
+        raise InvalidArgument(
+            "ttl does not expire keys; use expire_after for that. To compact "
+            "old tables without any expiry, also pass expire_after=None")
     return values
-
-
-def warn_of_ttl(*given: Options) -> None:
-    """Warns, at the caller's line, if ttl seems to be mistaken for expiry."""
-    if all(_duration("ttl", options.get("ttl")) in ("0", "0s")
-           or "expire_after" in options for options in given):
-        return
-    level, frame = 1, sys._getframe()
-    while frame.f_back and frame.f_globals.get("__package__") == "lissom":
-        level, frame = level + 1, frame.f_back
-    warnings.warn("ttl does not expire keys; it only compacts old tables. "
-                  "For expiry use expire_after", stacklevel=level)
 
 
 @contextlib.contextmanager

@@ -1,6 +1,7 @@
 """Reading and changing keys: in a snapshot, a batch or a transaction."""
 from __future__ import annotations
 
+import contextlib
 import itertools
 from collections.abc import Iterable, Mapping, MutableMapping
 from typing import TYPE_CHECKING, Any, NoReturn, TypeAlias, TypeVar, overload
@@ -24,6 +25,7 @@ else:
 _T = TypeVar("_T")
 _View = TypeVar("_View", bound="_Part")
 _MISSING = object()
+_LOCK_WAIT_SECONDS = 10.0  # As long as a plain write waits.
 
 
 def put_all(target: Any, pairs: Any, more: Mapping[str, object]) -> None:
@@ -124,8 +126,19 @@ class Reader(_core.Reader, _Mapping):
 class ReaderWriter(Reader, _core.Writer, _MutableMapping):
     """The keys of one column family, as a mutable mapping.
 
-    Outside a transaction, the methods that read and then write are not atomic.
+    As with a dict, `pop`, `popitem`, `setdefault` and `del` are atomic.
     """
+
+    def _in_transaction(
+            self) -> contextlib.AbstractContextManager[Transaction]:
+        """Returns the transaction in which to read a key and then change it.
+
+        A new one never conflicts, because it only locks that key.
+        """
+        transaction = Transaction.__new__(Transaction)
+        transaction._begin_transaction(self, False, False, False,
+                                       _LOCK_WAIT_SECONDS)
+        return transaction
 
     def _read_to_change(self, key: Data) -> bytes | None:
         return self.get(key)
@@ -137,19 +150,22 @@ class ReaderWriter(Reader, _core.Writer, _MutableMapping):
 
     def pop(self, key: Data, default: object = _MISSING) -> object:
         """Deletes a key and returns its value, as a dict does."""
-        value = self._read_to_change(key)
-        if value is not None:
-            self.delete(key)
-            return value
+        if self._read_to_change(key) is not None:
+            with self._in_transaction() as transaction:
+                value = transaction.get_for_update(key)
+                if value is not None:
+                    transaction.delete(key)
+                    return value
         if default is _MISSING:
             raise KeyError(key)
         return default
 
     def popitem(self) -> tuple[bytes, bytes]:
         """Deletes the first key, and returns it with its value."""
-        for key, value in self.items():
-            self.delete(key)
-            return key, value
+        while (key := next(self._keys(), None)) is not None:
+            value = self.pop(key, None)
+            if value is not None:  # Otherwise another thread has taken it.
+                return key, value
         raise KeyError("there is no key")
 
     def setdefault(  # type: ignore[override]
@@ -158,7 +174,11 @@ class ReaderWriter(Reader, _core.Writer, _MutableMapping):
         value = self._read_to_change(key)
         if value is not None:
             return value
-        self[key] = value = self._encode(default)
+        encoded = self._encode(default)
+        with self._in_transaction() as transaction:
+            value = transaction.get_for_update(key)
+            if value is None:
+                transaction[key] = value = encoded
         return value
 
     def update(self, other: Pairs = (), /, **more: Data | int) -> None:
@@ -263,6 +283,10 @@ class Transaction(ReaderWriter, _Part):
 
     def _read_to_change(self, key: Data) -> bytes | None:
         return self.get_for_update(key)
+
+    def _in_transaction(
+            self) -> contextlib.AbstractContextManager[Transaction]:
+        return contextlib.nullcontext(self)
 
     def clear(self) -> None:
         """Deletes every key that the transaction sees in this family."""

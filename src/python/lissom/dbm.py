@@ -153,8 +153,6 @@ def open(file: StrOrBytesPath, flag: str = "r", mode: int = 0o666, *,
         with _options.errors_with_keywords("families", "wait"):
             _core.check_options(_options.of_database(True, options),
                                 _options.of_families(families or {}))
-        # A program may have turned warnings into errors.
-        _options.warn_of_ttl(options, *(families or {}).values())
         when_unlocked(lambda: _destroy(file), wait)
     if flag in "cn":
         with contextlib.suppress(FileExistsError):

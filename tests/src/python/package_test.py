@@ -1,5 +1,6 @@
 """The Python package, as a well-behaved program uses it."""
 import array
+import contextlib
 import ctypes
 import datetime
 import errno
@@ -13,8 +14,7 @@ import sys
 import threading
 import time
 import unittest
-import warnings
-from collections.abc import Mapping, MutableMapping
+from collections.abc import Callable, Mapping, MutableMapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
@@ -221,6 +221,64 @@ def record(**fields: type) -> ctypes.Structure:
                 {"_fields_": list(fields.items())})()
 
 
+class AtomicCallsTest(WithDatabase):
+    """Four threads make the same calls at the same time."""
+
+    KEYS = [b"%05d" % i for i in range(2000)]
+
+    def in_threads(self, work: Callable[[int], list[bytes]]
+                   ) -> list[list[bytes]]:
+        self.addCleanup(sys.setswitchinterval, sys.getswitchinterval())
+        sys.setswitchinterval(1e-6)
+        start = threading.Barrier(4)
+
+        def run(number: int) -> list[bytes]:
+            start.wait()
+            return work(number)
+
+        with ThreadPoolExecutor(4) as pool:
+            return list(pool.map(run, range(4)))
+
+    def check_each_key_is_taken_once(self,
+                                     take: Callable[[bytes], bytes]) -> None:
+        def work(_: int) -> list[bytes]:
+            taken = []
+            for key in self.KEYS:
+                with contextlib.suppress(KeyError):
+                    taken.append(take(key))
+            return taken
+
+        self.db.update(zip(self.KEYS, self.KEYS))
+        self.db.flush()  # Reads of files release the GIL.
+        taken = sorted(itertools.chain(*self.in_threads(work)))
+        self.assertEqual(len(taken), len(self.KEYS))
+        self.assertEqual(taken, self.KEYS)
+        self.assertFalse(self.db)
+
+    def test_pop_takes_each_key_once(self) -> None:
+        self.check_each_key_is_taken_once(self.db.pop)
+
+    def test_popitem_takes_each_key_once(self) -> None:
+        self.check_each_key_is_taken_once(lambda _: self.db.popitem()[1])
+
+    def test_setdefault_gives_all_threads_the_same_value(self) -> None:
+        for seen in self.in_threads(lambda number: [
+                self.db.setdefault(key, str(number)) for key in self.KEYS]):
+            self.assertTrue(seen == list(self.db.values()))
+
+    def test_del_fails_if_the_key_went_while_it_waited(self) -> None:
+        def take(key: bytes) -> bytes:
+            # One thread holds locks, so that the others wait for them.
+            if threading.get_ident() == first.setdefault(
+                    "thread", threading.get_ident()):
+                return self.db.transact(lambda t: t.pop(key))
+            del self.db[key]
+            return key
+
+        first: dict[str, int] = {}
+        self.check_each_key_is_taken_once(take)
+
+
 class NumbersTest(WithDatabase):
     def setUp(self) -> None:
         super().setUp()
@@ -349,18 +407,17 @@ class OptionsTest(WithDatabase):
             self.db.family("f", create=True, memory_budget=1 << 30)
         self.assertFalse(os.path.exists("other"))
 
-    def test_ttl_gets_a_warning_that_names_expire_after(self) -> None:
-        for call in (lambda: self.reopen(ttl=1),
-                     lambda: self.reopen(families={"f": {"ttl": "1h"}}),
+    def test_ttl_alone_is_rejected_and_names_expire_after(self) -> None:
+        for call in (lambda: lissom.open("new", create=True, ttl=1),
+                     lambda: lissom.open("db", families={"f": {"ttl": "1h"}}),
+                     lambda: self.db.family("default", ttl=1),
                      lambda: self.db.family("g", create=True, ttl=1.5),
                      lambda: self.db.set_options(ttl=60),
                      lambda: lissom.dbm.open("shelf", "c", ttl=1)):
-            with self.assertWarnsRegex(UserWarning, "expire_after") as warned:
-                call()
-            self.assertEqual(warned.filename, __file__)
-        with warnings.catch_warnings(action="error"):
-            self.reopen(ttl=60, expire_after=None)
-            self.reopen(ttl=0)
+            self.assertRaisesRegex(lissom.InvalidArgument, "expire_after",
+                                   call)
+        self.reopen(ttl=60, expire_after=None)
+        self.reopen(ttl=0)
         with self.assertRaisesRegex(TypeError, "expire_after"):
             self.db.put("k", "", ttl=1)
 
@@ -819,8 +876,7 @@ class FilesTest(WithDatabase):
         self.assertRaises(lissom.Locked, lissom.dbm.open, "db", "n")
         self.db.close()
         self.assertRaises(TypeError, lissom.dbm.open, "db", "n", "rw")
-        with warnings.catch_warnings(action="error"):
-            self.assertRaises(UserWarning, lissom.dbm.open, "db", "n", ttl=1)
+        self.assertRaises(ValueError, lissom.dbm.open, "db", "n", ttl=1)
         os.chdir("db")
         for flag, keys in ("r", [b"old"]), ("n", []):
             with lissom.dbm.open(".", flag) as db:
