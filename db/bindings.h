@@ -20,6 +20,7 @@
 #include "db/family/compression_step.h"
 #include "db/files/guarded_files.h"
 #include "db/metrics/metrics_recorder.h"
+#include "db/open/options_io.h"
 #include "db/open/resources.h"
 #include "db/options/binding_options.h"
 #include "lissom/db.h"
@@ -28,6 +29,7 @@
 namespace lissom::bindings {
 
 using lissom::IsLostDirectory;
+using lissom::ReadSavedOptions;
 
 // As DB::Open.
 absl::StatusOr<std::unique_ptr<DB>> Open(const Options& options,

@@ -9,6 +9,7 @@
 #include "util/guarded.h"
 #include "util/search.h"
 #include "util/status_macros.h"
+#include "util/write_times.h"
 
 namespace lissom {
 namespace {
@@ -233,6 +234,7 @@ void WriteBatch::AddExpiring(uint32_t family, std::string_view key,
   AppendEntryTag(&rep_, EntryKind::kPutWithExpiry, family,
                  VarintLength(key.size()) + bytes);
   features_ |= family == 0 ? kExpiry : kExpiry | kColumnFamilies;
+  if (WriteTimeOf(expiry) >= 0) features_ |= kWriteTimes;
   AppendLengthPrefixed(&rep_, key);
   rep_.append(value);
   AppendFixed64(&rep_, expiry);

@@ -10,23 +10,30 @@
 #ifndef LISSOM_DB_COMPACTION_COPY_GUARD_H_
 #define LISSOM_DB_COMPACTION_COPY_GUARD_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "db/compaction/compaction.h"
-#include "lissom/compaction_filter.h"
 #include "table/internal_iterator.h"
+#include "util/write_times.h"
 
 namespace lissom {
 
-class CopyGuard final : public CompactionFilter {
+class CopyGuard final : public ExpiryAwareFilter {
  public:
   // `entries` is the input of the plan. `filter` may be null. Then this object
   // must not be used.
   CopyGuard(const CompactionPlan& plan, const InternalIterator& entries,
             CompactionFilter* filter)
-      : plan_(plan), entries_(entries), filter_(filter) {}
+      : plan_(plan),
+        entries_(entries),
+        filter_(filter),
+        aware_(dynamic_cast<ExpiryAwareFilter*>(filter)) {}
 
+  void NoteExpiry(uint64_t expiry) override {
+    if (aware_ != nullptr) aware_->NoteExpiry(expiry);
+  }
   Decision Filter(std::string_view key, std::string_view value,
                   std::string* new_value) override;
 
@@ -39,6 +46,7 @@ class CopyGuard final : public CompactionFilter {
   const CompactionPlan& plan_;
   const InternalIterator& entries_;
   CompactionFilter* const filter_;
+  ExpiryAwareFilter* const aware_;  // filter_, if it is of this kind.
 };
 
 }  // namespace lissom

@@ -5,10 +5,9 @@
 // any other table. AssignSequence moves both sequences when it is ingested.
 //
 // A program that loads RocksDB's TtlDB appends a write time to each value: the
-// seconds since 1970 as a fixed32. Nothing but the bytes tells such a file from
-// others. So the writer sets TableProperties::has_write_times if the last four
-// bytes of every value are a time from a day before Finish to five minutes
-// after it. Only an ingestion into a TtlDB looks at that property.
+// seconds since 1970 as a fixed32. An ingestion into a TtlDB requires and
+// removes these bytes if the file has TableProperties::has_write_times. Every
+// new file of a user has it. Older files without it keep their whole values.
 #ifndef LISSOM_DB_INGEST_EXTERNAL_FILE_H_
 #define LISSOM_DB_INGEST_EXTERNAL_FILE_H_
 

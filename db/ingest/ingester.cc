@@ -50,11 +50,8 @@ absl::StatusOr<ExpiryTime> ExpiryOfPuts(const IngesterDeps& deps,
   if (after == absl::ZeroDuration()) return 0;
   const ExpiryClock::Reading time = deps.snapshots.eras().ReadClock();
   const ExpiryTime expiry = ToExpiryTime(FromExpiryTime(time.wall) + after);
-  // A value with a write time may expire at any moment from now on.
-  const ExpiryTime first =
-      part.files_with_write_times != 0 ? time.wall + 1 : expiry;
-  if (time.EndsAtOnce(first)) {
-    LISSOM_RETURN_IF_ERROR(HandleClockJump(deps, first, {}));
+  if (time.EndsAtOnce(expiry)) {
+    LISSOM_RETURN_IF_ERROR(HandleClockJump(deps, expiry, {}));
   }
   return expiry;
 }
@@ -576,22 +573,7 @@ class Ingestion {
         LogLevel::kInfo,
         absl::StrCat("ingested ", edit.added.size(),
                      " tables, last sequence number ", *edit.last_sequence));
-    for (const Target& target : targets_) {
-      WarnOfLastingValues(*target.part);
-      LogWriteTimes(*target.part);
-    }
-  }
-
-  void LogWriteTimes(const IngestPart& part) const {
-    if (part.files_with_write_times == 0) return;
-    deps_.options.info_log->Log(
-        LogLevel::kInfo,
-        absl::StrCat("removed the 4-byte write time that RocksDB's TtlDB "
-                     "expects from each value in ",
-                     part.files_with_write_times, " of ", part.paths.size(),
-                     " files ingested into column family ",
-                     Escape(part.family->name),
-                     "; the TTL counts from that time"));
+    for (const Target& target : targets_) WarnOfLastingValues(*target.part);
   }
 
   void WarnOfLastingValues(const IngestPart& part) const {

@@ -40,10 +40,19 @@ absl::Status CheckKeySize(std::string_view key) {
   return KeyTooLongError();
 }
 
-// Returns the last bytes of `value` as a write time. 0: it is too short.
-uint32_t WriteTimeOf(std::string_view value) {
-  if (value.size() < kWriteTimeBytes) return 0;
-  return DecodeFixed32(value.data() + value.size() - kWriteTimeBytes);
+// Returns the write time in the last bytes of `value`, or nullopt if they
+// cannot be one. RocksDB rejects the times before it had TTLs, too.
+std::optional<absl::Time> TrailingWriteTime(std::string_view value,
+                                            absl::Time now) {
+  constexpr uint32_t kFirstWriteTime = 1368146402;
+  if (value.size() < kWriteTimeBytes) return std::nullopt;
+  const uint32_t seconds =
+      DecodeFixed32(value.data() + value.size() - kWriteTimeBytes);
+  const absl::Time time = absl::FromUnixSeconds(seconds);
+  if (seconds < kFirstWriteTime || time > now + absl::Hours(366 * 24)) {
+    return std::nullopt;
+  }
+  return time;
 }
 
 class ExternalFileWriter final : public SstFileWriter {
@@ -191,20 +200,20 @@ class ExternalFileWriter final : public SstFileWriter {
   }
 
   absl::Status AddPut(std::string_view key, std::string_view value) {
-    const uint32_t written = WriteTimeOf(value);
     ExpiryTime expiry = expiry_.time;
     if (const auto& after = expiry_.after_write_time) {
-      if (written == 0) {
-        return Fail(absl::DataLossError(absl::StrCat(
-            "the ingested value of key ", Escape(key), " has no write time")));
+      const auto written = TrailingWriteTime(value, clock_->Now());
+      if (!written.has_value()) {
+        return Fail(absl::InvalidArgumentError(absl::StrCat(
+            "the value of key ", Escape(key),
+            " does not end with a write time; in a database with a TTL, each "
+            "ingested value needs the seconds since 1970 as its last four "
+            "bytes, in little-endian order")));
       }
       value.remove_suffix(kWriteTimeBytes);
       // As in RocksDB, the value lasts until the end of its last second.
-      const absl::Time end = absl::FromUnixSeconds(int64_t{written} + 1);
+      const absl::Time end = *written + absl::Seconds(1);
       expiry = *after == absl::ZeroDuration() ? 0 : ToExpiryTime(end + *after);
-    } else {
-      oldest_write_ = std::min(oldest_write_, written);
-      newest_write_ = std::max(newest_write_, written);
     }
     EntryKind kind = EntryKind::kPut;
     if (expiry != 0) {
@@ -214,13 +223,6 @@ class ExternalFileWriter final : public SstFileWriter {
       value = expiring_;
     }
     return Append({key, PackTrailer(kExternalEntrySequence, kind)}, value);
-  }
-
-  bool HasWriteTimes() const {
-    if (oldest_write_ == 0 || newest_write_ == 0) return false;
-    const absl::Time now = clock_->Now();
-    return absl::FromUnixSeconds(oldest_write_) >= now - absl::Hours(24) &&
-           absl::FromUnixSeconds(newest_write_) <= now + absl::Minutes(5);
   }
 
   absl::Status Append(const InternalKeyView& key, std::string_view value) {
@@ -286,7 +288,7 @@ class ExternalFileWriter final : public SstFileWriter {
                  {}));
     }
     builder_->SetRangeDeletes(std::move(ranges));
-    if (HasWriteTimes()) builder_->SetHasWriteTimes();
+    if (!expiry_.changes_puts()) builder_->SetHasWriteTimes();
     const absl::StatusOr<TableSummary> summary =
         builder_->Finish(EndLimit{.user_key = last_, .inclusive = true});
     if (!summary.ok()) return Fail(summary.status());
@@ -304,9 +306,6 @@ class ExternalFileWriter final : public SstFileWriter {
   const PutExpiry expiry_;
   const std::shared_ptr<Clock> clock_;
   std::string expiring_;  // The last value with its expiry.
-  // The extremes of WriteTimeOf over all values.
-  uint32_t oldest_write_ = UINT32_MAX;
-  uint32_t newest_write_ = 0;
   OpenMark mark_;
   TableBuilderOptions options_;
   std::unique_ptr<WritableFile> file_;     // Until the builder takes it.

@@ -111,6 +111,7 @@ absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
     if (!loaded) return AddUnchanged(key, value, place, output);
     bare = loaded->value();
   }
+  rules.filter->NoteExpiry(expiry);
   return AddFiltered(*rules.filter, key, value, bare, expiry, place, output,
                      counts);
 }

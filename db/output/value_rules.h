@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "db/version/expired_times.h"
-#include "lissom/compaction_filter.h"
 #include "table/format/internal_key.h"
+#include "util/write_times.h"
 
 namespace lissom {
 
@@ -26,7 +26,7 @@ struct ValueRules {
   ExpiryTime expired_by = 0;
   // So have these, by their sequence. May be null.
   const ExpiredTimes* expired_earlier = nullptr;
-  CompactionFilter* filter = nullptr;  // May be null.
+  ExpiryAwareFilter* filter = nullptr;  // May be null.
   // The filter gets only values that are newer than this sequence.
   SequenceNumber newest_snapshot = 0;
 

@@ -31,12 +31,15 @@ inline constexpr Features kLongKeys = 512;
 // A new manifest names each of these two only if it has such a table.
 inline constexpr Features kTrimmedTables = 2048;
 inline constexpr Features kPackedValues = 4096;
+// Some expiry times stand for write times (util/write_times.h).
+inline constexpr Features kWriteTimes = 8192;
 
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures =
     kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
     kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpiryJumps |
-    kLongKeys | kIngestedAmidWrites | kTrimmedTables | kPackedValues;
+    kLongKeys | kIngestedAmidWrites | kTrimmedTables | kPackedValues |
+    kWriteTimes;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -62,6 +65,7 @@ inline constexpr FeatureName kFeatureNames[] = {
     {kIngestedAmidWrites, "tables ingested amid writes"},
     {kTrimmedTables, "trimmed tables"},
     {kPackedValues, "packed values"},
+    {kWriteTimes, "write times"},
 };
 
 }  // namespace lissom

@@ -10,6 +10,7 @@
 #include "util/coding.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/write_times.h"
 
 namespace lissom {
 namespace {
@@ -550,6 +551,7 @@ Features VersionEdit::FeaturesOfFields() const {
   if (!expiry_jumps.empty()) features |= kExpiryJumps;
   for (const NewTable& table : added) {
     if (table.table.first_expiry != 0) features |= kExpiry;
+    if (WriteTimeOf(table.table.last_expiry) >= 0) features |= kWriteTimes;
     if (!table.table.blob_files.empty()) features |= kBlobFiles;
     if (table.table.has_long_keys) features |= kLongKeys;
     if (table.table.trimmed_bytes != 0) features |= kTrimmedTables;

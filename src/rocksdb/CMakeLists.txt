@@ -22,7 +22,8 @@ lissom_library(rocksdb_parts
     metrics/statistics.cc metrics/totals.cc
     options/option_words.cc options/options.cc options/options_text.cc options/saved_options.cc
     options/set_options.cc options/stock_operators.cc options/translate_options.cc
-    open/directories.cc open/missing_operator.cc open/open.cc open/order_guard.cc open/upkeep.cc
+    open/directories.cc open/missing_operator.cc open/open.cc open/order_guard.cc
+    open/ttl.cc open/upkeep.cc
     resources/memory.cc resources/resources.cc resources/threads.cc
   DEPS lissom::db lissom::fake_file_systems absl::strings absl::str_format)
 target_include_directories(lissom_rocksdb_parts SYSTEM PUBLIC

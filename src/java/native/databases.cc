@@ -62,14 +62,6 @@ rocksdb_t* OpenInMode(const c::OpenRequest& request, OpenMode mode,
   throw;
 }
 
-// A family with a TTL cannot merge. Programs give the same options to all their
-// families, so only its merges are refused, and not the family.
-c::FamilyRequest RequestForFamily(const Bytes& name, rocksdb_options_t* options,
-                                  int64_t ttl_seconds) {
-  if (ttl_seconds > 0) options->merge_operator.reset();
-  return {name, options, static_cast<int>(ttl_seconds)};
-}
-
 rocksdb_t* OpenForJava(const rocksdb_options_t* options,
                        const std::string& path, const std::vector<Bytes>& names,
                        const std::vector<int64_t>& family_options,
@@ -80,9 +72,9 @@ rocksdb_t* OpenForJava(const rocksdb_options_t* options,
                             .is_ttl_db = !ttl_seconds.empty(),
                             .counts_stalls = true};
   for (size_t i = 0; i < names.size(); ++i) {
-    request.families.push_back(RequestForFamily(
-        names[i], Type<rocksdb_options_t*>::From(family_options.at(i)),
-        request.is_ttl_db ? ttl_seconds.at(i) : 0));
+    request.families.push_back(
+        {names[i], Type<rocksdb_options_t*>::From(family_options.at(i)),
+         request.is_ttl_db ? static_cast<int>(ttl_seconds.at(i)) : 0});
   }
   return OpenInMode(request, static_cast<OpenMode>(mode), lock_timeouts);
 }
@@ -104,7 +96,7 @@ rocksdb_column_family_handle_t* FindFamily(rocksdb_t* db, const Bytes& name) {
 
 void CreateNamedFamily(rocksdb_t* db, rocksdb_options_t* options,
                        const Bytes& name, int ttl_seconds) {
-  c::CreateFamily(*db, RequestForFamily(name, options, ttl_seconds));
+  c::CreateFamily(*db, {name, options, ttl_seconds});
   db->saved_options->SetFamily(name, *options);
 }
 

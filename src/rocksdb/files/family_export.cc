@@ -19,15 +19,6 @@
 namespace lissom::rocksdb_c {
 namespace {
 
-// SstFileWriter takes the ends of the values for write times if they all lie
-// near the time of its clock, and an ingestion into a TtlDB then removes them.
-// With this clock, no exported value is mistaken for one with a write time.
-class StoppedClock final : public Clock {
- public:
-  absl::Time Now() override { return absl::InfinitePast(); }
-  absl::Duration Monotonic() override { return absl::ZeroDuration(); }
-};
-
 // Writes a snapshot of one column family into a directory that exists.
 class FamilyExporter {
  public:
@@ -41,7 +32,6 @@ class FamilyExporter {
     static_cast<ColumnFamilyOptions&>(options_) =
         Check(db_.GetOptions(family_));
     options_.file_system = handle.files;
-    options_.clock = std::make_shared<StoppedClock>();
     if (snapshot_ == nullptr) throw std::bad_alloc();
   }
 

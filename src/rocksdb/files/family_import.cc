@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/bindings.h"
 #include "src/rocksdb/files/family_export.h"
 #include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/written.h"
@@ -110,10 +109,7 @@ absl::Status IngestExports(rocksdb_t& handle, const ColumnFamily& family,
   std::vector<std::pair<ColumnFamily, std::string>> files;
   files.reserve(paths.size());
   for (const std::string& path : paths) files.emplace_back(family, path);
-  const IngestOptions how = {.move_files = moves_files};
-  return handle.is_ttl_db
-             ? bindings::IngestWithWriteTimes(*handle.db, how, files)
-             : handle.db->IngestExternalFiles(how, files);
+  return handle.db->IngestExternalFiles({.move_files = moves_files}, files);
 }
 
 }  // namespace

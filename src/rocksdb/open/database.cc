@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "db/bindings.h"
+#include "src/rocksdb/open/ttl.h"
 #include "src/rocksdb/written.h"
 
 rocksdb_t::~rocksdb_t() {
@@ -92,6 +93,11 @@ std::shared_ptr<const Family> AddFamily(rocksdb_t& handle, Family family) {
       handle.order_watcher.emplace(*handle.db, *handle.refusal);
     }
   }
+  if (family.options.merge_operator != nullptr &&
+      Check(handle.db->GetOptions(family.handle)).expire_after !=
+          absl::ZeroDuration()) {
+    family.options.merge_operator = nullptr;  // It has write times instead.
+  }
   bindings::SetCompressionSteps(*handle.db, family.handle,
                                 CompressionStepsOf(family.options));
   if (family.options.order.has_timestamps) {
@@ -103,7 +109,8 @@ std::shared_ptr<const Family> AddFamily(rocksdb_t& handle, Family family) {
 std::shared_ptr<const Family> CreateFamily(rocksdb_t& handle,
                                            const FamilyRequest& request) {
   CheckSuits(handle, request);
-  const ColumnFamilyOptions options = TranslateFamily(request, handle.refusal);
+  ColumnFamilyOptions options = TranslateFamily(request, handle.refusal);
+  if (handle.is_ttl_db || request.ttl_seconds > 0) ApplyTtl(request, options);
   Family family = {{}, options.comparator, *request.options};
   const bool is_new = handle.memory->AddFamily(request);
   auto created = handle.db->CreateColumnFamily(options, request.name);

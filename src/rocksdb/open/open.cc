@@ -20,6 +20,7 @@
 #include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/open/missing_operator.h"
 #include "src/rocksdb/open/order_guard.h"
+#include "src/rocksdb/open/ttl.h"
 #include "src/rocksdb/written.h"
 
 namespace lissom::rocksdb_c {
@@ -163,6 +164,7 @@ std::unique_ptr<DB> OpenEngine(const OpenRequest& request, Options options) {
     auto opened = request.read_only
                       ? DB::OpenReadOnly(options, request.path)
                       : bindings::Open(options, request.path, binding);
+    if (AdaptToStoredValues(opened.status(), request, options)) continue;
     if (ReplaceMissingOperator(opened.status(), options)) continue;
     Check(opened.status());
     if (given.max_open_files < 0 && given.paranoid_checks != 0) {
@@ -202,13 +204,23 @@ Handle* OpenDatabase(
   handle->is_ttl_db = request.is_ttl_db;
   handle->is_read_only = request.read_only;
   handle->has_transactions = !std::is_same_v<Handle, rocksdb_t>;
-  for (const FamilyRequest& each : request.families) CheckSuits(*handle, each);
+  for (const FamilyRequest& each : request.families) {
+    CheckSuits(*handle, each);
+    if (request.is_ttl_db) {
+      ApplyTtl(each, each.name == "default"
+                         ? options
+                         : options.column_families.at(each.name));
+    }
+  }
   const bool exists = HasDatabase(options, request.path);
   if (!exists) CheckMayCreate(request, options);
   CheckFamilies(request, exists, options);
   handle->files = WithFileMode(given.files);
   options.file_system = WithOrderGuard(handle->files, handle->refusal);
   CreateParents(*options.file_system, request.path);
+  if (exists && request.is_ttl_db && !request.read_only) {
+    CheckHasWriteTimes(request, options);
+  }
   handle->memory =
       MemoryShare::Create(given, request.families, request.read_only, options);
   if (request.counts_stalls) {

@@ -257,14 +257,10 @@ ColumnFamilyOptions TranslateFamily(const FamilyRequest& family,
   const rocksdb_options_t& given = *family.options;
   given.mark.Check();
   CheckCompactionStyle(given);
-  if (family.ttl_seconds > 0 && given.merge_operator != nullptr) {
-    Refuse("a TTL together with a merge operator");
-  }
   ColumnFamilyOptions options;
   options.comparator =
       NewComparator(given.order, refusal, given.table.filter != nullptr);
   options.merge_operator = given.merge_operator;
-  options.expire_after = absl::Seconds(std::max(family.ttl_seconds, 0));
   options.compaction_filter_factory = given.filter.has_value()
                                           ? NewFilterFactory(*given.filter)
                                           : given.filter_factory;
@@ -328,14 +324,10 @@ std::vector<std::string> NotesOnOptions(
     const rocksdb_options_t& given, std::span<const FamilyRequest> families) {
   std::set<std::string> names;
   std::set<const rocksdb_options_t*> handles = {&given};
-  bool has_ttl = false;
-  for (const FamilyRequest& family : families) {
-    handles.insert(family.options);
-    has_ttl = has_ttl || family.ttl_seconds > 0;
-  }
+  for (const FamilyRequest& family : families) handles.insert(family.options);
   for (const rocksdb_options_t* handle : handles) AddIgnored(*handle, names);
   std::vector<std::string> lines;
-  lines.reserve(names.size() + families.size() + 1);
+  lines.reserve(names.size() + families.size());
   for (const std::string& name : names) {
     lines.push_back("This option of RocksDB is ignored: " + name);
   }
@@ -346,11 +338,6 @@ std::vector<std::string> NotesOnOptions(
     lines.push_back(
         "The family " + family.name +
         " compacts by age with Options.ttl: " + std::to_string(age));
-  }
-  if (has_ttl) {
-    lines.emplace_back(
-        "The TTL applies to new values. Earlier ones keep the TTL with which "
-        "they were written.");
   }
   return lines;
 }

@@ -4,14 +4,17 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "gtest/gtest.h"
 #include "tests/src/rocksdb/c_helpers.h"
 #include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
+#include "util/coding.h"
 
 // The function of this name in the library that the script runs on.
 #define C(name) Pick(&rocksdb_##name, "rocksdb_" #name)
@@ -23,7 +26,7 @@ using c_helpers::ErrorOf;
 using c_helpers::Take;
 using c_helpers::ValueOf;
 
-enum class Mode : uint8_t { kPlain, kLocks, kOptimistic };
+enum class Mode : uint8_t { kPlain, kLocks, kOptimistic, kTtl };
 
 // Holds a database, draws arguments, and writes down what it sees.
 class Script {
@@ -36,10 +39,15 @@ class Script {
     C(options_set_write_buffer_size)(options_, 1 << 20);
     C(options_set_prefix_extractor)
     (options_, C(slicetransform_create_fixed_prefix)(1));
-    C(options_set_merge_operator)
-    (options_, C(mergeoperator_create)(
-                   nullptr, c_helpers::Keep, c_helpers::Append,
-                   c_helpers::NoPartialMerge, nullptr, c_helpers::Name));
+    if (mode == Mode::kTtl) {
+      // Otherwise it would be open when an expired value goes.
+      C(options_set_disable_auto_compactions)(options_, 1);
+    } else {
+      C(options_set_merge_operator)
+      (options_, C(mergeoperator_create)(
+                     nullptr, c_helpers::Keep, c_helpers::Append,
+                     c_helpers::NoPartialMerge, nullptr, c_helpers::Name));
+    }
     Open();
   }
   ~Script() {
@@ -71,6 +79,8 @@ class Script {
   std::string Value() {
     return random_.OneIn(8) ? "" : absl::StrCat(seen_.size(), ",");
   }
+  // Returns 0 to 4 hours in seconds.
+  int Hours() { return static_cast<int>(random_.Uniform(5)) * 3600; }
   rocksdb_column_family_handle_t* Family() {
     return families_[random_.Uniform(2)];
   }
@@ -83,6 +93,10 @@ class Script {
     if (mode_ == Mode::kPlain) {
       db_ = C(open_column_families)(options_, path, 2, names, each, families_,
                                     &error);
+    } else if (mode_ == Mode::kTtl) {
+      const int ttls[] = {Hours(), Hours()};
+      db_ = C(open_column_families_with_ttl)(options_, path, 2, names, each,
+                                             families_, ttls, &error);
     } else if (mode_ == Mode::kLocks) {
       auto* const locks = C(transactiondb_options_create)();
       C(transactiondb_options_set_transaction_lock_timeout)(locks, 0);
@@ -99,7 +113,7 @@ class Script {
   }
   void Close() {
     for (auto* family : families_) C(column_family_handle_destroy)(family);
-    if (mode_ == Mode::kPlain) return C(close)(db_);
+    if (mode_ == Mode::kPlain || mode_ == Mode::kTtl) return C(close)(db_);
     if (mode_ == Mode::kLocks) return C(transactiondb_close)(with_locks_);
     C(optimistictransactiondb_close_base_db)(db_);
     C(optimistictransactiondb_close)(optimistic_);
@@ -300,6 +314,68 @@ class PlainScript : public Script {
   const rocksdb_snapshot_t* snapshot_ = nullptr;
 };
 
+// Each open has other TTLs. Ingestions supply the old values, whose ages lie
+// midway between two TTLs.
+class TtlScript : public Script {
+ public:
+  using Script::Script;
+
+  void Step() {
+    const uint64_t choice = random_.Uniform(200);
+    auto* const family = Family();
+    const std::string key = Key();
+    const std::string value = Value();
+    if (choice < 10) {
+      See("put " + key, ErrorOf(C(put_cf), db_, write_, family, key.data(), 2,
+                                value.data(), value.size()));
+    } else if (choice < 15) {
+      See("delete " + key,
+          ErrorOf(C(delete_cf), db_, write_, family, key.data(), 2));
+    } else if (choice < 19) {
+      Ingest(family);
+    } else if (choice < 21) {
+      See("compact", "");
+      C(compact_range_cf)(db_, family, nullptr, 0, nullptr, 0);
+    } else if (choice < 22) {
+      See("reopen", "");
+      Close();
+      Open();
+    } else {
+      rocksdb_readoptions_t* const read = C(readoptions_create)();
+      See("get " + key, ValueOf(C(get_cf), db_, read, family, key.data(), 2));
+      ReadThree(C(multi_get_cf), db_, read);
+      if (choice < 50) Walk(C(create_iterator_cf)(db_, read, family), [] {});
+      C(readoptions_destroy)(read);
+    }
+  }
+
+ private:
+  void Ingest(rocksdb_column_family_handle_t* family) {
+    const std::string path = directory_.path() + "/to-ingest";
+    auto* const env = C(envoptions_create)();
+    auto* const file = C(sstfilewriter_create)(env, options_);
+    std::string errors = ErrorOf(C(sstfilewriter_open), file, path.c_str());
+    std::set<std::string> keys;
+    for (int i = 0; i < 10; ++i) keys.insert(Key());
+    const int64_t now = absl::ToUnixSeconds(absl::Now());
+    for (const std::string& key : keys) {
+      std::string value = Value();
+      const int age = 1800 + Hours() * (random_.OneIn(8) ? 1000 : 1);
+      AppendFixed32(&value, static_cast<uint32_t>(now - age));
+      errors += ErrorOf(C(sstfilewriter_put), file, key.data(), 2, value.data(),
+                        value.size());
+    }
+    errors += ErrorOf(C(sstfilewriter_finish), file);
+    auto* const how = C(ingestexternalfileoptions_create)();
+    const char* const name = path.c_str();
+    errors += ErrorOf(C(ingest_external_file_cf), db_, family, &name, 1, how);
+    EXPECT_EQ(errors, "");
+    C(ingestexternalfileoptions_destroy)(how);
+    C(sstfilewriter_destroy)(file);
+    C(envoptions_destroy)(env);
+  }
+};
+
 // Three transactions and plain writes take turns. Nothing waits for a lock.
 class TransactionScript : public Script {
  public:
@@ -441,6 +517,7 @@ void Compare(Mode mode) {
 }
 
 TEST(SameAsRocksDb, WithoutTransactions) { Compare<PlainScript>(Mode::kPlain); }
+TEST(SameAsRocksDb, WithTtlsThatChange) { Compare<TtlScript>(Mode::kTtl); }
 TEST(SameAsRocksDb, WithLocks) { Compare<TransactionScript>(Mode::kLocks); }
 TEST(SameAsRocksDb, WithOptimisticTransactions) {
   Compare<TransactionScript>(Mode::kOptimistic);

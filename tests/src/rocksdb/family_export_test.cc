@@ -18,6 +18,7 @@
 #include "tests/src/rocksdb/import_metadata.h"
 #include "util/coding.h"
 #include "util/hash.h"
+#include "util/write_times.h"
 
 namespace lissom::family_export_test {
 namespace {
@@ -318,7 +319,7 @@ TEST_F(CFamilyExport, RejectsValuesThatWillExpire) {
   EXPECT_EQ(Imported(), entries);
 }
 
-TEST_F(CFamilyExport, ATtlDatabaseImportsWholeValuesWithoutATtl) {
+TEST_F(CFamilyExport, ATtlDatabaseImportsWholeValuesAsIfWrittenNow) {
   ASSERT_EQ(Open(), "");
   std::string like_a_write_time;
   AppendFixed32(&like_a_write_time,
@@ -326,11 +327,16 @@ TEST_F(CFamilyExport, ATtlDatabaseImportsWholeValuesWithoutATtl) {
   ASSERT_EQ(Put("a", like_a_write_time), "");
   ASSERT_EQ(Export(), "");
   Close();
+  const absl::Time before = absl::Now() - absl::Microseconds(1);
   db_ = rocksdb_open_with_ttl(options_, path_.c_str(), 3600, nullptr);
   ASSERT_EQ(Import(), "");
   EXPECT_EQ(Imported(), (Entries{{"a", like_a_write_time}}));
-  EXPECT_EQ(db_->db->GetExpiry({}, db_->HandleOf(families_[0]), "a").value(),
-            absl::InfiniteFuture());
+  EXPECT_GE(db_->db->GetExpiry({}, db_->HandleOf(families_[0]), "a").value() -
+                absl::Seconds(kWriteTimeShiftSeconds),
+            before);
+  EXPECT_LE(db_->db->GetExpiry({}, db_->HandleOf(families_[0]), "a").value() -
+                absl::Seconds(kWriteTimeShiftSeconds),
+            absl::Now());
 }
 
 TEST_F(CFamilyExport, AnOldMarkerNeverLetsAnImportReplaceData) {

@@ -8,13 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
-#include "absl/time/time.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
 #include "tests/src/rocksdb/c_fixture.h"
-#include "util/coding.h"
 
 namespace lissom::files_test {
 namespace {
@@ -484,104 +481,6 @@ TEST_F(CFiles, AnIngestionMovesAFileThatIsNamedLikeATableButNoLiveOne) {
               StartsWith("Invalid argument: "));
   ASSERT_EQ(Open(), "");
   EXPECT_EQ(Get("k"), "in");
-}
-
-class CTtlIngestion : public c_helpers::CFixture {
- protected:
-  using Values = std::vector<std::string>;
-
-  std::string OpenWithTtl(int seconds) {
-    Close();
-    return ErrorOf([&](char** error) {
-      db_ = rocksdb_open_with_ttl(options_, path_.c_str(), seconds, error);
-    });
-  }
-
-  // Returns `value` with a write time that is `offset` after now.
-  std::string Stamped(std::string value, absl::Duration offset) const {
-    AppendFixed32(&value,
-                  static_cast<uint32_t>(absl::ToUnixSeconds(now_ + offset)));
-    return value;
-  }
-
-  // Writes a file with the keys "0", "1" ..., and ingests it. Returns what
-  // reads of these keys find.
-  Values Ingest(const Values& values) {
-    const std::string path = directory_.path() + "/file.sst";
-    const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
-                              rocksdb_sstfilewriter_destroy);
-    std::string errors =
-        ErrorOf(rocksdb_sstfilewriter_open, writer.get(), path.c_str());
-    for (size_t i = 0; i < values.size(); ++i) {
-      errors += ErrorOf(rocksdb_sstfilewriter_put, writer.get(),
-                        std::to_string(i).c_str(), 1u, values[i].data(),
-                        values[i].size());
-    }
-    errors += ErrorOf(rocksdb_sstfilewriter_delete, writer.get(), "x", 1u);
-    errors += ErrorOf(rocksdb_sstfilewriter_finish, writer.get());
-    const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
-                           rocksdb_ingestexternalfileoptions_destroy);
-    rocksdb_ingestexternalfileoptions_set_move_files(how.get(), 1);
-    const char* const name = path.c_str();
-    errors += ErrorOf(rocksdb_ingest_external_file, db_, &name, 1u, how.get());
-    EXPECT_EQ(errors, "");
-    Values found(values.size());
-    for (size_t i = 0; i < found.size(); ++i) found[i] = Get(std::to_string(i));
-    return found;
-  }
-
-  absl::Time ExpiryOf(const std::string& key) {
-    return db_->db->GetExpiry({}, key).value_or(absl::InfinitePast());
-  }
-  bool LogMentionsWriteTimes() {
-    Close();
-    return ReadFile(path_ + "/LOG").find("write time") != std::string::npos;
-  }
-
-  const absl::Time now_ =
-      absl::FromUnixSeconds(absl::ToUnixSeconds(absl::Now()));
-};
-
-TEST_F(CTtlIngestion, WriteTimesAreRemovedAndDecideTheExpiry) {
-  ASSERT_EQ(OpenWithTtl(3600), "");
-  EXPECT_EQ(
-      Ingest({Stamped("new", absl::Minutes(4)), Stamped("", absl::Minutes(-10)),
-              Stamped("expired", absl::Hours(-23))}),
-      (Values{"new", "", "absent"}));
-  EXPECT_EQ(ExpiryOf("0"), now_ + absl::Minutes(64) + absl::Seconds(1));
-  EXPECT_EQ(ExpiryOf("1"), now_ + absl::Minutes(50) + absl::Seconds(1));
-  EXPECT_TRUE(LogMentionsWriteTimes());
-}
-
-TEST_F(CTtlIngestion, WriteTimesAreRemovedEvenIfTheTtlIsInfinite) {
-  ASSERT_EQ(OpenWithTtl(0), "");
-  EXPECT_EQ(Ingest({Stamped("old", absl::Hours(-23))}), Values{"old"});
-  EXPECT_EQ(ExpiryOf("0"), absl::InfiniteFuture());
-}
-
-TEST_F(CTtlIngestion, OtherValuesStayWhole) {
-  ASSERT_EQ(OpenWithTtl(3600), "");
-  const std::string stamped = Stamped("value", absl::ZeroDuration());
-  // The ends of the JSON and of the text would pass RocksDB's own check.
-  const Values files[] = {{R"({"name":"Ada"})", R"({"id":17})"},
-                          {"some text", "more words"},
-                          {stamped, "text"},
-                          {stamped, "abc"},
-                          {stamped, ""},
-                          {stamped, Stamped("too old", absl::Hours(-25))},
-                          {stamped, Stamped("too new", absl::Minutes(30))}};
-  for (const Values& values : files) {
-    EXPECT_EQ(Ingest(values), values);
-    EXPECT_GE(ExpiryOf("1"), now_ + absl::Hours(1));
-    EXPECT_LE(ExpiryOf("1"), absl::Now() + absl::Hours(1));
-  }
-  EXPECT_FALSE(LogMentionsWriteTimes());
-}
-
-TEST_F(CTtlIngestion, APlainDatabaseKeepsWriteTimes) {
-  ASSERT_EQ(Open(), "");
-  const Values values = {Stamped("value", absl::ZeroDuration())};
-  EXPECT_EQ(Ingest(values), values);
 }
 
 }  // namespace

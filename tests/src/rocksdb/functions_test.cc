@@ -66,9 +66,6 @@ TEST_F(CFunctions, OptionsThatChangeResultsKeepADatabaseFromOpening) {
   EXPECT_THAT(
       with([&] { rocksdb_options_set_comparator(options_, order.get()); }),
       HasSubstr("rocksdb_comparator_with_ts_create needs all three"));
-  rocksdb_options_set_uint64add_merge_operator(options_);
-  EXPECT_THAT(ErrorOf(rocksdb_open_with_ttl, options_, path_.c_str(), 60),
-              Refuses("TTL"));
   EXPECT_FALSE(std::filesystem::exists(path_));
 }
 

@@ -24,6 +24,7 @@
 #include "tests/src/sha256.h"
 #include "tests/support/expect_ok.h"
 #include "util/coding.h"
+#include "util/write_times.h"
 
 namespace lissom::released_features_test {
 namespace {
@@ -370,7 +371,7 @@ class ReleasedWriteTimes : public ReleasedFeatures {
   }
 };
 
-TEST_F(ReleasedWriteTimes, DecideTheExpiryInAFamilyWithATtl) {
+TEST_F(ReleasedWriteTimes, AreStoredInAFamilyWithATtl) {
   ASSERT_EQ(Create(released::WithTtl()), "");
   ASSERT_EQ(Ingest("long", "write-times.sst"), "");
   ASSERT_EQ(Open(released::WithTtl()), "");
@@ -381,10 +382,8 @@ TEST_F(ReleasedWriteTimes, DecideTheExpiryInAFamilyWithATtl) {
     const absl::StatusOr<absl::Time> expiry =
         db_->db->GetExpiry({}, db_->HandleOf(family), entries[i].first);
     ASSERT_OK(expiry);
-    // A write time has whole seconds, and its value lives through the last one.
-    const int64_t earliest = int64_t{WriteTimeOf(i)} + released::kSixtyYears;
-    EXPECT_GE(*expiry, absl::FromUnixSeconds(earliest)) << i;
-    EXPECT_LE(*expiry, absl::FromUnixSeconds(earliest + 1)) << i;
+    const auto stored = static_cast<uint64_t>(absl::ToUnixMicros(*expiry));
+    EXPECT_EQ(lissom::WriteTimeOf(stored), WriteTimeOf(i)) << i;
   }
 }
 
