@@ -311,8 +311,8 @@ class Database(Family):
         """Adds a backup to a backup directory, and returns its number.
 
         It copies only the files that earlier backups do not already have. With
-        `keep`, only that many of the newest backups are kept. Ctrl-C
-        interrupts the call.
+        `keep`, only that many of the newest backups of each database are kept.
+        Ctrl-C interrupts the call.
         """
         if keep is not None and keep < 1:
             raise _core.InvalidArgument("keep must be at least 1")

@@ -387,6 +387,14 @@ class OptionsTest(WithDatabase):
                 expire.append(family.name)
         self.assertEqual(expire, ["default", "sessions"])
 
+    def test_an_expiry_ends_only_if_the_program_says_so(self) -> None:
+        self.reopen(expire_after=60)
+        with self.assertRaisesRegex(lissom.InvalidArgument, "was last used"):
+            self.reopen(use_saved_options=False)
+        self.reopen(use_saved_options=False, expire_after=None)
+        self.db["k"] = ""
+        self.assertEqual(self.db.expiry("k"), math.inf)
+
     def test_looking_up_a_family_changes_nothing(self) -> None:
         self.reopen(families={"f": {"disable_auto_compactions": True}})
         family = self.db.family("f", create=True)
@@ -783,6 +791,16 @@ class FilesTest(WithDatabase):
             with mock.patch("time.sleep", lambda _: self.db.close()):
                 self.db = open_it("db", wait=math.inf)
             self.assertEqual(list(self.db), keys)
+
+    def test_two_databases_share_a_backup_directory(self) -> None:
+        self.db["k"] = "v"
+        self.db.backup("backups", keep=1)
+        with lissom.open("other", create=True) as other:
+            other.backup("backups", keep=1)
+            other.backup("backups", keep=1)
+        self.assertEqual([b.number for b in lissom.backups("backups")], [1, 3])
+        with self.assertRaisesRegex(lissom.Error, "several databases"):
+            lissom.restore("backups", "newest")
 
     def test_backups_and_checkpoints(self) -> None:
         for value in "123":
