@@ -151,6 +151,25 @@ TEST_F(CFunctions, KeysThatAComparatorCallsEqualAreTheSameKey) {
   Close();
 }
 
+TEST_F(CFunctions, AnIndexedBatchAsksItsComparatorWhichKeysAreEqual) {
+  const auto compare = [](void*, const char* a, size_t, const char* b, size_t) {
+    return (*a | 0x20) - (*b | 0x20);
+  };
+  const auto order =
+      Owned(rocksdb_comparator_create(nullptr, Keep, compare, Name),
+            rocksdb_comparator_destroy);
+  const auto batch =
+      Owned(rocksdb_writebatch_wi_create_with_params(order.get(), 0, 1, 0, 0),
+            rocksdb_writebatch_wi_destroy);
+  rocksdb_writebatch_wi_put(batch.get(), "a", 1, "1", 1);
+  rocksdb_writebatch_wi_put(batch.get(), "A", 1, "2", 1);
+  size_t size = 0;
+  char* const value = rocksdb_writebatch_wi_get_from_batch(
+      batch.get(), options_, "a", 1, &size, nullptr);
+  EXPECT_EQ(std::string_view(value, size), "2");
+  rocksdb_free(value);
+}
+
 TEST_F(CFunctions, ASecondaryNeedsOnlyTheComparatorsOfItsFamilies) {
   const auto order =
       Owned(rocksdb_comparator_create(
