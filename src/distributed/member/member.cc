@@ -108,7 +108,8 @@ Member::Member(MemberOptions options)
     : options_(std::move(options)),
       transport_({.log = options_.log,
                   .clock = options_.clock,
-                  .resolver = options_.resolver}) {}
+                  .resolver = options_.resolver,
+                  .why_closed = options_.why_alone}) {}
 
 Member::~Member() {
   if (closed_) return;
@@ -191,6 +192,11 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const cluster::Map> stored,
                           ReadMap(*db_));
   if (stored != nullptr) {
+    if (!options_.why_alone.empty() && stored->CountServers() > 1) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "this directory belongs to a cluster of several servers, but ",
+          options_.why_alone));
+    }
     LISSOM_RETURN_IF_ERROR(CheckSingleServerDirectory(options_, *stored));
   }
   MemberPlace place = {.join = std::move(rejoins)};

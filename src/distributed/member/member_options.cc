@@ -19,6 +19,11 @@
 namespace lissom {
 namespace {
 
+bool HasOtherServers(const MemberOptions& options) {
+  return options.servers.size() > 1 || !options.join.empty() ||
+         options.rejoin != 0;
+}
+
 // Returns where the others reach this server, and rewrites its addresses in
 // canonical form.
 absl::StatusOr<HostAddress> CheckOwnAddress(MemberOptions* options) {
@@ -35,9 +40,8 @@ absl::StatusOr<HostAddress> CheckOwnAddress(MemberOptions* options) {
         ", and could read and write everything. Require TLS, use an address "
         "such as 127.0.0.1, or allow it with trusted_network"));
   }
-  const bool must_be_found = options->servers.size() > 1 ||
-                             !options->join.empty() || options->rejoin != 0 ||
-                             !options->advertise.empty();
+  const bool must_be_found =
+      HasOtherServers(*options) || !options->advertise.empty();
   const bool has_port = listen.port != 0 && own.port != 0;
   if (!has_port && must_be_found) {
     return absl::InvalidArgumentError(
@@ -134,6 +138,9 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the number of the server that rejoins must be at least 1, not ",
         options.rejoin));
+  }
+  if (!options.why_alone.empty() && HasOtherServers(options)) {
+    return absl::InvalidArgumentError(options.why_alone);
   }
   LISSOM_RETURN_IF_ERROR(CheckJoin(own, &options));
   LISSOM_RETURN_IF_ERROR(CheckShare(options));

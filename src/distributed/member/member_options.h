@@ -99,6 +99,10 @@ struct MemberOptions {
 
   bool keep_level = false;                         // See ClusterOptions.
   absl::Duration sweep_interval = absl::Hours(1);  // See ClusterOptions.
+
+  // If it is not empty, the server must be the only one of its cluster, and it
+  // rejects every handshake. The text is the message of these errors.
+  std::string why_alone = {};
 };
 
 // Returns the options with all addresses in canonical form, so that equal

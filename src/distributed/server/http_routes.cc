@@ -17,14 +17,21 @@ HttpResponse HttpRoutes::Answer(const HttpRequest& request) {
   if (path != "/" && path != "/metrics") {
     return {404, "there are /, /metrics, /live and /ready\n"};
   }
-  if (deps_.users != nullptr &&
-      deps_.users->Authenticate(request.user, request.password) == nullptr) {
-    return {401, "this needs the name and the password of a user\n"};
+  bool may_read = true;
+  if (deps_.users != nullptr) {
+    const std::shared_ptr<const User> user =
+        deps_.users->Authenticate(request.user, request.password);
+    if (user == nullptr) {
+      return {401, "this needs the name and the password of a user\n"};
+    }
+    may_read = user->Has(Right::kRead);
   }
   if (path == "/") {
     return {200, Get(page_, deps_.page), "text/html; charset=utf-8"};
   }
-  return {200, Get(metrics_, deps_.metrics),
+  return {200,
+          Get(may_read ? metrics_ : metrics_without_keys_,
+              [&] { return deps_.metrics(may_read); }),
           "text/plain; version=0.0.4; charset=utf-8"};
 }
 

@@ -6,7 +6,8 @@
 //   /          the status page
 //
 // If there are users, the last two need the password of any of them. The probes
-// need none, so they say no more than yes or no.
+// need none, so they say no more than yes or no. The metrics name keys only for
+// a user who may read.
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_SRC_DISTRIBUTED_SERVER_HTTP_ROUTES_H_
@@ -29,7 +30,7 @@ class HttpRoutes {
   struct Deps {
     std::function<bool()> is_live = nullptr;
     std::function<bool()> is_ready = nullptr;
-    std::function<std::string()> metrics = nullptr;
+    std::function<std::string(bool names_keys)> metrics = nullptr;
     std::function<std::string()> page = nullptr;
     std::shared_ptr<Users> users = nullptr;  // Null: no password is needed.
     std::shared_ptr<Clock> clock = Clock::System();
@@ -51,6 +52,7 @@ class HttpRoutes {
 
   const Deps deps_;
   Cached metrics_;
+  Cached metrics_without_keys_;
   Cached page_;
 };
 

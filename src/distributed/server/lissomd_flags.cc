@@ -110,7 +110,8 @@ void AddFlags(tools::Arguments app, Flags& flags) {
   app.AddFlag(
       "--trusted-network", flags.trusted_network,
       "Allow addresses that other machines can reach, even without TLS and "
-      "users. Anyone on that network can then read and write everything.");
+      "users, and allow links without TLS despite --users. Anyone on that "
+      "network can then read and write everything.");
   app.AddFlag("--keep-level", flags.keep_level,
               "Keep the feature level of the cluster from rising, so that its "
               "servers can go back to the previous release.");
@@ -175,7 +176,8 @@ void AddClientFlags(tools::Arguments app, Flags& flags) {
 void AddSecurityFlags(tools::Arguments app, Flags& flags) {
   app.AddOption("--users", flags.users,
                 "A file of users. Every client must authenticate as one of "
-                "them. SIGHUP reads it again.")
+                "them. Other servers can then connect only with TLS. SIGHUP "
+                "reads the file again.")
       .ValueName("FILE");
   app.AddOption("--make-user", flags.make_user,
                 "Reads a password from standard input, prints a line for the "

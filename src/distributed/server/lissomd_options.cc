@@ -235,6 +235,14 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
   }
   member.sync_every_write = flags.sync == "always";
   member.trusted_network = flags.trusted_network;
+  if (options.users != nullptr && !member.tls.required() &&
+      !flags.trusted_network) {
+    member.why_alone =
+        "a server with --users works with other servers only if their links "
+        "require TLS, because otherwise anyone could join it and read "
+        "everything without a password: give all servers --tls-dir without "
+        "--allow-plain-links, or accept that risk with --trusted-network";
+  }
   LISSOM_RETURN_IF_ERROR(ParseLimits(flags, &member.db));
   LISSOM_RETURN_IF_ERROR(ParseTime("--sweep-interval", flags.sweep_interval,
                                    &member.sweep_interval));

@@ -35,22 +35,22 @@ absl::Status Monitor::Serve(const LissomdOptions& options, Member& member,
   const auto is_ready = [this, &member] {
     return member.caught_up() && probe_->is_answered();
   };
-  const auto routes = std::make_shared<HttpRoutes>(
-      HttpRoutes::Deps{.is_live = [&member] { return member.failure().ok(); },
-                       .is_ready = is_ready,
-                       .metrics =
-                           [&member, stats, is_ready] {
-                             PrometheusText text;
-                             WriteMemberMetrics(member, text, is_ready());
-                             WriteServerMetrics(stats->Read(), text);
-                             return text.text();
-                           },
-                       .page =
-                           [&member, clock = options.member.clock] {
-                             return StatusPage(StatusOf(member), clock->Now());
-                           },
-                       .users = options.users,
-                       .clock = options.member.clock});
+  const auto routes = std::make_shared<HttpRoutes>(HttpRoutes::Deps{
+      .is_live = [&member] { return member.failure().ok(); },
+      .is_ready = is_ready,
+      .metrics =
+          [&member, stats, is_ready](bool names_keys) {
+            PrometheusText text;
+            WriteMemberMetrics(member, text, is_ready(), names_keys);
+            WriteServerMetrics(stats->Read(), text);
+            return text.text();
+          },
+      .page =
+          [&member, clock = options.member.clock] {
+            return StatusPage(StatusOf(member), clock->Now());
+          },
+      .users = options.users,
+      .clock = options.member.clock});
   LISSOM_RETURN_IF_ERROR(port_->Serve(
       {.handler =
            [routes](const HttpRequest& in) { return routes->Answer(in); },

@@ -313,7 +313,7 @@ constexpr Command kBitCommands[] = {
     {"bitfield", -2, BitField, "write denyoom",
      "key [GET type offset|SET type offset value|INCRBY type offset "
      "increment|OVERFLOW WRAP|SAT|FAIL ...]",
-     "Reads and changes integers inside a string"},
+     "Reads and changes integers inside a string", kReturnsNumber},
     {"bitfield_ro", -2, BitField, "readonly fast", "key [GET type offset ...]",
      "Reads integers inside a string"},
     {"bitop",
@@ -330,7 +330,7 @@ constexpr Command kBitCommands[] = {
     {"getbit", 3, GetBit, "readonly fast", "key offset", "One bit of a string",
      kInPlace},
     {"setbit", 4, SetBit, "write denyoom", "key offset value",
-     "Sets one bit and returns the old one", kInPlace},
+     "Sets one bit and returns the old one", kInPlace | kReturnsNumber},
 };
 
 }  // namespace

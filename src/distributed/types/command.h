@@ -78,6 +78,11 @@ enum Trait : uint16_t {
   kNeedsNoEntries = kNamesFields | kNamesMembers | kNamesScores,
   // There it may store a number that is far longer than its arguments.
   kStoresFloat = 1 << 10,
+
+  // The reply of a write reveals a number that is stored in the value: always,
+  // or if INCR is among its options.
+  kReturnsNumber = 1 << 11,
+  kHasIncrOption = 1 << 12,
 };
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order of a row.

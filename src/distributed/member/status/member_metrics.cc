@@ -127,8 +127,8 @@ void WriteEngineCounters(const Metrics& engine, PrometheusText& out) {
 
 }  // namespace
 
-void WriteMemberMetrics(Member& member, PrometheusText& out,
-                        bool passes_probe) {
+void WriteMemberMetrics(Member& member, PrometheusText& out, bool passes_probe,
+                        bool names_keys) {
   WriteClusterMetrics(StatusOf(member), out, passes_probe);
   out.Gauge("lissom_caught_up", "1 if it has the writes from before its start.",
             member.caught_up() ? 1 : 0);
@@ -137,7 +137,7 @@ void WriteMemberMetrics(Member& member, PrometheusText& out,
               "When the certificate of this server expires.",
               absl::ToUnixSeconds(member.tls()->expires()));
   }
-  WriteLargeKeys(*member.keys().large_keys(), out);
+  if (names_keys) WriteLargeKeys(*member.keys().large_keys(), out);
   WriteEngineMetrics(member.EngineMetrics(), out);
 }
 

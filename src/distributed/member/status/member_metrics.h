@@ -12,9 +12,10 @@
 namespace lissom {
 
 // Writes all of them. `passes_probe` is false while the caller's own check
-// finds the server not ready.
+// finds the server not ready. Without `names_keys`, it leaves out the metric
+// that has the names of large keys.
 void WriteMemberMetrics(Member& member, PrometheusText& out,
-                        bool passes_probe = true);
+                        bool passes_probe = true, bool names_keys = true);
 
 // Its parts, for tests.
 void WriteClusterMetrics(const ClusterStatus& status, PrometheusText& out,

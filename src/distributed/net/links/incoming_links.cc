@@ -70,6 +70,11 @@ class IncomingLinks::Link final : public Connection {
     if (links_.parts_.FaultOf(hello.server).drop) {
       return absl::AbortedError("the link is cut on purpose");
     }
+    if (!links_.parts_.why_closed.empty()) {
+      refusal_ = absl::UnauthenticatedError(links_.parts_.why_closed);
+      Send(cluster::EncodeRefusal(refusal_, /*map=*/""));
+      return absl::OkStatus();
+    }
     cluster::Receiver& receiver = links_.parts_.receiver;
     absl::StatusOr<uint64_t> number = receiver.Handshake(hello);
     if (number.ok() && hello.server == 0) {

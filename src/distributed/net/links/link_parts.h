@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <string>
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
@@ -45,6 +46,9 @@ struct LinkParts {
   LinkLimits limits;
   LinkTls tls = {};
   net::Resolver resolver = net::Resolve;
+  // If it is not empty, every incoming handshake is rejected with this message,
+  // and the receiver does not see it.
+  std::string why_closed = {};
 
   LinkFault FaultOf(cluster::ServerNumber server) const {
     const auto it = faults.find(server);

@@ -34,7 +34,8 @@ absl::Status TcpTransport::Start(cluster::Receiver& receiver, LinkTls tls) {
                            .faults = faults_,
                            .limits = options_.limits,
                            .tls = std::move(tls),
-                           .resolver = options_.resolver});
+                           .resolver = options_.resolver,
+                           .why_closed = options_.why_closed});
   incoming_.emplace(*parts_, [this](ServerNumber server) {
     const auto link = outgoing_.find(server);
     if (link != outgoing_.end()) link->second->Hurry();

@@ -49,6 +49,7 @@ struct TcpTransportOptions {
   std::shared_ptr<Clock> clock = Clock::System();
   LinkLimits limits = {};
   net::Resolver resolver = net::Resolve;
+  std::string why_closed = {};  // See LinkParts.
 };
 
 class TcpTransport final : public cluster::Transport {

@@ -1,11 +1,13 @@
 #include "src/distributed/server/commands/access.h"
 
+#include <algorithm>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/distributed/server/commands/command_functions.h"
+#include "src/distributed/server/routing/key_routes.h"
+#include "src/distributed/types/replies.h"
 #include "util/strings.h"
 
 namespace lissom::server {
@@ -16,17 +18,49 @@ constexpr std::string_view kDefaultUser = "default";
 // Each one takes a millisecond, in which the other clients wait.
 constexpr int kMaxWrongPasswords = 5;
 
-}  // namespace
+// The options of ZADD are the words between the key and the first score.
+bool HasIncrOption(commands::Arguments args) {
+  constexpr std::string_view kOthers[] = {"nx", "xx", "gt", "lt", "ch"};
+  for (size_t i = 2; i < args.size(); ++i) {
+    const auto is = [word = args[i]](std::string_view option) {
+      return commands::IsWord(word, option);
+    };
+    if (std::ranges::none_of(kOthers, is)) return is("incr");
+  }
+  return false;
+}
 
-std::string CheckAccess(const CommandInfo& command, const ServerFacts& server,
-                        const Session& session) {
-  if (server.users == nullptr || !command.needs_user) return "";
-  if (NeedsPassword(server, session)) return "NOAUTH Authentication required.";
-  const std::optional<Right> right = command.right;
-  if (!right.has_value() || session.user->Has(*right)) return "";
+bool RevealsData(const CommandInfo& command, commands::Arguments args) {
+  const commands::Command* const row = command.on_keys;
+  if (row == nullptr) return command.name == "slowlog|get";
+  return MayReturnValues(command, args) || row->Has(commands::kReturnsNumber) ||
+         (row->Has(commands::kHasIncrOption) && HasIncrOption(args));
+}
+
+std::string MissingRightError(const CommandInfo& command, Right right) {
   return absl::StrCat("NOPERM this user has no permissions to run the '",
                       ToAbsl(command.name), "' command: it needs the right ",
-                      ToAbsl(NameOf(*right)));
+                      ToAbsl(NameOf(right)));
+}
+
+}  // namespace
+
+std::string CheckRights(const CommandInfo& command, commands::Arguments args,
+                        const User& user) {
+  if (command.right.has_value() && !user.Has(*command.right)) {
+    return MissingRightError(command, *command.right);
+  }
+  if (!user.Has(Right::kRead) && RevealsData(command, args)) {
+    return MissingRightError(command, Right::kRead);
+  }
+  return "";
+}
+
+std::string CheckAccess(const CommandInfo& command, commands::Arguments args,
+                        const ServerFacts& server, const Session& session) {
+  if (server.users == nullptr || !command.needs_user) return "";
+  if (NeedsPassword(server, session)) return "NOAUTH Authentication required.";
+  return CheckRights(command, args, *session.user);
 }
 
 bool Authenticate(Invocation& call, std::string_view name,

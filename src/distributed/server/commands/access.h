@@ -15,9 +15,15 @@ inline bool NeedsPassword(const ServerFacts& server, const Session& session) {
          (session.user == nullptr || session.user->is_revoked());
 }
 
-// The error for a client that must not run `command`. Empty: it may.
-std::string CheckAccess(const CommandInfo& command, const ServerFacts& server,
-                        const Session& session);
+// The error for a user that must not run `command` with these arguments. Empty:
+// it may. Besides CommandInfo::right, a command needs the right to read if its
+// reply may contain stored data. Counts and lengths are not such data.
+std::string CheckRights(const CommandInfo& command, commands::Arguments args,
+                        const User& user);
+
+// Like CheckRights, for a client that may not have authenticated.
+std::string CheckAccess(const CommandInfo& command, commands::Arguments args,
+                        const ServerFacts& server, const Session& session);
 
 // Makes the client that user. False: it stays as it was, and the reply has the
 // error. After several wrong passwords the connection is closed.

@@ -102,14 +102,15 @@ std::string TypedName(const CommandInfo& command) {
                              {{"|", " "}});
 }
 
-std::string RefusalOfCommand(const CommandInfo& command, size_t words,
+std::string RefusalOfCommand(const CommandInfo& command,
+                             commands::Arguments args,
                              const ServerFacts& server,
                              const Session& session) {
-  if (!commands::FitsArity(command.arity, words)) {
+  if (!commands::FitsArity(command.arity, args.size())) {
     return absl::StrCat("ERR wrong number of arguments for '",
                         ToAbsl(command.name), "' command");
   }
-  std::string error = CheckAccess(command, server, session);
+  std::string error = CheckAccess(command, args, server, session);
   if (error.empty() && command.only_in.has_value() &&
       cluster::IsStrong(*command.only_in) !=
           cluster::IsStrong(session.database)) {
@@ -154,7 +155,7 @@ const CommandInfo* Commands::FindOnOneKey(commands::Arguments args,
   if (command == nullptr || command->on_keys == nullptr ||
       !commands::FitsArity(command->arity, args.size()) ||
       (facts_.users != nullptr &&
-       !CheckAccess(*command, facts_, session).empty())) {
+       !CheckAccess(*command, args, facts_, session).empty())) {
     return nullptr;
   }
   const commands::Keys keys = commands::KeysOf(*command->on_keys, args);
@@ -186,7 +187,7 @@ Answer Commands::Run(std::vector<std::string> arguments, Session& session) {
   std::string error;
   const CommandInfo* const command = FindCommand(views, &error);
   if (command == nullptr) return Refuse(nullptr, error, session);
-  error = RefusalOfCommand(*command, views.size(), facts_, session);
+  error = RefusalOfCommand(*command, views, facts_, session);
   if (error.empty())
     error = RedirectOfCommand(*command, views, facts_, session);
   if (!error.empty()) return Refuse(command, error, session);

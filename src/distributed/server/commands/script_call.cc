@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/distributed/cluster/wire/message.h"
 #include "src/distributed/net/resp/integer.h"
+#include "src/distributed/server/commands/access.h"
 #include "src/distributed/server/commands/left_out_commands.h"
 #include "src/distributed/server/context/key_calls.h"
 #include "src/distributed/types/replies.h"
@@ -160,12 +161,10 @@ std::string_view ScriptCall::Call(commands::Arguments args, resp::Writer& out) {
     if (!CallWithoutKeys(*command, args, out)) {
       out.Error("ERR This Redis command is not allowed from script");
     }
-  } else if (user_ != nullptr && command->right.has_value() &&
-             !user_->Has(*command->right)) {
-    out.Error(absl::StrCat("NOPERM this user has no permissions to run the '",
-                           ToAbsl(command->name),
-                           "' command: it needs the right ",
-                           ToAbsl(NameOf(*command->right))));
+  } else if (const std::string denial =
+                 user_ == nullptr ? "" : CheckRights(*command, args, *user_);
+             !denial.empty()) {
+    out.Error(denial);
   } else if (only_reads_ && !command->on_keys->only_reads()) {
     out.Error("ERR Write commands are not allowed from read-only scripts.");
   } else {

@@ -127,8 +127,9 @@ const CommandInfo* FindCommand(std::string_view name);
 const CommandInfo* FindCommand(commands::Arguments arguments,
                                std::string* error);
 
-// Why the client cannot run the command with so many words. Empty: it can.
-std::string RefusalOfCommand(const CommandInfo& command, size_t words,
+// Why the client cannot run the command with these arguments. Empty: it can.
+std::string RefusalOfCommand(const CommandInfo& command,
+                             commands::Arguments args,
                              const ServerFacts& server, const Session& session);
 
 // The subcommands of the command `name`.

@@ -37,17 +37,17 @@ std::string As(const std::string& both) {
 class HttpTest : public testing::Test {
  protected:
   void Route(std::shared_ptr<Users> users = nullptr) {
-    routes_ = std::make_unique<HttpRoutes>(
-        HttpRoutes::Deps{.is_live = [this] { return is_live_; },
-                         .is_ready = [] { return false; },
-                         .metrics =
-                             [this] {
-                               clock_->Advance(absl::Milliseconds(10));
-                               return absl::StrCat("made ", ++made_);
-                             },
-                         .page = [] { return std::string(3 << 20, 'p'); },
-                         .users = std::move(users),
-                         .clock = clock_});
+    routes_ = std::make_unique<HttpRoutes>(HttpRoutes::Deps{
+        .is_live = [this] { return is_live_; },
+        .is_ready = [] { return false; },
+        .metrics =
+            [this](bool names_keys) {
+              clock_->Advance(absl::Milliseconds(10));
+              return absl::StrCat(names_keys ? "keys " : "", "made ", ++made_);
+            },
+        .page = [] { return std::string(3 << 20, 'p'); },
+        .users = std::move(users),
+        .clock = clock_});
   }
   HttpHandler Handler() {
     if (routes_ == nullptr) Route();
@@ -101,6 +101,15 @@ TEST_F(HttpTest, OnlyThePageAndTheMetricsNeedAPassword) {
   }
   EXPECT_EQ(made_, 0);
   EXPECT_THAT(Answer(Get("/metrics", As("app:a:b"))), EndsWith("made 1"));
+}
+
+TEST_F(HttpTest, TheMetricsNameKeysOnlyForAUserWhoMayRead) {
+  const TemporaryDirectory files("http_port_test");
+  Route(
+      *Users::Load(files.Write("users", *MakeUserLine("app:read", "a") +
+                                            *MakeUserLine("log:write", "b"))));
+  EXPECT_THAT(Answer(Get("/metrics", As("app:a"))), EndsWith("\nkeys made 1"));
+  EXPECT_THAT(Answer(Get("/metrics", As("log:b"))), EndsWith("\nmade 2"));
 }
 
 TEST_F(HttpTest, AnExpensiveTextIsUsedAgain) {

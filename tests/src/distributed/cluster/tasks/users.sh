@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# A user is made, logs in with redis-cli, and is replaced while the server runs.
+# A user is made, logs in with redis-cli, and is replaced while the server runs. Without TLS, no other
+# server can join.
 # shellcheck source=tests/src/distributed/cluster/tasks/lib.sh
 source "$(dirname -- "$0")/lib.sh"
 
@@ -31,5 +32,16 @@ has_only_new_password
 stop 1
 start 1 --config lissomd.conf
 has_only_new_password
+
+start 2 --join "$host:7101" --weight 0
+await grep -q 'only if their links require TLS' server2.log
+expect TRYAGAIN redis-cli -p 7102 GET otter
+expect 'require TLS' lissomd --dir server3 --listen "$host:7103" --users users --join "$host:7102"
+[[ ! -e server3 ]] || fail "a rejected start has left a directory"
 stop 1
+start 1 --config lissomd.conf --trusted-network
+await prints full redis-cli -p 7102 GET otter
+stop 1
+expect 'a cluster of several servers, but' timeout 60 lissomd --dir server1 --listen "$host:7101" --users users
+stop 2
 ! grep -q -e "$old" -e "$PASSWORD" ./*.log users || fail "the password was written down"

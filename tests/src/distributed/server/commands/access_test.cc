@@ -21,12 +21,14 @@ using ::testing::StartsWith;
 
 class AccessTest : public testing::Test {
  protected:
-  // Each user has one right, and its name as the password.
+  // Each user has its name as the password. Most have one right.
   ServerFacts Facts() const {
     std::string lines = *MakeUserLine("default:read", "default");
     for (const char* const right : {"read", "write", "script", "admin"}) {
       lines += *MakeUserLine(std::string(right) + ":" + right, right);
     }
+    lines += *MakeUserLine("logger:write,script,admin", "logger");
+    lines += *MakeUserLine("owner:read,write,admin", "owner");
     ServerFacts facts;
     facts.users = Users::Load(files_.Write("users", lines)).value();
     return facts;
@@ -37,7 +39,7 @@ class AccessTest : public testing::Test {
   std::set<std::string_view> Allowed() const {
     std::set<std::string_view> allowed;
     for (const CommandInfo& command : AllCommands()) {
-      if (CheckAccess(command, commands_.facts(), session_).empty()) {
+      if (CheckAccess(command, {}, commands_.facts(), session_).empty()) {
         allowed.insert(command.name);
       }
     }
@@ -94,7 +96,11 @@ TEST_F(AccessTest, EachCommandNeedsItsRight) {
     const bool has_right =
         command.HasFlag("admin") || command.HasFlag("write") ||
         command.HasFlag("readonly") || command.right == Right::kScript;
-    EXPECT_EQ(rights[command.name].size() == 1,
+    // A command that needs two rights is allowed to none of these users.
+    if (command.right != Right::kWrite && command.name != "slowlog|get") {
+      EXPECT_NE(rights[command.name], "") << command.name;
+    }
+    EXPECT_EQ(rights[command.name].size() <= 1,
               (is_guarded && !harmless.contains(command.name)) || has_right)
         << command.name;
   }
@@ -105,6 +111,47 @@ TEST_F(AccessTest, EachCommandNeedsItsRight) {
   EXPECT_EQ(rights["lissom|get"], "r");
   EXPECT_EQ(rights["del"], "w");
   EXPECT_EQ(rights["lissom|replace"], "a");
+}
+
+// A new write that returns data cannot be forgotten.
+TEST_F(AccessTest, TheseWritesNeedNoRightToRead) {
+  ASSERT_EQ(Ask("AUTH write write"), "+OK\r\n");
+  std::string names;
+  for (const std::string_view name : Allowed()) {
+    if (FindCommand(name)->right == Right::kWrite) names.append(name) += ' ';
+  }
+  EXPECT_EQ(
+      names,
+      "append bitop del expire expireat flushall flushdb hdel hmset hset "
+      "hsetnx "
+      "linsert lissom|del lissom|set lpush lpushx lrem lset ltrim mset msetnx "
+      "persist pexpire pexpireat psetex rename renamenx rpush rpushx sadd "
+      "sdiffstore set setex setnx setrange sinterstore srem sunionstore unlink "
+      "zadd zdiffstore zinterstore zrangestore zrem zremrangebylex "
+      "zremrangebyrank zremrangebyscore zunionstore ");
+}
+
+TEST_F(AccessTest, AReplyWithStoredDataNeedsTheRightToRead) {
+  const std::string denied = "command: it needs the right read";
+  for (const std::string line :
+       {"GETEX k", "SET k 1 GET", "SET k 1 EX 9 get", "INCRBY k 0", "LPOP l",
+        "SORT l", "BITFIELD k GET u8 0", "HINCRBY h f 0", "ZADD z INCR 0 m",
+        "ZADD z XX ch incr 0 m"}) {
+    ASSERT_EQ(Ask("AUTH logger logger"), "+OK\r\n");
+    EXPECT_THAT(Ask(line), HasSubstr(denied)) << line;
+    EXPECT_THAT(Ask("MULTI\r\n" + line + "\r\nEXEC"), HasSubstr(denied))
+        << line;
+    EXPECT_THAT(Ask("EVAL \"return redis.call(unpack(ARGV))\" 0 " + line),
+                HasSubstr(denied))
+        << line;
+    ASSERT_EQ(Ask("AUTH owner owner"), "+OK\r\n");
+    EXPECT_THAT(Ask(line), testing::Not(StartsWith("-"))) << line;
+  }
+  EXPECT_THAT(Ask("SLOWLOG GET"), StartsWith("*"));
+  ASSERT_EQ(Ask("AUTH logger logger"), "+OK\r\n");
+  EXPECT_THAT(Ask("SLOWLOG GET"), HasSubstr(denied));
+  // These words are no options here.
+  EXPECT_EQ(Ask("SET get get\r\nZADD incr 1 incr"), "+OK\r\n:1\r\n");
 }
 
 TEST_F(AccessTest, CommandsOnOneKeyAreCheckedToo) {
