@@ -7,7 +7,7 @@
 #
 # PREFIX/bin, or else the PATH, has valkey-server, kvrocks and etcd. Without Valkey
 # it runs Debian's Redis, and it leaves the other missing peers out. --percent
-# scales the number of calls. The parts are one, hash, three and large.
+# scales the number of calls. The parts are one, hash, three, order and large.
 set -euo pipefail
 
 lissomd=$1
@@ -19,14 +19,14 @@ for argument; do
     --peers=*) PATH=$PATH:${argument#*=}/bin ;;
     --rounds=[1-9]*) rounds=${argument#*=} ;;
     --percent=[1-9]*) percent=${argument#*=} ;;
-    one | hash | three | large) parts+=("$argument") ;;
+    one | hash | three | order | large) parts+=("$argument") ;;
     *)
       echo "compare.sh does not know '$argument'" >&2
       exit 2
       ;;
   esac
 done
-((${#parts[@]})) || parts=(one hash three large)
+((${#parts[@]})) || parts=(one hash three order large)
 
 host=127.$((1 + $$ / 65536 % 250)).$(($$ / 256 % 256)).$((1 + $$ % 254))
 results=$directory/results
@@ -251,6 +251,30 @@ part_three() {
     measure "GET in pipelines of 16" lissomd lissomd 100000 -t get -d 100 -r 20000 -P 16
   done
   report "Three servers that sync each write; CPU time is the total of all three"
+}
+
+# Two clusters take turns. Their names are the values of --order.
+part_order() {
+  local order port=7100 list name round clients test
+  for order in connection key; do
+    list=$host:$((port + 1)),$host:$((port + 2)),$host:$((port + 3))
+    for name in "$order"{,2,3}; do
+      start_lissomd "$name" $((++port)) --servers "$list" --order "$order"
+    done
+    await_keys "$order"
+    load "$order" $((100 * percent)) -t set -d 100 -r 5000 -P 16
+  done
+  for ((round = 0; round < rounds; ++round)); do
+    for clients in 1 50; do
+      for test in set get; do
+        for order in connection key; do
+          measure "${test^^} in pipelines of 16, clients: $clients" "$order" "$order" \
+            $((clients == 1 ? 3200 : 16000)) -c "$clients" -t "$test" -d 100 -r 5000 -P 16
+        done
+      done
+    done
+  done
+  report "Three servers that sync each write, with each value of --order"
 }
 
 part_large() {

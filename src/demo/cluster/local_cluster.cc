@@ -113,6 +113,8 @@ std::vector<std::string> LocalCluster::CommandOf(size_t number) const {
   std::vector<std::string> command = {
       options_.lissomd,  "--enable-debug", "--dir",
       directory(number), "--listen",       server.address.ToString()};
+  // The demo loads many independent keys through one pipeline.
+  command.emplace_back("--order=key");
   command.insert(command.end(), server.cluster.begin(), server.cluster.end());
   command.insert(command.end(), options_.flags.begin(), options_.flags.end());
   return command;

@@ -156,8 +156,8 @@ void AddClientFlags(tools::Arguments app, Flags& flags) {
       .ShowDefault();
   app.AddOption("--order", flags.order,
                 "Which pipelined commands of a connection take effect in the "
-                "order sent: key (those on one key) or connection (all, which "
-                "is slower in a cluster).")
+                "order sent: connection (all) or key (only those on the same "
+                "key, which is faster in a cluster).")
       .ValueName("WHICH")
       .ShowDefault();
   app.AddFlag("--split-transactions", flags.split_transactions,

@@ -63,7 +63,7 @@ struct Flags {
   bool keep_level = false;
 
   std::string client_buffer = "256MiB";
-  std::string order = "key";
+  std::string order = "connection";
   std::string eventual_db = "1";
   bool split_transactions = false;
   bool redirect = false;

@@ -31,7 +31,7 @@ struct LissomdOptions {
   int eventual_db = 1;
   bool redirect = false;
   bool split_transactions = false;
-  bool order_by_connection = false;
+  bool order_by_connection = true;
   size_t client_buffer = size_t{256} << 20;
 };
 

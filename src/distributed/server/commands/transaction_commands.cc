@@ -190,11 +190,10 @@ class Transaction final : public CommandQueue {
     }
     if (!AddAll(call, *plan)) return refuse("its reply would be too large");
     if (plan->size() > 1 && watched != nullptr) return refuse(kOneWatchedKey);
-    if (plan->size() > 1 && plan->writes() && !call.server.split_transactions) {
+    if (plan->size() > 1 && !call.server.split_transactions) {
       return refuse(
-          "it writes and names several keys, and only commands on one key are "
-          "atomic: use "
-          "a pipeline without MULTI, or start lissomd with "
+          "it names several keys, and only commands on one key are atomic: "
+          "use a pipeline without MULTI, or start lissomd with "
           "--split-transactions");
     }
     if (plan->size() == 0) {

@@ -109,11 +109,6 @@ bool TransactionPlan::computes() const {
                      [](const Batch& batch) { return batch.computes; });
 }
 
-bool TransactionPlan::writes() const {
-  return std::any_of(batches_.begin(), batches_.end(),
-                     [](const Batch& batch) { return batch.writes; });
-}
-
 // --- Running -----------------------------------------------------------------
 
 size_t TransactionPlan::CountValues(size_t index) const {

@@ -63,7 +63,6 @@ class TransactionPlan final : public KeyCalls {
   resp::Protocol protocol() const { return protocol_; }
   const Batch& batch(size_t index) const { return batches_[index]; }
   bool computes() const;
-  bool writes() const;
 
   size_t size() const override { return batches_.size(); }  // It may be 0.
   // For a batch that does not compute.

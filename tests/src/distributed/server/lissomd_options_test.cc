@@ -63,14 +63,15 @@ TEST(LissomdOptions, EachOptionHasItsEffect) {
 
 TEST(LissomdOptions, OptionsForClientsHaveTheirEffects) {
   const LissomdOptions options =
-      ParseCommandLine({"--dir=D", "--client-buffer=8MiB", "--order=connection",
+      ParseCommandLine({"--dir=D", "--client-buffer=8MiB", "--order=key",
                         "--split-transactions", "--redirect",
                         "--eventual-db=15"})
           .value()
           .options;
   EXPECT_EQ(options.client_buffer, size_t{8} << 20);
   EXPECT_EQ(options.eventual_db, 15);
-  EXPECT_TRUE(options.order_by_connection);
+  EXPECT_FALSE(options.order_by_connection);
+  EXPECT_TRUE(ParseCommandLine({"--dir=D"})->options.order_by_connection);
   EXPECT_TRUE(options.split_transactions);
   EXPECT_TRUE(options.redirect);
   for (const std::string wrong : {"--client-buffer=1", "--order=all",

@@ -135,6 +135,25 @@ TEST_F(LissomdTest, ThreeOfThemAreOneStore) {
   }
 }
 
+TEST_F(LissomdTest, APipelineTakesEffectInOrder) {
+  std::vector<std::unique_ptr<LissomdProcess>> servers;
+  for (const std::vector<std::string>& arguments : Three()) {
+    servers.push_back(std::make_unique<LissomdProcess>(arguments));
+  }
+  for (const auto& server : servers) server->ReadLineWith("is ready");
+  TestClient writer(OwnAddress(), 7101);
+  TestClient reader(OwnAddress(), 7103);
+  ASSERT_EQ(AskUntil(writer, "lissom wait 10000", "+OK"), "+OK\r\n");
+  // The writes that server 2 leads are slower than the others.
+  ASSERT_EQ(writer.Ask("debug link 2 delay 30"), "+OK\r\n");
+  for (int i = 0; i < 30; ++i) {
+    writer.Send(absl::StrCat("set data", i, " 1\r\nset done", i, " 1\r\n"));
+    ASSERT_EQ(AskUntil(reader, absl::StrCat("exists done", i), ":1"), ":1\r\n");
+    EXPECT_EQ(AskUntil(reader, absl::StrCat("exists data", i), ":"), ":1\r\n");
+    ASSERT_EQ(writer.Read(10), "+OK\r\n+OK\r\n");
+  }
+}
+
 TEST_F(LissomdTest, ServersJoinAndLeaveWhileItWorks) {
   const std::string address = absl::StrCat(OwnAddress(), ":710");
   const LissomdProcess first({"--dir", DirectoryOf("1"), "--listen",

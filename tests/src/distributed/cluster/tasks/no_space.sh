@@ -6,7 +6,7 @@ source "$(dirname -- "$0")/lib.sh"
 
 ask() { redis-cli -p "710$1" "${@:2}"; }
 run() {  # run N [OPTION...]
-  start "$1" --servers "$host:7101,$host:7102,$host:7103,$host:7104" --partitions 64 "${@:2}"
+  start "$1" --servers "$host:7101,$host:7102,$host:7103,$host:7104" --partitions 64 --order key "${@:2}"
 }
 set_sixteen() {  # set_sixteen FIRST
   local key

@@ -8,7 +8,7 @@ source "$(dirname -- "$0")/lib.sh"
 ask() { redis-cli -p "710$1" "${@:2}"; }
 run() {  # run N
   start_with_faults "$1" --servers "$host:7101,$host:7102,$host:7103" --partitions 64 --dc "dc$1" \
-    --enable-debug --memory 16MiB
+    --enable-debug --memory 16MiB --order key
 }
 has_alarm() { prints "slow_server: the $1" ask 1 LISSOM STATUS TEXT; }
 

@@ -83,7 +83,11 @@ TEST(Transactions, ARefusedCommandLetsNothingBeWritten) {
                      "-EXECABORT Transaction discarded because of: wrong "
                      "number of arguments for 'exec' command"},
                     {"MULTI; SET k 1; GET j; EXEC",
-                     "-EXECABORT Transaction discarded because it writes..."},
+                     "-EXECABORT Transaction discarded because it names..."},
+                    {"MULTI; GET k; GET j; EXEC",
+                     "-EXECABORT Transaction discarded because it names..."},
+                    {"MULTI; MGET k j; EXEC",
+                     "-EXECABORT Transaction discarded because it names..."},
                     {"SELECT 1; MULTI; SET k 1; EXEC", kAborted},
                     {"EXISTS k", ":0"},
                     {"SELECT 0; MULTI", "+OK"},
@@ -131,7 +135,7 @@ TEST(Transactions, ExecAnswersNullAfterAChangeOfTheWatchedKey) {
 }
 
 TEST(Transactions, SeveralKeysAreSplit) {
-  TestConnection reader(Facts());
+  TestConnection reader(Facts(/*split=*/true));
   Check(
       reader,
       {{"SADD s 1 2; SADD t 2; MULTI; SCARD s; SINTER s t; EXISTS s u s; EXEC",
