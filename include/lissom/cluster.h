@@ -291,6 +291,14 @@ struct ClusterOptions {
   // records are tombstones of deleted keys; see Sweep. It must be at least one
   // second, or infinite for never. Give all servers the same value.
   absl::Duration sweep_interval = absl::Hours(1);
+
+  // The number, from 1 to 15, by which the Redis clients of `lissomd` servers
+  // in this cluster select the eventual database. The calls of this class do
+  // not depend on it. It is fixed when the cluster is created, and a server
+  // that sets a different number stops. If it is unset at that time, all
+  // numbers select strong databases. A cluster that was created below feature
+  // level 6 keeps the number that its servers use, which is 1 by default.
+  std::optional<int> eventual_db = std::nullopt;
 };
 
 // Specifies the data from which Cluster::Restore creates a new cluster.

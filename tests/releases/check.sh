@@ -320,19 +320,19 @@ done
 # A release must open a server's database to see its level. So files change, but no entry may.
 start 1
 await_ready 1
-await prints '"level": 5' redis-cli -p 7101 LISSOM STATUS
+await prints '"level": 6' redis-cli -p 7101 LISSOM STATUS
 await prints 1 redis-cli -p 7101 HSET otter eats urchins
 stop 1
 as main dump server1 --format ldb --family default >server.before
-for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
+for release in 0.{2..7}.0; do
   expect 'written by a later version' timeout 60 "$work/$release/lissomd" --dir server1 --listen "$host:7101"
 done
 as main dump server1 --format ldb --family default >server.after
-cmp server.before server.after || fail "a release has changed the entries of a server at level 5"
+cmp server.before server.after || fail "a release has changed the entries of a server at level 6"
 start 1
 await prints urchins redis-cli -p 7101 HGET otter eats
 stop 1
-echo "the releases up to 0.5.0 refuse the directory of a server at level 5, and change no entry"
+echo "the releases up to 0.7.0 refuse the directory of a server at level 6, and change no entry"
 
 serve_with() {  # serve_with RELEASE
   "$work/$1/lissomd" --dir server2 --listen "$host:7102" 2>release.log &
@@ -359,14 +359,14 @@ for release in 0.4.0 0.5.0; do
   echo "with --keep-level, today's server uses a directory of $release, and $release does so again"
 done
 
-# 0.6.0 has level 5, too, so the directory goes back without --keep-level, and with packed values.
+# 0.6.0 has level 5, so the directory goes back with packed values.
 serve_with 0.6.0
 await prints '"level": 5' redis-cli -p 7102 LISSOM STATUS
 await prints 1 redis-cli -p 7102 HSET otter lives sea
 await prints OK redis-cli -p 7102 SET older "$large"
 stop 2
 as 0.6.0 compact server2 --rewrite >/dev/null
-start 2
+start 2 --keep-level
 await prints sea redis-cli -p 7102 HGET otter lives
 await prints "$large" redis-cli -p 7102 GET older
 await prints 1 redis-cli -p 7102 HSET otter eats urchins
@@ -377,7 +377,7 @@ serve_with 0.6.0
 await prints urchins redis-cli -p 7102 HGET otter eats
 for key in older newer; do await prints "$large" redis-cli -p 7102 GET "$key"; done
 stop 2
-echo "today's server uses a directory of 0.6.0, and 0.6.0 does so again"
+echo "with --keep-level, today's server uses a directory of 0.6.0, and 0.6.0 does so again"
 
 for release in 0.{2..7}.0; do
   printf 'upgrade from %s: ' "$release"

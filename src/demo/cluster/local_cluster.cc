@@ -115,6 +115,7 @@ std::vector<std::string> LocalCluster::CommandOf(size_t number) const {
       directory(number), "--listen",       server.address.ToString()};
   // The demo loads many independent keys through one pipeline.
   command.emplace_back("--order=key");
+  command.emplace_back("--eventual-db=1");  // See RedisClient::Database.
   command.insert(command.end(), server.cluster.begin(), server.cluster.end());
   command.insert(command.end(), options_.flags.begin(), options_.flags.end());
   return command;

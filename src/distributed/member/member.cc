@@ -228,6 +228,7 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   }
   node.run_request = commands::RunRequest;
   node.keep_level = options_.keep_level;
+  node.eventual_db = options_.eventual_db;
   node.rack = options_.rack;
   node.data_center = options_.data_center;
   node.sweep_interval = options_.sweep_interval;
@@ -245,6 +246,16 @@ absl::StatusOr<cluster::KeyCounts> Member::EstimateKeys() const {
   return cluster::EstimateKeys(
       *db_, *now, self(),
       static_cast<uint64_t>(absl::ToUnixMillis(options_.clock->Now())));
+}
+
+// A server whose option contradicts the map stops, so the option is safe to
+// use.
+std::optional<int> Member::eventual_db() const {
+  if (options_.eventual_db.has_value()) return options_.eventual_db;
+  const std::shared_ptr<const cluster::Map> now = map();
+  if (now == nullptr || now->cluster == 0) return std::nullopt;
+  return now->level >= cluster::kSixthLevel ? now->eventual_db
+                                            : cluster::kOldEventualDb;
 }
 
 size_t Member::CountServers() const {

@@ -120,6 +120,9 @@ class Member final {
     const std::shared_ptr<const cluster::Map> now = map();
     return now == nullptr ? 7 : now->copies;
   }
+  // The number by which clients select the eventual database, which may be
+  // kNoEventualDb. nullopt: the server does not know its cluster yet.
+  std::optional<int> eventual_db() const;
   Metrics EngineMetrics() const { return db_->GetMetrics(); }
   // cluster::EstimateKeys. It reads from the disk.
   absl::StatusOr<cluster::KeyCounts> EstimateKeys() const;

@@ -139,6 +139,12 @@ absl::StatusOr<MemberOptions> CheckOptions(MemberOptions options) {
         "the number of the server that rejoins must be at least 1, not ",
         options.rejoin));
   }
+  if (const int number = options.eventual_db.value_or(1);
+      number < 1 || number >= cluster::kSelectableDatabases) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the number of the eventual database must be from 1 to 15, not ",
+        number));
+  }
   if (!options.why_alone.empty() && HasOtherServers(options)) {
     return absl::InvalidArgumentError(options.why_alone);
   }

@@ -103,6 +103,8 @@ struct MemberOptions {
   // If it is not empty, the server must be the only one of its cluster, and it
   // rejects every handshake. The text is the message of these errors.
   std::string why_alone = {};
+
+  std::optional<int> eventual_db = std::nullopt;  // See ClusterOptions.
 };
 
 // Returns the options with all addresses in canonical form, so that equal

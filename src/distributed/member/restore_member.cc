@@ -1,10 +1,12 @@
 #include "src/distributed/member/restore_member.h"
 
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "lissom/file_system.h"
 #include "src/distributed/cluster/controller/node_place.h"
 #include "src/distributed/cluster/restore/repair_space.h"
@@ -16,6 +18,32 @@
 #include "util/status_macros.h"
 
 namespace lissom {
+namespace {
+
+// Sets the level and the number of the eventual database, so that clients find
+// the keys of the cluster `old` under the same numbers.
+absl::Status KeepNumbers(const cluster::Map& old, const MemberOptions& options,
+                         cluster::RestoreTarget& target) {
+  LISSOM_RETURN_IF_ERROR(cluster::CheckEventualDb(old, options.eventual_db));
+  const std::optional<int> number =
+      old.level >= cluster::kSixthLevel ? old.eventual_db : options.eventual_db;
+  target.eventual_db = number.value_or(cluster::kNoEventualDb);
+  // Then the servers' options decide when the level rises, as in an upgrade.
+  if (!number.has_value()) target.level = cluster::kFifthLevel;
+  if (!options.keep_level) return absl::OkStatus();
+  target.level = cluster::kFirstLevel;
+  if (target.eventual_db == cluster::kNoEventualDb ||
+      target.eventual_db ==
+          options.eventual_db.value_or(cluster::kOldEventualDb)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "with --keep-level, the new cluster cannot store the number of its "
+      "eventual database: give this restore and all servers --eventual-db ",
+      target.eventual_db));
+}
+
+}  // namespace
 
 absl::StatusOr<std::string> RestoreMember(MemberOptions options,
                                           const RestoreOptions& restore) {
@@ -49,15 +77,14 @@ absl::StatusOr<std::string> RestoreMember(MemberOptions options,
     return absl::InvalidArgumentError(
         "the list of servers does not contain the address of this one");
   }
-  return cluster::Restore(plan,
-                          {.directory = options.directory,
-                           .db = options.db,
-                           .map = map,
-                           .self = self,
-                           .id = restore.id,
-                           .accept_loss = restore.accept_loss,
-                           .level = options.keep_level ? cluster::kFirstLevel
-                                                       : cluster::kMaxLevel});
+  cluster::RestoreTarget target = {.directory = options.directory,
+                                   .db = options.db,
+                                   .map = map,
+                                   .self = self,
+                                   .id = restore.id,
+                                   .accept_loss = restore.accept_loss};
+  LISSOM_RETURN_IF_ERROR(KeepNumbers(plan.map(), options, target));
+  return cluster::Restore(plan, target);
 }
 
 }  // namespace lissom

@@ -166,11 +166,12 @@ void AddClientFlags(tools::Arguments app, Flags& flags) {
   app.AddFlag("--redirect", flags.redirect,
               "Answer MOVED instead of forwarding a command, for clients in "
               "cluster mode.");
-  app.AddOption("--eventual-db", flags.eventual_db,
-                "The number by which SELECT chooses the eventual database: 1 "
-                "to 15. Give all servers the same one.")
-      .ValueName("N")
-      .ShowDefault();
+  app.AddOption(
+         "--eventual-db", flags.eventual_db,
+         "The number by which SELECT chooses the eventually consistent "
+         "database: 1 to 15. Fixed when the cluster is created. (default: "
+         "all numbers are strong; a cluster from 0.7.0 or earlier keeps 1)")
+      .ValueName("N");
 }
 
 void AddSecurityFlags(tools::Arguments app, Flags& flags) {

@@ -64,7 +64,7 @@ struct Flags {
 
   std::string client_buffer = "256MiB";
   std::string order = "connection";
-  std::string eventual_db = "1";
+  std::string eventual_db;
   bool split_transactions = false;
   bool redirect = false;
 };

@@ -108,12 +108,14 @@ absl::Status ParseClientFlags(const Flags& flags, LissomdOptions* options) {
                                    "\" is neither key nor connection"));
   }
   options->order_by_connection = flags.order == "connection";
-  options->eventual_db = ParseNumber("", flags.eventual_db).value_or(0);
-  if (options->eventual_db == 0 ||
-      options->eventual_db >= cluster::kDatabaseCount) {
-    return UsageError("--eventual-db",
-                      absl::StrCat("\"", Escape(flags.eventual_db),
-                                   "\" is not a number from 1 to 15"));
+  if (!flags.eventual_db.empty()) {
+    const int number = ParseNumber("", flags.eventual_db).value_or(0);
+    if (number == 0 || number >= cluster::kSelectableDatabases) {
+      return UsageError("--eventual-db",
+                        absl::StrCat("\"", Escape(flags.eventual_db),
+                                     "\" is not a number from 1 to 15"));
+    }
+    options->member.eventual_db = number;
   }
   options->split_transactions = flags.split_transactions;
   options->redirect = flags.redirect;

@@ -28,7 +28,6 @@ struct LissomdOptions {
   std::optional<NumericAddress> http = std::nullopt;  // Unset: no HTTP.
 
   // These are as in ServerFacts.
-  int eventual_db = 1;
   bool redirect = false;
   bool split_transactions = false;
   bool order_by_connection = true;

@@ -171,7 +171,7 @@ absl::Status LissomdServer::Serve(const LissomdOptions& options,
     };
   }
   serving.facts.keyspace = keyspace_;
-  serving.facts.eventual_db = options.eventual_db;
+  serving.facts.eventual_db = [&member] { return member.eventual_db(); };
   serving.facts.redirect = options.redirect;
   serving.facts.split_transactions = options.split_transactions;
   serving.facts.order_by_connection = options.order_by_connection;

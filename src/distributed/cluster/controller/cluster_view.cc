@@ -102,7 +102,10 @@ void ClusterView::Adopt(const std::shared_ptr<const Map>& map,
   heartbeats_->SetServers(*map, now);
   addresses_.SetMap(map, self());
   if (map->servers.size() > 1) EndSingleServerStart();
-  NoteFailure(std::move(status)).IgnoreError();
+  if (status.ok() || !failure_.ok()) return;
+  failure_ = CopyForThread(status);
+  is_ready_ = false;
+  on_news_();
 }
 
 bool ClusterView::MayBegin(absl::Duration now, absl::Duration handshake_time) {

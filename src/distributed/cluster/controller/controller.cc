@@ -74,6 +74,7 @@ absl::Status Controller::Open() {
     }
   }
   membership.keep_level = options_.keep_level;
+  membership.eventual_db = options_.eventual_db;
   LISSOM_RETURN_IF_ERROR(OpenAt(membership, stored.vote));
   if (options_.join.has_value() && place.map != nullptr &&
       place.map->servers.size() == 1) {
@@ -428,7 +429,7 @@ absl::Status Controller::GiveUp() {
         ToStd(why.message()));
     if (options_.on_failure != nullptr) options_.on_failure();
   });
-  // Only the options were wrong: see SingleServerStart.
+  // Only the options were wrong: see SingleServerStart and CheckEventualDb.
   if (absl::IsFailedPrecondition(why)) return absl::OkStatus();
   // The reason is stored, because the server could be started again while the
   // others are down and cannot refuse it.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "lissom/logger.h"
 #include "src/distributed/cluster/map/change.h"
 #include "src/distributed/cluster/map/voters.h"
@@ -18,12 +19,15 @@ namespace lissom::cluster {
 namespace {
 
 // A request for a newer map, with the level in a field that such a request does
-// not use. Release 0.2.0 ignores that field.
-Message AcceptanceOf(FeatureLevel level, const Map& map) {
+// not use. Release 0.2.0 ignores that field. From the sixth level on, a space
+// and the number of the eventual database follow.
+Message AcceptanceOf(FeatureLevel level, int eventual_db, const Map& map) {
+  std::string text = absl::StrCat(level);
+  if (level >= kSixthLevel) absl::StrAppend(&text, " ", eventual_db);
   Message message;
   message.body = MapMessage{.kind = MapMessage::Kind::kAsk,
                             .version = map.version,
-                            .map = absl::StrCat(level)};
+                            .map = std::move(text)};
   return message;
 }
 
@@ -49,12 +53,15 @@ void LevelRise::ForgetOffer(ServerNumber server) {
 
 void LevelRise::TakeAcceptance(ServerNumber from, const Body& body) {
   const MapMessage* const message = std::get_if<MapMessage>(&body);
+  if (message == nullptr || message->kind != MapMessage::Kind::kAsk) return;
+  const std::pair<absl::string_view, absl::string_view> words =
+      absl::StrSplit(message->map, ' ');
   FeatureLevel level = 0;
-  if (message == nullptr || message->kind != MapMessage::Kind::kAsk ||
-      !absl::SimpleAtoi(message->map, &level)) {
-    return;
-  }
+  if (!absl::SimpleAtoi(words.first, &level)) return;
   MutexLock lock(mu_);
+  if (int number = 0; absl::SimpleAtoi(words.second, &number)) {
+    eventual_dbs_[from] = number;
+  }
   accepted_[from] = std::max(accepted_[from], level);
 }
 
@@ -107,7 +114,8 @@ absl::Status LevelRise::Step(const Map& map, ServerNumber self,
   next_step_ = now + kPause;
   for (const ServerNumber voter : map.voters) {
     if (voter != self)
-      transport.Send(voter, {AcceptanceOf(own_accepted_, map)});
+      transport.Send(voter,
+                     {AcceptanceOf(own_accepted_, OwnEventualDb(), map)});
   }
   return absl::OkStatus();
 }
@@ -120,6 +128,14 @@ absl::Status LevelRise::Accept(const Server& self, FeatureLevel level) {
   return absl::OkStatus();
 }
 
+ServerNumber LevelRise::FindOtherEventualDb(const Map& map) const {
+  MutexLock lock(mu_);
+  for (const auto& [server, number] : eventual_dbs_) {
+    if (number != OwnEventualDb() && map.Find(server) != nullptr) return server;
+  }
+  return 0;
+}
+
 void LevelRise::AskForRise(const Map& map, ServerNumber self) {
   constexpr absl::Duration kTimeToAgree = absl::Seconds(2);
   const absl::Duration now = options_.clock->Monotonic();
@@ -128,13 +144,28 @@ void LevelRise::AskForRise(const Map& map, ServerNumber self) {
     if (!FindBehind(accepted_, map, self).empty()) return;
   }
   const FeatureLevel level = map.level + 1;
+  const ServerNumber other =
+      level == kSixthLevel ? FindOtherEventualDb(map) : 0;
+  if (other != 0) {
+    if (std::exchange(logged_other_, other) == other) return;
+    Quietly([&] {
+      options_.log->Log(
+          LogLevel::kError,
+          absl::StrCat("servers ", self, " and ", other,
+                       " have different values of --eventual-db, so their "
+                       "clients see different keys under one number. The "
+                       "feature level rises when all have the same value"));
+    });
+    return;
+  }
   if (level == asked_for_ && now < next_ask_) return;
   asked_for_ = level;
   next_ask_ = now + kTimeToAgree;
   updates_.Change(
       {.kind = MapChange::Kind::kRaiseLevel,
        .server = map.servers.back().number,
-       .level = level},
+       .level = level,
+       .eventual_db = OwnEventualDb()},
       kTimeToAgree, [log = options_.log, level](const absl::Status& result) {
         if (!result.ok()) return;
         Quietly([&] {

@@ -12,6 +12,10 @@
 // or doubled. If a server goes back while others accept, the level stays, and
 // all go on working.
 //
+// The sixth level stores the number of the eventual database in the map. Each
+// server names the number that it has used in its acceptance, and the level
+// stays while they differ, because some clients would then see other keys.
+//
 // Threads: Load, Step and NextTimer are for the control thread. The others are
 // thread-safe.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_CONTROLLER_LEVEL_RISE_H_
@@ -67,6 +71,12 @@ class LevelRise {
                                               ServerNumber self);
   absl::Status Accept(const Server& self, FeatureLevel level);
   void AskForRise(const Map& map, ServerNumber self);
+  int OwnEventualDb() const {
+    return options_.eventual_db.value_or(kOldEventualDb);
+  }
+  // Returns a server of `map` that has accepted the sixth level with another
+  // number than OwnEventualDb(), or 0 if there is none.
+  ServerNumber FindOtherEventualDb(const Map& map) const;
 
   const NodeOptions& options_;
   DB& db_;
@@ -77,10 +87,12 @@ class LevelRise {
   absl::Duration next_step_ = absl::InfiniteDuration();  // Set during a rise.
   FeatureLevel asked_for_ = kFirstLevel;
   absl::Duration next_ask_ = -absl::InfiniteDuration();
+  ServerNumber logged_other_ = 0;  // The last result of FindOtherEventualDb.
 
   mutable Mutex mu_;  // No other lock is taken under it.
   Levels offered_ ABSL_GUARDED_BY(mu_);
   Levels accepted_ ABSL_GUARDED_BY(mu_);
+  std::map<ServerNumber, int> eventual_dbs_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace lissom::cluster

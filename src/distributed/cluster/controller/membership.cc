@@ -76,6 +76,7 @@ absl::Status CheckDirectory(const Map& map, ServerNumber server,
 Membership::Membership(const Options& options)
     : directory_(options.directory),
       keep_level_(options.keep_level),
+      eventual_db_(options.eventual_db),
       alone_until_(options.alone_until),
       joining_(options.joining),
       old_map_(options.old_map),
@@ -95,7 +96,7 @@ absl::Status Membership::Adopt(std::shared_ptr<const Map> map) {
   SetMap(std::move(map));
   if (learned_ != nullptr && !ShouldHave(*learned_)) learned_ = nullptr;
   if (before == nullptr) refusal_.clear();  // It has joined.
-  if (map_->Find(self_) != nullptr) return absl::OkStatus();
+  if (map_->Find(self_) != nullptr) return CheckEventualDb(*map_, eventual_db_);
   const bool was_there = before != nullptr && before->Find(self_) != nullptr;
   return GoneError(was_there ? *before : *map_, self_);
 }
@@ -282,8 +283,8 @@ absl::Status Membership::NoteHandshake(const Hello& hello, const Map& theirs,
   Map list = *map_;
   list.servers = std::move(founders);
   LISSOM_ASSIGN_OR_RETURN(list, PlaceOnFounders(std::move(list)));
-  learned_ =
-      std::make_shared<const Map>(CreateCluster(list, directories, level));
+  learned_ = std::make_shared<const Map>(
+      CreateCluster(list, directories, level, eventual_db_));
   return absl::OkStatus();
 }
 

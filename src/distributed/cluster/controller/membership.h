@@ -19,6 +19,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,7 @@ class Membership {
     // conflict shows soon. Later the server has data of its own.
     absl::Duration alone_until = -absl::InfiniteDuration();
     bool keep_level = false;  // It offers no higher level than its map has.
+    std::optional<int> eventual_db = std::nullopt;  // See NodeOptions.
   };
   explicit Membership(const Options& options);
 
@@ -87,8 +89,7 @@ class Membership {
   // stored already, or an earlier call has taken it.
   std::shared_ptr<const Map> TakeLearned();
   // The server has stored this map, and acts under it from now on. An error
-  // means that the map lists the server as gone, so it must stop. See
-  // GoneError.
+  // means that the server must stop: see GoneError and CheckEventualDb.
   absl::Status Adopt(std::shared_ptr<const Map> map);
 
  private:
@@ -113,6 +114,7 @@ class Membership {
 
   const uint64_t directory_;
   const bool keep_level_;
+  const std::optional<int> eventual_db_;
   const absl::Duration alone_until_;
   const Server joining_;
   const std::string old_map_;

@@ -81,6 +81,7 @@ struct NodeOptions {
   // Node::Open calls it with the stored map, and the control thread with each
   // later one, once that is stored. It must not throw. May be null.
   std::function<void(const Map&)> on_map = nullptr;
+  std::optional<int> eventual_db = std::nullopt;  // See ClusterOptions.
 };
 
 }  // namespace lissom::cluster

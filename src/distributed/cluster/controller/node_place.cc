@@ -60,6 +60,7 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
                                         uint64_t random) {
   if (!stored.failure.ok()) return stored.failure;
   if (stored.map != nullptr && stored.map->cluster != 0) {
+    LISSOM_RETURN_IF_ERROR(CheckEventualDb(*stored.map, options.eventual_db));
     return AtAddress(stored, options.address);
   }
   // Other servers may know the number already, so it stays.
@@ -90,9 +91,9 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
   LISSOM_RETURN_IF_ERROR(CheckList(*place.map, options.address));
   if (place.map->servers.size() ==
       1) {  // There is no other server to wait for.
-    place.map = std::make_shared<const Map>(
-        CreateCluster(*place.map, {place.directory},
-                      options.keep_level ? kFirstLevel : kMaxLevel));
+    place.map = std::make_shared<const Map>(CreateCluster(
+        *place.map, {place.directory},
+        options.keep_level ? kFirstLevel : kMaxLevel, options.eventual_db));
     place.accepted = place.map->level;
   }
   return place;
@@ -100,13 +101,28 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
 
 // The first directory is as random as a new number.
 Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories,
-                  FeatureLevel level) {
+                  FeatureLevel level, std::optional<int> eventual_db) {
   Map map = StartAtLevel(list, level);
+  if (level >= kSixthLevel)
+    map.eventual_db = eventual_db.value_or(kNoEventualDb);
   map.cluster = directories[0];
   for (size_t i = 0; i < directories.size(); ++i) {
     map.servers[i].directory = directories[i];
   }
   return map;
+}
+
+absl::Status CheckEventualDb(const Map& map, std::optional<int> eventual_db) {
+  if (map.level < kSixthLevel || !eventual_db.has_value() ||
+      *eventual_db == map.eventual_db) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "--eventual-db is ", *eventual_db, ", but in this cluster ",
+      map.eventual_db == kNoEventualDb
+          ? "all database numbers are strong"
+          : absl::StrCat("the eventual database is number ", map.eventual_db),
+      ". That cannot change, so leave the option out"));
 }
 
 absl::StatusOr<Map> PlaceOnFounders(Map list) {

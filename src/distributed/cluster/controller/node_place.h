@@ -4,6 +4,7 @@
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_CONTROLLER_NODE_PLACE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,7 +25,12 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
 // The first map of a cluster that exists: that of the list of servers, with
 // their directories, in the order of their numbers.
 Map CreateCluster(const Map& list, const std::vector<uint64_t>& directories,
-                  FeatureLevel level = kMaxLevel);
+                  FeatureLevel level = kMaxLevel,
+                  std::optional<int> eventual_db = std::nullopt);
+
+// kFailedPrecondition: the map stores another number for the eventual database
+// than the option `eventual_db`.
+absl::Status CheckEventualDb(const Map& map, std::optional<int> eventual_db);
 
 // Returns the map of a list of servers with the replicas placed by the weights,
 // racks and data centres that these servers have in it.

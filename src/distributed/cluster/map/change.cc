@@ -325,6 +325,9 @@ absl::StatusOr<Map> RaiseLevel(const Map& map, const MapChange& change) {
   }
   Map next = map;
   next.level = change.level;
+  if (map.level < kSixthLevel && next.level >= kSixthLevel) {
+    next.eventual_db = change.eventual_db;
+  }
   for (PartitionMap& partition : next.partitions) {
     partition = PartitionMap(map.version + 1, partition.replicas(),
                              partition.learners());

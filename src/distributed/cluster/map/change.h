@@ -78,6 +78,8 @@ struct MapChange {
   bool only_whole = false;
   // kReplace: MapKeeper names the servers that it cannot reach.
   std::vector<ServerNumber> unreachable = {};
+  // kRaiseLevel to the sixth level: the number that all servers have used.
+  int eventual_db = kOldEventualDb;
 };
 
 // Returns the next map, with `change` applied. Returns the same map, with the

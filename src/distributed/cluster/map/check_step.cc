@@ -116,6 +116,10 @@ absl::Status CheckStep(const Map& from, const Map& to) {
   if (to.level < from.level) {
     return absl::InvalidArgumentError("the feature level cannot fall");
   }
+  if (from.level >= kSixthLevel && to.eventual_db != from.eventual_db) {
+    return absl::InvalidArgumentError(
+        "the number of the eventual database cannot change");
+  }
   for (const PartitionMap& partition : to.partitions) {
     if (to.level == from.level || partition.epoch() == to.version) continue;
     return absl::InvalidArgumentError("a new feature level needs new epochs");

@@ -104,6 +104,8 @@ absl::Status CheckLevel(const Map& map) {
   }
   if (map.level < (needs_second ? kSecondLevel : kFirstLevel) ||
       map.level > kMaxLevel ||
+      (map.level < kSixthLevel && map.eventual_db != kNoEventualDb) ||
+      map.eventual_db < 1 || map.eventual_db > kNoEventualDb ||
       (!map.swept.empty() && map.swept.size() != map.partitions.size())) {
     return absl::InvalidArgumentError(
         absl::StrCat("the map does not fit its level, ", map.level));

@@ -35,7 +35,21 @@ inline constexpr FeatureLevel kSecondLevel = 2;
 inline constexpr FeatureLevel kThirdLevel = 3;
 inline constexpr FeatureLevel kFourthLevel = 4;
 inline constexpr FeatureLevel kFifthLevel = 5;
-inline constexpr FeatureLevel kMaxLevel = kFifthLevel;
+inline constexpr FeatureLevel kSixthLevel = 6;
+inline constexpr FeatureLevel kMaxLevel = kSixthLevel;
+
+// Redis clients select databases by the numbers below this one.
+inline constexpr int kSelectableDatabases = 16;
+// The eventual database has this number if clients cannot select it.
+inline constexpr int kNoEventualDb = kSelectableDatabases;
+// Its number below the sixth feature level, unless an option names another one.
+inline constexpr int kOldEventualDb = 1;
+
+// Maps a client's number to that of a Database, and back. They are equal,
+// except that `eventual_db` and 1 are swapped.
+inline int SwapEventual(int number, int eventual_db) {
+  return number == eventual_db ? 1 : number == 1 ? eventual_db : number;
+}
 
 bool Contains(const std::vector<ServerNumber>& servers, ServerNumber server);
 
@@ -137,6 +151,11 @@ struct Map {
   // it has moved or handed off.
   std::string backup = {};
   uint64_t backup_id = 0;  // A random number of that backup. 0: none.
+
+  // The number by which clients select the eventual database. It is set when
+  // the map gets the sixth level, and never changes. Below that level, each
+  // server takes the number from its own options.
+  int eventual_db = kNoEventualDb;
 
   PartitionNumber PartitionOf(HashSlot slot) const {
     return static_cast<PartitionNumber>(slot * partitions.size() /

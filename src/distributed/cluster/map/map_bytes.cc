@@ -131,7 +131,13 @@ bool ReadMap(Decoder* decoder, Map* map) {
 
 // A field is a tag and its value. They are in the order of their tags, and
 // missing if they have nothing to say. A tag is never used again.
-enum class Tag : uint8_t { kSpares = 1, kSwept = 2, kBackup = 3, kNoData = 4 };
+enum class Tag : uint8_t {
+  kSpares = 1,
+  kSwept = 2,
+  kBackup = 3,
+  kNoData = 4,
+  kEventualDb = 5
+};
 
 void AppendTag(std::string* bytes, Tag tag) {
   AppendVarint64(bytes, static_cast<uint64_t>(tag));
@@ -160,6 +166,10 @@ void AppendFields(std::string* bytes, const Map& map) {
       AppendVarint64(bytes, server.never_had_data ? 1 : 0);
     }
   }
+  if (map.eventual_db != kNoEventualDb) {
+    AppendTag(bytes, Tag::kEventualDb);
+    AppendVarint64(bytes, static_cast<uint64_t>(map.eventual_db));
+  }
 }
 
 bool ReadField(Decoder* decoder, Tag tag, Map* map) {
@@ -185,6 +195,12 @@ bool ReadField(Decoder* decoder, Tag tag, Map* map) {
         server.never_had_data = value != 0;
       }
       return true;
+    case Tag::kEventualDb: {
+      uint32_t number = 0;
+      if (!decoder->ReadVarint32(&number)) return false;
+      map->eventual_db = static_cast<int>(number);
+      return true;
+    }
   }
   return false;
 }

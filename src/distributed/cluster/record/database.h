@@ -7,9 +7,10 @@
 namespace lissom::cluster {
 
 // The number is part of each stored key. Number 1 is the eventual database, and
-// all others are strong. Those from 2 on need the second feature level.
+// all others are strong. Those from 2 on need the second feature level, and
+// number 16 needs the sixth.
 enum class Database : uint8_t { kStrong, kEventual };
-inline constexpr int kDatabaseCount = 16;
+inline constexpr int kDatabaseCount = 17;
 
 inline bool IsStrong(Database database) {
   return database != Database::kEventual;

@@ -78,14 +78,15 @@ Map CreateRestoredCluster(const RestorePlan& plan,
   const uint64_t word = target.id.empty() ? SystemSeed() : Hash64(target.id);
   const uint64_t seed =
       Hash64(absl::StrCat(word, " ", plan.Fingerprint(), " ", target.level, " ",
-                          EncodeMap(target.map)));
+                          target.eventual_db, " ", EncodeMap(target.map)));
   std::vector<uint64_t> directories;
   directories.reserve(target.map.servers.size());
   for (const Server& server : target.map.servers) {
     directories.push_back(
         std::max(Hash64(absl::StrCat(server.number), seed), uint64_t{1}));
   }
-  return CreateCluster(target.map, directories, target.level);
+  return CreateCluster(target.map, directories, target.level,
+                       target.eventual_db);
 }
 
 // Servers at the first level would refuse all messages with such a record.

@@ -30,6 +30,7 @@ struct RestoreTarget {
   std::string id = {};       // RestoreOptions::id.
   bool accept_loss = false;  // Go on although writes may be missing.
   FeatureLevel level = kMaxLevel;
+  int eventual_db = kNoEventualDb;  // For the map, from the sixth level on.
 };
 
 // Returns a report for the operator, in lines. After an error the target is as

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "src/distributed/cluster/map/map.h"
 #include "util/hash.h"
 #include "util/strings.h"
 
@@ -41,11 +42,14 @@ void LargeKeys::Update(Database database, std::string_view key, size_t bytes) {
                        .bytes = bytes,
                        .used = clock_.Monotonic()};
   if (!Rank(named)) return;
-  log_.Log(LogLevel::kWarning,
-           absl::StrCat("the key \"", named.name, "\" of database ",
-                        static_cast<int>(database), " is large: ", bytes,
-                        " bytes. Each command reads or writes all of it, so "
-                        "divide it into several keys"));
+  // Only a cluster whose database 1 is strong for clients uses the last one.
+  const int number = static_cast<int>(database);
+  log_.Log(
+      LogLevel::kWarning,
+      absl::StrCat("the key \"", named.name, "\" of database ",
+                   number == kNoEventualDb ? 1 : number, " is large: ", bytes,
+                   " bytes. Each command reads or writes all of it, so "
+                   "divide it into several keys"));
 }
 
 bool LargeKeys::Rank(const Named& key) {

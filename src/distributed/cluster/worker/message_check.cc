@@ -118,6 +118,9 @@ class Checker {
     return map_.PartitionOf(HashSlotOf(key)) == number_;
   }
   bool FitsLevel(Database database) const {
+    if (static_cast<int>(database) == kNoEventualDb) {
+      return map_.level >= kSixthLevel;
+    }
     return database == Database::kStrong || map_.level >= kSecondLevel;
   }
   bool FitsLevel(const StrongRecord& record) const {

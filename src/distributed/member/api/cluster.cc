@@ -52,6 +52,7 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
   member.backup_directory = options.backup_directory;
   member.advertise = options.advertise;
   member.keep_level = options.keep_level;
+  member.eventual_db = options.eventual_db;
   member.tls = options.tls;
   Options& db = member.db;
   if (db.clock != nullptr) member.clock = db.clock;

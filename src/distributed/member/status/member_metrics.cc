@@ -87,14 +87,16 @@ void WriteAlarmMetrics(const ClusterStatus& status, PrometheusText& out) {
   for (const auto& [name, count] : by_name) out.Add({{"name", name}}, count);
 }
 
-void WriteLargeKeys(const cluster::LargeKeys& keys, PrometheusText& out) {
+void WriteLargeKeys(Member& member, PrometheusText& out) {
+  const int eventual_db = member.eventual_db().value_or(cluster::kNoEventualDb);
   out.Begin("lissom_large_key_bytes", MetricType::kGauge,
             "The largest keys of 1 MiB or more that were used in the last 10 "
             "minutes.");
-  for (const cluster::LargeKeys::Named& key : keys.Largest()) {
-    out.Add({{"db", absl::StrCat(static_cast<int>(key.database))},
-             {"key", key.name}},
-            key.bytes);
+  for (const cluster::LargeKeys::Named& key :
+       member.keys().large_keys()->Largest()) {
+    const int number =
+        cluster::SwapEventual(static_cast<int>(key.database), eventual_db);
+    out.Add({{"db", absl::StrCat(number)}, {"key", key.name}}, key.bytes);
   }
 }
 
@@ -137,7 +139,7 @@ void WriteMemberMetrics(Member& member, PrometheusText& out, bool passes_probe,
               "When the certificate of this server expires.",
               absl::ToUnixSeconds(member.tls()->expires()));
   }
-  if (names_keys) WriteLargeKeys(*member.keys().large_keys(), out);
+  if (names_keys) WriteLargeKeys(member, out);
   WriteEngineMetrics(member.EngineMetrics(), out);
 }
 

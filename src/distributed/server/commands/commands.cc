@@ -114,8 +114,9 @@ std::string RefusalOfCommand(const CommandInfo& command,
   if (error.empty() && command.only_in.has_value() &&
       cluster::IsStrong(*command.only_in) !=
           cluster::IsStrong(session.database)) {
-    return WrongDatabaseError(TypedName(command), *command.only_in,
-                              server.eventual_db);
+    return WrongDatabaseError(
+        TypedName(command), *command.only_in,
+        server.eventual_db().value_or(cluster::kNoEventualDb));
   }
   return error;
 }
@@ -125,6 +126,11 @@ std::string WrongDatabaseError(std::string_view what,
   if (cluster::IsStrong(database)) {
     return absl::StrCat("ERR ", ToAbsl(what),
                         " needs a strong database: SELECT 0",
+                        kEventualDbAdvice);
+  }
+  if (eventual_db == cluster::kNoEventualDb) {
+    return absl::StrCat("ERR ", ToAbsl(what),
+                        " needs an eventual database, but this server has none",
                         kEventualDbAdvice);
   }
   return absl::StrCat(

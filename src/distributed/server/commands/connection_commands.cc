@@ -39,8 +39,7 @@ std::string LineOf(const Session& session, const ServerFacts& server) {
   return absl::StrCat(
       "id=", session.id, " addr=", session.address,
       " laddr=", session.local_address, " name=", session.name, " age=", age,
-      " db=",
-      SwapEventual(static_cast<int>(session.database), server.eventual_db),
+      " db=", session.selected,
       session.user == nullptr ? "" : " user=" + session.user->name(),
       " resp=", static_cast<int>(session.protocol), "\n");
 }
@@ -177,8 +176,8 @@ void RunQuit(Invocation& call) {
 
 void RunReset(Invocation& call) {
   call.session.name.clear();
-  call.session.database =
-      static_cast<cluster::Database>(SwapEventual(0, call.server.eventual_db));
+  call.session.database = cluster::Database::kStrong;
+  call.session.selected = 0;
   call.session.protocol = resp::Protocol::kResp2;
   call.session.any_replica = false;
   call.session.level = {};
@@ -186,6 +185,20 @@ void RunReset(Invocation& call) {
   call.session.queue = nullptr;
   call.session.watched = nullptr;
   call.reply.Simple("RESET");
+}
+
+void SelectDatabase(Invocation& call, int number) {
+  const std::optional<int> eventual_db = call.server.eventual_db();
+  if (number != 0 && !eventual_db.has_value()) {
+    // Some clients ignore the error, and would use the wrong database.
+    call.answer.close = true;
+    return call.reply.Error(
+        "TRYAGAIN this server does not know the databases of its cluster yet");
+  }
+  call.session.selected = number;
+  call.session.database = static_cast<cluster::Database>(cluster::SwapEventual(
+      number, eventual_db.value_or(cluster::kNoEventualDb)));
+  call.reply.Ok();
 }
 
 void RunSelect(Invocation& call) {
@@ -197,12 +210,10 @@ void RunSelect(Invocation& call) {
   } else if (*index < kMin || *index > kMax) {
     call.reply.Error(absl::StrCat(
         "ERR value is out of range, value must between ", kMin, " and ", kMax));
-  } else if (*index < 0 || *index >= kDatabases) {
+  } else if (*index < 0 || *index >= cluster::kSelectableDatabases) {
     call.reply.Error("ERR DB index is out of range");
   } else {
-    call.session.database = static_cast<cluster::Database>(
-        SwapEventual(static_cast<int>(*index), call.server.eventual_db));
-    call.reply.Simple("OK");
+    SelectDatabase(call, static_cast<int>(*index));
   }
 }
 

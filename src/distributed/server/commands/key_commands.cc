@@ -95,7 +95,7 @@ constexpr CommandInfo kVersionCommands[] = {
      .group = "cluster",
      .syntax = "key [CONTEXT context]",
      .summary =
-         "Deletes the versions of a key in DB 1 that the context covers; "
+         "Deletes the versions of an eventual key that the context covers; "
          "without a context, all that are known",
      .answer = kContextAnswer,
      .flags = "write",
@@ -108,7 +108,7 @@ constexpr CommandInfo kVersionCommands[] = {
      .group = "cluster",
      .syntax = "key",
      .summary =
-         "All versions of a key in DB 1, and the context that covers them",
+         "All versions of an eventual key, and the context that covers them",
      .answer =
          "[\"context\", text, \"versions\", [value, ...]], with the newest "
          "value first",
@@ -122,7 +122,7 @@ constexpr CommandInfo kVersionCommands[] = {
      .group = "cluster",
      .syntax = "key value [CONTEXT context]",
      .summary =
-         "Puts a value in place of the versions of a key in DB 1 that the "
+         "Puts a value in place of the versions of an eventual key that the "
          "context covers; without a context, of all that are known",
      .answer = kContextAnswer,
      .flags = "write denyoom",

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
-#include "src/distributed/server/context/sessions.h"
+#include "src/distributed/cluster/map/map.h"
 #include "util/guarded.h"
 #include "util/threads/background_thread.h"
 
@@ -65,9 +65,9 @@ std::string KeyspaceInfo::Section(int eventual_db, double share) const {
   };
   std::string text = "# Keyspace\r\n";
   MutexLock lock(mu_);
-  for (int number = 0; number < cluster::kDatabaseCount; ++number) {
-    const cluster::KeyCount& count =
-        counts_[static_cast<size_t>(SwapEventual(number, eventual_db))];
+  for (int number = 0; number < cluster::kSelectableDatabases; ++number) {
+    const cluster::KeyCount& count = counts_[static_cast<size_t>(
+        cluster::SwapEventual(number, eventual_db))];
     if (part(count.keys) == 0) continue;
     absl::StrAppend(&text, "db", number, ":keys=", part(count.keys),
                     ",expires=", part(count.expiring), ",avg_ttl=0\r\n");

@@ -103,7 +103,8 @@ constexpr CommandInfo kLevelCommands[] = {
      .group = "cluster",
      .syntax = "[R count] [W count] [STRICT]",
      .summary = "How many copies must answer this connection's reads (R) and "
-                "writes (W) in DB 1: a number, ONE, ALL, LOCAL_QUORUM, "
+                "writes (W) in the eventual database: a number, ONE, ALL, "
+                "LOCAL_QUORUM, "
                 "EACH_QUORUM or, if it is left out, "
                 "QUORUM; STRICT allows no stand-ins",
      .answer = "OK; without arguments the present level, as arguments",

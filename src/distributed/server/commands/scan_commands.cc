@@ -43,6 +43,9 @@ void LimitDeletingPages(const cluster::Map& map, KeyWalk& walk) {
   };
 }
 
+constexpr std::string_view kNotReadyToWalk =
+    "TRYAGAIN nothing was written: the server is not ready";
+
 // A command under way. It has copies of all that it needs.
 class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
  public:
@@ -52,10 +55,7 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
   void AnswerLate(Invocation& call) {
     const ServerFacts& server = call.server;
     const std::shared_ptr<const cluster::Map> map = server.map();
-    if (map == nullptr) {
-      return call.reply.Error(
-          "TRYAGAIN nothing was written: the server is not ready");
-    }
+    if (map == nullptr) return call.reply.Error(kNotReadyToWalk);
     protocol_ = call.session.protocol;
     walk_.call = server.call;
     if (deletes()) LimitDeletingPages(*map, walk_);
@@ -292,7 +292,8 @@ class RandomKeyCommand final : public WalkCommand {
 // other databases, which are usually none.
 class FlushCommand final : public WalkCommand {
  public:
-  explicit FlushCommand(bool of_all) : of_all_(of_all) {}
+  // FLUSHALL covers the databases below `end`.
+  FlushCommand(bool of_all, int end) : of_all_(of_all), end_(end) {}
 
  private:
   void Begin() override {
@@ -302,7 +303,7 @@ class FlushCommand final : public WalkCommand {
   bool deletes() const override { return true; }
   void End(KeyWalkResult& result, resp::Writer& out) override {
     const int next = static_cast<int>(walk_.model.database) + 1;
-    if (!of_all_ || next == cluster::kDatabaseCount) return out.Ok();
+    if (!of_all_ || next == end_) return out.Ok();
     deleted_ += result.deleted;
     if (next == 1) walk_.covers = std::move(result.has_other_databases);
     walk_.model.database = static_cast<cluster::Database>(next);
@@ -320,6 +321,7 @@ class FlushCommand final : public WalkCommand {
   }
 
   const bool of_all_;
+  const int end_;
   uint64_t deleted_ = 0;  // By the earlier walks.
 };
 
@@ -384,7 +386,13 @@ void RunFlush(Invocation& call) {
        !commands::IsWord(args[1], "sync"))) {
     return call.reply.Error(commands::kSyntaxError);
   }
-  std::make_shared<FlushCommand>(call.info.name == "flushall")
+  const std::optional<int> eventual_db = call.server.eventual_db();
+  if (!eventual_db.has_value()) return call.reply.Error(kNotReadyToWalk);
+  // Otherwise the last database is unused, and older servers do not know it.
+  const int end = eventual_db == cluster::kNoEventualDb
+                      ? cluster::kDatabaseCount
+                      : cluster::kSelectableDatabases;
+  std::make_shared<FlushCommand>(call.info.name == "flushall", end)
       ->AnswerLate(call);
 }
 

@@ -89,8 +89,7 @@ ScriptCall::ScriptCall(const Invocation& call)
       log_(call.server.log),
       user_(call.session.user),
       protocol_(call.session.protocol),
-      database_(SwapEventual(static_cast<int>(call.session.database),
-                             call.server.eventual_db)),
+      database_(call.session.selected),
       seed_(SystemSeed()) {}
 
 std::unique_ptr<ScriptCall> ScriptCall::Parse(Invocation& call) {

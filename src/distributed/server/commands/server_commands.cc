@@ -53,7 +53,7 @@ Settings SettingsOf(const ServerFacts& server) {
           {"appendonly", "yes"},
           {"bind", server.address},
           {"cluster-enabled", server.redirect ? "yes" : "no"},
-          {"databases", absl::StrCat(kDatabases)},
+          {"databases", absl::StrCat(cluster::kSelectableDatabases)},
           {"dir", server.directory},
           {"maxclients", absl::StrCat(server.max_clients)},
           {"maxmemory", absl::StrCat(server.max_memory)},
@@ -262,7 +262,8 @@ void AnswerWithKeyspace(Invocation& call, const std::string& text) {
                 std::count(leaders.begin(), leaders.end(), server.self())) /
             static_cast<double>(std::max<size_t>(leaders.size(), 1));
   }
-  const auto reply = [text, share, eventual_db = server.eventual_db,
+  const int eventual_db = server.eventual_db().value_or(cluster::kNoEventualDb);
+  const auto reply = [text, share, eventual_db,
                       protocol =
                           call.session.protocol](const KeyspaceInfo& keyspace) {
     std::string bytes;

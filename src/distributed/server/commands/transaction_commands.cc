@@ -94,9 +94,7 @@ std::string RefusalInMulti(const Invocation& call) {
     return call.info.on_keys == nullptr ? "" : RefusalOfKeysInMulti(call);
   }
   if (call.info.name == "select") {
-    const int selected = SwapEventual(static_cast<int>(session.database),
-                                      call.server.eventual_db);
-    if (resp::ParseInteger(call.arguments[1]) == selected) return "";
+    if (resp::ParseInteger(call.arguments[1]) == session.selected) return "";
     return "ERR a transaction cannot change the database: send SELECT before "
            "MULTI";
   }

@@ -141,7 +141,8 @@ std::string TypedName(const CommandInfo& command);
 // Returns the error text for `what`, a command or a form of it, that exists
 // only in `database` while the client has selected the other kind.
 std::string WrongDatabaseError(std::string_view what,
-                               cluster::Database database, int eventual_db = 1);
+                               cluster::Database database,
+                               int eventual_db = cluster::kNoEventualDb);
 
 // The same for what needs the second feature level. A server that is not
 // ready may not know the level yet, and says TRYAGAIN.

@@ -52,11 +52,10 @@ using WriteResults =
 std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Call> calls,
                                   WriteResults write);
 
-// It ends each error that the other kind of database would not give. An
-// application often cannot choose the number that it selects.
+// It ends each error that the other kind of database would not give.
 inline constexpr char kEventualDbAdvice[] =
-    ". To give the eventual database another number, start lissomd with "
-    "--eventual-db";
+    ". The eventual database gets its number from --eventual-db when a "
+    "cluster is created";
 
 // The error for a failed call. It says whether the call has written nothing
 // ("TRYAGAIN", "ERR") or may have written something ("UNKNOWN").

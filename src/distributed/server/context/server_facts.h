@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -106,8 +107,12 @@ struct ServerFacts {
   // one at a time, and are dropped when the server stops.
   std::function<void(std::function<void()> task)> compute = nullptr;
 
+  // Member::eventual_db.
+  std::function<std::optional<int>()> eventual_db = [] {
+    return cluster::kOldEventualDb;
+  };
+
   // The flags of these names.
-  int eventual_db = 1;
   bool redirect = false;
   bool split_transactions = false;
   bool order_by_connection = false;

@@ -16,14 +16,6 @@
 
 namespace lissom::server {
 
-inline constexpr int kDatabases = cluster::kDatabaseCount;
-
-// Maps the number of SELECT to that of a cluster::Database, and back. They are
-// equal, except that `eventual_db` and 1 are swapped.
-inline int SwapEventual(int number, int eventual_db) {
-  return number == eventual_db ? 1 : number == 1 ? eventual_db : number;
-}
-
 class CommandQueue;
 struct WatchedKey;
 
@@ -43,6 +35,7 @@ struct Session {
   std::shared_ptr<WatchedKey> watched = nullptr;     // WATCH.
   // The servers with hash slots in the last CLUSTER SLOTS, SHARDS or NODES.
   std::vector<cluster::ServerNumber> shown_leaders = {};
+  int selected = 0;  // The client's number of `database`.
 };
 
 // Threads: thread-compatible.

@@ -67,6 +67,7 @@ class Lissomd {
         options_(std::move(options)),
         directory_(AddressOf(ServerPortOf(number))) {
     options_.emplace_back("--client-buffer=4MiB");
+    options_.emplace_back("--eventual-db=1");
     options_.push_back("--dir=" + directory_.options.directory);
     options_.push_back("--listen=" + AddressOf(ClientPortOf(number)));
   }

@@ -36,6 +36,7 @@ class LargeKeysTest : public testing::Test {
     options_.http = *NumericAddress::Parse(http_.address());
     options_.member.address = "127.0.0.1:0";
     options_.member.directory = "/db";
+    options_.member.eventual_db = 1;
     options_.member.db.file_system = std::make_shared<MemoryFileSystem>();
     options_.member.db.info_log = std::make_shared<NullLogger>();
     Restart();

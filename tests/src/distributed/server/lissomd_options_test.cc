@@ -69,7 +69,7 @@ TEST(LissomdOptions, OptionsForClientsHaveTheirEffects) {
           .value()
           .options;
   EXPECT_EQ(options.client_buffer, size_t{8} << 20);
-  EXPECT_EQ(options.eventual_db, 15);
+  EXPECT_EQ(options.member.eventual_db, 15);
   EXPECT_FALSE(options.order_by_connection);
   EXPECT_TRUE(ParseCommandLine({"--dir=D"})->options.order_by_connection);
   EXPECT_TRUE(options.split_transactions);

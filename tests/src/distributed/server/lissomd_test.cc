@@ -98,7 +98,8 @@ TEST_F(LissomdTest, KeepsValuesWhenItIsEndedAndStartedAgain) {
 
 TEST_F(LissomdTest, ThreeOfThemAreOneStore) {
   std::vector<std::unique_ptr<LissomdProcess>> servers;
-  for (const std::vector<std::string>& arguments : Three()) {
+  for (std::vector<std::string>& arguments : Three()) {
+    arguments.emplace_back("--eventual-db=1");
     servers.push_back(std::make_unique<LissomdProcess>(arguments));
     servers.back()->ReadLineWith(
         absl::StrCat("listens on ", OwnAddress(), ":", 7100 + servers.size(),

@@ -354,6 +354,11 @@ class ReleasedServers : public ::testing::TestWithParam<std::string> {
     LISSOM_ASSIGN_OR_RETURN(server.port, ClientPort::Bind("127.0.0.1", 0));
     ClientPortOptions serving;
     serving.facts.map = [&server] { return server.node->map(); };
+    serving.facts.eventual_db = [&server] {
+      const std::shared_ptr<const cluster::Map> map = server.node->map();
+      return map->level >= cluster::kSixthLevel ? map->eventual_db
+                                                : cluster::kOldEventualDb;
+    };
     serving.keys = &server.node->keys();
     serving.timeout = absl::Seconds(15);
     serving.log = log_;

@@ -106,6 +106,23 @@ TEST(MapBytes, AnImpossibleMapIsAnError) {
   EXPECT_TRUE(is_bad_partition("1 2 3 +4"));
 }
 
+TEST(MapBytes, TheSixthLevelHasTheNumberOfTheEventualDatabase) {
+  Map map = FullMap();
+  map.level = kSixthLevel;
+  const std::string without = EncodeMap(map);
+  EXPECT_EQ(DecodeMap(without).value().eventual_db, kNoEventualDb);
+  map.eventual_db = 15;
+  EXPECT_EQ(EncodeMap(map), without + "\x05\x0f");
+  EXPECT_EQ(DecodeMap(EncodeMap(map)).value(), map);
+  for (const int number : {0, 17}) {
+    map.eventual_db = number;
+    EXPECT_TRUE(absl::IsDataLoss(DecodeMap(EncodeMap(map)).status()));
+  }
+  map.eventual_db = 1;
+  map.level = kFifthLevel;
+  EXPECT_TRUE(absl::IsDataLoss(DecodeMap(EncodeMap(map)).status()));
+}
+
 TEST(MapBytes, AMapThatReadsBackCanBeUsed) {
   Random random(TestSeed());
   const std::string good = EncodeMap(FullMap());

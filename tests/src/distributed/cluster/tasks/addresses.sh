@@ -5,7 +5,7 @@
 source "$(dirname -- "$0")/lib.sh"
 
 list=$host:7101,$host:7102,$host:7103
-start 1 --servers "$list" --partitions 64 --dc north --rack r1
+start 1 --servers "$list" --partitions 64 --dc north --rack r1 --eventual-db 1
 start 2 --servers "$list" --partitions 64 --dc south --weight 2
 start 3 --servers "$list" --partitions 64 --dc west
 await_ready 1 2 3

@@ -19,7 +19,7 @@ check_keys() {  # check_keys PORT
   await prints clams redis-cli -p "$1" -n 1 GET cart
 }
 
-start_three --sync always
+start_three --eventual-db 1
 await prints OK redis-cli -p 7101 SET otter urchins
 await prints OK redis-cli -p 7102 SET heron fish
 await prints '(integer)' redis-cli --no-raw -p 7103 DEL heron

@@ -6,7 +6,7 @@ source "$(dirname -- "$0")/lib.sh"
 back_up() { rm -rf server*.backups && prints "$1" "${@:2}"; }
 
 start_three --sync always
-await prints '"level": 5' redis-cli -p 7101 LISSOM STATUS
+await prints '"level": 6' redis-cli -p 7101 LISSOM STATUS
 start 4 --join "$host:7101" --weight 0
 await_ready 4
 await prints OK redis-cli -p 7101 SET heron fish

@@ -75,7 +75,8 @@ case ${2:-} in
     ;;
   sleep)
     for n in 1 2 3; do
-      start_with_faults "$n" --servers "$host:7101,$host:7102,$host:7103" --partitions 64
+      start_with_faults "$n" --servers "$host:7101,$host:7102,$host:7103" --partitions 64 --eventual-db 1 \
+        --order key
     done
     await prints OK ask 3 LISSOM WAIT 1000
     # While server 3 sleeps a day passes, but not on its monotonic clock.

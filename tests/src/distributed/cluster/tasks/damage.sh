@@ -14,7 +14,7 @@ damage() {
   LC_ALL=C sed -i "s/$value/X${value:1}/g" "$@"
 }
 
-start 1 --partitions 64
+start 1 --partitions 64 --eventual-db 1
 await prints OK redis-cli -p 7101 SET otter "$value"
 await prints OK redis-cli -p 7101 -n 1 SET otter "$value"
 write_keys 1 3000
@@ -37,7 +37,7 @@ await prints value redis-cli -p 7108 GET key1
 stop 8
 rm -r server1
 
-start_three --sync always
+start_three --eventual-db 1
 set_at_all() {  # set_at_all KEY VALUE
   [[ $(printf 'LISSOM LEVEL W ALL STRICT\nSET %s %s\n' "$@" | redis-cli -p 7103 -n 1) == $'OK\nOK' ]]
 }

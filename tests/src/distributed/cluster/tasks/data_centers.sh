@@ -46,7 +46,7 @@ bin/lissomd --make-user app:read,write,admin <<<"$password" >users
 bin/lissomd --make-certificates certificates --names db1,db2,db3,db4,db5,db6 >/dev/null
 
 # The block of the manual calls this function in a background job.
-lissomd() { exec nsenter "--net=/run/netns/$name" "$scratch/bin/lissomd" "$@"; }
+lissomd() { exec nsenter "--net=/run/netns/$name" "$scratch/bin/lissomd" --eventual-db 1 "$@"; }
 start_server() {
   local name=db$1 dc=dc$((($1 - 1) % 3))
   if (($1 <= 3)); then

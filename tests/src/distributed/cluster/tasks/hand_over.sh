@@ -6,7 +6,7 @@ source "$(dirname -- "$0")/lib.sh"
 
 ask() { redis-cli -p "710$1" -n 1 "${@:2}"; }
 # This machine's disk may be nearly full.
-options=(--enable-debug --replace-after 5s --scale-up-disk 100 --scale-up-load 100)
+options=(--eventual-db 1 --enable-debug --replace-after 5s --scale-up-disk 100 --scale-up-load 100)
 for n in 1 2 3; do
   start "$n" --servers "$host:7101,$host:7102,$host:7103" --partitions 64 --dc "dc$n" "${options[@]}"
 done

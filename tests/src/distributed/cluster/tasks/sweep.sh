@@ -14,7 +14,7 @@ list=
 for ((n = 1; n <= servers; n++)); do list+=${list:+,}$host:710$n; done
 for ((n = 1; n <= servers; n++)); do
   start "$n" --servers "$list" --partitions "${PARTITIONS:-64}" --sync second --timeout 60000 \
-    --order key
+    --order key --eventual-db 1
 done
 await prints OK redis-cli -p 7101 LISSOM WAIT 1000
 await prints OK redis-cli -p 7101 LISSOM SWEEP # The feature level has risen.

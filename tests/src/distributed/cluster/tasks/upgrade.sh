@@ -5,7 +5,7 @@
 #   tests/src/distributed/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_AN_EARLIER_RELEASE]
 #
 # One server goes back and forth while --keep-level is set, and a release from 0.3.0 on joins the
-# mixed cluster. Then the level rises, and the old program is refused, unless it knows that level.
+# mixed cluster. Then the level rises, and the old program is refused.
 #
 # ctest gives no old program, and the new one with --keep-level stands for it. That tests the
 # manual's commands and the rise of the level, but not that two releases understand each
@@ -75,17 +75,6 @@ join_with_the_old_program() {
   await prints OK redis-cli -p 7105 LISSOM WAIT 1000
 }
 
-upgrade_at_the_same_level() {
-  for n in 1 2 3; do
-    upgrade "$n"
-    await_writes
-  done
-  go_back 2
-  join_with_the_old_program
-  upgrade 2
-  await_writes
-}
-
 upgrade_to_a_higher_level() {
   upgrade 1 --keep-level
   await_writes
@@ -123,6 +112,7 @@ upgrade_to_a_higher_level() {
 
 for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
 await_ready 1 2 3
+await prints OK redis-cli -p 7101 -n 1 SET cart mussels
 touch keys counts
 writing=()
 for ((w = 0; w < writers; ++w)); do
@@ -131,17 +121,13 @@ for ((w = 0; w < writers; ++w)); do
 done
 await_writes
 
-old_level=1 new_level=5
+old_level=1 new_level=6
 if ((has_old)) && prints --keep-level "${old[@]}" --help; then old_level=2; fi
 if ((has_old)) && prints 0.4.0 "${old[@]}" --version; then old_level=3; fi
 if ((has_old)) && prints 0.5.0 "${old[@]}" --version; then old_level=4; fi
 if ((has_old)) && prints 0.6.0 "${old[@]}" --version; then old_level=5; fi
 if ((has_old)) && prints 0.7.0 "${old[@]}" --version; then old_level=5; fi
-if ((old_level == new_level)); then
-  upgrade_at_the_same_level
-else
-  upgrade_to_a_higher_level
-fi
+upgrade_to_a_higher_level
 
 touch enough
 wait "${writing[@]}"
@@ -149,5 +135,6 @@ wait "${writing[@]}"
 for n in 1 2 3; do
   await has_keys "$n"
   await has_counted "$n"
+  await prints mussels redis-cli -p "710$n" -n 1 LISSOM GET cart
 done
 echo "$(wc -l <keys) keys and $(wc -l <counts) increments were acknowledged; 0 are lost"

@@ -4,7 +4,7 @@
 source "$(dirname -- "$0")/lib.sh"
 
 start_three --sync always
-await prints 'level 5' redis-cli -p 7101 LISSOM STATUS TEXT
+await prints 'level 6' redis-cli -p 7101 LISSOM STATUS TEXT
 stop 3 KILL
 await prints 'ALARM' from_manual monitoring.md watch
 for n in {1..20}; do await prints OK redis-cli -p 7101 SET "key$n" missed; done
