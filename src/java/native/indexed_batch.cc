@@ -19,6 +19,17 @@ void AddToIndexedBatch(rocksdb_writebatch_wi_t* handle, int kind,
   throw;
 }
 
+// `order` may be null.
+rocksdb_writebatch_wi_t* NewIndexedBatch(rocksdb_options_t* order) {
+  std::unique_ptr<rocksdb_writebatch_wi_t, void (*)(rocksdb_writebatch_wi_t*)>
+      batch(c::WritebatchWiCreate(0, 0), c::WritebatchWiDestroy);
+  if (order != nullptr) {
+    batch->index->KeysOf(
+        0, c::NewComparator(order->order, std::make_shared<c::Refusal>()));
+  }
+  return batch.release();
+}
+
 void LimitIndexedBatch(rocksdb_writebatch_wi_t* handle, size_t bytes) {
   handle->batch->set_max_bytes(bytes);
 }
@@ -49,7 +60,7 @@ jbyteArray GetInIndexedBatch(rocksdb_writebatch_wi_t* handle,
 
 const Natives kIndexedBatchNatives(
     "WriteBatchWithIndex",
-    {Native<c::WritebatchWiCreate>("create"),
+    {Native<NewIndexedBatch>("create"),
      Native<c::WritebatchWiDestroy>("free"),
      Native<AddToIndexedBatch>("append"), Native<LimitIndexedBatch>("limit"),
      Native<SizeOfIndexedBatch>("size"), Native<BytesOfIndexedBatch>("bytes"),

@@ -15,14 +15,14 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
   private NativeHandle iterated; // The database of its last iterator. Guarded by this.
 
   /**
-   * Creates an empty batch. The comparator and {@code overwrites} affect only a {@link
-   * WBWIRocksIterator}.
+   * Creates an empty batch. The comparator is for calls that name neither a database nor a column
+   * family, and {@code overwrites} affects only a {@link WBWIRocksIterator}.
    */
   public WriteBatchWithIndex(AbstractComparator comparator, int reservedBytes, boolean overwrites) {
     NativeLibraryLoader.load();
     this.overwrites = overwrites;
     fallback = comparator == null ? null : new ColumnFamilyOptions().setComparator(comparator);
-    handle = NativeHandle.of("batch", create(0, overwrites), WriteBatchWithIndex::free);
+    handle = NativeHandle.of("batch", createWithOrder(fallback), WriteBatchWithIndex::free);
     owner = handle;
     register();
   }
@@ -35,6 +35,15 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
     iterated = db.handle;
     register();
     disOwnNativeHandle();
+  }
+
+  private static long createWithOrder(ColumnFamilyOptions order) {
+    if (order == null) return create(0);
+    try (Call call = Call.begin()) {
+      return create(call.own(NativeOptions.of(null, order)));
+    } catch (RocksDBException error) {
+      throw new IllegalStateException(error);
+    }
   }
 
   /** Returns the address for a call. A call that is not alone must only read. */
@@ -164,7 +173,7 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
     return Identities.find(WriteBatchWithIndex.class, batch).read(below, read, in, key, keySize);
   }
 
-  private static native long create(long reservedBytes, boolean overwrites);
+  private static native long create(long order);
 
   private static native void free(long batch);
 

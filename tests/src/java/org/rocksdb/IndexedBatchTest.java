@@ -1,10 +1,12 @@
 package org.rocksdb;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -70,6 +72,28 @@ class IndexedBatchTest extends DatabaseFixture {
     assertEquals("a4 a3 b c2", records(filled(new WriteBatchWithIndex(true))));
     AbstractComparator reverse = new ReverseBytewiseComparator(new ComparatorOptions());
     assertEquals("c2 b a4 a3", records(filled(new WriteBatchWithIndex(reverse, 0, true))));
+  }
+
+  @Test
+  void asksItsComparatorWhichKeysAreEqual() throws Exception {
+    AbstractComparator ignoresCase =
+        new AbstractComparator(new ComparatorOptions()) {
+          @Override
+          public String name() {
+            return "test.IgnoresCase";
+          }
+
+          @Override
+          public int compare(ByteBuffer a, ByteBuffer b) {
+            return (a.get(a.position()) | 0x20) - (b.get(b.position()) | 0x20);
+          }
+        };
+    try (WriteBatchWithIndex batch = new WriteBatchWithIndex(ignoresCase, 0, true);
+        DBOptions options = new DBOptions()) {
+      batch.put(bytes("a"), bytes("old"));
+      batch.put(bytes("A"), bytes("new"));
+      assertArrayEquals(bytes("new"), batch.getFromBatch(options, bytes("a")));
+    }
   }
 
   @Test
