@@ -108,7 +108,7 @@ class ExternalFileWriter final : public SstFileWriter {
     if (!file.ok()) return std::move(file).status();
     file_ = *std::move(file);
     unfinished_ = true;
-    return absl::OkStatus();
+    return needs_mark ? RemoveIngestMark(name->number) : absl::OkStatus();
   }
 
   absl::Status Put(std::string_view key, std::string_view value) override {
@@ -160,6 +160,16 @@ class ExternalFileWriter final : public SstFileWriter {
     }
     has_mark_ = file.ok();
     return file.ok() ? (*file)->Close() : file.status();
+  }
+
+  // The mark of a removed table would make a database take the new file for it.
+  absl::Status RemoveIngestMark(uint64_t number) {
+    const std::string mark = IngestMarkFileName(ParentOf(path_), number);
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
+                            file_system_->GetFileInfo(mark));
+    if (info.type == FileInfo::Type::kAbsent) return absl::OkStatus();
+    const absl::Status removed = file_system_->RemoveFile(mark, {});
+    return IsMissingFile(removed) ? absl::OkStatus() : removed;
   }
 
   absl::Status RemoveMark() {

@@ -117,6 +117,15 @@ TEST_F(WaitingFiles, MayBeMovedIntoTheDatabaseButItsOwnTablesMayNot) {
             ErrorKind::kOwnTable);
 }
 
+// A crash during an ingestion leaves marks whose tables were never created.
+TEST_F(WaitingFiles, StayIfACrashHasLeftAMarkWithTheirNumber) {
+  db_.reset();
+  Must(disk_->SetBytes(IngestMarkFileName("/db", 123), ""));
+  AddWaiting(123);
+  Open();
+  EXPECT_THAT(BytesOf(*disk_), IsSupersetOf(waiting_));
+}
+
 TEST_F(WaitingFiles, StayWhileTheyAreBeingWritten) {
   const auto writer = Must(SstFileWriter::Create(options_, "/db/000123.sst"));
   Must(writer->Put("a", "1"));
