@@ -150,12 +150,11 @@ absl::StatusOr<std::set<uint64_t>> TablesWithPhrasesOf(
   };
   // One boundary is enough, because it is a key or the common prefix of two
   // keys, with a short ending. If it lies outside the range, so does one of
-  // these keys. A dictionary without origins may have bytes of any value.
+  // these keys.
   const auto may_have_phrases = [&](const SharedDictionary& dictionary) {
-    return dictionary->origins().empty() ||
-           std::ranges::any_of(dictionary->origins(), [&](const auto& origin) {
-             return is_in_range(origin.first) || is_in_range(origin.last);
-           });
+    return std::ranges::any_of(dictionary->origins(), [&](const auto& origin) {
+      return is_in_range(origin.first) || is_in_range(origin.last);
+    });
   };
   std::set<uint64_t> tables;
   for (int level = 0; level < Version::kLevels; ++level) {

@@ -594,6 +594,23 @@ TEST(ReleasedData, OfVersion050OpenWhole) { ExpectAllWhole("format-0.5", 19); }
 
 TEST(ReleasedData, OfVersion060OpenWhole) { ExpectAllWhole("format-0.6", 23); }
 
+// Its dictionaries have no origins, so only a thorough call erases them all.
+TEST(ReleasedData, OfVersion060StayOutsideTheRangeOfAPlainCompactRange) {
+  const TemporaryDirectory scratch("released_data_test");
+  const fs::path path = fs::path(scratch.path()) / "db";
+  fs::copy(fs::path(LISSOM_RELEASED_DATA) / "format-0.6/packed-one-dictionary",
+           path, fs::copy_options::recursive);
+  Options options;
+  options.use_saved_options = true;
+  options.disable_auto_compactions = true;
+  const auto db = DB::Open(options, path.string());
+  ASSERT_OK(db);
+  ASSERT_OK((*db)->CompactRange({}, "\xff", "\xff"));
+  EXPECT_TRUE(fs::exists(path / "000003.sst"));
+  ASSERT_OK((*db)->CompactRange({.rewrite_last_level = true}, "\xff", "\xff"));
+  EXPECT_FALSE(fs::exists(path / "000003.sst"));
+}
+
 TEST(ReleasedData, OfVersion070OpenWhole) { ExpectAllWhole("format-0.7", 7); }
 
 }  // namespace
