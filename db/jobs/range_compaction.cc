@@ -164,6 +164,25 @@ absl::Status RangeCompaction::EmptyBlobFiles() {
   return absl::OkStatus();
 }
 
+// The file of a trimmed table may still have the keys before its first. Its
+// properties say where these begin.
+absl::Status RangeCompaction::AddTrimmedTables(
+    const Version& version, std::set<uint64_t>& tables) const {
+  const KeyOrder& order = keyspace_.order();
+  const auto is_trimmed_after_begin = [&](const TableMetadata& table) {
+    return table.trimmed_bytes != 0 &&
+           (!begin_.has_value() ||
+            order.CompareUser(*begin_, table.smallest.user_key) < 0);
+  };
+  for (const auto& table : TablesWhere(version, is_trimmed_after_begin)) {
+    LISSOM_ASSIGN_OR_RETURN(const TablePin pin, table->Pin());
+    const std::string& first = pin.get()->properties().smallest.user_key;
+    if (!end_.has_value() || order.CompareUser(first, *end_) <= 0)
+      tables.insert(table->meta().number);
+  }
+  return absl::OkStatus();
+}
+
 // The tables of a compaction that began before the call may inherit a
 // dictionary, so the search is repeated until it finds nothing.
 absl::Status RangeCompaction::RewriteTablesWithRemains() {
@@ -175,22 +194,17 @@ absl::Status RangeCompaction::RewriteTablesWithRemains() {
     ManualCompaction::Request request;
     {
       const BorrowedVersion version(deps_.cleaner, keyspace_);
-      std::set<uint64_t> with_phrases;
+      std::set<uint64_t> found;
       if (!is_thorough()) {
         LISSOM_ASSIGN_OR_RETURN(
-            with_phrases,
+            found,
             TablesWithPhrasesOf(*version, begin_, end_, check_interrupted));
       }
+      LISSOM_RETURN_IF_ERROR(AddTrimmedTables(*version, found));
       // The request may outlive this object.
-      request.only = [with_phrases, is_thorough = is_thorough(),
-                      order = keyspace_.order(),
-                      begin = begin_](const TableMetadata& table) {
-        // The file of a trimmed table may still have the keys before its first.
-        return with_phrases.contains(table.number) ||
-               (is_thorough && table.has_value_dictionaries) ||
-               (table.trimmed_bytes != 0 &&
-                (!begin.has_value() ||
-                 order.CompareUser(*begin, table.smallest.user_key) < 0));
+      request.only = [found, all = is_thorough()](const TableMetadata& table) {
+        return found.contains(table.number) ||
+               (all && table.has_value_dictionaries);
       };
       if (TablesWhere(*version, request.only).empty()) return absl::OkStatus();
     }

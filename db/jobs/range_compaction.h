@@ -18,6 +18,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,6 +55,8 @@ class RangeCompaction {
   absl::Status DropRangeDeletes(SequenceNumber old_through);
   std::vector<uint64_t> BlobFilesToEmpty(bool all_of_range) const;
   absl::Status EmptyBlobFiles();
+  absl::Status AddTrimmedTables(const Version& version,
+                                std::set<uint64_t>& tables) const;
   absl::Status RewriteTablesWithRemains();
   absl::Status RenewManifest();
   absl::Status RemoveReplacedFiles();

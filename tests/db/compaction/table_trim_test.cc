@@ -183,6 +183,15 @@ TEST_P(TableTrimTest, CompactRangeDoesNotOverlookTheStartOfTheFile) {
       << status;
 }
 
+TEST_P(TableTrimTest, CompactRangeOfKeysBeforeTheFileLeavesItAlone) {
+  IngestUntil([&] {
+    EXPECT_OK(db_->SetOptions({{"disable_auto_compactions", "true"}}));
+  });
+  const std::string trimmed = Largest(*db_).file_name;
+  EXPECT_OK(db_->CompactRange({}, "0", "0"));
+  EXPECT_EQ(Largest(*db_).file_name, trimmed);
+}
+
 TEST_P(TableTrimTest, APowerCutLosesNothing) {
   WriteFile();
   std::vector<std::shared_ptr<MemoryFileSystem>> images;
