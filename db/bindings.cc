@@ -4,8 +4,13 @@
 #include <utility>
 #include <vector>
 
+#include "db/batch/batch_format.h"
 #include "db/db_impl.h"
 #include "db/filename.h"
+#include "db/ingest/external_file.h"
+#include "db/ingest/placement.h"
+#include "db/ingest/span_union.h"
+#include "db/ingest/table_removal.h"
 #include "db/open/data_files.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
@@ -193,6 +198,90 @@ absl::Status WaitForIdle(DB& db, absl::Duration timeout) {
   if (writer == nullptr) return db.WaitForIdle();
   Clock& clock = *writer->deps().options.clock;
   return writer->WaitForIdleUntil(clock.Monotonic() + timeout);
+}
+
+absl::Status Write(DB& db, const WriteOptions& options, WriteBatch& batch,
+                   bool may_release, uint64_t* first) {
+  DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return db.Write(options, batch);  // It fails.
+  const bool has_timeout = options.timeout != absl::InfiniteDuration();
+  return Guarded([&] {
+    return writer->submitter()->Commit(
+        options, batch,
+        {.lock_timeout = has_timeout ? options.timeout : kDefaultLockWait,
+         .releases_batch =
+             may_release && batch.ByteSize() >= kMinBytesToRelease,
+         .first_sequence = first});
+  });
+}
+
+absl::Status RemoveTables(DB& db, const ColumnFamily& family,
+                          const std::set<uint64_t>& numbers) {
+  const DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return db.Write({}, WriteBatch());  // It fails.
+  LISSOM_ASSIGN_OR_RETURN(const auto its, writer->UseFamily(family));
+  return RemoveTablesOf(writer->deps(), *its, numbers);
+}
+
+absl::StatusOr<Overlaps> OverlapsOf(DB& db, const ColumnFamily& family,
+                                    std::span<const std::string> paths) {
+  Overlaps overlaps;
+  const DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return overlaps;  // The ingestion will fail.
+  LISSOM_ASSIGN_OR_RETURN(const auto its, writer->UseFamily(family));
+  const DbDeps& deps = writer->deps();
+  Keyspace& keyspace = its->keyspace();
+  const KeyOrder& order = keyspace.order();
+  std::vector<TableMetadata> files(paths.size());
+  for (size_t i = 0; i < paths.size(); ++i) {
+    LISSOM_ASSIGN_OR_RETURN(
+        files[i], CheckExternalFile(*deps.options.file_system, paths[i], order,
+                                    [] { return absl::OkStatus(); }));
+  }
+  MutexLock lock(deps.mu);
+  for (const Ref<const Memtable>& memtable : keyspace.Memtables()) {
+    overlaps.memtables |= MayOverlap(order, *memtable, files);
+  }
+  const std::shared_ptr<const Version> version = keyspace.version();
+  SpanUnion earlier(order);
+  for (const TableMetadata& file : files) {
+    overlaps.each_other |= earlier.Overlaps(SpanOf(file));
+    earlier.Add(SpanOf(file));
+    overlaps.tables |= !version->Overlapping(0, SpanOf(file)).empty() ||
+                       version->OverlapsBelow(1, SpanOf(file));
+  }
+  return overlaps;
+}
+
+std::vector<FamilyStall> StallsOf(const DB& db) {
+  std::vector<FamilyStall> stalls;
+  DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return stalls;
+  const DbDeps& deps = writer->deps();
+  Backpressure& backpressure = writer->submitter()->backpressure();
+  MutexLock lock(deps.mu);
+  if (deps.state.closing()) return stalls;
+  deps.compactions.VisitStrained(
+      Strain::kSlowsWrites, [&](const auto& family) LISSOM_DB_LOCKED {
+        Keyspace& its = family->keyspace();
+        const StallCondition condition = backpressure.TreeCondition(its);
+        if (condition != StallCondition::kNormal) {
+          stalls.push_back(
+              {family->name, condition, backpressure.DelayedRate(its)});
+        }
+        return false;
+      });
+  return stalls;
+}
+
+void LimitAgeOfKeptLogs(DB& db, std::function<bool(uint64_t)> is_too_old) {
+  const DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return;
+  const DbDeps& deps = writer->deps();
+  deps.logs.kept().SetAgeLimit(std::move(is_too_old));
+  if (!deps.state.BeginFileWork()) return;
+  deps.cleaner.DeleteObsoleteFiles();
+  deps.state.EndFileWork();
 }
 
 }  // namespace lissom::bindings

@@ -7,7 +7,9 @@
 #define LISSOM_DB_BINDINGS_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -24,6 +26,7 @@
 #include "db/open/resources.h"
 #include "db/options/binding_options.h"
 #include "lissom/db.h"
+#include "lissom/event_listener.h"
 #include "table/table_counters.h"
 
 namespace lissom::bindings {
@@ -98,6 +101,38 @@ uint64_t OpenIteratorsOf(const DB& db);  // As Metrics::open_iterators.
 
 // As DB::WaitForIdle. kDeadlineExceeded: work goes on after `timeout`.
 absl::Status WaitForIdle(DB& db, absl::Duration timeout);
+
+// As DB::Write, and sets `first` to the sequence number of the first change.
+// With `may_release`, the batch can only be cleared or destroyed afterwards.
+absl::Status Write(DB& db, const WriteOptions& options, WriteBatch& batch,
+                   bool may_release, uint64_t* first);
+
+// As RemoveTablesOf in db/ingest/table_removal.h.
+absl::Status RemoveTables(DB& db, const ColumnFamily& family,
+                          const std::set<uint64_t>& numbers);
+
+// What the key ranges of files would overlap if they were ingested now.
+struct Overlaps {
+  bool each_other = false;
+  bool memtables = false;
+  bool tables = false;
+};
+// Reads the whole files. Its errors are those of an ingestion.
+absl::StatusOr<Overlaps> OverlapsOf(DB& db, const ColumnFamily& family,
+                                    std::span<const std::string> paths);
+
+// Returns the column families whose writes are slowed down or stopped because
+// their compactions are behind.
+struct FamilyStall {
+  std::string family;
+  StallCondition condition = StallCondition::kNormal;
+  uint64_t bytes_per_second = 0;  // As Metrics::delayed_write_rate.
+};
+std::vector<FamilyStall> StallsOf(const DB& db);
+
+// Removes the WAL files of keep_wal_bytes for which `is_too_old`, now and
+// whenever files become obsolete. See KeptLogs::SetAgeLimit.
+void LimitAgeOfKeptLogs(DB& db, std::function<bool(uint64_t)> is_too_old);
 
 }  // namespace lissom::bindings
 

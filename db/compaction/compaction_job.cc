@@ -24,6 +24,7 @@
 #include "db/version/level_iterator.h"
 #include "lissom/compaction_filter.h"
 #include "table/merging_iterator.h"
+#include "util/binding_filter.h"
 #include "util/status_macros.h"
 #include "util/threads/thread_pool.h"
 
@@ -280,7 +281,8 @@ class Merge {
     const bool copies = CopiesValues(plan, options_);
     const std::unique_ptr<InternalIterator> entries =
         NewInputIterator(plan, copies, cut, parts_[index].overlapping_entries);
-    const std::unique_ptr<CompactionFilter> user_filter = NewUserFilter();
+    const std::unique_ptr<CompactionFilter> user_filter =
+        NewUserFilter(*entries);
     CopyGuard guard(plan, *entries, user_filter.get());
     PartInput part = {.entries = *entries,
                       .begin = plan.begin,
@@ -401,19 +403,28 @@ class Merge {
   }
 
   // Null: all values are kept.
-  std::unique_ptr<CompactionFilter> NewUserFilter() const {
+  std::unique_ptr<CompactionFilter> NewUserFilter(
+      const InternalIterator& entries) const {
     const auto& factory = input_.options.compaction_filter_factory;
     if (factory == nullptr || OnlyMovesBlobs()) return nullptr;
     const CompactionPlan& plan = input_.plan;
     const TableSource& source = deps_.source;
+    const auto older_snapshots = [&entries, &all = input_.snapshots] {
+      const auto oldest_reader =
+          std::ranges::lower_bound(all, entries.key().sequence());
+      return static_cast<size_t>(oldest_reader - all.begin());
+    };
     const ThreadPool::Callback callback;
-    return factory->Create(
+    return factory->Create(BindingFilterContext{
         {.family = source.family == 0 ? std::string_view("default")
                                       : std::string_view(source.family_name),
          .output_level = plan.output_level,
          .bottommost = IsBottommost(plan),
          // Only the plans of a request have a flag that cancels them.
-         .manual = plan.cancelled != nullptr});
+         .manual = plan.cancelled != nullptr},
+        /*is_full=*/plan.inputs.size() + plan.overlapping.size() ==
+            plan.version->TableCount(),
+        older_snapshots});
   }
 
   SequenceNumber NewestSnapshot() const {

@@ -98,6 +98,15 @@ std::optional<Backpressure::Stall> Backpressure::TreeStop(Keyspace& keyspace) {
   return Stall{.cause = *limit, .keyspace = &keyspace};
 }
 
+StallCondition Backpressure::TreeCondition(Keyspace& keyspace) {
+  if (TreeStop(keyspace).has_value()) return StallCondition::kStopped;
+  const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
+  return std::max(its.level0, its.pending) >= WriteThrottle::kMinPressure &&
+                 WaitsForCompactions(keyspace)
+             ? StallCondition::kDelayed
+             : StallCondition::kNormal;
+}
+
 std::optional<Backpressure::Stall> Backpressure::StopOf(Shares shares) {
   for (const Share& share : shares) {
     Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);

@@ -97,6 +97,9 @@ class Backpressure {
   bool writes_stopped() const LISSOM_DB_LOCKED { return stopped_writes_ > 0; }
   // The bytes per second to which its writes are slowed down. 0: they are not.
   uint64_t DelayedRate(Keyspace& keyspace) LISSOM_DB_LOCKED;
+  // What the backlog of its compactions does to the writes to a column family,
+  // whether or not any write is waiting.
+  StallCondition TreeCondition(Keyspace& keyspace) LISSOM_DB_LOCKED;
 
  private:
   using Shares = std::span<const Share>;

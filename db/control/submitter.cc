@@ -171,7 +171,11 @@ absl::Duration Submitter::ExpireAfterOf(uint32_t id) const {
     request.check = terms->check;
   }
   const absl::Cleanup tell = [&] {
-    if (terms == nullptr || terms->has_released_batch == nullptr) return;
+    if (terms == nullptr) return;
+    if (terms->first_sequence != nullptr) {
+      *terms->first_sequence = request.first_sequence;
+    }
+    if (terms->has_released_batch == nullptr) return;
     *terms->has_released_batch =
         request.has_released_batch && !expiring.has_value();
   };

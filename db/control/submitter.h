@@ -43,6 +43,7 @@ struct CommitTerms {
   absl::Duration lock_timeout = absl::InfiniteDuration();  // Otherwise.
   bool releases_batch = false;         // If it can: see WriteRequest.
   bool* has_released_batch = nullptr;  // Gets whether it did. May be null.
+  uint64_t* first_sequence = nullptr;  // Gets that of the write. May be null.
 };
 
 // The padding keeps what transactions change away from plain writes.
@@ -68,6 +69,7 @@ class Submitter {
   // As LockTable::Owner::Lock. It also makes writes honour the locks.
   absl::Status Lock(LockTable::Owner& owner, const LockedKeys& keys,
                     absl::Duration timeout);
+  Backpressure& backpressure() const { return backpressure_; }
   LockTable& locks() const { return deps_.locks; }
   MetricsRecorder& metrics() const { return deps_.metrics; }
   absl::Status latched() const { return deps_.writes.latched(); }

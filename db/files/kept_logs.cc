@@ -1,6 +1,7 @@
 #include "db/files/kept_logs.h"
 
 #include <memory>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "db/filename.h"
@@ -69,13 +70,30 @@ void KeptLogs::Adopt(const std::vector<LogFile>& logs) {
 }
 
 uint64_t KeptLogs::TakeSurplus(uint64_t space) {
+  LogFile oldest;
+  const std::function<bool(uint64_t)>* is_too_old = nullptr;
+  {
+    MutexLock lock(mu_);
+    if (logs_.empty()) return 0;
+    oldest = logs_.begin()->second;
+    if (bytes_ > space || bytes_ - oldest.bytes >= keep_bytes_) {
+      logs_.erase(logs_.begin());
+      bytes_ -= oldest.bytes;
+      return oldest.number;
+    }
+    if (is_too_old_ == nullptr) return 0;
+    is_too_old = &is_too_old_;
+  }
+  if (!(*is_too_old)(oldest.number)) return 0;
   MutexLock lock(mu_);
-  if (logs_.empty()) return 0;
-  const LogFile oldest = logs_.begin()->second;
-  if (bytes_ <= space && bytes_ - oldest.bytes < keep_bytes_) return 0;
-  logs_.erase(logs_.begin());
+  if (logs_.erase(oldest.number) == 0) return 0;  // Another thread was faster.
   bytes_ -= oldest.bytes;
   return oldest.number;
+}
+
+void KeptLogs::SetAgeLimit(std::function<bool(uint64_t)> is_too_old) {
+  MutexLock lock(mu_);
+  is_too_old_ = std::move(is_too_old);
 }
 
 void KeptLogs::AppendFrom(uint64_t number, std::vector<LogFile>* logs) const {

@@ -11,6 +11,7 @@
 #define LISSOM_DB_FILES_KEPT_LOGS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -55,9 +56,12 @@ class KeptLogs {
   // Adds logs. One that is in the list already is ignored.
   void Adopt(const std::vector<LogFile>& logs);
   // Takes the oldest log out of the list if the others have enough bytes, or if
-  // all have more than `space`. Returns its number, or 0. The caller removes
-  // the file.
+  // all have more than `space`, or if it is too old. Returns its number, or 0.
+  // The caller removes the file.
   uint64_t TakeSurplus(uint64_t space);
+  // Sets the test of a log's age, which gets its number and must not throw.
+  // Call this at most once.
+  void SetAgeLimit(std::function<bool(uint64_t)> is_too_old);
   // Appends the logs from this number on, in order.
   void AppendFrom(uint64_t number, std::vector<LogFile>* logs) const;
 
@@ -66,6 +70,8 @@ class KeptLogs {
   mutable Mutex mu_;
   std::map<uint64_t, LogFile> logs_ ABSL_GUARDED_BY(mu_);  // By number.
   uint64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  // May be null. It never changes once it is set.
+  std::function<bool(uint64_t)> is_too_old_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace lissom

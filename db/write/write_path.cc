@@ -124,6 +124,7 @@ inline absl::Status WritePath::BeginAppend(uint64_t count) {
 }
 
 inline void WritePath::AddToLog(const WriteRequest& request) {
+  request.first_sequence = last_sequence_ + 1;
   if (!request.disable_wal) {
     LISSOM_DCHECK(!logs_.is_reused());
     logs_.Add(last_sequence_ + 1, request.batch, request.large_value);

@@ -54,6 +54,7 @@ struct WriteRequest {
   // Nothing reads the batch after its insert, which may free its pages.
   bool releases_batch = false;
   mutable bool has_released_batch = false;  // Such an insert has begun.
+  mutable uint64_t first_sequence = 0;      // Set when it is logged.
   WaitLimit wait_limit = {};
   // If the batch changes other column families than the default one: what
   // WriteQueue::drops returned before it was checked that these families exist.

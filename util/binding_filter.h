@@ -1,0 +1,29 @@
+// What a compaction filter of a language binding can learn in addition to what
+// lissom/compaction_filter.h offers.
+#ifndef LISSOM_UTIL_BINDING_FILTER_H_
+#define LISSOM_UTIL_BINDING_FILTER_H_
+
+#include <cstddef>
+#include <functional>
+
+#include "lissom/compaction_filter.h"
+
+namespace lissom {
+
+struct BindingFilterContext : CompactionFilter::Context {
+  // `context` must come from the engine, which passes only this type.
+  static const BindingFilterContext& Of(
+      const CompactionFilter::Context& context) {
+    return static_cast<const BindingFilterContext&>(context);
+  }
+
+  // The compaction reads all tables of its column family.
+  bool is_full = false;
+  // During a call of the filter, this returns how many snapshots are too old to
+  // see the value. Requires: the value is not the result of a merge.
+  std::function<size_t()> older_snapshots = nullptr;
+};
+
+}  // namespace lissom
+
+#endif  // LISSOM_UTIL_BINDING_FILTER_H_
