@@ -11,6 +11,7 @@
 #include "lissom/compaction_filter.h"
 #include "src/java/native/java_method.h"
 #include "src/rocksdb/options/options.h"
+#include "util/binding_filter.h"
 
 namespace lissom::java {
 namespace {
@@ -92,7 +93,8 @@ class JavaFilterFactory final : public CompactionFilterFactory {
 
   std::unique_ptr<CompactionFilter> Create(
       const CompactionFilter::Context& context) override {
-    const GlobalReference rule = ask_rule_(context.manual);
+    const GlobalReference rule =
+        ask_rule_(BindingFilterContext::Of(context).is_full, context.manual);
     if (rule == nullptr) return nullptr;
     const std::vector<int64_t> settings =
         JavaMethod<std::vector<int64_t>()>(rule.get(), "settings")();
@@ -102,7 +104,7 @@ class JavaFilterFactory final : public CompactionFilterFactory {
   bool IgnoresSnapshots() const override { return true; }
 
  private:
-  const JavaMethod<GlobalReference(bool)> ask_rule_;
+  const JavaMethod<GlobalReference(bool, bool)> ask_rule_;
 };
 
 void AttachFilter(jobject source, rocksdb_options_t* options) {

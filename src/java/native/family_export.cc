@@ -50,7 +50,8 @@ Fields CompactNamedTables(rocksdb_t* db, rocksdb_column_family_handle_t* family,
 
 const Natives kTableRangeNatives("TableRanges",
                                  {Native<CompactNamedTables>("compact"),
-                                  Native<c::ClipFamily>("clip")});
+                                  Native<c::ClipFamily>("clip"),
+                                  Native<c::DeleteTablesIn>("delete")});
 
 }  // namespace
 }  // namespace lissom::java

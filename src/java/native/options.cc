@@ -23,6 +23,10 @@ void AssignText(rocksdb_options_t* options, const std::string& name,
                 const std::string& value) {
   if (name == kUnknownPrefixes) {
     options->may_lack_prefix_extractor = true;
+  } else if (name == "add_db_path") {
+    options->db_paths.push_back(value);
+  } else if (name == "add_cf_path") {
+    options->cf_paths.push_back(value);
   } else {
     c::AssignOption({name, value}, *options);
   }

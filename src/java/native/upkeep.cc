@@ -35,12 +35,17 @@ void FlushFamilies(rocksdb_t* db, const std::vector<int64_t>& addresses,
 
 void CompactFamily(rocksdb_t* db, rocksdb_column_family_handle_t* family,
                    bool rewrites_last_level, std::string_view begin,
-                   std::string_view end) {
+                   std::string_view end, jobject cancel_flag) {
   if (begin.data() != nullptr && end.data() != nullptr &&
       db->FamilyOf(family)->comparator->Compare(begin, end) > 0) {
     return;  // For RocksDB this is an empty range, and no error.
   }
-  c::Check(c::CompactRange(db, family, rewrites_last_level, begin, end));
+  // The flag is the only byte of a direct ByteBuffer, or null.
+  const void* const flag = cancel_flag == nullptr
+                               ? nullptr
+                               : Jni().GetDirectBufferAddress(cancel_flag);
+  c::Check(c::CompactRange(db, family, rewrites_last_level, begin, end,
+                           static_cast<const unsigned char*>(flag)));
 }
 
 void PauseCompactions(rocksdb_t* db, bool pauses) {
@@ -70,7 +75,7 @@ void ChangeOptions(rocksdb_t* db, rocksdb_column_family_handle_t* family,
 
 void IngestFiles(rocksdb_t* db, rocksdb_column_family_handle_t* family,
                  const std::vector<std::string>& paths, bool move_files,
-                 bool allow_global_seqno) {
+                 bool allow_global_seqno, bool allow_blocking_flush) {
   for (const std::string& path : paths) {
     if (c::Exists(*db->files, path)) continue;
     throw c::Error("IO error: No such file or directory: " + path);
@@ -78,6 +83,7 @@ void IngestFiles(rocksdb_t* db, rocksdb_column_family_handle_t* family,
   rocksdb_ingestexternalfileoptions_t options;
   options.move_files = move_files;
   options.allow_global_seqno = allow_global_seqno;
+  options.allow_blocking_flush = allow_blocking_flush;
   c::IngestExternalFileCf(db, family, PointersTo(paths).data(), paths.size(),
                           &options);
 }

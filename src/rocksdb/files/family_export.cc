@@ -46,7 +46,7 @@ class FamilyExporter {
     const std::unique_ptr<Iterator> it = db_.NewIterator(read, family_);
     std::optional<File> file;
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
-      if (may_expire) CheckNeverExpires(read, it->key());
+      if (may_expire && !IsLasting(read, it->key())) continue;
       if (!file.has_value()) file = Begin();
       Add(*file, it->key(), it->value());
       if (file->writer->FileSize() < options_.target_file_size_base) continue;
@@ -63,9 +63,13 @@ class FamilyExporter {
     LiveTable table;
   };
 
-  void CheckNeverExpires(const ReadOptions& read, std::string_view key) {
-    const absl::Time expiry = Check(db_.GetExpiry(read, family_, key));
-    if (expiry == absl::InfiniteFuture()) return;
+  // Returns false if a compaction filter has removed the key, which it may do
+  // in spite of the snapshot. Throws if the value expires.
+  bool IsLasting(const ReadOptions& read, std::string_view key) {
+    const absl::StatusOr<absl::Time> expiry = db_.GetExpiry(read, family_, key);
+    if (absl::IsNotFound(expiry.status())) return false;
+    Check(expiry.status());
+    if (*expiry == absl::InfiniteFuture()) return true;
     Refuse("the export of values with a TTL. Create a checkpoint instead");
   }
 

@@ -31,19 +31,29 @@ bool MistakesForTable(
       [&](const LiveTable& table) { return names.contains(table.file_name); });
 }
 
-// With these options RocksDB fails if the files overlap keys of the family.
-// lissom cannot tell that, unless the family is empty.
-void CheckNeedsNoOverlap(const rocksdb_ingestexternalfileoptions_t& options,
-                         const DB& db, const ColumnFamily& family) {
-  const char* const setting = options.allow_global_seqno == 0
-                                  ? "allow_global_seqno = 0"
-                              : options.fail_if_not_bottommost_level != 0
-                                  ? "fail_if_not_bottommost_level = 1"
-                                  : nullptr;
-  if (setting == nullptr) return;
-  const Metrics metrics = Check(db.GetMetrics(family));
-  if (metrics.memtable_entries != 0 || metrics.table_bytes != 0) {
-    Refuse(std::string(setting) + " in a column family that is not empty");
+// With some options RocksDB fails if the files overlap other keys.
+void CheckOverlaps(const rocksdb_ingestexternalfileoptions_t& options, DB& db,
+                   const ColumnFamily& family,
+                   const std::vector<std::string>& paths) {
+  if (options.allow_blocking_flush != 0 && options.allow_global_seqno != 0 &&
+      options.fail_if_not_bottommost_level == 0) {
+    return;
+  }
+  const bindings::Overlaps overlaps =
+      Check(bindings::OverlapsOf(db, family, paths));
+  if (overlaps.memtables && options.allow_blocking_flush == 0) {
+    Reject("External file requires flush, but allow_blocking_flush is off");
+  }
+  if (!overlaps.each_other && !overlaps.memtables && !overlaps.tables) return;
+  if (options.fail_if_not_bottommost_level != 0) {
+    throw Error(
+        "Operation failed. Try again.: Files cannot be ingested to Lmax, "
+        "because they overlap other keys");
+  }
+  if (options.allow_global_seqno == 0) {
+    Reject(
+        "Global seqno is required, but disabled: the files overlap other keys, "
+        "and allow_global_seqno is off");
   }
 }
 
@@ -114,7 +124,7 @@ void IngestExternalFileCf(rocksdb_t* handle,
   }
   if (handle->file_manager != nullptr) handle->file_manager->CheckSpace();
   DB& db = *handle->db;
-  CheckNeedsNoOverlap(*options, db, handle->HandleOf(family));
+  CheckOverlaps(*options, db, handle->HandleOf(family), {paths, paths + count});
   handle->ExpectFlush(family, FlushReason::kIngestion);
   const auto ingest = [&](bool moves) {
     const IngestOptions how = {.move_files = moves, .apply_expire_after = true};

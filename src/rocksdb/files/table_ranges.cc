@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "db/bindings.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/upkeep.h"
 #include "src/rocksdb/written.h"
@@ -71,17 +73,72 @@ void ReportChanges(const std::string& directory, const TableRange& range,
   }
 }
 
+// Removes the tables for which `is_chosen`, as far as the engine can.
+template <typename IsChosen>
+void DeleteTables(const rocksdb_t& handle, const Family& family,
+                  IsChosen is_chosen) {
+  std::set<uint64_t> numbers;
+  for (const auto& [name, table] : TablesOfFamily(*handle.db, family)) {
+    if (is_chosen(table)) numbers.insert(std::stoull(name));
+  }
+  handle.CheckRefusal();
+  if (numbers.empty()) return;
+  Check(bindings::RemoveTables(*handle.db, family.handle, numbers));
+  handle.NoteNewTables();
+  handle.AwaitListeners();
+}
+
 }  // namespace
+
+void DeleteTablesIn(rocksdb_t* handle, rocksdb_column_family_handle_t* family,
+                    std::string_view begin, std::string_view end,
+                    bool includes_end) {
+  const Family& its = *handle->FamilyOf(family);
+  if (handle->is_read_only) Refuse("Not supported operation in read only mode");
+  if (its.options.order.has_timestamps) {
+    Refuse("deleting the files of a column family with timestamps");
+  }
+  for (const std::string_view bound : {begin, end}) {
+    if (bound.data() != nullptr) its.options.order.TryKey(bound);
+  }
+  const Comparator& order = *its.comparator;
+  DeleteTables(*handle, its, [&](const LiveTable& table) {
+    return (begin.data() == nullptr ||
+            order.Compare(begin, table.smallest_key) <= 0) &&
+           (end.data() == nullptr ||
+            order.Compare(table.largest_key, end) < (includes_end ? 1 : 0));
+  });
+}
+
+void DeleteFileInRangeCf(rocksdb_t* handle,
+                         rocksdb_column_family_handle_t* family,
+                         std::string_view begin, std::string_view end) {
+  DeleteTablesIn(handle, family, begin, end, /*includes_end=*/true);
+}
+
+// RocksDB's function does not report errors either.
+void DeleteFile(rocksdb_t* handle, const char* name) {
+  std::string_view wanted = name;
+  if (wanted.starts_with('/')) wanted.remove_prefix(1);
+  for (const auto& family : handle->families.All()) {
+    if (family->options.order.has_timestamps) continue;
+    DeleteTables(*handle, *family, [&](const LiveTable& table) {
+      return table.file_name == wanted;
+    });
+  }
+}
 
 void CompactTables(rocksdb_t& handle, rocksdb_column_family_handle_t* family,
                    std::span<const std::string> names, int output_level,
-                   CompactionReport& report) {
+                   CompactionReport& report, const unsigned char* canceled) {
   const Family& its = *handle.FamilyOf(family);
   if (its.options.order.has_timestamps) {
     Refuse("compact_files in a column family with timestamps");
   }
   if (names.empty()) Reject("A compaction must contain at least one file.");
-  if (output_level < 0 || output_level >= its.options.num_levels) {
+  // Programs pass the levels of live files, which ignore num_levels.
+  if (output_level < 0 ||
+      output_level >= std::max<int>(its.options.num_levels, Metrics::kLevels)) {
     Reject(absl::StrCat("there is no output level ", output_level));
   }
   const TablesByName before = TablesOfFamily(*handle.db, its);
@@ -94,7 +151,7 @@ void CompactTables(rocksdb_t& handle, rocksdb_column_family_handle_t* family,
   for (const std::string& name : names) range.Add(table_of(name));
   const absl::Time start = absl::Now();
   Check(CompactRange(&handle, family, /*rewrites_last_level=*/true, range.first,
-                     range.last));
+                     range.last, canceled));
   report.micros = absl::ToInt64Microseconds(absl::Now() - start);
   report.reason = 9;  // RocksDB's kManualCompaction.
   report.own_event = {.reason = "manual",
@@ -146,15 +203,12 @@ void CompactFilesCf(rocksdb_t* handle, rocksdb_column_family_handle_t* family,
                     size_t* output_count, rocksdb_compactionjobinfo_t* info) {
   if (outputs != nullptr) *outputs = nullptr;
   if (output_count != nullptr) *output_count = 0;
-  if (options != nullptr && options->canceled != nullptr &&
-      __atomic_load_n(options->canceled, __ATOMIC_RELAXED) != 0) {
-    throw Error("Result incomplete: Manual compaction paused");
-  }
   CompactionReport unused;
   auto& report =
       info == nullptr ? unused : *static_cast<CompactionReport*>(info);
   CompactTables(*handle, family, std::vector<std::string>(names, names + count),
-                output_level, report);
+                output_level, report,
+                options == nullptr ? nullptr : options->canceled);
   if (outputs == nullptr || output_count == nullptr) return;
   *outputs = CopyTexts(report.outputs, output_count);
 }

@@ -29,10 +29,18 @@ struct CompactionReport : rocksdb_compactionjobinfo_t {
 
 // Rewrites the key range of the tables with these names or paths. The report
 // lists the tables of that range that have gone or appeared during the call.
-// `output_level` is only checked.
+// `output_level` is only checked. `canceled` is as in CompactRange.
 void CompactTables(rocksdb_t& handle, rocksdb_column_family_handle_t* family,
                    std::span<const std::string> names, int output_level,
-                   CompactionReport& report);
+                   CompactionReport& report,
+                   const unsigned char* canceled = nullptr);
+
+// Removes the tables below level 0 that lie wholly within the range, with their
+// keys. A view without data means that there is no bound. Some tables may stay
+// (db/ingest/table_removal.h).
+void DeleteTablesIn(rocksdb_t* handle, rocksdb_column_family_handle_t* family,
+                    std::string_view begin, std::string_view end,
+                    bool includes_end);
 
 // Atomically deletes all keys outside [begin, end), and then removes them from
 // the disk. Keys that are written during the call may stay.

@@ -78,6 +78,8 @@ void EventRelay::Pass(const Event& event, Tell tell) {
     is_passing_ = true;
   }
   if (has_handle_) tell(event);
+  // Any event may have changed the tables, and a callback may have closed.
+  if (has_handle_) ReportStalls();
 }
 
 template <typename Callback, typename... Arguments>
@@ -161,8 +163,8 @@ rocksdb_flushjobinfo_t EventRelay::InfoOf(const FlushEvent& event) {
       .table = event.table.value_or(0),
       .path = event.table.has_value() ? PathOfTable(handle_, *event.table) : "",
       .reason = static_cast<uint32_t>(ReasonOf(event)),
-      .writes_delayed = stall_ != StallCondition::kNormal,
-      .writes_stopped = stall_ == StallCondition::kStopped};
+      .writes_delayed = stall_.now != StallCondition::kNormal,
+      .writes_stopped = stall_.now == StallCondition::kStopped};
 }
 
 void EventRelay::OnFlushBegin(const FlushEvent& event) {
@@ -214,14 +216,42 @@ void EventRelay::OnTableCreated(const TableEvent& event) {
   });
 }
 
+void EventRelay::ReportStall(const std::string& family, StallCondition now) {
+  const StallCondition before = std::exchange(reported_[family], now);
+  if (now == StallCondition::kNormal) reported_.erase(family);
+  if (now == before) return;
+  const rocksdb_writestallinfo_t info = {
+      .family = family, .now = ConditionOf(now), .before = ConditionOf(before)};
+  CallEach(&Listener::stall_changed, &info);
+}
+
+void EventRelay::ReportStalls() {
+  // The first stall waits for the engine's event, which StallCounter counts.
+  if (stall_.now == StallCondition::kNormal && reported_.empty()) return;
+  std::map<std::string, StallCondition> current;
+  for (const auto& [family, before] : reported_) {
+    current[family] = StallCondition::kNormal;
+  }
+  for (const bindings::FamilyStall& stall : bindings::StallsOf(*handle_.db)) {
+    current[stall.family] = stall.condition;
+  }
+  if (stall_.cause != StallCause::kLevel0Files &&
+      stall_.cause != StallCause::kPendingCompaction) {
+    current[stall_.family] = std::max(current[stall_.family], stall_.now);
+  }
+  for (const auto& [family, now] : current) ReportStall(family, now);
+}
+
 void EventRelay::OnStallConditionChanged(const StallEvent& event) {
   Pass(event, [this](const StallEvent& stall) {
-    stall_ = stall.now;
-    const rocksdb_writestallinfo_t info = {
-        .family = stall.family.empty() ? "default" : stall.family,
-        .now = ConditionOf(stall.now),
-        .before = ConditionOf(stall.before)};
-    CallEach(&Listener::stall_changed, &info);
+    stall_ = stall;
+    if (stall_.family.empty()) stall_.family = "default";
+    // The stall may be over already, and ReportStalls would then miss it.
+    const auto reported = reported_.find(stall_.family);
+    if (stall.now > stall.before &&
+        (reported == reported_.end() || stall.now > reported->second)) {
+      ReportStall(stall_.family, stall.now);
+    }
   });
 }
 

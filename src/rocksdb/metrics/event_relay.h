@@ -12,6 +12,7 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -79,13 +80,19 @@ class EventRelay final : public EventListener {
   void CallEach(Callback Listener::*callback, Arguments... arguments) const;
   rocksdb_flushjobinfo_t InfoOf(const FlushEvent& event);
   FlushReason ReasonOf(const FlushEvent& event);
+  // The engine reports one stall condition for the whole database, whereas
+  // RocksDB reports one for each column family. This looks up the current
+  // conditions, and reports those that have changed.
+  void ReportStalls();
+  void ReportStall(const std::string& family, StallCondition now);
 
   rocksdb_t& handle_;
   std::vector<std::shared_ptr<const Listener>> listeners_;
   std::atomic<bool> has_handle_{false};  // From Start to End.
 
   // Only the thread that passes an event on uses these.
-  StallCondition stall_ = StallCondition::kNormal;
+  StallEvent stall_;                                // The last one.
+  std::map<std::string, StallCondition> reported_;  // Without the normal ones.
   std::pair<uint64_t, std::string> last_ingested_;  // The job and the file.
 
   Mutex mu_;

@@ -75,6 +75,18 @@ std::optional<uint64_t> NumberOfProperty(const rocksdb_t& handle,
         read("rocksdb.num-deletes-active-mem-table").value_or(0);
     *number -= std::min(*number, 2 * deletes);
   }
+  // In RocksDB these two describe all families, even if no write is waiting.
+  const bool is_rate = name == "rocksdb.actual-delayed-write-rate";
+  if (number.has_value() && (is_rate || name == "rocksdb.is-write-stopped")) {
+    for (const bindings::FamilyStall& stall : bindings::StallsOf(*handle.db)) {
+      if (!is_rate) {
+        if (stall.condition == StallCondition::kStopped) number = 1;
+      } else if (const uint64_t rate = stall.bytes_per_second;
+                 rate != 0 && (*number == 0 || rate < *number)) {
+        number = rate;
+      }
+    }
+  }
   return number;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "db/bindings.h"
+#include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/open/ttl.h"
 #include "src/rocksdb/written.h"
 
@@ -12,6 +13,8 @@ rocksdb_t::~rocksdb_t() {
   if (file_manager != nullptr) file_manager->Remove(*db);
   memory.reset();
   saved_options.reset();  // While the directory is locked.
+  // The last events use `db`, which is null during its reset.
+  if (events != nullptr && db != nullptr) db->Close().IgnoreError();
   db.reset();  // Now, because background work may still use callbacks.
   if (events != nullptr) events->End();
 }
@@ -109,6 +112,9 @@ std::shared_ptr<const Family> AddFamily(rocksdb_t& handle, Family family) {
 std::shared_ptr<const Family> CreateFamily(rocksdb_t& handle,
                                            const FamilyRequest& request) {
   CheckSuits(handle, request);
+  if (IsOfMachine(*request.options->files)) {
+    CheckOneFileSystem(*request.options, handle.path);
+  }
   ColumnFamilyOptions options = TranslateFamily(request, handle.refusal);
   if (handle.is_ttl_db || request.ttl_seconds > 0) ApplyTtl(request, options);
   Family family = {{}, options.comparator, *request.options};

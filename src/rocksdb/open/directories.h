@@ -2,10 +2,13 @@
 #ifndef LISSOM_SRC_ROCKSDB_OPEN_DIRECTORIES_H_
 #define LISSOM_SRC_ROCKSDB_OPEN_DIRECTORIES_H_
 
+#include <rocksdb/c.h>
+
 #include <memory>
 #include <string>
 
 #include "absl/status/status.h"
+#include "lissom/db.h"
 #include "lissom/file_system.h"
 #include "lissom/options.h"
 
@@ -16,6 +19,19 @@ namespace lissom::rocksdb_c {
 // machine's.
 std::shared_ptr<FileSystem> WithFileMode(std::shared_ptr<FileSystem> files,
                                          bool must_be_valid = true);
+
+bool IsOfMachine(const FileSystem& files);  // False: the files are in memory.
+
+// All data is stored in the directory `database`. This throws if wal_dir,
+// db_paths or cf_paths are on another file system, because the program then
+// relies on the space or the durability of that file system.
+void CheckOneFileSystem(const rocksdb_options_t& options,
+                        const std::string& database);
+
+// Applies WAL_ttl_seconds to the WAL files that `db` keeps for feeds. As in
+// RocksDB, the age of a file counts from its last modification.
+void ApplyWalTtl(const rocksdb_options_t& options, const std::string& path,
+                 DB& db);
 
 // Returns the path that RocksDB gives the LOG of `database` in `directory`.
 std::string LogPathIn(const std::string& directory,

@@ -212,6 +212,12 @@ Handle* OpenDatabase(
                          : options.column_families.at(each.name));
     }
   }
+  if (!request.read_only && IsOfMachine(*given.files)) {
+    CheckOneFileSystem(given, request.path);
+    for (const FamilyRequest& each : request.families) {
+      CheckOneFileSystem(*each.options, request.path);
+    }
+  }
   const bool exists = HasDatabase(options, request.path);
   if (!exists) CheckMayCreate(request, options);
   CheckFamilies(request, exists, options);
@@ -238,6 +244,7 @@ Handle* OpenDatabase(
                 " has changes in its WAL, and error_if_wal_file_exists is set");
   }
   handle->path = request.path;
+  ApplyWalTtl(given, request.path, *handle->db);
   AddToWatchers(request, *handle);
   FamilyHandles families = AddFamilies(request, options, *handle);
   if (!request.read_only && std::ranges::any_of(families, [](const auto& its) {
@@ -279,6 +286,7 @@ rocksdb_t* OpenReader(OpenRequest request, bool needs_empty_log) {
 
 rocksdb_transactiondb_t* OpenWithLocks(
     const OpenRequest& request, const rocksdb_transactiondb_options_t& locks) {
+  if (locks.max_num_locks > 0) Refuse("a limit with max_num_locks");
   auto handle = std::make_unique<rocksdb_transactiondb_t>();
   handle->has_write_rules = true;
   handle->lock_timeout = TimeoutOf(locks.default_lock_timeout);

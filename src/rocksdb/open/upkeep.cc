@@ -4,15 +4,63 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
+#include <thread>
 
 #include "db/bindings.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/options/call_options.h"
 #include "src/rocksdb/written.h"
+#include "util/threads/background_thread.h"
+#include "util/threads/mutex.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::rocksdb_c {
+namespace {
+
+bool IsCanceled(const unsigned char* flag) {
+  return flag != nullptr && __atomic_load_n(flag, __ATOMIC_RELAXED) != 0;
+}
+
+// Requests a stop when a program sets its flag. The program may write the flag
+// without calling the library, so a thread has to poll it.
+class CancelWatcher {
+ public:
+  CancelWatcher(const unsigned char* flag, std::stop_source& stop)
+      : thread_(StartBackgroundThread("lissom-cancel", [this, flag, &stop] {
+          if (!AwaitFlag(flag)) return;
+          stop.request_stop();
+          LISSOM_SYNC_POINT("CancelWatcher:Stopped");
+        })) {}
+  ~CancelWatcher() {
+    {
+      const MutexLock lock(mu_);
+      has_ended_ = true;
+      ended_.Signal();
+    }
+    thread_.join();
+  }
+  CancelWatcher(const CancelWatcher&) = delete;
+  CancelWatcher& operator=(const CancelWatcher&) = delete;
+
+ private:
+  bool AwaitFlag(const unsigned char* flag) {
+    const MutexLock lock(mu_);
+    while (!has_ended_ && !IsCanceled(flag)) {
+      ended_.WaitFor(mu_, absl::Milliseconds(5));
+    }
+    return !has_ended_;
+  }
+
+  Mutex mu_;
+  CondVar ended_;
+  bool has_ended_ ABSL_GUARDED_BY(mu_) = false;
+  std::thread thread_;
+};
+
+}  // namespace
 
 void FlushCf(rocksdb_t* handle, const rocksdb_flushoptions_t* options,
              rocksdb_column_family_handle_t* family) {
@@ -40,10 +88,16 @@ void FlushWal(rocksdb_t* handle, unsigned char syncs) {
 absl::Status CompactRange(rocksdb_t* handle,
                           rocksdb_column_family_handle_t* family,
                           bool rewrites_last_level, std::string_view begin,
-                          std::string_view end) {
+                          std::string_view end, const unsigned char* canceled) {
+  constexpr char kCanceled[] = "Result incomplete: Manual compaction paused";
+  if (IsCanceled(canceled)) throw Error(kCanceled);
+  std::stop_source stop;
+  const std::stop_callback when_disabled(handle->manual_compactions.Token(),
+                                         [&stop] { stop.request_stop(); });
+  std::optional<CancelWatcher> watcher;
+  if (canceled != nullptr) watcher.emplace(canceled, stop);
   const CompactRangeOptions options = {
-      .stop = handle->manual_compactions.Token(),
-      .rewrite_last_level = rewrites_last_level};
+      .stop = stop.get_token(), .rewrite_last_level = rewrites_last_level};
   std::optional<std::string> first;
   std::optional<std::string> last;
   if (begin.data() != nullptr) first = begin;
@@ -57,6 +111,7 @@ absl::Status CompactRange(rocksdb_t* handle,
       handle->db->CompactRange(options, handle->HandleOf(family), first, last);
   handle->NoteNewTables();
   handle->AwaitListeners();
+  if (absl::IsCancelled(status) && IsCanceled(canceled)) throw Error(kCanceled);
   return status;
 }
 

@@ -8,6 +8,7 @@
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/written.h"
 #include "util/binding_comparator.h"
+#include "util/binding_filter.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -47,7 +48,9 @@ class CallbackFilter final : public CompactionFilter {
  public:
   CallbackFilter(rocksdb_c::Filter filter, int level,
                  std::unique_ptr<rocksdb_compactionfilter_t> owned)
-      : filter_(filter), level_(level), owned_(std::move(owned)) {}
+      : filter_(filter), level_(level), owned_(std::move(owned)) {
+    if (!filter.ignores_snapshots) Refuse(kFilterWithSnapshots);
+  }
 
   Decision Filter(std::string_view key, std::string_view value,
                   std::string* new_value) override {
@@ -196,6 +199,16 @@ rocksdb_compactionfilter_t* CompactionfilterCreate(
   return new rocksdb_compactionfilter_t{{state, destructor}, {state, filter}};
 }
 
+void CompactionfilterSetIgnoreSnapshots(rocksdb_compactionfilter_t* handle,
+                                        unsigned char ignores) {
+  handle->filter.ignores_snapshots = ignores != 0;
+}
+
+unsigned char CompactionfiltercontextIsFullCompaction(
+    rocksdb_compactionfiltercontext_t* context) {
+  return context->is_full;
+}
+
 unsigned char CompactionfiltercontextIsManualCompaction(
     rocksdb_compactionfiltercontext_t* context) {
   return context->is_manual;
@@ -276,7 +289,8 @@ rocksdb_logger_t* LoggerCreateCallbackLogger(
 std::unique_ptr<lissom::CompactionFilter>
 rocksdb_compactionfilterfactory_t::Create(
     const lissom::CompactionFilter::Context& context) {
-  rocksdb_compactionfiltercontext_t handle = {context.manual};
+  rocksdb_compactionfiltercontext_t handle = {
+      context.manual, lissom::BindingFilterContext::Of(context).is_full};
   std::unique_ptr<rocksdb_compactionfilter_t> made(
       create(state.get(), &handle));
   if (made == nullptr) return nullptr;

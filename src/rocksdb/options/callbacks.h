@@ -91,7 +91,12 @@ struct Filter {
   void* state = nullptr;
   unsigned char (*filter)(void*, int, const char*, size_t, const char*, size_t,
                           char**, size_t*, unsigned char*) = nullptr;
+  bool ignores_snapshots = true;
 };
+
+// RocksDB has no such filters either: its compactions fail.
+inline constexpr char kFilterWithSnapshots[] =
+    "a compaction filter with ignore_snapshots = 0";
 
 std::shared_ptr<CompactionFilterFactory> NewFilterFactory(Filter filter);
 
@@ -128,6 +133,7 @@ struct rocksdb_compactionfilter_t {
 
 struct rocksdb_compactionfiltercontext_t {
   bool is_manual = false;
+  bool is_full = false;
 };
 
 struct rocksdb_compactionfilterfactory_t final

@@ -4,6 +4,15 @@
 #include "util/os/descriptor_retries.h"
 
 namespace lissom::rocksdb_c {
+namespace {
+
+std::vector<std::string> PathsOf(const rocksdb_dbpath_t** given, size_t count) {
+  std::vector<std::string> paths(count);
+  for (size_t i = 0; i < count; ++i) paths[i] = given[i]->path;
+  return paths;
+}
+
+}  // namespace
 
 rocksdb_options_t* OptionsCreateCopy(rocksdb_options_t* options) {
   return new rocksdb_options_t(*options);
@@ -99,7 +108,9 @@ void OptionsSetPrefixExtractor(rocksdb_options_t* options,
 void OptionsSetCompactionFilter(rocksdb_options_t* options,
                                 rocksdb_compactionfilter_t* handle) {
   options->filter.reset();
-  if (handle != nullptr) options->filter = handle->filter;
+  if (handle == nullptr) return;
+  if (!handle->filter.ignores_snapshots) Refuse(kFilterWithSnapshots);
+  options->filter = handle->filter;
 }
 
 void OptionsSetCompactionFilterFactory(
@@ -131,7 +142,28 @@ void OptionsSetFifoCompactionOptions(rocksdb_options_t* options,
   options->fifo = static_cast<const FifoCompactionOptionsSettings&>(*fifo);
 }
 
+void OptionsSetCfPaths(rocksdb_options_t* options,
+                       const rocksdb_dbpath_t** paths, size_t count) {
+  options->cf_paths = PathsOf(paths, count);
+  options->ignored_calls.insert("options_set_cf_paths");
+}
+
 // --- Of a database
+
+rocksdb_dbpath_t* DbpathCreate(const char* path, uint64_t /*target_size*/) {
+  return new rocksdb_dbpath_t{path};
+}
+
+void OptionsSetDbPaths(rocksdb_options_t* options,
+                       const rocksdb_dbpath_t** paths, size_t count) {
+  options->db_paths = PathsOf(paths, count);
+  options->ignored_calls.insert("options_set_db_paths");
+}
+
+void OptionsSetWalDir(rocksdb_options_t* options, const char* directory) {
+  options->tuning_values["wal_dir"] = directory;
+  options->ignored_calls.insert("options_set_wal_dir");
+}
 
 void OptionsSetDbLogDir(rocksdb_options_t* options, const char* directory) {
   options->log_directory = directory;

@@ -32,6 +32,10 @@ struct CompressionSettings {
 
 }  // namespace lissom::rocksdb_c
 
+struct rocksdb_dbpath_t {
+  std::string path;
+};
+
 struct rocksdb_block_based_table_options_t
     : lissom::rocksdb_c::BlockBasedOptionsSettings {
   std::shared_ptr<lissom::rocksdb_c::Cache> cache;
@@ -54,6 +58,7 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   lissom::rocksdb_c::CompressionSettings of_all_levels;
   lissom::rocksdb_c::CompressionSettings of_last_level;
   lissom::rocksdb_c::FifoCompactionOptionsSettings fifo;
+  std::vector<std::string> cf_paths;  // See CheckOneFileSystem.
 
   // Of a database.
   std::shared_ptr<lissom::FileSystem> files =
@@ -62,6 +67,8 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   std::shared_ptr<lissom::RateLimiter> rate_limiter;
   std::shared_ptr<lissom::rocksdb_c::MemtableLimit> memtable_limit;
   std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;
+  // See CheckOneFileSystem. wal_dir is in tuning_values.
+  std::vector<std::string> db_paths;
   std::string log_directory;  // Empty: that of the database.
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;
   std::vector<std::shared_ptr<const rocksdb_eventlistener_t>> listeners;

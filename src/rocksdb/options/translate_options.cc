@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/rocksdb/environment.h"
 #include "src/rocksdb/errors.h"
+#include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/resources/memory.h"
 #include "src/rocksdb/timestamps/version_options.h"
 #include "util/table_generation.h"
@@ -166,12 +167,13 @@ WalRecoveryMode RecoveryMode(int mode) {
   }
 }
 
-// lissom keeps logs only by their size.
+// ApplyWalTtl removes logs by their age, which files in memory do not have.
 uint64_t KeptLogBytes(const rocksdb_options_t& given) {
   if (given.WAL_size_limit_MB != 0) {
     return std::min<uint64_t>(given.WAL_size_limit_MB, kGiB) * kMiB;
   }
-  return given.WAL_ttl_seconds != 0 ? kGiB : 0;
+  if (given.WAL_ttl_seconds == 0) return 0;
+  return IsOfMachine(*given.files) ? kGiB * kMiB : kGiB;
 }
 
 // FIFO compaction deletes the oldest tables. Without a limit it keeps them all.

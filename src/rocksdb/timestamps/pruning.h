@@ -3,13 +3,13 @@
 //
 // - A version is dropped if the same compaction has a newer version that is
 //   below the cutoff too. A newer version elsewhere does not count, because it
-//   may not be durable yet.
+//   may not be durable yet. Neither does one that is too new for a snapshot
+//   that sees the older version.
 // - A deletion is dropped if the whole family has no older version of its key.
 //   The engine takes the versions of a key for unrelated entries, so an older
 //   one may be in any table or memtable, even above the deletion. The older
 //   versions in the same compaction count too, because a compaction is
 //   installed in steps. So a deletion goes one compaction after them.
-// - The engine does not pass entries to the filter while a snapshot sees them.
 #ifndef LISSOM_SRC_ROCKSDB_TIMESTAMPS_PRUNING_H_
 #define LISSOM_SRC_ROCKSDB_TIMESTAMPS_PRUNING_H_
 

@@ -157,6 +157,9 @@ rocksdb_transaction_t* TransactionBegin(
   rocksdb_transaction_t* const handle =
       BeginTransaction(*database, {.lock_timeout = timeout}, *write,
                        given->set_snapshot != 0, old);
+  if (given->max_write_batch_size != 0) {
+    handle->mark.SetToRefusal("a limit with max_write_batch_size");
+  }
   if (given->expiration >= 0) {
     handle->expires_at =
         Clock::System()->Monotonic() + absl::Milliseconds(given->expiration);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "db/bindings.h"
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/options/call_options.h"
@@ -182,17 +183,13 @@ void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
 uint64_t WriteTranslated(rocksdb_t& handle,
                          const rocksdb_writeoptions_t& options,
                          WriteBatch& batch) {
-  const size_t count = batch.Count();
-  const uint64_t before = handle.db->LatestSequence();
+  uint64_t sequence = 0;
   WriteTo<false>(handle, options, nullptr, [&](const WriteOptions& write) {
     // Beside locks, the write may be tried again.
-    return handle.lock_timeout.has_value()
-               ? handle.db->Write(write, batch)
-               : handle.db->WriteAndClear(write, batch);
+    const bool may_release = !handle.lock_timeout.has_value();
+    return bindings::Write(*handle.db, write, batch, may_release, &sequence);
   });
-  // lissom does not say which numbers a batch has got. They are known if no
-  // other write has got any meanwhile.
-  return handle.db->LatestSequence() == before + count ? before + 1 : 0;
+  return sequence;
 }
 
 void Write(rocksdb_t* handle, const rocksdb_writeoptions_t* options,

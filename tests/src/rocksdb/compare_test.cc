@@ -376,6 +376,86 @@ class TtlScript : public Script {
   }
 };
 
+// The results of these calls depend on the tables. So each step begins with at
+// most one table, without gaps between its keys, and with a few unflushed keys.
+class FileScript : public Script {
+ public:
+  using Script::Script;
+
+  void Step() {
+    if (++steps_ % 100 != 0) return;  // It takes much longer than other steps.
+    See("clear",
+        ErrorOf(C(delete_range_cf), db_, write_, families_[0], "a", 1, "z", 1));
+    Compact();
+    if (!random_.OneIn(3)) {
+      for (const char key : Letters()) Put(key);
+      Compact();
+    }
+    for (uint64_t i = random_.Uniform(3); i > 0; --i) Put(Letters().front());
+    random_.OneIn(2) ? Ingest() : DeleteFiles();
+    rocksdb_readoptions_t* const read = C(readoptions_create)();
+    for (char key = 'a'; key < 'm'; ++key) {
+      See({key}, ValueOf(C(get), db_, read, &key, 1));
+    }
+    C(readoptions_destroy)(read);
+  }
+
+ private:
+  // Unless it is forced, RocksDB moves range deletes down and keeps them.
+  void Compact() {
+    constexpr unsigned char kForce = 2;
+    auto* const how = C(compactoptions_create)();
+    C(compactoptions_set_bottommost_level_compaction)(how, kForce);
+    C(compact_range_opt)(db_, how, nullptr, 0, nullptr, 0);
+    C(compactoptions_destroy)(how);
+  }
+  std::string Letters() {
+    const size_t first = random_.Uniform(9);
+    return std::string("abcdefghijkl").substr(first, 1 + random_.Uniform(4));
+  }
+  void Put(char key) {
+    const std::string value = Value();
+    See(std::string("put ") + key,
+        ErrorOf(C(put), db_, write_, &key, 1, value.data(), value.size()));
+  }
+
+  void DeleteFiles() {
+    const char first = static_cast<char>('a' + random_.Uniform(6));
+    const char last = static_cast<char>('f' + random_.Uniform(7));
+    See(std::string("delete files ") + first + last,
+        ErrorOf(C(delete_file_in_range), db_, &first, 1, &last, 1));
+  }
+
+  void WriteFile(const std::string& path) {
+    auto* const env = C(envoptions_create)();
+    auto* const writer = C(sstfilewriter_create)(env, options_);
+    See("open", ErrorOf(C(sstfilewriter_open), writer, path.c_str()));
+    const std::string value = Value();
+    for (const char key : Letters()) {
+      See(std::string("add ") + key, ErrorOf(C(sstfilewriter_put), writer, &key,
+                                             1, value.data(), value.size()));
+    }
+    See("finish", ErrorOf(C(sstfilewriter_finish), writer));
+    C(sstfilewriter_destroy)(writer);
+    C(envoptions_destroy)(env);
+  }
+  void Ingest() {
+    const std::string paths[] = {directory_.path() + "/first",
+                                 directory_.path() + "/second"};
+    for (const std::string& path : paths) WriteFile(path);
+    const char* const names[] = {paths[0].c_str(), paths[1].c_str()};
+    const uint64_t choice = random_.Uniform(8);
+    auto* const how = C(ingestexternalfileoptions_create)();
+    C(ingestexternalfileoptions_set_allow_global_seqno)(how, choice & 1);
+    C(ingestexternalfileoptions_set_allow_blocking_flush)(how, choice & 2);
+    See(absl::StrCat("ingest ", choice),
+        ErrorOf(C(ingest_external_file), db_, names, 1 + choice / 4, how));
+    C(ingestexternalfileoptions_destroy)(how);
+  }
+
+  uint64_t steps_ = 0;
+};
+
 // Three transactions and plain writes take turns. Nothing waits for a lock.
 class TransactionScript : public Script {
  public:
@@ -518,6 +598,7 @@ void Compare(Mode mode) {
 
 TEST(SameAsRocksDb, WithoutTransactions) { Compare<PlainScript>(Mode::kPlain); }
 TEST(SameAsRocksDb, WithTtlsThatChange) { Compare<TtlScript>(Mode::kTtl); }
+TEST(SameAsRocksDb, WithFiles) { Compare<FileScript>(Mode::kPlain); }
 TEST(SameAsRocksDb, WithLocks) { Compare<TransactionScript>(Mode::kLocks); }
 TEST(SameAsRocksDb, WithOptimisticTransactions) {
   Compare<TransactionScript>(Mode::kOptimistic);

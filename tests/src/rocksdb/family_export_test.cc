@@ -3,6 +3,8 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <functional>
+#include <latch>
 #include <memory>
 #include <set>
 #include <string>
@@ -18,6 +20,8 @@
 #include "tests/src/rocksdb/import_metadata.h"
 #include "util/coding.h"
 #include "util/hash.h"
+#include "util/os/forwarding_file_system.h"
+#include "util/threads/sync_point.h"
 #include "util/write_times.h"
 
 namespace lissom::family_export_test {
@@ -464,6 +468,44 @@ TEST_F(CFamilyExport, AfterPowerLossAnImportIsCompleteOrCanBeRepeated) {
   EXPECT_THAT(outcomes, ElementsAre("absent", "complete", "empty"));
 }
 
+// A compaction filter that removes the values for which `state`, a pointer to
+// a std::function, returns true.
+using RemovesValue = std::function<bool(std::string_view)>;
+auto NewFilter(RemovesValue* state) {
+  const auto call = [](void* its, int, const char*, size_t, const char* value,
+                       size_t size, char**, size_t*,
+                       unsigned char*) -> unsigned char {
+    return (*static_cast<RemovesValue*>(its))({value, size}) ? 1 : 0;
+  };
+  return Owned(rocksdb_compactionfilter_create(state, c_helpers::Keep, call,
+                                               c_helpers::Name),
+               rocksdb_compactionfilter_destroy);
+}
+
+TEST_F(CFamilyExport, SkipsKeysThatAFilterRemovesMeanwhile) {
+  struct Files final : ForwardingFileSystem {
+    using ForwardingFileSystem::ForwardingFileSystem;
+    absl::StatusOr<std::unique_ptr<WritableFile>> Create(
+        const std::string& path, const IoContext& context) override {
+      if (path.starts_with("/export/")) before_export();
+      return ForwardingFileSystem::Create(path, context);
+    }
+    std::function<void()> before_export;
+  };
+  const auto files =
+      std::make_shared<Files>(std::make_shared<MemoryFileSystem>());
+  files->before_export = [this] { Compact(); };
+  options_->files = files;
+  export_path_ = "/export";
+  RemovesValue removes = [](std::string_view value) { return value == "b"; };
+  rocksdb_options_set_compaction_filter(options_, NewFilter(&removes).get());
+  ASSERT_EQ(OpenWith({"a", "b", "c"}), "");
+  EXPECT_EQ(Export(), "");
+  ASSERT_EQ(Import(), "");
+  EXPECT_EQ(Imported(), (Entries{{"a", "a"}, {"c", "c"}}));
+  Close();
+}
+
 class CCompactFiles : public c_helpers::CFixture {
  protected:
   std::vector<std::string> Tables() {
@@ -516,6 +558,38 @@ TEST_F(CCompactFiles, MergesTheFilesAndLeavesOtherKeysAlone) {
   EXPECT_EQ(outputs_.size(), 1u);
   EXPECT_FALSE(std::filesystem::exists(merged[0]));
 }
+
+TEST_F(CCompactFiles, AcceptsTheLevelOfAFileWithFewLevels) {
+  rocksdb_options_set_num_levels(options_, 4);
+  ASSERT_EQ(OpenWith({"a"}), "");
+  Compact();
+  const auto files = Owned(rocksdb_livefiles(db_), rocksdb_livefiles_destroy);
+  EXPECT_EQ(CompactFiles(Tables(), rocksdb_livefiles_level(files.get(), 0)),
+            "");
+}
+
+#ifdef LISSOM_CHECKS
+TEST_F(CCompactFiles, CanBeCanceledWhileItRuns) {
+  const auto canceled = Owned(rocksdb_compaction_options_canceled_create(),
+                              rocksdb_compaction_options_canceled_destroy);
+  rocksdb_compaction_options_set_canceled(how_.get(), canceled.get());
+  std::latch stopped(1);
+  SyncPoints::Set("CancelWatcher:Stopped", [&] { stopped.count_down(); });
+  RemovesValue removes = [&](std::string_view) {
+    rocksdb_compaction_options_canceled_set(canceled.get(), 1);
+    stopped.wait();
+    return true;
+  };
+  rocksdb_options_set_compaction_filter(options_, NewFilter(&removes).get());
+  ASSERT_EQ(Open(), "");
+  for (int i = 0; i < 10'000; ++i) ASSERT_EQ(Put(std::to_string(i), "v"), "");
+  ASSERT_EQ(Flush(), "");
+  EXPECT_THAT(CompactFiles(Tables(), 1), StartsWith("Result incomplete"));
+  EXPECT_EQ(Get("0"), "v");
+  Close();
+  SyncPoints::ClearAll();
+}
+#endif  // LISSOM_CHECKS
 
 TEST_F(CCompactFiles, RejectsWrongArgumentsAndCanBeCanceled) {
   ASSERT_EQ(OpenWith({"a"}), "");

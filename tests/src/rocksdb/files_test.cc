@@ -1,4 +1,5 @@
 // Where files go, who may read them, and how large they may become.
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <latch>
@@ -38,7 +39,132 @@ class CFiles : public c_helpers::CFixture {
     rocksdb_wait_for_compact_options_set_timeout(how.get(), timeout_micros);
     return ErrorOf(rocksdb_wait_for_compact, db_, how.get());
   }
+  // Makes a table with the letters of `keys`, as deep in the tree as it can be.
+  void IngestTable(const std::string& keys, const std::string& value) {
+    const std::string file = path_ + ".new";
+    const char* const name = file.c_str();
+    const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
+                              rocksdb_sstfilewriter_destroy);
+    std::string errors =
+        ErrorOf(rocksdb_sstfilewriter_open, writer.get(), name);
+    for (const char& key : keys) {
+      errors += ErrorOf(rocksdb_sstfilewriter_put, writer.get(), &key, 1u,
+                        value.data(), value.size());
+    }
+    errors += ErrorOf(rocksdb_sstfilewriter_finish, writer.get());
+    const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
+                           rocksdb_ingestexternalfileoptions_destroy);
+    errors += ErrorOf(rocksdb_ingest_external_file, db_, &name, 1u, how.get());
+    EXPECT_EQ(errors, "");
+  }
+  // Deletes the files in the range, and returns the keys that are left.
+  std::string DeleteFiles(const char* first, const char* last) {
+    EXPECT_EQ(ErrorOf(rocksdb_delete_file_in_range, db_, first, first ? 1u : 0u,
+                      last, last ? 1u : 0u),
+              "");
+    const auto it = NewIterator();
+    rocksdb_iter_seek_to_first(it.get());
+    return Rest(it.get());
+  }
 };
+
+TEST_F(CFiles, OnlyWholeTablesBelowLevel0AreDeleted) {
+  rocksdb_options_set_disable_auto_compactions(options_, 1);
+  ASSERT_EQ(Open(), "");
+  for (const char* const keys : {"ac", "dfg", "hk", "xz"})
+    IngestTable(keys, "old");
+  ASSERT_EQ(Put("f", "flushed") + Flush() + Put("g", "unflushed"), "");
+  const auto before = NewIterator();
+  EXPECT_EQ(DeleteFiles("b", "j"), "acfghkxz");
+  EXPECT_EQ(Get("f") + Get("g"), "flushedunflushed");
+  EXPECT_EQ(DeleteFiles(nullptr, "c"), "fghkxz");
+  rocksdb_iter_seek_to_first(before.get());
+  EXPECT_EQ(Rest(before.get()), "acdfghkxz");
+}
+
+TEST_F(CFiles, ADeletedFileLeavesTheDiskAndStaysDeleted) {
+  ASSERT_EQ(Open(), "");
+  IngestTable("ab", "old");
+  const auto files = Owned(rocksdb_livefiles(db_), rocksdb_livefiles_destroy);
+  const std::string name = rocksdb_livefiles_name(files.get(), 0);
+  IngestTable("cd", "old");
+  rocksdb_delete_file(db_, name.c_str());
+  EXPECT_FALSE(std::filesystem::exists(path_ + name));
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Get("a") + Get("c"), "absentold");
+}
+
+TEST_F(CFiles, DeletingFilesBringsNoOldValueBack) {
+  ASSERT_EQ(c_helpers::Set(options_,
+                           "disable_auto_compactions=true;"
+                           "compression=kNoCompression;"
+                           "max_bytes_for_level_base=16384"),
+            "");
+  ASSERT_EQ(Open(), "");
+  IngestTable("amz", std::string(100'000, 'o'));
+  IngestTable("m", "new");
+  ASSERT_EQ(Property("num-files-at-level0"), 0u);
+  EXPECT_EQ(DeleteFiles("m", "m"), "amz");
+  EXPECT_EQ(Get("m"), "new");
+  EXPECT_EQ(DeleteFiles("a", nullptr), "");
+}
+
+TEST_F(CFiles, DeletingFilesSparesTheValuesBelowMergeOperands) {
+  rocksdb_options_set_merge_operator(
+      options_, rocksdb_mergeoperator_create(
+                    nullptr, c_helpers::Keep, c_helpers::Append,
+                    c_helpers::NoPartialMerge, nullptr, c_helpers::Name));
+  ASSERT_EQ(Open(), "");
+  for (const char* const keys : {"a", "b", "c"}) IngestTable(keys, "old");
+  ASSERT_EQ(ErrorOf(rocksdb_merge, db_, write_, "a", 1, "1", 1), "");
+  ASSERT_EQ(Flush(), "");
+  ASSERT_EQ(ErrorOf(rocksdb_merge, db_, write_, "b", 1, "2", 1), "");
+  EXPECT_EQ(DeleteFiles(nullptr, nullptr), "ab");
+  EXPECT_EQ(Get("a") + Get("b"), "old1old2");
+}
+
+TEST_F(CFiles, WalFilesGoWhenTheyAreOlderThanTheirTtl) {
+  const auto make_files_old = [&] {
+    for (const auto& file : std::filesystem::directory_iterator(path_)) {
+      if (file.path().extension() != ".log") continue;
+      std::error_code ignored;  // The database may remove the file meanwhile.
+      std::filesystem::last_write_time(
+          file,
+          std::filesystem::file_time_type::clock::now() - std::chrono::hours(2),
+          ignored);
+    }
+  };
+  rocksdb_options_set_WAL_ttl_seconds(options_, 3600);
+  ASSERT_EQ(OpenWith({"a"}), "");
+  ASSERT_EQ(Flush() + Put("b", "") + Flush() + WaitForCompact(), "");
+  EXPECT_EQ(Since(1), "1 2 ");
+  make_files_old();
+  ASSERT_EQ(Put("c", "") + Flush() + WaitForCompact(), "");
+  EXPECT_THAT(Since(1), testing::Not(StartsWith("1 ")));
+  EXPECT_EQ(Since(3), "3 ");
+  Close();
+  make_files_old();
+  ASSERT_EQ(Open(), "");
+  EXPECT_THAT(Since(3), testing::Not(StartsWith("3 ")));
+}
+
+TEST_F(CFiles, DirectoriesOnAnotherFileSystemAreRejected) {
+  const char* const elsewhere = "/dev/absent/data";
+  rocksdb_options_set_wal_dir(options_, elsewhere);
+  EXPECT_THAT(Open(), c_helpers::Refuses("wal_dir"));
+  rocksdb_options_set_wal_dir(options_, (path_ + "/wal").c_str());
+  const auto path =
+      Owned(rocksdb_dbpath_create(elsewhere, 0), rocksdb_dbpath_destroy);
+  const rocksdb_dbpath_t* paths[] = {path.get()};
+  rocksdb_options_set_db_paths(options_, paths, 1);
+  EXPECT_THAT(Open(), c_helpers::Refuses("db_paths"));
+  EXPECT_FALSE(std::filesystem::exists(path_));
+  rocksdb_options_set_db_paths(options_, paths, 0);
+  ASSERT_EQ(Open(), "");
+  rocksdb_options_set_cf_paths(options_, paths, 1);
+  EXPECT_THAT(ErrorOf(rocksdb_create_column_family, db_, options_, "new"),
+              c_helpers::Refuses("cf_paths"));
+}
 
 TEST_F(CFiles, AFileManagerCountsTheTablesOfAllItsOpenDatabases) {
   const auto manager = NewManager();

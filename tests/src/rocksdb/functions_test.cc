@@ -1,6 +1,8 @@
 // What a comparison with RocksDB cannot show: refusals, ownership, options,
 // and the features whose files differ.
+#include <algorithm>
 #include <atomic>
+#include <cstring>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -249,7 +251,7 @@ TEST_F(CFunctions, ThreadsReadOneBatchAtOnce) {
 
 TEST_F(CFunctions, IgnoredOptionsAreNamedInTheLog) {
   rocksdb_options_set_bloom_locality(options_, 7);
-  rocksdb_options_set_wal_dir(options_, "elsewhere");
+  rocksdb_options_set_wal_dir(options_, (path_ + ".wal").c_str());
   rocksdb_options_set_ttl(options_, 900);
   rocksdb_options_set_periodic_compaction_seconds(options_, 600);
   ASSERT_EQ(Open(), "");
@@ -515,7 +517,7 @@ TEST_F(CFunctions,
   rocksdb_ingestexternalfileoptions_set_allow_blocking_flush(how.get(), 0);
   rocksdb_ingestexternalfileoptions_set_allow_global_seqno(how.get(), 0);
   EXPECT_EQ(ingest(), "");
-  EXPECT_THAT(ingest(), Refuses("allow_global_seqno"));
+  EXPECT_THAT(ingest(), HasSubstr("allow_global_seqno"));
 
   const auto backups =
       Owned(rocksdb_backup_engine_open(options_, (path_ + ".backups").c_str(),
@@ -539,7 +541,7 @@ TEST_F(CFunctions,
   EXPECT_EQ(Get("k"), "in");
 }
 
-TEST_F(CFunctions, AnIngestionOverwritesWhereRocksDbRefusesIt) {
+TEST_F(CFunctions, AnIngestionFailsWhereRocksDbRejectsIt) {
   ASSERT_EQ(Open(), "");
   const std::string first = path_ + ".first";
   const std::string last = path_ + ".last";
@@ -557,15 +559,76 @@ TEST_F(CFunctions, AnIngestionOverwritesWhereRocksDbRefusesIt) {
   const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
                          rocksdb_ingestexternalfileoptions_destroy);
   rocksdb_ingestexternalfileoptions_set_allow_global_seqno(how.get(), 0);
-  EXPECT_EQ(ErrorOf(rocksdb_ingest_external_file, db_, names, 2, how.get()),
-            "");
-  EXPECT_EQ(Get("k"), last);
+  EXPECT_THAT(ErrorOf(rocksdb_ingest_external_file, db_, names, 2, how.get()),
+              HasSubstr("Invalid argument: Global seqno is required"));
+  EXPECT_EQ(Get("k"), "absent");
   rocksdb_ingestexternalfileoptions_set_allow_global_seqno(how.get(), 1);
   rocksdb_ingestexternalfileoptions_set_allow_blocking_flush(how.get(), 0);
   ASSERT_EQ(Put("k", "not flushed"), "");
-  EXPECT_EQ(ErrorOf(rocksdb_ingest_external_file, db_, names, 1, how.get()),
-            "");
-  EXPECT_EQ(Get("k"), first);
+  EXPECT_THAT(ErrorOf(rocksdb_ingest_external_file, db_, names, 1, how.get()),
+              HasSubstr("Invalid argument: External file requires flush"));
+  ASSERT_EQ(Flush(), "");
+  rocksdb_ingestexternalfileoptions_set_fail_if_not_bottommost_level(how.get(),
+                                                                     1);
+  EXPECT_THAT(ErrorOf(rocksdb_ingest_external_file, db_, names, 1, how.get()),
+              HasSubstr("Try again"));
+  EXPECT_EQ(Get("k"), "not flushed");
+}
+
+TEST_F(CFunctions, EachBatchGetsItsSequenceNumberBesideOtherWriters) {
+  constexpr size_t kThreads = 4;
+  constexpr size_t kBatches = 5000;
+  ASSERT_EQ(Open(), "");
+  std::vector<uint64_t> numbers(kThreads * kBatches);
+  std::vector<std::jthread> threads(kThreads);
+  for (size_t thread = 0; thread < kThreads; ++thread) {
+    threads[thread] = std::jthread([&, thread] {
+      for (size_t i = 0; i < kBatches; ++i) {
+        const auto batch =
+            Owned(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
+        rocksdb_writebatch_put(batch.get(), "k", 1, "v", 1);
+        EXPECT_EQ(ErrorOf(rocksdb_write, db_, write_, batch.get()), "");
+        size_t size = 0;
+        std::memcpy(&numbers[thread * kBatches + i],
+                    rocksdb_writebatch_data(batch.get(), &size), 8);
+      }
+    });
+  }
+  threads.clear();
+  std::ranges::sort(numbers);
+  for (size_t i = 0; i < numbers.size(); ++i) ASSERT_EQ(numbers[i], i + 1);
+}
+
+TEST_F(CFunctions, AFilterLearnsWhetherItsCompactionIsFull) {
+  std::string kinds;
+  const auto create = [](void* its, rocksdb_compactionfiltercontext_t* context)
+      -> rocksdb_compactionfilter_t* {
+    *static_cast<std::string*>(its) +=
+        rocksdb_compactionfiltercontext_is_full_compaction(context) != 0
+            ? "full "
+            : "partial ";
+    return nullptr;
+  };
+  rocksdb_options_set_compaction_filter_factory(
+      options_,
+      rocksdb_compactionfilterfactory_create(&kinds, Keep, create, Name));
+  rocksdb_options_set_disable_auto_compactions(options_, 1);
+  ASSERT_EQ(OpenWith({"a"}), "");
+  Compact();
+  EXPECT_EQ(std::exchange(kinds, ""), "full ");
+  ASSERT_EQ(Put("z", ""), "");
+  rocksdb_compact_range(db_, "z", 1, "z", 1);
+  EXPECT_EQ(kinds, "partial ");
+  Close();
+}
+
+TEST_F(CFunctions, AFilterThatIsToRespectSnapshotsIsRejected) {
+  const auto filter =
+      Owned(rocksdb_compactionfilter_create(nullptr, Keep, nullptr, Name),
+            rocksdb_compactionfilter_destroy);
+  rocksdb_compactionfilter_set_ignore_snapshots(filter.get(), 0);
+  rocksdb_options_set_compaction_filter(options_, filter.get());
+  EXPECT_THAT(Open(), Refuses("ignore_snapshots"));
 }
 
 TEST_F(CFunctions, ARestoreThatIsToKeepLogsSparesADatabaseWithoutAny) {

@@ -1,4 +1,5 @@
 // Event listeners, as a C program sees them.
+#include <array>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
@@ -207,6 +208,69 @@ TEST_F(CListener, HearsOfStallsWhoseTimeIsInTheStatistics) {
   }
   ASSERT_EQ(Flush(), "");
   EXPECT_THAT(lines + TakeLines(), HasSubstr("flush for 6\n"));
+}
+
+TEST_F(CListener, HearsOfTheStallsOfEachFamily) {
+  // A value is the number of its family, whose compactions wait for its latch.
+  std::array<std::latch, 3> released = {std::latch(0), std::latch(1),
+                                        std::latch(1)};
+  const auto filter =
+      Owned(rocksdb_compactionfilter_create(
+                released.data(), c_helpers::Keep,
+                [](void* latches, int, const char*, size_t, const char* value,
+                   size_t, char**, size_t*, unsigned char*) -> unsigned char {
+                  static_cast<std::latch*>(latches)[value[0] - '0'].wait();
+                  return 0;
+                },
+                c_helpers::Name),
+            rocksdb_compactionfilter_destroy);
+  rocksdb_options_set_compaction_filter(options_, filter.get());
+  ASSERT_EQ(c_helpers::Set(options_,
+                           "level0_file_num_compaction_trigger=2;"
+                           "level0_slowdown_writes_trigger=4;"
+                           "level0_stop_writes_trigger=8;"
+                           "max_background_jobs=8"),
+            "");
+  ASSERT_EQ(OpenFamilies({options_, options_}), "");
+  const auto how =
+      Owned(rocksdb_flushoptions_create(), rocksdb_flushoptions_destroy);
+  const auto fill_level0 = [&](int number, uint64_t wanted) {
+    rocksdb_column_family_handle_t* const family = families_[number];
+    for (uint64_t tables = 0; tables < wanted; rocksdb_property_int_cf(
+             db_, family, "rocksdb.num-files-at-level0", &tables)) {
+      for (const char* const key : {"a", "z"}) {
+        EXPECT_EQ(ErrorOf(rocksdb_put_cf, db_, write_, family, key, 1u,
+                          &"012"[number], 1u),
+                  "");
+      }
+      EXPECT_EQ(ErrorOf(rocksdb_flush_cf, db_, how.get(), family), "");
+    }
+  };
+  fill_level0(1, 5);
+  fill_level0(2, 5);
+  std::string lines = TakeLines();
+  EXPECT_THAT(lines, HasSubstr("stall of f1 from 2 to 0"));
+  EXPECT_THAT(lines, HasSubstr("stall of f2 from 2 to 0"));
+  EXPECT_GT(Property("actual-delayed-write-rate"), 0u);
+  EXPECT_EQ(Property("is-write-stopped"), 0u);
+  fill_level0(2, 8);
+  EXPECT_THAT(TakeLines(), HasSubstr("stall of f2 from 0 to 1"));
+  EXPECT_EQ(Property("is-write-stopped"), 1u);
+  released[1].count_down();
+  released[2].count_down();
+  const auto wait = Owned(rocksdb_wait_for_compact_options_create(),
+                          rocksdb_wait_for_compact_options_destroy);
+  EXPECT_EQ(ErrorOf(rocksdb_wait_for_compact, db_, wait.get()), "");
+  EXPECT_EQ(
+      Property("is-write-stopped") + Property("actual-delayed-write-rate"), 0u);
+  Close();
+  lines = TakeLines();
+  for (const std::string family : {"stall of f1", "stall of f2"}) {
+    const size_t last = lines.rfind(family);
+    ASSERT_NE(last, std::string::npos) << lines;
+    EXPECT_THAT(lines.substr(last, lines.find('\n', last) - last),
+                testing::EndsWith("to 2"));
+  }
 }
 
 TEST_F(CListener, CanResetTheErrorOfAFlush) {

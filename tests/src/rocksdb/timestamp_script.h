@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -311,6 +312,7 @@ class TimestampScript {
     } else if (choice < 29) {
       seen_.emplace_back("compact");
       store_.Compact();
+      if (options_.suits_rocksdb && cutoff_ != 0) CheckHistoryIsDropped();
     } else if (choice < 35) {
       cutoff_ = TimeSinceCutoff();
       if (options_.suits_rocksdb) store_.hidden_below = cutoff_;
@@ -323,6 +325,33 @@ class TimestampScript {
     } else {
       Reopen(/*trims=*/choice == 49);
     }
+  }
+  // Of the values below the cutoff, only those may stay that the present or a
+  // snapshot reads.
+  void CheckHistoryIsDropped() {
+    constexpr unsigned char kForce = 2;
+    const auto how = Owned(LISSOM_C(store_, compactoptions_create)(),
+                           LISSOM_C(store_, compactoptions_destroy));
+    LISSOM_C(store_, compactoptions_set_bottommost_level_compaction)
+    (how.get(), kForce);
+    LISSOM_C(store_, compact_range_cf_opt)
+    (store_.db, store_.family, how.get(), nullptr, 0, nullptr, 0);
+    std::set<std::pair<std::string, uint64_t>> needed;
+    const auto add = [&](const VersionModel& model) {
+      for (const ModelEntry& entry : EntriesOf(model, {cutoff_ - 1})) {
+        needed.emplace(entry.key, entry.time);
+      }
+    };
+    add(model_);
+    for (const Moment& moment : moments_) add(moment.model);
+    const std::string all = store_.AllVersions();
+    size_t values = 0;
+    for (size_t at = all.find("@0="); at != std::string::npos;
+         at = all.find("@0=", at + 1)) {
+      if (all.compare(at, 10, "@0=deleted") != 0) ++values;
+    }
+    See("surplus versions",
+        std::to_string(values - std::min(values, needed.size())), "0");
   }
   void CompactSomeKeys() {
     const std::string a = Key();

@@ -302,6 +302,36 @@ TEST_F(Timestamps, ASnapshotKeepsAVersionWhoseSuccessorItDoesNotSee) {
   EXPECT_EQ(store_.AllVersions(), "end");
 }
 
+TEST_F(Timestamps, SnapshotsKeepOnlyTheVersionsThatTheyRead) {
+  std::vector<const rocksdb_snapshot_t*> snapshots;
+  for (uint64_t time = 1; time <= 6; ++time) {
+    Write("k", time, "v");
+    if (time % 3 == 0) snapshots.push_back(rocksdb_create_snapshot(store_.db));
+  }
+  ASSERT_EQ(store_.RaiseCutoff(7), "");
+  store_.Compact();
+  EXPECT_EQ(store_.AllVersions(), "k@6=v k@3=v end");
+  EXPECT_EQ(store_.Get("k", {.snapshot = snapshots[0]}), "3=v");
+  EXPECT_EQ(store_.Get("k", {.snapshot = snapshots[1]}), "6=v");
+  rocksdb_release_snapshot(store_.db, snapshots[0]);
+  store_.Compact();
+  EXPECT_EQ(store_.AllVersions(), "k@6=v end");
+  rocksdb_release_snapshot(store_.db, snapshots[1]);
+}
+
+TEST_F(Timestamps, ADeletionStaysWhileOnlyASnapshotHasAnOlderVersion) {
+  Write("k", 2, kDeletion);
+  Write("k", 1, "first");
+  const rocksdb_snapshot_t* const snapshot = rocksdb_create_snapshot(store_.db);
+  Write("k", 1, "second");
+  ASSERT_EQ(store_.RaiseCutoff(3), "");
+  for (int i = 0; i < 3; ++i) store_.Compact();
+  EXPECT_EQ(store_.Get("k", {.snapshot = snapshot}), "absent");
+  rocksdb_release_snapshot(store_.db, snapshot);
+  for (int i = 0; i < 2; ++i) store_.Compact();
+  EXPECT_EQ(store_.AllVersions(), "end");
+}
+
 TEST_F(Timestamps, ACutoffThatIsRaisedDuringACopyWaitsForItsEnd) {
   for (const uint64_t time : {1, 2, 3}) Write("k", time, "v");
   {

@@ -21,6 +21,28 @@ using ::testing::StartsWith;
 
 class CTransactions : public c_helpers::CFixture {};
 
+TEST_F(CTransactions, LimitsOnLocksAndOnTheSizeAreRejected) {
+  const auto locks = Owned(rocksdb_transactiondb_options_create(),
+                           rocksdb_transactiondb_options_destroy);
+  rocksdb_transactiondb_options_set_max_num_locks(locks.get(), 1);
+  EXPECT_THAT(
+      ErrorOf(rocksdb_transactiondb_open, options_, locks.get(), path_.c_str()),
+      Refuses("max_num_locks"));
+  rocksdb_transactiondb_options_set_max_num_locks(locks.get(), 0);
+  auto* const database =
+      rocksdb_transactiondb_open(options_, locks.get(), path_.c_str(), nullptr);
+  db_ = rocksdb_transactiondb_get_base_db(database);
+  const auto how = Owned(rocksdb_transaction_options_create(),
+                         rocksdb_transaction_options_destroy);
+  rocksdb_transaction_options_set_max_write_batch_size(how.get(), 20);
+  const auto transaction =
+      Owned(rocksdb_transaction_begin(database, write_, how.get(), nullptr),
+            rocksdb_transaction_destroy);
+  EXPECT_THAT(
+      ErrorOf(rocksdb_transaction_put, transaction.get(), "k", 1, "v", 1),
+      Refuses("max_write_batch_size"));
+}
+
 TEST_F(CTransactions, AnExpiredTransactionCannotBeCommitted) {
   const auto locks = Owned(rocksdb_transactiondb_options_create(),
                            rocksdb_transactiondb_options_destroy);

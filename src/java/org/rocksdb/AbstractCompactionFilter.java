@@ -24,7 +24,7 @@ public abstract class AbstractCompactionFilter<T extends AbstractSlice<?>> exten
   }
 
   /** Native code calls this. Returns a FilterRule, or null if all values stay. */
-  final Object ruleForCompaction(boolean isManual) throws RocksDBException {
+  final Object ruleForCompaction(boolean isFull, boolean isManual) throws RocksDBException {
     checkServed();
     return rules.get();
   }

@@ -16,10 +16,10 @@ public abstract class AbstractCompactionFilterFactory<T extends AbstractCompacti
   }
 
   /** Native code calls this. */
-  final Object ruleForCompaction(boolean isManual) throws RocksDBException {
+  final Object ruleForCompaction(boolean isFull, boolean isManual) throws RocksDBException {
     AbstractCompactionFilter.Context context =
-        new AbstractCompactionFilter.Context(false, isManual);
+        new AbstractCompactionFilter.Context(isFull, isManual);
     T filter = Callbacks.confined(() -> createCompactionFilter(context));
-    return filter == null ? null : filter.ruleForCompaction(isManual);
+    return filter == null ? null : filter.ruleForCompaction(isFull, isManual);
   }
 }

@@ -74,6 +74,9 @@ final class NativeOptions {
     options.checkOpen();
     options.checkServed();
     addValues(options, target);
+    for (DbPath each : options.dbPaths) {
+      assign(target, "add_db_path", String.valueOf(each.path()));
+    }
     if (options.env.files != null) {
       options.env.files.attachTo(target);
     }
@@ -105,6 +108,9 @@ final class NativeOptions {
     }
     assignAll(target, "", options.familyTexts);
     assignAll(target, "", options.texts(false));
+    for (DbPath each : options.cfPaths) {
+      assign(target, "add_cf_path", String.valueOf(each.path()));
+    }
     // This is the one option whose default is another in src/rocksdb.
     assign(target, "compression", OptionText.of(options.compressionType));
     BlockBasedTableConfig table = options.table;

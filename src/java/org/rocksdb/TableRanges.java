@@ -3,13 +3,27 @@ package org.rocksdb;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The calls that rewrite a key range: {@code compactFiles} and {@code clipColumnFamily}. */
+/** The calls that rewrite or remove the tables of a key range. */
 final class TableRanges {
   private TableRanges() {}
 
   static void clip(NativeHandle db, ColumnFamilyHandle family, byte[] begin, byte[] end) {
     try (Call call = Call.begin()) {
       clip(call.use(db), family.addressIn(call, db), call.bytes(begin), call.bytes(end));
+    }
+  }
+
+  static void delete(
+      NativeHandle db, ColumnFamilyHandle family, List<byte[]> ranges, boolean includesEnd) {
+    if (ranges.size() % 2 != 0) {
+      throw new IllegalArgumentException("Each range needs two keys");
+    }
+    for (int i = 0; i < ranges.size(); i += 2) {
+      try (Call call = Call.begin()) {
+        long begin = call.bytesOrNull(ranges.get(i));
+        long end = call.bytesOrNull(ranges.get(i + 1));
+        delete(call.use(db), family.addressIn(call, db), begin, end, includesEnd);
+      }
     }
   }
 
@@ -33,6 +47,8 @@ final class TableRanges {
   }
 
   private static native void clip(long db, long family, long begin, long end);
+
+  private static native void delete(long db, long family, long begin, long end, boolean withEnd);
 
   private static native byte[][] compact(long db, long family, String[] names, int outputLevel);
 }

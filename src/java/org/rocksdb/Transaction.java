@@ -50,6 +50,9 @@ public class Transaction extends RocksObject {
   final synchronized Transaction begin(RocksDB of, WriteOptions write, TransactionOptions options) {
     checkOpen();
     options.checkOpen();
+    if (options.maxWriteBatchSize != 0) {
+      throw Errors.unsupported("a limit with maxWriteBatchSize");
+    }
     Run next = new Run();
     next.write.copy(write);
     next.id = locking == null ? 0 : LAST_ID.incrementAndGet();

@@ -34,7 +34,13 @@ final class Upkeep {
       forces = options.bottommostLevelCompaction().compareTo(BottommostLevelCompaction.kForce) >= 0;
     }
     try (Call call = Call.begin()) {
-      compact(call.use(db), call.family(db, family), forces, bound(call, begin), bound(call, end));
+      compact(
+          call.use(db),
+          call.family(db, family),
+          forces,
+          bound(call, begin),
+          bound(call, end),
+          options == null ? null : options.cancelFlag);
     }
   }
 
@@ -85,7 +91,8 @@ final class Upkeep {
           family.addressIn(call, db),
           paths.toArray(new String[0]),
           options.moveFiles(),
-          options.allowGlobalSeqNo());
+          options.allowGlobalSeqNo(),
+          options.allowBlockingFlush());
     }
   }
 
@@ -101,7 +108,8 @@ final class Upkeep {
 
   private static native void flush(long db, long[] families, boolean waits);
 
-  private static native void compact(long db, long family, boolean forces, long begin, long end);
+  private static native void compact(
+      long db, long family, boolean forces, long begin, long end, Object cancelFlag);
 
   private static native void pause(long db, boolean pauses);
 
@@ -110,5 +118,5 @@ final class Upkeep {
   private static native void setOptions(long db, long family, String[] names, String[] values);
 
   private static native void ingest(
-      long db, long family, String[] paths, boolean moves, boolean mayOverlap);
+      long db, long family, String[] paths, boolean moves, boolean mayOverlap, boolean mayFlush);
 }

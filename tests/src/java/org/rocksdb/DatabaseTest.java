@@ -144,6 +144,19 @@ class DatabaseTest extends DatabaseFixture {
   }
 
   @Test
+  void canceledCompactionsFailAndFilesInRangesAreDeleted() throws Exception {
+    put("b", "c");
+    CompactRangeOptions how = new CompactRangeOptions().setCanceled(true);
+    ColumnFamilyHandle family = db.getDefaultColumnFamily();
+    assertFails(Status.Code.Incomplete, () -> db.compactRange(family, null, null, how));
+    db.compactRange(family, null, null, how.setCanceled(false));
+    db.deleteFilesInRanges(family, List.of(bytes("a"), bytes("c")), false);
+    assertEquals("b c", values(db.newIterator()));
+    db.deleteFilesInRanges(family, Arrays.asList(null, bytes("c")), true);
+    assertEquals("", values(db.newIterator()));
+  }
+
+  @Test
   void compactionsWaitWhileTheyArePausedOrDisabled() throws Exception {
     db.pauseBackgroundWork();
     for (int i = 0; i < 12; i++) {
