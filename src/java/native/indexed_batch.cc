@@ -60,8 +60,7 @@ jbyteArray GetInIndexedBatch(rocksdb_writebatch_wi_t* handle,
 
 const Natives kIndexedBatchNatives(
     "WriteBatchWithIndex",
-    {Native<NewIndexedBatch>("create"),
-     Native<c::WritebatchWiDestroy>("free"),
+    {Native<NewIndexedBatch>("create"), Native<c::WritebatchWiDestroy>("free"),
      Native<AddToIndexedBatch>("append"), Native<LimitIndexedBatch>("limit"),
      Native<SizeOfIndexedBatch>("size"), Native<BytesOfIndexedBatch>("bytes"),
      Native<GetInIndexedBatch>("lookUp"),
