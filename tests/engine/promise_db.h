@@ -173,7 +173,7 @@ class PromiseDb final : public ComparedDb {
         random_(seed),
         readers_(std::move(readers)) {
     SyncPoints::Set("CompactionManager:BeforeCompactionInstall",
-                    [this] { RunHook(); });
+                    [this] { RunHookInCompaction(); });
   }
   ~PromiseDb() override {
     db_.reset();
@@ -249,14 +249,7 @@ class PromiseDb final : public ComparedDb {
   // Flushes a family while no compaction runs, as if their threads were busy.
   // It does nothing if writes would soon have to wait for a compaction.
   void FlushAheadOfCompactions(size_t f) {
-    const std::vector<LiveTable> tables = db_->GetLiveTables().value();
-    const auto is_in_level0 = [f](const LiveTable& table) {
-      return table.level == 0 && table.family == kFamilies[f].name;
-    };
-    if (std::ranges::count_if(tables, is_in_level0) + 2 >=
-        options_.level0_slowdown_writes_trigger) {
-      return;
-    }
+    if (Level0Tables(f) + 2 >= options_.level0_slowdown_writes_trigger) return;
     ASSERT_OK(db_->Flush({.wait = false}, families_[f]));
     while (executor_->RunOne(Executor::Priority::kHigh)) {
     }
@@ -317,6 +310,23 @@ class PromiseDb final : public ComparedDb {
     options_.max_background_jobs = 2;
     if (setup_.adjust != nullptr) setup_.adjust(options_);
     return options_;
+  }
+
+  ptrdiff_t Level0Tables(size_t f) {
+    const std::vector<LiveTable> tables = db_->GetLiveTables().value();
+    return std::ranges::count_if(tables, [f](const LiveTable& table) {
+      return table.level == 0 && table.family == kFamilies[f].name;
+    });
+  }
+
+  // An ingestion can fill level 0. A write would then wait for the compaction
+  // that this thread is running.
+  void RunHookInCompaction() {
+    if (hook_ == nullptr) return;
+    for (size_t f = 0; f < kFamilies.size(); ++f) {
+      if (Level0Tables(f) >= options_.level0_slowdown_writes_trigger) return;
+    }
+    RunHook();
   }
 
   void RunHook() {
