@@ -112,7 +112,7 @@ void BM_Merge_Filter(benchmark::State& state) {
   }
   snapshots.push_back(kMaxSequence);
   for (auto _ : state) {
-    EntryFilter filter(snapshots, nullptr);
+    EntryFilter filter(KeyOrder(BytewiseComparator()), snapshots, nullptr);
     uint64_t kept = 0;
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
       kept += filter.Judge(it->key()) == EntryFilter::Verdict::kKeep ? 1 : 0;
