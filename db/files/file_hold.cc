@@ -46,7 +46,8 @@ void FileHold::set_listing(const Listing& listing) {
 
 // Temporary files are not held: one of them is removed to free disk space. Nor
 // are the program's own, such as "1.sst": after an ingestion has moved it, that
-// name would still lead to a table of the database.
+// name would still lead to a table of the database. Such a file may even be
+// named like a table, but only it is removed with the priority kForeground.
 absl::Status FileHold::RemoveFile(const std::string& path,
                                   const IoContext& context) {
   const std::optional<ParsedFileName> name =
@@ -56,7 +57,10 @@ absl::Status FileHold::RemoveFile(const std::string& path,
   const auto is = [&](FileType type) {
     return name.has_value() && name->type == type;
   };
-  const bool has_data = is(FileType::kTable) || is(FileType::kBlob);
+  const bool is_moved = context.kind == IoContext::Kind::kTable &&
+                        context.priority == IoContext::Priority::kForeground;
+  const bool has_data =
+      !is_moved && (is(FileType::kTable) || is(FileType::kBlob));
   if (!has_data && !is(FileType::kWal) && !is(FileType::kManifest) &&
       !is(FileType::kSyncedEdit)) {
     return base().RemoveFile(path, context);

@@ -387,7 +387,10 @@ void StagedTables::RemoveSources() const {
   for (const IngestPart& part : parts_) {
     for (const std::string& path : part.paths) {
       Quietly([&] {
-        report(file_system_.RemoveFile(path, kCheckpointIo));
+        // By its priority, a FileHold tells it from a table of the database.
+        report(file_system_.RemoveFile(
+            path, {.kind = IoContext::Kind::kTable,
+                   .priority = IoContext::Priority::kForeground}));
         directories.insert(ParentOf(path));
       });
     }

@@ -1,7 +1,5 @@
 #include "src/rocksdb/files/ingestion.h"
 
-#include <algorithm>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,22 +12,6 @@
 
 namespace lissom::rocksdb_c {
 namespace {
-
-// lissom does not move a file that is in the directory of the database and has
-// the name of a table. Returns whether that has caused `status`, although none
-// of `files` is a table of the database.
-bool MistakesForTable(
-    const absl::Status& status, const DB& db,
-    const std::vector<std::pair<ColumnFamily, std::string>>& files) {
-  if (!HasKind(status, ErrorKind::kOwnTable)) return false;
-  std::set<std::string> names;
-  for (const auto& [family, path] : files) {
-    names.insert(path.substr(path.rfind('/') + 1));
-  }
-  return std::ranges::none_of(
-      Check(db.GetLiveTables()),
-      [&](const LiveTable& table) { return names.contains(table.file_name); });
-}
 
 // With some options RocksDB fails if the files overlap other keys.
 void CheckOverlaps(const rocksdb_ingestexternalfileoptions_t& options, DB& db,
@@ -126,21 +108,9 @@ void IngestExternalFileCf(rocksdb_t* handle,
   DB& db = *handle->db;
   CheckOverlaps(*options, db, handle->HandleOf(family), {paths, paths + count});
   handle->ExpectFlush(family, FlushReason::kIngestion);
-  const auto ingest = [&](bool moves) {
-    const IngestOptions how = {.move_files = moves, .apply_expire_after = true};
-    return handle->is_ttl_db ? bindings::IngestWithWriteTimes(db, how, files)
-                             : db.IngestExternalFiles(how, files);
-  };
-  const absl::Status status = ingest(options->move_files != 0);
-  if (MistakesForTable(status, db, files)) {
-    Check(ingest(/*moves=*/false));
-    // The keys are in the database, so a file that stays is no failure.
-    for (const auto& [its, path] : files) {
-      handle->files->RemoveFile(path, {}).IgnoreError();
-    }
-  } else {
-    Check(status);
-  }
+  const IngestOptions how = {.move_files = options->move_files != 0};
+  Check(handle->is_ttl_db ? bindings::IngestWithWriteTimes(db, how, files)
+                          : db.IngestExternalFiles(how, files));
   handle->NoteNewTables();
   handle->AwaitListeners();
 }
