@@ -9,7 +9,6 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "util/strings.h"
 
 #if defined(__has_feature)
@@ -261,11 +260,10 @@ std::string PlainText(const absl::Status& status) {
 }
 
 std::string LogText(const absl::Status& status) {
-  const std::string key = GetText(status, kKeyUrl);
-  if (key.empty()) return PlainText(status);
-  return absl::StrReplaceAll(
-      PlainText(status),
-      {{absl::StrCat("'", Escape(key), "'"), "(not logged)"}});
+  if (GetText(status, kKeyUrl).empty()) return PlainText(status);
+  return absl::StrCat(absl::StatusCodeToString(status.code()),
+                      ": a merge operator or a compaction filter has failed; "
+                      "its message is not logged, because it names a key");
 }
 
 absl::Status CopyForThread(const absl::Status& status) {

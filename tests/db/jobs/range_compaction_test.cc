@@ -246,7 +246,8 @@ TEST_F(RangeCompactionTest, TheLogDoesNotNameAKeyWhoseMergeFails) {
   Must(db_->Put({}, kSecret, "no number"));
   Must(db_->Merge({}, kSecret, std::string(8, '\1')));
   Must(db_->CompactRange({}, {}, {}));
-  ASSERT_THAT(Holders("cannot merge"), ElementsAre("/db/LOG"));
+  ASSERT_THAT(Holders("a merge operator or a compaction filter has failed"),
+              ElementsAre("/db/LOG"));
   Must(db_->Delete({}, kSecret));
   Must(db_->CompactRange({}, {}, {}));
   ExpectErased();
