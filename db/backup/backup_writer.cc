@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
 #include <map>
 #include <memory>
 #include <string>
@@ -14,19 +13,12 @@
 #include "db/backup/checkpoint.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
 #include "util/whole_file.h"
 
 namespace lissom {
 namespace {
-
-// Returns one spelling for all the paths that lead to a directory. A path of
-// the user's own file system may be unknown to the machine, and then stays.
-std::string ResolvedPath(const std::string& path) {
-  const std::unique_ptr<char, decltype(&std::free)> resolved(
-      realpath(path.c_str(), nullptr), &std::free);
-  return resolved == nullptr ? path : resolved.get();
-}
 
 class BackupWriter {
  public:
@@ -55,7 +47,7 @@ class BackupWriter {
         .time = absl::FromUnixMicros(absl::ToUnixMicros(options_.clock->Now())),
         .last_sequence = db_.state.flushed_sequence,
         .database_id = DigitsOfId(db_.state.database_id),
-        .database_path = ResolvedPath(db_.directory)};
+        .database_path = ResolvedPosixPath(db_.directory)};
     content_.options = db_.options;
     content_.rocksdb_options = db_.rocksdb_options;
     ManifestState& state = content_.state;

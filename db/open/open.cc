@@ -29,6 +29,8 @@
 #include "lissom/executor.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/memory/mapping.h"
+#include "util/memory/memory_limit.h"
 #include "util/os/default_pool.h"
 #include "util/os/descriptor_retries.h"
 #include "util/os/info_log.h"
@@ -543,7 +545,11 @@ void FillIn(Options& options) {
 }
 
 size_t ThreadsForOpen(const Options& given) {
-  return given.executor == nullptr ? kMaxOverlappedCalls : 1;
+  if (given.executor != nullptr) return 1;
+  // Each thread maps a stack and an arena of malloc. If these used up a limit
+  // on mappings, the open would run out of memory.
+  return std::clamp<uint64_t>(MappingLimit() / (8 * kMallocArenaBytes), 1,
+                              kMaxOverlappedCalls);
 }
 
 void CloseMachineFiles(FileSystem& opened, OpenTables& tables) {

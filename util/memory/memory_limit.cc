@@ -2,9 +2,6 @@
 
 #include <sys/resource.h>
 #include <unistd.h>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 
 #include <algorithm>
 #include <cstdlib>
@@ -69,20 +66,18 @@ uint64_t MappingLimit() {
 }
 
 void LimitMallocArenas() {
-#ifdef __GLIBC__
   const uint64_t arenas =
       std::max<uint64_t>(1, SoftLimit(RLIMIT_AS) / 4 / kMallocArenaBytes);
   // By default, glibc allows eight arenas for each CPU.
   if (std::cmp_greater_equal(arenas, 8 * sys::ProcessorCount())) return;
   // NOLINTBEGIN(concurrency-mt-unsafe): the library never changes the
-  // environment, and mallopt takes a lock once malloc has been used.
+  // environment.
   const char* const tunables = std::getenv("GLIBC_TUNABLES");
   if (std::getenv("MALLOC_ARENA_MAX") == nullptr &&
       (tunables == nullptr || std::strstr(tunables, "arena_max") == nullptr)) {
-    mallopt(M_ARENA_MAX, static_cast<int>(arenas));
+    sys::SetMaxMallocArenas(static_cast<int>(arenas));
   }
   // NOLINTEND(concurrency-mt-unsafe)
-#endif
 }
 
 uint64_t ProcessMemoryLimit(FileSystem& machine_files) {

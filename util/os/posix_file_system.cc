@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
@@ -296,6 +297,12 @@ std::shared_ptr<FileSystem> FileSystem::Posix() {
 std::shared_ptr<FileSystem> PosixWithMode(int file_mode) {
   return WithDescriptorRetries(std::make_shared<PosixFileSystem>(
       IsFileMode(file_mode) ? static_cast<mode_t>(file_mode) : kPrivateMode));
+}
+
+std::string ResolvedPosixPath(const std::string& path) {
+  const std::unique_ptr<char, decltype(&std::free)> resolved(
+      ::realpath(path.c_str(), nullptr), &std::free);
+  return resolved == nullptr ? path : resolved.get();
 }
 
 void ClosePosixDirectory(FileSystem& posix) {

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "lissom/file_system.h"
@@ -28,6 +29,10 @@ std::shared_ptr<FileSystem> FileSystemFor(const AnyOptions& options) {
   return options.file_system != nullptr ? options.file_system
                                         : PosixWithMode(options.file_mode);
 }
+
+// Returns one spelling for all the paths that lead to a directory. A path of
+// the user's own file system may be unknown to the machine, and then stays.
+std::string ResolvedPosixPath(const std::string& path);
 
 // Closes the directory that `posix` has opened, if any, as soon as no call and
 // no lock uses it. Later calls go by their paths. Thread-safe. Requires:

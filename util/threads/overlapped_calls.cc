@@ -2,15 +2,12 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cstdint>
 #include <exception>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "util/guarded.h"
-#include "util/memory/mapping.h"
-#include "util/memory/memory_limit.h"
 #include "util/threads/background_thread.h"
 #include "util/threads/mutex.h"
 
@@ -45,11 +42,7 @@ absl::Status CallOverlapped(size_t count, size_t max_threads,
   };
   std::vector<std::thread> helpers;
   Quietly([&] {
-    // Each thread maps a stack and an arena of malloc. If these used up a limit
-    // on mappings, the calls would run out of memory.
-    const uint64_t threads =
-        std::min<uint64_t>({max_threads, count / kMinCallsPerThread,
-                            MappingLimit() / (8 * kMallocArenaBytes)});
+    const size_t threads = std::min(max_threads, count / kMinCallsPerThread);
     if (threads > 1) helpers.reserve(threads - 1);
     while (helpers.size() + 1 < threads && next < count) {
       helpers.push_back(StartBackgroundThread("lissom-open", work));

@@ -11,6 +11,9 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <unistd.h>
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
 #ifdef __APPLE__
 #include <sys/sysctl.h>
 #else
@@ -29,6 +32,13 @@ namespace lissom::sys {
 inline void AdviseHugePages(void* memory, size_t bytes);
 // Gives pages back to the system. They stay mapped, with any content.
 inline void DiscardPages(void* memory, size_t bytes);
+// Makes later threads share the arenas of malloc. Only glibc has such arenas.
+inline void SetMaxMallocArenas([[maybe_unused]] int arenas) {
+#ifdef __GLIBC__
+  // It takes a lock once malloc has been used.
+  ::mallopt(M_ARENA_MAX, arenas);  // NOLINT(concurrency-mt-unsafe)
+#endif
+}
 
 // False: the kernel gives no random bytes. Requires: size <= 256.
 inline bool GetRandomBytes(void* to, size_t size);
