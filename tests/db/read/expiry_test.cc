@@ -385,7 +385,9 @@ TEST_F(ClockWentBack, NoPowerCutBringsAValueBackOrEndsOne) {
   for (size_t cut = begin; cut <= end; ++cut) {
     Open(disk->CrashImage(cut, CrashPolicy::SyncedOnly()));
     Put("c", "3");
-    EXPECT_EQ(State(), cut == end ? "b=2 c=3 late=0 " : "c=3 late=0 ") << cut;
+    // The last operation appends the sync mark, after the write is durable.
+    EXPECT_EQ(State(), cut + 1 >= end ? "b=2 c=3 late=0 " : "c=3 late=0 ")
+        << cut;
   }
 }
 

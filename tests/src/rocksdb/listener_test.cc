@@ -1,11 +1,13 @@
 // Event listeners, as a C program sees them.
 #include <array>
+#include <cerrno>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <functional>
 #include <future>
 #include <latch>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -14,7 +16,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "src/rocksdb/open/database.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "util/threads/sync_point.h"
@@ -274,19 +276,22 @@ TEST_F(CListener, HearsOfTheStallsOfEachFamily) {
 }
 
 TEST_F(CListener, CanResetTheErrorOfAFlush) {
-  const auto table = [this](int number) {
-    return absl::StrFormat("%s/%06d.sst", path_, number);
-  };
+  const auto faulty =
+      std::make_shared<FaultInjectionFileSystem>(options_->files);
+  options_->files = faulty;
   std::latch flush_has_failed(1);
   std::latch is_reset(1);
   after_error_ = [&](rocksdb_status_ptr_t* error) {
     flush_has_failed.wait();
-    for (int i = 1; i < 20; ++i) std::filesystem::remove(table(i));
+    faulty->DisarmAll();
     rocksdb_reset_status(error);
     is_reset.count_down();
   };
   ASSERT_EQ(OpenWith({"a"}), "");
-  for (int i = 1; i < 20; ++i) std::filesystem::create_directory(table(i));
+  faulty->Arm({.op = FileOp::kCreate,
+               .path_contains = ".sst",
+               .sticky = true,
+               .error_number = EACCES});
   EXPECT_NE(Flush(), "");
   flush_has_failed.count_down();
   is_reset.wait();

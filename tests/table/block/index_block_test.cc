@@ -23,6 +23,7 @@ class Custom final : public Comparator {
     return a.compare(b);
   }
   std::string_view Name() const override { return "test.Custom"; }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
   bool HasHeads() const override { return heads_; }
   uint64_t Head(std::string_view suffix) const override {
     return BytewiseComparator()->Head(suffix);

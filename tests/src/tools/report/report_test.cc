@@ -490,11 +490,11 @@ TEST_F(ReportFile, IsWrittenInOneStep) {
   EXPECT_EQ(std::distance(fs::directory_iterator(root_), {}), 1);
 }
 
-TEST_F(ReportFile, IsReadableByWhomTheUmaskLets) {
+TEST_F(ReportFile, IsReadableOnlyByItsOwner) {
   const mode_t before = ::umask(022);
   EXPECT_OK(WriteReport(Path("r.html"), "x", false));
   ::umask(before);
-  EXPECT_EQ(fs::status(Path("r.html")).permissions(), fs::perms{0644});
+  EXPECT_EQ(fs::status(Path("r.html")).permissions(), fs::perms{0600});
 }
 
 TEST_F(ReportFile, WhatIsNoReportIsNotReplaced) {
