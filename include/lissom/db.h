@@ -174,10 +174,9 @@ class LISSOM_EXPORT DB final {
   // Deletes the database in `path`. It also removes the directory if that
   // contains nothing else and the process is able to remove it. The database
   // may be corrupt, and may lack its CURRENT file. Returns OK if there is no
-  // database at `path`.
-  // kInvalidArgument: the files may belong to another database. Nothing was
-  // removed.
-  // kFailedPrecondition: the database is open.
+  // database at `path`. It also deletes the files that repairs have put into
+  // the directory `lost`. kInvalidArgument: the files may belong to another
+  // database. Nothing was removed. kFailedPrecondition: the database is open.
   static absl::Status Destroy(const Options& options, const std::string& path);
 
   // Salvages as much data as possible from a database that does not open or has
@@ -445,7 +444,8 @@ class LISSOM_EXPORT DB final {
   // kInvalidArgument: `begin` comes after `end`.
   // kCancelled: options.stop requested a stop, or the database was closed.
   //
-  // If a compaction fails, its error is returned.
+  // If a compaction fails, or a replaced file cannot be removed, that error is
+  // returned.
   absl::Status CompactRange(const CompactRangeOptions& options,
                             const OptionalKey& begin, const OptionalKey& end);
   absl::Status CompactRange(const CompactRangeOptions& options,

@@ -35,10 +35,12 @@ template <typename T>
 bool operator==(const OptionalKey& a, const std::optional<T>& b) {
   return a ? b && *a == *b : !b;
 }
+// Compares two optional keys, with the OptionalKey on the right.
 template <typename T>
 bool operator==(const std::optional<T>& a, const OptionalKey& b) {
   return a ? b && *a == *b : !b;
 }
+// Compares two OptionalKeys.
 template <std::same_as<OptionalKey> Key>
 bool operator==(const Key& a, const Key& b) {
   return a ? b && *a == *b : !b;
