@@ -135,7 +135,7 @@ absl::StatusOr<ColumnFamilyOptions> SavedOptions::OfUnlisted(
     its.disable_auto_compactions =
         options.disable_auto_compactions && !options.use_saved_options;
   } else {
-    its = OnlyTuningOf(options);
+    its = OnlyTuningOf(static_cast<const ColumnFamilyOptions&>(options));
   }
   if (auto known = FindComparator(options, family.comparator)) {
     its.comparator = std::move(known);

@@ -576,7 +576,7 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
       saved == nullptr ? ColumnFamilyOptions() : *saved;
   // After a crash OPTIONS may lack a family. It is tuned like the default one.
   if (saved == nullptr && saved_.has_value() && stored_.contains(name)) {
-    options = OnlyTuningOf(*saved_);
+    options = OnlyTuningOf(static_cast<const ColumnFamilyOptions&>(*saved_));
   }
   // Older releases refuse later generations of tables, so a database that
   // exists gets them only on request. It may be that of a server.

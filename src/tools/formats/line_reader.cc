@@ -55,7 +55,7 @@ LineReader::LineReader(int fd, std::string name, TextOptions options)
 
 absl::StatusOr<bool> LineReader::Fill(uint64_t line) {
   const std::string unread = buffer_.substr(std::exchange(at_, 0));
-  const absl::Status status = source_.Read(&buffer_);
+  absl::Status status = source_.Read(&buffer_);
   const bool more = !buffer_.empty();
   buffer_.insert(0, unread);
   if (status.ok()) return more;

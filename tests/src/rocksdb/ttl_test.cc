@@ -116,8 +116,8 @@ TEST_F(CTtl, TheTtlOfTheCurrentOpenDecides) {
     rocksdb_options_set_enable_blob_files(options_, has_blobs);
     const std::string value(100, 'v');
     ASSERT_EQ(OpenWithTtl(1), "");
-    ASSERT_EQ(Ingest({Aged(value, kHour), Aged(value, 3 * kHour),
-                      Aged(value, 5 * kHour)}),
+    ASSERT_EQ(Ingest({Aged(value, kHour), Aged(value, int64_t{3} * kHour),
+                      Aged(value, int64_t{5} * kHour)}),
               "");
     EXPECT_TRUE(NeedsWriteTimes());
     EXPECT_EQ(KeysWithTtl(6 * kHour), "012");
@@ -156,7 +156,8 @@ TEST_F(CTtl, TheProgramsFilterGetsTheLiveValuesAndKeepsTheirWriteTimes) {
             rocksdb_compactionfilter_destroy);
   rocksdb_options_set_compaction_filter(options_, filter.get());
   ASSERT_EQ(OpenWithTtl(kHour), "");
-  ASSERT_EQ(Ingest({Aged("value", 60), Aged("", 60), Aged("old", 2 * kHour)}),
+  ASSERT_EQ(Ingest({Aged("value", 60), Aged("", 60),
+                    Aged("old", int64_t{2} * kHour)}),
             "");
   EXPECT_EQ(KeysWithTtl(kHour), "0");
   EXPECT_EQ(Get("0"), "val");
@@ -180,7 +181,8 @@ TEST_F(CTtl, IdleTablesAreCompactedAfterOneToThirtyDays) {
 TEST_F(CTtl, AnIngestionRemovesWriteTimesOfAnyAge) {
   for (const int seconds : {0, 3000 * kHour}) {
     ASSERT_EQ(OpenWithTtl(seconds), "");
-    ASSERT_EQ(Ingest({Aged("new", -kHour), Aged("", 0), Aged("old", 48 * kHour),
+    ASSERT_EQ(Ingest({Aged("new", -kHour), Aged("", 0),
+                      Aged("old", int64_t{48} * kHour),
                       Aged("first", now_ - 1368146402)}),
               "");
     EXPECT_EQ((Values{Get("0"), Get("1"), Get("2"), Get("3")}),
@@ -191,9 +193,9 @@ TEST_F(CTtl, AnIngestionRemovesWriteTimesOfAnyAge) {
 
 TEST_F(CTtl, AValueWithoutAPossibleWriteTimeFailsTheIngestion) {
   ASSERT_EQ(OpenWithTtl(kHour), "");
-  for (const std::string& value :
-       Values{"", "abc", "12345678", "\xff\xff\xff\xff", Aged("", now_),
-              Aged("", now_ - 1368146401), Aged("", -400 * 24 * kHour)}) {
+  for (const std::string& value : Values{
+           "", "abc", "12345678", "\xff\xff\xff\xff", Aged("", now_),
+           Aged("", now_ - 1368146401), Aged("", int64_t{-400} * 24 * kHour)}) {
     EXPECT_THAT(
         Ingest({Aged("good", 0), value}),
         AllOf(StartsWith("Invalid argument: "), HasSubstr("write time")));
@@ -218,7 +220,7 @@ TEST_F(CTtl, WithAMergeOperatorOnlyMergesAreRejected) {
     EXPECT_THAT(Merge("k"), Refuses("TTL"));
     EXPECT_EQ(Get("k"), "v");
   }
-  ASSERT_EQ(Ingest({Aged("old", 2 * kHour)}), "");
+  ASSERT_EQ(Ingest({Aged("old", int64_t{2} * kHour)}), "");
   EXPECT_EQ(KeysWithTtl(kHour), "k");
 }
 
