@@ -166,7 +166,7 @@ TEST_F(WritePathTest, OneThatWantsASyncMakesItForAll) {
       {Writing(Puts({"a"})), Writing(Puts({"b"})), Writing(Puts({"c"}), true)});
   EXPECT_THAT(statuses, Each(absl::OkStatus()));
   EXPECT_EQ(syncs(), 1u);
-  // An offset from 128 on takes one more byte in the mark.
+  // An offset of 128 or more takes one more byte in the mark.
   const uint64_t end = ReadLog(kFirstLog).end.offset - (kMarkBytes + 1);
   EXPECT_EQ(ReadLog(kFirstLog).mark, (SyncMark{kFirstLog, end}));
 }
