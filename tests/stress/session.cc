@@ -123,6 +123,9 @@ Session::Session(const Flags& flags, Oracle& oracle, Tally& tally)
   read_only_options_.memory_budget = 8 * kMiB;
   read_only_options_.info_log = std::make_shared<NullLogger>();
   SetOperators(&read_only_options_);
+  // Copies are opened for writing, and may have a saved expire_after.
+  read_only_options_.column_families.begin()->second.expire_after =
+      absl::InfiniteDuration();
   if (flags.memory_budget == 0) return;
   auto resources = ResourceManager::Create(flags.memory_budget);
   if (!resources.ok()) {
